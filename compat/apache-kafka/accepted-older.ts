@@ -2,7 +2,7 @@
 import { isDeepStrictEqual } from 'node:util';
 import { ConfigResourceType } from '../../src/wire/config-resource.ts';
 import { ErrorCode } from '../../src/wire/generated/errors.ts';
-import { MAGIC_AT } from '../../src/wire/record-batch.ts';
+import { MAGIC_POSITION } from '../../src/wire/record-batch.ts';
 import { ZERO_UUID } from '../../src/wire/uuid.ts';
 import type { AcceptedDifference } from './accepted-difference.ts';
 import type { Plain } from './differential/plain.ts';
@@ -96,7 +96,7 @@ const tearsNewestFormat: AnswersDiffer = (request, kafka, blumfeld) => {
   const [theirs, own] = [kafka, blumfeld].map((answer) =>
     [...JSON.stringify(answer).matchAll(RECORDS)].map(([, hex = '']) => Buffer.from(hex, 'hex')),
   ) as [Buffer[], Buffer[]];
-  const isTorn = (records: Buffer): boolean => records.length > 0 && (records[MAGIC_AT] ?? 2) === 2;
+  const isTorn = (records: Buffer): boolean => records.length > 0 && (records[MAGIC_POSITION] ?? 2) === 2;
   const areAlike = theirs.every((records, index) => isTorn(records) || own[index]?.equals(records) === true);
   return request.version < 3 && areAlike && alikeWithout(RECORDS)(request, kafka, blumfeld);
 };

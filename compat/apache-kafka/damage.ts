@@ -8,7 +8,7 @@ import { mkdirSync, readFileSync, readdirSync, rmSync, writeFileSync } from 'nod
 import { join } from 'node:path';
 import { removeFolder, temporaryFolder } from '../temporary-folder.ts';
 import { readBatchSize, MIN_BATCH_BYTES } from '../../src/log/batch-header.ts';
-import { batchesOf, RecordBatch } from '../../src/wire/record-batch.ts';
+import { parseBatches, RecordBatch } from '../../src/wire/record-batch.ts';
 import { FACTS } from '../../test/support/protocol-data.ts';
 import type { PlainClient } from '../../test/support/plain-client.ts';
 import { reasonToDiffer } from './accepted.ts';
@@ -46,7 +46,7 @@ const flipped =
 const inBatch =
   (n: number, at: number, mask?: number) =>
   (bytes: Buffer): Buffer =>
-    flipped((batchesOf(bytes)[n]?.position ?? 0) + at, mask)(bytes);
+    flipped((parseBatches(bytes)[n]?.position ?? 0) + at, mask)(bytes);
 const truncated =
   (by: number) =>
   (bytes: Buffer): Buffer =>
@@ -55,12 +55,12 @@ const truncated =
 const endingWith =
   (n: number) =>
   (bytes: Buffer): Buffer =>
-    bytes.subarray(0, batchesOf(bytes)[n]?.position);
+    bytes.subarray(0, parseBatches(bytes)[n]?.position);
 /** Increases the base offsets of the n-th batch and of all later ones. */
 const moved =
   (n: number, by: number) =>
   (bytes: Buffer): Buffer => {
-    for (const batch of batchesOf(bytes).slice(n)) batch.setBaseOffset(batch.baseOffset + by);
+    for (const batch of parseBatches(bytes).slice(n)) batch.setBaseOffset(batch.baseOffset + by);
     return bytes;
   };
 const gone = (): undefined => undefined;
@@ -186,7 +186,7 @@ function batchOffsets(folder: string): number[] {
   const logs = readdirSync(folder)
     .filter((name) => name.endsWith('.log'))
     .toSorted();
-  return logs.flatMap((name) => batchesOf(readFileSync(join(folder, name))).map(({ baseOffset }) => baseOffset));
+  return logs.flatMap((name) => parseBatches(readFileSync(join(folder, name))).map(({ baseOffset }) => baseOffset));
 }
 
 async function offsetAt(client: PlainClient, topic: string, timestamp: bigint): Promise<string> {

@@ -8,7 +8,7 @@ import { cpSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { snapshotName, snapshotsIn } from '../../src/host/metadata/metadata-snapshot.ts';
 import { METADATA_DIRECTORY } from '../../src/log/metadata-topic.ts';
-import { batchesOf } from '../../src/wire/record-batch.ts';
+import { parseBatches } from '../../src/wire/record-batch.ts';
 import { NodeFiles } from '../../src/world/node-files.ts';
 import type { PlainClient } from '../../test/support/plain-client.ts';
 import { removeFolder, temporaryFolder } from '../temporary-folder.ts';
@@ -30,7 +30,7 @@ interface Case {
 const flippedIn =
   (n: number, at: number) =>
   (bytes: Buffer): Buffer => {
-    const position = (batchesOf(bytes).at(n)?.position ?? 0) + at;
+    const position = (parseBatches(bytes).at(n)?.position ?? 0) + at;
     bytes[position] = (bytes[position] ?? 0) ^ 0x55;
     return bytes;
   };
@@ -38,7 +38,7 @@ const flippedIn =
 const cutOffIn =
   (n: number, at: number) =>
   (bytes: Buffer): Buffer =>
-    bytes.subarray(0, (batchesOf(bytes).at(n)?.position ?? 0) + at);
+    bytes.subarray(0, (parseBatches(bytes).at(n)?.position ?? 0) + at);
 const emptied = (): Buffer => Buffer.alloc(0);
 
 const CASES: readonly Case[] = [

@@ -8,8 +8,8 @@ import { DEFAULT_LOG_CONFIG } from '../../src/log/log-config.ts';
 import { validateRecords } from '../../src/log/record-validator.ts';
 import { ERROR_NAMES } from '../../src/wire/generated/errors.ts';
 import { checkProducedRecords } from '../../src/wire/produced-records.ts';
-import { recordsOf } from '../../src/wire/record.ts';
-import { batchesOf, RecordBatch } from '../../src/wire/record-batch.ts';
+import { decodeBatchRecords } from '../../src/wire/record.ts';
+import { parseBatches, RecordBatch } from '../../src/wire/record-batch.ts';
 import type { PlainClient } from '../../test/support/plain-client.ts';
 import { Checks } from '../checks.ts';
 import { newDirectory, withBroker } from '../brokers.ts';
@@ -86,13 +86,13 @@ function content(bytes: Buffer, exact: boolean): string {
   const batch = new RecordBatch(bytes);
   const { baseOffset, count, codec, timestampType, producerId, baseSequence, partitionLeaderEpoch } = batch;
   const stamped = timestampType === 'LogAppendTime';
-  const records = recordsOf(batch).map((r) => [r.offset, stamped ? 'now' : r.timestamp, r.key, r.value, r.headers]);
+  const records = decodeBatchRecords(batch).map((r) => [r.offset, stamped ? 'now' : r.timestamp, r.key, r.value, r.headers]);
   return JSON.stringify([baseOffset, count, codec, timestampType, producerId, baseSequence, partitionLeaderEpoch, records]);
 }
 
 function storedBatch(logDir: string, topic: string, offset: number): Buffer {
   const file = readFileSync(join(logDir, `${topicName(topic)}-0`, '00000000000000000000.log'));
-  const found = batchesOf(file).find((batch) => batch.baseOffset <= offset && offset <= batch.lastOffset);
+  const found = parseBatches(file).find((batch) => batch.baseOffset <= offset && offset <= batch.lastOffset);
   if (found === undefined) throw new Error(`offset ${offset} of ${topic} is not stored`);
   return found.bytes;
 }

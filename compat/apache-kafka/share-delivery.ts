@@ -6,8 +6,8 @@ import { ConfigResourceType } from '../../src/wire/config-resource.ts';
 import { ERROR_NAMES, ErrorCode } from '../../src/wire/generated/errors.ts';
 import type { ShareFetchResponsePartitionData } from '../../src/wire/generated/share-fetch.ts';
 import { buildBatch } from '../../src/wire/record-batch-builder.ts';
-import { batchesOf } from '../../src/wire/record-batch.ts';
-import { recordsOf } from '../../src/wire/record.ts';
+import { parseBatches } from '../../src/wire/record-batch.ts';
+import { decodeBatchRecords } from '../../src/wire/record.ts';
 import { address, PlainClient } from '../../test/support/plain-client.ts';
 import { type BrokerName, newDirectory, startBroker } from '../brokers.ts';
 import { Checks } from '../checks.ts';
@@ -161,9 +161,9 @@ function shown(this: Readonly<Record<string, unknown>>, name: string, value: unk
   if (/error.?code$/i.test(name)) return ERROR_NAMES.get(Number(value)) ?? value;
   const own = this[name];
   if (name === 'records' && Buffer.isBuffer(own)) {
-    return batchesOf(own).map(
+    return parseBatches(own).map(
       (batch) =>
-        `${batch.baseOffset}: ${recordsOf(batch)
+        `${batch.baseOffset}: ${decodeBatchRecords(batch)
           .map((record) => String(record.value))
           .join()}`,
     );

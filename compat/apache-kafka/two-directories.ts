@@ -15,8 +15,8 @@ import { PlainClient } from '../../test/support/plain-client.ts';
 import type { ApiName, ApiTypes } from '../../src/wire/generated/apis.ts';
 import { ErrorCode } from '../../src/wire/generated/errors.ts';
 import { buildBatch } from '../../src/wire/record-batch-builder.ts';
-import { batchesOf } from '../../src/wire/record-batch.ts';
-import { recordsOf } from '../../src/wire/record.ts';
+import { parseBatches } from '../../src/wire/record-batch.ts';
+import { decodeBatchRecords } from '../../src/wire/record.ts';
 import { type Directory, newDirectory, type BrokerName, type End, type Broker, startBroker } from '../brokers.ts';
 import { until } from '../until.ts';
 import { jarsOf } from './java.ts';
@@ -95,9 +95,9 @@ class Side {
       const partitions = [{ partition, fetchOffset: offset, partitionMaxBytes: 1_000_000 }];
       const answer = await this.call('fetch', { maxWaitMs: 0, minBytes: 0, topics: [{ topic, partitions }] }, 11);
       const [found] = answer.responses[0]?.partitions ?? [];
-      const batches = batchesOf(Buffer.from(found?.records ?? []));
+      const batches = parseBatches(Buffer.from(found?.records ?? []));
       if (batches.length === 0) return values;
-      for (const batch of batches) for (const { value } of recordsOf(batch)) values.push(String(value));
+      for (const batch of batches) for (const { value } of decodeBatchRecords(batch)) values.push(String(value));
       offset = BigInt((batches.at(-1)?.lastOffset ?? 0) + 1);
     }
   }

@@ -8,8 +8,8 @@ import { readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { createInterface } from 'node:readline';
 import { readMetadataRecord } from '../../src/wire/metadata-record.ts';
-import { batchesOf } from '../../src/wire/record-batch.ts';
-import { recordsOf } from '../../src/wire/record.ts';
+import { parseBatches } from '../../src/wire/record-batch.ts';
+import { decodeBatchRecords } from '../../src/wire/record.ts';
 import { type Figures, franzGo, type Installed } from './clients.ts';
 import type { MeasuredCluster } from './measured-cluster.ts';
 
@@ -23,9 +23,9 @@ function fencedAtMs(folder: string, brokerId: number): number {
   for (const file of readdirSync(folder)
     .filter((name) => name.endsWith('.log'))
     .toSorted()) {
-    for (const batch of batchesOf(readFileSync(join(folder, file)))) {
+    for (const batch of parseBatches(readFileSync(join(folder, file)))) {
       if (batch.isControl) continue;
-      for (const { value } of recordsOf(batch)) {
+      for (const { value } of decodeBatchRecords(batch)) {
         if (value === null) continue;
         const record = readMetadataRecord(value);
         if (record.kind !== 'BrokerRegistrationChangeRecord' || record.value.brokerId !== brokerId) continue;

@@ -7,8 +7,14 @@
 import type { ApiName, ApiTypes } from '../../src/wire/generated/apis.ts';
 import { readControlRecord } from '../../src/wire/control-record.ts';
 import { writeInt64 } from '../../src/wire/int64.ts';
-import { BASE_SEQUENCE_AT, CRC_AT, PRODUCER_EPOCH_AT, PRODUCER_ID_AT, RecordBatch } from '../../src/wire/record-batch.ts';
-import { recordsOf } from '../../src/wire/record.ts';
+import {
+  BASE_SEQUENCE_POSITION,
+  CRC_POSITION,
+  PRODUCER_EPOCH_POSITION,
+  PRODUCER_ID_POSITION,
+  RecordBatch,
+} from '../../src/wire/record-batch.ts';
+import { decodeBatchRecords } from '../../src/wire/record.ts';
 import type { Chance } from '../apache-kafka/differential/stream/chance.ts';
 import type { AnomalyName } from './checker.ts';
 import type { Exchange, Layer } from './connection.ts';
@@ -57,10 +63,10 @@ function resent(draft: ApiTypes['produce']['requestDraft'], change: (batch: Reco
       const records = Buffer.from(partition.records as Buffer);
       const batch = new RecordBatch(records);
       const { producerId, producerEpoch, baseSequence } = change(batch);
-      writeInt64(records, Number(producerId), PRODUCER_ID_AT);
-      records.writeInt16BE(producerEpoch, PRODUCER_EPOCH_AT);
-      records.writeInt32BE(baseSequence, BASE_SEQUENCE_AT);
-      records.writeUInt32BE(batch.computeCrc(), CRC_AT);
+      writeInt64(records, Number(producerId), PRODUCER_ID_POSITION);
+      records.writeInt16BE(producerEpoch, PRODUCER_EPOCH_POSITION);
+      records.writeInt32BE(baseSequence, BASE_SEQUENCE_POSITION);
+      records.writeUInt32BE(batch.computeCrc(), CRC_POSITION);
       return { ...partition, records };
     }),
   }));
@@ -155,7 +161,7 @@ const answering = (change: (partition: FetchedPartition) => FetchedPartition): L
   });
 
 const isAbortMarker = (batch: RecordBatch): boolean => {
-  const [record] = batch.isControl ? recordsOf(batch) : [];
+  const [record] = batch.isControl ? decodeBatchRecords(batch) : [];
   return (
     record !== undefined &&
     record.key !== null &&

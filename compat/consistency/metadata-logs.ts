@@ -1,7 +1,7 @@
 /** Compares the metadata logs of stopped nodes byte by byte, and finds out from them which voters have led the quorum. */
 import { METADATA_DIRECTORY } from '../../src/log/metadata-topic.ts';
 import { readControlRecord } from '../../src/wire/control-record.ts';
-import { recordsOf } from '../../src/wire/record.ts';
+import { decodeBatchRecords } from '../../src/wire/record.ts';
 import type { RecordBatch } from '../../src/wire/record-batch.ts';
 import type { Files } from '../../src/world/files.ts';
 import { batchesIn, segmentsOf } from './replicas.ts';
@@ -45,7 +45,7 @@ export function compareMetadataLogs(files: Files, dataDirs: ReadonlyMap<number, 
 }
 
 function newLeaderIn(batch: RecordBatch): number | undefined {
-  for (const { key, value } of batch.isControl ? recordsOf(batch) : []) {
+  for (const { key, value } of batch.isControl ? decodeBatchRecords(batch) : []) {
     const record = key && value && readControlRecord(key, value);
     if (record?.kind === 'LeaderChange') return record.value.leaderId;
   }

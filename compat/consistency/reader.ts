@@ -6,7 +6,7 @@ import { readControlRecord } from '../../src/wire/control-record.ts';
 import type { ListOffsetsResponse } from '../../src/wire/generated/list-offsets.ts';
 import { LATEST_TIMESTAMP } from '../../src/wire/list-offsets-timestamp.ts';
 import type { RecordBatch } from '../../src/wire/record-batch.ts';
-import { recordsOf } from '../../src/wire/record.ts';
+import { decodeBatchRecords } from '../../src/wire/record.ts';
 import type { Connection } from './connection.ts';
 import type { Entry } from './history.ts';
 import { logOf, type Partition } from './transactional-producer.ts';
@@ -105,7 +105,7 @@ function abortedIn(records: Buffer): Aborted[] {
 }
 
 function isAbort(batch: RecordBatch): boolean {
-  const [record] = recordsOf(batch);
+  const [record] = decodeBatchRecords(batch);
   return Boolean(record?.key && record.value && readControlRecord(record.key, record.value)?.kind === 'Abort');
 }
 
@@ -122,7 +122,7 @@ function committedIn(records: Buffer, aborted: readonly Aborted[], from: number)
     if (batch.isControl) {
       if (isAbort(batch)) open.delete(batch.producerId);
     } else if (!(batch.isTransactional && open.has(batch.producerId))) {
-      for (const { offset, value } of recordsOf(batch)) {
+      for (const { offset, value } of decodeBatchRecords(batch)) {
         if (offset < from) continue;
         entries.push({ offset, value: nameOf(value) });
         texts.push(value?.toString() ?? 'null');

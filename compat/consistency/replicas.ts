@@ -10,7 +10,7 @@ import { HIGH_WATERMARK_FILE, LOG_START_FILE } from '../../src/log/checkpoints.t
 import { listPartitionFolders } from '../../src/log/partition-directory-name.ts';
 import { LOG_SUFFIX, parseOffsetFromFileName } from '../../src/log/segment-names.ts';
 import { readControlRecord } from '../../src/wire/control-record.ts';
-import { recordsOf } from '../../src/wire/record.ts';
+import { decodeBatchRecords } from '../../src/wire/record.ts';
 import type { RecordBatch } from '../../src/wire/record-batch.ts';
 import type { Files } from '../../src/world/files.ts';
 
@@ -134,7 +134,7 @@ function latestByKey(files: Files, folder: string, start: number, end: number): 
     if (offset > (latest.get(key)?.offset ?? -1)) latest.set(key, { offset, value });
   };
   for (const batch of batchesIn(files, folder, start, end)) {
-    const records = recordsOf(batch);
+    const records = decodeBatchRecords(batch);
     const [first] = records;
     if (batch.isControl) {
       const isCommit = first?.key && first.value && readControlRecord(first.key, first.value)?.kind === 'Commit';

@@ -4,8 +4,8 @@
  * unchanged.
  */
 import { buildBatch } from '../../src/wire/record-batch-builder.ts';
-import { batchesOf } from '../../src/wire/record-batch.ts';
-import { recordsOf } from '../../src/wire/record.ts';
+import { parseBatches } from '../../src/wire/record-batch.ts';
+import { decodeBatchRecords } from '../../src/wire/record.ts';
 import { DATA, SmallWorld } from '../../test/hostile/small-world.ts';
 import { FakeFiles } from '../../test/sim/fake-files.ts';
 import { SeededRandom } from '../../test/sim/seeded-random.ts';
@@ -145,7 +145,7 @@ async function values(world: SmallWorld, topic: string): Promise<string[]> {
     });
     const records = answer?.responses[0]?.partitions[0]?.records;
     if (records === undefined || records === null || records.length === 0) break;
-    const read = batchesOf(Buffer.from(records)).flatMap((batch) => recordsOf(batch));
+    const read = parseBatches(Buffer.from(records)).flatMap((batch) => decodeBatchRecords(batch));
     found.push(...read.map(({ value }) => String(value)));
     partitions[0] = { partition: 0, fetchOffset: BigInt((read.at(-1)?.offset ?? 0) + 1), partitionMaxBytes: 1_000_000 };
   }

@@ -7,7 +7,7 @@ import type { Field, Schema } from '../../test/support/protocol-data.ts';
 import type { SeededRandom } from '../../test/sim/seeded-random.ts';
 import type { CompressionCodec } from '../../src/wire/compression/codec.ts';
 import { buildBatch } from '../../src/wire/record-batch-builder.ts';
-import { buildMessageSet, type Message } from '../../src/wire/record/message-set-builder.ts';
+import { buildMessageSet, type LegacyMessage } from '../../src/wire/record/message-set-builder.ts';
 
 export interface Vocabulary {
   /** The fuzzer may change these topics in any way. */
@@ -155,7 +155,7 @@ export class Grammar {
   }
 
   /** Records in a message format that clients before 0.11 use. */
-  #messageSet(records: readonly Omit<Message, 'offset'>[]): Buffer {
+  #messageSet(records: readonly Omit<LegacyMessage, 'offset'>[]): Buffer {
     const random = this.#random;
     const set = buildMessageSet({
       magic: random.pick([0, 1]),

@@ -13,7 +13,7 @@ import { parseOlderRelease } from '../../src/api/older/release.ts';
 import { HANDLERS } from '../../src/api/table.ts';
 import { APIS, type Api, type ApiName } from '../../src/wire/generated/apis.ts';
 import { writeRequestHeader } from '../../src/wire/generated/request-header.ts';
-import { servedApi } from '../../src/wire/header.ts';
+import { getServedApi } from '../../src/wire/header.ts';
 import { Writer } from '../../src/wire/writer.ts';
 import { Victim } from '../../test/hostile/victim.ts';
 import { SeededRandom } from '../../test/sim/seeded-random.ts';
@@ -61,7 +61,7 @@ function targets(like: string | undefined): Target[] {
   const names = (Object.keys(HANDLERS) as ApiName[]).filter((name) => !ENDS_SERVICE.has(name));
   return names.flatMap((name) => {
     const api = (older === undefined ? APIS : APIS_WITH_ALL_VERSIONS)[name] as unknown as Api;
-    const served = older === undefined ? servedApi(api.key) : older.get(api.key);
+    const served = older === undefined ? getServedApi(api.key) : older.get(api.key);
     const schema = schemas.get(api.key)?.request;
     if (HANDLERS[name] === null || served === undefined || schema === undefined) return [];
     const versions = Array.from({ length: served.maxVersion - served.minVersion + 1 }, (_, i) => served.minVersion + i);

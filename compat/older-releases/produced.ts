@@ -1,8 +1,14 @@
 /** Message sets for Produce 0 to 2: valid ones in every format and codec, and sets with a single error. */
 import type { LogConfig } from '../../src/log/log-config.ts';
 import { CODEC_NAMES, type CompressionCodec, compress } from '../../src/wire/compression/codec.ts';
-import { buildMessageSet, type Message } from '../../src/wire/record/message-set-builder.ts';
-import { batchesOf, LEGACY_ATTRIBUTES_AT, LEGACY_CRC_AT, LEGACY_TIMESTAMP_AT, RecordBatch } from '../../src/wire/record-batch.ts';
+import { buildMessageSet, type LegacyMessage } from '../../src/wire/record/message-set-builder.ts';
+import {
+  parseBatches,
+  LEGACY_ATTRIBUTES_POSITION,
+  LEGACY_CRC_POSITION,
+  LEGACY_TIMESTAMP_POSITION,
+  RecordBatch,
+} from '../../src/wire/record-batch.ts';
 import { buildBatch } from '../../src/wire/record-batch-builder.ts';
 
 /** Topics by name, with the configs that differ from the defaults. */
@@ -24,7 +30,7 @@ export interface ProducedCase {
 
 const TIME = 1_700_000_000_000;
 
-const MESSAGES: readonly Message[] = [
+const MESSAGES: readonly LegacyMessage[] = [
   { offset: 0, timestamp: TIME + 5, key: Buffer.from('k'), value: Buffer.from('one') },
   { offset: 1, timestamp: TIME, key: null, value: Buffer.from('two'.repeat(30)) },
   { offset: 2, timestamp: TIME + 9, key: Buffer.alloc(0), value: null },
@@ -39,7 +45,7 @@ const set = (draft: Partial<Draft> = {}): Buffer =>
 function altered(bytes: Buffer, alter: (copy: Buffer) => void): Buffer {
   const copy = Buffer.from(bytes);
   alter(copy);
-  copy.writeUInt32BE(new RecordBatch(copy).computeCrc(), LEGACY_CRC_AT);
+  copy.writeUInt32BE(new RecordBatch(copy).computeCrc(), LEGACY_CRC_POSITION);
   return copy;
 }
 
@@ -55,7 +61,7 @@ function wrapper(
     timestampType: 'CreateTime',
     messages: [{ offset, timestamp: TIME, key: null, value }],
   });
-  return altered(message, (copy) => copy.writeUInt8(codec, LEGACY_ATTRIBUTES_AT));
+  return altered(message, (copy) => copy.writeUInt8(codec, LEGACY_ATTRIBUTES_POSITION));
 }
 
 const GZIP = 1;
@@ -76,7 +82,7 @@ export function producedCases(): ProducedCase[] {
     const inner = set({ magic });
     add(`magic ${magic} in Produce 0`, inner, 'usual', 0);
     add(`magic ${magic}, wrong checksum`, Buffer.concat([inner.subarray(0, -1), Buffer.from('?')]));
-    const [first = inner] = batchesOf(inner).map(({ bytes }) => bytes);
+    const [first = inner] = parseBatches(inner).map(({ bytes }) => bytes);
     const damaged = Buffer.from(inner);
     damaged.writeUInt8(0x7f, first.length - 1);
     add(`magic ${magic}, wrong checksum in a compressed message`, wrapper(compress(GZIP, damaged), GZIP, { magic }));
@@ -145,12 +151,12 @@ export function producedCases(): ProducedCase[] {
     for (const timestamp of [-1n, -5n, 1n << 45n])
       add(
         `timestamp ${timestamp}, ${topic} topic`,
-        altered(single(), (copy) => copy.writeBigInt64BE(timestamp, LEGACY_TIMESTAMP_AT)),
+        altered(single(), (copy) => copy.writeBigInt64BE(timestamp, LEGACY_TIMESTAMP_POSITION)),
         topic,
       );
     add(
       `append time -1 of the client, ${topic} topic`,
-      altered(single(appendTime), (copy) => copy.writeBigInt64BE(-1n, LEGACY_TIMESTAMP_AT)),
+      altered(single(appendTime), (copy) => copy.writeBigInt64BE(-1n, LEGACY_TIMESTAMP_POSITION)),
       topic,
     );
   }

@@ -1,5 +1,12 @@
 /** Draws the settings, topics, ACLs and quotas of a cluster. */
-import { AclOperation, ALL_OPERATIONS, CLUSTER_NAME, PatternType, PermissionType, ResourceType } from '../../src/wire/acl.ts';
+import {
+  AclOperation,
+  ALL_OPERATIONS,
+  CLUSTER_RESOURCE_NAME,
+  PatternType,
+  PermissionType,
+  ResourceType,
+} from '../../src/wire/acl.ts';
 import type { Chance } from '../apache-kafka/differential/stream/chance.ts';
 
 /** A super user. */
@@ -72,7 +79,7 @@ function randomAcl(topics: readonly string[], chance: Chance) {
     host: chance.one(['*', '*', '*', '*', '127.0.0.1', '192.0.2.1']),
     permissionType: isDeny ? PermissionType.DENY : PermissionType.ALLOW,
   };
-  if (type === CLUSTER) return { ...acl, ...literal(CLUSTER_NAME) };
+  if (type === CLUSTER) return { ...acl, ...literal(CLUSTER_RESOURCE_NAME) };
   if (chance.often(0.03) && user !== '*') return { ...acl, ...literal('*') };
   return type === TOPIC && chance.often(0.3) ? { ...acl, ...literal(chance.one(topics)) } : acl;
 }
@@ -83,7 +90,7 @@ function randomAcls(topics: readonly string[], chance: Chance) {
     ...[READ, WRITE, DESCRIBE_CONFIGS].map((operation) => prefixed(APPLICATION, TOPIC, own, operation)),
     prefixed(APPLICATION, GROUP, own, READ),
     prefixed(APPLICATION, TRANSACTIONAL_ID, own, WRITE),
-    { ...prefixed(APPLICATION, CLUSTER, own, IDEMPOTENT_WRITE), ...literal(CLUSTER_NAME) },
+    { ...prefixed(APPLICATION, CLUSTER, own, IDEMPOTENT_WRITE), ...literal(CLUSTER_RESOURCE_NAME) },
     ...Array.from({ length: 60 }, () => randomAcl(topics, chance)),
   ];
   return [...new Map(all.map((acl) => [JSON.stringify(acl), acl])).values()];

@@ -1,12 +1,12 @@
 /**
  * The random steps of users. A step changes only topics, groups and transactions of its own, so one difference causes no others.
  */
-import { ANY } from '../../src/wire/acl.ts';
+import { ACL_FILTER_ANY } from '../../src/wire/acl.ts';
 import { ConfigOperation, ConfigResourceType } from '../../src/wire/config-resource.ts';
 import type { ApiName } from '../../src/wire/generated/apis.ts';
 import { ErrorCode } from '../../src/wire/generated/errors.ts';
 import { type BatchDraft, buildBatch } from '../../src/wire/record-batch-builder.ts';
-import { GROUP_KEY, TRANSACTION_KEY } from '../../src/wire/special-values.ts';
+import { GROUP_KEY_TYPE, TRANSACTION_KEY_TYPE } from '../../src/wire/special-values.ts';
 import { Chance } from '../apache-kafka/differential/stream/chance.ts';
 import {
   ADMIN,
@@ -21,13 +21,13 @@ import {
 import { type Answer, type Draft, errorsOf, type Side } from './side.ts';
 
 export const ALL_ACLS = {
-  resourceTypeFilter: ANY,
+  resourceTypeFilter: ACL_FILTER_ANY,
   resourceNameFilter: null,
-  patternTypeFilter: ANY,
+  patternTypeFilter: ACL_FILTER_ANY,
   principalFilter: null,
   hostFilter: null,
-  operation: ANY,
-  permissionType: ANY,
+  operation: ACL_FILTER_ANY,
+  permissionType: ACL_FILTER_ANY,
 };
 const timeoutMs = 60_000;
 
@@ -136,8 +136,8 @@ function offsetsOf({ chance, topic, index }: Scene) {
 
 async function commit(scene: Scene): Promise<void> {
   const { side, topic, index, fresh: groupId, ask } = scene;
-  const coordinator = await side.coordinatorOf(GROUP_KEY, groupId);
-  await ask('findCoordinator', { key: groupId, keyType: GROUP_KEY });
+  const coordinator = await side.coordinatorOf(GROUP_KEY_TYPE, groupId);
+  await ask('findCoordinator', { key: groupId, keyType: GROUP_KEY_TYPE });
   const isCommitted = await succeeds(ask('offsetCommit', { groupId, topics: offsetsOf(scene) }, coordinator));
   await ask('offsetFetch', { groupId, topics: [{ name: topic, partitionIndexes: [index] }] }, coordinator);
   if (!isCommitted) return;
@@ -146,7 +146,7 @@ async function commit(scene: Scene): Promise<void> {
 }
 
 async function joinClassic({ side, chance, fresh: groupId, ask }: Scene): Promise<void> {
-  const coordinator = await side.coordinatorOf(GROUP_KEY, groupId);
+  const coordinator = await side.coordinatorOf(GROUP_KEY_TYPE, groupId);
   const sessionTimeoutMs = chance.one([2000, 10_000, 60_000, 60_000, 200_000, 2_000_000]);
   const protocols = [{ name: 'any', metadata: Buffer.alloc(0) }];
   const joining = { groupId, sessionTimeoutMs, rebalanceTimeoutMs: timeoutMs, protocolType: 'workers', protocols };
@@ -164,12 +164,12 @@ async function joinWithHeartbeat({ side, chance, topic, fresh: groupId, ask, not
   if (!side.serves(api)) return;
   const member = { groupId, memberId: 'AAAAAAAAAAAAAAAAAAAAAg', memberEpoch: 0, subscribedTopicNames: [topic] };
   const more = api === 'consumerGroupHeartbeat' ? { rebalanceTimeoutMs: timeoutMs, topicPartitions: [] } : {};
-  await ask(api, { ...member, ...more }, await side.coordinatorOf(GROUP_KEY, groupId));
+  await ask(api, { ...member, ...more }, await side.coordinatorOf(GROUP_KEY_TYPE, groupId));
 }
 
 async function transact(scene: Scene): Promise<void> {
   const { side, chance, topic, index, fresh: transactionalId, ask } = scene;
-  const coordinator = await side.coordinatorOf(TRANSACTION_KEY, transactionalId);
+  const coordinator = await side.coordinatorOf(TRANSACTION_KEY_TYPE, transactionalId);
   const transactionTimeoutMs = chance.one([timeoutMs, timeoutMs, 200_000, 2_000_000]);
   const { errorCode, producerId, producerEpoch } = await ask(
     'initProducerId',
@@ -197,7 +197,7 @@ async function transact(scene: Scene): Promise<void> {
     if (!(await succeeds(ask('produce', { transactionalId, acks: -1, timeoutMs, topicData }, leader)))) return;
   }
   const groupId = transactionalId;
-  const ofGroup = await side.coordinatorOf(GROUP_KEY, groupId);
+  const ofGroup = await side.coordinatorOf(GROUP_KEY_TYPE, groupId);
   if (await succeeds(ask('addOffsetsToTxn', { ...producer, groupId }, coordinator)))
     await ask('txnOffsetCommit', { ...producer, groupId, topics: offsetsOf(scene) }, ofGroup);
   await ask('endTxn', { ...producer, committed: chance.often(0.5) }, coordinator);

@@ -3,9 +3,9 @@ import {
   type Acl,
   AclOperation,
   ALL_OPERATIONS,
-  ANY,
+  ACL_FILTER_ANY,
   compareAcls,
-  nameOfId,
+  findEnumName,
   PatternType,
   PermissionType,
   ResourceType,
@@ -41,19 +41,19 @@ export interface NamedAcl {
 
 /** Returns undefined if the cluster has no authorizer. */
 export async function aclsOf(kafka: Kafka) {
-  const patternType = (await kafka.takes('describeAcls', FIRST_WITH_PATTERNS)) ? ANY : PatternType.LITERAL;
+  const patternType = (await kafka.takes('describeAcls', FIRST_WITH_PATTERNS)) ? ACL_FILTER_ANY : PatternType.LITERAL;
   const { errorCode, errorMessage, resources } = await kafka.any('describeAcls', filterOf({ patternType }));
   if (errorCode === ErrorCode.SECURITY_DISABLED) return undefined;
   refuse('ACLs', 'cannot be listed', errorCode, errorMessage);
   const all = resources.flatMap(({ acls, ...resource }) => acls.map((acl): Acl => ({ ...resource, ...acl })));
   return all.sort(compareAcls).map((acl) => ({
-    resourceType: nameOfId(ResourceType, acl.resourceType),
+    resourceType: findEnumName(ResourceType, acl.resourceType),
     resourceName: acl.resourceName,
-    patternType: nameOfId(PATTERNS, acl.patternType),
+    patternType: findEnumName(PATTERNS, acl.patternType),
     principal: acl.principal,
     host: acl.host,
-    operation: nameOfId(OPERATIONS, acl.operation),
-    permissionType: nameOfId(PermissionType, acl.permissionType),
+    operation: findEnumName(OPERATIONS, acl.operation),
+    permissionType: findEnumName(PermissionType, acl.permissionType),
   }));
 }
 
@@ -77,13 +77,13 @@ export async function deleteAcl(acl: NamedAcl, kafka: Kafka): Promise<void> {
 export type AclFilter = Partial<Acl>;
 
 const filterOf = ({ resourceType, resourceName, patternType, principal, host, operation, permissionType }: AclFilter) => ({
-  resourceTypeFilter: resourceType ?? ANY,
+  resourceTypeFilter: resourceType ?? ACL_FILTER_ANY,
   resourceNameFilter: resourceName ?? null,
-  patternTypeFilter: patternType ?? ANY,
+  patternTypeFilter: patternType ?? ACL_FILTER_ANY,
   principalFilter: principal ?? null,
   hostFilter: host ?? null,
-  operation: operation ?? ANY,
-  permissionType: permissionType ?? ANY,
+  operation: operation ?? ACL_FILTER_ANY,
+  permissionType: permissionType ?? ACL_FILTER_ANY,
 });
 
 export async function aclsLike(filter: AclFilter, kafka: Pick<Kafka, 'any'>): Promise<readonly Acl[]> {

@@ -1,7 +1,7 @@
 /** Finds out which nodes of a cluster run, and which partitions lack a leader or replicas, as far as Kafka's protocol tells. */
 import { hostAndPort } from '../basics/host-and-port.ts';
 import type { Answer, Kafka } from '../client/kafka.ts';
-import { NO_ACTIVE_CONTROLLER } from '../wire/controller-outage.ts';
+import { NO_ACTIVE_CONTROLLER_MESSAGE } from '../wire/controller-outage.ts';
 import { ErrorCode } from '../wire/generated/errors.ts';
 import { errorCodeOf, Refusal } from '../wire/refusal.ts';
 import { NO_LEADER } from '../wire/special-values.ts';
@@ -126,7 +126,7 @@ async function quorumOf(kafka: Kafka): Promise<Quorum | undefined> {
     if (problem === undefined) return { leaderId: null, voters: [], problem: error.message };
     // Blumfeld names the missing controllers.
     const said = error.error?.errorMessage;
-    return { leaderId: NO_LEADER, voters: [], problem: said?.startsWith(NO_ACTIVE_CONTROLLER) === true ? said : problem };
+    return { leaderId: NO_LEADER, voters: [], problem: said?.startsWith(NO_ACTIVE_CONTROLLER_MESSAGE) === true ? said : problem };
   }
 }
 

@@ -1,8 +1,8 @@
 /** Describes the cluster and its metadata quorum, and runs leader elections. */
 import { ErrorCode } from '../wire/generated/errors.ts';
 import { Refusal } from '../wire/refusal.ts';
-import { coordinatorPartition } from '../wire/java-hash.ts';
-import { CLUSTER_METADATA_TOPIC, OFFSETS_TOPIC, partitionName, TRANSACTION_TOPIC } from '../wire/topic-name.ts';
+import { computeCoordinatorPartition } from '../wire/java-hash.ts';
+import { CLUSTER_METADATA_TOPIC, OFFSETS_TOPIC, formatPartitionName, TRANSACTION_TOPIC } from '../wire/topic-name.ts';
 import type { Kafka } from '../client/kafka.ts';
 import { topicOf } from '../client/metadata.ts';
 import { byTopic, type TopicPartition } from '../client/partition-offsets.ts';
@@ -84,13 +84,13 @@ export async function moveCoordinator({ group, transactionalId }: Coordinated, b
   await kafka.any('findCoordinator', { key, keyType: group === undefined ? 1 : 0 });
   const topic = group === undefined ? TRANSACTION_TOPIC : OFFSETS_TOPIC;
   const { partitions } = await topicOf(kafka, topic);
-  await moveLeader({ topic, partition: coordinatorPartition(key, partitions.length) }, brokerId, kafka);
+  await moveLeader({ topic, partition: computeCoordinatorPartition(key, partitions.length) }, brokerId, kafka);
   return topic;
 }
 
 /** Makes the broker the preferred leader of the partition, and elects it. */
 export async function moveLeader({ topic, partition }: TopicPartition, brokerId: number, kafka: Kafka): Promise<void> {
-  const place = partitionName(topic, partition);
+  const place = formatPartitionName(topic, partition);
   const { topics } = await kafka.any('metadata', { topics: [{ name: topic }], allowAutoTopicCreation: false });
   const found = topics[0]?.partitions.find(({ partitionIndex }) => partitionIndex === partition);
   if (found === undefined) throw new Refusal('missing', `there is no partition ${place}`);

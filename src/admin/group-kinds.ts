@@ -1,7 +1,7 @@
 /**
  * Describes groups of each type in a common form, which the commands, tools, control interface and console use.
  */
-import { assignmentIn, topicsIn } from '../wire/consumer-protocol.ts';
+import { decodeAssignment, decodeSubscribedTopics } from '../wire/consumer-protocol.ts';
 import type { ApiName } from '../wire/generated/apis.ts';
 import { ErrorCode } from '../wire/generated/errors.ts';
 import type { StreamsGroupDescribeResponseTopology } from '../wire/generated/streams-group-describe.ts';
@@ -123,8 +123,8 @@ const KINDS: readonly Kind[] = [
       members: members.map(({ memberId, groupInstanceId, clientId, clientHost, memberMetadata, memberAssignment }) => {
         // Members choose the format of these bytes, so they may be invalid.
         const isConsumer = protocolType === 'consumer';
-        const subscribed = (isConsumer && topicsIn(memberMetadata)) || [];
-        const assignment = (isConsumer && assignmentIn(memberAssignment)?.assignedPartitions) || [];
+        const subscribed = (isConsumer && decodeSubscribedTopics(memberMetadata)) || [];
+        const assignment = (isConsumer && decodeAssignment(memberAssignment)?.assignedPartitions) || [];
         return {
           memberId,
           groupInstanceId,

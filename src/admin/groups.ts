@@ -2,12 +2,12 @@
 import { counted } from '../basics/plural.ts';
 import { ErrorCode } from '../wire/generated/errors.ts';
 import { EARLIEST_TIMESTAMP, LATEST_TIMESTAMP } from '../wire/list-offsets-timestamp.ts';
-import { answeredErrorOf, Refusal } from '../wire/refusal.ts';
+import { getBrokerResponseError, Refusal } from '../wire/refusal.ts';
 import { type Committed, committedOffsets, describedGroups, type Group } from './group-kinds.ts';
 import type { Ask, Kafka } from '../client/kafka.ts';
 import { byPlace, type End, offsetsOfLeaders, placeOf, type TopicPartition } from '../client/partition-offsets.ts';
 import { askEachBroker, missing, refusalFor, refuse } from '../client/refused.ts';
-import { GROUP_KEY } from '../wire/special-values.ts';
+import { GROUP_KEY_TYPE } from '../wire/special-values.ts';
 import { giveWay } from '../world/slices.ts';
 
 export interface ListedGroup {
@@ -77,7 +77,7 @@ export async function groupSummaries(kafka: Kafka, topic?: string) {
     .sort(([a], [b]) => a - b)
     .map(([nodeId, refusal]) => {
       const what = `The groups of broker ${nodeId}`;
-      const error = answeredErrorOf(refusal);
+      const error = getBrokerResponseError(refusal);
       return error === undefined ? `${what}: ${refusal.message}` : refusalFor(what, error).message;
     });
   const { size } = denied;
@@ -143,7 +143,7 @@ export function offsetsOf(
 export async function groupDescription(groupId: string, kafka: Kafka) {
   const group = await findGroup(groupId, kafka);
   if (group === undefined) throw missingGroup(groupId);
-  const { nodeId: coordinator } = await kafka.any('findCoordinator', { key: groupId, keyType: GROUP_KEY });
+  const { nodeId: coordinator } = await kafka.any('findCoordinator', { key: groupId, keyType: GROUP_KEY_TYPE });
   return { ...group, coordinator, offsets: await progressOf(group, kafka) };
 }
 

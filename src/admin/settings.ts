@@ -2,7 +2,7 @@
 import { textOfHtml } from '../basics/html-text.ts';
 import { BROKER_CONFIG_FACTS } from '../config/sources.ts';
 import { TOPIC_CONFIG_FACTS } from '../config/topic-configs.ts';
-import { nameOfId } from '../wire/acl.ts';
+import { findEnumName } from '../wire/acl.ts';
 import { ConfigResourceType, ConfigSource, ConfigType } from '../wire/config-resource.ts';
 import { CLIENT_METRICS_CONFIGS, type ConfigFact, GROUP_CONFIGS } from '../wire/generated/configs.ts';
 import { alterConfigs, describedConfigs } from './configs.ts';
@@ -37,17 +37,17 @@ export async function settingsOf(kind: SettingsKind, name: string, kafka: Kafka)
     return {
       name: config.name,
       value: config.isSensitive ? null : config.value,
-      source: nameOfId(ConfigSource, config.configSource),
+      source: findEnumName(ConfigSource, config.configSource),
       isReadOnly: config.readOnly,
       isSensitive: config.isSensitive,
-      type: nameOfId(ConfigType, config.configType),
+      type: findEnumName(ConfigType, config.configType),
       defaultValue: config.isSensitive ? null : (fact?.default ?? null),
       validValues: fact?.valid,
       documentation: textOfHtml(config.documentation ?? ''),
       synonyms: config.synonyms.map((one) => ({
         name: one.name,
         value: config.isSensitive ? null : one.value,
-        source: nameOfId(ConfigSource, one.source),
+        source: findEnumName(ConfigSource, one.source),
       })),
     };
   });

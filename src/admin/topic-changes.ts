@@ -5,7 +5,7 @@ import { describedConfigs } from './configs.ts';
 import type { Kafka } from '../client/kafka.ts';
 import { missingPartition, topicOf } from '../client/metadata.ts';
 import { refuse } from '../client/refused.ts';
-import { partitionName } from '../wire/topic-name.ts';
+import { formatPartitionName } from '../wire/topic-name.ts';
 
 const TIMEOUT_MS = 30_000;
 const DEFAULT = -1;
@@ -133,7 +133,7 @@ export async function deleteRecords(name: string, offsets: readonly RecordsBefor
     const { topics } = await kafka.broker(leader, 'deleteRecords', request, { awaitsLeader: true });
     return topics.flatMap((topic) =>
       topic.partitions.map(({ partitionIndex: partition, errorCode, lowWatermark }) => {
-        refuse(`records of ${partitionName(name, partition)}`, 'were not deleted', errorCode);
+        refuse(`records of ${formatPartitionName(name, partition)}`, 'were not deleted', errorCode);
         return { partition, startOffset: Number(lowWatermark) };
       }),
     );

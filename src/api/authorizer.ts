@@ -1,5 +1,5 @@
 /** The interface of the authorizer, which allows or denies operations. */
-import type { AclOperation, Denial, Occasion, ResourceType } from '../wire/acl.ts';
+import type { AclOperation, AuthorizationDenial, AuthorizationLogContext, ResourceType } from '../wire/acl.ts';
 import type { Requester } from '../wire/requester.ts';
 
 export interface Authorizer {
@@ -11,10 +11,15 @@ export interface Authorizer {
     operation: AclOperation,
     resourceType: ResourceType,
     names: readonly string[],
-    auditInfo?: Occasion,
+    auditInfo?: AuthorizationLogContext,
   ): ReadonlySet<string>;
   /** Whether the requester may perform the operation on at least one resource of the type (KIP-679). */
-  allowsAny(requester: Requester, operation: AclOperation, resourceType: ResourceType, auditInfo?: Occasion): boolean;
+  allowsAny(
+    requester: Requester,
+    operation: AclOperation,
+    resourceType: ResourceType,
+    auditInfo?: AuthorizationLogContext,
+  ): boolean;
   /** Sets the listener for denials, except those of filters and questions. */
-  onDenial?(listener: (denial: Denial) => void): void;
+  onDenial?(listener: (denial: AuthorizationDenial) => void): void;
 }

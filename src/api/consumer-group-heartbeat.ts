@@ -8,7 +8,7 @@ import { AclOperation, ResourceType } from '../wire/acl.ts';
 import { ErrorCode } from '../wire/generated/errors.ts';
 import type { RequestContext, Handler, Request, Response } from './context.ts';
 import { toGroupClientInfo } from './shared/group-client.ts';
-import { JOINING, LEAVING, LEAVING_FOR_NOW } from '../wire/special-values.ts';
+import { JOIN_GROUP_MEMBER_EPOCH, LEAVE_GROUP_MEMBER_EPOCH, LEAVE_GROUP_STATIC_MEMBER_EPOCH } from '../wire/special-values.ts';
 
 const MEMBER_ID_FROM_VERSION = 1;
 
@@ -36,20 +36,21 @@ export const consumerGroupHeartbeat: Handler<'consumerGroupHeartbeat'> = (reques
 
 function findRequestProblem(request: Request<'consumerGroupHeartbeat'>, apiVersion: number): string | undefined {
   const { memberEpoch, instanceId, topicPartitions } = request;
-  const needsMemberId = apiVersion >= MEMBER_ID_FROM_VERSION || memberEpoch > JOINING || memberEpoch === LEAVING;
+  const needsMemberId =
+    apiVersion >= MEMBER_ID_FROM_VERSION || memberEpoch > JOIN_GROUP_MEMBER_EPOCH || memberEpoch === LEAVE_GROUP_MEMBER_EPOCH;
   if (needsMemberId && isBlank(request.memberId)) return "MemberId can't be empty.";
   if (isBlank(request.groupId)) return "GroupId can't be empty.";
   if (isBlank(instanceId)) return "InstanceId can't be empty.";
   if (isBlank(request.rackId)) return "RackId can't be empty.";
-  if (memberEpoch === JOINING) {
+  if (memberEpoch === JOIN_GROUP_MEMBER_EPOCH) {
     if (request.rebalanceTimeoutMs === -1) return 'RebalanceTimeoutMs must be provided in first request.';
     if (topicPartitions === null || topicPartitions.length > 0) return 'TopicPartitions must be empty when (re-)joining.';
     if (request.subscribedTopicNames === null && request.subscribedTopicRegex === null) {
       return 'Either SubscribedTopicNames or SubscribedTopicRegex must be non-null when (re-)joining.';
     }
   }
-  if (memberEpoch === LEAVING_FOR_NOW && instanceId === null) return "InstanceId can't be null.";
-  return memberEpoch < LEAVING_FOR_NOW ? 'MemberEpoch is invalid.' : undefined;
+  if (memberEpoch === LEAVE_GROUP_STATIC_MEMBER_EPOCH && instanceId === null) return "InstanceId can't be null.";
+  return memberEpoch < LEAVE_GROUP_STATIC_MEMBER_EPOCH ? 'MemberEpoch is invalid.' : undefined;
 }
 
 /** A regular expression matches only topics that the member may describe. Undefined if it may describe all. */
@@ -58,6 +59,6 @@ function createDescribableTopicsFilter({
   requester,
 }: RequestContext): ((topics: readonly string[]) => ReadonlySet<string>) | undefined {
   if (authorizer === undefined || authorizer.allowsAll) return undefined;
-  const auditInfo = { request: 'ConsumerGroupHeartbeat', kind: 'filter' } as const;
+  const auditInfo = { apiName: 'ConsumerGroupHeartbeat', kind: 'filter' } as const;
   return (topics) => authorizer.filterAllowed(requester, AclOperation.DESCRIBE, ResourceType.TOPIC, topics, auditInfo);
 }

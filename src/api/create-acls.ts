@@ -6,7 +6,7 @@
  * request fails.
  */
 import { ErrorCode } from '../wire/generated/errors.ts';
-import { ANY, PatternType } from '../wire/acl.ts';
+import { ACL_FILTER_ANY, PatternType } from '../wire/acl.ts';
 import { NO_AUTHORIZER_MESSAGE, assertNoUnknownAclValues } from './shared/acl-elements.ts';
 import type { Handler } from './context.ts';
 
@@ -26,7 +26,8 @@ export const createAcls: Handler<'createAcls'> = (request, context) => {
   if (context.authorizer === undefined) return failAllCreations(ErrorCode.SECURITY_DISABLED, NO_AUTHORIZER_MESSAGE);
   const hasFilterOnlyValue = creations.some(({ resourceType, resourcePatternType, permissionType, operation }) => {
     return (
-      resourcePatternType === PatternType.MATCH || [resourceType, resourcePatternType, permissionType, operation].includes(ANY)
+      resourcePatternType === PatternType.MATCH ||
+      [resourceType, resourcePatternType, permissionType, operation].includes(ACL_FILTER_ANY)
     );
   });
   if (hasFilterOnlyValue) return failAllCreations(ErrorCode.UNKNOWN_SERVER_ERROR, null);

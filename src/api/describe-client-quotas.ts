@@ -6,7 +6,7 @@
  * - If the filter is invalid, the whole request fails and `entries` is null.
  */
 import { ErrorCode } from '../wire/generated/errors.ts';
-import { inOrderOfEntities, inOrderOfKeys } from '../wire/quota-entity-order.ts';
+import { sortQuotaEntitiesLikeKafka, sortQuotaKeysLikeKafka } from '../wire/quota-entity-order.ts';
 import type { RequestContext, Handler, Request, Response } from './context.ts';
 
 type FilterComponent = Request<'describeClientQuotas'>['components'][number];
@@ -67,12 +67,12 @@ function findMatchingEntries(
   image: RequestContext['image'],
 ): QuotaEntry[] {
   const entries: QuotaEntry[] = [];
-  for (const { entity, values } of inOrderOfEntities([...image.clientQuotas.values()])) {
+  for (const { entity, values } of sortQuotaEntitiesLikeKafka([...image.clientQuotas.values()])) {
     if (isStrict && entity.length !== components.length) continue;
     if (!components.every((component) => matchesEntity(component, entity))) continue;
-    const orderedValues = inOrderOfKeys([...values], ([key]) => key);
+    const orderedValues = sortQuotaKeysLikeKafka([...values], ([key]) => key);
     entries.push({
-      entity: [...inOrderOfKeys(entity, ({ entityType }) => entityType)],
+      entity: [...sortQuotaKeysLikeKafka(entity, ({ entityType }) => entityType)],
       values: orderedValues.map(([key, value]) => ({ key, value })),
     });
   }

@@ -5,9 +5,9 @@
  */
 import type { DelegationTokenRecord } from '../wire/generated/records/delegation-token-record.ts';
 import { ErrorCode } from '../wire/generated/errors.ts';
-import { javaHashMapOrder } from '../wire/java-hash.ts';
-import { principalOfText, textOfPrincipal } from '../wire/principal.ts';
-import { tokenHmac, tokenSecretOf } from '../wire/token-hmac.ts';
+import { sortLikeJavaHashMap } from '../wire/java-hash.ts';
+import { parsePrincipal, formatPrincipal } from '../wire/principal.ts';
+import { computeTokenHmac, getTokenSecretKey } from '../wire/token-hmac.ts';
 import type { Handler } from './context.ts';
 import { canRequestTokens, canDescribeToken } from './shared/token-access.ts';
 
@@ -17,10 +17,10 @@ export const describeDelegationToken: Handler<'describeDelegationToken'> = ({ ow
   const { apiVersion, requester, configs, image } = context;
   const buildEmptyResponse = (errorCode: ErrorCode) => ({ errorCode, tokens: [], throttleTimeMs: 0 });
   if (!canRequestTokens(requester)) return buildEmptyResponse(ErrorCode.DELEGATION_TOKEN_REQUEST_NOT_ALLOWED);
-  const secret = tokenSecretOf(configs);
+  const secret = getTokenSecretKey(configs);
   if (secret === undefined) return buildEmptyResponse(ErrorCode.DELEGATION_TOKEN_AUTH_DISABLED);
-  const requestedOwners = owners?.map(({ principalType: type, principalName: name }) => textOfPrincipal({ type, name }));
-  const requesterPrincipal = textOfPrincipal(requester.principal);
+  const requestedOwners = owners?.map(({ principalType: type, principalName: name }) => formatPrincipal({ type, name }));
+  const requesterPrincipal = formatPrincipal(requester.principal);
   const isVisible = (token: DelegationTokenRecord): boolean => {
     if (requestedOwners !== undefined && !requestedOwners.some((principal) => involvesPrincipal(token, principal))) return false;
     return involvesPrincipal(token, requesterPrincipal) || canDescribeToken(context, token.tokenId, token.owner);
@@ -28,7 +28,7 @@ export const describeDelegationToken: Handler<'describeDelegationToken'> = ({ ow
   const tokens = [...image.delegationTokens.values()].filter(isVisible);
   return {
     ...buildEmptyResponse(ErrorCode.NONE),
-    tokens: javaHashMapOrder(tokens, ({ tokenId }) => tokenId).map((token) => describeToken(token, secret, apiVersion)),
+    tokens: sortLikeJavaHashMap(tokens, ({ tokenId }) => tokenId).map((token) => describeToken(token, secret, apiVersion)),
   };
 };
 
@@ -44,13 +44,13 @@ function describeToken(token: DelegationTokenRecord, secret: string, apiVersion:
     expiryTimestamp: token.expirationTimestamp,
     maxTimestamp,
     tokenId,
-    hmac: tokenHmac(token, secret),
+    hmac: computeTokenHmac(token, secret),
     renewers: token.renewers.map(toPrincipalFields),
   };
 }
 
 function toPrincipalFields(principalText: string) {
-  const { type, name } = principalOfText(principalText) ?? { type: '', name: principalText };
+  const { type, name } = parsePrincipal(principalText) ?? { type: '', name: principalText };
   return { principalType: type, principalName: name };
 }
 

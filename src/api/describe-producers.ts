@@ -1,9 +1,9 @@
 /** DescribeProducers, version 0 (KIP-664): returns the active producers of a partition. */
 import { mapped } from '../basics/stepwise.ts';
-import { topicNameError } from '../wire/topic-name.ts';
+import { findTopicNameError } from '../wire/topic-name.ts';
 import { ErrorCode } from '../wire/generated/errors.ts';
 import { RESPONSE_TEXTS } from '../wire/generated/response-texts.ts';
-import { writableInt64 } from '../wire/int64.ts';
+import { toWritableInt64 } from '../wire/int64.ts';
 import type { RequestContext, Response } from './context.ts';
 import { findHostedPartitionOrError } from './shared/hosted-partition.ts';
 import { createTimeSlicedHandler } from './shared/sliced.ts';
@@ -11,7 +11,7 @@ import { createTimeSlicedHandler } from './shared/sliced.ts';
 export const describeProducers = createTimeSlicedHandler<'describeProducers'>(function* (request, context) {
   const topics = [];
   for (const { name, partitionIndexes } of request.topics) {
-    const nameError = topicNameError(name);
+    const nameError = findTopicNameError(name);
     const partitions = yield* mapped(partitionIndexes, (index) =>
       nameError === null
         ? describePartitionProducers(name, index, context)
@@ -36,7 +36,7 @@ function describePartitionProducers(
     producerId: entry.producerId,
     producerEpoch: entry.producerEpoch,
     lastSequence: entry.lastSequence,
-    lastTimestamp: writableInt64(entry.lastTimestamp),
+    lastTimestamp: toWritableInt64(entry.lastTimestamp),
     coordinatorEpoch: entry.coordinatorEpoch,
     currentTxnStartOffset: entry.currentTxnFirstOffset,
   }));

@@ -8,7 +8,7 @@
  */
 import type { TopicImage } from '../machine/metadata/topic-image.ts';
 import { ErrorCode } from '../wire/generated/errors.ts';
-import { INTERNAL_TOPICS, topicNameError } from '../wire/topic-name.ts';
+import { INTERNAL_TOPICS, findTopicNameError } from '../wire/topic-name.ts';
 import { ALL_TOPIC_OPERATIONS } from './shared/authorized-operations.ts';
 import type { RequestContext, Handler, Request, Response } from './context.ts';
 import { BrokerView } from './shared/partition-view.ts';
@@ -92,7 +92,7 @@ function buildTopicResponse(topic: TopicImage, partitions: readonly PartitionRes
 }
 
 function buildUnknownTopicResponse(name: string): TopicResponse {
-  const errorCode = topicNameError(name) === null ? ErrorCode.UNKNOWN_TOPIC_OR_PARTITION : ErrorCode.INVALID_TOPIC_EXCEPTION;
+  const errorCode = findTopicNameError(name) === null ? ErrorCode.UNKNOWN_TOPIC_OR_PARTITION : ErrorCode.INVALID_TOPIC_EXCEPTION;
   return {
     errorCode,
     name,

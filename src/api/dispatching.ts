@@ -1,5 +1,5 @@
 /** Types that the code between connections and handlers uses to dispatch requests. */
-import type { RequestHead } from '../wire/header.ts';
+import type { ParsedRequestHeader } from '../wire/header.ts';
 import type { Requester } from '../wire/requester.ts';
 import type { Chunk } from '../world/files.ts';
 import type { ConnectionInfo } from './context.ts';
@@ -8,7 +8,7 @@ import type { ConnectionInfo } from './context.ts';
 export type ResponseChunks = readonly Chunk[] | undefined;
 /** `isDuringShutdown`: the request arrived during shutdown. */
 export type Dispatch = (
-  head: RequestHead,
+  head: ParsedRequestHeader,
   connection: MutableConnection,
   isDuringShutdown?: boolean,
 ) => ResponseChunks | Promise<ResponseChunks>;

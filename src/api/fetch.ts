@@ -69,7 +69,7 @@ function startFetch(request: Request<'fetch'>, context: RequestContext): FetchHa
   const replicaId = context.apiVersion >= REPLICA_STATE_FROM_VERSION ? request.replicaState.replicaId : request.replicaId;
   const isFollower = replicaId >= 0;
   if (isFollower) context.quotaCharge?.exempt();
-  const quotaCharge = isFollower || context.requester.isNode === true ? undefined : context.quotaCharge;
+  const quotaCharge = isFollower || context.requester.isInternalRequest === true ? undefined : context.quotaCharge;
   const session = openSession(request, isFollower, context);
   const fetchState: FetchState = { request, context, session, replicaId, isFollower, quotaCharge, errorResults: [] };
   return (

@@ -8,7 +8,7 @@
 import { ErrorCode } from '../wire/generated/errors.ts';
 import type { RequestContext, Handler } from './context.ts';
 import { getDefaultErrorMessage } from './shared/error-text.ts';
-import { GROUP_KEY, SHARE_KEY, TRANSACTION_KEY } from '../wire/special-values.ts';
+import { GROUP_KEY_TYPE, SHARE_KEY_TYPE, TRANSACTION_KEY_TYPE } from '../wire/special-values.ts';
 
 const BATCHED_FROM_VERSION = 4;
 const SHARE_FROM_VERSION = 6;
@@ -40,16 +40,16 @@ export const findCoordinator: Handler<'findCoordinator'> = async (request, conte
 };
 
 function isKnownKeyType(keyType: number): boolean {
-  return keyType === GROUP_KEY || keyType === TRANSACTION_KEY || keyType === SHARE_KEY;
+  return keyType === GROUP_KEY_TYPE || keyType === TRANSACTION_KEY_TYPE || keyType === SHARE_KEY_TYPE;
 }
 
 async function findCoordinatorForKey(keyType: number, key: string, context: RequestContext): Promise<CoordinatorResult> {
   switch (keyType) {
-    case GROUP_KEY:
+    case GROUP_KEY_TYPE:
       return resolveCoordinator(context.groups.topic, key, context);
-    case TRANSACTION_KEY:
+    case TRANSACTION_KEY_TYPE:
       return resolveCoordinator(context.transactions.topic, key, context);
-    case SHARE_KEY: {
+    case SHARE_KEY_TYPE: {
       const isValid = context.apiVersion >= SHARE_FROM_VERSION && isShareKey(key);
       if (!isValid) return { errorCode: ErrorCode.INVALID_REQUEST, ...NO_NODE };
       return resolveCoordinator((await context.loadShareCoordinator()).topic, key, context);

@@ -21,13 +21,13 @@ import {
   LATEST_TIMESTAMP,
   MAX_TIMESTAMP,
 } from '../wire/list-offsets-timestamp.ts';
-import { writableInt64 } from '../wire/int64.ts';
+import { toWritableInt64 } from '../wire/int64.ts';
 import { inLanes } from '../world/slices.ts';
 import type { RequestContext, OffsetLookupResult, ReadBound, Request, Response } from './context.ts';
 import { findHostedPartitionOrError } from './shared/hosted-partition.ts';
 import { mergeDuplicateTopics } from './shared/merged-topics.ts';
 import { createTimeSlicedHandler } from './shared/sliced.ts';
-import { CONSUMER, DEBUGGING_CONSUMER, READ_COMMITTED } from '../wire/special-values.ts';
+import { CONSUMER_REPLICA_ID, DEBUGGING_REPLICA_ID, READ_COMMITTED } from '../wire/special-values.ts';
 
 type ListOffsetsPartitionRequest = Request<'listOffsets'>['topics'][number]['partitions'][number];
 type ListOffsetsPartitionResponse = Response<'listOffsets'>['topics'][number]['partitions'][number];
@@ -83,7 +83,7 @@ function listPartitionOffset(
   const partition = findHostedPartitionOrError(topic, partitionRequest.partitionIndex, context);
   if (typeof partition === 'number') return buildPartitionError(partitionRequest, partition);
   const error =
-    request.replicaId === DEBUGGING_CONSUMER
+    request.replicaId === DEBUGGING_REPLICA_ID
       ? partition.checkLeaderEpoch(partitionRequest.currentLeaderEpoch)
       : partition.checkLeader(partitionRequest.currentLeaderEpoch);
   if (error !== ErrorCode.NONE) return buildPartitionError(partitionRequest, error);
@@ -94,7 +94,7 @@ function listPartitionOffset(
 }
 
 function getReadBound(request: Request<'listOffsets'>): ReadBound {
-  if (request.replicaId !== CONSUMER) return 'logEnd';
+  if (request.replicaId !== CONSUMER_REPLICA_ID) return 'logEnd';
   return request.isolationLevel === READ_COMMITTED ? 'lastStable' : 'highWatermark';
 }
 
@@ -109,7 +109,7 @@ function buildPartitionResponse(
   }
   const { leaderEpoch, offset } = lookupResult;
   // A timestamp beyond 2^53 comes from a damaged log or from another broker.
-  const timestamp = writableInt64(lookupResult.timestamp);
+  const timestamp = toWritableInt64(lookupResult.timestamp);
   const partitionResponse = { partitionIndex: partitionRequest.partitionIndex, errorCode: ErrorCode.NONE, timestamp, offset };
   return context.apiVersion >= 4 ? { ...partitionResponse, leaderEpoch } : partitionResponse;
 }

@@ -5,7 +5,7 @@
  * the whole id (KIP-1152, version 2).
  */
 import { ErrorCode } from '../wire/generated/errors.ts';
-import { re2Pattern } from '../wire/re2-pattern.ts';
+import { compileRe2Pattern } from '../wire/re2-pattern.ts';
 import type { Handler, Response } from './context.ts';
 
 const MATCH_ALL_PATTERN = { matches: (): boolean => true };
@@ -23,7 +23,7 @@ const KNOWN_TRANSACTION_STATES: ReadonlySet<string> = new Set([
 
 export const listTransactions: Handler<'listTransactions'> = async (request, { transactions }) => {
   const patternText = request.transactionalIdPattern ?? '';
-  const pattern = patternText === '' ? MATCH_ALL_PATTERN : re2Pattern(patternText);
+  const pattern = patternText === '' ? MATCH_ALL_PATTERN : compileRe2Pattern(patternText);
   if (pattern === undefined) return buildListErrorResponse(ErrorCode.INVALID_REGULAR_EXPRESSION);
   const states = new Set(request.stateFilters);
   const { error, transactions: matchingTransactions } = await transactions.list({

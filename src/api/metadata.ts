@@ -14,7 +14,7 @@
 import { mapped, type Stepwise } from '../basics/stepwise.ts';
 import type { TopicImage } from '../machine/metadata/topic-image.ts';
 import { ErrorCode } from '../wire/generated/errors.ts';
-import { INTERNAL_TOPICS, topicNameError } from '../wire/topic-name.ts';
+import { INTERNAL_TOPICS, findTopicNameError } from '../wire/topic-name.ts';
 import { ZERO_UUID } from '../wire/uuid.ts';
 import { ALL_CLUSTER_OPERATIONS, AUTHORIZED_OPERATIONS_OMITTED, ALL_TOPIC_OPERATIONS } from './shared/authorized-operations.ts';
 import { createTopicsInBackground } from './shared/auto-topic-creation.ts';
@@ -116,7 +116,7 @@ function* describeRequestedTopics(
     missingNames.push(name);
     return buildUnknownNameMetadata(name, missingTopicError, getTopicAuthorizedOperations(request));
   });
-  const creatableNames = shouldAutoCreate ? missingNames.filter((name) => topicNameError(name) === null) : [];
+  const creatableNames = shouldAutoCreate ? missingNames.filter((name) => findTopicNameError(name) === null) : [];
   if (creatableNames.length > 0) createTopicsInBackground(creatableNames, context);
   return topicResults;
 }
@@ -126,7 +126,7 @@ function buildUnknownIdMetadata(topicId: string): TopicMetadata {
 }
 
 function buildUnknownNameMetadata(name: string, missingTopicError: ErrorCode, authorizedOperations: number): TopicMetadata {
-  const errorCode = topicNameError(name) === null ? missingTopicError : ErrorCode.INVALID_TOPIC_EXCEPTION;
+  const errorCode = findTopicNameError(name) === null ? missingTopicError : ErrorCode.INVALID_TOPIC_EXCEPTION;
   return {
     errorCode,
     name,

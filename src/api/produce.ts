@@ -15,8 +15,8 @@
  */
 import { ErrorCode } from '../wire/generated/errors.ts';
 import { checkProducedRecords, isIdempotent } from '../wire/produced-records.ts';
-import { ALL_REPLICAS } from '../wire/special-values.ts';
-import { partitionName } from '../wire/topic-name.ts';
+import { ACKS_ALL } from '../wire/special-values.ts';
+import { formatPartitionName } from '../wire/topic-name.ts';
 import type { RequestContext, Handler, Partition, ProducerIdentity, Reply, Request, Verified } from './context.ts';
 import { LeaderHints } from './shared/leader-hints.ts';
 import { mergeDuplicateTopics } from './shared/merged-topics.ts';
@@ -132,7 +132,7 @@ function validateRecordSets(produceState: ProduceState): void {
       const rejection = checkProducedRecords(data.records, context.apiVersion);
       if (rejection !== undefined) {
         const isMalformed = rejection.error === ErrorCode.UNKNOWN_SERVER_ERROR;
-        if (rejection.ofWholeRequest && (!isMalformed || partitionExists(topic, data.index, context))) {
+        if (rejection.failsWholeRequest && (!isMalformed || partitionExists(topic, data.index, context))) {
           if (isMalformed) logMalformedRecords(topic, data.index, rejection.reason, context);
           return failWholeRequest(produceState, rejection.error, rejection.message);
         }
@@ -196,11 +196,11 @@ function appendBatch(batch: PartitionBatch, produceState: ProduceState): AppendA
     return toCompletedAttempt(buildProduceError(index, rejection ?? ErrorCode.INVALID_RECORD));
   if (verification !== undefined && verification.error !== ErrorCode.NONE)
     return toCompletedAttempt(buildVerificationError(index, verification.error, getVerificationSupport(context.apiVersion)));
-  if (acks !== ALL_REPLICAS && acks !== 0 && acks !== 1)
+  if (acks !== ACKS_ALL && acks !== 0 && acks !== 1)
     return toCompletedAttempt(buildProduceError(index, ErrorCode.INVALID_REQUIRED_ACKS));
   if (partition.isInternal && context.clientId !== ADMIN_CLIENT_ID)
     return toCompletedAttempt(buildProduceError(index, ErrorCode.INVALID_TOPIC_EXCEPTION));
-  if (context.olderRelease !== undefined && acks === ALL_REPLICAS && lacksReplicas(partition, context))
+  if (context.olderRelease !== undefined && acks === ACKS_ALL && lacksReplicas(partition, context))
     return toCompletedAttempt(buildProduceError(index, ErrorCode.NOT_ENOUGH_REPLICAS));
 
   // The partition checks the leadership and the ISR. Its log validates the records, assigns the offsets and queues the write.
@@ -243,7 +243,7 @@ function trackAcknowledgement(
   partitionResponse: ProducePartitionResponse,
   produceState: ProduceState,
 ): void {
-  const needsAllReplicas = produceState.request.acks === ALL_REPLICAS;
+  const needsAllReplicas = produceState.request.acks === ACKS_ALL;
   partitionResponse.errorCode = ErrorCode.REQUEST_TIMED_OUT;
   produceState.pendingBatchCount++;
   produceState.waitsForReplicas ||= needsAllReplicas && partition.isr.length > 1;
@@ -318,7 +318,7 @@ function getMissingPartitionError(topic: Topic, index: number, context: RequestC
 /** The response has no message, so the broker logs why it refused the batch. */
 function logMalformedRecords(topic: Topic, index: number, reason: string | undefined, context: RequestContext): void {
   logWarning(
-    `refused records of client ${context.clientId} for ${partitionName(resolveTopicName(topic, context), index)}: ${reason}`,
+    `refused records of client ${context.clientId} for ${formatPartitionName(resolveTopicName(topic, context), index)}: ${reason}`,
     context,
   );
 }

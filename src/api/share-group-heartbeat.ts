@@ -3,7 +3,7 @@ import { ErrorCode } from '../wire/generated/errors.ts';
 import type { Handler, Request } from './context.ts';
 import { buildErrorResponse } from './refusals/table.ts';
 import { toGroupClientInfo } from './shared/group-client.ts';
-import { JOINING, LEAVING } from '../wire/special-values.ts';
+import { JOIN_GROUP_MEMBER_EPOCH, LEAVE_GROUP_MEMBER_EPOCH } from '../wire/special-values.ts';
 
 /** The length of a UUID in text form. */
 const MAX_MEMBER_ID_LENGTH = 36;
@@ -25,9 +25,9 @@ function findRequestProblem({ memberId, groupId, rackId, memberEpoch, subscribed
   if (memberId.trim() === '') return "MemberId can't be empty.";
   if (groupId.trim() === '') return "GroupId can't be empty.";
   if (rackId?.trim() === '') return "RackId can't be empty.";
-  if (memberEpoch === JOINING) {
+  if (memberEpoch === JOIN_GROUP_MEMBER_EPOCH) {
     const hasSubscription = subscribedTopicNames !== null && subscribedTopicNames.length > 0;
     return hasSubscription ? undefined : 'SubscribedTopicNames must be set in first request.';
   }
-  return memberEpoch < LEAVING ? 'MemberEpoch is invalid.' : undefined;
+  return memberEpoch < LEAVE_GROUP_MEMBER_EPOCH ? 'MemberEpoch is invalid.' : undefined;
 }

@@ -4,12 +4,12 @@
  */
 import { isBlank } from '../basics/blank.ts';
 import { ErrorCode } from '../wire/generated/errors.ts';
-import { INTERNAL_TOPICS, topicNameError } from '../wire/topic-name.ts';
+import { INTERNAL_TOPICS, findTopicNameError } from '../wire/topic-name.ts';
 import type { RequestContext, Handler, Request, Response } from './context.ts';
 import { buildErrorResponse } from './refusals/table.ts';
 import { toGroupClientInfo } from './shared/group-client.ts';
 import { startInternalTopicCreation } from './streams-internal-topics.ts';
-import { JOINING, LEAVING_FOR_NOW } from '../wire/special-values.ts';
+import { JOIN_GROUP_MEMBER_EPOCH, LEAVE_GROUP_STATIC_MEMBER_EPOCH } from '../wire/special-values.ts';
 
 type HeartbeatRequest = Request<'streamsGroupHeartbeat'>;
 type HeartbeatResponse = Response<'streamsGroupHeartbeat'>;
@@ -59,7 +59,7 @@ export function findTopologyTopicsProblem(request: HeartbeatRequest): Validation
       `Use of Kafka internal topics ${prohibitedTopics.join(',')} in a Kafka Streams topology is prohibited.`,
     );
   }
-  const invalidNames = topics.filter((name) => topicNameError(name) !== null);
+  const invalidNames = topics.filter((name) => findTopicNameError(name) !== null);
   return invalidNames.length > 0
     ? toInvalidTopologyProblem(`Topic names ${invalidNames.join(',')} are not valid topic names.`)
     : undefined;
@@ -74,9 +74,10 @@ function findRequestProblem(request: HeartbeatRequest): ValidationProblem | unde
   if (isBlank(request.groupId)) return toInvalidRequestProblem("GroupId can't be empty.");
   if (isBlank(request.instanceId)) return toInvalidRequestProblem("InstanceId can't be empty.");
   if (isBlank(request.rackId)) return toInvalidRequestProblem("RackId can't be empty.");
-  if (memberEpoch === JOINING) return findJoinProblem(request);
-  if (memberEpoch === LEAVING_FOR_NOW && request.instanceId === null) return toInvalidRequestProblem("InstanceId can't be null.");
-  if (memberEpoch < LEAVING_FOR_NOW) {
+  if (memberEpoch === JOIN_GROUP_MEMBER_EPOCH) return findJoinProblem(request);
+  if (memberEpoch === LEAVE_GROUP_STATIC_MEMBER_EPOCH && request.instanceId === null)
+    return toInvalidRequestProblem("InstanceId can't be null.");
+  if (memberEpoch < LEAVE_GROUP_STATIC_MEMBER_EPOCH) {
     return toInvalidRequestProblem(`MemberEpoch is ${memberEpoch}, but must be greater than or equal to -2.`);
   }
   const tasks = [request.activeTasks, request.standbyTasks, request.warmupTasks];

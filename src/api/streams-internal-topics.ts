@@ -2,7 +2,7 @@
 import { firstNames } from '../basics/shortened.ts';
 import { messageOf } from '../basics/thrown.ts';
 import type { InternalTopic } from '../machine/group/streams-input.ts';
-import { AclOperation, CLUSTER_NAME, ResourceType } from '../wire/acl.ts';
+import { AclOperation, CLUSTER_RESOURCE_NAME, ResourceType } from '../wire/acl.ts';
 import { ErrorCode } from '../wire/generated/errors.ts';
 import type { RequestContext, Response } from './context.ts';
 import { getDefaultErrorMessage } from './shared/error-text.ts';
@@ -35,9 +35,9 @@ export function startInternalTopicCreation(
 
 function findDeniedTopics(topics: readonly InternalTopic[], { authorizer, requester }: RequestContext): readonly string[] {
   if (authorizer === undefined || authorizer.allowsAll) return [];
-  const auditInfo = { request: 'StreamsGroupHeartbeat', kind: 'filter' } as const;
+  const auditInfo = { apiName: 'StreamsGroupHeartbeat', kind: 'filter' } as const;
   const { CREATE } = AclOperation;
-  if (authorizer.filterAllowed(requester, CREATE, ResourceType.CLUSTER, [CLUSTER_NAME], auditInfo).size > 0) return [];
+  if (authorizer.filterAllowed(requester, CREATE, ResourceType.CLUSTER, [CLUSTER_RESOURCE_NAME], auditInfo).size > 0) return [];
   const names = topics.map(({ name }) => name);
   const allowedNames = authorizer.filterAllowed(requester, CREATE, ResourceType.TOPIC, names, { ...auditInfo, kind: 'unlogged' });
   return names.filter((name) => !allowedNames.has(name));

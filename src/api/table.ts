@@ -1,7 +1,7 @@
 /** The handler of each API, or null if the API is not served. ApiVersions and the dispatch use this table. */
 import type { ApiName } from '../wire/generated/apis.ts';
 import { SERVER_APIS } from '../wire/generated/server-apis.ts';
-import { servedApi, type ServedApis } from '../wire/header.ts';
+import { getServedApi, type ServedApis } from '../wire/header.ts';
 import type { RequestContext, HandlerTable } from './context.ts';
 import { addOffsetsToTxn } from './add-offsets-to-txn.ts';
 import { addPartitionsToTxn } from './add-partitions-to-txn.ts';
@@ -181,7 +181,7 @@ export function listAdvertisedApis(
 ): ReturnType<RequestContext['advertisedApis']> {
   return (Object.keys(handlers) as ApiName[])
     .filter((name) => handlers[name] !== null)
-    .map((name) => (servedApisByKey?.get(SERVER_APIS[name].key) ?? servedApi(SERVER_APIS[name].key))?.advertised)
+    .map((name) => (servedApisByKey?.get(SERVER_APIS[name].key) ?? getServedApi(SERVER_APIS[name].key))?.advertised)
     .filter((range) => range !== undefined)
     .map(({ key, minVersion, maxVersion }) => ({ apiKey: key, minVersion, maxVersion }))
     .sort((a, b) => a.apiKey - b.apiKey);

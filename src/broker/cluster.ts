@@ -12,7 +12,7 @@ import type { ClusterOptions } from './clusters/cluster-options.ts';
 import type { ClusterForkOptions } from './laboratory/fork.ts';
 import type { RunningCluster } from './clusters/cluster-start.ts';
 import { NO_LEADER } from '../wire/special-values.ts';
-import { partitionName } from '../wire/topic-name.ts';
+import { formatPartitionName } from '../wire/topic-name.ts';
 import { TestKafka } from './test-kafka.ts';
 
 export type { ClusterBroker } from './clusters/cluster-broker.ts';
@@ -91,7 +91,7 @@ export class Cluster extends TestKafka {
   partition(topic: string, partition: number): PartitionState {
     checkArguments('partition', topic, partition);
     const found = this.#running.services.image.partition(topic, partition);
-    if (found === undefined) throw new Error(`there is no partition ${partitionName(topic, partition)}`);
+    if (found === undefined) throw new Error(`there is no partition ${formatPartitionName(topic, partition)}`);
     const { leader, replicas, isr } = found;
     return { leader: leader === NO_LEADER ? undefined : leader, replicas: [...replicas], isr: [...isr] };
   }

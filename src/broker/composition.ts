@@ -47,7 +47,7 @@ import { openStorage, type Storage } from './storage/storage.ts';
 import { createTopics, internalTopics, topicsOfOneBroker } from './topics.ts';
 import { SlowStop } from './slow-stop.ts';
 import { undoAll, type Undo } from './undo.ts';
-import { partitionName } from '../wire/topic-name.ts';
+import { formatPartitionName } from '../wire/topic-name.ts';
 import type { ProfileStart, ProfileState } from './like/profile-start.ts';
 
 export interface CompositionOptions extends StorageOptions, Pick<ListenersOptions, 'graceClock'> {
@@ -359,7 +359,7 @@ function coordinatorsOver(
       // epoch is checked first, so its error may have the same cause. Otherwise it means that the transaction cannot end.
       const level = error === ErrorCode.TRANSACTION_COORDINATOR_FENCED ? 'info' : 'warn';
       markers[level](
-        `${partitionName(topic, index)} refuses the transaction marker of ${transactionalId}: ${ERROR_NAMES.get(error) ?? error}`,
+        `${formatPartitionName(topic, index)} refuses the transaction marker of ${transactionalId}: ${ERROR_NAMES.get(error) ?? error}`,
       );
     },
     onStep: onTransactionStep,

@@ -78,11 +78,11 @@ export class Loggers implements LoggerLevels {
       if (ranks[REQUEST_LOGGER] < DEBUG) return dispatch(head, connection, isLate);
       const startedMs = clock.monotonic();
       const tell = (answer: ResponseChunks): ResponseChunks => {
-        const { apiVersion: version, correlationId, clientId, served } = head;
+        const { apiVersion: version, correlationId, clientId, servedApi } = head;
         const sizeInBytes = answer?.reduce((sum, chunk) => sum + chunk.length, 0) ?? 0;
         const totalMs = Math.round((clock.monotonic() - startedMs) * 1000) / 1000;
         const client = connection.remoteHost;
-        log.debug(`answered ${served.api.name}`, { version, correlationId, clientId, client, sizeInBytes, totalMs });
+        log.debug(`answered ${servedApi.api.name}`, { version, correlationId, clientId, client, sizeInBytes, totalMs });
         return answer;
       };
       const answer = dispatch(head, connection, isLate);

@@ -5,7 +5,7 @@
  * timer. The CPU time is read at most ten times a second.
  */
 import type { Dispatch } from '../api/dispatching.ts';
-import type { RequestHead } from '../wire/header.ts';
+import type { ParsedRequestHeader } from '../wire/header.ts';
 import type { TurnMeter } from '../world/turn-meter.ts';
 import type { Facts, Logger } from '../server/logger.ts';
 
@@ -28,7 +28,7 @@ export class LongTurns {
   #sampledAtMs: number;
   #computedMs: number;
   /** The request whose handler has taken the longest in this turn. */
-  #slowest: RequestHead | undefined;
+  #slowest: ParsedRequestHeader | undefined;
   #slowestMs = 0;
   #quietUntilMs = Number.NEGATIVE_INFINITY;
   #unreported = 0;
@@ -90,7 +90,7 @@ export class LongTurns {
   #suspects(computedMs: number, nowMs: number): Facts {
     const slowest = this.#slowest;
     if (slowest !== undefined && this.#slowestMs >= computedMs / 2)
-      return { api: slowest.served.api.name, clientId: slowest.clientId };
+      return { api: slowest.servedApi.api.name, clientId: slowest.clientId };
     const apis = [...new Set(this.#o.activeApis(nowMs - this.#turnAtMs))].sort();
     return { inProgress: apis.length === 0 ? 'none' : apis.join(',') };
   }

@@ -3,7 +3,7 @@
  * and many responses have no error message. So the client asks with DescribeQuorum, which Blumfeld answers with the reason.
  */
 import { shownText } from '../basics/control-characters.ts';
-import { MAY_TAKE_EFFECT, NO_ACTIVE_CONTROLLER } from '../wire/controller-outage.ts';
+import { MAY_TAKE_EFFECT_MESSAGE, NO_ACTIVE_CONTROLLER_MESSAGE } from '../wire/controller-outage.ts';
 import { type ApiName, APIS } from '../wire/generated/apis.ts';
 import { ErrorCode } from '../wire/generated/errors.ts';
 import { FORWARDABLE } from '../wire/generated/release.ts';
@@ -25,13 +25,13 @@ const INDIRECT: readonly ApiName[] = ['initProducerId', 'findCoordinator'];
 export function unlessOutage<T>(name: ApiName, work: Promise<T>, channel: () => Channel<ApiName>, clock: Clock): Promise<T> {
   const isForwarded = name !== 'describeQuorum' && FORWARDABLE.has(APIS[name].key);
   if (!isForwarded && !INDIRECT.includes(name)) return work;
-  const doubt = isForwarded ? `; ${MAY_TAKE_EFFECT}` : '';
+  const doubt = isForwarded ? `; ${MAY_TAKE_EFFECT_MESSAGE}` : '';
   let isOver = false;
   return new Promise<T>((resolve, reject) => {
     const ask = async (): Promise<void> => {
       const answer = await channel().request('describeQuorum', DESCRIBE_QUORUM);
       // Without an error code, the refusal is not retried.
-      if (answer.errorMessage?.startsWith(NO_ACTIVE_CONTROLLER))
+      if (answer.errorMessage?.startsWith(NO_ACTIVE_CONTROLLER_MESSAGE))
         reject(new Refusal('unavailable', `The broker on ${channel().name} has ${answer.errorMessage}${doubt}`));
       else if (answer.errorCode === ErrorCode.NONE && !isOver) timer = later();
     };

@@ -18,7 +18,7 @@ import { METADATA_MAX_AGE_MS } from './metadata.ts';
 import { type LeaderAnswer, untilLeading } from './new-leader.ts';
 import { refuse } from './refused.ts';
 import { isRetriable, Retries } from './retries.ts';
-import { GROUP_KEY } from '../wire/special-values.ts';
+import { GROUP_KEY_TYPE } from '../wire/special-values.ts';
 
 export interface ClientConfig
   extends Pick<ChannelOptions, 'clientId' | 'requestTimeoutMs' | 'connectTimeoutMs' | 'maxIdleMs' | 'login' | 'tls'> {
@@ -184,7 +184,7 @@ export class KafkaClient implements Kafka {
 
   /** Returns undefined if the group has no coordinator yet. */
   async #findCoordinator(groupId: string, retries: Retries): Promise<Address | undefined> {
-    const { errorCode, errorMessage, host, port } = await this.any('findCoordinator', { key: groupId, keyType: GROUP_KEY });
+    const { errorCode, errorMessage, host, port } = await this.any('findCoordinator', { key: groupId, keyType: GROUP_KEY_TYPE });
     if (isRetriable(errorCode) && !retries.isOver) return undefined;
     refuse(`coordinator of group ${groupId}`, 'cannot be found', errorCode, errorMessage);
     this.#coordinators.set(groupId, { host, port });

@@ -3,8 +3,8 @@ import { ErrorCode } from '../wire/generated/errors.ts';
 import { groupedBy } from '../basics/grouped-by.ts';
 import type { Kafka } from './kafka.ts';
 import { askEachBroker } from './refused.ts';
-import { CONSUMER, DEBUGGING_CONSUMER, NO_LEADER } from '../wire/special-values.ts';
-import { partitionName } from '../wire/topic-name.ts';
+import { CONSUMER_REPLICA_ID, DEBUGGING_REPLICA_ID, NO_LEADER } from '../wire/special-values.ts';
+import { formatPartitionName } from '../wire/topic-name.ts';
 
 export interface TopicPartition {
   readonly topic: string;
@@ -12,7 +12,7 @@ export interface TopicPartition {
 }
 
 /** The key of a partition in maps. */
-export const placeOf = ({ topic, partition }: TopicPartition): string => partitionName(topic, partition);
+export const placeOf = ({ topic, partition }: TopicPartition): string => formatPartitionName(topic, partition);
 
 export function byPlace(a: TopicPartition, b: TopicPartition): number {
   if (a.topic !== b.topic) return a.topic < b.topic ? -1 : 1;
@@ -63,7 +63,7 @@ export async function offsetsOfLeaders<P extends TopicPartition>(
   const found = new Map<string, number>();
   await askEachBroker(led.keys(), async (leader) => {
     const request = {
-      replicaId: end === 'log_end' ? DEBUGGING_CONSUMER : CONSUMER,
+      replicaId: end === 'log_end' ? DEBUGGING_REPLICA_ID : CONSUMER_REPLICA_ID,
       isolationLevel: end === 'read_committed' ? 1 : 0,
       topics: byTopic(led.get(leader) ?? []).map(([name, of]) => ({
         name,

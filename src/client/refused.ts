@@ -1,6 +1,6 @@
 /** Converts protocol errors to messages with the failed action, the reason and the remedy. */
 import { ERROR_NAMES, ErrorCode } from '../wire/generated/errors.ts';
-import { type ProtocolError, reasonIn, Refusal, type RefusalKind } from '../wire/refusal.ts';
+import { type ProtocolError, extractErrorReason, Refusal, type RefusalKind } from '../wire/refusal.ts';
 
 interface Words {
   readonly kind: RefusalKind;
@@ -85,7 +85,7 @@ export function refuse(what: string, undone: string, errorCode: number, errorMes
 export function refusalFor(undone: string, error: ProtocolError): Refusal {
   const { errorCode, errorMessage } = error;
   const { kind = 'invalid', why, remedy } = WORDS.get(errorCode) ?? {};
-  const said = reasonIn(errorMessage) || (why ?? ERROR_NAMES.get(errorCode) ?? `error ${errorCode}`);
+  const said = extractErrorReason(errorMessage) || (why ?? ERROR_NAMES.get(errorCode) ?? `error ${errorCode}`);
   return new Refusal(kind, `${undone}: ${said}${remedy === undefined ? '' : `; ${remedy}`}`, error);
 }
 

@@ -4,7 +4,7 @@
  * message names.
  */
 import { CLIENT_METRICS_CONFIGS, type ConfigFact, GROUP_CONFIGS, TOPIC_CONFIGS } from '../wire/generated/configs.ts';
-import { javaHashMapOrder } from '../wire/java-hash.ts';
+import { sortLikeJavaHashMap } from '../wire/java-hash.ts';
 import { parseConfig } from './value.ts';
 
 export type ConfigDefinition = ReadonlyMap<string, ConfigFact>;
@@ -99,7 +99,7 @@ export const CLIENT_METRICS_DEFINITION = defined(CLIENT_METRICS_CONFIGS, ['metri
 
 /** The first name that is not in the definition, in the order in which a Java HashMap iterates over the names. */
 export function undefinedName(configs: ReadonlyMap<string, string>, definition: ConfigDefinition): string | undefined {
-  return javaHashMapOrder([...configs.keys()], (name) => name).find((name) => !definition.has(name));
+  return sortLikeJavaHashMap([...configs.keys()], (name) => name).find((name) => !definition.has(name));
 }
 
 /** Kafka's error message for the first invalid value; null when all are valid. */

@@ -5,7 +5,7 @@
 import { javaInt } from '../basics/java-int.ts';
 import { ConfigOperation } from '../wire/config-resource.ts';
 import type { Request } from '../wire/message-types.ts';
-import { type ApiError, invalidConfig, invalidRequest } from '../wire/api-error.ts';
+import { type ApiError, createInvalidConfigError, createInvalidRequestError } from '../wire/api-error.ts';
 import { isLoggerName, ROOT_LOGGER } from './logger-names.ts';
 
 /** Logger levels, from least to most verbose. */
@@ -25,8 +25,8 @@ const NEVER_ALLOWED: ReadonlyMap<number, string> = new Map([
 
 export function loggerLevelsError(resourceName: string, changes: readonly LevelChange[], nodeId: number): ApiError | null {
   const named = javaInt(resourceName);
-  if (named === undefined) return invalidRequest(`Node id must be an integer, but it is: ${resourceName}`);
-  if (named !== nodeId) return invalidRequest(`Unexpected node id. Expected ${nodeId}, but received ${named}`);
+  if (named === undefined) return createInvalidRequestError(`Node id must be an integer, but it is: ${resourceName}`);
+  if (named !== nodeId) return createInvalidRequestError(`Unexpected node id. Expected ${nodeId}, but received ${named}`);
   for (const change of changes) {
     const error = levelError(change);
     if (error !== null) return error;
@@ -37,14 +37,14 @@ export function loggerLevelsError(resourceName: string, changes: readonly LevelC
 function levelError({ name, configOperation, value }: LevelChange): ApiError | null {
   if (configOperation !== SET && configOperation !== DELETE) {
     const operation = NEVER_ALLOWED.get(configOperation) ?? `Unknown operation type ${configOperation}`;
-    return invalidRequest(`${operation} is not allowed for the BROKER_LOGGER resource`);
+    return createInvalidRequestError(`${operation} is not allowed for the BROKER_LOGGER resource`);
   }
-  if (!isLoggerName(name)) return invalidConfig(`Logger ${name} does not exist!`);
+  if (!isLoggerName(name)) return createInvalidConfigError(`Logger ${name} does not exist!`);
   if (configOperation === DELETE)
-    return name === ROOT_LOGGER ? invalidRequest('Removing the log level of the root logger is not allowed') : null;
+    return name === ROOT_LOGGER ? createInvalidRequestError('Removing the log level of the root logger is not allowed') : null;
   if (isLoggerLevel(value)) return null;
   const valid = [...LOGGER_LEVELS].sort().join(', ');
-  return invalidConfig(
+  return createInvalidConfigError(
     `Cannot set the log level of ${name} to ${value} as it is not a supported log level. Valid log levels are ${valid}`,
   );
 }

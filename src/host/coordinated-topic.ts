@@ -10,7 +10,7 @@ import type { LeadershipListener } from '../partition/partitions.ts';
 import type { Partition } from '../partition/partition.ts';
 import type { CompressionCodec } from '../wire/compression/codec.ts';
 import { ErrorCode } from '../wire/generated/errors.ts';
-import { coordinatorPartition, javaHashMapOrder, topicPartitionHash } from '../wire/java-hash.ts';
+import { computeCoordinatorPartition, sortLikeJavaHashMap, hashTopicPartition } from '../wire/java-hash.ts';
 
 /** A topic that the broker itself creates and writes to. */
 export interface InternalTopic {
@@ -101,7 +101,7 @@ export class CoordinatedTopic<H extends Hosting> implements LeadershipListener {
     const { name } = this.#options.topic;
     // Kafka uses a ConcurrentHashMap, which grows as soon as it is three quarters full. A HashMap grows one entry later.
     const capacity = Math.max(16, Math.floor((this.#led.size * 4) / 3) + 1);
-    return javaHashMapOrder([...this.#hosts.keys()], (index) => topicPartitionHash(name, index), capacity);
+    return sortLikeJavaHashMap([...this.#hosts.keys()], (index) => hashTopicPartition(name, index), capacity);
   }
 
   /** Undefined if this broker does not lead the partition. */
@@ -129,7 +129,7 @@ export class CoordinatedTopic<H extends Hosting> implements LeadershipListener {
   }
 
   partitionOf(key: string): number {
-    return coordinatorPartition(key, this.#partitionCount() ?? this.#options.topic.partitions);
+    return computeCoordinatorPartition(key, this.#partitionCount() ?? this.#options.topic.partitions);
   }
 
   /** Creates the topic if it does not exist, and waits for it, so that clients need not retry. */

@@ -16,13 +16,13 @@ import { appendEndMarker, type EndTransactionMarker } from '../partition/transac
 import type { CompressionCodec } from '../wire/compression/codec.ts';
 import { readControlRecord } from '../wire/control-record.ts';
 import { ErrorCode } from '../wire/generated/errors.ts';
-import { type RecordBatch, RECORDS_AT } from '../wire/record-batch.ts';
+import { type RecordBatch, RECORDS_POSITION } from '../wire/record-batch.ts';
 import { buildBatch } from '../wire/record-batch-builder.ts';
-import { type KafkaRecord, recordsOf } from '../wire/record.ts';
+import { type KafkaRecord, decodeBatchRecords } from '../wire/record.ts';
 import type { Clock, Timer } from '../world/clock.ts';
 import { Slices } from '../world/slices.ts';
 import { coordinatorErrorOf } from './coordinator-answer.ts';
-import { ALL_REPLICAS } from '../wire/special-values.ts';
+import { ACKS_ALL } from '../wire/special-values.ts';
 
 export interface HostOptions<Input, Record, Reply, After, Effect = never> {
   readonly clock: Clock;
@@ -173,7 +173,7 @@ export class Host<Input, Record, Reply, After, Effect = never> {
     const { clock, partition } = this.#options;
     const pace = new Slices(clock, { areItemsLarge: true });
     for await (const batch of partition.log.readBatches()) {
-      const records = recordsOf(batch);
+      const records = decodeBatchRecords(batch);
       for (let at = 0; at < records.length; at += RECORDS_AT_ONCE) {
         if (incarnation !== this.#incarnation) return false;
         this.#replayRecords(batch, records.slice(at, at + RECORDS_AT_ONCE));
@@ -230,7 +230,7 @@ export class Host<Input, Record, Reply, After, Effect = never> {
       const records = part.map(({ key, value }) => ({ key, value, timestamp }));
       const batch = buildBatch({ baseOffset: 0, partitionLeaderEpoch: partition.leaderEpoch, records, codec, ...producer });
       const verificationGuard = transaction?.guard;
-      const result = partition.append(batch, { requiredAcks: ALL_REPLICAS, origin: 'coordinator', verificationGuard });
+      const result = partition.append(batch, { requiredAcks: ACKS_ALL, origin: 'coordinator', verificationGuard });
       if (!result.ok) return result.error;
       part.forEach(({ record }, index) => this.#machine.apply(record, { offset: result.firstOffset + index, producerId }));
       this.#expectCommit(result.lastOffset + 1, part === parts.at(-1) ? step.after : []);
@@ -253,7 +253,7 @@ export class Host<Input, Record, Reply, After, Effect = never> {
       const last = parts.at(-1);
       if (last === undefined || bytes + oneBytes > limit) {
         parts.push([one]);
-        bytes = RECORDS_AT + oneBytes;
+        bytes = RECORDS_POSITION + oneBytes;
       } else {
         last.push(one);
         bytes += oneBytes;

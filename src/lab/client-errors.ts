@@ -8,17 +8,17 @@
  */
 import type { ConnectionInfo } from '../api/context.ts';
 import type { ConnectionCloseReason, Peer } from '../server/interceptor.ts';
-import type { Denial } from '../wire/acl.ts';
+import type { AuthorizationDenial } from '../wire/acl.ts';
 import { ConfigResourceType } from '../wire/config-resource.ts';
 import type { ApiName } from '../wire/generated/apis.ts';
 import { ErrorCode } from '../wire/generated/errors.ts';
-import type { RequestHead } from '../wire/header.ts';
+import type { ParsedRequestHeader } from '../wire/header.ts';
 import type { Requester } from '../wire/requester.ts';
 import type { Clock } from '../world/clock.ts';
 import { notesOf } from './client-notes.ts';
 import type { Struct } from './decoding.ts';
 import { isOfBroker } from './faults/fetches.ts';
-import { GROUP_KEY, TRANSACTION_KEY } from '../wire/special-values.ts';
+import { GROUP_KEY_TYPE, TRANSACTION_KEY_TYPE } from '../wire/special-values.ts';
 
 /** The limit for each of groups, transactional ids, topics and the rest, so that one kind cannot displace the others. */
 const MOST_ENTRIES = 200;
@@ -75,7 +75,7 @@ export interface ClientError extends Facts, Client {
   readonly lastMs: number;
 }
 
-interface TimedDenial extends Denial {
+interface TimedDenial extends AuthorizationDenial {
   /** In milliseconds since the Unix epoch. */
   readonly timeMs: number;
 }
@@ -128,11 +128,11 @@ export class ClientErrors {
   }
 
   /** `head` has to be positioned before the body of the request. */
-  answered(head: RequestHead, peer: Peer, response: Struct, isUnanswered = false): void {
-    const { name: api } = head.served;
+  answered(head: ParsedRequestHeader, peer: Peer, response: Struct, isUnanswered = false): void {
+    const { name: api } = head.servedApi;
     if (api === 'apiVersions' || ROUTINE.has(response['errorCode'])) return;
     if (api === 'heartbeat' && response['errorCode'] === ErrorCode.REBALANCE_IN_PROGRESS) return;
-    const request = head.served.api.readRequest(head.body, head.apiVersion) as unknown as Struct;
+    const request = head.servedApi.api.readRequest(head.body, head.apiVersion) as unknown as Struct;
     if (isOfBroker(head, request)) return;
     const found = new Map<string, Facts>();
     collect(response, placeIn(request, {}, request), request, (facts) => {
@@ -146,10 +146,10 @@ export class ClientErrors {
     }
   }
 
-  denied(denial: Denial): void {
+  denied(denial: AuthorizationDenial): void {
     const { requester, operation, resourceType } = denial;
     const name = denial.name && keptText(denial.name);
-    const key = JSON.stringify([requester.principal.name, requester.host, operation, resourceType, name, denial.request]);
+    const key = JSON.stringify([requester.principal.name, requester.host, operation, resourceType, name, denial.apiName]);
     keepLatest(this.#denials, key, { ...denial, name, timeMs: this.#clock.now() });
   }
 
@@ -231,8 +231,9 @@ function collect(struct: Struct, outer: Place, request: Struct, take: (facts: Fa
 function placeIn(struct: Struct, outer: Place, { keyType }: Struct): Place {
   const resource = struct['resourceType'] === ConfigResourceType.TOPIC ? struct['resourceName'] : undefined;
   return {
-    groupId: textOf(keyType === GROUP_KEY ? struct['key'] : struct['groupId']) ?? outer.groupId,
-    transactionalId: textOf(keyType === TRANSACTION_KEY ? struct['key'] : struct['transactionalId']) ?? outer.transactionalId,
+    groupId: textOf(keyType === GROUP_KEY_TYPE ? struct['key'] : struct['groupId']) ?? outer.groupId,
+    transactionalId:
+      textOf(keyType === TRANSACTION_KEY_TYPE ? struct['key'] : struct['transactionalId']) ?? outer.transactionalId,
     topic: textOf(struct['topic'] ?? struct['topicName'] ?? struct['name'] ?? resource) ?? outer.topic,
     topicId: textOf(struct['topicId']) ?? outer.topicId,
     partition: numberOf(struct['partitionIndex'] ?? struct['partition'] ?? struct['index']) ?? outer.partition,

@@ -3,7 +3,7 @@ import type { RequestContext, Handler, HandlerTable, Request, Response } from '.
 import { getOrAdd } from '../basics/map-entries.ts';
 import type { ApiName } from '../wire/generated/apis.ts';
 import { ErrorCode } from '../wire/generated/errors.ts';
-import { GROUP_KEY } from '../wire/special-values.ts';
+import { GROUP_KEY_TYPE } from '../wire/special-values.ts';
 import { ZERO_UUID } from '../wire/uuid.ts';
 
 interface Notes {
@@ -62,7 +62,7 @@ export function takingNotes(handlers: HandlerTable): HandlerTable {
   return {
     ...handlers,
     findCoordinator: noting<'findCoordinator'>(findCoordinator, (notes, { keyType, key, coordinatorKeys }) => {
-      if (keyType === GROUP_KEY) notes.askedGroup = coordinatorKeys.at(-1) ?? key;
+      if (keyType === GROUP_KEY_TYPE) notes.askedGroup = coordinatorKeys.at(-1) ?? key;
     }),
     listOffsets: noting<'listOffsets'>(listOffsets, (notes, { topics }) => {
       const wanted = topics.at(-1)?.partitions.at(-1);

@@ -1,7 +1,7 @@
 /** Decodes requests and responses by their schemas, for code that inspects or changes messages of any API. */
 import { bytesOf } from './own-broker.ts';
 import { APIS, type Api } from '../wire/generated/apis.ts';
-import { API_VERSIONS_KEY, type RequestHead } from '../wire/header.ts';
+import { API_VERSIONS_KEY, type ParsedRequestHeader } from '../wire/header.ts';
 import { Reader } from '../wire/reader.ts';
 import { Writer } from '../wire/writer.ts';
 import type { Chunk } from '../world/files.ts';
@@ -9,25 +9,25 @@ import type { Chunk } from '../world/files.ts';
 export type Struct = Readonly<Record<string, unknown>>;
 
 /** A broker that imitates an older release has its own codecs, for both sides. */
-const apiOf = ({ served: { name, api } }: RequestHead): Api => ('readResponse' in api ? (api as Api) : APIS[name]);
+const apiOf = ({ servedApi: { name, api } }: ParsedRequestHeader): Api => ('readResponse' in api ? (api as Api) : APIS[name]);
 
 /** Decodes the request without moving the reader of `head`. Byte fields are views of the request's memory. */
-export function requestOf(head: RequestHead): Struct {
+export function requestOf(head: ParsedRequestHeader): Struct {
   const { buffer, position, end } = head.body;
   return apiOf(head).readRequest(new Reader(buffer, position, end), head.apiVersion) as unknown as Struct;
 }
 
 /** Returns the same head with another request, in newly allocated memory. */
-export function withRequest(head: RequestHead, request: Struct): RequestHead {
+export function withRequest(head: ParsedRequestHeader, request: Struct): ParsedRequestHeader {
   const { buffer, position } = head.body;
   const w = new Writer();
   apiOf(head).writeRequest(w, request, head.apiVersion);
   return { ...head, body: new Reader(Buffer.concat([buffer.subarray(0, position), w.concat()]), position) };
 }
 
-export async function responseOf(head: RequestHead, answer: readonly Chunk[]): Promise<Struct> {
+export async function responseOf(head: ParsedRequestHeader, answer: readonly Chunk[]): Promise<Struct> {
   const r = new Reader(Buffer.concat(await Promise.all(answer.map(bytesOf))));
-  r.position = bodyPosition(head.served.api, head.apiVersion);
+  r.position = bodyPosition(head.servedApi.api, head.apiVersion);
   return apiOf(head).readResponse(r, head.apiVersion) as unknown as Struct;
 }
 

@@ -1,6 +1,6 @@
 /** Holds requests back while something changes that clients must not see half done. */
 import type { DispatchMiddleware } from '../api/dispatching.ts';
-import type { RequestHead } from '../wire/header.ts';
+import type { ParsedRequestHeader } from '../wire/header.ts';
 
 export interface Gate {
   readonly layer: DispatchMiddleware;
@@ -9,7 +9,7 @@ export interface Gate {
 }
 
 /** Requests that `passes` selects are not held. */
-export function gate(passes: (head: RequestHead) => boolean): Gate {
+export function gate(passes: (head: ParsedRequestHeader) => boolean): Gate {
   let open = (): void => undefined;
   const opened = new Promise<void>((resolve) => (open = resolve));
   const layer: DispatchMiddleware = (next) => async (head, connection, isLate) => {

@@ -2,7 +2,7 @@
 import type { ConnectionInfo, HandlerTable } from '../api/context.ts';
 import type { Dispatch, DispatchMiddleware } from '../api/dispatching.ts';
 import type { ConnectionCloseReason, Interceptor, Peer } from '../server/interceptor.ts';
-import type { RequestHead } from '../wire/header.ts';
+import type { ParsedRequestHeader } from '../wire/header.ts';
 import type { Clock } from '../world/clock.ts';
 import { ClientErrors } from './client-errors.ts';
 import { noteArrival, notesOf, takingNotes } from './client-notes.ts';
@@ -41,7 +41,7 @@ export class Interception implements Interceptor {
         .reduce((next, { layer }) => layer(next), dispatch);
     };
     return (head, connection, isLate) => {
-      noteArrival(connection, head.served.name);
+      noteArrival(connection, head.servedApi.name);
       return outermost(head, connection, isLate);
     };
   }
@@ -50,7 +50,7 @@ export class Interception implements Interceptor {
     return takingNotes(handlers);
   }
 
-  onErrorResponse(head: RequestHead, connection: ConnectionInfo, response: object, isUnanswered: boolean): void {
+  onErrorResponse(head: ParsedRequestHeader, connection: ConnectionInfo, response: object, isUnanswered: boolean): void {
     this.clientErrors.answered(head, connection, response as Struct, isUnanswered);
   }
 

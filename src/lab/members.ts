@@ -7,7 +7,7 @@ import { refuse } from '../client/refused.ts';
 import { Refusal } from '../wire/refusal.ts';
 import { endOfTurn } from '../world/slices.ts';
 import type { RunningBroker } from './broker-access.ts';
-import { LEAVING } from '../wire/special-values.ts';
+import { LEAVE_GROUP_MEMBER_EPOCH } from '../wire/special-values.ts';
 
 /**
  * The members then find out with their next request that the group has removed them, as after an expired session. `named` is a
@@ -60,7 +60,7 @@ async function remove({ groupId, type }: Group, members: readonly Member[], ask:
   const classic = members.filter(({ isClassic = type === 'classic' }) => isClassic);
   if (classic.length > 0) await ask('leaveGroup', { groupId, members: classic });
   for (const { memberId, groupInstanceId: instanceId, isClassic = type === 'classic' } of members) {
-    const leaving = { groupId, memberId, memberEpoch: LEAVING };
+    const leaving = { groupId, memberId, memberEpoch: LEAVE_GROUP_MEMBER_EPOCH };
     if (isClassic) continue;
     if (type === 'share') await ask('shareGroupHeartbeat', leaving);
     else if (type === 'streams') await ask('streamsGroupHeartbeat', { ...leaving, instanceId, endpointInformationEpoch: -1 });

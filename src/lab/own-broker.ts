@@ -11,8 +11,8 @@ import { EventLoopBudget } from '../log/loop-work.ts';
 import { type Api, type ApiName, APIS } from '../wire/generated/apis.ts';
 import { ErrorCode } from '../wire/generated/errors.ts';
 import { writeRequestHeader } from '../wire/generated/request-header.ts';
-import { readHead, servedApi } from '../wire/header.ts';
-import { ANONYMOUS } from '../wire/principal.ts';
+import { parseRequestHeader, getServedApi } from '../wire/header.ts';
+import { ANONYMOUS_PRINCIPAL } from '../wire/principal.ts';
 import { Reader } from '../wire/reader.ts';
 import { type ProtocolError, Refusal } from '../wire/refusal.ts';
 import { SecurityProtocol } from '../wire/security-protocol.ts';
@@ -61,7 +61,7 @@ export function kafkaOf(own: OwnBroker): Kafka {
   };
 }
 
-export const takesOwn: Kafka['takes'] = async (name, version = 0) => (servedApi(APIS[name].key)?.maxVersion ?? -1) >= version;
+export const takesOwn: Kafka['takes'] = async (name, version = 0) => (getServedApi(APIS[name].key)?.maxVersion ?? -1) >= version;
 
 const referralTo = (brokerId: number, reason: string, error?: ProtocolError): Refusal =>
   new Refusal('unavailable', `${reason}; send the request to it`, error, { referral: { brokerId, reason } });
@@ -130,9 +130,9 @@ type Send = (request: Buffer) => Promise<Buffer>;
 export function senderOf({ services, ownDispatch }: OwnBroker): Send {
   const [dispatch, connection] = [ownDispatch(), connectionOf(services)];
   return async (request) => {
-    const head = readHead(request);
+    const head = parseRequestHeader(request);
     const chunks = await dispatch(head, connection);
-    if (chunks === undefined) throw new Error(`${head.served.name} has no answer`);
+    if (chunks === undefined) throw new Error(`${head.servedApi.name} has no answer`);
     return Buffer.concat(chunks.every((chunk) => Buffer.isBuffer(chunk)) ? chunks : await Promise.all(chunks.map(bytesOf)));
   };
 }
@@ -140,7 +140,7 @@ export function senderOf({ services, ownDispatch }: OwnBroker): Send {
 export function askBy(version: typeof versionOf, send: Send): Ask {
   return async (name, request) => {
     const api: Api<typeof name> = APIS[name];
-    const served = servedApi(api.key);
+    const served = getServedApi(api.key);
     if (served === undefined) throw new Error(`${name} is not served`);
     const apiVersion = version(name, served.maxVersion);
     const isFlexible = apiVersion >= api.flexibleFrom;
@@ -175,7 +175,7 @@ function connectionOf({ image, nodeId }: BrokerServices): MutableConnection {
   const [endpoint] = image.brokers.get(nodeId)?.endpoints ?? [];
   const { name: listenerName, host: localHost, port: localPort } = endpoint ?? { name: 'PLAINTEXT', host: HOST, port: 0 };
   const securityProtocol = SecurityProtocol.PLAINTEXT;
-  const requester = { principal: ANONYMOUS, host: HOST, listenerName, securityProtocol, isNode: true };
+  const requester = { principal: ANONYMOUS_PRINCIPAL, host: HOST, listenerName, securityProtocol, isInternalRequest: true };
   return {
     id: 0,
     listenerName,

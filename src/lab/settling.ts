@@ -18,7 +18,7 @@ import { firstNames } from '../basics/shortened.ts';
 import { sleep } from '../basics/sleep.ts';
 import type { Partition } from '../partition/partition.ts';
 import { ErrorCode } from '../wire/generated/errors.ts';
-import { INTERNAL_TOPICS, partitionName, SHARE_STATE_TOPIC } from '../wire/topic-name.ts';
+import { INTERNAL_TOPICS, formatPartitionName, SHARE_STATE_TOPIC } from '../wire/topic-name.ts';
 import type { Clock } from '../world/clock.ts';
 import type { WorstCase } from './worst-case/worst-case.ts';
 
@@ -142,7 +142,7 @@ const leaders: Step =
       if (!isAwaited(name, awaited)) continue;
       for (const { index, leader, isr } of partitions.values()) {
         if (runs(leader)) continue;
-        const sentence = `${partitionName(name, index)} has no running leader`;
+        const sentence = `${formatPartitionName(name, index)} has no running leader`;
         if (leader >= 0 && isr.some(runs)) electing.push(sentence);
         else stuck.add(sentence);
       }

@@ -3,10 +3,10 @@
  * header.
  */
 import { readInt64 } from '../wire/int64.ts';
-import { LOG_OVERHEAD, RECORDS_AT } from '../wire/record-batch.ts';
+import { LOG_OVERHEAD, RECORDS_POSITION } from '../wire/record-batch.ts';
 
 /** Header size of a magic 2 batch. */
-export const BATCH_OVERHEAD = RECORDS_AT;
+export const BATCH_OVERHEAD = RECORDS_POSITION;
 /** Smallest valid length field: a magic 0 message with null key and value. */
 const MIN_LENGTH_FIELD_VALUE = 14;
 /** Number of bytes needed to read the size and magic of a batch. With these, callers can check that the header is complete. */

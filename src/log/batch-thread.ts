@@ -1,7 +1,7 @@
 /** Sends the work on large batches to a worker thread, which all logs of a broker share. Small batches never start it. */
 import { DecodeError } from '../wire/decode-error.ts';
 import type { RecordBatch } from '../wire/record-batch.ts';
-import { eachRecordOf, type KafkaRecord, recordBytesOf } from '../wire/record.ts';
+import { iterateBatchRecords, type KafkaRecord, decompressRecordSection } from '../wire/record.ts';
 import type { Clock } from '../world/clock.ts';
 import type { Threads } from '../world/threads.ts';
 import { WorkThread } from '../world/work-thread.ts';
@@ -49,14 +49,14 @@ export class BatchThread {
     return requireReply(await this.#runInThread({ kind: 'find', criteria }, batch.bytes)).result;
   }
 
-  /** As `eachRecordOf`. Returns a promise only if the thread decompresses the batch. */
+  /** As `iterateBatchRecords`. Returns a promise only if the thread decompresses the batch. */
   decodeRecords(batch: RecordBatch): Iterable<KafkaRecord> | Promise<Iterable<KafkaRecord>> {
     return decodeRecordsIfSmall(batch) ?? this.#decompressInThread(batch);
   }
 
   async #decompressInThread(batch: RecordBatch): Promise<Iterable<KafkaRecord>> {
     const [decompressedRecords] = requireReply(await this.#runInThread({ kind: 'decompress' }, batch.bytes)).bytes;
-    return eachRecordOf(batch, decompressedRecords as Buffer);
+    return iterateBatchRecords(batch, decompressedRecords as Buffer);
   }
 
   async #runInThread<K extends BatchWork['kind']>(work: BatchWork & { readonly kind: K }, batch: Buffer) {
@@ -84,11 +84,11 @@ function requireReply<T>(reply: T | undefined): T {
 
 /** Undefined if the decompression takes too long for the event loop. Only Apache Kafka before 4.0 has stored a magic below 2. */
 function decodeRecordsIfSmall(batch: RecordBatch): Iterable<KafkaRecord> | undefined {
-  if (batch.codec === 0 || batch.magic < 2 || batch.count === 0) return eachRecordOf(batch);
+  if (batch.codec === 0 || batch.magic < 2 || batch.count === 0) return iterateBatchRecords(batch);
   const maxBytes = getMaxInlineDecompressionBytes(batch.codec);
   if (batch.sizeInBytes > maxBytes) return undefined;
   try {
-    return eachRecordOf(batch, recordBytesOf(batch, maxBytes));
+    return iterateBatchRecords(batch, decompressRecordSection(batch, maxBytes));
   } catch (error) {
     if (error instanceof DecodeError) return undefined;
     throw error;

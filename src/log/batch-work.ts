@@ -1,9 +1,14 @@
 /** Work on one large batch that would block the event loop. A worker thread runs the same code as the event loop. */
 import { type CompressionCodec, prepareToCompress } from '../wire/compression/codec.ts';
-import { targetCodecOf } from '../wire/compression/topic-compression.ts';
+import { resolveTargetCodec } from '../wire/compression/topic-compression.ts';
 import { DecodeError } from '../wire/decode-error.ts';
 import { RecordBatch } from '../wire/record-batch.ts';
-import { DEFAULT_MAX_UNPACKED_BYTES, eachRecordOf, type KafkaRecord, recordBytesOf } from '../wire/record.ts';
+import {
+  DEFAULT_MAX_DECOMPRESSED_BYTES,
+  iterateBatchRecords,
+  type KafkaRecord,
+  decompressRecordSection,
+} from '../wire/record.ts';
 import type { Port } from '../world/threads.ts';
 import { serveWork } from '../world/work-thread.ts';
 import { validateRecords } from './record-validator.ts';
@@ -55,7 +60,7 @@ export function findFirstMatchingRecord(records: Iterable<KafkaRecord>, criteria
 export function serveBatchWork(port: Port): void {
   serveWork(port, BATCH_WORK_MESSAGE_KIND, async (work: BatchWork, buffers): Promise<BatchWorkOutcome> => {
     try {
-      if (work.kind === 'validate') await prepareToCompress(targetCodecOf(work.options.config, 0) as CompressionCodec);
+      if (work.kind === 'validate') await prepareToCompress(resolveTargetCodec(work.options.config, 0) as CompressionCodec);
       return { result: runBatchWork(work, buffers.given[0] as Buffer, buffers.returned) };
     } catch (error) {
       if (!(error instanceof DecodeError)) return { failure: error };
@@ -76,9 +81,9 @@ function runBatchWork(work: BatchWork, bytes: Buffer, outputBuffers: (Buffer | n
       return { ok: true, firstOffset, lastOffset, maxTimestamp, logAppendTimeMs };
     }
     case 'find':
-      return findFirstMatchingRecord(eachRecordOf(batch), work.criteria);
+      return findFirstMatchingRecord(iterateBatchRecords(batch), work.criteria);
     case 'decompress':
-      outputBuffers.push(recordBytesOf(batch, DEFAULT_MAX_UNPACKED_BYTES));
+      outputBuffers.push(decompressRecordSection(batch, DEFAULT_MAX_DECOMPRESSED_BYTES));
       return null;
   }
 }
@@ -86,7 +91,7 @@ function runBatchWork(work: BatchWork, bytes: Buffer, outputBuffers: (Buffer | n
 /** Null if the records cannot be decompressed. The validation then reports why. */
 function tryDecompressRecords(batch: RecordBatch): Buffer | null {
   try {
-    return recordBytesOf(batch, DEFAULT_MAX_UNPACKED_BYTES);
+    return decompressRecordSection(batch, DEFAULT_MAX_DECOMPRESSED_BYTES);
   } catch (error) {
     if (error instanceof DecodeError) return null;
     throw error;

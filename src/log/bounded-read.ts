@@ -11,13 +11,13 @@ import { guardStorage, guardStorageAsync, computeLastStableOffset, type LogState
 import { OffsetOutOfRange } from './offset-out-of-range.ts';
 import type { BatchReadResult } from './tail-memory.ts';
 import type { SegmentSlice } from './unread-part.ts';
-import { partitionName } from '../wire/topic-name.ts';
+import { formatPartitionName } from '../wire/topic-name.ts';
 
 export function readLog(log: LogState, offset: number, options: LogReadOptions): LogReadResult | Promise<LogReadResult> {
   const endOffset = log.writer.queuedEndOffset;
   if (offset < log.startOffset || offset > endOffset) {
     throw new OffsetOutOfRange(
-      `offset ${offset} of ${partitionName(log.options.topic, log.options.partition)} is outside [${log.startOffset}, ${endOffset}]`,
+      `offset ${offset} of ${formatPartitionName(log.options.topic, log.options.partition)} is outside [${log.startOffset}, ${endOffset}]`,
     );
   }
   const { readBound } = options;

@@ -1,5 +1,5 @@
 /** Kafka's checkpoint files: version, number of entries, one line per entry. Source: Apache Kafka's CheckpointFile. */
-import { partitionName } from '../wire/topic-name.ts';
+import { formatPartitionName } from '../wire/topic-name.ts';
 import type { Files } from '../world/files.ts';
 
 const VERSION = '0';
@@ -24,7 +24,7 @@ export function readOffsetCheckpoint(files: Files, path: string): Map<string, nu
   for (const [topic = '', partition, offset] of readCheckpoint(files, path) ?? []) {
     const parsedOffset = Number(offset);
     if (partition !== undefined && Number.isSafeInteger(parsedOffset))
-      offsetsByPartition.set(partitionName(topic, partition), parsedOffset);
+      offsetsByPartition.set(formatPartitionName(topic, partition), parsedOffset);
   }
   return offsetsByPartition;
 }

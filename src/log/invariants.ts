@@ -1,5 +1,5 @@
 /** Checks the invariants that log.ts states. Used only by tests and simulations, since it reads every byte of the log. */
-import { batchesOf } from '../wire/record-batch.ts';
+import { parseBatches } from '../wire/record-batch.ts';
 import { readIndexEntries } from './index-entries.ts';
 import { OFFSET_ENTRY_SIZE, OffsetIndex } from './offset-index.ts';
 import type { Log } from './log.ts';
@@ -47,7 +47,7 @@ function readSegment(segment: Segment, startOffset: number, fail: (message: stri
   const batchesByPosition = new Map<number, { lastOffset: number; maxTimestamp: number }>();
   let nextOffset = startOffset;
   let maxTimestamp = -1;
-  for (const batch of batchesOf(bytes)) {
+  for (const batch of parseBatches(bytes)) {
     const { position } = batch;
     if (!batch.isValid) fail(`bad checksum at ${position} of ${segment.path}`);
     if (batch.magic >= 2 && batch.baseOffset < nextOffset)

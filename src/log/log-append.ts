@@ -1,6 +1,6 @@
 /** Appends batches synchronously. A refused append changes nothing. Source: Apache Kafka's UnifiedLog.append. */
 import { ErrorCode } from '../wire/generated/errors.ts';
-import { batchesOf, type RecordBatch } from '../wire/record-batch.ts';
+import { parseBatches, type RecordBatch } from '../wire/record-batch.ts';
 import type { AppendOptions, AppendResult } from './log-contract.ts';
 import type { LogState } from './log-parts.ts';
 import { firstOffsetOf } from './producer-entry.ts';
@@ -59,7 +59,7 @@ export function appendToLog(log: LogState, records: Buffer, options: AppendOptio
     isDuplicate: false,
   } as const;
   if (validationResult.records.length === 0) return successResult;
-  const batches = batchesOf(validationResult.records);
+  const batches = parseBatches(validationResult.records);
   const producerCheck = log.producerState.validateBatches(batches, {
     origin: options.origin,
     transactionVersion: options.transactionVersion ?? 0,

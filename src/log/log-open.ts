@@ -20,7 +20,7 @@ import { randomizeRollJitter, scheduleFileRemoval } from './segment-keeper.ts';
 import { isDeletedFileName } from './segment-names.ts';
 import { Segments } from './segments.ts';
 import { LogTailCache, TailCacheMemory } from './tail-memory.ts';
-import { partitionName } from '../wire/topic-name.ts';
+import { formatPartitionName } from '../wire/topic-name.ts';
 
 // Shared by thousands of logs.
 const NO_LISTENERS: LogState['writeListeners'] = [];
@@ -45,7 +45,7 @@ export async function openLogState(options: LogOptions): Promise<LogState> {
     producerStateOptions: {
       files,
       directory,
-      partitionName: partitionName(options.topic, options.partition),
+      partitionName: formatPartitionName(options.topic, options.partition),
       expirationMs: options.producerIdExpirationMs ?? DEFAULT_DYNAMIC_LOG_SETTINGS.producerIdExpirationMs,
       verifiesTransactions: options.verifiesTransactions,
     },

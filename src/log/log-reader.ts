@@ -7,7 +7,7 @@
  * no index lookup, and so that the disk can work ahead of it (read-ahead.ts).
  */
 import type { RecordBatch } from '../wire/record-batch.ts';
-import { eachRecordOf } from '../wire/record.ts';
+import { iterateBatchRecords } from '../wire/record.ts';
 import { scanBatchChunks } from './batch-scanner.ts';
 import { isBatchInOffsetRange, assertEndOfFileOrTornBatch } from './batch-search.ts';
 import type { BatchThread } from './batch-thread.ts';
@@ -427,7 +427,7 @@ async function findRecordInBatch(
 ): Promise<TimestampedOffset | undefined> {
   const searchResult =
     batchThread === undefined
-      ? findFirstMatchingRecord(eachRecordOf(batch), criteria)
+      ? findFirstMatchingRecord(iterateBatchRecords(batch), criteria)
       : await batchThread.findRecord(batch, criteria);
   if (typeof searchResult === 'object') return { ...searchResult, leaderEpoch: batch.partitionLeaderEpoch };
   if (searchResult === 'none' || batch.isValid) return undefined;

@@ -10,7 +10,7 @@
  *
  * If the file is not open, the append itself opens it and writes, so that this time counts towards the slice of the request.
  */
-import { release } from '../wire/recycled-memory.ts';
+import { releaseBuffer } from '../wire/recycled-memory.ts';
 import type { Clock } from '../world/clock.ts';
 import { type Files, StorageFailure } from '../world/files.ts';
 import type { LeaderEpochs } from './leader-epochs.ts';
@@ -144,7 +144,7 @@ export class LogWriter {
     const file = segment.handles.getFile(segment.path);
     preallocateSpace(file, position, this.queuedBytes);
     file.write(mergeAdjacentBuffers(this.queue), position);
-    for (const records of this.queue) release(records);
+    for (const records of this.queue) releaseBuffer(records);
     this.queue = [];
     this.queuedBytes = 0;
     this.fileEndOffset = this.queuedEndOffset;

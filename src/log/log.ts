@@ -15,7 +15,7 @@
  * event loop; then the listeners of `onWritten` are called. The partition sets the high watermark; the log only stores it.
  */
 import type { RecordBatch } from '../wire/record-batch.ts';
-import { eachRecordOf, type KafkaRecord } from '../wire/record.ts';
+import { iterateBatchRecords, type KafkaRecord } from '../wire/record.ts';
 import type { StorageFailure } from '../world/files.ts';
 import { readLog, readQueuedBatches } from './bounded-read.ts';
 import type { CompactionGate } from './compaction/compaction-gate.ts';
@@ -303,7 +303,7 @@ export class Log {
 
   /** The records of a batch of this log. A worker thread decompresses a large batch. Throws or rejects with DecodeError. */
   recordsOf(batch: RecordBatch): Iterable<KafkaRecord> | Promise<Iterable<KafkaRecord>> {
-    return this.state.options.batchThread?.decodeRecords(batch) ?? eachRecordOf(batch);
+    return this.state.options.batchThread?.decodeRecords(batch) ?? iterateBatchRecords(batch);
   }
 
   removeExpiredProducers(): void {

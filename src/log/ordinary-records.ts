@@ -38,7 +38,7 @@ const readSchemaId = (bytes: Buffer, position: number, size: number): number =>
       ((bytes[position + 3] as number) << 8) |
       (bytes[position + 4] as number);
 
-const NO_SCHEMA_CHECK = { keyIds: undefined, valueIds: undefined };
+const NO_SCHEMA_CHECK = { allowedKeySchemaIds: undefined, allowedValueSchemaIds: undefined };
 
 /** The greatest timestamp delta of the `count` records in `bytes[from, to)`; -1 if they are not all ordinary. */
 export function fastScanMaxTimestampDelta(
@@ -47,7 +47,10 @@ export function fastScanMaxTimestampDelta(
   endPosition: number,
   count: number,
   requiresKeys: boolean,
-  { keyIds, valueIds }: Pick<RecordCheck, 'keyIds' | 'valueIds'> = NO_SCHEMA_CHECK,
+  {
+    allowedKeySchemaIds,
+    allowedValueSchemaIds,
+  }: Pick<RecordCheck, 'allowedKeySchemaIds' | 'allowedValueSchemaIds'> = NO_SCHEMA_CHECK,
 ): number {
   let position = startPosition;
   let maxTimestampDelta = 0;
@@ -79,9 +82,9 @@ export function fastScanMaxTimestampDelta(
     const keyPosition = position + encodedLengthOf(keyLengthVarint);
     position = keyPosition + (isNegative(keyLengthVarint) ? 0 : magnitudeOf(keyLengthVarint));
     if (position >= recordEnd) return NEEDS_FULL_VALIDATION;
-    if (keyIds !== undefined && !isNegative(keyLengthVarint)) {
+    if (allowedKeySchemaIds !== undefined && !isNegative(keyLengthVarint)) {
       const schemaId = readSchemaId(bytes, keyPosition, magnitudeOf(keyLengthVarint));
-      if (schemaId !== previousKeySchemaId && !keyIds.has(schemaId)) return NEEDS_FULL_VALIDATION;
+      if (schemaId !== previousKeySchemaId && !allowedKeySchemaIds.has(schemaId)) return NEEDS_FULL_VALIDATION;
       previousKeySchemaId = schemaId;
     }
     const valueLengthVarint = readPackedVarint(bytes, position);
@@ -89,9 +92,9 @@ export function fastScanMaxTimestampDelta(
     position = valuePosition + (isNegative(valueLengthVarint) ? 0 : magnitudeOf(valueLengthVarint));
     if (encodedLengthOf(valueLengthVarint) === 0 || position !== recordEnd - 1 || bytes[position] !== 0)
       return NEEDS_FULL_VALIDATION;
-    if (valueIds !== undefined && !isNegative(valueLengthVarint)) {
+    if (allowedValueSchemaIds !== undefined && !isNegative(valueLengthVarint)) {
       const schemaId = readSchemaId(bytes, valuePosition, magnitudeOf(valueLengthVarint));
-      if (schemaId !== previousValueSchemaId && !valueIds.has(schemaId)) return NEEDS_FULL_VALIDATION;
+      if (schemaId !== previousValueSchemaId && !allowedValueSchemaIds.has(schemaId)) return NEEDS_FULL_VALIDATION;
       previousValueSchemaId = schemaId;
     }
     position = recordEnd;

@@ -2,7 +2,7 @@
 import type { Files } from '../world/files.ts';
 import type { Random } from '../world/random.ts';
 import { METADATA_DIRECTORY } from './metadata-topic.ts';
-import { partitionName } from '../wire/topic-name.ts';
+import { formatPartitionName } from '../wire/topic-name.ts';
 
 /** 'future': a replica is being moved here from another log directory. 'stray': the partition's topic is unknown. */
 export type DirectoryState = 'live' | 'delete' | 'future' | 'stray';
@@ -23,16 +23,16 @@ export function parseDirectoryName(name: string): PartitionDirectory | undefined
 }
 
 /** The directory of a partition's current log; also its key in the checkpoint files. */
-export const formatDirectoryName = partitionName;
+export const formatDirectoryName = formatPartitionName;
 
 /** A unique directory name for a future log. It may be too long: see `isFutureDirectoryNameShortEnough`. */
 export function generateFutureDirectoryName(topic: string, partition: number, random: Random): string {
-  return `${partitionName(topic, partition)}.${random.bytes(16).toString('hex')}-future`;
+  return `${formatPartitionName(topic, partition)}.${random.bytes(16).toString('hex')}-future`;
 }
 
 /** Whether the name of a future log is short enough. The name cannot be truncated, since it contains the topic. */
 export function isFutureDirectoryNameShortEnough(topic: string, partition: number): boolean {
-  return `${partitionName(topic, partition)}.${'0'.repeat(32)}-future`.length <= MAX_NAME_LENGTH;
+  return `${formatPartitionName(topic, partition)}.${'0'.repeat(32)}-future`.length <= MAX_NAME_LENGTH;
 }
 
 /** A unique name for the directory of a deleted or stray partition; truncates a long topic name. */

@@ -6,11 +6,11 @@
  */
 import { ErrorCode } from '../wire/generated/errors.ts';
 import type { RecordBatch } from '../wire/record-batch.ts';
-import { recordsOf } from '../wire/record.ts';
+import { decodeBatchRecords } from '../wire/record.ts';
 import { ProducerEntry, toProducerBatch } from './producer-entry.ts';
 import type { AppendOrigin } from './validator-contract.ts';
 import type { TransactionVerification } from './verification.ts';
-import { MAX_EPOCH } from '../wire/special-values.ts';
+import { MAX_PRODUCER_EPOCH } from '../wire/special-values.ts';
 
 export interface StartedTransaction {
   readonly producerId: number;
@@ -48,7 +48,7 @@ type EndMarker = NonNullable<ReturnType<typeof parseEndMarker>>;
 
 /** Undefined for an empty control batch: compaction has removed the marker. */
 function parseEndMarker(batch: RecordBatch) {
-  const record = recordsOf(batch)[0];
+  const record = decodeBatchRecords(batch)[0];
   if (record === undefined || record.key === null || record.value === null) return undefined;
   return {
     aborted: record.key.readInt16BE(2) === ABORT_MARKER,
@@ -148,7 +148,11 @@ export class ProducerAppendInfo {
     const currentEpoch = this.updatedEntry.producerEpoch;
     const requiresEpochBump = transactionVersion >= 2;
     if (requiresEpochBump ? epoch > currentEpoch : epoch >= currentEpoch) return undefined;
-    if (requiresEpochBump && epoch === currentEpoch && (this.updatedEntry.currentTxnFirstOffset < 0 || epoch === MAX_EPOCH))
+    if (
+      requiresEpochBump &&
+      epoch === currentEpoch &&
+      (this.updatedEntry.currentTxnFirstOffset < 0 || epoch === MAX_PRODUCER_EPOCH)
+    )
       return undefined;
     if (this.origin === 'replication') return undefined;
     const comparisonOperator = requiresEpochBump ? '<=' : '<';

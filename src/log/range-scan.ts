@@ -1,5 +1,5 @@
 /** Scans a file range that no earlier read or write has checked. Afterwards it can usually be sent from the page cache. */
-import { release, takeMemory } from '../wire/recycled-memory.ts';
+import { releaseBuffer, allocatePooledBuffer } from '../wire/recycled-memory.ts';
 import type { OpenFile } from '../world/files.ts';
 import { BATCH_OVERHEAD, readBaseOffset, readBatchSize, readLastOffset, MIN_BATCH_BYTES } from './batch-header.ts';
 import type { SegmentReadRequest } from './segment-read.ts';
@@ -20,11 +20,11 @@ export async function scanBatchRange(
   requestedBytes: number,
   isCached: boolean,
 ): Promise<ScannedRange | undefined> {
-  const scanBuffer = takeMemory(SCAN_CHUNK_BYTES);
+  const scanBuffer = allocatePooledBuffer(SCAN_CHUNK_BYTES);
   try {
     return await scanWithBuffer(file, request, requestedBytes, isCached, scanBuffer);
   } finally {
-    release(scanBuffer);
+    releaseBuffer(scanBuffer);
   }
 }
 

@@ -8,8 +8,14 @@
 import { decompress } from '../wire/compression/codec.ts';
 import { DecodeError, ExpansionError } from '../wire/decode-error.ts';
 import { ErrorCode } from '../wire/generated/errors.ts';
-import { BASE_TIMESTAMP_AT, MAX_TIMESTAMP_AT, NO_TIMESTAMP, RECORDS_AT, type RecordBatch } from '../wire/record-batch.ts';
-import { DEFAULT_MAX_UNPACKED_BYTES } from '../wire/record.ts';
+import {
+  BASE_TIMESTAMP_POSITION,
+  MAX_TIMESTAMP_POSITION,
+  NO_TIMESTAMP,
+  RECORDS_POSITION,
+  type RecordBatch,
+} from '../wire/record-batch.ts';
+import { DEFAULT_MAX_DECOMPRESSED_BYTES } from '../wire/record.ts';
 import { RecordCursor } from '../wire/record-cursor.ts';
 import { hasManyRecords, getMaxInlineDecompressionBytes } from './loop-work.ts';
 import { fastScanMaxTimestampDelta } from './ordinary-records.ts';
@@ -34,7 +40,7 @@ export function checkRecords(batch: RecordBatch, isInPlace: boolean, options: Va
   const uncompressedBytes = isCompressed
     ? (options.decompressedRecords ?? decompressRecords(batch, isInPlace, options))
     : batch.buffer;
-  const startPosition = isCompressed ? 0 : batch.position + RECORDS_AT;
+  const startPosition = isCompressed ? 0 : batch.position + RECORDS_POSITION;
   const endPosition = isCompressed ? uncompressedBytes.length : batch.position + batch.sizeInBytes;
   const maxRecordBytes = isCompressed ? options.config.maxDecompressedMessageBytes : endPosition - startPosition;
   const fastPathResult =
@@ -86,11 +92,11 @@ function decompressRecords(
   isTransient: boolean,
   { topicPartition, eventLoopBudget }: ValidationOptions,
 ): Buffer {
-  const maxBytes = eventLoopBudget === undefined ? DEFAULT_MAX_UNPACKED_BYTES : getMaxInlineDecompressionBytes(batch.codec);
+  const maxBytes = eventLoopBudget === undefined ? DEFAULT_MAX_DECOMPRESSED_BYTES : getMaxInlineDecompressionBytes(batch.codec);
   if (batch.sizeInBytes > maxBytes) eventLoopBudget?.throwLargeBatch();
   try {
-    const compressedBytes = batch.buffer.subarray(batch.position + RECORDS_AT, batch.position + batch.sizeInBytes);
-    const uncompressedBytes = decompress(batch.codec, compressedBytes, maxBytes, { transient: isTransient });
+    const compressedBytes = batch.buffer.subarray(batch.position + RECORDS_POSITION, batch.position + batch.sizeInBytes);
+    const uncompressedBytes = decompress(batch.codec, compressedBytes, maxBytes, { canReuseOutputBuffer: isTransient });
     eventLoopBudget?.chargeDecompression(batch, uncompressedBytes.length);
     return uncompressedBytes;
   } catch (error) {
@@ -99,7 +105,7 @@ function decompressRecords(
     if (error instanceof ExpansionError) {
       throw new OverOwnLimit(
         ErrorCode.MESSAGE_TOO_LARGE,
-        `The record batch for ${topicPartition} has more than ${DEFAULT_MAX_UNPACKED_BYTES} bytes after decompression, ` +
+        `The record batch for ${topicPartition} has more than ${DEFAULT_MAX_DECOMPRESSED_BYTES} bytes after decompression, ` +
           'which is the limit of this broker. Send smaller batches or records.',
       );
     }
@@ -150,7 +156,7 @@ function validateEachRecord(batch: RecordBatch, cursor: RecordCursor, uncompress
       hasInvalidTimestamp = true;
     }
     if (recordCheck !== undefined && message === undefined) {
-      const rejectionReason = recordCheck.refusal(cursor, uncompressedBytes);
+      const rejectionReason = recordCheck.findRejectionReason(cursor, uncompressedBytes);
       if (rejectionReason !== undefined)
         message = `Log record ${formatRecord(batch, cursor, timestamp)} is rejected by the record interceptor ${rejectionReason}`;
     }
@@ -160,7 +166,7 @@ function validateEachRecord(batch: RecordBatch, cursor: RecordCursor, uncompress
     if (timestamp > maxTimestamp) maxTimestamp = timestamp;
     if (baseOffset + cursor.offsetDelta !== i) hasContiguousOffsets = false;
   }
-  if (count > 0 && !cursor.atEnd) throw new DecodeError(`bytes left after the ${count} records that the batch declares`, 0);
+  if (count > 0 && !cursor.isAtEnd) throw new DecodeError(`bytes left after the ${count} records that the batch declares`, 0);
   return {
     maxTimestamp,
     contiguous: hasContiguousOffsets,
@@ -177,8 +183,8 @@ function formatTimestampRangeError(
   isLogAppendTime: boolean,
   options: ValidationOptions,
 ): string {
-  const baseTimestamp = readHeaderInt64(batch, isLogAppendTime ? MAX_TIMESTAMP_AT : BASE_TIMESTAMP_AT);
-  const timestamp = isLogAppendTime ? baseTimestamp : BigInt.asIntN(64, baseTimestamp + cursor.exactTimestampDelta());
+  const baseTimestamp = readHeaderInt64(batch, isLogAppendTime ? MAX_TIMESTAMP_POSITION : BASE_TIMESTAMP_POSITION);
+  const timestamp = isLogAppendTime ? baseTimestamp : BigInt.asIntN(64, baseTimestamp + cursor.readExactTimestampDelta());
   const { messageTimestampBeforeMaxMs: beforeMaxMs, messageTimestampAfterMaxMs: afterMaxMs } = options.config;
   const minTimestamp = BigInt.asIntN(64, BigInt(options.nowMs) - toInt64(beforeMaxMs));
   const maxTimestamp = BigInt.asIntN(64, BigInt(options.nowMs) + toInt64(afterMaxMs));
@@ -192,7 +198,7 @@ function formatTimestampRangeError(
 const toInt64 = (valueLength: number): bigint => (valueLength >= Number.MAX_SAFE_INTEGER ? MAX_INT64 : BigInt(valueLength));
 
 function formatLogAppendTimeError(batch: RecordBatch, cursor: RecordCursor): string {
-  const record = formatRecord(batch, cursor, readHeaderInt64(batch, MAX_TIMESTAMP_AT));
+  const record = formatRecord(batch, cursor, readHeaderInt64(batch, MAX_TIMESTAMP_POSITION));
   return `Invalid timestamp type in message ${record}. Producer should not set timestamp type to LogAppendTime.`;
 }
 

@@ -8,7 +8,7 @@
 import { ZSTD } from '../wire/compression/codec.ts';
 import { DecodeError } from '../wire/decode-error.ts';
 import { ErrorCode } from '../wire/generated/errors.ts';
-import { NO_TIMESTAMP, RecordBatch, sizeOfBatchAt } from '../wire/record-batch.ts';
+import { NO_TIMESTAMP, RecordBatch, readCompleteBatchSize } from '../wire/record-batch.ts';
 import { type AppendOrigin, Rejected, type ValidationOptions } from './validator-contract.ts';
 
 /** The log assigns offsets to batches of clients and coordinators. Batches of other origins already have their offsets. */
@@ -52,7 +52,7 @@ export function readRecordSet(records: Buffer, options: ValidationOptions) {
 
 function readBatchSizeOrReject(records: Buffer, position: number): number | undefined {
   try {
-    return sizeOfBatchAt(records, position);
+    return readCompleteBatchSize(records, position);
   } catch (error) {
     if (error instanceof DecodeError) throw new Rejected(ErrorCode.CORRUPT_MESSAGE, error.message);
     throw error;

@@ -8,12 +8,18 @@
  * Kafka, this broker also refuses timestamps and producer ids beyond 2^53, which it cannot represent exactly. Other differences
  * are listed in record-check.ts. Source: KIP-32, KIP-98.
  */
-import { compress, type CompressionCodec, NONE } from '../wire/compression/codec.ts';
-import { compressionLevelOf, targetCodecOf } from '../wire/compression/topic-compression.ts';
+import { compress, type CompressionCodec, NO_COMPRESSION } from '../wire/compression/codec.ts';
+import { compressionLevelOf, resolveTargetCodec } from '../wire/compression/topic-compression.ts';
 import { ErrorCode } from '../wire/generated/errors.ts';
-import { BASE_TIMESTAMP_AT, NO_TIMESTAMP, PRODUCER_ID_AT, RecordBatch, RECORDS_AT } from '../wire/record-batch.ts';
+import {
+  BASE_TIMESTAMP_POSITION,
+  NO_TIMESTAMP,
+  PRODUCER_ID_POSITION,
+  RecordBatch,
+  RECORDS_POSITION,
+} from '../wire/record-batch.ts';
 import { assembleBatch, buildBatch } from '../wire/record-batch-builder.ts';
-import { recordsOfPlain } from '../wire/record.ts';
+import { decodeRecordSection } from '../wire/record.ts';
 import { type CheckedRecords, checkRecords, buildRecordsRejection } from './record-check.ts';
 import { readRecordSet, type RecordSet } from './record-set.ts';
 import {
@@ -59,7 +65,7 @@ function toValidationFailure(error: unknown): RecordValidationFailure {
 export function runRecordCheck(records: Buffer, options: ValidationOptions): RecordValidationFailure | undefined {
   const batch = new RecordBatch(records);
   try {
-    const checkResult = checkRecords(batch, batch.codec === targetCodecOf(options.config, batch.codec), options);
+    const checkResult = checkRecords(batch, batch.codec === resolveTargetCodec(options.config, batch.codec), options);
     return checkResult.errorCount > 0 ? toValidationFailure(buildRecordsRejection(checkResult)) : undefined;
   } catch (error) {
     return toValidationFailure(error);
@@ -128,7 +134,7 @@ function validateAndAssignOffsets(
     );
   if (recordSet.batchCount > 1) throw new Rejected(ErrorCode.INVALID_RECORD, 'Compressed outer record has more than one batch');
   checkBatch(batch, options);
-  const targetCodec = targetCodecOf(options.config, recordSet.sourceCodec);
+  const targetCodec = resolveTargetCodec(options.config, recordSet.sourceCodec);
   const isInPlace = recordSet.sourceCodec === targetCodec || (recordSet.sourceCodec === 0 && batch.isControl);
   const checkResult = checkRecords(batch, isInPlace, options);
   if (checkResult.errorCount > 0) throw buildRecordsRejection(checkResult);
@@ -141,7 +147,7 @@ function validateAndAssignOffsets(
   if (!isInPlace && !Number.isSafeInteger(batch.baseTimestamp)) {
     throw new Rejected(
       ErrorCode.INVALID_TIMESTAMP,
-      `Base timestamp ${readHeaderInt64(batch, BASE_TIMESTAMP_AT)} in ${options.topicPartition} is beyond 2^53`,
+      `Base timestamp ${readHeaderInt64(batch, BASE_TIMESTAMP_POSITION)} in ${options.topicPartition} is beyond 2^53`,
     );
   }
   if (isInPlace) checkFitsSegment(recordSet.validBytes, options);
@@ -174,7 +180,7 @@ function checkBatch(batch: RecordBatch, options: ValidationOptions): void {
   if (!Number.isSafeInteger(batch.producerId)) {
     throw new Rejected(
       ErrorCode.INVALID_RECORD,
-      `Producer id ${readHeaderInt64(batch, PRODUCER_ID_AT)} in ${options.topicPartition} is beyond 2^53`,
+      `Producer id ${readHeaderInt64(batch, PRODUCER_ID_POSITION)} in ${options.topicPartition} is beyond 2^53`,
     );
   }
   const reject = (message: string): never => {
@@ -219,8 +225,8 @@ function recompressBatch(
   const level = compressionLevelOf(options.config);
   const appendTime = messageTimestampType === 'LogAppendTime' ? options.nowMs : undefined;
   const recordBytes =
-    batch.codec === NONE
-      ? uncompressedBytes.subarray(batch.position + RECORDS_AT, batch.position + batch.sizeInBytes)
+    batch.codec === NO_COMPRESSION
+      ? uncompressedBytes.subarray(batch.position + RECORDS_POSITION, batch.position + batch.sizeInBytes)
       : uncompressedBytes;
   options.eventLoopBudget?.chargeCompression(codec, level, recordBytes.length);
   const header = {
@@ -247,7 +253,7 @@ function recompressBatch(
           ...(level !== undefined && { level }),
           ...(appendTime !== undefined && { maxTimestamp: appendTime }),
           // A timestamp beyond 2^53 occurs only if the topic uses LogAppendTime, and is then ignored.
-          records: recordsOfPlain(batch, recordBytes).map((record) =>
+          records: decodeRecordSection(batch, recordBytes).map((record) =>
             Number.isSafeInteger(record.timestamp) ? record : { ...record, timestamp: appendTime ?? NO_TIMESTAMP },
           ),
         });

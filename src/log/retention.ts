@@ -4,12 +4,12 @@ import type { LogState } from './log-parts.ts';
 import { OffsetOutOfRange } from './offset-out-of-range.ts';
 import type { Segment } from './segment.ts';
 import { discardSegments, rollSegment } from './segment-keeper.ts';
-import { partitionName } from '../wire/topic-name.ts';
+import { formatPartitionName } from '../wire/topic-name.ts';
 
 export function advanceLogStartOffset(log: LogState, offset: number): void {
   if (offset > log.highWatermark) {
     throw new OffsetOutOfRange(
-      `Cannot increment the log start offset to ${offset} of partition ${partitionName(log.options.topic, log.options.partition)} ` +
+      `Cannot increment the log start offset to ${offset} of partition ${formatPartitionName(log.options.topic, log.options.partition)} ` +
         `since it is larger than the high watermark ${log.highWatermark}`,
     );
   }

@@ -1,5 +1,5 @@
 /** Reads batches of one segment file into memory, which is lent (wire/recycled-memory.ts). */
-import { lend, release, takeMemory } from '../wire/recycled-memory.ts';
+import { retainOrCopyBuffer, releaseBuffer, allocatePooledBuffer } from '../wire/recycled-memory.ts';
 import type { OpenFile } from '../world/files.ts';
 import { readBatchSize, MIN_BATCH_BYTES } from './batch-header.ts';
 import { findEndOfAscendingBatches, isBatchInOffsetRange } from './batch-search.ts';
@@ -36,7 +36,7 @@ export function readSegmentSync(request: SegmentReadRequest, onRangeVerified: Ra
   const { segment, position } = request;
   const file = segment.handles.getFile(segment.path);
   for (let size = computeReadSize(request); ; ) {
-    const buffer = takeMemory(size);
+    const buffer = allocatePooledBuffer(size);
     const readOrRequiredSize = sliceBatches(
       buffer.subarray(0, file.read(buffer, position)),
       size,
@@ -44,7 +44,7 @@ export function readSegmentSync(request: SegmentReadRequest, onRangeVerified: Ra
       file,
       onRangeVerified,
     );
-    release(buffer);
+    releaseBuffer(buffer);
     if (typeof readOrRequiredSize !== 'number') return readOrRequiredSize;
     size = readOrRequiredSize;
   }
@@ -59,7 +59,7 @@ export function readSegmentAsync(
   // Keep the file open, because the path may belong to another file by the second read.
   return segment.handles.withFile(segment.path, async (file) => {
     for (let size = computeReadSize(request); ; ) {
-      const buffer = takeMemory(size);
+      const buffer = allocatePooledBuffer(size);
       const readOrRequiredSize = sliceBatches(
         buffer.subarray(0, await file.readLater(buffer, position)),
         size,
@@ -67,7 +67,7 @@ export function readSegmentAsync(
         file,
         onRangeVerified,
       );
-      release(buffer);
+      releaseBuffer(buffer);
       if (typeof readOrRequiredSize !== 'number') return readOrRequiredSize;
       if (readOrRequiredSize >= request.minFileRangeBytes) return undefined;
       size = readOrRequiredSize;
@@ -98,5 +98,5 @@ function sliceBatches(
     completeBytes < bytes.length &&
     isBatchInOffsetRange(file, position + completeBytes, position + availableBytes, nextOffset, upperBoundOffset);
   const sizeInBytes = endsWithPartialBatch ? bytes.length : completeBytes;
-  return { chunks: [lend(bytes.subarray(0, sizeInBytes))], sizeInBytes, nextOffset };
+  return { chunks: [retainOrCopyBuffer(bytes.subarray(0, sizeInBytes))], sizeInBytes, nextOffset };
 }

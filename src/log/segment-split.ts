@@ -13,7 +13,7 @@
  * recovers or compacts it, and does not check the cleanup policy.
  */
 import type { RecordBatch } from '../wire/record-batch.ts';
-import { recordsOf } from '../wire/record.ts';
+import { decodeBatchRecords } from '../wire/record.ts';
 import { scanBatchChunks } from './batch-scanner.ts';
 import { canSegmentHoldOffset } from './batch-search.ts';
 import { copyFileRange } from './opened-file.ts';
@@ -84,7 +84,7 @@ async function planSplit(
 function readFirstOffset(batch: RecordBatch): number {
   if (batch.magic >= 2 || batch.codec === 0) return batch.baseOffset;
   try {
-    return recordsOf(batch)[0]?.offset ?? -1;
+    return decodeBatchRecords(batch)[0]?.offset ?? -1;
   } catch {
     return -1;
   }

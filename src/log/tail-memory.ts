@@ -6,7 +6,7 @@
  * its budget, it drops the oldest blocks of all logs. Batches are copied into shared blocks, which frees the request's memory and
  * gives readers few chunks. Large batches are not cached: reading them again from the page cache costs no more than the copy.
  */
-import { lend, release, retain, takeMemory } from '../wire/recycled-memory.ts';
+import { retainOrCopyBuffer, releaseBuffer, retainBuffer, allocatePooledBuffer } from '../wire/recycled-memory.ts';
 import { readBatchSize, findEndOfCompleteBatches, readLastOffset, findPositionOfOffset } from './batch-header.ts';
 
 const DEFAULT_BUDGET_BYTES = 16 * 1024 * 1024;
@@ -62,7 +62,7 @@ export class TailCacheMemory {
   remove(block: CacheBlock): void {
     this.blocks.delete(block);
     this.usedBytes -= block.bytes.length;
-    release(block.bytes);
+    releaseBuffer(block.bytes);
   }
 }
 
@@ -88,21 +88,21 @@ export class LogTailCache {
   append(records: Buffer, firstOffset: number, endOffset: number): Buffer {
     if (records.length >= CACHE_BYPASS_THRESHOLD_BYTES || this.memory.budgetBytes === 0) {
       this.evictAllBlocks();
-      retain(records);
+      retainBuffer(records);
       return records;
     }
     let block = this.blocks[this.blocks.length - 1];
     if (block === undefined || block.bytes.length - block.usedBytes < records.length) {
       const size = Math.max(this.nextBlockBytes, records.length);
-      const bytes = size < MIN_POOLED_BLOCK_BYTES ? Buffer.allocUnsafeSlow(size) : takeMemory(size);
+      const bytes = size < MIN_POOLED_BLOCK_BYTES ? Buffer.allocUnsafeSlow(size) : allocatePooledBuffer(size);
       this.nextBlockBytes = Math.min(MAX_BLOCK_BYTES, this.nextBlockBytes * 2);
       block = { tail: this, bytes, sparseIndex: [], usedBytes: 0, firstOffset, endOffset };
-      retain(bytes);
+      retainBuffer(bytes);
       this.blocks.push(block);
       // If the budget is small, this may drop the new block immediately.
       this.memory.add(block);
     } else {
-      retain(block.bytes);
+      retainBuffer(block.bytes);
     }
     const position = block.usedBytes;
     records.copy(block.bytes, position);
@@ -171,7 +171,7 @@ export class LogTailCache {
         : upperBoundPosition;
       const endPosition = exceedsLimit && allowsPartialLastBatch ? startPosition + remainingBytes : completeBatchesEnd;
       if (endPosition > startPosition) {
-        chunks.push(lend(block.bytes.subarray(startPosition, endPosition)));
+        chunks.push(retainOrCopyBuffer(block.bytes.subarray(startPosition, endPosition)));
         totalBytes += endPosition - startPosition;
         if (completeBatchesEnd > startPosition)
           nextOffset =

@@ -6,7 +6,7 @@
  * Kafka's TimeIndex.
  */
 import { lastAtMost } from '../basics/binary-search.ts';
-import { readInt64, writableInt64, writeInt64 } from '../wire/int64.ts';
+import { readInt64, toWritableInt64, writeInt64 } from '../wire/int64.ts';
 import { IndexEntries } from './index-entries.ts';
 
 export const TIME_ENTRY_SIZE = 12;
@@ -49,7 +49,7 @@ export class TimeIndex {
     }
     const entryPosition = this.entries.allocateEntry();
     if (Number.isSafeInteger(timestamp)) writeInt64(this.entries.buffer, timestamp, entryPosition);
-    else this.entries.buffer.writeBigInt64BE(BigInt(writableInt64(timestamp)), entryPosition);
+    else this.entries.buffer.writeBigInt64BE(BigInt(toWritableInt64(timestamp)), entryPosition);
     this.entries.buffer.writeInt32BE(offset - this.baseOffset, entryPosition + 8);
   }
 

@@ -40,7 +40,7 @@ export class RequestTimes {
       this.#isFollower = false;
       const answer = next(head, connection, isLate);
       const waitsMs = clock.monotonic();
-      const api = this.#of(head.served);
+      const api = this.#of(head.servedApi);
       const answered = (endedMs: number): void => {
         api.versions.set(head.apiVersion, (api.versions.get(head.apiVersion) ?? 0) + 1);
         api.total.add(endedMs - begunMs);

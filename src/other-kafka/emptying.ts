@@ -11,7 +11,7 @@ import { refuse } from '../client/refused.ts';
 import { isTransient, Retries } from '../client/retries.ts';
 import { ErrorCode } from '../wire/generated/errors.ts';
 import { errorCodeOf, Refusal } from '../wire/refusal.ts';
-import { LEAVING } from '../wire/special-values.ts';
+import { LEAVE_GROUP_MEMBER_EPOCH } from '../wire/special-values.ts';
 
 const TIMEOUT_MS = 30_000;
 const POLL_MS = 5;
@@ -118,7 +118,7 @@ function removeMember(
   { memberId, groupInstanceId, isClassic }: Member,
   kafka: Kafka,
 ): Promise<unknown> {
-  const leaving = { groupId, memberId, memberEpoch: LEAVING };
+  const leaving = { groupId, memberId, memberEpoch: LEAVE_GROUP_MEMBER_EPOCH };
   if (type === 'classic' || isClassic === true)
     return kafka.coordinator(groupId, 'leaveGroup', { groupId, members: [{ memberId, groupInstanceId }] });
   if (type === 'share') return kafka.coordinator(groupId, 'shareGroupHeartbeat', leaving);

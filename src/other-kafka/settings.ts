@@ -5,7 +5,7 @@ import { refuse } from '../client/refused.ts';
 import { ConfigResourceType, ConfigSource } from '../wire/config-resource.ts';
 import { crc32c } from '../wire/crc32c.ts';
 import { ErrorCode } from '../wire/generated/errors.ts';
-import { reasonIn } from '../wire/refusal.ts';
+import { extractErrorReason } from '../wire/refusal.ts';
 import { NeedsSettings } from './needs-blumfeld.ts';
 import { type Notes, notesOf, removeNote, writeNote } from './notes.ts';
 
@@ -79,7 +79,8 @@ export async function applySettings(settings: ReadonlyMap<string, string>, kafka
   if (changed.size === 0) return;
   const added = Array.from(changed.values(), ({ name, value }) => [name, value] as const);
   const { errorCode, errorMessage } = await alterConfigs(ALL_BROKERS, { added }, kafka, true);
-  if (errorCode !== ErrorCode.NONE) throw needsSettings([...changed.values()], `it answers: ${reasonIn(errorMessage)}; `);
+  if (errorCode !== ErrorCode.NONE)
+    throw needsSettings([...changed.values()], `it answers: ${extractErrorReason(errorMessage)}; `);
   for (const [name, value] of added) await writeNote(SETTING + name, { value: checksumOf(value) }, kafka);
   await alter({ added }, kafka);
 }

@@ -9,7 +9,7 @@
 import type { Log } from '../log/log.ts';
 import type { TopicDeletionCheck } from '../log/partition-loading.ts';
 import { readMetadataRecord } from '../wire/metadata-record.ts';
-import { eachRecordOf } from '../wire/record.ts';
+import { iterateBatchRecords } from '../wire/record.ts';
 import type { Pace } from '../world/slices.ts';
 
 /** Reads the log at the first question. An ordinary startup asks none. */
@@ -27,7 +27,7 @@ async function readRemovedTopicIds(metadataLog: Log, timeSlicer: Pace): Promise<
   const removedTopicIds = new Set<string>();
   for await (const batch of metadataLog.readBatches()) {
     if (batch.lastOffset >= metadataLog.highWatermark) break;
-    for (const { value } of batch.isControl ? [] : eachRecordOf(batch)) {
+    for (const { value } of batch.isControl ? [] : iterateBatchRecords(batch)) {
       const record = value === null ? undefined : readMetadataRecord(value);
       if (record?.kind === 'RemoveTopicRecord') removedTopicIds.add(record.value.topicId);
       if (timeSlicer.isDue()) await timeSlicer.rest();

@@ -13,7 +13,7 @@ import type { Log } from '../log/log.ts';
 import type { TopicDeletionCheck } from '../log/partition-loading.ts';
 import type { MetadataImage } from '../machine/metadata/image.ts';
 import { directoryOf } from '../wire/directory-id.ts';
-import { partitionName } from '../wire/topic-name.ts';
+import { formatPartitionName } from '../wire/topic-name.ts';
 import { StorageFailure } from '../world/files.ts';
 
 export interface ExistingLogsOptions {
@@ -128,7 +128,7 @@ function isAssignedToDirectory(
 
 function createDuplicateLogError({ topic, partition, directory }: Log, otherLog: Log): Error {
   return new Error(
-    `Duplicate log directories for ${partitionName(topic, partition)} are found in both ${directory} and ${otherLog.directory}: a data directory may have failed ` +
+    `Duplicate log directories for ${formatPartitionName(topic, partition)} are found in both ${directory} and ${otherLog.directory}: a data directory may have failed ` +
       'while the partition was being moved; remove the one in the directory that has failed last',
   );
 }

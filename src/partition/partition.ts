@@ -16,7 +16,7 @@ import type { EventLoopBudget } from '../log/loop-work.ts';
 import type { AppendOrigin, PrevalidationResult } from '../log/validator-contract.ts';
 import type { TransactionFirstBatch, VerificationGuard } from '../log/verification.ts';
 import type { RecordCheck } from '../wire/record-cursor.ts';
-import { INTERNAL_TOPICS, partitionName } from '../wire/topic-name.ts';
+import { INTERNAL_TOPICS, formatPartitionName } from '../wire/topic-name.ts';
 import { ErrorCode } from '../wire/generated/errors.ts';
 import type { Clock } from '../world/clock.ts';
 import { type FollowerState, type FollowerFetch, IsrTracker, type IsrProposal, type LeaderAndIsr } from './in-sync-set.ts';
@@ -24,7 +24,7 @@ import type { WorstCaseDelays } from './late-steps.ts';
 import { type OffsetLookupResult, lookUpOffset } from './offset-lookup.ts';
 import { OffsetWaiters, type OffsetReachedCallback } from './offset-waiters.ts';
 import type { TrafficHooks } from './traffic.ts';
-import { ALL_REPLICAS, NO_EPOCH } from '../wire/special-values.ts';
+import { ACKS_ALL, NO_EPOCH } from '../wire/special-values.ts';
 
 export interface ReplicaControl {
   readonly clock: Clock;
@@ -141,7 +141,7 @@ export class Partition {
   }
 
   get name(): string {
-    return partitionName(this.topic, this.index);
+    return formatPartitionName(this.topic, this.index);
   }
 
   get leaderId(): number {
@@ -210,7 +210,7 @@ export class Partition {
   #append(records: Buffer, options: PartitionAppendOptions): AppendResult {
     if (this.#failure !== ErrorCode.NONE) return buildAppendFailure(this.#failure, null);
     if (!this.isLeader) return buildAppendFailure(ErrorCode.NOT_LEADER_OR_FOLLOWER, null);
-    if (options.requiredAcks === ALL_REPLICAS && this.isr.length < this.effectiveMinIsr) {
+    if (options.requiredAcks === ACKS_ALL && this.isr.length < this.effectiveMinIsr) {
       return buildAppendFailure(ErrorCode.NOT_ENOUGH_REPLICAS, null);
     }
     return this.log.append(records, {

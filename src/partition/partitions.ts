@@ -33,7 +33,7 @@ import { type ReplicaAssignment, ReplicaMoves } from './replica-moves.ts';
 import type { Replication } from './replication.ts';
 import type { TrafficHooks } from './traffic.ts';
 import { ConfigResourceType } from '../wire/config-resource.ts';
-import { partitionName } from '../wire/topic-name.ts';
+import { formatPartitionName } from '../wire/topic-name.ts';
 import { type Pace, Slices } from '../world/slices.ts';
 
 /** Receives the leader changes of one topic. Coordinators use it for their internal topics. */
@@ -399,7 +399,7 @@ export class Partitions {
   #applyLeaderAndIsr(topic: TopicImage, images: readonly PartitionImage[]): void {
     for (const image of images) {
       const partition = this.findById(topic.id, image.index);
-      if (partition === undefined) throw new Error(`partition ${partitionName(topic.name, image.index)} was not created`);
+      if (partition === undefined) throw new Error(`partition ${formatPartitionName(topic.name, image.index)} was not created`);
       this.#recordDirectory(partition, image);
       const previousEpoch = partition.leaderEpoch;
       partition.applyLeaderAndIsr(image);

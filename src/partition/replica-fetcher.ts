@@ -17,8 +17,8 @@ import type { Log } from '../log/log.ts';
 import { ErrorCode } from '../wire/generated/errors.ts';
 import type { FetchResponse, FetchResponsePartitionData } from '../wire/generated/fetch.ts';
 import { messageOf } from '../basics/thrown.ts';
-import { RecordBatch, RECORDS_AT } from '../wire/record-batch.ts';
-import { release } from '../wire/recycled-memory.ts';
+import { RecordBatch, RECORDS_POSITION } from '../wire/record-batch.ts';
+import { releaseBuffer } from '../wire/recycled-memory.ts';
 import type { Clock, Timer } from '../world/clock.ts';
 import { StorageFailure } from '../world/files.ts';
 import type { Partition } from './partition.ts';
@@ -254,7 +254,7 @@ export class ReplicaFetcher {
       }
     }
     // All records of a response share the same memory. The logs have retained the parts that they still need.
-    if (sharedBuffer !== undefined) release(sharedBuffer);
+    if (sharedBuffer !== undefined) releaseBuffer(sharedBuffer);
     await Promise.all(pendingWrites);
   }
 
@@ -387,7 +387,7 @@ function isResponseApplicable({ partition, leaderEpoch, fetchOffset }: Partition
 /** DeleteRecords may set a log start offset within a batch. An empty replica then restarts where that batch begins. */
 function isLogStartInsideFirstBatch({ logStartOffset, logEndOffset }: Log, records: Buffer, leaderStartOffset: number): boolean {
   const isEffectivelyEmpty = logEndOffset <= Math.max(logStartOffset, leaderStartOffset);
-  return isEffectivelyEmpty && records.length >= RECORDS_AT && readBaseOffset(records) < logEndOffset;
+  return isEffectivelyEmpty && records.length >= RECORDS_POSITION && readBaseOffset(records) < logEndOffset;
 }
 
 const readBaseOffset = (records: Buffer): number => new RecordBatch(records, 0).baseOffset;

@@ -4,10 +4,10 @@
  * Source: Apache Kafka's LogManager.getOrCreateLog and nextLogDirs.
  */
 import type { LogDirectory } from '../log/log-directory.ts';
-import { isAssigned } from '../wire/directory-id.ts';
+import { isAssignedDirectory } from '../wire/directory-id.ts';
 import { ErrorCode } from '../wire/generated/errors.ts';
 import type { Partition } from './partition.ts';
-import { partitionName } from '../wire/topic-name.ts';
+import { formatPartitionName } from '../wire/topic-name.ts';
 
 export class ReplicaDirectories {
   readonly directories: readonly LogDirectory[];
@@ -42,12 +42,12 @@ export class ReplicaDirectories {
   }
 
   setPreferredDirectory(topic: string, index: number, directory: LogDirectory): void {
-    this.#preferredDirectories.set(partitionName(topic, index), directory);
+    this.#preferredDirectories.set(formatPartitionName(topic, index), directory);
   }
 
   /** Must be called when the requested directory contains the log or a future log. */
   clearPreferredDirectory(topic: string, index: number): void {
-    this.#preferredDirectories.delete(partitionName(topic, index));
+    this.#preferredDirectories.delete(formatPartitionName(topic, index));
   }
 
   /**
@@ -62,9 +62,9 @@ export class ReplicaDirectories {
     const assignedDirectory = this.directories.find(
       (directory) => directory.directoryId === directoryId && directory.failure === undefined,
     );
-    if (isAssigned(directoryId) && assignedDirectory === undefined && this.hasOfflineDirectory)
+    if (isAssignedDirectory(directoryId) && assignedDirectory === undefined && this.hasOfflineDirectory)
       return ErrorCode.NOT_LEADER_OR_FOLLOWER;
-    const preferredDirectory = this.#preferredDirectories.get(partitionName(topic, index));
+    const preferredDirectory = this.#preferredDirectories.get(formatPartitionName(topic, index));
     if (preferredDirectory !== undefined)
       return preferredDirectory.failure === undefined ? preferredDirectory : ErrorCode.KAFKA_STORAGE_ERROR;
     return assignedDirectory ?? this.#findLeastLoadedDirectory() ?? ErrorCode.KAFKA_STORAGE_ERROR;

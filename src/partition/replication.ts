@@ -14,7 +14,7 @@ import type { IsrProposal } from './in-sync-set.ts';
 import { selectPreferredReadReplica, type RackAwareClient } from './nearest-replica.ts';
 import type { Partition, ReplicaControl } from './partition.ts';
 import { type LeaderEndPoint, ReplicaFetcher, type ReplicaFetcherOptions } from './replica-fetcher.ts';
-import { partitionName } from '../wire/topic-name.ts';
+import { formatPartitionName } from '../wire/topic-name.ts';
 
 /** One of this broker's two replication throttles: as leader or as follower. */
 export interface Throttle {
@@ -228,7 +228,7 @@ export class Replication implements ReplicaControl {
     if (nowMs - this.#noResponseSinceMs < STUCK_AFTER_MS) return;
     const laggingReplicas = batch.map(({ partition, proposal }) => {
       const ids = partition.isr.filter((id) => !proposal.isr.includes(id));
-      return [partitionName(partition.topic, partition.index), ids] as const;
+      return [formatPartitionName(partition.topic, partition.index), ids] as const;
     });
     const laggingReplicasByPartition = new Map(laggingReplicas.filter(([, ids]) => ids.length > 0));
     if (laggingReplicasByPartition.size === 0) return;

@@ -3,7 +3,7 @@ import type { AppendResult } from '../log/log-contract.ts';
 import { writeControlRecord } from '../wire/control-record.ts';
 import { buildBatch } from '../wire/record-batch-builder.ts';
 import type { Partition } from './partition.ts';
-import { ALL_REPLICAS } from '../wire/special-values.ts';
+import { ACKS_ALL } from '../wire/special-values.ts';
 
 export interface EndTransactionMarker {
   readonly producerId: number;
@@ -27,5 +27,5 @@ export function appendEndMarker(partition: Partition, marker: EndTransactionMark
     transactional: true,
     control: true,
   });
-  return partition.append(batch, { requiredAcks: ALL_REPLICAS, origin: 'coordinator', transactionVersion });
+  return partition.append(batch, { requiredAcks: ACKS_ALL, origin: 'coordinator', transactionVersion });
 }

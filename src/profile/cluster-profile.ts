@@ -4,7 +4,7 @@
  */
 import type { Kafka } from '../client/kafka.ts';
 import type { SchemaRegistry } from '../registry/client/schema-registry.ts';
-import { re2Pattern } from '../wire/re2-pattern.ts';
+import { compileRe2Pattern } from '../wire/re2-pattern.ts';
 import { Refusal } from '../wire/refusal.ts';
 import type { Profile } from './profile.ts';
 import { readBrokers, settingsIn } from './reading/brokers.ts';
@@ -37,7 +37,7 @@ export async function clusterProfile(
 ): Promise<Profile> {
   if (!(await kafka.takes('metadata', METADATA_WITHOUT_CREATION)))
     throw new Refusal('conflict', 'A profile needs Apache Kafka 0.11 or later');
-  const pattern = topicPattern === undefined ? undefined : re2Pattern(topicPattern);
+  const pattern = topicPattern === undefined ? undefined : compileRe2Pattern(topicPattern);
   const matches = (topic: string): boolean => pattern?.matches(topic) ?? false;
   const unknown: Gaps = new Map();
   const { release, features } = await readRelease(kafka, imitationOf, unknown);

@@ -5,10 +5,10 @@ import { BROKER_CONFIG_FACTS } from '../config/sources.ts';
 import { shownText } from '../config/value.ts';
 import { LEVELS, type Reference } from '../registry/entities.ts';
 import { isObject, JsonNumber, printJson } from '../registry/formats/json-text.ts';
-import { CLUSTER_NAME, WILDCARD } from '../wire/acl.ts';
+import { CLUSTER_RESOURCE_NAME, WILDCARD } from '../wire/acl.ts';
 import { type ConfigFact, IP_QUOTA_CONFIGS, USER_QUOTA_CONFIGS } from '../wire/generated/configs.ts';
 import { FEATURES } from '../wire/generated/features.ts';
-import { CLUSTER_METADATA_TOPIC, INTERNAL_TOPICS, topicNameError, withoutPeriods } from '../wire/topic-name.ts';
+import { CLUSTER_METADATA_TOPIC, INTERNAL_TOPICS, findTopicNameError, unifyCollisionChars } from '../wire/topic-name.ts';
 import type { Profile, ProfileQuota, ProfileSchemas, ProfileSubject, ProfileTopic, ProfileVersion } from './profile.ts';
 import { type ConfigFacts, PROFILE_SETTINGS, PROFILE_TOPIC_CONFIGS, valueProblem } from './settings.ts';
 import {
@@ -65,7 +65,7 @@ const SETTINGS = configsOf(PROFILE_SETTINGS, (name) =>
 export const isOwnedByBrokers = (topic: string): boolean => INTERNAL_TOPICS.has(topic) || topic === CLUSTER_METADATA_TOPIC;
 
 const TOPIC_NAME = checked(TEXT, (name) =>
-  isOwnedByBrokers(name) ? 'brokers create this topic themselves; remove it' : topicNameError(name),
+  isOwnedByBrokers(name) ? 'brokers create this topic themselves; remove it' : findTopicNameError(name),
 );
 
 const TOPIC = either(
@@ -82,7 +82,7 @@ const TOPIC = either(
 export function* collisions(names: Iterable<string>): Iterable<readonly [name: string, reason: string]> {
   const firsts = new Map<string, string>();
   for (const name of names) {
-    const first = getOrAdd(firsts, withoutPeriods(name), () => name);
+    const first = getOrAdd(firsts, unifyCollisionChars(name), () => name);
     if (first !== name) yield [name, `the name collides with ${first}`];
   }
 }
@@ -99,15 +99,15 @@ export const ACL = checked(
       matching(/:/, 'a principal such as "User:billing"'),
     ),
     resourceType: required('The type of the resource.', choice(ACL_NAMES.resourceType)),
-    resourceName: required(`A name, a prefix, or * for all. The cluster has the name ${CLUSTER_NAME}.`, NAME),
+    resourceName: required(`A name, a prefix, or * for all. The cluster has the name ${CLUSTER_RESOURCE_NAME}.`, NAME),
     patternType: withDefault('Default: LITERAL.', choice(ACL_NAMES.patternType), 'LITERAL'),
     operation: required('The operation that is allowed or denied.', choice(ACL_NAMES.operation)),
     permissionType: withDefault('Default: ALLOW.', choice(ACL_NAMES.permissionType), 'ALLOW'),
     host: withDefault('The address of the client. Default: * for all.', NAME, WILDCARD),
   }),
   ({ resourceType, resourceName }) =>
-    resourceType === 'CLUSTER' && resourceName !== CLUSTER_NAME
-      ? `write "${CLUSTER_NAME}" as the resourceName of the cluster`
+    resourceType === 'CLUSTER' && resourceName !== CLUSTER_RESOURCE_NAME
+      ? `write "${CLUSTER_RESOURCE_NAME}" as the resourceName of the cluster`
       : undefined,
 );
 

@@ -10,7 +10,7 @@ import { refuse } from '../client/refused.ts';
 import { produceBatch } from '../client/writer/produce-request.ts';
 import { ConfigResourceType } from '../wire/config-resource.ts';
 import { Refusal } from '../wire/refusal.ts';
-import { TRANSACTION_KEY } from '../wire/special-values.ts';
+import { TRANSACTION_KEY_TYPE } from '../wire/special-values.ts';
 import type { InputRecord } from './setup.ts';
 
 const TRANSACTIONAL_ID = 'blumfeld-prove';
@@ -53,7 +53,7 @@ export async function writeAborted(
 ): Promise<void> {
   const transactionalId = TRANSACTIONAL_ID;
   const state = await patiently(async () => {
-    await kafka.any('findCoordinator', { key: transactionalId, keyType: TRANSACTION_KEY });
+    await kafka.any('findCoordinator', { key: transactionalId, keyType: TRANSACTION_KEY_TYPE });
     const { errorCode, producerId, producerEpoch } = await kafka.any('initProducerId', {
       transactionalId,
       transactionTimeoutMs: TRANSACTION_MS,

@@ -9,7 +9,7 @@ import type { Run } from './run.ts';
 import { readBackIn } from './side-topics.ts';
 import { isNamed } from './topic-names.ts';
 import type { Judged } from './verdict.ts';
-import { ALL_REPLICAS } from '../wire/special-values.ts';
+import { ACKS_ALL } from '../wire/special-values.ts';
 
 export function remedyOf(event: Event, judged: Judged, run: Run): string {
   const { halt, lost, doubled, wrong } = judged;
@@ -107,7 +107,7 @@ function forLoss({ name, isUnreadable }: Event, run: Run): string {
   const isEnded = name === 'killed' || name === 'deployed' || run.exits.length > 0;
   const commits = run.requests.some(({ api }) => COMMITS.includes(api));
   const isProducer = !run.requests.some(({ api }) => api === 'Fetch' || api === 'ShareFetch') && !commits && !hasMembers(run);
-  if (name === 'leader-dies' && run.requests.some((one) => (writeIn(one).acks ?? ALL_REPLICAS) !== ALL_REPLICAS))
+  if (name === 'leader-dies' && run.requests.some((one) => (writeIn(one).acks ?? ACKS_ALL) !== ACKS_ALL))
     return 'Produce with acks=all.';
   if (isProducer && isEnded) return 'Mark a record as sent only after the broker has acknowledged it.';
   if (name === 'more-partitions' && !isEnded) return forNewPartition(run);

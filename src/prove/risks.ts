@@ -1,7 +1,7 @@
 /** Finds risks in the requests of a run without an event. They are no faults, because an application may allow for them. */
 import { commitIn, type Seen, writeIn } from './requests.ts';
 import type { NameOf } from './topic-names.ts';
-import { ALL_REPLICAS } from '../wire/special-values.ts';
+import { ACKS_ALL } from '../wire/special-values.ts';
 
 export function risksIn(
   { requests, isTest }: { readonly requests: readonly Seen[]; readonly isTest: boolean },
@@ -10,8 +10,8 @@ export function risksIn(
   const topicsOf = (some: readonly Seen[]): string[] => [...new Set(some.flatMap(({ topics }) => topics.map(nameOf)))].sort();
   const writes = requests.filter(({ api }) => api === 'Produce');
   const ids = new Set(requests.filter(({ api }) => api === 'InitProducerId').map(({ clientId }) => clientId));
-  const hasty = writes.filter((one) => writeIn(one).acks !== ALL_REPLICAS);
-  const repeated = writes.filter((one) => writeIn(one).acks === ALL_REPLICAS && !ids.has(one.clientId));
+  const hasty = writes.filter((one) => writeIn(one).acks !== ACKS_ALL);
+  const repeated = writes.filter((one) => writeIn(one).acks === ACKS_ALL && !ids.has(one.clientId));
   const risks = [
     ...risk(topicsOf(hasty), 'written without acks=all. If a leader dies, records may be lost'),
     ...risk(topicsOf(repeated), 'written without enable.idempotence. If an answer is lost, records may be there twice'),

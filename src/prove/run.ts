@@ -8,7 +8,7 @@ import type { Rows } from './setup.ts';
 import { readBackIn } from './side-topics.ts';
 import type { Struck } from './strike.ts';
 import type { Exit, Trial } from './trial.ts';
-import { ALL_REPLICAS } from '../wire/special-values.ts';
+import { ACKS_ALL } from '../wire/special-values.ts';
 
 export const NOT_CONNECTED =
   'It has sent nothing to the broker of this run: KAFKA_BOOTSTRAP_SERVERS contains the address, and --env NAME sets another variable';
@@ -174,4 +174,4 @@ function paceIn(run: Run | undefined): Pick<Quiet, 'commitIntervalMs' | 'recordM
   };
 }
 
-const isAckedByAll = (one: RecordedRequest): boolean => one.api === 'Produce' && writeIn(one).acks === ALL_REPLICAS;
+const isAckedByAll = (one: RecordedRequest): boolean => one.api === 'Produce' && writeIn(one).acks === ACKS_ALL;

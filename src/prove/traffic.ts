@@ -4,7 +4,7 @@ import type { RecordedRequest } from '../lab/requests/recorded-request.ts';
 import type { RequestRecorder } from '../lab/requests/request-recorder.ts';
 import type { Clock } from '../world/clock.ts';
 import { advancing } from './requests.ts';
-import { partitionName } from '../wire/topic-name.ts';
+import { formatPartitionName } from '../wire/topic-name.ts';
 
 /** Requests that show work. Idle clients also send fetches and commits, which only count if their offsets move. */
 const WORK = new Set([
@@ -152,7 +152,7 @@ export class Traffic {
     const { topics = [] } = (request ?? {}) as { readonly topics?: readonly FetchedTopic[] };
     for (const { topic, topicId, partitions } of topics)
       for (const { partition, partitionIndex = partition, fetchOffset } of partitions) {
-        const place = partitionName(topic || String(this.#nameOf(topicId ?? '')), String(partitionIndex));
+        const place = formatPartitionName(topic || String(this.#nameOf(topicId ?? '')), String(partitionIndex));
         const key = `${connectionId} ${place}`;
         if (!this.fetched.has(place) || (this.#fetchOffsets.get(key) ?? fetchOffset) !== fetchOffset) this.#workedMs = now;
         this.fetched.add(place);

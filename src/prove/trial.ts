@@ -23,8 +23,8 @@ import { Traffic } from './traffic.ts';
 import { ConfigResourceType } from '../wire/config-resource.ts';
 import { ErrorCode } from '../wire/generated/errors.ts';
 import { groupedBy } from '../basics/grouped-by.ts';
-import { GROUP_KEY, TRANSACTION_KEY } from '../wire/special-values.ts';
-import { partitionName, SCHEMAS_TOPIC } from '../wire/topic-name.ts';
+import { GROUP_KEY_TYPE, TRANSACTION_KEY_TYPE } from '../wire/special-values.ts';
+import { formatPartitionName, SCHEMAS_TOPIC } from '../wire/topic-name.ts';
 
 const MOST_RESTARTS = 3;
 const RESTART_MS = 300;
@@ -96,7 +96,8 @@ export class Trial {
     );
     // A cluster creates the topics of its coordinators only once in its life, so these races are no ordinary timing.
     if (broker.timed.worstCase !== undefined)
-      for (const keyType of [GROUP_KEY, TRANSACTION_KEY]) await laboratory.kafka.any('findCoordinator', { key: name, keyType });
+      for (const keyType of [GROUP_KEY_TYPE, TRANSACTION_KEY_TYPE])
+        await laboratory.kafka.any('findCoordinator', { key: name, keyType });
     return new Trial(setup, folder, broker, laboratory, traffic);
   }
 
@@ -159,7 +160,7 @@ export class Trial {
   /** The first request for a coordinator creates the topic for offsets, which takes a moment. */
   async #findCoordinator(groupId: string): Promise<void> {
     const isReady = async (): Promise<boolean> => {
-      await this.kafka.any('findCoordinator', { key: groupId, keyType: GROUP_KEY });
+      await this.kafka.any('findCoordinator', { key: groupId, keyType: GROUP_KEY_TYPE });
       const { groups } = await this.kafka.any('describeGroups', { groups: [groupId] });
       return groups.every(({ errorCode }) => errorCode === ErrorCode.NONE || errorCode === ErrorCode.GROUP_ID_NOT_FOUND);
     };
@@ -326,7 +327,8 @@ export class Trial {
     const all: OutputRecord[] = [];
     for (const topic of await this.#topics())
       for (const message of await this.broker.messages(topic, { decoded: true }))
-        if (!this.#fed.has(`${partitionName(topic, message.partition)}@${message.offset}`)) all.push(outputOf(topic, message));
+        if (!this.#fed.has(`${formatPartitionName(topic, message.partition)}@${message.offset}`))
+          all.push(outputOf(topic, message));
     return all;
   }
 

@@ -1,12 +1,12 @@
 /** Finds the few ACLs for a principal and host that apply to a resource by name, by prefix or by wildcard. */
 import { appendTo, getOrAdd } from '../basics/map-entries.ts';
 import { type Acl, PatternType, PermissionType, WILDCARD } from '../wire/acl.ts';
-import { type AddressRange, addressRange } from '../wire/address-range.ts';
+import { type AddressRangeMatcher, parseAddressRange } from '../wire/address-range.ts';
 
 export interface IndexedAcl extends Acl {
   readonly isDeny: boolean;
   /** Set if the host is an address range (KIP-1276). */
-  readonly range: AddressRange | undefined;
+  readonly range: AddressRangeMatcher | undefined;
 }
 
 /** The ACLs of one resource pattern, by `keyOf`. */
@@ -26,8 +26,8 @@ export function indexed(acl: Acl): IndexedAcl {
 }
 
 /** An invalid range matches no address. */
-function rangeOf({ host }: Acl): AddressRange {
-  const parsed = addressRange(host);
+function rangeOf({ host }: Acl): AddressRangeMatcher {
+  const parsed = parseAddressRange(host);
   return 'range' in parsed ? parsed.range : () => false;
 }
 

@@ -13,9 +13,9 @@ import {
   AclOperation,
   ALL_OPERATIONS,
   compareAcls,
-  type Denial,
-  nameOfId,
-  type Occasion,
+  type AuthorizationDenial,
+  findEnumName,
+  type AuthorizationLogContext,
   PatternType,
   PermissionType,
   ResourceType,
@@ -41,7 +41,8 @@ const isAllowed = (rule: Rule): boolean => (typeof rule === 'string' ? rule !== 
 
 const aclOf = (rule: Rule): Acl | undefined => (typeof rule === 'string' ? undefined : rule);
 
-const isRefusal = (occasion: Occasion | undefined): boolean => occasion?.kind === undefined || occasion.kind === 'unlogged';
+const isRefusal = (occasion: AuthorizationLogContext | undefined): boolean =>
+  occasion?.kind === undefined || occasion.kind === 'unlogged';
 
 const { READ, WRITE, DELETE, ALTER, DESCRIBE, DESCRIBE_CONFIGS, ALTER_CONFIGS } = AclOperation;
 
@@ -69,13 +70,13 @@ export class StandardAuthorizer {
   readonly #known = new Map<string, Rule>();
   /** Cached for each requester. A requester object lives as long as its connection. */
   readonly #identities = new WeakMap<Requester, AclIdentity>();
-  #onDenial: ((denial: Denial) => void) | undefined;
+  #onDenial: ((denial: AuthorizationDenial) => void) | undefined;
 
   constructor(options: AuthorizerOptions) {
     this.#o = options;
   }
 
-  onDenial(listener: (denial: Denial) => void): void {
+  onDenial(listener: (denial: AuthorizationDenial) => void): void {
     this.#onDenial = listener;
   }
 
@@ -99,7 +100,7 @@ export class StandardAuthorizer {
     operation: AclOperation,
     resourceType: ResourceType,
     names: readonly string[],
-    occasion?: Occasion,
+    occasion?: AuthorizationLogContext,
   ): ReadonlySet<string> {
     const identity = this.#identityOf(requester);
     const found = new Set<string>();
@@ -109,14 +110,14 @@ export class StandardAuthorizer {
       const mayDo = isAllowed(rule);
       if (mayDo) found.add(name);
       else if (isRefusal(occasion))
-        this.#onDenial?.({ requester, operation, resourceType, name, request: occasion?.request, deny: aclOf(rule) });
+        this.#onDenial?.({ requester, operation, resourceType, name, apiName: occasion?.apiName, matchedDenyAcl: aclOf(rule) });
       const level = levelOf(mayDo, occasion?.kind);
       if (!log.isAt(level)) continue;
       const count = names.reduce((sum, one) => (one === name ? sum + 1 : sum), 0);
-      const resource = `${pascalCase(nameOfId(ResourceType, resourceType))}:LITERAL:${name}`;
+      const resource = `${pascalCase(findEnumName(ResourceType, resourceType))}:LITERAL:${name}`;
       const sentence =
-        `Principal = ${identity.principal} is ${mayDo ? 'Allowed' : 'Denied'} operation = ${nameOfId(AclOperation, operation)} ` +
-        `from host = ${identity.host} on resource = ${resource} for request = ${occasion?.request ?? 'unknown'} ` +
+        `Principal = ${identity.principal} is ${mayDo ? 'Allowed' : 'Denied'} operation = ${findEnumName(AclOperation, operation)} ` +
+        `from host = ${identity.host} on resource = ${resource} for request = ${occasion?.apiName ?? 'unknown'} ` +
         `with resourceRefCount = ${count} based on rule ${shownRule(rule)}`;
       if (level === 'INFO') log.info(sentence);
       else log.debug(sentence);
@@ -124,17 +125,27 @@ export class StandardAuthorizer {
     return found;
   }
 
-  allowsAny(requester: Requester, operation: AclOperation, resourceType: ResourceType, occasion?: Occasion): boolean {
+  allowsAny(
+    requester: Requester,
+    operation: AclOperation,
+    resourceType: ResourceType,
+    occasion?: AuthorizationLogContext,
+  ): boolean {
     if (this.#allowsAny(requester, operation, resourceType, occasion)) return true;
     const deny = aclOf(this.#ruleFor(this.#identityOf(requester), operation, resourceType, ANY_NAME));
     if (isRefusal(occasion))
-      this.#onDenial?.({ requester, operation, resourceType, name: undefined, request: occasion?.request, deny });
+      this.#onDenial?.({ requester, operation, resourceType, name: undefined, apiName: occasion?.apiName, matchedDenyAcl: deny });
     return false;
   }
 
   /** An ALLOW does not count if a DENY applies to the same name or to a prefix of it. */
-  #allowsAny(requester: Requester, operation: AclOperation, resourceType: ResourceType, occasion?: Occasion): boolean {
-    const filtering = { request: occasion?.request ?? 'unknown', kind: 'filter' } as const;
+  #allowsAny(
+    requester: Requester,
+    operation: AclOperation,
+    resourceType: ResourceType,
+    occasion?: AuthorizationLogContext,
+  ): boolean {
+    const filtering = { apiName: occasion?.apiName ?? 'unknown', kind: 'filter' } as const;
     if (this.filterAllowed(requester, operation, resourceType, [ANY_NAME], filtering).size > 0) return true;
     const identity = this.#identityOf(requester);
     const index = this.#byType.get(resourceType);
@@ -232,7 +243,7 @@ function isOverridden({ patternType, resourceName }: Acl, denied: ReadonlySet<st
   return false;
 }
 
-function levelOf(mayDo: boolean, kind: Occasion['kind']): 'INFO' | 'DEBUG' | 'TRACE' {
+function levelOf(mayDo: boolean, kind: AuthorizationLogContext['kind']): 'INFO' | 'DEBUG' | 'TRACE' {
   if (kind === 'question') return 'TRACE';
   if (mayDo) return 'DEBUG';
   return kind === undefined ? 'INFO' : 'TRACE';
@@ -241,13 +252,13 @@ function levelOf(mayDo: boolean, kind: Occasion['kind']): 'INFO' | 'DEBUG' | 'TR
 function shownRule(rule: Rule): string {
   if (typeof rule === 'string') return rule;
   const facts = {
-    resourceType: nameOfId(ResourceType, rule.resourceType),
+    resourceType: findEnumName(ResourceType, rule.resourceType),
     resourceName: rule.resourceName,
-    patternType: nameOfId(PatternType, rule.patternType),
+    patternType: findEnumName(PatternType, rule.patternType),
     principal: rule.principal,
     host: rule.host,
-    operation: rule.operation === ALL_OPERATIONS ? 'ALL' : nameOfId(AclOperation, rule.operation),
-    permissionType: nameOfId(PermissionType, rule.permissionType),
+    operation: rule.operation === ALL_OPERATIONS ? 'ALL' : findEnumName(AclOperation, rule.operation),
+    permissionType: findEnumName(PermissionType, rule.permissionType),
   };
   const shown = Object.entries(facts).map(([name, value]) => `${name}=${value}`);
   return `MatchingAcl(acl=StandardAcl[${shown.join(', ')}])`;

@@ -2,7 +2,7 @@
 import type { BrokerConfigs } from '../config/reader.ts';
 import { listOfText } from '../config/list.ts';
 import { SettingsError } from '../config/settings-error.ts';
-import { javaHashMapOrder } from '../wire/java-hash.ts';
+import { sortLikeJavaHashMap } from '../wire/java-hash.ts';
 import { IAM } from './login-modules.ts';
 import { Authentication, type Identity, type OfferedMechanism } from './sasl/authentication.ts';
 import type { MechanismSetup, Sources } from './sasl/mechanism.ts';
@@ -33,7 +33,7 @@ export function saslOf(listenerName: string, settings: BrokerConfigs, sources: S
     if (name === BEARER && hasIamTokens) return offeredBy(IAM, iamAsBearer, listenerName, settings, sources);
     return offeredBy(name, name === IAM ? iam : MECHANISMS.get(name), listenerName, settings, sources);
   };
-  const ordered = javaHashMapOrder([...new Set(hasIamTokens ? [...names, BEARER] : names)], (name) => name);
+  const ordered = sortLikeJavaHashMap([...new Set(hasIamTokens ? [...names, BEARER] : names)], (name) => name);
   if (ordered.length === 0) throw new SettingsError(`Listener ${listenerName} requires SASL, but ${ENABLED} is empty; ${OFFER}`);
   const offered = new Map(ordered.map((name) => [name, offer(name)]));
   return {

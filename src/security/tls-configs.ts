@@ -2,7 +2,7 @@
 import type { ConfigsOfListener } from '../config/listener-configs.ts';
 import type { BrokerConfigName } from '../config/reader.ts';
 import { SettingsError } from '../config/settings-error.ts';
-import { javaHashMapOrder } from '../wire/java-hash.ts';
+import { sortLikeJavaHashMap } from '../wire/java-hash.ts';
 import { type Files, StorageFailure } from '../world/files.ts';
 import type { TlsServerTerms, TlsTerms } from '../world/network.ts';
 import { pemOf } from './stores/key-entries.ts';
@@ -95,7 +95,7 @@ export function termsOf(configs: ConfigsOfListener, files: Files): TlsTerms & Wi
 /** Selects one key of each type. If there are several, selects the same one as Java: the first in its hash table of aliases. */
 function preferredKeys(keys: readonly KeyEntry[]): readonly KeyEntry[] {
   const ofType = new Map<string | undefined, KeyEntry>();
-  for (const entry of javaHashMapOrder(keys, ({ alias }) => alias)) {
+  for (const entry of sortLikeJavaHashMap(keys, ({ alias }) => alias)) {
     const type = entry.key.asymmetricKeyType;
     if (!ofType.has(type)) ofType.set(type, entry);
   }

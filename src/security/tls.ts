@@ -2,7 +2,7 @@
 import { X509Certificate } from 'node:crypto';
 import type { BrokerConfigs } from '../config/reader.ts';
 import { configsOfListener } from '../config/listener-configs.ts';
-import { ANONYMOUS } from '../wire/principal.ts';
+import { ANONYMOUS_PRINCIPAL } from '../wire/principal.ts';
 import type { Principal } from '../wire/requester.ts';
 import { messageOf } from '../basics/thrown.ts';
 import type { Files } from '../world/files.ts';
@@ -86,7 +86,7 @@ export class ListenerTls {
   /** Returns the principal of a client that does not use SASL. Throws if the client may not connect. */
   principalOf(peer: TlsPeer | undefined): Principal {
     const [certificate] = peer?.certificates ?? [];
-    return certificate === undefined ? ANONYMOUS : { type: 'User', name: this.#userOf(distinguishedName(certificate)) };
+    return certificate === undefined ? ANONYMOUS_PRINCIPAL : { type: 'User', name: this.#userOf(distinguishedName(certificate)) };
   }
 }
 

@@ -9,7 +9,13 @@ import { buildErrorResponse } from '../api/refusals/table.ts';
 import type { ListenerSasl } from '../security/sasl.ts';
 import type { Authentication, Identity } from '../security/sasl/authentication.ts';
 import { ErrorCode } from '../wire/generated/errors.ts';
-import { type RequestHead, readHead, responseFrame, type ServedApis, servedApi } from '../wire/header.ts';
+import {
+  type ParsedRequestHeader,
+  parseRequestHeader,
+  encodeResponseFrame,
+  type ServedApis,
+  getServedApi,
+} from '../wire/header.ts';
 import { ProtocolViolation } from '../wire/protocol-violation.ts';
 import { Reader } from '../wire/reader.ts';
 import type { ResponseChunks, Dispatch, MutableConnection } from './dispatch.ts';
@@ -51,9 +57,9 @@ export class Authenticator {
   }
 
   #handleHandshakeRequest(frame: Buffer): AuthenticationStepResult | Promise<AuthenticationStepResult> {
-    const head = readHead(frame, this.#options.apis);
+    const head = parseRequestHeader(frame, this.#options.apis);
     this.#options.connection.clientId = head.clientId;
-    const { name, api } = head.served;
+    const { name, api } = head.servedApi;
     if (name === 'saslHandshake') return this.#dispatchSaslRequest(head);
     if (name !== 'apiVersions')
       throw new ProtocolViolation(
@@ -69,33 +75,33 @@ export class Authenticator {
   }
 
   #handleTokenRequest(frame: Buffer): AuthenticationStepResult | Promise<AuthenticationStepResult> {
-    const head = readHead(frame, this.#options.apis);
-    if (head.served.name === 'saslAuthenticate') return this.#dispatchSaslRequest(head);
-    return buildDelayedFailure(`it sent ${head.served.api.name} before it was authenticated`, buildIllegalStateResponse(head));
+    const head = parseRequestHeader(frame, this.#options.apis);
+    if (head.servedApi.name === 'saslAuthenticate') return this.#dispatchSaslRequest(head);
+    return buildDelayedFailure(`it sent ${head.servedApi.api.name} before it was authenticated`, buildIllegalStateResponse(head));
   }
 
   /** Raw tokens correspond to requests and responses of version 0 without headers. */
   async #handleRawToken(token: Buffer): Promise<AuthenticationStepResult> {
-    const apiEntry = servedApi(SASL_AUTHENTICATE_KEY);
+    const apiEntry = getServedApi(SASL_AUTHENTICATE_KEY);
     if (apiEntry === undefined) throw new Error('SaslAuthenticate is not served');
     const sizePrefix = Buffer.alloc(4);
     sizePrefix.writeInt32BE(token.length);
     const body = new Reader(Buffer.concat([sizePrefix, token]));
-    const outcome = await this.#dispatchSaslRequest({ served: apiEntry, apiVersion: 0, correlationId: 0, clientId: '', body });
+    const outcome = await this.#dispatchSaslRequest({ servedApi: apiEntry, apiVersion: 0, correlationId: 0, clientId: '', body });
     const { response = [] } = outcome;
     return outcome.failure !== undefined
       ? outcome
       : { response: [Buffer.concat(response as readonly Buffer[]).subarray(TOKEN_POSITION_IN_RESPONSE)] };
   }
 
-  #dispatchSaslRequest(head: RequestHead): AuthenticationStepResult | Promise<AuthenticationStepResult> {
+  #dispatchSaslRequest(head: ParsedRequestHeader): AuthenticationStepResult | Promise<AuthenticationStepResult> {
     const response = this.#options.dispatch(head, this.#options.connection);
     return response instanceof Promise
       ? response.then((delayedResponse) => this.#buildStepResult(head, delayedResponse))
       : this.#buildStepResult(head, response);
   }
 
-  #buildStepResult({ served: apiEntry, apiVersion }: RequestHead, response: ResponseChunks): AuthenticationStepResult {
+  #buildStepResult({ servedApi: apiEntry, apiVersion }: ParsedRequestHeader, response: ResponseChunks): AuthenticationStepResult {
     const { failure, reason } = this.authentication;
     // A layer, such as an injected fault, may have replaced the response by an error.
     if (failure === undefined && readErrorCode(response, apiVersion >= apiEntry.api.flexibleFrom) !== ErrorCode.NONE)
@@ -105,10 +111,15 @@ export class Authenticator {
   }
 }
 
-function buildIllegalStateResponse({ served: apiEntry, apiVersion, correlationId, body }: RequestHead): ResponseChunks {
+function buildIllegalStateResponse({
+  servedApi: apiEntry,
+  apiVersion,
+  correlationId,
+  body,
+}: ParsedRequestHeader): ResponseChunks {
   const request = apiEntry.api.readRequest(body, apiVersion);
   const errorResponse = buildErrorResponse(apiEntry.name, request, ErrorCode.ILLEGAL_SASL_STATE, apiVersion);
-  return responseFrame(apiEntry.api, apiVersion, correlationId, errorResponse);
+  return encodeResponseFrame(apiEntry.api, apiVersion, correlationId, errorResponse);
 }
 
 const buildDelayedFailure = (reason: string, response?: ResponseChunks): AuthenticationStepResult => ({

@@ -8,7 +8,7 @@ import { type ImpossibleSize, ProtocolViolation } from '../wire/protocol-violati
 import { isError, messageOf } from '../basics/thrown.ts';
 import type { Clock } from '../world/clock.ts';
 import type { Facts, Logger } from './logger.ts';
-import type { RequestHead } from '../wire/header.ts';
+import type { ParsedRequestHeader } from '../wire/header.ts';
 
 /** After a warning, the same client, API and reason cause no further warning for this long. */
 const WARNING_INTERVAL_MS = 10 * 60 * 1000;
@@ -60,11 +60,16 @@ export class ClosedConnectionLogger {
   }
 
   /** `error` is the reason why the request could not be answered. `head` is undefined if the header could not be read. */
-  log(error: unknown, head: RequestHead | undefined, remoteHost: string, logFields: Facts & { readonly clientId: string }): void {
-    const request = head === undefined ? 'a request' : `${head.served.api.name} version ${head.apiVersion}`;
+  log(
+    error: unknown,
+    head: ParsedRequestHeader | undefined,
+    remoteHost: string,
+    logFields: Facts & { readonly clientId: string },
+  ): void {
+    const request = head === undefined ? 'a request' : `${head.servedApi.api.name} version ${head.apiVersion}`;
     const reason = isError(error) ? error.name : '';
     // Only the message names an unknown API. Random bytes contain thousands of API keys, but rarely a client id.
-    const apiLabel = head?.served.api.name ?? (logFields.clientId === '' ? '' : messageOf(error));
+    const apiLabel = head?.servedApi.api.name ?? (logFields.clientId === '' ? '' : messageOf(error));
     const keyParts = [remoteHost, logFields.clientId, apiLabel, reason].map((part) => part.slice(0, MAX_KEY_PART_LENGTH));
     const isFirstWarning = this.#shouldWarn(JSON.stringify(keyParts));
     if (error instanceof ProtocolViolation || error instanceof DecodeError) {

@@ -19,9 +19,9 @@ import { EventLoopBudget } from '../log/loop-work.ts';
 import { MAX_RETAINED_BATCHES } from '../log/producer-entry.ts';
 import { FrameReader, releaseFrame } from '../wire/frame.ts';
 import type { ApiName } from '../wire/generated/apis.ts';
-import { failedResponseOf, type RequestHead, readHead, type ServedApis } from '../wire/header.ts';
+import { failedResponseOf, type ParsedRequestHeader, parseRequestHeader, type ServedApis } from '../wire/header.ts';
 import { ImpossibleSize, ProtocolViolation, UnreportedError } from '../wire/protocol-violation.ts';
-import { LENT_FROM_BYTES, release } from '../wire/recycled-memory.ts';
+import { MIN_SHARED_VIEW_BYTES, releaseBuffer } from '../wire/recycled-memory.ts';
 import type { Principal, Requester } from '../wire/requester.ts';
 import type { SecurityProtocol } from '../wire/security-protocol.ts';
 import type { ListenerSasl } from '../security/sasl.ts';
@@ -62,7 +62,7 @@ const LONG_POLLING_APIS: ReadonlySet<string> = new Set(['fetch', 'joinGroup', 's
 /** Shared by all connections without pending responses; stays empty. */
 const NO_CHUNKS: Chunk[] = [];
 
-const isPooledBuffer = (chunk: Chunk): chunk is Buffer => chunk.length >= LENT_FROM_BYTES && Buffer.isBuffer(chunk);
+const isPooledBuffer = (chunk: Chunk): chunk is Buffer => chunk.length >= MIN_SHARED_VIEW_BYTES && Buffer.isBuffer(chunk);
 
 const ANONYMOUS = { type: 'User', name: 'ANONYMOUS' } as const;
 
@@ -70,7 +70,7 @@ const ANONYMOUS = { type: 'User', name: 'ANONYMOUS' } as const;
 const MUTED_UNTIL_AUTHENTICATED: Timer = { cancel: () => undefined };
 
 interface ReceivedRequest {
-  readonly head: RequestHead;
+  readonly head: ParsedRequestHeader;
   readonly frameBytes: number;
   /** The request arrived during shutdown. */
   readonly isDuringShutdown: boolean;
@@ -80,7 +80,7 @@ interface ReceivedRequest {
   isResponseWithheld?: true;
 }
 
-const isProduce = (request: ReceivedRequest | undefined): boolean => request?.head.served.name === 'produce';
+const isProduce = (request: ReceivedRequest | undefined): boolean => request?.head.servedApi.name === 'produce';
 
 /** What remains to do for a client that has closed its side of the connection. */
 interface ClientCloseState {
@@ -211,7 +211,7 @@ export class ClientConnection implements SessionClient {
   }
 
   get isFetching(): boolean {
-    return this.#inFlightRequests[0]?.head.served.name === 'fetch';
+    return this.#inFlightRequests[0]?.head.servedApi.name === 'fetch';
   }
 
   /** The API of the latest request, if it waits for its response or got it within this time. */
@@ -238,7 +238,7 @@ export class ClientConnection implements SessionClient {
     const onData = (chunk: Buffer): void => this.#handleData(chunk);
     connection.start({
       data: tls === undefined ? onData : (chunk) => this.#identifyTlsClient(tls) && this.#handleData(chunk),
-      target: () => (this.closed ? undefined : this.#activeReader.target()),
+      target: () => (this.closed ? undefined : this.#activeReader.getReadBuffer()),
       drain: () => this.#handleDrain(),
       ended: () => this.#handleClientClose(true),
       closed: (failure) => this.#handleSocketClosed(failure),
@@ -284,7 +284,7 @@ export class ClientConnection implements SessionClient {
 
   /** Passes the client's further bytes to another reader. Call this only between frames. */
   #switchReader(reader: FrameReader): void {
-    reader.push(this.#activeReader.rest());
+    reader.push(this.#activeReader.takeBufferedBytes());
     this.#activeReader = reader;
   }
 
@@ -368,7 +368,7 @@ export class ClientConnection implements SessionClient {
     for (const { head, state, responseChunks, isResponseWithheld } of this.#inFlightRequests) {
       if (state === 'running' || isResponseWithheld === true) break;
       const response =
-        state === 'done' ? responseChunks : buildProduceTimeoutResponse(readHead(head.body.buffer, this.#options.apis));
+        state === 'done' ? responseChunks : buildProduceTimeoutResponse(parseRequestHeader(head.body.buffer, this.#options.apis));
       if (response !== undefined) this.#enqueueResponse(response);
     }
     this.#flush();
@@ -404,7 +404,7 @@ export class ClientConnection implements SessionClient {
     if (this.#shutdown !== undefined) this.#shutdown.bytesSinceShutdown += chunk.length;
     this.#activeReader.push(chunk);
     this.#processRequests();
-    this.#activeReader.own();
+    this.#activeReader.copyBorrowedChunks();
   }
 
   #handleDrain(): void {
@@ -423,7 +423,10 @@ export class ClientConnection implements SessionClient {
 
   #handleClientClose(canClientRead: boolean): void {
     if (this.closed) return;
-    this.#clientCloseState = { remainingFrames: this.#activeReader.waitingKeys().lastIndexOf(PRODUCE_KEY) + 1, canClientRead };
+    this.#clientCloseState = {
+      remainingFrames: this.#activeReader.peekBufferedApiKeys().lastIndexOf(PRODUCE_KEY) + 1,
+      canClientRead,
+    };
     this.#isPeerSlow &&= canClientRead;
     if (canClientRead || this.#hasWorkAfterClientClose(this.#clientCloseState)) this.#processRequests();
     else this.#markClosed();
@@ -483,8 +486,8 @@ export class ClientConnection implements SessionClient {
       if (frame === undefined) return false;
       const isDuringShutdown =
         shutdown !== undefined &&
-        (shutdown.onDrained === undefined || this.#activeReader.waitingBytes < shutdown.bytesSinceShutdown);
-      const head = readHead(frame, this.#options.apis);
+        (shutdown.onDrained === undefined || this.#activeReader.bufferedBytes < shutdown.bytesSinceShutdown);
+      const head = parseRequestHeader(frame, this.#options.apis);
       this.#nextRequest = { head, frameBytes: frame.length, isDuringShutdown, state: 'running', responseChunks: undefined };
     }
     const request = this.#nextRequest;
@@ -497,22 +500,22 @@ export class ClientConnection implements SessionClient {
     return true;
   }
 
-  #canStart(head: RequestHead): boolean {
+  #canStart(head: ParsedRequestHeader): boolean {
     const latestRequest = this.#inFlightRequests.at(-1);
     if (latestRequest === undefined) return true;
-    if (latestRequest.head.served.name !== 'produce') return false;
-    if (latestRequest.state === 'running' || head.served.name !== 'produce' || this.#options.quotas.areSet) return false;
+    if (latestRequest.head.servedApi.name !== 'produce') return false;
+    if (latestRequest.state === 'running' || head.servedApi.name !== 'produce' || this.#options.quotas.areSet) return false;
     return this.#inFlightRequests.length < this.#maxPipelinedRequests && this.#inFlightBytes < MAX_PIPELINED_PRODUCE_BYTES;
   }
 
   #canStartWhileStopping({ head, isDuringShutdown }: ReceivedRequest, { isQuiet }: ShutdownState): boolean {
-    const { name } = head.served;
+    const { name } = head.servedApi;
     return isDuringShutdown ? !isQuiet && APIS_SERVED_DURING_SHUTDOWN.has(name) : !LONG_POLLING_APIS.has(name);
   }
 
   #dispatchRequest(request: ReceivedRequest): void {
     this.clientId = request.head.clientId;
-    this.api = request.head.served.name;
+    this.api = request.head.servedApi.name;
     let responseChunks: ResponseChunks | Promise<ResponseChunks>;
     try {
       responseChunks = this.#dispatch(request.head, this, request.isDuringShutdown);
@@ -542,7 +545,7 @@ export class ClientConnection implements SessionClient {
       this.#inFlightBytes -= oldestRequest.frameBytes;
       this.#options.memory.release(oldestRequest.frameBytes);
       // Only the Produce handler is known to copy all data that it keeps, so only its request buffer is recycled.
-      if (oldestRequest.head.served.name === 'produce') releaseFrame(oldestRequest.head.body.buffer);
+      if (oldestRequest.head.servedApi.name === 'produce') releaseFrame(oldestRequest.head.body.buffer);
       if (oldestRequest.responseChunks !== undefined) this.#enqueueResponse(oldestRequest.responseChunks);
       oldestRequest = this.#inFlightRequests[0];
     }
@@ -569,7 +572,9 @@ export class ClientConnection implements SessionClient {
       const chunks = this.#outgoingChunks;
       this.#outgoingChunks = NO_CHUNKS;
       this.lastActiveMs = this.#options.clock.monotonic();
-      const onWritten = chunks.some(isPooledBuffer) ? (): void => chunks.filter(isPooledBuffer).forEach(release) : undefined;
+      const onWritten = chunks.some(isPooledBuffer)
+        ? (): void => chunks.filter(isPooledBuffer).forEach(releaseBuffer)
+        : undefined;
       if (!this.#options.connection.write(chunks, onWritten)) {
         this.#isPeerSlow = true;
         this.#sentBytesAtLastCheck = this.#options.connection.takenBytes;
@@ -582,7 +587,7 @@ export class ClientConnection implements SessionClient {
   #closeIfDone(): void {
     const shutdown = this.#shutdown;
     if (shutdown === undefined || this.closed || this.#outgoingChunks.length > 0) return;
-    if (this.#inFlightRequests.some(({ head }) => !LONG_POLLING_APIS.has(head.served.name))) return;
+    if (this.#inFlightRequests.some(({ head }) => !LONG_POLLING_APIS.has(head.servedApi.name))) return;
     const shouldClose =
       shutdown.isQuiet || this.#isPeerSlow || this.#nextRequest !== undefined || this.#inFlightRequests.length > 0;
     if (shouldClose) return this.end();
@@ -596,14 +601,14 @@ export class ClientConnection implements SessionClient {
   }
 
   #updateBackpressure(): void {
-    const shouldPause = this.#activeReader.waitingBytes > READ_AHEAD_BYTES || this.#isPeerSlow;
+    const shouldPause = this.#activeReader.bufferedBytes > READ_AHEAD_BYTES || this.#isPeerSlow;
     if (shouldPause === this.#isPaused) return;
     this.#isPaused = shouldPause;
     if (shouldPause) this.#options.connection.pause();
     else this.#options.connection.resume();
   }
 
-  #fail(error: unknown, head: RequestHead | undefined): void {
+  #fail(error: unknown, head: ParsedRequestHeader | undefined): void {
     if (this.closed) return;
     const logFields = {
       client: `${this.remoteHost}:${this.remotePort}`,
@@ -631,14 +636,14 @@ export class ClientConnection implements SessionClient {
     this.destroy();
   }
 
-  #reportFailure(error: unknown, head: RequestHead | undefined): void {
+  #reportFailure(error: unknown, head: ParsedRequestHeader | undefined): void {
     if (error instanceof UnreportedError && head !== undefined) return this.#reportErrorResponse(head, error.response, true);
     const peer = error instanceof ImpossibleSize && !this.#hasReceivedFrame ? describeNonKafkaPeer(error.sizeInBytes) : undefined;
     if (peer !== undefined) return this.#reportRejection('protocol', `it looks like ${peer}`);
     if (this.authentication !== undefined) return this.#reportRejection('login', messageOf(error));
     const isTooLarge = error instanceof ImpossibleSize && error.sizeInBytes > 0;
     const isMessageComplete = head === undefined || error instanceof ProtocolViolation;
-    const messagePrefix = isMessageComplete ? '' : `${head.served.api.name} version ${head.apiVersion} failed: `;
+    const messagePrefix = isMessageComplete ? '' : `${head.servedApi.api.name} version ${head.apiVersion} failed: `;
     this.#reportRejection(isTooLarge ? 'size' : 'request', `${messagePrefix}${messageOf(error)}`);
   }
 
@@ -647,7 +652,12 @@ export class ClientConnection implements SessionClient {
   }
 
   /** The handler has moved the reader of `head`, so the header is read again. */
-  #reportErrorResponse(head: RequestHead, response: object, isResponseUnsent: boolean): void {
-    this.#options.interceptor?.onErrorResponse(readHead(head.body.buffer, this.#options.apis), this, response, isResponseUnsent);
+  #reportErrorResponse(head: ParsedRequestHeader, response: object, isResponseUnsent: boolean): void {
+    this.#options.interceptor?.onErrorResponse(
+      parseRequestHeader(head.body.buffer, this.#options.apis),
+      this,
+      response,
+      isResponseUnsent,
+    );
   }
 }

@@ -23,7 +23,7 @@ import { ControllerUnavailable } from '../host/metadata/controller.ts';
 import { RequestCharge } from '../machine/quota/client-quotas.ts';
 import type { ApiName, ApiTypes } from '../wire/generated/apis.ts';
 import { FORWARDABLE } from '../wire/generated/release.ts';
-import { type RequestHead, responseFrame } from '../wire/header.ts';
+import { type ParsedRequestHeader, encodeResponseFrame } from '../wire/header.ts';
 import { ProtocolViolation } from '../wire/protocol-violation.ts';
 import type { Requester } from '../wire/requester.ts';
 import { createShutdownHandlers } from './stopping.ts';
@@ -32,20 +32,20 @@ export type { ResponseChunks, Dispatch, MutableConnection } from '../api/dispatc
 
 type HandlerReply = Awaited<ReturnType<Handler<ApiName>>>;
 
-export type ForwardToController = (head: RequestHead, connection: MutableConnection) => Promise<ResponseChunks>;
+export type ForwardToController = (head: ParsedRequestHeader, connection: MutableConnection) => Promise<ResponseChunks>;
 
 /** `forward` is set on brokers whose controller is another node. */
 export function createDispatch(handlers: HandlerTable, services: BrokerServices, forward?: ForwardToController): Dispatch {
   const createContext = createContextFactory(services);
   const { quotas, clock } = services;
   const dispatchWithQuota = (
-    head: RequestHead,
+    head: ParsedRequestHeader,
     connection: MutableConnection,
     handler: Handler<ApiName>,
   ): ResponseChunks | Promise<ResponseChunks> => {
     const client = { user: connection.requester.principal.name, clientId: head.clientId };
     const quotaCharge = new RequestCharge(quotas, client, () => clock.monotonic());
-    const request = head.served.api.readRequest(head.body, head.apiVersion);
+    const request = head.servedApi.api.readRequest(head.body, head.apiVersion);
     const reply = handler(request, createContext(head, connection, quotaCharge));
     quotaCharge.pause();
     const respond = (resolvedReply: HandlerReply): ResponseChunks =>
@@ -54,7 +54,7 @@ export function createDispatch(handlers: HandlerTable, services: BrokerServices,
     return reply.then(respond, (error: unknown) => respond(toControllerErrorResponse(error, head, request)));
   };
   return (head, connection, isDuringShutdown = false) => {
-    const { served: servedApi, apiVersion } = head;
+    const { servedApi, apiVersion } = head;
     if (apiVersion < servedApi.minVersion || apiVersion > servedApi.maxVersion)
       return respondToUnsupportedVersion(head, services.olderRelease);
     const handler = (isDuringShutdown ? createShutdownHandlers(handlers) : handlers)[servedApi.name] as Handler<ApiName> | null;
@@ -75,7 +75,7 @@ export function createDispatch(handlers: HandlerTable, services: BrokerServices,
 /** Converts the error of an unavailable controller to a response. Rethrows all other errors, which the connection handles. */
 function toControllerErrorResponse(
   error: unknown,
-  { served: servedApi, apiVersion }: RequestHead,
+  { servedApi, apiVersion }: ParsedRequestHeader,
   request: ApiTypes[ApiName]['request'],
 ): HandlerReply {
   if (error instanceof ControllerUnavailable) return buildErrorResponse(servedApi.name, request, error.error, apiVersion);
@@ -85,7 +85,7 @@ function toControllerErrorResponse(
 /** Contexts inherit the services through their prototype, so that a request allocates only a small object. */
 function createContextFactory(
   services: BrokerServices,
-): (head: RequestHead, connection: MutableConnection, quotaCharge: RequestCharge | undefined) => RequestContext {
+): (head: ParsedRequestHeader, connection: MutableConnection, quotaCharge: RequestCharge | undefined) => RequestContext {
   class PerRequestContext {
     readonly apiVersion: number;
     readonly correlationId: number;
@@ -94,7 +94,7 @@ function createContextFactory(
     readonly requester: Requester;
     readonly quotaCharge: RequestCharge | undefined;
 
-    constructor(head: RequestHead, connection: MutableConnection, quotaCharge: RequestCharge | undefined) {
+    constructor(head: ParsedRequestHeader, connection: MutableConnection, quotaCharge: RequestCharge | undefined) {
       this.apiVersion = head.apiVersion;
       this.correlationId = head.correlationId;
       this.clientId = head.clientId;
@@ -111,18 +111,18 @@ function createContextFactory(
   return (head, connection, quotaCharge) => new PerRequestContext(head, connection, quotaCharge) as unknown as RequestContext;
 }
 
-function encodeReply(head: RequestHead, reply: HandlerReply): ResponseChunks {
-  return reply === NO_REPLY ? undefined : responseFrame(head.served.api, head.apiVersion, head.correlationId, reply);
+function encodeReply(head: ParsedRequestHeader, reply: HandlerReply): ResponseChunks {
+  return reply === NO_REPLY ? undefined : encodeResponseFrame(head.servedApi.api, head.apiVersion, head.correlationId, reply);
 }
 
 /** With acks=0, a producer is throttled only for the bytes it sends, not for its request time, as in Apache Kafka. */
 function throttleAndEncodeReply(
-  head: RequestHead,
+  head: ParsedRequestHeader,
   reply: HandlerReply,
   quotaCharge: RequestCharge,
   connection: MutableConnection,
 ): ResponseChunks {
-  const produceThrottleMs = head.served.name === 'produce' ? quotaCharge.chargeProduced(head.body.buffer.length) : 0;
+  const produceThrottleMs = head.servedApi.name === 'produce' ? quotaCharge.chargeProduced(head.body.buffer.length) : 0;
   if (reply === NO_REPLY) {
     connection.mute(produceThrottleMs);
     return undefined;

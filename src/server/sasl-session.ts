@@ -133,7 +133,7 @@ export class SaslSession {
     const { client, clock, dispatch } = this.#options;
     return (head, connection, isDuringShutdown) => {
       const nowMs = clock.monotonic();
-      if (head.served.name === 'saslHandshake' && nowMs - this.#renewedAtMs >= MIN_REAUTH_INTERVAL_MS) {
+      if (head.servedApi.name === 'saslHandshake' && nowMs - this.#renewedAtMs >= MIN_REAUTH_INTERVAL_MS) {
         this.#renewedAtMs = nowMs;
         this.#processFrame(this.#beginAuthentication(this.#identity), head.body.buffer);
         return undefined;

@@ -12,7 +12,7 @@ import type { ApiName } from '../wire/generated/apis.ts';
 import { ErrorCode } from '../wire/generated/errors.ts';
 import type { MetadataResponseDraft } from '../wire/generated/metadata.ts';
 import type { ProduceRequest } from '../wire/generated/produce.ts';
-import { type RequestHead, responseFrame } from '../wire/header.ts';
+import { type ParsedRequestHeader, encodeResponseFrame } from '../wire/header.ts';
 import { NO_BROKER } from '../wire/special-values.ts';
 
 /** Any other request closes the connection, so that the client looks for another broker. */
@@ -60,10 +60,10 @@ function buildFailedProduceResponse(
 }
 
 /** The response to a Produce request whose batches are appended, but still wait for replicas. Their outcome is unknown. */
-export function buildProduceTimeoutResponse({ served: servedApi, apiVersion, correlationId, body }: RequestHead): ResponseChunks {
+export function buildProduceTimeoutResponse({ servedApi, apiVersion, correlationId, body }: ParsedRequestHeader): ResponseChunks {
   const request = servedApi.api.readRequest(body, apiVersion) as ProduceRequest;
   if (request.acks === 0) return undefined;
-  return responseFrame(
+  return encodeResponseFrame(
     servedApi.api,
     apiVersion,
     correlationId,

@@ -36,7 +36,7 @@ export const PatternType = { MATCH: 2, LITERAL: 3, PREFIXED: 4 } as const;
 export const PermissionType = { DENY: 2, ALLOW: 3 } as const;
 
 /** In a filter, matches any resource type, pattern type, operation or permission. */
-export const ANY = 1;
+export const ACL_FILTER_ANY = 1;
 
 /** An ACL for this operation applies to all operations. */
 export const ALL_OPERATIONS = 2;
@@ -44,7 +44,7 @@ export const ALL_OPERATIONS = 2;
 /** Stands for any host. In a literal pattern, stands for any resource. */
 export const WILDCARD = '*';
 
-export const CLUSTER_NAME = 'kafka-cluster';
+export const CLUSTER_RESOURCE_NAME = 'kafka-cluster';
 
 export interface Acl {
   readonly resourceType: number;
@@ -57,9 +57,9 @@ export interface Acl {
 }
 
 /** What the authorizer's log reports about a decision. */
-export interface Occasion {
+export interface AuthorizationLogContext {
   /** Kafka's name of the request. */
-  readonly request: string;
+  readonly apiName: string;
   /**
    * `filter`: the client requested all resources that it may see, so a denial is not an unauthorized attempt. `question`: the
    * client only asked which operations are allowed (KIP-430). `unlogged`: a denial refuses the client, but is logged like
@@ -69,21 +69,21 @@ export interface Occasion {
 }
 
 /** A decision of the authorizer that refuses a client. */
-export interface Denial {
+export interface AuthorizationDenial {
   readonly requester: Requester;
   readonly operation: AclOperation;
   readonly resourceType: ResourceType;
   /** Undefined if any resource of the type would do. */
   readonly name: string | undefined;
   /** Kafka's name of the request. */
-  readonly request: string | undefined;
+  readonly apiName: string | undefined;
   /** The DENY that has matched. Undefined if an ALLOW is missing. */
-  readonly deny?: Acl | undefined;
+  readonly matchedDenyAcl?: Acl | undefined;
 }
 
 /** The name of an id, as Kafka spells it in messages. */
-export function nameOfId(ids: Readonly<Record<string, number>>, id: number): string {
-  return Object.entries(ids).find(([, one]) => one === id)?.[0] ?? 'UNKNOWN';
+export function findEnumName(idsByName: Readonly<Record<string, number>>, id: number): string {
+  return Object.entries(idsByName).find(([, candidateId]) => candidateId === id)?.[0] ?? 'UNKNOWN';
 }
 
 /** The order in which Apache Kafka checks ACLs: a longer name comes before its prefixes. */
@@ -112,21 +112,22 @@ export interface AclFilter {
 
 export function matchesFilter(acl: Acl, filter: AclFilter): boolean {
   return (
-    isMeant(filter.resourceTypeFilter, acl.resourceType) &&
+    matchesCode(filter.resourceTypeFilter, acl.resourceType) &&
     matchesPattern(acl, filter) &&
     (filter.principalFilter === null || filter.principalFilter === acl.principal) &&
     (filter.hostFilter === null || filter.hostFilter === acl.host) &&
-    isMeant(filter.operation, acl.operation) &&
-    isMeant(filter.permissionType, acl.permissionType)
+    matchesCode(filter.operation, acl.operation) &&
+    matchesCode(filter.permissionType, acl.permissionType)
   );
 }
 
-const isMeant = (wanted: number, found: number): boolean => wanted === ANY || wanted === found;
+const matchesCode = (filterCode: number, actualCode: number): boolean =>
+  filterCode === ACL_FILTER_ANY || filterCode === actualCode;
 
 /** MATCH selects all patterns that apply to the name. Other types select only the pattern with exactly this name. */
 function matchesPattern({ resourceName, patternType }: Acl, { patternTypeFilter, resourceNameFilter: name }: AclFilter): boolean {
   if (patternTypeFilter !== PatternType.MATCH)
-    return isMeant(patternTypeFilter, patternType) && (name ?? resourceName) === resourceName;
+    return matchesCode(patternTypeFilter, patternType) && (name ?? resourceName) === resourceName;
   if (name === null || name === resourceName) return true;
   return patternType === PatternType.PREFIXED ? name.startsWith(resourceName) : resourceName === WILDCARD;
 }

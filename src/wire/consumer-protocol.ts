@@ -16,37 +16,37 @@ import { Writer } from './writer.ts';
 
 export const CONSUMER_PROTOCOL_TYPE = 'consumer';
 
-const LAST_VERSION = 3;
+const MAX_VERSION = 3;
 
-/** Null if `metadata` cannot be decoded. Versions after `LAST_VERSION` begin with the same fields. */
-export function subscriptionOf(metadata: Buffer): (ConsumerProtocolSubscription & { readonly version: number }) | null {
-  return read(metadata, (reader, version) => ({ ...readConsumerProtocolSubscription(reader, version), version }));
+/** Null if `metadata` cannot be decoded. Versions after `MAX_VERSION` begin with the same fields. */
+export function decodeSubscription(metadata: Buffer): (ConsumerProtocolSubscription & { readonly version: number }) | null {
+  return decodeVersioned(metadata, (reader, version) => ({ ...readConsumerProtocolSubscription(reader, version), version }));
 }
 
 /**
  * The topics in a subscription; null if it cannot be decoded. Read as version 0, since every later version begins with the same
  * fields.
  */
-export function topicsIn(metadata: Buffer): readonly string[] | null {
-  return read(metadata, (reader) => readConsumerProtocolSubscription(reader, 0).topics);
+export function decodeSubscribedTopics(metadata: Buffer): readonly string[] | null {
+  return decodeVersioned(metadata, (reader) => readConsumerProtocolSubscription(reader, 0).topics);
 }
 
-export function subscriptionBytes(subscription: ConsumerProtocolSubscriptionDraft): Buffer {
+export function encodeSubscription(subscription: ConsumerProtocolSubscriptionDraft): Buffer {
   const writer = new Writer();
-  writer.int16(LAST_VERSION);
-  writeConsumerProtocolSubscription(writer, subscription, LAST_VERSION);
+  writer.int16(MAX_VERSION);
+  writeConsumerProtocolSubscription(writer, subscription, MAX_VERSION);
   return writer.concat();
 }
 
-export function assignmentIn(bytes: Buffer): ConsumerProtocolAssignment | null {
-  return read(bytes, readConsumerProtocolAssignment);
+export function decodeAssignment(bytes: Buffer): ConsumerProtocolAssignment | null {
+  return decodeVersioned(bytes, readConsumerProtocolAssignment);
 }
 
-function read<T>(bytes: Buffer, body: (reader: Reader, version: number) => T): T | null {
+function decodeVersioned<T>(bytes: Buffer, readBody: (reader: Reader, version: number) => T): T | null {
   try {
     const reader = new Reader(bytes);
     const version = reader.int16();
-    return version < 0 ? null : body(reader, Math.min(version, LAST_VERSION));
+    return version < 0 ? null : readBody(reader, Math.min(version, MAX_VERSION));
   } catch (error) {
     if (error instanceof DecodeError) return null;
     throw error;
@@ -54,7 +54,7 @@ function read<T>(bytes: Buffer, body: (reader: Reader, version: number) => T): T
 }
 
 /** Encodes an assignment in the version of the member's subscription, so that the member can read it. */
-export function assignmentBytes(
+export function encodeAssignment(
   topics: readonly { readonly topic: string; readonly partitions: readonly number[] }[],
   version: number,
 ): Buffer {

@@ -12,7 +12,7 @@ import { Reader } from './reader.ts';
 import { Writer } from './writer.ts';
 
 /** Schema and type id of each kind. Commit and Abort share one schema. */
-const KINDS = {
+const DEFINITION_BY_KIND = {
   Abort: { schema: 'EndTxnMarker', type: 0 },
   Commit: { schema: 'EndTxnMarker', type: 1 },
   LeaderChange: { schema: 'LeaderChangeMessage', type: 2 },
@@ -22,53 +22,55 @@ const KINDS = {
   KRaftVoters: { schema: 'VotersRecord', type: 6 },
 } as const satisfies { readonly [kind: string]: { readonly schema: Schema; readonly type: number } };
 
-type Kinds = typeof KINDS;
-export type ControlRecordKind = keyof Kinds;
+type DefinitionByKind = typeof DEFINITION_BY_KIND;
+export type ControlRecordKind = keyof DefinitionByKind;
 
 export type ControlRecord = {
-  [K in ControlRecordKind]: { readonly kind: K; readonly value: ControlRecordTypes[Kinds[K]['schema']]['value'] };
+  [K in ControlRecordKind]: { readonly kind: K; readonly value: ControlRecordTypes[DefinitionByKind[K]['schema']]['value'] };
 }[ControlRecordKind];
 export type ControlRecordDraft = {
-  [K in ControlRecordKind]: { readonly kind: K; readonly value: ControlRecordTypes[Kinds[K]['schema']]['valueDraft'] };
+  [K in ControlRecordKind]: { readonly kind: K; readonly value: ControlRecordTypes[DefinitionByKind[K]['schema']]['valueDraft'] };
 }[ControlRecordKind];
 
-const kindByType = new Map(Object.entries(KINDS).map(([kind, { type }]) => [type as number, kind as ControlRecordKind]));
+const kindByType = new Map(
+  Object.entries(DEFINITION_BY_KIND).map(([kind, { type }]) => [type as number, kind as ControlRecordKind]),
+);
 
 interface Codec {
   readonly maxVersion: number;
-  read(r: Reader, v: number): object;
-  write(w: Writer, m: object, v: number): void;
+  read(reader: Reader, version: number): object;
+  write(writer: Writer, message: object, version: number): void;
 }
 
-const codecOf = (kind: ControlRecordKind): Codec => CONTROL_RECORDS[KINDS[kind].schema];
+const codecOf = (kind: ControlRecordKind): Codec => CONTROL_RECORDS[DEFINITION_BY_KIND[kind].schema];
 const VERSION = 0;
 
 /** The kind of a control record; undefined for an unknown type. Throws DecodeError when `key` is not a control record key. */
-export function controlRecordKind(key: Buffer): ControlRecordKind | undefined {
-  const r = new Reader(key);
-  const version = r.int16();
+export function readControlRecordKind(key: Buffer): ControlRecordKind | undefined {
+  const reader = new Reader(key);
+  const version = reader.int16();
   if (version < 0) throw new DecodeError(`control record key version ${version}`, 0);
-  return kindByType.get(r.int16());
+  return kindByType.get(reader.int16());
 }
 
 /** Undefined for an unknown type. Throws DecodeError when the value does not match the type's schema. */
 export function readControlRecord(key: Buffer, value: Buffer): ControlRecord | undefined {
-  const kind = controlRecordKind(key);
+  const kind = readControlRecordKind(key);
   if (kind === undefined) return undefined;
-  const r = new Reader(value);
-  if (KINDS[kind].schema === 'EndTxnMarker') {
-    const version = r.int16();
+  const reader = new Reader(value);
+  if (DEFINITION_BY_KIND[kind].schema === 'EndTxnMarker') {
+    const version = reader.int16();
     if (version < 0) throw new DecodeError(`transaction marker version ${version}`, 0);
   }
-  return { kind, value: codecOf(kind).read(r, VERSION) } as ControlRecord;
+  return { kind, value: codecOf(kind).read(reader, VERSION) } as ControlRecord;
 }
 
 export function writeControlRecord(record: ControlRecordDraft): { key: Buffer; value: Buffer } {
-  const { schema, type } = KINDS[record.kind];
+  const { schema, type } = DEFINITION_BY_KIND[record.kind];
   const key = Buffer.alloc(4);
   key.writeInt16BE(type, 2);
-  const w = new Writer(128);
-  if (schema === 'EndTxnMarker') w.int16(VERSION);
-  codecOf(record.kind).write(w, record.value, VERSION);
-  return { key, value: w.concat() };
+  const writer = new Writer(128);
+  if (schema === 'EndTxnMarker') writer.int16(VERSION);
+  codecOf(record.kind).write(writer, record.value, VERSION);
+  return { key, value: writer.concat() };
 }

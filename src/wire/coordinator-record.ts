@@ -14,7 +14,7 @@ import { TRANSACTION_RECORDS, type TransactionRecordTypes } from './generated/re
 import { Reader } from './reader.ts';
 import { Writer } from './writer.ts';
 
-interface Sides {
+interface KeyValueTypes {
   key: object;
   keyDraft: object;
   value: object;
@@ -25,95 +25,103 @@ interface Codec {
   readonly key: number;
   readonly minVersion: number;
   readonly maxVersion: number;
-  readKey(r: Reader, v: number): object;
-  writeKey(w: Writer, m: object, v: number): void;
-  readValue(r: Reader, v: number): object;
-  writeValue(w: Writer, m: object, v: number): void;
+  readKey(reader: Reader, version: number): object;
+  writeKey(writer: Writer, message: object, version: number): void;
+  readValue(reader: Reader, version: number): object;
+  writeValue(writer: Writer, message: object, version: number): void;
 }
 
-type Read<T> = {
-  [K in keyof T]: T[K] extends Sides
+type DecodedRecordUnion<T> = {
+  [K in keyof T]: T[K] extends KeyValueTypes
     ? { readonly kind: K; readonly key: T[K]['key']; readonly value: T[K]['value'] | null }
     : never;
 }[keyof T];
-type Draft<T> = {
-  [K in keyof T]: T[K] extends Sides
+type DraftRecordUnion<T> = {
+  [K in keyof T]: T[K] extends KeyValueTypes
     ? { readonly kind: K; readonly key: T[K]['keyDraft']; readonly value: T[K]['valueDraft'] | null; readonly version?: number }
     : never;
 }[keyof T];
 
-export type GroupRecord = Read<GroupRecordTypes>;
-export type TransactionRecord = Read<TransactionRecordTypes>;
-export type ShareRecord = Read<ShareRecordTypes>;
+export type GroupRecord = DecodedRecordUnion<GroupRecordTypes>;
+export type TransactionRecord = DecodedRecordUnion<TransactionRecordTypes>;
+export type ShareRecord = DecodedRecordUnion<ShareRecordTypes>;
 
 /** A record to write. `version` is the version of the value, if it is not Kafka's default. */
-export type GroupRecordDraft = Draft<GroupRecordTypes>;
-export type TransactionRecordDraft = Draft<TransactionRecordTypes>;
-export type ShareRecordDraft = Draft<ShareRecordTypes>;
+export type GroupRecordDraft = DraftRecordUnion<GroupRecordTypes>;
+export type TransactionRecordDraft = DraftRecordUnion<TransactionRecordTypes>;
+export type ShareRecordDraft = DraftRecordUnion<ShareRecordTypes>;
 
 /** Value versions that Kafka 4.4 writes with its default features. All others are 0. */
-const WRITTEN_VERSIONS: { readonly [kind: string]: number } = { GroupMetadata: 3, OffsetCommit: 4, TransactionLog: 1 };
+const DEFAULT_VALUE_VERSION_BY_KIND: { readonly [kind: string]: number } = {
+  GroupMetadata: 3,
+  OffsetCommit: 4,
+  TransactionLog: 1,
+};
 
-interface Family {
+interface CodecRegistry {
   readonly codecs: { readonly [kind: string]: Codec };
-  readonly byKey: ReadonlyMap<number, readonly [string, Codec]>;
+  readonly entriesByRecordType: ReadonlyMap<number, readonly [string, Codec]>;
 }
 
-function familyOf(records: { readonly [kind: string]: unknown }): Family {
-  const codecs = records as Family['codecs'];
-  return { codecs, byKey: new Map(Object.entries(codecs).map((entry) => [entry[1].key, entry])) };
+function createCodecRegistry(records: { readonly [kind: string]: unknown }): CodecRegistry {
+  const codecs = records as CodecRegistry['codecs'];
+  return { codecs, entriesByRecordType: new Map(Object.entries(codecs).map((entry) => [entry[1].key, entry])) };
 }
 
-const groups = familyOf(GROUP_RECORDS);
-const transactions = familyOf(TRANSACTION_RECORDS);
-const shares = familyOf(SHARE_RECORDS);
+const groupCodecs = createCodecRegistry(GROUP_RECORDS);
+const transactionCodecs = createCodecRegistry(TRANSACTION_RECORDS);
+const shareCodecs = createCodecRegistry(SHARE_RECORDS);
 
-function read(
-  family: Family,
+function readRecord(
+  registry: CodecRegistry,
   key: Buffer,
   value: Buffer | null,
 ): { kind: string; key: object; value: object | null } | undefined {
-  const k = new Reader(key);
-  const known = family.byKey.get(k.int16());
-  if (known === undefined) return undefined;
-  const [kind, codec] = known;
-  const keyBody = codec.readKey(k, 0);
-  if (k.remaining > 0) throw new DecodeError(`${k.remaining} bytes left after the key of ${kind}`, k.position);
+  const keyReader = new Reader(key);
+  const codecEntry = registry.entriesByRecordType.get(keyReader.int16());
+  if (codecEntry === undefined) return undefined;
+  const [kind, codec] = codecEntry;
+  const keyBody = codec.readKey(keyReader, 0);
+  if (keyReader.remaining > 0)
+    throw new DecodeError(`${keyReader.remaining} bytes left after the key of ${kind}`, keyReader.position);
   if (value === null) return { kind, key: keyBody, value: null };
-  const v = new Reader(value);
-  const version = v.int16();
+  const valueReader = new Reader(value);
+  const version = valueReader.int16();
   if (version < codec.minVersion || version > codec.maxVersion) throw new DecodeError(`${kind} version ${version} is unknown`, 0);
-  const body = codec.readValue(v, version);
-  if (v.remaining > 0) throw new DecodeError(`${v.remaining} bytes left after the value of ${kind}`, v.position);
+  const body = codec.readValue(valueReader, version);
+  if (valueReader.remaining > 0)
+    throw new DecodeError(`${valueReader.remaining} bytes left after the value of ${kind}`, valueReader.position);
   return { kind, key: keyBody, value: body };
 }
 
-function write(
-  { codecs }: Family,
+function writeRecord(
+  { codecs }: CodecRegistry,
   record: { readonly kind: string; readonly key: object; readonly value: object | null; readonly version?: number },
-  version = record.version ?? WRITTEN_VERSIONS[record.kind] ?? 0,
+  version = record.version ?? DEFAULT_VALUE_VERSION_BY_KIND[record.kind] ?? 0,
 ): { readonly key: Buffer; readonly value: Buffer | null } {
   const codec = codecs[record.kind] as Codec;
-  const k = new Writer(128);
-  k.int16(codec.key);
-  codec.writeKey(k, record.key, 0);
-  if (record.value === null) return { key: k.concat(), value: null };
+  const keyWriter = new Writer(128);
+  keyWriter.int16(codec.key);
+  codec.writeKey(keyWriter, record.key, 0);
+  if (record.value === null) return { key: keyWriter.concat(), value: null };
   if (version < codec.minVersion || version > codec.maxVersion) throw new RangeError(`${record.kind} has no version ${version}`);
-  const v = new Writer(256);
-  v.int16(version);
-  codec.writeValue(v, record.value, version);
-  return { key: k.concat(), value: v.concat() };
+  const valueWriter = new Writer(256);
+  valueWriter.int16(version);
+  codec.writeValue(valueWriter, record.value, version);
+  return { key: keyWriter.concat(), value: valueWriter.concat() };
 }
 
 /** Undefined for an unknown type. Throws DecodeError for an unknown version, a malformed body or trailing bytes. */
-export const readGroupRecord = (key: Buffer, value: Buffer | null) => read(groups, key, value) as GroupRecord | undefined;
-export const writeGroupRecord = (record: GroupRecordDraft, version?: number) => write(groups, record, version);
+export const readGroupRecord = (key: Buffer, value: Buffer | null) =>
+  readRecord(groupCodecs, key, value) as GroupRecord | undefined;
+export const writeGroupRecord = (record: GroupRecordDraft, version?: number) => writeRecord(groupCodecs, record, version);
 
 /** Like `readGroupRecord`. */
 export const readTransactionRecord = (key: Buffer, value: Buffer | null) =>
-  read(transactions, key, value) as TransactionRecord | undefined;
-export const writeTransactionRecord = (record: TransactionRecordDraft) => write(transactions, record);
+  readRecord(transactionCodecs, key, value) as TransactionRecord | undefined;
+export const writeTransactionRecord = (record: TransactionRecordDraft) => writeRecord(transactionCodecs, record);
 
 /** Like `readGroupRecord`. */
-export const readShareRecord = (key: Buffer, value: Buffer | null) => read(shares, key, value) as ShareRecord | undefined;
-export const writeShareRecord = (record: ShareRecordDraft) => write(shares, record);
+export const readShareRecord = (key: Buffer, value: Buffer | null) =>
+  readRecord(shareCodecs, key, value) as ShareRecord | undefined;
+export const writeShareRecord = (record: ShareRecordDraft) => writeRecord(shareCodecs, record);

@@ -9,26 +9,28 @@
  * CPU time for large batches. Measure a newer release before upgrading.
  */
 import castagnoli from 'crc-32/crc32c.js';
-import { nativeModule } from './compression/native-module.ts';
+import { createNativeModuleLoader } from './compression/native-module.ts';
 
 /** Below this size the tables are faster than a native call. */
-const NATIVE_FROM_BYTES = 300;
+const MIN_NATIVE_BYTES = 300;
 
 /** Loading the native code takes milliseconds and half a megabyte, which the few metadata records of a startup do not repay. */
-let bytesBeforeLoading = 16 * 1024;
+let bytesUntilNativeLoad = 16 * 1024;
 
-const inTables = (bytes: Buffer): number => castagnoli.buf(bytes, 0) >>> 0;
+const computeWithTables = (bytes: Buffer): number => castagnoli.buf(bytes, 0) >>> 0;
 
-const native = nativeModule<{ crc32c(bytes: Buffer): number }>('@node-rs/crc32', () => ({ crc32c: inTables }));
+const loadNativeCrc = createNativeModuleLoader<{ crc32c(bytes: Buffer): number }>('@node-rs/crc32', () => ({
+  crc32c: computeWithTables,
+}));
 
 /** Checksum of `buffer[start, end)`, an unsigned 32-bit number. */
 export function crc32c(buffer: Buffer, start = 0, end = buffer.length): number {
   const bytes = start === 0 && end === buffer.length ? buffer : buffer.subarray(start, end);
-  if (bytes.length < NATIVE_FROM_BYTES) return inTables(bytes);
-  if (bytes.length > bytesBeforeLoading) {
-    bytesBeforeLoading = 0;
-    return native().crc32c(bytes);
+  if (bytes.length < MIN_NATIVE_BYTES) return computeWithTables(bytes);
+  if (bytes.length > bytesUntilNativeLoad) {
+    bytesUntilNativeLoad = 0;
+    return loadNativeCrc().crc32c(bytes);
   }
-  bytesBeforeLoading -= bytes.length;
-  return inTables(bytes);
+  bytesUntilNativeLoad -= bytes.length;
+  return computeWithTables(bytes);
 }

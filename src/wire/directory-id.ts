@@ -11,7 +11,7 @@ export const DIRECTORY_UNASSIGNED = 'AAAAAAAAAAAAAAAAAAAAAQ';
 export const DIRECTORY_LOST = 'AAAAAAAAAAAAAAAAAAAAAg';
 
 /** Whether the id names an actual directory and is not one of the reserved values. */
-export function isAssigned(directory: string): boolean {
+export function isAssignedDirectory(directory: string): boolean {
   return directory !== DIRECTORY_MIGRATING && directory !== DIRECTORY_UNASSIGNED && directory !== DIRECTORY_LOST;
 }
 
@@ -21,10 +21,10 @@ export function isReservedDirectory(directory: string): boolean {
   return bytes.readUIntBE(10, 6) < 100 && bytes.subarray(0, 10).every((byte) => byte === 0);
 }
 
-/** `online`: the directories in the broker's registration. If there are none, the broker may have any directory. */
-export function isDirectoryOnline(directory: string, online: readonly string[]): boolean {
+/** `onlineDirectories`: the directories in the broker's registration. If there are none, the broker may have any directory. */
+export function isDirectoryOnline(directory: string, onlineDirectories: readonly string[]): boolean {
   if (directory === DIRECTORY_MIGRATING || directory === DIRECTORY_UNASSIGNED) return true;
-  return directory !== DIRECTORY_LOST && (online.length === 0 || online.includes(directory));
+  return directory !== DIRECTORY_LOST && (onlineDirectories.length === 0 || onlineDirectories.includes(directory));
 }
 
 /** The directory of the broker's replica; DIRECTORY_UNASSIGNED when none is recorded. */

@@ -22,8 +22,8 @@ export interface ServedApi {
   readonly advertised: AdvertisedRange;
 }
 
-export interface RequestHead {
-  readonly served: ServedApi;
+export interface ParsedRequestHeader {
+  readonly servedApi: ServedApi;
   readonly apiVersion: number;
   readonly correlationId: number;
   readonly clientId: string;
@@ -33,68 +33,68 @@ export interface RequestHead {
 
 export type ServedApis = ReadonlyMap<number, ServedApi>;
 
-type Apis = { readonly [N in ApiName]: ServerApi<N> };
+type ApiCodecs = { readonly [N in ApiName]: ServerApi<N> };
 
-const SERVED: ServedApis = servedApis(BROKER_APIS);
+const DEFAULT_SERVED_APIS: ServedApis = buildServedApis(BROKER_APIS);
 
 /** `apis`: the codecs. */
-export function servedApis(ranges: readonly AdvertisedRange[], apis: Apis = SERVER_APIS): ServedApis {
-  const names = new Map(Object.entries(SERVER_APIS).map(([name, api]) => [api.key, name as ApiName]));
-  const served = new Map<number, ServedApi>();
-  for (const advertised of ranges) {
-    const name = names.get(advertised.key);
+export function buildServedApis(ranges: readonly AdvertisedRange[], apis: ApiCodecs = SERVER_APIS): ServedApis {
+  const namesByKey = new Map(Object.entries(SERVER_APIS).map(([name, api]) => [api.key, name as ApiName]));
+  const servedApisByKey = new Map<number, ServedApi>();
+  for (const advertisedRange of ranges) {
+    const name = namesByKey.get(advertisedRange.key);
     if (name === undefined) continue;
     const api = apis[name] as unknown as ServerApi;
-    const minVersion = Math.max(advertised.minVersion, api.minVersion);
-    const maxVersion = Math.min(advertised.maxVersion, api.maxVersion);
-    served.set(advertised.key, { name, api, minVersion, maxVersion, advertised });
+    const minVersion = Math.max(advertisedRange.minVersion, api.minVersion);
+    const maxVersion = Math.min(advertisedRange.maxVersion, api.maxVersion);
+    servedApisByKey.set(advertisedRange.key, { name, api, minVersion, maxVersion, advertised: advertisedRange });
   }
-  return served;
+  return servedApisByKey;
 }
 
-export function servedApi(key: number): ServedApi | undefined {
-  return SERVED.get(key);
+export function getServedApi(key: number): ServedApi | undefined {
+  return DEFAULT_SERVED_APIS.get(key);
 }
 
 /** Throws ProtocolViolation for an unknown API, and DecodeError. Does not check whether the version is served. */
-export function readHead(frame: Buffer, apis: ServedApis = SERVED): RequestHead {
+export function parseRequestHeader(frame: Buffer, apis: ServedApis = DEFAULT_SERVED_APIS): ParsedRequestHeader {
   if (frame.length < 4) throw new ProtocolViolation(`a request of ${frame.length} bytes has no room for a header`);
   const key = frame.readInt16BE(0);
   const apiVersion = frame.readInt16BE(2);
-  const served = apis.get(key);
+  const servedApi = apis.get(key);
   const body = new Reader(frame);
-  if (served === undefined) {
+  if (servedApi === undefined) {
     const { clientId } = readRequestHeader(body, 1);
     throw new ProtocolViolation(`unknown API key ${key}, version ${apiVersion}`, clientId ?? '');
   }
-  const header = readRequestHeader(body, apiVersion >= served.api.flexibleFrom ? 2 : 1);
-  return { served, apiVersion, correlationId: header.correlationId, clientId: header.clientId ?? '', body };
+  const header = readRequestHeader(body, apiVersion >= servedApi.api.flexibleFrom ? 2 : 1);
+  return { servedApi, apiVersion, correlationId: header.correlationId, clientId: header.clientId ?? '', body };
 }
 
 /** Key of ApiVersions, the only API whose response header never changes. */
 export const API_VERSIONS_KEY: number = SERVER_APIS.apiVersions.key;
 
-export function responseFrame<N extends ApiName>(
+export function encodeResponseFrame<N extends ApiName>(
   api: ServerApi<N>,
   apiVersion: number,
   correlationId: number,
   body: Parameters<ServerApi<N>['writeResponse']>[1],
 ): Chunk[] {
-  const w = new Writer();
-  w.int32(0);
-  w.int32(correlationId);
-  if (apiVersion >= api.flexibleFrom && api.key !== API_VERSIONS_KEY) w.uvarint(0);
-  api.writeResponse(w, body, apiVersion);
-  const size = w.size - 4;
-  const chunks = w.chunks();
+  const writer = new Writer();
+  writer.int32(0);
+  writer.int32(correlationId);
+  if (apiVersion >= api.flexibleFrom && api.key !== API_VERSIONS_KEY) writer.uvarint(0);
+  api.writeResponse(writer, body, apiVersion);
+  const size = writer.size - 4;
+  const chunks = writer.chunks();
   (chunks[0] as Buffer).writeInt32BE(size, 0);
-  return w.hasError ? withErrors(chunks, body) : chunks;
+  return writer.hasError ? attachFailedResponse(chunks, body) : chunks;
 }
 
 /** A frame with errors carries its response, so that the broker need not examine other responses. */
 type Frame = readonly Chunk[] & { readonly failed?: object };
 
-export const withErrors = (chunks: Chunk[], response: object): Chunk[] => Object.assign(chunks, { failed: response });
+export const attachFailedResponse = (chunks: Chunk[], response: object): Chunk[] => Object.assign(chunks, { failed: response });
 
 /** Returns the response in a frame, or undefined if it has no error. */
 export const failedResponseOf = (frame: Frame): object | undefined => frame.failed;

@@ -4,25 +4,25 @@
  * Invariant: reading and writing are exact within +-2^53. Larger values are rounded but stay unsafe integers, so that a caller
  * can refuse them with `Number.isSafeInteger`.
  */
-const HIGH = 0x1_0000_0000;
+const TWO_POW_32 = 0x1_0000_0000;
 
 export function readInt64(buffer: Buffer, position: number): number {
-  return buffer.readInt32BE(position) * HIGH + buffer.readUInt32BE(position + 4);
+  return buffer.readInt32BE(position) * TWO_POW_32 + buffer.readUInt32BE(position + 4);
 }
 
 export function writeInt64(buffer: Buffer, value: number, position: number): void {
-  buffer.writeInt32BE(Math.floor(value / HIGH), position);
+  buffer.writeInt32BE(Math.floor(value / TWO_POW_32), position);
   buffer.writeUInt32BE(value >>> 0, position + 4);
 }
 
-const LEAST = -(2n ** 63n);
-const GREATEST = 2n ** 63n - 1n;
+const MIN_INT64 = -(2n ** 63n);
+const MAX_INT64 = 2n ** 63n - 1n;
 
 /**
  * Converts a number from `readInt64` back to an int64 that can be written: the same value, or the nearest one if it was rounded.
  */
-export function writableInt64(value: number): number | bigint {
+export function toWritableInt64(value: number): number | bigint {
   if (Number.isSafeInteger(value)) return value;
-  const near = BigInt(Math.trunc(value));
-  return near < LEAST ? LEAST : near > GREATEST ? GREATEST : near;
+  const nearestValue = BigInt(Math.trunc(value));
+  return nearestValue < MIN_INT64 ? MIN_INT64 : nearestValue > MAX_INT64 ? MAX_INT64 : nearestValue;
 }

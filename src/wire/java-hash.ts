@@ -11,61 +11,72 @@ export function javaStringHash(text: string): number {
 }
 
 /** The partition that coordinates `id`. As in Kafka, the smallest int32 hash is replaced by 0. */
-export function coordinatorPartition(id: string, partitionCount: number): number {
+export function computeCoordinatorPartition(id: string, partitionCount: number): number {
   const hash = javaStringHash(id);
   return (hash === -0x8000_0000 ? 0 : Math.abs(hash)) % partitionCount;
 }
 
 /** `TopicPartition.hashCode()`. */
-export function topicPartitionHash(topic: string, index: number): number {
+export function hashTopicPartition(topic: string, index: number): number {
   return (Math.imul(31, 31 + index) + javaStringHash(topic)) | 0;
 }
 
-const SMALLEST_TABLE = 16;
+const DEFAULT_INITIAL_CAPACITY = 16;
 const LOAD_FACTOR = 0.75;
 
-type KeyOf<T> = (entry: T) => string | number;
+type KeySelector<T> = (entry: T) => string | number;
 
 /**
  * The iteration order of a `java.util.HashMap` after inserting `entries`. Keys are distinct, and are strings or hash codes. Not
- * correct for maps in which many keys share a hash. `expected` is the initial capacity, if one was passed to the constructor.
+ * correct for maps in which many keys share a hash. `initialCapacity` is the initial capacity, if one was passed to the constructor.
  */
-export function javaHashMapOrder<T>(entries: readonly T[], keyOf: KeyOf<T>, expected = SMALLEST_TABLE): readonly T[] {
-  return inBuckets([...entries], keyOf, tableSize(entries.length, expected));
+export function sortLikeJavaHashMap<T>(
+  entries: readonly T[],
+  getKey: KeySelector<T>,
+  initialCapacity = DEFAULT_INITIAL_CAPACITY,
+): readonly T[] {
+  return sortByBucket([...entries], getKey, computeTableSize(entries.length, initialCapacity));
 }
 
 /** For keys that were inserted with `computeIfAbsent`: new keys come first in their bucket, and the table grows later. */
-export function javaComputedMapOrder<T>(entries: readonly T[], keyOf: KeyOf<T>): readonly T[] {
-  return inBuckets([...entries].reverse(), keyOf, tableSize(entries.length - 1, SMALLEST_TABLE));
+export function sortLikeJavaComputeIfAbsent<T>(entries: readonly T[], getKey: KeySelector<T>): readonly T[] {
+  return sortByBucket([...entries].reverse(), getKey, computeTableSize(entries.length - 1, DEFAULT_INITIAL_CAPACITY));
 }
 
-function tableSize(entries: number, expected: number): number {
+function computeTableSize(entryCount: number, initialCapacity: number): number {
   let size = 1;
-  while (size < expected || entries > size * LOAD_FACTOR) size *= 2;
+  while (size < initialCapacity || entryCount > size * LOAD_FACTOR) size *= 2;
   return size;
 }
 
-function inBuckets<T>(entries: T[], keyOf: KeyOf<T>, size: number): readonly T[] {
-  const bucketOf = (entry: T): number => {
-    const key = keyOf(entry);
+function sortByBucket<T>(entries: T[], getKey: KeySelector<T>, size: number): readonly T[] {
+  const computeBucket = (entry: T): number => {
+    const key = getKey(entry);
     const hash = typeof key === 'number' ? key : javaStringHash(key);
     return (hash ^ (hash >>> 16)) & (size - 1);
   };
-  return entries.sort((a, b) => bucketOf(a) - bucketOf(b));
+  return entries.sort((a, b) => computeBucket(a) - computeBucket(b));
 }
 
-const FIBONACCI = 0x9e37_79b9_7f4a_7c15n;
+const FIBONACCI_HASH_MULTIPLIER = 0x9e37_79b9_7f4a_7c15n;
 
 /**
  * The iteration order of Apache Kafka's `TimelineHashMap` after inserting `entries`. Kafka's coordinators store groups and
- * members in such maps. `most` is the largest number of entries for which the table has ever grown. Inserting an existing key
+ * members in such maps. `peakEntryCount` is the largest number of entries for which the table has ever grown. Inserting an existing key
  * again counts as one more entry.
  */
-export function timelineMapOrder<T>(entries: readonly T[], keyOf: (entry: T) => string, most: number): readonly T[] {
+export function sortLikeTimelineHashMap<T>(
+  entries: readonly T[],
+  getKey: (entry: T) => string,
+  peakEntryCount: number,
+): readonly T[] {
   let bits = 1n;
-  while (most * LOAD_FACTOR > 2 ** Number(bits)) bits++;
+  while (peakEntryCount * LOAD_FACTOR > 2 ** Number(bits)) bits++;
   const slots = entries.map((entry) => {
-    return { entry, slot: Number(BigInt.asUintN(64, BigInt(javaStringHash(keyOf(entry))) * FIBONACCI) >> (64n - bits)) };
+    return {
+      entry,
+      slot: Number(BigInt.asUintN(64, BigInt(javaStringHash(getKey(entry))) * FIBONACCI_HASH_MULTIPLIER) >> (64n - bits)),
+    };
   });
   return slots
     .reverse()
@@ -74,5 +85,8 @@ export function timelineMapOrder<T>(entries: readonly T[], keyOf: (entry: T) => 
 }
 
 /** The id of a share partition, from which its coordinator follows. */
-export const coordinatorKey = (key: { readonly groupId: string; readonly topicId: string; readonly partition: number }): string =>
-  `${key.groupId}:${key.topicId}:${key.partition}`;
+export const formatShareCoordinatorKey = (key: {
+  readonly groupId: string;
+  readonly topicId: string;
+  readonly partition: number;
+}): string => `${key.groupId}:${key.topicId}:${key.partition}`;

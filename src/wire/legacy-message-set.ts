@@ -8,9 +8,9 @@
  */
 import { decompress, LZ4 } from './compression/codec.ts';
 import { DecodeError } from './decode-error.ts';
-import { batchesOf, LEGACY_TIMESTAMP_AT, type RecordBatch } from './record-batch.ts';
+import { parseBatches, LEGACY_TIMESTAMP_POSITION, type RecordBatch } from './record-batch.ts';
 
-const KEY_AT = 18;
+const KEY_POSITION = 18;
 const TIMESTAMP_BYTES = 8;
 
 /** A KafkaRecord without the fields that these formats lack. */
@@ -22,75 +22,80 @@ export interface LegacyRecord {
   readonly headers: readonly never[];
 }
 
-function fieldAt(batch: RecordBatch, at: number, end: number): { value: Buffer | null; end: number } {
-  if (end - at < 4) throw new DecodeError('message ends within a length', at);
-  const length = batch.buffer.readInt32BE(at);
-  const start = at + 4;
+function readBytesField(batch: RecordBatch, position: number, end: number): { value: Buffer | null; end: number } {
+  if (end - position < 4) throw new DecodeError('message ends within a length', position);
+  const length = batch.buffer.readInt32BE(position);
+  const start = position + 4;
   if (length < 0) return { value: null, end: start };
-  if (length > end - start) throw new DecodeError(`field of ${length} bytes, ${end - start} left in the message`, at);
+  if (length > end - start) throw new DecodeError(`field of ${length} bytes, ${end - start} left in the message`, position);
   return { value: batch.buffer.subarray(start, start + length), end: start + length };
 }
 
 /** Key and value of one message, and the position after them. */
-export function fieldsOf(batch: RecordBatch): Pick<LegacyRecord, 'key' | 'value'> & { readonly end: number } {
+export function readLegacyKeyAndValue(batch: RecordBatch): Pick<LegacyRecord, 'key' | 'value'> & { readonly end: number } {
   const end = batch.position + batch.sizeInBytes;
-  const key = fieldAt(batch, batch.position + KEY_AT + (batch.magic === 1 ? TIMESTAMP_BYTES : 0), end);
-  const value = fieldAt(batch, key.end, end);
+  const key = readBytesField(batch, batch.position + KEY_POSITION + (batch.magic === 1 ? TIMESTAMP_BYTES : 0), end);
+  const value = readBytesField(batch, key.end, end);
   return { key: key.value, value: value.value, end: value.end };
 }
 
-function messageOf(batch: RecordBatch): Pick<LegacyRecord, 'key' | 'value'> {
-  const message = fieldsOf(batch);
-  const left = batch.position + batch.sizeInBytes - message.end;
-  if (left > 0) throw new DecodeError(`${left} bytes left after the message`, message.end);
+function readCompleteMessage(batch: RecordBatch): Pick<LegacyRecord, 'key' | 'value'> {
+  const message = readLegacyKeyAndValue(batch);
+  const trailingBytes = batch.position + batch.sizeInBytes - message.end;
+  if (trailingBytes > 0) throw new DecodeError(`${trailingBytes} bytes left after the message`, message.end);
   return message;
 }
 
-function recordOf(batch: RecordBatch, offset: number, timestamp: number): LegacyRecord {
-  const { key, value } = messageOf(batch);
+function toLegacyRecord(batch: RecordBatch, offset: number, timestamp: number): LegacyRecord {
+  const { key, value } = readCompleteMessage(batch);
   return { offset, timestamp, key, value, headers: [] };
 }
 
 /** An uncompressed batch is itself the only message. `maxBytes` limits the decompressed size of inner messages. */
-export function legacyRecordsOf(batch: RecordBatch, maxBytes: number): LegacyRecord[] {
-  if (batch.codec === 0) return [recordOf(batch, batch.baseOffset, batch.maxTimestamp)];
-  const { inner, last } = decompressed(batch, maxBytes);
+export function decodeLegacyRecords(batch: RecordBatch, maxBytes: number): LegacyRecord[] {
+  if (batch.codec === 0) return [toLegacyRecord(batch, batch.baseOffset, batch.maxTimestamp)];
+  const { innerMessages, lastMessage } = decompressInnerMessages(batch, maxBytes);
   // Some versions of librdkafka leave the wrapper's offset at 0.
-  const shift = batch.magic === 1 && batch.baseOffset !== 0 ? batch.baseOffset - last.baseOffset : 0;
-  if (shift < 0)
+  const offsetShift = batch.magic === 1 && batch.baseOffset !== 0 ? batch.baseOffset - lastMessage.baseOffset : 0;
+  if (offsetShift < 0)
     throw new DecodeError(
-      `compressed message has offset ${batch.baseOffset}, below its last inner offset ${last.baseOffset}`,
+      `compressed message has offset ${batch.baseOffset}, below its last inner offset ${lastMessage.baseOffset}`,
       batch.position,
     );
-  return inner.map((message) => innerRecord(message, batch, shift));
+  return innerMessages.map((message) => decodeInnerRecord(message, batch, offsetShift));
 }
 
 /** Exact timestamps of a batch of magic 1, for values that a number would round (see exact-timestamps.ts). */
-export function exactLegacyTimestampsOf(batch: RecordBatch, maxBytes: number): bigint[] {
-  const exact = ({ buffer, position }: RecordBatch): bigint => buffer.readBigInt64BE(position + LEGACY_TIMESTAMP_AT);
-  if (batch.codec === 0) return [exact(batch)];
+export function readExactLegacyTimestamps(batch: RecordBatch, maxBytes: number): bigint[] {
+  const readExactTimestamp = ({ buffer, position }: RecordBatch): bigint =>
+    buffer.readBigInt64BE(position + LEGACY_TIMESTAMP_POSITION);
+  if (batch.codec === 0) return [readExactTimestamp(batch)];
   const isAppendTime = batch.timestampType === 'LogAppendTime';
-  return decompressed(batch, maxBytes).inner.map((message) => exact(isAppendTime ? batch : message));
+  return decompressInnerMessages(batch, maxBytes).innerMessages.map((message) =>
+    readExactTimestamp(isAppendTime ? batch : message),
+  );
 }
 
-function decompressed(
+function decompressInnerMessages(
   batch: RecordBatch,
   maxBytes: number,
-): { readonly inner: readonly RecordBatch[]; readonly last: RecordBatch } {
-  const wrapped = messageOf(batch).value;
-  if (wrapped === null) throw new DecodeError('compressed message without a value', batch.position);
-  const brokenChecksum = batch.codec === LZ4 && batch.magic === 0;
-  const inner = batchesOf(decompress(batch.codec, wrapped, maxBytes, { ignoreHeaderChecksum: brokenChecksum }));
-  const last = inner.at(-1);
-  if (last === undefined) throw new DecodeError('compressed message holds no messages', batch.position);
-  return { inner, last };
+): { readonly innerMessages: readonly RecordBatch[]; readonly lastMessage: RecordBatch } {
+  const compressedValue = readCompleteMessage(batch).value;
+  if (compressedValue === null) throw new DecodeError('compressed message without a value', batch.position);
+  const hasBrokenHeaderChecksum = batch.codec === LZ4 && batch.magic === 0;
+  const innerMessages = parseBatches(
+    decompress(batch.codec, compressedValue, maxBytes, { ignoreHeaderChecksum: hasBrokenHeaderChecksum }),
+  );
+  const lastMessage = innerMessages.at(-1);
+  if (lastMessage === undefined) throw new DecodeError('compressed message holds no messages', batch.position);
+  return { innerMessages, lastMessage };
 }
 
-function innerRecord(message: RecordBatch, wrapper: RecordBatch, shift: number): LegacyRecord {
+function decodeInnerRecord(message: RecordBatch, wrapper: RecordBatch, offsetShift: number): LegacyRecord {
   if (message.magic !== wrapper.magic)
     throw new DecodeError(`message of magic ${message.magic} in one of ${wrapper.magic}`, message.position);
   if (message.codec !== 0) throw new DecodeError('compressed message in a compressed message', message.position);
   if (!message.isValid) throw new DecodeError(`message with checksum ${message.crc} is corrupt`, message.position);
-  const appendTime = wrapper.magic === 1 && wrapper.timestampType === 'LogAppendTime';
-  return recordOf(message, message.baseOffset + shift, appendTime ? wrapper.maxTimestamp : message.maxTimestamp);
+  const isLogAppendTime = wrapper.magic === 1 && wrapper.timestampType === 'LogAppendTime';
+  return toLegacyRecord(message, message.baseOffset + offsetShift, isLogAppendTime ? wrapper.maxTimestamp : message.maxTimestamp);
 }

@@ -27,36 +27,37 @@ export type MetadataRecordDraft = {
 
 const FRAME_VERSION = 1;
 
-const kinds = new Map(
+const codecsByRecordType = new Map(
   Object.entries(METADATA_RECORDS).map(([kind, codec]) => [codec.key, { kind: kind as MetadataRecordKind, codec }]),
 );
 
 /** Throws DecodeError for an unknown frame version, type or version, a malformed body or trailing bytes. */
 export function readMetadataRecord(value: Buffer): MetadataRecord {
-  const r = new Reader(value);
-  const frame = r.uvarint();
-  if (frame !== FRAME_VERSION) throw new DecodeError(`metadata record frame version ${frame} is unknown`, 0);
-  const key = r.uvarint();
-  const known = kinds.get(key);
-  if (known === undefined) throw new DecodeError(`metadata record type ${key} is unknown`, r.position);
-  const version = r.uvarint();
-  const { kind, codec } = known;
+  const reader = new Reader(value);
+  const frameVersion = reader.uvarint();
+  if (frameVersion !== FRAME_VERSION) throw new DecodeError(`metadata record frame version ${frameVersion} is unknown`, 0);
+  const recordType = reader.uvarint();
+  const codecEntry = codecsByRecordType.get(recordType);
+  if (codecEntry === undefined) throw new DecodeError(`metadata record type ${recordType} is unknown`, reader.position);
+  const version = reader.uvarint();
+  const { kind, codec } = codecEntry;
   if (version < codec.minVersion || version > codec.maxVersion)
-    throw new DecodeError(`${kind} version ${version} is unknown`, r.position);
-  const body = codec.read(r, version);
-  if (r.remaining > 0) throw new DecodeError(`${r.remaining} bytes left after ${kind}`, r.position);
+    throw new DecodeError(`${kind} version ${version} is unknown`, reader.position);
+  const body = codec.read(reader, version);
+  if (reader.remaining > 0) throw new DecodeError(`${reader.remaining} bytes left after ${kind}`, reader.position);
   return { kind, value: body } as MetadataRecord;
 }
 
 /** `record.version`, if set, takes precedence over `version`. */
 export function writeMetadataRecord(record: MetadataRecordDraft, version: number): Buffer {
   const codec = METADATA_RECORDS[record.kind] as MetadataRecordCodec;
-  const v = record.version ?? version;
-  if (v < codec.minVersion || v > codec.maxVersion) throw new RangeError(`${record.kind} has no version ${v}`);
-  const w = new Writer();
-  w.uvarint(FRAME_VERSION);
-  w.uvarint(codec.key);
-  w.uvarint(v);
-  codec.write(w, record.value, v);
-  return w.concat();
+  const effectiveVersion = record.version ?? version;
+  if (effectiveVersion < codec.minVersion || effectiveVersion > codec.maxVersion)
+    throw new RangeError(`${record.kind} has no version ${effectiveVersion}`);
+  const writer = new Writer();
+  writer.uvarint(FRAME_VERSION);
+  writer.uvarint(codec.key);
+  writer.uvarint(effectiveVersion);
+  codec.write(writer, record.value, effectiveVersion);
+  return writer.concat();
 }

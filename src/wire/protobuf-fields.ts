@@ -3,19 +3,19 @@ import { DecodeError } from './decode-error.ts';
 
 export const VARINT = 0;
 export const FIXED64 = 1;
-export const DELIMITED = 2;
+export const LENGTH_DELIMITED = 2;
 export const GROUP_START = 3;
 export const GROUP_END = 4;
 export const FIXED32 = 5;
 
 const MAX_VARINT_BYTES = 10;
 /** Varints of up to this length fit into a double. */
-const EXACT_BYTES = 7;
+const MAX_SAFE_VARINT_BYTES = 7;
 const MAX_TAG = 0xffff_ffff;
-const TEXT = new TextDecoder('utf-8', { ignoreBOM: true });
+const UTF8_DECODER = new TextDecoder('utf-8', { ignoreBOM: true });
 
 /** One field. Use the getter for its type in the schema; a getter for another wire type throws. */
-export class Field<Bytes extends Uint8Array = Buffer> {
+export class ProtobufField<Bytes extends Uint8Array = Buffer> {
   readonly number: number;
   /** The wire type. */
   readonly type: number;
@@ -23,9 +23,9 @@ export class Field<Bytes extends Uint8Array = Buffer> {
   readonly #start: number;
   readonly #end: number;
 
-  constructor(number: number, type: number, message: Bytes, start: number, end: number) {
-    this.number = number;
-    this.type = type;
+  constructor(fieldNumber: number, wireType: number, message: Bytes, start: number, end: number) {
+    this.number = fieldNumber;
+    this.type = wireType;
     this.#message = message;
     this.#start = start;
     this.#end = end;
@@ -37,117 +37,118 @@ export class Field<Bytes extends Uint8Array = Buffer> {
   }
 
   get bytes(): Bytes {
-    this.#expect(DELIMITED);
+    this.#assertWireType(LENGTH_DELIMITED);
     return this.content;
   }
 
   get text(): string {
-    return TEXT.decode(this.bytes);
+    return UTF8_DECODER.decode(this.bytes);
   }
 
   get double(): number {
-    return this.#fixed64().getFloat64(0, true);
+    return this.#getFixed64View().getFloat64(0, true);
   }
 
   /** Values beyond 2^53 are rounded. */
   get sfixed64(): number {
-    return Number(this.#fixed64().getBigInt64(0, true));
+    return Number(this.#getFixed64View().getBigInt64(0, true));
   }
 
   /** Values beyond 2^53 are rounded. */
   get int64(): number {
-    this.#expect(VARINT);
-    if (this.#end - this.#start <= EXACT_BYTES) return unsigned(this.#message, this.#start, this.#end);
-    return Number(BigInt.asIntN(64, long(this.#message, this.#start, this.#end)));
+    this.#assertWireType(VARINT);
+    if (this.#end - this.#start <= MAX_SAFE_VARINT_BYTES) return decodeVarintAsNumber(this.#message, this.#start, this.#end);
+    return Number(BigInt.asIntN(64, decodeVarintAsBigInt(this.#message, this.#start, this.#end)));
   }
 
   /** The numbers of a field that contains several, or the only number. */
   get varints(): readonly bigint[] {
-    if (this.type !== DELIMITED) this.#expect(VARINT);
+    if (this.type !== LENGTH_DELIMITED) this.#assertWireType(VARINT);
     const numbers: bigint[] = [];
     const { content } = this;
     for (let start = 0; start < content.length; ) {
-      const end = varintEnd(content, start);
-      numbers.push(long(content, start, end));
+      const end = findVarintEnd(content, start);
+      numbers.push(decodeVarintAsBigInt(content, start, end));
       start = end;
     }
     return numbers;
   }
 
-  #fixed64(): DataView {
-    this.#expect(FIXED64);
+  #getFixed64View(): DataView {
+    this.#assertWireType(FIXED64);
     return new DataView(this.#message.buffer, this.#message.byteOffset + this.#start, 8);
   }
 
-  #expect(type: number): void {
-    if (this.type === type) return;
-    throw new DecodeError(`field ${this.number} has wire type ${this.type}, not ${type}`, this.#start);
+  #assertWireType(wireType: number): void {
+    if (this.type === wireType) return;
+    throw new DecodeError(`field ${this.number} has wire type ${this.type}, not ${wireType}`, this.#start);
   }
 }
 
-export function* fieldsOf<Bytes extends Uint8Array>(message: Bytes): Generator<Field<Bytes>> {
+export function* readProtobufFields<Bytes extends Uint8Array>(message: Bytes): Generator<ProtobufField<Bytes>> {
   let position = 0;
   while (position < message.length) {
-    const { number, type, start, end, next } = fieldAt(message, position);
-    if (type === GROUP_END) throw new DecodeError(`field ${number} ends a group that has not started`, position);
-    yield new Field(number, type, message, start, end);
-    position = next;
+    const { number: fieldNumber, type: wireType, start, end, next: nextFieldPosition } = locateField(message, position);
+    if (wireType === GROUP_END) throw new DecodeError(`field ${fieldNumber} ends a group that has not started`, position);
+    yield new ProtobufField(fieldNumber, wireType, message, start, end);
+    position = nextFieldPosition;
   }
 }
 
-function fieldAt(message: Uint8Array, position: number) {
-  const tagEnd = varintEnd(message, position);
-  const tag = unsigned(message, position, tagEnd);
-  const [number, type] = [Math.trunc(tag / 8), tag % 8];
-  if (number === 0) throw new DecodeError('a field has the number 0', position);
-  if (tag > MAX_TAG) throw new DecodeError(`a field has the number ${number}, which is too large`, position);
-  if (type === GROUP_START) return { number, type, start: tagEnd, ...endOfGroup(message, tagEnd, number) };
-  const start = type === DELIMITED ? varintEnd(message, tagEnd) : tagEnd;
-  const end = endOf(type, message, tagEnd, start);
-  if (end > message.length) throw new DecodeError(`field ${number} is truncated`, position);
-  return { number, type, start, end, next: end };
+function locateField(message: Uint8Array, position: number) {
+  const tagEnd = findVarintEnd(message, position);
+  const tag = decodeVarintAsNumber(message, position, tagEnd);
+  const [fieldNumber, wireType] = [Math.trunc(tag / 8), tag % 8];
+  if (fieldNumber === 0) throw new DecodeError('a field has the number 0', position);
+  if (tag > MAX_TAG) throw new DecodeError(`a field has the number ${fieldNumber}, which is too large`, position);
+  if (wireType === GROUP_START)
+    return { number: fieldNumber, type: wireType, start: tagEnd, ...findGroupEnd(message, tagEnd, fieldNumber) };
+  const start = wireType === LENGTH_DELIMITED ? findVarintEnd(message, tagEnd) : tagEnd;
+  const end = findFieldEnd(wireType, message, tagEnd, start);
+  if (end > message.length) throw new DecodeError(`field ${fieldNumber} is truncated`, position);
+  return { number: fieldNumber, type: wireType, start, end, next: end };
 }
 
 /** Returns the end of a field. `start` is the position of its content, which follows the length if there is one. */
-function endOf(type: number, message: Uint8Array, tagEnd: number, start: number): number {
-  if (type === VARINT) return varintEnd(message, start);
-  if (type === FIXED64) return start + 8;
-  if (type === DELIMITED) return start + unsigned(message, tagEnd, start);
-  if (type === FIXED32) return start + 4;
-  if (type === GROUP_END) return start;
-  throw new DecodeError(`a field has the unknown wire type ${type}`, tagEnd);
+function findFieldEnd(wireType: number, message: Uint8Array, tagEnd: number, start: number): number {
+  if (wireType === VARINT) return findVarintEnd(message, start);
+  if (wireType === FIXED64) return start + 8;
+  if (wireType === LENGTH_DELIMITED) return start + decodeVarintAsNumber(message, tagEnd, start);
+  if (wireType === FIXED32) return start + 4;
+  if (wireType === GROUP_END) return start;
+  throw new DecodeError(`a field has the unknown wire type ${wireType}`, tagEnd);
 }
 
 /** Groups can contain groups. `end` is the position of the tag that ends the group, and `next` follows that tag. */
-function endOfGroup(message: Uint8Array, start: number, number: number): { readonly end: number; readonly next: number } {
-  const open = [number];
+function findGroupEnd(message: Uint8Array, start: number, fieldNumber: number): { readonly end: number; readonly next: number } {
+  const openGroupNumbers = [fieldNumber];
   for (let position = start; ; ) {
-    const tagEnd = varintEnd(message, position);
-    const tag = unsigned(message, position, tagEnd);
-    const type = tag % 8;
-    if (type === GROUP_START) open.push(Math.trunc(tag / 8));
-    if (type === GROUP_END && open.pop() !== Math.trunc(tag / 8))
+    const tagEnd = findVarintEnd(message, position);
+    const tag = decodeVarintAsNumber(message, position, tagEnd);
+    const wireType = tag % 8;
+    if (wireType === GROUP_START) openGroupNumbers.push(Math.trunc(tag / 8));
+    if (wireType === GROUP_END && openGroupNumbers.pop() !== Math.trunc(tag / 8))
       throw new DecodeError(`field ${Math.trunc(tag / 8)} ends a group that has not started`, position);
-    if (open.length === 0) return { end: position, next: tagEnd };
-    const content = type === DELIMITED ? varintEnd(message, tagEnd) : tagEnd;
-    position = type === GROUP_START ? tagEnd : endOf(type, message, tagEnd, content);
+    if (openGroupNumbers.length === 0) return { end: position, next: tagEnd };
+    const contentStart = wireType === LENGTH_DELIMITED ? findVarintEnd(message, tagEnd) : tagEnd;
+    position = wireType === GROUP_START ? tagEnd : findFieldEnd(wireType, message, tagEnd, contentStart);
   }
 }
 
-function varintEnd(message: Uint8Array, start: number): number {
+function findVarintEnd(message: Uint8Array, start: number): number {
   let end = start;
   while (((message[end] ?? 0) & 0x80) !== 0) end++;
   if (end >= message.length || end - start >= MAX_VARINT_BYTES) throw new DecodeError('a varint is truncated or too long', start);
   return end + 1;
 }
 
-function unsigned(message: Uint8Array, start: number, end: number): number {
+function decodeVarintAsNumber(message: Uint8Array, start: number, end: number): number {
   let value = 0;
   for (let i = end - 1; i >= start; i--) value = value * 128 + ((message[i] ?? 0) & 0x7f);
   return value;
 }
 
-function long(message: Uint8Array, start: number, end: number): bigint {
+function decodeVarintAsBigInt(message: Uint8Array, start: number, end: number): bigint {
   let value = 0n;
   for (let i = end - 1; i >= start; i--) value = (value << 7n) | BigInt((message[i] ?? 0) & 0x7f);
   return BigInt.asUintN(64, value);

@@ -14,8 +14,8 @@ export class ProtocolViolation extends Error {
 export class ImpossibleSize extends ProtocolViolation {
   readonly sizeInBytes: number;
 
-  constructor(sizeInBytes: number, why: string) {
-    super(`frame of ${sizeInBytes} bytes${why}`);
+  constructor(sizeInBytes: number, messageSuffix: string) {
+    super(`frame of ${sizeInBytes} bytes${messageSuffix}`);
     this.sizeInBytes = sizeInBytes;
   }
 }

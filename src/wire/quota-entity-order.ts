@@ -1,5 +1,5 @@
 /** Apache Kafka's iteration order of client quotas. Kafka keeps the entities and their values in Java hash maps. */
-import { javaHashMapOrder, javaStringHash } from './java-hash.ts';
+import { sortLikeJavaHashMap, javaStringHash } from './java-hash.ts';
 
 interface EntityPart {
   readonly entityType: string;
@@ -7,7 +7,7 @@ interface EntityPart {
 }
 
 /** `ClientQuotaEntity.hashCode()`. */
-export function quotaEntityHash(entity: readonly EntityPart[]): number {
+export function hashQuotaEntity(entity: readonly EntityPart[]): number {
   let hash = 31;
   for (const { entityType, entityName } of entity) {
     hash = (hash + (javaStringHash(entityType) ^ (entityName === null ? 0 : javaStringHash(entityName)))) | 0;
@@ -16,11 +16,12 @@ export function quotaEntityHash(entity: readonly EntityPart[]): number {
 }
 
 /** Apache Kafka rebuilds these maps on every change, with the smallest capacity instead of the default of 16. */
-const SMALLEST = 1;
+const MIN_INITIAL_CAPACITY = 1;
 
-export const inOrderOfEntities = <T extends { readonly entity: readonly EntityPart[] }>(entries: readonly T[]): readonly T[] =>
-  javaHashMapOrder(entries, ({ entity }) => quotaEntityHash(entity), SMALLEST);
+export const sortQuotaEntitiesLikeKafka = <T extends { readonly entity: readonly EntityPart[] }>(
+  entries: readonly T[],
+): readonly T[] => sortLikeJavaHashMap(entries, ({ entity }) => hashQuotaEntity(entity), MIN_INITIAL_CAPACITY);
 
 /** Values that share a bucket keep the order of a map with default capacity, from which Kafka copies them. */
-export const inOrderOfKeys = <T>(entries: readonly T[], keyOf: (entry: T) => string): readonly T[] =>
-  javaHashMapOrder(javaHashMapOrder(entries, keyOf), keyOf, SMALLEST);
+export const sortQuotaKeysLikeKafka = <T>(entries: readonly T[], getKey: (entry: T) => string): readonly T[] =>
+  sortLikeJavaHashMap(sortLikeJavaHashMap(entries, getKey), getKey, MIN_INITIAL_CAPACITY);

@@ -10,61 +10,61 @@ export interface Re2Pattern {
   matches(text: string): boolean;
 }
 
-type Package = { readonly RE2JS: { compile(pattern: string): Re2Pattern } };
+type Re2Module = { readonly RE2JS: { compile(pattern: string): Re2Pattern } };
 
-let loaded: Package | undefined;
+let re2Module: Re2Module | undefined;
 
 /** Undefined when the pattern is invalid. */
-export function re2Pattern(pattern: string): Re2Pattern | undefined {
-  const compiled = compile(pattern);
-  return typeof compiled === 'string' ? undefined : compiled;
+export function compileRe2Pattern(pattern: string): Re2Pattern | undefined {
+  const compileResult = compile(pattern);
+  return typeof compileResult === 'string' ? undefined : compileResult;
 }
 
 /** A pattern of at most this size is compiled in a few milliseconds. */
-const LARGE = 500;
+const LARGE_PATTERN_THRESHOLD = 500;
 
 /** Whether it may take long to compile the pattern, and to match it: repeated parts are copied, and classes have many ranges. */
 export function isLargePattern(pattern: string): boolean {
-  if (pattern.length > LARGE) return true;
-  let size = pattern.length + CLASS_SIZE * (pattern.split(/\\p/i).length - 1);
-  for (const [times] of pattern.matchAll(/\d+(?=\})/g)) size *= Math.max(1, Number(times));
-  return size > LARGE;
+  if (pattern.length > LARGE_PATTERN_THRESHOLD) return true;
+  let size = pattern.length + UNICODE_CLASS_COST * (pattern.split(/\\p/i).length - 1);
+  for (const [repeatCount] of pattern.matchAll(/\d+(?=\})/g)) size *= Math.max(1, Number(repeatCount));
+  return size > LARGE_PATTERN_THRESHOLD;
 }
 
-const CLASS_SIZE = 50;
+const UNICODE_CLASS_COST = 50;
 
 /** The error message for an invalid pattern; undefined if the pattern is valid. */
-export function patternError(pattern: string): string | undefined {
-  const compiled = compile(pattern);
-  return typeof compiled === 'string' ? compiled : undefined;
+export function findPatternError(pattern: string): string | undefined {
+  const compileResult = compile(pattern);
+  return typeof compileResult === 'string' ? compileResult : undefined;
 }
 
 /**
  * Splits a pattern into quoted texts, escapes, classes and single characters. A quote or class that is not closed extends to the
  * end of the pattern, so that splitting takes linear time.
  */
-const PARTS = /\\Q[^]*?(?:\\E|$)|\\[^]|\[\^?\]?(?:\[:\^?\w+:\]|\\[^]|[^\]\\])*(?:\]|$)|[^]/gu;
-const REPETITION = new Set(['*', '+', '?']);
+const TOKEN_PATTERN = /\\Q[^]*?(?:\\E|$)|\\[^]|\[\^?\]?(?:\[:\^?\w+:\]|\\[^]|[^\]\\])*(?:\]|$)|[^]/gu;
+const REPETITION_OPERATORS = new Set(['*', '+', '?']);
 
 /** Apache Kafka's engine treats an escaped character beyond ASCII as the character itself; the package refuses it. */
-function withoutWideEscapes(pattern: string): string {
+function unescapeNonAscii(pattern: string): string {
   if (!/\\[^\0-\x7F]/u.test(pattern)) return pattern;
-  const parts = pattern.match(PARTS) ?? [];
-  return parts.map((part) => (part.startsWith('\\Q') ? part : part.replaceAll(/\\([^\0-\x7F])/gu, '$1'))).join('');
+  const tokens = pattern.match(TOKEN_PATTERN) ?? [];
+  return tokens.map((token) => (token.startsWith('\\Q') ? token : token.replaceAll(/\\([^\0-\x7F])/gu, '$1'))).join('');
 }
 
 /** Whether the pattern repeats a literal brace, as in `{*`. Apache Kafka's engine refuses this. */
-function repeatsBrace(pattern: string): boolean {
+function hasRepeatedBrace(pattern: string): boolean {
   if (!pattern.includes('{')) return false;
-  const parts = pattern.match(PARTS) ?? [];
-  return parts.some((part, index) => part === '{' && REPETITION.has(parts[index + 1] ?? ''));
+  const tokens = pattern.match(TOKEN_PATTERN) ?? [];
+  return tokens.some((token, index) => token === '{' && REPETITION_OPERATORS.has(tokens[index + 1] ?? ''));
 }
 
 function compile(pattern: string): Re2Pattern | string {
-  loaded ??= createRequire(import.meta.url)('re2js') as Package;
+  re2Module ??= createRequire(import.meta.url)('re2js') as Re2Module;
   try {
-    const compiled = loaded.RE2JS.compile(withoutWideEscapes(pattern));
-    return repeatsBrace(pattern) ? 'invalid nested repetition operator' : compiled;
+    const compileResult = re2Module.RE2JS.compile(unescapeNonAscii(pattern));
+    return hasRepeatedBrace(pattern) ? 'invalid nested repetition operator' : compileResult;
   } catch (error) {
     // Any other error is not caused by the pattern.
     if (!isError(error) || !error.constructor.name.includes('Syntax')) throw error;

@@ -6,8 +6,8 @@
  */
 import { decompress } from './compression/codec.ts';
 import { DecodeError } from './decode-error.ts';
-import { legacyRecordsOf } from './legacy-message-set.ts';
-import { RECORDS_AT, type RecordBatch } from './record-batch.ts';
+import { decodeLegacyRecords } from './legacy-message-set.ts';
+import { RECORDS_POSITION, type RecordBatch } from './record-batch.ts';
 import { RecordCursor } from './record-cursor.ts';
 
 export interface RecordHeader {
@@ -24,61 +24,64 @@ export interface KafkaRecord {
   readonly headers: readonly RecordHeader[];
 }
 
-export const DEFAULT_MAX_UNPACKED_BYTES = 256 * 1024 * 1024;
+export const DEFAULT_MAX_DECOMPRESSED_BYTES = 256 * 1024 * 1024;
 
 /** The record section of a batch of magic 2, decompressed if needed. Throws DecodeError when it is larger than `maxBytes`. */
-export function recordBytesOf(batch: RecordBatch, maxBytes: number): Buffer {
-  const bytes = batch.buffer.subarray(batch.position + RECORDS_AT, batch.position + batch.sizeInBytes);
+export function decompressRecordSection(batch: RecordBatch, maxBytes: number): Buffer {
+  const bytes = batch.buffer.subarray(batch.position + RECORDS_POSITION, batch.position + batch.sizeInBytes);
   return batch.codec === 0 ? bytes : decompress(batch.codec, bytes, maxBytes);
 }
 
 const NO_HEADERS: readonly RecordHeader[] = [];
 
 /** All records of a batch of any magic. `maxBytes` limits its decompressed size. */
-export function recordsOf(batch: RecordBatch, maxBytes = DEFAULT_MAX_UNPACKED_BYTES): KafkaRecord[] {
-  if (batch.magic < 2) return legacyRecordsOf(batch, maxBytes);
-  return batch.count === 0 ? [] : recordsOfPlain(batch, recordBytesOf(batch, maxBytes));
+export function decodeBatchRecords(batch: RecordBatch, maxBytes = DEFAULT_MAX_DECOMPRESSED_BYTES): KafkaRecord[] {
+  if (batch.magic < 2) return decodeLegacyRecords(batch, maxBytes);
+  return batch.count === 0 ? [] : decodeRecordSection(batch, decompressRecordSection(batch, maxBytes));
 }
 
 /**
- * As `recordsOf`, but creates one record at a time: a small compressed batch may have more records than fit into the heap. Throws
- * DecodeError only when it reaches the damage. `section` is the result of `recordBytesOf`, if the caller has it.
+ * As `decodeBatchRecords`, but creates one record at a time: a small compressed batch may have more records than fit into the heap. Throws
+ * DecodeError only when it reaches the damage. `recordSection` is the result of `decompressRecordSection`, if the caller has it.
  */
-export function* eachRecordOf(batch: RecordBatch, section?: Buffer): Generator<KafkaRecord> {
-  if (batch.magic < 2 || batch.count === 0) return yield* recordsOf(batch);
-  const next = readerOf(batch, section ?? recordBytesOf(batch, DEFAULT_MAX_UNPACKED_BYTES));
-  for (let record = next(); record !== undefined; record = next()) yield record;
+export function* iterateBatchRecords(batch: RecordBatch, recordSection?: Buffer): Generator<KafkaRecord> {
+  if (batch.magic < 2 || batch.count === 0) return yield* decodeBatchRecords(batch);
+  const readNextRecord = createRecordReader(
+    batch,
+    recordSection ?? decompressRecordSection(batch, DEFAULT_MAX_DECOMPRESSED_BYTES),
+  );
+  for (let record = readNextRecord(); record !== undefined; record = readNextRecord()) yield record;
 }
 
 /** The records of a batch of magic 2, from its decompressed record section. */
-export function recordsOfPlain(batch: RecordBatch, section: Buffer): KafkaRecord[] {
-  const next = readerOf(batch, section);
+export function decodeRecordSection(batch: RecordBatch, recordSection: Buffer): KafkaRecord[] {
+  const readNextRecord = createRecordReader(batch, recordSection);
   const records: KafkaRecord[] = [];
-  for (let record = next(); record !== undefined; record = next()) records.push(record);
+  for (let record = readNextRecord(); record !== undefined; record = readNextRecord()) records.push(record);
   return records;
 }
 
 /** Returns a function that reads the next record, and returns undefined after the last. */
-function readerOf(batch: RecordBatch, section: Buffer): () => KafkaRecord | undefined {
+function createRecordReader(batch: RecordBatch, recordSection: Buffer): () => KafkaRecord | undefined {
   const { count, baseOffset, baseTimestamp } = batch;
   if (count < 0) throw new DecodeError(`record count ${count}`, batch.position);
   const cursor = new RecordCursor();
-  cursor.open(section);
+  cursor.open(recordSection);
   const appendTime = batch.timestampType === 'LogAppendTime' ? batch.maxTimestamp : undefined;
-  let left = count;
+  let remainingCount = count;
   return () => {
-    if (left === 0) {
-      if (cursor.atEnd) return undefined;
+    if (remainingCount === 0) {
+      if (cursor.isAtEnd) return undefined;
       throw new DecodeError(`bytes left after the ${count} records that the batch declares`, batch.position);
     }
-    left--;
+    remainingCount--;
     cursor.next();
     return {
       offset: baseOffset + cursor.offsetDelta,
       timestamp: appendTime ?? baseTimestamp + cursor.timestampDelta,
       key: cursor.key,
       value: cursor.value,
-      headers: cursor.headerCount === 0 ? NO_HEADERS : cursor.headers(),
+      headers: cursor.headerCount === 0 ? NO_HEADERS : cursor.readHeaders(),
     };
   };
 }

@@ -9,62 +9,65 @@
  * have released it. Memory that is never released costs no more than a normal buffer, because the garbage collector frees it. So
  * code releases memory only if it is certain that no user is left.
  */
-const SMALLEST_SHIFT = 13;
-const LARGEST_SHIFT = 24;
+const MIN_SIZE_LOG2 = 13;
+const MAX_SIZE_LOG2 = 24;
 /** Limit for released memory. Above it, the garbage collector gets pieces of the least recently requested size. */
-const KEPT_BYTES = 64 * 1024 * 1024;
+const MAX_FREE_BYTES = 64 * 1024 * 1024;
 /** Smaller views are copied instead of lent, since the receiver would copy them anyway. */
-export const LENT_FROM_BYTES = 2048;
+export const MIN_SHARED_VIEW_BYTES = 2048;
 
 /**
  * A request for at least this size may reuse a piece of up to eight times the size. Smaller pieces must fit exactly, since they
  * may be in use for a long time (cached log ends). V8 also allocates larger pieces as separate memory mappings.
  */
-const LARGE_SHIFT = 18;
-const LARGER_CLASSES = 3;
+const LARGE_SIZE_LOG2 = 18;
+const MAX_OVERSIZE_CLASSES = 3;
 
 const PAGE_BYTES = 64 * 1024;
-let mapsMemory = true;
+let canUseWasmMemory = true;
 
 declare const WebAssembly: {
   readonly Memory: new (pages: { readonly initial: number; readonly maximum: number }) => { readonly buffer: ArrayBuffer };
 };
 
-const SPOILED = 0xdb;
+const POISON_BYTE = 0xdb;
 
-interface Piece {
+interface PooledBlock {
   readonly bytes: Buffer;
   readonly sizeClass: number;
-  users: number;
+  referenceCount: number;
 }
 
-const pieces = new WeakMap<ArrayBufferLike, Piece>();
+const blockByArrayBuffer = new WeakMap<ArrayBufferLike, PooledBlock>();
 interface SizeClass {
-  readonly kept: Piece[];
+  readonly freeBlocks: PooledBlock[];
   /** When this size was last requested, counted in requests for memory. */
-  askedAt: number;
+  lastRequestNumber: number;
 }
 
-const sizeClasses: SizeClass[] = Array.from({ length: LARGEST_SHIFT - SMALLEST_SHIFT + 1 }, () => ({ kept: [], askedAt: 0 }));
-let keptBytes = 0;
-let asked = 0;
-let spoils = false;
+const sizeClasses: SizeClass[] = Array.from({ length: MAX_SIZE_LOG2 - MIN_SIZE_LOG2 + 1 }, () => ({
+  freeBlocks: [],
+  lastRequestNumber: 0,
+}));
+let freeBytes = 0;
+let requestCount = 0;
+let shouldPoisonReleased = false;
 
 /** Returns uninitialized memory of `size` bytes. The caller is its only user. */
-export function takeMemory(size: number): Buffer {
-  const sizeClass = size <= 1 << SMALLEST_SHIFT ? 0 : 32 - Math.clz32(size - 1) - SMALLEST_SHIFT;
-  const wanted = sizeClasses[sizeClass];
-  if (wanted === undefined) return Buffer.allocUnsafeSlow(size);
-  wanted.askedAt = ++asked;
-  let piece = keptFor(sizeClass);
-  if (piece === undefined) {
-    piece = { bytes: newMemory(sizeClass + SMALLEST_SHIFT), sizeClass, users: 1 };
-    pieces.set(piece.bytes.buffer, piece);
+export function allocatePooledBuffer(size: number): Buffer {
+  const sizeClass = size <= 1 << MIN_SIZE_LOG2 ? 0 : 32 - Math.clz32(size - 1) - MIN_SIZE_LOG2;
+  const requestedClass = sizeClasses[sizeClass];
+  if (requestedClass === undefined) return Buffer.allocUnsafeSlow(size);
+  requestedClass.lastRequestNumber = ++requestCount;
+  let block = takeFreeBlock(sizeClass);
+  if (block === undefined) {
+    block = { bytes: allocateBlockMemory(sizeClass + MIN_SIZE_LOG2), sizeClass, referenceCount: 1 };
+    blockByArrayBuffer.set(block.bytes.buffer, block);
   } else {
-    piece.users = 1;
-    keptBytes -= piece.bytes.length;
+    block.referenceCount = 1;
+    freeBytes -= block.bytes.length;
   }
-  return size === piece.bytes.length ? piece.bytes : piece.bytes.subarray(0, size);
+  return size === block.bytes.length ? block.bytes : block.bytes.subarray(0, size);
 }
 
 /**
@@ -72,69 +75,74 @@ export function takeMemory(size: number): Buffer {
  * does not always go back: glibc keeps freed memory for itself, and the larger the freed pieces, the more it keeps. In the end
  * that can be more than the memory in use.
  */
-function newMemory(shift: number): Buffer {
-  const size = 1 << shift;
-  if (shift < LARGE_SHIFT || !mapsMemory) return Buffer.allocUnsafeSlow(size);
+function allocateBlockMemory(sizeLog2: number): Buffer {
+  const size = 1 << sizeLog2;
+  if (sizeLog2 < LARGE_SIZE_LOG2 || !canUseWasmMemory) return Buffer.allocUnsafeSlow(size);
   const pages = size / PAGE_BYTES;
   try {
     return Buffer.from(new WebAssembly.Memory({ initial: pages, maximum: pages }).buffer);
   } catch {
     // Each WebAssembly memory reserves ten gigabytes of address space. A process can have thirteen thousand of these, or fewer if
     // its address space is limited (ulimit -v).
-    mapsMemory = false;
+    canUseWasmMemory = false;
     return Buffer.allocUnsafeSlow(size);
   }
 }
 
 /** Prefers larger pieces over new memory, which has to be paged in and garbage-collected. */
-function keptFor(sizeClass: number): Piece | undefined {
-  const largest = sizeClass + (sizeClass + SMALLEST_SHIFT < LARGE_SHIFT ? 0 : LARGER_CLASSES);
-  for (let i = sizeClass; i <= largest; i++) {
-    const piece = sizeClasses[i]?.kept.pop();
-    if (piece !== undefined) return piece;
+function takeFreeBlock(sizeClass: number): PooledBlock | undefined {
+  const maxSizeClass = sizeClass + (sizeClass + MIN_SIZE_LOG2 < LARGE_SIZE_LOG2 ? 0 : MAX_OVERSIZE_CLASSES);
+  for (let i = sizeClass; i <= maxSizeClass; i++) {
+    const block = sizeClasses[i]?.freeBlocks.pop();
+    if (block !== undefined) return block;
   }
   return undefined;
 }
 
-/** Adds a user to the memory of `view`. Does nothing for memory that is not from `takeMemory`. */
-export function retain(view: Buffer): void {
-  const piece = pieces.get(view.buffer);
-  if (piece === undefined) return;
-  if (piece.users === 0) throw new Error(`memory of ${piece.bytes.length} bytes is to be used after it was released`);
-  piece.users++;
+/** Adds a user to the memory of `view`. Does nothing for memory that is not from `allocatePooledBuffer`. */
+export function retainBuffer(view: Buffer): void {
+  const block = blockByArrayBuffer.get(view.buffer);
+  if (block === undefined) return;
+  if (block.referenceCount === 0) throw new Error(`memory of ${block.bytes.length} bytes is to be used after it was released`);
+  block.referenceCount++;
 }
 
-export function release(view: Buffer): void {
-  const piece = pieces.get(view.buffer);
-  if (piece === undefined) return;
-  if (piece.users === 0) throw new Error(`memory of ${piece.bytes.length} bytes was released more often than it was used`);
-  piece.users--;
-  if (piece.users > 0) return;
-  if (spoils) piece.bytes.fill(SPOILED);
-  keptBytes += piece.bytes.length;
-  sizeClasses[piece.sizeClass]?.kept.push(piece);
-  while (keptBytes > KEPT_BYTES) dropOne();
+export function releaseBuffer(view: Buffer): void {
+  const block = blockByArrayBuffer.get(view.buffer);
+  if (block === undefined) return;
+  if (block.referenceCount === 0)
+    throw new Error(`memory of ${block.bytes.length} bytes was released more often than it was used`);
+  block.referenceCount--;
+  if (block.referenceCount > 0) return;
+  if (shouldPoisonReleased) block.bytes.fill(POISON_BYTE);
+  freeBytes += block.bytes.length;
+  sizeClasses[block.sizeClass]?.freeBlocks.push(block);
+  while (freeBytes > MAX_FREE_BYTES) evictFreeBlock();
 }
 
 /** For tests: overwrites released memory, so that code still using it fails. */
-export function spoilReleased(on: boolean): void {
-  spoils = on;
+export function setPoisonReleasedBuffers(isEnabled: boolean): void {
+  shouldPoisonReleased = isEnabled;
 }
 
 /** Drops a piece of the least recently requested size. */
-function dropOne(): void {
-  let oldest: SizeClass | undefined;
-  for (const each of sizeClasses) {
-    if (each.kept.length > 0 && (oldest === undefined || each.askedAt < oldest.askedAt)) oldest = each;
+function evictFreeBlock(): void {
+  let leastRecentClass: SizeClass | undefined;
+  for (const sizeClass of sizeClasses) {
+    if (
+      sizeClass.freeBlocks.length > 0 &&
+      (leastRecentClass === undefined || sizeClass.lastRequestNumber < leastRecentClass.lastRequestNumber)
+    )
+      leastRecentClass = sizeClass;
   }
-  const dropped = oldest?.kept.pop();
-  if (dropped === undefined) throw new Error(`${keptBytes} bytes are kept, and no piece has them`);
-  keptBytes -= dropped.bytes.length;
+  const evictedBlock = leastRecentClass?.freeBlocks.pop();
+  if (evictedBlock === undefined) throw new Error(`${freeBytes} bytes are kept, and no piece has them`);
+  freeBytes -= evictedBlock.bytes.length;
 }
 
 /** Returns `view` for a receiver that may release it. Adds a user to its memory, or copies it if it is short. */
-export function lend(view: Buffer): Buffer {
-  if (view.length < LENT_FROM_BYTES) return Buffer.from(view);
-  retain(view);
+export function retainOrCopyBuffer(view: Buffer): Buffer {
+  if (view.length < MIN_SHARED_VIEW_BYTES) return Buffer.from(view);
+  retainBuffer(view);
   return view;
 }

@@ -44,25 +44,25 @@ export class Refusal extends Error {
   }
 }
 
-const DUMPED_REQUEST = /^Request \S+\(.* (?:needs (\w+) permission|is not authorized)$/s;
+const REQUEST_DUMP_PATTERN = /^Request \S+\(.* (?:needs (\w+) permission|is not authorized)$/s;
 
 /** The reason in a broker's error message, or an empty string. Omits Apache Kafka's dump of a request that it has denied. */
-export function reasonIn(errorMessage: string | null | undefined): string {
-  const said = errorMessage?.replace(/\.\s*$/, '') ?? '';
-  const [dump, permission] = DUMPED_REQUEST.exec(said) ?? [];
-  if (dump === undefined) return said;
+export function extractErrorReason(errorMessage: string | null | undefined): string {
+  const trimmedMessage = errorMessage?.replace(/\.\s*$/, '') ?? '';
+  const [dump, permission] = REQUEST_DUMP_PATTERN.exec(trimmedMessage) ?? [];
+  if (dump === undefined) return trimmedMessage;
   return permission === undefined ? 'ACLs do not allow it' : `it needs the permission ${permission} on the cluster`;
 }
 
 /** Returns NONE for everything but a Refusal with a protocol error. */
-export const errorCodeOf = (thrown: unknown): number =>
-  (thrown instanceof Refusal ? thrown.error?.errorCode : undefined) ?? ErrorCode.NONE;
+export const errorCodeOf = (error: unknown): number =>
+  (error instanceof Refusal ? error.error?.errorCode : undefined) ?? ErrorCode.NONE;
 
 /**
  * The error that a broker has answered with. A broker that is unavailable or unknown has not answered: the error code only tells
  * whether to retry, and the message of the Refusal names the cause.
  */
-export const answeredErrorOf = (thrown: unknown): ProtocolError | undefined =>
-  thrown instanceof Refusal && thrown.kind !== 'unavailable' && thrown.error?.errorCode !== ErrorCode.NETWORK_EXCEPTION
-    ? thrown.error
+export const getBrokerResponseError = (error: unknown): ProtocolError | undefined =>
+  error instanceof Refusal && error.kind !== 'unavailable' && error.error?.errorCode !== ErrorCode.NETWORK_EXCEPTION
+    ? error.error
     : undefined;

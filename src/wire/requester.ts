@@ -18,5 +18,5 @@ export interface Requester {
    */
   readonly isForwarded?: boolean | undefined;
   /** True if this node itself makes the request, with its own credentials. Never set for clients. */
-  readonly isNode?: boolean | undefined;
+  readonly isInternalRequest?: boolean | undefined;
 }

@@ -7,9 +7,12 @@ export interface ScramKeys {
   readonly serverKey: Buffer;
 }
 
-/** `hash`: the name in OpenSSL, such as sha256. The crypto module is loaded on first use, to keep startup fast. */
-export function scramKeys(hash: string, saltedPassword: Buffer): ScramKeys {
+/** `hashAlgorithm`: the name in OpenSSL, such as sha256. The crypto module is loaded on first use, to keep startup fast. */
+export function deriveScramKeys(hashAlgorithm: string, saltedPassword: Buffer): ScramKeys {
   const { createHash, createHmac } = createRequire(import.meta.url)('node:crypto') as typeof Crypto;
-  const keyed = (text: string): Buffer => createHmac(hash, saltedPassword).update(text).digest();
-  return { storedKey: createHash(hash).update(keyed('Client Key')).digest(), serverKey: keyed('Server Key') };
+  const computeHmac = (text: string): Buffer => createHmac(hashAlgorithm, saltedPassword).update(text).digest();
+  return {
+    storedKey: createHash(hashAlgorithm).update(computeHmac('Client Key')).digest(),
+    serverKey: computeHmac('Server Key'),
+  };
 }

@@ -3,28 +3,29 @@ import { createRequire } from 'node:module';
 import type * as Crypto from 'node:crypto';
 
 /** The secret key for delegation tokens; undefined if they are disabled. */
-export const tokenSecretOf = (configs: { optional(name: 'delegation.token.secret.key'): string | null }): string | undefined =>
-  configs.optional('delegation.token.secret.key') || undefined;
+export const getTokenSecretKey = (configs: {
+  optional(name: 'delegation.token.secret.key'): string | null;
+}): string | undefined => configs.optional('delegation.token.secret.key') || undefined;
 
 interface Token {
   readonly tokenId: string;
 }
 
 /** Caches the HMACs of all tokens. A client sends only the HMAC, so the broker compares it with every token. */
-const known = new WeakMap<Token, { readonly secretKey: string; readonly hmac: Buffer }>();
+const cachedHmacByToken = new WeakMap<Token, { readonly secretKey: string; readonly hmac: Buffer }>();
 
 /** The crypto module is loaded on first use, to keep startup fast. */
-const crypto = (): typeof Crypto => createRequire(import.meta.url)('node:crypto') as typeof Crypto;
+const loadCrypto = (): typeof Crypto => createRequire(import.meta.url)('node:crypto') as typeof Crypto;
 
-export function tokenHmac(token: Token, secretKey: string): Buffer {
-  const before = known.get(token);
-  if (before?.secretKey === secretKey) return before.hmac;
-  const hmac = crypto().createHmac('sha512', secretKey).update(token.tokenId).digest();
-  known.set(token, { secretKey, hmac });
+export function computeTokenHmac(token: Token, secretKey: string): Buffer {
+  const cachedEntry = cachedHmacByToken.get(token);
+  if (cachedEntry?.secretKey === secretKey) return cachedEntry.hmac;
+  const hmac = loadCrypto().createHmac('sha512', secretKey).update(token.tokenId).digest();
+  cachedHmacByToken.set(token, { secretKey, hmac });
   return hmac;
 }
 
 export function isTokenHmac(token: Token, secretKey: string, hmac: Buffer): boolean {
-  const right = tokenHmac(token, secretKey);
-  return right.length === hmac.length && crypto().timingSafeEqual(right, hmac);
+  const expectedHmac = computeTokenHmac(token, secretKey);
+  return expectedHmac.length === hmac.length && loadCrypto().timingSafeEqual(expectedHmac, hmac);
 }

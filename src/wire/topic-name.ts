@@ -16,23 +16,23 @@ export const INTERNAL_TOPICS: ReadonlySet<string> = new Set([OFFSETS_TOPIC, TRAN
 /** The cluster's metadata log. Clients do not see it as a topic. */
 export const CLUSTER_METADATA_TOPIC = '__cluster_metadata';
 
-export const partitionName = (topic: string, partition: number | string): string => `${topic}-${partition}`;
+export const formatPartitionName = (topic: string, partition: number | string): string => `${topic}-${partition}`;
 
 /** Topics with the same result collide, because their metrics would have the same names. */
-export const withoutPeriods = (name: string): string => name.replaceAll('.', '_');
+export const unifyCollisionChars = (name: string): string => name.replaceAll('.', '_');
 
 const MAX_NAME_LENGTH = 249;
 
 /** Kafka's error message for an invalid topic name; null when it is valid. */
-export function topicNameError(name: string): string | null {
-  const reason = invalidReason(name);
+export function findTopicNameError(name: string): string | null {
+  const reason = findInvalidReason(name);
   return reason === null ? null : `Topic name is invalid: ${reason}`;
 }
 
 /** Whether Windows would treat the topic's directories as a device, because of the part before the first dot. */
-export const isDeviceName = (topic: string): boolean => /^(?:con|prn|aux|nul|com[1-9]|lpt[1-9])\./i.test(topic);
+export const isWindowsDeviceName = (topic: string): boolean => /^(?:con|prn|aux|nul|com[1-9]|lpt[1-9])\./i.test(topic);
 
-function invalidReason(name: string): string | null {
+function findInvalidReason(name: string): string | null {
   if (name === '') return 'the empty string is not allowed';
   if (name === '.' || name === '..') return `'${name}' is not allowed`;
   if (name.length > MAX_NAME_LENGTH) return `the length of '${name}' is longer than the max allowed length ${MAX_NAME_LENGTH}`;

@@ -9,27 +9,27 @@
  */
 import type { Chunk, FileRange } from '../world/files.ts';
 import type { UnknownTag } from './reader.ts';
-import { putUuid } from './uuid.ts';
+import { writeUuid } from './uuid.ts';
 
 /** Byte fields of at least this size are passed on as views. For smaller fields, a copy is cheaper than another chunk. */
-const PASS_ON_BYTES = 2048;
+const MIN_ZERO_COPY_BYTES = 2048;
 const FIRST_BLOCK_BYTES = 128;
 /** Strings up to this length are written character by character, which is faster than a call to Node.js. */
-const SHORT_TEXT = 32;
+const MAX_SHORT_STRING_LENGTH = 32;
 
 /** The value of a bytes field: one buffer, several, or a file range. */
 export type Bytes = Buffer | readonly Buffer[] | FileRange;
 
 /** Shared by all writers without finished chunks; stays empty. */
-const NONE_DONE: Chunk[] = [];
+const NO_CHUNKS: Chunk[] = [];
 
 export class Writer {
   private block: Buffer;
-  private used = 0;
-  /** Start of the part of `block` that is not in `done` yet. */
-  private start = 0;
-  private done: Chunk[] = NONE_DONE;
-  private doneBytes = 0;
+  private writePosition = 0;
+  /** Start of the part of `block` that is not in `finishedChunks` yet. */
+  private pendingStart = 0;
+  private finishedChunks: Chunk[] = NO_CHUNKS;
+  private finishedBytes = 0;
   /** Whether the message contains an error code other than NONE. */
   hasError = false;
 
@@ -38,14 +38,14 @@ export class Writer {
   }
 
   get size(): number {
-    return this.doneBytes + this.used - this.start;
+    return this.finishedBytes + this.writePosition - this.pendingStart;
   }
 
   /** The finished message. The writer cannot be used afterwards. */
   chunks(): Chunk[] {
-    if (this.done.length === 0 && this.used > 0) return [this.block.subarray(0, this.used)];
-    this.closePart();
-    return this.done;
+    if (this.finishedChunks.length === 0 && this.writePosition > 0) return [this.block.subarray(0, this.writePosition)];
+    this.finishPendingChunk();
+    return this.finishedChunks;
   }
 
   /** The finished message in one buffer; it must not contain file ranges. The writer cannot be used afterwards. */
@@ -54,44 +54,44 @@ export class Writer {
     return chunks.length === 1 ? (chunks[0] as Buffer) : Buffer.concat(chunks);
   }
 
-  private closePart(): void {
-    if (this.used > this.start) {
-      this.add(this.block.subarray(this.start, this.used));
-      this.doneBytes += this.used - this.start;
-      this.start = this.used;
+  private finishPendingChunk(): void {
+    if (this.writePosition > this.pendingStart) {
+      this.pushChunk(this.block.subarray(this.pendingStart, this.writePosition));
+      this.finishedBytes += this.writePosition - this.pendingStart;
+      this.pendingStart = this.writePosition;
     }
   }
 
-  private room(size: number): number {
-    const at = this.used;
-    if (at + size > this.block.length) return this.grow(size);
-    this.used = at + size;
-    return at;
+  private reserve(size: number): number {
+    const position = this.writePosition;
+    if (position + size > this.block.length) return this.grow(size);
+    this.writePosition = position + size;
+    return position;
   }
 
   private grow(size: number): number {
-    const open = this.used - this.start;
-    const block = Buffer.allocUnsafe(Math.max(this.block.length * 2, open + size));
-    this.block.copy(block, 0, this.start, this.used);
+    const pendingBytes = this.writePosition - this.pendingStart;
+    const block = Buffer.allocUnsafe(Math.max(this.block.length * 2, pendingBytes + size));
+    this.block.copy(block, 0, this.pendingStart, this.writePosition);
     this.block = block;
-    this.start = 0;
-    this.used = open + size;
-    return open;
+    this.pendingStart = 0;
+    this.writePosition = pendingBytes + size;
+    return pendingBytes;
   }
 
   bool(value: boolean): void {
-    const at = this.room(1);
-    this.block[at] = value ? 1 : 0;
+    const position = this.reserve(1);
+    this.block[position] = value ? 1 : 0;
   }
 
   int8(value: number): void {
-    const at = this.room(1);
-    this.block.writeInt8(value, at);
+    const position = this.reserve(1);
+    this.block.writeInt8(value, position);
   }
 
   int16(value: number): void {
-    const at = this.room(2);
-    this.block.writeInt16BE(value, at);
+    const position = this.reserve(2);
+    this.block.writeInt16BE(value, position);
   }
 
   errorCode(value: number): void {
@@ -100,51 +100,51 @@ export class Writer {
   }
 
   uint16(value: number): void {
-    const at = this.room(2);
-    this.block.writeUInt16BE(value, at);
+    const position = this.reserve(2);
+    this.block.writeUInt16BE(value, position);
   }
 
   int32(value: number): void {
-    const at = this.room(4);
-    this.block.writeInt32BE(value, at);
+    const position = this.reserve(4);
+    this.block.writeInt32BE(value, position);
   }
 
   uint32(value: number): void {
-    const at = this.room(4);
-    this.block.writeUInt32BE(value, at);
+    const position = this.reserve(4);
+    this.block.writeUInt32BE(value, position);
   }
 
   /** A number must be a safe integer, so that no value is rounded. */
   int64(value: bigint | number): void {
-    const at = this.room(8);
+    const position = this.reserve(8);
     if (typeof value === 'bigint') {
-      this.block.writeBigInt64BE(value, at);
+      this.block.writeBigInt64BE(value, position);
       return;
     }
     if (!Number.isSafeInteger(value)) throw new RangeError(`${value} is not a safe integer`);
-    this.block.writeInt32BE(Math.floor(value / 0x1_0000_0000), at);
-    this.block.writeUInt32BE(value >>> 0, at + 4);
+    this.block.writeInt32BE(Math.floor(value / 0x1_0000_0000), position);
+    this.block.writeUInt32BE(value >>> 0, position + 4);
   }
 
   float64(value: number): void {
-    const at = this.room(8);
-    this.block.writeDoubleBE(value, at);
+    const position = this.reserve(8);
+    this.block.writeDoubleBE(value, position);
   }
 
   uuid(value: string): void {
-    const at = this.room(16);
-    putUuid(this.block, value, at);
+    const position = this.reserve(16);
+    writeUuid(this.block, value, position);
   }
 
   uvarint(value: number): void {
-    let rest = value >>> 0;
-    while (rest > 0x7f) {
-      const at = this.room(1);
-      this.block[at] = (rest & 0x7f) | 0x80;
-      rest >>>= 7;
+    let remainingBits = value >>> 0;
+    while (remainingBits > 0x7f) {
+      const position = this.reserve(1);
+      this.block[position] = (remainingBits & 0x7f) | 0x80;
+      remainingBits >>>= 7;
     }
-    const at = this.room(1);
-    this.block[at] = rest;
+    const position = this.reserve(1);
+    this.block[position] = remainingBits;
   }
 
   varint(value: number): void {
@@ -152,20 +152,20 @@ export class Writer {
   }
 
   varlong(value: bigint): void {
-    let rest = BigInt.asUintN(64, (value << 1n) ^ (value >> 63n));
-    while (rest > 0x7fn) {
+    let remainingBits = BigInt.asUintN(64, (value << 1n) ^ (value >> 63n));
+    while (remainingBits > 0x7fn) {
       this.bool(false);
-      this.block[this.used - 1] = Number(rest & 0x7fn) | 0x80;
-      rest >>= 7n;
+      this.block[this.writePosition - 1] = Number(remainingBits & 0x7fn) | 0x80;
+      remainingBits >>= 7n;
     }
-    const at = this.room(1);
-    this.block[at] = Number(rest);
+    const position = this.reserve(1);
+    this.block[position] = Number(remainingBits);
   }
 
   string(value: string): void {
-    const size = stringBytes(value);
+    const size = measureStringBytes(value);
     this.int16(size);
-    this.text(value, size);
+    this.writeUtf8(value, size);
   }
 
   nullableString(value: string | null): void {
@@ -174,24 +174,24 @@ export class Writer {
   }
 
   compactString(value: string): void {
-    if (value.length <= SHORT_TEXT && this.shortCompactString(value)) return;
-    const size = stringBytes(value);
+    if (value.length <= MAX_SHORT_STRING_LENGTH && this.tryWriteShortAsciiString(value)) return;
+    const size = measureStringBytes(value);
     this.uvarint(size + 1);
-    this.text(value, size);
+    this.writeUtf8(value, size);
   }
 
   /** Writes the string if it is ASCII. Otherwise writes nothing and returns false. */
-  private shortCompactString(value: string): boolean {
+  private tryWriteShortAsciiString(value: string): boolean {
     const { length } = value;
-    const at = this.room(1 + length);
-    this.block[at] = length + 1;
+    const position = this.reserve(1 + length);
+    this.block[position] = length + 1;
     for (let index = 0; index < length; index++) {
       const code = value.charCodeAt(index);
       if (code > 0x7f) {
-        this.used = at;
+        this.writePosition = position;
         return false;
       }
-      this.block[at + 1 + index] = code;
+      this.block[position + 1 + index] = code;
     }
     return true;
   }
@@ -201,9 +201,9 @@ export class Writer {
     else this.compactString(value);
   }
 
-  private text(value: string, size: number): void {
-    const at = this.room(size);
-    this.block.write(value, at, size, 'utf8');
+  private writeUtf8(value: string, size: number): void {
+    const position = this.reserve(size);
+    this.block.write(value, position, size, 'utf8');
   }
 
   bytes(value: Bytes): void {
@@ -229,25 +229,25 @@ export class Writer {
   /** Bytes without a length. */
   raw(value: Bytes): void {
     if (!Buffer.isBuffer(value)) {
-      if ('hold' in value) this.passOn(value);
+      if ('hold' in value) this.appendWithoutCopy(value);
       else for (const part of value) this.raw(part);
-    } else if (value.length >= PASS_ON_BYTES) {
-      this.passOn(value);
+    } else if (value.length >= MIN_ZERO_COPY_BYTES) {
+      this.appendWithoutCopy(value);
     } else {
-      const at = this.room(value.length);
-      value.copy(this.block, at);
+      const position = this.reserve(value.length);
+      value.copy(this.block, position);
     }
   }
 
-  private passOn(chunk: Chunk): void {
-    this.closePart();
-    this.add(chunk);
-    this.doneBytes += chunk.length;
+  private appendWithoutCopy(chunk: Chunk): void {
+    this.finishPendingChunk();
+    this.pushChunk(chunk);
+    this.finishedBytes += chunk.length;
   }
 
-  private add(chunk: Chunk): void {
-    if (this.done.length === 0) this.done = [chunk];
-    else this.done.push(chunk);
+  private pushChunk(chunk: Chunk): void {
+    if (this.finishedChunks.length === 0) this.finishedChunks = [chunk];
+    else this.finishedChunks.push(chunk);
   }
 
   arrayLength(value: number): void {
@@ -272,25 +272,25 @@ export class Writer {
     return this.size;
   }
 
-  /** Inserts the size of the field's data before that data. `begin` is the result of `beginTag`. */
-  endTag(begin: number): void {
-    const size = this.size - begin;
-    if (this.used - this.start < size) throw new Error(`a tagged field of ${size} bytes holds a passed-on view`);
-    const prefix = size < 0x80 ? 1 : size < 0x4000 ? 2 : size < 0x20_0000 ? 3 : size < 0x1000_0000 ? 4 : 5;
-    this.room(prefix);
-    const data = this.used - prefix - size;
-    this.block.copyWithin(data + prefix, data, data + size);
-    const end = this.used;
-    this.used = data;
+  /** Inserts the size of the field's data before that data. `tagStart` is the result of `beginTag`. */
+  endTag(tagStart: number): void {
+    const size = this.size - tagStart;
+    if (this.writePosition - this.pendingStart < size) throw new Error(`a tagged field of ${size} bytes holds a passed-on view`);
+    const sizePrefixBytes = size < 0x80 ? 1 : size < 0x4000 ? 2 : size < 0x20_0000 ? 3 : size < 0x1000_0000 ? 4 : 5;
+    this.reserve(sizePrefixBytes);
+    const dataStart = this.writePosition - sizePrefixBytes - size;
+    this.block.copyWithin(dataStart + sizePrefixBytes, dataStart, dataStart + size);
+    const end = this.writePosition;
+    this.writePosition = dataStart;
     this.uvarint(size);
-    this.used = end;
+    this.writePosition = end;
   }
 
-  /** Writes the unknown tagged fields with tags between `after` and `before`, to keep tags in ascending order. */
-  unknownTags(tags: readonly UnknownTag[] | undefined, after: number, before: number): void {
+  /** Writes the unknown tagged fields with tags between `previousTag` and `nextTag`, to keep tags in ascending order. */
+  unknownTags(tags: readonly UnknownTag[] | undefined, previousTag: number, nextTag: number): void {
     if (tags === undefined) return;
     for (const { tag, data } of tags) {
-      if (tag <= after || tag >= before) continue;
+      if (tag <= previousTag || tag >= nextTag) continue;
       this.uvarint(tag);
       this.uvarint(data.length);
       this.raw(data);
@@ -305,7 +305,7 @@ function byteLength(value: Bytes): number {
   return size;
 }
 
-function stringBytes(value: string): number {
+function measureStringBytes(value: string): number {
   const size = Buffer.byteLength(value);
   if (size > 0x7fff) throw new RangeError(`string of ${size} bytes, more than 32767, cannot be written`);
   return size;

@@ -12,9 +12,9 @@ import type {
   FetchResponse,
   FetchResponsePartitionData,
 } from '../../src/wire/generated/fetch.ts';
-import { batchesOf } from '../../src/wire/record-batch.ts';
+import { parseBatches } from '../../src/wire/record-batch.ts';
 import { ZERO_UUID } from '../../src/wire/uuid.ts';
-import { recordsOf } from '../../src/wire/record.ts';
+import { decodeBatchRecords } from '../../src/wire/record.ts';
 import { StorageFailure } from '../../src/world/files.ts';
 import { changeLeadership, noteFetch, ReplicaFixture } from '../partition/replica-fixture.ts';
 import {
@@ -61,7 +61,7 @@ function only(response: FetchResponse): FetchResponsePartitionData {
 }
 
 const valuesOf = (part: FetchResponsePartitionData): string[] =>
-  batchesOf(part.records ?? Buffer.alloc(0)).flatMap((batch) => recordsOf(batch).map(({ value }) => String(value)));
+  parseBatches(part.records ?? Buffer.alloc(0)).flatMap((batch) => decodeBatchRecords(batch).map(({ value }) => String(value)));
 
 describe('Fetch', () => {
   let broker: SmallBroker;
@@ -404,7 +404,7 @@ describe('Fetch', () => {
       const request = requestFor('orders', [{}], { maxWaitMs: 0, replicaState: { replicaId } });
       broker.ask('fetch', fetch, LATEST, request, {
         quotaCharge: charge as unknown as RequestCharge,
-        requester: { ...ANONYMOUS_REQUESTER, isNode },
+        requester: { ...ANONYMOUS_REQUESTER, isInternalRequest: isNode },
       });
       expect(calls).to.deep.equal(expected);
     });

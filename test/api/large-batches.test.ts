@@ -7,7 +7,7 @@ import { CODEC_NAMES, type CompressionCodec, GZIP, LZ4, prepareToCompress, ZSTD 
 import { ErrorCode } from '../../src/wire/generated/errors.ts';
 import type { ProduceRequestDraft } from '../../src/wire/generated/produce.ts';
 import { type BatchDraft, buildBatch } from '../../src/wire/record-batch-builder.ts';
-import { spoilReleased } from '../../src/wire/recycled-memory.ts';
+import { setPoisonReleasedBuffers } from '../../src/wire/recycled-memory.ts';
 import { controlOf } from '../support/control.ts';
 import { GatedThreads } from '../support/gated-threads.ts';
 import { type Ask, handlersOf } from '../support/handlers.ts';
@@ -40,14 +40,14 @@ describe('large batches', () => {
   const log = { debug: ignore, info: ignore, warn: (line: string) => void warnings.push(line), error: ignore };
 
   before(async () => {
-    spoilReleased(true);
+    setPoisonReleasedBuffers(true);
     await prepareToCompress(ZSTD);
     broker = await Broker.start({ port: 0, control: true, world: { threads }, settings: FEW_PARTITIONS, log });
     ask = handlersOf(broker);
     client = new PlainClient(address(broker.bootstrapServers));
   });
   after(async () => {
-    spoilReleased(false);
+    setPoisonReleasedBuffers(false);
     client.close();
     await broker.stop();
   });

@@ -6,7 +6,7 @@ import type {
   ListOffsetsRequestListOffsetsPartitionDraft,
   ListOffsetsResponseListOffsetsPartitionResponse,
 } from '../../src/wire/generated/list-offsets.ts';
-import { BASE_TIMESTAMP_AT } from '../../src/wire/record-batch.ts';
+import { BASE_TIMESTAMP_POSITION } from '../../src/wire/record-batch.ts';
 import { StorageFailure } from '../../src/world/files.ts';
 import { batchOf, idOf, SmallBroker } from '../support/small-broker.ts';
 
@@ -58,9 +58,9 @@ describe('ListOffsets', () => {
   ];
   it('returns a timestamp beyond 2^53 from a damaged log', async () => {
     const file = broker.files.open('/data/orders-0/00000000000000000000.log', 'write');
-    file.write([Buffer.from('4000000000000000', 'hex')], BASE_TIMESTAMP_AT);
+    file.write([Buffer.from('4000000000000000', 'hex')], BASE_TIMESTAMP_POSITION);
     expect(await one(0)).to.deep.include({ errorCode: ErrorCode.NONE, offset: 0n, timestamp: 0x4000_0000_0000_0000n });
-    file.write([Buffer.from('7fffffffffffffff', 'hex')], BASE_TIMESTAMP_AT);
+    file.write([Buffer.from('7fffffffffffffff', 'hex')], BASE_TIMESTAMP_POSITION);
     expect(await one(0)).to.deep.include({ errorCode: ErrorCode.NONE, offset: 0n, timestamp: 0x7fff_ffff_ffff_ffffn });
   });
 

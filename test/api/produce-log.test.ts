@@ -3,7 +3,7 @@ import { randomBytes } from 'node:crypto';
 import { expect } from 'chai';
 import { Broker } from '../../src/broker/broker.ts';
 import { ErrorCode } from '../../src/wire/generated/errors.ts';
-import { CRC_AT, RECORDS_AT, RecordBatch } from '../../src/wire/record-batch.ts';
+import { CRC_POSITION, RECORDS_POSITION, RecordBatch } from '../../src/wire/record-batch.ts';
 import { buildBatch } from '../../src/wire/record-batch-builder.ts';
 import { handlersOf } from '../support/handlers.ts';
 import { ask } from '../support/one-question.ts';
@@ -16,7 +16,7 @@ function damaged(valueBytes: number, damage: (batch: Buffer) => void): Buffer {
   const records = [{ key: null, value: randomBytes(valueBytes), timestamp: Date.now() }];
   const batch = buildBatch({ baseOffset: 0, partitionLeaderEpoch: -1, records, codec: GZIP });
   damage(batch);
-  batch.writeUInt32BE(new RecordBatch(batch).computeCrc(), CRC_AT);
+  batch.writeUInt32BE(new RecordBatch(batch).computeCrc(), CRC_POSITION);
   return batch;
 }
 
@@ -35,7 +35,7 @@ describe('Produce of a damaged batch with a valid checksum', function () {
   });
   after(() => broker.stop());
 
-  const noGzip = (batch: Buffer): void => void batch.writeUInt16BE(0, RECORDS_AT);
+  const noGzip = (batch: Buffer): void => void batch.writeUInt16BE(0, RECORDS_POSITION);
   const noCodec = (batch: Buffer): void => void batch.writeInt16BE(7, ATTRIBUTES_AT);
   const tooFew = (batch: Buffer): void => {
     batch.writeInt32BE(2, COUNT_AT);

@@ -3,7 +3,7 @@ import { readFileSync } from 'node:fs';
 import { HANDLERS } from '../../src/api/table.ts';
 import type { ApiName } from '../../src/wire/generated/apis.ts';
 import { SERVER_APIS } from '../../src/wire/generated/server-apis.ts';
-import { servedApi } from '../../src/wire/header.ts';
+import { getServedApi } from '../../src/wire/header.ts';
 
 const fileOf = (name: string): string => `src/api/${name.replaceAll(/[A-Z]/g, (letter) => `-${letter.toLowerCase()}`)}.ts`;
 
@@ -11,7 +11,7 @@ describe('Handler files', () => {
   for (const [name, handler] of Object.entries(HANDLERS)) {
     if (handler === null) continue;
     it(`state the served versions of ${name}`, () => {
-      const served = servedApi(SERVER_APIS[name as ApiName].key);
+      const served = getServedApi(SERVER_APIS[name as ApiName].key);
       const { minVersion = -1, maxVersion = -1 } = served ?? {};
       const versions =
         minVersion === maxVersion

@@ -10,7 +10,7 @@ import { join } from 'node:path';
 import { Broker } from '../../src/broker/broker.ts';
 
 import { ErrorCode } from '../../src/wire/generated/errors.ts';
-import { recordsOf } from '../../src/wire/record.ts';
+import { decodeBatchRecords } from '../../src/wire/record.ts';
 import { VirtualClock } from '../../src/world/virtual-clock.ts';
 import { type Ask, handlersOf } from '../support/handlers.ts';
 import { eventually } from '../support/kafkajs.ts';
@@ -82,7 +82,7 @@ async function consumed(ask: Ask, partition: string, start: number, isolationLev
         open.add(Number(aborted.shift()?.producerId));
       if (batch.isControl) open.delete(batch.producerId);
       else if (!(batch.isTransactional && open.has(batch.producerId)))
-        for (const record of recordsOf(batch)) if (record.offset >= offset) offsets.push(record.offset);
+        for (const record of decodeBatchRecords(batch)) if (record.offset >= offset) offsets.push(record.offset);
       offset = batch.lastOffset + 1 > offset ? batch.lastOffset + 1 : offset;
     }
   }

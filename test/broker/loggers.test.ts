@@ -5,7 +5,7 @@ import type { ResponseChunks, MutableConnection } from '../../src/server/dispatc
 import type { Logger } from '../../src/server/logger.ts';
 import { Loggers } from '../../src/broker/loggers.ts';
 import { APIS } from '../../src/wire/generated/apis.ts';
-import type { RequestHead } from '../../src/wire/header.ts';
+import type { ParsedRequestHeader } from '../../src/wire/header.ts';
 import { address, NoAnswer, PlainClient } from '../support/plain-client.ts';
 import { handlersOf } from '../support/handlers.ts';
 import { found } from '../support/voting-cluster.ts';
@@ -91,7 +91,12 @@ describe('Loggers', () => {
   it('log each answered request if kafka.request.logger is at DEBUG', async () => {
     const { lines, log } = collected();
     const loggers = new Loggers(log, 'debug');
-    const head = { served: { api: APIS.metadata }, apiVersion: 12, correlationId: 7, clientId: 'c' } as unknown as RequestHead;
+    const head = {
+      servedApi: { api: APIS.metadata },
+      apiVersion: 12,
+      correlationId: 7,
+      clientId: 'c',
+    } as unknown as ParsedRequestHeader;
     const connection = { remoteHost: '127.0.0.1' } as MutableConnection;
     const answers: ResponseChunks[] = [[Buffer.alloc(3)], undefined];
     const ask = loggers.logRequests(() => Promise.resolve(answers.shift()), { monotonic: () => 0 });

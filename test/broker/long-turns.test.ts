@@ -1,11 +1,11 @@
 import { expect } from 'chai';
 import type { MutableConnection } from '../../src/api/dispatching.ts';
 import { LongTurns } from '../../src/broker/long-turns.ts';
-import { readHead } from '../../src/wire/header.ts';
+import { parseRequestHeader } from '../../src/wire/header.ts';
 import { requestFrame } from '../support/requests.ts';
 
-const METADATA = readHead(requestFrame('metadata', 12, 1, { topics: [] }, 0, 'heavy').subarray(4));
-const VERSIONS = readHead(requestFrame('apiVersions', 0, 2, {}).subarray(4));
+const METADATA = parseRequestHeader(requestFrame('metadata', 12, 1, { topics: [] }, 0, 'heavy').subarray(4));
+const VERSIONS = parseRequestHeader(requestFrame('apiVersions', 0, 2, {}).subarray(4));
 
 describe('the warning of a long turn', () => {
   let nowMs: number;

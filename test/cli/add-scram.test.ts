@@ -7,7 +7,7 @@ import { pbkdf2Sync } from 'node:crypto';
 import { Broker } from '../../src/broker/broker.ts';
 import { scramUser } from '../../src/cli/kafka-storage/add-scram.ts';
 import { kafkaStorage } from '../../src/cli/kafka-storage/kafka-storage.ts';
-import { scramKeys } from '../../src/wire/scram-keys.ts';
+import { deriveScramKeys } from '../../src/wire/scram-keys.ts';
 import { NodeRandom } from '../../src/world/node-random.ts';
 
 const random = new NodeRandom();
@@ -29,7 +29,7 @@ describe('--add-scram', () => {
         const { image } = broker.services;
         const alice = image.scramCredential('alice', 1);
         const salted = pbkdf2Sync('a=b c', alice?.salt ?? '', 4096, 32, 'sha256');
-        expect(alice).to.deep.include({ iterations: 4096, ...scramKeys('sha256', salted) });
+        expect(alice).to.deep.include({ iterations: 4096, ...deriveScramKeys('sha256', salted) });
         expect(image.scramCredential('bob', 2)?.iterations).to.equal(8192);
         expect(image.featureLevel('metadata.version')).to.be.greaterThan(0);
       } finally {
@@ -44,7 +44,7 @@ describe('--add-scram', () => {
     const salted = pbkdf2Sync('secret', SALT, 5000, 32, 'sha256');
     const given = `salt=${SALT.toString('base64')},saltedpassword=${salted.toString('base64')}`;
     const { value } = scramUser(`SCRAM-SHA-256=[name=alice,iterations=5000,${given}]`, random);
-    expect(value).to.deep.include({ name: 'alice', salt: SALT, ...scramKeys('sha256', salted) });
+    expect(value).to.deep.include({ name: 'alice', salt: SALT, ...deriveScramKeys('sha256', salted) });
   });
 
   const MISTAKES: readonly (readonly [string, string])[] = [

@@ -9,7 +9,7 @@ import type { Finding } from '../../src/cli/verify/findings.ts';
 import { verifiedDirectory } from '../../src/cli/verify/verify.ts';
 import { TIME_ENTRY_SIZE } from '../../src/log/time-index.ts';
 import { readInt64 } from '../../src/wire/int64.ts';
-import { batchesOf } from '../../src/wire/record-batch.ts';
+import { parseBatches } from '../../src/wire/record-batch.ts';
 import type { FakeFiles } from '../sim/fake-files.ts';
 import { SeededRandom } from '../sim/seeded-random.ts';
 import { runCommand } from '../support/child-broker.ts';
@@ -44,7 +44,7 @@ function isStillTrue(files: FakeFiles, index: Buffer, { path, at, mask }: Damage
   if (at - entry < 8) return false;
   const baseOffset = Number(/(\d{20})\.timeindex$/.exec(path)?.[1]);
   const offset = baseOffset + (index.readInt32BE(entry + 8) ^ (mask << (8 * (entry + TIME_ENTRY_SIZE - 1 - at))));
-  const batches = batchesOf(files.readFile(path.replace(/\.timeindex$/, '.log')));
+  const batches = parseBatches(files.readFile(path.replace(/\.timeindex$/, '.log')));
   const spokenOf = batches.filter((batch) => batch.baseOffset <= offset);
   return offset >= baseOffset && spokenOf.every(({ maxTimestamp }) => maxTimestamp <= readInt64(index, entry));
 }
@@ -78,7 +78,7 @@ function isUndetectable(files: FakeFiles, damage: Damage): boolean {
   if (kind !== 'flipped') return false;
   const bytes = files.readFile(path);
   if (/\.(log|checkpoint)$/.test(path)) {
-    const batch = batchesOf(bytes).find(({ position, sizeInBytes }) => damage.at < position + sizeInBytes);
+    const batch = parseBatches(bytes).find(({ position, sizeInBytes }) => damage.at < position + sizeInBytes);
     return batch === undefined || damage.at - batch.position < 17;
   }
   if (path.endsWith('.timeindex') && isStillTrue(files, bytes, damage)) return true;

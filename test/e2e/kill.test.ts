@@ -7,9 +7,9 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect } from 'chai';
 import { freePort } from '../../compat/free-port.ts';
-import { batchesOf } from '../../src/wire/record-batch.ts';
+import { parseBatches } from '../../src/wire/record-batch.ts';
 import { buildBatch } from '../../src/wire/record-batch-builder.ts';
-import { recordsOf } from '../../src/wire/record.ts';
+import { decodeBatchRecords } from '../../src/wire/record.ts';
 import { runCommand } from '../support/child-broker.ts';
 import { NoAnswer, PlainClient, type Address } from '../support/plain-client.ts';
 import { THOROUGH, SEED } from '../support/property.ts';
@@ -98,9 +98,9 @@ async function everyValue(client: PlainClient, partition: number): Promise<strin
       expect(Number(one.highWatermark), `end of partition ${partition}`).to.equal(values.length);
       return values;
     }
-    for (const batch of batchesOf(bytes)) {
+    for (const batch of parseBatches(bytes)) {
       expect(batch.computeCrc(), `checksum of the batch at ${batch.baseOffset}`).to.equal(batch.crc);
-      for (const record of recordsOf(batch)) {
+      for (const record of decodeBatchRecords(batch)) {
         expect(record.offset).to.equal(values.length);
         values.push(record.value?.toString() ?? 'null');
       }

@@ -12,8 +12,8 @@ import { MetadataState } from '../../src/host/metadata/metadata-state.ts';
 import { imageRecords } from '../../src/machine/metadata/image-records.ts';
 import type { MetadataImage } from '../../src/machine/metadata/image.ts';
 import { type MetadataRecord, readMetadataRecord, writeMetadataRecord } from '../../src/wire/metadata-record.ts';
-import { batchesOf } from '../../src/wire/record-batch.ts';
-import { recordsOf } from '../../src/wire/record.ts';
+import { parseBatches } from '../../src/wire/record-batch.ts';
+import { decodeBatchRecords } from '../../src/wire/record.ts';
 import { NodeFiles } from '../../src/world/node-files.ts';
 import { FACTS } from '../support/protocol-data.ts';
 
@@ -51,7 +51,7 @@ const shown = (record: MetadataRecord): string =>
 
 function logUpTo(directory: string, endOffset: number): MetadataState {
   const state = new MetadataState();
-  for (const batch of batchesOf(readFileSync(join(directory, '00000000000000000000.log')))) {
+  for (const batch of parseBatches(readFileSync(join(directory, '00000000000000000000.log')))) {
     if (batch.baseOffset < endOffset) state.load(batch, 0);
   }
   return state;
@@ -86,7 +86,7 @@ describe("Apache Kafka's metadata", () => {
         const kafkas: string[] = [];
         for (const batch of readSnapshot(files, directory, id)) {
           state.load(batch, 0);
-          if (!batch.isControl) for (const { value } of recordsOf(batch)) kafkas.push(value?.toString('hex') ?? '');
+          if (!batch.isControl) for (const { value } of decodeBatchRecords(batch)) kafkas.push(value?.toString('hex') ?? '');
         }
         const ours = [...imageRecords(state.committed)].map((record) => writeMetadataRecord(record, 0).toString('hex'));
         expect(ours[0]).to.equal(kafkas[0]);

@@ -7,7 +7,7 @@ import { gzipSync } from 'node:zlib';
 import { expect } from 'chai';
 import { compress } from '../../src/wire/compression/codec.ts';
 import { ErrorCode } from '../../src/wire/generated/errors.ts';
-import { CRC_AT, RecordBatch } from '../../src/wire/record-batch.ts';
+import { CRC_POSITION, RecordBatch } from '../../src/wire/record-batch.ts';
 import { type BatchDraft, assembleBatch, buildBatch } from '../../src/wire/record-batch-builder.ts';
 import type { PlainClient } from '../support/plain-client.ts';
 import { HEAVY_LOAD_MS, batchOf, type Produced, Victim } from './victim.ts';
@@ -20,7 +20,7 @@ const good = (): Buffer => batchOf(['one', 'two', 'three']);
 function altered(change: (batch: Buffer) => void, checksum = true): Buffer {
   const batch = good();
   change(batch);
-  if (checksum) batch.writeUInt32BE(new RecordBatch(batch).computeCrc(), CRC_AT);
+  if (checksum) batch.writeUInt32BE(new RecordBatch(batch).computeCrc(), CRC_POSITION);
   return batch;
 }
 
@@ -47,7 +47,7 @@ function legacyMessage(attributes: number, value: Buffer): Buffer {
 const nested = (): Buffer => legacyMessage(1, gzipSync(legacyMessage(1, gzipSync(legacyMessage(0, Buffer.from('deep'))))));
 
 const WRONG: Readonly<Record<string, readonly [bytes: () => Buffer, error: number]>> = {
-  'a wrong checksum': [() => altered((batch) => batch.writeUInt32BE(1, CRC_AT), false), ErrorCode.CORRUPT_MESSAGE],
+  'a wrong checksum': [() => altered((batch) => batch.writeUInt32BE(1, CRC_POSITION), false), ErrorCode.CORRUPT_MESSAGE],
   'more records than it says': [() => altered((batch) => batch.writeInt32BE(2, 57)), ErrorCode.INVALID_RECORD],
   'fewer records than it says': [
     () =>

@@ -6,7 +6,7 @@ import { expect } from 'chai';
 import { verifiedDirectory } from '../../src/cli/verify/verify.ts';
 import { checkLogInvariants } from '../../src/log/invariants.ts';
 import { buildBatch } from '../../src/wire/record-batch-builder.ts';
-import { recordsOf } from '../../src/wire/record.ts';
+import { decodeBatchRecords } from '../../src/wire/record.ts';
 import type { FakeFiles } from '../sim/fake-files.ts';
 import { DATA, SmallWorld, within } from './small-world.ts';
 
@@ -184,7 +184,7 @@ async function lookAtRecords(world: SmallWorld, owed: Owed): Promise<void> {
     const found = new Map<number, string>();
     const latest = new Map<string, { offset: number; value: string }>();
     for await (const batch of log.readBatches()) {
-      for (const { offset, key, value } of recordsOf(batch)) {
+      for (const { offset, key, value } of decodeBatchRecords(batch)) {
         expect(shown.has(String(value)), `${String(value)} twice, again at ${place}@${offset}`).to.equal(false);
         shown.add(String(value));
         found.set(offset, String(value));

@@ -9,8 +9,8 @@ import { expect } from 'chai';
 import { freePort } from '../../compat/free-port.ts';
 import type { ApiName, ApiTypes } from '../../src/wire/generated/apis.ts';
 import { buildBatch } from '../../src/wire/record-batch-builder.ts';
-import { batchesOf } from '../../src/wire/record-batch.ts';
-import { recordsOf } from '../../src/wire/record.ts';
+import { parseBatches } from '../../src/wire/record-batch.ts';
+import { decodeBatchRecords } from '../../src/wire/record.ts';
 import { type ChildBroker, type Ended, runCommand, withoutSlowness } from '../support/child-broker.ts';
 import { type Address, PlainClient } from '../support/plain-client.ts';
 import { fetchedBatches } from '../support/fetched-batches.ts';
@@ -174,7 +174,7 @@ export class Victim {
     const values: string[] = [];
     for (let offset = 0; ; ) {
       const bytes = await this.fetch(topic, offset);
-      const records = fetchedBatches(bytes).flatMap((batch) => recordsOf(batch));
+      const records = fetchedBatches(bytes).flatMap((batch) => decodeBatchRecords(batch));
       const last = records.at(-1);
       if (last === undefined) return values;
       values.push(...records.map(({ value }) => String(value)));
@@ -197,7 +197,7 @@ export class Victim {
     const value = `alive ${this.#alive++}`;
     const { errorCode, baseOffset } = await this.produce(ALIVE, batchOf([value]));
     expect(errorCode, 'produce after the load').to.equal(0);
-    const records = batchesOf(await this.fetch(ALIVE, Number(baseOffset))).flatMap((batch) => recordsOf(batch));
+    const records = parseBatches(await this.fetch(ALIVE, Number(baseOffset))).flatMap((batch) => decodeBatchRecords(batch));
     expect(records.map((record) => String(record.value))).to.deep.equal([value]);
     expect((await this.fetch(KEPT)).equals(this.#kept), 'stored data is unchanged').to.equal(true);
   }

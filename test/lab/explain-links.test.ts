@@ -3,7 +3,7 @@ import { expect } from 'chai';
 import { Broker } from '../../src/broker/broker.ts';
 import { CLIENT_SOFTWARE } from '../../src/client/kafka-client.ts';
 import type { Explanation } from '../../src/inspect/explain/cause.ts';
-import { subscriptionBytes } from '../../src/wire/consumer-protocol.ts';
+import { encodeSubscription } from '../../src/wire/consumer-protocol.ts';
 import { subtopology } from '../machine/group/streams/applications.ts';
 import { explainRemotely } from '../support/explain-remotely.ts';
 import { address, PlainClient } from '../support/plain-client.ts';
@@ -50,7 +50,7 @@ describe('the link between a cause and the question', () => {
     async classic(topics: readonly string[], sessionTimeoutMs = 45_000) {
       const to = connect();
       await find('app', to);
-      const protocols = [{ name: 'stream', metadata: subscriptionBytes({ topics, ownedPartitions: [] }) }];
+      const protocols = [{ name: 'stream', metadata: encodeSubscription({ topics, ownedPartitions: [] }) }];
       const request = { groupId, sessionTimeoutMs, rebalanceTimeoutMs: 3e5, memberId: '', protocolType: 'consumer', protocols };
       const { memberId, generationId, errorCode } = await to.call('joinGroup', request, 3, 'app');
       if (errorCode === 0) await to.call('syncGroup', { groupId, generationId, memberId, assignments: [] }, 2, 'app');

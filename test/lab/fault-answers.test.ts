@@ -14,7 +14,7 @@ import { BROKER_APIS } from '../../src/wire/generated/release.ts';
 import { ErrorCode } from '../../src/wire/generated/errors.ts';
 import { PLACES } from '../../src/wire/generated/places.ts';
 import { SCOPES } from '../../src/wire/generated/scopes.ts';
-import { type RequestHead, responseFrame, type ServedApi, servedApi } from '../../src/wire/header.ts';
+import { type ParsedRequestHeader, encodeResponseFrame, type ServedApi, getServedApi } from '../../src/wire/header.ts';
 import { ProtocolViolation } from '../../src/wire/protocol-violation.ts';
 import { Reader } from '../../src/wire/reader.ts';
 import { vectors } from '../support/protocol-data.ts';
@@ -28,7 +28,7 @@ interface Golden {
 
 const ERROR = ErrorCode.UNKNOWN_SERVER_ERROR;
 const served = BROKER_APIS.flatMap(({ key }): ServedApi[] => {
-  const api = servedApi(key);
+  const api = getServedApi(key);
   return api === undefined ? [] : [api];
 });
 
@@ -40,11 +40,11 @@ const image = {
 const services = { image, fetchSessions: { partitionsOf: () => [] } } as unknown as BrokerServices;
 
 /** A broker that accepts every request. */
-const succeed = (head: RequestHead): ResponseChunks => {
-  const { name, api } = head.served;
+const succeed = (head: ParsedRequestHeader): ResponseChunks => {
+  const { name, api } = head.servedApi;
   const request = requestOf(head) as never;
   if (name === 'produce' && (request as { readonly acks: number }).acks === 0) return undefined;
-  return responseFrame(
+  return encodeResponseFrame(
     api,
     head.apiVersion,
     head.correlationId,
@@ -52,9 +52,9 @@ const succeed = (head: RequestHead): ResponseChunks => {
   );
 };
 
-function scopesOf(head: RequestHead): { readonly scopes: readonly FaultScope[]; readonly parts: readonly Part[] } {
+function scopesOf(head: ParsedRequestHeader): { readonly scopes: readonly FaultScope[]; readonly parts: readonly Part[] } {
   const parts: Part[] = [];
-  sift(requestOf(head), PLACES[head.served.name].request, { version: head.apiVersion, names: image }, (part) => {
+  sift(requestOf(head), PLACES[head.servedApi.name].request, { version: head.apiVersion, names: image }, (part) => {
     parts.push(part);
     return true;
   });
@@ -81,7 +81,7 @@ describe('injected errors', () => {
       expect(requests).not.to.deep.equal([]);
       for (const { bytes, version: apiVersion, variant } of requests) {
         const body = new Reader(Buffer.from(bytes, 'hex'));
-        const head: RequestHead = { served: api, apiVersion, correlationId: 1, clientId: 'test', body };
+        const head: ParsedRequestHeader = { servedApi: api, apiVersion, correlationId: 1, clientId: 'test', body };
         const request = requestOf(head);
         const { scopes, parts } = scopesOf(head);
         for (const scope of scopes) {

@@ -1,7 +1,7 @@
 /** Consumers that outlive a reset or a restore. The tests send the requests that real clients send. */
 import { expect } from 'chai';
 import { Broker } from '../../src/broker/broker.ts';
-import { assignmentBytes, subscriptionBytes } from '../../src/wire/consumer-protocol.ts';
+import { encodeAssignment, encodeSubscription } from '../../src/wire/consumer-protocol.ts';
 import { ErrorCode } from '../../src/wire/generated/errors.ts';
 import { LATEST_TIMESTAMP } from '../../src/wire/list-offsets-timestamp.ts';
 import { buildBatch } from '../../src/wire/record-batch-builder.ts';
@@ -23,7 +23,7 @@ function consumerOf(broker: Broker, clientId: string) {
     findCoordinator,
     async join() {
       await findCoordinator();
-      const protocols = [{ name: 'range', metadata: subscriptionBytes({ topics: ['orders'] }) }];
+      const protocols = [{ name: 'range', metadata: encodeSubscription({ topics: ['orders'] }) }];
       const request = {
         groupId,
         memberId: '',
@@ -33,7 +33,7 @@ function consumerOf(broker: Broker, clientId: string) {
         rebalanceTimeoutMs: 60_000,
       };
       const { memberId, generationId } = await coordinator.call('joinGroup', request, 2, clientId);
-      const assignment = assignmentBytes([{ topic: 'orders', partitions: [0] }], 0);
+      const assignment = encodeAssignment([{ topic: 'orders', partitions: [0] }], 0);
       await coordinator.call(
         'syncGroup',
         { groupId, memberId, generationId, assignments: [{ memberId, assignment }] },
@@ -205,7 +205,7 @@ describe('a consumer that outlives a reset', () => {
     await consumer.join();
     await broker.reset();
     await consumer.findCoordinator();
-    const protocols = [{ name: 'range', metadata: subscriptionBytes({ topics: ['orders'] }) }];
+    const protocols = [{ name: 'range', metadata: encodeSubscription({ topics: ['orders'] }) }];
     const request = { groupId, protocolType: 'consumer', protocols, sessionTimeoutMs: 300_000, rebalanceTimeoutMs: 300_000 };
     const join = (memberId: string) => consumer.coordinator.call('joinGroup', { ...request, memberId }, 5, 'application');
     const { memberId } = await join('');

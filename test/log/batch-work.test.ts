@@ -4,7 +4,7 @@ import { findFirstMatchingRecord, serveBatchWork } from '../../src/log/batch-wor
 import { EventLoopBudget } from '../../src/log/loop-work.ts';
 import { GZIP } from '../../src/wire/compression/codec.ts';
 import { RecordBatch } from '../../src/wire/record-batch.ts';
-import { recordsOf } from '../../src/wire/record.ts';
+import { decodeBatchRecords } from '../../src/wire/record.ts';
 import { inlineThreads } from '../../src/world/inline-threads.ts';
 import { VirtualClock } from '../../src/world/virtual-clock.ts';
 import { legacyBatch } from '../support/legacy-batch.ts';
@@ -21,7 +21,7 @@ function inlineThread(): BatchThread {
 
 describe('Work on a large batch', () => {
   it('finds the first record within all bounds', () => {
-    const records = recordsOf(
+    const records = decodeBatchRecords(
       new RecordBatch(produced({ records: [5, 6, 4, 5, 5].map((timestamp) => record('key', 'value', timestamp)) })),
     );
     const find = (minOffset: number) => findFirstMatchingRecord(records, { minTimestamp: 5, maxTimestamp: 5, minOffset });

@@ -15,7 +15,7 @@ import { DEFAULT_LOG_CONFIG, type LogConfig } from '../../src/log/log-config.ts'
 import { LogDirectory } from '../../src/log/log-directory.ts';
 import type { Log } from '../../src/log/log.ts';
 import type { LogReadResult } from '../../src/log/log-contract.ts';
-import { batchesOf, RecordBatch } from '../../src/wire/record-batch.ts';
+import { parseBatches, RecordBatch } from '../../src/wire/record-batch.ts';
 import { VirtualClock } from '../../src/world/virtual-clock.ts';
 import type { FakeFiles } from '../sim/fake-files.ts';
 import { SeededRandom } from '../sim/seeded-random.ts';
@@ -81,7 +81,7 @@ function batchesIn(files: FakeFiles, partition: string): Batch[] {
   for (const { name } of files.list(`${DATA}/${partition}`)) {
     if (!name.endsWith('.log')) continue;
     const bytes = files.readFile(`${DATA}/${partition}/${name}`);
-    for (const batch of batchesOf(bytes)) {
+    for (const batch of parseBatches(bytes)) {
       const end = batch.position + batch.sizeInBytes;
       const { position, baseOffset } = batch;
       found.push({ segment: Number(name.slice(0, 20)), position, end, baseOffset, bytes: bytes.subarray(position, end) });

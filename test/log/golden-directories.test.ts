@@ -12,8 +12,8 @@ import { LogDirectory } from '../../src/log/log-directory.ts';
 import type { Log } from '../../src/log/log.ts';
 import { parseProducerSnapshot } from '../../src/log/producer-snapshot.ts';
 import { readMetadataRecord } from '../../src/wire/metadata-record.ts';
-import { batchesOf, type RecordBatch } from '../../src/wire/record-batch.ts';
-import { recordsOf } from '../../src/wire/record.ts';
+import { parseBatches, type RecordBatch } from '../../src/wire/record-batch.ts';
+import { decodeBatchRecords } from '../../src/wire/record.ts';
 import { NodeFiles } from '../../src/world/node-files.ts';
 import { VirtualClock } from '../../src/world/virtual-clock.ts';
 import { SeededRandom } from '../sim/seeded-random.ts';
@@ -78,7 +78,7 @@ async function readAll(log: Log, upTo: 'logEnd' | 'highWatermark' | 'lastStable'
     const bytes = Buffer.isBuffer(read.records) ? read.records : Buffer.concat(read.records);
     const aborted = [...(read.abortedTransactions ?? [])];
     const open = new Set<number>();
-    for (const batch of batchesOf(bytes)) {
+    for (const batch of parseBatches(bytes)) {
       for (const { producerId, firstOffset } of aborted) if (firstOffset <= batch.baseOffset) open.add(producerId);
       if (batch.isControl) {
         open.delete(batch.producerId);
@@ -88,7 +88,7 @@ async function readAll(log: Log, upTo: 'logEnd' | 'highWatermark' | 'lastStable'
         continue;
       }
       if (committed && batch.isTransactional && open.has(batch.producerId)) continue;
-      for (const record of recordsOf(batch)) if (record.offset >= offset) offsets.push(record.offset);
+      for (const record of decodeBatchRecords(batch)) if (record.offset >= offset) offsets.push(record.offset);
     }
     expect(read.nextOffset).to.be.greaterThan(offset);
     offset = read.nextOffset;
@@ -99,7 +99,7 @@ async function readAll(log: Log, upTo: 'logEnd' | 'highWatermark' | 'lastStable'
 async function indexIntervals(log: Log): Promise<Map<string, number>> {
   const intervals = new Map<string, number>();
   for await (const batch of log.readBatches()) {
-    for (const { value } of batch.isControl ? [] : recordsOf(batch)) {
+    for (const { value } of batch.isControl ? [] : decodeBatchRecords(batch)) {
       const record = value === null ? undefined : readMetadataRecord(value);
       if (record?.kind !== 'ConfigRecord' || record.value.name !== 'index.interval.bytes') continue;
       intervals.set(record.value.resourceName, Number(record.value.value));
@@ -163,7 +163,7 @@ for (const name of ['before-cleaning', 'after-cleaning', 'killed']) {
           wanted.map((b) => [b.baseOffset, b.lastOffset, b.crc]),
         );
         for (const [i, batch] of got.entries()) {
-          const records = recordsOf(batch);
+          const records = decodeBatchRecords(batch);
           expect(records.map((r) => [String(r.offset), String(r.timestamp)])).to.deep.equal(
             wanted[i]?.records.map((r) => [r.offset, r.timestamp]),
           );

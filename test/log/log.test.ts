@@ -5,8 +5,8 @@ import type { Log } from '../../src/log/log.ts';
 import { OffsetOutOfRange } from '../../src/log/offset-out-of-range.ts';
 import { TailCacheMemory } from '../../src/log/tail-memory.ts';
 import { ErrorCode } from '../../src/wire/generated/errors.ts';
-import { batchesOf, MAX_TIMESTAMP_AT, RecordBatch } from '../../src/wire/record-batch.ts';
-import { recordsOf } from '../../src/wire/record.ts';
+import { parseBatches, MAX_TIMESTAMP_POSITION, RecordBatch } from '../../src/wire/record-batch.ts';
+import { decodeBatchRecords } from '../../src/wire/record.ts';
 import { StorageFailure } from '../../src/world/files.ts';
 import { baseOffsets, batch, bytesOf, DIRECTORY, marker, offsetsIn, openLog, put, storedAt, turn } from './log-fixture.ts';
 
@@ -269,7 +269,7 @@ describe('Log: searching by timestamp', () => {
     await log.close({ isClean: true });
     const path = `${DIRECTORY}/00000000000000000000.log`;
     const bytes = files.readFile(path);
-    damage(bytes, batchesOf(bytes)[1]?.position ?? 0);
+    damage(bytes, parseBatches(bytes)[1]?.position ?? 0);
     files.writeFile(path, bytes);
     return (await openLog({}, { files: files.kill(), cleanShutdown: true })).log;
   }
@@ -284,12 +284,12 @@ describe('Log: searching by timestamp', () => {
   });
 
   it('skips a batch if none of its records has the max timestamp in its header', async () => {
-    const log = await damaged((bytes) => bytes.writeBigInt64BE(5000n, MAX_TIMESTAMP_AT));
+    const log = await damaged((bytes) => bytes.writeBigInt64BE(5000n, MAX_TIMESTAMP_POSITION));
     expect(await log.offsetForTimestamp(1001)).to.deep.include({ offset: 1 });
   });
 
   it('ignores a corrupt max timestamp that no record has', async () => {
-    const log = await damaged((bytes, second) => bytes.writeBigInt64BE(5000n, second + MAX_TIMESTAMP_AT));
+    const log = await damaged((bytes, second) => bytes.writeBigInt64BE(5000n, second + MAX_TIMESTAMP_POSITION));
     expect(await log.offsetOfMaxTimestamp()).to.deep.include({ offset: 0, timestamp: 1000 });
     expect(await log.offsetForTimestamp(1001)).to.deep.include({ offset: 1 });
     put(log, batch({ timestamp: 2000 }));
@@ -542,8 +542,8 @@ describe('Log: stopping and starting', () => {
     await turn();
     expect(log.sizeInBytes).to.be.lessThan(1000);
     const { records } = await log.read(0, { maxBytes: 1e6, minOneBatch: true, readBound: 'logEnd' });
-    const [stored] = batchesOf(bytesOf(records));
-    expect([stored?.codec, stored === undefined ? 0 : recordsOf(stored).length]).to.deep.equal([4, 10]);
+    const [stored] = parseBatches(bytesOf(records));
+    expect([stored?.codec, stored === undefined ? 0 : decodeBatchRecords(stored).length]).to.deep.equal([4, 10]);
   });
 });
 

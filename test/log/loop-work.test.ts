@@ -1,8 +1,8 @@
 import { expect } from 'chai';
 import { EventLoopBudget, getMaxInlineDecompressionBytes } from '../../src/log/loop-work.ts';
 import { validateRecords } from '../../src/log/record-validator.ts';
-import { CODEC_NAMES, GZIP, LZ4, NONE, SNAPPY, ZSTD } from '../../src/wire/compression/codec.ts';
-import { RECORDS_AT } from '../../src/wire/record-batch.ts';
+import { CODEC_NAMES, GZIP, LZ4, NO_COMPRESSION, SNAPPY, ZSTD } from '../../src/wire/compression/codec.ts';
+import { RECORDS_POSITION } from '../../src/wire/record-batch.ts';
 import { altered, options, produced, record } from './validator-fixture.ts';
 
 const MIB = 1024 * 1024;
@@ -20,7 +20,7 @@ function givesUp(run: (loopWork: EventLoopBudget) => unknown): boolean {
 
 describe('Work on the event loop', () => {
   for (const [codec, level, maxBytes] of [
-    [NONE, 0, 4 * MIB],
+    [NO_COMPRESSION, 0, 4 * MIB],
     [GZIP, -1, MIB / 16],
     [SNAPPY, 0, MIB],
     [LZ4, 8, MIB / 16],
@@ -38,7 +38,7 @@ describe('Work on the event loop', () => {
   }
 
   it('decompresses half as much with gzip as with other codecs', () => {
-    expect([NONE, GZIP, SNAPPY].map(getMaxInlineDecompressionBytes)).to.deep.equal([4 * MIB, 2 * MIB, 4 * MIB]);
+    expect([NO_COMPRESSION, GZIP, SNAPPY].map(getMaxInlineDecompressionBytes)).to.deep.equal([4 * MIB, 2 * MIB, 4 * MIB]);
   });
 
   it('adds up within a turn, and is reset once after it', () => {
@@ -49,7 +49,7 @@ describe('Work on the event loop', () => {
     expect(resets).to.have.length(0);
 
     for (const isDue of [false, true]) {
-      work.chargeCompression(NONE, undefined, 2 * MIB);
+      work.chargeCompression(NO_COMPRESSION, undefined, 2 * MIB);
       work.resetAfterTurn(clock);
       expect([work.isExhausted, resets.length]).to.deep.equal([isDue, 1]);
     }
@@ -63,7 +63,7 @@ describe('Work on the event loop', () => {
       bytes.writeInt32BE(300_000, 57);
     });
     const expanding = produced({ codec: GZIP, level: 1, records: [record(null, 'x'.repeat(2 * MIB))] });
-    const damaged = altered(produced({ codec: GZIP }), (bytes) => bytes.fill(0, RECORDS_AT));
+    const damaged = altered(produced({ codec: GZIP }), (bytes) => bytes.fill(0, RECORDS_POSITION));
     const isLeft = (bytes: Buffer): boolean =>
       givesUp((loopWork) => validateRecords(bytes, options({}, { eventLoopBudget: loopWork })));
     expect([produced({ codec: GZIP }), many, expanding, damaged].map(isLeft)).to.deep.equal([false, true, true, true]);

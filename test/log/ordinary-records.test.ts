@@ -1,7 +1,7 @@
 import { expect } from 'chai';
 import fc from 'fast-check';
 import { fastScanMaxTimestampDelta } from '../../src/log/ordinary-records.ts';
-import { RECORDS_AT } from '../../src/wire/record-batch.ts';
+import { RECORDS_POSITION } from '../../src/wire/record-batch.ts';
 import { RecordCursor } from '../../src/wire/record-cursor.ts';
 import { NOW, produced } from './validator-fixture.ts';
 
@@ -36,12 +36,12 @@ function walked(bytes: Buffer, count: number): { newest: number; keys: boolean; 
   } catch {
     return undefined;
   }
-  return cursor.atEnd ? found : undefined;
+  return cursor.isAtEnd ? found : undefined;
 }
 
 describe('Ordinary records', () => {
   const sectionOf = (records: readonly { delta: number; key: Buffer | null; value: Buffer | null }[]): Buffer =>
-    produced({ records: records.map(({ delta, ...rest }) => ({ timestamp: NOW + delta, ...rest })) }).subarray(RECORDS_AT);
+    produced({ records: records.map(({ delta, ...rest }) => ({ timestamp: NOW + delta, ...rest })) }).subarray(RECORDS_POSITION);
 
   it('are recognised with and without keys, up to a mebibyte', () => {
     const records = [0, 5, 3].map((delta) => ({ delta, key: null, value: Buffer.alloc(100) }));
@@ -70,7 +70,11 @@ describe('Ordinary records', () => {
     fc.assert(
       fc.property(fc.array(fc.tuple(part, part), { minLength: 1, maxLength: 4 }), someIds, someIds, (parts, keyIds, valueIds) => {
         const section = sectionOf(parts.map(([key, value]) => ({ delta: 0, key, value })));
-        const isOrdinary = fastScanMaxTimestampDelta(section, 0, section.length, parts.length, false, { keyIds, valueIds }) === 0;
+        const isOrdinary =
+          fastScanMaxTimestampDelta(section, 0, section.length, parts.length, false, {
+            allowedKeySchemaIds: keyIds,
+            allowedValueSchemaIds: valueIds,
+          }) === 0;
         expect(isOrdinary).to.equal(parts.every(([key, value]) => accepts(keyIds, key) && accepts(valueIds, value)));
       }),
       { numRuns: 2000 },
@@ -106,7 +110,10 @@ describe('The bytes of an ordinary record', () => {
   /** Each record has: size, attributes, timestamp delta, offset delta, key, value, number of headers. */
   function newestIn(records: readonly string[], ids?: ReadonlySet<number>): number {
     const bytes = Buffer.from(records.join('').replaceAll(' ', ''), 'hex');
-    return fastScanMaxTimestampDelta(bytes, 0, bytes.length, records.length, false, { keyIds: ids, valueIds: ids });
+    return fastScanMaxTimestampDelta(bytes, 0, bytes.length, records.length, false, {
+      allowedKeySchemaIds: ids,
+      allowedValueSchemaIds: ids,
+    });
   }
 
   for (const [what, records, newest] of [

@@ -6,7 +6,7 @@ import type { TransactionVerification } from '../../src/log/verification.ts';
 import { ErrorCode } from '../../src/wire/generated/errors.ts';
 import { assembleBatch, buildBatch } from '../../src/wire/record-batch-builder.ts';
 import { RecordBatch } from '../../src/wire/record-batch.ts';
-import { MAX_EPOCH } from '../../src/wire/special-values.ts';
+import { MAX_PRODUCER_EPOCH } from '../../src/wire/special-values.ts';
 import { batch, marker, storedAt } from './log-fixture.ts';
 import { record } from './validator-fixture.ts';
 
@@ -86,7 +86,7 @@ describe('The append of a producer', () => {
   }
 
   it('ends a transaction without a new epoch if there is no higher one', () => {
-    expect(errorOf(appendTo(producer(MAX_EPOCH, 7, 0)), marker(0, MAX_EPOCH, 'abort', 3), 2)).to.equal(NONE);
+    expect(errorOf(appendTo(producer(MAX_PRODUCER_EPOCH, 7, 0)), marker(0, MAX_PRODUCER_EPOCH, 'abort', 3), 2)).to.equal(NONE);
   });
 
   it('tells a wrong first sequence of a new epoch from a gap', () => {

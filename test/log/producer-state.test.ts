@@ -2,7 +2,7 @@ import { expect } from 'chai';
 import { ProducerState } from '../../src/log/producer-state.ts';
 import type { VerificationGuard } from '../../src/log/verification.ts';
 import { ErrorCode } from '../../src/wire/generated/errors.ts';
-import { MAX_TIMESTAMP_AT, PRODUCER_ID_AT, RecordBatch } from '../../src/wire/record-batch.ts';
+import { MAX_TIMESTAMP_POSITION, PRODUCER_ID_POSITION, RecordBatch } from '../../src/wire/record-batch.ts';
 import { FakeFiles } from '../sim/fake-files.ts';
 import { batch, type BatchOptions, marker, storedAt } from './log-fixture.ts';
 
@@ -231,7 +231,7 @@ describe('Producer state: snapshots', () => {
     const f = new Fixture();
     f.send({ baseSequence: 0 });
     const damaged = batch({ producerId: 9, producerEpoch: 0, baseSequence: 0 });
-    damaged.writeBigInt64BE(-2_982_127_133_712_646_000n, MAX_TIMESTAMP_AT);
+    damaged.writeBigInt64BE(-2_982_127_133_712_646_000n, MAX_TIMESTAMP_POSITION);
     f.state.replay(new RecordBatch(damaged));
     expect(f.state.get(9)).to.equal(undefined);
     expect(f.state.takeSnapshot()).to.be.a('string');
@@ -286,7 +286,7 @@ describe('Producer state: repeated batches', () => {
   });
 
   it('replays no batch with a base offset or producer id beyond 2^53', () => {
-    for (const position of [0, PRODUCER_ID_AT]) {
+    for (const position of [0, PRODUCER_ID_POSITION]) {
       const { state } = new Fixture();
       state.replay(new RecordBatch(batch({ producerId: 1, producerEpoch: 0, baseSequence: 0 }).fill(1, position, position + 1)));
       expect(state.count).to.equal(0);

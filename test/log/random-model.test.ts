@@ -15,7 +15,7 @@ import { DEFAULT_LOG_CONFIG, type LogConfig } from '../../src/log/log-config.ts'
 import { Log } from '../../src/log/log.ts';
 import { ProducerState } from '../../src/log/producer-state.ts';
 import { TailCacheMemory } from '../../src/log/tail-memory.ts';
-import { batchesOf, RecordBatch } from '../../src/wire/record-batch.ts';
+import { parseBatches, RecordBatch } from '../../src/wire/record-batch.ts';
 import { buildBatch } from '../../src/wire/record-batch-builder.ts';
 import { VirtualClock } from '../../src/world/virtual-clock.ts';
 import { FakeFiles } from '../sim/fake-files.ts';
@@ -180,7 +180,7 @@ class Run {
     expect(given.length).to.equal(got.sizeInBytes);
     const bytes = given.subarray(0, findEndOfCompleteBatches(given, 0, given.length));
     if (bytes.length < given.length) this.compareCut(given.subarray(bytes.length), got.nextOffset, { cutsLast, bound });
-    const batches = batchesOf(bytes);
+    const batches = parseBatches(bytes);
     const from = this.model.findIndex((batch) => batch.lastOffset >= offset);
     const wanted = from < 0 ? [] : this.model.slice(from, from + batches.length);
     expect(batches.map((batch) => batch.bytes.toString('hex'))).to.deep.equal(wanted.map((batch) => batch.bytes.toString('hex')));

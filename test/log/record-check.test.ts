@@ -5,7 +5,7 @@ import type { ValidationOptions } from '../../src/log/validator-contract.ts';
 import { CODEC_NAMES, ZSTD } from '../../src/wire/compression/codec.ts';
 import { ErrorCode } from '../../src/wire/generated/errors.ts';
 import { assembleBatch } from '../../src/wire/record-batch-builder.ts';
-import { BASE_TIMESTAMP_AT } from '../../src/wire/record-batch.ts';
+import { BASE_TIMESTAMP_POSITION } from '../../src/wire/record-batch.ts';
 import { accepted, altered, CODECS, NOW, options, produced, record, refused, withError } from './validator-fixture.ts';
 
 describe('Validating records', () => {
@@ -142,9 +142,9 @@ describe('Validating a single record', () => {
   ] as const) {
     it(`reports a refusal of the record check as a ${kind}, unless the record has another error`, () => {
       const recordCheck: ValidationOptions['recordCheck'] = {
-        keyIds: new Set(),
-        valueIds: undefined,
-        refusal: ({ valueLength }) => (valueLength < 0 ? 'Test' : undefined),
+        allowedKeySchemaIds: new Set(),
+        allowedValueSchemaIds: undefined,
+        findRejectionReason: ({ valueLength }) => (valueLength < 0 ? 'Test' : undefined),
       };
       const records = [record('a', '1'), record(null, null), record(null, null, 2 * NOW)];
       const { recordErrors } = refused(produced({ codec, records }), options({}, { recordCheck }));
@@ -169,7 +169,7 @@ describe('Validating extreme records', () => {
   it('refuses a timestamp beyond 2^53 even without bounds', () => {
     const unbounded = options({ messageTimestampAfterMaxMs: Number.MAX_SAFE_INTEGER });
     const bytes = altered(produced({ records: [record('a', '1', 0), record('b', '2', 1)] }), (batch) =>
-      batch.writeBigInt64BE(2n ** 53n - 1n, BASE_TIMESTAMP_AT),
+      batch.writeBigInt64BE(2n ** 53n - 1n, BASE_TIMESTAMP_POSITION),
     );
     expect(refused(bytes, unbounded).recordErrors.map(({ batchIndex }) => batchIndex)).to.deep.equal([1]);
   });
@@ -190,12 +190,16 @@ describe('Validating extreme records', () => {
   });
 
   it('does not take a bug for an invalid record', () => {
-    const recordCheck = { keyIds: new Set<number>(), valueIds: undefined, refusal: () => expect.fail('bug') };
+    const recordCheck = {
+      allowedKeySchemaIds: new Set<number>(),
+      allowedValueSchemaIds: undefined,
+      findRejectionReason: () => expect.fail('bug'),
+    };
     expect(() => validateRecords(produced(), options({}, { recordCheck }))).to.throw('bug');
   });
 
   it('asks the record check only about batches that are not ordinary', () => {
-    const recordCheck = { keyIds: undefined, valueIds: undefined, refusal: () => 'asked' };
+    const recordCheck = { allowedKeySchemaIds: undefined, allowedValueSchemaIds: undefined, findRejectionReason: () => 'asked' };
     const isAsked = (timestamp: number, config: Partial<LogConfig>): boolean =>
       runRecordCheck(produced({ records: [record('a', '1', timestamp)] }), options(config, { recordCheck })) !== undefined;
     const strict = { messageTimestampBeforeMaxMs: 0, messageTimestampAfterMaxMs: 0 };

@@ -3,7 +3,7 @@ import { DEFAULT_LOG_CONFIG } from '../../src/log/log-config.ts';
 import { CODEC_NAMES } from '../../src/wire/compression/codec.ts';
 import { ErrorCode } from '../../src/wire/generated/errors.ts';
 import { RecordBatch } from '../../src/wire/record-batch.ts';
-import { recordsOf } from '../../src/wire/record.ts';
+import { decodeBatchRecords } from '../../src/wire/record.ts';
 import {
   accepted,
   altered,
@@ -46,11 +46,11 @@ describe('Rebuilding batches', () => {
           baseTimestamp: NOW,
           timestampType: 'CreateTime',
         });
-        const expected = recordsOf(new RecordBatch(produced({ ...draft, codec: 0 }))).map((r) => ({
+        const expected = decodeBatchRecords(new RecordBatch(produced({ ...draft, codec: 0 }))).map((r) => ({
           ...r,
           offset: r.offset + 1000,
         }));
-        expect(recordsOf(result.batch)).to.deep.equal(expected);
+        expect(decodeBatchRecords(result.batch)).to.deep.equal(expected);
       });
     }
   }
@@ -60,7 +60,7 @@ describe('Rebuilding batches', () => {
     const sizeAt = (compressionType: 'gzip' | 'lz4', level: number): number => {
       const compressionLevels = { ...DEFAULT_LOG_CONFIG.compressionLevels, [compressionType]: level };
       const { batch } = accepted(produced({ records }), options({ compressionType, compressionLevels }));
-      expect(recordsOf(batch).map(({ value }) => value)).to.deep.equal(records.map(({ value }) => value));
+      expect(decodeBatchRecords(batch).map(({ value }) => value)).to.deep.equal(records.map(({ value }) => value));
       return batch.sizeInBytes;
     };
     expect(sizeAt('gzip', 9)).to.be.lessThan(sizeAt('gzip', 1));
@@ -72,7 +72,7 @@ describe('Rebuilding batches', () => {
     const o = options({ compressionType: 'gzip', messageTimestampType: 'LogAppendTime' }, { nowMs: NOW + 50 });
     const result = accepted(produced(), o);
     expect(result.batch).to.include({ timestampType: 'LogAppendTime', maxTimestamp: NOW + 50 });
-    expect(recordsOf(result.batch).map((r) => r.timestamp)).to.deep.equal([NOW + 50, NOW + 50, NOW + 50]);
+    expect(decodeBatchRecords(result.batch).map((r) => r.timestamp)).to.deep.equal([NOW + 50, NOW + 50, NOW + 50]);
   });
 
   it('refuses timestamps beyond 2^53, even with LogAppendTime', () => {

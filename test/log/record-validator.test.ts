@@ -6,7 +6,7 @@ import type { AppendOrigin, RecordValidationFailure } from '../../src/log/valida
 import { ErrorCode } from '../../src/wire/generated/errors.ts';
 import { RecordBatch } from '../../src/wire/record-batch.ts';
 import { assembleBatch } from '../../src/wire/record-batch-builder.ts';
-import { recordsOf } from '../../src/wire/record.ts';
+import { decodeBatchRecords } from '../../src/wire/record.ts';
 import { legacyBatch } from '../support/legacy-batch.ts';
 import { batchesAt } from './log-fixture.ts';
 import { accepted, altered, CODECS, NOW, options, produced, record, refused, withError } from './validator-fixture.ts';
@@ -36,7 +36,7 @@ describe('Validating produced records', () => {
         producerId: 5,
         baseSequence: 9,
       });
-      expect(recordsOf(result.batch).map((r) => [r.offset, r.timestamp])).to.deep.equal([
+      expect(decodeBatchRecords(result.batch).map((r) => [r.offset, r.timestamp])).to.deep.equal([
         [1000, NOW],
         [1001, NOW - 5],
         [1002, NOW + 7],
@@ -49,7 +49,7 @@ describe('Validating produced records', () => {
       expect(result.records.buffer).to.equal(records.buffer);
       expect(result).to.include({ maxTimestamp: NOW + 99, logAppendTimeMs: NOW + 99 });
       expect(result.batch).to.include({ timestampType: 'LogAppendTime', maxTimestamp: NOW + 99, baseTimestamp: NOW });
-      expect(recordsOf(result.batch).map((r) => r.timestamp)).to.deep.equal([NOW + 99, NOW + 99, NOW + 99]);
+      expect(decodeBatchRecords(result.batch).map((r) => r.timestamp)).to.deep.equal([NOW + 99, NOW + 99, NOW + 99]);
     });
 
     it(`sets the greatest timestamp of the records (${CODEC_NAMES[codec]})`, () => {
@@ -119,7 +119,7 @@ describe('Validating produced records', () => {
     expect(accepted(gap(0)).lastOffset).to.equal(1002);
     withError(ErrorCode.UNKNOWN_SERVER_ERROR, /Offsets of the compressed records/)(refused(gap(1)));
     const rebuilt = accepted(gap(1), options({ compressionType: 'lz4' }));
-    expect(recordsOf(rebuilt.batch).map((r) => r.offset)).to.deep.equal([1000, 1001, 1002]);
+    expect(decodeBatchRecords(rebuilt.batch).map((r) => r.offset)).to.deep.equal([1000, 1001, 1002]);
   });
 });
 
@@ -192,7 +192,9 @@ describe('Validating the bounds of a batch header', () => {
   it('keeps the timestamps that consumers would see when it rebuilds single records', () => {
     const stamped = produced({ timestampType: 'LogAppendTime', maxTimestamp: NOW + 3 });
     const timesOf = (bytes: Buffer, config: Partial<LogConfig> = {}): number[] =>
-      recordsOf(accepted(bytes, options({ compressionType: 'gzip', ...config })).batch).map(({ timestamp }) => timestamp - NOW);
+      decodeBatchRecords(accepted(bytes, options({ compressionType: 'gzip', ...config })).batch).map(
+        ({ timestamp }) => timestamp - NOW,
+      );
     const withGap = (): Buffer => altered(produced(), (bytes) => bytes.writeInt8(20, 61 + OFFSET_DELTA_AT));
     expect(timesOf(stamped)).to.deep.equal([3, 3, 3]);
     expect(timesOf(withGap())).to.deep.equal([0, -5, 7]);
@@ -201,6 +203,6 @@ describe('Validating the bounds of a batch header', () => {
 
   it('renumbers a record with too low an offset when it rebuilds the batch', () => {
     const bytes = altered(produced(), (batch) => batch.writeInt8(1, 61 + OFFSET_DELTA_AT));
-    expect(recordsOf(accepted(bytes, options({ compressionType: 'gzip' })).batch)[0]?.offset).to.equal(1000);
+    expect(decodeBatchRecords(accepted(bytes, options({ compressionType: 'gzip' })).batch)[0]?.offset).to.equal(1000);
   });
 });

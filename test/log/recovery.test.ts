@@ -10,7 +10,7 @@ import { listFileNames, rebuildProducerState } from '../../src/log/recovery.ts';
 import { Segments } from '../../src/log/segments.ts';
 import { TimeIndex } from '../../src/log/time-index.ts';
 import { formatTransactionIndex } from '../../src/log/transaction-index.ts';
-import { batchesOf, MAGIC_AT, MAX_TIMESTAMP_AT, RecordBatch } from '../../src/wire/record-batch.ts';
+import { parseBatches, MAGIC_POSITION, MAX_TIMESTAMP_POSITION, RecordBatch } from '../../src/wire/record-batch.ts';
 import type { FakeFiles } from '../sim/fake-files.ts';
 import {
   baseOffsets,
@@ -270,7 +270,7 @@ describe('Recovery', () => {
       await before.close({ isClean: true });
       change(files, `${SEGMENT_0}.log`, (log) => {
         log.write(offset, 0, 'hex');
-        log.write(time, MAX_TIMESTAMP_AT, 'hex');
+        log.write(time, MAX_TIMESTAMP_POSITION, 'hex');
         return Buffer.concat([log, Buffer.alloc(20, 1)]);
       });
       const { log } = await openLog({}, { files: files.kill(), cleanShutdown: true });
@@ -297,7 +297,7 @@ describe('Recovery', () => {
       }
       await before.close({ isClean: true });
       change(files, `${DIRECTORY}/00000000000000000004.log`, (bytes) => {
-        bytes.writeBigInt64BE(BigInt(wrong), batchesOf(bytes)[index]?.position ?? 0);
+        bytes.writeBigInt64BE(BigInt(wrong), parseBatches(bytes)[index]?.position ?? 0);
         return bytes;
       });
       const { log } = await reopened(files.kill());
@@ -324,7 +324,7 @@ describe('Recovery', () => {
   it('reports the first gap between segments above the recovery point', async () => {
     const gapAbove = async (recoveryPoint: number) => {
       const files = await stopped();
-      change(files, `${SEGMENT_0}.log`, (bytes) => bytes.subarray(0, batchesOf(bytes)[3]?.position));
+      change(files, `${SEGMENT_0}.log`, (bytes) => bytes.subarray(0, parseBatches(bytes)[3]?.position));
       return (await reopened(files, false, recoveryPoint)).log.gapOffset;
     };
     expect([await gapAbove(0), await gapAbove(8)]).to.deep.equal([6, undefined]);
@@ -336,7 +336,7 @@ describe('Recovery', () => {
     const before = files.readFile(`${SEGMENT_0}.log`);
     change(files, `${SEGMENT_0}.log`, (bytes) => {
       const torn = Buffer.from(bytes);
-      torn.fill(0, batchesOf(bytes)[2]?.position, (batchesOf(bytes)[2]?.position ?? 0) + 8);
+      torn.fill(0, parseBatches(bytes)[2]?.position, (parseBatches(bytes)[2]?.position ?? 0) + 8);
       return torn;
     });
     const { log } = await reopened(files);
@@ -354,7 +354,7 @@ describe('Recovery', () => {
       put(before, batch());
       await before.close({ isClean: true });
       change(files, `${SEGMENT_0}.log`, (bytes) => {
-        bytes.writeBigInt64BE(BigInt(wrong), batchesOf(bytes)[2]?.position ?? 0);
+        bytes.writeBigInt64BE(BigInt(wrong), parseBatches(bytes)[2]?.position ?? 0);
         return bytes;
       });
       const { log } = await reopened(files.kill());
@@ -370,7 +370,7 @@ describe('Recovery', () => {
     it(`keeps all later batches after a kill if a batch in the segment at offset ${segment} has an invalid magic`, async () => {
       const files = await stopped();
       change(files, `${DIRECTORY}/${String(segment).padStart(20, '0')}.log`, (bytes) => {
-        bytes.writeInt8(23, (batchesOf(bytes)[1]?.position ?? 0) + MAGIC_AT);
+        bytes.writeInt8(23, (parseBatches(bytes)[1]?.position ?? 0) + MAGIC_POSITION);
         return bytes;
       });
       const { log } = await reopened(files);
@@ -385,7 +385,7 @@ describe('Recovery', () => {
 
   it('finds indexed batches even if the length of an earlier batch is too large', async () => {
     const files = await stopped();
-    const start = batchesOf(files.readFile(`${SEGMENT_0}.log`))[1]?.position ?? 0;
+    const start = parseBatches(files.readFile(`${SEGMENT_0}.log`))[1]?.position ?? 0;
     change(files, `${SEGMENT_0}.log`, (bytes) => {
       bytes.writeInt32BE(1_000_000, start + 8);
       return bytes;
@@ -407,7 +407,7 @@ describe('Recovery', () => {
   ] as const) {
     it(`throws an error instead of skipping batches ${what} after a corrupt batch`, async () => {
       const files = await stopped();
-      const starts = batchesOf(files.readFile(`${SEGMENT_0}.log`)).map(({ position }) => position);
+      const starts = parseBatches(files.readFile(`${SEGMENT_0}.log`)).map(({ position }) => position);
       change(files, `${SEGMENT_0}.log`, (bytes) => {
         for (const start of starts.slice(1, 1 + entries)) bytes.writeInt32BE(1_000_000, start + 8);
         return bytes;

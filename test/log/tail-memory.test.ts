@@ -2,7 +2,7 @@ import { expect } from 'chai';
 import { readBaseOffset } from '../../src/log/batch-header.ts';
 import { LogTailCache, TailCacheMemory } from '../../src/log/tail-memory.ts';
 import { RecordBatch } from '../../src/wire/record-batch.ts';
-import { release } from '../../src/wire/recycled-memory.ts';
+import { releaseBuffer } from '../../src/wire/recycled-memory.ts';
 import { batch, bytesOf, offsetsIn, storedAt } from './log-fixture.ts';
 
 function fill(tail: LogTailCache, count: number, size: number): void {
@@ -81,7 +81,7 @@ describe('Tail memory', () => {
         new RecordBatch(bytes).setBaseOffset(offset);
         const kept = tail.append(bytes, offset, offset + 1);
         used.add(kept.buffer);
-        release(kept);
+        releaseBuffer(kept);
       }
       return used;
     };

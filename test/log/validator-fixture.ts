@@ -5,7 +5,7 @@ import { validateRecords } from '../../src/log/record-validator.ts';
 import type { RecordValidationFailure, ValidatedRecords, ValidationOptions } from '../../src/log/validator-contract.ts';
 import type { CompressionCodec } from '../../src/wire/compression/codec.ts';
 import type { ErrorCode } from '../../src/wire/generated/errors.ts';
-import { CRC_AT, RecordBatch } from '../../src/wire/record-batch.ts';
+import { CRC_POSITION, RecordBatch } from '../../src/wire/record-batch.ts';
 import { type BatchDraft, buildBatch, type RecordDraft } from '../../src/wire/record-batch-builder.ts';
 
 export const NOW = 1_700_000_000_000;
@@ -23,7 +23,7 @@ export const produced = (draft: Partial<BatchDraft> = {}): Buffer =>
 /** A batch with a changed header and a recomputed checksum. */
 export function altered(batch: Buffer, change: (batch: Buffer) => void): Buffer {
   change(batch);
-  batch.writeUInt32BE(new RecordBatch(batch).computeCrc(), CRC_AT);
+  batch.writeUInt32BE(new RecordBatch(batch).computeCrc(), CRC_POSITION);
   return batch;
 }
 

@@ -3,7 +3,7 @@ import { expect } from 'chai';
 import { ReplicaFetcher } from '../../src/partition/replica-fetcher.ts';
 import type { FetchResponse } from '../../src/wire/generated/fetch.ts';
 import { buildBatch } from '../../src/wire/record-batch-builder.ts';
-import { release, spoilReleased, takeMemory } from '../../src/wire/recycled-memory.ts';
+import { releaseBuffer, setPoisonReleasedBuffers, allocatePooledBuffer } from '../../src/wire/recycled-memory.ts';
 import { NodeClock } from '../../src/world/node-clock.ts';
 import { idOf, partitionRecord, SmallBroker } from '../support/small-broker.ts';
 
@@ -13,8 +13,8 @@ const LEADER = 2;
 const SIZES = [100_000, 5000];
 
 describe('The memory of replicated batches', () => {
-  before(() => spoilReleased(true));
-  after(() => spoilReleased(false));
+  before(() => setPoisonReleasedBuffers(true));
+  after(() => setPoisonReleasedBuffers(false));
 
   it('is released once the batches are written, but not before', async () => {
     const broker = new SmallBroker();
@@ -30,7 +30,7 @@ describe('The memory of replicated batches', () => {
         records: [{ key: null, value: Buffer.alloc(size, 'r'), timestamp: 1, headers: [] }],
       }),
     );
-    const frame = takeMemory(batches.reduce((sum, { length }) => sum + length, 0));
+    const frame = allocatePooledBuffer(batches.reduce((sum, { length }) => sum + length, 0));
     let end = 0;
     const partitions = batches.map((batch, partitionIndex) => {
       const begin = end;
@@ -65,7 +65,7 @@ describe('The memory of replicated batches', () => {
       for (const index of SIZES.keys()) fetcher.addPartition(broker.partition('orders', index));
     });
     await asksAgain;
-    expect(() => release(frame)).to.throw('released more often');
+    expect(() => releaseBuffer(frame)).to.throw('released more often');
     for (const [index, batch] of batches.entries()) {
       const { records } = await broker
         .partition('orders', index)

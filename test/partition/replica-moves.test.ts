@@ -4,7 +4,7 @@ import { checkLogInvariants } from '../../src/log/invariants.ts';
 import type { Partition } from '../../src/partition/partition.ts';
 import { ErrorCode } from '../../src/wire/generated/errors.ts';
 import { buildBatch } from '../../src/wire/record-batch-builder.ts';
-import { recordsOf } from '../../src/wire/record.ts';
+import { decodeBatchRecords } from '../../src/wire/record.ts';
 import { FakeFiles } from '../sim/fake-files.ts';
 import { SmallWorld, within } from '../hostile/small-world.ts';
 
@@ -97,7 +97,7 @@ const recorded = (world: SmallWorld, topic: string, index = 0): string | undefin
 async function valuesOf({ log }: Partition): Promise<string[]> {
   checkLogInvariants(log);
   const values: string[] = [];
-  for await (const batch of log.readBatches()) for (const { value } of recordsOf(batch)) values.push(String(value));
+  for await (const batch of log.readBatches()) for (const { value } of decodeBatchRecords(batch)) values.push(String(value));
   return values;
 }
 

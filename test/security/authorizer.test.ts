@@ -113,9 +113,9 @@ describe('StandardAuthorizer', () => {
   it("logs denied operations in Apache Kafka's format", () => {
     lines.length = 0;
     const authorizer = authorizerWith([{ permissionType: DENY }]);
-    authorizer.filterAllowed(alice, READ, TOPIC, ['orders', 'orders'], { request: 'Fetch' });
-    authorizer.filterAllowed(alice, READ, GROUP, ['g'], { request: 'JoinGroup' });
-    authorizer.filterAllowed(alice, READ, GROUP, ['g'], { request: 'ListGroups', kind: 'filter' });
+    authorizer.filterAllowed(alice, READ, TOPIC, ['orders', 'orders'], { apiName: 'Fetch' });
+    authorizer.filterAllowed(alice, READ, GROUP, ['g'], { apiName: 'JoinGroup' });
+    authorizer.filterAllowed(alice, READ, GROUP, ['g'], { apiName: 'ListGroups', kind: 'filter' });
     expect(lines).to.deep.equal([
       'Principal = User:alice is Denied operation = READ from host = 127.0.0.1 on resource = Topic:LITERAL:orders for request = Fetch ' +
         'with resourceRefCount = 2 based on rule MatchingAcl(acl=StandardAcl[resourceType=TOPIC, resourceName=orders, ' +

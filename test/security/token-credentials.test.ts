@@ -2,7 +2,7 @@
 import { expect } from 'chai';
 import { pbkdf2Sync } from 'node:crypto';
 import { scramCredentials } from '../../src/security/sasl/scram-credentials.ts';
-import { scramKeys } from '../../src/wire/scram-keys.ts';
+import { deriveScramKeys } from '../../src/wire/scram-keys.ts';
 import { NodeRandom } from '../../src/world/node-random.ts';
 import { TokenBroker, userAt } from '../support/token-broker.ts';
 
@@ -20,7 +20,7 @@ describe('SCRAM credentials of delegation tokens', () => {
       expect(credential).to.include({ owner: 'alice', expiresAtMs: 86_400_000, iterations: 4096 });
       const { salt = Buffer.alloc(0), storedKey } = credential ?? {};
       const salted = pbkdf2Sync(broker.hmac.toString('base64'), salt, 4096, bytes, hash);
-      expect(storedKey).to.deep.equal(scramKeys(hash, salted).storedKey);
+      expect(storedKey).to.deep.equal(deriveScramKeys(hash, salted).storedKey);
       expect(await of({ user: broker.tokenId, isToken: true }, { image, random })).to.deep.equal(credential);
     });
   }

@@ -10,7 +10,7 @@ import { APIS } from '../../src/wire/generated/apis.ts';
 import { ErrorCode } from '../../src/wire/generated/errors.ts';
 import { Reader } from '../../src/wire/reader.ts';
 import { readProduceRequest } from '../../src/wire/generated/produce.ts';
-import { type RequestHead, responseFrame } from '../../src/wire/header.ts';
+import { type ParsedRequestHeader, encodeResponseFrame } from '../../src/wire/header.ts';
 import { ProtocolViolation } from '../../src/wire/protocol-violation.ts';
 import { StorageFailure } from '../../src/world/files.ts';
 import { VirtualClock } from '../../src/world/virtual-clock.ts';
@@ -30,9 +30,11 @@ const turns = async (count = 20): Promise<void> => {
   for (let i = 0; i < count; i++) await new Promise((resolve) => setImmediate(resolve));
 };
 
-function answerOf(head: RequestHead, bytes: number): ResponseChunks {
-  const body: Parameters<typeof head.served.api.writeResponse>[1] = { errorCode: 0, responses: [] };
-  return responseFrame(head.served.api, head.apiVersion, head.correlationId, body).concat(bytes > 0 ? [Buffer.alloc(bytes)] : []);
+function answerOf(head: ParsedRequestHeader, bytes: number): ResponseChunks {
+  const body: Parameters<typeof head.servedApi.api.writeResponse>[1] = { errorCode: 0, responses: [] };
+  return encodeResponseFrame(head.servedApi.api, head.apiVersion, head.correlationId, body).concat(
+    bytes > 0 ? [Buffer.alloc(bytes)] : [],
+  );
 }
 
 /** Collects log lines with their level and the client id. */
@@ -71,11 +73,11 @@ async function started(
       (head, connection) =>
         new Promise<ResponseChunks>((resolve, reject) => {
           // As the handler does once it has appended. A request without an answer has not appended until the test says so.
-          if (head.served.name === 'produce' && readProduceRequest(head.body, head.apiVersion).acks !== 0)
+          if (head.servedApi.name === 'produce' && readProduceRequest(head.body, head.apiVersion).acks !== 0)
             connection.startNextProduce?.();
           requests.push({
             correlationId: head.correlationId,
-            api: head.served.name,
+            api: head.servedApi.name,
             connection,
             answer: (bytes = 0) => resolve(answerOf(head, bytes)),
             send: resolve,

@@ -8,7 +8,7 @@ import { DecodeError } from '../../src/wire/decode-error.ts';
 import { APIS, type ApiName } from '../../src/wire/generated/apis.ts';
 import { BROKER_APIS } from '../../src/wire/generated/release.ts';
 import { ErrorCode } from '../../src/wire/generated/errors.ts';
-import { readHead } from '../../src/wire/header.ts';
+import { parseRequestHeader } from '../../src/wire/header.ts';
 import { ProtocolViolation } from '../../src/wire/protocol-violation.ts';
 import { bytesOf } from '../support/chunks.ts';
 import { vectors } from '../support/protocol-data.ts';
@@ -33,7 +33,7 @@ const connection = (): MutableConnection =>
 const NOTHING = Object.fromEntries(Object.keys(APIS).map((name) => [name, null])) as unknown as HandlerTable;
 
 async function answer(frame: Buffer, handlers: HandlerTable = HANDLERS, info = connection()): Promise<Buffer> {
-  const chunks = await createDispatch(handlers, services)(readHead(frame.subarray(4)), info);
+  const chunks = await createDispatch(handlers, services)(parseRequestHeader(frame.subarray(4)), info);
   return bytesOf(chunks ?? []);
 }
 
@@ -88,7 +88,7 @@ describe('The dispatch', () => {
 
   it('refuses unsupported versions and APIs, and bytes that cannot be parsed', () => {
     const dispatch = createDispatch(HANDLERS, services);
-    const ask = (frame: Buffer) => () => dispatch(readHead(frame.subarray(4)), connection());
+    const ask = (frame: Buffer) => () => dispatch(parseRequestHeader(frame.subarray(4)), connection());
     const old = requestFrame('produce', 3, 1, { acks: 1, timeoutMs: 1, topicData: [] });
     old.writeInt16BE(2, 6);
     expect(ask(old)).to.throw(ProtocolViolation, 'Produce version 2 is not served');
@@ -96,7 +96,7 @@ describe('The dispatch', () => {
     const torn = requestFrame('heartbeat', 0, 1, { groupId: 'g', generationId: 1, memberId: 'm' });
     expect(ask(torn.subarray(0, -2))).to.throw(DecodeError);
     const none = createDispatch(NOTHING, services);
-    const request = readHead(requestFrame('metadata', 0, 1, { topics: [] }).subarray(4));
+    const request = parseRequestHeader(requestFrame('metadata', 0, 1, { topics: [] }).subarray(4));
     expect(() => none(request, connection())).to.throw(ProtocolViolation, 'Metadata is not served');
   });
 
@@ -131,7 +131,7 @@ describe('The dispatch', () => {
       const clock = { monotonic: () => (nowMs += 10) };
       const ask = async (frame: Buffer, handlers: HandlerTable) => {
         const charged = { ...services, clock, quotas } as unknown as BrokerServices;
-        return bytesOf((await createDispatch(handlers, charged)(readHead(frame.subarray(4)), info)) ?? []);
+        return bytesOf((await createDispatch(handlers, charged)(parseRequestHeader(frame.subarray(4)), info)) ?? []);
       };
       return { ask, muted };
     }

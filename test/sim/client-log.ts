@@ -3,7 +3,7 @@
  * readers and groups are compared with this copy.
  */
 import type { Partition } from '../../src/partition/partition.ts';
-import { type KafkaRecord, recordsOf } from '../../src/wire/record.ts';
+import { type KafkaRecord, decodeBatchRecords } from '../../src/wire/record.ts';
 import type { PartitionModel } from './partition-model.ts';
 import { batchesBetween, type Span, Spans } from './transaction-log.ts';
 import { demand } from './violation.ts';
@@ -53,7 +53,7 @@ export class StoredLog {
       if (batch.isControl) continue;
       const transaction = this.spans.all.findLast(({ producerId }) => batch.isTransactional && producerId === batch.producerId);
       const leaderEpoch = batch.partitionLeaderEpoch;
-      for (const { offset, key, value, timestamp } of recordsOf(batch))
+      for (const { offset, key, value, timestamp } of decodeBatchRecords(batch))
         added.push({ offset, key: textOf(key), value: textOf(value) ?? '', timestamp, leaderEpoch, transaction });
     }
     for (const record of added) this.records.set(record.offset, record);

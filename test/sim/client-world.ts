@@ -1,10 +1,10 @@
 /** A simulated cluster in which Blumfeld's own client runs, in processes that have their own clock and network. */
 import { KafkaClient } from '../../src/client/kafka-client.ts';
-import { NO_ACTIVE_CONTROLLER } from '../../src/wire/controller-outage.ts';
+import { NO_ACTIVE_CONTROLLER_MESSAGE } from '../../src/wire/controller-outage.ts';
 import type { Partition } from '../../src/partition/partition.ts';
 import { plainAnswers } from '../../src/security/sasl-client.ts';
 import { Reader } from '../../src/wire/reader.ts';
-import { recordsOf } from '../../src/wire/record.ts';
+import { decodeBatchRecords } from '../../src/wire/record.ts';
 import { OFFSETS_TOPIC } from '../../src/wire/topic-name.ts';
 import { StoredLog, type StoredRecord } from './client-log.ts';
 import { hostOf, portOf, type Settings } from './layouts.ts';
@@ -19,7 +19,7 @@ import type { ClientEndpoint, Plan } from './environment.ts';
 import { SimulatedWorld } from './world.ts';
 
 /** A client that starts without an active controller ends, and names the cause. */
-export const isOutage = (error: unknown): boolean => String(error).includes(NO_ACTIVE_CONTROLLER);
+export const isOutage = (error: unknown): boolean => String(error).includes(NO_ACTIVE_CONTROLLER_MESSAGE);
 
 export const TOPIC = 'orders';
 export const CLIENT_ID = 'simulated';
@@ -108,7 +108,7 @@ export class ClientWorld extends SimulatedWorld {
     for (const batch of batchesBetween(log, seenTo, highWatermark)) {
       // Only the simulation's transactional producers commit offsets in transactions.
       if (batch.isTransactional) continue;
-      for (const { key, value } of recordsOf(batch)) {
+      for (const { key, value } of decodeBatchRecords(batch)) {
         if (key === null || value === null || key.readInt16BE(0) > LAST_OFFSET_COMMIT_KEY) continue;
         const fields = new Reader(key, 2);
         const group = fields.string();

@@ -3,7 +3,7 @@ import { groupedBy } from '../../src/basics/grouped-by.ts';
 import type { PartitionImage } from '../../src/machine/metadata/topic-image.ts';
 import type { ApiName, ApiTypes } from '../../src/wire/generated/apis.ts';
 import { ErrorCode } from '../../src/wire/generated/errors.ts';
-import { coordinatorPartition } from '../../src/wire/java-hash.ts';
+import { computeCoordinatorPartition } from '../../src/wire/java-hash.ts';
 import { OFFSETS_TOPIC, TRANSACTION_TOPIC } from '../../src/wire/topic-name.ts';
 import type { Target } from './cluster-model.ts';
 import { Disconnected, Link } from './link.ts';
@@ -166,7 +166,7 @@ export class Client {
     const { image } = this.world;
     if ('topic' in role) return image?.partition(role.topic.name, role.index);
     const partitions = image?.topicsByName.get('group' in role ? OFFSETS_TOPIC : TRANSACTION_TOPIC)?.partitions;
-    return partitions?.get(coordinatorPartition(keyOf(role), partitions.size));
+    return partitions?.get(computeCoordinatorPartition(keyOf(role), partitions.size));
   }
 
   /** Groups the items so that one broker can serve all items of a group. */

@@ -6,7 +6,7 @@
 import { ErrorCode } from '../../src/wire/generated/errors.ts';
 import type { FetchRequestDraft, FetchResponsePartitionData } from '../../src/wire/generated/fetch.ts';
 import type { RecordBatch } from '../../src/wire/record-batch.ts';
-import { recordsOf } from '../../src/wire/record.ts';
+import { decodeBatchRecords } from '../../src/wire/record.ts';
 import { type Client, type Leader, RETRIABLE } from './client.ts';
 import { modelOf, type Target } from './cluster-model.ts';
 import type { Link } from './link.ts';
@@ -201,7 +201,7 @@ function read(
   for (const batch of fetchedBatches(records)) {
     demand(batch.isValid, () => `${where}: the batch at ${batch.baseOffset} has a wrong checksum`);
     const isLeftOut = isAborted(batch);
-    for (const record of recordsOf(batch)) {
+    for (const record of decodeBatchRecords(batch)) {
       if (record.offset < position) continue;
       // A power failure may lose the end of a segment, and keep the next segment.
       if (model.losses > 0) reading.position = Math.max(reading.position, record.offset);

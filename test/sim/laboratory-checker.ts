@@ -13,7 +13,7 @@ import type { MetadataImage } from '../../src/machine/metadata/image.ts';
 import type { Partition } from '../../src/partition/partition.ts';
 import type { OffsetCommitRequest } from '../../src/wire/generated/offset-commit.ts';
 import type { ProduceRequest } from '../../src/wire/generated/produce.ts';
-import { batchesOf } from '../../src/wire/record-batch.ts';
+import { parseBatches } from '../../src/wire/record-batch.ts';
 import type { Checker, Observed } from './checker.ts';
 import { FakeFiles, SHARED } from './fake-files.ts';
 import type { SimulatedNode } from './simulated-node.ts';
@@ -101,11 +101,11 @@ export class LaboratoryChecker implements Checker {
   }
 
   private readonly noteRequests: DispatchMiddleware = (next) => (head, connection, isLate) => {
-    if (head.served.name === 'produce')
+    if (head.servedApi.name === 'produce')
       for (const { partitionData } of (requestOf(head) as unknown as ProduceRequest).topicData)
-        for (const batch of partitionData.flatMap(({ records }) => batchesOf(records as Buffer)))
+        for (const batch of partitionData.flatMap(({ records }) => parseBatches(records as Buffer)))
           this.begun.add(nameOfBatch(batch));
-    if (head.served.name === 'offsetCommit')
+    if (head.servedApi.name === 'offsetCommit')
       for (const { partitions } of (requestOf(head) as unknown as OffsetCommitRequest).topics)
         for (const { committedOffset } of partitions) this.begun.add(nameOfCommit(committedOffset));
     return next(head, connection, isLate);

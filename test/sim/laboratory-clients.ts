@@ -1,5 +1,5 @@
 /** Clients that stay connected while the laboratory replaces the topics. They know topics only by name, and accept any error. */
-import { batchesOf, wholeBatches } from '../../src/wire/record-batch.ts';
+import { parseBatches, trimIncompleteBatch } from '../../src/wire/record-batch.ts';
 import { buildBatch } from '../../src/wire/record-batch-builder.ts';
 import type { Client } from './client.ts';
 import { type LaboratoryChecker, nameOfBatch, nameOfCommit } from './laboratory-checker.ts';
@@ -69,7 +69,7 @@ export async function consume(client: Client, checker: LaboratoryChecker, topic?
   const fetchOffset = partition?.failure === 0 ? partition.log.logStartOffset : 0;
   const topics = [{ topic: name, partitions: [{ partition: partitionIndex, fetchOffset, partitionMaxBytes: 100_000 }] }];
   const fetched = await client.askNode(leader, 'fetch', 11, { maxWaitMs: 100, minBytes: 1, maxBytes: 100_000, topics });
-  see(batchesOf(wholeBatches(fetched?.responses[0]?.partitions[0]?.records ?? Buffer.alloc(0))).map(nameOfBatch));
+  see(parseBatches(trimIncompleteBatch(fetched?.responses[0]?.partitions[0]?.records ?? Buffer.alloc(0))).map(nameOfBatch));
   const coordinator = await client.find({ group: GROUP });
   if (coordinator === undefined) return;
   const asked = { groupId: GROUP, topics: [{ name, partitionIndexes: [partitionIndex] }] };

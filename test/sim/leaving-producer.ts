@@ -3,7 +3,7 @@
  * broker has to store all of them in order, and to answer them after a half-close. No other fault may happen meanwhile.
  */
 import { ErrorCode } from '../../src/wire/generated/errors.ts';
-import { recordsOf } from '../../src/wire/record.ts';
+import { decodeBatchRecords } from '../../src/wire/record.ts';
 import { setProduceQuota } from './admin.ts';
 import type { Client } from './client.ts';
 import type { Target } from './cluster-model.ts';
@@ -78,7 +78,7 @@ export async function produceAndLeave(client: Client, target: Target): Promise<v
   const sent = batches.flatMap(({ records }) => records.map(({ value }) => value));
   const stored = (): string[] =>
     [...batchesBetween(log, firstOffset, log.writtenOffset)]
-      .flatMap((batch) => recordsOf(batch).map(({ value }) => value?.toString('latin1') ?? ''))
+      .flatMap((batch) => decodeBatchRecords(batch).map(({ value }) => value?.toString('latin1') ?? ''))
       .filter((value) => value.startsWith(`${name}:`));
   const hasMoved = (): boolean => partition.leaderEpoch !== leaderEpoch;
   const isStored = (): boolean => log.writtenOffset >= firstOffset + sent.length && stored().length >= sent.length;

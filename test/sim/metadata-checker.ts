@@ -7,7 +7,7 @@
 import type { Metadata } from '../../src/host/metadata/controller.ts';
 import { differenceRecords } from '../../src/machine/metadata/image-difference.ts';
 import type { MetadataImage } from '../../src/machine/metadata/image.ts';
-import { batchesOf, type RecordBatch } from '../../src/wire/record-batch.ts';
+import { parseBatches, type RecordBatch } from '../../src/wire/record-batch.ts';
 import { demand } from './violation.ts';
 import { type Checker, Observer } from './checker.ts';
 
@@ -45,7 +45,7 @@ export class MetadataChecker extends Observer implements Checker {
     // Undefined for records from before a restart. `checkWhole` reads them.
     const read = log.readIncludingQueued(from, READ_BYTES);
     this.comparedTo.set(metadata, Math.min(read?.nextOffset ?? highWatermark, highWatermark));
-    for (const batch of batchesOf(Buffer.concat(read?.chunks ?? [])))
+    for (const batch of parseBatches(Buffer.concat(read?.chunks ?? [])))
       if (batch.lastOffset < highWatermark) this.compare(nodeId, batch);
   }
 

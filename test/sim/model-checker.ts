@@ -5,7 +5,7 @@
 import type { Log } from '../../src/log/log.ts';
 import type { MetadataImage } from '../../src/machine/metadata/image.ts';
 import { ConfigResourceType } from '../../src/wire/config-resource.ts';
-import { recordsOf } from '../../src/wire/record.ts';
+import { decodeBatchRecords } from '../../src/wire/record.ts';
 import type { PartitionModel, SeenRecord } from './partition-model.ts';
 import type { SimulatedNode } from './simulated-node.ts';
 import { batchesBetween } from './transaction-log.ts';
@@ -67,7 +67,7 @@ function checkLog(log: Log, model: PartitionModel): void {
   if (config.cleanupPolicy.includes('compact')) return;
   // Transaction markers contain no records for consumers.
   const records = [...batchesBetween(log, 0, writtenOffset)].flatMap((batch): readonly SeenRecord[] =>
-    batch.isControl ? [{ offset: batch.baseOffset }] : recordsOf(batch),
+    batch.isControl ? [{ offset: batch.baseOffset }] : decodeBatchRecords(batch),
   );
   model.seeAll(records, logStartOffset, writtenOffset);
 }

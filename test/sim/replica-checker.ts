@@ -10,7 +10,7 @@ import { getOrAdd } from '../../src/basics/map-entries.ts';
 import { checkLogInvariants } from '../../src/log/invariants.ts';
 import type { Log } from '../../src/log/log.ts';
 import type { Partition } from '../../src/partition/partition.ts';
-import { batchesOf } from '../../src/wire/record-batch.ts';
+import { parseBatches } from '../../src/wire/record-batch.ts';
 import { demand } from './violation.ts';
 import { type Checker, Observer, type Replica } from './checker.ts';
 
@@ -196,7 +196,7 @@ function* batchesIn(log: Log, from: Place, startOffset: number) {
     const bytes = Buffer.alloc(file.size() - start);
     file.read(bytes, start);
     let position = start;
-    for (const batch of batchesOf(bytes)) {
+    for (const batch of parseBatches(bytes)) {
       const { baseOffset, lastOffset } = batch;
       position += batch.sizeInBytes;
       if (lastOffset < startOffset) continue;

@@ -1,6 +1,6 @@
 /** Turns a seed into a workload, a layout of nodes, settings, and the faults that may happen. */
 import { worstCaseOption } from '../../src/broker/laboratory/worst-case-option.ts';
-import { spoilReleased } from '../../src/wire/recycled-memory.ts';
+import { setPoisonReleasedBuffers } from '../../src/wire/recycled-memory.ts';
 import { OWN_CLIENT } from './client-simulation.ts';
 import { CLUSTER_FAULTS, NODE_FAULTS } from './faults.ts';
 import { LABORATORY } from './laboratory.ts';
@@ -68,12 +68,12 @@ export async function simulate(seed: number, onlyFault?: string): Promise<Simula
     ...(random.oneIn(4) && { 'log.flush.interval.messages': '1' }),
   };
   const { worstCase = seed % WORST_CASE_EVERY === 0 ? 1 : 0 } = worstCaseOption(undefined, process.env);
-  spoilReleased(true);
+  setPoisonReleasedBuffers(true);
   try {
     const world = await workload.run({ seed, layout, faults, like, worstCase, settings }, random);
     for (const event of [layout, ...(world.plan.like === undefined ? [] : [world.plan.like])]) world.count(event);
     return world;
   } finally {
-    spoilReleased(false);
+    setPoisonReleasedBuffers(false);
   }
 }

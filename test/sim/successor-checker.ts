@@ -4,7 +4,7 @@
  */
 import type { Log } from '../../src/log/log.ts';
 import type { FetchSessions } from '../../src/partition/fetch-sessions.ts';
-import { recordsOf } from '../../src/wire/record.ts';
+import { decodeBatchRecords } from '../../src/wire/record.ts';
 import { type Checker, Observer } from './checker.ts';
 import type { TopicModel } from './cluster-model.ts';
 import { batchesBetween } from './transaction-log.ts';
@@ -82,7 +82,7 @@ export class SuccessorChecker extends Observer implements Checker {
 
   private checkRecords(place: string, log: Log, writes: readonly Write[]): void {
     const latest = new Map<string, number>();
-    for (const record of [...batchesBetween(log, 0, log.writtenOffset)].flatMap((batch) => recordsOf(batch))) {
+    for (const record of [...batchesBetween(log, 0, log.writtenOffset)].flatMap((batch) => decodeBatchRecords(batch))) {
       const key = String(record.key);
       const value = record.value?.toString() ?? null;
       const isSent = writes.some((one) => one.key === key && one.value === value && one.timestamp === record.timestamp);

@@ -5,9 +5,9 @@
 import { readRecord } from '../../src/host/transactions/transaction-records.ts';
 import type { Log } from '../../src/log/log.ts';
 import type { Transaction } from '../../src/machine/transaction/transaction.ts';
-import { controlRecordKind } from '../../src/wire/control-record.ts';
-import { batchesOf, type RecordBatch } from '../../src/wire/record-batch.ts';
-import { recordsOf } from '../../src/wire/record.ts';
+import { readControlRecordKind } from '../../src/wire/control-record.ts';
+import { parseBatches, type RecordBatch } from '../../src/wire/record-batch.ts';
+import { decodeBatchRecords } from '../../src/wire/record.ts';
 import { demand } from './violation.ts';
 
 export type Ending = 'Commit' | 'Abort';
@@ -49,7 +49,8 @@ export class Spans {
     const current = span ?? { producerId, producerEpoch, firstOffset: baseOffset, records: [] };
     if (span === undefined) this.all.push(current);
     this.open.set(producerId, current);
-    for (const { offset, value } of recordsOf(batch)) current.records.push({ offset, value: value?.toString('latin1') ?? '' });
+    for (const { offset, value } of decodeBatchRecords(batch))
+      current.records.push({ offset, value: value?.toString('latin1') ?? '' });
     return undefined;
   }
 }
@@ -70,7 +71,7 @@ export function spansOf(log: Log, below: number): readonly Span[] {
 
 /** Returns the transaction states in a batch of __transaction_state. */
 export function statesOf(batch: RecordBatch): readonly { readonly id: string; readonly transaction: Transaction | null }[] {
-  return recordsOf(batch).flatMap(({ key, value }) => {
+  return decodeBatchRecords(batch).flatMap(({ key, value }) => {
     const record = readRecord(key ?? Buffer.alloc(0), value);
     return record === undefined ? [] : [{ id: record.transactionalId, transaction: record.transaction }];
   });
@@ -82,7 +83,7 @@ function* batchesIn(log: Log): Iterable<RecordBatch> {
     const file = segment.handles.getFile(segment.path);
     const bytes = Buffer.alloc(file.size());
     file.read(bytes, 0);
-    yield* batchesOf(bytes);
+    yield* parseBatches(bytes);
   }
 }
 
@@ -95,7 +96,7 @@ export function* batchesBetween(log: Log, from: number, upTo: number): Generator
 
 /** Returns whether a marker commits or aborts. The batch must contain a transaction marker. */
 export function endingOf(batch: RecordBatch): Ending {
-  const kind = controlRecordKind(recordsOf(batch)[0]?.key ?? Buffer.alloc(0));
+  const kind = readControlRecordKind(decodeBatchRecords(batch)[0]?.key ?? Buffer.alloc(0));
   if (kind !== 'Commit' && kind !== 'Abort') throw new Error(`not a transaction marker: ${kind}`);
   return kind;
 }

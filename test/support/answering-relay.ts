@@ -7,7 +7,7 @@ import { type AddressInfo, createServer, type Server } from 'node:net';
 import { FrameReader } from '../../src/wire/frame.ts';
 import { type Api, APIS, type ApiName, type ApiTypes } from '../../src/wire/generated/apis.ts';
 import { readRequestHeader } from '../../src/wire/generated/request-header.ts';
-import { responseFrame } from '../../src/wire/header.ts';
+import { encodeResponseFrame } from '../../src/wire/header.ts';
 import { Reader } from '../../src/wire/reader.ts';
 import { type Address, PlainClient } from './plain-client.ts';
 
@@ -66,7 +66,7 @@ function own(content: Buffer, answers: Answers): Buffer | undefined {
   const body = new Reader(content);
   const { correlationId } = readRequestHeader(body, apiVersion >= api.flexibleFrom ? 2 : 1);
   const response = answer(api.readRequest(body, apiVersion));
-  return response && Buffer.concat(responseFrame(api, apiVersion, correlationId, response as never) as Buffer[]);
+  return response && Buffer.concat(encodeResponseFrame(api, apiVersion, correlationId, response as never) as Buffer[]);
 }
 
 const BY_KEY = new Map(Object.entries(APIS).map(([name, api]) => [api.key, [name as ApiName, api as Api]] as const));

@@ -6,7 +6,7 @@ import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { freePort } from '../../compat/free-port.ts';
-import { spoilReleased } from '../../src/wire/recycled-memory.ts';
+import { setPoisonReleasedBuffers } from '../../src/wire/recycled-memory.ts';
 
 export interface BrokerUnderTest {
   readonly bootstrapServers: string;
@@ -22,7 +22,7 @@ export async function startBroker(): Promise<BrokerUnderTest> {
   if (other !== undefined)
     return { bootstrapServers: other, restart: () => Promise.resolve(false), stop: () => Promise.resolve() };
   const { Broker } = await import('../../src/broker/broker.ts');
-  spoilReleased(true);
+  setPoisonReleasedBuffers(true);
   const dataDir = mkdtempSync(join(tmpdir(), 'blumfeld-e2e-'));
   // The system could give a port from `port: 0` to another test during a restart.
   const port = await freePort();

@@ -3,10 +3,10 @@ import { DEFAULT_LOG_CONFIG, type LogConfig } from '../../src/log/log-config.ts'
 import { validateRecords } from '../../src/log/record-validator.ts';
 import { parseOlderRelease } from '../../src/api/older/release.ts';
 import { ErrorCode } from '../../src/wire/generated/errors.ts';
-import { olderRecords } from '../../src/wire/record/down-conversion.ts';
-import { recordBatchOf } from '../../src/wire/record/up-conversion.ts';
-import { RECORDS_AT, type RecordBatch } from '../../src/wire/record-batch.ts';
-import { recordsOf } from '../../src/wire/record.ts';
+import { downConvertRecords } from '../../src/wire/record/down-conversion.ts';
+import { upConvertMessageSet } from '../../src/wire/record/up-conversion.ts';
+import { RECORDS_POSITION, type RecordBatch } from '../../src/wire/record-batch.ts';
+import { decodeBatchRecords } from '../../src/wire/record.ts';
 import { fetchedBatches } from './fetched-batches.ts';
 
 interface Row {
@@ -47,8 +47,8 @@ const hex = (bytes: Buffer | null): string | null => bytes?.toString('hex') ?? n
 /** Everything that clients see of a batch. Compressors differ, so sizes are compared only without compression. */
 function viewOf(batch: RecordBatch): object {
   const { magic, codec, timestampType, baseOffset, lastOffset, maxTimestamp, baseTimestamp, count, producerId } = batch;
-  const records = recordsOf(batch).map((one) => ({ ...one, key: hex(one.key), value: hex(one.value) }));
-  const plain = codec === 0 ? { bytes: hex(batch.bytes.subarray(magic === 2 ? RECORDS_AT : 0)) } : {};
+  const records = decodeBatchRecords(batch).map((one) => ({ ...one, key: hex(one.key), value: hex(one.value) }));
+  const plain = codec === 0 ? { bytes: hex(batch.bytes.subarray(magic === 2 ? RECORDS_POSITION : 0)) } : {};
   const header = magic === 0 ? {} : { timestampType, maxTimestamp, baseTimestamp };
   return { magic, codec, baseOffset, lastOffset, count, producerId, ...header, records, ...plain };
 }
@@ -65,7 +65,7 @@ export function producedBoth(row: ProducedRow): { readonly own: object; readonly
 function currentBoth(row: ProducedRow): { readonly own: Outcome; readonly theirs: Outcome } {
   const config = { ...DEFAULT_LOG_CONFIG, messageTimestampAfterMaxMs: Number.MAX_SAFE_INTEGER, ...row.topic };
   const theirs = { error: row.error, baseOffset: row.baseOffset, stored: viewsOf(Buffer.from(row.stored, 'hex')) };
-  const converted = recordBatchOf(Buffer.from(row.sent, 'hex'), config, rulesOf(row));
+  const converted = upConvertMessageSet(Buffer.from(row.sent, 'hex'), config, rulesOf(row));
   if (converted.error !== ErrorCode.NONE || converted.records.length === 0)
     return { own: { error: converted.error, baseOffset: -1, stored: [] }, theirs };
   const firstOffset = Math.max(0, row.baseOffset);
@@ -80,7 +80,7 @@ const appendTimeOf = (row: ProducedRow): number => fetchedBatches(Buffer.from(ro
 
 export function fetchedBoth(row: FetchedRow): { readonly own: object; readonly theirs: object } {
   const stored = Buffer.from(row.stored, 'hex');
-  const { error, records } = olderRecords(stored, row.version < 2 ? 0 : 1, row.fetchOffset, rulesOf(row));
+  const { error, records } = downConvertRecords(stored, row.version < 2 ? 0 : 1, row.fetchOffset, rulesOf(row));
   const received = Buffer.from(row.received, 'hex');
   const isPlain = fetchedBatches(stored).every(({ codec }) => codec === 0);
   const [own, theirs] = [viewsOf(records), viewsOf(received)];

@@ -3,8 +3,8 @@
  * broker, and is used by tests that kill the broker during the transaction.
  */
 import { expect } from 'chai';
-import { batchesOf } from '../../src/wire/record-batch.ts';
-import { recordsOf } from '../../src/wire/record.ts';
+import { parseBatches } from '../../src/wire/record-batch.ts';
+import { decodeBatchRecords } from '../../src/wire/record.ts';
 import type { ApiName, ApiTypes } from '../../src/wire/generated/apis.ts';
 import { batchOf } from './small-broker.ts';
 
@@ -126,9 +126,9 @@ export class OneTransaction {
       expect(found?.lastStableOffset).to.equal(found?.highWatermark);
       const aborted = new Set((found?.abortedTransactions ?? []).map(({ producerId }) => producerId));
       const bytes = found?.records ?? Buffer.alloc(0);
-      for (const batch of batchesOf(Buffer.isBuffer(bytes) ? bytes : Buffer.concat(bytes))) {
+      for (const batch of parseBatches(Buffer.isBuffer(bytes) ? bytes : Buffer.concat(bytes))) {
         if (batch.isControl || aborted.has(BigInt(batch.producerId))) continue;
-        values.push(...recordsOf(batch).map(({ value }) => value?.toString() ?? ''));
+        values.push(...decodeBatchRecords(batch).map(({ value }) => value?.toString() ?? ''));
       }
     }
     return values;

@@ -16,8 +16,8 @@ import type {
   ShareFetchResponse,
   ShareFetchResponsePartitionData,
 } from '../../src/wire/generated/share-fetch.ts';
-import { batchesOf } from '../../src/wire/record-batch.ts';
-import { recordsOf } from '../../src/wire/record.ts';
+import { parseBatches } from '../../src/wire/record-batch.ts';
+import { decodeBatchRecords } from '../../src/wire/record.ts';
 import { type Asked, FakeConnection, idOf, SmallBroker } from './small-broker.ts';
 
 interface StoredState {
@@ -214,7 +214,7 @@ export const acquiredIn = (response: ShareFetchResponse): string[] =>
 
 export const valuesIn = (response: ShareFetchResponse): string[] =>
   partsOf(response).flatMap(({ records }) =>
-    batchesOf(records ?? Buffer.alloc(0)).flatMap((batch) => recordsOf(batch).map(({ value }) => String(value))),
+    parseBatches(records ?? Buffer.alloc(0)).flatMap((batch) => decodeBatchRecords(batch).map(({ value }) => String(value))),
   );
 
 /** Returns the error code and message of each partition. */

@@ -3,10 +3,10 @@ import {
   type Acl,
   type AclFilter,
   AclOperation,
-  ANY,
+  ACL_FILTER_ANY,
   compareAcls,
   matchesFilter,
-  nameOfId,
+  findEnumName,
   PatternType,
   PermissionType,
   ResourceType,
@@ -22,13 +22,13 @@ const ACL: Acl = {
   permissionType: PermissionType.DENY,
 };
 const EVERYTHING: AclFilter = {
-  resourceTypeFilter: ANY,
+  resourceTypeFilter: ACL_FILTER_ANY,
   resourceNameFilter: null,
-  patternTypeFilter: ANY,
+  patternTypeFilter: ACL_FILTER_ANY,
   principalFilter: null,
   hostFilter: null,
-  operation: ANY,
-  permissionType: ANY,
+  operation: ACL_FILTER_ANY,
+  permissionType: ACL_FILTER_ANY,
 };
 
 describe('ACLs', () => {
@@ -85,6 +85,6 @@ describe('ACLs', () => {
   });
 
   it('have a name for each known id', () => {
-    expect([0, 2, 3, 4].map((id) => nameOfId(PermissionType, id))).to.deep.equal(['UNKNOWN', 'DENY', 'ALLOW', 'UNKNOWN']);
+    expect([0, 2, 3, 4].map((id) => findEnumName(PermissionType, id))).to.deep.equal(['UNKNOWN', 'DENY', 'ALLOW', 'UNKNOWN']);
   });
 });

@@ -1,9 +1,9 @@
 /** Tests which addresses are in a range, and Apache Kafka's error messages for invalid ranges. */
 import { expect } from 'chai';
-import { addressRange } from '../../src/wire/address-range.ts';
+import { parseAddressRange } from '../../src/wire/address-range.ts';
 
 function isIn(range: string, address: string): boolean {
-  const parsed = addressRange(range);
+  const parsed = parseAddressRange(range);
   if ('problem' in parsed) throw new Error(parsed.problem);
   return parsed.range(address);
 }
@@ -36,7 +36,7 @@ describe('ranges of addresses', () => {
     'fe80::1%lo/64': 'Could not parse [fe80::1%lo]',
   };
   for (const [text, problem] of Object.entries(WRONG)) {
-    it(`are refused: ${text} (${problem})`, () => expect(addressRange(text)).to.deep.equal({ problem }));
+    it(`are refused: ${text} (${problem})`, () => expect(parseAddressRange(text)).to.deep.equal({ problem }));
   }
 });
 
@@ -50,9 +50,9 @@ describe('the limits of address ranges', () => {
 
   it('refuse a prefix length outside of the address, and nine groups', () => {
     for (const text of ['::1/-1', '::1/2147483647'])
-      expect(addressRange(text)).to.deep.equal({
+      expect(parseAddressRange(text)).to.deep.equal({
         problem: `Could not parse [${text}] - prefix length must be between 0 and 128`,
       });
-    expect(addressRange('1:2:3:4:5:6:7:8:9/8')).to.deep.equal({ problem: 'Could not parse [1:2:3:4:5:6:7:8:9]' });
+    expect(parseAddressRange('1:2:3:4:5:6:7:8:9/8')).to.deep.equal({ problem: 'Could not parse [1:2:3:4:5:6:7:8:9]' });
   });
 });

@@ -9,14 +9,14 @@ import { readControlRecord } from '../../src/wire/control-record.ts';
 import { readGroupRecord, readShareRecord, readTransactionRecord } from '../../src/wire/coordinator-record.ts';
 import { DecodeError } from '../../src/wire/decode-error.ts';
 import { ErrorCode } from '../../src/wire/generated/errors.ts';
-import { readHead } from '../../src/wire/header.ts';
+import { parseRequestHeader } from '../../src/wire/header.ts';
 import { readMetadataRecord } from '../../src/wire/metadata-record.ts';
 import { ProtocolViolation } from '../../src/wire/protocol-violation.ts';
 import { Reader } from '../../src/wire/reader.ts';
-import { recordsOf } from '../../src/wire/record.ts';
-import { batchesOf, RecordBatch } from '../../src/wire/record-batch.ts';
-import { olderRecords } from '../../src/wire/record/down-conversion.ts';
-import { recordBatchOf } from '../../src/wire/record/up-conversion.ts';
+import { decodeBatchRecords } from '../../src/wire/record.ts';
+import { parseBatches, RecordBatch } from '../../src/wire/record-batch.ts';
+import { downConvertRecords } from '../../src/wire/record/down-conversion.ts';
+import { upConvertMessageSet } from '../../src/wire/record/up-conversion.ts';
 import { correctChecksums } from '../support/checksums.ts';
 import { codecOf } from '../support/codecs.ts';
 import { apiSchemas, vectors } from '../support/protocol-data.ts';
@@ -124,7 +124,7 @@ describe('damaged bytes', function () {
     for (const row of vectors<{ name: string; type: string; frame: string }>('frames.jsonl').filter(
       (r) => r.type === 'request',
     )) {
-      damage(`frame of ${row.name}`, (bytes) => readHead(bytes).clientId, Buffer.from(row.frame, 'hex').subarray(4));
+      damage(`frame of ${row.name}`, (bytes) => parseRequestHeader(bytes).clientId, Buffer.from(row.frame, 'hex').subarray(4));
     }
   });
 
@@ -169,7 +169,7 @@ describe('damaged bytes', function () {
     const MIB = 1024 * 1024;
     for (const row of vectors<{ name: string; bytes: string; completeBytes: number }>('batches.jsonl')) {
       const whole = Buffer.from(row.bytes, 'hex').subarray(0, row.completeBytes);
-      const decode: Decode = (bytes) => batchesOf(bytes).map((batch) => recordsOf(batch, MIB).length);
+      const decode: Decode = (bytes) => parseBatches(bytes).map((batch) => decodeBatchRecords(batch, MIB).length);
       damage(row.name, decode, whole, 100);
       const validate: Decode = (bytes) => {
         correctChecksums(bytes);
@@ -199,13 +199,13 @@ describe('damaged bytes', function () {
       const whole = Buffer.from(row.bytes, 'hex');
       const convert: Decode = (bytes) => {
         if (draw(2) === 0) correctChecksums(bytes);
-        const { error, records } = recordBatchOf(bytes, DEFAULT_LOG_CONFIG);
+        const { error, records } = upConvertMessageSet(bytes, DEFAULT_LOG_CONFIG);
         if (error !== ErrorCode.NONE || records.length === 0 || new RecordBatch(records).isValid) return undefined;
         throw new Error('converted to a batch with a wrong checksum');
       };
       damage(`${row.name} converted`, convert, whole, 100);
       for (const magic of [0, 1] as const)
-        damage(`${row.name} converted to magic ${magic}`, (bytes) => olderRecords(bytes, magic, 0).error, whole, 100);
+        damage(`${row.name} converted to magic ${magic}`, (bytes) => downConvertRecords(bytes, magic, 0).error, whole, 100);
     }
   });
 });

@@ -1,6 +1,6 @@
 import { expect } from 'chai';
-import { exactDelta, exactTimestampsAt, newestOf } from '../../src/wire/exact-timestamps.ts';
-import { writableInt64 } from '../../src/wire/int64.ts';
+import { computeExactDelta, readExactTimestamps, findMaxTimestamp } from '../../src/wire/exact-timestamps.ts';
+import { toWritableInt64 } from '../../src/wire/int64.ts';
 import { assembleBatch } from '../../src/wire/record-batch-builder.ts';
 import { RecordBatch, type TimestampType } from '../../src/wire/record-batch.ts';
 import { fromHex } from '../support/wire-bytes.ts';
@@ -19,21 +19,21 @@ describe('exact timestamps', () => {
       maxTimestamp: LARGE + 9n,
     };
     const read = (timestampType: TimestampType) =>
-      exactTimestampsAt(new RecordBatch(assembleBatch(section, { ...header, timestampType })), section, [0]);
+      readExactTimestamps(new RecordBatch(assembleBatch(section, { ...header, timestampType })), section, [0]);
 
     expect(read('CreateTime')).to.deep.equal([LARGE + 2n]);
     expect(read('LogAppendTime')).to.deep.equal([LARGE + 9n]);
   });
 
   it('differ by a number only if it is exact', () => {
-    expect([exactDelta(LARGE + 2n, LARGE), exactDelta(LARGE, 0n)]).to.deep.equal([2, LARGE]);
+    expect([computeExactDelta(LARGE + 2n, LARGE), computeExactDelta(LARGE, 0n)]).to.deep.equal([2, LARGE]);
   });
 
   it('have a newest one, or -1', () => {
-    expect([newestOf([1n, LARGE, 2n]), newestOf([])]).to.deep.equal([LARGE, -1n]);
+    expect([findMaxTimestamp([1n, LARGE, 2n]), findMaxTimestamp([])]).to.deep.equal([LARGE, -1n]);
   });
 
   it('become the nearest int64 after they were rounded', () => {
-    expect([5, 2 ** 60, 2 ** 63, -(2 ** 64)].map(writableInt64)).to.deep.equal([5, 2n ** 60n, 2n ** 63n - 1n, -(2n ** 63n)]);
+    expect([5, 2 ** 60, 2 ** 63, -(2 ** 64)].map(toWritableInt64)).to.deep.equal([5, 2n ** 60n, 2n ** 63n - 1n, -(2n ** 63n)]);
   });
 });

@@ -33,7 +33,7 @@ describe('frames', () => {
       const frames = drain(reader);
       reader.push(stream.subarray(cut));
       expect([...frames, ...drain(reader)], `cut at ${cut}`).to.deep.equal(texts);
-      expect(reader.waitingBytes).to.equal(0);
+      expect(reader.bufferedBytes).to.equal(0);
     }
   });
 
@@ -72,7 +72,7 @@ describe('frames', () => {
     const reader = new FrameReader(10_000);
     reader.push(chunk);
     const frame = reader.next();
-    reader.own();
+    reader.copyBorrowedChunks();
     chunk.fill(0);
     expect(frame?.equals(body)).to.equal(true);
     expect(frame?.buffer.byteLength).to.be.below(2 * body.length);
@@ -90,7 +90,7 @@ describe('frames', () => {
         const reader = new FrameReader(200_000);
         const found: Buffer[] = [];
         for (let at = 0, i = 0; at < whole.length; i++) {
-          const into = reader.target() ?? memory;
+          const into = reader.getReadBuffer() ?? memory;
           const size = whole.copy(
             into,
             0,
@@ -100,7 +100,7 @@ describe('frames', () => {
           reader.push(into.subarray(0, size));
           at += size;
           if (i % 3 !== 1) for (let frame = reader.next(); frame !== undefined; frame = reader.next()) found.push(frame);
-          reader.own();
+          reader.copyBorrowedChunks();
           memory.fill('?');
         }
         for (let frame = reader.next(); frame !== undefined; frame = reader.next()) found.push(frame);
@@ -116,13 +116,13 @@ describe('frames', () => {
     for (const [index, reader] of [first, second].entries()) {
       reader.push(framed(Buffer.alloc(200_000)));
       expect(reader.next()).to.have.length(200_000);
-      const into = reader.target() as Buffer;
+      const into = reader.getReadBuffer() as Buffer;
       expect(into.length).to.be.at.most(4096);
       reader.push(into.subarray(0, framed(Buffer.from(`reader ${index}`)).copy(into)));
-      reader.own();
+      reader.copyBorrowedChunks();
     }
     expect([drain(first), drain(second)]).to.deep.equal([['reader 0'], ['reader 1']]);
-    expect(first.target()).to.equal(undefined);
+    expect(first.getReadBuffer()).to.equal(undefined);
   });
 
   it('are refused before any allocation if their size is negative or above the limit', () => {
@@ -130,7 +130,7 @@ describe('frames', () => {
       const reader = new FrameReader(100);
       reader.push(sizeOf(size));
       expect(() => reader.next(), String(size)).to.throw(ProtocolViolation, String(size));
-      expect(reader.heldBytes).to.equal(0);
+      expect(reader.allocatedBytes).to.equal(0);
     }
     const atTheLimit = new FrameReader(100);
     atTheLimit.push(sizeOf(100));
@@ -141,13 +141,13 @@ describe('frames', () => {
     const reader = new FrameReader(2 ** 30);
     reader.push(sizeOf(2 ** 30));
     expect(reader.next()).to.equal(undefined);
-    expect(reader.heldBytes).to.equal(0);
+    expect(reader.allocatedBytes).to.equal(0);
     let arrived = 0;
     for (let i = 0; i < 100; i++) {
       reader.push(Buffer.alloc(64 * 1024));
       arrived += 64 * 1024;
       expect(reader.next()).to.equal(undefined);
-      expect(reader.heldBytes).to.be.at.most(Math.max(1 << 20, 16 * arrived));
+      expect(reader.allocatedBytes).to.be.at.most(Math.max(1 << 20, 16 * arrived));
     }
   });
 
@@ -187,14 +187,16 @@ describe('a reader with incomplete frames', () => {
         const reader = readerAfter(stream.subarray(0, readBytes));
         reader.push(stream.subarray(readBytes, end));
         const completeFrames = [7, 13].filter((frameEnd) => frameEnd <= end).length;
-        expect(reader.waitingKeys(), `${readBytes} of ${end} bytes`).to.deep.equal([0x0102, 0x0304].slice(0, completeFrames));
+        expect(reader.peekBufferedApiKeys(), `${readBytes} of ${end} bytes`).to.deep.equal(
+          [0x0102, 0x0304].slice(0, completeFrames),
+        );
       }
   });
 
   it('lists no API keys after a frame that is too short for one', () => {
     const reader = new FrameReader(100);
     reader.push(framed(fromHex('0001'), fromHex('00'), fromHex('0002')));
-    expect(reader.waitingKeys()).to.deep.equal([1]);
+    expect(reader.peekBufferedApiKeys()).to.deep.equal([1]);
   });
 
   it('asks once for the admission of a frame', () => {
@@ -213,38 +215,38 @@ describe('a reader with incomplete frames', () => {
   });
 
   it('offers the memory of a begun frame while at least 16 KiB are missing and no bytes wait', () => {
-    expect(readerAfter(beginningOf(16 * KIB, 0)).target()).to.equal(undefined);
-    expect(readerAfter(beginningOf(16 * KIB, 1)).target()).to.equal(undefined);
+    expect(readerAfter(beginningOf(16 * KIB, 0)).getReadBuffer()).to.equal(undefined);
+    expect(readerAfter(beginningOf(16 * KIB, 1)).getReadBuffer()).to.equal(undefined);
 
     const reader = readerAfter(beginningOf(16 * KIB + 1, 1));
-    expect(reader.target()).to.have.length(16 * KIB);
+    expect(reader.getReadBuffer()).to.have.length(16 * KIB);
     reader.push(Buffer.alloc(1));
-    expect(reader.target()).to.equal(undefined);
+    expect(reader.getReadBuffer()).to.equal(undefined);
   });
 
   it('copies nothing that was read into its place', () => {
     const reader = readerAfter(beginningOf(20 * KIB, 1));
-    const target = reader.target() as Buffer;
+    const target = reader.getReadBuffer() as Buffer;
     reader.push(target.fill('a'));
-    expect(reader.waitingBytes).to.equal(0);
+    expect(reader.bufferedBytes).to.equal(0);
     expect(reader.next()?.buffer).to.equal(target.buffer);
   });
 
   it('copies bytes that have the same position in other memory', () => {
     const reader = readerAfter(beginningOf(20 * KIB, 1));
     reader.push(Buffer.alloc(20 * KIB, 'z').subarray(1));
-    expect(reader.waitingBytes).to.equal(20 * KIB - 1);
+    expect(reader.bufferedBytes).to.equal(20 * KIB - 1);
     expect(reader.next()?.toString('latin1', 0, 3)).to.equal('\0zz');
   });
 
   it('expects another large frame after one of 128 KiB, until it knows the next size', () => {
-    expect(readerAfter(framed(Buffer.alloc(128 * KIB - 1))).target()).to.equal(undefined);
+    expect(readerAfter(framed(Buffer.alloc(128 * KIB - 1))).getReadBuffer()).to.equal(undefined);
     const reader = readerAfter(framed(Buffer.alloc(128 * KIB)));
-    expect(reader.target()).to.have.length(4 * KIB);
+    expect(reader.getReadBuffer()).to.have.length(4 * KIB);
 
     reader.push(beginningOf(20 * KIB + 1, 1));
     reader.next();
-    expect(reader.target()).to.have.length(20 * KIB);
+    expect(reader.getReadBuffer()).to.have.length(20 * KIB);
   });
 
   it('grows its memory only when it is full: sixteenfold, then twofold', () => {
@@ -252,7 +254,7 @@ describe('a reader with incomplete frames', () => {
     const heldBytes = [1, 9, 1, 149, 1].map((size) => {
       reader.push(Buffer.alloc(size, size));
       reader.next();
-      return reader.heldBytes;
+      return reader.allocatedBytes;
     });
     expect(heldBytes).to.deep.equal([10, 10, 160, 160, 320]);
 
@@ -267,7 +269,7 @@ describe('a reader with incomplete frames', () => {
       const lent = chunks.splice(0, count);
       for (const chunk of lent) reader.push(chunk);
       const frame = String(reader.next());
-      reader.own();
+      reader.copyBorrowedChunks();
       for (const chunk of lent) chunk.fill(0xff);
       return frame;
     };
@@ -277,10 +279,10 @@ describe('a reader with incomplete frames', () => {
   it('keeps its position in a copied chunk when it copies the next one', () => {
     const reader = new FrameReader(100);
     reader.push(framed(Buffer.from('a'), Buffer.from('b')));
-    reader.own();
+    reader.copyBorrowedChunks();
     reader.next();
     reader.push(framed(Buffer.from('c')));
-    reader.own();
+    reader.copyBorrowedChunks();
     expect(drain(reader)).to.deep.equal(['b', 'c']);
   });
 

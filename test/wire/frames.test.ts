@@ -1,7 +1,7 @@
 import { expect } from 'chai';
 import { APIS, type Api, type ApiName } from '../../src/wire/generated/apis.ts';
 import { readResponseHeader } from '../../src/wire/generated/response-header.ts';
-import { readHead, responseFrame } from '../../src/wire/header.ts';
+import { parseRequestHeader, encodeResponseFrame } from '../../src/wire/header.ts';
 import { Reader } from '../../src/wire/reader.ts';
 import { bytesOf } from '../support/chunks.ts';
 import { vectors } from '../support/protocol-data.ts';
@@ -28,9 +28,9 @@ describe('golden frames', () => {
       const frame = Buffer.from(row.frame, 'hex');
       const size = frame.readInt32BE(0);
       expect(size).to.equal(frame.length - 4);
-      let head: ReturnType<typeof readHead>;
+      let head: ReturnType<typeof parseRequestHeader>;
       try {
-        head = readHead(frame.subarray(4));
+        head = parseRequestHeader(frame.subarray(4));
       } catch (e) {
         unserved.push(`${row.name}: ${String(e)}`);
         continue;
@@ -54,7 +54,7 @@ describe('golden frames', () => {
       expect(readResponseHeader(r, row.header).correlationId).to.equal(row.correlationId);
       const api = apiOf(row);
       const body = api.readResponse(r, row.version);
-      const again = bytesOf(responseFrame(api, row.version, row.correlationId, body as never));
+      const again = bytesOf(encodeResponseFrame(api, row.version, row.correlationId, body as never));
       expect(again.toString('hex'), `${row.name} v${row.version}`).to.equal(row.frame);
     }
   });

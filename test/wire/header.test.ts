@@ -1,7 +1,13 @@
 import { expect } from 'chai';
 import { DecodeError } from '../../src/wire/decode-error.ts';
 import { APIS, type Api } from '../../src/wire/generated/apis.ts';
-import { readHead, responseFrame, servedApi, failedResponseOf, servedApis } from '../../src/wire/header.ts';
+import {
+  parseRequestHeader,
+  encodeResponseFrame,
+  getServedApi,
+  failedResponseOf,
+  buildServedApis,
+} from '../../src/wire/header.ts';
 import { ProtocolViolation } from '../../src/wire/protocol-violation.ts';
 import { Reader } from '../../src/wire/reader.ts';
 import { bytesOf } from '../support/chunks.ts';
@@ -26,38 +32,41 @@ describe('headers', () => {
     let read = 0;
     for (const { name, version, frame, type, correlationId, clientId } of rows) {
       const request = Buffer.from(frame, 'hex').subarray(4);
-      if (type !== 'request' || servedApi(request.readInt16BE(0)) === undefined) continue;
-      const { served, apiVersion, body, ...head } = readHead(request);
-      expect([served.api.name, apiVersion, head]).to.deep.equal([name, version, { correlationId, clientId: clientId ?? '' }]);
-      if (version >= served.minVersion && version <= served.maxVersion) served.api.readRequest(body, version);
+      if (type !== 'request' || getServedApi(request.readInt16BE(0)) === undefined) continue;
+      const { servedApi, apiVersion, body, ...head } = parseRequestHeader(request);
+      expect([servedApi.api.name, apiVersion, head]).to.deep.equal([name, version, { correlationId, clientId: clientId ?? '' }]);
+      if (version >= servedApi.minVersion && version <= servedApi.maxVersion) servedApi.api.readRequest(body, version);
       read++;
     }
     expect(read).to.be.above(100);
   });
 
   it('are served for a range of versions, with a wider advertised range for Produce', () => {
-    const produce = servedApi(APIS.produce.key);
+    const produce = getServedApi(APIS.produce.key);
     expect(produce?.minVersion).to.equal(3);
     expect(produce?.advertised.minVersion).to.equal(0);
-    expect(servedApi(4)).to.equal(undefined);
+    expect(getServedApi(4)).to.equal(undefined);
   });
 
   it('cause a ProtocolViolation if the API is unknown, and a DecodeError if they are truncated', () => {
-    expect(() => readHead(Buffer.alloc(0))).to.throw(ProtocolViolation, '0 bytes');
-    expect(() => readHead(Buffer.from('7fff000000000001ffff', 'hex'))).to.throw(ProtocolViolation, 'unknown API key 32767');
-    expect(() => readHead(Buffer.from('0012000300000001', 'hex'))).to.throw(DecodeError);
+    expect(() => parseRequestHeader(Buffer.alloc(0))).to.throw(ProtocolViolation, '0 bytes');
+    expect(() => parseRequestHeader(Buffer.from('7fff000000000001ffff', 'hex'))).to.throw(
+      ProtocolViolation,
+      'unknown API key 32767',
+    );
+    expect(() => parseRequestHeader(Buffer.from('0012000300000001', 'hex'))).to.throw(DecodeError);
   });
 
   it('get an empty client id if the request has none, as in Kafka', () => {
-    expect(readHead(Buffer.from('0012000000000007ffff', 'hex'))).to.include({ clientId: '', correlationId: 7 });
+    expect(parseRequestHeader(Buffer.from('0012000000000007ffff', 'hex'))).to.include({ clientId: '', correlationId: 7 });
   });
 
   it('of responses have tagged fields in flexible versions, except for ApiVersions', () => {
-    const heartbeat = bytesOf(responseFrame(APIS.heartbeat, 4, 5, { errorCode: 27 }));
+    const heartbeat = bytesOf(encodeResponseFrame(APIS.heartbeat, 4, 5, { errorCode: 27 }));
     expect(heartbeat.toString('hex')).to.equal('0000000c000000050000000000001b00');
-    const older = bytesOf(responseFrame(APIS.heartbeat, 1, 5, { errorCode: 27 }));
+    const older = bytesOf(encodeResponseFrame(APIS.heartbeat, 1, 5, { errorCode: 27 }));
     expect(older.toString('hex')).to.equal('0000000a0000000500000000001b');
-    const versions = bytesOf(responseFrame(APIS.apiVersions, 3, 5, { errorCode: 0, apiKeys: [] }));
+    const versions = bytesOf(encodeResponseFrame(APIS.apiVersions, 3, 5, { errorCode: 0, apiKeys: [] }));
     expect(versions.toString('hex')).to.equal('0000000c000000050000010000000000');
   });
 
@@ -68,7 +77,7 @@ describe('headers', () => {
       if (row.type !== 'response' || served === undefined) continue;
       const frame = Buffer.from(row.frame, 'hex');
       const body = served.readResponse(new Reader(frame, row.header === 1 ? 9 : 8), row.version);
-      const again = bytesOf(responseFrame(served, row.version, row.correlationId, body));
+      const again = bytesOf(encodeResponseFrame(served, row.version, row.correlationId, body));
       expect(again.toString('hex'), `${row.name} v${row.version}`).to.equal(row.frame);
       written++;
     }
@@ -78,7 +87,7 @@ describe('headers', () => {
 
 describe('the frame of a response', () => {
   it('carries the response only if it has an error', () => {
-    const carried = [-1, 0, 27].map((errorCode) => failedResponseOf(responseFrame(APIS.heartbeat, 4, 5, { errorCode })));
+    const carried = [-1, 0, 27].map((errorCode) => failedResponseOf(encodeResponseFrame(APIS.heartbeat, 4, 5, { errorCode })));
     expect(carried).to.deep.equal([{ errorCode: -1 }, undefined, { errorCode: 27 }]);
   });
 });
@@ -86,11 +95,11 @@ describe('the frame of a response', () => {
 describe('the served APIs', () => {
   it('are the advertised ones that have a codec', () => {
     const ranges = [3, 9999].map((key) => ({ key, minVersion: 0, maxVersion: 1 }));
-    expect([...servedApis(ranges).keys()]).to.deep.equal([3]);
+    expect([...buildServedApis(ranges).keys()]).to.deep.equal([3]);
   });
 
   it('are recognized from the first four bytes of a request', () => {
-    expect(() => readHead(fromHex('0012 00'))).to.throw(ProtocolViolation);
-    expect(() => readHead(fromHex('0012 0000'))).to.throw(DecodeError);
+    expect(() => parseRequestHeader(fromHex('0012 00'))).to.throw(ProtocolViolation);
+    expect(() => parseRequestHeader(fromHex('0012 0000'))).to.throw(DecodeError);
   });
 });

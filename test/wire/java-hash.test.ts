@@ -1,11 +1,11 @@
 import { expect } from 'chai';
 import {
-  coordinatorPartition,
-  javaComputedMapOrder,
-  javaHashMapOrder,
+  computeCoordinatorPartition,
+  sortLikeJavaComputeIfAbsent,
+  sortLikeJavaHashMap,
   javaStringHash,
-  timelineMapOrder,
-  topicPartitionHash,
+  sortLikeTimelineHashMap,
+  hashTopicPartition,
 } from '../../src/wire/java-hash.ts';
 import { vectors } from '../support/protocol-data.ts';
 
@@ -21,18 +21,18 @@ describe("Java's string hash", () => {
     expect(rows.length).to.be.greaterThan(50);
     for (const { key, stringHash, coordinatorPartitionOf50 } of rows) {
       expect(javaStringHash(key), key).to.equal(stringHash);
-      expect(coordinatorPartition(key, 50), key).to.equal(coordinatorPartitionOf50);
+      expect(computeCoordinatorPartition(key, 50), key).to.equal(coordinatorPartitionOf50);
     }
   });
 
   it('replaces the smallest hash by 0', () => {
     expect(javaStringHash('polygenelubricants')).to.equal(-0x8000_0000);
-    expect(coordinatorPartition('polygenelubricants', 50)).to.equal(0);
+    expect(computeCoordinatorPartition('polygenelubricants', 50)).to.equal(0);
   });
 });
 
 describe("Java's hash map", () => {
-  const order = (...keys: string[]): readonly string[] => javaHashMapOrder(keys, (key) => key);
+  const order = (...keys: string[]): readonly string[] => sortLikeJavaHashMap(keys, (key) => key);
 
   it("iterates in order of the keys' hashes, then of insertion", () => {
     expect(order('c', 'b', 'a')).to.deep.equal(['a', 'b', 'c']);
@@ -52,23 +52,24 @@ describe("Java's hash map", () => {
   });
 
   it('iterates in another order if it has a smaller initial capacity', () => {
-    expect(javaHashMapOrder(['user', 'client-id'], (key) => key)).to.deep.equal(['client-id', 'user']);
-    expect(javaHashMapOrder([3, 16, 1], (hash) => hash, 2)).to.deep.equal([16, 1, 3]);
-    expect(javaHashMapOrder([3, 16, 1], (hash) => hash)).to.deep.equal([16, 1, 3]);
-    expect(javaHashMapOrder([3, 6], (hash) => hash, 2)).to.deep.equal([6, 3]);
-    expect(javaHashMapOrder([3, 6], (hash) => hash)).to.deep.equal([3, 6]);
+    expect(sortLikeJavaHashMap(['user', 'client-id'], (key) => key)).to.deep.equal(['client-id', 'user']);
+    expect(sortLikeJavaHashMap([3, 16, 1], (hash) => hash, 2)).to.deep.equal([16, 1, 3]);
+    expect(sortLikeJavaHashMap([3, 16, 1], (hash) => hash)).to.deep.equal([16, 1, 3]);
+    expect(sortLikeJavaHashMap([3, 6], (hash) => hash, 2)).to.deep.equal([6, 3]);
+    expect(sortLikeJavaHashMap([3, 6], (hash) => hash)).to.deep.equal([3, 6]);
   });
 
   it('puts new keys first, and grows one entry later, with computeIfAbsent', () => {
-    expect(javaComputedMapOrder(['BB', 'Aa', 'a'], (key) => key)).to.deep.equal(['Aa', 'BB', 'a']);
+    expect(sortLikeJavaComputeIfAbsent(['BB', 'Aa', 'a'], (key) => key)).to.deep.equal(['Aa', 'BB', 'a']);
     const hashes = Array.from({ length: 13 }, (_, at) => 16 * at);
-    expect(javaComputedMapOrder(hashes, (hash) => hash)).to.deep.equal(hashes.toReversed());
-    expect(javaComputedMapOrder([...hashes, 208], (hash) => hash).slice(0, 2)).to.deep.equal([192, 160]);
+    expect(sortLikeJavaComputeIfAbsent(hashes, (hash) => hash)).to.deep.equal(hashes.toReversed());
+    expect(sortLikeJavaComputeIfAbsent([...hashes, 208], (hash) => hash).slice(0, 2)).to.deep.equal([192, 160]);
   });
 });
 
 describe("Apache Kafka's timeline map", () => {
-  const order = (keys: readonly string[], most = keys.length): string => timelineMapOrder(keys, (key) => key, most).join(' ');
+  const order = (keys: readonly string[], most = keys.length): string =>
+    sortLikeTimelineHashMap(keys, (key) => key, most).join(' ');
 
   it('iterates by the highest bits of the multiplied hash, the latest entries first', () => {
     const members = [0, 25, 50].map((number) => `member-${number}`);
@@ -77,15 +78,15 @@ describe("Apache Kafka's timeline map", () => {
   });
 
   it('uses the topic and index of a partition for its hash', () => {
-    expect(topicPartitionHash('', 0)).to.equal(961);
-    expect(topicPartitionHash('a', 2)).to.equal(31 * 33 + 97);
+    expect(hashTopicPartition('', 0)).to.equal(961);
+    expect(hashTopicPartition('a', 2)).to.equal(31 * 33 + 97);
   });
 });
 
 describe('the table of a timeline map', () => {
   it('doubles when three quarters of its entries exceed its size', () => {
     // The multiplied hashes of 1 and 3 begin with the bits 10 and 11.
-    const orders = [2, 3].map((most) => timelineMapOrder([1, 3], (hash) => String.fromCharCode(hash), most));
+    const orders = [2, 3].map((most) => sortLikeTimelineHashMap([1, 3], (hash) => String.fromCharCode(hash), most));
     expect(orders).to.deep.equal([
       [3, 1],
       [1, 3],

@@ -1,12 +1,12 @@
 import { expect } from 'chai';
 import { compress, GZIP, LZ4 } from '../../src/wire/compression/codec.ts';
 import { DecodeError } from '../../src/wire/decode-error.ts';
-import { exactLegacyTimestampsOf, legacyRecordsOf } from '../../src/wire/legacy-message-set.ts';
+import { readExactLegacyTimestamps, decodeLegacyRecords } from '../../src/wire/legacy-message-set.ts';
 import { RecordBatch, TIMESTAMP_TYPE_BIT } from '../../src/wire/record-batch.ts';
 import { fromHex, legacyMessage, legacyWrapper } from '../support/wire-bytes.ts';
 
 const MAX_BYTES = 1000;
-const read = (bytes: Buffer) => legacyRecordsOf(new RecordBatch(bytes), MAX_BYTES);
+const read = (bytes: Buffer) => decodeLegacyRecords(new RecordBatch(bytes), MAX_BYTES);
 
 describe('stored messages of magic 0 and 1', () => {
   const offsetsIn = (magic: number, offset: number) => {
@@ -32,7 +32,7 @@ describe('stored messages of magic 0 and 1', () => {
     const inner = legacyMessage({ timestamp: 5 });
     const sets = [inner, ...[0, TIMESTAMP_TYPE_BIT].map((attributes) => legacyWrapper([inner], { attributes, timestamp: 9 }))];
     expect(sets.flatMap(read).map(({ timestamp }) => timestamp)).to.deep.equal([5, 5, 9]);
-    expect(sets.flatMap((bytes) => exactLegacyTimestampsOf(new RecordBatch(bytes), MAX_BYTES))).to.deep.equal([5n, 5n, 9n]);
+    expect(sets.flatMap((bytes) => readExactLegacyTimestamps(new RecordBatch(bytes), MAX_BYTES))).to.deep.equal([5n, 5n, 9n]);
   });
 
   it('tell an empty value from null', () => {

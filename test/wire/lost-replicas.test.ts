@@ -1,12 +1,12 @@
 import { expect } from 'chai';
-import { lostReplicasOf } from '../../src/wire/lost-replicas.ts';
+import { diagnoseLostReplicas } from '../../src/wire/lost-replicas.ts';
 
 const RUNNING = [2, 4].map((nodeId) => ({ nodeId, host: `broker${nodeId}`, port: 9092 }));
 
 /** Each list has the offline replicas of one partition. */
 function explain(offline: readonly number[][], leaderId = -1, precaution = '') {
   const partitions = offline.map((offlineReplicas, partitionIndex) => ({ partitionIndex, leaderId, offlineReplicas }));
-  return lostReplicasOf('orders', partitions, RUNNING, precaution);
+  return diagnoseLostReplicas('orders', partitions, RUNNING, precaution);
 }
 
 describe('lost replicas', () => {

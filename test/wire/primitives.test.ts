@@ -76,7 +76,7 @@ describe('numbers in record batches', () => {
       const cursor = new RecordCursor();
       cursor.open(record.concat());
       cursor.next();
-      expect(cursor.exactTimestampDelta()).to.equal(delta);
+      expect(cursor.readExactTimestampDelta()).to.equal(delta);
       const safe = Number.isSafeInteger(Number(delta));
       expect(Number.isSafeInteger(cursor.timestampDelta), String(delta)).to.equal(safe);
       if (safe) expect(cursor.timestampDelta).to.equal(Number(delta));

@@ -1,7 +1,7 @@
 import { expect } from 'chai';
 import { ErrorCode } from '../../src/wire/generated/errors.ts';
 import { checkProducedRecords, isIdempotent } from '../../src/wire/produced-records.ts';
-import { ATTRIBUTES_AT } from '../../src/wire/record-batch.ts';
+import { ATTRIBUTES_POSITION } from '../../src/wire/record-batch.ts';
 import { type BatchDraft, buildBatch } from '../../src/wire/record-batch-builder.ts';
 
 const produced = (draft: Partial<BatchDraft> = {}): Buffer =>
@@ -36,11 +36,11 @@ describe('record sets of Produce requests', () => {
     expect(checkProducedRecords(short, 9)).to.include({
       error: ErrorCode.CORRUPT_MESSAGE,
       message: 'Record size 13 is less than the minimum record overhead (14)',
-      ofWholeRequest: true,
+      failsWholeRequest: true,
     });
     const unknown = produced();
     unknown[16] = 3;
-    expect(checkProducedRecords(unknown, 9)).to.include({ message: 'Invalid magic found in record: 3', ofWholeRequest: true });
+    expect(checkProducedRecords(unknown, 9)).to.include({ message: 'Invalid magic found in record: 3', failsWholeRequest: true });
   });
 
   it('fail only their own partition when the bytes after the first batch are invalid', () => {
@@ -49,14 +49,14 @@ describe('record sets of Produce requests', () => {
     expect(checkProducedRecords(Buffer.concat([produced(), behind]), 9)).to.include({
       error: ErrorCode.CORRUPT_MESSAGE,
       message: null,
-      ofWholeRequest: false,
+      failsWholeRequest: false,
     });
   });
 
   it('fail the whole request before version 7 when the codec is unknown', () => {
     const unknown = produced();
-    unknown.writeInt16BE(7, ATTRIBUTES_AT);
-    expect(checkProducedRecords(unknown, 6)).to.include({ error: ErrorCode.UNKNOWN_SERVER_ERROR, ofWholeRequest: true });
+    unknown.writeInt16BE(7, ATTRIBUTES_POSITION);
+    expect(checkProducedRecords(unknown, 6)).to.include({ error: ErrorCode.UNKNOWN_SERVER_ERROR, failsWholeRequest: true });
     expect(checkProducedRecords(unknown, 7)).to.equal(undefined);
   });
 

@@ -1,9 +1,9 @@
 import { expect } from 'chai';
 import { DecodeError } from '../../src/wire/decode-error.ts';
-import { fieldsOf } from '../../src/wire/protobuf-fields.ts';
+import { readProtobufFields } from '../../src/wire/protobuf-fields.ts';
 import { fromHex } from '../support/wire-bytes.ts';
 
-const read = (hex: string) => [...fieldsOf(fromHex(hex))];
+const read = (hex: string) => [...readProtobufFields(fromHex(hex))];
 
 describe('the fields of a Protocol Buffers message', () => {
   const EACH_TYPE = '08 9601  11 000000000000f83f  1a 02 6869  23 0801 24  2d 01020304';

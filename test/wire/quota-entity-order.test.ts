@@ -1,5 +1,5 @@
 import { expect } from 'chai';
-import { inOrderOfEntities, inOrderOfKeys } from '../../src/wire/quota-entity-order.ts';
+import { sortQuotaEntitiesLikeKafka, sortQuotaKeysLikeKafka } from '../../src/wire/quota-entity-order.ts';
 
 const KEYS = ['producer_byte_rate', 'consumer_byte_rate', 'request_percentage', 'controller_mutation_rate'];
 
@@ -45,10 +45,10 @@ describe('the order of client quotas', () => {
       entity: Object.entries(names).map(([entityType, entityName]) => ({ entityType, entityName })),
       keys: 'ip' in names ? ['connection_creation_rate'] : KEYS.slice(0, 1 + (index % 4)),
     }));
-    const described = inOrderOfEntities(entries).map(({ entity, keys }) => {
-      const parts = inOrderOfKeys(entity, ({ entityType }) => entityType);
+    const described = sortQuotaEntitiesLikeKafka(entries).map(({ entity, keys }) => {
+      const parts = sortQuotaKeysLikeKafka(entity, ({ entityType }) => entityType);
       const names = parts.map(({ entityType, entityName }) => `${entityType}=${entityName}`);
-      return `${names.join()}: ${inOrderOfKeys(keys, (key) => key).join()}`;
+      return `${names.join()}: ${sortQuotaKeysLikeKafka(keys, (key) => key).join()}`;
     });
     expect(described).to.deep.equal(DESCRIBED);
   });

@@ -1,38 +1,38 @@
 import { expect } from 'chai';
-import { patternError, re2Pattern, isLargePattern } from '../../src/wire/re2-pattern.ts';
+import { findPatternError, compileRe2Pattern, isLargePattern } from '../../src/wire/re2-pattern.ts';
 import { withinCpuTime } from '../support/cpu-time.ts';
 
 describe('RE2 patterns', () => {
   it('match entire texts', () => {
-    expect(re2Pattern('tx-[0-9]+')?.matches('tx-12')).to.equal(true);
-    expect(re2Pattern('tx-[0-9]+')?.matches('my-tx-12')).to.equal(false);
-    expect(re2Pattern('(?i)TX|b')?.matches('tx')).to.equal(true);
+    expect(compileRe2Pattern('tx-[0-9]+')?.matches('tx-12')).to.equal(true);
+    expect(compileRe2Pattern('tx-[0-9]+')?.matches('my-tx-12')).to.equal(false);
+    expect(compileRe2Pattern('(?i)TX|b')?.matches('tx')).to.equal(true);
   });
 
   for (const pattern of ['[', '(?=a)', '(a)\\1', 'a{2000}', '*']) {
-    it(`${pattern} is invalid`, () => expect(re2Pattern(pattern)).to.equal(undefined));
+    it(`${pattern} is invalid`, () => expect(compileRe2Pattern(pattern)).to.equal(undefined));
   }
 
   it('cause the same error messages as in Apache Kafka if they are invalid', () => {
-    expect(patternError('a)')).to.equal('regexp/syntax: internal error');
-    expect(patternError('a{*')).to.equal('invalid nested repetition operator');
-    for (const valid of ['[{*]', '\\{*', '\\Q{*\\E', 'a{b*', 'a{2}']) expect(patternError(valid), valid).to.equal(undefined);
+    expect(findPatternError('a)')).to.equal('regexp/syntax: internal error');
+    expect(findPatternError('a{*')).to.equal('invalid nested repetition operator');
+    for (const valid of ['[{*]', '\\{*', '\\Q{*\\E', 'a{b*', 'a{2}']) expect(findPatternError(valid), valid).to.equal(undefined);
   });
 
   it('treat an escaped character beyond ASCII as the character itself', () => {
-    expect(re2Pattern('\\é[\\ß]')?.matches('éß')).to.equal(true);
-    expect(re2Pattern('\\Q\\é\\E')?.matches('\\é')).to.equal(true);
+    expect(compileRe2Pattern('\\é[\\ß]')?.matches('éß')).to.equal(true);
+    expect(compileRe2Pattern('\\Q\\é\\E')?.matches('\\é')).to.equal(true);
   });
 
   it(
     'are parsed in linear time',
     withinCpuTime(2000, () => {
-      expect(patternError(`\\é${'['.repeat(200_000)}`)).to.equal('missing closing ]');
+      expect(findPatternError(`\\é${'['.repeat(200_000)}`)).to.equal('missing closing ]');
     }),
   );
 
   it('match in linear time, even if they would make a backtracking engine hang', () => {
-    expect(re2Pattern('(a*)*b')?.matches('a'.repeat(50_000))).to.equal(false);
+    expect(compileRe2Pattern('(a*)*b')?.matches('a'.repeat(50_000))).to.equal(false);
   });
 });
 

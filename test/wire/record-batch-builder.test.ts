@@ -2,10 +2,10 @@ import { expect } from 'chai';
 import {
   assembleBatch,
   buildBatch,
-  packRecord,
-  recordBytes,
+  encodeRecord,
+  sizeOfRecord,
   type RecordDraft,
-  repackRecord,
+  copyRecordWithTimestampDelta,
 } from '../../src/wire/record-batch-builder.ts';
 import { RecordBatch } from '../../src/wire/record-batch.ts';
 import { RecordCursor } from '../../src/wire/record-cursor.ts';
@@ -20,7 +20,7 @@ const aroundPowers = (exponents: readonly number[]): bigint[] =>
 
 function pack(record: RecordDraft, offsetDelta: number, timestampDelta: number | bigint): Buffer {
   const writer = new Writer();
-  packRecord(writer, record, offsetDelta, timestampDelta);
+  encodeRecord(writer, record, offsetDelta, timestampDelta);
   return writer.concat();
 }
 
@@ -60,7 +60,7 @@ describe('building a batch', () => {
     for (const offsetDelta of aroundPowers([6, 13, 20, 27]).map(Number))
       expect(cursorAt(pack(RECORD, offsetDelta, 0))).to.include({
         offsetDelta,
-        sizeInBytes: recordBytes(RECORD, offsetDelta, 0),
+        sizeInBytes: sizeOfRecord(RECORD, offsetDelta, 0),
       });
   });
 
@@ -75,7 +75,7 @@ describe('building a batch', () => {
     for (const size of [0, 56, 57, 58, 200]) {
       const record = { ...RECORD, value: Buffer.alloc(size, 'v') };
       const writer = new Writer();
-      repackRecord(writer, pack(record, 3, 64), 0, -1);
+      copyRecordWithTimestampDelta(writer, pack(record, 3, 64), 0, -1);
       expect(writer.concat()).to.deep.equal(pack(record, 3, -1));
     }
   });

@@ -3,16 +3,16 @@ import { GZIP } from '../../src/wire/compression/codec.ts';
 import { DecodeError, ExpansionError } from '../../src/wire/decode-error.ts';
 import { type BatchDraft, buildBatch } from '../../src/wire/record-batch-builder.ts';
 import {
-  batchesOf,
-  CRC_AT,
-  LENGTH_AT,
+  parseBatches,
+  CRC_POSITION,
+  LENGTH_POSITION,
   LOG_OVERHEAD,
-  MAGIC_AT,
-  RECORD_COUNT_AT,
+  MAGIC_POSITION,
+  RECORD_COUNT_POSITION,
   RecordBatch,
-  sizeOfBatchAt,
+  readCompleteBatchSize,
 } from '../../src/wire/record-batch.ts';
-import { eachRecordOf, recordsOf, recordsOfPlain } from '../../src/wire/record.ts';
+import { iterateBatchRecords, decodeBatchRecords, decodeRecordSection } from '../../src/wire/record.ts';
 import { legacyMessage } from '../support/wire-bytes.ts';
 
 const RECORD = { key: null, value: null, timestamp: 5 };
@@ -22,8 +22,8 @@ const batchOf = (draft: Partial<BatchDraft> = {}) =>
 /** Zeros, except for the length and the magic. */
 function blankBatch(size: number, magic: number): Buffer {
   const bytes = Buffer.alloc(size);
-  bytes.writeInt32BE(size - LOG_OVERHEAD, LENGTH_AT);
-  bytes.writeInt8(magic, MAGIC_AT);
+  bytes.writeInt32BE(size - LOG_OVERHEAD, LENGTH_POSITION);
+  bytes.writeInt8(magic, MAGIC_POSITION);
   return bytes;
 }
 
@@ -52,7 +52,7 @@ describe('a record batch', () => {
   it('is invalid with a lower or higher checksum', () => {
     for (const difference of [-1, 0, 1]) {
       const batch = batchOf();
-      batch.buffer.writeUInt32BE(batch.crc + difference, CRC_AT);
+      batch.buffer.writeUInt32BE(batch.crc + difference, CRC_POSITION);
       expect(batch.isValid).to.equal(difference === 0);
     }
   });
@@ -60,7 +60,7 @@ describe('a record batch', () => {
   it('is invalid without a whole header, even with the right checksum', () => {
     for (const size of [60, 61]) {
       const batch = new RecordBatch(blankBatch(size, 2));
-      batch.buffer.writeUInt32BE(batch.computeCrc(), CRC_AT);
+      batch.buffer.writeUInt32BE(batch.computeCrc(), CRC_POSITION);
       expect(batch.isValid).to.equal(size === 61);
     }
   });
@@ -77,31 +77,31 @@ describe('a record batch', () => {
   });
 
   it('is refused as soon as an invalid length or magic has arrived', () => {
-    expect(sizeOfBatchAt(blankBatch(25, 0), 0, 11)).to.equal(undefined);
-    expect(() => sizeOfBatchAt(blankBatch(25, 0), 0, 12)).to.throw(DecodeError, 'Record size 13');
+    expect(readCompleteBatchSize(blankBatch(25, 0), 0, 11)).to.equal(undefined);
+    expect(() => readCompleteBatchSize(blankBatch(25, 0), 0, 12)).to.throw(DecodeError, 'Record size 13');
     for (const magic of [-1, 3]) {
       expect(new RecordBatch(blankBatch(61, magic)).magic).to.equal(magic);
-      expect(sizeOfBatchAt(blankBatch(61, magic), 0, 16)).to.equal(undefined);
-      expect(() => sizeOfBatchAt(blankBatch(61, magic), 0, 17)).to.throw(DecodeError, 'Invalid magic');
+      expect(readCompleteBatchSize(blankBatch(61, magic), 0, 16)).to.equal(undefined);
+      expect(() => readCompleteBatchSize(blankBatch(61, magic), 0, 17)).to.throw(DecodeError, 'Invalid magic');
     }
   });
 
   it('needs the header of its magic, and all its bytes', () => {
     for (const [magic, size] of [26, 34, 61].entries()) {
-      expect(batchesOf(blankBatch(size, magic))).to.have.length(1);
-      expect(() => batchesOf(blankBatch(size - 1, magic))).to.throw(DecodeError, 'less than');
-      expect(() => batchesOf(blankBatch(size, magic).subarray(0, -1))).to.throw(DecodeError, 'torn');
+      expect(parseBatches(blankBatch(size, magic))).to.have.length(1);
+      expect(() => parseBatches(blankBatch(size - 1, magic))).to.throw(DecodeError, 'less than');
+      expect(() => parseBatches(blankBatch(size, magic).subarray(0, -1))).to.throw(DecodeError, 'torn');
     }
   });
 
   for (const [way, read] of Object.entries({
-    'at once': recordsOf,
-    'one by one': (batch: RecordBatch) => [...eachRecordOf(batch)],
+    'at once': decodeBatchRecords,
+    'one by one': (batch: RecordBatch) => [...iterateBatchRecords(batch)],
   }))
     it(`has exactly the declared number of records, read ${way}`, () => {
       const readWithCount = (count: number) => {
         const batch = batchOf();
-        batch.buffer.writeInt32BE(count, RECORD_COUNT_AT);
+        batch.buffer.writeInt32BE(count, RECORD_COUNT_POSITION);
         return read(batch);
       };
       expect(readWithCount(0)).to.deep.equal([]);
@@ -114,16 +114,16 @@ describe('a record batch', () => {
 
   it('yields the records before a damaged one', () => {
     const batch = batchOf();
-    batch.buffer.writeInt32BE(3, RECORD_COUNT_AT);
-    expect(eachRecordOf(batch).next().value).to.include({ offset: 0 });
+    batch.buffer.writeInt32BE(3, RECORD_COUNT_POSITION);
+    expect(iterateBatchRecords(batch).next().value).to.include({ offset: 0 });
   });
 
   it('may be empty after compaction', () => {
-    expect(recordsOfPlain(new RecordBatch(blankBatch(61, 2)), Buffer.alloc(0))).to.deep.equal([]);
+    expect(decodeRecordSection(new RecordBatch(blankBatch(61, 2)), Buffer.alloc(0))).to.deep.equal([]);
   });
 
   it('is limited in size only if it is compressed', () => {
-    expect(recordsOf(batchOf(), 1)).to.have.length(2);
-    expect(() => recordsOf(batchOf({ codec: GZIP }), 1)).to.throw(ExpansionError);
+    expect(decodeBatchRecords(batchOf(), 1)).to.have.length(2);
+    expect(() => decodeBatchRecords(batchOf({ codec: GZIP }), 1)).to.throw(ExpansionError);
   });
 });

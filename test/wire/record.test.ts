@@ -2,8 +2,8 @@ import { createHash } from 'node:crypto';
 import { expect } from 'chai';
 import { CODEC_NAMES } from '../../src/wire/compression/codec.ts';
 import { DecodeError } from '../../src/wire/decode-error.ts';
-import { batchesOf, type RecordBatch, wholeBatches } from '../../src/wire/record-batch.ts';
-import { type KafkaRecord, recordsOf } from '../../src/wire/record.ts';
+import { parseBatches, type RecordBatch, trimIncompleteBatch } from '../../src/wire/record-batch.ts';
+import { type KafkaRecord, decodeBatchRecords } from '../../src/wire/record.ts';
 import { vectors } from '../support/protocol-data.ts';
 import { completeBytes } from '../support/fetched-batches.ts';
 
@@ -100,13 +100,13 @@ describe('golden batches', () => {
     it(`${row.name} is read`, () => {
       const bytes = Buffer.from(row.bytes, 'hex');
       expect(completeBytes(bytes)).to.equal(row.completeBytes);
-      const batches = batchesOf(bytes.subarray(0, row.completeBytes));
+      const batches = parseBatches(bytes.subarray(0, row.completeBytes));
       expect(batches.length).to.equal(row.batches.length);
       for (const [i, batch] of batches.entries()) {
         const expected = row.batches[i] as BatchRow;
         expect(expected).to.deep.include(viewOf(batch));
         if (!expected.valid) continue;
-        const records = recordsOf(batch);
+        const records = decodeBatchRecords(batch);
         if (batch.magic < 2) expect(String(records[0]?.offset)).to.equal(expected.baseOffset);
         expect(records.length).to.equal(expected.recordCount ?? expected.records?.length);
         expect(records.slice(0, expected.records?.length).map(rowOf)).to.deep.equal(expected.records);
@@ -121,7 +121,7 @@ describe('the complete batches of a response', () => {
     const bytes = Buffer.alloc(64);
     for (const length of [-12, -13, 0]) {
       bytes.writeInt32BE(length, 8);
-      expect(() => wholeBatches(bytes)).to.throw(DecodeError);
+      expect(() => trimIncompleteBatch(bytes)).to.throw(DecodeError);
     }
   });
 });

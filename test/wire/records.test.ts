@@ -1,5 +1,5 @@
 import { expect } from 'chai';
-import { controlRecordKind, readControlRecord, writeControlRecord } from '../../src/wire/control-record.ts';
+import { readControlRecordKind, readControlRecord, writeControlRecord } from '../../src/wire/control-record.ts';
 import {
   type GroupRecordDraft,
   readGroupRecord,
@@ -12,9 +12,9 @@ import {
 import { DecodeError } from '../../src/wire/decode-error.ts';
 import { type MetadataRecordDraft, readMetadataRecord, writeMetadataRecord } from '../../src/wire/metadata-record.ts';
 import { Reader } from '../../src/wire/reader.ts';
-import { batchesOf } from '../../src/wire/record-batch.ts';
+import { parseBatches } from '../../src/wire/record-batch.ts';
 import { buildBatch } from '../../src/wire/record-batch-builder.ts';
-import { recordsOf } from '../../src/wire/record.ts';
+import { decodeBatchRecords } from '../../src/wire/record.ts';
 import { Writer } from '../../src/wire/writer.ts';
 import { codecOf, FAMILIES } from '../support/codecs.ts';
 import { draftOf, recordSchemas, restrict, vectors } from '../support/protocol-data.ts';
@@ -175,13 +175,13 @@ describe('control records', () => {
     const kinds: string[] = [];
     for (const row of rows) {
       const bytes = Buffer.from(row.bytes, 'hex');
-      for (const batch of batchesOf(bytes)) {
-        const [record] = recordsOf(batch);
+      for (const batch of parseBatches(bytes)) {
+        const [record] = decodeBatchRecords(batch);
         if (record === undefined || record.key === null || record.value === null) throw new Error(`${row.name} has no record`);
         const control = readControlRecord(record.key, record.value);
         if (control === undefined) throw new Error(`${row.name} is unknown`);
         kinds.push(control.kind);
-        expect(controlRecordKind(record.key)).to.equal(control.kind);
+        expect(readControlRecordKind(record.key)).to.equal(control.kind);
         const draft = writeControlRecord(control);
         expect(draft).to.deep.equal({ key: record.key, value: record.value });
         const { baseOffset, partitionLeaderEpoch, isTransactional, producerId, producerEpoch, baseSequence } = batch;

@@ -1,6 +1,6 @@
 import { expect } from 'chai';
 import { ErrorCode } from '../../src/wire/generated/errors.ts';
-import { answeredErrorOf, errorCodeOf, reasonIn, Refusal, type RefusalKind } from '../../src/wire/refusal.ts';
+import { getBrokerResponseError, errorCodeOf, extractErrorReason, Refusal, type RefusalKind } from '../../src/wire/refusal.ts';
 
 const refusalWith = (kind: RefusalKind, errorCode: number) => new Refusal(kind, 'refused', { what: 'topic orders', errorCode });
 
@@ -12,7 +12,7 @@ describe('refusals', () => {
       'Request Request(id=1) needs ALTER permission.',
       'Request Request(id=1) is not authorized.',
     ];
-    expect(messages.map(reasonIn)).to.deep.equal([
+    expect(messages.map(extractErrorReason)).to.deep.equal([
       '',
       'No such topic',
       'it needs the permission ALTER on the cluster',
@@ -25,8 +25,8 @@ describe('refusals', () => {
   });
 
   it('count as an answer only if the broker was reached', () => {
-    for (const errorCode of [3, 29]) expect(answeredErrorOf(refusalWith('invalid', errorCode))).to.include({ errorCode });
+    for (const errorCode of [3, 29]) expect(getBrokerResponseError(refusalWith('invalid', errorCode))).to.include({ errorCode });
     for (const thrown of [refusalWith('unavailable', 3), refusalWith('invalid', ErrorCode.NETWORK_EXCEPTION), undefined])
-      expect(answeredErrorOf(thrown)).to.equal(undefined);
+      expect(getBrokerResponseError(thrown)).to.equal(undefined);
   });
 });

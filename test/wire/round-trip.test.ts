@@ -1,7 +1,7 @@
 import { expect } from 'chai';
 import * as fc from 'fast-check';
 import { Reader } from '../../src/wire/reader.ts';
-import { recordsOf } from '../../src/wire/record.ts';
+import { decodeBatchRecords } from '../../src/wire/record.ts';
 import { RecordBatch } from '../../src/wire/record-batch.ts';
 import { buildBatch } from '../../src/wire/record-batch-builder.ts';
 import { CODECS, type NamedCodec, written } from '../support/codecs.ts';
@@ -132,7 +132,7 @@ describe('round trips', () => {
           isControl: draft.control,
         });
         expect(view.maxTimestamp).to.equal(Math.max(...draft.records.map((r) => r.timestamp)));
-        expect(recordsOf(view)).to.deep.equal(draft.records.map((r, i) => ({ ...r, offset: baseOffset + i })));
+        expect(decodeBatchRecords(view)).to.deep.equal(draft.records.map((r, i) => ({ ...r, offset: baseOffset + i })));
       }),
       150,
     );

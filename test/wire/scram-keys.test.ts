@@ -1,7 +1,7 @@
 /** Keys for the example in RFC 7677: they verify its client proof and give its server signature. */
 import { expect } from 'chai';
 import { createHash, createHmac, pbkdf2Sync } from 'node:crypto';
-import { scramKeys } from '../../src/wire/scram-keys.ts';
+import { deriveScramKeys } from '../../src/wire/scram-keys.ts';
 
 const SALT = Buffer.from('W22ZaJ0SNY7soEsUEjb6gQ==', 'base64');
 const AUTH_MESSAGE =
@@ -11,7 +11,7 @@ const PROOF = Buffer.from('dHzbZapWIk4jUhN+Ute9ytag9zjfMHgsqmmiz7AndVQ=', 'base6
 const SIGNATURE = '6rriTRBi23WpRR/wtup+mMhUZUn/dB5nLTJRsjl95G4=';
 
 describe('SCRAM keys', () => {
-  const { storedKey, serverKey } = scramKeys('sha256', pbkdf2Sync('pencil', SALT, 4096, 32, 'sha256'));
+  const { storedKey, serverKey } = deriveScramKeys('sha256', pbkdf2Sync('pencil', SALT, 4096, 32, 'sha256'));
 
   it('verify a client proof', () => {
     const signature = createHmac('sha256', storedKey).update(AUTH_MESSAGE).digest();

@@ -1,9 +1,9 @@
 import { expect } from 'chai';
-import { isTokenHmac, tokenHmac, tokenSecretOf } from '../../src/wire/token-hmac.ts';
+import { isTokenHmac, computeTokenHmac, getTokenSecretKey } from '../../src/wire/token-hmac.ts';
 
 describe('the HMAC of a delegation token', () => {
   it('needs a secret key that is not empty', () => {
-    expect([null, '', 'key'].map((value) => tokenSecretOf({ optional: () => value }))).to.deep.equal([
+    expect([null, '', 'key'].map((value) => getTokenSecretKey({ optional: () => value }))).to.deep.equal([
       undefined,
       undefined,
       'key',
@@ -12,13 +12,13 @@ describe('the HMAC of a delegation token', () => {
 
   it('is HMAC-SHA-512 of the token id, as in RFC 4231, and is computed once', () => {
     const token = { tokenId: 'what do ya want for nothing?' };
-    expect(tokenHmac(token, 'Jefe').toString('hex')).to.match(/^164b7a7bfcf819e2e395fbe73b56e0a3/);
-    expect(tokenHmac(token, 'Jefe')).to.equal(tokenHmac(token, 'Jefe'));
+    expect(computeTokenHmac(token, 'Jefe').toString('hex')).to.match(/^164b7a7bfcf819e2e395fbe73b56e0a3/);
+    expect(computeTokenHmac(token, 'Jefe')).to.equal(computeTokenHmac(token, 'Jefe'));
   });
 
   it('is refused with another length, content or secret key', () => {
     const token = { tokenId: 'id' };
-    const hmac = tokenHmac(token, 'key');
+    const hmac = computeTokenHmac(token, 'key');
     expect(isTokenHmac(token, 'key', hmac)).to.equal(true);
     expect(isTokenHmac(token, 'other', hmac)).to.equal(false);
     for (const size of [63, 65]) expect(isTokenHmac(token, 'key', Buffer.alloc(size, hmac))).to.equal(false);

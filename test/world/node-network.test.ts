@@ -26,9 +26,9 @@ describe('NodeNetwork', () => {
         data: (chunk) => {
           reader.push(chunk);
           for (let frame = reader.next(); frame !== undefined; frame = reader.next()) connection.write([framed(frame)]);
-          reader.own();
+          reader.copyBorrowedChunks();
         },
-        target: () => reader.target(),
+        target: () => reader.getReadBuffer(),
         drain: () => undefined,
         closed: () => undefined,
       });

@@ -2,9 +2,9 @@
 import { readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { readInt64 } from '../../../src/wire/int64.ts';
-import { exactBaseTimestampOf, exactMaxTimestampOf, exactTimestampsAt } from '../../../src/wire/exact-timestamps.ts';
-import { batchesOf, type RecordBatch } from '../../../src/wire/record-batch.ts';
-import { DEFAULT_MAX_UNPACKED_BYTES, recordBytesOf, recordsOf } from '../../../src/wire/record.ts';
+import { readExactBaseTimestamp, readExactMaxTimestamp, readExactTimestamps } from '../../../src/wire/exact-timestamps.ts';
+import { parseBatches, type RecordBatch } from '../../../src/wire/record-batch.ts';
+import { DEFAULT_MAX_DECOMPRESSED_BYTES, decompressRecordSection, decodeBatchRecords } from '../../../src/wire/record.ts';
 import { RecordCursor } from '../../../src/wire/record-cursor.ts';
 import { parseTransactionIndex } from '../../../src/log/transaction-index.ts';
 
@@ -18,18 +18,18 @@ function factsOfBatch(batch: RecordBatch, where: string): string[] {
     count,
     attributes,
     partitionLeaderEpoch,
-    maxTimestamp: String(exactMaxTimestampOf(batch)),
+    maxTimestamp: String(readExactMaxTimestamp(batch)),
     producerId,
     producerEpoch,
     baseSequence,
     valid: batch.isValid,
     // Leaves out values that must differ: timestamps are relative to the delete horizon, which depends on the time of the run,
     // and the compressors are not the same.
-    ...(hasHorizon ? {} : { baseTimestamp: String(exactBaseTimestampOf(batch)) }),
+    ...(hasHorizon ? {} : { baseTimestamp: String(readExactBaseTimestamp(batch)) }),
     ...(hasHorizon || batch.codec !== 0 ? {} : { size: batch.sizeInBytes, crc: batch.crc }),
   };
   const timestamps = timestampsOf(batch);
-  const records = recordsOf(batch).map(
+  const records = decodeBatchRecords(batch).map(
     ({ offset, key, value, headers }, index) =>
       `${where} record ${offset}: ${JSON.stringify({ timestamp: String(timestamps[index]), key: key?.toString('hex'), value: value?.toString('hex'), headers })}`,
   );
@@ -41,15 +41,15 @@ function factsOfBatch(batch: RecordBatch, where: string): string[] {
  * is the delete horizon.
  */
 function timestampsOf(batch: RecordBatch): readonly (number | bigint)[] {
-  if (batch.magic < 2) return recordsOf(batch).map(({ timestamp }) => timestamp);
-  const section = recordBytesOf(batch, DEFAULT_MAX_UNPACKED_BYTES);
+  if (batch.magic < 2) return decodeBatchRecords(batch).map(({ timestamp }) => timestamp);
+  const section = decompressRecordSection(batch, DEFAULT_MAX_DECOMPRESSED_BYTES);
   const cursor = new RecordCursor();
   cursor.open(section, 0);
   const positions = Array.from({ length: batch.count }, () => {
     cursor.next();
     return cursor.position;
   });
-  return exactTimestampsAt(batch, section, positions);
+  return readExactTimestamps(batch, section, positions);
 }
 
 /**
@@ -72,7 +72,7 @@ export function factsOfPartition(folder: string): string[] {
   const names = readdirSync(folder).toSorted();
   for (const name of names.filter((each) => each.endsWith('.log'))) {
     const base = name.slice(0, -'.log'.length);
-    const batches = batchesOf(readFileSync(join(folder, name)));
+    const batches = parseBatches(readFileSync(join(folder, name)));
     const batchAt = new Map(batches.map((batch) => [batch.position, batch.baseOffset]));
     facts.push(`segment ${base}`, ...batches.flatMap((batch) => factsOfBatch(batch, name)));
     const read = (suffix: string): Buffer =>
@@ -94,7 +94,7 @@ export function factsOfPartition(folder: string): string[] {
 function lastOffsetIn(folder: string, names: readonly string[]): number {
   let last = -1;
   for (const name of names.filter((each) => each.endsWith('.log')))
-    for (const batch of batchesOf(readFileSync(join(folder, name)))) last = batch.lastOffset;
+    for (const batch of parseBatches(readFileSync(join(folder, name)))) last = batch.lastOffset;
   return last;
 }
 

@@ -6,7 +6,7 @@ import { readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import type { PlainClient } from '../../../test/support/plain-client.ts';
 import { randomOf } from '../../../test/support/property.ts';
-import { BASE_TIMESTAMP_AT, batchesOf, CRC_AT, MAX_TIMESTAMP_AT } from '../../../src/wire/record-batch.ts';
+import { BASE_TIMESTAMP_POSITION, parseBatches, CRC_POSITION, MAX_TIMESTAMP_POSITION } from '../../../src/wire/record-batch.ts';
 import { buildBatch } from '../../../src/wire/record-batch-builder.ts';
 import { CLIENT, coordinated, produce, settled } from '../graduation/calls.ts';
 
@@ -154,11 +154,11 @@ export function moveTimesAway(folder: string): void {
     .toSorted();
   for (const name of logs.slice(0, -1)) {
     const bytes = readFileSync(join(folder, name));
-    for (const [index, batch] of batchesOf(bytes).entries()) {
+    for (const [index, batch] of parseBatches(bytes).entries()) {
       const by = index % 2 === 0 ? 2n ** 61n + 1n : 2n ** 62n + 3n;
-      for (const at of [BASE_TIMESTAMP_AT, MAX_TIMESTAMP_AT])
+      for (const at of [BASE_TIMESTAMP_POSITION, MAX_TIMESTAMP_POSITION])
         bytes.writeBigInt64BE(bytes.readBigInt64BE(batch.position + at) + by, batch.position + at);
-      bytes.writeUInt32BE(batch.computeCrc(), batch.position + CRC_AT);
+      bytes.writeUInt32BE(batch.computeCrc(), batch.position + CRC_POSITION);
     }
     writeFileSync(join(folder, name), bytes);
     rmSync(join(folder, name.replace(/log$/, 'timeindex')));

@@ -2,7 +2,7 @@
  * The members of a long-lived consumer group. One member has joined in each possible way, and each member tracks its own state.
  */
 import type { PlainClient } from '../../../test/support/plain-client.ts';
-import { subscriptionOf } from '../../../src/wire/consumer-protocol.ts';
+import { decodeSubscription } from '../../../src/wire/consumer-protocol.ts';
 import type { ApiTypes } from '../../../src/wire/generated/apis.ts';
 import { GroupMembers } from '../differential/stream/group-members.ts';
 import { plain, type Plain } from '../differential/plain.ts';
@@ -45,7 +45,7 @@ async function heartbeat(client: PlainClient, member: Member, more: Partial<Hear
 async function joinAsClassic(client: PlainClient, member: Member): Promise<void> {
   const { memberId } = member;
   const metadata = new GroupMembers().subscription([TOPIC], '');
-  if (subscriptionOf(metadata) === null) throw new Error('the subscription cannot be read');
+  if (decodeSubscription(metadata) === null) throw new Error('the subscription cannot be read');
   const request = {
     groupId: GROUP,
     memberId,

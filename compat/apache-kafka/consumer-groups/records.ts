@@ -5,11 +5,11 @@
 import { readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { readRecord } from '../../../src/host/groups/group-records.ts';
-import { assignmentIn } from '../../../src/wire/consumer-protocol.ts';
+import { decodeAssignment } from '../../../src/wire/consumer-protocol.ts';
 import type { GroupRecord } from '../../../src/machine/group/record.ts';
 import { readMetadataRecord } from '../../../src/wire/metadata-record.ts';
 import type { RecordBatch } from '../../../src/wire/record-batch.ts';
-import { type KafkaRecord, recordsOf } from '../../../src/wire/record.ts';
+import { type KafkaRecord, decodeBatchRecords } from '../../../src/wire/record.ts';
 import { plain, type Plain } from '../differential/plain.ts';
 import { fetchedBatches } from '../../../test/support/fetched-batches.ts';
 
@@ -21,7 +21,7 @@ export function* batchesIn(partition: string): Iterable<RecordBatch> {
 }
 
 export function* recordsIn(partition: string): Iterable<KafkaRecord> {
-  for (const batch of batchesIn(partition)) yield* recordsOf(batch);
+  for (const batch of batchesIn(partition)) yield* decodeBatchRecords(batch);
 }
 
 export function topicNames(dataDir: string): ReadonlyMap<string, string> {
@@ -82,7 +82,7 @@ function withEpochs(struct: { readonly [name: string]: Plain }): Plain {
 }
 
 function readableAssignment(hex: string): Plain {
-  const read = assignmentIn(Buffer.from(hex.slice(2), 'hex'));
+  const read = decodeAssignment(Buffer.from(hex.slice(2), 'hex'));
   return read === null ? hex : plain(read);
 }
 

@@ -5,7 +5,7 @@ import { LEADER_EPOCH_FILE } from '../../../src/log/leader-epochs.ts';
 import { BATCH_OVERHEAD, readBatchSize, readLastOffset } from '../../../src/log/batch-header.ts';
 import { canSegmentHoldOffset } from '../../../src/log/batch-search.ts';
 import { parseOffsetFromFileName } from '../../../src/log/segment-names.ts';
-import { batchesOf } from '../../../src/wire/record-batch.ts';
+import { parseBatches } from '../../../src/wire/record-batch.ts';
 import type { SeededRandom } from '../../../test/sim/seeded-random.ts';
 
 export type Way =
@@ -189,7 +189,7 @@ function usedOf(path: string, size: number): number {
 const HEADER_SIZE = 61;
 
 function inHeader(path: string, random: SeededRandom): number {
-  const batches = batchesOf(readFileSync(path));
+  const batches = parseBatches(readFileSync(path));
   return batches.length === 0 ? 0 : random.pick(batches).position + random.below(HEADER_SIZE);
 }
 

@@ -4,13 +4,13 @@
  */
 import { existsSync, readFileSync, readdirSync } from 'node:fs';
 import { join } from 'node:path';
-import { GZIP, LZ4, NONE, SNAPPY, ZSTD } from '../../../src/wire/compression/codec.ts';
-import { batchesOf, type RecordBatch } from '../../../src/wire/record-batch.ts';
+import { GZIP, LZ4, NO_COMPRESSION, SNAPPY, ZSTD } from '../../../src/wire/compression/codec.ts';
+import { parseBatches, type RecordBatch } from '../../../src/wire/record-batch.ts';
 import { buildBatch } from '../../../src/wire/record-batch-builder.ts';
 import type { PlainClient } from '../../../test/support/plain-client.ts';
 import { CLIENT, coordinated, produce, settled } from '../graduation/calls.ts';
 
-const CODECS = [NONE, GZIP, SNAPPY, LZ4, ZSTD] as const;
+const CODECS = [NO_COMPRESSION, GZIP, SNAPPY, LZ4, ZSTD] as const;
 const MAX = '9223372036854775807';
 const SMALL = {
   'retention.ms': '-1',
@@ -37,7 +37,13 @@ function batch(round: number, number: number, more: object = {}): Buffer {
     value: (number + i) % 11 === 0 ? null : Buffer.from(`${round}/${number}/${i} ${'x'.repeat((number * 37 + i * 13) % 120)}`),
     timestamp: START_MS + round * 100_000 + number * 1000 - (number % 5 === 2 ? 3500 : 0) + i,
   }));
-  return buildBatch({ baseOffset: 0, partitionLeaderEpoch: -1, records, codec: CODECS[number % CODECS.length] ?? NONE, ...more });
+  return buildBatch({
+    baseOffset: 0,
+    partitionLeaderEpoch: -1,
+    records,
+    codec: CODECS[number % CODECS.length] ?? NO_COMPRESSION,
+    ...more,
+  });
 }
 
 /**
@@ -151,5 +157,5 @@ export function batchesIn(folder: string): RecordBatch[] {
   const logs = readdirSync(folder)
     .filter((name) => name.endsWith('.log'))
     .toSorted();
-  return logs.flatMap((name) => batchesOf(readFileSync(join(folder, name))));
+  return logs.flatMap((name) => parseBatches(readFileSync(join(folder, name))));
 }

@@ -2,7 +2,7 @@
 import { BATCH_OVERHEAD, readBatchSize, readLastOffset, MIN_BATCH_BYTES } from '../../../src/log/batch-header.ts';
 import { RecordBatch } from '../../../src/wire/record-batch.ts';
 import { buildBatch } from '../../../src/wire/record-batch-builder.ts';
-import { recordsOf } from '../../../src/wire/record.ts';
+import { decodeBatchRecords } from '../../../src/wire/record.ts';
 import type { PlainClient } from '../../../test/support/plain-client.ts';
 import { CLIENT } from '../graduation/calls.ts';
 import { START_MS } from './load.ts';
@@ -61,7 +61,7 @@ function shownBatch(records: Buffer | null): string {
   if (size < 0 || size > bytes.length) return 'no batch';
   const batch = new RecordBatch(bytes, 0);
   if (!batch.isValid) return `${batch.baseOffset} unsound`;
-  return `${batch.baseOffset}-${batch.lastOffset} of epoch ${batch.partitionLeaderEpoch}, ${batch.isControl ? 'control' : recordsOf(batch).length}`;
+  return `${batch.baseOffset}-${batch.lastOffset} of epoch ${batch.partitionLeaderEpoch}, ${batch.isControl ? 'control' : decodeBatchRecords(batch).length}`;
 }
 
 const lastOffsetOf = (records: Buffer | null): number =>

@@ -2,7 +2,7 @@
 import { basename } from 'node:path';
 import type { PlainClient } from '../../../test/support/plain-client.ts';
 
-import { recordsOf } from '../../../src/wire/record.ts';
+import { decodeBatchRecords } from '../../../src/wire/record.ts';
 import { fetchedBatches } from '../../../test/support/fetched-batches.ts';
 import { until } from '../../until.ts';
 
@@ -124,6 +124,6 @@ export async function fetched(client: PlainClient, topic: string, partition: num
   }
   const bytes = answers[0]?.records ?? Buffer.alloc(0);
   const batches = fetchedBatches(bytes);
-  const records = batches.flatMap((batch) => recordsOf(batch)).filter((record) => record.offset >= offset);
+  const records = batches.flatMap((batch) => decodeBatchRecords(batch)).filter((record) => record.offset >= offset);
   return { records, aborted: answers[1]?.abortedTransactions ?? [], next: (batches.at(-1)?.lastOffset ?? offset - 1) + 1 };
 }

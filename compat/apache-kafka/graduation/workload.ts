@@ -5,14 +5,14 @@
 import { existsSync, readFileSync, readdirSync } from 'node:fs';
 import { join } from 'node:path';
 import type { PlainClient } from '../../../test/support/plain-client.ts';
-import { GZIP, LZ4, NONE, SNAPPY, ZSTD } from '../../../src/wire/compression/codec.ts';
+import { GZIP, LZ4, NO_COMPRESSION, SNAPPY, ZSTD } from '../../../src/wire/compression/codec.ts';
 import { buildBatch, type RecordDraft } from '../../../src/wire/record-batch-builder.ts';
 import { CLIENT, commit, coordinated, produce, settled } from './calls.ts';
 import { until } from '../../until.ts';
 
 /** This offset is in the middle of a batch. */
 const DELETED_BEFORE = 33;
-const CODECS = [NONE, GZIP, SNAPPY, LZ4, ZSTD] as const;
+const CODECS = [NO_COMPRESSION, GZIP, SNAPPY, LZ4, ZSTD] as const;
 /** Creates small segments. This internal config allows sizes below the usual minimum. */
 const SEGMENT = { 'internal.segment.bytes': '3000' };
 const HALF_AN_HOUR_MS = 1_800_000;

@@ -1,7 +1,7 @@
 /** The record batches for the comparison, and their topics. Most of the batches have a single error. */
 import type { LogConfig } from '../../../src/log/log-config.ts';
 import { CODEC_NAMES, type CompressionCodec, compress } from '../../../src/wire/compression/codec.ts';
-import { CRC_AT, RecordBatch } from '../../../src/wire/record-batch.ts';
+import { CRC_POSITION, RecordBatch } from '../../../src/wire/record-batch.ts';
 import { assembleBatch, type BatchDraft, buildBatch, type RecordDraft } from '../../../src/wire/record-batch-builder.ts';
 
 export interface Scenario {
@@ -43,7 +43,7 @@ export const produced = (draft: Partial<BatchDraft> = {}): Buffer =>
 function altered(change: (batch: Buffer) => void, draft: Partial<BatchDraft> = {}, checksum = true): Buffer {
   const batch = produced(draft);
   change(batch);
-  if (checksum) batch.writeUInt32BE(new RecordBatch(batch).computeCrc(), CRC_AT);
+  if (checksum) batch.writeUInt32BE(new RecordBatch(batch).computeCrc(), CRC_POSITION);
   return batch;
 }
 

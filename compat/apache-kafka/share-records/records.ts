@@ -5,7 +5,7 @@
 import { readdirSync } from 'node:fs';
 import { join } from 'node:path';
 import * as wire from '../../../src/wire/coordinator-record.ts';
-import { recordsOf } from '../../../src/wire/record.ts';
+import { decodeBatchRecords } from '../../../src/wire/record.ts';
 import { batchesIn, recordsIn, topicNames } from '../consumer-groups/records.ts';
 import { plain, type Plain } from '../differential/plain.ts';
 
@@ -63,7 +63,7 @@ export function deadLetters(dataDir: string, queue: string): Places {
     partitions.map((partition) => {
       const letters = [...batchesIn(join(dataDir, partition))].flatMap((batch) => {
         const { baseOffset, attributes, producerId } = batch;
-        return recordsOf(batch).map(({ offset, timestamp, key, value, headers }) => {
+        return decodeBatchRecords(batch).map(({ offset, timestamp, key, value, headers }) => {
           const texts = headers.map((header) => `${header.key}: ${String(header.value)}`);
           const fields = { offset, timestamp, key: plain(key), value: plain(value), headers: texts };
           return { kind: 'DeadLetter', baseOffset, attributes, producerId, ...fields };

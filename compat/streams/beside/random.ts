@@ -3,7 +3,7 @@
  * heartbeats lack the member's tasks or contain an old epoch. Reports the first response that differs, with its request.
  */
 import { randomOf } from '../../../test/support/property.ts';
-import { javaHashMapOrder } from '../../../src/wire/java-hash.ts';
+import { sortLikeJavaHashMap } from '../../../src/wire/java-hash.ts';
 import type { StreamsGroupHeartbeatRequestDraft } from '../../../src/wire/generated/streams-group-heartbeat.ts';
 import type { Beside, BesideThread } from './threads.ts';
 
@@ -32,7 +32,7 @@ export interface Histories {
  * depends on members that have left the group before.
  */
 function shareBucket(a: string, b: string): boolean {
-  const firstOf = (...ids: readonly string[]) => javaHashMapOrder(ids, (id) => id)[0];
+  const firstOf = (...ids: readonly string[]) => sortLikeJavaHashMap(ids, (id) => id)[0];
   return firstOf(a, b) !== firstOf(b, a);
 }
 

@@ -1,5 +1,5 @@
 /** Applies the authorizer to one request. Guards pass the allowed part of the request to the handler and refuse the rest. */
-import { AclOperation, CLUSTER_NAME, type Occasion, ResourceType } from '../../wire/acl.ts';
+import { AclOperation, CLUSTER_RESOURCE_NAME, type AuthorizationLogContext, ResourceType } from '../../wire/acl.ts';
 import type { ApiName } from '../../wire/generated/apis.ts';
 import { ErrorCode } from '../../wire/generated/errors.ts';
 import { SERVER_APIS } from '../../wire/generated/server-apis.ts';
@@ -36,12 +36,17 @@ export class RequestAccess<N extends ApiName> {
   }
 
   /** `checkKind` is set if a denial does not fail the whole request. */
-  isAllowed(operation: AclOperation, resourceType: ResourceType, resourceName: string, checkKind?: Occasion['kind']): boolean {
+  isAllowed(
+    operation: AclOperation,
+    resourceType: ResourceType,
+    resourceName: string,
+    checkKind?: AuthorizationLogContext['kind'],
+  ): boolean {
     return this.splitByPermission(operation, resourceType, [resourceName], (item) => item, checkKind).denied.length === 0;
   }
 
-  isAllowedOnCluster(operation: AclOperation, checkKind?: Occasion['kind']): boolean {
-    return this.isAllowed(operation, ResourceType.CLUSTER, CLUSTER_NAME, checkKind);
+  isAllowedOnCluster(operation: AclOperation, checkKind?: AuthorizationLogContext['kind']): boolean {
+    return this.isAllowed(operation, ResourceType.CLUSTER, CLUSTER_RESOURCE_NAME, checkKind);
   }
 
   isAllowedOnAnyResource(operation: AclOperation, resourceType: ResourceType): boolean {
@@ -53,7 +58,7 @@ export class RequestAccess<N extends ApiName> {
     resourceType: ResourceType,
     items: readonly T[],
     getResourceName: (item: T) => string,
-    checkKind?: Occasion['kind'],
+    checkKind?: AuthorizationLogContext['kind'],
   ): AuthorizationSplit<T> {
     if (items.length === 0) return { allowed: [], denied: [] };
     const names = items.map(getResourceName);
@@ -75,7 +80,7 @@ export class RequestAccess<N extends ApiName> {
     operation: AclOperation,
     topics: readonly T[],
     usesTopicIds: boolean,
-    checkKind?: Occasion['kind'],
+    checkKind?: AuthorizationLogContext['kind'],
   ): AuthorizationSplit<T> {
     if (!usesTopicIds) return this.splitByPermission(operation, ResourceType.TOPIC, topics, ({ name }) => name, checkKind);
     const { topicsById } = this.context.image;
@@ -90,9 +95,9 @@ export class RequestAccess<N extends ApiName> {
     return { allowed: topics.filter((topic) => !denied.includes(topic)), denied };
   }
 
-  #buildAuditInfo(checkKind?: Occasion['kind']): Occasion {
+  #buildAuditInfo(checkKind?: AuthorizationLogContext['kind']): AuthorizationLogContext {
     const requestName = SERVER_APIS[this.#apiName].name;
-    return checkKind === undefined ? { request: requestName } : { request: requestName, kind: checkKind };
+    return checkKind === undefined ? { apiName: requestName } : { apiName: requestName, kind: checkKind };
   }
 
   /** The operations that the requester is authorized to perform on the resource (KIP-430). */
@@ -127,7 +132,9 @@ export class RequestAccess<N extends ApiName> {
   }
 
   getClusterAuthorizedOperations(): number {
-    return this.isAllowedOnCluster(AclOperation.DESCRIBE) ? this.getAuthorizedOperations(ResourceType.CLUSTER, CLUSTER_NAME) : 0;
+    return this.isAllowedOnCluster(AclOperation.DESCRIBE)
+      ? this.getAuthorizedOperations(ResourceType.CLUSTER, CLUSTER_RESOURCE_NAME)
+      : 0;
   }
 
   buildErrorResponse(request: Request<N>, errorCode: ErrorCode, message: string | null = null): Response<N> {

@@ -1,5 +1,5 @@
 /** Guards of requests for configs. Configs of brokers and client metrics need permissions on the cluster. */
-import { AclOperation, CLUSTER_NAME, ResourceType } from '../../wire/acl.ts';
+import { AclOperation, CLUSTER_RESOURCE_NAME, ResourceType } from '../../wire/acl.ts';
 import { ConfigOperation, ConfigResourceType } from '../../wire/config-resource.ts';
 import { ErrorCode } from '../../wire/generated/errors.ts';
 import { getDefaultErrorMessage } from '../shared/error-text.ts';
@@ -26,7 +26,9 @@ function authorizeResource(
     case ConfigResourceType.BROKER:
     case ConfigResourceType.BROKER_LOGGER:
     case ConfigResourceType.CLIENT_METRICS:
-      return isAllowed(operation, ResourceType.CLUSTER, CLUSTER_NAME) ? ErrorCode.NONE : ErrorCode.CLUSTER_AUTHORIZATION_FAILED;
+      return isAllowed(operation, ResourceType.CLUSTER, CLUSTER_RESOURCE_NAME)
+        ? ErrorCode.NONE
+        : ErrorCode.CLUSTER_AUTHORIZATION_FAILED;
     default:
       return ErrorCode.NONE;
   }

@@ -1,5 +1,5 @@
 /** Finds unreadable topics of a fetch. Handlers call it, since the requests of a session do not name all of its topics. */
-import { AclOperation, CLUSTER_NAME, ResourceType } from '../../wire/acl.ts';
+import { AclOperation, CLUSTER_RESOURCE_NAME, ResourceType } from '../../wire/acl.ts';
 import type { RequestContext, FetchContext } from '../context.ts';
 
 const NO_UNREADABLE_TOPICS: ReadonlySet<string> = new Set();
@@ -13,7 +13,7 @@ export function findUnreadableFetchTopics(
   const { authorizer, requester } = context;
   if (!isFollower || authorizer === undefined || authorizer.allowsAll) return findUnreadableTopics(partitions, context);
   const isBroker =
-    authorizer.filterAllowed(requester, AclOperation.CLUSTER_ACTION, ResourceType.CLUSTER, [CLUSTER_NAME]).size > 0;
+    authorizer.filterAllowed(requester, AclOperation.CLUSTER_ACTION, ResourceType.CLUSTER, [CLUSTER_RESOURCE_NAME]).size > 0;
   return isBroker ? NO_UNREADABLE_TOPICS : new Set(partitions.map(({ topic }) => topic));
 }
 

@@ -4,7 +4,7 @@ import { ErrorCode } from '../../wire/generated/errors.ts';
 import { AUTHORIZED_OPERATIONS_OMITTED } from '../shared/authorized-operations.ts';
 import { isRequiredProtocolMissing } from '../sync-group.ts';
 import type { RequestAccess, HandlerResult, AuthorizationGuard, Request, Response } from './access.ts';
-import { SHARE_KEY } from '../../wire/special-values.ts';
+import { SHARE_KEY_TYPE } from '../../wire/special-values.ts';
 
 const { GROUP_AUTHORIZATION_FAILED, TOPIC_AUTHORIZATION_FAILED } = ErrorCode;
 const { GROUP, TOPIC } = ResourceType;
@@ -154,7 +154,7 @@ export const guardFindCoordinator: AuthorizationGuard<'findCoordinator'> = (requ
   const { apiVersion } = access.context;
   const aclResource = ACL_RESOURCES_BY_KEY_TYPE.get(request.keyType);
   if (aclResource === undefined) {
-    const isShareKey = request.keyType === SHARE_KEY && apiVersion >= SHARE_FROM_VERSION;
+    const isShareKey = request.keyType === SHARE_KEY_TYPE && apiVersion >= SHARE_FROM_VERSION;
     const isAuthorized = !isShareKey || access.isAllowedOnCluster(AclOperation.CLUSTER_ACTION);
     return isAuthorized ? access.handle(request) : access.buildMissingPermissionResponse(AclOperation.CLUSTER_ACTION, request);
   }

@@ -206,7 +206,7 @@ export function repeatAuthorizationChecks<N extends ApiName>(
   const nonLoggingAuthorizer: Authorizer = {
     allowsAll: false,
     filterAllowed: (requester, operation, type, names, auditInfo) =>
-      authorizer.filterAllowed(requester, operation, type, names, { request: name, kind: 'unlogged', ...auditInfo }),
+      authorizer.filterAllowed(requester, operation, type, names, { apiName: name, kind: 'unlogged', ...auditInfo }),
     allowsAny: (...args) => authorizer.allowsAny(...args),
   };
   void GUARDS[name](request, new RequestAccess(name, () => NO_REPLY, context, nonLoggingAuthorizer));

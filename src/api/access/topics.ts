@@ -1,9 +1,9 @@
 /** Guards of requests for topics. Responses combine the errors for refused topics with the handler's results. */
 import { AclOperation, ResourceType } from '../../wire/acl.ts';
 import { ErrorCode } from '../../wire/generated/errors.ts';
-import { javaHashMapOrder } from '../../wire/java-hash.ts';
+import { sortLikeJavaHashMap } from '../../wire/java-hash.ts';
 import { checkProducedRecords } from '../../wire/produced-records.ts';
-import { INTERNAL_TOPICS, topicNameError } from '../../wire/topic-name.ts';
+import { INTERNAL_TOPICS, findTopicNameError } from '../../wire/topic-name.ts';
 import { ZERO_UUID } from '../../wire/uuid.ts';
 import { AUTHORIZED_OPERATIONS_OMITTED } from '../shared/authorized-operations.ts';
 import { NO_REPLY, type Reply } from '../context.ts';
@@ -51,7 +51,7 @@ function detectInvalidOrTransactionalBatch(
   for (const { partitionData } of topics) {
     for (const { records } of partitionData) {
       const rejection = checkProducedRecords(records, apiVersion);
-      if (rejection?.ofWholeRequest === true && rejection.error !== ErrorCode.UNKNOWN_SERVER_ERROR) return 'wrong';
+      if (rejection?.failsWholeRequest === true && rejection.error !== ErrorCode.UNKNOWN_SERVER_ERROR) return 'wrong';
       if (readTransactionalBatch(records) !== undefined) return 'transactional';
     }
   }
@@ -92,7 +92,7 @@ export const guardOffsetForLeaderEpoch: AuthorizationGuard<'offsetForLeaderEpoch
 };
 
 export const guardDescribeProducers: AuthorizationGuard<'describeProducers'> = (request, access) => {
-  const validTopics = request.topics.filter(({ name }) => topicNameError(name) === null);
+  const validTopics = request.topics.filter(({ name }) => findTopicNameError(name) === null);
   const deniedTopics = new Set(access.splitByPermission(AclOperation.READ, TOPIC, validTopics, getTopicName).denied);
   const allowedTopics = request.topics.filter((topic) => !deniedTopics.has(topic));
   return access.handleAndTransform({ ...request, topics: allowedTopics }, (response) => {
@@ -206,7 +206,9 @@ export const guardDescribeTopicPartitions: AuthorizationGuard<'describeTopicPart
   const namesFromCursor = names.filter((name) => cursor === null || name >= cursor.topicName).sort();
   const { allowed, denied } = access.splitByPermission(AclOperation.DESCRIBE, TOPIC, namesFromCursor, (name) => name);
   const errorFields = { errorCode: TOPIC_AUTHORIZATION_FAILED, isInternal: false, partitions: [] };
-  const deniedResults = isForAllTopics ? [] : javaHashMapOrder(denied, (name) => name).map((name) => ({ name, ...errorFields }));
+  const deniedResults = isForAllTopics
+    ? []
+    : sortLikeJavaHashMap(denied, (name) => name).map((name) => ({ name, ...errorFields }));
   if (allowed.length === 0) return { topics: deniedResults };
   const allowedCursor = cursor !== null && allowed.includes(cursor.topicName) ? cursor : null;
   return access.handleAndTransform(

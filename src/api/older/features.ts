@@ -3,7 +3,7 @@
  * take effect and can be changed. A log of a newer release is never downgraded: a stored level that the release does not support
  * counts as the level of a new cluster.
  */
-import { defaultLevels, neededMetadataLevel } from '../../wire/default-levels.ts';
+import { getDefaultFeatureLevels, getRequiredMetadataLevel } from '../../wire/default-levels.ts';
 import { FEATURES } from '../../wire/generated/features.ts';
 import { FEATURE_LEVELS_ADDED } from '../../wire/generated/older/behaviour.ts';
 import { METADATA_VERSION } from '../../wire/special-values.ts';
@@ -44,9 +44,9 @@ export function buildReleaseFeatures(isReleaseAtLeast: ReleaseAtLeastCheck, requ
     if (isReleaseAtLeast(sinceRelease)) features.set(name, { min: 0, max: level });
   const isSupported = (name: string, level: number): boolean => isInRange(level, features.get(name));
   const metadataLevel = supportedMetadataLevels.find((level) => level === requestedLevels[METADATA_VERSION]) ?? maxMetadataLevel;
-  const levels = new Map(defaultLevels(metadataLevel));
+  const levels = new Map(getDefaultFeatureLevels(metadataLevel));
   for (const [name, level] of Object.entries(requestedLevels))
-    if (isSupported(name, level) && neededMetadataLevel(name, level) <= metadataLevel) levels.set(name, level);
+    if (isSupported(name, level) && getRequiredMetadataLevel(name, level) <= metadataLevel) levels.set(name, level);
   const initialFeatures = selectStorableLevels(levels);
   const getEffectiveFeatureLevel = (name: string, storedLevel: number): number =>
     isSupported(name, storedLevel) ? storedLevel : (initialFeatures.get(name) ?? 0);
@@ -87,7 +87,9 @@ export function buildFixedReleaseFeatures(
   return {
     features,
     // Eligible leader replicas would restrict changes of min.insync.replicas, which these releases allow.
-    initialFeatures: selectStorableLevels(new Map(defaultLevels(METADATA_VERSION_FEATURE?.max ?? 0)).set(ELR_VERSION, 0)),
+    initialFeatures: selectStorableLevels(
+      new Map(getDefaultFeatureLevels(METADATA_VERSION_FEATURE?.max ?? 0)).set(ELR_VERSION, 0),
+    ),
     ignoredFeatures: listIgnoredFeatures(requestedLevels, new Map(reportedLevels.map(({ name, level }) => [name, level]))),
     getEffectiveFeatureLevel: (_name, storedLevel) => storedLevel,
     buildFeatureLevelsWarning: () => undefined,

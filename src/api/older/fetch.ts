@@ -6,7 +6,7 @@
  * `message.format.version`, because these clients misread the beginning of a batch in format 2.
  */
 import { ErrorCode } from '../../wire/generated/errors.ts';
-import { olderRecords } from '../../wire/record/down-conversion.ts';
+import { downConvertRecords } from '../../wire/record/down-conversion.ts';
 import type { Bytes } from '../../wire/writer.ts';
 import { type RequestContext, type Handler, NO_REPLY, type Reply, type Request, type Response } from '../context.ts';
 
@@ -74,7 +74,7 @@ async function downConvertPartition(
   const isTooLarge = apiVersion < WHOLE_BATCH_FROM_VERSION && storedBytes.length > maxBytes;
   if (isTooLarge && !canTruncateBatch) return { ...partitionResponse, records: EMPTY_BUFFER };
   const magic = apiVersion < TIMESTAMPS_FROM_VERSION ? 0 : 1;
-  const { error, records } = olderRecords(storedBytes, magic, Number(fetchOffset), olderRelease?.behaviour);
+  const { error, records } = downConvertRecords(storedBytes, magic, Number(fetchOffset), olderRelease?.behaviour);
   if (error !== ErrorCode.NONE)
     return { partitionIndex: partitionResponse.partitionIndex, errorCode: error, highWatermark: -1, records: EMPTY_BUFFER };
   return { ...partitionResponse, records: isTooLarge ? records.subarray(0, Math.max(0, maxBytes)) : records };

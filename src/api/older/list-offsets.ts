@@ -10,7 +10,7 @@ import type {
 import { EARLIEST_TIMESTAMP, LATEST_TIMESTAMP } from '../../wire/list-offsets-timestamp.ts';
 import type { RequestContext, Handler, Partition, Reply, Request } from '../context.ts';
 import { findHostedPartitionOrError } from '../shared/hosted-partition.ts';
-import { CONSUMER, DEBUGGING_CONSUMER } from '../../wire/special-values.ts';
+import { CONSUMER_REPLICA_ID, DEBUGGING_REPLICA_ID } from '../../wire/special-values.ts';
 
 type OlderPartitionRequest = OlderListOffsetsRequest['topics'][number]['partitions'][number];
 
@@ -20,7 +20,7 @@ export function handleOlderListOffsets(
   _handler: Handler<'listOffsets'>,
 ): Reply<'listOffsets'> {
   const { replicaId, topics } = request as OlderListOffsetsRequest;
-  const canReadPastHighWatermark = replicaId !== CONSUMER && replicaId !== DEBUGGING_CONSUMER;
+  const canReadPastHighWatermark = replicaId !== CONSUMER_REPLICA_ID && replicaId !== DEBUGGING_REPLICA_ID;
   const response: ListOffsetsResponseDraft = {
     topics: topics.map(({ name, partitions }) => ({
       name,
@@ -28,7 +28,7 @@ export function handleOlderListOffsets(
         const { partitionIndex } = partitionRequest;
         const partition = findHostedPartitionOrError(name, partitionIndex, context);
         if (typeof partition === 'number') return { partitionIndex, errorCode: partition };
-        const errorCode = replicaId === DEBUGGING_CONSUMER ? ErrorCode.NONE : partition.checkLeader(-1);
+        const errorCode = replicaId === DEBUGGING_REPLICA_ID ? ErrorCode.NONE : partition.checkLeader(-1);
         if (errorCode !== ErrorCode.NONE) return { partitionIndex, errorCode };
         return {
           partitionIndex,

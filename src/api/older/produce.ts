@@ -6,8 +6,8 @@ import { DecodeError } from '../../wire/decode-error.ts';
 import { ErrorCode } from '../../wire/generated/errors.ts';
 import { checkProducedRecords } from '../../wire/produced-records.ts';
 import { ProtocolViolation } from '../../wire/protocol-violation.ts';
-import { sizeOfBatchAt } from '../../wire/record-batch.ts';
-import { recordBatchOf } from '../../wire/record/up-conversion.ts';
+import { readCompleteBatchSize } from '../../wire/record-batch.ts';
+import { upConvertMessageSet } from '../../wire/record/up-conversion.ts';
 import { type RequestContext, type Handler, NO_REPLY, type Reply, type Request, type Response } from '../context.ts';
 import { findHostedPartitionOrError } from '../shared/hosted-partition.ts';
 import { mergeDuplicateTopics } from '../shared/merged-topics.ts';
@@ -73,8 +73,8 @@ export function handleOlderProduce(
 /** Whether a message, or only the first one, has an invalid size or magic. Since 2.1, this refuses the whole request. */
 function isUnreadable(records: Buffer, shouldCheckAllMessages: boolean): boolean {
   try {
-    let size = sizeOfBatchAt(records, 0);
-    for (let position = 0; shouldCheckAllMessages && size !== undefined; size = sizeOfBatchAt(records, position))
+    let size = readCompleteBatchSize(records, 0);
+    for (let position = 0; shouldCheckAllMessages && size !== undefined; size = readCompleteBatchSize(records, position))
       position += size;
     return false;
   } catch (error) {
@@ -138,5 +138,5 @@ function upConvertRecords(
   const partition = findHostedPartitionOrError(topic, index, context);
   if (typeof partition === 'number') return { error: partition, records: EMPTY_BUFFER };
   if (!VALID_ACKS.includes(acks)) return { error: ErrorCode.INVALID_REQUIRED_ACKS, records: EMPTY_BUFFER };
-  return recordBatchOf(records ?? EMPTY_BUFFER, partition.log.config, context.olderRelease?.behaviour);
+  return upConvertMessageSet(records ?? EMPTY_BUFFER, partition.log.config, context.olderRelease?.behaviour);
 }

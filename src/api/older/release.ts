@@ -8,7 +8,7 @@ import { ErrorCode } from '../../wire/generated/errors.ts';
 import { BEHAVIOUR, type Behaviour } from '../../wire/generated/older/behaviour.ts';
 import { type AdvertisedRow, OLDER_RELEASES } from '../../wire/generated/older/releases.ts';
 import { CONTROLLER_APIS } from '../../wire/generated/release.ts';
-import { servedApis } from '../../wire/header.ts';
+import { buildServedApis } from '../../wire/header.ts';
 import type { OlderRelease } from '../context.ts';
 import { APIS_WITH_ALL_VERSIONS } from './codecs.ts';
 import {
@@ -51,9 +51,9 @@ export function parseOlderRelease(text: string, featureLevels: Readonly<Record<s
   const codecs = behaviour.servesOldestVersions ? APIS_WITH_ALL_VERSIONS : APIS;
   const release: OlderRelease = {
     name: `${RELEASE_NAMES[releaseIndex]}${isKraft && !hasOnlyKraft ? '-kraft' : ''}`,
-    apis: servedApis(apiVersionRows.map(toApiVersionRange), codecs),
+    apis: buildServedApis(apiVersionRows.map(toApiVersionRange), codecs),
     advertisedApis: apiVersionRows.map(([apiKey, minVersion, maxVersion]) => ({ apiKey, minVersion, maxVersion })),
-    forwardedApis: servedApis(
+    forwardedApis: buildServedApis(
       CONTROLLER_APIS.map((range) => ({ ...range, minVersion: 0 })),
       codecs,
     ),

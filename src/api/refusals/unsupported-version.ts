@@ -1,6 +1,6 @@
 /** The response to an unsupported version. Only ApiVersions has such a response, which every client can read (KIP-511). */
 import { ErrorCode } from '../../wire/generated/errors.ts';
-import { API_VERSIONS_KEY, type RequestHead, responseFrame } from '../../wire/header.ts';
+import { API_VERSIONS_KEY, type ParsedRequestHeader, encodeResponseFrame } from '../../wire/header.ts';
 import { ProtocolViolation } from '../../wire/protocol-violation.ts';
 import type { OlderRelease } from '../context.ts';
 import type { ResponseChunks } from '../dispatching.ts';
@@ -9,7 +9,7 @@ const OLD_CLIENT_HINT =
   "; the client is too old for Apache Kafka 4: update its library, or add --like kafka:2.8 with your cluster's release";
 
 export function respondToUnsupportedVersion(
-  { served: servedApi, apiVersion, correlationId }: RequestHead,
+  { servedApi, apiVersion, correlationId }: ParsedRequestHeader,
   olderRelease?: OlderRelease,
 ): ResponseChunks {
   const { minVersion, maxVersion } = servedApi;
@@ -19,7 +19,7 @@ export function respondToUnsupportedVersion(
     throw new ProtocolViolation(`${servedApi.api.name} version ${apiVersion} is not served, ${rangeText}${hint}`);
   }
   const apiVersionsRange = { apiKey: API_VERSIONS_KEY, minVersion, maxVersion };
-  return responseFrame(servedApi.api, 0, correlationId, {
+  return encodeResponseFrame(servedApi.api, 0, correlationId, {
     errorCode: ErrorCode.UNSUPPORTED_VERSION,
     apiKeys: olderRelease?.behaviour.answersUnknownVersions === false ? [] : [apiVersionsRange],
   });

@@ -38,7 +38,7 @@ export function createReadableTopicsFilter(
   requestName: string,
 ): ReadableTopicsFilter | undefined {
   if (authorizer === undefined || authorizer.allowsAll) return undefined;
-  return (names) => authorizer.filterAllowed(requester, AclOperation.READ, ResourceType.TOPIC, names, { request: requestName });
+  return (names) => authorizer.filterAllowed(requester, AclOperation.READ, ResourceType.TOPIC, names, { apiName: requestName });
 }
 
 export class OffsetCommitTopics<T extends RequestedTopic> {

@@ -1,7 +1,7 @@
 /** What a Produce response says about one partition. */
 import { ERROR_NAMES, ErrorCode } from '../../wire/generated/errors.ts';
 import { UnreportedError } from '../../wire/protocol-violation.ts';
-import { partitionName } from '../../wire/topic-name.ts';
+import { formatPartitionName } from '../../wire/topic-name.ts';
 import { type AppendResult, NO_REPLY, type Partition, type Response, type VerificationSupport } from '../context.ts';
 
 type ProduceTopicResponses = Response<'produce'>['responses'];
@@ -84,7 +84,7 @@ export function finishWithoutResponse(topics: ProduceTopicResponses): typeof NO_
     for (const { index, errorCode } of topic.partitionResponses) {
       if (errorCode === ErrorCode.NONE) continue;
       throw new UnreportedError(
-        `produce with acks=0 to ${partitionName(topic.name || String(topic.topicId), index)} failed with error ${errorCode}: no response can report it`,
+        `produce with acks=0 to ${formatPartitionName(topic.name || String(topic.topicId), index)} failed with error ${errorCode}: no response can report it`,
         { responses: topics },
       );
     }

@@ -1,6 +1,6 @@
 /** Permissions for delegation tokens (KIP-48, KIP-373). */
 import { AclOperation, ResourceType } from '../../wire/acl.ts';
-import { ANONYMOUS, isSamePrincipal, textOfPrincipal } from '../../wire/principal.ts';
+import { ANONYMOUS_PRINCIPAL, isSamePrincipal, formatPrincipal } from '../../wire/principal.ts';
 import type { Principal, Requester } from '../../wire/requester.ts';
 import { SecurityProtocol } from '../../wire/security-protocol.ts';
 import type { RequestContext } from '../context.ts';
@@ -10,7 +10,7 @@ export function canRequestTokens({ principal, securityProtocol, isForwarded }: R
   if (principal.tokenAuthenticated === true) return false;
   if (isForwarded === true) return true;
   if (securityProtocol === SecurityProtocol.PLAINTEXT) return false;
-  return securityProtocol !== SecurityProtocol.SSL || !isSamePrincipal(principal, ANONYMOUS);
+  return securityProtocol !== SecurityProtocol.SSL || !isSamePrincipal(principal, ANONYMOUS_PRINCIPAL);
 }
 
 type AuthorizationContext = Pick<RequestContext, 'authorizer' | 'requester'>;
@@ -29,7 +29,7 @@ function isAllowed(
 /** Every user may create tokens for itself. */
 export const canCreateTokenForOwner = (context: AuthorizationContext, owner: Principal): boolean =>
   isSamePrincipal(owner, context.requester.principal) ||
-  isAllowed(context, AclOperation.CREATE_TOKENS, ResourceType.USER, textOfPrincipal(owner));
+  isAllowed(context, AclOperation.CREATE_TOKENS, ResourceType.USER, formatPrincipal(owner));
 
 /** Whether the requester may see a token that it neither owns nor may renew. */
 export const canDescribeToken = (context: AuthorizationContext, tokenId: string, owner: string): boolean =>

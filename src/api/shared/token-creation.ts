@@ -1,7 +1,7 @@
 /** Parses and validates CreateDelegationToken requests, on the broker that receives them. */
 import type { CreateDelegationTokenRequest } from '../../wire/generated/create-delegation-token.ts';
 import { ErrorCode } from '../../wire/generated/errors.ts';
-import { USER } from '../../wire/principal.ts';
+import { USER_PRINCIPAL_TYPE } from '../../wire/principal.ts';
 import type { Principal } from '../../wire/requester.ts';
 import type { RequestContext } from '../context.ts';
 import { buildErrorResponse } from '../refusals/table.ts';
@@ -59,5 +59,5 @@ function findTokenCreationError(
 ): ErrorCode | undefined {
   if (!canRequestTokens(context.requester)) return ErrorCode.DELEGATION_TOKEN_REQUEST_NOT_ALLOWED;
   if (!canCreateTokenForOwner(context, owner)) return ErrorCode.DELEGATION_TOKEN_AUTHORIZATION_FAILED;
-  return renewers.some(({ type }) => type !== USER) ? ErrorCode.INVALID_PRINCIPAL_TYPE : undefined;
+  return renewers.some(({ type }) => type !== USER_PRINCIPAL_TYPE) ? ErrorCode.INVALID_PRINCIPAL_TYPE : undefined;
 }

@@ -13,7 +13,7 @@ import { MetadataImage } from '../../machine/metadata/image.ts';
 import type { ApiName } from '../../wire/generated/apis.ts';
 import { ErrorCode } from '../../wire/generated/errors.ts';
 import { CONTROLLER_APIS } from '../../wire/generated/release.ts';
-import { servedApis } from '../../wire/header.ts';
+import { buildServedApis } from '../../wire/header.ts';
 import { type Dispatch, createDispatch, type MutableConnection } from '../../server/dispatch.ts';
 import { answerForwarded } from './forwarding.ts';
 import { buildRegistrationEndpoints } from '../../server/endpoints.ts';
@@ -27,7 +27,7 @@ import { NOT_FORMATTED } from './cluster-id.ts';
 import type { StorageOptions } from './cluster-node.ts';
 import { runControllerTasks } from './controller-tasks.ts';
 
-const APIS = servedApis(CONTROLLER_APIS);
+const APIS = buildServedApis(CONTROLLER_APIS);
 const RANGES = listAdvertisedApis(CONTROLLER_HANDLERS, APIS);
 
 const WITHOUT_CLUSTER_ID: ReadonlySet<ApiName> = new Set(['apiVersions', 'saslHandshake', 'saslAuthenticate', 'describeCluster']);
@@ -91,7 +91,7 @@ export class ControllerListener {
       },
       services as BrokerServices,
     );
-    this.#use((head, connection) => (WITHOUT_CLUSTER_ID.has(head.served.name) ? dispatch : hangUp)(head, connection));
+    this.#use((head, connection) => (WITHOUT_CLUSTER_ID.has(head.servedApi.name) ? dispatch : hangUp)(head, connection));
     try {
       return await asking();
     } finally {

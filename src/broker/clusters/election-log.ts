@@ -9,10 +9,10 @@ import type { MetadataImage } from '../../machine/metadata/image.ts';
 import { hasKeptDirectory, hasLostAllDirectories, isLostReplica, isReportedLost } from '../../machine/metadata/lost-replicas.ts';
 import type { MetadataChange } from '../../machine/metadata/metadata-change.ts';
 import type { PartitionImage } from '../../machine/metadata/topic-image.ts';
-import { lostReplicasOf, NAMED } from '../../wire/lost-replicas.ts';
+import { diagnoseLostReplicas, MAX_LISTED_PARTITIONS } from '../../wire/lost-replicas.ts';
 import type { Logger } from '../../server/logger.ts';
 import { NO_LEADER } from '../../wire/special-values.ts';
-import { partitionName } from '../../wire/topic-name.ts';
+import { formatPartitionName } from '../../wire/topic-name.ts';
 
 /** Whether this node logs what concerns the broker. */
 type IsReported = (brokerId: number) => boolean;
@@ -42,8 +42,8 @@ function emptyStarts(image: MetadataImage, changes: readonly MetadataChange[], i
     return hasKeptDirectory(image, partition, brokerId) ? [{ topic: topic.name, index: partition.index }] : [];
   });
   return [...groupedBy(started, ({ topic }) => topic).values()].map((some) => {
-    const names = some.map(({ topic, index }) => partitionName(topic, index));
-    return `no replica has kept the log directory of ${firstNames(names, NAMED)}: each starts empty, unless its leader has a copy of the log`;
+    const names = some.map(({ topic, index }) => formatPartitionName(topic, index));
+    return `no replica has kept the log directory of ${firstNames(names, MAX_LISTED_PARTITIONS)}: each starts empty, unless its leader has a copy of the log`;
   });
 }
 
@@ -56,7 +56,12 @@ function uncleanElections(changes: readonly MetadataChange[], isReported: IsRepo
     const wasEligible = leader === NO_LEADER || previous.isr.includes(leader) || previous.elr.includes(leader);
     if (!recovering || wasEligible || replicas.length < 2 || !isReported(leader)) return [];
     return [
-      { leader, topic: topic.name, name: partitionName(topic.name, index), wasLast: previous.lastKnownElr.includes(leader) },
+      {
+        leader,
+        topic: topic.name,
+        name: formatPartitionName(topic.name, index),
+        wasLast: previous.lastKnownElr.includes(leader),
+      },
     ];
   });
   return [...groupedBy(elected, ({ leader, topic, wasLast }) => `${leader} ${topic} ${wasLast}`).values()].map((some) => {
@@ -84,7 +89,7 @@ function waitingPartitions(image: MetadataImage, isReported: IsReported): readon
       leaderId: NO_LEADER,
       offlineReplicas: partition.replicas.filter((id) => !runs(id) || !hasKeptDirectory(image, partition, id)),
     }));
-    const lost = lostReplicasOf(
+    const lost = diagnoseLostReplicas(
       name,
       waiting,
       brokers,

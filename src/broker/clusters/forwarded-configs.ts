@@ -2,13 +2,13 @@
 import type { BrokerServices } from '../../api/context.ts';
 import type { BrokerConfigs } from '../../config/reader.ts';
 import { alterConfigs, incrementalAlterConfigs } from '../../machine/metadata/config-operations.ts';
-import { AclOperation, CLUSTER_NAME, ResourceType } from '../../wire/acl.ts';
+import { AclOperation, CLUSTER_RESOURCE_NAME, ResourceType } from '../../wire/acl.ts';
 import { ConfigOperation, ConfigResourceType } from '../../wire/config-resource.ts';
 import { requestOf, responseOf, type Struct, withRequest } from '../../lab/decoding.ts';
 import type { AlterConfigsRequest, AlterConfigsResponse } from '../../wire/generated/alter-configs.ts';
 import { ErrorCode } from '../../wire/generated/errors.ts';
 import type { IncrementalAlterConfigsRequest } from '../../wire/generated/incremental-alter-configs.ts';
-import { type RequestHead, responseFrame } from '../../wire/header.ts';
+import { type ParsedRequestHeader, encodeResponseFrame } from '../../wire/header.ts';
 import type { Requester } from '../../wire/requester.ts';
 import type { Chunk } from '../../world/files.ts';
 import type { StoreCheck } from '../security/tls-changes.ts';
@@ -32,19 +32,20 @@ interface Circumstances {
 
 /** `forward` takes a request and returns a response. Neither includes the size field. */
 export async function forwardConfigs(
-  head: RequestHead,
+  head: ParsedRequestHeader,
   services: BrokerServices,
   { settings, stores, requester }: Circumstances,
   forward: (requestData: Buffer) => Promise<Buffer>,
 ): Promise<readonly Chunk[] | undefined> {
   const { authorizer } = services;
-  const occasion = { request: head.served.api.name };
+  const occasion = { apiName: head.servedApi.api.name };
   const isAllowed = (): boolean =>
     authorizer === undefined ||
-    requester.isNode === true ||
-    authorizer.filterAllowed(requester, AclOperation.ALTER_CONFIGS, ResourceType.CLUSTER, [CLUSTER_NAME], occasion).size > 0;
+    requester.isInternalRequest === true ||
+    authorizer.filterAllowed(requester, AclOperation.ALTER_CONFIGS, ResourceType.CLUSTER, [CLUSTER_RESOURCE_NAME], occasion)
+      .size > 0;
   const around = { image: services.image, nodeId: services.nodeId, brokerConfigs: settings };
-  if (head.served.name === 'incrementalAlterConfigs') {
+  if (head.servedApi.name === 'incrementalAlterConfigs') {
     const request = requestOf(head) as unknown as IncrementalAlterConfigsRequest;
     return changed(head, request, forward, {
       isAllowed,
@@ -84,7 +85,7 @@ interface Steps<R extends Resource> {
 
 /** Returns undefined if the request can be forwarded unchanged. */
 async function changed<R extends Resource>(
-  head: RequestHead,
+  head: ParsedRequestHeader,
   request: { readonly resources: readonly R[] },
   forward: (requestData: Buffer) => Promise<Buffer>,
   steps: Steps<R>,
@@ -114,6 +115,6 @@ async function changed<R extends Resource>(
   const { throttleTimeMs = 0, responses: rest = [] } = answer as Partial<AlterConfigsResponse>;
   const others = rest.values();
   const responses = resources.flatMap((resource) => settled.get(resource) ?? others.next().value ?? []);
-  const { served, apiVersion, correlationId } = head;
-  return responseFrame(served.api, apiVersion, correlationId, { throttleTimeMs, responses });
+  const { servedApi, apiVersion, correlationId } = head;
+  return encodeResponseFrame(servedApi.api, apiVersion, correlationId, { throttleTimeMs, responses });
 }

@@ -11,13 +11,20 @@ import { waitForMetadataCatchUp } from '../../api/shared/caught-up.ts';
 import { addressKey } from '../../basics/java-address.ts';
 import type { BrokerConfigs } from '../../config/reader.ts';
 import { ControllerUnavailable, type ForwardedBy, type OwnRequest } from '../../host/metadata/controller.ts';
-import { AclOperation, CLUSTER_NAME, ResourceType } from '../../wire/acl.ts';
-import { MAY_TAKE_EFFECT, NO_ACTIVE_CONTROLLER } from '../../wire/controller-outage.ts';
+import { AclOperation, CLUSTER_RESOURCE_NAME, ResourceType } from '../../wire/acl.ts';
+import { MAY_TAKE_EFFECT_MESSAGE, NO_ACTIVE_CONTROLLER_MESSAGE } from '../../wire/controller-outage.ts';
 import { DecodeError } from '../../wire/decode-error.ts';
 import { readDefaultPrincipalData, writeDefaultPrincipalData } from '../../wire/generated/records/default-principal-data.ts';
 import { ErrorCode } from '../../wire/generated/errors.ts';
 import { FORWARDABLE } from '../../wire/generated/release.ts';
-import { failedResponseOf, readHead, type RequestHead, responseFrame, type ServedApis, withErrors } from '../../wire/header.ts';
+import {
+  failedResponseOf,
+  parseRequestHeader,
+  type ParsedRequestHeader,
+  encodeResponseFrame,
+  type ServedApis,
+  attachFailedResponse,
+} from '../../wire/header.ts';
 import { ProtocolViolation } from '../../wire/protocol-violation.ts';
 import { Reader } from '../../wire/reader.ts';
 import { Refusal } from '../../wire/refusal.ts';
@@ -48,12 +55,12 @@ export function forwardTo(
   return async (head, connection) => {
     const { requester } = connection;
     const by =
-      requester.isNode === true
+      requester.isInternalRequest === true
         ? ownRequest(head)
         : { principal: principalBytes(requester), address: addressBytes(requester.host) };
     // Other requests of clients outlast an outage, as in Apache Kafka.
-    const isQuestion = head.served.name === 'describeQuorum';
-    const isImpatient = (): boolean => isQuestion || requester.isNode === true || connection.closed;
+    const isQuestion = head.servedApi.name === 'describeQuorum';
+    const isImpatient = (): boolean => isQuestion || requester.isInternalRequest === true || connection.closed;
     try {
       const send = (requestData: Buffer): Promise<Buffer> => forward(requestData, by, isImpatient);
       const answer = await forwarded(head, connection, { services, settings, stores }, send);
@@ -63,10 +70,11 @@ export function forwardTo(
     } catch (error) {
       if (!(error instanceof ControllerUnavailable)) throw error;
       const errorMessage = error.error === ErrorCode.REQUEST_TIMED_OUT ? outageFor(requester, services) : null;
-      if (errorMessage === null || requester.isNode !== true || isQuestion) return refused(head, error.error, errorMessage);
+      if (errorMessage === null || requester.isInternalRequest !== true || isQuestion)
+        return refused(head, error.error, errorMessage);
       // Not all responses have an error message, and the caller is in this process.
-      throw new Refusal('conflict', `${errorMessage}; ${MAY_TAKE_EFFECT}`, {
-        what: head.served.api.name,
+      throw new Refusal('conflict', `${errorMessage}; ${MAY_TAKE_EFFECT_MESSAGE}`, {
+        what: head.servedApi.api.name,
         errorCode: error.error,
         errorMessage,
       });
@@ -82,34 +90,34 @@ const DENIALS = [
 
 /** The controller checks the permissions, but brokers explain the errors of their clients. */
 async function noteDenials(
-  head: RequestHead,
+  head: ParsedRequestHeader,
   answer: ResponseChunks,
   connection: MutableConnection,
   services: BrokerServices,
 ): Promise<void> {
   const { authorizer } = services;
   const { requester } = connection;
-  if (authorizer === undefined || requester.isNode === true || answer === undefined) return;
+  if (authorizer === undefined || requester.isInternalRequest === true || answer === undefined) return;
   const { requestOf, responseOf } = await import('../../lab/decoding.ts');
   const response = await responseOf(head, answer);
   if (!DENIALS.some((error) => hasError(response, error))) return;
   const { repeatAuthorizationChecks } = await import('../../api/access/table.ts');
-  const { served, apiVersion, correlationId, clientId } = head;
+  const { servedApi, apiVersion, correlationId, clientId } = head;
   const context = { ...services, apiVersion, correlationId, clientId, connection, requester, principal: requester.principal };
-  repeatAuthorizationChecks(served.name, requestOf(head) as never, context, authorizer);
+  repeatAuthorizationChecks(servedApi.name, requestOf(head) as never, context, authorizer);
 }
 
 /** The addresses of the voters need the same permission as in DescribeQuorum. */
 function outageFor(requester: Requester, { controller: { outage }, authorizer }: BrokerServices): string | null {
   if (outage === undefined) return null;
-  if (requester.isNode === true || authorizer === undefined || authorizer.allowsAll) return outage;
-  const occasion = { request: 'DescribeQuorum', kind: 'filter' } as const;
+  if (requester.isInternalRequest === true || authorizer === undefined || authorizer.allowsAll) return outage;
+  const occasion = { apiName: 'DescribeQuorum', kind: 'filter' } as const;
   const isAllowed =
-    authorizer.filterAllowed(requester, AclOperation.DESCRIBE, ResourceType.CLUSTER, [CLUSTER_NAME], occasion).size > 0;
-  return isAllowed ? outage : `${NO_ACTIVE_CONTROLLER}: its log says why`;
+    authorizer.filterAllowed(requester, AclOperation.DESCRIBE, ResourceType.CLUSTER, [CLUSTER_RESOURCE_NAME], occasion).size > 0;
+  return isAllowed ? outage : `${NO_ACTIVE_CONTROLLER_MESSAGE}: its log says why`;
 }
 
-function ownRequest(head: RequestHead): OwnRequest {
+function ownRequest(head: ParsedRequestHeader): OwnRequest {
   return {
     isNotController: async (response) => {
       const { responseOf } = await import('../../lab/decoding.ts');
@@ -125,18 +133,18 @@ interface Forwarding {
 }
 
 async function forwarded(
-  head: RequestHead,
+  head: ParsedRequestHeader,
   connection: MutableConnection,
   { services, settings, stores }: Forwarding,
   forward: (requestData: Buffer) => Promise<Buffer>,
 ): Promise<ResponseChunks> {
-  const { name, api } = head.served;
+  const { name, api } = head.servedApi;
   // The request is copied, since its buffer is reused after the response.
   const requestData = Buffer.from(head.body.buffer);
   if (name === 'incrementalAlterConfigs' || name === 'alterConfigs') {
     const { forwardConfigs } = await import('./forwarded-configs.ts');
     const answer = await forwardConfigs(
-      readHead(requestData),
+      parseRequestHeader(requestData),
       services,
       { settings, stores, requester: connection.requester },
       forward,
@@ -145,7 +153,7 @@ async function forwarded(
   }
   if (FOR_TOKENS.has(name)) {
     const { refuseToken } = await import('../security/forwarded-tokens.ts');
-    const answer = refuseToken(readHead(requestData), services, connection.requester);
+    const answer = refuseToken(parseRequestHeader(requestData), services, connection.requester);
     if (answer !== undefined) return answer;
   }
   const answer = await forward(requestData);
@@ -155,16 +163,21 @@ async function forwarded(
   if (!FOR_TOPICS.has(name)) return [size, answer];
   // The connection remembers the errors of topics for `explain`.
   const { responseOf } = await import('../../lab/decoding.ts');
-  return withErrors([size, answer], await responseOf(head, [size, answer]));
+  return attachFailedResponse([size, answer], await responseOf(head, [size, answer]));
 }
 
 /** Returns the response for the case that no controller has answered. */
-function refused(head: RequestHead, error: ErrorCode, errorMessage: string | null): ResponseChunks {
-  const { served, apiVersion, correlationId, body } = head;
-  const request = served.api.readRequest(body, apiVersion);
-  const refusal = buildErrorResponse(served.name, request, error, apiVersion, errorMessage);
+function refused(head: ParsedRequestHeader, error: ErrorCode, errorMessage: string | null): ResponseChunks {
+  const { servedApi, apiVersion, correlationId, body } = head;
+  const request = servedApi.api.readRequest(body, apiVersion);
+  const refusal = buildErrorResponse(servedApi.name, request, error, apiVersion, errorMessage);
   // The refusal of DescribeQuorum otherwise has the default text of its error.
-  return responseFrame(served.api, apiVersion, correlationId, errorMessage === null ? refusal : { ...refusal, errorMessage });
+  return encodeResponseFrame(
+    servedApi.api,
+    apiVersion,
+    correlationId,
+    errorMessage === null ? refusal : { ...refusal, errorMessage },
+  );
 }
 
 /** Returns the response, or the error of the Envelope. */
@@ -176,8 +189,8 @@ export async function answerForwarded(
   connection: MutableConnection,
 ): Promise<Buffer | ErrorCode> {
   try {
-    const head = readHead(requestData, apis);
-    if (!FORWARDABLE.has(head.served.api.key)) return ErrorCode.INVALID_REQUEST;
+    const head = parseRequestHeader(requestData, apis);
+    if (!FORWARDABLE.has(head.servedApi.api.key)) return ErrorCode.INVALID_REQUEST;
     const host = addressText(address);
     const requester: Requester = { ...connection.requester, principal: principalOf(principal), host, isForwarded: true };
     const chunks = await dispatch(head, onBehalf(connection, requester));

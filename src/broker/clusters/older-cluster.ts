@@ -3,13 +3,13 @@ import type { Handler, HandlerTable } from '../../api/context.ts';
 import { listAdvertisedApis } from '../../api/table.ts';
 import { PEER_APIS } from '../../client/connections/peer-apis.ts';
 import { ErrorCode } from '../../wire/generated/errors.ts';
-import { servedApi, type ServedApis } from '../../wire/header.ts';
+import { getServedApi, type ServedApis } from '../../wire/header.ts';
 
 /** Adds the newest versions of the requests that brokers send to each other, often to the same listener as clients. */
 export function withVersionsOfPeers(older: ServedApis): ServedApis {
   const served = new Map(older);
   for (const { key } of Object.values(PEER_APIS)) {
-    const newest = servedApi(key);
+    const newest = getServedApi(key);
     if (newest !== undefined) served.set(key, { ...newest, ...older.get(key), maxVersion: newest.maxVersion });
   }
   return served;

@@ -9,7 +9,7 @@ import { hostAndPort } from '../../basics/host-and-port.ts';
 import type { MetadataLog } from '../../host/metadata/metadata-log.ts';
 import type { ListedVoter } from '../../host/quorum/quorum-service.ts';
 import { isVoter } from '../../machine/quorum/quorum.ts';
-import { NO_ACTIVE_CONTROLLER } from '../../wire/controller-outage.ts';
+import { NO_ACTIVE_CONTROLLER_MESSAGE } from '../../wire/controller-outage.ts';
 import { isMember, listedVoters } from '../roles.ts';
 import type { StorageOptions } from './cluster-node.ts';
 import {
@@ -58,7 +58,7 @@ export function watchQuorum(options: StorageOptions, metadata: MetadataLog): () 
       do {
         const why = await Promise.race([over, describeOutage(voters, others, sinceMs)]);
         if (why === true) return;
-        outage = why ? `${NO_ACTIVE_CONTROLLER}: ${why}` : undefined;
+        outage = why ? `${NO_ACTIVE_CONTROLLER_MESSAGE}: ${why}` : undefined;
         options.onWaiting?.(outage);
         if (outage !== undefined && outage !== said) log.warn((said = outage));
       } while (!(await Promise.race([over, conditions.until(isFine, CHECK_MS)])));

@@ -8,7 +8,7 @@ import type { Metadata } from '../../host/metadata/controller.ts';
 import { logConfigOf } from '../../host/metadata/topic-log-config.ts';
 import { isActive } from '../../machine/metadata/broker-image.ts';
 import type { PartitionImage, TopicImage } from '../../machine/metadata/topic-image.ts';
-import { INTERNAL_TOPICS, partitionName } from '../../wire/topic-name.ts';
+import { INTERNAL_TOPICS, formatPartitionName } from '../../wire/topic-name.ts';
 import type { BrokerConfigs } from '../../config/reader.ts';
 import type { Clock, Timer } from '../../world/clock.ts';
 import type { Logger } from '../../server/logger.ts';
@@ -55,7 +55,7 @@ export function watchReplicas({ clock, metadata, configs, log }: ReplicaWatchOpt
   const look = ({ name }: TopicImage, partition: PartitionImage, isDeleted: boolean): void => {
     const found = isDeleted ? {} : troubleOf(name, partition);
     for (const [kind, partitions] of now) {
-      const key = partitionName(name, partition.index);
+      const key = formatPartitionName(name, partition.index);
       const missing = found[kind];
       if (missing === undefined) partitions.delete(key);
       else partitions.set(key, missing);

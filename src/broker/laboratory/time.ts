@@ -32,7 +32,7 @@ function movable(clock: Clock, brokers: () => readonly Timed[], passing: Readonl
   return new MachineTime(clock, {
     isBusy: () => brokers().some(({ services }) => isDiskBusy(services.partitions)),
     hold: () => {
-      const { layer, open } = gate(({ served }) => passing.has(served.name));
+      const { layer, open } = gate(({ servedApi }) => passing.has(servedApi.name));
       const removals = brokers().map((broker) => broker.intercept(layer));
       return () => {
         for (const remove of removals) remove();

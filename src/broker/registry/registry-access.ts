@@ -7,8 +7,8 @@ import { getOrAdd } from '../../basics/map-entries.ts';
 import { isSameSecret } from '../../basics/same-secret.ts';
 import { clientRefused, type Permission } from '../../registry/permissions.ts';
 import type { Access } from '../../registry/registry-http.ts';
-import { AclOperation, CLUSTER_NAME, ResourceType } from '../../wire/acl.ts';
-import { ANONYMOUS } from '../../wire/principal.ts';
+import { AclOperation, CLUSTER_RESOURCE_NAME, ResourceType } from '../../wire/acl.ts';
+import { ANONYMOUS_PRINCIPAL } from '../../wire/principal.ts';
 import type { Principal, Requester } from '../../wire/requester.ts';
 import { usesSasl } from '../../wire/security-protocol.ts';
 import type { HttpRequest } from '../../world/http.ts';
@@ -38,7 +38,7 @@ export function registryAccess(
   const principalOf = async (request: HttpRequest): Promise<Principal> => {
     const broker = host();
     const { tls, sasl } = broker.securities.get(listenerName) ?? {};
-    if (sasl === undefined) return tls?.principalOf(request.tlsPeer?.()) ?? ANONYMOUS;
+    if (sasl === undefined) return tls?.principalOf(request.tlsPeer?.()) ?? ANONYMOUS_PRINCIPAL;
     const login = getOrAdd(logins, broker, () => new PasswordLogin(sasl, broker.services));
     const principal = await login.principalOf(request.headers['authorization'] ?? '');
     if (principal === undefined) throw clientRefused();
@@ -61,6 +61,6 @@ export function registryAccess(
 /** Without a topic, the permission concerns the whole registry. */
 function isAllowed(authorizer: Authorizer, requester: Requester, topic: string | undefined, permission: Permission): boolean {
   if (authorizer.allowsAll) return true;
-  const [type, name] = topic === undefined ? [ResourceType.CLUSTER, CLUSTER_NAME] : [ResourceType.TOPIC, topic];
-  return authorizer.filterAllowed(requester, OPERATIONS[permission], type, [name], { request: 'SchemaRegistry' }).has(name);
+  const [type, name] = topic === undefined ? [ResourceType.CLUSTER, CLUSTER_RESOURCE_NAME] : [ResourceType.TOPIC, topic];
+  return authorizer.filterAllowed(requester, OPERATIONS[permission], type, [name], { apiName: 'SchemaRegistry' }).has(name);
 }

@@ -2,11 +2,11 @@
 import type { BrokerServices } from '../../api/context.ts';
 import { keptText } from '../../lab/client-errors.ts';
 import { denialInWords } from '../../lab/explain/denials.ts';
-import type { Denial } from '../../wire/acl.ts';
+import type { AuthorizationDenial } from '../../wire/acl.ts';
 
 const MOST_WARNINGS = 20;
 
-export function denialLog(services: BrokerServices): (denial: Denial) => void {
+export function denialLog(services: BrokerServices): (denial: AuthorizationDenial) => void {
   const log = services.loggers.getLogger('kafka.authorizer.logger');
   const logged = new Set<string>();
   return (denial) => {

@@ -4,21 +4,21 @@ import { canRequestTokens } from '../../api/shared/token-access.ts';
 import { parseTokenCreation } from '../../api/shared/token-creation.ts';
 import { readCreateDelegationTokenRequest } from '../../wire/generated/create-delegation-token.ts';
 import { ErrorCode } from '../../wire/generated/errors.ts';
-import { type RequestHead, responseFrame } from '../../wire/header.ts';
+import { type ParsedRequestHeader, encodeResponseFrame } from '../../wire/header.ts';
 import type { Requester } from '../../wire/requester.ts';
 import type { Chunk } from '../../world/files.ts';
 
 export function refuseToken(
-  { served, apiVersion, correlationId, body }: RequestHead,
+  { servedApi: served, apiVersion, correlationId, body }: ParsedRequestHeader,
   { authorizer }: BrokerServices,
   requester: Requester,
 ): readonly Chunk[] | undefined {
   if (served.name === 'createDelegationToken') {
     const request = readCreateDelegationTokenRequest(body, apiVersion);
     const { refusal } = parseTokenCreation(request, { apiVersion, requester, authorizer });
-    return refusal && responseFrame(served.api, apiVersion, correlationId, refusal);
+    return refusal && encodeResponseFrame(served.api, apiVersion, correlationId, refusal);
   }
   if (canRequestTokens(requester)) return undefined;
   const errorCode = ErrorCode.DELEGATION_TOKEN_REQUEST_NOT_ALLOWED;
-  return responseFrame(served.api, apiVersion, correlationId, { errorCode, expiryTimestampMs: -1, throttleTimeMs: 0 });
+  return encodeResponseFrame(served.api, apiVersion, correlationId, { errorCode, expiryTimestampMs: -1, throttleTimeMs: 0 });
 }

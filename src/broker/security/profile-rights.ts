@@ -10,7 +10,7 @@ import { jaasModuleOf } from '../../security/jaas.ts';
 import { usersIn } from '../../security/login-modules.ts';
 import { parseListenerConfigs } from '../../server/listener-config.ts';
 import { WILDCARD } from '../../wire/acl.ts';
-import { ANONYMOUS } from '../../wire/principal.ts';
+import { ANONYMOUS_PRINCIPAL } from '../../wire/principal.ts';
 import { usesSasl, usesTls } from '../../wire/security-protocol.ts';
 
 const MOST_NAMES = 5;
@@ -27,7 +27,7 @@ export function* rightsWarnings(profile: Profile, settings: BrokerConfigs): Iter
   for (const user of users) {
     if (superUsers.has(user)) yield `${user} is in super.users, so no ACL limits it`;
     else if (named.includes(user)) continue;
-    else if (user !== `User:${ANONYMOUS.name}`) yield `no ACL names ${user}; ${known}`;
+    else if (user !== `User:${ANONYMOUS_PRINCIPAL.name}`) yield `no ACL names ${user}; ${known}`;
     else
       yield `clients do not log in, and no ACL names ${user}; ${known}; add --user NAME:PASSWORD, or --override super.users=${user} to allow everything`;
   }
@@ -50,7 +50,7 @@ function usersOfClients(settings: BrokerConfigs): readonly string[] {
   const own = (name: string) => settings.explicit().get(`listener.name.${listener.name.toLowerCase()}.${name}`);
   if (!usesSasl(listener.securityProtocol)) {
     const clientAuth = own('ssl.client.auth') ?? settings.string('ssl.client.auth');
-    return usesTls(listener.securityProtocol) && clientAuth !== 'none' ? [] : [ANONYMOUS.name];
+    return usesTls(listener.securityProtocol) && clientAuth !== 'none' ? [] : [ANONYMOUS_PRINCIPAL.name];
   }
   const text = own('plain.sasl.jaas.config');
   return text === undefined ? [] : [...usersIn(jaasModuleOf(text, 'sasl.jaas.config'), 'PLAIN').keys()];

@@ -5,7 +5,7 @@ import type { LogDirectory } from '../../log/log-directory.ts';
 import type { World } from '../../world/world.ts';
 import type { Logger } from '../../server/logger.ts';
 import { SettingsError } from '../../config/settings-error.ts';
-import { partitionName } from '../../wire/topic-name.ts';
+import { formatPartitionName } from '../../wire/topic-name.ts';
 
 const MEBIBYTE = 1024 * 1024;
 
@@ -28,9 +28,11 @@ export function startCompaction({ world, settings, directories, log, configs }: 
     threads,
     directories,
     settings: current,
-    onCompacted: ({ topic, partition, ...facts }) => log.info(`compacted ${partitionName(topic, partition)}`, facts),
+    onCompacted: ({ topic, partition, ...facts }) => log.info(`compacted ${formatPartitionName(topic, partition)}`, facts),
     onUncleanable: ({ topic, partition }, error) =>
-      log.warn(`${partitionName(topic, partition)} cannot be compacted and stays uncompacted until the next start`, { error }),
+      log.warn(`${formatPartitionName(topic, partition)} cannot be compacted and stays uncompacted until the next start`, {
+        error,
+      }),
   });
   cleaner.start();
   const reconfigure = (): void => {

@@ -10,8 +10,8 @@ import { META_PROPERTIES_FILE } from '../../log/meta-properties.ts';
 import { listPartitionFolders } from '../../log/partition-directory-name.ts';
 import type { MetadataImage } from '../../machine/metadata/image.ts';
 import type { ReplicaAssignment } from '../../partition/replica-moves.ts';
-import { DIRECTORY_LOST, directoryOf, isAssigned } from '../../wire/directory-id.ts';
-import { CLUSTER_METADATA_TOPIC, partitionName } from '../../wire/topic-name.ts';
+import { DIRECTORY_LOST, directoryOf, isAssignedDirectory } from '../../wire/directory-id.ts';
+import { CLUSTER_METADATA_TOPIC, formatPartitionName } from '../../wire/topic-name.ts';
 import type { Files } from '../../world/files.ts';
 
 const SHOWN_PARTITIONS = 3;
@@ -24,8 +24,8 @@ export function knownDirectories(image: MetadataImage, nodeId: number): KnownDir
   for (const { name, partitions } of image.topicsByName.values()) {
     for (const partition of partitions.values()) {
       const id = directoryOf(partition, nodeId);
-      if (!partition.replicas.includes(nodeId) || !isAssigned(id)) continue;
-      appendTo(known, id, partitionName(name, partition.index));
+      if (!partition.replicas.includes(nodeId) || !isAssignedDirectory(id)) continue;
+      appendTo(known, id, formatPartitionName(name, partition.index));
     }
   }
   return known;

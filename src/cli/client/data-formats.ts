@@ -12,7 +12,7 @@ import { warn } from './output.ts';
 import type { TopicRecord } from './record-format.ts';
 import { adviceOnJson, type Encoder } from './record-json.ts';
 import { textIn } from './schema-file.ts';
-import { partitionName } from '../../wire/topic-name.ts';
+import { formatPartitionName } from '../../wire/topic-name.ts';
 
 function parse(text: string, flag: string): DataFormat {
   try {
@@ -153,7 +153,7 @@ export class FormatDecoder {
       const why = messageOf(error);
       if (this.#misfits < MOST_WARNINGS)
         warn(
-          `The record at offset ${one.record.offset} of ${partitionName(one.topic, one.partition)} does not fit ${flag}: ${why}`,
+          `The record at offset ${one.record.offset} of ${formatPartitionName(one.topic, one.partition)} does not fit ${flag}: ${why}`,
         );
       const mark = `<not ${formatText(format)}: ${bytes.toString('hex')}>`;
       return { ...one, errors: { ...one.errors, [part]: why }, shown: { ...one.shown, [part]: mark } };

@@ -1,7 +1,7 @@
 /** Errors of the client commands, with exit codes for scripts. */
 import { ERROR_NAMES, ErrorCode } from '../../wire/generated/errors.ts';
 import { RegistryRefusal } from '../../registry/client/registry-requests.ts';
-import { answeredErrorOf, reasonIn, Refusal, type RefusalKind } from '../../wire/refusal.ts';
+import { getBrokerResponseError, extractErrorReason, Refusal, type RefusalKind } from '../../wire/refusal.ts';
 
 export const EXIT = {
   done: 0,
@@ -41,7 +41,7 @@ const errorName = (code: number): string => ERROR_NAMES.get(code) ?? `error ${co
 /** Converts an error code of a response, with the broker's error message if there is one. */
 export function failureFor(what: string, code: number, message?: string | null): Failure {
   if (MISSING.includes(code)) return new Failure(`${what} does not exist`, EXIT.missing);
-  return new Failure(`${what}: ${reasonIn(message) || errorName(code)}`);
+  return new Failure(`${what}: ${extractErrorReason(message) || errorName(code)}`);
 }
 
 const sentence = (text: string): string => `${text.slice(0, 1).toUpperCase()}${text.slice(1)}`;
@@ -50,7 +50,7 @@ const sentence = (text: string): string => `${text.slice(0, 1).toUpperCase()}${t
 export function failureOf(thrown: unknown): unknown {
   if (thrown instanceof RegistryRefusal) return new Failure(sentence(thrown.message), exitCodeOf(thrown.kind));
   if (!(thrown instanceof Refusal)) return thrown;
-  const error = answeredErrorOf(thrown);
+  const error = getBrokerResponseError(thrown);
   if (error === undefined) return new Failure(thrown.message, exitCodeOf(thrown.kind));
   return failureFor(sentence(error.what), error.errorCode, error.errorMessage);
 }

@@ -9,7 +9,7 @@ import type { RecordCodec, WholeSchema } from '../../registry/records/codec.ts';
 import { type RecordPart, schemaIn, type SchemaOfBytes } from '../../registry/records/schema-id.ts';
 import { ErrorCode } from '../../wire/generated/errors.ts';
 import { messageOf } from '../../basics/thrown.ts';
-import { partitionName, SCHEMAS_TOPIC } from '../../wire/topic-name.ts';
+import { formatPartitionName, SCHEMAS_TOPIC } from '../../wire/topic-name.ts';
 import { toggle, type Values } from '../flags.ts';
 import type { TopicRecord } from './record-format.ts';
 import { adviceOnJson, type Encoder } from './record-json.ts';
@@ -127,7 +127,7 @@ export class RecordSchemas {
     const note = (about: number | string, why: string): undefined => {
       if (this.#failed.has(about)) return undefined;
       this.#failed.add(about);
-      const where = `offset ${one.record.offset} of ${partitionName(one.topic, one.partition)}`;
+      const where = `offset ${one.record.offset} of ${formatPartitionName(one.topic, one.partition)}`;
       return void process.stderr.write(shownLines(`blumfeld: The record at ${where} ${why}\n`));
     };
     let known: KnownSchema | undefined;

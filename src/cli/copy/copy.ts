@@ -27,7 +27,7 @@ import { shapeOfFormat } from './shapes.ts';
 import { openTopic, planFor, requireTwo, type TopicPlan } from './topic.ts';
 import { repeated, single, toggle, type Values, wholeNumber } from '../flags.ts';
 import { READ_COMMITTED } from '../../wire/special-values.ts';
-import { partitionName } from '../../wire/topic-name.ts';
+import { formatPartitionName } from '../../wire/topic-name.ts';
 
 /** With this variable, several runs create the same masks. */
 const MASK_KEY = 'BLUMFELD_MASK_KEY';
@@ -183,7 +183,7 @@ async function requireFields(topics: readonly ReturnType<Read>[], options: Omit<
           for (const field of (await copier.copied(one)).traces.found) unused.delete(field);
         } catch (error) {
           requireUnmaskable(error);
-          why ||= `at offset ${one.record.offset} of ${partitionName(one.topic, one.partition)}, ${error.message}`;
+          why ||= `at offset ${one.record.offset} of ${formatPartitionName(one.topic, one.partition)}, ${error.message}`;
         }
       }
     }

@@ -1,7 +1,7 @@
 /** Dumps the batches and records of a `.log` or `.checkpoint` file, in chunks. */
 import { DecodeError } from '../../wire/decode-error.ts';
 import type { RecordBatch } from '../../wire/record-batch.ts';
-import { type KafkaRecord, recordsOf } from '../../wire/record.ts';
+import { type KafkaRecord, decodeBatchRecords } from '../../wire/record.ts';
 import type { Files, OpenFile } from '../../world/files.ts';
 import { type DumpItem, line } from './item.ts';
 import { batchesOfFile } from '../file-batches.ts';
@@ -66,7 +66,7 @@ function batchItem(batch: RecordBatch, position: number, topic: string | undefin
 /** Returns the records, or the reason why they cannot be decoded. */
 function readRecords(batch: RecordBatch): KafkaRecord[] | string {
   try {
-    return recordsOf(batch);
+    return decodeBatchRecords(batch);
   } catch (error) {
     if (error instanceof DecodeError) return `records cannot be read: ${error.message}`;
     throw error;

@@ -7,7 +7,7 @@
 import { pbkdf2Sync } from 'node:crypto';
 import { SALT_BYTES, SCRAM } from '../../admin/users.ts';
 import type { MetadataRecordDraft } from '../../wire/metadata-record.ts';
-import { scramKeys } from '../../wire/scram-keys.ts';
+import { deriveScramKeys } from '../../wire/scram-keys.ts';
 import type { Random } from '../../world/random.ts';
 
 type Mechanism = (typeof SCRAM)[keyof typeof SCRAM];
@@ -27,7 +27,7 @@ export function scramUser(argument: string, random: Random): MetadataRecordDraft
   if (user === undefined) throw new Error("You must supply 'name' to add-scram");
   const iterations = iterationsOf(parts.get('iterations'), name);
   const salt = bytesOf('salt', parts.get('salt')) ?? random.bytes(SALT_BYTES);
-  const keys = scramKeys(mechanism.hash, saltedPassword(parts, salt, iterations, mechanism));
+  const keys = deriveScramKeys(mechanism.hash, saltedPassword(parts, salt, iterations, mechanism));
   const value = { name: user, mechanism: mechanism.id, salt, ...keys, iterations };
   return { kind: 'UserScramCredentialRecord', value, version: 0 };
 }

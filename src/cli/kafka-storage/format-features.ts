@@ -5,7 +5,7 @@
  * Source: Apache Kafka's Formatter.calculateEffectiveFeatureLevels.
  */
 import { KRAFT_VERSION } from '../../machine/metadata/features.ts';
-import { defaultLevels, neededMetadataLevel } from '../../wire/default-levels.ts';
+import { getDefaultFeatureLevels, getRequiredMetadataLevel } from '../../wire/default-levels.ts';
 import { FEATURES } from '../../wire/generated/features.ts';
 import { METADATA_VERSION } from '../../wire/special-values.ts';
 
@@ -40,14 +40,14 @@ export function formatFeatures({ release, features, hasListedVoters, imitated }:
     throw new Error(`Unsupported feature: ${name}. Supported features are: ${OTHERS.map((one) => one.name).join(', ')}`);
   }
   for (const { name, levels: known } of OTHERS) {
-    const level = given.get(name) ?? (usual ?? defaultLevels(metadata.level)).get(name) ?? 0;
+    const level = given.get(name) ?? (usual ?? getDefaultFeatureLevels(metadata.level)).get(name) ?? 0;
     const found = known.find((one) => one.level === level);
     if (found === undefined) throw new Error(`No feature:${name} with feature level ${level}`);
     if (name === KRAFT_VERSION) {
       if (given.has(name)) checkKraftVersion(level, hasListedVoters);
       continue;
     }
-    const needed = neededMetadataLevel(name, level);
+    const needed = getRequiredMetadataLevel(name, level);
     if (needed > metadata.level)
       throw new Error(`${name} could not be set to ${level} because it depends on ${METADATA_VERSION} level ${needed}`);
     if (level > 0) levels.set(name, level);
@@ -60,7 +60,7 @@ const dependenciesOf = (level: Levels[number]): Readonly<Record<string, number>>
 /** The default level of each feature in a release. Throws an Error for an unknown release. */
 export function levelsOf(release: string | undefined): ReadonlyMap<string, number> {
   const { level } = release === undefined ? metadataVersion(release) : metadataVersion(release, undefined, ALL_VERSIONS);
-  return defaultLevels(level);
+  return getDefaultFeatureLevels(level);
 }
 
 /** The name of a metadata.version, such as 4.4-IV2. */

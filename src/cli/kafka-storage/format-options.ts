@@ -6,7 +6,7 @@ import { listOfText } from '../../config/list.ts';
 import type { BrokerConfigs } from '../../config/reader.ts';
 import { featureRecords } from '../../host/metadata/metadata-bootstrap.ts';
 import { FIRST_WITH_SCRAM } from '../../machine/metadata/record-versions.ts';
-import { randomUuid, stringOfUuid, ZERO_UUID } from '../../wire/uuid.ts';
+import { randomUuid, decodeUuid, ZERO_UUID } from '../../wire/uuid.ts';
 import { NodeRandom } from '../../world/node-random.ts';
 import { STORAGE_FLAGS } from '../kafka-tools/tool-flags.ts';
 import { ToolOptions } from '../kafka-tools/tool-options.ts';
@@ -98,7 +98,7 @@ function initialVoter(entry: string): InitialVoter {
   const [, id, server = '', directory = ''] = /^(\d+)@(.+):([\w-]{22})(?:==)?$/.exec(entry) ?? [];
   const address = addressOf(server);
   // The last character has four unused bits, which Apache Kafka ignores as well.
-  const directoryId = id === undefined ? ZERO_UUID : stringOfUuid(Buffer.from(directory, 'base64url'));
+  const directoryId = id === undefined ? ZERO_UUID : decodeUuid(Buffer.from(directory, 'base64url'));
   if (address !== undefined && directoryId !== ZERO_UUID) return { id: Number(id), ...address, directoryId };
   throw new Error(
     `'${entry}' is not an initial controller; write ID@HOST:PORT:DIRECTORY_ID, with an id from kafka-storage random-uuid`,

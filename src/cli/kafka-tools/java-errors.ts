@@ -2,7 +2,7 @@
 import { ERROR_TEXTS } from '../../wire/generated/error-texts.ts';
 import { ErrorCode } from '../../wire/generated/errors.ts';
 import { JAVA_EXCEPTIONS } from '../../wire/generated/java-exceptions.ts';
-import { answeredErrorOf } from '../../wire/refusal.ts';
+import { getBrokerResponseError } from '../../wire/refusal.ts';
 import { messageOf } from '../../basics/thrown.ts';
 
 /** Java treats a code that it does not know as UNKNOWN_SERVER_ERROR. */
@@ -17,6 +17,6 @@ export const javaError = (errorCode: number, errorMessage?: string | null): stri
 
 /** Formats an error of one item in a list of changes. */
 export function javaReason(error: unknown): string {
-  const answered = answeredErrorOf(error);
+  const answered = getBrokerResponseError(error);
   return answered === undefined ? messageOf(error) : javaError(answered.errorCode, answered.errorMessage);
 }

@@ -5,9 +5,9 @@ import {
   type Acl,
   AclOperation,
   ALL_OPERATIONS,
-  ANY,
-  CLUSTER_NAME,
-  nameOfId,
+  ACL_FILTER_ANY,
+  CLUSTER_RESOURCE_NAME,
+  findEnumName,
   PatternType,
   PermissionType,
   ResourceType,
@@ -18,7 +18,7 @@ import { type ToolOptions, UsageError } from './tool-options.ts';
 
 const ACTIONS = ['list', 'add', 'remove'];
 const OPERATIONS = { ALL: ALL_OPERATIONS, ...AclOperation };
-const PATTERNS = { ANY, ...PatternType };
+const PATTERNS = { ANY: ACL_FILTER_ANY, ...PatternType };
 
 /** The operations that `--producer` and `--consumer` allow, by resource type. */
 const ROLES: Readonly<Record<string, Readonly<Record<number, readonly number[]>>>> = {
@@ -93,7 +93,9 @@ function resourcesOf(options: ToolOptions): readonly Resource[] {
     options.values(flag).map((name) => ({ resourceType, resourceName: name.trim(), patternType })),
   );
   const hasCluster = patternType === PatternType.LITERAL && (options.has('cluster') || options.has('idempotent'));
-  return hasCluster ? [...named, { resourceType: ResourceType.CLUSTER, resourceName: CLUSTER_NAME, patternType }] : named;
+  return hasCluster
+    ? [...named, { resourceType: ResourceType.CLUSTER, resourceName: CLUSTER_RESOURCE_NAME, patternType }]
+    : named;
 }
 
 function operationOf(text: string): number {
@@ -139,17 +141,17 @@ function wantedAcls(options: ToolOptions): readonly (readonly [Resource, readonl
     const known = [...operationsOn(resource.resourceType), ALL_OPERATIONS];
     if (operations.some((operation) => !known.includes(operation)))
       throw new UsageError(
-        `ResourceType ${nameOfId(ResourceType, resource.resourceType)} only supports operations [${known.map((one) => nameOfId(OPERATIONS, one)).join(', ')}]`,
+        `ResourceType ${findEnumName(ResourceType, resource.resourceType)} only supports operations [${known.map((one) => findEnumName(OPERATIONS, one)).join(', ')}]`,
       );
     return [[resource, entriesOf(options, operations)] as const];
   });
 }
 
 const shownResource = ({ resourceType, resourceName, patternType }: Resource): string =>
-  `ResourcePattern(resourceType=${nameOfId(ResourceType, resourceType)}, name=${resourceName}, patternType=${nameOfId(PATTERNS, patternType)})`;
+  `ResourcePattern(resourceType=${findEnumName(ResourceType, resourceType)}, name=${resourceName}, patternType=${findEnumName(PATTERNS, patternType)})`;
 
 const shownEntry = ({ principal, host, operation, permissionType }: Entry): string =>
-  `(principal=${principal}, host=${host}, operation=${nameOfId(OPERATIONS, operation)}, permissionType=${nameOfId(PermissionType, permissionType)})`;
+  `(principal=${principal}, host=${host}, operation=${findEnumName(OPERATIONS, operation)}, permissionType=${findEnumName(PermissionType, permissionType)})`;
 
 const lines = (entries: readonly Entry[]): string => entries.map((entry) => `\t${shownEntry(entry)}`).join('\n');
 
@@ -177,7 +179,7 @@ async function add({ client, options, out }: ToolCall): Promise<void> {
   const patternType = patternOf(options);
   if (patternType !== PatternType.LITERAL && patternType !== PatternType.PREFIXED)
     throw new UsageError(
-      `A '--resource-pattern-type' value of '${nameOfId(PATTERNS, patternType)}' is not valid when adding acls.`,
+      `A '--resource-pattern-type' value of '${findEnumName(PATTERNS, patternType)}' is not valid when adding acls.`,
     );
   const wanted = wantedAcls(options);
   if (wanted.some(([, entries]) => entries.length === 0))

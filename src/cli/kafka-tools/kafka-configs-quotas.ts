@@ -3,7 +3,7 @@ import { changeQuota, type QuotaEntity, quotasLike } from '../../admin/quotas.ts
 import { alterPasswords, MECHANISMS, usersOf } from '../../admin/users.ts';
 import { javaDouble } from '../../basics/java-double.ts';
 import type { ToolCall } from './tool.ts';
-import { MIN_ITERATIONS } from '../../wire/special-values.ts';
+import { MIN_SCRAM_ITERATIONS } from '../../wire/special-values.ts';
 
 type Mechanism = (typeof MECHANISMS)[number];
 
@@ -81,9 +81,9 @@ function passwordIn(mechanism: string, text: string) {
   const [, iterations = '-1', password] = /^(?:iterations=(-?\d*),)?password=(.*)$/.exec(text) ?? [];
   if (password === undefined)
     throw new Error(`Invalid credential property ${mechanism}; write ${mechanism}=[iterations=8192,password=...]`);
-  const count = iterations === '-1' ? MIN_ITERATIONS : Number(iterations);
-  if (count < MIN_ITERATIONS)
-    throw new Error(`Iterations ${count} is less than the minimum ${MIN_ITERATIONS} required for ${mechanism}`);
+  const count = iterations === '-1' ? MIN_SCRAM_ITERATIONS : Number(iterations);
+  if (count < MIN_SCRAM_ITERATIONS)
+    throw new Error(`Iterations ${count} is less than the minimum ${MIN_SCRAM_ITERATIONS} required for ${mechanism}`);
   return { password, iterations: count };
 }
 

@@ -14,7 +14,7 @@ import type { Kafka } from '../../client/kafka.ts';
 import { topicOf } from '../../client/metadata.ts';
 import { byPlace, placeOf, type TopicPartition } from '../../client/partition-offsets.ts';
 import { ErrorCode } from '../../wire/generated/errors.ts';
-import { patternError } from '../../wire/re2-pattern.ts';
+import { findPatternError } from '../../wire/re2-pattern.ts';
 import { Refusal } from '../../wire/refusal.ts';
 import { NodeClock } from '../../world/node-clock.ts';
 import {
@@ -58,7 +58,7 @@ export const KAFKA_CONSUMER_GROUPS: Tool = {
     if (options.has('reset-offsets')) checkReset(options);
     const action = onlyAction(options, ACTIONS);
     if (pattern !== undefined) {
-      const problem = patternError(pattern);
+      const problem = findPatternError(pattern);
       const verdict = problem === undefined ? 'valid' : `invalid: ${problem}`;
       await out.write(`The regular expression \`${pattern}\` is ${verdict}.\n`);
     } else if (action === 'list') await list(call);

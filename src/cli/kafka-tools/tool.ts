@@ -4,7 +4,7 @@
  */
 import { shownLines } from '../../basics/control-characters.ts';
 import type { KafkaClient } from '../../client/kafka-client.ts';
-import { answeredErrorOf } from '../../wire/refusal.ts';
+import { getBrokerResponseError } from '../../wire/refusal.ts';
 import { messageOf } from '../../basics/thrown.ts';
 import { RELEASE } from '../../wire/generated/release.ts';
 import { clientConfig, clientOf, msOf } from '../client/client-config.ts';
@@ -84,7 +84,7 @@ export async function runTool(name: string, tool: Tool, args: readonly string[])
     } catch (thrown) {
       const error = failureOf(thrown);
       if (error instanceof UsageError || error instanceof ReaderGone) throw error;
-      const cause = tool.namesExceptions === true ? answeredErrorOf(thrown) : undefined;
+      const cause = tool.namesExceptions === true ? getBrokerResponseError(thrown) : undefined;
       const message = cause === undefined ? messageOf(error) : javaError(cause.errorCode, cause.errorMessage);
       if (tool.complaint !== undefined) {
         await out.write(`${tool.complaint.prefix} ${message}\n`);

@@ -11,7 +11,7 @@ import { jsonSchemaText } from '../../profile/format.ts';
 import { gapLines, openGaps, type Profile } from '../../profile/profile.ts';
 import { MAX_PROFILE_BYTES, MAX_PROFILE_MIB, readProfile } from '../../profile/profile-file.ts';
 import { profileText } from '../../profile/profile-text.ts';
-import { patternError } from '../../wire/re2-pattern.ts';
+import { findPatternError } from '../../wire/re2-pattern.ts';
 import { NodeFiles } from '../../world/node-files.ts';
 import { clientOf } from '../client/client-config.ts';
 import type { Session } from '../client/command.ts';
@@ -72,7 +72,7 @@ const failingWith = <T>(exitCode: number, run: () => Promise<T>): Promise<T> =>
 
 function expectedIn(file: string): Profile {
   const { profile, errorAt } = readProfile(file, new NodeFiles());
-  const problem = patternError(profile.topicPattern ?? '');
+  const problem = findPatternError(profile.topicPattern ?? '');
   if (problem !== undefined) throw errorAt(['topicPattern'], `this is not a regular expression: ${problem}`);
   try {
     return { ...profile, release: profile.release && parseOlderRelease(profile.release).name };

@@ -1,11 +1,11 @@
 /** `blumfeld profile`: prints the profile of any Kafka cluster, or compares a cluster with its profile. */
-import { patternError } from '../../wire/re2-pattern.ts';
+import { findPatternError } from '../../wire/re2-pattern.ts';
 import { clientCommand } from '../client/command.ts';
 import { namedRegistry, REGISTRY_FLAGS } from '../client/registry.ts';
 import { single, toggle } from '../flags.ts';
 
 function patternOf(text: string, flag: string): string {
-  const problem = patternError(text);
+  const problem = findPatternError(text);
   if (problem === undefined) return text;
   throw new Error(`${flag} ${text} is not a regular expression (${problem}); write, for example, 'orders|billing.*'`);
 }

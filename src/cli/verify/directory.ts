@@ -16,7 +16,7 @@ import { OLDER_BOOTSTRAP_FILE } from '../../host/metadata/metadata-bootstrap.ts'
 import { CLEAN_SHUTDOWN_FILE } from '../../log/clean-shutdown.ts';
 import { LOCK_FILE } from '../../log/log-directory.ts';
 import { messageOf } from '../../basics/thrown.ts';
-import { partitionName } from '../../wire/topic-name.ts';
+import { formatPartitionName } from '../../wire/topic-name.ts';
 
 /** The meaning of the offsets in each checkpoint file. Each offset must lie within its log. */
 const CHECKPOINTS: Readonly<Record<string, string>> = {
@@ -130,13 +130,13 @@ function verifyCheckpoint(
     if (text === undefined || !Number.isSafeInteger(offset) || offset < 0)
       findings.wrong(path, `${line} is not a topic, partition and offset`);
     else if (log === undefined) {
-      const text = `${line} is for ${partitionName(topic, number)}, which does not exist`;
+      const text = `${line} is for ${formatPartitionName(topic, number)}, which does not exist`;
       if (isClean) findings.wrong(path, text);
       else findings.note(path, text);
     } else if (offset > log.endOffset)
       findings.wrong(
         path,
-        `${line}: the ${what} of ${partitionName(topic, number)} is ${offset}, beyond the end of its log, ${log.endOffset}`,
+        `${line}: the ${what} of ${formatPartitionName(topic, number)} is ${offset}, beyond the end of its log, ${log.endOffset}`,
       );
   }
 }

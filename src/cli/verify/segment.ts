@@ -5,7 +5,7 @@ import { TIME_ENTRY_SIZE, TimeIndex } from '../../log/time-index.ts';
 import { type AbortedTransaction, parseTransactionIndex, TRANSACTION_ENTRY_SIZE } from '../../log/transaction-index.ts';
 import { DecodeError } from '../../wire/decode-error.ts';
 import type { RecordBatch } from '../../wire/record-batch.ts';
-import { recordsOf } from '../../wire/record.ts';
+import { decodeBatchRecords } from '../../wire/record.ts';
 import type { Files } from '../../world/files.ts';
 import { batchesOfFile } from '../file-batches.ts';
 import type { Findings } from './findings.ts';
@@ -70,7 +70,7 @@ function flawOf(batch: RecordBatch, { baseOffset, endOffset }: SegmentFile, next
   if (batch.lastOffset >= endOffset)
     return `offset ${batch.lastOffset} in a segment of offsets ${baseOffset} to ${endOffset - 1}`;
   try {
-    const records = recordsOf(batch);
+    const records = decodeBatchRecords(batch);
     const last = records[records.length - 1];
     if (last !== undefined && last.offset > batch.lastOffset)
       return `a record at offset ${last.offset} in a batch that ends at offset ${batch.lastOffset}`;

@@ -71,7 +71,7 @@ export class BrokerConnection {
     this.#o = o;
     connection.start({
       data: (chunk) => this.#data(chunk),
-      target: () => this.#reader.target(),
+      target: () => this.#reader.getReadBuffer(),
       drain: () => undefined,
       closed: () => {
         const reason = o.tlsFailure();
@@ -212,7 +212,7 @@ export class BrokerConnection {
       if (!(error instanceof ImpossibleSize)) throw error;
       this.#closeAsForeign();
     }
-    this.#reader.own();
+    this.#reader.copyBorrowedChunks();
   }
 
   /** Returns false if the frame is not the expected response. */

@@ -1,5 +1,5 @@
 /** Encodes and decodes what members of the classic protocol tell their leader, and what the leader tells them. */
-import { assignmentBytes, assignmentIn, subscriptionBytes, subscriptionOf } from '../../wire/consumer-protocol.ts';
+import { encodeAssignment, decodeAssignment, encodeSubscription, decodeSubscription } from '../../wire/consumer-protocol.ts';
 import { DecodeError } from '../../wire/decode-error.ts';
 import {
   readConsumerProtocolAssignmentTopicPartition,
@@ -27,7 +27,7 @@ const unlisted = (topics: Listed): TopicPartition[] =>
 
 /** Names no owned partitions, because the member gives up all of them before it joins. */
 export const metadataFor = (assignor: AssignorName, topics: readonly string[], previous: Previous): Buffer =>
-  subscriptionBytes({ topics, userData: assignor === 'sticky' ? stickyUserData(previous) : null });
+  encodeSubscription({ topics, userData: assignor === 'sticky' ? stickyUserData(previous) : null });
 
 function stickyUserData({ owned, generationId }: Previous): Buffer {
   const topics = listed(owned);
@@ -55,7 +55,7 @@ export function subscriberOf(
   assignor: AssignorName,
   { memberId, groupInstanceId, metadata }: Answer<'joinGroup'>['members'][number],
 ): Subscriber {
-  const subscription = subscriptionOf(metadata);
+  const subscription = decodeSubscription(metadata);
   if (subscription === null) throw new Refusal('invalid', `the subscription of member ${memberId} cannot be decoded`);
   const { topics, userData, ownedPartitions } = subscription;
   const { owned, generationId } =
@@ -64,12 +64,12 @@ export function subscriberOf(
 }
 
 /** All versions of an assignment have the same fields, and every client reads version 0. */
-export const assignmentOf = (partitions: readonly TopicPartition[]): Buffer => assignmentBytes(listed(partitions), 0);
+export const assignmentOf = (partitions: readonly TopicPartition[]): Buffer => encodeAssignment(listed(partitions), 0);
 
 /** The coordinator sends no bytes to a member that the leader has left out. */
 export function partitionsIn(assignment: Buffer): TopicPartition[] {
   if (assignment.length === 0) return [];
-  const decoded = assignmentIn(assignment);
+  const decoded = decodeAssignment(assignment);
   if (decoded === null) throw new Refusal('invalid', "the assignment from the group's leader cannot be decoded");
   return unlisted(decoded.assignedPartitions);
 }

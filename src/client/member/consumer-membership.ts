@@ -10,8 +10,8 @@ import { Alarm } from './alarm.ts';
 import { type Group, HEARTBEAT_LANE, type Membership } from './group.ts';
 import type { OwnedPartitions } from './owned-partitions.ts';
 import type { Subscription } from './subscription.ts';
-import { JOINING, LEAVING, LEAVING_FOR_NOW } from '../../wire/special-values.ts';
-import { partitionName } from '../../wire/topic-name.ts';
+import { JOIN_GROUP_MEMBER_EPOCH, LEAVE_GROUP_MEMBER_EPOCH, LEAVE_GROUP_STATIC_MEMBER_EPOCH } from '../../wire/special-values.ts';
+import { formatPartitionName } from '../../wire/topic-name.ts';
 
 export interface ConsumerProtocolOptions {
   /** `group.remote.assignor`. */
@@ -32,7 +32,7 @@ const FENCED: ReadonlySet<number> = new Set([
 
 export class ConsumerMembership implements Membership {
   memberId: string;
-  epoch = JOINING;
+  epoch = JOIN_GROUP_MEMBER_EPOCH;
   readonly #group: Group;
   readonly #o: ConsumerProtocolOptions;
   readonly #subscription: Subscription;
@@ -73,7 +73,7 @@ export class ConsumerMembership implements Membership {
   async leave(signal: AbortSignal): Promise<void> {
     if (!this.#hasAsked) return;
     const { kafka, groupId, instanceId } = this.#group;
-    const memberEpoch = instanceId === null ? LEAVING : LEAVING_FOR_NOW;
+    const memberEpoch = instanceId === null ? LEAVE_GROUP_MEMBER_EPOCH : LEAVE_GROUP_STATIC_MEMBER_EPOCH;
     const request = { groupId, memberId: this.memberId, memberEpoch, instanceId };
     await kafka.coordinator(groupId, 'consumerGroupHeartbeat', request, { lane: HEARTBEAT_LANE, signal });
   }
@@ -95,8 +95,8 @@ export class ConsumerMembership implements Membership {
     };
     this.#hasAsked = true;
     const answer = await kafka.coordinator(groupId, 'consumerGroupHeartbeat', request, { lane: HEARTBEAT_LANE, signal });
-    if (FENCED.has(answer.errorCode) && this.epoch !== JOINING) {
-      this.epoch = JOINING;
+    if (FENCED.has(answer.errorCode) && this.epoch !== JOIN_GROUP_MEMBER_EPOCH) {
+      this.epoch = JOIN_GROUP_MEMBER_EPOCH;
       this.#target = new Map();
       this.#current = new Map();
       this.#owned.lose();
@@ -107,7 +107,7 @@ export class ConsumerMembership implements Membership {
     this.epoch = answer.memberEpoch;
     if (answer.assignment !== null) {
       const target = answer.assignment.topicPartitions.flatMap(({ topicId, partitions }) =>
-        partitions.map((partition) => [partitionName(topicId, partition), { topicId, partition }] as const),
+        partitions.map((partition) => [formatPartitionName(topicId, partition), { topicId, partition }] as const),
       );
       this.#target = new Map(target);
       this.#reconciliation.ring();

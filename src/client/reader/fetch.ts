@@ -3,7 +3,7 @@ import { groupedBy } from '../../basics/grouped-by.ts';
 import { DecodeError } from '../../wire/decode-error.ts';
 import { ErrorCode } from '../../wire/generated/errors.ts';
 import type { FetchResponsePartitionData } from '../../wire/generated/fetch.ts';
-import { batchesOf, type RecordBatch, wholeBatches } from '../../wire/record-batch.ts';
+import { parseBatches, type RecordBatch, trimIncompleteBatch } from '../../wire/record-batch.ts';
 import { Refusal } from '../../wire/refusal.ts';
 import { ZERO_UUID } from '../../wire/uuid.ts';
 import type { Kafka, ReadRate } from '../kafka.ts';
@@ -128,7 +128,7 @@ function fetchedOf(topic: string, data: FetchResponsePartitionData): Fetched {
   const { partitionIndex: partition, errorCode, records } = data;
   let batches: readonly RecordBatch[] = [];
   try {
-    if (records !== null) batches = batchesOf(wholeBatches(records));
+    if (records !== null) batches = parseBatches(trimIncompleteBatch(records));
   } catch (thrown) {
     if (!(thrown instanceof DecodeError)) throw thrown;
     throw unreadable({ topic, partition }, ErrorCode.CORRUPT_MESSAGE, `a batch is corrupt: ${thrown.message}`);

@@ -1,6 +1,6 @@
 /** Turns fetched batches into the records that a consumer gets. */
 import { DecodeError } from '../../wire/decode-error.ts';
-import { eachRecordOf, type KafkaRecord } from '../../wire/record.ts';
+import { iterateBatchRecords, type KafkaRecord } from '../../wire/record.ts';
 import type { TopicPartition } from '../partition-offsets.ts';
 import { checkCrc, corrupt, type Fetched } from './fetch.ts';
 
@@ -47,7 +47,7 @@ export function* partsOf(fetched: Fetched, from: number, end: OffsetAndEpoch, ch
     try {
       if (checksCrcs) checkCrc(fetched, batch);
       if (batch.isControl || aborted.has(batch)) continue;
-      for (const record of eachRecordOf(batch)) {
+      for (const record of iterateBatchRecords(batch)) {
         if (record.offset < from || record.offset >= end.offset) continue;
         if (records.length >= PART_RECORDS || bytes >= PART_BYTES) {
           yield* ending(records);

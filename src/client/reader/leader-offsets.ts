@@ -7,7 +7,7 @@ import { contradicts, type Leader, leadersIn, seenLeaders } from '../leaders.ts'
 import { byTopic, placeOf, type TopicPartition } from '../partition-offsets.ts';
 import { Retries } from '../retries.ts';
 import { unreadable } from './fetch.ts';
-import { CONSUMER } from '../../wire/special-values.ts';
+import { CONSUMER_REPLICA_ID } from '../../wire/special-values.ts';
 
 /** Returns a function that gives the leader of each of these partitions, or the error code that explains why it has none. */
 export async function leadersOf(
@@ -57,7 +57,7 @@ export async function listOffsets(
   const list = async (partitions: typeof wanted): Promise<FoundOffsets> => {
     if (partitions.length === 0) return lookupIn([]);
     const { topics } = await kafka.broker(leader, 'listOffsets', {
-      replicaId: CONSUMER,
+      replicaId: CONSUMER_REPLICA_ID,
       isolationLevel,
       topics: byTopic(partitions).map(([name, ofTopic]) => ({
         name,
@@ -89,7 +89,7 @@ export async function epochEnds(
   wanted: readonly (OfLeader & { readonly leaderEpoch: number })[],
 ): Promise<FoundOffsets> {
   const { topics } = await kafka.broker(leader, 'offsetForLeaderEpoch', {
-    replicaId: CONSUMER,
+    replicaId: CONSUMER_REPLICA_ID,
     topics: byTopic(wanted).map(([topic, partitions]) => ({ topic, partitions })),
   });
   return lookupIn(

@@ -2,7 +2,7 @@
 import { ErrorCode } from '../../wire/generated/errors.ts';
 import type { Refusal } from '../../wire/refusal.ts';
 import { NotSent } from '../kafka.ts';
-import { ALL_REPLICAS } from '../../wire/special-values.ts';
+import { ACKS_ALL } from '../../wire/special-values.ts';
 
 export interface Stored {
   /** With acks=0, this only means that the record was sent. */
@@ -49,7 +49,7 @@ export const isTooLarge = (refusal: Refusal): boolean => TOO_LARGE.includes(code
 export const isAboutRecords = (refusal: Refusal): boolean => ABOUT_RECORDS.includes(codeOf(refusal));
 
 /** A broker that loses the leadership while it waits for its followers has appended the batch, and the new leader may have it. */
-export function mayHaveStored(refusal: Refusal, acks = ALL_REPLICAS): boolean {
+export function mayHaveStored(refusal: Refusal, acks = ACKS_ALL): boolean {
   if (refusal instanceof NotSent) return false;
-  return codeOf(refusal) === ErrorCode.NOT_LEADER_OR_FOLLOWER ? acks === ALL_REPLICAS : !BEFORE_APPEND.has(codeOf(refusal));
+  return codeOf(refusal) === ErrorCode.NOT_LEADER_OR_FOLLOWER ? acks === ACKS_ALL : !BEFORE_APPEND.has(codeOf(refusal));
 }

@@ -9,15 +9,15 @@
  */
 import { ERROR_TEXTS } from '../../wire/generated/error-texts.ts';
 import { ERROR_NAMES, ErrorCode } from '../../wire/generated/errors.ts';
-import { buildBatch, type RecordDraft, recordBytes } from '../../wire/record-batch-builder.ts';
-import { RECORDS_AT } from '../../wire/record-batch.ts';
+import { buildBatch, type RecordDraft, sizeOfRecord } from '../../wire/record-batch-builder.ts';
+import { RECORDS_POSITION } from '../../wire/record-batch.ts';
 import { Refusal } from '../../wire/refusal.ts';
 import { isTransient, Retries, type Timing } from '../retries.ts';
 import { codeOf, type Failed, isAboutRecords, isTooLarge, mayHaveStored, type Outcome } from './outcome.ts';
 import type { PartitionAnswer, ProducerState } from './produce-request.ts';
 import { NO_IDEMPOTENCE, type ProducerId } from './producer-id.ts';
 import type { WriterOptions } from './writer-options.ts';
-import { MAX_EPOCH } from '../../wire/special-values.ts';
+import { MAX_PRODUCER_EPOCH } from '../../wire/special-values.ts';
 
 export interface QueuedRecord extends RecordDraft {
   readonly done: (outcome: Outcome) => void;
@@ -58,7 +58,7 @@ const SEQUENCES = 2 ** 31;
 const newBatch = (records: QueuedRecord[], createdMs: number): Batch => ({
   records,
   createdMs,
-  bytes: RECORDS_AT,
+  bytes: RECORDS_POSITION,
   wasSent: false,
   isInFlight: false,
   mayBeStored: false,
@@ -109,13 +109,13 @@ export class PartitionQueue {
 
   /** The epochs of the producer id are used up. */
   get needsProducerId(): boolean {
-    return this.#producer?.producerEpoch === MAX_EPOCH && this.#mustRestart();
+    return this.#producer?.producerEpoch === MAX_PRODUCER_EPOCH && this.#mustRestart();
   }
 
   add(record: QueuedRecord): void {
     const last = this.#batches.at(-1);
     if (last !== undefined && !last.wasSent) {
-      const bytes = last.bytes + recordBytes(record, last.records.length, record.timestamp - (last.records[0]?.timestamp ?? 0));
+      const bytes = last.bytes + sizeOfRecord(record, last.records.length, record.timestamp - (last.records[0]?.timestamp ?? 0));
       if (bytes <= this.#batchBytes) {
         last.records.push(record);
         last.bytes = bytes;
@@ -123,7 +123,7 @@ export class PartitionQueue {
       }
     }
     const batch = newBatch([record], this.#owner.timing.clock.monotonic());
-    batch.bytes += recordBytes(record, 0, 0);
+    batch.bytes += sizeOfRecord(record, 0, 0);
     this.#batches.push(batch);
   }
 

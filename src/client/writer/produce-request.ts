@@ -5,7 +5,7 @@ import type { RecordHeader } from '../../wire/record.ts';
 import type { Kafka, RequestOptions } from '../kafka.ts';
 import type { TopicPartition } from '../partition-offsets.ts';
 import { refuse } from '../refused.ts';
-import { ALL_REPLICAS } from '../../wire/special-values.ts';
+import { ACKS_ALL } from '../../wire/special-values.ts';
 
 export interface NewRecord {
   readonly key: Buffer | null;
@@ -50,14 +50,7 @@ const OMITTED: PartitionAnswer = { errorCode: ErrorCode.UNKNOWN_SERVER_ERROR, ba
 /** Sends one batch for each partition. The result returns the answer for a partition. */
 export async function sendBatches(
   kafka: Kafka,
-  {
-    topic,
-    leader,
-    acks = ALL_REPLICAS,
-    requestTimeoutMs = REQUEST_TIMEOUT_MS,
-    transactionalId = null,
-    awaitsLeader,
-  }: ProduceTarget,
+  { topic, leader, acks = ACKS_ALL, requestTimeoutMs = REQUEST_TIMEOUT_MS, transactionalId = null, awaitsLeader }: ProduceTarget,
   partitionData: readonly { readonly index: number; readonly records: Buffer }[],
 ): Promise<(partition: number) => PartitionAnswer> {
   const request = { transactionalId, acks, timeoutMs: requestTimeoutMs, topicData: [{ name: topic, partitionData }] };

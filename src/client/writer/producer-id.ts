@@ -4,7 +4,7 @@ import type { Kafka } from '../kafka.ts';
 import { refuse } from '../refused.ts';
 import type { ProducerState } from './produce-request.ts';
 import type { WriterOptions } from './writer-options.ts';
-import { ALL_REPLICAS } from '../../wire/special-values.ts';
+import { ACKS_ALL } from '../../wire/special-values.ts';
 
 export type ProducerId = Omit<ProducerState, 'baseSequence'>;
 
@@ -20,8 +20,8 @@ export const NO_IDEMPOTENCE: readonly number[] = [
 
 /** Returns undefined if the writer works without idempotence. Throws a Refusal. */
 export async function newProducerId(kafka: Kafka, options: WriterOptions): Promise<ProducerId | undefined> {
-  const { acks = ALL_REPLICAS, retries, isIdempotent } = options;
-  if (!(isIdempotent ?? (acks === ALL_REPLICAS && retries !== 0))) return undefined;
+  const { acks = ACKS_ALL, retries, isIdempotent } = options;
+  if (!(isIdempotent ?? (acks === ACKS_ALL && retries !== 0))) return undefined;
   const { errorCode, producerId, producerEpoch } = (await kafka.takes('initProducerId'))
     ? await kafka.any('initProducerId', { transactionalId: null, transactionTimeoutMs: NO_TIMEOUT_MS })
     : { errorCode: ErrorCode.UNSUPPORTED_VERSION, producerId: -1, producerEpoch: -1 };

@@ -4,8 +4,8 @@
  */
 import { prepareToCompress } from '../../wire/compression/codec.ts';
 import { ErrorCode } from '../../wire/generated/errors.ts';
-import { recordBytes } from '../../wire/record-batch-builder.ts';
-import { RECORDS_AT } from '../../wire/record-batch.ts';
+import { sizeOfRecord } from '../../wire/record-batch-builder.ts';
+import { RECORDS_POSITION } from '../../wire/record-batch.ts';
 import { Refusal } from '../../wire/refusal.ts';
 import { messageOf } from '../../basics/thrown.ts';
 import type { Timer } from '../../world/clock.ts';
@@ -106,9 +106,9 @@ export class RecordWriter {
   write(record: NewRecord & { readonly partition?: number | undefined }, done: (outcome: Outcome) => void): void {
     const { key, value, headers = NO_HEADERS, timestamp = this.#kafka.clock.now() } = record;
     const queued = { key, value, headers, timestamp, done };
-    const bytes = recordBytes(queued, 0, 0);
+    const bytes = sizeOfRecord(queued, 0, 0);
     const partition = record.partition ?? this.#partitioner.next(key, bytes);
-    const refusal = this.#stoppedBy ?? this.#refusalFor(partition, RECORDS_AT + bytes);
+    const refusal = this.#stoppedBy ?? this.#refusalFor(partition, RECORDS_POSITION + bytes);
     if (refusal !== undefined) {
       if (stopsWriter(refusal, this.#options)) this.#stoppedBy = refusal;
       done({ status: 'not stored', refusal });
@@ -168,7 +168,7 @@ export class RecordWriter {
   }
 
   #release(records: readonly QueuedRecord[]): void {
-    for (const record of records) this.#usedBytes -= RECORD_OBJECT_BYTES + recordBytes(record, 0, 0);
+    for (const record of records) this.#usedBytes -= RECORD_OBJECT_BYTES + sizeOfRecord(record, 0, 0);
     for (const { belowBytes, resolve } of this.#waiting) if (this.#usedBytes < belowBytes) resolve();
     this.#waiting = this.#waiting.filter(({ belowBytes }) => this.#usedBytes >= belowBytes);
   }

@@ -1,7 +1,7 @@
 /** Matches subscribed regular expressions. Yields to other requests, and matches large expressions in a worker thread. */
 import type { ResolvedExpression, ResolveExpressions } from '../../machine/group/input.ts';
 import type { MetadataImage } from '../../machine/metadata/image.ts';
-import { isLargePattern, re2Pattern } from '../../wire/re2-pattern.ts';
+import { isLargePattern, compileRe2Pattern } from '../../wire/re2-pattern.ts';
 import type { Clock } from '../../world/clock.ts';
 import { inSlices, Slices } from '../../world/slices.ts';
 import type { GroupThread } from './group-thread.ts';
@@ -39,7 +39,7 @@ async function matchedBy(thread: GroupThread, expression: string, names: readonl
 
 function* matchedHere(expression: string, names: readonly string[]): Generator<undefined, readonly string[]> {
   const topics: string[] = [];
-  const pattern = re2Pattern(expression);
+  const pattern = compileRe2Pattern(expression);
   if (pattern === undefined) return topics;
   for (const name of names) {
     if (pattern.matches(name)) topics.push(name);

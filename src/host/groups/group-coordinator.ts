@@ -48,10 +48,10 @@ import { Host, type TransactionalWrite } from '../host.ts';
 import { type CoordinatorAnswer, coordinatorErrorOf, failed } from '../coordinator-answer.ts';
 import { setOfNames } from '../../machine/group/topic-names.ts';
 import { groupedBy } from '../../basics/grouped-by.ts';
-import { javaComputedMapOrder, topicPartitionHash } from '../../wire/java-hash.ts';
+import { sortLikeJavaComputeIfAbsent, hashTopicPartition } from '../../wire/java-hash.ts';
 import type { Request, Response } from '../../wire/message-types.ts';
 import { isLargePattern } from '../../wire/re2-pattern.ts';
-import { randomUuid, randomUuidText } from '../../wire/uuid.ts';
+import { randomUuid, randomCanonicalUuid } from '../../wire/uuid.ts';
 import type { Behaviour } from '../../wire/generated/older/behaviour.ts';
 import { giveWay, inSlices, Slices } from '../../world/slices.ts';
 
@@ -265,7 +265,7 @@ export class GroupCoordinator {
       return refuse(ErrorCode.INVALID_SESSION_TIMEOUT, request.memberId);
     }
     const { random } = this.#options;
-    const fresh = { freshId: randomUuidText(random), freshUuid: randomUuid(random) };
+    const fresh = { freshId: randomCanonicalUuid(random), freshUuid: randomUuid(random) };
     const answer = await this.#submit('join', this.topic.partitionOf(request.groupId), {
       kind: 'join',
       request,
@@ -443,7 +443,9 @@ export class GroupCoordinator {
   /** Groups the ids by partition, in Apache Kafka's order. The response lists the groups in the same order. */
   #byPartition(groupIds: readonly string[]): readonly [number, string[]][] {
     const byPartition = groupedBy(groupIds, (groupId) => this.topic.partitionOf(groupId));
-    return javaComputedMapOrder([...byPartition], ([index]) => topicPartitionHash(this.#settings.offsetsTopic.name, index));
+    return sortLikeJavaComputeIfAbsent([...byPartition], ([index]) =>
+      hashTopicPartition(this.#settings.offsetsTopic.name, index),
+    );
   }
 }
 

@@ -1,6 +1,6 @@
 /** Computations of consumer groups that would block the event loop for too long. */
 import { type AssignmentJob, type ChangedAssignments, computed } from '../../machine/group/assignor/job.ts';
-import { patternError, re2Pattern } from '../../wire/re2-pattern.ts';
+import { findPatternError, compileRe2Pattern } from '../../wire/re2-pattern.ts';
 import type { Port } from '../../world/threads.ts';
 import { serveWork } from '../../world/work-thread.ts';
 
@@ -25,9 +25,9 @@ export function doGroupWork(work: GroupWork): GroupWorkResults[GroupWork['kind']
     case 'assign':
       return computed(work.job);
     case 'check':
-      return patternError(work.expression) ?? null;
+      return findPatternError(work.expression) ?? null;
     case 'match': {
-      const pattern = re2Pattern(work.expression);
+      const pattern = compileRe2Pattern(work.expression);
       if (pattern === undefined) return '';
       return work.topics
         .split('\n')

@@ -6,7 +6,7 @@ import { ErrorCode } from '../../wire/generated/errors.ts';
 import type { ListOffsetsRequestDraft, ListOffsetsResponse } from '../../wire/generated/list-offsets.ts';
 import { groupedBy } from '../../basics/grouped-by.ts';
 import { LATEST_TIMESTAMP } from '../../wire/list-offsets-timestamp.ts';
-import { CONSUMER, READ_UNCOMMITTED } from '../../wire/special-values.ts';
+import { CONSUMER_REPLICA_ID, READ_UNCOMMITTED } from '../../wire/special-values.ts';
 
 export interface OffsetSources {
   readonly image: MetadataImage;
@@ -63,7 +63,11 @@ async function latestThere(
     name,
     partitions: those.map(({ index }) => ({ partitionIndex: index, timestamp: LATEST_TIMESTAMP })),
   }));
-  const answer = await sources.listOffsets?.(brokerId, { replicaId: CONSUMER, isolationLevel: READ_UNCOMMITTED, topics });
+  const answer = await sources.listOffsets?.(brokerId, {
+    replicaId: CONSUMER_REPLICA_ID,
+    isolationLevel: READ_UNCOMMITTED,
+    topics,
+  });
   for (const { topic, index } of wanted) {
     found.set(`${topic}/${index}`, { errorCode: ErrorCode.REQUEST_TIMED_OUT, offset: -1 });
   }

@@ -6,9 +6,9 @@ import {
   readMetadataRecord,
   writeMetadataRecord,
 } from '../../wire/metadata-record.ts';
-import { assembleBatch, buildBatch, packRecord } from '../../wire/record-batch-builder.ts';
+import { assembleBatch, buildBatch, encodeRecord } from '../../wire/record-batch-builder.ts';
 import type { RecordBatch } from '../../wire/record-batch.ts';
-import { eachRecordOf, recordsOf } from '../../wire/record.ts';
+import { iterateBatchRecords, decodeBatchRecords } from '../../wire/record.ts';
 import { Writer } from '../../wire/writer.ts';
 import { atOnce, type Stepwise } from '../../basics/stepwise.ts';
 
@@ -57,7 +57,7 @@ export function* encodingBatch(drafts: readonly MetadataRecordDraft[], place: Ba
   const records: MetadataRecord[] = [];
   for (const draft of drafts) {
     const value = writeMetadataRecord(draft, 0);
-    packRecord(w, { key: null, value, timestamp: nowMs }, records.length, 0);
+    encodeRecord(w, { key: null, value, timestamp: nowMs }, records.length, 0);
     records.push(readMetadataRecord(value));
     yield;
   }
@@ -88,7 +88,7 @@ export function metadataEntries(batch: RecordBatch): Entry<MetadataRecord>[] {
 
 export function* decodingBatch(batch: RecordBatch): Stepwise<Entry<MetadataRecord>[]> {
   const entries: Entry<MetadataRecord>[] = [];
-  for (const { offset, value } of eachRecordOf(batch)) {
+  for (const { offset, value } of iterateBatchRecords(batch)) {
     if (value === null) throw new Error(`the metadata log has a record without a value at offset ${offset}`);
     entries.push({ offset, record: readMetadataRecord(value) });
     yield;
@@ -99,7 +99,7 @@ export function* decodingBatch(batch: RecordBatch): Stepwise<Entry<MetadataRecor
 /** Skips unknown record types. */
 export function controlEntries(batch: RecordBatch): Entry<ControlRecord>[] {
   const entries: Entry<ControlRecord>[] = [];
-  for (const { offset, key, value } of recordsOf(batch)) {
+  for (const { offset, key, value } of decodeBatchRecords(batch)) {
     const record = key === null || value === null ? undefined : readControlRecord(key, value);
     if (record !== undefined) entries.push({ offset, record });
   }

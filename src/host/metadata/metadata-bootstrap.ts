@@ -3,7 +3,7 @@ import { ConfigResourceType } from '../../wire/config-resource.ts';
 import { INITIAL_FEATURES } from '../../machine/metadata/features.ts';
 import { ELR_VERSION } from '../../machine/metadata/record-versions.ts';
 import type { MetadataRecordDraft } from '../../wire/metadata-record.ts';
-import { batchesOf } from '../../wire/record-batch.ts';
+import { parseBatches } from '../../wire/record-batch.ts';
 import type { Files } from '../../world/files.ts';
 import { metadataEntries } from './metadata-batch.ts';
 import { readSnapshot, snapshotsIn } from './metadata-snapshot.ts';
@@ -35,7 +35,7 @@ function formattedRecords(files: Files, logDirectory: string, metadataDirectory:
     first !== undefined
       ? readSnapshot(files, metadataDirectory, first)
       : files.stat(older) !== undefined
-        ? batchesOf(files.readFile(older))
+        ? parseBatches(files.readFile(older))
         : [];
   const records = batches.filter((batch) => !batch.isControl).flatMap(metadataEntries);
   return records.map(({ record }) => ({ ...record, version: 0 }));

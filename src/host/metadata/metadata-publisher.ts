@@ -11,7 +11,7 @@
 import { atOnce, type Stepwise } from '../../basics/stepwise.ts';
 import { type MetadataChange, MetadataChanges } from '../../machine/metadata/metadata-change.ts';
 import type { StepDelay, WorstCaseDelays } from '../../partition/late-steps.ts';
-import { batchesOf, type RecordBatch } from '../../wire/record-batch.ts';
+import { parseBatches, type RecordBatch } from '../../wire/record-batch.ts';
 import type { Clock } from '../../world/clock.ts';
 import { inSlices, Slices } from '../../world/slices.ts';
 import type { QuorumDriver } from '../quorum/quorum-driver.ts';
@@ -192,7 +192,7 @@ export class MetadataPublisher {
     const { log } = quorum;
     const from = this.#nextOffset;
     const lent = await log.read(from, READ_BYTES, 'highWatermark');
-    const batches = batchesOf(Buffer.concat([lent].flat()));
+    const batches = parseBatches(Buffer.concat([lent].flat()));
     if (batches.length > 0) return batches.map((batch) => partOf(batch, from));
     const { snapshot: id } = log;
     if (id === undefined || id.endOffset <= from) throw new Error(`${log.log.directory} lacks the committed offset ${from}`);

@@ -6,7 +6,7 @@ import type { ReplicaAssignment } from '../../partition/replica-moves.ts';
 import { ErrorCode } from '../../wire/generated/errors.ts';
 import type { Clock } from '../../world/clock.ts';
 import { type Controller, ControllerUnavailable, type Metadata } from './controller.ts';
-import { partitionName } from '../../wire/topic-name.ts';
+import { formatPartitionName } from '../../wire/topic-name.ts';
 
 type Callback = (error: ErrorCode | undefined) => void;
 
@@ -38,7 +38,7 @@ export class ReplicaAssignments {
    * time, resolves with that error, and goes on sending the assignment until another one replaces it.
    */
   assign(assignment: ReplicaAssignment): Promise<ErrorCode | undefined> {
-    const key = partitionName(assignment.topicId, assignment.partitionIndex);
+    const key = formatPartitionName(assignment.topicId, assignment.partitionIndex);
     const { image, nodeId } = this.#controller;
     const partition = image.topicsById.get(assignment.topicId)?.partitions.get(assignment.partitionIndex);
     this.#held.delete(key);

@@ -14,7 +14,7 @@ import type { EpochEnd } from '../../machine/quorum/messages.ts';
 import { isVoter } from '../../machine/quorum/quorum.ts';
 import { checkQuorumMs, roundTripMs } from '../../machine/quorum/roles.ts';
 import { ErrorCode } from '../../wire/generated/errors.ts';
-import { batchesOf, type RecordBatch } from '../../wire/record-batch.ts';
+import { parseBatches, type RecordBatch } from '../../wire/record-batch.ts';
 import { soundBatches } from '../metadata/metadata-snapshot.ts';
 import type { QuorumDriver } from './quorum-driver.ts';
 import type { Received } from './quorum-requests.ts';
@@ -156,7 +156,7 @@ async function samplesOf(driver: QuorumDriver, maxEpoch: number): Promise<readon
   const { log } = driver;
   const { leaderEpochs } = log.log;
   const batchAt = async (offset: number): Promise<RecordBatch | undefined> =>
-    driver.isStopped ? undefined : batchesOf(Buffer.concat([await log.read(offset, 1, 'logEnd')].flat()))[0];
+    driver.isStopped ? undefined : parseBatches(Buffer.concat([await log.read(offset, 1, 'logEnd')].flat()))[0];
   for (const { epoch, startOffset } of leaderEpochs.entries().toReversed()) {
     const before =
       startOffset === 0 ? LOG_START : { epoch: leaderEpochs.findEpochForOffset(startOffset - 1), endOffset: startOffset };

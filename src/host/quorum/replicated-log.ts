@@ -8,7 +8,7 @@ import type { LogReadResult, ReadBound } from '../../log/log-contract.ts';
 import type { Log } from '../../log/log.ts';
 import type { LoggedVoters, QuorumLog } from '../../machine/quorum/contract.ts';
 import type { Voter } from '../../machine/quorum/messages.ts';
-import { batchesOf, type RecordBatch } from '../../wire/record-batch.ts';
+import { parseBatches, type RecordBatch } from '../../wire/record-batch.ts';
 import type { Files } from '../../world/files.ts';
 import { controlEntries } from '../metadata/metadata-batch.ts';
 import { type SnapshotId, snapshotsIn, soundBatches } from '../metadata/metadata-snapshot.ts';
@@ -194,7 +194,7 @@ export class ReplicatedLog implements QuorumLog {
   }
 
   #noteAll(records: Buffer): void {
-    for (const batch of batchesOf(records)) this.#note(batch);
+    for (const batch of parseBatches(records)) this.#note(batch);
   }
 
   /** The records of a snapshot have offsets of their own, which `logOffset` replaces. */

@@ -16,8 +16,8 @@ import type { RecordStateChange } from '../../partition/share/record-state.ts';
 import { ConfigResourceType } from '../../wire/config-resource.ts';
 import { ERROR_NAMES, ErrorCode } from '../../wire/generated/errors.ts';
 import type { ProduceRequestDraft, ProduceResponse } from '../../wire/generated/produce.ts';
-import { buildBatch, packRecord, type RecordDraft } from '../../wire/record-batch-builder.ts';
-import { batchesOf, RECORDS_AT } from '../../wire/record-batch.ts';
+import { buildBatch, encodeRecord, type RecordDraft } from '../../wire/record-batch-builder.ts';
+import { parseBatches, RECORDS_POSITION } from '../../wire/record-batch.ts';
 import type { KafkaRecord } from '../../wire/record.ts';
 import { messageOf } from '../../basics/thrown.ts';
 import { Writer } from '../../wire/writer.ts';
@@ -126,12 +126,12 @@ export class DeadLetters {
       const originals = copies ? await originalsFrom(partition, next, change.lastOffset, maxBytes) : undefined;
       const timestamp = this.#o.clock.now();
       const records: RecordDraft[] = [];
-      let left = maxBytes - RECORDS_AT;
+      let left = maxBytes - RECORDS_POSITION;
       for (const end = originals?.endOffset ?? change.lastOffset + 1; next < end; next++) {
         const { key = null, value = null } = originals?.records.get(next) ?? {};
         const bare = { key: null, value: null, timestamp, headers: headersOf(letter, next) };
         const copy = { ...bare, key, value };
-        const record = sizeOf(copy, 0) <= maxBytes - RECORDS_AT ? copy : bare;
+        const record = sizeOf(copy, 0) <= maxBytes - RECORDS_POSITION ? copy : bare;
         const size = sizeOf(record, records.length);
         if (size > left && records.length > 0) break;
         records.push(record);
@@ -171,7 +171,7 @@ export class DeadLetters {
 
 function sizeOf(record: RecordDraft, offsetDelta: number): number {
   const w = new Writer();
-  packRecord(w, record, offsetDelta, 0);
+  encodeRecord(w, record, offsetDelta, 0);
   return w.size;
 }
 
@@ -199,7 +199,7 @@ async function originalsFrom(partition: Partition, offset: number, lastOffset: n
   try {
     const read = await partition.log.read(offset, { maxBytes, minOneBatch: true, readBound: 'highWatermark' });
     const chunks = Buffer.isBuffer(read.records) ? [read.records] : read.records;
-    for (const batch of chunks.flatMap(batchesOf)) {
+    for (const batch of chunks.flatMap(parseBatches)) {
       for (const record of await partition.log.recordsOf(batch)) {
         if (record.offset >= offset && record.offset <= lastOffset) records.set(record.offset, record);
       }

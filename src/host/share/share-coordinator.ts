@@ -8,7 +8,7 @@ import type { ConfigReader } from '../../config/reader.ts';
 import type { ShareEffect, ShareInput, ShareReply } from '../../machine/share/input.ts';
 import { ShareMachine } from '../../machine/share/share-machine.ts';
 import type { SharePartitionKey, ShareRecord } from '../../machine/share/share-state.ts';
-import { coordinatorKey } from '../../wire/java-hash.ts';
+import { formatShareCoordinatorKey } from '../../wire/java-hash.ts';
 import type { MetadataImage } from '../../machine/metadata/image.ts';
 import type { Partition } from '../../partition/partition.ts';
 import { ErrorCode } from '../../wire/generated/errors.ts';
@@ -112,7 +112,7 @@ export class ShareCoordinator extends Persister {
     requested: P,
   ): Promise<R> {
     const { partition } = key;
-    const host = this.topic.hostOf(this.topic.partitionOf(coordinatorKey(key)));
+    const host = this.topic.hostOf(this.topic.partitionOf(formatShareCoordinatorKey(key)));
     const unavailable = this.topic.isStopped ? ErrorCode.COORDINATOR_NOT_AVAILABLE : ErrorCode.NOT_COORDINATOR;
     const answer = (await host?.submit(operation.input(key, requested))) ?? { ok: false, error: unavailable };
     if (!answer.ok) {

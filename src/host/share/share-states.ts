@@ -3,7 +3,7 @@ import { backoffMs } from '../../basics/backoff.ts';
 import { appendTo } from '../../basics/map-entries.ts';
 import type { MetadataImage } from '../../machine/metadata/image.ts';
 import type { SharePartitionKey } from '../../machine/share/share-state.ts';
-import { coordinatorKey } from '../../wire/java-hash.ts';
+import { formatShareCoordinatorKey } from '../../wire/java-hash.ts';
 import { ErrorCode } from '../../wire/generated/errors.ts';
 import { groupedBy } from '../../basics/grouped-by.ts';
 import type { Clock } from '../../world/clock.ts';
@@ -111,7 +111,7 @@ export class ShareStates extends Persister {
     const { here, nodeId, elsewhere } = this.#o;
     const remote = new Map<number, Item<P>[]>();
     const performed = items.map(async (item) => {
-      const { error, nodeId: leader } = await here.topic.coordinatorOf(coordinatorKey(item.key));
+      const { error, nodeId: leader } = await here.topic.coordinatorOf(formatShareCoordinatorKey(item.key));
       if (error !== ErrorCode.NONE) answers.set(item, failure(operation, item, error));
       else if (leader === nodeId || elsewhere === undefined)
         answers.set(item, await here.perform(operation, item.key, item.requested));

@@ -8,8 +8,8 @@ import type { Topic } from '../../client/metadata.ts';
 import { refuse } from '../../client/refused.ts';
 import { ConfigResourceType } from '../../wire/config-resource.ts';
 import { ErrorCode } from '../../wire/generated/errors.ts';
-import { coordinatorPartition } from '../../wire/java-hash.ts';
-import { OFFSETS_TOPIC, partitionName, TRANSACTION_TOPIC } from '../../wire/topic-name.ts';
+import { computeCoordinatorPartition } from '../../wire/java-hash.ts';
+import { OFFSETS_TOPIC, formatPartitionName, TRANSACTION_TOPIC } from '../../wire/topic-name.ts';
 import { type Cause, some } from './cause.ts';
 import type { Inquiry } from './inquiry.ts';
 
@@ -46,7 +46,7 @@ export async function unavailablePartitions(
   { kafka }: Inquiry,
 ): Promise<readonly Cause[]> {
   const placesOf = (all: Topic['partitions']): string =>
-    some(all.map(({ partitionIndex }) => partitionName(name, partitionIndex)));
+    some(all.map(({ partitionIndex }) => formatPartitionName(name, partitionIndex)));
   const causes: Cause[] = [];
   const lost = await findLostReplicas({ name, partitions }, kafka);
   const waiting = new Set(lost?.partitionIndexes);
@@ -117,7 +117,7 @@ export async function coordinatorOf(kind: keyof typeof COORDINATORS, key: string
     inquiry.unseen.add(`the history in ${name}, which this user may not read`);
     return { exists: true, causes: [] };
   }
-  const partition = coordinatorPartition(key, partitions.length);
+  const partition = computeCoordinatorPartition(key, partitions.length);
   const own = { name, partitions: partitions.filter(({ partitionIndex }) => partitionIndex === partition) };
   const causes = (await unavailablePartitions(own, await topicConfigs(name, inquiry), inquiry)).map((one) => ({
     ...one,

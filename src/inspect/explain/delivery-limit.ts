@@ -9,7 +9,7 @@ import { counted } from '../../basics/plural.ts';
 import { topicOf, topicsOf } from '../../client/metadata.ts';
 import { placeOf } from '../../client/partition-offsets.ts';
 import { readShareRecord } from '../../wire/coordinator-record.ts';
-import { coordinatorKey, coordinatorPartition } from '../../wire/java-hash.ts';
+import { formatShareCoordinatorKey, computeCoordinatorPartition } from '../../wire/java-hash.ts';
 import { SHARE_STATE_TOPIC } from '../../wire/topic-name.ts';
 import { type Cause, some } from './cause.ts';
 import { brokerConfigs, groupConfigs } from './cluster.ts';
@@ -72,15 +72,16 @@ async function archivedIn(groupId: string, progress: readonly Progress[], inquir
   const { kafka } = inquiry;
   const { partitions } = await topicOf(kafka, SHARE_STATE_TOPIC);
   const ids = new Map((await topicsOf(kafka)).map(({ name, topicId }) => [name, topicId]));
-  const keyOf = ({ topic, partition }: Progress): string => coordinatorKey({ groupId, topicId: ids.get(topic) ?? '', partition });
+  const keyOf = ({ topic, partition }: Progress): string =>
+    formatShareCoordinatorKey({ groupId, topicId: ids.get(topic) ?? '', partition });
   const places = new Map(progress.map((one) => [keyOf(one), placeOf(one)]));
-  const indexes = new Set([...places.keys()].map((key) => coordinatorPartition(key, partitions.length)));
+  const indexes = new Set([...places.keys()].map((key) => computeCoordinatorPartition(key, partitions.length)));
   const offsets = Math.floor(LAST_OFFSETS / Math.min(indexes.size, MOST_PARTITIONS));
   let found: Archived[] = [];
   for (const index of indexes)
     for await (const { key, value, timeMs: writtenMs } of recordsAbout(groupId, SHARE_STATE_TOPIC, index, kafka, offsets)) {
       const record = readShareRecord(key, value);
-      const place = record && places.get(coordinatorKey(record.key));
+      const place = record && places.get(formatShareCoordinatorKey(record.key));
       if (record === undefined || place === undefined) continue;
       // A reset of the group's offsets delivers the later records again.
       const startOffset = Number(record.value?.startOffset ?? -1);

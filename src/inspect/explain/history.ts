@@ -2,10 +2,10 @@
 import { appendTo } from '../../basics/map-entries.ts';
 import type { Kafka } from '../../client/kafka.ts';
 import { placeOf } from '../../client/partition-offsets.ts';
-import { CONSUMER_PROTOCOL_TYPE, topicsIn } from '../../wire/consumer-protocol.ts';
+import { CONSUMER_PROTOCOL_TYPE, decodeSubscribedTopics } from '../../wire/consumer-protocol.ts';
 import { readGroupRecord, readTransactionRecord } from '../../wire/coordinator-record.ts';
 import { Refusal } from '../../wire/refusal.ts';
-import { OFFSETS_TOPIC, partitionName, TRANSACTION_TOPIC } from '../../wire/topic-name.ts';
+import { OFFSETS_TOPIC, formatPartitionName, TRANSACTION_TOPIC } from '../../wire/topic-name.ts';
 import type { Inquiry } from './inquiry.ts';
 import { readable, recordsFrom } from './samples.ts';
 
@@ -49,7 +49,8 @@ export const NO_HISTORY: History = { stays: [], commits: new Map(), deletions: n
 
 export async function* recordsAbout(id: string, topic: string, index: number, kafka: Kafka, offsets = LAST_OFFSETS) {
   const [partition] = await readable(topic, [index], kafka);
-  if (partition === undefined) throw new Refusal('conflict', `the leader of ${partitionName(topic, index)} does not respond`);
+  if (partition === undefined)
+    throw new Refusal('conflict', `the leader of ${formatPartitionName(topic, index)} does not respond`);
   const end = partition.log.highWatermark;
   for await (const { record, transaction } of recordsFrom(partition, end - offsets, end, kafka)) {
     const { key, value, timestamp: timeMs } = record;
@@ -93,7 +94,7 @@ export async function historyOf(groupId: string, partition: number | undefined, 
         for (const memberId of present.keys()) if (!ids.has(memberId)) end(memberId, timeMs);
         for (const { memberId, clientId, groupInstanceId, sessionTimeout, rebalanceTimeout, subscription } of members) {
           const timeouts = { sessionTimeoutMs: sessionTimeout, rebalanceTimeoutMs: rebalanceTimeout };
-          const subscribed = (protocolType === CONSUMER_PROTOCOL_TYPE && topicsIn(subscription)) || [];
+          const subscribed = (protocolType === CONSUMER_PROTOCOL_TYPE && decodeSubscribedTopics(subscription)) || [];
           begin({ memberId, clientId, groupInstanceId, ...timeouts, subscribed, startMs: timeMs });
         }
       } else if (record?.kind === 'StreamsGroupTopology' && record.key.groupId === groupId) {

@@ -1,7 +1,7 @@
 /** Looks in the latest records of a topic for what a healthy producer does not write. */
 import { groupedBy } from '../../basics/grouped-by.ts';
 import { counted } from '../../basics/plural.ts';
-import { partitionName } from '../../wire/topic-name.ts';
+import { formatPartitionName } from '../../wire/topic-name.ts';
 import type { Found, ReadablePartition } from '../messages/records.ts';
 import type { Cause } from './cause.ts';
 
@@ -64,7 +64,7 @@ export function duplicates(name: string, latest: readonly Found[]): readonly Cau
   return repeated.slice(-1).map(({ batch, partition }) => ({
     basis: 'guess',
     cause: `A producer without idempotence has probably written a batch to ${name} twice, after a timeout`,
-    evidence: `The batch at offset ${batch.baseOffset} of ${partitionName(name, partition)} equals an earlier one, including its timestamps`,
+    evidence: `The batch at offset ${batch.baseOffset} of ${formatPartitionName(name, partition)} equals an earlier one, including its timestamps`,
     remedy: 'Set enable.idempotence=true in the producer',
   }));
 }

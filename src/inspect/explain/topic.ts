@@ -5,7 +5,7 @@ import { heldPartitions } from '../../admin/transactions.ts';
 import { nearestName } from '../../basics/nearest-name.ts';
 import { refuse } from '../../client/refused.ts';
 import { ErrorCode } from '../../wire/generated/errors.ts';
-import { topicNameError } from '../../wire/topic-name.ts';
+import { findTopicNameError } from '../../wire/topic-name.ts';
 import type { ReadablePartition } from '../messages/records.ts';
 import { type Cause, some, SYMPTOMS } from './cause.ts';
 import { brokerConfigs, type Configs, setting, topicConfigs, unavailablePartitions } from './cluster.ts';
@@ -52,7 +52,7 @@ async function uncreatedTopic(name: string, topics: readonly Named[], inquiry: I
   const deleted = inquiry.insight?.deleted(name);
   if (deleted !== undefined) return deleted;
   const cause = missingTopic(name, topics);
-  const invalid = topicNameError(name);
+  const invalid = findTopicNameError(name);
   if (invalid !== null) {
     const evidence = `Its name is not valid: ${invalid.replace(/\.$/, '')}`;
     return { basis: 'seen', cause: cause.cause, evidence, remedy: 'Correct the name in the client' };

@@ -1,6 +1,6 @@
 /** Reads the records that consumers can read in a partition: decompressed, and without control records. */
 import type { RecordBatch } from '../../wire/record-batch.ts';
-import { eachRecordOf, type KafkaRecord } from '../../wire/record.ts';
+import { iterateBatchRecords, type KafkaRecord } from '../../wire/record.ts';
 import type { Pace } from '../../world/slices.ts';
 import { contentBytesOf } from './answer-memory.ts';
 
@@ -29,7 +29,7 @@ export interface ReadablePartition {
     readonly highWatermark: number;
     readonly lastStableOffset: number;
     readBatches(from: number): AsyncIterable<RecordBatch>;
-    /** As `eachRecordOf`, without blocking the event loop for a large batch. */
+    /** As `iterateBatchRecords`, without blocking the event loop for a large batch. */
     recordsOf?(batch: RecordBatch): Iterable<KafkaRecord> | Promise<Iterable<KafkaRecord>>;
     offsetForTimestamp(timestamp: number): Promise<{ readonly offset: number } | undefined>;
   };
@@ -59,7 +59,7 @@ export async function* recordsIn(
     if (batch.baseOffset >= to) return;
     const transaction = transactionOf(batch);
     if (batch.isControl || (transaction !== undefined && isolation === 'read_committed')) continue;
-    const records = log.recordsOf?.(batch) ?? eachRecordOf(batch);
+    const records = log.recordsOf?.(batch) ?? iterateBatchRecords(batch);
     for (const record of records instanceof Promise ? await records : records) {
       if (record.offset >= from && record.offset < to) yield { partition: index, record, batch, transaction };
       if (pace.isDue()) await pace.rest();

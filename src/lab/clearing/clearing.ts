@@ -7,7 +7,7 @@ import { refuse } from '../../client/refused.ts';
 import type { Partition } from '../../partition/partition.ts';
 import { ErrorCode } from '../../wire/generated/errors.ts';
 import { Refusal } from '../../wire/refusal.ts';
-import { OFFSETS_TOPIC, partitionName, SCHEMAS_TOPIC } from '../../wire/topic-name.ts';
+import { OFFSETS_TOPIC, formatPartitionName, SCHEMAS_TOPIC } from '../../wire/topic-name.ts';
 import type { BrokerAccess, RunningBroker } from '../broker-access.ts';
 import { coordinatorsLoaded } from '../members.ts';
 import { kafkaOf } from '../own-broker.ts';
@@ -33,7 +33,7 @@ export async function endsOf(broker: BrokerAccess, brokerIds: readonly number[])
       if (!brokerIds.includes(leader) && (name === OFFSETS_TOPIC || !name.startsWith('__')))
         throw new Refusal(
           'conflict',
-          `${partitionName(name, index)} has no running leader, and cannot be cleared; restart its broker first`,
+          `${formatPartitionName(name, index)} has no running leader, and cannot be cleared; restart its broker first`,
         );
   // Requests that a fault has held append their records in this turn.
   await endOfTurn(clock);

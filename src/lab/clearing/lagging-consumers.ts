@@ -8,7 +8,7 @@
 import type { Dispatch, MutableConnection } from '../../api/dispatching.ts';
 import { getOrAdd } from '../../basics/map-entries.ts';
 import { placeOf } from '../../client/partition-offsets.ts';
-import type { RequestHead } from '../../wire/header.ts';
+import type { ParsedRequestHeader } from '../../wire/header.ts';
 import { EARLIEST_TIMESTAMP, LATEST_TIMESTAMP } from '../../wire/list-offsets-timestamp.ts';
 import type { Request } from '../../wire/message-types.ts';
 import type { RunningBroker } from '../broker-access.ts';
@@ -71,10 +71,10 @@ class LaggingConsumers {
     this.#clientIds = new Set(Array.from(this.#running.connections(), ({ clientId }) => clientId));
   }
 
-  #guided(head: RequestHead, connection: MutableConnection): RequestHead {
+  #guided(head: ParsedRequestHeader, connection: MutableConnection): ParsedRequestHeader {
     const client = { clientId: head.clientId ?? '', connection };
     if (!this.#clientIds.has(client.clientId)) return head;
-    const { name } = head.served;
+    const { name } = head.servedApi;
     if (name === 'fetch') this.#noteFetch(head, client);
     if (name === 'listOffsets') return this.#withClearedEnds(head, client);
     return name === 'offsetCommit' || name === 'txnOffsetCommit' ? this.#withRaisedOffsets(head) : head;
@@ -90,7 +90,7 @@ class LaggingConsumers {
     return name || (this.#running.services.image.topicsById.get(topicId)?.name ?? '');
   }
 
-  #noteFetch(head: RequestHead, client: OutOfRange): void {
+  #noteFetch(head: ParsedRequestHeader, client: OutOfRange): void {
     const fields = requestOf(head);
     if (isOfBroker(head, fields)) return;
     const { sessionId, topics } = fields as unknown as Request<'fetch'>;
@@ -124,7 +124,7 @@ class LaggingConsumers {
     return own !== undefined;
   }
 
-  #withClearedEnds(head: RequestHead, client: OutOfRange): RequestHead {
+  #withClearedEnds(head: ParsedRequestHeader, client: OutOfRange): ParsedRequestHeader {
     if (this.#outOfRange.size === 0) return head;
     const request = requestOf(head) as unknown as Request<'listOffsets'>;
     const topics = request.topics.map(({ name, partitions }) => ({
@@ -139,7 +139,7 @@ class LaggingConsumers {
     return withRequest(head, { ...request, topics });
   }
 
-  #withRaisedOffsets(head: RequestHead): RequestHead {
+  #withRaisedOffsets(head: ParsedRequestHeader): ParsedRequestHeader {
     const request = requestOf(head) as unknown as Request<'offsetCommit'>;
     let isRaised = false;
     const topics = request.topics.map((topic) => ({

@@ -9,7 +9,7 @@ import { Inquiry } from '../../inspect/explain/inquiry.ts';
 import { departuresIn } from '../../inspect/explain/membership.ts';
 import { isInternalTo, wantedTopics } from '../../inspect/explain/subscriptions.ts';
 import type { Question } from '../../inspect/explain/question.ts';
-import { INTERNAL_TOPICS, OFFSETS_TOPIC, partitionName, SCHEMAS_TOPIC } from '../../wire/topic-name.ts';
+import { INTERNAL_TOPICS, OFFSETS_TOPIC, formatPartitionName, SCHEMAS_TOPIC } from '../../wire/topic-name.ts';
 import { nearestName } from '../../basics/nearest-name.ts';
 import { type Action, type Cause, some } from '../../inspect/explain/cause.ts';
 import { adviceOn } from '../../inspect/explain/errors.ts';
@@ -19,7 +19,7 @@ import { ERROR_TEXTS } from '../../wire/generated/error-texts.ts';
 import { ERROR_NAMES, ErrorCode } from '../../wire/generated/errors.ts';
 import { RETRIABLE_ERRORS } from '../../wire/generated/retriable-errors.ts';
 import { SERVER_APIS } from '../../wire/generated/server-apis.ts';
-import { textOfPrincipal } from '../../wire/principal.ts';
+import { formatPrincipal } from '../../wire/principal.ts';
 import type { RunningBroker } from '../broker-access.ts';
 import { lastClearMs } from '../clearing/lagging-consumers.ts';
 import { type Client, type ClientError, clientOf, keptText } from '../client-errors.ts';
@@ -327,14 +327,14 @@ const duration = (ms: number): string => (ms < 120_000 ? `${Math.round(ms / 1000
 function whatHappened(error: ClientError, name: string, nowMs: number): string {
   const { api, clientId, host, requester, count, firstMs, lastMs, topic, partition } = error;
   const user =
-    requester === undefined || requester.principal.name === 'ANONYMOUS' ? '' : ` (${textOfPrincipal(requester.principal)})`;
+    requester === undefined || requester.principal.name === 'ANONYMOUS' ? '' : ` (${formatPrincipal(requester.principal)})`;
   const client = `${clientId === '' ? 'a client' : `client ${clientId}`}${user} at ${host}`;
   const ago = `${duration(nowMs - lastMs)} ago`;
   const when = count === 1 ? `once, ${ago}` : `${count} times in the last ${duration(nowMs - firstMs)}, most recently ${ago}`;
   const isGeneral = error.reason === undefined || error.reason === ERROR_TEXTS.get(error.errorCode ?? ErrorCode.NONE);
   const reason = isGeneral ? '' : `: ${error.reason.replace(/(?:(?<=\d)\))?[.?]$/, '')}`;
   if (api === undefined) return `The listener ${error.listenerName} closed the connection of ${client} ${when}${reason}`;
-  const place = topic === undefined ? '' : ` for ${partition === undefined ? topic : partitionName(topic, partition)}`;
+  const place = topic === undefined ? '' : ` for ${partition === undefined ? topic : formatPartitionName(topic, partition)}`;
   const unanswered = error.isUnanswered === true ? '. With acks=0, the producer gets no error' : '';
   return `${SERVER_APIS[api].name}${place} of ${client} failed with ${name} ${when}${reason}${unanswered}`;
 }

@@ -127,16 +127,16 @@ function denied(
   const { authorizer } = running.services;
   if (authorizer === undefined || requester === undefined || name === undefined || api === undefined) return {};
   const denial = running.clientErrors.denials.find(
-    ({ request = SERVER_APIS[api].name, ...one }) =>
+    ({ apiName = SERVER_APIS[api].name, ...one }) =>
       one.resourceType === type &&
       one.name === name &&
-      request === SERVER_APIS[api].name &&
+      apiName === SERVER_APIS[api].name &&
       one.requester.host === requester.host &&
       one.requester.principal.name === requester.principal.name,
   );
   if (denial === undefined) return {};
   const isAllowed =
-    authorizer.filterAllowed(requester, denial.operation, type, [name], { request: 'explain', kind: 'question' }).size > 0;
+    authorizer.filterAllowed(requester, denial.operation, type, [name], { apiName: 'explain', kind: 'question' }).size > 0;
   return isAllowed ? OVERCOME : { holds: true, ...causeOfDenial(denial, running.services, role && NEEDED[role]) };
 }
 

@@ -58,8 +58,8 @@ export async function watchMembers(
   );
   const led = assigned.map(placeOf).filter((place) => leaders.get(place) === services.nodeId);
   const remove = intercept((next) => (head, connection, isLate) => {
-    if (/heartbeat$/i.test(head.served.name)) heard.add(String((requestOf(head) as { readonly memberId?: string }).memberId));
-    if (head.served.name === 'fetch' && isMember(head.clientId, connection.remoteHost)) {
+    if (/heartbeat$/i.test(head.servedApi.name)) heard.add(String((requestOf(head) as { readonly memberId?: string }).memberId));
+    if (head.servedApi.name === 'fetch' && isMember(head.clientId, connection.remoteHost)) {
       const request = requestOf(head);
       fetchers.add(connection.id);
       if (!isOfBroker(head, request)) note(head.clientId, connection.id, request);

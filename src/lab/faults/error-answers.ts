@@ -11,7 +11,7 @@ import { buildErrorResponse } from '../../api/refusals/table.ts';
 import type { ApiName } from '../../wire/generated/apis.ts';
 import { ErrorCode } from '../../wire/generated/errors.ts';
 import { type Place, PLACES } from '../../wire/generated/places.ts';
-import { type RequestHead, responseFrame } from '../../wire/header.ts';
+import { type ParsedRequestHeader, encodeResponseFrame } from '../../wire/header.ts';
 import { responseOf, type Struct, withRequest } from '../decoding.ts';
 import type { Fault, FaultScope } from './fault.ts';
 import { asksForAll, type Call, isWithin, type Messages, type Part, sift, withError } from './parts.ts';
@@ -54,7 +54,7 @@ export function answerWithError(
 
 /** Returns a successful response for the parts that were hit, and processes only the others. */
 export async function pretend({ head, request, hit, go }: Call, services: BrokerServices): Promise<ResponseChunks> {
-  const { name, api } = head.served;
+  const { name, api } = head.servedApi;
   const at = { version: head.apiVersion, names: services.image };
   const rest = without(hit, request, name, at);
   const answer = rest === undefined ? undefined : await go(withRequest(head, rest));
@@ -64,7 +64,7 @@ export async function pretend({ head, request, hit, go }: Call, services: Broker
     const found = withError(changed, PLACES[name].response, at.version, part, ErrorCode.NONE) ?? changed;
     return name === 'produce' ? withOffsets(found, part, services) : found;
   }, processed);
-  return responseFrame(api, at.version, head.correlationId, response as never);
+  return encodeResponseFrame(api, at.version, head.correlationId, response as never);
 }
 
 /** Adds the offset that the records would have got. */
@@ -92,7 +92,7 @@ function partsWithError(
   errorCode: number,
   at: Messages,
 ): readonly Part[] | undefined {
-  const { name } = head.served;
+  const { name } = head.servedApi;
   const isOfTopics = scope.topic !== undefined || scope.partition !== undefined;
   const isByPart = ALWAYS_BY_PART.has(name) && !OF_ALL.has(errorCode);
   if (!isOfTopics && !isByPart && without(hit, request, name, at) === undefined) return undefined;
@@ -108,7 +108,7 @@ async function answerByPart(
   { errorCode, parts, at }: PartialError,
   { fetchSessions }: BrokerServices,
 ): Promise<ResponseChunks> {
-  const { name, api } = head.served;
+  const { name, api } = head.servedApi;
   const isAll = asksForAll(request);
   const rest = isAfter ? request : (harmless(name, request, at.version) ?? without(hit, request, name, at));
   const answer = rest === undefined ? undefined : await go(rest === request ? head : withRequest(head, rest));
@@ -125,7 +125,7 @@ async function answerByPart(
       if (isHit.has(keyOf({ topic: fetched.topic, partition: fetched.index }))) fetched.returnedHighWatermark = -1;
     }
   }
-  return responseFrame(api, at.version, head.correlationId, response as never);
+  return encodeResponseFrame(api, at.version, head.correlationId, response as never);
 }
 
 const withoutTopic = ({ groupId, transactionalId }: Part): Part => ({ groupId, transactionalId });
@@ -148,12 +148,12 @@ function partsIn(message: Struct, places: readonly Place[], at: Messages, scope:
   return parts;
 }
 
-const refusal = ({ served, apiVersion }: RequestHead, request: Struct, errorCode: number): Struct =>
-  buildErrorResponse(served.name, request as never, errorCode, apiVersion) as unknown as Struct;
+const refusal = ({ servedApi, apiVersion }: ParsedRequestHeader, request: Struct, errorCode: number): Struct =>
+  buildErrorResponse(servedApi.name, request as never, errorCode, apiVersion) as unknown as Struct;
 
 /** Throws for a Produce request with acks=0, which has no response, so that the connection is closed instead. */
-function refused(head: RequestHead, request: Struct, errorCode: number): ResponseChunks {
-  const { served, apiVersion, correlationId } = head;
-  if (served.name === 'apiVersions' && errorCode === ErrorCode.UNSUPPORTED_VERSION) return respondToUnsupportedVersion(head);
-  return responseFrame(served.api, apiVersion, correlationId, refusal(head, request, errorCode) as never);
+function refused(head: ParsedRequestHeader, request: Struct, errorCode: number): ResponseChunks {
+  const { servedApi, apiVersion, correlationId } = head;
+  if (servedApi.name === 'apiVersions' && errorCode === ErrorCode.UNSUPPORTED_VERSION) return respondToUnsupportedVersion(head);
+  return encodeResponseFrame(servedApi.api, apiVersion, correlationId, refusal(head, request, errorCode) as never);
 }

@@ -7,7 +7,7 @@
 import type { BrokerServices } from '../../api/context.ts';
 import type { ResponseChunks, Dispatch, MutableConnection } from '../../api/dispatching.ts';
 import { PLACES } from '../../wire/generated/places.ts';
-import type { RequestHead } from '../../wire/header.ts';
+import type { ParsedRequestHeader } from '../../wire/header.ts';
 import { requestOf, type Struct } from '../decoding.ts';
 import { noteErrorSource, notesOn } from '../requests/request-notes.ts';
 import { replacementIn } from '../snapshots/replacing.ts';
@@ -40,20 +40,20 @@ export class FaultyDispatch {
 
   dispatch(
     next: Dispatch,
-    head: RequestHead,
+    head: ParsedRequestHeader,
     connection: MutableConnection,
     isLate?: boolean,
   ): ResponseChunks | Promise<ResponseChunks> {
-    const { served, apiVersion } = head;
+    const { servedApi, apiVersion } = head;
     const go: Go = (changed) => next(changed, connection, isLate);
-    if (apiVersion < served.minVersion || apiVersion > served.maxVersion) return go(head);
-    const faults = [...this.#source.all].filter(({ name }) => name === served.name);
+    if (apiVersion < servedApi.minVersion || apiVersion > servedApi.maxVersion) return go(head);
+    const faults = [...this.#source.all].filter(({ name }) => name === servedApi.name);
     return this.#pass(faults, head, connection, go);
   }
 
   #pass(
     [fault, ...others]: readonly ActiveFault[],
-    head: RequestHead,
+    head: ParsedRequestHeader,
     connection: MutableConnection,
     next: Go,
   ): ResponseChunks | Promise<ResponseChunks> {
@@ -62,7 +62,7 @@ export class FaultyDispatch {
     if (fault.isOver || !isFor(fault, head)) return go(head);
     const request = requestOf(head);
     if (fault.scope.clientId === undefined && isOfBroker(head, request)) return go(head);
-    if (fault.effect.kind === 'error' && !isPossible(fault.effect.code, request, head.served.name)) return go(head);
+    if (fault.effect.kind === 'error' && !isPossible(fault.effect.code, request, head.servedApi.name)) return go(head);
     const hit = this.#partsOf(request, head, fault.scope);
     if (hit.length === 0 || fault.matches?.(head) === false || !isHit(fault)) return go(head);
     const notes = notesOn(connection, head);
@@ -72,8 +72,8 @@ export class FaultyDispatch {
     return this.#act(fault, { head, request, hit, go }, connection);
   }
 
-  #partsOf(request: Struct, head: RequestHead, scope: FaultScope): readonly Part[] {
-    const { name } = head.served;
+  #partsOf(request: Struct, head: ParsedRequestHeader, scope: FaultScope): readonly Part[] {
+    const { name } = head.servedApi;
     const asked = name === 'fetch' ? fetchedBy(request, this.#services) : request;
     const isForAll = asksForAll(asked);
     const ofGroup = { ...scope, topic: undefined, partition: undefined };
@@ -86,7 +86,11 @@ export class FaultyDispatch {
     return parts;
   }
 
-  #note({ api, hits, listeners }: ActiveFault, { clientId, apiVersion, correlationId }: RequestHead, hit: readonly Part[]): void {
+  #note(
+    { api, hits, listeners }: ActiveFault,
+    { clientId, apiVersion, correlationId }: ParsedRequestHeader,
+    hit: readonly Part[],
+  ): void {
     const { clock, nodeId } = this.#services;
     const partitions = hit.flatMap(({ topic, partition }) => (topic === undefined ? [] : [{ topic, partition }]));
     const [first] = partitions;
@@ -127,7 +131,7 @@ export class FaultyDispatch {
 
   #heldBack(
     fault: ActiveFault,
-    head: RequestHead,
+    head: ParsedRequestHeader,
     connection: MutableConnection,
     go: () => ResponseChunks | Promise<ResponseChunks>,
   ): Promise<ResponseChunks> {
@@ -159,7 +163,7 @@ export class FaultyDispatch {
   }
 }
 
-function isFor({ scope, effect }: ActiveFault, head: RequestHead): boolean {
+function isFor({ scope, effect }: ActiveFault, head: ParsedRequestHeader): boolean {
   if (effect.kind === 'error' && head.apiVersion < effect.fromVersion) return false;
   return isOfClient(scope, head.clientId) && (scope.apiVersion ?? head.apiVersion) === head.apiVersion;
 }

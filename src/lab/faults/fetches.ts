@@ -1,13 +1,13 @@
 /** Finds out which partitions a Fetch request reads, and whether a broker sent the request. */
 import type { BrokerServices } from '../../api/context.ts';
-import type { RequestHead } from '../../wire/header.ts';
+import type { ParsedRequestHeader } from '../../wire/header.ts';
 import type { Struct } from '../decoding.ts';
 
 const TRANSACTIONS_OF_BROKERS_FROM_VERSION = 4;
 
 /** Followers and transaction coordinators can send their requests to the same listeners as clients. */
-export function isOfBroker({ served, apiVersion }: RequestHead, { replicaId, replicaState }: Struct): boolean {
-  if (served.name === 'addPartitionsToTxn') return apiVersion >= TRANSACTIONS_OF_BROKERS_FROM_VERSION;
+export function isOfBroker({ servedApi, apiVersion }: ParsedRequestHeader, { replicaId, replicaState }: Struct): boolean {
+  if (servedApi.name === 'addPartitionsToTxn') return apiVersion >= TRANSACTIONS_OF_BROKERS_FROM_VERSION;
   const id = Number((replicaState as Struct | undefined)?.['replicaId'] ?? -1);
   return id >= 0 || (typeof replicaId === 'number' && replicaId >= 0);
 }

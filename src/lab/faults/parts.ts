@@ -1,12 +1,12 @@
 /** The topics, partitions, groups and transactions in a message, and the error fields of each in the response. */
 import type { ResponseChunks } from '../../api/dispatching.ts';
 import type { Place } from '../../wire/generated/places.ts';
-import type { RequestHead } from '../../wire/header.ts';
+import type { ParsedRequestHeader } from '../../wire/header.ts';
 import { ZERO_UUID } from '../../wire/uuid.ts';
 import type { Struct } from '../decoding.ts';
 import type { FaultScope } from './fault.ts';
 import { matches } from './pattern.ts';
-import { GROUP_KEY } from '../../wire/special-values.ts';
+import { GROUP_KEY_TYPE } from '../../wire/special-values.ts';
 
 export interface Part {
   readonly topic?: string | undefined;
@@ -18,12 +18,12 @@ export interface Part {
 
 /** A request that a fault has hit. */
 export interface Call {
-  readonly head: RequestHead;
+  readonly head: ParsedRequestHeader;
   readonly request: Struct;
   /** The parts of the request that the fault applies to. */
   readonly hit: readonly Part[];
   /** Passes the request to the next fault, or to the broker. */
-  go(head: RequestHead): ResponseChunks | Promise<ResponseChunks>;
+  go(head: ParsedRequestHeader): ResponseChunks | Promise<ResponseChunks>;
 }
 
 export interface TopicNames {
@@ -71,7 +71,7 @@ export function sift(
 function partWith(part: Part, role: Place['role'], value: unknown, { keyType }: Struct): Part {
   if (role === undefined || role === 'error' || value === null || value === '' || value === ZERO_UUID) return part;
   if (Array.isArray(value)) return part;
-  return { ...part, [role === 'coordinator' ? (keyType === GROUP_KEY ? 'groupId' : 'transactionalId') : role]: value };
+  return { ...part, [role === 'coordinator' ? (keyType === GROUP_KEY_TYPE ? 'groupId' : 'transactionalId') : role]: value };
 }
 
 function named(part: Part, { topicsById, topicsByName }: TopicNames): Part {

@@ -4,9 +4,9 @@
  */
 import type { ApiName } from '../../wire/generated/apis.ts';
 import { ErrorCode } from '../../wire/generated/errors.ts';
-import { batchesOf } from '../../wire/record-batch.ts';
+import { parseBatches } from '../../wire/record-batch.ts';
 import type { Struct } from '../decoding.ts';
-import { ALL_REPLICAS } from '../../wire/special-values.ts';
+import { ACKS_ALL } from '../../wire/special-values.ts';
 
 type Condition = (request: Struct, name: ApiName) => boolean;
 
@@ -27,7 +27,7 @@ function* valuesOf(part: unknown, field: string): Generator {
 const isGiven = (value: string | null): boolean => value !== null && value !== '';
 const isTransactional = has('transactionalId', isGiven);
 const isMember = has('memberId', isGiven);
-const waitsForAll = has('acks', (acks: number) => acks === ALL_REPLICAS);
+const waitsForAll = has('acks', (acks: number) => acks === ACKS_ALL);
 const knowsLeaderEpoch = has('currentLeaderEpoch', (epoch: number) => epoch >= 0);
 const hasFetchSession = has('sessionId', (id: number) => id !== 0);
 const hasShareSession = has('shareSessionEpoch', (epoch: number) => epoch > 0);
@@ -36,7 +36,7 @@ const hasShareSession = has('shareSessionEpoch', (epoch: number) => epoch > 0);
 const hasProducerId: Condition = (request, name) => {
   if (name === 'initProducerId') return isTransactional(request, name);
   return has('records', (records: Buffer | null) => {
-    const [first] = records === null ? [] : batchesOf(records);
+    const [first] = records === null ? [] : parseBatches(records);
     return first !== undefined && first.producerId >= 0;
   })(request, name);
 };

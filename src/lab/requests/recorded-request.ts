@@ -2,7 +2,7 @@
 import type { ResponseChunks, MutableConnection } from '../../api/dispatching.ts';
 import { APIS, type ApiName } from '../../wire/generated/apis.ts';
 import { ERROR_NAMES } from '../../wire/generated/errors.ts';
-import type { RequestHead } from '../../wire/header.ts';
+import type { ParsedRequestHeader } from '../../wire/header.ts';
 import { DecodeError } from '../../wire/decode-error.ts';
 import { Reader } from '../../wire/reader.ts';
 import type { Chunk } from '../../world/files.ts';
@@ -54,11 +54,11 @@ export class RecordedRequest {
   /** @internal */
   constructor(
     identity: { readonly id: number; readonly timeMs: number; readonly nodeId: number; readonly topics: readonly string[] },
-    head: RequestHead,
+    head: ParsedRequestHeader,
     connection: MutableConnection,
     request: Struct,
   ) {
-    const { served, body } = head;
+    const { servedApi, body } = head;
     this.id = identity.id;
     this.timeMs = identity.timeMs;
     this.nodeId = identity.nodeId;
@@ -70,15 +70,15 @@ export class RecordedRequest {
       'unknown',
     );
     this.listener = connection.listenerName;
-    this.api = served.api.name;
+    this.api = servedApi.api.name;
     this.apiVersion = head.apiVersion;
     this.correlationId = head.correlationId;
     this.topics = identity.topics;
     this.requestBytes = SIZE_BYTES + body.end;
-    this.#name = served.name;
+    this.#name = servedApi.name;
     this.#notes = openNotes(connection, head.correlationId);
     // The frames of requests with records are too large to keep.
-    if (served.name === 'produce' || hasSecrets(served.name)) this.#request = { message: shown(served.name, request) };
+    if (servedApi.name === 'produce' || hasSecrets(servedApi.name)) this.#request = { message: shown(servedApi.name, request) };
     else if (body.remaining <= MOST_BYTES) this.#request = [Buffer.from(body.buffer.subarray(body.position, body.end))];
     this.keptBytes = OWN_BYTES + bytesOf(this.#request);
   }

@@ -2,7 +2,7 @@
 import type { BrokerServices } from '../../api/context.ts';
 import type { ResponseChunks, MutableConnection } from '../../api/dispatching.ts';
 import { PLACES } from '../../wire/generated/places.ts';
-import type { RequestHead } from '../../wire/header.ts';
+import type { ParsedRequestHeader } from '../../wire/header.ts';
 import { requestOf, type Struct } from '../decoding.ts';
 import { fetchedBy, isOfBroker } from '../faults/fetches.ts';
 import { sift } from '../faults/parts.ts';
@@ -10,13 +10,14 @@ import { RecordedRequest } from './recorded-request.ts';
 
 /** Returns undefined for requests between brokers, and for unsupported versions. */
 export function recordedRequest(
-  head: RequestHead,
+  head: ParsedRequestHeader,
   connection: MutableConnection,
   services: BrokerServices,
   newId: () => number,
 ): RecordedRequest | undefined {
-  const { served, apiVersion } = head;
-  if (apiVersion < served.minVersion || apiVersion > served.maxVersion || served.name === 'writeTxnMarkers') return undefined;
+  const { servedApi, apiVersion } = head;
+  if (apiVersion < servedApi.minVersion || apiVersion > servedApi.maxVersion || servedApi.name === 'writeTxnMarkers')
+    return undefined;
   const request = requestOf(head);
   if (isOfBroker(head, request)) return undefined;
   const { clock, nodeId } = services;
@@ -36,10 +37,10 @@ export function whenAnswered(
   return answer instanceof Promise ? answer.then(report) : report(answer);
 }
 
-function topicsOf(request: Struct, { served, apiVersion }: RequestHead, services: BrokerServices): readonly string[] {
+function topicsOf(request: Struct, { servedApi, apiVersion }: ParsedRequestHeader, services: BrokerServices): readonly string[] {
   const topics = new Set<string>();
-  const complete = served.name === 'fetch' ? fetchedBy(request, services) : request;
-  sift(complete, PLACES[served.name].request, { version: apiVersion, names: services.image }, ({ topic }) => {
+  const complete = servedApi.name === 'fetch' ? fetchedBy(request, services) : request;
+  sift(complete, PLACES[servedApi.name].request, { version: apiVersion, names: services.image }, ({ topic }) => {
     if (topic !== undefined) topics.add(topic);
     return true;
   });

@@ -1,7 +1,7 @@
 /** Tells recorded requests what a test or the worst case did to them. */
 import type { MutableConnection } from '../../api/dispatching.ts';
 import { getOrAdd } from '../../basics/map-entries.ts';
-import type { RequestHead } from '../../wire/header.ts';
+import type { ParsedRequestHeader } from '../../wire/header.ts';
 import type { Fault } from '../faults/fault.ts';
 
 type ErrorSource = 'fault' | 'clear' | 'race';
@@ -28,11 +28,11 @@ export function closeNotes(connection: MutableConnection, correlationId: number)
 }
 
 /** The notes on a request that is not recorded are dropped. */
-export const notesOn = (connection: MutableConnection, { correlationId }: RequestHead): RequestNotes =>
+export const notesOn = (connection: MutableConnection, { correlationId }: ParsedRequestHeader): RequestNotes =>
   notes.get(connection)?.get(correlationId) ?? {};
 
 /** A fault takes precedence, whichever layer sees the request first. */
-export function noteErrorSource(connection: MutableConnection, head: RequestHead, source: ErrorSource): void {
+export function noteErrorSource(connection: MutableConnection, head: ParsedRequestHeader, source: ErrorSource): void {
   const own = notesOn(connection, head);
   if (own.errorSource !== 'fault') own.errorSource = source;
 }

@@ -1,7 +1,7 @@
 /** Records the latest client requests with the responses that clients received, including responses from injected faults. */
 import type { BrokerServices } from '../../api/context.ts';
 import type { Dispatch, MutableConnection } from '../../api/dispatching.ts';
-import type { RequestHead } from '../../wire/header.ts';
+import type { ParsedRequestHeader } from '../../wire/header.ts';
 import { Refusal } from '../../wire/refusal.ts';
 import type { RunningBroker } from '../broker-access.ts';
 import { spelledApi } from '../faults/checks.ts';
@@ -87,7 +87,7 @@ export class RequestRecorder {
   #record(
     services: BrokerServices,
     go: () => ReturnType<Dispatch>,
-    head: RequestHead,
+    head: ParsedRequestHeader,
     connection: MutableConnection,
   ): ReturnType<Dispatch> {
     const one = recordedRequest(head, connection, services, () => this.#nextId++);

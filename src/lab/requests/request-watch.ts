@@ -1,6 +1,6 @@
 /** Samples requests while a console page is open: records a few of each connection and API, and counts the others. */
 import type { ResponseChunks, Dispatch, MutableConnection } from '../../api/dispatching.ts';
-import type { RequestHead } from '../../wire/header.ts';
+import type { ParsedRequestHeader } from '../../wire/header.ts';
 import { ChangeSignal } from '../../inspect/change-signal.ts';
 import type { RunningBroker } from '../broker-access.ts';
 import type { RecordedRequest } from './recorded-request.ts';
@@ -87,11 +87,11 @@ export class RequestWatch {
 
   #see(
     next: Dispatch,
-    head: RequestHead,
+    head: ParsedRequestHeader,
     connection: MutableConnection,
     isLate?: boolean,
   ): ResponseChunks | Promise<ResponseChunks> {
-    const key = `${connection.id} ${head.served.name}`;
+    const key = `${connection.id} ${head.servedApi.name}`;
     const taken = this.#taken.get(key) ?? 0;
     if (taken >= MOST_OF_API || this.#takenOfAll >= MOST) {
       this.#count(key, head, connection);
@@ -115,12 +115,12 @@ export class RequestWatch {
     });
   }
 
-  #count(key: string, { served }: RequestHead, { id: connectionId }: MutableConnection): void {
+  #count(key: string, { servedApi }: ParsedRequestHeader, { id: connectionId }: MutableConnection): void {
     for (const { counted, changes } of this.#watchers) {
       const known = counted.get(key);
       if (known !== undefined) known.requests++;
       else {
-        counted.set(key, { nodeId: this.#running().services.nodeId, connectionId, api: served.api.name, requests: 1 });
+        counted.set(key, { nodeId: this.#running().services.nodeId, connectionId, api: servedApi.api.name, requests: 1 });
         changes.wake();
       }
     }

@@ -8,10 +8,10 @@ import { buildErrorResponse } from '../../api/refusals/table.ts';
 import { ErrorCode } from '../../wire/generated/errors.ts';
 import type { JoinGroupRequest, JoinGroupResponse } from '../../wire/generated/join-group.ts';
 import type { OffsetCommitRequest } from '../../wire/generated/offset-commit.ts';
-import { type RequestHead, responseFrame } from '../../wire/header.ts';
+import { type ParsedRequestHeader, encodeResponseFrame } from '../../wire/header.ts';
 import { requestOf, responseOf, withRequest } from '../decoding.ts';
 import { type Membership, survivorAt, type Survivors } from './survivors.ts';
-import { JOINING } from '../../wire/special-values.ts';
+import { JOIN_GROUP_MEMBER_EPOCH } from '../../wire/special-values.ts';
 
 /**
  * A member that has outlived one reset will outlive the next, and finds out with its next heartbeat. librdkafka also uses this
@@ -40,7 +40,7 @@ export function formerMembers(survivors: Survivors): DispatchMiddleware {
    * kafkajs joins once for each broker that reports the deleted topics. If each join got its own member id, the group would wait
    * for the other ids until the rebalance times out. So a connection keeps its id as long as the coordinator knows it.
    */
-  async function join(place: string, head: RequestHead, request: OfMember, pass: () => ReturnType<Dispatch>) {
+  async function join(place: string, head: ParsedRequestHeader, request: OfMember, pass: () => ReturnType<Dispatch>) {
     const memberId = assignedIds.get(place);
     if (request.memberId === '' && memberId !== undefined) {
       const refusal = buildErrorResponse('joinGroup', request as never, ErrorCode.MEMBER_ID_REQUIRED, head.apiVersion);
@@ -55,15 +55,20 @@ export function formerMembers(survivors: Survivors): DispatchMiddleware {
   }
 
   /** In groups with member epochs, a member keeps its id when it joins again. */
-  async function heartbeat(head: RequestHead, request: OfMember, membership: Membership, pass: () => ReturnType<Dispatch>) {
-    if (request.memberEpoch === JOINING && formerIds.delete(request.memberId))
+  async function heartbeat(
+    head: ParsedRequestHeader,
+    request: OfMember,
+    membership: Membership,
+    pass: () => ReturnType<Dispatch>,
+  ) {
+    if (request.memberEpoch === JOIN_GROUP_MEMBER_EPOCH && formerIds.delete(request.memberId))
       membership.isBack ||= membership.type === 'share' && !membership.memberIds.some((id) => formerIds.has(id));
     if (formerIds.has(request.memberId)) {
       // A missing group is a fatal error for the Java client.
-      const errorCode = request.memberEpoch > JOINING ? ErrorCode.UNKNOWN_MEMBER_ID : ErrorCode.NONE;
+      const errorCode = request.memberEpoch > JOIN_GROUP_MEMBER_EPOCH ? ErrorCode.UNKNOWN_MEMBER_ID : ErrorCode.NONE;
       const { memberId, memberEpoch } = request;
       return answerWith(head, {
-        ...buildErrorResponse(head.served.name, request as never, errorCode, head.apiVersion),
+        ...buildErrorResponse(head.servedApi.name, request as never, errorCode, head.apiVersion),
         memberId,
         memberEpoch,
       });
@@ -79,7 +84,7 @@ export function formerMembers(survivors: Survivors): DispatchMiddleware {
 
   return (next) => (head, connection, isLate) => {
     const pass = (): ReturnType<Dispatch> => next(head, connection, isLate);
-    if (!OF_MEMBERS.has(head.served.name)) return pass();
+    if (!OF_MEMBERS.has(head.servedApi.name)) return pass();
     const request = requestOf(head) as unknown as OfMember;
     const membership = survivorAt(survivors, head.clientId, connection)?.memberships.find(
       (one) => one.groupId === request.groupId,
@@ -91,7 +96,7 @@ export function formerMembers(survivors: Survivors): DispatchMiddleware {
     const leaving = leavingIn(head, request);
     membership.memberIds = membership.memberIds.filter((id) => !leaving.includes(id));
     if (leaving.some((id) => id === assignedIds.get(place))) assignedIds.delete(place);
-    switch (head.served.name) {
+    switch (head.servedApi.name) {
       case 'heartbeat':
       case 'leaveGroup':
         return pass();
@@ -116,9 +121,9 @@ export function formerMembers(survivors: Survivors): DispatchMiddleware {
   };
 }
 
-function leavingIn({ served }: RequestHead, { memberId, memberEpoch, members = [] }: OfMember): readonly string[] {
-  if (served.name === 'leaveGroup') return [memberId, ...members.map((member) => member.memberId)];
-  return memberEpoch < JOINING ? [memberId] : [];
+function leavingIn({ servedApi }: ParsedRequestHeader, { memberId, memberEpoch, members = [] }: OfMember): readonly string[] {
+  if (servedApi.name === 'leaveGroup') return [memberId, ...members.map((member) => member.memberId)];
+  return memberEpoch < JOIN_GROUP_MEMBER_EPOCH ? [memberId] : [];
 }
 
 const OF_MEMBERS: ReadonlySet<string> = new Set([
@@ -132,5 +137,5 @@ const OF_MEMBERS: ReadonlySet<string> = new Set([
   'streamsGroupHeartbeat',
 ]);
 
-export const answerWith = ({ served, apiVersion, correlationId }: RequestHead, response: object): ResponseChunks =>
-  responseFrame(served.api, apiVersion, correlationId, response as never);
+export const answerWith = ({ servedApi, apiVersion, correlationId }: ParsedRequestHeader, response: object): ResponseChunks =>
+  encodeResponseFrame(servedApi.api, apiVersion, correlationId, response as never);

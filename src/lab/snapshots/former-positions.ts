@@ -16,7 +16,7 @@ import { sleep } from '../../basics/sleep.ts';
 import { ErrorCode } from '../../wire/generated/errors.ts';
 import type { FetchRequest } from '../../wire/generated/fetch.ts';
 import type { ListOffsetsRequest, ListOffsetsResponse } from '../../wire/generated/list-offsets.ts';
-import type { RequestHead } from '../../wire/header.ts';
+import type { ParsedRequestHeader } from '../../wire/header.ts';
 import { LATEST_TIMESTAMP } from '../../wire/list-offsets-timestamp.ts';
 import type { OffsetFetchRequest } from '../../wire/generated/offset-fetch.ts';
 import type { OffsetForLeaderEpochRequest } from '../../wire/generated/offset-for-leader-epoch.ts';
@@ -27,7 +27,7 @@ import { answerWith } from './former-members.ts';
 import { FRANZ_GO } from './former-topic-ids.ts';
 import { isMemberOf, type Membership, type Survivor, survivorAt, type Survivors } from './survivors.ts';
 import { NO_EPOCH } from '../../wire/special-values.ts';
-import { partitionName } from '../../wire/topic-name.ts';
+import { formatPartitionName } from '../../wire/topic-name.ts';
 
 /** Clients that send topic ids also check their positions by leader epochs. */
 const TOPIC_IDS_FROM_VERSION = 13;
@@ -65,14 +65,14 @@ interface Progress {
 
 /** A request of a survivor. */
 interface Call {
-  readonly head: RequestHead;
+  readonly head: ParsedRequestHeader;
   readonly connection: MutableConnection;
   readonly survivor: Survivor;
   readonly progress: Progress;
   readonly pass: () => ReturnType<Dispatch>;
 }
 
-const nameOf = ({ topic, partition }: Place): string => partitionName(topic, partition);
+const nameOf = ({ topic, partition }: Place): string => formatPartitionName(topic, partition);
 
 export function formerPositions(survivors: Survivors): DispatchMiddleware {
   const positions = new FormerPositions(survivors);
@@ -96,8 +96,8 @@ class FormerPositions {
         this.#ends.set(nameOf({ topic, partition: index }), log.logEndOffset);
   }
 
-  answer(head: RequestHead, connection: MutableConnection, pass: Call['pass']): ReturnType<Dispatch> {
-    const { name } = head.served;
+  answer(head: ParsedRequestHeader, connection: MutableConnection, pass: Call['pass']): ReturnType<Dispatch> {
+    const { name } = head.servedApi;
     const survivor = survivorAt(this.#survivors, head.clientId, connection);
     if (survivor !== undefined && name === 'offsetFetch')
       return this.#countOffsetFetch(survivor, requestOf(head) as unknown as OffsetFetchRequest).then(pass);
@@ -150,7 +150,7 @@ class FormerPositions {
   }
 
   /** Returns undefined for a topic that does not exist. */
-  #topicOf({ apiVersion }: RequestHead, { topic, topicId }: FetchRequest['topics'][number]): string | undefined {
+  #topicOf({ apiVersion }: ParsedRequestHeader, { topic, topicId }: FetchRequest['topics'][number]): string | undefined {
     const { topicsById, topicsByName } = this.#survivors.running.services.image;
     return (apiVersion >= TOPIC_IDS_FROM_VERSION ? topicsById.get(topicId) : topicsByName.get(topic))?.name;
   }

@@ -70,7 +70,7 @@ export const formerTopicIds =
   ({ services }: RunningBroker): DispatchMiddleware =>
   (next) => {
     const translated: Dispatch = (head, connection, isLate) => {
-      const { name } = head.served;
+      const { name } = head.servedApi;
       const formerIds = new Map<string, string>();
       const request = withIds(requestOf(head), PLACES[name].request, (topicId) => {
         const isKnown = services.image.topicsById.has(topicId);
@@ -92,7 +92,7 @@ export const formerTopicIds =
       });
     };
     return (head, connection, isLate) => {
-      const { name } = head.served;
+      const { name } = head.servedApi;
       // franz-go never changes the id that it knows for a topic name.
       const isWanted = !UNTRANSLATED.has(name) || (name === 'fetch' && connection.clientSoftwareName === FRANZ_GO);
       if (!isWanted || !hasIds(PLACES[name].request, head.apiVersion)) return next(head, connection, isLate);

@@ -8,7 +8,7 @@ import { ControllerUnavailable } from '../../host/metadata/controller.ts';
 import { MetadataLog } from '../../host/metadata/metadata-log.ts';
 import type { Partition } from '../../partition/partition.ts';
 import { ErrorCode } from '../../wire/generated/errors.ts';
-import type { RequestHead } from '../../wire/header.ts';
+import type { ParsedRequestHeader } from '../../wire/header.ts';
 import { Refusal } from '../../wire/refusal.ts';
 import { giveWay } from '../../world/slices.ts';
 import type { RunningBroker } from '../broker-access.ts';
@@ -46,12 +46,12 @@ export function holdRequests(running: RunningBroker, isReplaced: boolean): Hold 
 }
 
 /** Requests of followers are not held, because records that coordinators write during the change have to be replicated. */
-const isOfFollower = (head: RequestHead): boolean =>
-  (head.served.name === 'fetch' || head.served.name === 'offsetForLeaderEpoch') && isOfBroker(head, requestOf(head));
+const isOfFollower = (head: ParsedRequestHeader): boolean =>
+  (head.servedApi.name === 'fetch' || head.servedApi.name === 'offsetForLeaderEpoch') && isOfBroker(head, requestOf(head));
 
 /** A follower needs a new connection if the leader of a new partition led none of its partitions before. */
-const isConnectingBroker = ({ served, clientId }: RequestHead, { services }: RunningBroker): boolean =>
-  ['apiVersions', 'saslHandshake', 'saslAuthenticate'].includes(served.name) && isOtherBroker(clientId ?? '', services);
+const isConnectingBroker = ({ servedApi, clientId }: ParsedRequestHeader, { services }: RunningBroker): boolean =>
+  ['apiVersions', 'saslHandshake', 'saslAuthenticate'].includes(servedApi.name) && isOtherBroker(clientId ?? '', services);
 
 async function allWritten({ services: { partitions, clock, controller } }: RunningBroker): Promise<void> {
   while (partitions.pendingWork.size > 0) {

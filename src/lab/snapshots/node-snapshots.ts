@@ -15,7 +15,7 @@ import type { NewRecord } from '../../registry/topic/schemas-topic.ts';
 import { ErrorCode } from '../../wire/generated/errors.ts';
 import { readMetadataRecord, writeMetadataRecord } from '../../wire/metadata-record.ts';
 import { Refusal } from '../../wire/refusal.ts';
-import { partitionName, SCHEMAS_TOPIC } from '../../wire/topic-name.ts';
+import { formatPartitionName, SCHEMAS_TOPIC } from '../../wire/topic-name.ts';
 import { inLanes, inSlices, Slices } from '../../world/slices.ts';
 import { removeFileUnlessInUse, removeUnlessInUse } from '../../world/files-in-use.ts';
 import type { BrokerAccess } from '../broker-access.ts';
@@ -274,7 +274,7 @@ export class NodeSnapshots implements SnapshotNode {
         if (!copying.has(leader))
           throw new Refusal(
             'conflict',
-            `${partitionName(topic, index)} has no running leader; a snapshot needs a leader for each partition`,
+            `${formatPartitionName(topic, index)} has no running leader; a snapshot needs a leader for each partition`,
           );
     const partitions = parts.flatMap((file) => JSON.parse(files.readFile(`${folder}/${file}`).toString()) as CopiedPartition[]);
     for (const file of parts) removeFileUnlessInUse(files, `${folder}/${file}`);
@@ -375,7 +375,7 @@ export class NodeSnapshots implements SnapshotNode {
       const found = image.topicsByName.get(topic);
       const partition = found?.partitions.get(index);
       if (found === undefined || partition === undefined)
-        throw new Refusal('missing', `there is no partition ${partitionName(topic, index)}`);
+        throw new Refusal('missing', `there is no partition ${formatPartitionName(topic, index)}`);
       const value = { topicId: found.id, partitionId: index, leader: partition.leader };
       const version = recordVersions(image).partitionChangeRecord;
       return { records: [{ kind: 'PartitionChangeRecord', value, version }], reply: null };

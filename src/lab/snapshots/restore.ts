@@ -22,7 +22,7 @@ import type { MetadataRecordDraft } from '../../wire/metadata-record.ts';
 import { Refusal } from '../../wire/refusal.ts';
 import type { RunningBroker, BrokerAccess } from '../broker-access.ts';
 import type { CopiedPartition, SnapshotContents } from './snapshot-folder.ts';
-import { partitionName } from '../../wire/topic-name.ts';
+import { formatPartitionName } from '../../wire/topic-name.ts';
 
 export function* imageOf({ records }: SnapshotContents): Stepwise<MetadataImage> {
   const then = new MetadataImage();
@@ -89,7 +89,7 @@ function* topicsOf(
       const replicas = replicasOf(image);
       const partition = newPartition(index, replicas, around);
       if (partition === undefined)
-        throw new Error(`all replicas of ${partitionName(name, index)} are fenced: ${replicas.join(', ')}`);
+        throw new Error(`all replicas of ${formatPartitionName(name, index)} are fenced: ${replicas.join(', ')}`);
       const directories = replicas.map(
         (broker) => places[`${broker}/${formatDirectoryName(name, index)}`] ?? directoryFor(broker, around),
       );

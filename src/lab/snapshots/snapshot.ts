@@ -10,7 +10,7 @@ import type { Files } from '../../world/files.ts';
 import { inLanes, type SliceClock } from '../../world/slices.ts';
 import { Refusal } from '../../wire/refusal.ts';
 import type { CopiedPartition } from './snapshot-folder.ts';
-import { partitionName } from '../../wire/topic-name.ts';
+import { formatPartitionName } from '../../wire/topic-name.ts';
 
 /** A larger active segment is rolled first, because closed segments are shared and not copied. */
 const COPIED_BYTES = 1024 * 1024;
@@ -105,7 +105,7 @@ function eachFlushed({ logsNow, files, clock, folders }: Copying, run: (placed: 
 
 async function copyOne({ topic, index, place, log }: PlacedLog, folder: string): Promise<Copy> {
   if (log.isClosed)
-    throw new Refusal('conflict', `${partitionName(topic, index)} was deleted or moved during the snapshot; try again`);
+    throw new Refusal('conflict', `${formatPartitionName(topic, index)} was deleted or moved during the snapshot; try again`);
   const { completion: shared, ...offsets } = log.copyTo(folder);
   const state = stateOf(log);
   await shared;

@@ -21,7 +21,7 @@ import {
   type SnapshotContents,
   type SnapshotInfo,
 } from './snapshot-folder.ts';
-import { partitionName } from '../../wire/topic-name.ts';
+import { formatPartitionName } from '../../wire/topic-name.ts';
 
 export interface Nodes {
   /** The active controller. */
@@ -249,7 +249,7 @@ function* checkReplicas(contents: SnapshotContents, { controller, brokers }: Nod
     if (missing !== undefined)
       throw new Refusal(
         'conflict',
-        `broker ${missing} has a replica of ${partitionName(topic, index)} and is not running; start it first`,
+        `broker ${missing} has a replica of ${formatPartitionName(topic, index)} and is not running; start it first`,
       );
   }
 }

@@ -1,7 +1,7 @@
 /** Finds the topics that a reset need not create again. A profile may have thousands of partitions, and a test uses a few. */
 import type { BrokerServices } from '../../api/context.ts';
 import { ErrorCode } from '../../wire/generated/errors.ts';
-import { partitionName } from '../../wire/topic-name.ts';
+import { formatPartitionName } from '../../wire/topic-name.ts';
 
 /** The names of the partitions that this broker leads, and that have neither had a record nor have a waiting consumer. */
 export function unusedPartitions({ partitions }: BrokerServices): readonly string[] {
@@ -18,7 +18,7 @@ export function unusedTopics(names: readonly string[], unused: readonly string[]
   const all = new Set(unused);
   return names.filter((name) =>
     Array.from(topicsByName.get(name)?.partitions.values() ?? []).every(
-      ({ index, partitionEpoch }) => partitionEpoch === 0 && all.has(partitionName(name, index)),
+      ({ index, partitionEpoch }) => partitionEpoch === 0 && all.has(formatPartitionName(name, index)),
     ),
   );
 }

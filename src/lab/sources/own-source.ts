@@ -5,7 +5,7 @@ import type { Kafka } from '../../client/kafka.ts';
 import type { ChangeSignal } from '../../inspect/change-signal.ts';
 import type { Partition } from '../../partition/partition.ts';
 import { Refusal } from '../../wire/refusal.ts';
-import { partitionName } from '../../wire/topic-name.ts';
+import { formatPartitionName } from '../../wire/topic-name.ts';
 import type { Clock } from '../../world/clock.ts';
 import type { RunningBroker } from '../broker-access.ts';
 import { kafkaOf } from '../own-broker.ts';
@@ -75,7 +75,7 @@ function topicIn(brokers: readonly RunningBroker[], name: string, indexes?: read
     id: topic.id,
     partitionCount: topic.partitions.size,
     partitions,
-    refusal: unled && notLed(partitionName(name, unled.index), unled.leader, nodeId),
+    refusal: unled && notLed(formatPartitionName(name, unled.index), unled.leader, nodeId),
     resetNumber: Math.max(...all.map(resetNumberOf)),
     resetOffsetOf: (index) => all.map((services) => replicaAtReset(services, name, index)).find(Boolean)?.endOffset,
     isBeingReplaced: all.some((services) => replacementIn(services) !== undefined),

@@ -1,12 +1,12 @@
 /** Keeps the requests that arrive between a call of `waitFor` and the moment when its code is loaded. */
 import type { BrokerServices } from '../../api/context.ts';
 import type { Dispatch } from '../../api/dispatching.ts';
-import type { RequestHead } from '../../wire/header.ts';
+import type { ParsedRequestHeader } from '../../wire/header.ts';
 import { Reader } from '../../wire/reader.ts';
 import type { FaultyBroker } from '../faults/fault.ts';
 
 export interface EarlyRequest {
-  readonly head: RequestHead;
+  readonly head: ParsedRequestHeader;
   readonly answer: ReturnType<Dispatch>;
 }
 

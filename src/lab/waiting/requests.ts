@@ -1,6 +1,6 @@
 /** Waits until the next matching request is answered. */
 import { PLACES } from '../../wire/generated/places.ts';
-import type { RequestHead } from '../../wire/header.ts';
+import type { ParsedRequestHeader } from '../../wire/header.ts';
 import { requestOf } from '../decoding.ts';
 import { checkedApi, checkScope, spelledApi } from '../faults/checks.ts';
 import { isWithin, sift } from '../faults/parts.ts';
@@ -19,8 +19,8 @@ export function requestCondition(
   const api = spelledApi(request);
   const name = checkedApi(api);
   checkScope(name, scope);
-  const isWanted = (head: RequestHead, { services }: RunningBroker): boolean => {
-    if (head.served.name !== name || !isOfClient(scope, head.clientId)) return false;
+  const isWanted = (head: ParsedRequestHeader, { services }: RunningBroker): boolean => {
+    if (head.servedApi.name !== name || !isOfClient(scope, head.clientId)) return false;
     if ((scope.apiVersion ?? head.apiVersion) !== head.apiVersion) return false;
     let isFound = false;
     sift(requestOf(head), PLACES[name].request, { version: head.apiVersion, names: services.image }, (part) => {
@@ -32,8 +32,12 @@ export function requestCondition(
   let seen: SeenRequest | undefined;
   let told: ChangeSignal | undefined;
   let others = 0;
-  const watch = (head: RequestHead, running: RunningBroker, pass: () => EarlyRequest['answer']): EarlyRequest['answer'] => {
-    if (head.served.name === name) others++;
+  const watch = (
+    head: ParsedRequestHeader,
+    running: RunningBroker,
+    pass: () => EarlyRequest['answer'],
+  ): EarlyRequest['answer'] => {
+    if (head.servedApi.name === name) others++;
     if (seen !== undefined || !isWanted(head, running)) return pass();
     const { apiVersion, clientId } = head;
     const answer = pass();

@@ -8,7 +8,7 @@ import type { Partition } from '../../partition/partition.ts';
 import type { Partitions } from '../../partition/partitions.ts';
 import { ErrorCode } from '../../wire/generated/errors.ts';
 import { PLACES } from '../../wire/generated/places.ts';
-import type { RequestHead } from '../../wire/header.ts';
+import type { ParsedRequestHeader } from '../../wire/header.ts';
 import type { Clock } from '../../world/clock.ts';
 import { requestOf } from '../decoding.ts';
 import { fetchedBy, isOfBroker } from '../faults/fetches.ts';
@@ -141,10 +141,10 @@ const partOf = ({ partition: { topic, index } }: FetchedData): Part => ({ topic,
 const hasRecords = ({ sizeInBytes }: FetchedData): boolean => sizeInBytes > 0;
 
 /** Empty for a version that the broker does not serve. */
-export function partsOf(head: RequestHead, services: BrokerServices): readonly Asked[] {
-  const { served, apiVersion: version, clientId } = head;
-  if (version < served.minVersion || version > served.maxVersion) return [];
-  const api = served.name;
+export function partsOf(head: ParsedRequestHeader, services: BrokerServices): readonly Asked[] {
+  const { servedApi, apiVersion: version, clientId } = head;
+  if (version < servedApi.minVersion || version > servedApi.maxVersion) return [];
+  const api = servedApi.name;
   const request = api === 'fetch' ? fetchedBy(requestOf(head), services) : requestOf(head);
   const parts: Asked[] = [];
   sift(request, PLACES[api].request, { version, names: services.image }, (part) => {

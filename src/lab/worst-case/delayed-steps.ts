@@ -3,7 +3,7 @@ import type { MetadataChange } from '../../machine/metadata/metadata-change.ts';
 import type { TopicPartitions } from '../../machine/transaction/transaction.ts';
 import type { DelayablePartition, StepDelay, WorstCaseDelays } from '../../partition/late-steps.ts';
 import { ConfigResourceType } from '../../wire/config-resource.ts';
-import { INTERNAL_TOPICS, OFFSETS_TOPIC, partitionName, TRANSACTION_TOPIC } from '../../wire/topic-name.ts';
+import { INTERNAL_TOPICS, OFFSETS_TOPIC, formatPartitionName, TRANSACTION_TOPIC } from '../../wire/topic-name.ts';
 import { ALL, ofTransaction } from './delays.ts';
 import type { PendingStep, PendingSteps } from './pending-steps.ts';
 
@@ -51,7 +51,7 @@ export class DelayedSteps implements WorstCaseDelays {
         this.#pending.begin('election', `${name} was created`, [name], load);
       } else if (!INTERNAL_TOPICS.has(name)) {
         const added = change.kind === 'topicCreated' ? change.topic.partitions.values() : change.partitions;
-        const names = Array.from(added, ({ index }) => partitionName(name, index));
+        const names = Array.from(added, ({ index }) => formatPartitionName(name, index));
         this.#pending.begin('leader', [change], names);
       }
     }
@@ -67,7 +67,7 @@ export class DelayedSteps implements WorstCaseDelays {
 
   delayTransactionMarkers(transactionalId: string, partitions: TopicPartitions): StepDelay | undefined {
     const names = [...partitions].flatMap(([topic, indexes]) =>
-      topic === OFFSETS_TOPIC ? [topic] : Array.from(indexes, (index) => partitionName(topic, index)),
+      topic === OFFSETS_TOPIC ? [topic] : Array.from(indexes, (index) => formatPartitionName(topic, index)),
     );
     const event = `the transaction of ${transactionalId} ended`;
     return this.#pending.begin('markers', event, [ofTransaction(transactionalId), ...names]);

@@ -8,7 +8,7 @@
 import type { MetadataChange } from '../../machine/metadata/metadata-change.ts';
 import type { ApiName } from '../../wire/generated/apis.ts';
 import { READ_COMMITTED } from '../../wire/special-values.ts';
-import { OFFSETS_TOPIC, partitionName, TRANSACTION_TOPIC } from '../../wire/topic-name.ts';
+import { OFFSETS_TOPIC, formatPartitionName, TRANSACTION_TOPIC } from '../../wire/topic-name.ts';
 import type { Struct } from '../decoding.ts';
 import type { Part } from '../faults/parts.ts';
 
@@ -53,7 +53,7 @@ const DESCRIBED: Partial<Record<ApiName, string>> = {
 };
 
 const partitionOf = ({ topic, partition }: Part): string | undefined =>
-  topic === undefined || partition === undefined ? undefined : partitionName(topic, partition);
+  topic === undefined || partition === undefined ? undefined : formatPartitionName(topic, partition);
 
 const isRead = ({ api }: Asked): boolean => api === 'listOffsets' || api === 'fetch';
 

@@ -4,7 +4,7 @@
  */
 import type { ApiName } from '../../wire/generated/apis.ts';
 import { LATEST_TIMESTAMP } from '../../wire/list-offsets-timestamp.ts';
-import { partitionName } from '../../wire/topic-name.ts';
+import { formatPartitionName } from '../../wire/topic-name.ts';
 import type { Part } from '../faults/parts.ts';
 import type { Asked } from './delays.ts';
 import { timestampOf } from './race-signs.ts';
@@ -84,7 +84,7 @@ export function untilFirstFetch(
       const { api, topic = '', partition = 0 } = later;
       if (!member.topics.has(topic)) continue;
       if (api === 'fetch') return FETCHING;
-      const name = partitionName(topic, partition);
+      const name = formatPartitionName(topic, partition);
       if ((writes.get(name) ?? -Infinity) >= member.startedAtMs && timestampOf(later) === LATEST_TIMESTAMP)
         return {
           suspicion: 'likely',

@@ -4,9 +4,9 @@ import type { ResponseChunks, MutableConnection } from '../../api/dispatching.ts
 import type { ApiName } from '../../wire/generated/apis.ts';
 import { ERROR_NAMES } from '../../wire/generated/errors.ts';
 import { FORWARDABLE } from '../../wire/generated/release.ts';
-import { failedResponseOf, type RequestHead } from '../../wire/header.ts';
+import { failedResponseOf, type ParsedRequestHeader } from '../../wire/header.ts';
 import { UnreportedError } from '../../wire/protocol-violation.ts';
-import { partitionName } from '../../wire/topic-name.ts';
+import { formatPartitionName } from '../../wire/topic-name.ts';
 import type { Clock } from '../../world/clock.ts';
 import { errorsIn, keepLatest, keptText } from '../client-errors.ts';
 import type { Struct } from '../decoding.ts';
@@ -19,7 +19,7 @@ import { DENIALS, eventOf, showsFormerState, SIGNS } from './race-signs.ts';
 import type { Outcome, Races } from './races.ts';
 
 export interface ClientRequest {
-  readonly head: RequestHead;
+  readonly head: ParsedRequestHeader;
   readonly connection: MutableConnection;
   readonly parts: readonly Asked[];
 }
@@ -69,7 +69,7 @@ export class RaceWatch {
   around(request: ClientRequest, go: () => ResponseChunks | Promise<ResponseChunks>): ResponseChunks | Promise<ResponseChunks> {
     const { head, parts } = request;
     // The controller has all changes.
-    if (FORWARDABLE.has(head.served.api.key)) return go();
+    if (FORWARDABLE.has(head.servedApi.api.key)) return go();
     this.#races.follow(keptText(head.clientId), parts);
     const arrivedAtMs = this.#clock.monotonic();
     this.#rememberStart(parts, arrivedAtMs);
@@ -87,7 +87,7 @@ export class RaceWatch {
       throw error;
     };
     try {
-      const answer = head.served.name === 'joinGroup' ? this.#join(request, go) : go();
+      const answer = head.servedApi.name === 'joinGroup' ? this.#join(request, go) : go();
       return answer instanceof Promise ? answer.then(answered, thrown) : answered(answer);
     } catch (error) {
       return thrown(error);
@@ -109,7 +109,7 @@ export class RaceWatch {
 
   #rememberWrites(parts: readonly Asked[], arrivedAtMs: number): void {
     for (const { api, topic = '', partition = 0, groupId = '', transactionalId = '' } of parts) {
-      if (api === 'produce') keepLatest(this.#races.writes, partitionName(topic, partition), arrivedAtMs);
+      if (api === 'produce') keepLatest(this.#races.writes, formatPartitionName(topic, partition), arrivedAtMs);
       if (api === 'txnOffsetCommit') keepLatest(this.#races.committers, keptText(groupId), keptText(transactionalId));
     }
   }
@@ -221,7 +221,7 @@ export class RaceWatch {
     const cause = `${clientId || 'A client without client.id'} ${deed}`;
     const remedy = outcome === LOST ? LOST_REMEDY : DELAYS[delay].advice;
     const timeMs = this.#services.clock.now();
-    const api = head.served.api.name;
+    const api = head.servedApi.api.name;
     this.#races.add({
       ...keptPart(part),
       timeMs,
@@ -257,12 +257,12 @@ function isErrorOf(error: Part, asked: Part): boolean {
 function subjectOf(part: Part): string | undefined {
   const { topic, partition, groupId, transactionalId } = keptPart(part);
   if (groupId !== undefined) return `the group ${groupId}`;
-  if (topic !== undefined) return partition === undefined ? topic : partitionName(topic, partition);
+  if (topic !== undefined) return partition === undefined ? topic : formatPartitionName(topic, partition);
   return transactionalId && `the transactional id ${transactionalId}`;
 }
 
-function deedOf({ served }: RequestHead, part: Part): string {
+function deedOf({ servedApi }: ParsedRequestHeader, part: Part): string {
   const subject = subjectOf(part);
-  if (subject === undefined) return served.name === 'metadata' ? 'listed the topics' : `sent ${served.api.name}`;
-  return `${VERBS[served.name] ?? `sent ${served.api.name} for`} ${subject}`;
+  if (subject === undefined) return servedApi.name === 'metadata' ? 'listed the topics' : `sent ${servedApi.api.name}`;
+  return `${VERBS[servedApi.name] ?? `sent ${servedApi.api.name} for`} ${subject}`;
 }

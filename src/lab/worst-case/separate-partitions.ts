@@ -3,7 +3,7 @@
  * first. The other partitions get no records, as when a response is full. They come first in the next responses.
  */
 import type { FetchedData } from '../../partition/fetch-sessions.ts';
-import { partitionName } from '../../wire/topic-name.ts';
+import { formatPartitionName } from '../../wire/topic-name.ts';
 
 const LEADERS = 3;
 const NO_RECORDS = Buffer.alloc(0);
@@ -14,7 +14,7 @@ export interface Separated {
   readonly postponed: readonly string[];
 }
 
-const nameOf = ({ partition }: FetchedData): string => partitionName(partition.topic ?? '', partition.index);
+const nameOf = ({ partition }: FetchedData): string => formatPartitionName(partition.topic ?? '', partition.index);
 
 export function separated(
   results: readonly FetchedData[],

@@ -111,7 +111,7 @@ export class WorstCase {
     const own = this.forOwnRequests(services, plain);
     return (head, connection, isLate) => {
       if (!isOtherBroker(head.clientId, services)) return late(head, connection, isLate);
-      if (head.served.name !== 'fetch' || !isOfBroker(head, requestOf(head))) return own(head, connection, isLate);
+      if (head.servedApi.name !== 'fetch' || !isOfBroker(head, requestOf(head))) return own(head, connection, isLate);
       // A follower that knows a partition before its leader would back off, which never ends on a virtual clock.
       const steps = [...this.#pending.all].filter(({ delay }) => delay === 'topics');
       const isUnknown = ({ topic = '', partition }: Part): boolean =>
@@ -124,7 +124,7 @@ export class WorstCase {
   /** The broker's own requests wait for the delays that they meet, and their changes take effect at once. */
   forOwnRequests(services: BrokerServices, dispatch: Dispatch): Dispatch {
     return async (head, connection, isLate) => {
-      const { api, name } = head.served;
+      const { api, name } = head.servedApi;
       const parts = this.#pending.all.size === 0 ? [] : partsOf(head, services);
       // The end of one delay may begin the next one.
       for (const delay of OF_WHOLE_BROKER) {

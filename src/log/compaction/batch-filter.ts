@@ -8,16 +8,16 @@
  */
 import { type CompressionCodec, compress } from '../../wire/compression/codec.ts';
 import {
-  exactBaseTimestampOf,
-  exactDelta,
-  exactMaxTimestampOf,
-  exactTimestampsAt,
-  newestOf,
+  readExactBaseTimestamp,
+  computeExactDelta,
+  readExactMaxTimestamp,
+  readExactTimestamps,
+  findMaxTimestamp,
 } from '../../wire/exact-timestamps.ts';
-import { exactLegacyTimestampsOf } from '../../wire/legacy-message-set.ts';
+import { readExactLegacyTimestamps } from '../../wire/legacy-message-set.ts';
 import { NO_TIMESTAMP, type RecordBatch } from '../../wire/record-batch.ts';
-import { assembleBatch, type BatchHeader, packRecord, repackRecord } from '../../wire/record-batch-builder.ts';
-import { recordBytesOf, recordsOf } from '../../wire/record.ts';
+import { assembleBatch, type BatchHeader, encodeRecord, copyRecordWithTimestampDelta } from '../../wire/record-batch-builder.ts';
+import { decompressRecordSection, decodeBatchRecords } from '../../wire/record.ts';
 import { RecordCursor } from '../../wire/record-cursor.ts';
 import { Writer } from '../../wire/writer.ts';
 
@@ -40,7 +40,7 @@ export const MAX_DECOMPRESSED_BATCH_BYTES = 0x7fff_ffff;
 /** Returns the batch with the retained records, or undefined if it is dropped. Throws DecodeError. */
 export function filterBatch(batch: RecordBatch, filter: BatchFilter): Buffer | undefined {
   if (batch.magic < 2) return convertLegacyBatch(batch, filter);
-  const recordBytes = batch.count === 0 ? Buffer.alloc(0) : recordBytesOf(batch, MAX_DECOMPRESSED_BATCH_BYTES);
+  const recordBytes = batch.count === 0 ? Buffer.alloc(0) : decompressRecordSection(batch, MAX_DECOMPRESSED_BATCH_BYTES);
   const { positionDeltaPairs, hasTombstone } = findRetainedRecords(batch, recordBytes, filter);
   const count = positionDeltaPairs.length / 2;
   if (count === 0) return filter.emptyBatchRetention === 'kept' ? buildEmptyBatch(batch) : undefined;
@@ -91,7 +91,7 @@ const buildEmptyBatch = (batch: RecordBatch): Buffer =>
     ...copyUnchangedHeaderFields(batch),
     count: 0,
     baseTimestamp: NO_TIMESTAMP,
-    maxTimestamp: isSafeTimestamp(batch.maxTimestamp) ? batch.maxTimestamp : exactMaxTimestampOf(batch),
+    maxTimestamp: isSafeTimestamp(batch.maxTimestamp) ? batch.maxTimestamp : readExactMaxTimestamp(batch),
   });
 
 const isSafeTimestamp = (timestamp: number): boolean => Number.isSafeInteger(timestamp);
@@ -130,7 +130,7 @@ function rebuildBatch(
       return rebuildBatchWithBigIntTimestamps(batch, recordBytes, positionDeltaPairs, deleteHorizonMs);
     checkTimestamp(batch, timestamp);
     if (timestamp > maxTimestamp) maxTimestamp = timestamp;
-    repackRecord(writer, recordBytes, positionDeltaPairs[i] as number, timestamp - baseTimestamp);
+    copyRecordWithTimestampDelta(writer, recordBytes, positionDeltaPairs[i] as number, timestamp - baseTimestamp);
   }
   return assembleFilteredBatch(batch, writer, deleteHorizonMs, {
     count: positionDeltaPairs.length / 2,
@@ -147,15 +147,15 @@ function rebuildBatchWithBigIntTimestamps(
   deleteHorizonMs: number | undefined,
 ): Buffer {
   const positions = positionDeltaPairs.filter((_value, index) => index % 2 === 0);
-  const timestamps = exactTimestampsAt(batch, recordBytes, positions);
+  const timestamps = readExactTimestamps(batch, recordBytes, positions);
   for (const timestamp of timestamps) checkTimestamp(batch, timestamp);
-  const exactDeleteHorizon = batch.deleteHorizonMs === undefined ? deleteHorizonMs : exactBaseTimestampOf(batch);
+  const exactDeleteHorizon = batch.deleteHorizonMs === undefined ? deleteHorizonMs : readExactBaseTimestamp(batch);
   const baseTimestamp = BigInt(exactDeleteHorizon ?? timestamps[0] ?? -1n);
   const writer = new Writer(recordBytes.length + 64);
   for (const [index, position] of positions.entries()) {
-    repackRecord(writer, recordBytes, position, exactDelta(timestamps[index] ?? -1n, baseTimestamp));
+    copyRecordWithTimestampDelta(writer, recordBytes, position, computeExactDelta(timestamps[index] ?? -1n, baseTimestamp));
   }
-  const maxTimestamp = batch.timestampType === 'LogAppendTime' ? exactMaxTimestampOf(batch) : newestOf(timestamps);
+  const maxTimestamp = batch.timestampType === 'LogAppendTime' ? readExactMaxTimestamp(batch) : findMaxTimestamp(timestamps);
   return assembleFilteredBatch(batch, writer, deleteHorizonMs, { count: positions.length, baseTimestamp, maxTimestamp });
 }
 
@@ -167,11 +167,11 @@ function checkTimestamp(batch: RecordBatch, timestamp: number | bigint): void {
 
 /** Converts a message set of magic 0 or 1 to a batch of magic 2; records keep their offsets and timestamps. */
 function convertLegacyBatch(batch: RecordBatch, filter: BatchFilter): Buffer | undefined {
-  const allRecords = recordsOf(batch, MAX_DECOMPRESSED_BATCH_BYTES);
+  const allRecords = decodeBatchRecords(batch, MAX_DECOMPRESSED_BATCH_BYTES);
   const hasSafeTimestamps = allRecords.every(({ timestamp }) => isSafeTimestamp(timestamp));
   const timestamps = hasSafeTimestamps
     ? allRecords.map(({ timestamp }) => BigInt(timestamp))
-    : exactLegacyTimestampsOf(batch, MAX_DECOMPRESSED_BATCH_BYTES);
+    : readExactLegacyTimestamps(batch, MAX_DECOMPRESSED_BATCH_BYTES);
   const records = allRecords.flatMap((record, index) => {
     const { offset, key, value } = record;
     const isRetained = filter.shouldRetainRecord(offset, key ?? batch.buffer, 0, key?.length ?? -1, value !== null);
@@ -187,7 +187,7 @@ function convertLegacyBatch(batch: RecordBatch, filter: BatchFilter): Buffer | u
   const baseTimestamp = deleteHorizonMs === undefined ? firstRecord.exact : BigInt(deleteHorizonMs);
   const writer = new Writer();
   for (const record of records)
-    packRecord(writer, record, record.offset - firstRecord.offset, exactDelta(record.exact, baseTimestamp));
+    encodeRecord(writer, record, record.offset - firstRecord.offset, computeExactDelta(record.exact, baseTimestamp));
   return assembleBatch(compress(codec, writer.concat()), {
     baseOffset: firstRecord.offset,
     lastOffsetDelta: lastRecord.offset - firstRecord.offset,
@@ -197,7 +197,7 @@ function convertLegacyBatch(batch: RecordBatch, filter: BatchFilter): Buffer | u
     count: records.length,
     baseTimestamp,
     // With LogAppendTime, all records have the timestamp of the set.
-    maxTimestamp: newestOf(records.map(({ exact: exactTimestamp }) => exactTimestamp)),
+    maxTimestamp: findMaxTimestamp(records.map(({ exact: exactTimestamp }) => exactTimestamp)),
     deleteHorizon: deleteHorizonMs !== undefined,
   });
 }

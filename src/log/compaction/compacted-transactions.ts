@@ -6,7 +6,7 @@
  * aborted transactions that still have batches. Source: Apache Kafka's CleanedTransactionMetadata.
  */
 import type { RecordBatch } from '../../wire/record-batch.ts';
-import { recordsOf } from '../../wire/record.ts';
+import { decodeBatchRecords } from '../../wire/record.ts';
 import type { AbortedTransaction } from '../transaction-index.ts';
 
 const ABORT_MARKER_TYPE = 0;
@@ -58,7 +58,7 @@ export class CompactedTransactions {
   /** Whether the marker can be removed after its delete horizon: its transaction has no batches left. */
   onControlBatchRead(batch: RecordBatch): boolean {
     this.consumeAbortedTransactionsUpTo(batch.lastOffset);
-    const [record] = recordsOf(batch);
+    const [record] = decodeBatchRecords(batch);
     // An earlier compaction has removed the marker from the batch.
     if (record === undefined) return true;
     const markerType = record.key !== null && record.key.length >= 4 ? record.key.readInt16BE(2) : -1;

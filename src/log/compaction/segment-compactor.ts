@@ -8,7 +8,7 @@
  * `.cleaned`; the caller renames them. Source: Apache Kafka's Cleaner.
  */
 import type { RecordBatch } from '../../wire/record-batch.ts';
-import { recordBytesOf, recordsOf } from '../../wire/record.ts';
+import { decompressRecordSection, decodeBatchRecords } from '../../wire/record.ts';
 import { RecordCursor } from '../../wire/record-cursor.ts';
 import type { Files } from '../../world/files.ts';
 import { filterBatch, MAX_DECOMPRESSED_BATCH_BYTES } from './batch-filter.ts';
@@ -206,7 +206,7 @@ function addRecordsToOffsetMap(
   { firstDirtyOffset, maxKeys, maxRecordBytes }: OffsetMapJob,
 ): boolean {
   if (batch.magic < 2) {
-    for (const { offset, key } of recordsOf(batch, MAX_DECOMPRESSED_BATCH_BYTES)) {
+    for (const { offset, key } of decodeBatchRecords(batch, MAX_DECOMPRESSED_BATCH_BYTES)) {
       if (key === null || offset < firstDirtyOffset) continue;
       if (offsetMap.size >= maxKeys) return false;
       offsetMap.put(key, 0, key.length, offset);
@@ -215,7 +215,7 @@ function addRecordsToOffsetMap(
   }
   const { count, baseOffset } = batch;
   if (count === 0) return true;
-  const recordBytes = recordBytesOf(batch, MAX_DECOMPRESSED_BATCH_BYTES);
+  const recordBytes = decompressRecordSection(batch, MAX_DECOMPRESSED_BATCH_BYTES);
   const cursor = new RecordCursor();
   cursor.open(recordBytes, 0, recordBytes.length, 'whole', maxRecordBytes);
   for (let i = 0; i < count; i++) {

@@ -1,7 +1,7 @@
 /** DescribeGroups, ListGroups and DeleteGroups; expiry of offsets and groups; offsets of deleted topics. */
 import type { Request, Response } from '../../wire/message-types.ts';
 import { ErrorCode } from '../../wire/generated/errors.ts';
-import { timelineMapOrder } from '../../wire/java-hash.ts';
+import { sortLikeTimelineHashMap } from '../../wire/java-hash.ts';
 import { ZERO_UUID } from '../../wire/uuid.ts';
 import type { TopicsChange } from '../machine.ts';
 import type { ConsumerGroup } from './consumer/consumer-group.ts';
@@ -49,7 +49,7 @@ export function list(turn: Turn, requestId: number, request: Request<'listGroups
   const states = new Set(request.statesFilter.map((state) => state.toLowerCase().trim()));
   const types = new Set(request.typesFilter.map((type) => type.toLowerCase()));
   const groups: Response<'listGroups'>['groups'][number][] = [];
-  for (const groupId of timelineMapOrder([...durable.groups.keys()], (id) => id, durable.mostGroups)) {
+  for (const groupId of sortLikeTimelineHashMap([...durable.groups.keys()], (id) => id, durable.mostGroups)) {
     const group = turn.find(groupId);
     if (group === undefined) continue;
     const listed = { groupId, protocolType: group.protocolType, groupState: group.state, groupType: group.type };

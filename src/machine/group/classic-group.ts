@@ -7,7 +7,7 @@
  */
 import type { GroupMetadataValue, GroupMetadataValueMemberMetadata } from '../../wire/generated/records/group-metadata.ts';
 import { ErrorCode } from '../../wire/generated/errors.ts';
-import { CONSUMER_PROTOCOL_TYPE, topicsIn } from '../../wire/consumer-protocol.ts';
+import { CONSUMER_PROTOCOL_TYPE, decodeSubscribedTopics } from '../../wire/consumer-protocol.ts';
 import { type GroupRecord, groupRecord } from './record.ts';
 import { TRANSITIONS } from './transitions.ts';
 
@@ -267,7 +267,7 @@ function subscribedTopicsOf({ protocolType, protocol, members }: ClassicGroup): 
   if (protocolType !== CONSUMER_PROTOCOL_TYPE || (members.size > 0 && protocol === null)) return null;
   const topics = new Set<string>();
   for (const member of members.values()) {
-    const own = topicsIn(metadataOf(member, protocol));
+    const own = decodeSubscribedTopics(metadataOf(member, protocol));
     if (own === null) return null;
     for (const topic of own) topics.add(topic);
   }

@@ -1,7 +1,7 @@
 /** Groups of the classic protocol: JoinGroup, SyncGroup, Heartbeat, LeaveGroup. */
 import type { Request, Response } from '../../wire/message-types.ts';
 import { ErrorCode } from '../../wire/generated/errors.ts';
-import { javaHashMapOrder } from '../../wire/java-hash.ts';
+import { sortLikeJavaHashMap } from '../../wire/java-hash.ts';
 import { type ClassicGroup, checkMember, isSubscribedToTopic, metadataOf } from './classic-group.ts';
 import { isAnonymous } from './commit-errors.ts';
 import { CONSUMER_PROTOCOL_TYPE } from '../../wire/consumer-protocol.ts';
@@ -41,7 +41,7 @@ export class ClassicKind implements Group {
       groupState: this.state,
       protocolType: this.protocolType,
       protocolData: isStable ? (group.protocol ?? '') : '',
-      members: javaHashMapOrder([...group.members.values()], ({ memberId }) => memberId).map((member) => ({
+      members: sortLikeJavaHashMap([...group.members.values()], ({ memberId }) => memberId).map((member) => ({
         memberId: member.memberId,
         groupInstanceId: member.groupInstanceId,
         clientId: member.clientId,

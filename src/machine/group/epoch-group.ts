@@ -6,9 +6,9 @@
  * the code that they have in common.
  */
 import { isDeepStrictEqual } from 'node:util';
-import { timelineMapOrder } from '../../wire/java-hash.ts';
+import { sortLikeTimelineHashMap } from '../../wire/java-hash.ts';
 import type { EpochType } from './record.ts';
-import { JOINING } from '../../wire/special-values.ts';
+import { JOIN_GROUP_MEMBER_EPOCH } from '../../wire/special-values.ts';
 
 export const MemberState = {
   STABLE: 0,
@@ -82,7 +82,7 @@ export function newEpochGroup<Type extends EpochType>(type: Type, groupId: strin
 export function newEpochMember(memberId: string): EpochMember {
   return {
     memberId,
-    epoch: JOINING,
+    epoch: JOIN_GROUP_MEMBER_EPOCH,
     previousEpoch: -1,
     state: MemberState.STABLE,
     instanceId: null,
@@ -121,7 +121,7 @@ export function epochGroupState(group: EpochGroup): 'Empty' | 'Assigning' | 'Rec
 
 /** The members, in Apache Kafka's order. */
 export function listedMembers<Member extends EpochMember>({ members, mostMembers }: EpochGroup<Member>): readonly Member[] {
-  return timelineMapOrder([...members.values()], ({ memberId }) => memberId, mostMembers);
+  return sortLikeTimelineHashMap([...members.values()], ({ memberId }) => memberId, mostMembers);
 }
 
 /** Whether a new assignment may be computed: there is at most one per assignment interval. */

@@ -3,7 +3,7 @@
  * hashed as UTF-16, followed by their length.
  */
 import { xxh3 } from '../../basics/xxh3.ts';
-import { putUuid } from '../../wire/uuid.ts';
+import { writeUuid } from '../../wire/uuid.ts';
 import type { Topic } from '../topics.ts';
 
 /** The version of the hash input, then the topic id. */
@@ -21,7 +21,7 @@ export function topicHash(topic: Topic): bigint {
   }
   const bytes = Buffer.allocUnsafe(size);
   bytes[0] = 0;
-  putUuid(bytes, id, 1);
+  writeUuid(bytes, id, 1);
   bytes.subarray(1, BYTES_BEFORE_NAME).swap64();
   let position = bytes.writeInt32LE(partitions, putString(bytes, name, BYTES_BEFORE_NAME));
   for (const [index, those] of racks.entries()) {

@@ -4,16 +4,16 @@ import {
   type Acl,
   AclOperation,
   ALL_OPERATIONS,
-  ANY,
-  CLUSTER_NAME,
+  ACL_FILTER_ANY,
+  CLUSTER_RESOURCE_NAME,
   PatternType,
   PermissionType,
   ResourceType,
   WILDCARD,
 } from '../../wire/acl.ts';
 import { type AclFilter, matchesFilter } from '../../wire/acl.ts';
-import { addressRange } from '../../wire/address-range.ts';
-import { type ApiError, invalidRequest } from '../../wire/api-error.ts';
+import { parseAddressRange } from '../../wire/address-range.ts';
+import { type ApiError, createInvalidRequestError } from '../../wire/api-error.ts';
 import { ErrorCode } from '../../wire/generated/errors.ts';
 import type { MetadataRecordDraft } from '../../wire/metadata-record.ts';
 import type { Decision, Surroundings } from './decision.ts';
@@ -60,33 +60,36 @@ const isOneOf = (ids: Readonly<Record<string, number>>, id: number): boolean => 
 
 function problemOf(acl: Acl, image: MetadataImage): ApiError | undefined {
   const { resourceType, resourceName, patternType, principal, operation, permissionType } = acl;
-  if (resourceType === ResourceType.CLUSTER && resourceName !== CLUSTER_NAME)
-    return invalidRequest(`The only valid name for the CLUSTER resource is ${CLUSTER_NAME}`);
-  if (resourceName === '') return invalidRequest('Invalid empty resource name');
-  if (!isOneOf(ResourceType, resourceType)) return invalidRequest('Invalid resourceType UNKNOWN');
-  if (!isOneOf(PatternType, patternType)) return invalidRequest('Invalid patternType UNKNOWN');
-  if (operation !== ALL_OPERATIONS && !isOneOf(AclOperation, operation)) return invalidRequest('Invalid operation UNKNOWN');
-  if (!isOneOf(PermissionType, permissionType)) return invalidRequest('Invalid permissionType UNKNOWN');
+  if (resourceType === ResourceType.CLUSTER && resourceName !== CLUSTER_RESOURCE_NAME)
+    return createInvalidRequestError(`The only valid name for the CLUSTER resource is ${CLUSTER_RESOURCE_NAME}`);
+  if (resourceName === '') return createInvalidRequestError('Invalid empty resource name');
+  if (!isOneOf(ResourceType, resourceType)) return createInvalidRequestError('Invalid resourceType UNKNOWN');
+  if (!isOneOf(PatternType, patternType)) return createInvalidRequestError('Invalid patternType UNKNOWN');
+  if (operation !== ALL_OPERATIONS && !isOneOf(AclOperation, operation))
+    return createInvalidRequestError('Invalid operation UNKNOWN');
+  if (!isOneOf(PermissionType, permissionType)) return createInvalidRequestError('Invalid permissionType UNKNOWN');
   if (!principal.includes(':')) {
     const why = 'no colon is present separating the principal type from the principal name';
-    return invalidRequest(`Could not parse principal from \`${principal}\` (${why})`);
+    return createInvalidRequestError(`Could not parse principal from \`${principal}\` (${why})`);
   }
   return hostProblem(acl.host, image);
 }
 
 /** Host names and invalid addresses are accepted, but match no client. */
 function hostProblem(host: string, image: MetadataImage): ApiError | undefined {
-  if (host === '') return invalidRequest('Host pattern cannot be null or empty');
+  if (host === '') return createInvalidRequestError('Host pattern cannot be null or empty');
   if (host === WILDCARD || !host.includes('/')) return undefined;
   if (!knowsAddressRanges(image)) {
     const message = 'CIDR-based ACL host patterns require metadata version 4.4-IV1 or higher.';
     return { error: ErrorCode.UNSUPPORTED_VERSION, message };
   }
-  const parsed = addressRange(host);
-  return 'problem' in parsed ? invalidRequest(`Invalid CIDR notation '${host}': ${parsed.problem}`) : undefined;
+  const parsed = parseAddressRange(host);
+  return 'problem' in parsed ? createInvalidRequestError(`Invalid CIDR notation '${host}': ${parsed.problem}`) : undefined;
 }
 
-const TOO_MANY = invalidRequest(`Cannot remove more than ${MAX_RECORDS_PER_OPERATION} acls in a single delete operation.`);
+const TOO_MANY = createInvalidRequestError(
+  `Cannot remove more than ${MAX_RECORDS_PER_OPERATION} acls in a single delete operation.`,
+);
 
 /** If an ACL matches several filters, the result of each filter contains it. */
 export function deleteAcls({ filters }: Request<'deleteAcls'>, { image }: Surroundings): Decision<readonly Deleted[]> {
@@ -111,9 +114,9 @@ function withoutId({ resourceType, resourceName, patternType, principal, host, o
 }
 
 function filterProblem({ resourceTypeFilter, patternTypeFilter, operation, permissionType }: AclFilter): ApiError | undefined {
-  const isKnown = (ids: Readonly<Record<string, number>>, id: number): boolean => id === ANY || isOneOf(ids, id);
+  const isKnown = (ids: Readonly<Record<string, number>>, id: number): boolean => id === ACL_FILTER_ANY || isOneOf(ids, id);
   if (!isKnown(ResourceType, resourceTypeFilter) || !isKnown(PatternType, patternTypeFilter))
-    return invalidRequest('Unknown patternFilter.');
+    return createInvalidRequestError('Unknown patternFilter.');
   const isOperation = operation === ALL_OPERATIONS || isKnown(AclOperation, operation);
-  return isOperation && isKnown(PermissionType, permissionType) ? undefined : invalidRequest('Unknown entryFilter.');
+  return isOperation && isKnown(PermissionType, permissionType) ? undefined : createInvalidRequestError('Unknown entryFilter.');
 }

@@ -3,7 +3,7 @@ import { javaInt } from '../../basics/java-int.ts';
 import { ConfigResourceType } from '../../wire/config-resource.ts';
 import { ErrorCode } from '../../wire/generated/errors.ts';
 import { RESPONSE_TEXTS } from '../../wire/generated/response-texts.ts';
-import { topicNameError } from '../../wire/topic-name.ts';
+import { findTopicNameError } from '../../wire/topic-name.ts';
 import { clusterDefaultConfigs, effectiveBrokerConfigs } from '../../config/broker-configs.ts';
 import { effectiveClientMetricsConfigs } from '../../config/client-metrics-configs.ts';
 import { type EffectiveConfig, configLayers } from '../../config/sources.ts';
@@ -35,7 +35,7 @@ export function describedConfigs(
   const layers = configLayers(image, nodeId, brokerConfigs);
   switch (type) {
     case ConfigResourceType.TOPIC: {
-      const message = topicNameError(name);
+      const message = findTopicNameError(name);
       if (message !== null) return { ok: false, error: { error: ErrorCode.INVALID_TOPIC_EXCEPTION, message } };
       if (image.topicsByName.has(name)) return described(effectiveTopicConfigs(image.configsOf(type, name), layers, names));
       return { ok: false, error: { error: ErrorCode.UNKNOWN_TOPIC_OR_PARTITION, message: null } };

@@ -7,13 +7,13 @@ import { ConfigOperation, ConfigResourceType } from '../../wire/config-resource.
 import type { Request, Response } from '../../wire/message-types.ts';
 import { CLIENT_METRICS_CONFIGS, type ConfigFact, GROUP_CONFIGS } from '../../wire/generated/configs.ts';
 import { ErrorCode } from '../../wire/generated/errors.ts';
-import { javaHashMapOrder } from '../../wire/java-hash.ts';
+import { sortLikeJavaHashMap } from '../../wire/java-hash.ts';
 import type { MetadataRecordDraft } from '../../wire/metadata-record.ts';
 import { brokerConfigsError } from '../../config/broker-configs.ts';
 import { clientMetricsConfigsError } from '../../config/client-metrics-configs.ts';
 import { storedChanges } from '../../config/small-segments.ts';
 import { BROKER_CONFIG_FACTS, configLayers } from '../../config/sources.ts';
-import { type ApiError, invalidConfig, invalidRequest } from '../../wire/api-error.ts';
+import { type ApiError, createInvalidConfigError, createInvalidRequestError } from '../../wire/api-error.ts';
 import type { Decision, Surroundings } from './decision.ts';
 import { groupConfigsError } from '../../config/group-configs.ts';
 import { loggerLevelsError } from '../../config/logger-levels.ts';
@@ -21,7 +21,7 @@ import { fitsInResponse } from './operation-errors.ts';
 import { reconfigurationError } from '../../config/reconfiguration.ts';
 import { isElrEnabled } from './record-versions.ts';
 import { TOPIC_CONFIG_FACTS, topicConfigsError } from '../../config/topic-configs.ts';
-import { topicNameError } from '../../wire/topic-name.ts';
+import { findTopicNameError } from '../../wire/topic-name.ts';
 
 /** The part of `Surroundings` that a broker also has, when it validates a request before it forwards the request. */
 export type ConfigSurroundings = Pick<Surroundings, 'image' | 'nodeId' | 'brokerConfigs' | 'isControllerListener'>;
@@ -78,7 +78,7 @@ function alterEach<R extends Resource>(
     const { resourceType, resourceName } = resource;
     const altered =
       (counts.get(keyOf(resource)) ?? 0) > 1
-        ? invalidRequest('Each resource must appear at most once.')
+        ? createInvalidRequestError('Each resource must appear at most once.')
         : (configListProblem(resource) ?? alter({ ...resource, configs: asStored(resource, around) }));
     if ('error' in altered) return { resourceType, resourceName, errorCode: altered.error, errorMessage: altered.message };
     records.push(...altered);
@@ -100,23 +100,23 @@ function refusedIfTooLong<R extends { readonly errorMessage: string | null }>(re
 /** Errors in the list of configs that do not depend on the resource. */
 function configListProblem({ configs }: Resource): ApiError | undefined {
   if (new Set(configs.map((config) => config.name)).size < configs.length)
-    return invalidRequest('Error due to duplicate config keys');
+    return createInvalidRequestError('Error due to duplicate config keys');
   const isDelete = (config: object): boolean => 'configOperation' in config && config.configOperation === ConfigOperation.DELETE;
   const nulls = configs.filter((config) => config.value === null && !isDelete(config)).map((config) => config.name);
-  return nulls.length > 0 ? invalidRequest(`Null value not supported for : ${nulls.join(', ')}`) : undefined;
+  return nulls.length > 0 ? createInvalidRequestError(`Null value not supported for : ${nulls.join(', ')}`) : undefined;
 }
 
 function targetProblem({ resourceType, resourceName }: Resource, around: ConfigSurroundings): ApiError | undefined {
-  if (!FACTS.has(resourceType)) return invalidRequest(`Unknown resource type ${resourceType}`);
+  if (!FACTS.has(resourceType)) return createInvalidRequestError(`Unknown resource type ${resourceType}`);
   if (resourceType !== ConfigResourceType.BROKER || resourceName === '') return undefined;
   const named = javaInt(resourceName);
   if (around.isControllerListener === true) {
-    if (named === undefined) return invalidRequest('Unable to parse broker name as a base 10 number.');
-    return named < 0 ? invalidRequest('Invalid negative broker ID.') : undefined;
+    if (named === undefined) return createInvalidRequestError('Unable to parse broker name as a base 10 number.');
+    return named < 0 ? createInvalidRequestError('Invalid negative broker ID.') : undefined;
   }
-  if (named === undefined) return invalidRequest(`Node id must be an integer, but it is: ${resourceName}`);
+  if (named === undefined) return createInvalidRequestError(`Node id must be an integer, but it is: ${resourceName}`);
   if (named === around.nodeId) return undefined;
-  return invalidRequest(`Unexpected broker id, expected ${around.nodeId}, but received ${resourceName}`);
+  return createInvalidRequestError(`Unexpected broker id, expected ${around.nodeId}, but received ${resourceName}`);
 }
 
 function incrementalChange(
@@ -130,7 +130,7 @@ function incrementalChange(
   const records: ConfigDraft[] = [];
   // Kafka's broker validates changes to brokers in request order. The controller validates all others in the iteration order of a
   // Java HashMap.
-  const inOrder = isBroker ? changes : javaHashMapOrder(changes, ({ name }) => name);
+  const inOrder = isBroker ? changes : sortLikeJavaHashMap(changes, ({ name }) => name);
   const asked = new Map(current);
   for (const change of inOrder) {
     const changed = changedValue(resourceType, current.get(change.name) ?? null, change);
@@ -174,16 +174,17 @@ function changedValue(type: number, current: string | null, change: Change): str
   if (operation === ConfigOperation.SET) return value;
   if (operation === ConfigOperation.DELETE) return null;
   const operationName = OPERATION_NAMES[operation];
-  if (operationName === undefined) return invalidRequest(`Unknown operations type ${operation}`);
+  if (operationName === undefined) return createInvalidRequestError(`Unknown operations type ${operation}`);
   // Kafka knows the config types of brokers and topics only. For other resources no config is a list.
   const isTyped = type === ConfigResourceType.BROKER || type === ConfigResourceType.TOPIC;
   const fact = isTyped ? FACTS.get(type)?.get(name) : undefined;
   if (type === ConfigResourceType.BROKER) {
-    if (fact === undefined || fact.dynamicOnly === true) return invalidConfig(`Unknown config name: ${name}`);
+    if (fact === undefined || fact.dynamicOnly === true) return createInvalidConfigError(`Unknown config name: ${name}`);
     if (fact.type !== 'LIST')
-      return invalidConfig(`Config value ${operationName.toLowerCase()} is not allowed for config key: ${name}`);
+      return createInvalidConfigError(`Config value ${operationName.toLowerCase()} is not allowed for config key: ${name}`);
   }
-  if (fact?.type !== 'LIST') return invalidConfig(`Can't ${operationName} to key ${name} because its type is not LIST.`);
+  if (fact?.type !== 'LIST')
+    return createInvalidConfigError(`Can't ${operationName} to key ${name} because its type is not LIST.`);
   // A required config has no default to append to. Kafka does not handle that case.
   if (fact.required === true) return { error: ErrorCode.UNKNOWN_SERVER_ERROR, message: null };
   const items = listed(current ?? fact.default ?? '');
@@ -234,12 +235,12 @@ function valuesProblem(resource: Resource, records: readonly ConfigDraft[], arou
   for (const { value: config } of records) {
     const { name, value } = config;
     if (isBroker && name === MIN_ISR && isElrEnabled(around.image)) {
-      if (resourceName !== '') return invalidConfig(`Broker-level ${MIN_ISR} cannot be altered while ELR is enabled.`);
-      if (value === null) return invalidConfig(`Cluster-level ${MIN_ISR} cannot be removed while ELR is enabled.`);
+      if (resourceName !== '') return createInvalidConfigError(`Broker-level ${MIN_ISR} cannot be altered while ELR is enabled.`);
+      if (value === null) return createInvalidConfigError(`Cluster-level ${MIN_ISR} cannot be removed while ELR is enabled.`);
     }
     if (value !== null && value.length > MAX_VALUE_LENGTH) {
       const limit = `it exceeds the maximum value size of ${MAX_VALUE_LENGTH} bytes.`;
-      return invalidConfig(`The configuration value cannot be added because ${limit}`);
+      return createInvalidConfigError(`The configuration value cannot be added because ${limit}`);
     }
   }
   return resourceConfigsProblem(resource, configs, around);
@@ -253,25 +254,25 @@ function resourceConfigsProblem(
   const layers = configLayers(around.image, around.nodeId, around.brokerConfigs);
   switch (resourceType) {
     case ConfigResourceType.TOPIC: {
-      if (resourceName === '') return invalidRequest('Default topic resources are not allowed.');
-      const nameError = topicNameError(resourceName);
+      if (resourceName === '') return createInvalidRequestError('Default topic resources are not allowed.');
+      const nameError = findTopicNameError(resourceName);
       if (nameError !== null) return { error: ErrorCode.INVALID_TOPIC_EXCEPTION, message: nameError };
       const message = topicConfigsError(configs, layers);
-      return message === null ? undefined : invalidConfig(message);
+      return message === null ? undefined : createInvalidConfigError(message);
     }
     case ConfigResourceType.BROKER: {
       if (around.isControllerListener === true) return undefined;
       const perBroker = resourceName !== '';
       const after = perBroker ? { ...layers, perBroker: configs } : { ...layers, clusterDefault: configs };
       const message = brokerConfigsError(configs, perBroker, layers.isBeforeKafka4) ?? reconfigurationError(layers, after);
-      return message === null ? undefined : invalidRequest(message);
+      return message === null ? undefined : createInvalidRequestError(message);
     }
     case ConfigResourceType.CLIENT_METRICS:
       return clientMetricsConfigsError(resourceName, configs) ?? undefined;
     default: {
-      if (resourceName === '') return invalidRequest('Default group resources are not allowed.');
+      if (resourceName === '') return createInvalidRequestError('Default group resources are not allowed.');
       const message = groupConfigsError(configs, layers);
-      return message === null ? undefined : invalidConfig(message);
+      return message === null ? undefined : createInvalidConfigError(message);
     }
   }
 }
@@ -291,7 +292,7 @@ export function checkedTopicConfigs(
   around: ConfigSurroundings,
 ): { readonly configs: ReadonlyMap<string, string>; readonly records: readonly MetadataRecordDraft[] } | ApiError {
   const nulls = topic.configs.filter((config) => config.value === null).map((config) => config.name);
-  if (nulls.length > 0) return invalidConfig(`Null value not supported for topic configs: ${nulls.join(',')}`);
+  if (nulls.length > 0) return createInvalidConfigError(`Null value not supported for topic configs: ${nulls.join(',')}`);
   const last = new Map(topic.configs.map((config) => [config.name, config]));
   const resource = { resourceType: ConfigResourceType.TOPIC, resourceName: topic.name, configs: [...last.values()] };
   const configs = new Map(asStored(resource, around).map(({ name, value }) => [name, value ?? '']));

@@ -9,9 +9,9 @@ import type { Response } from '../../wire/message-types.ts';
 import { ErrorCode } from '../../wire/generated/errors.ts';
 import type { DelegationTokenRecord } from '../../wire/generated/records/delegation-token-record.ts';
 import type { MetadataRecordDraft } from '../../wire/metadata-record.ts';
-import { textOfPrincipal, USER } from '../../wire/principal.ts';
+import { formatPrincipal, USER_PRINCIPAL_TYPE } from '../../wire/principal.ts';
 import type { Principal } from '../../wire/requester.ts';
-import { isTokenHmac, tokenHmac, tokenSecretOf } from '../../wire/token-hmac.ts';
+import { isTokenHmac, computeTokenHmac, getTokenSecretKey } from '../../wire/token-hmac.ts';
 import type { Decision, Surroundings } from './decision.ts';
 import { hasDelegationTokens } from './record-versions.ts';
 
@@ -56,9 +56,10 @@ export function createDelegationToken(request: TokenCreation, around: Surroundin
     tokenRequesterPrincipalType: requester.type,
     tokenRequesterPrincipalName: requester.name,
   };
-  const secret = tokenSecretOf(around.brokerConfigs);
+  const secret = getTokenSecretKey(around.brokerConfigs);
   const error =
-    problemOf(secret, around) ?? (renewers.some(({ type }) => type !== USER) ? ErrorCode.INVALID_PRINCIPAL_TYPE : undefined);
+    problemOf(secret, around) ??
+    (renewers.some(({ type }) => type !== USER_PRINCIPAL_TYPE) ? ErrorCode.INVALID_PRINCIPAL_TYPE : undefined);
   if (secret === undefined || error !== undefined) {
     const times = { issueTimestampMs: 0, expiryTimestampMs: 0, maxTimestampMs: 0 };
     const errorCode = error ?? ErrorCode.DELEGATION_TOKEN_AUTH_DISABLED;
@@ -70,16 +71,16 @@ export function createDelegationToken(request: TokenCreation, around: Surroundin
   const expirationTimestamp = smaller(maxTimestamp, later(now, longOf(around, 'delegation.token.expiry.time.ms')));
   const tokenId = around.uuid();
   const value = {
-    owner: textOfPrincipal(owner),
-    requester: textOfPrincipal(requester),
-    renewers: renewers.map(textOfPrincipal),
+    owner: formatPrincipal(owner),
+    requester: formatPrincipal(requester),
+    renewers: renewers.map(formatPrincipal),
     issueTimestamp: now,
     maxTimestamp,
     expirationTimestamp,
     tokenId,
   };
   const times = { issueTimestampMs: now, expiryTimestampMs: expirationTimestamp, maxTimestampMs: maxTimestamp };
-  const hmac = tokenHmac(value, secret);
+  const hmac = computeTokenHmac(value, secret);
   return {
     records: [{ kind: 'DelegationTokenRecord', value }],
     reply: { ...about, ...times, errorCode: ErrorCode.NONE, tokenId, hmac },
@@ -137,7 +138,7 @@ function problemOf(secret: string | undefined, { image }: Surroundings): ErrorCo
 }
 
 function tokenOf({ hmac }: TokenExpiry, around: Surroundings): DelegationTokenRecord | ErrorCode {
-  const secret = tokenSecretOf(around.brokerConfigs);
+  const secret = getTokenSecretKey(around.brokerConfigs);
   const error = problemOf(secret, around);
   if (secret === undefined || error !== undefined) return error ?? ErrorCode.DELEGATION_TOKEN_AUTH_DISABLED;
   for (const token of around.image.delegationTokens.values()) {
@@ -147,6 +148,6 @@ function tokenOf({ hmac }: TokenExpiry, around: Surroundings): DelegationTokenRe
 }
 
 function mayRenew({ owner, renewers }: DelegationTokenRecord, requester: Principal): boolean {
-  const text = textOfPrincipal(requester);
+  const text = formatPrincipal(requester);
   return owner === text || renewers.includes(text);
 }

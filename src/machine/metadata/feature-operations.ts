@@ -11,7 +11,7 @@ import { ConfigResourceType } from '../../wire/config-resource.ts';
 import { ErrorCode } from '../../wire/generated/errors.ts';
 import { FEATURES } from '../../wire/generated/features.ts';
 import type { Request } from '../../wire/message-types.ts';
-import { javaHashMapOrder } from '../../wire/java-hash.ts';
+import { sortLikeJavaHashMap } from '../../wire/java-hash.ts';
 import type { MetadataRecordDraft } from '../../wire/metadata-record.ts';
 import type { FeatureRange } from './broker-image.ts';
 import type { ApiError } from '../../wire/api-error.ts';
@@ -82,7 +82,7 @@ function updatesOf(request: Request<'updateFeatures'>): readonly Update[] {
   for (const { feature, maxVersionLevel, upgradeType } of request.featureUpdates) {
     byName.set(feature, { name: feature, level: maxVersionLevel, upgradeType });
   }
-  return javaHashMapOrder([...byName.values()], ({ name }) => name);
+  return sortLikeJavaHashMap([...byName.values()], ({ name }) => name);
 }
 
 function updateOne(update: Update, proposed: Levels, around: Surroundings, release?: Release): Outcome {

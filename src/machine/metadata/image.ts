@@ -18,7 +18,7 @@ import {
   mergedPartition,
   partitionOfRecord,
 } from './topic-image.ts';
-import { partitionName, withoutPeriods } from '../../wire/topic-name.ts';
+import { formatPartitionName, unifyCollisionChars } from '../../wire/topic-name.ts';
 
 /**
  * One quota entity with its limits, such as user alice's producer_byte_rate. A null name means the default for that entity type.
@@ -109,7 +109,7 @@ export class MetadataImage {
 
   /** Existing topics whose name equals `name` when '.' and '_' count as the same character. */
   collidingTopics(name: string): ReadonlySet<string> | undefined {
-    return this.#collidable.get(withoutPeriods(name));
+    return this.#collidable.get(unifyCollisionChars(name));
   }
 
   /** An equal image that changes independently of this one. */
@@ -216,7 +216,7 @@ export class MetadataImage {
     this.#topicsByName.set(name, topic);
     this.#topicsById.set(id, topic);
     if (hasCollisionCharacter(name)) {
-      const key = withoutPeriods(name);
+      const key = unifyCollisionChars(name);
       this.#collidable.set(key, (this.#collidable.get(key) ?? new Set<string>()).add(name));
     }
     changes.topicCreated(topic);
@@ -229,7 +229,7 @@ export class MetadataImage {
     this.#configs.delete(`${ConfigResourceType.TOPIC}:${topic.name}`);
     this.#partitionCount -= topic.partitions.size;
     if (hasCollisionCharacter(topic.name)) {
-      const key = withoutPeriods(topic.name);
+      const key = unifyCollisionChars(topic.name);
       const names = this.#collidable.get(key);
       names?.delete(topic.name);
       if (names?.size === 0) this.#collidable.delete(key);
@@ -251,7 +251,7 @@ export class MetadataImage {
     const topic = this.#topic(record.topicId);
     const previous = topic.partitions.get(record.partitionId);
     if (previous === undefined)
-      throw contradiction(`changes partition ${partitionName(topic.name, record.partitionId)}, which does not exist`);
+      throw contradiction(`changes partition ${formatPartitionName(topic.name, record.partitionId)}, which does not exist`);
     const partition = mergedPartition(previous, record);
     topic.partitions.set(partition.index, partition);
     changes.partitionChanged(topic, partition, previous);

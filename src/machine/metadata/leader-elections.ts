@@ -10,7 +10,7 @@ import type { ApiError } from '../../wire/api-error.ts';
 import type { Decision, Surroundings } from './decision.ts';
 import { allowsUncleanElection, partitionChange } from './partition-change.ts';
 import { NO_LEADER } from '../../wire/special-values.ts';
-import { partitionName } from '../../wire/topic-name.ts';
+import { formatPartitionName } from '../../wire/topic-name.ts';
 
 /** Kafka's ids of election types. */
 const ElectionType = { PREFERRED: 0, UNCLEAN: 1 } as const;
@@ -66,7 +66,7 @@ function elect(name: string, index: number, unclean: boolean, records: MetadataR
   const topic = around.image.topicsByName.get(name);
   if (topic === undefined) return unknown(`No such topic as ${name}`);
   const partition = topic.partitions.get(index);
-  if (partition === undefined) return unknown(`No such partition as ${partitionName(name, index)}`);
+  if (partition === undefined) return unknown(`No such partition as ${formatPartitionName(name, index)}`);
   const hasLeader = unclean ? partition.leader !== NO_LEADER : partition.leader === partition.replicas[0];
   if (hasLeader) return NOT_NEEDED;
   const record = partitionChange(around, topic, partition, { election: unclean ? 'unclean' : 'preferred' });

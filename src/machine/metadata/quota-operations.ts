@@ -7,10 +7,10 @@
 import type { Request, Response } from '../../wire/message-types.ts';
 import { ErrorCode } from '../../wire/generated/errors.ts';
 import { RESPONSE_TEXTS } from '../../wire/generated/response-texts.ts';
-import { javaHashMapOrder } from '../../wire/java-hash.ts';
+import { sortLikeJavaHashMap } from '../../wire/java-hash.ts';
 import type { MetadataRecordDraft } from '../../wire/metadata-record.ts';
-import { quotaEntityHash } from '../../wire/quota-entity-order.ts';
-import { type ApiError, invalidRequest } from '../../wire/api-error.ts';
+import { hashQuotaEntity } from '../../wire/quota-entity-order.ts';
+import { type ApiError, createInvalidRequestError } from '../../wire/api-error.ts';
 import type { Decision, Surroundings } from './decision.ts';
 import { type ClientQuotaImage, quotaKey } from './image.ts';
 import { MAX_RECORDS_PER_OPERATION, fitsInResponse } from './operation-errors.ts';
@@ -64,7 +64,7 @@ export function alterClientQuotas(request: QuotaAlterations, around: Surrounding
     const entity = entityOf(named);
     const key = quotaKey(entity);
     if (results.has(key) || repeatsKey(ops)) {
-      results.set(key, { entity, error: invalidRequest(`Ignoring duplicate entity ${textOf(entity)}`) });
+      results.set(key, { entity, error: createInvalidRequestError(`Ignoring duplicate entity ${textOf(entity)}`) });
       continue;
     }
     const decided = decide(entity, ops, request.unknownHosts, around);
@@ -72,7 +72,7 @@ export function alterClientQuotas(request: QuotaAlterations, around: Surrounding
     if (!('error' in decided)) records.push(...decided);
   }
   if (records.length > MAX_RECORDS_PER_OPERATION) return refuseAll(request, TOO_MANY);
-  const inOrder = javaHashMapOrder([...results.values()], ({ entity }) => quotaEntityHash(entity));
+  const inOrder = sortLikeJavaHashMap([...results.values()], ({ entity }) => hashQuotaEntity(entity));
   const reply = inOrder.map(({ entity, error }): Result => {
     return { entity, errorCode: error?.error ?? ErrorCode.NONE, errorMessage: error?.message ?? null };
   });
@@ -91,7 +91,7 @@ const partOf = ({ entityType, entityName }: Entity[number]): Entity[number] => (
 /** The entity with each type only once, in Apache Kafka's iteration order. If the client repeats a type, the last name counts. */
 function entityOf(named: Entity): Entity {
   const byType = new Map(named.map((part) => [part.entityType, partOf(part)]));
-  return javaHashMapOrder([...byType.values()], ({ entityType }) => entityType, named.length);
+  return sortLikeJavaHashMap([...byType.values()], ({ entityType }) => entityType, named.length);
 }
 
 const repeatsKey = (ops: Operations): boolean => new Set(ops.map(({ key }) => key)).size < ops.length;
@@ -106,13 +106,13 @@ function decide(
   { image }: Surroundings,
 ): readonly MetadataRecordDraft[] | ApiError {
   const problem = entityProblem(entity, unknownHosts);
-  if (problem !== undefined) return invalidRequest(problem);
+  if (problem !== undefined) return createInvalidRequestError(problem);
   const bounds = entity.some(({ entityType }) => entityType === 'ip') ? IP_QUOTAS : CLIENT_QUOTAS;
   const values = image.clientQuotas.get(quotaKey(entity))?.values;
   const records: MetadataRecordDraft[] = [];
-  for (const { key, value, remove } of javaHashMapOrder(ops, (op) => op.key, ops.length)) {
+  for (const { key, value, remove } of sortLikeJavaHashMap(ops, (op) => op.key, ops.length)) {
     const wrong = remove ? undefined : valueProblem(key, value, bounds.get(key));
-    if (wrong !== undefined) return invalidRequest(wrong);
+    if (wrong !== undefined) return createInvalidRequestError(wrong);
     const current = values?.get(key);
     if (remove ? current === undefined : current === value) continue;
     records.push({ kind: 'ClientQuotaRecord', value: { entity, key, value: remove ? 0 : value, remove } });

@@ -5,11 +5,11 @@
 import type { Request, Response } from '../../wire/message-types.ts';
 import { ErrorCode } from '../../wire/generated/errors.ts';
 import type { MetadataRecordDraft } from '../../wire/metadata-record.ts';
-import { scramKeys } from '../../wire/scram-keys.ts';
+import { deriveScramKeys } from '../../wire/scram-keys.ts';
 import type { ApiError } from '../../wire/api-error.ts';
 import type { Decision, Surroundings } from './decision.ts';
 import { hasScram } from './record-versions.ts';
-import { MIN_ITERATIONS } from '../../wire/special-values.ts';
+import { MIN_SCRAM_ITERATIONS } from '../../wire/special-values.ts';
 
 type Upsertion = Request<'alterUserScramCredentials'>['upsertions'][number];
 type Result = Response<'alterUserScramCredentials'>['results'][number];
@@ -71,14 +71,14 @@ function generalProblem(name: string, mechanism: number, around: Surroundings): 
 
 function upsertionProblem({ iterations, saltedPassword }: Upsertion): ApiError | undefined {
   const unacceptable = (message: string): ApiError => ({ error: ErrorCode.UNACCEPTABLE_CREDENTIAL, message });
-  if (iterations < MIN_ITERATIONS) return unacceptable('Too few iterations');
+  if (iterations < MIN_SCRAM_ITERATIONS) return unacceptable('Too few iterations');
   if (iterations > MAX_ITERATIONS) return unacceptable('Too many iterations');
   // Java's Mac rejects an empty key, and Kafka does not handle that.
   return saltedPassword.length === 0 ? { error: ErrorCode.UNKNOWN_SERVER_ERROR, message: null } : undefined;
 }
 
 function credential({ name, mechanism, iterations, salt, saltedPassword }: Upsertion): MetadataRecordDraft {
-  const keys = scramKeys(HASHES.get(mechanism) ?? '', saltedPassword);
+  const keys = deriveScramKeys(HASHES.get(mechanism) ?? '', saltedPassword);
   const value = { name, mechanism, salt: Buffer.from(salt), ...keys, iterations };
   return { kind: 'UserScramCredentialRecord', value };
 }

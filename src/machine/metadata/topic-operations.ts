@@ -19,7 +19,7 @@ import {
 import { partitionRecord, recordVersions } from './record-versions.ts';
 import { createdTopicConfigs } from '../../config/topic-configs.ts';
 import type { TopicImage } from './topic-image.ts';
-import { CLUSTER_METADATA_TOPIC, isDeviceName, topicNameError } from '../../wire/topic-name.ts';
+import { CLUSTER_METADATA_TOPIC, isWindowsDeviceName, findTopicNameError } from '../../wire/topic-name.ts';
 import { forEach, type Stepwise } from '../../basics/stepwise.ts';
 
 const MAX_PARTITIONS_PER_REQUEST = 10_000;
@@ -129,7 +129,7 @@ function nameProblem(name: string, around: Surroundings): ApiError | null {
   if (other !== undefined) {
     return { error: ErrorCode.INVALID_TOPIC_EXCEPTION, message: `Topic '${name}' collides with existing topic: ${other}` };
   }
-  const message = topicNameError(name);
+  const message = findTopicNameError(name);
   return message === null ? null : { error: ErrorCode.INVALID_TOPIC_EXCEPTION, message };
 }
 
@@ -150,7 +150,7 @@ function diskProblem(name: string, { diskNames }: AroundTopics, taken: TakenName
       `Topic '${name}' collides with existing topic: ${other}; the broker's disk does not tell upper case from lower case`,
     );
   }
-  if (diskNames?.hasDevices !== true || !isDeviceName(name)) return null;
+  if (diskNames?.hasDevices !== true || !isWindowsDeviceName(name)) return null;
   return refused(`Topic name is invalid: '${name}' is the name of a device on the broker's system`);
 }
 

@@ -2,7 +2,7 @@
 import { ErrorCode } from '../../wire/generated/errors.ts';
 import type { InitializeInput, ReadInput, WriteInput } from './input.ts';
 import type { SharePartitionKey, ShareRecord } from './share-state.ts';
-import { coordinatorKey } from '../../wire/java-hash.ts';
+import { formatShareCoordinatorKey } from '../../wire/java-hash.ts';
 import { combined } from './state-batches.ts';
 import { type Kept, put, type Refusal, refuse, reply, type Turn } from './turn.ts';
 
@@ -117,7 +117,8 @@ function completeCountOf(change: Counted, state: Counted): number {
   return Math.max(change.deliveryCompleteCount, state.deliveryCompleteCount);
 }
 
-const keptOf = ({ durable }: Turn, key: SharePartitionKey): Kept | undefined => durable.partitions.get(coordinatorKey(key));
+const keptOf = ({ durable }: Turn, key: SharePartitionKey): Kept | undefined =>
+  durable.partitions.get(formatShareCoordinatorKey(key));
 
 const highestStateEpochOf = (kept: Kept | undefined): number => kept?.highestStateEpoch ?? 0;
 

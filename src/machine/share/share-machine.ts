@@ -9,7 +9,7 @@ import type { Instant, Machine, RecordPlace, Step } from '../machine.ts';
 import type { ShareAlarm, ShareConfig, ShareEffect, ShareInput, ShareReply } from './input.ts';
 import { initialize, read, readSummary, remove, write } from './requests.ts';
 import type { ShareRecord, ShareState, ShareUpdate } from './share-state.ts';
-import { coordinatorKey } from '../../wire/java-hash.ts';
+import { formatShareCoordinatorKey } from '../../wire/java-hash.ts';
 import { combined } from './state-batches.ts';
 import { arm, type DurableState, reply, type Turn } from './turn.ts';
 import { prune, removeDeleted, snapshotCold } from './upkeep.ts';
@@ -39,7 +39,7 @@ export class ShareMachine implements Machine<ShareInput, ShareRecord, ShareReply
 
   apply(record: ShareRecord, { offset }: RecordPlace): void {
     const { partitions } = this.durable;
-    const id = coordinatorKey(record.key);
+    const id = formatShareCoordinatorKey(record.key);
     const kept = partitions.get(id);
     if (record.kind === 'snapshot' && record.state === null) {
       partitions.delete(id);

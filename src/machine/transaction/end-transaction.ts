@@ -17,7 +17,7 @@ import {
 } from './transaction.ts';
 import { type Turn, canHold, put, refuse, reply } from './turn.ts';
 import { NO_PRODUCER_EPOCH, NO_PRODUCER_ID } from '../../wire/record-batch.ts';
-import { MAX_EPOCH } from '../../wire/special-values.ts';
+import { MAX_PRODUCER_EPOCH } from '../../wire/special-values.ts';
 
 type EndInput = Extract<TransactionInput, { kind: 'end' }>;
 
@@ -45,7 +45,7 @@ function endWithBump(turn: Turn, requestId: number, input: EndInput, before: Tra
   // epoch.
   const isRetryAfterBump = before.producerEpoch === producerEpoch + 1;
   const isRetryAfterRotation =
-    before.previousProducerId === producerId && producerEpoch === MAX_EPOCH - 1 && before.producerEpoch === 0;
+    before.previousProducerId === producerId && producerEpoch === MAX_PRODUCER_EPOCH - 1 && before.producerEpoch === 0;
   const isRetry = isRetryAfterBump || isRetryAfterRotation;
   if (isPrepared(before)) return refuse(turn, requestId, ErrorCode.CONCURRENT_TRANSACTIONS);
   if (before.producerId !== producerId && !isRetryAfterRotation)
@@ -59,7 +59,7 @@ function endWithBump(turn: Turn, requestId: number, input: EndInput, before: Tra
   }
   // A transaction without partitions can only be aborted, which bumps the epoch.
   if (before.state !== 'Ongoing' && committed) return refuse(turn, requestId, ErrorCode.INVALID_TXN_STATE);
-  if (before.producerEpoch >= MAX_EPOCH && committed) return refuse(turn, requestId, ErrorCode.UNKNOWN_SERVER_ERROR);
+  if (before.producerEpoch >= MAX_PRODUCER_EPOCH && committed) return refuse(turn, requestId, ErrorCode.UNKNOWN_SERVER_ERROR);
   if (!canHold(turn, input.clientVersion)) return refuse(turn, requestId, ErrorCode.UNSUPPORTED_VERSION);
   const prepared = bumped(turn, before, preparedState(committed), freshProducerId);
   if (prepared === undefined) return reply(turn, requestId, { kind: 'needsProducerId' });
@@ -76,7 +76,7 @@ export function fence(turn: Turn, transactionalId: string, before: Transaction, 
     prepare(turn, transactionalId, prepared);
     return true;
   }
-  const producerEpoch = Math.min(before.producerEpoch + 1, MAX_EPOCH);
+  const producerEpoch = Math.min(before.producerEpoch + 1, MAX_PRODUCER_EPOCH);
   const changes = { producerEpoch, lastProducerEpoch: NO_PRODUCER_EPOCH, lastUpdateMs: turn.now.timeMs, clientVersion: 0 };
   prepare(turn, transactionalId, next(before, 'PrepareAbort', changes));
   return true;
@@ -93,7 +93,7 @@ function bumped(
   if (isExhausted && freshProducerId === undefined) return undefined;
   const { timeMs } = turn.now;
   return next(before, state, {
-    producerEpoch: Math.min(before.producerEpoch + 1, MAX_EPOCH),
+    producerEpoch: Math.min(before.producerEpoch + 1, MAX_PRODUCER_EPOCH),
     lastProducerEpoch: before.producerEpoch,
     nextProducerId: isExhausted ? (freshProducerId ?? NO_PRODUCER_ID) : NO_PRODUCER_ID,
     startMs: isAtRest(before) ? timeMs : before.startMs,

@@ -6,7 +6,7 @@
  * Source: TransactionMetadata and TransactionState in Apache Kafka; KIP-98, KIP-360, KIP-890, KIP-939.
  */
 import { NO_PRODUCER_EPOCH, NO_PRODUCER_ID } from '../../wire/record-batch.ts';
-import { MAX_EPOCH } from '../../wire/special-values.ts';
+import { MAX_PRODUCER_EPOCH } from '../../wire/special-values.ts';
 export type TransactionState = 'Empty' | 'Ongoing' | 'PrepareCommit' | 'PrepareAbort' | 'CompleteCommit' | 'CompleteAbort';
 
 /** Partition indexes by topic. */
@@ -51,7 +51,7 @@ export const EPOCH_BUMP_VERSION = 2;
 
 export const NO_PARTITIONS: TopicPartitions = new Map();
 
-export const isEpochExhausted = (epoch: number): boolean => epoch >= MAX_EPOCH - 1;
+export const isEpochExhausted = (epoch: number): boolean => epoch >= MAX_PRODUCER_EPOCH - 1;
 
 /** The end is decided, but some partitions may not have their marker yet. */
 export const isPrepared = ({ state }: Transaction): boolean => state === 'PrepareCommit' || state === 'PrepareAbort';
@@ -95,7 +95,7 @@ export function next(
     lastUpdateMs: changes.lastUpdateMs ?? from.lastUpdateMs,
     clientVersion: changes.clientVersion ?? from.clientVersion,
   };
-  if (to.producerId < 0 || to.producerEpoch < 0 || to.producerEpoch > MAX_EPOCH)
+  if (to.producerId < 0 || to.producerEpoch < 0 || to.producerEpoch > MAX_PRODUCER_EPOCH)
     throw new Error(`${state} with producer ${to.producerId} and epoch ${to.producerEpoch}`);
   return to;
 }

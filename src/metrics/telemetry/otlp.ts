@@ -2,7 +2,7 @@
  * Reads OpenTelemetry metrics (OTLP 1, MetricsData). Supports gauges and sums; Kafka clients push no other types. Throws only
  * DecodeError.
  */
-import { type Field, fieldsOf } from '../../wire/protobuf-fields.ts';
+import { type ProtobufField, readProtobufFields } from '../../wire/protobuf-fields.ts';
 
 export type Attributes = readonly (readonly [name: string, value: string])[];
 
@@ -26,13 +26,14 @@ export interface PushedMetric {
 const DELTA = 1;
 
 export function* pushedMetrics(payload: Buffer): Generator<PushedMetric> {
-  for (const resourceMetrics of fieldsOf(payload)) {
+  for (const resourceMetrics of readProtobufFields(payload)) {
     if (resourceMetrics.number !== 1) continue;
-    const parts = [...fieldsOf(resourceMetrics.bytes)];
+    const parts = [...readProtobufFields(resourceMetrics.bytes)];
     const resource = parts.filter(({ number }) => number === 1).flatMap(({ bytes }) => attributesOf(bytes, 1));
     for (const scopeMetrics of parts) {
       if (scopeMetrics.number !== 2) continue;
-      for (const metric of fieldsOf(scopeMetrics.bytes)) if (metric.number === 2) yield* metricOf(metric.bytes, resource);
+      for (const metric of readProtobufFields(scopeMetrics.bytes))
+        if (metric.number === 2) yield* metricOf(metric.bytes, resource);
     }
   }
 }
@@ -40,8 +41,8 @@ export function* pushedMetrics(payload: Buffer): Generator<PushedMetric> {
 function* metricOf(message: Buffer, resource: Attributes): Generator<PushedMetric> {
   let name = '';
   let description = '';
-  let data: Field | undefined;
-  for (const field of fieldsOf(message)) {
+  let data: ProtobufField | undefined;
+  for (const field of readProtobufFields(message)) {
     if (field.number === 1) name = field.text;
     else if (field.number === 2) description = field.text;
     else if (field.number === 5 || field.number === 7) data = field;
@@ -50,7 +51,7 @@ function* metricOf(message: Buffer, resource: Attributes): Generator<PushedMetri
   const points: DataPoint[] = [];
   let isMonotonic = false;
   let isDelta = false;
-  for (const field of fieldsOf(data.bytes)) {
+  for (const field of readProtobufFields(data.bytes)) {
     if (field.number === 1) points.push(pointOf(field.bytes, resource));
     else if (field.number === 2) isDelta = field.int64 === DELTA;
     else if (field.number === 3) isMonotonic = field.int64 !== 0;
@@ -60,7 +61,7 @@ function* metricOf(message: Buffer, resource: Attributes): Generator<PushedMetri
 
 function pointOf(message: Buffer, resource: Attributes): DataPoint {
   let value = 0;
-  for (const field of fieldsOf(message)) {
+  for (const field of readProtobufFields(message)) {
     if (field.number === 4) value = field.double;
     else if (field.number === 6) value = field.sfixed64;
   }
@@ -69,21 +70,21 @@ function pointOf(message: Buffer, resource: Attributes): DataPoint {
 
 /** `number` is the field number of the attributes in the message. */
 function attributesOf(message: Buffer, number: number): (readonly [string, string])[] {
-  return [...fieldsOf(message)].filter((field) => field.number === number).map(({ bytes }) => attributeOf(bytes));
+  return [...readProtobufFields(message)].filter((field) => field.number === number).map(({ bytes }) => attributeOf(bytes));
 }
 
 function attributeOf(message: Buffer): readonly [string, string] {
   let name = '';
   let value = '';
-  for (const field of fieldsOf(message)) {
+  for (const field of readProtobufFields(message)) {
     if (field.number === 1) name = field.text;
-    else if (field.number === 2) for (const one of fieldsOf(field.bytes)) value = valueOf(one);
+    else if (field.number === 2) for (const one of readProtobufFields(field.bytes)) value = valueOf(one);
   }
   return [name, value];
 }
 
 /** Lists and maps become empty strings, because labels cannot contain them. */
-function valueOf(field: Field): string {
+function valueOf(field: ProtobufField): string {
   if (field.number === 1) return field.text;
   if (field.number === 2) return String(field.int64 !== 0);
   if (field.number === 3) return String(field.int64);

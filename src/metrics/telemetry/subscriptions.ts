@@ -7,7 +7,7 @@ import { listOfText } from '../../config/list.ts';
 import type { MetadataImage } from '../../machine/metadata/image.ts';
 import { ConfigResourceType } from '../../wire/config-resource.ts';
 import { crc32c } from '../../wire/crc32c.ts';
-import { javaHashMapOrder } from '../../wire/java-hash.ts';
+import { sortLikeJavaHashMap } from '../../wire/java-hash.ts';
 
 /** The properties of a client, under the names that the config `match` uses. */
 export type ClientTraits = Readonly<Record<string, string>>;
@@ -30,7 +30,7 @@ export function subscriptionOf(instanceId: string, traits: ClientTraits, image: 
     for (const name of listOfText(configs.get('metrics') ?? '')) wanted.add(name);
     pushIntervalMs = Math.min(pushIntervalMs, Number(configs.get('interval.ms') ?? DEFAULT_INTERVAL_MS));
   }
-  const metrics = wanted.has(ALL) ? [ALL] : javaHashMapOrder([...wanted], (name) => name);
+  const metrics = wanted.has(ALL) ? [ALL] : sortLikeJavaHashMap([...wanted], (name) => name);
   const checksum = crc32c(Buffer.from(`[${metrics.join(', ')}]${pushIntervalMs}`));
   return { id: checksum ^ uuidHash(instanceId), metrics, pushIntervalMs };
 }

@@ -1,10 +1,10 @@
 /** Finds the batches in the records read from a log, and selects the batches to deliver to a member. */
 import type { LogReadResult } from '../../log/log-contract.ts';
 import { readLastOffset } from '../../log/batch-header.ts';
-import { controlRecordKind } from '../../wire/control-record.ts';
-import { lend, release } from '../../wire/recycled-memory.ts';
+import { readControlRecordKind } from '../../wire/control-record.ts';
+import { retainOrCopyBuffer, releaseBuffer } from '../../wire/recycled-memory.ts';
 import { RecordBatch } from '../../wire/record-batch.ts';
-import { recordsOf } from '../../wire/record.ts';
+import { decodeBatchRecords } from '../../wire/record.ts';
 import type { AcquiredRecords, LogBatch } from './acquire.ts';
 
 /** A complete batch, and its position in a chunk of the read. */
@@ -48,8 +48,8 @@ export function sliceAcquiredBatches(
   for (const [chunk, { startPosition, endPosition }] of slicesByChunk) {
     if (startPosition === 0 && endPosition === chunk.length) deliveredChunks.push(chunk);
     else {
-      if (endPosition > startPosition) deliveredChunks.push(lend(chunk.subarray(startPosition, endPosition)));
-      release(chunk);
+      if (endPosition > startPosition) deliveredChunks.push(retainOrCopyBuffer(chunk.subarray(startPosition, endPosition)));
+      releaseBuffer(chunk);
     }
   }
   return deliveredChunks;
@@ -70,8 +70,8 @@ export function findAbortedBatches(
     while ((pendingAborts[0]?.firstOffset ?? Number.POSITIVE_INFINITY) <= lastOffset)
       abortedProducerIds.add(pendingAborts.shift()?.producerId ?? -1);
     if (!batch.isControl) return batch.isTransactional && abortedProducerIds.has(producerId);
-    const [marker] = recordsOf(batch);
-    const isAbort = marker !== undefined && marker.key !== null && controlRecordKind(marker.key) === 'Abort';
+    const [marker] = decodeBatchRecords(batch);
+    const isAbort = marker !== undefined && marker.key !== null && readControlRecordKind(marker.key) === 'Abort';
     if (isAbort) abortedProducerIds.delete(producerId);
     return abortedProducerIds.has(producerId);
   });

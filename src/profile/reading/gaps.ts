@@ -2,7 +2,7 @@
 import { parseJson } from '../../registry/formats/json-text.ts';
 import { DecodeError } from '../../wire/decode-error.ts';
 import { ERROR_NAMES, ErrorCode } from '../../wire/generated/errors.ts';
-import { answeredErrorOf, Refusal } from '../../wire/refusal.ts';
+import { getBrokerResponseError, Refusal } from '../../wire/refusal.ts';
 import { type Shape, WrongValue } from '../shape.ts';
 
 export type Gaps = Map<string, string>;
@@ -22,7 +22,7 @@ export const reasonOfCode = (errorCode: number, right: string): string =>
 export function reasonOf(thrown: unknown, right: string): string {
   if (thrown instanceof DecodeError) return "the cluster's response is invalid";
   if (!(thrown instanceof Refusal)) throw thrown;
-  const answered = answeredErrorOf(thrown);
+  const answered = getBrokerResponseError(thrown);
   if (answered !== undefined) return reasonOfCode(answered.errorCode, right);
   return thrown.kind === 'conflict' ? 'the cluster does not support the request' : NO_ANSWER;
 }

@@ -5,7 +5,7 @@ import type { Answer, Kafka } from '../../client/kafka.ts';
 import { shownText } from '../../config/value.ts';
 import { ConfigResourceType, ConfigSource } from '../../wire/config-resource.ts';
 import { ErrorCode } from '../../wire/generated/errors.ts';
-import { SCHEMAS_TOPIC, topicNameError } from '../../wire/topic-name.ts';
+import { SCHEMAS_TOPIC, findTopicNameError } from '../../wire/topic-name.ts';
 import { collisions, isOwnedByBrokers } from '../format.ts';
 import type { ProfileTopic } from '../profile.ts';
 import { PROFILE_TOPIC_CONFIGS, settingsBehind, valueProblem } from '../settings.ts';
@@ -41,7 +41,7 @@ export async function readTopics(kafka: Kafka, selection: TopicSelection, releas
     for (const { replicaNodes } of partitions) for (const id of replicaNodes) brokerIds.add(id);
     if (name === null || isInternal || isOwnedByBrokers(name) || errorCode === ErrorCode.UNKNOWN_TOPIC_OR_PARTITION) continue;
     if (!selection.expected.has(name) && (name === SCHEMAS_TOPIC || !selection.matches(name))) continue;
-    if (partitions.length === 0 || topicNameError(name) !== null) {
+    if (partitions.length === 0 || findTopicNameError(name) !== null) {
       gaps.set(`topics.${name}`, errorCode === ErrorCode.NONE ? NOT_IMITATED : reasonOfCode(errorCode, 'DESCRIBE on the topic'));
       continue;
     }

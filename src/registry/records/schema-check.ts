@@ -39,9 +39,9 @@ export function schemaCheck(state: RegistryState, topic: string, parts: readonly
     return checked && new PartCheck(state, topic, checked);
   });
   return {
-    keyIds: key?.accepted,
-    valueIds: value?.accepted,
-    refusal(record, bytes) {
+    allowedKeySchemaIds: key?.accepted,
+    allowedValueSchemaIds: value?.accepted,
+    findRejectionReason(record, bytes) {
       const refusal =
         key?.refusal(bytes, record.keyPosition, record.keyLength, record) ??
         value?.refusal(bytes, record.valuePosition, record.valueLength, record);
@@ -69,7 +69,7 @@ class PartCheck {
 
   refusal(bytes: Buffer, position: number, length: number, record: RecordCursor): string | undefined {
     if (length < 0) return undefined;
-    const header = record.headerCount === 0 ? undefined : record.header(this.#header);
+    const header = record.headerCount === 0 ? undefined : record.findHeaderValue(this.#header);
     if (!header && length >= ID_BYTES && bytes[position] === 0 && this.accepted.has(bytes.readInt32BE(position + 1))) {
       return undefined;
     }

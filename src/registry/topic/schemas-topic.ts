@@ -16,7 +16,7 @@ import { ConfigResourceType } from '../../wire/config-resource.ts';
 import { ErrorCode } from '../../wire/generated/errors.ts';
 import { EARLIEST_TIMESTAMP } from '../../wire/list-offsets-timestamp.ts';
 import type { RecordBatch } from '../../wire/record-batch.ts';
-import { recordsOf } from '../../wire/record.ts';
+import { decodeBatchRecords } from '../../wire/record.ts';
 import { errorCodeOf, Refusal } from '../../wire/refusal.ts';
 import { RegistryError, storeFailed } from '../errors.ts';
 import type { StoredRecord } from '../state/registry-state.ts';
@@ -255,7 +255,7 @@ export class SchemasTopic {
     const { clock } = this.#options.kafka;
     const pace = new Slices(clock, { areItemsLarge: true });
     for (const batch of batches) {
-      for (const { offset, key, value, timestamp } of batch.isControl ? [] : recordsOf(batch)) {
+      for (const { offset, key, value, timestamp } of batch.isControl ? [] : decodeBatchRecords(batch)) {
         if (key === null || offset < this.#nextOffset) continue;
         const record = { key: key.toString(), value: value?.toString() ?? null, timestamp };
         this.#writer.observe(record.key, record.value);

@@ -8,7 +8,7 @@
 import { parsedJson } from '../../basics/json.ts';
 import type { ProducerState } from '../../client/writer/produce-request.ts';
 import { integerOf, isObject, textOf } from '../json.ts';
-import { MAX_EPOCH } from '../../wire/special-values.ts';
+import { MAX_PRODUCER_EPOCH } from '../../wire/special-values.ts';
 
 /** Registries ignore the value of a NOOP. The space makes this key differ from those of other NOOPs for compaction. */
 const KEY = '{"keytype":"NOOP","magic": 0}';
@@ -77,7 +77,8 @@ export class TopicWriter {
     // If no other registry has taken over, the epoch was too low: the topic may have lost a record with a higher epoch.
     const isTooLow = this.#attempt !== undefined && this.#attempt.against === this.#current;
     const epoch = isTooLow ? 2 * (this.#attempt?.epoch ?? 0) + 1 : producerEpoch + 1;
-    const next = epoch > MAX_EPOCH ? { producerId: producerId + 1, producerEpoch: 0 } : { producerId, producerEpoch: epoch };
+    const next =
+      epoch > MAX_PRODUCER_EPOCH ? { producerId: producerId + 1, producerEpoch: 0 } : { producerId, producerEpoch: epoch };
     this.#attempt = { epoch: next.producerEpoch, against: this.#current };
     this.#nextSequence = 1;
     this.#name = this.#newName();

@@ -3,7 +3,7 @@
  * machine. The session outlasts the signature: otherwise, a test that advances the broker's time would lose its connections.
  */
 import { timingSafeEqual } from 'node:crypto';
-import { randomUuidText } from '../../wire/uuid.ts';
+import { randomCanonicalUuid } from '../../wire/uuid.ts';
 import type { Random } from '../../world/random.ts';
 import { accepted, readClientMessage } from '../oauth/oauthbearer.ts';
 import type { Step } from '../sasl/mechanism.ts';
@@ -28,7 +28,7 @@ export function checkJson(message: Buffer, around: Circumstances): Step {
   if (request === undefined) return denied(`the message is not a JSON object with a host and the version ${VERSION}`);
   const problem = formProblem(request) ?? signatureProblem(request, around);
   if (problem !== undefined) return denied(problem);
-  const token = Buffer.from(JSON.stringify({ version: VERSION, 'request-id': randomUuidText(around.random) }));
+  const token = Buffer.from(JSON.stringify({ version: VERSION, 'request-id': randomCanonicalUuid(around.random) }));
   return { kind: 'done', token, principal: { type: 'User', name: credentialOf(request).accessKeyId } };
 }
 

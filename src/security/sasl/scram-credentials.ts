@@ -5,9 +5,9 @@
 import { pbkdf2 } from 'node:crypto';
 import { promisify } from 'node:util';
 import { getOrAdd } from '../../basics/map-entries.ts';
-import { principalOfText } from '../../wire/principal.ts';
-import { scramKeys, type ScramKeys } from '../../wire/scram-keys.ts';
-import { tokenHmac } from '../../wire/token-hmac.ts';
+import { parsePrincipal } from '../../wire/principal.ts';
+import { deriveScramKeys, type ScramKeys } from '../../wire/scram-keys.ts';
+import { computeTokenHmac } from '../../wire/token-hmac.ts';
 import type { Random } from '../../world/random.ts';
 import type { AuthenticationServices } from './mechanism.ts';
 import type { ClientFirst } from './scram-messages.ts';
@@ -52,7 +52,7 @@ export function scramCredentials(
   const derived = async (password: string, random: Random): Promise<ScramCredential> => {
     const salt = random.bytes(SALT_BYTES);
     const salted = await derive(password, salt, ITERATIONS, hash.sizeInBytes, hash.name);
-    return { salt, iterations: ITERATIONS, ...scramKeys(hash.name, salted) };
+    return { salt, iterations: ITERATIONS, ...deriveScramKeys(hash.name, salted) };
   };
   return ({ user, isToken }, { image, random }) => {
     if (!isToken) {
@@ -62,8 +62,8 @@ export function scramCredentials(
     }
     const token = image.delegationTokens.get(user);
     if (token === undefined || !tokenSecret) return undefined;
-    const known = getOrAdd(ofTokens, token, () => derived(tokenHmac(token, tokenSecret).toString('base64'), random));
-    const owner = principalOfText(token.owner)?.name ?? token.owner;
+    const known = getOrAdd(ofTokens, token, () => derived(computeTokenHmac(token, tokenSecret).toString('base64'), random));
+    const owner = parsePrincipal(token.owner)?.name ?? token.owner;
     return known.then((keys) => ({ ...keys, owner, expiresAtMs: Number(token.expirationTimestamp) }));
   };
 }

@@ -10,7 +10,7 @@ import { usersIn } from '../login-modules.ts';
 import type { Exchange, MechanismSetup, Step, AuthenticationServices } from './mechanism.ts';
 import { type ScramCredential, type ScramCredentials, scramCredentials, type ScramHash } from './scram-credentials.ts';
 import { type ClientFinal, type ClientFirst, clientFinal, clientFirst, xor } from './scram-messages.ts';
-import { MIN_ITERATIONS } from '../../wire/special-values.ts';
+import { MIN_SCRAM_ITERATIONS } from '../../wire/special-values.ts';
 
 const REFUSED: Step = { kind: 'refused' };
 
@@ -39,7 +39,7 @@ function exchange(hash: string, credentials: ScramCredentials, around: Authentic
       const message = 'Authentication failed: Client requested an authorization id that is different from username';
       return { kind: 'refused', message };
     }
-    if (credential.iterations < MIN_ITERATIONS) return REFUSED;
+    if (credential.iterations < MIN_SCRAM_ITERATIONS) return REFUSED;
     const nonce = first.nonce + nonceBy(around.random);
     const text = `r=${nonce},s=${credential.salt.toString('base64')},i=${credential.iterations}`;
     challenge = { credential, first, nonce, text };

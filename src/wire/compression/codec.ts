@@ -15,7 +15,7 @@ import { decompressZstd } from './zstd-frames.ts';
 /** Codec ids as in a batch's attributes: none, gzip, snappy, lz4, zstd. */
 export type CompressionCodec = 0 | 1 | 2 | 3 | 4;
 
-export const NONE = 0;
+export const NO_COMPRESSION = 0;
 export const GZIP = 1;
 export const SNAPPY = 2;
 export const LZ4 = 3;
@@ -28,7 +28,7 @@ export interface DecompressOptions {
   /** Accepts lz4 frames with a wrong header checksum, because old clients computed it wrongly for magic 0. */
   readonly ignoreHeaderChecksum?: boolean;
   /** If set, the next call of `decompress` may overwrite the result. */
-  readonly transient?: boolean;
+  readonly canReuseOutputBuffer?: boolean;
 }
 
 /** Must complete before `compress` is called with this codec. Otherwise zstd does not compress on Node before 22.15. */
@@ -41,7 +41,7 @@ export async function prepareToCompress(codec: CompressionCodec): Promise<void> 
  */
 export function compress(codec: CompressionCodec, data: Buffer, level?: number): Buffer {
   switch (codec) {
-    case NONE:
+    case NO_COMPRESSION:
       return data;
     case GZIP:
       return gzip(data, level);
@@ -57,7 +57,7 @@ export function compress(codec: CompressionCodec, data: Buffer, level?: number):
 /** Throws DecodeError when `data` is malformed, decompresses to more than `maxBytes`, or `codec` is unknown. */
 export function decompress(codec: number, data: Buffer, maxBytes: number, options: DecompressOptions = {}): Buffer {
   switch (codec) {
-    case NONE:
+    case NO_COMPRESSION:
       if (data.length > maxBytes) throw new DecodeError(`${data.length} bytes, more than ${maxBytes}`, 0);
       return data;
     case GZIP:
@@ -65,9 +65,9 @@ export function decompress(codec: number, data: Buffer, maxBytes: number, option
     case SNAPPY:
       return decompressSnappy(data, maxBytes);
     case LZ4:
-      return decompressLz4(data, maxBytes, options.ignoreHeaderChecksum === true, options.transient === true);
+      return decompressLz4(data, maxBytes, options.ignoreHeaderChecksum === true, options.canReuseOutputBuffer === true);
     case ZSTD:
-      return decompressZstd(data, maxBytes, options.transient === true);
+      return decompressZstd(data, maxBytes, options.canReuseOutputBuffer === true);
     default:
       throw new DecodeError(`unknown compression codec ${codec}`, 0);
   }

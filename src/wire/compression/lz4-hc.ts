@@ -18,24 +18,24 @@ export const HC_BLOCK_BYTES = 64 * 1024;
 
 const MIN_MATCH = 4;
 /** The longest match whose length fits in the token. */
-const LONGEST_IN_TOKEN = 18;
+const MAX_MATCH_LENGTH_IN_TOKEN = 18;
 const LAST_LITERALS = 5;
-const MATCHLESS_END = 12;
+const NO_MATCH_TAIL_BYTES = 12;
 /** A match of this length ends the search. Positions within it reuse its remainder. */
-const GOOD_ENOUGH = 64;
+const SUFFICIENT_MATCH_LENGTH = 64;
 /** Levels above the tenth check no more candidates, since the tenth already finds the longest matches in nearly all data. */
-const MOST_CANDIDATES = 512;
+const MAX_CANDIDATES = 512;
 /** Average budget per position. A candidate costs 1, plus 1 for every few compared bytes. Most data stays far below it. */
-const WORK_PER_POSITION = 64;
-const BYTES_COMPARED_AT_ONCE = 4;
+const WORK_BUDGET_PER_POSITION = 64;
+const COMPARED_BYTES_PER_WORK_UNIT = 4;
 /** This many candidates are checked even when the budget is used up. */
-const FEWEST_CANDIDATES = 4;
+const MIN_CANDIDATES = 4;
 /** The rarest four bytes of a match are searched only among its first bytes, up to this position. */
-const RAREST_WITHIN = 32;
+const RAREST_SEQUENCE_SEARCH_BYTES = 32;
 const HASH_BITS = 15;
 const HASH_FACTOR = 0x9e37_79b1;
 
-const makeWorkspace = () => ({
+const createWorkspace = () => ({
   /** For each hash of four bytes, the last position with this hash; -1 if there is none. */
   latest: new Int32Array(1 << HASH_BITS),
   /** For each position, the distance to the previous position with the same hash; 0 if there is none. */
@@ -51,157 +51,165 @@ const makeWorkspace = () => ({
   workLeft: 0,
 });
 
-type Workspace = ReturnType<typeof makeWorkspace>;
+type Workspace = ReturnType<typeof createWorkspace>;
 
-let workspace: Workspace | undefined;
+let sharedWorkspace: Workspace | undefined;
 
 /** The compressed block, which may be larger than `data`. `level` starts at 1. */
 export function compressBlockHc(data: Buffer, level: number): Buffer {
   if (data.length > HC_BLOCK_BYTES) throw new Error(`lz4: a block of ${data.length} bytes, more than ${HC_BLOCK_BYTES}`);
-  workspace ??= makeWorkspace();
-  chainPositions(data, workspace);
-  findMatches(data, workspace, Math.min(MOST_CANDIDATES, 2 ** (level - 1)));
-  choosePath(data.length, workspace);
-  return Buffer.from(workspace.compressed.subarray(0, writeBlock(data, workspace)));
+  sharedWorkspace ??= createWorkspace();
+  buildHashChains(data, sharedWorkspace);
+  findMatches(data, sharedWorkspace, Math.min(MAX_CANDIDATES, 2 ** (level - 1)));
+  chooseCheapestMatches(data.length, sharedWorkspace);
+  return Buffer.from(sharedWorkspace.compressed.subarray(0, writeBlock(data, sharedWorkspace)));
 }
 
-function chainPositions(data: Buffer, { latest, back }: Workspace): void {
-  latest.fill(-1);
-  for (let at = 0; at <= data.length - MIN_MATCH; at++) {
-    const hash = Math.imul(data.readInt32LE(at), HASH_FACTOR) >>> (32 - HASH_BITS);
-    const before = latest[hash] as number;
-    back[at] = before < 0 ? 0 : at - before;
-    latest[hash] = at;
+function buildHashChains(data: Buffer, { latest: lastPositionByHash, back: chainDistances }: Workspace): void {
+  lastPositionByHash.fill(-1);
+  for (let position = 0; position <= data.length - MIN_MATCH; position++) {
+    const hash = Math.imul(data.readInt32LE(position), HASH_FACTOR) >>> (32 - HASH_BITS);
+    const previousPosition = lastPositionByHash[hash] as number;
+    chainDistances[position] = previousPosition < 0 ? 0 : position - previousPosition;
+    lastPositionByHash[hash] = position;
   }
 }
 
-function findMatches(data: Buffer, w: Workspace, candidates: number): void {
-  const { lengths, distances } = w;
+function findMatches(data: Buffer, workspace: Workspace, maxCandidates: number): void {
+  const { lengths, distances } = workspace;
   const end = data.length - LAST_LITERALS;
-  const lastStart = data.length - MATCHLESS_END;
+  const lastStart = data.length - NO_MATCH_TAIL_BYTES;
   let length = 0;
   let distance = 0;
   lengths.fill(0, 0, data.length);
-  w.workLeft = 0;
-  for (let at = 0; at <= lastStart; at++) {
-    w.workLeft += WORK_PER_POSITION;
+  workspace.workLeft = 0;
+  for (let position = 0; position <= lastStart; position++) {
+    workspace.workLeft += WORK_BUDGET_PER_POSITION;
     // The match of the previous position continues here.
     if (length > 0) length--;
-    if (length < GOOD_ENOUGH) {
-      const affordable = Math.max(FEWEST_CANDIDATES, Math.min(candidates, w.workLeft));
-      const longer = longestMatch(data, w, at, end, Math.max(length, MIN_MATCH - 1), affordable);
-      if (longer >= 0) {
-        distance = at - longer;
-        length = matchLength(data, longer, at, end);
+    if (length < SUFFICIENT_MATCH_LENGTH) {
+      const candidateBudget = Math.max(MIN_CANDIDATES, Math.min(maxCandidates, workspace.workLeft));
+      const matchPosition = findLongestMatch(data, workspace, position, end, Math.max(length, MIN_MATCH - 1), candidateBudget);
+      if (matchPosition >= 0) {
+        distance = position - matchPosition;
+        length = measureMatchLength(data, matchPosition, position, end);
       }
     }
     if (length < MIN_MATCH) length = 0;
-    lengths[at] = length;
-    distances[at] = distance;
+    lengths[position] = length;
+    distances[position] = distance;
   }
 }
 
-function matchLength(data: Buffer, earlier: number, at: number, end: number): number {
+function measureMatchLength(data: Buffer, matchPosition: number, position: number, end: number): number {
   let length = 0;
-  while (at + length < end && data[earlier + length] === data[at + length]) length++;
+  while (position + length < end && data[matchPosition + length] === data[position + length]) length++;
   return length;
 }
 
 /**
- * The earlier position with the longest match for the bytes at `at`; -1 when no match is longer than `longerThan`. A match that
- * is longer than `best` contains every group of four bytes within that length. So the search follows the chain of the rarest
- * group, which begins `ahead` bytes after the start of the match.
+ * The earlier position with the longest match for the bytes at `at`; -1 when no match is longer than `lengthToBeat`. A match that
+ * is longer than `bestLength` contains every group of four bytes within that length. So the search follows the chain of the rarest
+ * group, which begins `chainOffset` bytes after the start of the match.
  */
-function longestMatch(data: Buffer, w: Workspace, at: number, end: number, longerThan: number, candidates: number): number {
-  const { back } = w;
-  const enough = Math.min(end - at, GOOD_ENOUGH);
-  let best = longerThan;
-  let found = -1;
-  let candidate = at;
-  let ahead = rarest(back, at, best + 1 - MIN_MATCH);
-  let left = candidates;
-  for (; left > 0 && best < enough; left--) {
-    const step = back[candidate + ahead] as number;
+function findLongestMatch(
+  data: Buffer,
+  workspace: Workspace,
+  position: number,
+  end: number,
+  lengthToBeat: number,
+  maxCandidates: number,
+): number {
+  const { back: chainDistances } = workspace;
+  const sufficientLength = Math.min(end - position, SUFFICIENT_MATCH_LENGTH);
+  let bestLength = lengthToBeat;
+  let bestPosition = -1;
+  let candidate = position;
+  let chainOffset = findRarestSequenceOffset(chainDistances, position, bestLength + 1 - MIN_MATCH);
+  let remainingBudget = maxCandidates;
+  for (; remainingBudget > 0 && bestLength < sufficientLength; remainingBudget--) {
+    const step = chainDistances[candidate + chainOffset] as number;
     candidate -= step;
     if (step === 0 || candidate < 0) break;
-    if (data[candidate + best] !== data[at + best] || data[candidate] !== data[at]) continue;
-    const length = matchLength(data, candidate, at, at + enough);
-    left -= Math.floor(length / BYTES_COMPARED_AT_ONCE);
-    if (length <= best) continue;
-    best = length;
-    found = candidate;
-    ahead = rarest(back, candidate, length - MIN_MATCH);
+    if (data[candidate + bestLength] !== data[position + bestLength] || data[candidate] !== data[position]) continue;
+    const length = measureMatchLength(data, candidate, position, position + sufficientLength);
+    remainingBudget -= Math.floor(length / COMPARED_BYTES_PER_WORK_UNIT);
+    if (length <= bestLength) continue;
+    bestLength = length;
+    bestPosition = candidate;
+    chainOffset = findRarestSequenceOffset(chainDistances, candidate, length - MIN_MATCH);
   }
-  w.workLeft -= candidates - left;
-  return found;
+  workspace.workLeft -= maxCandidates - remainingBudget;
+  return bestPosition;
 }
 
 /**
- * Finds the four bytes whose previous occurrence is farthest back. Returns their distance from `from`, which is at most `last`.
+ * Finds the four bytes whose previous occurrence is farthest back. Returns their distance from `from`, which is at most `maxOffset`.
  */
-function rarest(back: Uint16Array, from: number, last: number): number {
-  const within = Math.min(last, RAREST_WITHIN);
-  let farthest = back[from] as number;
-  let ahead = 0;
-  for (let i = 1; i <= within && farthest > 0; i++) {
-    const distance = back[from + i] as number;
-    if (distance > farthest || distance === 0) {
-      farthest = distance;
-      ahead = i;
+function findRarestSequenceOffset(chainDistances: Uint16Array, start: number, maxOffset: number): number {
+  const searchLimit = Math.min(maxOffset, RAREST_SEQUENCE_SEARCH_BYTES);
+  let maxDistance = chainDistances[start] as number;
+  let chainOffset = 0;
+  for (let i = 1; i <= searchLimit && maxDistance > 0; i++) {
+    const distance = chainDistances[start + i] as number;
+    if (distance > maxDistance || distance === 0) {
+      maxDistance = distance;
+      chainOffset = i;
     }
   }
-  return ahead;
+  return chainOffset;
 }
 
 /** Number of extra bytes for a length that does not fit in its half of the token. */
-const extraBytes = (length: number): number => (length < 15 ? 0 : 1 + Math.floor((length - 15) / 255));
+const countExtraLengthBytes = (length: number): number => (length < 15 ? 0 : 1 + Math.floor((length - 15) / 255));
 
 /** Size of an encoded match: token, distance, and extra bytes for the length. */
-const matchCost = (length: number): number => 3 + extraBytes(length - MIN_MATCH);
+const computeMatchCost = (length: number): number => 3 + countExtraLengthBytes(length - MIN_MATCH);
 
 /** Chooses which matches to write. Shortens a match so that its length fits in the token, if that is cheaper. */
-function choosePath(size: number, { lengths, costs }: Workspace): void {
-  let literals = 0;
+function chooseCheapestMatches(size: number, { lengths, costs }: Workspace): void {
+  let literalCount = 0;
   costs[size] = 0;
-  for (let at = size - 1; at >= 0; at--) {
-    const longest = lengths[at] as number;
-    let cost = (costs[at + 1] as number) + 1 + extraBytes(literals + 1) - extraBytes(literals);
-    let chosen = 0;
-    if (longest > 0) {
-      const whole = (costs[at + longest] as number) + matchCost(longest);
-      if (whole <= cost) {
-        cost = whole;
-        chosen = longest;
+  for (let position = size - 1; position >= 0; position--) {
+    const longestLength = lengths[position] as number;
+    let cost =
+      (costs[position + 1] as number) + 1 + countExtraLengthBytes(literalCount + 1) - countExtraLengthBytes(literalCount);
+    let chosenLength = 0;
+    if (longestLength > 0) {
+      const fullMatchCost = (costs[position + longestLength] as number) + computeMatchCost(longestLength);
+      if (fullMatchCost <= cost) {
+        cost = fullMatchCost;
+        chosenLength = longestLength;
       }
-      const short = Math.min(longest, LONGEST_IN_TOKEN);
-      const shortened = (costs[at + short] as number) + matchCost(short);
-      if (shortened < cost) {
-        cost = shortened;
-        chosen = short;
+      const shortenedLength = Math.min(longestLength, MAX_MATCH_LENGTH_IN_TOKEN);
+      const shortenedCost = (costs[position + shortenedLength] as number) + computeMatchCost(shortenedLength);
+      if (shortenedCost < cost) {
+        cost = shortenedCost;
+        chosenLength = shortenedLength;
       }
     }
-    costs[at] = cost;
-    lengths[at] = chosen;
-    literals = chosen === 0 ? literals + 1 : 0;
+    costs[position] = cost;
+    lengths[position] = chosenLength;
+    literalCount = chosenLength === 0 ? literalCount + 1 : 0;
   }
 }
 
 function writeBlock(data: Buffer, { lengths, distances, compressed }: Workspace): number {
   let size = 0;
-  let literalsAt = 0;
-  for (let at = 0; at < data.length; ) {
-    const length = lengths[at] as number;
+  let literalsStart = 0;
+  for (let position = 0; position < data.length; ) {
+    const length = lengths[position] as number;
     if (length === 0) {
-      at++;
+      position++;
       continue;
     }
-    size = writeLiterals(compressed, size, data, literalsAt, at, Math.min(length - MIN_MATCH, 15));
-    size = compressed.writeUInt16LE(distances[at] as number, size);
-    size = writeExtra(compressed, size, length - MIN_MATCH);
-    at += length;
-    literalsAt = at;
+    size = writeLiterals(compressed, size, data, literalsStart, position, Math.min(length - MIN_MATCH, 15));
+    size = compressed.writeUInt16LE(distances[position] as number, size);
+    size = writeExtraLengthBytes(compressed, size, length - MIN_MATCH);
+    position += length;
+    literalsStart = position;
   }
-  return writeLiterals(compressed, size, data, literalsAt, data.length, 0);
+  return writeLiterals(compressed, size, data, literalsStart, data.length, 0);
 }
 
 function writeLiterals(
@@ -210,20 +218,20 @@ function writeLiterals(
   data: Buffer,
   start: number,
   end: number,
-  tokensOtherHalf: number,
+  matchLengthNibble: number,
 ): number {
   const count = end - start;
-  compressed[position] = (Math.min(count, 15) << 4) | tokensOtherHalf;
-  const size = writeExtra(compressed, position + 1, count);
+  compressed[position] = (Math.min(count, 15) << 4) | matchLengthNibble;
+  const size = writeExtraLengthBytes(compressed, position + 1, count);
   data.copy(compressed, size, start, end);
   return size + count;
 }
 
-function writeExtra(compressed: Buffer, position: number, length: number): number {
+function writeExtraLengthBytes(compressed: Buffer, position: number, length: number): number {
   if (length < 15) return position;
-  let left = length - 15;
-  let at = position;
-  for (; left >= 255; left -= 255) compressed[at++] = 255;
-  compressed[at++] = left;
-  return at;
+  let remainingLength = length - 15;
+  let writePosition = position;
+  for (; remainingLength >= 255; remainingLength -= 255) compressed[writePosition++] = 255;
+  compressed[writePosition++] = remainingLength;
+  return writePosition;
 }

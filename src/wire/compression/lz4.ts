@@ -12,18 +12,18 @@
  */
 import { DecodeError, ExpansionError } from '../decode-error.ts';
 import { LZ4_BLOCK } from '../generated/lz4-block.ts';
-import { type BlockReader, memoryOf, readerOf, SLACK_BYTES } from './block-reader.ts';
+import { type WasmDecoder, ensureDecoderMemory, createWasmDecoderRunner, SLACK_BYTES } from './block-reader.ts';
 import { compressBlockHc, HC_BLOCK_BYTES } from './lz4-hc.ts';
-import { nativeModule } from './native-module.ts';
+import { createNativeModuleLoader } from './native-module.ts';
 import { xxhash32 } from './xxhash32.ts';
 
-interface Native {
+interface NativeLz4 {
   /** Returns the uncompressed size in four bytes, then the compressed block. */
   compressSync(data: Buffer): Buffer;
 }
 
 const MAGIC = 0x184d2204;
-const STORED_BIT = 0x8000_0000;
+const UNCOMPRESSED_BLOCK_FLAG = 0x8000_0000;
 const SIZE_PREFIX_BYTES = 4;
 
 /** Magic, flags (version 1, independent blocks), block size (64 KiB), and the checksum of flags and block size. */
@@ -35,97 +35,108 @@ const DEFAULT_LEVEL = 9;
 /** The fastest level of our own compressor. */
 const FALLBACK_LEVEL = 1;
 
-const native = nativeModule<Native>('lz4-napi', () => ({
+const loadNativeLz4 = createNativeModuleLoader<NativeLz4>('lz4-napi', () => ({
   compressSync: (block) => Buffer.concat([Buffer.alloc(SIZE_PREFIX_BYTES), compressBlockHc(block, FALLBACK_LEVEL)]),
 }));
 
-const compressBlockFast = (block: Buffer): Buffer => native().compressSync(block).subarray(SIZE_PREFIX_BYTES);
+const compressBlockFast = (block: Buffer): Buffer => loadNativeLz4().compressSync(block).subarray(SIZE_PREFIX_BYTES);
 
 export function compressLz4(data: Buffer, level = DEFAULT_LEVEL): Buffer {
   const chunks: Buffer[] = [FRAME_HEADER];
-  for (let at = 0; at < data.length; at += BLOCK_BYTES) {
-    const block = data.subarray(at, at + BLOCK_BYTES);
+  for (let position = 0; position < data.length; position += BLOCK_BYTES) {
+    const block = data.subarray(position, position + BLOCK_BYTES);
     const compressed = level === DEFAULT_LEVEL ? compressBlockFast(block) : compressBlockHc(block, level);
-    const size = Buffer.allocUnsafe(4);
-    const stored = compressed.length >= block.length;
-    size.writeUInt32LE(stored ? (block.length | STORED_BIT) >>> 0 : compressed.length);
-    chunks.push(size, stored ? block : compressed);
+    const sizeField = Buffer.allocUnsafe(4);
+    const isUncompressed = compressed.length >= block.length;
+    sizeField.writeUInt32LE(isUncompressed ? (block.length | UNCOMPRESSED_BLOCK_FLAG) >>> 0 : compressed.length);
+    chunks.push(sizeField, isUncompressed ? block : compressed);
   }
   chunks.push(Buffer.alloc(4));
   return Buffer.concat(chunks);
 }
 
-function corrupt(message: string, position: number): never {
+function throwDecodeError(message: string, position: number): never {
   throw new DecodeError(`lz4: ${message}`, position);
 }
 
 function readFrameHeader(data: Buffer, ignoreChecksum: boolean) {
-  if (data.length < 7) corrupt('ends within the frame header', 0);
-  if (data.readUInt32LE(0) !== MAGIC) corrupt('not a frame of lz4', 0);
+  if (data.length < 7) throwDecodeError('ends within the frame header', 0);
+  if (data.readUInt32LE(0) !== MAGIC) throwDecodeError('not a frame of lz4', 0);
   const flags = data.readUInt8(4);
   const descriptor = data.readUInt8(5);
-  if (flags >>> 6 !== 1) corrupt(`frame version ${flags >>> 6} is unknown`, 4);
-  if ((flags & 0x20) === 0) corrupt('blocks depend on each other, which Kafka does not allow', 4);
-  if ((flags & 0x03) !== 0) corrupt(`reserved bits of the flags ${flags} are set`, 4);
-  const size = (descriptor >>> 4) & 7;
-  if (size < 4 || (descriptor & 0x8f) !== 0) corrupt(`block descriptor ${descriptor} is invalid`, 5);
+  if (flags >>> 6 !== 1) throwDecodeError(`frame version ${flags >>> 6} is unknown`, 4);
+  if ((flags & 0x20) === 0) throwDecodeError('blocks depend on each other, which Kafka does not allow', 4);
+  if ((flags & 0x03) !== 0) throwDecodeError(`reserved bits of the flags ${flags} are set`, 4);
+  const blockSizeCode = (descriptor >>> 4) & 7;
+  if (blockSizeCode < 4 || (descriptor & 0x8f) !== 0) throwDecodeError(`block descriptor ${descriptor} is invalid`, 5);
   const end = 6 + ((flags & 0x08) === 0 ? 0 : 8);
-  if (data.length <= end) corrupt('ends within the frame header', end);
-  if (!ignoreChecksum && data[end] !== ((xxhash32(data, 4, end) >>> 8) & 0xff)) corrupt('header checksum is wrong', end);
+  if (data.length <= end) throwDecodeError('ends within the frame header', end);
+  if (!ignoreChecksum && data[end] !== ((xxhash32(data, 4, end) >>> 8) & 0xff)) throwDecodeError('header checksum is wrong', end);
   return {
-    maxBlockBytes: 1 << (2 * size + 8),
+    maxBlockBytes: 1 << (2 * blockSizeCode + 8),
     blockChecksums: (flags & 0x10) !== 0,
     contentChecksum: (flags & 0x04) !== 0,
     position: end + 1,
   };
 }
 
-interface Lz4Reader extends BlockReader {
-  unpackBlock(start: number, end: number, target: number, limit: number): number;
+interface Lz4Decoder extends WasmDecoder {
+  unpackBlock(start: number, end: number, outputStart: number, outputLimit: number): number;
 }
 
-const withReader = readerOf<Lz4Reader>(LZ4_BLOCK);
+const withDecoder = createWasmDecoderRunner<Lz4Decoder>(LZ4_BLOCK);
 
-/** `transient`: the result is valid only until the next call, which saves a copy. */
-export function decompressLz4(data: Buffer, maxBytes: number, ignoreHeaderChecksum: boolean, transient = false): Buffer {
+/** `canReuseOutputBuffer`: the result is valid only until the next call, which saves a copy. */
+export function decompressLz4(
+  data: Buffer,
+  maxBytes: number,
+  ignoreHeaderChecksum: boolean,
+  canReuseOutputBuffer = false,
+): Buffer {
   const frame = readFrameHeader(data, ignoreHeaderChecksum);
-  return withReader((reader) => decompressBlocks(reader, frame, data, maxBytes), transient);
+  return withDecoder((decoder) => decompressBlocks(decoder, frame, data, maxBytes), canReuseOutputBuffer);
 }
 
 /** The memory of the instance contains the current block, then the output of all blocks. */
-function decompressBlocks(reader: Lz4Reader, frame: ReturnType<typeof readFrameHeader>, data: Buffer, maxBytes: number): Buffer {
-  const { maxBlockBytes, blockChecksums, contentChecksum } = frame;
-  const target = Math.min(maxBlockBytes, data.length) + SLACK_BYTES;
-  let memory = memoryOf(reader, target);
-  let out = target;
-  let at = frame.position;
+function decompressBlocks(
+  decoder: Lz4Decoder,
+  frame: ReturnType<typeof readFrameHeader>,
+  data: Buffer,
+  maxBytes: number,
+): Buffer {
+  const { maxBlockBytes, blockChecksums: hasBlockChecksums, contentChecksum: hasContentChecksum } = frame;
+  const outputStart = Math.min(maxBlockBytes, data.length) + SLACK_BYTES;
+  let memory = ensureDecoderMemory(decoder, outputStart);
+  let outputPosition = outputStart;
+  let position = frame.position;
   for (;;) {
-    if (data.length - at < 4) corrupt('ends without an end mark', at);
-    const word = data.readUInt32LE(at);
-    const length = word & ~STORED_BIT;
-    at += 4;
+    if (data.length - position < 4) throwDecodeError('ends without an end mark', position);
+    const blockHeader = data.readUInt32LE(position);
+    const length = blockHeader & ~UNCOMPRESSED_BLOCK_FLAG;
+    position += 4;
     if (length === 0) break;
-    if (length > maxBlockBytes) corrupt(`block of ${length} bytes, more than ${maxBlockBytes}`, at);
-    if (length > data.length - at) corrupt(`block of ${length} bytes, ${data.length - at} left`, at);
-    const end = at + length;
-    const limit = out + maxBlockBytes;
-    memory = memoryOf(reader, limit);
-    if (word >= STORED_BIT) {
-      out += data.copy(memory, out, at, end);
+    if (length > maxBlockBytes) throwDecodeError(`block of ${length} bytes, more than ${maxBlockBytes}`, position);
+    if (length > data.length - position) throwDecodeError(`block of ${length} bytes, ${data.length - position} left`, position);
+    const end = position + length;
+    const outputLimit = outputPosition + maxBlockBytes;
+    memory = ensureDecoderMemory(decoder, outputLimit);
+    if (blockHeader >= UNCOMPRESSED_BLOCK_FLAG) {
+      outputPosition += data.copy(memory, outputPosition, position, end);
     } else {
-      data.copy(memory, 0, at, end);
-      out = reader.unpackBlock(0, length, out, limit);
-      if (out === 0) corrupt('block is damaged', at + reader.position.value);
+      data.copy(memory, 0, position, end);
+      outputPosition = decoder.unpackBlock(0, length, outputPosition, outputLimit);
+      if (outputPosition === 0) throwDecodeError('block is damaged', position + decoder.position.value);
     }
-    if (out - target > maxBytes) throw new ExpansionError(`lz4: unpacks to more than ${maxBytes} bytes`, at);
-    if (blockChecksums) checkBlock(data, at, end);
-    at = end + (blockChecksums ? 4 : 0);
+    if (outputPosition - outputStart > maxBytes)
+      throw new ExpansionError(`lz4: unpacks to more than ${maxBytes} bytes`, position);
+    if (hasBlockChecksums) verifyBlockChecksum(data, position, end);
+    position = end + (hasBlockChecksums ? 4 : 0);
   }
-  if (contentChecksum && data.length - at < 4) corrupt('ends within the content checksum', at);
-  return memory.subarray(target, out);
+  if (hasContentChecksum && data.length - position < 4) throwDecodeError('ends within the content checksum', position);
+  return memory.subarray(outputStart, outputPosition);
 }
 
-function checkBlock(data: Buffer, start: number, end: number): void {
-  if (data.length - end < 4) corrupt('ends within a block checksum', end);
-  if (data.readUInt32LE(end) !== xxhash32(data, start, end)) corrupt('block checksum is wrong', end);
+function verifyBlockChecksum(data: Buffer, start: number, end: number): void {
+  if (data.length - end < 4) throwDecodeError('ends within a block checksum', end);
+  if (data.readUInt32LE(end) !== xxhash32(data, start, end)) throwDecodeError('block checksum is wrong', end);
 }

@@ -1,15 +1,16 @@
 /** Copies matches, for all codecs. AssemblyScript. */
 
 /** For longer matches that do not overlap, memory.copy is faster. */
-const LONG_MATCH: usize = 64;
+const LONG_MATCH_BYTES: usize = 64;
 
 /**
- * Copies `length` bytes to `out` from `offset` bytes before it. When the two overlap, bytes just written are copied again. May
+ * Copies `length` bytes to `outputPosition` from `offset` bytes before it. When the two overlap, bytes just written are copied again. May
  * write up to seven bytes after the match.
  */
-export function copyMatch(out: usize, offset: usize, length: usize): void {
-  const end = out + length;
-  if (length > LONG_MATCH && offset >= length) memory.copy(out, out - offset, length);
-  else if (offset >= 8) for (; out < end; out += 8) store<u64>(out, load<u64>(out - offset));
-  else for (; out < end; out++) store<u8>(out, load<u8>(out - offset));
+export function copyMatch(outputPosition: usize, offset: usize, length: usize): void {
+  const end = outputPosition + length;
+  if (length > LONG_MATCH_BYTES && offset >= length) memory.copy(outputPosition, outputPosition - offset, length);
+  else if (offset >= 8)
+    for (; outputPosition < end; outputPosition += 8) store<u64>(outputPosition, load<u64>(outputPosition - offset));
+  else for (; outputPosition < end; outputPosition++) store<u8>(outputPosition, load<u8>(outputPosition - offset));
 }

@@ -2,18 +2,18 @@
 import { createRequire } from 'node:module';
 
 /**
- * Returns a function that loads the module when it is first called. If that fails, the function returns the result of `fallback`.
+ * Returns a function that loads the module when it is first called. If that fails, the function returns the result of `createFallback`.
  */
-export function nativeModule<T>(name: string, fallback: (require: NodeJS.Require) => T): () => T {
-  let loaded: T | undefined;
+export function createNativeModuleLoader<T>(name: string, createFallback: (require: NodeJS.Require) => T): () => T {
+  let cachedModule: T | undefined;
   return () => {
-    if (loaded !== undefined) return loaded;
+    if (cachedModule !== undefined) return cachedModule;
     const require = createRequire(import.meta.url);
     try {
-      loaded = require(name) as T;
+      cachedModule = require(name) as T;
     } catch {
-      loaded = fallback(require);
+      cachedModule = createFallback(require);
     }
-    return loaded;
+    return cachedModule;
   };
 }

@@ -2,9 +2,9 @@
 import { createRequire } from 'node:module';
 import type * as Zlib from 'node:zlib';
 
-let loaded: typeof Zlib | undefined;
+let cachedZlib: typeof Zlib | undefined;
 
-export function nodeZlib(): typeof Zlib {
-  loaded ??= createRequire(import.meta.url)('node:zlib') as typeof Zlib;
-  return loaded;
+export function loadNodeZlib(): typeof Zlib {
+  cachedZlib ??= createRequire(import.meta.url)('node:zlib') as typeof Zlib;
+  return cachedZlib;
 }

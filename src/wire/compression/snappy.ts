@@ -7,14 +7,14 @@
  */
 import { DecodeError, ExpansionError } from '../decode-error.ts';
 import { messageOf } from '../../basics/thrown.ts';
-import { nativeModule } from './native-module.ts';
+import { createNativeModuleLoader } from './native-module.ts';
 
-interface Native {
+interface NativeSnappy {
   compressSync(input: Buffer): Buffer;
   uncompressSync(input: Buffer, options: { asBuffer: true }): Buffer;
 }
 
-const native = nativeModule<Native>('snappy', (require) => {
+const loadNativeSnappy = createNativeModuleLoader<NativeSnappy>('snappy', (require) => {
   const { compress, uncompress } = require('snappyjs') as Record<'compress' | 'uncompress', (input: Buffer) => Buffer>;
   return { compressSync: compress, uncompressSync: (input) => uncompress(input) };
 });
@@ -24,12 +24,12 @@ const FRAME_HEADER = Buffer.from('82534e41505059000000000100000001', 'hex');
 const MAGIC = FRAME_HEADER.subarray(0, 8);
 const BLOCK_BYTES = 32 * 1024;
 /** The longest copy element produces 64 bytes from three bytes. */
-const MAX_RATIO = 22;
+const MAX_COMPRESSION_RATIO = 22;
 
 export function compressSnappy(data: Buffer): Buffer {
   const chunks: Buffer[] = [FRAME_HEADER];
-  for (let at = 0; at < data.length; at += BLOCK_BYTES) {
-    const block = native().compressSync(data.subarray(at, at + BLOCK_BYTES));
+  for (let position = 0; position < data.length; position += BLOCK_BYTES) {
+    const block = loadNativeSnappy().compressSync(data.subarray(position, position + BLOCK_BYTES));
     const length = Buffer.allocUnsafe(4);
     length.writeInt32BE(block.length);
     chunks.push(length, block);
@@ -38,38 +38,39 @@ export function compressSnappy(data: Buffer): Buffer {
 }
 
 export function decompressSnappy(data: Buffer, maxBytes: number): Buffer {
-  const framed = data.length >= FRAME_HEADER.length && data.subarray(0, MAGIC.length).equals(MAGIC);
-  if (!framed) return decompressBlock(data, maxBytes);
+  const isFramed = data.length >= FRAME_HEADER.length && data.subarray(0, MAGIC.length).equals(MAGIC);
+  if (!isFramed) return decompressBlock(data, maxBytes);
   const blocks: Buffer[] = [];
-  let left = maxBytes;
-  let at = FRAME_HEADER.length;
-  while (at < data.length) {
-    if (data.length - at < 4) throw new DecodeError('snappy: ends within a block length', at);
-    const length = data.readInt32BE(at);
-    at += 4;
-    if (length < 0 || length > data.length - at)
-      throw new DecodeError(`snappy: block of ${length} bytes, ${data.length - at} left`, at);
-    const block = decompressBlock(data.subarray(at, at + length), left);
+  let remainingBytes = maxBytes;
+  let position = FRAME_HEADER.length;
+  while (position < data.length) {
+    if (data.length - position < 4) throw new DecodeError('snappy: ends within a block length', position);
+    const length = data.readInt32BE(position);
+    position += 4;
+    if (length < 0 || length > data.length - position)
+      throw new DecodeError(`snappy: block of ${length} bytes, ${data.length - position} left`, position);
+    const block = decompressBlock(data.subarray(position, position + length), remainingBytes);
     blocks.push(block);
-    left -= block.length;
-    at += length;
+    remainingBytes -= block.length;
+    position += length;
   }
   return blocks.length === 1 ? (blocks[0] as Buffer) : Buffer.concat(blocks);
 }
 
 function decompressBlock(block: Buffer, maxBytes: number): Buffer {
-  const size = declaredSize(block);
-  if (size > block.length * MAX_RATIO) throw new DecodeError(`snappy: ${block.length} bytes cannot unpack to ${size}`, 0);
+  const size = readDeclaredSize(block);
+  if (size > block.length * MAX_COMPRESSION_RATIO)
+    throw new DecodeError(`snappy: ${block.length} bytes cannot unpack to ${size}`, 0);
   if (size > maxBytes) throw new ExpansionError(`snappy: unpacks to ${size} bytes, more than ${maxBytes}`, 0);
   try {
-    return native().uncompressSync(block, { asBuffer: true });
+    return loadNativeSnappy().uncompressSync(block, { asBuffer: true });
   } catch (cause) {
     throw new DecodeError(`snappy: ${messageOf(cause)}`, 0);
   }
 }
 
 /** The unsigned varint at the start of a block. */
-function declaredSize(block: Buffer): number {
+function readDeclaredSize(block: Buffer): number {
   let size = 0;
   for (let i = 0; i < 5; i++) {
     const byte = block[i];

@@ -1,5 +1,5 @@
 /** The codec and level of the batches that the broker compresses for a topic. */
-import { CODEC_NAMES, NONE } from './codec.ts';
+import { CODEC_NAMES, NO_COMPRESSION } from './codec.ts';
 
 export interface TopicCompression {
   readonly compressionType: 'producer' | 'uncompressed' | 'gzip' | 'snappy' | 'lz4' | 'zstd';
@@ -7,9 +7,9 @@ export interface TopicCompression {
 }
 
 /** The codec in which the topic stores a batch that was sent with `sourceCodec`. */
-export function targetCodecOf({ compressionType }: TopicCompression, sourceCodec: number): number {
+export function resolveTargetCodec({ compressionType }: TopicCompression, sourceCodec: number): number {
   if (compressionType === 'producer') return sourceCodec;
-  return compressionType === 'uncompressed' ? NONE : CODEC_NAMES.indexOf(compressionType);
+  return compressionType === 'uncompressed' ? NO_COMPRESSION : CODEC_NAMES.indexOf(compressionType);
 }
 
 /** Undefined if the topic sets no codec, or one without levels: then the codec's default applies. */

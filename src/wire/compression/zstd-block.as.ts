@@ -21,56 +21,56 @@ const SLACK_BYTES: usize = 16;
  * Finite state entropy (FSE) codes. A state has eight bytes: the symbol's base value (uint32), the base of the next state
  * (uint16), the number of bits to add to that base, and the number of bits to add to the value.
  */
-const NEXT: usize = 4;
-const NEXT_BITS: usize = 6;
-const VALUE_BITS: usize = 7;
-const MAX_LOG: u32 = 9;
+const NEXT_STATE_FIELD: usize = 4;
+const NEXT_STATE_BITS_FIELD: usize = 6;
+const VALUE_BITS_FIELD: usize = 7;
+const MAX_ACCURACY_LOG: u32 = 9;
 const MAX_SYMBOLS: usize = 256;
 
 @unmanaged
-class Code {
+class FseTable {
   /** The current table of states, and the number of bits that select a state. */
   states: usize;
-  log: u32;
+  accuracyLog: u32;
   /** The table for a code that is described in a block, and the table of the predefined code. */
-  ownStates: usize;
-  usualStates: usize;
-  usualLog: u32;
+  customStates: usize;
+  predefinedStates: usize;
+  predefinedAccuracyLog: u32;
 
-  maxLog: u32;
-  symbols: u32;
+  maxAccuracyLog: u32;
+  symbolCount: u32;
   /** Base value of symbol 0. The values of each symbol begin after the values of the previous symbol. */
   firstValue: u32;
   valueBits: usize;
 }
 
-const literalLengths = changetype<Code>(memory.data(offsetof<Code>()));
-const matchLengths = changetype<Code>(memory.data(offsetof<Code>()));
-const offsets = changetype<Code>(memory.data(offsetof<Code>()));
-const weights = changetype<Code>(memory.data(offsetof<Code>()));
+const literalLengthTable = changetype<FseTable>(memory.data(offsetof<FseTable>()));
+const matchLengthTable = changetype<FseTable>(memory.data(offsetof<FseTable>()));
+const offsetTable = changetype<FseTable>(memory.data(offsetof<FseTable>()));
+const weightTable = changetype<FseTable>(memory.data(offsetof<FseTable>()));
 
 /**
  * For each symbol: its number of states (-1 for one state at the end of the table), the next of these states, and its base value.
  */
-const counts = memory.data(MAX_SYMBOLS * 2);
-const nextOf = memory.data(MAX_SYMBOLS * 2);
-const valueOf = memory.data(MAX_SYMBOLS * 4);
+const stateCountBySymbol = memory.data(MAX_SYMBOLS * 2);
+const nextStateBySymbol = memory.data(MAX_SYMBOLS * 2);
+const baseValueBySymbol = memory.data(MAX_SYMBOLS * 4);
 
 const MAX_HUFFMAN_LOG: u32 = 12;
 /** The index is the next `huffmanLog` bits. An entry has the decoded byte and the length of its code in bits. */
-const huffman = memory.data(2 << MAX_HUFFMAN_LOG);
-const weightOf = memory.data(MAX_SYMBOLS + 1);
-const literalsRoom = memory.data(MAX_BLOCK_BYTES + SLACK_BYTES);
+const huffmanTable = memory.data(2 << MAX_HUFFMAN_LOG);
+const weightBySymbol = memory.data(MAX_SYMBOLS + 1);
+const literalsBuffer = memory.data(MAX_BLOCK_BYTES + SLACK_BYTES);
 
-let isReady = false;
+let isInitialized = false;
 let huffmanLog: u32 = 0;
-let hasCodes = false;
-let offset1: usize = 1;
-let offset2: usize = 4;
-let offset3: usize = 8;
+let hasPreviousTables = false;
+let repeatOffset1: usize = 1;
+let repeatOffset2: usize = 4;
+let repeatOffset3: usize = 8;
 
 /** The remaining literals of the current block. */
-let literals: usize = 0;
+let literalsPosition: usize = 0;
 let literalsEnd: usize = 0;
 
 /** Memory from here on is free for the caller. */
@@ -78,180 +78,182 @@ export const input: usize = __heap_base;
 /** Input position at which decompression failed. */
 export let position: usize = 0;
 
-function refuse(at: usize): usize {
-  position = at;
+function failAt(cursor: usize): usize {
+  position = cursor;
   return 0;
 }
 
 export function beginFrame(): void {
-  if (!isReady) prepare();
+  if (!isInitialized) initializeTables();
   huffmanLog = 0;
-  hasCodes = false;
-  offset1 = 1;
-  offset2 = 4;
-  offset3 = 8;
+  hasPreviousTables = false;
+  repeatOffset1 = 1;
+  repeatOffset2 = 4;
+  repeatOffset3 = 8;
 }
 
 /**
- * Decompresses the block at [start, end) to `out`, right after the frame's earlier output. Matches may reach back to `window`.
+ * Decompresses the block at [start, end) to `output`, right after the frame's earlier output. Matches may reach back to `windowStart`.
  * Returns the end of the output, or 0 for a damaged block.
  */
-export function unpackBlock(start: usize, end: usize, window: usize, out: usize, limit: usize): usize {
-  const at = readLiterals(start, end, limit - out);
-  if (at == 0) return 0;
-  if (at >= end) return refuse(at);
-  return readSequences(at, end, window, out, limit);
+export function unpackBlock(start: usize, end: usize, windowStart: usize, output: usize, limit: usize): usize {
+  const cursor = readLiterals(start, end, limit - output);
+  if (cursor == 0) return 0;
+  if (cursor >= end) return failAt(cursor);
+  return readSequences(cursor, end, windowStart, output, limit);
 }
 
 // Literals
 
-function readLiterals(start: usize, end: usize, most: usize): usize {
-  if (end - start < 2) return refuse(start);
+function readLiterals(start: usize, end: usize, maxBytes: usize): usize {
+  if (end - start < 2) return failAt(start);
   const header: usize = load<u32>(start);
   const kind = header & 3;
   const format = (header >> 2) & 3;
-  if (kind >= 2) return readCompressedLiterals(start, end, most, format, kind == 3);
+  if (kind >= 2) return readCompressedLiterals(start, end, maxBytes, format, kind == 3);
   const headerBytes: usize = format == 1 ? 2 : format == 3 ? 3 : 1;
   const size = format == 1 ? (header >> 4) & 0xfff : format == 3 ? (header >> 4) & 0xfffff : (header >> 3) & 0x1f;
-  const at = start + headerBytes;
-  if (size > most || size > MAX_BLOCK_BYTES) return refuse(start);
+  const cursor = start + headerBytes;
+  if (size > maxBytes || size > MAX_BLOCK_BYTES) return failAt(start);
   if (kind == 0) {
-    if (at > end || size > end - at) return refuse(at);
-    literals = at;
-    literalsEnd = at + size;
+    if (cursor > end || size > end - cursor) return failAt(cursor);
+    literalsPosition = cursor;
+    literalsEnd = cursor + size;
     return literalsEnd;
   }
-  if (at >= end) return refuse(at);
-  memory.fill(literalsRoom, load<u8>(at), size);
-  literals = literalsRoom;
-  literalsEnd = literalsRoom + size;
-  return at + 1;
+  if (cursor >= end) return failAt(cursor);
+  memory.fill(literalsBuffer, load<u8>(cursor), size);
+  literalsPosition = literalsBuffer;
+  literalsEnd = literalsBuffer + size;
+  return cursor + 1;
 }
 
-function readCompressedLiterals(start: usize, end: usize, most: usize, format: usize, isTreeless: bool): usize {
-  if (end - start < 5) return refuse(start);
+function readCompressedLiterals(start: usize, end: usize, maxBytes: usize, format: usize, isTreeless: bool): usize {
+  if (end - start < 5) return failAt(start);
   const header = load<u64>(start);
   const sizeBits: u64 = format < 2 ? 10 : format == 2 ? 14 : 18;
   const mask: u64 = (1 << sizeBits) - 1;
   const size = <usize>((header >> 4) & mask);
-  const compressed = <usize>((header >> (4 + sizeBits)) & mask);
-  let at = start + (format < 2 ? 3 : format == 2 ? 4 : 5);
-  const isFour = format != 0;
-  const least: usize = isFour ? 6 : 1;
-  if (size < least || size > most || size > MAX_BLOCK_BYTES || compressed > end - at) return refuse(start);
-  const compressedEnd = at + compressed;
-  if (!isTreeless) at = readHuffman(at, compressedEnd);
-  else if (huffmanLog == 0) return refuse(start);
-  if (at == 0) return 0;
-  literals = literalsRoom;
-  literalsEnd = literalsRoom + size;
-  const isWhole = isFour ? decodeFourStreams(at, compressedEnd, size) : decodeStream(at, compressedEnd, literals, literalsEnd);
-  return isWhole ? compressedEnd : refuse(at);
+  const compressedSize = <usize>((header >> (4 + sizeBits)) & mask);
+  let cursor = start + (format < 2 ? 3 : format == 2 ? 4 : 5);
+  const hasFourStreams = format != 0;
+  const minBytes: usize = hasFourStreams ? 6 : 1;
+  if (size < minBytes || size > maxBytes || size > MAX_BLOCK_BYTES || compressedSize > end - cursor) return failAt(start);
+  const compressedEnd = cursor + compressedSize;
+  if (!isTreeless) cursor = readHuffman(cursor, compressedEnd);
+  else if (huffmanLog == 0) return failAt(start);
+  if (cursor == 0) return 0;
+  literalsPosition = literalsBuffer;
+  literalsEnd = literalsBuffer + size;
+  const isValid = hasFourStreams
+    ? decodeFourStreams(cursor, compressedEnd, size)
+    : decodeStream(cursor, compressedEnd, literalsPosition, literalsEnd);
+  return isValid ? compressedEnd : failAt(cursor);
 }
 
 /** Four streams with a quarter of the literals each, after the sizes of the first three. */
 function decodeFourStreams(start: usize, end: usize, size: usize): bool {
   if (end - start < 10) return false;
-  const quarter: usize = (size + 3) / 4;
-  if (quarter * 3 > size) return false;
-  let at = start + 6;
-  let out = literals;
+  const quarterSize: usize = (size + 3) / 4;
+  if (quarterSize * 3 > size) return false;
+  let cursor = start + 6;
+  let output = literalsPosition;
   for (let i: usize = 0; i < 3; i++) {
     const length: usize = load<u16>(start + 2 * i);
-    if (length > end - at || !decodeStream(at, at + length, out, out + quarter)) return false;
-    at += length;
-    out += quarter;
+    if (length > end - cursor || !decodeStream(cursor, cursor + length, output, output + quarterSize)) return false;
+    cursor += length;
+    output += quarterSize;
   }
-  return decodeStream(at, end, out, literalsEnd);
+  return decodeStream(cursor, end, output, literalsEnd);
 }
 
 /** Number of bits in a stream, which is read from its end. The highest bit that is set marks the end. -1 when none is set. */
-function bitsOf(start: usize, end: usize): isize {
+function countStreamBits(start: usize, end: usize): isize {
   if (start >= end) return -1;
-  const last: u32 = load<u8>(end - 1);
-  return last == 0 ? -1 : <isize>(((end - start) << 3) - 8 + (31 - clz(last)));
+  const lastByte: u32 = load<u8>(end - 1);
+  return lastByte == 0 ? -1 : <isize>(((end - start) << 3) - 8 + (31 - clz(lastByte)));
 }
 
 /** May read before the start of the stream. The caller notices from the number of remaining bits. */
-function bitsAt(stream: usize, at: isize): u64 {
-  return load<u64>(stream + (at >> 3)) >> (at & 7);
+function peekBits(stream: usize, bitPosition: isize): u64 {
+  return load<u64>(stream + (bitPosition >> 3)) >> (bitPosition & 7);
 }
 
-function numberAt(stream: usize, at: isize, bits: u32): u32 {
-  return <u32>(bitsAt(stream, at) & (((<u64>1) << bits) - 1));
+function readBits(stream: usize, bitPosition: isize, bits: u32): u32 {
+  return <u32>(peekBits(stream, bitPosition) & (((<u64>1) << bits) - 1));
 }
 
-function decodeStream(start: usize, end: usize, out: usize, outEnd: usize): bool {
-  let left = bitsOf(start, end);
-  if (left < 0) return false;
-  const unused: u64 = 64 - huffmanLog;
-  while (left >= 56 && out + 4 <= outEnd) {
-    let bits = bitsAt(start, left - 56) << 8;
-    const a: u32 = load<u16>(huffman + ((<usize>(bits >> unused)) << 1));
-    bits <<= a >> 8;
-    const b: u32 = load<u16>(huffman + ((<usize>(bits >> unused)) << 1));
-    bits <<= b >> 8;
-    const c: u32 = load<u16>(huffman + ((<usize>(bits >> unused)) << 1));
-    bits <<= c >> 8;
-    const d: u32 = load<u16>(huffman + ((<usize>(bits >> unused)) << 1));
-    store<u32>(out, (a & 0xff) | ((b & 0xff) << 8) | ((c & 0xff) << 16) | ((d & 0xff) << 24));
-    left -= (a >> 8) + (b >> 8) + (c >> 8) + (d >> 8);
-    out += 4;
+function decodeStream(start: usize, end: usize, output: usize, outEnd: usize): bool {
+  let bitsLeft = countStreamBits(start, end);
+  if (bitsLeft < 0) return false;
+  const indexShift: u64 = 64 - huffmanLog;
+  while (bitsLeft >= 56 && output + 4 <= outEnd) {
+    let bits = peekBits(start, bitsLeft - 56) << 8;
+    const entry1: u32 = load<u16>(huffmanTable + ((<usize>(bits >> indexShift)) << 1));
+    bits <<= entry1 >> 8;
+    const entry2: u32 = load<u16>(huffmanTable + ((<usize>(bits >> indexShift)) << 1));
+    bits <<= entry2 >> 8;
+    const entry3: u32 = load<u16>(huffmanTable + ((<usize>(bits >> indexShift)) << 1));
+    bits <<= entry3 >> 8;
+    const entry4: u32 = load<u16>(huffmanTable + ((<usize>(bits >> indexShift)) << 1));
+    store<u32>(output, (entry1 & 0xff) | ((entry2 & 0xff) << 8) | ((entry3 & 0xff) << 16) | ((entry4 & 0xff) << 24));
+    bitsLeft -= (entry1 >> 8) + (entry2 >> 8) + (entry3 >> 8) + (entry4 >> 8);
+    output += 4;
   }
-  for (; out < outEnd; out++) {
-    const state: u32 = load<u16>(huffman + (numberAt(start, left - huffmanLog, huffmanLog) << 1));
-    store<u8>(out, <u8>state);
-    left -= state >> 8;
-    if (left < 0) return false;
+  for (; output < outEnd; output++) {
+    const state: u32 = load<u16>(huffmanTable + (readBits(start, bitsLeft - huffmanLog, huffmanLog) << 1));
+    store<u8>(output, <u8>state);
+    bitsLeft -= state >> 8;
+    if (bitsLeft < 0) return false;
   }
-  return left == 0;
+  return bitsLeft == 0;
 }
 
 // Huffman codes, from the weights of their symbols
 
 function readHuffman(start: usize, end: usize): usize {
   huffmanLog = 0;
-  if (start >= end) return refuse(start);
+  if (start >= end) return failAt(start);
   const header: usize = load<u8>(start);
   const isCompressed = header < 128;
   const size = isCompressed ? header : (header - 126) / 2;
-  const at = start + 1;
-  if (size > end - at) return refuse(at);
+  const cursor = start + 1;
+  if (size > end - cursor) return failAt(cursor);
   let count: usize;
   if (isCompressed) {
-    count = decodeWeights(at, at + size);
-    if (count == 0) return refuse(at);
+    count = decodeWeights(cursor, cursor + size);
+    if (count == 0) return failAt(cursor);
   } else {
     count = header - 127;
     for (let i: usize = 0; i < count; i++) {
-      const two = load<u8>(at + i / 2);
-      store<u8>(weightOf + i, i & 1 ? two & 15 : two >> 4);
+      const weightPair = load<u8>(cursor + i / 2);
+      store<u8>(weightBySymbol + i, i & 1 ? weightPair & 15 : weightPair >> 4);
     }
   }
-  return buildHuffman(count) ? at + size : refuse(at);
+  return buildHuffman(count) ? cursor + size : failAt(cursor);
 }
 
 /** Two states alternate until all bits are used. Returns the number of weights, or 0 when they are damaged. */
 function decodeWeights(start: usize, end: usize): usize {
-  const at = readCounts(start, end, weights);
-  if (at == 0) return 0;
-  buildStates(weights, weights.states, weights.log);
-  let left = bitsOf(at, end) - 2 * weights.log;
-  if (left < 0) return 0;
-  let state = stateOf(weights, numberAt(at, left + weights.log, weights.log));
-  let other = stateOf(weights, numberAt(at, left, weights.log));
+  const cursor = readCounts(start, end, weightTable);
+  if (cursor == 0) return 0;
+  buildStates(weightTable, weightTable.states, weightTable.log);
+  let bitsLeft = countStreamBits(cursor, end) - 2 * weightTable.log;
+  if (bitsLeft < 0) return 0;
+  let state = getState(weightTable, readBits(cursor, bitsLeft + weightTable.log, weightTable.log));
+  let otherState = getState(weightTable, readBits(cursor, bitsLeft, weightTable.log));
   let count: usize = 0;
   while (count < MAX_SYMBOLS - 2) {
-    store<u8>(weightOf + count++, load<u8>(state));
-    const bits: u32 = load<u8>(state, NEXT_BITS);
-    left -= bits;
-    if (left < 0) {
-      store<u8>(weightOf + count++, load<u8>(other));
+    store<u8>(weightBySymbol + count++, load<u8>(state));
+    const bits: u32 = load<u8>(state, NEXT_STATE_BITS_FIELD);
+    bitsLeft -= bits;
+    if (bitsLeft < 0) {
+      store<u8>(weightBySymbol + count++, load<u8>(otherState));
       return count;
     }
-    const next = stateOf(weights, load<u16>(state, NEXT) + numberAt(at, left, bits));
-    state = other;
-    other = next;
+    const nextState = getState(weightTable, load<u16>(state, NEXT_STATE_FIELD) + readBits(cursor, bitsLeft, bits));
+    state = otherState;
+    otherState = nextState;
   }
   return 0;
 }
@@ -260,99 +262,99 @@ function decodeWeights(start: usize, end: usize): usize {
 function buildHuffman(count: usize): bool {
   let total: u32 = 0;
   for (let i: usize = 0; i < count; i++) {
-    const weight: u32 = load<u8>(weightOf + i);
+    const weight: u32 = load<u8>(weightBySymbol + i);
     if (weight > MAX_HUFFMAN_LOG) return false;
     total += (1 << weight) >> 1;
   }
   if (total == 0) return false;
-  const log: u32 = 32 - clz(total);
-  const missing: u32 = (1 << log) - total;
-  if (log > MAX_HUFFMAN_LOG || (missing & (missing - 1)) != 0) return false;
-  store<u8>(weightOf + count++, 32 - clz(missing));
-  let at = huffman;
-  for (let weight: u32 = 1; weight <= log; weight++) {
-    const bits = log + 1 - weight;
+  const tableLog: u32 = 32 - clz(total);
+  const missingTotal: u32 = (1 << tableLog) - total;
+  if (tableLog > MAX_HUFFMAN_LOG || (missingTotal & (missingTotal - 1)) != 0) return false;
+  store<u8>(weightBySymbol + count++, 32 - clz(missingTotal));
+  let cursor = huffmanTable;
+  for (let weight: u32 = 1; weight <= tableLog; weight++) {
+    const bits = tableLog + 1 - weight;
     for (let i: usize = 0; i < count; i++) {
-      if (load<u8>(weightOf + i) != weight) continue;
-      for (let end = at + (1 << weight); at < end; at += 2) store<u16>(at, i | (bits << 8));
+      if (load<u8>(weightBySymbol + i) != weight) continue;
+      for (let end = cursor + (1 << weight); cursor < end; cursor += 2) store<u16>(cursor, i | (bits << 8));
     }
     // There is an even number of symbols with the longest code.
-    const lightest = (at - huffman) >> 1;
-    if (weight == 1 && (lightest < 2 || (lightest & 1) != 0)) return false;
+    const longestCodeCount = (cursor - huffmanTable) >> 1;
+    if (weight == 1 && (longestCodeCount < 2 || (longestCodeCount & 1) != 0)) return false;
   }
-  huffmanLog = log;
+  huffmanLog = tableLog;
   return true;
 }
 
 // Finite state entropy codes
 
-function stateOf(code: Code, index: usize): usize {
-  return code.states + (index << 3);
+function getState(table: FseTable, index: usize): usize {
+  return table.states + (index << 3);
 }
 
 /** Reads the number of states per symbol. Returns the end of the description, or 0 when it is damaged. */
-function readCounts(start: usize, end: usize, code: Code): usize {
-  if (start >= end) return refuse(start);
-  const log: u32 = (load<u8>(start) & 15) + 5;
-  if (log > code.maxLog) return refuse(start);
-  memory.fill(counts, 0, MAX_SYMBOLS * 2);
-  const most = <isize>((end - start) << 3);
-  let at: isize = 4;
+function readCounts(start: usize, end: usize, table: FseTable): usize {
+  if (start >= end) return failAt(start);
+  const tableLog: u32 = (load<u8>(start) & 15) + 5;
+  if (tableLog > table.maxAccuracyLog) return failAt(start);
+  memory.fill(stateCountBySymbol, 0, MAX_SYMBOLS * 2);
+  const totalBits = <isize>((end - start) << 3);
+  let bitPosition: isize = 4;
   let symbol: u32 = 0;
-  for (let left: u32 = 1 << log; left > 0; symbol++) {
-    if (symbol >= code.symbols || at > most) return refuse(start);
+  for (let statesLeft: u32 = 1 << tableLog; statesLeft > 0; symbol++) {
+    if (symbol >= table.symbolCount || bitPosition > totalBits) return failAt(start);
     // Values are at most left + 1, and lower values take one bit less.
-    const bits = 32 - clz(left + 1);
-    const short: u32 = (1 << bits) - 2 - left;
-    const half: u32 = 1 << (bits - 1);
-    let value = <u32>bitsAt(start, at) & (2 * half - 1);
-    at += bits;
-    if ((value & (half - 1)) < short) {
-      value &= half - 1;
-      at--;
-    } else if (value >= half) value -= short;
-    store<i16>(counts + 2 * symbol, value - 1);
-    left -= value == 0 ? 1 : value - 1;
+    const bits = 32 - clz(statesLeft + 1);
+    const shortValueLimit: u32 = (1 << bits) - 2 - statesLeft;
+    const halfRange: u32 = 1 << (bits - 1);
+    let value = <u32>peekBits(start, bitPosition) & (2 * halfRange - 1);
+    bitPosition += bits;
+    if ((value & (halfRange - 1)) < shortValueLimit) {
+      value &= halfRange - 1;
+      bitPosition--;
+    } else if (value >= halfRange) value -= shortValueLimit;
+    store<i16>(stateCountBySymbol + 2 * symbol, value - 1);
+    statesLeft -= value == 0 ? 1 : value - 1;
     // After a symbol that does not occur, two bits tell how many of the next symbols do not occur either.
-    for (let more: u32 = value == 1 ? 3 : 0; more == 3 && at <= most; at += 2) {
-      more = <u32>bitsAt(start, at) & 3;
-      symbol += more;
+    for (let zeroRunLength: u32 = value == 1 ? 3 : 0; zeroRunLength == 3 && bitPosition <= totalBits; bitPosition += 2) {
+      zeroRunLength = <u32>peekBits(start, bitPosition) & 3;
+      symbol += zeroRunLength;
     }
   }
-  code.log = log;
-  return at > most ? refuse(start) : start + ((at + 7) >> 3);
+  table.accuracyLog = tableLog;
+  return bitPosition > totalBits ? failAt(start) : start + ((bitPosition + 7) >> 3);
 }
 
-/** Assigns the states to the symbols in `counts`, spread over the table. */
-function buildStates(code: Code, states: usize, log: u32): void {
-  const size: usize = 1 << log;
-  let last = size - 1;
-  let value = code.firstValue;
-  for (let symbol: usize = 0; symbol < code.symbols; symbol++) {
-    const count: i32 = load<i16>(counts + 2 * symbol);
-    store<u16>(nextOf + 2 * symbol, count < 0 ? 1 : count);
-    if (count < 0) store<u32>(states + (last-- << 3), symbol);
-    store<u32>(valueOf + 4 * symbol, value);
-    value += 1 << load<u8>(code.valueBits + symbol);
+/** Assigns the states to the symbols in `stateCountBySymbol`, spread over the table. */
+function buildStates(table: FseTable, states: usize, tableLog: u32): void {
+  const size: usize = 1 << tableLog;
+  let lastFreeState = size - 1;
+  let value = table.firstValue;
+  for (let symbol: usize = 0; symbol < table.symbolCount; symbol++) {
+    const count: i32 = load<i16>(stateCountBySymbol + 2 * symbol);
+    store<u16>(nextStateBySymbol + 2 * symbol, count < 0 ? 1 : count);
+    if (count < 0) store<u32>(states + (lastFreeState-- << 3), symbol);
+    store<u32>(baseValueBySymbol + 4 * symbol, value);
+    value += 1 << load<u8>(table.valueBits + symbol);
   }
   const step = (size >> 1) + (size >> 3) + 3;
-  let at: usize = 0;
-  for (let symbol: usize = 0; symbol < code.symbols; symbol++) {
-    for (let count: i32 = load<i16>(counts + 2 * symbol); count > 0; count--) {
-      store<u32>(states + (at << 3), symbol);
-      do at = (at + step) & (size - 1);
-      while (at > last);
+  let stateIndex: usize = 0;
+  for (let symbol: usize = 0; symbol < table.symbolCount; symbol++) {
+    for (let count: i32 = load<i16>(stateCountBySymbol + 2 * symbol); count > 0; count--) {
+      store<u32>(states + (stateIndex << 3), symbol);
+      do stateIndex = (stateIndex + step) & (size - 1);
+      while (stateIndex > lastFreeState);
     }
   }
   for (let state = states; state < states + (size << 3); state += 8) {
     const symbol = load<u32>(state);
-    const next: u32 = load<u16>(nextOf + 2 * symbol);
-    store<u16>(nextOf + 2 * symbol, next + 1);
-    const bits = log - (31 - clz(next));
-    store<u32>(state, load<u32>(valueOf + 4 * symbol));
-    store<u16>(state, (next << bits) - size, NEXT);
-    store<u8>(state, bits, NEXT_BITS);
-    store<u8>(state, load<u8>(code.valueBits + symbol), VALUE_BITS);
+    const nextState: u32 = load<u16>(nextStateBySymbol + 2 * symbol);
+    store<u16>(nextStateBySymbol + 2 * symbol, nextState + 1);
+    const bits = tableLog - (31 - clz(nextState));
+    store<u32>(state, load<u32>(baseValueBySymbol + 4 * symbol));
+    store<u16>(state, (nextState << bits) - size, NEXT_STATE_FIELD);
+    store<u8>(state, bits, NEXT_STATE_BITS_FIELD);
+    store<u8>(state, load<u8>(table.valueBits + symbol), VALUE_BITS_FIELD);
   }
 }
 
@@ -360,155 +362,161 @@ function buildStates(code: Code, states: usize, log: u32): void {
  * Selects the predefined code, a single symbol, a code that is described at `at`, or the previous code. Returns the end of the
  * description.
  */
-function chooseCode(code: Code, mode: u32, at: usize, end: usize): usize {
-  if (mode == 3) return hasCodes ? at : refuse(at);
-  code.states = mode == 0 ? code.usualStates : code.ownStates;
-  code.log = mode == 0 ? code.usualLog : 0;
-  if (mode == 0) return at;
+function selectTable(table: FseTable, mode: u32, cursor: usize, end: usize): usize {
+  if (mode == 3) return hasPreviousTables ? cursor : failAt(cursor);
+  table.states = mode == 0 ? table.predefinedStates : table.customStates;
+  table.accuracyLog = mode == 0 ? table.predefinedAccuracyLog : 0;
+  if (mode == 0) return cursor;
   if (mode == 2) {
-    const next = readCounts(at, end, code);
-    if (next != 0) buildStates(code, code.states, code.log);
-    return next;
+    const descriptionEnd = readCounts(cursor, end, table);
+    if (descriptionEnd != 0) buildStates(table, table.states, table.accuracyLog);
+    return descriptionEnd;
   }
-  if (at >= end || load<u8>(at) >= code.symbols) return refuse(at);
-  memory.fill(counts, 0, MAX_SYMBOLS * 2);
-  store<i16>(counts + 2 * load<u8>(at), 1);
-  buildStates(code, code.states, 0);
-  return at + 1;
+  if (cursor >= end || load<u8>(cursor) >= table.symbolCount) return failAt(cursor);
+  memory.fill(stateCountBySymbol, 0, MAX_SYMBOLS * 2);
+  store<i16>(stateCountBySymbol + 2 * load<u8>(cursor), 1);
+  buildStates(table, table.states, 0);
+  return cursor + 1;
 }
 
 // Sequences: some literals, then a match
 
-function readSequences(start: usize, end: usize, window: usize, out: usize, limit: usize): usize {
-  let at = start + 1;
+function readSequences(start: usize, end: usize, windowStart: usize, output: usize, limit: usize): usize {
+  let cursor = start + 1;
   let count: u32 = load<u8>(start);
-  if (count == 0) return at == end ? copyLastLiterals(out, limit) : refuse(at);
+  if (count == 0) return cursor == end ? copyLastLiterals(output, limit) : failAt(cursor);
   if (count == 255) {
-    count = load<u16>(at) + 0x7f00;
-    at += 2;
-  } else if (count > 127) count = ((count - 128) << 8) + load<u8>(at++);
-  if (at >= end) return refuse(at);
-  const modes = load<u8>(at++);
-  if ((modes & 3) != 0) return refuse(at);
-  at = chooseCode(literalLengths, modes >> 6, at, end);
-  if (at != 0) at = chooseCode(offsets, (modes >> 4) & 3, at, end);
-  if (at != 0) at = chooseCode(matchLengths, (modes >> 2) & 3, at, end);
-  if (at == 0) return 0;
-  hasCodes = true;
-  out = decodeSequences(at, end, count, window, out, limit);
-  return out == 0 ? refuse(at) : copyLastLiterals(out, limit);
+    count = load<u16>(cursor) + 0x7f00;
+    cursor += 2;
+  } else if (count > 127) count = ((count - 128) << 8) + load<u8>(cursor++);
+  if (cursor >= end) return failAt(cursor);
+  const modes = load<u8>(cursor++);
+  if ((modes & 3) != 0) return failAt(cursor);
+  cursor = selectTable(literalLengthTable, modes >> 6, cursor, end);
+  if (cursor != 0) cursor = selectTable(offsetTable, (modes >> 4) & 3, cursor, end);
+  if (cursor != 0) cursor = selectTable(matchLengthTable, (modes >> 2) & 3, cursor, end);
+  if (cursor == 0) return 0;
+  hasPreviousTables = true;
+  output = decodeSequences(cursor, end, count, windowStart, output, limit);
+  return output == 0 ? failAt(cursor) : copyLastLiterals(output, limit);
 }
 
-function copyLastLiterals(out: usize, limit: usize): usize {
-  const size = literalsEnd - literals;
-  if (size > limit - out) return refuse(literals);
-  memory.copy(out, literals, size);
-  return out + size;
+function copyLastLiterals(output: usize, limit: usize): usize {
+  const size = literalsEnd - literalsPosition;
+  if (size > limit - output) return failAt(literalsPosition);
+  memory.copy(output, literalsPosition, size);
+  return output + size;
 }
 
 /**
  * The bits of the offset come first, then those of match length and literal length. The bits for the next states follow in
  * reverse order.
  */
-function decodeSequences(start: usize, end: usize, count: u32, window: usize, out: usize, limit: usize): usize {
-  let left = bitsOf(start, end);
-  if (left < 0) return 0;
-  left -= literalLengths.log;
-  let literalState = stateOf(literalLengths, numberAt(start, left, literalLengths.log));
-  left -= offsets.log;
-  let offsetState = stateOf(offsets, numberAt(start, left, offsets.log));
-  left -= matchLengths.log;
-  let matchState = stateOf(matchLengths, numberAt(start, left, matchLengths.log));
+function decodeSequences(start: usize, end: usize, count: u32, windowStart: usize, output: usize, limit: usize): usize {
+  let bitsLeft = countStreamBits(start, end);
+  if (bitsLeft < 0) return 0;
+  bitsLeft -= literalLengthTable.log;
+  let literalState = getState(literalLengthTable, readBits(start, bitsLeft, literalLengthTable.log));
+  bitsLeft -= offsetTable.log;
+  let offsetState = getState(offsetTable, readBits(start, bitsLeft, offsetTable.log));
+  bitsLeft -= matchLengthTable.log;
+  let matchState = getState(matchLengthTable, readBits(start, bitsLeft, matchLengthTable.log));
   while (true) {
-    let bits: u32 = load<u8>(offsetState, VALUE_BITS);
-    left -= bits;
-    const distance = load<u32>(offsetState) + numberAt(start, left, bits);
-    bits = load<u8>(matchState, VALUE_BITS);
-    left -= bits;
-    const length = load<u32>(matchState) + numberAt(start, left, bits);
-    bits = load<u8>(literalState, VALUE_BITS);
-    left -= bits;
-    const fresh = load<u32>(literalState) + numberAt(start, left, bits);
-    if (left < 0 || fresh > literalsEnd - literals || fresh > limit - out || length > limit - out - fresh) return 0;
-    copyLiterals(out, fresh);
-    out += fresh;
-    const offset = offsetOf(distance, fresh == 0);
-    if (offset == 0 || offset > out - window) return 0;
-    copyMatch(out, offset, length);
-    out += length;
-    if (--count == 0) return left == 0 ? out : 0;
+    let bits: u32 = load<u8>(offsetState, VALUE_BITS_FIELD);
+    bitsLeft -= bits;
+    const offsetValue = load<u32>(offsetState) + readBits(start, bitsLeft, bits);
+    bits = load<u8>(matchState, VALUE_BITS_FIELD);
+    bitsLeft -= bits;
+    const length = load<u32>(matchState) + readBits(start, bitsLeft, bits);
+    bits = load<u8>(literalState, VALUE_BITS_FIELD);
+    bitsLeft -= bits;
+    const literalLength = load<u32>(literalState) + readBits(start, bitsLeft, bits);
+    if (
+      bitsLeft < 0 ||
+      literalLength > literalsEnd - literalsPosition ||
+      literalLength > limit - output ||
+      length > limit - output - literalLength
+    )
+      return 0;
+    copyLiterals(output, literalLength);
+    output += literalLength;
+    const offset = resolveOffset(offsetValue, literalLength == 0);
+    if (offset == 0 || offset > output - windowStart) return 0;
+    copyMatch(output, offset, length);
+    output += length;
+    if (--count == 0) return bitsLeft == 0 ? output : 0;
 
-    bits = load<u8>(literalState, NEXT_BITS);
-    left -= bits;
-    literalState = stateOf(literalLengths, load<u16>(literalState, NEXT) + numberAt(start, left, bits));
-    bits = load<u8>(matchState, NEXT_BITS);
-    left -= bits;
-    matchState = stateOf(matchLengths, load<u16>(matchState, NEXT) + numberAt(start, left, bits));
-    bits = load<u8>(offsetState, NEXT_BITS);
-    left -= bits;
-    offsetState = stateOf(offsets, load<u16>(offsetState, NEXT) + numberAt(start, left, bits));
+    bits = load<u8>(literalState, NEXT_STATE_BITS_FIELD);
+    bitsLeft -= bits;
+    literalState = getState(literalLengthTable, load<u16>(literalState, NEXT_STATE_FIELD) + readBits(start, bitsLeft, bits));
+    bits = load<u8>(matchState, NEXT_STATE_BITS_FIELD);
+    bitsLeft -= bits;
+    matchState = getState(matchLengthTable, load<u16>(matchState, NEXT_STATE_FIELD) + readBits(start, bitsLeft, bits));
+    bits = load<u8>(offsetState, NEXT_STATE_BITS_FIELD);
+    bitsLeft -= bits;
+    offsetState = getState(offsetTable, load<u16>(offsetState, NEXT_STATE_FIELD) + readBits(start, bitsLeft, bits));
   }
   return 0;
 }
 
 /** Most runs are short, so the first 16 bytes are always copied. */
-function copyLiterals(out: usize, count: usize): void {
-  store<u64>(out, load<u64>(literals));
-  store<u64>(out + 8, load<u64>(literals + 8));
-  if (count > 16) memory.copy(out + 16, literals + 16, count - 16);
-  literals += count;
+function copyLiterals(output: usize, count: usize): void {
+  store<u64>(output, load<u64>(literalsPosition));
+  store<u64>(output + 8, load<u64>(literalsPosition + 8));
+  if (count > 16) memory.copy(output + 16, literalsPosition + 16, count - 16);
+  literalsPosition += count;
 }
 
 /**
  * Values 1 to 3 repeat one of the last three offsets. If there are no literals since the last match, the values are shifted by
  * one, and 3 means the last offset minus one.
  */
-function offsetOf(distance: usize, isAtOnce: bool): usize {
-  if (distance > 3) {
-    offset3 = offset2;
-    offset2 = offset1;
-    offset1 = distance - 3;
-    return offset1;
+function resolveOffset(offsetValue: usize, hasNoLiterals: bool): usize {
+  if (offsetValue > 3) {
+    repeatOffset3 = repeatOffset2;
+    repeatOffset2 = repeatOffset1;
+    repeatOffset1 = offsetValue - 3;
+    return repeatOffset1;
   }
-  const which = distance + (isAtOnce ? 1 : 0);
-  if (which == 1) return offset1;
-  const offset = which == 2 ? offset2 : which == 3 ? offset3 : offset1 - 1;
-  if (which > 2) offset3 = offset2;
-  offset2 = offset1;
-  offset1 = offset;
+  const repeatIndex = offsetValue + (hasNoLiterals ? 1 : 0);
+  if (repeatIndex == 1) return repeatOffset1;
+  const offset = repeatIndex == 2 ? repeatOffset2 : repeatIndex == 3 ? repeatOffset3 : repeatOffset1 - 1;
+  if (repeatIndex > 2) repeatOffset3 = repeatOffset2;
+  repeatOffset2 = repeatOffset1;
+  repeatOffset1 = offset;
   return offset;
 }
 
 // The predefined codes
 
-function define(
-  code: Code,
-  usualCounts: usize,
-  symbols: u32,
-  usualLog: u32,
-  maxLog: u32,
+function initializeTable(
+  table: FseTable,
+  predefinedCounts: usize,
+  symbolCount: u32,
+  predefinedAccuracyLog: u32,
+  maxAccuracyLog: u32,
   firstValue: u32,
   valueBits: usize,
 ): void {
-  code.symbols = symbols;
-  code.usualLog = usualLog;
-  code.maxLog = maxLog;
-  code.firstValue = firstValue;
-  code.valueBits = valueBits;
-  memory.fill(counts, 0, MAX_SYMBOLS * 2);
-  for (let i: usize = 0; i < symbols; i++) store<i16>(counts + 2 * i, load<i8>(usualCounts + i));
-  buildStates(code, code.usualStates, usualLog);
+  table.symbolCount = symbolCount;
+  table.predefinedAccuracyLog = predefinedAccuracyLog;
+  table.maxAccuracyLog = maxAccuracyLog;
+  table.firstValue = firstValue;
+  table.valueBits = valueBits;
+  memory.fill(stateCountBySymbol, 0, MAX_SYMBOLS * 2);
+  for (let i: usize = 0; i < symbolCount; i++) store<i16>(stateCountBySymbol + 2 * i, load<i8>(predefinedCounts + i));
+  buildStates(table, table.predefinedStates, predefinedAccuracyLog);
 }
 
-function prepare(): void {
-  literalLengths.ownStates = memory.data(8 << MAX_LOG);
-  literalLengths.usualStates = memory.data(8 << 6);
-  matchLengths.ownStates = memory.data(8 << MAX_LOG);
-  matchLengths.usualStates = memory.data(8 << 6);
-  offsets.ownStates = memory.data(8 << MAX_LOG);
-  offsets.usualStates = memory.data(8 << 5);
-  define(
-    literalLengths,
+function initializeTables(): void {
+  literalLengthTable.ownStates = memory.data(8 << MAX_ACCURACY_LOG);
+  literalLengthTable.usualStates = memory.data(8 << 6);
+  matchLengthTable.ownStates = memory.data(8 << MAX_ACCURACY_LOG);
+  matchLengthTable.usualStates = memory.data(8 << 6);
+  offsetTable.ownStates = memory.data(8 << MAX_ACCURACY_LOG);
+  offsetTable.usualStates = memory.data(8 << 5);
+  initializeTable(
+    literalLengthTable,
     memory.data<i8>([
       4, 3, 2, 2, 2, 2, 2, 2, 2, 2, 2, 2, 2, 1, 1, 1, 2, 2, 2, 2, 2, 2, 2, 2, 2, 3, 2, 1, 1, 1, 1, 1, -1, -1, -1, -1,
     ]),
@@ -520,8 +528,8 @@ function prepare(): void {
       0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 1, 1, 1, 1, 2, 2, 3, 3, 4, 6, 7, 8, 9, 10, 11, 12, 13, 14, 15, 16,
     ]),
   );
-  define(
-    matchLengths,
+  initializeTable(
+    matchLengthTable,
     memory.data<i8>([
       1, 4, 3, 2, 2, 2, 2, 2, 2, 1, 1, 1, 1, 1, 1, 1, 1, 1, 1, 1, 1, 1, 1, 1, 1, 1, 1, 1, 1, 1, 1, 1, 1, 1, 1, 1, 1, 1, 1, 1, 1,
       1, 1, 1, 1, 1, -1, -1, -1, -1, -1, -1, -1,
@@ -537,8 +545,8 @@ function prepare(): void {
   );
   const offsetBits = memory.data(32);
   for (let i: usize = 0; i < 32; i++) store<u8>(offsetBits + i, i);
-  define(
-    offsets,
+  initializeTable(
+    offsetTable,
     memory.data<i8>([1, 1, 1, 1, 1, 1, 2, 2, 2, 1, 1, 1, 1, 1, 1, 1, 1, 1, 1, 1, 1, 1, 1, 1, -1, -1, -1, -1, -1, 0, 0, 0]),
     32,
     5,
@@ -546,11 +554,11 @@ function prepare(): void {
     1,
     offsetBits,
   );
-  weights.states = memory.data(8 << 6);
-  weights.maxLog = 6;
-  weights.symbols = MAX_SYMBOLS;
-  weights.valueBits = memory.data(MAX_SYMBOLS);
-  isReady = true;
+  weightTable.states = memory.data(8 << 6);
+  weightTable.maxLog = 6;
+  weightTable.symbols = MAX_SYMBOLS;
+  weightTable.valueBits = memory.data(MAX_SYMBOLS);
+  isInitialized = true;
 }
 
 // XXH64 with seed 0. Frames contain its lower half.
@@ -561,38 +569,38 @@ const PRIME_3: u64 = 0x165667b19e3779f9;
 const PRIME_4: u64 = 0x85ebca77c2b2ae63;
 const PRIME_5: u64 = 0x27d4eb2f165667c5;
 
-function round(lane: u64, value: u64): u64 {
+function mixLane(lane: u64, value: u64): u64 {
   return rotl(lane + value * PRIME_2, 31) * PRIME_1;
 }
 
-function merge(hash: u64, lane: u64): u64 {
-  return (hash ^ round(0, lane)) * PRIME_1 + PRIME_4;
+function mergeLane(hash: u64, lane: u64): u64 {
+  return (hash ^ mixLane(0, lane)) * PRIME_1 + PRIME_4;
 }
 
 export function checksum(start: usize, end: usize): u32 {
-  let at = start;
+  let cursor = start;
   let hash = PRIME_5;
   if (end - start >= 32) {
-    let a = PRIME_1 + PRIME_2;
-    let b = PRIME_2;
-    let c: u64 = 0;
-    let d: u64 = 0 - PRIME_1;
-    for (; at + 32 <= end; at += 32) {
-      a = round(a, load<u64>(at));
-      b = round(b, load<u64>(at, 8));
-      c = round(c, load<u64>(at, 16));
-      d = round(d, load<u64>(at, 24));
+    let lane1 = PRIME_1 + PRIME_2;
+    let lane2 = PRIME_2;
+    let lane3: u64 = 0;
+    let lane4: u64 = 0 - PRIME_1;
+    for (; cursor + 32 <= end; cursor += 32) {
+      lane1 = mixLane(lane1, load<u64>(cursor));
+      lane2 = mixLane(lane2, load<u64>(cursor, 8));
+      lane3 = mixLane(lane3, load<u64>(cursor, 16));
+      lane4 = mixLane(lane4, load<u64>(cursor, 24));
     }
-    hash = rotl(a, 1) + rotl(b, 7) + rotl(c, 12) + rotl(d, 18);
-    hash = merge(merge(merge(merge(hash, a), b), c), d);
+    hash = rotl(lane1, 1) + rotl(lane2, 7) + rotl(lane3, 12) + rotl(lane4, 18);
+    hash = mergeLane(mergeLane(mergeLane(mergeLane(hash, lane1), lane2), lane3), lane4);
   }
   hash += end - start;
-  for (; at + 8 <= end; at += 8) hash = rotl(hash ^ round(0, load<u64>(at)), 27) * PRIME_1 + PRIME_4;
-  if (at + 4 <= end) {
-    hash = rotl(hash ^ (<u64>load<u32>(at) * PRIME_1), 23) * PRIME_2 + PRIME_3;
-    at += 4;
+  for (; cursor + 8 <= end; cursor += 8) hash = rotl(hash ^ mixLane(0, load<u64>(cursor)), 27) * PRIME_1 + PRIME_4;
+  if (cursor + 4 <= end) {
+    hash = rotl(hash ^ (<u64>load<u32>(cursor) * PRIME_1), 23) * PRIME_2 + PRIME_3;
+    cursor += 4;
   }
-  for (; at < end; at++) hash = rotl(hash ^ (<u64>load<u8>(at) * PRIME_5), 11) * PRIME_1;
+  for (; cursor < end; cursor++) hash = rotl(hash ^ (<u64>load<u8>(cursor) * PRIME_5), 11) * PRIME_1;
   hash = (hash ^ (hash >> 33)) * PRIME_2;
   hash = (hash ^ (hash >> 29)) * PRIME_3;
   return <u32>(hash ^ (hash >> 32));

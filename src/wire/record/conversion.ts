@@ -2,7 +2,7 @@
 import { DecodeError, ExpansionError } from '../decode-error.ts';
 import { ErrorCode } from '../generated/errors.ts';
 
-export interface Conversion {
+export interface ConversionResult {
   readonly error: ErrorCode;
   /** Empty if there is an error. */
   readonly records: Buffer;
@@ -21,7 +21,7 @@ export interface ConversionRules {
 }
 
 /** The rules of the newest release that converts records. */
-export const NEWEST_RULES: ConversionRules = {
+export const LATEST_CONVERSION_RULES: ConversionRules = {
   allowsMixedSets: false,
   allowsAppendTime: true,
   knowsZstd: true,
@@ -40,22 +40,22 @@ export class Refused extends Error {
   }
 }
 
-export function conversionOf(convert: () => Buffer): Conversion {
+export function runConversion(convert: () => Buffer): ConversionResult {
   try {
     return { error: ErrorCode.NONE, records: convert() };
-  } catch (e) {
-    if (e instanceof Refused) return { error: e.error, records: NO_RECORDS };
-    throw e;
+  } catch (cause) {
+    if (cause instanceof Refused) return { error: cause.error, records: NO_RECORDS };
+    throw cause;
   }
 }
 
 /** Refuses the records if `decode` throws a DecodeError. */
-export function orRefuse<T>(error: ErrorCode, decode: () => T): T {
+export function decodeOrRefuse<T>(error: ErrorCode, decode: () => T): T {
   try {
     return decode();
-  } catch (e) {
-    if (e instanceof ExpansionError) throw new Refused(ErrorCode.MESSAGE_TOO_LARGE);
-    if (e instanceof DecodeError) throw new Refused(error);
-    throw e;
+  } catch (cause) {
+    if (cause instanceof ExpansionError) throw new Refused(ErrorCode.MESSAGE_TOO_LARGE);
+    if (cause instanceof DecodeError) throw new Refused(error);
+    throw cause;
   }
 }

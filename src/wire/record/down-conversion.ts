@@ -12,45 +12,67 @@
  */
 import { type CompressionCodec, ZSTD } from '../compression/codec.ts';
 import { ErrorCode } from '../generated/errors.ts';
-import { batchesOf, LENGTH_AT, LOG_OVERHEAD, type RecordBatch, RECORDS_AT, wholeBatches } from '../record-batch.ts';
-import { recordsOf } from '../record.ts';
-import { type Conversion, conversionOf, NEWEST_RULES, NO_RECORDS, orRefuse, Refused } from './conversion.ts';
+import {
+  parseBatches,
+  LENGTH_POSITION,
+  LOG_OVERHEAD,
+  type RecordBatch,
+  RECORDS_POSITION,
+  trimIncompleteBatch,
+} from '../record-batch.ts';
+import { decodeBatchRecords } from '../record.ts';
+import {
+  type ConversionResult,
+  runConversion,
+  LATEST_CONVERSION_RULES,
+  NO_RECORDS,
+  decodeOrRefuse,
+  Refused,
+} from './conversion.ts';
 import { buildMessageSet } from './message-set-builder.ts';
 
 /** Batches after the first are converted in groups of this size. If one cannot be converted, its whole group is left out. */
-const GROUP_BYTES = 128 * 1024;
+const CONVERSION_GROUP_BYTES = 128 * 1024;
 
 /** `records` are the records of one partition, read from `fetchOffset` on. The last batch may be torn. */
-export function olderRecords(records: Buffer, magic: 0 | 1, fetchOffset: number, rules = NEWEST_RULES): Conversion {
+export function downConvertRecords(
+  records: Buffer,
+  magic: 0 | 1,
+  fetchOffset: number,
+  rules = LATEST_CONVERSION_RULES,
+): ConversionResult {
   const convert = (batches: readonly RecordBatch[]): Buffer =>
-    orRefuse(ErrorCode.CORRUPT_MESSAGE, () => Buffer.concat(batches.map((batch) => converted(batch, magic, fetchOffset))));
-  return conversionOf(() => {
-    const batches = orRefuse(ErrorCode.CORRUPT_MESSAGE, () => batchesOf(wholeBatches(records)));
+    decodeOrRefuse(ErrorCode.CORRUPT_MESSAGE, () =>
+      Buffer.concat(batches.map((batch) => downConvertBatch(batch, magic, fetchOffset))),
+    );
+  return runConversion(() => {
+    const batches = decodeOrRefuse(ErrorCode.CORRUPT_MESSAGE, () => parseBatches(trimIncompleteBatch(records)));
     if (batches.length === 0) return NO_RECORDS;
     if (!rules.keepsSize) return convert(batches);
-    let next = 0;
-    let first = NO_RECORDS;
-    while (next < batches.length && first.length === 0) first = convert(batches.slice(next, ++next));
-    if (first.length === 0) return filler(LOG_OVERHEAD);
-    const parts = [first];
-    let left = Math.max(0, records.length - first.length);
+    let batchIndex = 0;
+    let firstConvertedBatch = NO_RECORDS;
+    while (batchIndex < batches.length && firstConvertedBatch.length === 0)
+      firstConvertedBatch = convert(batches.slice(batchIndex, ++batchIndex));
+    if (firstConvertedBatch.length === 0) return buildPaddingMessage(LOG_OVERHEAD);
+    const chunks = [firstConvertedBatch];
+    let remainingBytes = Math.max(0, records.length - firstConvertedBatch.length);
     // If the first batches are control batches, real releases return the batch after them twice.
-    for (const group of groupsOf(batches.slice(1))) {
-      if (left === 0) break;
-      const { error, records: more } = conversionOf(() => convert(group));
+    for (const group of groupBatchesBySize(batches.slice(1))) {
+      if (remainingBytes === 0) break;
+      const { error, records: convertedGroup } = runConversion(() => convert(group));
       if (error !== ErrorCode.NONE) break;
-      parts.push(more.subarray(0, left));
-      left -= Math.min(left, more.length);
+      chunks.push(convertedGroup.subarray(0, remainingBytes));
+      remainingBytes -= Math.min(remainingBytes, convertedGroup.length);
     }
-    return Buffer.concat([...parts, filler(left)]);
+    return Buffer.concat([...chunks, buildPaddingMessage(remainingBytes)]);
   });
 }
 
-function* groupsOf(batches: readonly RecordBatch[]): Iterable<readonly RecordBatch[]> {
+function* groupBatchesBySize(batches: readonly RecordBatch[]): Iterable<readonly RecordBatch[]> {
   let group: RecordBatch[] = [];
   let bytes = 0;
   for (const batch of batches) {
-    if (group.length > 0 && bytes + batch.sizeInBytes > GROUP_BYTES) {
+    if (group.length > 0 && bytes + batch.sizeInBytes > CONVERSION_GROUP_BYTES) {
       yield group;
       group = [];
       bytes = 0;
@@ -61,22 +83,22 @@ function* groupsOf(batches: readonly RecordBatch[]): Iterable<readonly RecordBat
   if (group.length > 0) yield group;
 }
 
-function converted(batch: RecordBatch, magic: 0 | 1, fetchOffset: number): Buffer {
+function downConvertBatch(batch: RecordBatch, magic: 0 | 1, fetchOffset: number): Buffer {
   if (batch.isControl) return NO_RECORDS;
   if (batch.codec === ZSTD) throw new Refused(ErrorCode.UNSUPPORTED_COMPRESSION_TYPE);
   if (batch.magic <= magic) return batch.bytes;
-  const records = recordsOf(batch);
+  const records = decodeBatchRecords(batch);
   const messages = batch.codec === 0 ? records.filter(({ offset }) => offset >= fetchOffset) : records;
   if (messages.length === 0) return NO_RECORDS;
   return buildMessageSet({ magic, codec: batch.codec as CompressionCodec, timestampType: batch.timestampType, messages });
 }
 
 /** The first `size` bytes of a message that is longer. Its header is repeated in each group. */
-function filler(size: number): Buffer {
+function buildPaddingMessage(size: number): Buffer {
   const bytes = Buffer.alloc(size + LOG_OVERHEAD);
-  for (let position = 0; position < size; position += GROUP_BYTES) {
+  for (let position = 0; position < size; position += CONVERSION_GROUP_BYTES) {
     bytes.writeBigInt64BE(-1n, position);
-    bytes.writeInt32BE(Math.max(size - position + 1, RECORDS_AT), position + LENGTH_AT);
+    bytes.writeInt32BE(Math.max(size - position + 1, RECORDS_POSITION), position + LENGTH_POSITION);
   }
   return bytes.subarray(0, size);
 }

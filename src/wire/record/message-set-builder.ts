@@ -5,21 +5,21 @@
  * A compressed message has the offset of its last record. Magic 0 has absolute offsets inside, and magic 1 offsets from the first
  * record on. Magic 0 has no timestamps. With lz4, it has a wrong header checksum, which clients of that time expect.
  */
-import { type CompressionCodec, compress, LZ4, NONE } from '../compression/codec.ts';
-import { writableInt64, writeInt64 } from '../int64.ts';
+import { type CompressionCodec, compress, LZ4, NO_COMPRESSION } from '../compression/codec.ts';
+import { toWritableInt64, writeInt64 } from '../int64.ts';
 import {
-  LEGACY_ATTRIBUTES_AT,
-  LEGACY_CRC_AT,
-  LENGTH_AT,
+  LEGACY_ATTRIBUTES_POSITION,
+  LEGACY_CRC_POSITION,
+  LENGTH_POSITION,
   LOG_OVERHEAD,
-  MAGIC_AT,
+  MAGIC_POSITION,
   NO_TIMESTAMP,
   RecordBatch,
   TIMESTAMP_TYPE_BIT,
   type TimestampType,
 } from '../record-batch.ts';
 
-export interface Message {
+export interface LegacyMessage {
   readonly offset: number;
   readonly timestamp: number;
   readonly key: Buffer | null;
@@ -31,59 +31,66 @@ export interface MessageSetDraft {
   readonly codec: CompressionCodec;
   readonly timestampType: TimestampType;
   /** At least one. With LogAppendTime, all have the same timestamp. */
-  readonly messages: readonly Message[];
+  readonly messages: readonly LegacyMessage[];
 }
 
-const FIELDS_AT = 18;
+const FIELDS_POSITION = 18;
 const TIMESTAMP_BYTES = 8;
 const LENGTH_BYTES = 4;
 
-const LZ4_HEADER_CHECKSUM_AT = 6;
+const LZ4_HEADER_CHECKSUM_POSITION = 6;
 /** The checksum of the frame's magic, flags and block size, instead of flags and block size. */
 const WRONG_LZ4_HEADER_CHECKSUM = 0x1a;
 
 export function buildMessageSet({ magic, codec, timestampType, messages }: MessageSetDraft): Buffer {
-  const typeBit = magic === 1 && timestampType === 'LogAppendTime' ? TIMESTAMP_TYPE_BIT : 0;
-  const first = messages[0];
-  const last = messages.at(-1);
-  if (first === undefined || last === undefined) throw new Error('a message set needs at least one message');
-  const shift = codec !== NONE && magic === 1 ? first.offset : 0;
-  const plain = Buffer.allocUnsafe(messages.reduce((bytes, message) => bytes + sizeOf(message, magic), 0));
+  const timestampTypeBit = magic === 1 && timestampType === 'LogAppendTime' ? TIMESTAMP_TYPE_BIT : 0;
+  const firstMessage = messages[0];
+  const lastMessage = messages.at(-1);
+  if (firstMessage === undefined || lastMessage === undefined) throw new Error('a message set needs at least one message');
+  const offsetShift = codec !== NO_COMPRESSION && magic === 1 ? firstMessage.offset : 0;
+  const uncompressedSet = Buffer.allocUnsafe(messages.reduce((bytes, message) => bytes + sizeOfMessage(message, magic), 0));
   let position = 0;
   let timestamp = NO_TIMESTAMP;
   for (const message of messages) {
-    position = put(plain, position, message, message.offset - shift, magic, typeBit);
+    position = writeMessage(uncompressedSet, position, message, message.offset - offsetShift, magic, timestampTypeBit);
     if (message.timestamp > timestamp) timestamp = message.timestamp;
   }
-  if (codec === NONE) return plain;
-  const value = compress(codec, plain);
-  if (codec === LZ4 && magic === 0) value[LZ4_HEADER_CHECKSUM_AT] = WRONG_LZ4_HEADER_CHECKSUM;
-  const wrapper = { offset: last.offset, timestamp, key: null, value };
-  const set = Buffer.allocUnsafe(sizeOf(wrapper, magic));
-  put(set, 0, wrapper, wrapper.offset, magic, typeBit | codec);
-  return set;
+  if (codec === NO_COMPRESSION) return uncompressedSet;
+  const value = compress(codec, uncompressedSet);
+  if (codec === LZ4 && magic === 0) value[LZ4_HEADER_CHECKSUM_POSITION] = WRONG_LZ4_HEADER_CHECKSUM;
+  const wrapper = { offset: lastMessage.offset, timestamp, key: null, value };
+  const compressedSet = Buffer.allocUnsafe(sizeOfMessage(wrapper, magic));
+  writeMessage(compressedSet, 0, wrapper, wrapper.offset, magic, timestampTypeBit | codec);
+  return compressedSet;
 }
 
-function sizeOf({ key, value }: Message, magic: 0 | 1): number {
-  const fields = 2 * LENGTH_BYTES + (key?.length ?? 0) + (value?.length ?? 0);
-  return FIELDS_AT + (magic === 1 ? TIMESTAMP_BYTES : 0) + fields;
+function sizeOfMessage({ key, value }: LegacyMessage, magic: 0 | 1): number {
+  const fieldsBytes = 2 * LENGTH_BYTES + (key?.length ?? 0) + (value?.length ?? 0);
+  return FIELDS_POSITION + (magic === 1 ? TIMESTAMP_BYTES : 0) + fieldsBytes;
 }
 
 /** Returns the position after the message. */
-function put(target: Buffer, start: number, message: Message, offset: number, magic: 0 | 1, attributes: number): number {
+function writeMessage(
+  target: Buffer,
+  start: number,
+  message: LegacyMessage,
+  offset: number,
+  magic: 0 | 1,
+  attributes: number,
+): number {
   writeInt64(target, offset, start);
-  target.writeInt32BE(sizeOf(message, magic) - LOG_OVERHEAD, start + LENGTH_AT);
-  target.writeInt8(magic, start + MAGIC_AT);
-  target.writeUInt8(attributes, start + LEGACY_ATTRIBUTES_AT);
-  let at = start + FIELDS_AT;
+  target.writeInt32BE(sizeOfMessage(message, magic) - LOG_OVERHEAD, start + LENGTH_POSITION);
+  target.writeInt8(magic, start + MAGIC_POSITION);
+  target.writeUInt8(attributes, start + LEGACY_ATTRIBUTES_POSITION);
+  let position = start + FIELDS_POSITION;
   if (magic === 1) {
-    target.writeBigInt64BE(BigInt(writableInt64(message.timestamp)), at);
-    at += TIMESTAMP_BYTES;
+    target.writeBigInt64BE(BigInt(toWritableInt64(message.timestamp)), position);
+    position += TIMESTAMP_BYTES;
   }
   for (const field of [message.key, message.value]) {
-    at = target.writeInt32BE(field?.length ?? -1, at);
-    if (field !== null) at += field.copy(target, at);
+    position = target.writeInt32BE(field?.length ?? -1, position);
+    if (field !== null) position += field.copy(target, position);
   }
-  target.writeUInt32BE(new RecordBatch(target, start).computeCrc(), start + LEGACY_CRC_AT);
-  return at;
+  target.writeUInt32BE(new RecordBatch(target, start).computeCrc(), start + LEGACY_CRC_POSITION);
+  return position;
 }

@@ -11,113 +11,122 @@
  * keys in compacted topics, are left to the append.
  */
 import { type CompressionCodec, decompress, LZ4, ZSTD } from '../compression/codec.ts';
-import { compressionLevelOf, targetCodecOf, type TopicCompression } from '../compression/topic-compression.ts';
+import { compressionLevelOf, resolveTargetCodec, type TopicCompression } from '../compression/topic-compression.ts';
 import { ErrorCode } from '../generated/errors.ts';
-import { fieldsOf } from '../legacy-message-set.ts';
+import { readLegacyKeyAndValue } from '../legacy-message-set.ts';
 import {
-  LENGTH_AT,
+  LENGTH_POSITION,
   LOG_OVERHEAD,
-  MIN_LENGTH,
+  MIN_BATCH_LENGTH,
   NO_TIMESTAMP,
   RecordBatch,
-  sizeOfBatchAt,
+  readCompleteBatchSize,
   type TimestampType,
 } from '../record-batch.ts';
 import { buildBatch, type RecordDraft } from '../record-batch-builder.ts';
-import { DEFAULT_MAX_UNPACKED_BYTES } from '../record.ts';
+import { DEFAULT_MAX_DECOMPRESSED_BYTES } from '../record.ts';
 import {
-  type Conversion,
-  conversionOf,
+  type ConversionResult,
+  runConversion,
   type ConversionRules,
-  NEWEST_RULES,
+  LATEST_CONVERSION_RULES,
   NO_RECORDS,
-  orRefuse,
+  decodeOrRefuse,
   Refused,
 } from './conversion.ts';
 
 /** The configs of a topic that the conversion needs. */
-export interface ProducedTopic extends TopicCompression {
+export interface UpConversionTopicConfig extends TopicCompression {
   readonly maxMessageBytes: number;
   readonly messageTimestampType: TimestampType;
 }
 
 /** Batches that already have magic 2 are returned unchanged. A set without a complete message becomes an empty buffer. */
-export function recordBatchOf(messageSet: Buffer, topic: ProducedTopic, rules = NEWEST_RULES): Conversion {
-  return conversionOf(() => {
-    const messages = messagesOf(messageSet, topic.maxMessageBytes, rules.knowsZstd ? ZSTD : LZ4);
-    const [first] = messages;
-    if (first === undefined) return NO_RECORDS;
-    if (first.magic >= 2) return messageSet;
+export function upConvertMessageSet(
+  messageSet: Buffer,
+  topic: UpConversionTopicConfig,
+  rules = LATEST_CONVERSION_RULES,
+): ConversionResult {
+  return runConversion(() => {
+    const messages = parseOuterMessages(messageSet, topic.maxMessageBytes, rules.knowsZstd ? ZSTD : LZ4);
+    const [firstMessage] = messages;
+    if (firstMessage === undefined) return NO_RECORDS;
+    if (firstMessage.magic >= 2) return messageSet;
     const sourceCodec = messages.findLast(({ codec }) => codec !== 0)?.codec ?? 0;
-    const isMixed = messages.some(({ magic }) => magic !== first.magic) || (sourceCodec !== 0 && messages.length > 1);
+    const isMixed = messages.some(({ magic }) => magic !== firstMessage.magic) || (sourceCodec !== 0 && messages.length > 1);
     if (isMixed && (!rules.allowsMixedSets || messages.some(({ magic }) => magic >= 2)))
       throw new Refused(ErrorCode.INVALID_RECORD);
     const records = messages.flatMap((message) =>
-      message.codec === 0 ? recordOf(message, message, topic, rules) : recordsIn(message, topic, rules),
+      message.codec === 0 ? toRecordDraft(message, message, topic, rules) : decodeCompressedMessage(message, topic, rules),
     );
-    const codec = targetCodecOf(topic, sourceCodec) as CompressionCodec;
+    const codec = resolveTargetCodec(topic, sourceCodec) as CompressionCodec;
     const level = compressionLevelOf(topic);
     return buildBatch({ baseOffset: 0, partitionLeaderEpoch: -1, records, codec, ...(level !== undefined && { level }) });
   });
 }
 
 /** The outer messages, with valid sizes and checksums. */
-function messagesOf(messageSet: Buffer, maxMessageBytes: number, lastCodec: CompressionCodec): RecordBatch[] {
+function parseOuterMessages(messageSet: Buffer, maxMessageBytes: number, maxCodec: CompressionCodec): RecordBatch[] {
   const messages: RecordBatch[] = [];
   for (let position = 0; ; ) {
-    const at = position;
-    const size = orRefuse(ErrorCode.CORRUPT_MESSAGE, () => sizeOfBatchAt(messageSet, at));
+    const messageStart = position;
+    const size = decodeOrRefuse(ErrorCode.CORRUPT_MESSAGE, () => readCompleteBatchSize(messageSet, messageStart));
     if (size === undefined) return messages;
     const message = new RecordBatch(messageSet, position);
     if (size > maxMessageBytes) throw new Refused(ErrorCode.MESSAGE_TOO_LARGE);
     if (!message.isValid) throw new Refused(ErrorCode.CORRUPT_MESSAGE);
-    if (message.codec > lastCodec) throw new Refused(ErrorCode.UNKNOWN_SERVER_ERROR);
+    if (message.codec > maxCodec) throw new Refused(ErrorCode.UNKNOWN_SERVER_ERROR);
     messages.push(message);
     position += size;
   }
 }
 
-/** `outer` is the compressed message that contains `message`, or the same message. */
-function recordOf(message: RecordBatch, outer: RecordBatch, topic: ProducedTopic, rules: ConversionRules): RecordDraft {
-  if (message.magic !== outer.magic) throw new Refused(ErrorCode.INVALID_RECORD);
-  const { key, value } = orRefuse(ErrorCode.UNKNOWN_SERVER_ERROR, () => fieldsOf(message));
-  const isAppendTime = outer.magic === 1 && outer.timestampType === 'LogAppendTime';
-  const timestamp = isAppendTime ? outer.maxTimestamp : message.maxTimestamp;
-  const isIgnored = topic.messageTimestampType === 'LogAppendTime';
-  if (isAppendTime && (isIgnored || timestamp === NO_TIMESTAMP || !rules.allowsAppendTime))
+/** `outerMessage` is the compressed message that contains `message`, or the same message. */
+function toRecordDraft(
+  message: RecordBatch,
+  outerMessage: RecordBatch,
+  topic: UpConversionTopicConfig,
+  rules: ConversionRules,
+): RecordDraft {
+  if (message.magic !== outerMessage.magic) throw new Refused(ErrorCode.INVALID_RECORD);
+  const { key, value } = decodeOrRefuse(ErrorCode.UNKNOWN_SERVER_ERROR, () => readLegacyKeyAndValue(message));
+  const isAppendTime = outerMessage.magic === 1 && outerMessage.timestampType === 'LogAppendTime';
+  const timestamp = isAppendTime ? outerMessage.maxTimestamp : message.maxTimestamp;
+  const isClientTimestampIgnored = topic.messageTimestampType === 'LogAppendTime';
+  if (isAppendTime && (isClientTimestampIgnored || timestamp === NO_TIMESTAMP || !rules.allowsAppendTime))
     throw new Refused(ErrorCode.INVALID_TIMESTAMP);
   if (timestamp < NO_TIMESTAMP) throw new Refused(ErrorCode.UNKNOWN_SERVER_ERROR);
   if (Number.isSafeInteger(timestamp)) return { key, value, timestamp };
   // The log cannot store a timestamp beyond 2^53.
-  if (!isIgnored) throw new Refused(ErrorCode.INVALID_TIMESTAMP);
+  if (!isClientTimestampIgnored) throw new Refused(ErrorCode.INVALID_TIMESTAMP);
   return { key, value, timestamp: NO_TIMESTAMP };
 }
 
 /** The records in a compressed message. */
-function recordsIn(wrapper: RecordBatch, topic: ProducedTopic, rules: ConversionRules): RecordDraft[] {
-  const { value } = orRefuse(ErrorCode.UNKNOWN_SERVER_ERROR, () => fieldsOf(wrapper));
+function decodeCompressedMessage(wrapper: RecordBatch, topic: UpConversionTopicConfig, rules: ConversionRules): RecordDraft[] {
+  const { value } = decodeOrRefuse(ErrorCode.UNKNOWN_SERVER_ERROR, () => readLegacyKeyAndValue(wrapper));
   if (wrapper.codec === ZSTD || value === null) throw new Refused(ErrorCode.INVALID_RECORD);
   const ignoreHeaderChecksum = wrapper.codec === LZ4 && wrapper.magic === 0;
-  const inner = orRefuse(ErrorCode.UNKNOWN_SERVER_ERROR, () =>
-    innerMessagesOf(decompress(wrapper.codec, value, DEFAULT_MAX_UNPACKED_BYTES, { ignoreHeaderChecksum })),
+  const innerMessages = decodeOrRefuse(ErrorCode.UNKNOWN_SERVER_ERROR, () =>
+    parseInnerMessages(decompress(wrapper.codec, value, DEFAULT_MAX_DECOMPRESSED_BYTES, { ignoreHeaderChecksum })),
   );
-  const last = inner.at(-1);
-  if (last === undefined) throw new Refused(ErrorCode.INVALID_RECORD);
+  const lastMessage = innerMessages.at(-1);
+  if (lastMessage === undefined) throw new Refused(ErrorCode.INVALID_RECORD);
   // Some versions of librdkafka leave the wrapper's offset at 0.
-  const hasInvalidOffset = wrapper.baseOffset !== 0 && wrapper.baseOffset < last.baseOffset;
+  const hasInvalidOffset = wrapper.baseOffset !== 0 && wrapper.baseOffset < lastMessage.baseOffset;
   if (wrapper.magic === 1 && hasInvalidOffset) throw new Refused(ErrorCode.INVALID_RECORD);
-  return inner.map((message) => {
+  return innerMessages.map((message) => {
     if (message.codec !== 0) throw new Refused(ErrorCode.INVALID_RECORD);
     if (message.magic === wrapper.magic && !message.isValid) throw new Refused(ErrorCode.CORRUPT_MESSAGE);
-    return recordOf(message, wrapper, topic, rules);
+    return toRecordDraft(message, wrapper, topic, rules);
   });
 }
 
-function innerMessagesOf(bytes: Buffer): RecordBatch[] {
+function parseInnerMessages(bytes: Buffer): RecordBatch[] {
   const messages: RecordBatch[] = [];
   for (let position = 0; bytes.length - position >= LOG_OVERHEAD; ) {
-    const length = bytes.readInt32BE(position + LENGTH_AT);
-    if (length < MIN_LENGTH) throw new Refused(ErrorCode.CORRUPT_MESSAGE);
+    const length = bytes.readInt32BE(position + LENGTH_POSITION);
+    if (length < MIN_BATCH_LENGTH) throw new Refused(ErrorCode.CORRUPT_MESSAGE);
     if (length > bytes.length - position - LOG_OVERHEAD) break;
     messages.push(new RecordBatch(bytes, position));
     position += LOG_OVERHEAD + length;

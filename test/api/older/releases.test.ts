@@ -10,7 +10,7 @@ import { ConfigResourceType, ConfigSource } from '../../../src/wire/config-resou
 import { ErrorCode } from '../../../src/wire/generated/errors.ts';
 import { OLDER_APIS } from '../../../src/wire/generated/older/older-apis.ts';
 import { buildMessageSet } from '../../../src/wire/record/message-set-builder.ts';
-import { MAGIC_AT } from '../../../src/wire/record-batch.ts';
+import { MAGIC_POSITION } from '../../../src/wire/record-batch.ts';
 import { ZERO_UUID } from '../../../src/wire/uuid.ts';
 import { address, NoAnswer, PlainClient } from '../../support/plain-client.ts';
 import { batchOf } from '../../support/small-broker.ts';
@@ -176,7 +176,7 @@ describe('A broker like an older release', () => {
     for (const version of [0, 2]) {
       const { responses } = await call('fetch', version, { maxWaitMs: 0, minBytes: 0, topics });
       const records = responses[0]?.partitions[0]?.records as Buffer;
-      found.push({ size: records.length, magic: records[MAGIC_AT] });
+      found.push({ size: records.length, magic: records[MAGIC_POSITION] });
     }
     expect(found).to.deep.equal([0, 1].map((magic) => ({ size: 100, magic })));
   });

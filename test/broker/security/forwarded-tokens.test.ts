@@ -7,7 +7,7 @@ import { APIS } from '../../../src/wire/generated/apis.ts';
 import type { CreateDelegationTokenResponse } from '../../../src/wire/generated/create-delegation-token.ts';
 import { ErrorCode } from '../../../src/wire/generated/errors.ts';
 import { writeRequestHeader } from '../../../src/wire/generated/request-header.ts';
-import { readHead } from '../../../src/wire/header.ts';
+import { parseRequestHeader } from '../../../src/wire/header.ts';
 import { Reader } from '../../../src/wire/reader.ts';
 import type { Requester } from '../../../src/wire/requester.ts';
 import { Writer } from '../../../src/wire/writer.ts';
@@ -44,7 +44,7 @@ describe('Delegation tokens in a cluster', () => {
       mute: () => undefined,
       destroy: () => undefined,
     });
-    const answer = await forward(readHead(w.concat()), connection);
+    const answer = await forward(parseRequestHeader(w.concat()), connection);
     const r = new Reader(Buffer.concat((answer ?? []).map((chunk: Chunk) => chunk as Buffer)));
     expect([r.int32() > 0, r.int32(), r.uvarint()]).to.deep.equal([true, 7, 0]);
     return createDelegationToken.readResponse(r, VERSION);

@@ -14,7 +14,7 @@ import { recordFormatter } from '../../../src/cli/kafka-tools/record-formatter.t
 import { TOOL_FLAGS } from '../../../src/cli/kafka-tools/tool-flags.ts';
 import { TOOLS } from '../../../src/cli/client.ts';
 import { CODEC_NAMES } from '../../../src/wire/compression/codec.ts';
-import { batchesOf } from '../../../src/wire/record-batch.ts';
+import { parseBatches } from '../../../src/wire/record-batch.ts';
 import { pause } from '../../../src/world/pause.ts';
 import { runClient, startClient } from '../../support/client-command.ts';
 
@@ -40,7 +40,7 @@ describe('the console tools of Kafka', () => {
     const partitions = [{ partition, fetchOffset: 0, partitionMaxBytes: 1e6 }];
     const request = { maxWaitMs: 0, minBytes: 0, maxBytes: 1e6, topics: [{ topic, partitions }] };
     const { responses } = await client.broker(1, 'fetch', request);
-    return [...batchesOf(responses[0]?.partitions[0]?.records ?? Buffer.alloc(0))];
+    return [...parseBatches(responses[0]?.partitions[0]?.records ?? Buffer.alloc(0))];
   };
 
   /** Returns the batches that a producer with these configs writes. */

@@ -3,7 +3,7 @@ import type { Draft, Kafka } from '../../../src/client/kafka.ts';
 import type { ApiName } from '../../../src/wire/generated/apis.ts';
 import { ErrorCode } from '../../../src/wire/generated/errors.ts';
 import { EARLIEST_TIMESTAMP, LATEST_TIMESTAMP } from '../../../src/wire/list-offsets-timestamp.ts';
-import { batchesOf } from '../../../src/wire/record-batch.ts';
+import { parseBatches } from '../../../src/wire/record-batch.ts';
 import { Refusal } from '../../../src/wire/refusal.ts';
 import { ZERO_UUID } from '../../../src/wire/uuid.ts';
 import { VirtualClock } from '../../../src/world/virtual-clock.ts';
@@ -23,7 +23,7 @@ export class ScriptedPartition {
   fetches = 0;
 
   get batches() {
-    return batchesOf(Buffer.concat(this.log));
+    return parseBatches(Buffer.concat(this.log));
   }
 
   get endOffset(): number {

@@ -16,7 +16,7 @@ import { GroupCoordinator } from '../../../src/host/groups/group-coordinator.ts'
 import { OFFSETS_TOPIC } from '../../../src/wire/topic-name.ts';
 import type { ApiName, ApiTypes } from '../../../src/wire/generated/apis.ts';
 import { ErrorCode } from '../../../src/wire/generated/errors.ts';
-import { coordinatorPartition } from '../../../src/wire/java-hash.ts';
+import { computeCoordinatorPartition } from '../../../src/wire/java-hash.ts';
 import { SeededRandom } from '../../sim/seeded-random.ts';
 import { SmallBroker, idOf } from '../../support/small-broker.ts';
 
@@ -146,7 +146,7 @@ describe('The group coordinator', () => {
   it('maps a group to the same partition as Kafka', async () => {
     const one = await ready();
     await one.commit('some group', 9, 5);
-    const index = coordinatorPartition('some group', 4);
+    const index = computeCoordinatorPartition('some group', 4);
     expect([0, 1, 2, 3].filter((each) => one.broker.partition(OFFSETS_TOPIC, each).log.logEndOffset > 0)).to.deep.equal([index]);
   });
 
@@ -271,7 +271,7 @@ describe('The group coordinator', () => {
     const joining = one.send('joinGroup', joinGroup, 3, { ...request, protocols });
     await one.broker.turn();
     expect(joining.settled).to.equal(false);
-    const partition = one.broker.partition(OFFSETS_TOPIC, coordinatorPartition('g', 4));
+    const partition = one.broker.partition(OFFSETS_TOPIC, computeCoordinatorPartition('g', 4));
     one.groups.topic.onResigned(partition);
     await one.broker.turn();
     expect(joining.answer).to.include({ errorCode: ErrorCode.NOT_COORDINATOR, generationId: -1 });
@@ -281,7 +281,7 @@ describe('The group coordinator', () => {
 
   it('maps a record that is too large to UNKNOWN_SERVER_ERROR, and a disk failure to NOT_COORDINATOR', async () => {
     const one = await ready();
-    const partition = one.broker.partition(OFFSETS_TOPIC, coordinatorPartition('g', 4));
+    const partition = one.broker.partition(OFFSETS_TOPIC, computeCoordinatorPartition('g', 4));
     partition.log.updateConfig({ ...partition.log.config, maxMessageBytes: 10 });
     const large = await one.commit('g', 9, 1);
     expect(large.topics[0]?.partitions[0]?.errorCode).to.equal(ErrorCode.UNKNOWN_SERVER_ERROR);

@@ -2,8 +2,8 @@ import { expect } from 'chai';
 import { ConfigResourceType } from '../../../src/wire/config-resource.ts';
 import { ErrorCode } from '../../../src/wire/generated/errors.ts';
 import { buildBatch } from '../../../src/wire/record-batch-builder.ts';
-import { batchesOf, type RecordBatch } from '../../../src/wire/record-batch.ts';
-import { recordsOf } from '../../../src/wire/record.ts';
+import { parseBatches, type RecordBatch } from '../../../src/wire/record-batch.ts';
+import { decodeBatchRecords } from '../../../src/wire/record.ts';
 import { acquiredIn, ShareBroker, ShareMember } from '../../support/share-group.ts';
 
 const REJECT = 3;
@@ -36,12 +36,12 @@ describe('dead-letter queues', () => {
       .partition('dlq-orders', index)
       .log.read(0, { maxBytes: 1e6, minOneBatch: true, readBound: 'highWatermark' });
     const chunks = Buffer.isBuffer(read.records) ? [read.records] : read.records;
-    return chunks.flatMap(batchesOf);
+    return chunks.flatMap(parseBatches);
   }
 
   async function queued(index = 0): Promise<{ readonly value: string; readonly headers: Record<string, string> }[]> {
     return (await batches(index)).flatMap((batch) =>
-      recordsOf(batch).map(({ value, headers }) => ({
+      decodeBatchRecords(batch).map(({ value, headers }) => ({
         value: String(value),
         headers: Object.fromEntries(headers.map((header) => [header.key, String(header.value)])),
       })),
@@ -97,9 +97,9 @@ describe('dead-letter queues', () => {
     expect(found.reduce((sum, { count }) => sum + count, 0)).to.equal(values.length);
     for (const [index, batch] of found.entries()) {
       expect(batch.sizeInBytes).to.be.at.most(maxBytes);
-      const [next] = found.slice(index + 1, index + 2).flatMap((one) => recordsOf(one));
+      const [next] = found.slice(index + 1, index + 2).flatMap((one) => decodeBatchRecords(one));
       if (next === undefined) continue;
-      const withNext = buildBatch({ baseOffset: 0, partitionLeaderEpoch: 0, records: [...recordsOf(batch), next] });
+      const withNext = buildBatch({ baseOffset: 0, partitionLeaderEpoch: 0, records: [...decodeBatchRecords(batch), next] });
       expect(withNext.length).to.be.above(maxBytes);
     }
   });

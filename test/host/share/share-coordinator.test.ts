@@ -4,7 +4,7 @@ import { expect } from 'chai';
 import { Broker } from '../../../src/broker/broker.ts';
 import { readRecord } from '../../../src/host/share/share-records.ts';
 import { ErrorCode } from '../../../src/wire/generated/errors.ts';
-import { recordsOf } from '../../../src/wire/record.ts';
+import { decodeBatchRecords } from '../../../src/wire/record.ts';
 import { type Ask, handlersOf } from '../../support/handlers.ts';
 
 const TOPIC = '__share_group_state';
@@ -143,7 +143,7 @@ describe('The share coordinator', () => {
     const last = async () => {
       let found: unknown;
       for await (const batch of used.log.readBatches())
-        for (const { key, value } of recordsOf(batch)) found = key && readRecord(key, value);
+        for (const { key, value } of decodeBatchRecords(batch)) found = key && readRecord(key, value);
       return found;
     };
     const key = { groupId: 'g', topicId, partition: 0 };

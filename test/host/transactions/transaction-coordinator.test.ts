@@ -3,10 +3,10 @@ import { expect } from 'chai';
 import { writeRecord } from '../../../src/host/transactions/transaction-records.ts';
 import { newTransaction, next } from '../../../src/machine/transaction/transaction.ts';
 import { buildBatch } from '../../../src/wire/record-batch-builder.ts';
-import { batchesOf } from '../../../src/wire/record-batch.ts';
+import { parseBatches } from '../../../src/wire/record-batch.ts';
 import { readTransactionRecord } from '../../../src/wire/coordinator-record.ts';
 import { ErrorCode } from '../../../src/wire/generated/errors.ts';
-import { recordsOf } from '../../../src/wire/record.ts';
+import { decodeBatchRecords } from '../../../src/wire/record.ts';
 import { TransactionalBroker } from '../../support/transactional-broker.ts';
 
 async function ready(
@@ -25,7 +25,7 @@ async function stored(one: TransactionalBroker) {
   for (const index of [0, 1]) {
     for await (const batch of one.small.partition('__transaction_state', index).log.readBatches()) {
       expect(batch.codec).to.equal(0);
-      for (const { key, value } of recordsOf(batch)) {
+      for (const { key, value } of decodeBatchRecords(batch)) {
         const record = key === null ? undefined : readTransactionRecord(key, value);
         if (record === undefined) throw new Error('an unreadable record');
         const { transactionalId } = record.key;
@@ -39,7 +39,8 @@ async function stored(one: TransactionalBroker) {
 async function controlBatches(one: TransactionalBroker, index: number) {
   const found: unknown[] = [];
   for await (const batch of one.small.partition('t', index).log.readBatches()) {
-    if (batch.isControl) found.push([batch.producerEpoch, recordsOf(batch)[0]?.key?.readInt16BE(2) === 1 ? 'commit' : 'abort']);
+    if (batch.isControl)
+      found.push([batch.producerEpoch, decodeBatchRecords(batch)[0]?.key?.readInt16BE(2) === 1 ? 'commit' : 'abort']);
   }
   return found;
 }
@@ -127,7 +128,7 @@ describe('The transaction coordinator', () => {
     await one.end(producer, true);
     await one.settle();
     const records = fetching.answer.responses[0]?.partitions[0]?.records;
-    expect(Buffer.isBuffer(records) && batchesOf(records).map(({ isControl }) => isControl)).to.deep.equal([false, true]);
+    expect(Buffer.isBuffer(records) && parseBatches(records).map(({ isControl }) => isControl)).to.deep.equal([false, true]);
   });
 
   it('completes a transaction even if one of its topics was deleted', async () => {

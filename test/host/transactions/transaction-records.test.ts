@@ -6,8 +6,8 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { readRecord, writeRecord } from '../../../src/host/transactions/transaction-records.ts';
 import { newTransaction, next } from '../../../src/machine/transaction/transaction.ts';
-import { batchesOf } from '../../../src/wire/record-batch.ts';
-import { recordsOf } from '../../../src/wire/record.ts';
+import { parseBatches } from '../../../src/wire/record-batch.ts';
+import { decodeBatchRecords } from '../../../src/wire/record.ts';
 import { FACTS } from '../../support/protocol-data.ts';
 
 function goldenRecords(name: string): { key: Buffer; value: Buffer | null }[] {
@@ -18,8 +18,8 @@ function goldenRecords(name: string): { key: Buffer; value: Buffer | null }[] {
     return logs
       .flatMap((folder) => readdirSync(join(path, folder)).map((file) => join(path, folder, file)))
       .filter((file) => file.endsWith('.log'))
-      .flatMap((file) => batchesOf(readFileSync(file)))
-      .flatMap((batch) => [...recordsOf(batch)])
+      .flatMap((file) => parseBatches(readFileSync(file)))
+      .flatMap((batch) => [...decodeBatchRecords(batch)])
       .map(({ key, value }) => ({ key: key ?? Buffer.alloc(0), value }));
   } finally {
     rmSync(path, { recursive: true });

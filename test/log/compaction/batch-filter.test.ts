@@ -1,16 +1,21 @@
 import { expect } from 'chai';
 import { type BatchFilter, filterBatch } from '../../../src/log/compaction/batch-filter.ts';
 import { compress } from '../../../src/wire/compression/codec.ts';
-import { exactBaseTimestampOf, exactMaxTimestampOf, exactTimestampsAt, newestOf } from '../../../src/wire/exact-timestamps.ts';
+import {
+  readExactBaseTimestamp,
+  readExactMaxTimestamp,
+  readExactTimestamps,
+  findMaxTimestamp,
+} from '../../../src/wire/exact-timestamps.ts';
 import { RecordBatch } from '../../../src/wire/record-batch.ts';
 import {
   assembleBatch,
   type BatchDraft,
   type BatchHeader,
   buildBatch,
-  packRecord,
+  encodeRecord,
 } from '../../../src/wire/record-batch-builder.ts';
-import { recordBytesOf, recordsOf } from '../../../src/wire/record.ts';
+import { decompressRecordSection, decodeBatchRecords } from '../../../src/wire/record.ts';
 import { RecordCursor } from '../../../src/wire/record-cursor.ts';
 import { Writer } from '../../../src/wire/writer.ts';
 import { legacyBatch } from '../../support/legacy-batch.ts';
@@ -85,7 +90,7 @@ describe('The batch filter', () => {
         epoch: 3,
         times: [5000, 5000],
       });
-      expect(recordsOf(left)).to.deep.equal(recordsOf(built()).slice(0, 1));
+      expect(decodeBatchRecords(left)).to.deep.equal(decodeBatchRecords(built()).slice(0, 1));
     });
   }
 
@@ -93,11 +98,11 @@ describe('The batch filter', () => {
     const once = filtered(built(), {});
     expect(once.deleteHorizonMs).to.equal(HORIZON);
     expect(once.maxTimestamp).to.equal(9000);
-    expect(recordsOf(once)).to.deep.equal(recordsOf(built()));
+    expect(decodeBatchRecords(once)).to.deep.equal(decodeBatchRecords(built()));
     expect(filtered(once, { deleteHorizonMs: HORIZON + 5 }).bytes).to.deep.equal(once.bytes);
     const less = filtered(once, { deleteHorizonMs: HORIZON + 5, shouldRetainRecord: keyed('b') });
     expect(less.deleteHorizonMs).to.equal(HORIZON);
-    expect(recordsOf(less)).to.deep.equal(recordsOf(built()).slice(1, 2));
+    expect(decodeBatchRecords(less)).to.deep.equal(decodeBatchRecords(built()).slice(1, 2));
   });
 
   it('does not compress an unchanged batch again, and gives no delete horizon to values', () => {
@@ -124,13 +129,13 @@ describe('The batch filter', () => {
     });
     const left = filtered(marker, { needsDeleteHorizon: true });
     expect([left.isControl, left.deleteHorizonMs]).to.deep.equal([true, HORIZON]);
-    expect(recordsOf(left)).to.deep.equal(recordsOf(marker));
+    expect(decodeBatchRecords(left)).to.deep.equal(decodeBatchRecords(marker));
   });
 
   it('keeps the append time of a batch with LogAppendTime', () => {
     const left = filtered(built({ timestampType: 'LogAppendTime', maxTimestamp: 12_345 }), { shouldRetainRecord: keyed('b') });
     expect([left.timestampType, left.maxTimestamp, left.deleteHorizonMs]).to.deep.equal(['LogAppendTime', 12_345, HORIZON]);
-    expect(recordsOf(left).map(({ timestamp }) => timestamp)).to.deep.equal([12_345]);
+    expect(decodeBatchRecords(left).map(({ timestamp }) => timestamp)).to.deep.equal([12_345]);
   });
 
   it('drops a batch that becomes empty, or keeps only its header', () => {
@@ -165,7 +170,7 @@ describe('The batch filter', () => {
     message.writeBigInt64BE(1234n, 18);
     const left = filtered(new RecordBatch(message), {});
     expect([left.magic, left.baseOffset, left.lastOffset, left.producerId]).to.deep.equal([2, 500, 500, -1]);
-    expect(recordsOf(left)).to.deep.equal([
+    expect(decodeBatchRecords(left)).to.deep.equal([
       { offset: 500, timestamp: 1234, key: Buffer.from('k'), value: Buffer.from('v'), headers: [] },
     ]);
   });
@@ -181,17 +186,17 @@ describe('The batch filter', () => {
       for (const [index, timestamp] of timestamps.entries()) {
         const [key, value] = [Buffer.from('abcd'.slice(index, index + 1)), index === 1 ? null : Buffer.from(`${index}`)];
         const record = { key, value, timestamp: 0 };
-        packRecord(w, record, index, BigInt.asIntN(64, timestamp - baseTimestamp));
+        encodeRecord(w, record, index, BigInt.asIntN(64, timestamp - baseTimestamp));
       }
       const plain = w.concat();
-      const maxTimestamp = newestOf(timestamps);
+      const maxTimestamp = findMaxTimestamp(timestamps);
       const surroundings = { baseOffset: 1000, partitionLeaderEpoch: 3, lastOffsetDelta: timestamps.length - 1 };
       const header = { ...surroundings, count: timestamps.length, baseTimestamp, maxTimestamp, ...o };
       return new RecordBatch(assembleBatch(o.codec === undefined ? plain : compress(o.codec, plain), header));
     }
 
     function timesOf(batch: RecordBatch): unknown {
-      const section = recordBytesOf(batch, 1_000_000);
+      const section = decompressRecordSection(batch, 1_000_000);
       const cursor = new RecordCursor();
       cursor.open(section);
       const positions = Array.from({ length: batch.count }, () => {
@@ -199,9 +204,9 @@ describe('The batch filter', () => {
         return cursor.position;
       });
       return {
-        base: exactBaseTimestampOf(batch),
-        greatest: exactMaxTimestampOf(batch),
-        records: exactTimestampsAt(batch, section, positions),
+        base: readExactBaseTimestamp(batch),
+        greatest: readExactMaxTimestamp(batch),
+        records: readExactTimestamps(batch, section, positions),
       };
     }
 
@@ -221,7 +226,7 @@ describe('The batch filter', () => {
       const timestamp = 2n ** 52n + 1n;
       for (const base of [2n ** 53n + 1n, -(2n ** 52n)]) {
         const left = filtered(distant([base, 0n, timestamp]), { shouldRetainRecord: keyed('c') });
-        expect(exactMaxTimestampOf(left)).to.equal(timestamp);
+        expect(readExactMaxTimestamp(left)).to.equal(timestamp);
       }
     });
 

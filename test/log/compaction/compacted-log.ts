@@ -14,7 +14,7 @@ import { LogDirectory } from '../../../src/log/log-directory.ts';
 import type { Log } from '../../../src/log/log.ts';
 import { Throttle } from '../../../src/log/compaction/throttle.ts';
 import { type BatchDraft, buildBatch } from '../../../src/wire/record-batch-builder.ts';
-import { recordsOf } from '../../../src/wire/record.ts';
+import { decodeBatchRecords } from '../../../src/wire/record.ts';
 import { inlineThreads } from '../../../src/world/inline-threads.ts';
 import type { Threads } from '../../../src/world/threads.ts';
 import { VirtualClock } from '../../../src/world/virtual-clock.ts';
@@ -170,7 +170,7 @@ export async function contents(log: Log): Promise<string[]> {
   const found: string[] = [];
   for await (const batch of log.readBatches()) {
     if (batch.isControl) continue;
-    for (const { offset, key, value } of recordsOf(batch))
+    for (const { offset, key, value } of decodeBatchRecords(batch))
       found.push(`${offset}:${String(key)}=${value === null ? '' : String(value)}`);
   }
   return found;

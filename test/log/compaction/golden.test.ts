@@ -12,9 +12,9 @@ import { DEFAULT_LOG_CONFIG, type LogConfig } from '../../../src/log/log-config.
 import { LogCleaner } from '../../../src/log/compaction/log-cleaner.ts';
 import { LogDirectory } from '../../../src/log/log-directory.ts';
 import type { Log } from '../../../src/log/log.ts';
-import { batchesOf } from '../../../src/wire/record-batch.ts';
+import { parseBatches } from '../../../src/wire/record-batch.ts';
 import { buildBatch } from '../../../src/wire/record-batch-builder.ts';
-import { recordsOf } from '../../../src/wire/record.ts';
+import { decodeBatchRecords } from '../../../src/wire/record.ts';
 import { inlineThreads } from '../../../src/world/inline-threads.ts';
 import { VirtualClock } from '../../../src/world/virtual-clock.ts';
 import type { FakeFiles } from '../../sim/fake-files.ts';
@@ -42,8 +42,8 @@ const LEADER_EPOCH = 2;
 function valuesIn(after: FakeFiles): Map<number, Buffer | null> {
   const values = new Map<number, Buffer | null>();
   for (const path of filesBelow(after, '/after/keyed-0').filter((name) => name.endsWith('.log'))) {
-    for (const batch of batchesOf(after.readFile(path)))
-      for (const { offset, value } of recordsOf(batch)) values.set(offset, value);
+    for (const batch of parseBatches(after.readFile(path)))
+      for (const { offset, value } of decodeBatchRecords(batch)) values.set(offset, value);
   }
   return values;
 }

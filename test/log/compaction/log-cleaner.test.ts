@@ -1,7 +1,7 @@
 import { expect } from 'chai';
 import { checkLogInvariants } from '../../../src/log/invariants.ts';
 import type { Log } from '../../../src/log/log.ts';
-import { MAGIC_AT } from '../../../src/wire/record-batch.ts';
+import { MAGIC_POSITION } from '../../../src/wire/record-batch.ts';
 import { TOPIC_ID } from '../log-fixture.ts';
 import {
   checkpoint,
@@ -103,7 +103,7 @@ describe('LogCleaner', () => {
 
   for (const [what, bytes, at, reason] of [
     ['length', [0x7f, 0xff], 8, 'has no whole batch at position 0'],
-    ['magic', [0x17], MAGIC_AT, 'has a batch of magic 23 at position 0'],
+    ['magic', [0x17], MAGIC_POSITION, 'has a batch of magic 23 at position 0'],
   ] as const) {
     it(`reports a log as uncleanable if a batch has an impossible ${what}`, async () => {
       const fixture = await openCompacted();

@@ -1,8 +1,14 @@
 import { expect } from 'chai';
 import { checkLogInvariants } from '../../../src/log/invariants.ts';
 import type { Log } from '../../../src/log/log.ts';
-import { exactMaxTimestampOf } from '../../../src/wire/exact-timestamps.ts';
-import { BASE_TIMESTAMP_AT, batchesOf, CRC_AT, MAX_TIMESTAMP_AT, RecordBatch } from '../../../src/wire/record-batch.ts';
+import { readExactMaxTimestamp } from '../../../src/wire/exact-timestamps.ts';
+import {
+  BASE_TIMESTAMP_POSITION,
+  parseBatches,
+  CRC_POSITION,
+  MAX_TIMESTAMP_POSITION,
+  RecordBatch,
+} from '../../../src/wire/record-batch.ts';
 import { buildBatch } from '../../../src/wire/record-batch-builder.ts';
 import { FakeFiles } from '../../sim/fake-files.ts';
 import {
@@ -268,17 +274,17 @@ describe('A compaction', () => {
     const files = first.files.kill();
     const path = `/data/keyed-0/${'0'.repeat(20)}.log`;
     const bytes = files.readFile(path);
-    for (const batch of batchesOf(bytes)) {
+    for (const batch of parseBatches(bytes)) {
       const far = batch.baseOffset === 0 ? 2n ** 61n + 1n : 2n ** 63n - 1n;
-      for (const at of [BASE_TIMESTAMP_AT, MAX_TIMESTAMP_AT]) bytes.writeBigInt64BE(far, batch.position + at);
-      bytes.writeUInt32BE(batch.computeCrc(), batch.position + CRC_AT);
+      for (const at of [BASE_TIMESTAMP_POSITION, MAX_TIMESTAMP_POSITION]) bytes.writeBigInt64BE(far, batch.position + at);
+      bytes.writeUInt32BE(batch.computeCrc(), batch.position + CRC_POSITION);
     }
     files.writeFile(path, bytes);
     const fixture = await openCompacted({}, { files, clock: first.clock });
     fixture.log.setHighWatermark(fixture.log.logEndOffset);
     await clean(fixture);
     expect(await contents(fixture.log)).to.deep.equal(['1:b=1', '2:a=2', '3:c=1', '4:d=1']);
-    const left = batchesOf(files.readFile(path)).map((batch) => exactMaxTimestampOf(batch));
+    const left = parseBatches(files.readFile(path)).map((batch) => readExactMaxTimestamp(batch));
     expect(left).to.deep.equal([2n ** 61n + 1n, 2n ** 63n - 1n]);
     checkLogInvariants(fixture.log);
   });

@@ -1,9 +1,9 @@
 /** A consumer of committed records, and a model of what it has to read from a log, both before and after a compaction. */
 import { checkLogInvariants } from '../../../src/log/invariants.ts';
 import type { Log } from '../../../src/log/log.ts';
-import { batchesOf } from '../../../src/wire/record-batch.ts';
+import { parseBatches } from '../../../src/wire/record-batch.ts';
 import { buildBatch } from '../../../src/wire/record-batch-builder.ts';
-import { recordsOf } from '../../../src/wire/record.ts';
+import { decodeBatchRecords } from '../../../src/wire/record.ts';
 import type { VirtualClock } from '../../../src/world/virtual-clock.ts';
 import { append } from './compacted-log.ts';
 import { bytesOf, marker } from '../log-fixture.ts';
@@ -118,10 +118,10 @@ export async function committedView(log: Log, pause: () => Promise<void> = () =>
     if (read.sizeInBytes === 0) return view;
     const waiting = [...(read.abortedTransactions ?? [])].toSorted((a, b) => a.firstOffset - b.firstOffset);
     const aborted = new Set<number>();
-    for (const batch of batchesOf(bytesOf(read.records))) {
+    for (const batch of parseBatches(bytesOf(read.records))) {
       for (; waiting[0] !== undefined && waiting[0].firstOffset <= batch.lastOffset; waiting.shift())
         aborted.add(waiting[0].producerId);
-      const records = recordsOf(batch);
+      const records = decodeBatchRecords(batch);
       if (batch.isControl) {
         if (records[0]?.key?.readInt16BE(2) === 0) aborted.delete(batch.producerId);
         continue;

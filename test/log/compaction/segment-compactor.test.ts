@@ -2,7 +2,7 @@ import { expect } from 'chai';
 import { SegmentCompactor } from '../../../src/log/compaction/segment-compactor.ts';
 import type { CompactionJob, OffsetMapJob } from '../../../src/log/compaction/thread-messages.ts';
 import type { BatchDraft } from '../../../src/wire/record-batch-builder.ts';
-import { batchesOf } from '../../../src/wire/record-batch.ts';
+import { parseBatches } from '../../../src/wire/record-batch.ts';
 import { DIRECTORY, marker, segmentPath, segmentWith, shortestAt, storedAt } from '../log-fixture.ts';
 import { produced, record } from '../validator-fixture.ts';
 
@@ -49,7 +49,7 @@ async function compact(
     ...common,
   });
 
-  const kept = batchesOf(files.readFile(segmentPath(0, '.log.cleaned')));
+  const kept = parseBatches(files.readFile(segmentPath(0, '.log.cleaned')));
   const left = kept.map(({ baseOffset, count }) => (count === 0 ? `(${baseOffset})` : baseOffset)).join(' ');
   return {
     latestOffset,

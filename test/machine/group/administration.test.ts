@@ -3,7 +3,7 @@ import type { GroupRecord } from '../../../src/machine/group/record.ts';
 import { ErrorCode } from '../../../src/wire/generated/errors.ts';
 import { ZERO_UUID } from '../../../src/wire/uuid.ts';
 import { Groups, TOPIC_ID, classicGroupIn } from './groups.ts';
-import { subscriptionBytes } from '../../../src/wire/consumer-protocol.ts';
+import { encodeSubscription } from '../../../src/wire/consumer-protocol.ts';
 
 const CHECK_MS = 600_000;
 const RETENTION_MS = 7 * 24 * 3600_000;
@@ -290,6 +290,6 @@ describe('The metadata of a classic member', () => {
       member.protocols = [{ name: 'other', metadata: Buffer.alloc(1) }, ...member.protocols];
     }
 
-    expect(described(groups).members[0]?.memberMetadata).to.deep.equal(subscriptionBytes({ topics: ['t'] }));
+    expect(described(groups).members[0]?.memberMetadata).to.deep.equal(encodeSubscription({ topics: ['t'] }));
   });
 });

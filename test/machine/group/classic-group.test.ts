@@ -1,12 +1,12 @@
 import { expect } from 'chai';
 import { classicGroupOf } from '../../../src/machine/group/classic-group.ts';
-import { subscriptionBytes } from '../../../src/wire/consumer-protocol.ts';
+import { encodeSubscription } from '../../../src/wire/consumer-protocol.ts';
 import { Groups, classicGroupIn } from './groups.ts';
 
 describe('A stored classic group', () => {
   function load(currentStateTimestamp: bigint, rebalanceTimeout: number) {
     const ids = { memberId: 'm', groupInstanceId: null, clientId: 'c', clientHost: '/h' };
-    const subscription = subscriptionBytes({ topics: ['t'] });
+    const subscription = encodeSubscription({ topics: ['t'] });
     const members = [{ ...ids, rebalanceTimeout, sessionTimeout: 7000, subscription, assignment: Buffer.alloc(0) }];
     const value = { protocolType: 'consumer', generation: 1, protocol: 'range', leader: 'm', currentStateTimestamp, members };
 

@@ -23,7 +23,7 @@ import { type GroupRecord, offsetRecord } from '../../../src/machine/group/recor
 import { readRecord, writeRecord } from '../../../src/host/groups/group-records.ts';
 import { ErrorCode } from '../../../src/wire/generated/errors.ts';
 import type { JoinGroupResponseDraft } from '../../../src/wire/generated/join-group.ts';
-import { subscriptionBytes } from '../../../src/wire/consumer-protocol.ts';
+import { encodeSubscription } from '../../../src/wire/consumer-protocol.ts';
 import type { SyncGroupResponseDraft } from '../../../src/wire/generated/sync-group.ts';
 
 export const CONSUMER_SETTINGS: ConsumerGroupSettings = {
@@ -301,7 +301,7 @@ export class Groups {
       protocolType: o.protocolType ?? 'consumer',
       protocols: (o.protocols ?? ['range']).map((name) => ({
         name,
-        metadata: o.metadata ?? subscriptionBytes({ topics: o.topics ?? ['t'] }),
+        metadata: o.metadata ?? encodeSubscription({ topics: o.topics ?? ['t'] }),
       })),
       reason: null,
     };

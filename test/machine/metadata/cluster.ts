@@ -12,7 +12,7 @@ import { type MetadataChange, MetadataChanges } from '../../../src/machine/metad
 import { partitionRecord } from '../../../src/machine/metadata/record-versions.ts';
 import type { PartitionImage } from '../../../src/machine/metadata/topic-image.ts';
 import { type MetadataRecordDraft, readMetadataRecord, writeMetadataRecord } from '../../../src/wire/metadata-record.ts';
-import { stringOfUuid } from '../../../src/wire/uuid.ts';
+import { decodeUuid } from '../../../src/wire/uuid.ts';
 import { violations } from './invariants.ts';
 
 const NONE: ReadonlyMap<string, string> = new Map();
@@ -63,7 +63,7 @@ export class Cluster {
   register(
     brokerId: number,
     previousBrokerEpoch: number,
-    logDirs = [stringOfUuid(Buffer.alloc(16, 200 + brokerId))],
+    logDirs = [decodeUuid(Buffer.alloc(16, 200 + brokerId))],
     rack: string | null = null,
   ): number {
     return this.perform('registerBroker', {
@@ -131,7 +131,7 @@ export class Cluster {
   uuid(): string {
     const bytes = Buffer.alloc(16, 7);
     bytes.writeUInt32BE(++this.#uuids, 12);
-    return stringOfUuid(bytes);
+    return decodeUuid(bytes);
   }
 
   /** Creates a topic. Returns the error code and message. */

@@ -2,11 +2,11 @@
 import { expect } from 'chai';
 import { directoryOf, DIRECTORY_LOST, DIRECTORY_UNASSIGNED } from '../../../src/wire/directory-id.ts';
 import { ErrorCode } from '../../../src/wire/generated/errors.ts';
-import { stringOfUuid } from '../../../src/wire/uuid.ts';
+import { decodeUuid } from '../../../src/wire/uuid.ts';
 import { hasLostAllDirectories, isLostReplica, lastLeaderOf } from '../../../src/machine/metadata/lost-replicas.ts';
 import { Cluster } from './cluster.ts';
 
-const newDirectory = (brokerId: number): string => stringOfUuid(Buffer.alloc(16, 100 + brokerId));
+const newDirectory = (brokerId: number): string => decodeUuid(Buffer.alloc(16, 100 + brokerId));
 
 /** Partition t-0 on brokers 1, 2 and 3. All three have stopped, and broker 3 was the last leader. */
 function stopped(elr: boolean, configs: Record<string, string> = {}): Cluster {

@@ -1,7 +1,7 @@
 /** The share machine without a broker: its responses and records, and the invariants of SPEC.md in random histories. */
 import { expect } from 'chai';
 import type { ShareReply } from '../../../src/machine/share/input.ts';
-import { coordinatorKey } from '../../../src/wire/java-hash.ts';
+import { formatShareCoordinatorKey } from '../../../src/wire/java-hash.ts';
 import { combined, type StateBatch } from '../../../src/machine/share/state-batches.ts';
 import { ErrorCode } from '../../../src/wire/generated/errors.ts';
 import { SeededRandom } from '../../sim/seeded-random.ts';
@@ -131,7 +131,7 @@ describe('The share machine', () => {
     const pruned = one.effects.at(-1);
     expect(pruned?.offset).to.be.greaterThan(1);
     one.reload(pruned?.offset);
-    expect([...one.machine.durable.partitions.keys()]).to.have.members([KEY, busy].map(coordinatorKey));
+    expect([...one.machine.durable.partitions.keys()]).to.have.members([KEY, busy].map(formatShareCoordinatorKey));
     const records = one.log.length;
     one.advance(20 * INTERVAL_MS);
     expect(one.log.length, 'nothing is written for ever').to.be.lessThan(records + 3);

@@ -2,7 +2,7 @@
 import type { ShareConfig, ShareEffect, ShareInput, ShareReply, WriteInput } from '../../../src/machine/share/input.ts';
 import { ShareMachine, type ShareStep } from '../../../src/machine/share/share-machine.ts';
 import type { SharePartitionKey, ShareRecord, ShareState } from '../../../src/machine/share/share-state.ts';
-import { coordinatorKey } from '../../../src/wire/java-hash.ts';
+import { formatShareCoordinatorKey } from '../../../src/wire/java-hash.ts';
 import { readRecord, writeRecord } from '../../../src/host/share/share-records.ts';
 import { violations } from './invariants.ts';
 
@@ -53,7 +53,7 @@ export class Shares {
   }
 
   state(key: SharePartitionKey): ShareState | undefined {
-    return this.machine.durable.partitions.get(coordinatorKey(key))?.state;
+    return this.machine.durable.partitions.get(formatShareCoordinatorKey(key))?.state;
   }
 
   /** Replays the log from an offset, as after a restart. */
@@ -95,7 +95,7 @@ export class Shares {
   #take(step: ShareStep, initialized?: SharePartitionKey): void {
     if (step.atomic === step.records.length > 1) throw new Error('only several records may be split into batches');
     const before = new Map(this.machine.durable.partitions);
-    if (initialized !== undefined) before.delete(coordinatorKey(initialized));
+    if (initialized !== undefined) before.delete(formatShareCoordinatorKey(initialized));
     for (const record of step.records) {
       const { key, value } = writeRecord(record);
       const stored = readRecord(key, value);

@@ -1,7 +1,7 @@
 /** Which producer ids and epochs may end a transaction, and which requests count as retries (KIP-890). */
 import { expect } from 'chai';
 import { ErrorCode } from '../../../src/wire/generated/errors.ts';
-import { MAX_EPOCH } from '../../../src/wire/special-values.ts';
+import { MAX_PRODUCER_EPOCH } from '../../../src/wire/special-values.ts';
 import { loadedIn, PRODUCER, refused } from './transactions.ts';
 
 const FENCED = refused(ErrorCode.PRODUCER_FENCED);
@@ -23,10 +23,10 @@ describe('EndTxn', () => {
 
   it('accepts the previous producer id only with its last epoch, while the new id has its first', () => {
     const cases = [
-      [6, MAX_EPOCH - 2, 0],
-      [6, MAX_EPOCH, 0],
-      [6, MAX_EPOCH - 1, 1],
-      [5, MAX_EPOCH - 1, 0],
+      [6, MAX_PRODUCER_EPOCH - 2, 0],
+      [6, MAX_PRODUCER_EPOCH, 0],
+      [6, MAX_PRODUCER_EPOCH - 1, 1],
+      [5, MAX_PRODUCER_EPOCH - 1, 0],
     ] as const;
     for (const [producerId, producerEpoch, storedEpoch] of cases) {
       const coordinator = loadedIn('CompleteCommit', { previousProducerId: 6, producerEpoch: storedEpoch });
@@ -37,8 +37,8 @@ describe('EndTxn', () => {
   });
 
   it('can only abort with the epoch that is reserved for fencing', () => {
-    const coordinator = loadedIn('Ongoing', { producerEpoch: MAX_EPOCH });
-    const producer = { ...PRODUCER, producerEpoch: MAX_EPOCH };
+    const coordinator = loadedIn('Ongoing', { producerEpoch: MAX_PRODUCER_EPOCH });
+    const producer = { ...PRODUCER, producerEpoch: MAX_PRODUCER_EPOCH };
     expect(coordinator.end(producer, true)).to.deep.equal(refused(ErrorCode.UNKNOWN_SERVER_ERROR));
     expect(coordinator.end(producer, false)).to.deep.equal({ kind: 'end', producerId: 1000, producerEpoch: 0 });
   });

@@ -1,10 +1,10 @@
 import { expect } from 'chai';
 import { ErrorCode } from '../../../src/wire/generated/errors.ts';
-import { MAX_EPOCH } from '../../../src/wire/special-values.ts';
+import { MAX_PRODUCER_EPOCH } from '../../../src/wire/special-values.ts';
 import { loadedIn, PRODUCER, refused } from './transactions.ts';
 
 const FENCED = refused(ErrorCode.PRODUCER_FENCED);
-const LAST_EPOCH = MAX_EPOCH - 1;
+const LAST_EPOCH = MAX_PRODUCER_EPOCH - 1;
 
 describe('InitProducerId', () => {
   it('takes only the previous epoch as a retry', () => {
@@ -23,7 +23,7 @@ describe('InitProducerId', () => {
 
   it('fences an exhausted producer that another one has replaced', () => {
     const coordinator = loadedIn('Empty', { producerEpoch: LAST_EPOCH });
-    expect(coordinator.init('id', { producerId: 7, producerEpoch: MAX_EPOCH })).to.deep.equal(
+    expect(coordinator.init('id', { producerId: 7, producerEpoch: MAX_PRODUCER_EPOCH })).to.deep.equal(
       refused(ErrorCode.UNKNOWN_SERVER_ERROR),
     );
     coordinator.init('id');

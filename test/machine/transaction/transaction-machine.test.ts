@@ -2,12 +2,12 @@
 import { expect } from 'chai';
 import { ErrorCode } from '../../../src/wire/generated/errors.ts';
 import { TWO_PHASE_TIMEOUT_MS } from '../../../src/machine/transaction/transaction.ts';
-import { MAX_EPOCH } from '../../../src/wire/special-values.ts';
+import { MAX_PRODUCER_EPOCH } from '../../../src/wire/special-values.ts';
 import { SeededRandom } from '../../sim/seeded-random.ts';
 import { type Producer, Transactions, asRead, partitions, loadedIn, PRODUCER, refused } from './transactions.ts';
 
 const T0 = partitions('t', 0);
-const LAST_GIVEN_EPOCH = MAX_EPOCH - 1;
+const LAST_GIVEN_EPOCH = MAX_PRODUCER_EPOCH - 1;
 
 /** A producer that has this epoch, as after many bumps. */
 function withEpoch(producerEpoch: number, transactionVersion = 2): { one: Transactions; producer: Producer } {
@@ -268,7 +268,7 @@ describe('The transaction machine', () => {
       const expected = { kind: 'end', producerId: 1001, producerEpoch: 0 };
       expect(one.end(producer, true)).to.deep.equal(expected);
       expect(one.transaction('id')).to.include({
-        producerEpoch: MAX_EPOCH,
+        producerEpoch: MAX_PRODUCER_EPOCH,
         nextProducerId: 1001,
         producerId: producer.producerId,
       });

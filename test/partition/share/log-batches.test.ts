@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { findAbortedBatches, parseLogBatches, sliceAcquiredBatches } from '../../../src/partition/share/log-batches.ts';
 import { writeControlRecord } from '../../../src/wire/control-record.ts';
 import { buildBatch } from '../../../src/wire/record-batch-builder.ts';
-import { batchesOf } from '../../../src/wire/record-batch.ts';
+import { parseBatches } from '../../../src/wire/record-batch.ts';
 import { batchAt } from '../replica-fixture.ts';
 import { parseRange } from './in-flight-fixture.ts';
 
@@ -30,7 +30,7 @@ describe('The batches of a share fetch', () => {
   ] as const) {
     it(`span the acquired records [${ranges.join()}]`, () => {
       assert.deepEqual(
-        deliver(ranges).map((chunk) => batchesOf(chunk).map(({ baseOffset }) => baseOffset)),
+        deliver(ranges).map((chunk) => parseBatches(chunk).map(({ baseOffset }) => baseOffset)),
         baseOffsets,
       );
     });

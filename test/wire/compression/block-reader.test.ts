@@ -1,5 +1,5 @@
 import { expect } from 'chai';
-import { memoryOf, readerOf, SLACK_BYTES } from '../../../src/wire/compression/block-reader.ts';
+import { ensureDecoderMemory, createWasmDecoderRunner, SLACK_BYTES } from '../../../src/wire/compression/block-reader.ts';
 import { LZ4_BLOCK } from '../../../src/wire/generated/lz4-block.ts';
 
 const MIB = 1024 * 1024;
@@ -7,11 +7,11 @@ const MIB = 1024 * 1024;
 describe('the memory of a decompressor', () => {
   /** Returns the size of the memory after each of the requests. */
   function sizesMib(...calls: readonly (readonly number[])[]): number[] {
-    const withReader = readerOf(LZ4_BLOCK);
+    const withReader = createWasmDecoderRunner(LZ4_BLOCK);
     const sizes: number[] = [];
     for (const requestsMib of calls)
       withReader((reader) => {
-        for (const sizeMib of requestsMib) sizes.push(memoryOf(reader, sizeMib * MIB - SLACK_BYTES).length / MIB);
+        for (const sizeMib of requestsMib) sizes.push(ensureDecoderMemory(reader, sizeMib * MIB - SLACK_BYTES).length / MIB);
         return Buffer.alloc(0);
       }, true);
     return sizes;

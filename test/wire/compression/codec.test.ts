@@ -216,7 +216,8 @@ describe('decompressed data', () => {
 
   for (const codec of [3, 4] as const) {
     it(`of ${CODEC_NAMES[codec]} is overwritten by the next call only if it is transient`, () => {
-      const read = (text: string, transient: boolean) => decompress(codec, compress(codec, Buffer.from(text)), 3, { transient });
+      const read = (text: string, transient: boolean) =>
+        decompress(codec, compress(codec, Buffer.from(text)), 3, { canReuseOutputBuffer: transient });
       expect([read('abc', false), read('def', true), read('ghi', true)].map(String)).to.deep.equal(['abc', 'ghi', 'ghi']);
     });
   }

@@ -4,16 +4,16 @@ import { parseOlderRelease } from '../../../src/api/older/release.ts';
 import { DEFAULT_LOG_CONFIG } from '../../../src/log/log-config.ts';
 import { type CompressionCodec, CODEC_NAMES } from '../../../src/wire/compression/codec.ts';
 import { ErrorCode } from '../../../src/wire/generated/errors.ts';
-import { LEGACY_ATTRIBUTES_AT, LEGACY_CRC_AT, RecordBatch } from '../../../src/wire/record-batch.ts';
+import { LEGACY_ATTRIBUTES_POSITION, LEGACY_CRC_POSITION, RecordBatch } from '../../../src/wire/record-batch.ts';
 import { buildBatch } from '../../../src/wire/record-batch-builder.ts';
-import { type KafkaRecord, recordsOf } from '../../../src/wire/record.ts';
-import { olderRecords } from '../../../src/wire/record/down-conversion.ts';
-import { buildMessageSet, type Message } from '../../../src/wire/record/message-set-builder.ts';
-import { type ProducedTopic, recordBatchOf } from '../../../src/wire/record/up-conversion.ts';
+import { type KafkaRecord, decodeBatchRecords } from '../../../src/wire/record.ts';
+import { downConvertRecords } from '../../../src/wire/record/down-conversion.ts';
+import { buildMessageSet, type LegacyMessage } from '../../../src/wire/record/message-set-builder.ts';
+import { type UpConversionTopicConfig, upConvertMessageSet } from '../../../src/wire/record/up-conversion.ts';
 import { fetchedBatches } from '../../support/fetched-batches.ts';
 import { checked } from '../../support/property.ts';
 
-const TOPIC: ProducedTopic = DEFAULT_LOG_CONFIG;
+const TOPIC: UpConversionTopicConfig = DEFAULT_LOG_CONFIG;
 const MAGICS = [0, 1] as const;
 const CODECS = [0, 1, 2, 3] as const satisfies readonly CompressionCodec[];
 const RUNS = 60;
@@ -30,15 +30,15 @@ const format = { magic: fc.constantFrom(...MAGICS), codec: fc.constantFrom(...CO
 const kept = (all: readonly Pick<KafkaRecord, 'key' | 'value' | 'timestamp'>[], magic: number) =>
   all.map(({ key, value, timestamp }) => ({ key, value, timestamp: magic === 0 ? -1 : timestamp }));
 
-const read = (bytes: Buffer): KafkaRecord[] => fetchedBatches(bytes).flatMap((batch) => recordsOf(batch));
+const read = (bytes: Buffer): KafkaRecord[] => fetchedBatches(bytes).flatMap((batch) => decodeBatchRecords(batch));
 
-function converted(result: ReturnType<typeof recordBatchOf>): Buffer {
+function converted(result: ReturnType<typeof upConvertMessageSet>): Buffer {
   expect(result.error).to.equal(ErrorCode.NONE);
   return result.records;
 }
 
 function messageSet(changes: Partial<Parameters<typeof buildMessageSet>[0]> = {}): Buffer {
-  const messages: Message[] = [0, 1, 2].map((offset) => ({
+  const messages: LegacyMessage[] = [0, 1, 2].map((offset) => ({
     offset,
     timestamp: 1000 + offset,
     key: null,
@@ -47,7 +47,7 @@ function messageSet(changes: Partial<Parameters<typeof buildMessageSet>[0]> = {}
   return buildMessageSet({ magic: 1, codec: 0, timestampType: 'CreateTime', messages, ...changes });
 }
 
-const errorOf = (bytes: Buffer, topic = TOPIC): ErrorCode => recordBatchOf(bytes, topic).error;
+const errorOf = (bytes: Buffer, topic = TOPIC): ErrorCode => upConvertMessageSet(bytes, topic).error;
 
 describe('Converting message sets to record batches', () => {
   it('keeps keys, values, order and, from magic 1 on, timestamps', () => {
@@ -55,14 +55,14 @@ describe('Converting message sets to record batches', () => {
       fc.property(fc.record(format), ({ magic, codec, records }) => {
         const messages = records.map((one, offset) => ({ ...one, offset }));
         const batches = fetchedBatches(
-          converted(recordBatchOf(buildMessageSet({ magic, codec, timestampType: 'CreateTime', messages }), TOPIC)),
+          converted(upConvertMessageSet(buildMessageSet({ magic, codec, timestampType: 'CreateTime', messages }), TOPIC)),
         );
         expect(batches.map((batch) => [batch.magic, batch.codec, batch.isValid, batch.baseOffset])).to.deep.equal([
           [2, codec, true, 0],
         ]);
         expect(
           kept(
-            batches.flatMap((batch) => recordsOf(batch)),
+            batches.flatMap((batch) => decodeBatchRecords(batch)),
             2,
           ),
         ).to.deep.equal(kept(records, magic));
@@ -75,9 +75,11 @@ describe('Converting message sets to record batches', () => {
     for (const codec of CODECS) {
       const compressionType = (['uncompressed', 'gzip', 'snappy', 'lz4'] as const)[codec];
       for (const source of CODECS) {
-        const batch = new RecordBatch(converted(recordBatchOf(messageSet({ codec: source }), { ...TOPIC, compressionType })));
+        const batch = new RecordBatch(
+          converted(upConvertMessageSet(messageSet({ codec: source }), { ...TOPIC, compressionType })),
+        );
         expect(batch.codec, `${CODEC_NAMES[source]} to ${compressionType}`).to.equal(codec);
-        expect(recordsOf(batch).map(({ value }) => String(value))).to.deep.equal(['value 0', 'value 1', 'value 2']);
+        expect(decodeBatchRecords(batch).map(({ value }) => String(value))).to.deep.equal(['value 0', 'value 1', 'value 2']);
       }
     }
   });
@@ -85,30 +87,34 @@ describe('Converting message sets to record batches', () => {
   it('returns no records for a set without a complete message', () => {
     const [one = Buffer.alloc(0)] = fetchedBatches(messageSet()).map(({ bytes }) => bytes);
     for (const size of [0, 5, 12, 20, one.length - 1])
-      expect(converted(recordBatchOf(one.subarray(0, size), TOPIC)), `${size} bytes`).to.have.length(0);
-    expect(read(converted(recordBatchOf(Buffer.concat([one, one.subarray(0, 30)]), TOPIC)))).to.have.length(1);
+      expect(converted(upConvertMessageSet(one.subarray(0, size), TOPIC)), `${size} bytes`).to.have.length(0);
+    expect(read(converted(upConvertMessageSet(Buffer.concat([one, one.subarray(0, 30)]), TOPIC)))).to.have.length(1);
   });
 
   it('returns record batches of magic 2 unchanged', () => {
     const batch = buildBatch({ baseOffset: 0, partitionLeaderEpoch: -1, records: [{ key: null, value: null, timestamp: 5 }] });
-    expect(converted(recordBatchOf(batch, TOPIC))).to.equal(batch);
+    expect(converted(upConvertMessageSet(batch, TOPIC))).to.equal(batch);
   });
 
   it('joins compressed messages and both formats only for releases before 2.4', () => {
     const sent = Buffer.concat([messageSet({ codec: 1 }), messageSet({ magic: 0 }), messageSet({ codec: 2 })]);
     expect(errorOf(sent)).to.equal(ErrorCode.INVALID_RECORD);
-    const [batch, ...more] = fetchedBatches(converted(recordBatchOf(sent, TOPIC, parseOlderRelease('kafka:2.3').behaviour)));
+    const [batch, ...more] = fetchedBatches(
+      converted(upConvertMessageSet(sent, TOPIC, parseOlderRelease('kafka:2.3').behaviour)),
+    );
     expect([batch?.codec, more.length]).to.deep.equal([2, 0]);
-    expect(recordsOf(batch as RecordBatch).map(({ timestamp }) => timestamp)).to.deep.equal([
+    expect(decodeBatchRecords(batch as RecordBatch).map(({ timestamp }) => timestamp)).to.deep.equal([
       1000, 1001, 1002, -1, -1, -1, 1000, 1001, 1002,
     ]);
   });
 
   it('refuses zstd as an unknown codec for releases before 2.1', () => {
     const zstd = messageSet();
-    zstd.writeUInt8(4, LEGACY_ATTRIBUTES_AT);
-    zstd.writeUInt32BE(new RecordBatch(zstd).computeCrc(), LEGACY_CRC_AT);
-    const errors = ['kafka:2.0', 'kafka:2.1'].map((name) => recordBatchOf(zstd, TOPIC, parseOlderRelease(name).behaviour).error);
+    zstd.writeUInt8(4, LEGACY_ATTRIBUTES_POSITION);
+    zstd.writeUInt32BE(new RecordBatch(zstd).computeCrc(), LEGACY_CRC_POSITION);
+    const errors = ['kafka:2.0', 'kafka:2.1'].map(
+      (name) => upConvertMessageSet(zstd, TOPIC, parseOlderRelease(name).behaviour).error,
+    );
     expect(errors).to.deep.equal([ErrorCode.UNKNOWN_SERVER_ERROR, ErrorCode.INVALID_RECORD]);
   });
 
@@ -132,7 +138,7 @@ describe('Converting record batches to message sets', () => {
     checked(
       fc.property(fc.record({ ...format, baseOffset }), ({ magic, codec, records, baseOffset }) => {
         const batch = buildBatch({ baseOffset, partitionLeaderEpoch: 3, records, codec });
-        const messages = read(converted(olderRecords(batch, magic, baseOffset)));
+        const messages = read(converted(downConvertRecords(batch, magic, baseOffset)));
         expect(messages.map(({ offset }) => offset)).to.deep.equal(records.map((_, index) => baseOffset + index));
         expect(kept(messages, magic)).to.deep.equal(kept(records, magic));
       }),
@@ -152,7 +158,7 @@ describe('Converting record batches to message sets', () => {
         });
         const whole = Buffer.concat(all);
         const bytes = whole.subarray(0, Math.max(all[0]?.length ?? 0, whole.length - cut));
-        const older = converted(olderRecords(bytes, magic, 0));
+        const older = converted(downConvertRecords(bytes, magic, 0));
         const messages = read(older);
         expect(messages.length).to.be.at.least(batches[0]?.length ?? 0);
         expect(older.length).to.be.at.least(bytes.length);
@@ -166,7 +172,7 @@ describe('Converting record batches to message sets', () => {
     const three = [1, 2, 3].map((n) => ({ key: null, value: Buffer.from([n]), timestamp: n }));
     for (const codec of CODECS) {
       const batch = buildBatch({ baseOffset: 10, partitionLeaderEpoch: 0, records: three, codec });
-      const offsets = read(converted(olderRecords(batch, 1, 12))).map(({ offset }) => offset);
+      const offsets = read(converted(downConvertRecords(batch, 1, 12))).map(({ offset }) => offset);
       expect(offsets, CODEC_NAMES[codec]).to.deep.equal(codec === 0 ? [12] : [10, 11, 12]);
     }
   });
@@ -176,17 +182,17 @@ describe('Converting record batches to message sets', () => {
     const control = buildBatch({ ...draft, control: true, transactional: true, producerId: 1, producerEpoch: 0 });
     const zstd = buildBatch({ ...draft, baseOffset: 1, codec: 4 });
     const plain = buildBatch({ ...draft, baseOffset: 1 });
-    expect(read(converted(olderRecords(control, 1, 0)))).to.deep.equal([]);
-    expect(converted(olderRecords(control, 1, 0))).to.have.length(12);
-    expect(olderRecords(zstd, 1, 1).error).to.equal(ErrorCode.UNSUPPORTED_COMPRESSION_TYPE);
-    expect(read(converted(olderRecords(Buffer.concat([plain, zstd]), 1, 1)))).to.have.length(1);
+    expect(read(converted(downConvertRecords(control, 1, 0)))).to.deep.equal([]);
+    expect(converted(downConvertRecords(control, 1, 0))).to.have.length(12);
+    expect(downConvertRecords(zstd, 1, 1).error).to.equal(ErrorCode.UNSUPPORTED_COMPRESSION_TYPE);
+    expect(read(converted(downConvertRecords(Buffer.concat([plain, zstd]), 1, 1)))).to.have.length(1);
   });
 
   it('changes the size only for releases before 2.0', () => {
     const record = { key: null, value: Buffer.alloc(0), timestamp: 1, headers: [{ key: 'h', value: Buffer.alloc(500) }] };
     const batch = buildBatch({ baseOffset: 0, partitionLeaderEpoch: 0, records: [record] });
     const sizeLike = (release: string): number =>
-      converted(olderRecords(batch, 1, 0, parseOlderRelease(release).behaviour)).length;
+      converted(downConvertRecords(batch, 1, 0, parseOlderRelease(release).behaviour)).length;
     expect([sizeLike('kafka:1.1'), sizeLike('kafka:2.0')]).to.deep.equal([34, batch.length]);
   });
 
@@ -198,7 +204,7 @@ describe('Converting record batches to message sets', () => {
       codec: 3,
     });
     const checksumOf = (magic: 0 | 1): number | undefined => {
-      const older = converted(olderRecords(batch, magic, 0));
+      const older = converted(downConvertRecords(batch, magic, 0));
       return older[older.indexOf('04224d18', 0, 'hex') + 6];
     };
     expect([checksumOf(0), checksumOf(1)]).to.deep.equal([0x1a, 0x82]);

@@ -2,8 +2,8 @@ import { expect } from 'chai';
 import { ZSTD } from '../../../src/wire/compression/codec.ts';
 import { ErrorCode } from '../../../src/wire/generated/errors.ts';
 import { type BatchDraft, buildBatch } from '../../../src/wire/record-batch-builder.ts';
-import { batchesOf, wholeBatches } from '../../../src/wire/record-batch.ts';
-import { olderRecords } from '../../../src/wire/record/down-conversion.ts';
+import { parseBatches, trimIncompleteBatch } from '../../../src/wire/record-batch.ts';
+import { downConvertRecords } from '../../../src/wire/record/down-conversion.ts';
 import { fromHex, legacyMessage } from '../../support/wire-bytes.ts';
 
 const batchAt = (baseOffset: number, draft: Partial<BatchDraft> = {}, valueBytes = 1): Buffer =>
@@ -15,23 +15,23 @@ const batchAt = (baseOffset: number, draft: Partial<BatchDraft> = {}, valueBytes
   });
 
 function offsetsOf(batches: readonly Buffer[], fetchOffset = 0): number[] {
-  const { error, records } = olderRecords(Buffer.concat(batches), 1, fetchOffset);
+  const { error, records } = downConvertRecords(Buffer.concat(batches), 1, fetchOffset);
   expect(error).to.equal(ErrorCode.NONE);
-  return batchesOf(wholeBatches(records)).map(({ baseOffset }) => baseOffset);
+  return parseBatches(trimIncompleteBatch(records)).map(({ baseOffset }) => baseOffset);
 }
 
 describe('records for an old consumer', () => {
   it('are empty without a complete batch', () => {
-    expect(olderRecords(batchAt(0).subarray(0, -1), 1, 0).records).to.have.length(0);
+    expect(downConvertRecords(batchAt(0).subarray(0, -1), 1, 0).records).to.have.length(0);
   });
 
   it('are the header of a torn message if no record is left', () => {
-    expect(olderRecords(batchAt(0), 1, 1).records).to.deep.equal(fromHex('ffffffffffffffff 0000003d'));
+    expect(downConvertRecords(batchAt(0), 1, 1).records).to.deep.equal(fromHex('ffffffffffffffff 0000003d'));
   });
 
   it('stay as they are if their format is old enough', () => {
     for (const magic of [0, 1])
-      expect(olderRecords(legacyMessage({ magic }), 1, 5).records).to.deep.equal(legacyMessage({ magic }));
+      expect(downConvertRecords(legacyMessage({ magic }), 1, 5).records).to.deep.equal(legacyMessage({ magic }));
   });
 
   it('have each batch once, in order', () => {

@@ -2,13 +2,18 @@ import { expect } from 'chai';
 import { compress, GZIP, LZ4, ZSTD } from '../../../src/wire/compression/codec.ts';
 import { DecodeError, ExpansionError } from '../../../src/wire/decode-error.ts';
 import { ErrorCode } from '../../../src/wire/generated/errors.ts';
-import { RecordBatch, RECORDS_AT, TIMESTAMP_TYPE_BIT } from '../../../src/wire/record-batch.ts';
-import { recordBytesOf, recordsOf } from '../../../src/wire/record.ts';
-import { conversionOf, type ConversionRules, NEWEST_RULES, orRefuse } from '../../../src/wire/record/conversion.ts';
-import { type ProducedTopic, recordBatchOf } from '../../../src/wire/record/up-conversion.ts';
+import { RecordBatch, RECORDS_POSITION, TIMESTAMP_TYPE_BIT } from '../../../src/wire/record-batch.ts';
+import { decompressRecordSection, decodeBatchRecords } from '../../../src/wire/record.ts';
+import {
+  runConversion,
+  type ConversionRules,
+  LATEST_CONVERSION_RULES,
+  decodeOrRefuse,
+} from '../../../src/wire/record/conversion.ts';
+import { type UpConversionTopicConfig, upConvertMessageSet } from '../../../src/wire/record/up-conversion.ts';
 import { legacyMessage, legacyWrapper } from '../../support/wire-bytes.ts';
 
-const TOPIC: ProducedTopic = {
+const TOPIC: UpConversionTopicConfig = {
   compressionType: 'producer',
   compressionLevels: { gzip: 1, lz4: 9, zstd: 3 },
   maxMessageBytes: 1000,
@@ -17,9 +22,9 @@ const TOPIC: ProducedTopic = {
 const { CORRUPT_MESSAGE, INVALID_RECORD, INVALID_TIMESTAMP, UNKNOWN_SERVER_ERROR } = ErrorCode;
 
 /** Returns the timestamps of the converted records, or the error code. */
-function convert(bytes: Buffer, topic: Partial<ProducedTopic> = {}, rules: Partial<ConversionRules> = {}) {
-  const { error, records } = recordBatchOf(bytes, { ...TOPIC, ...topic }, { ...NEWEST_RULES, ...rules });
-  return error === ErrorCode.NONE ? recordsOf(new RecordBatch(records)).map(({ timestamp }) => timestamp) : error;
+function convert(bytes: Buffer, topic: Partial<UpConversionTopicConfig> = {}, rules: Partial<ConversionRules> = {}) {
+  const { error, records } = upConvertMessageSet(bytes, { ...TOPIC, ...topic }, { ...LATEST_CONVERSION_RULES, ...rules });
+  return error === ErrorCode.NONE ? decodeBatchRecords(new RecordBatch(records)).map(({ timestamp }) => timestamp) : error;
 }
 
 describe('a produced message set', () => {
@@ -69,7 +74,7 @@ describe('a produced message set', () => {
   });
 
   it('is never mixed with a record batch', () => {
-    const mixed = Buffer.concat([message, recordBatchOf(message, TOPIC).records]);
+    const mixed = Buffer.concat([message, upConvertMessageSet(message, TOPIC).records]);
     expect(convert(mixed, {}, { allowsMixedSets: true })).to.equal(INVALID_RECORD);
   });
 
@@ -81,15 +86,15 @@ describe('a produced message set', () => {
   });
 
   it('is compressed with the level of the topic', () => {
-    const { records } = recordBatchOf(message, { ...TOPIC, compressionType: 'gzip' });
-    const section = recordBytesOf(new RecordBatch(records), 1000);
-    expect(records.subarray(RECORDS_AT)).to.deep.equal(compress(GZIP, section, 1));
+    const { records } = upConvertMessageSet(message, { ...TOPIC, compressionType: 'gzip' });
+    const section = decompressRecordSection(new RecordBatch(records), 1000);
+    expect(records.subarray(RECORDS_POSITION)).to.deep.equal(compress(GZIP, section, 1));
   });
 
   it('is refused only for errors of its bytes', () => {
     const failWith = (error: Error) =>
-      conversionOf(() =>
-        orRefuse(CORRUPT_MESSAGE, () => {
+      runConversion(() =>
+        decodeOrRefuse(CORRUPT_MESSAGE, () => {
           throw error;
         }),
       ).error;

@@ -1,6 +1,6 @@
 /** Cases for consumer groups (KIP-848): timeouts, balanced assignments, and members that change their protocol. */
 import { setTimeout as pause } from 'node:timers/promises';
-import { assignmentBytes } from '../../../../src/wire/consumer-protocol.ts';
+import { encodeAssignment } from '../../../../src/wire/consumer-protocol.ts';
 import { ErrorCode } from '../../../../src/wire/generated/errors.ts';
 import type { ApiTypes } from '../../../../src/wire/generated/apis.ts';
 import { type Case, many, one } from '../case.ts';
@@ -138,7 +138,7 @@ const CHANGED: readonly Case[] = [
     const [topic, groupId] = [await x.topic('a', 2), await x.group('g')];
     const old = await joinAsClassic(x, groupId, topic, '');
     const { memberId } = old;
-    const assignment = assignmentBytes([{ topic: topic.name, partitions: [0, 1] }], 3);
+    const assignment = encodeAssignment([{ topic: topic.name, partitions: [0, 1] }], 3);
     const speaker = { groupId, memberId, groupInstanceId: 'old', protocolType: 'consumer', protocolName: 'range' };
     const sync = (generationId: number, assignments: { memberId: string; assignment: Buffer }[] = []) =>
       x.call('syncGroup', { ...speaker, generationId, assignments }, { version: 5 });

@@ -1,14 +1,14 @@
 /** Finds the differences between two responses in a stream. */
-import { assignmentIn } from '../../../../src/wire/consumer-protocol.ts';
+import { decodeAssignment } from '../../../../src/wire/consumer-protocol.ts';
 import { ACCEPTED } from '../../accepted.ts';
 import { differences, maskedAnswer } from '../compare.ts';
 import type { Plain } from '../plain.ts';
 import {
-  BASE_TIMESTAMP_AT,
-  batchesOf,
-  CRC_AT,
-  MAX_TIMESTAMP_AT,
-  PRODUCER_ID_AT,
+  BASE_TIMESTAMP_POSITION,
+  parseBatches,
+  CRC_POSITION,
+  MAX_TIMESTAMP_POSITION,
+  PRODUCER_ID_POSITION,
   type RecordBatch,
 } from '../../../../src/wire/record-batch.ts';
 import type { StreamRequest } from './request.ts';
@@ -22,10 +22,10 @@ const IN_FORCE = ACCEPTED.filter(({ path, how }) => !(how === 'presence' && path
 function comparable(records: string): string {
   const bytes = Buffer.from(records.slice(2), 'hex');
   const whole = bytes.subarray(0, completeBytes(bytes));
-  for (const batch of batchesOf(whole)) if (isDrawn(batch.producerId)) anonymous(batch);
+  for (const batch of parseBatches(whole)) if (isDrawn(batch.producerId)) anonymous(batch);
   const cut = bytes.subarray(whole.length);
-  cut.subarray(CRC_AT, CRC_AT + 4).fill(0);
-  cut.subarray(BASE_TIMESTAMP_AT, PRODUCER_ID_AT + 8).fill(0);
+  cut.subarray(CRC_POSITION, CRC_POSITION + 4).fill(0);
+  cut.subarray(BASE_TIMESTAMP_POSITION, PRODUCER_ID_POSITION + 8).fill(0);
   return `0x${bytes.toString('hex')}`;
 }
 
@@ -33,11 +33,11 @@ const isDrawn = (producerId: number): boolean => producerId >= 0 && producerId <
 
 /** Removes the producer id of a batch, and the timestamp of a marker, because each broker generates them. */
 function anonymous(batch: RecordBatch): void {
-  batch.buffer.writeBigInt64BE(0n, batch.position + PRODUCER_ID_AT);
-  batch.buffer.writeUInt32BE(0, batch.position + CRC_AT);
+  batch.buffer.writeBigInt64BE(0n, batch.position + PRODUCER_ID_POSITION);
+  batch.buffer.writeUInt32BE(0, batch.position + CRC_POSITION);
   if (!batch.isControl) return;
-  batch.buffer.writeBigInt64BE(0n, batch.position + BASE_TIMESTAMP_AT);
-  batch.buffer.writeBigInt64BE(0n, batch.position + MAX_TIMESTAMP_AT);
+  batch.buffer.writeBigInt64BE(0n, batch.position + BASE_TIMESTAMP_POSITION);
+  batch.buffer.writeBigInt64BE(0n, batch.position + MAX_TIMESTAMP_POSITION);
 }
 
 /** Merges duplicate topics in a Fetch response. Apache Kafka lists a topic twice if only some of its partitions are readable. */
@@ -71,7 +71,7 @@ const withoutRequests = (answer: Plain): Plain =>
 /** Sorts assigned topics, because Apache Kafka returns them in the order of a hash table. */
 function withReadAssignment(answer: Plain): Plain {
   if (answer === null || typeof answer !== 'object' || Array.isArray(answer)) return answer;
-  const read = assignmentIn(Buffer.from(String(answer.assignment).slice(2), 'hex'));
+  const read = decodeAssignment(Buffer.from(String(answer.assignment).slice(2), 'hex'));
   if (read === null) return answer;
   const topics = read.assignedPartitions.map(
     ({ topic, partitions }) => `${topic} ${partitions.toSorted((a, b) => a - b).join()}`,

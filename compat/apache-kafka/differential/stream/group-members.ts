@@ -1,5 +1,5 @@
 /** Tracks the epochs and assigned partitions of the members of consumer groups. */
-import { assignmentIn } from '../../../../src/wire/consumer-protocol.ts';
+import { decodeAssignment } from '../../../../src/wire/consumer-protocol.ts';
 import { writeConsumerProtocolSubscription } from '../../../../src/wire/generated/records/consumer-protocol-subscription.ts';
 import { Writer } from '../../../../src/wire/writer.ts';
 import type { Plain } from '../plain.ts';
@@ -51,7 +51,7 @@ export class GroupMembers {
     const which = `${group}.${member}`;
     const before = this.of(which);
     if (api === 'syncGroup') {
-      const read = assignmentIn(Buffer.from(String(answer.assignment).slice(2), 'hex'));
+      const read = decodeAssignment(Buffer.from(String(answer.assignment).slice(2), 'hex'));
       this.known.set(which, { ...before, assigned: read?.assignedPartitions ?? [] });
     }
     if (api !== 'consumerGroupHeartbeat' && api !== 'shareGroupHeartbeat' && api !== 'joinGroup') return;

@@ -4,7 +4,7 @@
  */
 import { ErrorCode } from '../../../wire/generated/errors.ts';
 import type { Request } from '../../../wire/message-types.ts';
-import { CONSUMER_PROTOCOL_TYPE, assignmentBytes, subscriptionOf } from '../../../wire/consumer-protocol.ts';
+import { CONSUMER_PROTOCOL_TYPE, encodeAssignment, decodeSubscription } from '../../../wire/consumer-protocol.ts';
 import { NO_PARTITIONS } from '../assignor/assignor.ts';
 import { MemberState, staticMember, withChanges } from '../epoch-group.ts';
 import { admittedMember, existingMember, refusalWhenFull, unknownMember } from '../epochs/members.ts';
@@ -79,7 +79,7 @@ function joinAs(turn: Turn, group: ConsumerGroup, memberId: string, { request, c
   const becomesClassic = holder !== undefined && becomesClassicWithReplaced(turn, group, holder);
   // Copies, so that a member does not keep its request's frame in memory.
   const supportedProtocols = request.protocols.map(({ name, metadata }) => ({ name, metadata: Buffer.from(metadata) }));
-  const subscription = subscriptionOf(supportedProtocols[0]?.metadata ?? Buffer.alloc(0));
+  const subscription = decodeSubscription(supportedProtocols[0]?.metadata ?? Buffer.alloc(0));
   if (subscription === null) return { error: ErrorCode.INCONSISTENT_GROUP_PROTOCOL, message: null };
   const after = withChanges(before, {
     instanceId: instanceId ?? before.instanceId,
@@ -156,8 +156,8 @@ export function syncWithConsumerGroup(turn: Turn, requestId: number, group: Cons
     const topic = turn.topics.identified(topicId)?.name;
     return topic === undefined ? [] : [{ topic, partitions: [...partitions.keys()] }];
   });
-  const version = subscriptionOf(protocol?.metadata ?? Buffer.alloc(0))?.version ?? 0;
-  const assignment = assignmentBytes(topics, version);
+  const version = decodeSubscription(protocol?.metadata ?? Buffer.alloc(0))?.version ?? 0;
+  const assignment = encodeAssignment(topics, version);
   replySync(turn, requestId, syncResponse(ErrorCode.NONE, { protocolType, protocolName, assignment }));
 }
 

@@ -12,7 +12,7 @@ import {
   selectProtocol,
   storedGroup,
 } from '../classic-group.ts';
-import { CONSUMER_PROTOCOL_TYPE, assignmentBytes, subscriptionOf } from '../../../wire/consumer-protocol.ts';
+import { CONSUMER_PROTOCOL_TYPE, encodeAssignment, decodeSubscription } from '../../../wire/consumer-protocol.ts';
 import { NO_PARTITIONS } from '../assignor/assignor.ts';
 import { prepareRebalance } from '../rebalance.ts';
 import { type Turn, endDeadline, endDeadlines, renewSession } from '../turn.ts';
@@ -64,12 +64,12 @@ export function toClassicGroup(turn: Turn, group: ConsumerGroup, { leaving, join
   classic.protocol = selectProtocol(classic);
   computeSubscribedTopics(classic);
   for (const member of classic.members.values()) {
-    const version = subscriptionOf(metadataOf(member, classic.protocol))?.version ?? 0;
+    const version = decodeSubscription(metadataOf(member, classic.protocol))?.version ?? 0;
     const topics = [...(targets.get(member.memberId) ?? NO_PARTITIONS)].flatMap(([topicId, partitions]) => {
       const topic = turn.topics.identified(topicId)?.name;
       return topic === undefined ? [] : { topic, partitions: [...partitions] };
     });
-    member.assignment = assignmentBytes(topics, version);
+    member.assignment = encodeAssignment(topics, version);
   }
   turn.records.push(
     ...groupTombstones(group, memberIds),

@@ -4,7 +4,7 @@
  * this client may describe can match. Until the result arrives, a new expression matches no topics.
  */
 import { ErrorCode } from '../../../wire/generated/errors.ts';
-import { patternError } from '../../../wire/re2-pattern.ts';
+import { findPatternError } from '../../../wire/re2-pattern.ts';
 import { groupOf } from '../epochs/members.ts';
 import { groupEpochRecord } from '../epochs/records.ts';
 import type { GroupClient } from '../group-client.ts';
@@ -41,7 +41,7 @@ export function changeExpression(
     if (is === '') {
       if (was !== '') change = 'resolved';
     } else if (!subscriptions.expressions.has(is)) {
-      const reason = client.expression === undefined ? (patternError(is) ?? null) : client.expression.error;
+      const reason = client.expression === undefined ? (findPatternError(is) ?? null) : client.expression.error;
       if (reason !== null) {
         const message = `SubscribedTopicRegex \`${is}\` is not a valid regular expression: ${reason}.`;
         return { error: ErrorCode.INVALID_REGULAR_EXPRESSION, message };

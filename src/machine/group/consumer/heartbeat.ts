@@ -30,14 +30,18 @@ import { changeSubscription, refresh } from './subscribe.ts';
 import { currentTarget, preferredAssignor, refusalOfTarget } from './target.ts';
 import { undo } from './undo.ts';
 import { toConsumerGroup } from './upgrade.ts';
-import { JOINING, LEAVING, LEAVING_FOR_NOW } from '../../../wire/special-values.ts';
+import {
+  JOIN_GROUP_MEMBER_EPOCH,
+  LEAVE_GROUP_MEMBER_EPOCH,
+  LEAVE_GROUP_STATIC_MEMBER_EPOCH,
+} from '../../../wire/special-values.ts';
 
 type HeartbeatInput = Extract<GroupInput, { kind: 'consumerHeartbeat' }>;
 type HeartbeatResponse = Response<'consumerGroupHeartbeat'>;
 
 export function consumerHeartbeat(turn: Turn, requestId: number, input: HeartbeatInput): void {
   const { request } = input;
-  const leaves = request.memberEpoch === LEAVING || request.memberEpoch === LEAVING_FOR_NOW;
+  const leaves = request.memberEpoch === LEAVE_GROUP_MEMBER_EPOCH || request.memberEpoch === LEAVE_GROUP_STATIC_MEMBER_EPOCH;
   const answer = leaves ? leave(turn, request) : beat(turn, input);
   const response = isRefusal(answer) ? refused(turn, answer) : answer;
   reply(turn, requestId, { kind: 'consumerHeartbeat', response });
@@ -50,7 +54,7 @@ function refused(turn: Turn, { error, message }: Refusal): HeartbeatResponse {
 
 function beat(turn: Turn, { request, client, freshUuid }: HeartbeatInput): HeartbeatResponse | Refusal {
   const { groupId, instanceId, memberEpoch, topicPartitions } = request;
-  const joins = memberEpoch === JOINING;
+  const joins = memberEpoch === JOIN_GROUP_MEMBER_EPOCH;
   const group = joins
     ? groupToJoin(turn, 'consumer', groupId, newConsumerGroup, (classic) => toConsumerGroup(turn, classic))
     : existingGroup<ConsumerGroup>(turn, 'consumer', groupId, 'Consumer group');
@@ -119,9 +123,9 @@ function leave(
   if (isRefusal(group)) return group;
   const member = existingMember(group, memberId, instanceId);
   if (isRefusal(member)) return member;
-  if (instanceId !== null && memberEpoch === LEAVING_FOR_NOW) {
+  if (instanceId !== null && memberEpoch === LEAVE_GROUP_STATIC_MEMBER_EPOCH) {
     // The member keeps its partitions until its session expires.
-    const away = { epoch: LEAVING_FOR_NOW, revoking: NOTHING_OWNED, assigned: sinceJoining(member.assigned) };
+    const away = { epoch: LEAVE_GROUP_STATIC_MEMBER_EPOCH, revoking: NOTHING_OWNED, assigned: sinceJoining(member.assigned) };
     turn.records.push(currentAssignmentRecord(groupId, { ...member, ...away }));
   } else fence(turn, group, new Set([member]));
   return { throttleTimeMs: 0, errorCode: ErrorCode.NONE, memberId, memberEpoch, heartbeatIntervalMs: 0 };

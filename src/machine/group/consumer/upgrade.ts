@@ -2,7 +2,7 @@
 import { ErrorCode } from '../../../wire/generated/errors.ts';
 import { type Assignment, NO_PARTITIONS } from '../assignor/assignor.ts';
 import { type ClassicGroup, type ClassicMember, metadataOf } from '../classic-group.ts';
-import { CONSUMER_PROTOCOL_TYPE, assignmentIn, subscriptionOf } from '../../../wire/consumer-protocol.ts';
+import { CONSUMER_PROTOCOL_TYPE, decodeAssignment, decodeSubscription } from '../../../wire/consumer-protocol.ts';
 import { assignmentEpochRecord, groupEpochRecord } from '../epochs/records.ts';
 import { resumeRebalance } from '../rebalance.ts';
 import { groupRecord } from '../record.ts';
@@ -47,7 +47,7 @@ function upgradedGroup(turn: Turn, classic: ClassicGroup): ConsumerGroup | Refus
   const group = newConsumerGroup(groupId);
   const { apply, subscriptionRecord, targetRecord, currentAssignmentRecord } = CONSUMER_RECORDS;
   for (const own of classic.members.values()) {
-    const subscription = subscriptionOf(metadataOf(own, protocol));
+    const subscription = decodeSubscription(metadataOf(own, protocol));
     const target = targetIn(turn, own.assignment);
     if (subscription === null || target === 'malformed') return refuse('the embedded consumer protocol is malformed');
     if (target === 'custom') return refuse(CUSTOM_ASSIGNOR);
@@ -68,7 +68,7 @@ const CUSTOM_ASSIGNOR =
 /** The assignment as topic ids. Assignments of a custom assignor are rejected, since their user data would be lost. */
 function targetIn({ topics }: Turn, assignment: Buffer): Assignment | 'custom' | 'malformed' {
   if (assignment.length === 0) return NO_PARTITIONS;
-  const read = assignmentIn(assignment);
+  const read = decodeAssignment(assignment);
   if (read === null) return 'malformed';
   if (read.userData !== null && read.userData.length > 0) return 'custom';
   return new Map(

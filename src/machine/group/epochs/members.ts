@@ -6,7 +6,7 @@ import type { EpochType, GroupRecord } from '../record.ts';
 import { type Refusal, isRefusal } from '../refusal.ts';
 import type { Turn } from '../turn.ts';
 import { memberTombstones } from './records.ts';
-import { JOINING, LEAVING_FOR_NOW } from '../../../wire/special-values.ts';
+import { JOIN_GROUP_MEMBER_EPOCH, LEAVE_GROUP_STATIC_MEMBER_EPOCH } from '../../../wire/special-values.ts';
 
 /** The group as stored in the log, if it has this type. */
 export function groupOf<Group extends EpochGroup>({ durable }: Turn, type: Group['type'], groupId: string): Group | undefined {
@@ -78,13 +78,13 @@ export function admittedMember<Member extends EpochMember, Target>(
 ): Member | Refusal {
   const holder = staticMember(group, instanceId);
   if (holder === undefined) return group.members.get(memberId) ?? by.newMember(memberId);
-  if (!isClassic && !holder.classic && holder.epoch !== LEAVING_FOR_NOW) {
+  if (!isClassic && !holder.classic && holder.epoch !== LEAVE_GROUP_STATIC_MEMBER_EPOCH) {
     const message =
       `Static member ${memberId} with instance id ${instanceId} cannot join the group because the instance id is owned by ` +
       `${holder.memberId} member.`;
     return { error: ErrorCode.UNRELEASED_INSTANCE_ID, message };
   }
-  const member = { ...holder, memberId, epoch: JOINING, previousEpoch: JOINING };
+  const member = { ...holder, memberId, epoch: JOIN_GROUP_MEMBER_EPOCH, previousEpoch: JOIN_GROUP_MEMBER_EPOCH };
   const { groupId, type } = group;
   turn.records.push(
     ...memberTombstones(type, groupId, holder.memberId),
@@ -105,7 +105,7 @@ export function refusalOfEpoch(
   epoch: number,
   hasOnlyAssigned: () => boolean,
 ): Refusal | undefined {
-  if (epoch === JOINING || epoch === current) return undefined;
+  if (epoch === JOIN_GROUP_MEMBER_EPOCH || epoch === current) return undefined;
   const isAhead = epoch > current;
   if (!isAhead && epoch === previousEpoch && hasOnlyAssigned()) return undefined;
   const more = type === 'share' && !isAhead ? `, and it does not match the previous member epoch (${previousEpoch})` : '';

@@ -1,5 +1,5 @@
 /** Partitions or active tasks that a member owns, each with the epoch at which the member got it. */
-import { JOINING } from '../../../wire/special-values.ts';
+import { JOIN_GROUP_MEMBER_EPOCH } from '../../../wire/special-values.ts';
 
 /** Epochs by topic id or subtopology id, then by partition index. */
 export type Owned = ReadonlyMap<string, ReadonlyMap<number, number>>;
@@ -24,5 +24,7 @@ export function ownedOf<T extends Recorded>(recorded: readonly T[], idOf: (one: 
 
 /** When a static member returns, its epochs start again. The partitions that it still owns accept commits from any epoch. */
 export function sinceJoining(owned: Owned): Owned {
-  return new Map([...owned].map(([id, indexes]) => [id, new Map([...indexes.keys()].map((index) => [index, JOINING]))]));
+  return new Map(
+    [...owned].map(([id, indexes]) => [id, new Map([...indexes.keys()].map((index) => [index, JOIN_GROUP_MEMBER_EPOCH]))]),
+  );
 }

@@ -16,13 +16,13 @@ import { type Turn, renewSession, reply } from '../turn.ts';
 import { initializeMissing } from './initialization.ts';
 import { type ShareGroup, type ShareMember, SHARE_RECORDS } from './share-group.ts';
 import { type Target, currentTarget, isAssignmentPending } from './target.ts';
-import { JOINING, LEAVING } from '../../../wire/special-values.ts';
+import { JOIN_GROUP_MEMBER_EPOCH, LEAVE_GROUP_MEMBER_EPOCH } from '../../../wire/special-values.ts';
 
 type Heartbeat = Extract<ShareInput, { kind: 'heartbeat' }>;
 type HeartbeatResponse = Response<'shareGroupHeartbeat'>;
 
 export function shareHeartbeat(turn: Turn, requestId: number, { request, client }: Heartbeat, config: ShareGroupConfig): void {
-  const answer = request.memberEpoch === LEAVING ? leave(turn, request) : beat(turn, request, client, config);
+  const answer = request.memberEpoch === LEAVE_GROUP_MEMBER_EPOCH ? leave(turn, request) : beat(turn, request, client, config);
   reply(turn, requestId, { kind: 'shareHeartbeat', response: isRefusal(answer) ? refused(answer) : answer });
 }
 
@@ -46,7 +46,7 @@ function beat(
   config: ShareGroupConfig,
 ): HeartbeatResponse | Refusal {
   const { groupId, memberId, memberEpoch } = request;
-  const joins = memberEpoch === JOINING;
+  const joins = memberEpoch === JOIN_GROUP_MEMBER_EPOCH;
   const group = joins ? shareGroupToJoin(turn, groupId) : existingGroup<ShareGroup>(turn, 'share', groupId, 'Share group');
   if (isRefusal(group)) return group;
   const full = refusalWhenFull(group, memberId, null, config.maxSize);

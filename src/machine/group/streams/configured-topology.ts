@@ -4,7 +4,7 @@
  */
 import { firstNames } from '../../../basics/shortened.ts';
 import { ErrorCode } from '../../../wire/generated/errors.ts';
-import { javaHashMapOrder } from '../../../wire/java-hash.ts';
+import { sortLikeJavaHashMap } from '../../../wire/java-hash.ts';
 import type { Topics } from '../../topics.ts';
 import { type Refusal, isRefusal } from '../refusal.ts';
 import type { InternalTopic } from '../streams-input.ts';
@@ -62,7 +62,7 @@ export function configuredTopology(topology: Topology, topics: Topics): Configur
   for (const { partitions } of wanted.values()) if (partitions < 1) return UNFORESEEN;
   const mismatch = mismatchOf(topology, wanted, topics);
   if (mismatch !== undefined) return without(mismatch);
-  const toCreate = javaHashMapOrder([...wanted.values()], ({ name }) => name).filter(
+  const toCreate = sortLikeJavaHashMap([...wanted.values()], ({ name }) => name).filter(
     ({ name }) => topics.named(name) === undefined,
   );
   const problem: MemberStatus | undefined =
@@ -84,7 +84,7 @@ function copartitionsUnknown({ copartitionGroups, sourceTopics, repartitionSourc
 }
 
 function mismatchOf(topology: Topology, wanted: ReadonlyMap<string, InternalTopic>, topics: Topics): MemberStatus | undefined {
-  for (const name of javaHashMapOrder([...requiredTopics(topology)], (topic) => topic)) {
+  for (const name of sortLikeJavaHashMap([...requiredTopics(topology)], (topic) => topic)) {
     const expected = wanted.get(name)?.partitions;
     const found = topics.named(name)?.partitions;
     if (expected === undefined || found === undefined || expected === found) continue;

@@ -33,7 +33,11 @@ import type { StreamsGroup } from './streams-group.ts';
 import { currentTarget } from './target.ts';
 import { NOTHING_OWNED, type Tasks, areOnlyAssigned, areOwned, tasksIn, tasksOf } from './tasks.ts';
 import { currentTopology, refusalOfTasks } from './topics.ts';
-import { JOINING, LEAVING, LEAVING_FOR_NOW } from '../../../wire/special-values.ts';
+import {
+  JOIN_GROUP_MEMBER_EPOCH,
+  LEAVE_GROUP_MEMBER_EPOCH,
+  LEAVE_GROUP_STATIC_MEMBER_EPOCH,
+} from '../../../wire/special-values.ts';
 
 type HeartbeatRequest = Request<'streamsGroupHeartbeat'>;
 type HeartbeatResponse = Response<'streamsGroupHeartbeat'>;
@@ -48,7 +52,7 @@ export function streamsHeartbeat(
   requestId: number,
   { request, client }: Extract<StreamsInput, { kind: 'heartbeat' }>,
 ): void {
-  const leaves = request.memberEpoch === LEAVING || request.memberEpoch === LEAVING_FOR_NOW;
+  const leaves = request.memberEpoch === LEAVE_GROUP_MEMBER_EPOCH || request.memberEpoch === LEAVE_GROUP_STATIC_MEMBER_EPOCH;
   const answer = leaves ? leave(turn, request) : beat(turn, request, client);
   reply(turn, requestId, { kind: 'streamsHeartbeat', ...(isRefusal(answer) ? refused(turn, answer) : answer) });
 }
@@ -68,7 +72,7 @@ function responseTo(memberId: string, memberEpoch: number): HeartbeatResponse {
 
 function beat(turn: StreamsTurn, request: HeartbeatRequest, client: GroupClient): Answer | Refusal {
   const { groupId, memberId, memberEpoch, instanceId } = request;
-  const joins = memberEpoch === JOINING;
+  const joins = memberEpoch === JOIN_GROUP_MEMBER_EPOCH;
   const group = joins
     ? groupToJoin(turn, 'streams', groupId, STREAMS_RECORDS.create)
     : existingGroup<StreamsGroup>(turn, 'streams', groupId, 'Streams group');
@@ -161,7 +165,7 @@ function memberAfter(before: StreamsMember, request: HeartbeatRequest, client: G
     rebalanceTimeoutMs: rebalanceTimeoutMs === -1 ? before.rebalanceTimeoutMs : rebalanceTimeoutMs,
     topologyEpoch: request.topology?.epoch ?? before.topologyEpoch,
     processId: request.processId ?? before.processId,
-    userEndpoint: request.memberEpoch === JOINING ? endpoint : (endpoint ?? before.userEndpoint),
+    userEndpoint: request.memberEpoch === JOIN_GROUP_MEMBER_EPOCH ? endpoint : (endpoint ?? before.userEndpoint),
     clientTags: clientTags === null ? before.clientTags : new Map(clientTags.map(({ key, value }) => [key, value])),
     clientId: client.clientId,
     clientHost: `/${client.host}`,
@@ -221,10 +225,10 @@ function leave(turn: StreamsTurn, request: HeartbeatRequest): Answer | Refusal {
   if (shutdownApplication) liveStreamsOf(turn, group).shutdownBy ??= memberId;
   const member = existingMember(group, memberId, instanceId);
   if (isRefusal(member)) return member;
-  if (instanceId !== null && memberEpoch === LEAVING_FOR_NOW) {
+  if (instanceId !== null && memberEpoch === LEAVE_GROUP_STATIC_MEMBER_EPOCH) {
     // The member keeps its tasks until its session expires.
     const assigned = { ...member.assigned, active: sinceJoining(member.assigned.active) };
-    const away = { epoch: LEAVING_FOR_NOW, revoking: NOTHING_OWNED, assigned };
+    const away = { epoch: LEAVE_GROUP_STATIC_MEMBER_EPOCH, revoking: NOTHING_OWNED, assigned };
     turn.records.push(currentAssignmentRecord(groupId, { ...member, ...away }));
   } else fence(turn, group, new Set([member]));
   return { response: responseTo(memberId, memberEpoch), toCreate: [] };

@@ -4,7 +4,7 @@
  * changelog has one partition per task.
  */
 import { ErrorCode } from '../../../wire/generated/errors.ts';
-import { javaHashMapOrder } from '../../../wire/java-hash.ts';
+import { sortLikeJavaHashMap } from '../../../wire/java-hash.ts';
 import type { Topics } from '../../topics.ts';
 import type { Refusal } from '../refusal.ts';
 import { type MemberStatus, Status } from './status.ts';
@@ -84,7 +84,7 @@ function copartition(all: readonly Subtopology[], counts: Counts, countOf: Count
   for (const one of all) {
     for (const names of copartitionGroupsOf(one)) {
       if (names.size === 0) continue;
-      const adjustable = javaHashMapOrder(
+      const adjustable = sortLikeJavaHashMap(
         [...names].filter((name) => internal.has(name)),
         (name) => name,
       );

@@ -1,6 +1,6 @@
 /** The target assignment of a streams group, computed at most once per assignment interval. */
 import { isDeepStrictEqual } from 'node:util';
-import { javaHashMapOrder } from '../../../wire/java-hash.ts';
+import { sortLikeJavaHashMap } from '../../../wire/java-hash.ts';
 import { mayAssign, staticMember } from '../epoch-group.ts';
 import { assignmentEpochRecord } from '../epochs/records.ts';
 import { hasDeadline } from '../turn.ts';
@@ -73,7 +73,7 @@ function assign(
 ): ReadonlyMap<string, Tasks> {
   const assigned = tasksOf(turn, groupId, members, configured);
   const next = new Map<string, Tasks>();
-  for (const memberId of javaHashMapOrder([...members.keys()], (id) => id)) {
+  for (const memberId of sortLikeJavaHashMap([...members.keys()], (id) => id)) {
     const tasks: Tasks = { ...NO_TASKS, ...assigned.get(memberId) };
     const before = targets.get(memberId);
     next.set(memberId, tasks);

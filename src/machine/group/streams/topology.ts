@@ -7,7 +7,7 @@ import type {
   StreamsGroupTopologyValueSubtopology,
   StreamsGroupTopologyValueTopicInfo,
 } from '../../../wire/generated/records/streams-group-topology.ts';
-import { javaHashMapOrder } from '../../../wire/java-hash.ts';
+import { sortLikeJavaHashMap } from '../../../wire/java-hash.ts';
 
 export type Subtopology = StreamsGroupTopologyValueSubtopology;
 export type TopicInfo = StreamsGroupTopologyValueTopicInfo;
@@ -19,7 +19,7 @@ export interface Topology {
 }
 
 export function topologyOf({ epoch, subtopologies }: StreamsGroupTopologyValue): Topology {
-  const ordered = javaHashMapOrder(subtopologies, ({ subtopologyId }) => subtopologyId);
+  const ordered = sortLikeJavaHashMap(subtopologies, ({ subtopologyId }) => subtopologyId);
   return { epoch, subtopologies: new Map(ordered.map((one) => [one.subtopologyId, one])) };
 }
 

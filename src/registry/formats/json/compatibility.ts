@@ -3,7 +3,7 @@
  * keywords, so they also refuse some changes that make no value invalid.
  */
 import { getOrAdd } from '../../../basics/map-entries.ts';
-import { isLargePattern, type Re2Pattern, re2Pattern } from '../../../wire/re2-pattern.ts';
+import { isLargePattern, type Re2Pattern, compileRe2Pattern } from '../../../wire/re2-pattern.ts';
 import { type ComparedAs, LongComparison } from '../format.ts';
 import { mapOrder, setOrder } from '../set-order.ts';
 import { type Difference, difference, type DifferenceType, PERMITTED_IF_LENIENT } from './differences.ts';
@@ -317,7 +317,7 @@ class Patterns {
 
   matches(pattern: string, name: string): boolean {
     if (!this.#compiled.has(pattern)) {
-      this.#compiled.set(pattern, isLargePattern(pattern) ? undefined : re2Pattern(`(?s:.*)(?:${pattern})(?s:.*)`));
+      this.#compiled.set(pattern, isLargePattern(pattern) ? undefined : compileRe2Pattern(`(?s:.*)(?:${pattern})(?s:.*)`));
     }
     return this.#compiled.get(pattern)?.matches(name) ?? false;
   }

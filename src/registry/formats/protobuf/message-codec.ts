@@ -3,9 +3,9 @@ import { Buffer } from 'node:buffer';
 import { appendTo } from '../../../basics/map-entries.ts';
 import { DecodeError } from '../../../wire/decode-error.ts';
 import {
-  DELIMITED,
-  type Field as EncodedField,
-  fieldsOf,
+  LENGTH_DELIMITED,
+  type ProtobufField as EncodedField,
+  readProtobufFields,
   FIXED32,
   FIXED64,
   GROUP_END,
@@ -71,7 +71,7 @@ export function messageTypeOf({ field, scope }: Member, types: Scope): NamedType
 function encodeField(value: Value, member: Member, types: Scope): Buffer[] {
   const { field } = member;
   const tag = (wireType: number): Buffer => varint(BigInt(field.number * 8 + wireType));
-  const delimited = (bytes: Buffer): Buffer[] => [tag(DELIMITED), varint(BigInt(bytes.length)), bytes];
+  const delimited = (bytes: Buffer): Buffer[] => [tag(LENGTH_DELIMITED), varint(BigInt(bytes.length)), bytes];
   if (typeof value === 'string') return delimited(Buffer.from(value, field.type === 'bytes' ? 'latin1' : 'utf8'));
   const type = messageTypeOf(member, types);
   if (!('word' in value)) {
@@ -124,7 +124,7 @@ function varint(value: bigint): Buffer {
 export function decodeMessage(bytes: Buffer, type: NamedType, types: Scope, depth = 0): Entries {
   if (depth > MAX_DEPTH) throw new DecodeError(`messages are nested more than ${MAX_DEPTH} levels deep`, 0);
   const encoded = new Map<number, EncodedField[]>();
-  for (const field of fieldsOf(bytes)) appendTo(encoded, field.number, field);
+  for (const field of readProtobufFields(bytes)) appendTo(encoded, field.number, field);
   const declared = type.message === undefined ? [] : allFields(type.message);
   const members = [
     ...declared.map((field): [string, Member] => [field.name, { field, scope: type.name }]),

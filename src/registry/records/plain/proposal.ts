@@ -1,5 +1,5 @@
 /** Proposes a format for binary keys or values, where a sample of them leaves little doubt. */
-import { fieldsOf, GROUP_START } from '../../../wire/protobuf-fields.ts';
+import { readProtobufFields, GROUP_START } from '../../../wire/protobuf-fields.ts';
 import { printableOf } from '../utf8.ts';
 import type { DataFormat, WrapperName } from './data-format.ts';
 
@@ -84,7 +84,7 @@ function protobufFieldCount(bytes: Uint8Array): number {
   let count = 0;
   let previous = 0;
   try {
-    for (const { number, type } of fieldsOf(bytes)) {
+    for (const { number, type } of readProtobufFields(bytes)) {
       if (number < previous || number > MOST_PROTOBUF_NUMBER || type === GROUP_START) return 0;
       previous = number;
       count++;

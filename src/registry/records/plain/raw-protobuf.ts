@@ -2,7 +2,7 @@
 import { base64Of } from '../../../basics/browser-base64.ts';
 import { getOrAdd } from '../../../basics/map-entries.ts';
 import { DecodeError } from '../../../wire/decode-error.ts';
-import { type Field, fieldsOf, FIXED32, FIXED64, GROUP_START, VARINT } from '../../../wire/protobuf-fields.ts';
+import { type ProtobufField, readProtobufFields, FIXED32, FIXED64, GROUP_START, VARINT } from '../../../wire/protobuf-fields.ts';
 import type { RecordCodec } from '../codec.ts';
 import { doubleText, floatText } from '../numbers.ts';
 import { printableOf } from '../utf8.ts';
@@ -23,12 +23,12 @@ function messageText(data: Uint8Array, depth: number): string {
   if (depth > MOST_DEPTH) throw new DecodeError(`more than ${MOST_DEPTH} messages are nested`, 0);
   const texts = new Map<number, string[]>();
   // The whole message is checked first, so that no time is spent within bytes that are no message.
-  for (const field of Array.from(fieldsOf(data))) getOrAdd(texts, field.number, () => []).push(fieldText(field, depth));
+  for (const field of Array.from(readProtobufFields(data))) getOrAdd(texts, field.number, () => []).push(fieldText(field, depth));
   const members = Array.from(texts, ([number, all]) => `"${number}":${all.length === 1 ? all[0] : `[${all.join(',')}]`}`);
   return `{${members.join(',')}}`;
 }
 
-function fieldText(field: Field<Uint8Array>, depth: number): string {
+function fieldText(field: ProtobufField<Uint8Array>, depth: number): string {
   const { type, content } = field;
   if (type === VARINT) return String(BigInt.asIntN(64, field.varints[0] ?? 0n));
   if (type === GROUP_START) return messageText(content, depth + 1);

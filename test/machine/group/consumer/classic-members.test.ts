@@ -1,6 +1,6 @@
 import { expect } from 'chai';
 import { ErrorCode } from '../../../../src/wire/generated/errors.ts';
-import { subscriptionBytes, assignmentBytes } from '../../../../src/wire/consumer-protocol.ts';
+import { encodeSubscription, encodeAssignment } from '../../../../src/wire/consumer-protocol.ts';
 import type { Groups } from '../groups.ts';
 import { MemberState } from '../../../../src/machine/group/epoch-group.ts';
 import { ConsumerGroups, owning } from './consumer-groups.ts';
@@ -18,7 +18,7 @@ function rejoin(groups: Groups, partitions: number[]): void {
     { topic: 't', partitions },
     { topic: 'missing', partitions },
   ];
-  groups.join({ memberId: 'c', sessionTimeoutMs: 40_000, metadata: subscriptionBytes({ topics: ['t'], ownedPartitions }) });
+  groups.join({ memberId: 'c', sessionTimeoutMs: 40_000, metadata: encodeSubscription({ topics: ['t'], ownedPartitions }) });
 }
 
 const heartbeatAndSync = (groups: Groups, generation: number, memberId = 'c') => [
@@ -65,7 +65,7 @@ describe('A classic member of a consumer group', () => {
 
   it('keeps its rack and rebalance timeout if it omits them', () => {
     const groups = mixedGroup();
-    groups.join({ memberId: 'c', metadata: subscriptionBytes({ topics: ['t'], rackId: 'r' }) });
+    groups.join({ memberId: 'c', metadata: encodeSubscription({ topics: ['t'], rackId: 'r' }) });
 
     groups.join({ memberId: 'c', rebalanceTimeoutMs: -1 });
 
@@ -89,7 +89,7 @@ describe('A classic member of a consumer group', () => {
 
     const { assignment } = groups.synced(groups.sync({ memberId: 'c', generation: 4 }));
 
-    expect(assignment).to.deep.equal(assignmentBytes([{ topic: 't', partitions: [0, 1] }], 3));
+    expect(assignment).to.deep.equal(encodeAssignment([{ topic: 't', partitions: [0, 1] }], 3));
   });
 
   it('rejoins for a new assignment, and again after it has revoked partitions', () => {
@@ -112,7 +112,7 @@ describe('A classic member of a consumer group', () => {
 
     groups.join({
       memberId: 'c',
-      metadata: subscriptionBytes({ topics: [], ownedPartitions: [{ topic: 't', partitions: [0] }] }),
+      metadata: encodeSubscription({ topics: [], ownedPartitions: [{ topic: 't', partitions: [0] }] }),
     });
 
     expect(groups.heartbeat('c', 3)).to.equal(ErrorCode.REBALANCE_IN_PROGRESS);

@@ -2,7 +2,7 @@
  * Members of consumer groups that follow the new or the classic protocol, and that sometimes lose requests and responses. Like
  * consumers, they read from the committed offset on, and commit what they have read.
  */
-import { assignmentIn } from '../../../../src/wire/consumer-protocol.ts';
+import { decodeAssignment } from '../../../../src/wire/consumer-protocol.ts';
 import { ErrorCode } from '../../../../src/wire/generated/errors.ts';
 import { writeConsumerProtocolAssignment } from '../../../../src/wire/generated/records/consumer-protocol-assignment.ts';
 import { writeConsumerProtocolSubscription } from '../../../../src/wire/generated/records/consumer-protocol-subscription.ts';
@@ -294,7 +294,7 @@ export class ClassicReader extends Reader {
     const { errorCode, assignment: bytes } = answer.response;
     if (errorCode !== ErrorCode.NONE) return this.#react(errorCode as ErrorCode);
     this.isOut = false;
-    const read = assignmentIn(bytes as Buffer);
+    const read = decodeAssignment(bytes as Buffer);
     this.assign(
       (read?.assignedPartitions ?? []).flatMap(({ topic, partitions }) => partitions.map((index) => `${topic}-${index}`)),
     );

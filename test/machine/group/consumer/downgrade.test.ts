@@ -1,5 +1,5 @@
 import { expect } from 'chai';
-import { assignmentBytes } from '../../../../src/wire/consumer-protocol.ts';
+import { encodeAssignment } from '../../../../src/wire/consumer-protocol.ts';
 import type { Groups } from '../groups.ts';
 import { ConsumerGroups } from './consumer-groups.ts';
 
@@ -20,7 +20,7 @@ describe('The downgrade of a consumer group', () => {
     groups.leave({ memberId: 'n' }, { memberId: 'd' });
 
     expect(groups.list()).to.deep.equal(['classic PreparingRebalance']);
-    expect([...groups.group().members.values()].map(({ assignment }) => assignment)).to.deep.equal([assignmentBytes([], 3)]);
+    expect([...groups.group().members.values()].map(({ assignment }) => assignment)).to.deep.equal([encodeAssignment([], 3)]);
   });
 
   it('needs no rebalance if a classic member with the same topics replaces that member', () => {
@@ -30,7 +30,7 @@ describe('The downgrade of a consumer group', () => {
 
     expect([groups.state(), generationId, ...groups.group().members.keys()]).to.deep.equal(['Stable', 3, 'c', memberId]);
     expect(groups.synced(groups.sync({ memberId, generation: 3 })).assignment).to.deep.equal(
-      assignmentBytes([{ topic: 'u', partitions: [0] }], 3),
+      encodeAssignment([{ topic: 'u', partitions: [0] }], 3),
     );
   });
 

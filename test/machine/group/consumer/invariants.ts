@@ -4,7 +4,7 @@ import { CONSUMER_RECORDS, groupRecords } from '../../../../src/machine/group/co
 import { MemberState } from '../../../../src/machine/group/epoch-group.ts';
 import type { GroupMachine } from '../../../../src/machine/group/group-machine.ts';
 import { deadlineKey } from '../../../../src/machine/group/turn.ts';
-import { LEAVING_FOR_NOW } from '../../../../src/wire/special-values.ts';
+import { LEAVE_GROUP_STATIC_MEMBER_EPOCH } from '../../../../src/wire/special-values.ts';
 
 type Say = (number: number, what: string) => void;
 
@@ -36,7 +36,7 @@ function checkOwners(group: ConsumerGroup, say: Say): void {
     }
     if (state === MemberState.STABLE && revoking.size > 0) say(4, `${memberId} is stable and has to give up partitions`);
     // A static member that has left temporarily has already revoked its partitions.
-    const isAway = epoch === LEAVING_FOR_NOW;
+    const isAway = epoch === LEAVE_GROUP_STATIC_MEMBER_EPOCH;
     if (state === MemberState.UNREVOKED && revoking.size === 0 && !isAway) say(4, `${memberId} has nothing to give up`);
   }
 }

@@ -1,7 +1,7 @@
 import { expect } from 'chai';
 import { currentAssignmentRecord } from '../../../../src/machine/group/consumer/records.ts';
 import { ErrorCode } from '../../../../src/wire/generated/errors.ts';
-import { subscriptionBytes } from '../../../../src/wire/consumer-protocol.ts';
+import { encodeSubscription } from '../../../../src/wire/consumer-protocol.ts';
 import { MemberState } from '../../../../src/machine/group/epoch-group.ts';
 import { ConsumerGroups, owning } from './consumer-groups.ts';
 
@@ -93,7 +93,7 @@ describe('The partitions of a consumer', () => {
     groups.append(currentAssignmentRecord('g', { ...groups.member('a'), state: MemberState.UNKNOWN }));
 
     for (const owned of [{}, owning([0])]) expect(groups.beat('a', owned)?.errorCode).to.equal(ErrorCode.FENCED_MEMBER_EPOCH);
-    const metadata = subscriptionBytes({ topics: ['t'], ownedPartitions: [{ topic: 't', partitions: [0] }] });
+    const metadata = encodeSubscription({ topics: ['t'], ownedPartitions: [{ topic: 't', partitions: [0] }] });
     expect(groups.errorOf(groups.join({ memberId: 'a', metadata }))).to.equal(ErrorCode.FENCED_MEMBER_EPOCH);
 
     groups.add('a');

@@ -1,10 +1,10 @@
 import { expect } from 'chai';
 import { ErrorCode } from '../../../../src/wire/generated/errors.ts';
-import { subscriptionBytes, assignmentBytes } from '../../../../src/wire/consumer-protocol.ts';
+import { encodeSubscription, encodeAssignment } from '../../../../src/wire/consumer-protocol.ts';
 import type { Groups, JoinOptions } from '../groups.ts';
 import { ConsumerGroups } from './consumer-groups.ts';
 
-const ASSIGNMENT = assignmentBytes(
+const ASSIGNMENT = encodeAssignment(
   [
     { topic: 't', partitions: [0, 1] },
     { topic: 'missing', partitions: [0] },
@@ -31,7 +31,7 @@ describe('The upgrade of a classic group', () => {
 
     for (const [assignment, rackId, shown] of cases) {
       const groups = new ConsumerGroups();
-      const memberId = stabilize(groups, assignment, { metadata: subscriptionBytes({ topics: ['t'], rackId }) });
+      const memberId = stabilize(groups, assignment, { metadata: encodeSubscription({ topics: ['t'], rackId }) });
 
       groups.add('n');
 

@@ -5,7 +5,7 @@ import type { StreamsMember } from '../../../../src/machine/group/streams/member
 import type { StreamsGroup } from '../../../../src/machine/group/streams/streams-group.ts';
 import { isNothing } from '../../../../src/machine/group/streams/tasks.ts';
 import { deadlineKey } from '../../../../src/machine/group/turn.ts';
-import { LEAVING_FOR_NOW } from '../../../../src/wire/special-values.ts';
+import { LEAVE_GROUP_STATIC_MEMBER_EPOCH } from '../../../../src/wire/special-values.ts';
 
 type Say = (number: number, what: string) => void;
 
@@ -83,7 +83,7 @@ function checkMembers(machine: GroupMachine, { groupId, members, staticMembers }
     checkState(member, say);
     if (instanceId !== null) instances.set(instanceId, memberId);
     if (alarms.at(deadlineKey('session', groupId, memberId)) === undefined) say(6, `${memberId} has no session`);
-    const givesUp = member.state === MemberState.UNREVOKED && member.epoch !== LEAVING_FOR_NOW;
+    const givesUp = member.state === MemberState.UNREVOKED && member.epoch !== LEAVE_GROUP_STATIC_MEMBER_EPOCH;
     if (givesUp && alarms.at(deadlineKey('revocation', groupId, memberId)) === undefined) say(6, `${memberId} may take its time`);
   }
   const known = [...staticMembers].map(([instanceId, memberId]) => `${instanceId} ${memberId}`).sort();
@@ -94,5 +94,6 @@ function checkMembers(machine: GroupMachine, { groupId, members, staticMembers }
 function checkState({ memberId, epoch, state, revoking }: StreamsMember, say: Say): void {
   const hasToGiveUp = !isNothing(revoking);
   if (state !== MemberState.UNREVOKED && hasToGiveUp) say(5, `${memberId} has to give up tasks in state ${state}`);
-  if (state === MemberState.UNREVOKED && !hasToGiveUp && epoch !== LEAVING_FOR_NOW) say(5, `${memberId} has nothing to give up`);
+  if (state === MemberState.UNREVOKED && !hasToGiveUp && epoch !== LEAVE_GROUP_STATIC_MEMBER_EPOCH)
+    say(5, `${memberId} has nothing to give up`);
 }

@@ -2,8 +2,8 @@
  * Cases for compressed records: batches that clients or brokers compress at each level, and LZ4 blocks that end in different
  * ways.
  */
-import { recordsOf } from '../../../../../src/wire/record.ts';
-import { RECORDS_AT, RecordBatch } from '../../../../../src/wire/record-batch.ts';
+import { decodeBatchRecords } from '../../../../../src/wire/record.ts';
+import { RECORDS_POSITION, RecordBatch } from '../../../../../src/wire/record-batch.ts';
 import { assembleBatch } from '../../../../../src/wire/record-batch-builder.ts';
 import { type Case, many } from '../../case.ts';
 import { produce, fetched, CODECS, sent } from './acts.ts';
@@ -39,7 +39,7 @@ export const repacked = (codec: keyof typeof LEVELS): readonly Case[] =>
       const stored = responses[0]?.partitions[0]?.records;
       if (!Buffer.isBuffer(stored)) throw new Error('no records were fetched');
       const batch = new RecordBatch(stored);
-      x.note('stored', [batch.codec, batch.count, batch.maxTimestamp, recordsOf(batch)]);
+      x.note('stored', [batch.codec, batch.count, batch.maxTimestamp, decodeBatchRecords(batch)]);
     }),
   );
 
@@ -49,7 +49,7 @@ export const repacked = (codec: keyof typeof LEVELS): readonly Case[] =>
  */
 const endedBlock = (name: string, ended: (before: Buffer) => Buffer): Case =>
   sent(`a block of lz4 that ${name}`, (x) => {
-    const section = Buffer.from(x.batch(['='.repeat(60)]).subarray(RECORDS_AT));
+    const section = Buffer.from(x.batch(['='.repeat(60)]).subarray(RECORDS_POSITION));
     // The last byte of a record is the number of headers.
     const block = ended(section.subarray(0, -11));
     const size = Buffer.alloc(4);

@@ -3,8 +3,8 @@
  * administrators do.
  */
 import type { ApiTypes } from '../../../../../src/wire/generated/apis.ts';
-import { batchesOf } from '../../../../../src/wire/record-batch.ts';
-import { recordsOf } from '../../../../../src/wire/record.ts';
+import { parseBatches } from '../../../../../src/wire/record-batch.ts';
+import { decodeBatchRecords } from '../../../../../src/wire/record.ts';
 import type { Conversation, Topic } from '../../conversation.ts';
 
 type Produce = ApiTypes['produce']['requestDraft'];
@@ -120,14 +120,14 @@ export async function read(x: Conversation, topic: Topic, partition = 0): Promis
       highWatermark: found?.highWatermark,
       lastStableOffset: found?.lastStableOffset,
       aborted: found?.abortedTransactions?.map(({ firstOffset }) => firstOffset) ?? null,
-      batches: bytes === null ? null : batchesOf(Buffer.isBuffer(bytes) ? bytes : Buffer.concat(bytes)).map(shape),
+      batches: bytes === null ? null : parseBatches(Buffer.isBuffer(bytes) ? bytes : Buffer.concat(bytes)).map(shape),
     });
   }
 }
 
-function shape(batch: ReturnType<typeof batchesOf>[number]) {
+function shape(batch: ReturnType<typeof parseBatches>[number]) {
   const { baseOffset, lastOffset, isControl, isTransactional, producerEpoch, baseSequence, partitionLeaderEpoch, codec } = batch;
-  const records = recordsOf(batch).map(({ key, value }) => [key, value]);
+  const records = decodeBatchRecords(batch).map(({ key, value }) => [key, value]);
   return {
     baseOffset,
     lastOffset,

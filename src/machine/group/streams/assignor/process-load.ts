@@ -1,5 +1,5 @@
 /** The load of a streams application's processes and members during an assignment: the tasks that each of them has got so far. */
-import { javaHashMapOrder } from '../../../../wire/java-hash.ts';
+import { sortLikeJavaHashMap } from '../../../../wire/java-hash.ts';
 import { Heap } from '../../../heap.ts';
 
 /** Task `number` of a subtopology. */
@@ -50,7 +50,7 @@ export class ProcessLoad {
   giveToLeastLoaded(task: Task, isActive: boolean): MemberLoad {
     this.#byLoad ??= new Heap(
       (a, b) => a.tasks < b.tasks,
-      javaHashMapOrder(this.members, ({ memberId }) => memberId),
+      sortLikeJavaHashMap(this.members, ({ memberId }) => memberId),
     );
     const member = this.#byLoad.take();
     if (member === undefined) throw new Error('a process without members has no tasks');

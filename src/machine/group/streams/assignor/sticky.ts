@@ -5,7 +5,7 @@
  */
 import { compareTexts } from '../../../../basics/compare-texts.ts';
 import { appendTo, getOrAdd } from '../../../../basics/map-entries.ts';
-import { javaHashMapOrder, javaStringHash } from '../../../../wire/java-hash.ts';
+import { sortLikeJavaHashMap, javaStringHash } from '../../../../wire/java-hash.ts';
 import type { TaskSet, Tasks } from '../tasks.ts';
 import { Heap } from '../../../heap.ts';
 import { MemberLoad, ProcessLoad, type Task } from './process-load.ts';
@@ -100,7 +100,7 @@ function taskSetFrom(tasks: readonly Task[]): TaskSet {
 }
 
 function beforeOf({ members }: AssignorStreamsGroup): Before {
-  const ordered = javaHashMapOrder([...members], ([memberId]) => memberId);
+  const ordered = sortLikeJavaHashMap([...members], ([memberId]) => memberId);
   const processes = new Map<string, ProcessLoad>();
   const active = new Map<string, MemberLoad>();
   const copies = new Map<string, Copy[]>();
