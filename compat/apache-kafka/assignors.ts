@@ -11,9 +11,9 @@
  */
 import { isDeepStrictEqual } from 'node:util';
 import type { Assignment } from '../../src/machine/group/assignor/assignor.ts';
-import { assignorOf } from '../../src/machine/group/assignor/table.ts';
-import { groupHash, topicHash } from '../../src/machine/group/metadata-hash.ts';
-import { ReplicaStripes } from '../../src/machine/metadata/replica-stripes.ts';
+import { findAssignor } from '../../src/machine/group/assignor/table.ts';
+import { computeGroupHash, computeTopicHash } from '../../src/machine/group/metadata-hash.ts';
+import { StripedReplicaPlacer } from '../../src/machine/metadata/replica-stripes.ts';
 import { numbersFrom, randomOf, SEED } from '../../test/support/property.ts';
 import { movedPartitions, RandomGroup, sizeOf } from '../../test/support/random-group.ts';
 import { Checks } from '../checks.ts';
@@ -44,12 +44,12 @@ function assigned(assignor: string, group: RandomGroup): Question {
   const { isHomogeneous } = group;
   const members = new Map(group.members);
   const memberIds = [...members.keys()];
-  const assignments = assignorOf(assignor)?.(group);
+  const assignments = findAssignor(assignor)?.(group);
   if (assignments === undefined) throw new Error(`unknown assignor ${assignor}`);
   const asked = {
     assignor,
     isHomogeneous,
-    partitions: Object.fromEntries(group.topicIds.map((topicId) => [topicId, group.partitionsOf(topicId)])),
+    partitions: Object.fromEntries(group.topicIds.map((topicId) => [topicId, group.getPartitionCount(topicId)])),
     members: [...members].map(([memberId, { instanceId, topicIds, assignment }]) => ({
       memberId,
       instanceId,
@@ -90,12 +90,12 @@ function hashed(random: () => number): Question {
   const hashes = new Map(
     topics.map(({ name, id, racks }) => [
       name,
-      topicHash({ id, name, partitions: racks.length, racksOf: (index) => racks[index] ?? [] }),
+      computeTopicHash({ id, name, partitions: racks.length, racksOf: (index) => racks[index] ?? [] }),
     ]),
   );
   const ours = {
     topics: Object.fromEntries([...hashes].map(([name, hash]) => [name, String(hash)])),
-    group: String(groupHash(hashes)),
+    group: String(computeGroupHash(hashes)),
   };
   return { kind: 'groups whose topics are hashed', asked: { topics }, ours, comparable: everything };
 }
@@ -114,7 +114,7 @@ function placed(random: () => number): Question {
     fenced: index > 0 && random() < fencedShare,
   })).sort(() => random() - 0.5);
   const wanted = { partitions: 1 + below(40), replicationFactor: 1 + below(brokers.length), seed: below(2 ** 31) };
-  const stripes = new ReplicaStripes(brokers, numbersFrom(wanted.seed));
+  const stripes = new StripedReplicaPlacer(brokers, numbersFrom(wanted.seed));
   const ours = Array.from({ length: wanted.partitions }, () => stripes.next(wanted.replicationFactor));
   return { kind: 'clusters with new partitions', asked: { brokers, ...wanted }, ours, comparable: everything };
 }

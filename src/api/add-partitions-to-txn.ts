@@ -125,7 +125,7 @@ async function verifyPartitions(transaction: Transaction, { transactions }: Requ
   const { topics } = transaction;
   const verification = await transactions.verifyPartitions(toTransactionalProducer(transaction), groupPartitionsByTopic(topics));
   if (verification.reply === undefined) return buildTopicResults(topics, () => verification.error);
-  const { missing: missingPartitions } = verification.reply;
+  const { missingPartitions } = verification.reply;
   return buildTopicResults(topics, (topic, index) =>
     missingPartitions.get(topic)?.has(index) === true ? ErrorCode.TRANSACTION_ABORTABLE : ErrorCode.NONE,
   );

@@ -30,7 +30,7 @@ export const consumerGroupHeartbeat: Handler<'consumerGroupHeartbeat'> = (reques
   }
   return context.groups.consumerHeartbeat(request, {
     ...toGroupClientInfo(context),
-    mayDescribe: createDescribableTopicsFilter(context),
+    filterDescribableTopics: createDescribableTopicsFilter(context),
   });
 };
 

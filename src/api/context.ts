@@ -18,7 +18,7 @@ import type { SharePersister } from '../host/share/share-persister.ts';
 import type { LogDirectory } from '../log/log-directory.ts';
 import type { EventLoopBudget } from '../log/loop-work.ts';
 import type { MetadataImage } from '../machine/metadata/image.ts';
-import type { ClientQuotas, RequestCharge } from '../machine/quota/client-quotas.ts';
+import type { ClientQuotas, RequestQuotaUsage } from '../machine/quota/client-quotas.ts';
 import type { FetchSessions } from '../partition/fetch-sessions.ts';
 import type { Partitions } from '../partition/partitions.ts';
 import type { SharePartitions } from '../partition/share/share-partitions.ts';
@@ -227,7 +227,7 @@ export interface RequestContext extends BrokerServices {
   readonly requester: Requester;
   readonly principal: Requester['principal'];
   /** Charges the client's quotas; undefined if there are no quotas. The client is muted for the response's `throttleTimeMs`. */
-  readonly quotaCharge?: RequestCharge | undefined;
+  readonly quotaCharge?: RequestQuotaUsage | undefined;
 }
 
 /** The handler's result for a request that gets no response (Produce with acks=0). */

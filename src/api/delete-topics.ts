@@ -15,10 +15,10 @@ const STRICT_QUOTA_FROM_VERSION = 5;
 
 export const deleteTopics: Handler<'deleteTopics'> = async (request, context) => {
   if (!context.configs.boolean('delete.topic.enable')) return buildDeletionDisabledResponse(request, context.apiVersion);
-  const mutationQuota = context.quotaCharge?.mutations(context.apiVersion >= STRICT_QUOTA_FROM_VERSION);
+  const mutationQuota = context.quotaCharge?.createMutationQuota(context.apiVersion >= STRICT_QUOTA_FROM_VERSION);
   const responses = await context.controller.submit('deleteTopics', request, {
     requester: context.requester,
-    mayChangePartitions: mutationQuota?.apply,
+    mayChangePartitions: mutationQuota?.tryConsume,
   });
   return { throttleTimeMs: mutationQuota?.throttleTimeMs() ?? 0, responses };
 };

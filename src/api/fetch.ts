@@ -68,7 +68,7 @@ export const fetch: Handler<'fetch'> = (request, context) =>
 function startFetch(request: Request<'fetch'>, context: RequestContext): FetchHandlerResult {
   const replicaId = context.apiVersion >= REPLICA_STATE_FROM_VERSION ? request.replicaState.replicaId : request.replicaId;
   const isFollower = replicaId >= 0;
-  if (isFollower) context.quotaCharge?.exempt();
+  if (isFollower) context.quotaCharge?.exemptFromTimeQuota();
   const quotaCharge = isFollower || context.requester.isInternalRequest === true ? undefined : context.quotaCharge;
   const session = openSession(request, isFollower, context);
   const fetchState: FetchState = { request, context, session, replicaId, isFollower, quotaCharge, errorResults: [] };
@@ -140,7 +140,7 @@ function buildFetchResponse(
     return buildErrorResponse('fetch', request, ErrorCode.UNSUPPORTED_VERSION, apiVersion);
   }
   const throttleTimeMs =
-    quotaCharge?.chargeFetched(measureResponseSize(fetchSessions.previewResults(session, results), apiVersion)) ?? 0;
+    quotaCharge?.chargeFetchedBytes(measureResponseSize(fetchSessions.previewResults(session, results), apiVersion)) ?? 0;
   const sessionResponse =
     throttleTimeMs > 0 ? fetchSessions.buildEmptyResponse(session) : fetchSessions.buildResponse(session, results);
   const response = {

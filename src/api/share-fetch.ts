@@ -192,7 +192,7 @@ function chargeFetchQuota(
   if (quotaCharge === undefined) return 0;
   const writer = new Writer();
   writeShareFetchResponse(writer, { throttleTimeMs: 0, ...response }, apiVersion);
-  return quotaCharge.chargeDelivered(writer.size);
+  return quotaCharge.chargeDeliveredBytes(writer.size);
 }
 
 function sleep(delayMs: number, { partitions }: RequestContext): Promise<void> {

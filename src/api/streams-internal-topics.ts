@@ -69,7 +69,7 @@ async function createInternalTopics(
     timeoutMs: context.configs.int('request.timeout.ms'),
     validateOnly: false,
   };
-  const mayChangePartitions = context.quotaCharge?.mutations(true).apply;
+  const mayChangePartitions = context.quotaCharge?.createMutationQuota(true).tryConsume;
   const finishedNames = new Set<string>();
   try {
     const results = await context.controller.submit('createTopics', request, {

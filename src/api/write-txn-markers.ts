@@ -21,7 +21,7 @@ interface MarkerWriteResult {
 }
 
 export const writeTxnMarkers: Handler<'writeTxnMarkers'> = async (request, context) => {
-  context.quotaCharge?.exempt();
+  context.quotaCharge?.exemptFromTimeQuota();
   const writeResults = await Promise.all(request.markers.map((marker) => writeMarker(marker, context)));
   return { markers: [...groupResultsByProducer(writeResults.flat())] };
 };

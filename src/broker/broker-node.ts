@@ -1,7 +1,7 @@
 /** Starts, restarts, forks and stops one node in this process, with its HTTP servers. Programs get it as a `Broker`. */
 import { basename } from 'node:path';
 import type { BrokerServices } from '../api/context.ts';
-import { administeredRecords } from '../machine/metadata/image-records.ts';
+import { collectConfigAndAccessRecords } from '../machine/metadata/image-records.ts';
 import type { Explanation, Question } from '../lab/explain.ts';
 import { Faults } from '../lab/faults.ts';
 import type { Laboratory } from '../lab/laboratory.ts';
@@ -113,7 +113,7 @@ export class BrokerNode implements BrokerTarget, OwnTarget {
     this.settings = settings;
     this.#machine = machine;
     this.#options = options;
-    this.#administered = running.profileState?.administered ?? administeredRecords(running.services.image);
+    this.#administered = running.profileState?.administered ?? collectConfigAndAccessRecords(running.services.image);
     this.#administeredOffset = running.services.controller.appliedOffset;
     this.#removeData = removeData;
     this.dataDirs = running.services.logDirectories.map(({ path }) => path);

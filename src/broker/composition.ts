@@ -10,7 +10,7 @@ import { listAdvertisedApis, HANDLERS } from '../api/table.ts';
 import { type Coordinators, type CoordinatorsOptions, startCoordinators, stopCoordinators } from '../host/coordinators.ts';
 import { shareSettingsOf } from '../host/share/share-settings.ts';
 import type { TransactionStepName } from '../host/transactions/transaction-steps.ts';
-import { topicsChangeOf } from '../machine/metadata/metadata-change.ts';
+import { summarizeTopicChanges } from '../machine/metadata/metadata-change.ts';
 import { FetchSessions, computeSessionSlots } from '../partition/fetch-sessions.ts';
 import type { Partition } from '../partition/partition.ts';
 import type { RunningBroker as ObservedBroker } from '../lab/broker-access.ts';
@@ -365,11 +365,11 @@ function coordinatorsOver(
     onStep: onTransactionStep,
   });
   controller.onChange((changes) => {
-    const change = topicsChangeOf(changes);
+    const change = summarizeTopicChanges(changes);
     if (change === undefined) return;
     coordinators.groups.onTopicsChanged(change);
     // Before Apache Kafka 4, coordinators also delete all empty groups without offsets when a topic is deleted.
-    if (olderRelease?.behaviour.hasFormerCoordinator && change.deleted.length > 0) void coordinators.groups.expire();
+    if (olderRelease?.behaviour.hasFormerCoordinator && change.deletedTopics.length > 0) void coordinators.groups.expire();
   });
   return coordinators;
 }

@@ -2,7 +2,7 @@
 import type { BrokerServices } from '../api/context.ts';
 import { ConfigsInForce } from '../config/in-force.ts';
 import { configLayers } from '../config/sources.ts';
-import { reliableFeatures, SUPPORTED_FEATURES } from '../machine/metadata/features.ts';
+import { listSupportedFinalizedFeatures, SUPPORTED_FEATURES } from '../machine/metadata/features.ts';
 import type { StorageOptions } from './clusters/cluster-node.ts';
 import { createClientQuotas } from '../server/quotas.ts';
 
@@ -25,7 +25,7 @@ export function nodeServices(
     quotas: createClientQuotas(controller, settings),
     supportedFeatures: olderRelease?.features ?? SUPPORTED_FEATURES,
     finalizedFeatures: () => {
-      const stored = reliableFeatures(image, controller.kraftVersion);
+      const stored = listSupportedFinalizedFeatures(image, controller.kraftVersion);
       return olderRelease?.finalizedFeatures(stored) ?? stored;
     },
     resolveHost: (host: string) => world.network.addressOf(host),

@@ -5,7 +5,7 @@ import type { Controller, Metadata } from '../host/metadata/controller.ts';
 import type { ShareCoordinator, ShareCoordinatorOptions } from '../host/share/share-coordinator.ts';
 import type { SharePersister } from '../host/share/share-persister.ts';
 import { SHARE_VERSION } from '../machine/metadata/features.ts';
-import { topicsChangeOf } from '../machine/metadata/metadata-change.ts';
+import { summarizeTopicChanges } from '../machine/metadata/metadata-change.ts';
 import type { Partitions } from '../partition/partitions.ts';
 import type { SharePartitions } from '../partition/share/share-partitions.ts';
 import { SHARE_STATE_TOPIC } from '../wire/topic-name.ts';
@@ -46,7 +46,7 @@ export class ShareParts {
     if (this.#end.signal.aborted) coordinator.stop();
     partitions.onLeadership(SHARE_STATE_TOPIC, coordinator.topic);
     controller.onChange((changes) => {
-      if ((topicsChangeOf(changes)?.deleted.length ?? 0) > 0) coordinator.onTopicsDeleted();
+      if ((summarizeTopicChanges(changes)?.deletedTopics.length ?? 0) > 0) coordinator.onTopicsDeleted();
     });
     return coordinator;
   }

@@ -10,7 +10,7 @@
  */
 import type { Log } from '../log/log.ts';
 import type { VerificationGuard } from '../log/verification.ts';
-import type { Instant, Machine, Step } from '../machine/machine.ts';
+import type { Instant, Machine, MachineStep } from '../machine/machine.ts';
 import type { Partition } from '../partition/partition.ts';
 import { appendEndMarker, type EndTransactionMarker } from '../partition/transaction-end.ts';
 import type { CompressionCodec } from '../wire/compression/codec.ts';
@@ -207,11 +207,11 @@ export class Host<Input, Record, Reply, After, Effect = never> {
     // A new leader may have uncommitted records. Replies wait until these are committed, because the next leader may not have
     // them.
     if (highWatermark < log.logEndOffset) this.#expectCommit(log.logEndOffset, []);
-    this.#take(this.#machine.loaded(this.#now()), undefined);
+    this.#take(this.#machine.onLoaded(this.#now()), undefined);
   }
 
   /** Carries out a decision of the machine. `requestId` is the request that caused the decision. */
-  #take(step: Step<Record, Reply, After, Effect>, requestId: number | undefined, transaction?: TransactionalWrite): void {
+  #take(step: MachineStep<Record, Reply, After, Effect>, requestId: number | undefined, transaction?: TransactionalWrite): void {
     this.#wakeAtMs = step.wakeAtMs;
     const error = this.#append(step, transaction);
     if (error === ErrorCode.NONE) this.#hold(step.replies, step.effects);
@@ -219,7 +219,7 @@ export class Host<Input, Record, Reply, After, Effect = never> {
     this.#arm();
   }
 
-  #append(step: Step<Record, Reply, After, Effect>, transaction: TransactionalWrite | undefined): ErrorCode {
+  #append(step: MachineStep<Record, Reply, After, Effect>, transaction: TransactionalWrite | undefined): ErrorCode {
     if (step.records.length === 0) return ErrorCode.NONE;
     const { partition, clock, codec } = this.#options;
     const timestamp = clock.now();
@@ -233,17 +233,17 @@ export class Host<Input, Record, Reply, After, Effect = never> {
       const result = partition.append(batch, { requiredAcks: ACKS_ALL, origin: 'coordinator', verificationGuard });
       if (!result.ok) return result.error;
       part.forEach(({ record }, index) => this.#machine.apply(record, { offset: result.firstOffset + index, producerId }));
-      this.#expectCommit(result.lastOffset + 1, part === parts.at(-1) ? step.after : []);
+      this.#expectCommit(result.lastOffset + 1, part === parts.at(-1) ? step.followUps : []);
     }
     return ErrorCode.NONE;
   }
 
-  #parts(step: Step<Record, Reply, After, Effect>) {
+  #parts(step: MachineStep<Record, Reply, After, Effect>) {
     const written = step.records.map((record) => {
       const { key, value } = this.#options.writeRecord(record);
       return { record, key, value };
     });
-    if (step.atomic) return [written];
+    if (step.isAtomic) return [written];
     const parts: (typeof written)[] = [];
     const { maxMessageBytes, segmentBytes } = this.#options.partition.log.config;
     const limit = Math.min(maxMessageBytes, segmentBytes);
@@ -279,14 +279,14 @@ export class Host<Input, Record, Reply, After, Effect = never> {
   }
 
   /** Holds replies and effects until everything appended so far is committed. */
-  #hold(replies: Step<Record, Reply, After>['replies'], effects: readonly Effect[]): void {
+  #hold(replies: MachineStep<Record, Reply, After>['replies'], effects: readonly Effect[]): void {
     const last = this.#uncommitted.at(-1);
     if (last === undefined) return this.#release(replies, effects);
     last.replies.push(...replies);
     last.effects.push(...effects);
   }
 
-  #release(replies: Step<Record, Reply, After>['replies'], effects: readonly Effect[]): void {
+  #release(replies: MachineStep<Record, Reply, After>['replies'], effects: readonly Effect[]): void {
     for (const { requestId, reply } of replies) this.#answer(requestId, { ok: true, reply });
     for (const effect of effects) this.#options.carryOut?.(effect);
   }
@@ -301,20 +301,20 @@ export class Host<Input, Record, Reply, After, Effect = never> {
     const count = this.#uncommitted.indexOf(entry) + 1;
     for (const done of this.#uncommitted.splice(0, count)) {
       this.#release(done.replies, done.effects);
-      for (const after of done.after) this.#take(this.#machine.stored(after, this.#now()), undefined);
+      for (const after of done.after) this.#take(this.#machine.onStored(after, this.#now()), undefined);
     }
   }
 
   /** The request gets the error, and the machine rolls back the changes that depended on the records. */
-  #refused(step: Step<Record, Reply, After, Effect>, requestId: number | undefined, error: ErrorCode): void {
+  #refused(step: MachineStep<Record, Reply, After, Effect>, requestId: number | undefined, error: ErrorCode): void {
     this.#hold(
       step.replies.filter((one) => one.requestId !== requestId),
       [],
     );
     if (requestId !== undefined && step.replies.some((one) => one.requestId === requestId))
       this.#answer(requestId, { ok: false, error });
-    for (const after of step.after) {
-      this.#take(this.#machine.notStored(after, coordinatorErrorOf(error), this.#now()), requestId);
+    for (const after of step.followUps) {
+      this.#take(this.#machine.onNotStored(after, coordinatorErrorOf(error), this.#now()), requestId);
     }
   }
 
@@ -359,7 +359,7 @@ export class Host<Input, Record, Reply, After, Effect = never> {
       for (const { requestId } of entry.replies.splice(0))
         this.#answer(requestId, { ok: false, error: ErrorCode.REQUEST_TIMED_OUT });
     }
-    if (this.#wakeAtMs <= now.monotonicMs) this.#take(this.#machine.wake(now), undefined);
+    if (this.#wakeAtMs <= now.monotonicMs) this.#take(this.#machine.onDeadline(now), undefined);
     else this.#arm();
   }
 }

@@ -6,77 +6,84 @@
  */
 import { Heap } from './heap.ts';
 
-interface Entry {
-  readonly atMs: number;
-  readonly order: number;
+interface AlarmHeapEntry {
+  readonly deadlineMs: number;
+  readonly insertionOrder: number;
   readonly key: string;
 }
 
 interface Alarm<T> {
-  atMs: number;
+  deadlineMs: number;
   /** Time of the alarm's earliest heap entry. */
-  heapAtMs: number;
-  what: T;
+  heapDeadlineMs: number;
+  payload: T;
 }
 
 export class Alarms<T> {
-  readonly #alarms = new Map<string, Alarm<T>>();
-  readonly #heap = new Heap<Entry>((a, b) => a.atMs < b.atMs || (a.atMs === b.atMs && a.order < b.order));
-  #order = 0;
+  readonly #alarmsByKey = new Map<string, Alarm<T>>();
+  readonly #heap = new Heap<AlarmHeapEntry>(
+    (a, b) => a.deadlineMs < b.deadlineMs || (a.deadlineMs === b.deadlineMs && a.insertionOrder < b.insertionOrder),
+  );
+  #nextInsertionOrder = 0;
 
   get size(): number {
-    return this.#alarms.size;
+    return this.#alarmsByKey.size;
   }
 
-  at(key: string): number | undefined {
-    return this.#alarms.get(key)?.atMs;
+  getDeadlineMs(key: string): number | undefined {
+    return this.#alarmsByKey.get(key)?.deadlineMs;
   }
 
-  set(key: string, atMs: number, what: T): void {
-    const alarm = this.#alarms.get(key);
+  set(key: string, deadlineMs: number, payload: T): void {
+    const alarm = this.#alarmsByKey.get(key);
     if (alarm !== undefined) {
-      alarm.atMs = atMs;
-      alarm.what = what;
-      if (alarm.heapAtMs <= atMs) return;
-      alarm.heapAtMs = atMs;
-    } else this.#alarms.set(key, { atMs, heapAtMs: atMs, what });
-    this.#heap.add({ atMs, order: this.#order++, key });
+      alarm.deadlineMs = deadlineMs;
+      alarm.payload = payload;
+      if (alarm.heapDeadlineMs <= deadlineMs) return;
+      alarm.heapDeadlineMs = deadlineMs;
+    } else this.#alarmsByKey.set(key, { deadlineMs, heapDeadlineMs: deadlineMs, payload });
+    this.#heap.add({ deadlineMs, insertionOrder: this.#nextInsertionOrder++, key });
   }
 
   cancel(key: string): void {
-    this.#alarms.delete(key);
+    this.#alarmsByKey.delete(key);
   }
 
-  /** Postpones all deadlines that `isMeant` selects. */
-  postpone(byMs: number, isMeant: (what: T) => boolean): void {
-    for (const alarm of this.#alarms.values()) if (isMeant(alarm.what)) alarm.atMs += byMs;
+  /** Postpones all deadlines that `shouldPostpone` selects. */
+  postpone(delayMs: number, shouldPostpone: (payload: T) => boolean): void {
+    for (const alarm of this.#alarmsByKey.values()) if (shouldPostpone(alarm.payload)) alarm.deadlineMs += delayMs;
   }
 
   /** The earliest deadline; Infinity when there is none. */
-  get nextMs(): number {
-    this.#settle();
-    return this.#heap.first?.atMs ?? Number.POSITIVE_INFINITY;
+  get nextDeadlineMs(): number {
+    this.#discardStaleHeapEntries();
+    return this.#heap.first?.deadlineMs ?? Number.POSITIVE_INFINITY;
   }
 
   takeDue(nowMs: number): T | undefined {
-    this.#settle();
-    const first = this.#heap.first;
-    if (first === undefined || first.atMs > nowMs) return undefined;
-    this.#heap.take();
-    const alarm = this.#alarms.get(first.key);
-    this.#alarms.delete(first.key);
-    return alarm?.what;
+    this.#discardStaleHeapEntries();
+    const earliestEntry = this.#heap.first;
+    if (earliestEntry === undefined || earliestEntry.deadlineMs > nowMs) return undefined;
+    this.#heap.pop();
+    const alarm = this.#alarmsByKey.get(earliestEntry.key);
+    this.#alarmsByKey.delete(earliestEntry.key);
+    return alarm?.payload;
   }
 
   /** Drops cancelled entries from the top of the heap, and moves postponed entries to their new position. */
-  #settle(): void {
-    for (let first = this.#heap.first; first !== undefined; first = this.#heap.first) {
-      const alarm = this.#alarms.get(first.key);
-      if (alarm !== undefined && alarm.heapAtMs === first.atMs && alarm.atMs === first.atMs) return;
-      this.#heap.take();
-      if (alarm === undefined || alarm.heapAtMs !== first.atMs) continue;
-      alarm.heapAtMs = alarm.atMs;
-      this.#heap.add({ atMs: alarm.atMs, order: this.#order++, key: first.key });
+  #discardStaleHeapEntries(): void {
+    for (let earliestEntry = this.#heap.first; earliestEntry !== undefined; earliestEntry = this.#heap.first) {
+      const alarm = this.#alarmsByKey.get(earliestEntry.key);
+      if (
+        alarm !== undefined &&
+        alarm.heapDeadlineMs === earliestEntry.deadlineMs &&
+        alarm.deadlineMs === earliestEntry.deadlineMs
+      )
+        return;
+      this.#heap.pop();
+      if (alarm === undefined || alarm.heapDeadlineMs !== earliestEntry.deadlineMs) continue;
+      alarm.heapDeadlineMs = alarm.deadlineMs;
+      this.#heap.add({ deadlineMs: alarm.deadlineMs, insertionOrder: this.#nextInsertionOrder++, key: earliestEntry.key });
     }
   }
 }

@@ -21,31 +21,32 @@ export class Heap<T> {
   add(item: T): void {
     let index = this.#items.length;
     while (index > 0) {
-      const above = (index - 1) >> 1;
-      const parent = this.#items[above] as T;
+      const parentIndex = (index - 1) >> 1;
+      const parent = this.#items[parentIndex] as T;
       if (!this.#isBefore(item, parent)) break;
       this.#items[index] = parent;
-      index = above;
+      index = parentIndex;
     }
     this.#items[index] = item;
   }
 
-  take(): T | undefined {
-    const first = this.#items[0];
-    const last = this.#items.pop();
+  pop(): T | undefined {
+    const firstItem = this.#items[0];
+    const lastItem = this.#items.pop();
     const { length } = this.#items;
-    if (last === undefined || length === 0) return first;
+    if (lastItem === undefined || length === 0) return firstItem;
     let index = 0;
     while (2 * index + 1 < length) {
-      let below = 2 * index + 1;
-      const right = below + 1;
-      if (right < length && this.#isBefore(this.#items[right] as T, this.#items[below] as T)) below = right;
-      const child = this.#items[below] as T;
-      if (!this.#isBefore(child, last)) break;
+      let childIndex = 2 * index + 1;
+      const rightChildIndex = childIndex + 1;
+      if (rightChildIndex < length && this.#isBefore(this.#items[rightChildIndex] as T, this.#items[childIndex] as T))
+        childIndex = rightChildIndex;
+      const child = this.#items[childIndex] as T;
+      if (!this.#isBefore(child, lastItem)) break;
       this.#items[index] = child;
-      index = below;
+      index = childIndex;
     }
-    this.#items[index] = last;
-    return first;
+    this.#items[index] = lastItem;
+    return firstItem;
   }
 }

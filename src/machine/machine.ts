@@ -13,7 +13,7 @@ export interface Instant {
   readonly monotonicMs: number;
 }
 
-export interface RecordPlace {
+export interface RecordLocation {
   readonly offset: number;
   /** -1 for a record outside a transaction. */
   readonly producerId: number;
@@ -21,21 +21,21 @@ export interface RecordPlace {
 
 /** The part of a metadata change that coordinators need. */
 export interface TopicsChange {
-  readonly deleted: readonly { readonly name: string; readonly id: string }[];
+  readonly deletedTopics: readonly { readonly name: string; readonly id: string }[];
   /** Topics that were created or got more partitions. */
-  readonly grown: readonly { readonly name: string; readonly id: string; readonly partitions: number }[];
+  readonly createdOrExpandedTopics: readonly { readonly name: string; readonly id: string; readonly partitions: number }[];
   /** Topics whose replicas have moved to other brokers. */
-  readonly moved?: readonly { readonly name: string }[];
+  readonly reassignedTopics?: readonly { readonly name: string }[];
 }
 
-export interface Step<Record, Reply, After, Effect = never> {
+export interface MachineStep<Record, Reply, FollowUp, Effect = never> {
   readonly records: readonly Record[];
   /** True: append all records in one batch. False: split them into batches by size. */
-  readonly atomic: boolean;
+  readonly isAtomic: boolean;
   /** The host releases replies once these records and all earlier ones are committed. */
   readonly replies: readonly { readonly requestId: number; readonly reply: Reply }[];
-  /** Passed back to `stored` once the records are committed, or to `notStored` when the append failed. */
-  readonly after: readonly After[];
+  /** Passed back to `onStored` once the records are committed, or to `onNotStored` when the append failed. */
+  readonly followUps: readonly FollowUp[];
   /** Work for the host, to start once these records and all earlier ones are committed. */
   readonly effects: readonly Effect[];
   /** Monotonic time of the next deadline; Infinity when there is none. */
@@ -43,22 +43,22 @@ export interface Step<Record, Reply, After, Effect = never> {
 }
 
 /** A step in progress: its time and its outcome so far. */
-export interface Deciding<Record, Reply, After> {
+export interface StepContext<Record, Reply, FollowUp> {
   readonly now: Instant;
   readonly records: Record[];
   readonly replies: { readonly requestId: number; readonly reply: Reply }[];
-  readonly after: After[];
+  readonly followUps: FollowUp[];
 }
 
-export interface Machine<Input, Record, Reply, After, Effect = never> {
-  apply(record: Record, place: RecordPlace): void;
+export interface Machine<Input, Record, Reply, FollowUp, Effect = never> {
+  apply(record: Record, recordLocation: RecordLocation): void;
   /** The transaction of this producer has ended. */
-  applyTransactionEnd(producerId: number, committed: boolean): void;
+  applyTransactionEnd(producerId: number, isCommitted: boolean): void;
   /** Called after the last `apply` of a replay and before the first step. */
-  loaded(now: Instant): Step<Record, Reply, After, Effect>;
-  step(requestId: number, input: Input, now: Instant): Step<Record, Reply, After, Effect>;
+  onLoaded(now: Instant): MachineStep<Record, Reply, FollowUp, Effect>;
+  step(requestId: number, input: Input, now: Instant): MachineStep<Record, Reply, FollowUp, Effect>;
   /** A deadline has passed. */
-  wake(now: Instant): Step<Record, Reply, After, Effect>;
-  stored(after: After, now: Instant): Step<Record, Reply, After, Effect>;
-  notStored(after: After, error: ErrorCode, now: Instant): Step<Record, Reply, After, Effect>;
+  onDeadline(now: Instant): MachineStep<Record, Reply, FollowUp, Effect>;
+  onStored(followUp: FollowUp, now: Instant): MachineStep<Record, Reply, FollowUp, Effect>;
+  onNotStored(followUp: FollowUp, error: ErrorCode, now: Instant): MachineStep<Record, Reply, FollowUp, Effect>;
 }

@@ -4,12 +4,12 @@ export interface Topic {
   readonly name: string;
   readonly partitions: number;
   /** Racks of the brokers that hold the partition; brokers without a rack do not count. */
-  racksOf(index: number): readonly string[];
+  racksOf(partition: number): readonly string[];
 }
 
-export interface Topics {
+export interface TopicLookup {
   /** Grows with every change of the metadata. */
   readonly version: number;
-  named(name: string): Topic | undefined;
-  identified(id: string): Topic | undefined;
+  getByName(name: string): Topic | undefined;
+  getById(id: string): Topic | undefined;
 }

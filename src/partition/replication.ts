@@ -19,7 +19,7 @@ import { formatPartitionName } from '../wire/topic-name.ts';
 /** One of this broker's two replication throttles: as leader or as follower. */
 export interface Throttle {
   /** Whether the throttle applies to this broker's replica of the partition. */
-  holds(topic: string, index: number): boolean;
+  isThrottled(topic: string, index: number): boolean;
   record(bytes: number): void;
   readonly isExceeded: boolean;
 }
@@ -102,12 +102,12 @@ export class Replication implements ReplicaControl {
   /** In-sync followers are never throttled, because they would drop out of the ISR. */
   isFollowerThrottled({ isr, topic, index }: Partition, followerId: number): boolean {
     const { leader: leaderThrottle } = this.#options.throttles;
-    return !isr.includes(followerId) && leaderThrottle.holds(topic, index) && leaderThrottle.isExceeded;
+    return !isr.includes(followerId) && leaderThrottle.isThrottled(topic, index) && leaderThrottle.isExceeded;
   }
 
   recordSentBytes({ topic, index }: Pick<FetchedPartition, 'topic' | 'index'>, bytes: number): void {
     const { leader: leaderThrottle } = this.#options.throttles;
-    if (topic !== undefined && leaderThrottle.holds(topic, index)) leaderThrottle.record(bytes);
+    if (topic !== undefined && leaderThrottle.isThrottled(topic, index)) leaderThrottle.record(bytes);
   }
 
   /** Must be called when the partition is created on this broker, and after each change of its leader or replicas. */
@@ -175,9 +175,9 @@ export class Replication implements ReplicaControl {
       ...this.#options,
       leader,
       canFetch: ({ isr, topic, index }) =>
-        isr.includes(this.#options.nodeId) || !followerThrottle.holds(topic, index) || !followerThrottle.isExceeded,
+        isr.includes(this.#options.nodeId) || !followerThrottle.isThrottled(topic, index) || !followerThrottle.isExceeded,
       onBytesFetched: ({ topic, index }, bytes) => {
-        if (followerThrottle.holds(topic, index)) followerThrottle.record(bytes);
+        if (followerThrottle.isThrottled(topic, index)) followerThrottle.record(bytes);
       },
     });
     this.#fetchersByLeaderId.set(brokerId, fetcher);

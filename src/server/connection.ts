@@ -118,7 +118,7 @@ export interface ClientConnectionOptions {
   /** Called when the client stops keeping up with its responses. */
   readonly onSlowClient: () => void;
   /** While quotas are set, Produce requests do not overlap, since the previous request may cause the next one to be throttled. */
-  readonly quotas: { readonly areSet: boolean };
+  readonly quotas: { readonly hasAnyQuota: boolean };
 }
 
 export class ClientConnection implements SessionClient {
@@ -504,7 +504,7 @@ export class ClientConnection implements SessionClient {
     const latestRequest = this.#inFlightRequests.at(-1);
     if (latestRequest === undefined) return true;
     if (latestRequest.head.servedApi.name !== 'produce') return false;
-    if (latestRequest.state === 'running' || head.servedApi.name !== 'produce' || this.#options.quotas.areSet) return false;
+    if (latestRequest.state === 'running' || head.servedApi.name !== 'produce' || this.#options.quotas.hasAnyQuota) return false;
     return this.#inFlightRequests.length < this.#maxPipelinedRequests && this.#inFlightBytes < MAX_PIPELINED_PRODUCE_BYTES;
   }
 

@@ -20,7 +20,7 @@ import type { ResponseChunks, Dispatch, MutableConnection } from '../api/dispatc
 import { buildErrorResponse } from '../api/refusals/table.ts';
 import { respondToUnsupportedVersion } from '../api/refusals/unsupported-version.ts';
 import { ControllerUnavailable } from '../host/metadata/controller.ts';
-import { RequestCharge } from '../machine/quota/client-quotas.ts';
+import { RequestQuotaUsage } from '../machine/quota/client-quotas.ts';
 import type { ApiName, ApiTypes } from '../wire/generated/apis.ts';
 import { FORWARDABLE } from '../wire/generated/release.ts';
 import { type ParsedRequestHeader, encodeResponseFrame } from '../wire/header.ts';
@@ -44,7 +44,7 @@ export function createDispatch(handlers: HandlerTable, services: BrokerServices,
     handler: Handler<ApiName>,
   ): ResponseChunks | Promise<ResponseChunks> => {
     const client = { user: connection.requester.principal.name, clientId: head.clientId };
-    const quotaCharge = new RequestCharge(quotas, client, () => clock.monotonic());
+    const quotaCharge = new RequestQuotaUsage(quotas, client, () => clock.monotonic());
     const request = head.servedApi.api.readRequest(head.body, head.apiVersion);
     const reply = handler(request, createContext(head, connection, quotaCharge));
     quotaCharge.pause();
@@ -61,7 +61,7 @@ export function createDispatch(handlers: HandlerTable, services: BrokerServices,
     if (handler === null) throw new ProtocolViolation(`${servedApi.api.name} is not served`);
     if (forward !== undefined && FORWARDABLE.has(servedApi.api.key)) return services.partitions.track(forward(head, connection));
     // Clients that are not authenticated yet are not charged.
-    if (quotas.areSet && connection.authentication === undefined) return dispatchWithQuota(head, connection, handler);
+    if (quotas.hasAnyQuota && connection.authentication === undefined) return dispatchWithQuota(head, connection, handler);
     const request = servedApi.api.readRequest(head.body, apiVersion);
     const reply = handler(request, createContext(head, connection, undefined));
     if (!(reply instanceof Promise)) return encodeReply(head, reply);
@@ -85,16 +85,16 @@ function toControllerErrorResponse(
 /** Contexts inherit the services through their prototype, so that a request allocates only a small object. */
 function createContextFactory(
   services: BrokerServices,
-): (head: ParsedRequestHeader, connection: MutableConnection, quotaCharge: RequestCharge | undefined) => RequestContext {
+): (head: ParsedRequestHeader, connection: MutableConnection, quotaCharge: RequestQuotaUsage | undefined) => RequestContext {
   class PerRequestContext {
     readonly apiVersion: number;
     readonly correlationId: number;
     readonly clientId: string;
     readonly connection: ConnectionInfo;
     readonly requester: Requester;
-    readonly quotaCharge: RequestCharge | undefined;
+    readonly quotaCharge: RequestQuotaUsage | undefined;
 
-    constructor(head: ParsedRequestHeader, connection: MutableConnection, quotaCharge: RequestCharge | undefined) {
+    constructor(head: ParsedRequestHeader, connection: MutableConnection, quotaCharge: RequestQuotaUsage | undefined) {
       this.apiVersion = head.apiVersion;
       this.correlationId = head.correlationId;
       this.clientId = head.clientId;
@@ -119,10 +119,10 @@ function encodeReply(head: ParsedRequestHeader, reply: HandlerReply): ResponseCh
 function throttleAndEncodeReply(
   head: ParsedRequestHeader,
   reply: HandlerReply,
-  quotaCharge: RequestCharge,
+  quotaCharge: RequestQuotaUsage,
   connection: MutableConnection,
 ): ResponseChunks {
-  const produceThrottleMs = head.servedApi.name === 'produce' ? quotaCharge.chargeProduced(head.body.buffer.length) : 0;
+  const produceThrottleMs = head.servedApi.name === 'produce' ? quotaCharge.chargeProducedBytes(head.body.buffer.length) : 0;
   if (reply === NO_REPLY) {
     connection.mute(produceThrottleMs);
     return undefined;
@@ -131,6 +131,6 @@ function throttleAndEncodeReply(
   const throttleTimeMs = Math.max(handlerThrottleMs, produceThrottleMs, quotaCharge.chargeTime());
   connection.mute(throttleTimeMs);
   const responseChunks = encodeReply(head, { ...reply, throttleTimeMs });
-  quotaCharge.end();
+  quotaCharge.chargeSendTime();
   return responseChunks;
 }

@@ -44,7 +44,7 @@ export interface ListenersOptions {
   readonly apis?: ServedApis | undefined;
 }
 
-const NO_QUOTAS = { areSet: false };
+const NO_QUOTAS = { hasAnyQuota: false };
 
 interface PendingConnection {
   readonly listener: Listener;
@@ -100,7 +100,7 @@ export class Listeners {
   readonly #backlog: number;
   #isRefusingConnections = false;
   #dispatch: Dispatch | undefined;
-  #quotas: { readonly areSet: boolean } = NO_QUOTAS;
+  #quotas: { readonly hasAnyQuota: boolean } = NO_QUOTAS;
   /** Close connections that exceeded the rate of their address. Called when the throttle time ends. */
   readonly #throttledCloseCallbacks = new Set<() => void>();
   #nextId = 1;

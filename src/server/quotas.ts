@@ -29,5 +29,5 @@ export function createClientQuotas(controller: Controller & Metadata, settings: 
 /** To the controller, a broker is a client with its node id as client id. Its quota also covers internal topics. */
 export function createBrokerMutationQuota(quotas: ClientQuotas, nodeId: number, clock: Clock): () => PartitionChangeQuota {
   const brokerAsClient = { user: 'ANONYMOUS', clientId: String(nodeId) };
-  return () => quotas.mutation.forRequest(brokerAsClient, true, () => clock.monotonic()).apply;
+  return () => quotas.mutation.forRequest(brokerAsClient, true, () => clock.monotonic()).tryConsume;
 }

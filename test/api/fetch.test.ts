@@ -3,7 +3,7 @@ import { fetch } from '../../src/api/fetch.ts';
 import type { RequestContext } from '../../src/api/context.ts';
 import type { BrokerImage } from '../../src/machine/metadata/broker-image.ts';
 import type { Partition } from '../../src/partition/partition.ts';
-import { ClientQuotas, RequestCharge } from '../../src/machine/quota/client-quotas.ts';
+import { ClientQuotas, RequestQuotaUsage } from '../../src/machine/quota/client-quotas.ts';
 import { fetchPartitions } from '../../src/partition/fetch.ts';
 import { ErrorCode } from '../../src/wire/generated/errors.ts';
 import type {
@@ -71,7 +71,7 @@ describe('Fetch', () => {
     await broker.createTopic('orders', 3);
   });
 
-  const ask = (request: FetchRequestDraft, version = LATEST, charge?: RequestCharge): Asked<'fetch'> =>
+  const ask = (request: FetchRequestDraft, version = LATEST, charge?: RequestQuotaUsage): Asked<'fetch'> =>
     broker.ask('fetch', fetch, version, request, { quotaCharge: charge });
 
   describe('of many partitions', () => {
@@ -237,8 +237,8 @@ describe('Fetch', () => {
       const windows = { count: 11, sizeMs: 1000 };
       const quotas = new ClientQuotas({ windows, controllerWindows: windows });
       let nowMs = 0;
-      const charge = (): RequestCharge => new RequestCharge(quotas, { user: 'ann', clientId: 'one' }, () => nowMs);
-      const allow = (rate: number): RequestCharge => {
+      const charge = (): RequestQuotaUsage => new RequestQuotaUsage(quotas, { user: 'ann', clientId: 'one' }, () => nowMs);
+      const allow = (rate: number): RequestQuotaUsage => {
         const entity = [{ entityType: 'client-id', entityName: null }];
         quotas.configure(new Map([['all', { entity, values: new Map([['consumer_byte_rate', rate]]) }]]));
         return charge();
@@ -400,10 +400,14 @@ describe('Fetch', () => {
   ] as const) {
     it(`applies quotas to ${who}: [${expected.join()}]`, () => {
       const calls: string[] = [];
-      const charge = { maxFetchBytes: 100, exempt: () => calls.push('exempt'), chargeFetched: () => void calls.push('charged') };
+      const charge = {
+        maxFetchBytes: 100,
+        exemptFromTimeQuota: () => calls.push('exempt'),
+        chargeFetchedBytes: () => void calls.push('charged'),
+      };
       const request = requestFor('orders', [{}], { maxWaitMs: 0, replicaState: { replicaId } });
       broker.ask('fetch', fetch, LATEST, request, {
-        quotaCharge: charge as unknown as RequestCharge,
+        quotaCharge: charge as unknown as RequestQuotaUsage,
         requester: { ...ANONYMOUS_REQUESTER, isInternalRequest: isNode },
       });
       expect(calls).to.deep.equal(expected);

@@ -167,6 +167,6 @@ describe('A broker with quotas', () => {
     const ops = [{ key: 'producer_byte_rate', value: 0, remove: true }];
     await admin.call('alterClientQuotas', { entries: [{ entity, ops }], validateOnly: false }, 1, 'admin');
     admin.close();
-    expect(broker.services.quotas.areSet, 'nobody pays for what is not there').to.equal(false);
+    expect(broker.services.quotas.hasAnyQuota, 'nobody pays for what is not there').to.equal(false);
   });
 });

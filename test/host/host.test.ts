@@ -1,6 +1,6 @@
 import { expect } from 'chai';
 import { Host, type Hosted } from '../../src/host/host.ts';
-import type { Machine, Step } from '../../src/machine/machine.ts';
+import type { Machine, MachineStep } from '../../src/machine/machine.ts';
 import { ErrorCode } from '../../src/wire/generated/errors.ts';
 import { SmallBroker } from '../support/small-broker.ts';
 
@@ -16,12 +16,12 @@ class Sums implements Machine<number, number, number, string> {
     this.heard = heard;
   }
 
-  #step(records: number[], requestId?: number, after: string[] = [], atomic = true): Step<number, number, string> {
+  #step(records: number[], requestId?: number, after: string[] = [], atomic = true): MachineStep<number, number, string> {
     const sum = records.reduce((all, one) => all + one, this.sum);
     return {
       records,
-      atomic,
-      after,
+      isAtomic: atomic,
+      followUps: after,
       effects: [],
       wakeAtMs: this.wakeAtMs,
       replies: requestId === undefined ? [] : [{ requestId, reply: sum }],
@@ -34,24 +34,24 @@ class Sums implements Machine<number, number, number, string> {
   applyTransactionEnd(): void {
     this.heard.push('transaction');
   }
-  loaded(): Step<number, number, string> {
+  onLoaded(): MachineStep<number, number, string> {
     this.heard.push(`loaded ${this.sum}`);
     return this.#step([]);
   }
-  step(requestId: number, input: number, now: { monotonicMs: number }): Step<number, number, string> {
+  step(requestId: number, input: number, now: { monotonicMs: number }): MachineStep<number, number, string> {
     if (input < 0) return this.#step([], requestId);
     this.wakeAtMs = now.monotonicMs + 100;
     return this.#step([input], requestId, [`${input}`]);
   }
-  wake(): Step<number, number, string> {
+  onDeadline(): MachineStep<number, number, string> {
     this.wakeAtMs = Number.POSITIVE_INFINITY;
     return this.#step([500, 500], undefined, ['woken'], false);
   }
-  stored(after: string): Step<number, number, string> {
+  onStored(after: string): MachineStep<number, number, string> {
     this.heard.push(`stored ${after}`);
     return this.#step([]);
   }
-  notStored(after: string, error: ErrorCode): Step<number, number, string> {
+  onNotStored(after: string, error: ErrorCode): MachineStep<number, number, string> {
     this.heard.push(`not stored ${after}: ${error}`);
     return this.#step([]);
   }

@@ -9,7 +9,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { readSnapshot, snapshotsIn } from '../../src/host/metadata/metadata-snapshot.ts';
 import { MetadataState } from '../../src/host/metadata/metadata-state.ts';
-import { imageRecords } from '../../src/machine/metadata/image-records.ts';
+import { generateImageRecords } from '../../src/machine/metadata/image-records.ts';
 import type { MetadataImage } from '../../src/machine/metadata/image.ts';
 import { type MetadataRecord, readMetadataRecord, writeMetadataRecord } from '../../src/wire/metadata-record.ts';
 import { parseBatches } from '../../src/wire/record-batch.ts';
@@ -88,7 +88,7 @@ describe("Apache Kafka's metadata", () => {
           state.load(batch, 0);
           if (!batch.isControl) for (const { value } of decodeBatchRecords(batch)) kafkas.push(value?.toString('hex') ?? '');
         }
-        const ours = [...imageRecords(state.committed)].map((record) => writeMetadataRecord(record, 0).toString('hex'));
+        const ours = [...generateImageRecords(state.committed)].map((record) => writeMetadataRecord(record, 0).toString('hex'));
         expect(ours[0]).to.equal(kafkas[0]);
         const readable = (records: string[]): string[] =>
           records.map((hex) => shown(readMetadataRecord(Buffer.from(hex, 'hex')))).sort();

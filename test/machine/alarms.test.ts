@@ -17,7 +17,7 @@ describe('Alarms', () => {
             alarms.set(String(key), atMs, key);
             model.set(key, atMs);
           }
-          expect(alarms.nextMs).to.equal(Math.min(Number.POSITIVE_INFINITY, ...model.values()));
+          expect(alarms.nextDeadlineMs).to.equal(Math.min(Number.POSITIVE_INFINITY, ...model.values()));
         }
         const times: number[] = [];
         for (let key = alarms.takeDue(1000); key !== undefined; key = alarms.takeDue(1000)) {
@@ -36,7 +36,7 @@ describe('Alarms', () => {
     expect(alarms.takeDue(9)).to.equal(undefined);
     alarms.set('a', 20, 'a');
     expect(alarms.takeDue(10)).to.equal(undefined);
-    expect([alarms.nextMs, alarms.takeDue(20), alarms.takeDue(20), alarms.nextMs]).to.deep.equal([
+    expect([alarms.nextDeadlineMs, alarms.takeDue(20), alarms.takeDue(20), alarms.nextDeadlineMs]).to.deep.equal([
       20,
       'a',
       undefined,
@@ -55,6 +55,6 @@ describe('Alarms', () => {
     const alarms = new Alarms<string>();
     for (const key of ['a', 'b']) alarms.set(key, 10, key);
     alarms.postpone(5, (key) => key === 'a');
-    expect([alarms.takeDue(10), alarms.nextMs]).to.deep.equal(['b', 15]);
+    expect([alarms.takeDue(10), alarms.nextDeadlineMs]).to.deep.equal(['b', 15]);
   });
 });

@@ -8,13 +8,13 @@ describe('a heap', () => {
       (a, b) => a.rank < b.rank,
       items.map((rank) => ({ rank })),
     );
-    expect(items.map(() => heap.take()?.rank)).to.deep.equal(items.toSorted((a, b) => a - b));
-    expect([heap.take(), heap.first]).to.deep.equal([undefined, undefined]);
+    expect(items.map(() => heap.pop()?.rank)).to.deep.equal(items.toSorted((a, b) => a - b));
+    expect([heap.pop(), heap.first]).to.deep.equal([undefined, undefined]);
   });
 
   it('returns items of equal rank in the order of java.util.PriorityQueue', () => {
     const items = ['a', 'b', 'c', 'd'];
     const heap = new Heap(() => false, items);
-    expect(items.map(() => heap.take())).to.deep.equal(['a', 'd', 'c', 'b']);
+    expect(items.map(() => heap.pop())).to.deep.equal(['a', 'd', 'c', 'b']);
   });
 });

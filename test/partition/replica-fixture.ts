@@ -39,7 +39,7 @@ class FakeThrottle implements Throttle {
   applies = false;
   isExceeded = false;
   readonly recorded: number[] = [];
-  holds = (): boolean => this.applies;
+  isThrottled = (): boolean => this.applies;
   record = (bytes: number): void => void this.recorded.push(bytes);
 }
 

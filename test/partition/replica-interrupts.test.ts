@@ -7,7 +7,7 @@ import { idOf, partitionRecord, SmallBroker } from '../support/small-broker.ts';
 
 const SELF = 1;
 const LEADER = 2;
-const NO_THROTTLE = { holds: () => false, record: () => undefined, isExceeded: false };
+const NO_THROTTLE = { isThrottled: () => false, record: () => undefined, isExceeded: false };
 
 describe("A follower's fetch that waits for records", () => {
   let broker: SmallBroker;

@@ -47,7 +47,7 @@ function withFacts(): { readonly lines: string[]; readonly log: Logger } {
 
 async function started(
   settings: Record<string, string> = {},
-  quotas = { areSet: false },
+  quotas = { hasAnyQuota: false },
   o: FakeNetworkOptions = {},
   loggedTo?: Logger,
 ) {
@@ -273,7 +273,7 @@ describe('Connections', () => {
     });
 
   it('process Produce requests one at a time while quotas are set', async () => {
-    const { network, port, requests, serve } = await started({}, { areSet: true });
+    const { network, port, requests, serve } = await started({}, { hasAnyQuota: true });
     serve();
     network.connect(port).connection.write([produce(1), produce(2)]);
     await turns();
@@ -439,7 +439,7 @@ describe('Connections', () => {
 
   it('cause one warning per client, API and reason if invalid requests close them', async () => {
     const { lines, log } = withFacts();
-    const { network, port, serve, requests } = await started({}, { areSet: false }, {}, log);
+    const { network, port, serve, requests } = await started({}, { hasAnyQuota: false }, {}, log);
     serve();
     const heartbeatOf = (clientId: string): Buffer =>
       requestFrame('heartbeat', 0, 1, { groupId: 'g', generationId: 1, memberId: 'm' }, 0, clientId);

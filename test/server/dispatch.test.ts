@@ -24,7 +24,7 @@ const services = {
   ]),
   finalizedFeatures: () => [{ name: 'metadata.version', level: 33 }],
   advertisedApis: () => listAdvertisedApis(HANDLERS),
-  quotas: { areSet: false },
+  quotas: { hasAnyQuota: false },
 } as unknown as BrokerServices;
 
 const connection = (): MutableConnection =>

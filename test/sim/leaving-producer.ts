@@ -48,7 +48,7 @@ export async function produceAndLeave(client: Client, target: Target): Promise<v
   const hit = { world, random, node, forMs: WAIT_MS };
   if (wait === 'a quota') {
     await setProduceQuota(client, 150 * count);
-    await world.until(() => node.broker?.services.quotas.areSet === true);
+    await world.until(() => node.broker?.services.quotas.hasAnyQuota === true);
   }
   if (wait === 'a disk') await strike('hanging disk', hit);
   if (wait === 'a paused broker') await strike('pause', hit);

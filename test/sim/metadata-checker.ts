@@ -5,7 +5,7 @@
  * - No image is ahead of its node's high watermark, and the only voter commits only what it has synced.
  */
 import type { Metadata } from '../../src/host/metadata/controller.ts';
-import { differenceRecords } from '../../src/machine/metadata/image-difference.ts';
+import { diffImages } from '../../src/machine/metadata/image-difference.ts';
 import type { MetadataImage } from '../../src/machine/metadata/image.ts';
 import { parseBatches, type RecordBatch } from '../../src/wire/record-batch.ts';
 import { demand } from './violation.ts';
@@ -62,6 +62,6 @@ export class MetadataChecker extends Observer implements Checker {
 }
 
 export function demandEqualImages(what: string, one: MetadataImage, other: MetadataImage): void {
-  const kinds = differenceRecords(one, other).map(({ kind }) => kind);
+  const kinds = diffImages(one, other).map(({ kind }) => kind);
   demand(kinds.length === 0, () => `${what} differ at offset ${one.offset}: ${kinds.join(', ')}`);
 }

@@ -1,5 +1,5 @@
 /** Runs a workload through faults, and then does what an operator would do: starts all nodes, and elects missing leaders. */
-import { hasKeptDirectory, isLostReplica } from '../../src/machine/metadata/lost-replicas.ts';
+import { hasOnlineDirectory, isLostReplica } from '../../src/machine/metadata/lost-replicas.ts';
 import { Client } from './client.ts';
 import { injectFaults } from './faults.ts';
 import { watchProgress } from './progress.ts';
@@ -88,7 +88,7 @@ async function electMissingLeader(world: SimulatedWorld): Promise<void> {
   const { topic, topicId, index } = waiting.partition;
   const current = () => world.image?.topicsById.get(topicId)?.partitions.get(index);
   const found = current();
-  const first = world.brokers.find(({ id }) => id === found?.replicas.find((one) => hasKeptDirectory(image, found, one)));
+  const first = world.brokers.find(({ id }) => id === found?.replicas.find((one) => hasOnlineDirectory(image, found, one)));
   const replica = first?.broker?.services.partitions.findById(topicId, index);
   if (first === undefined || replica === undefined) return;
   if (world.replicaChecker.missingIn(replica) !== undefined) {

@@ -2,7 +2,7 @@
  * Decides which faults a cluster has to survive now. Brokers acknowledge records before they sync them, and two replicas have
  * each committed record. So only one broker at a time may be without data that it had.
  */
-import { hasKeptDirectory } from '../../src/machine/metadata/lost-replicas.ts';
+import { hasOnlineDirectory } from '../../src/machine/metadata/lost-replicas.ts';
 import type { Harm, SimulatedNode } from './simulated-node.ts';
 import { Observer } from './checker.ts';
 
@@ -52,7 +52,7 @@ export class Tolerance extends Observer {
     if (image === undefined || state !== 'up' || isFailing || image.brokers.get(id)?.fenced !== false) return false;
     return [...image.topicsByName.values()].every(({ partitions }) =>
       [...partitions.values()].every(
-        (one) => !one.replicas.includes(id) || (one.isr.includes(id) && hasKeptDirectory(image, one, id)),
+        (one) => !one.replicas.includes(id) || (one.isr.includes(id) && hasOnlineDirectory(image, one, id)),
       ),
     );
   }

@@ -4,8 +4,12 @@
  * `node build/compat/streams/beside/assignors.js [GROUPS]`
  * The output contains the seed, and SEED replays the run.
  */
-import { type AssignorMember, type AssignorStreamsGroup, sticky } from '../../../src/machine/group/streams/assignor/sticky.ts';
-import { type TaskSet, taskIdsOf } from '../../../src/machine/group/streams/tasks.ts';
+import {
+  type StreamsAssignorMember,
+  type AssignorStreamsGroup,
+  assignTasksSticky,
+} from '../../../src/machine/group/streams/assignor/sticky.ts';
+import { type TaskSet, toSortedTaskIds } from '../../../src/machine/group/streams/tasks.ts';
 import { randomOf, SEED } from '../../../test/support/property.ts';
 import { Checks } from '../../checks.ts';
 import { compareAnswers, type Question } from './questions.ts';
@@ -15,13 +19,13 @@ const SOURCE = 'compat/streams/beside/TaskAnswers.java';
 const CHANGES_OF_GROUP = 8;
 
 const plain = (tasks: TaskSet): Record<string, readonly number[]> =>
-  Object.fromEntries(taskIdsOf(tasks).map(({ subtopologyId, partitions }) => [subtopologyId, partitions]));
+  Object.fromEntries(toSortedTaskIds(tasks).map(({ subtopologyId, partitions }) => [subtopologyId, partitions]));
 
 /** A group whose members change at random. It stores the assignments that the assignor has returned. */
 class ChangingGroup {
   readonly #random: () => number;
   readonly #subtopologies: AssignorStreamsGroup['subtopologies'];
-  readonly #members = new Map<string, AssignorMember>();
+  readonly #members = new Map<string, StreamsAssignorMember>();
   #standbyReplicas: number;
   #names = 0;
 
@@ -47,7 +51,7 @@ class ChangingGroup {
   }
 
   /** Returns the offsets of the task states that a member has on its disk. */
-  #offsets(): AssignorMember['offsets'] {
+  #offsets(): StreamsAssignorMember['offsets'] {
     const offsets = new Map<string, Map<number, bigint>>();
     if (this.#below(3) > 0) return offsets;
     for (const [id, { tasks }] of this.#subtopologies) {
@@ -79,7 +83,7 @@ class ChangingGroup {
         ),
       })),
     };
-    const assigned = sticky(group);
+    const assigned = assignTasksSticky(group);
     const ours = [...this.#members.keys()].map((memberId) => {
       const tasks = assigned.get(memberId);
       return { active: plain(tasks?.active ?? new Map()), standby: plain(tasks?.standby ?? new Map()) };

@@ -5,11 +5,11 @@
  * The output contains the seed, and SEED replays the run.
  */
 import { MemberState } from '../../../src/machine/group/epoch-group.ts';
-import { newMember, type StreamsMember } from '../../../src/machine/group/streams/member.ts';
-import { recordedState } from '../../../src/machine/group/streams/records.ts';
-import { reconciled } from '../../../src/machine/group/streams/reconcile.ts';
-import { isRefusal } from '../../../src/machine/group/refusal.ts';
-import { type OwnedTasks, type Tasks, type TaskSet, taskIdsOf } from '../../../src/machine/group/streams/tasks.ts';
+import { newStreamsMember, type StreamsMember } from '../../../src/machine/group/streams/member.ts';
+import { encodeMemberState } from '../../../src/machine/group/streams/records.ts';
+import { computeNextStreamsMemberState } from '../../../src/machine/group/streams/reconcile.ts';
+import { isGroupRequestError } from '../../../src/machine/group/refusal.ts';
+import { type OwnedTasks, type TasksByRole, type TaskSet, toSortedTaskIds } from '../../../src/machine/group/streams/tasks.ts';
 import { randomOf, SEED } from '../../../test/support/property.ts';
 import { Checks } from '../../checks.ts';
 import { compareAnswers, type Question } from './questions.ts';
@@ -40,15 +40,15 @@ class Heap {
     else this[role].set(id, new Set(this[role].get(id)).add(number));
   }
 
-  get withoutEpochs(): Tasks {
+  get withoutEpochs(): TasksByRole {
     const active = new Map([...this.active].map(([id, epochs]) => [id, new Set(epochs.keys())]));
     return { active, standby: this.standby, warmup: this.warmup };
   }
 }
 
 const listed = (tasks: TaskSet) =>
-  Object.fromEntries(taskIdsOf(tasks).map(({ subtopologyId, partitions }) => [subtopologyId, partitions]));
-const plain = ({ active, standby, warmup }: Tasks) => ({
+  Object.fromEntries(toSortedTaskIds(tasks).map(({ subtopologyId, partitions }) => [subtopologyId, partitions]));
+const plain = ({ active, standby, warmup }: TasksByRole) => ({
   active: listed(active),
   standby: listed(standby),
   warmup: listed(warmup),
@@ -61,7 +61,7 @@ const plainOwned = ({ active, standby, warmup }: OwnedTasks) => ({
 const plainMember = ({ memberId, processId, state, epoch, previousEpoch, assigned, revoking }: StreamsMember) => ({
   memberId,
   processId,
-  state: recordedState(state),
+  state: encodeMemberState(state),
   epoch,
   previousEpoch,
   assigned: plainOwned(assigned),
@@ -94,18 +94,22 @@ function question(): Question {
     const others = [MemberState.STABLE, MemberState.UNRELEASED, ...(below(9) === 0 ? [MemberState.UNKNOWN] : [])];
     const state = givesUp ? MemberState.UNREVOKED : pick(others);
     const epoch = EPOCH - below(3);
-    return { ...newMember(`member-${at}`), processId, state, epoch, previousEpoch: epoch - 1, assigned, revoking };
+    return { ...newStreamsMember(`member-${at}`), processId, state, epoch, previousEpoch: epoch - 1, assigned, revoking };
   });
-  const [member = newMember('')] = members;
+  const [member = newStreamsMember('')] = members;
   const saidToOwn = below(4) === 0 ? null : below(4) === 0 ? new Heap().withoutEpochs : said.withoutEpochs;
-  const next = reconciled(member, { target: { epoch: EPOCH, tasks: target.withoutEpochs }, saidToOwn, members });
+  const next = computeNextStreamsMemberState(member, {
+    target: { epoch: EPOCH, tasks: target.withoutEpochs },
+    reportedTasks: saidToOwn,
+    members,
+  });
   const asked = {
     members: members.map(plainMember),
     target: plain(target.withoutEpochs),
     targetEpoch: EPOCH,
     saidToOwn: saidToOwn && plain(saidToOwn),
   };
-  if (isRefusal(next)) return { asked, ours: next };
+  if (isGroupRequestError(next)) return { asked, ours: next };
   const { state, epoch, previousEpoch, assigned, revoking } = plainMember(next);
   return { asked, ours: { state, epoch, previousEpoch, assigned, revoking } };
 }

@@ -4,9 +4,9 @@
  * `node build/compat/streams/beside/topologies.js [TOPOLOGIES]`
  * The output contains the seed, and SEED replays the run.
  */
-import { configuredTopology } from '../../../src/machine/group/streams/configured-topology.ts';
-import { isRefusal } from '../../../src/machine/group/refusal.ts';
-import { type Subtopology, topologyOf } from '../../../src/machine/group/streams/topology.ts';
+import { configureTopology } from '../../../src/machine/group/streams/configured-topology.ts';
+import { isGroupRequestError } from '../../../src/machine/group/refusal.ts';
+import { type Subtopology, fromTopologyValue } from '../../../src/machine/group/streams/topology.ts';
 import { randomOf, SEED } from '../../../test/support/property.ts';
 import { Checks } from '../../checks.ts';
 import { compareAnswers, type Question } from './questions.ts';
@@ -68,9 +68,13 @@ function question(): Question {
     const partitions = topics.get(name);
     return partitions === undefined ? undefined : { id: name, name, partitions, racksOf: () => [] };
   };
-  const found = configuredTopology(topologyOf({ epoch: 0, subtopologies: own }), { version: 1, named, identified: named });
+  const found = configureTopology(fromTopologyValue({ epoch: 0, subtopologies: own }), {
+    version: 1,
+    getByName: named,
+    getById: named,
+  });
   const asked = { topics: Object.fromEntries(topics), subtopologies: own };
-  if (isRefusal(found)) return { asked, ours: found };
+  if (isGroupRequestError(found)) return { asked, ours: found };
   const { problem } = found;
   const tasks = Object.fromEntries([...(found.subtopologies ?? [])].map(([id, one]) => [id, one.tasks]));
   const toCreate = found.toCreate.map(({ name, partitions }) => `${name} ${partitions}`);

@@ -17,7 +17,7 @@ async function createTopics(names: readonly string[], context: RequestContext): 
   const topics = names.map((name) => buildAutoCreatedTopic(name, context));
   const request = { topics, timeoutMs: context.configs.int('request.timeout.ms'), validateOnly: false };
   // If the quota is exceeded, no topic is created. The client is not throttled, because it did not request the creation.
-  const mayChangePartitions = context.quotaCharge?.mutations(true).apply;
+  const mayChangePartitions = context.quotaCharge?.createMutationQuota(true).tryConsume;
   await context.controller.submit('createTopics', request, { requester: context.requester, mayChangePartitions });
 }
 

@@ -8,7 +8,7 @@
  */
 import { sleep } from '../../basics/sleep.ts';
 import type { ListedVoter } from '../../host/quorum/quorum-service.ts';
-import { answerTimeoutMs } from '../../machine/quorum/empty-voter.ts';
+import { getVoterResponseTimeoutMs } from '../../machine/quorum/empty-voter.ts';
 import { ERROR_NAMES, ErrorCode } from '../../wire/generated/errors.ts';
 import { randomUuid } from '../../wire/uuid.ts';
 import { within } from '../../world/pause.ts';
@@ -67,7 +67,7 @@ export function agreedClusterId(options: StorageOptions, voters: readonly Listed
 }
 
 async function clusterIdAmong({ settings, world }: StorageOptions, others: readonly OtherVoter[]): Promise<string | undefined> {
-  const timeoutMs = answerTimeoutMs({ electionTimeoutMs: settings.int('controller.quorum.election.timeout.ms') });
+  const timeoutMs = getVoterResponseTimeoutMs({ electionTimeoutMs: settings.int('controller.quorum.election.timeout.ms') });
   const ask = ({ peer }: OtherVoter) =>
     within(world.clock.steady, timeoutMs, unlessGone(peer.request('describeCluster', DESCRIBE_CONTROLLERS)), undefined);
   return (await Promise.all(others.map(ask))).find((answer) => answer?.errorCode === ErrorCode.NONE)?.clusterId;

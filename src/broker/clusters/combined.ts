@@ -1,7 +1,7 @@
 /** A combined controller and broker among other brokers: it replicates, and moves its leaderships before it stops. */
 import { sleep } from '../../basics/sleep.ts';
 import type { MetadataLog } from '../../host/metadata/metadata-log.ts';
-import { isActive } from '../../machine/metadata/broker-image.ts';
+import { isBrokerActive } from '../../machine/metadata/broker-image.ts';
 import {
   readAlterPartitionRequest,
   readAlterPartitionResponse,
@@ -61,7 +61,7 @@ async function handOver(controller: MetadataLog, clock: Clock, timeoutMs: number
       offlineLogDirs: [],
       cordonedLogDirs: null,
     });
-  const hasOthers = (): boolean => [...image.brokers.values()].some((broker) => broker.id !== nodeId && isActive(broker));
+  const hasOthers = (): boolean => [...image.brokers.values()].some((broker) => broker.id !== nodeId && isBrokerActive(broker));
   // A combined node sends heartbeats only here. The first heartbeat begins the session that a controlled shutdown needs.
   if (controller.isClosed || !hasOthers()) return;
   await beat(false);

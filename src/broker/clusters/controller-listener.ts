@@ -78,7 +78,7 @@ export class ControllerListener {
       settings,
       loggers,
       image: new MetadataImage(),
-      quotas: { areSet: false } as BrokerServices['quotas'],
+      quotas: { hasAnyQuota: false } as BrokerServices['quotas'],
       supportedFeatures: SUPPORTED_FEATURES,
       finalizedFeatures: () => [],
       advertisedApis: () => RANGES,

@@ -14,7 +14,7 @@ export function runControllerTasks({ settings, world: { clock }, loggers }: Stor
   const intervalMs = Math.max(1, settings.int('broker.heartbeat.interval.ms') / 2);
   every(intervalMs, async () => {
     for (;;) {
-      const { fenced: brokerId } = await controller.submit('fenceStaleBroker', { intervalMs });
+      const { fencedBrokerId: brokerId } = await controller.submit('fenceStaleBroker', { intervalMs });
       if (brokerId === undefined) return;
       log.warn(
         `broker ${brokerId} has sent no heartbeat for its session timeout and is fenced: other brokers lead its partitions`,

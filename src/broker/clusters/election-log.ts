@@ -6,7 +6,12 @@ import { groupedBy } from '../../basics/grouped-by.ts';
 import { firstNames } from '../../basics/shortened.ts';
 import type { Metadata } from '../../host/metadata/controller.ts';
 import type { MetadataImage } from '../../machine/metadata/image.ts';
-import { hasKeptDirectory, hasLostAllDirectories, isLostReplica, isReportedLost } from '../../machine/metadata/lost-replicas.ts';
+import {
+  hasOnlineDirectory,
+  hasLostAllDirectories,
+  isLostReplica,
+  isReportedLost,
+} from '../../machine/metadata/lost-replicas.ts';
 import type { MetadataChange } from '../../machine/metadata/metadata-change.ts';
 import type { PartitionImage } from '../../machine/metadata/topic-image.ts';
 import { diagnoseLostReplicas, MAX_LISTED_PARTITIONS } from '../../wire/lost-replicas.ts';
@@ -39,7 +44,7 @@ function emptyStarts(image: MetadataImage, changes: readonly MetadataChange[], i
     const { topic, partition } = change;
     const [brokerId, ...others] = partition.replicas.filter((id) => !isReportedLost(partition, id));
     if (brokerId === undefined || others.length > 0 || !isReported(brokerId)) return [];
-    return hasKeptDirectory(image, partition, brokerId) ? [{ topic: topic.name, index: partition.index }] : [];
+    return hasOnlineDirectory(image, partition, brokerId) ? [{ topic: topic.name, index: partition.index }] : [];
   });
   return [...groupedBy(started, ({ topic }) => topic).values()].map((some) => {
     const names = some.map(({ topic, index }) => formatPartitionName(topic, index));
@@ -81,13 +86,13 @@ function waitingPartitions(image: MetadataImage, isReported: IsReported): readon
     if (leader !== NO_LEADER || !replicas.some((id) => isReported(id) && isLostReplica(image, partition, id))) return false;
     if (hasLostAllDirectories(image, partition)) return false;
     const candidates = isr.length > 0 ? isr : [...elr, ...lastKnownElr];
-    return !candidates.some((id) => hasKeptDirectory(image, partition, id));
+    return !candidates.some((id) => hasOnlineDirectory(image, partition, id));
   };
   return [...image.topicsByName.values()].flatMap(({ name, partitions }) => {
     const waiting = [...partitions.values()].filter(waits).map((partition) => ({
       partitionIndex: partition.index,
       leaderId: NO_LEADER,
-      offlineReplicas: partition.replicas.filter((id) => !runs(id) || !hasKeptDirectory(image, partition, id)),
+      offlineReplicas: partition.replicas.filter((id) => !runs(id) || !hasOnlineDirectory(image, partition, id)),
     }));
     const lost = diagnoseLostReplicas(
       name,

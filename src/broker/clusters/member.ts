@@ -5,7 +5,7 @@ import { ControllerChannel } from '../../host/metadata/controller-channel.ts';
 import type { MetadataLog } from '../../host/metadata/metadata-log.ts';
 import { restoringAfterRefusal } from '../../host/quorum/history.ts';
 import type { ListenerEndpoint } from '../../machine/metadata/broker-image.ts';
-import { knowsCordons } from '../../machine/metadata/record-versions.ts';
+import { supportsCordonedLogDirs } from '../../machine/metadata/record-versions.ts';
 import type { DescribeClusterResponse } from '../../wire/generated/describe-cluster.ts';
 import { ERROR_NAMES, ErrorCode } from '../../wire/generated/errors.ts';
 import type { DataDirectories } from '../storage/data-directories.ts';
@@ -44,7 +44,7 @@ export function lifecycleOf(
     rack: settings.optional('broker.rack'),
     logDirIds: () => online(directories),
     offlineLogDirIds: () => directories.all.filter(({ failure }) => failure !== undefined).map(({ directoryId }) => directoryId),
-    cordonedLogDirIds: () => (knowsCordons(metadata.image) ? cordoned(directories) : null),
+    cordonedLogDirIds: () => (supportsCordonedLogDirs(metadata.image) ? cordoned(directories) : null),
     isStalled: () => metadata.quorum.state.isStalled,
     restoring: () => restoringAfterRefusal(metadata.quorum, directories.clusterId),
     previousBrokerEpoch: directories.previousBrokerEpoch,

@@ -139,7 +139,7 @@ export function waitForLeader(options: StorageOptions, metadata: MetadataLog): P
     const names = shownVoters(silent);
     if (!isMajority(voters.length - silent.length, voters))
       return `waiting for a majority of the ${voters.length} controllers: no answer from ${names}; start them, or correct their addresses`;
-    const founder = silent.filter(({ id }) => id === metadata.quorum.state.founderId);
+    const founder = silent.filter(({ id }) => id === metadata.quorum.state.legacyLeaderId);
     if (founder.length > 0)
       return `waiting for the controller ${shownVoters(founder)}: a new or upgraded cluster elects its first leader only with this node, which may have data of an earlier release; start it`;
     const answers = silent.length === 0 ? 'all of them answer' : `no answer from ${names}`;

@@ -6,9 +6,9 @@ import type { Controller, Metadata } from '../../host/metadata/controller.ts';
 import { OtherBrokers } from '../../host/other-brokers.ts';
 import { RemoteLeader } from '../../host/remote-leader.ts';
 import { RemoteMarkers } from '../../host/transactions/remote-markers.ts';
-import { isActive } from '../../machine/metadata/broker-image.ts';
+import { isBrokerActive } from '../../machine/metadata/broker-image.ts';
 import type { MetadataImage } from '../../machine/metadata/image.ts';
-import { recordVersions } from '../../machine/metadata/record-versions.ts';
+import { getRecordVersions } from '../../machine/metadata/record-versions.ts';
 import { ReplicationThrottle } from '../../machine/quota/replication-throttle.ts';
 import { Replication, type ReplicationOptions } from '../../partition/replication.ts';
 import type { NodeMechanism } from '../../security/node-login.ts';
@@ -57,13 +57,13 @@ export async function peersOf(
     backoffMs: settings.int('replica.fetch.backoff.ms'),
     isEligible: (brokerId, epoch) => {
       const broker = image.brokers.get(brokerId);
-      return isActive(broker) && (epoch === -1 || broker?.epoch === epoch);
+      return isBrokerActive(broker) && (epoch === -1 || broker?.epoch === epoch);
     },
     rackOf: settings.optional('replica.selector.class') === RACK_AWARE ? (brokerId) => rackIn(image, brokerId) : undefined,
     throttles: replicationThrottles(settings, image, clock),
     createLeaderEndPoint: (brokerId) => {
       const peer = image.brokers.get(brokerId)?.fenced === false ? fetching.peer(brokerId) : undefined;
-      const versions = () => recordVersions(image);
+      const versions = () => getRecordVersions(image);
       return peer && new RemoteLeader({ peer, clock, nodeId, versions, backoffMs: settings.int('replica.fetch.backoff.ms') });
     },
     alterPartition,
@@ -110,11 +110,11 @@ function replicationThrottles(settings: Settings, image: MetadataImage, clock: C
       nodeId,
       windows,
       now: () => clock.monotonic(),
-      limit: () => {
+      getLimitBytesPerSecond: () => {
         const rate = configs.long(rateConfig);
         return rate === Number.MAX_SAFE_INTEGER ? undefined : rate;
       },
-      replicasOf: (topic) => image.configsOf(ConfigResourceType.TOPIC, topic).get(replicasConfig) ?? '',
+      getThrottledReplicas: (topic) => image.configsOf(ConfigResourceType.TOPIC, topic).get(replicasConfig) ?? '',
     });
   return {
     leader: throttle('leader.replication.throttled.rate', 'leader.replication.throttled.replicas'),

@@ -35,7 +35,10 @@ export function watchQuorum(options: StorageOptions, metadata: MetadataLog): () 
   const { state, conditions, steadyClock: clock } = quorum;
   const log = options.loggers.getLogger('kafka.server.BrokerServer');
   const isFine = (): boolean =>
-    quorum.isStopped || state.isStopping || state.role === 'leader' || (state.role === 'follower' && state.contact === 'alive');
+    quorum.isStopped ||
+    state.isStopping ||
+    state.role === 'leader' ||
+    (state.role === 'follower' && state.leaderContact === 'alive');
   let outage: string | undefined;
 
   const describeOutage = async (voters: readonly ListedVoter[], others: readonly OtherVoter[], sinceMs: number) => {

@@ -6,7 +6,7 @@ import { counted, plural } from '../../basics/plural.ts';
 import { firstNames } from '../../basics/shortened.ts';
 import type { Metadata } from '../../host/metadata/controller.ts';
 import { logConfigOf } from '../../host/metadata/topic-log-config.ts';
-import { isActive } from '../../machine/metadata/broker-image.ts';
+import { isBrokerActive } from '../../machine/metadata/broker-image.ts';
 import type { PartitionImage, TopicImage } from '../../machine/metadata/topic-image.ts';
 import { INTERNAL_TOPICS, formatPartitionName } from '../../wire/topic-name.ts';
 import type { BrokerConfigs } from '../../config/reader.ts';
@@ -73,7 +73,7 @@ export function watchReplicas({ clock, metadata, configs, log }: ReplicaWatchOpt
 
   const say = (): void => {
     // After startup, partitions may have no leader until this broker is unfenced.
-    timer = isActive(image.brokers.get(nodeId)) ? undefined : clock.after(PAUSE_MS, say);
+    timer = isBrokerActive(image.brokers.get(nodeId)) ? undefined : clock.after(PAUSE_MS, say);
     if (timer !== undefined) return;
     for (const [kind, partitions] of now) {
       const before = said.get(kind) ?? new Set();

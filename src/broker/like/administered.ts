@@ -5,9 +5,9 @@ import type { BrokerServices } from '../../api/context.ts';
 import { counted } from '../../basics/plural.ts';
 import { firstNames } from '../../basics/shortened.ts';
 import { synonymNames } from '../../config/sources.ts';
-import { aclKey } from '../../machine/metadata/acl-operations.ts';
-import { type MetadataImage, quotaKey } from '../../machine/metadata/image.ts';
-import { administeredRecords } from '../../machine/metadata/image-records.ts';
+import { buildAclKey } from '../../machine/metadata/acl-operations.ts';
+import { type MetadataImage, buildQuotaKey } from '../../machine/metadata/image.ts';
+import { collectConfigAndAccessRecords } from '../../machine/metadata/image-records.ts';
 import type { Profile } from '../../profile/profile.ts';
 import { ConfigResourceType } from '../../wire/config-resource.ts';
 import type { MetadataRecordDraft } from '../../wire/metadata-record.ts';
@@ -16,17 +16,17 @@ const MOST_PRINCIPALS = 5;
 
 /** Items of a CreateAcls request, each with its index in the profile. */
 export function missingAcls({ acls = [] }: Profile, image: MetadataImage) {
-  const known = new Set(Array.from(image.acls.values(), aclKey));
+  const known = new Set(Array.from(image.acls.values(), buildAclKey));
   return acls
     .map(numberedAcl)
-    .flatMap((acl, index) => (known.has(aclKey(acl)) ? [] : { ...acl, resourcePatternType: acl.patternType, index }));
+    .flatMap((acl, index) => (known.has(buildAclKey(acl)) ? [] : { ...acl, resourcePatternType: acl.patternType, index }));
 }
 
 /** Items of an AlterClientQuotas request, each with its index in the profile. */
 export function missingQuotas({ quotas }: Profile, image: MetadataImage) {
   return quotas.flatMap((quota, index) => {
     const entity = quotaParts(quota);
-    const known = image.clientQuotas.get(quotaKey(entity))?.values;
+    const known = image.clientQuotas.get(buildQuotaKey(entity))?.values;
     const ops = [...quota.values].flatMap(([key, value]) => (known?.has(key) === true ? [] : { key, value, remove: false }));
     return ops.length === 0 ? [] : { entity, ops, index };
   });
@@ -34,19 +34,19 @@ export function missingQuotas({ quotas }: Profile, image: MetadataImage) {
 
 /** Returns the records to which a reset returns, and how the metadata differs from them. The metadata must lack nothing. */
 export function administeredBy(profile: Profile, { image, settings }: Pick<BrokerServices, 'image' | 'settings'>) {
-  const acls = profile.acls && new Set(profile.acls.map((acl) => aclKey(numberedAcl(acl))));
-  const quotas = new Map(profile.quotas.map((quota) => [quotaKey(quotaParts(quota)), quota.values]));
+  const acls = profile.acls && new Set(profile.acls.map((acl) => buildAclKey(numberedAcl(acl))));
+  const quotas = new Map(profile.quotas.map((quota) => [buildQuotaKey(quotaParts(quota)), quota.values]));
   const names = new Set([...profile.settings.keys()].flatMap(synonymNames));
   const differences: string[] = [];
   const principals: string[] = [];
-  const records = administeredRecords(image).flatMap((record): MetadataRecordDraft[] => {
+  const records = collectConfigAndAccessRecords(image).flatMap((record): MetadataRecordDraft[] => {
     const { kind, value } = record;
-    if (kind === 'AccessControlEntryRecord' && acls?.has(aclKey(value)) === false) {
+    if (kind === 'AccessControlEntryRecord' && acls?.has(buildAclKey(value)) === false) {
       principals.push(value.principal);
       return [];
     }
     if (kind === 'ClientQuotaRecord') {
-      const wanted = quotas.get(quotaKey(value.entity))?.get(value.key);
+      const wanted = quotas.get(buildQuotaKey(value.entity))?.get(value.key);
       const who = value.entity.map(({ entityType, entityName }) => `${entityType} ${entityName ?? '(default)'}`).join(', ');
       if (wanted !== value.value) differences.push(`${who} has ${value.key}=${value.value}, not ${wanted ?? 'unlimited'}`);
       return wanted === undefined ? [] : [{ kind, value: { ...value, value: wanted } }];

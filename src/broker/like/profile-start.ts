@@ -10,7 +10,7 @@ import { formerConfigs } from '../../config/small-segments.ts';
 import { ControllerUnavailable } from '../../host/metadata/controller.ts';
 import { kafkaOf, type OwnBroker } from '../../lab/own-broker.ts';
 import { KRAFT_VERSION } from '../../machine/metadata/features.ts';
-import { quotaKey } from '../../machine/metadata/image.ts';
+import { buildQuotaKey } from '../../machine/metadata/image.ts';
 import { MAX_RECORDS_PER_OPERATION } from '../../machine/metadata/operation-errors.ts';
 import { gapLines, openGaps } from '../../profile/profile.ts';
 import { ConfigResourceType } from '../../wire/config-resource.ts';
@@ -121,7 +121,7 @@ async function createAclsAndQuotas({ profile, errorAt }: Imitation, own: OwnBrok
     checkAvailable(answer.entries);
     const refused = answer.entries.find(({ errorCode }) => errorCode !== ErrorCode.NONE);
     if (refused === undefined) continue;
-    const index = entries.findLast(({ entity }) => quotaKey(entity) === quotaKey(refused.entity))?.index ?? 0;
+    const index = entries.findLast(({ entity }) => buildQuotaKey(entity) === buildQuotaKey(refused.entity))?.index ?? 0;
     throw errorAt(['quotas', index], refused.errorMessage ?? `error ${refused.errorCode}`);
   }
   if (!(await until(services, TIMEOUT_MS, () => acls().length + missingQuotas(profile, image).length === 0)))

@@ -10,7 +10,7 @@ import type { LogDirectory } from '../../log/log-directory.ts';
 import { configLayers } from '../../config/sources.ts';
 import { CORDONED_LOG_DIRS, cordonedDirectories, cordonProblem } from '../../config/cordoned-directories.ts';
 import type { MetadataChange } from '../../machine/metadata/metadata-change.ts';
-import { knowsCordons } from '../../machine/metadata/record-versions.ts';
+import { supportsCordonedLogDirs } from '../../machine/metadata/record-versions.ts';
 import { startLayers } from '../settings/requirements.ts';
 import { SettingsError } from '../../config/settings-error.ts';
 
@@ -30,7 +30,7 @@ export function applyCordons(
   directories: readonly LogDirectory[],
 ): Promise<null> {
   const { image, nodeId } = controller;
-  const isKnown = knowsCordons(image);
+  const isKnown = supportsCordonedLogDirs(image);
   const cordoned = cordonedDirectories(configLayers(image, nodeId, settings));
   for (const [index, directory] of directories.entries()) directory.isCordoned = isKnown && cordoned[index] === true;
   const online = directories.filter(({ isCordoned, failure }) => isCordoned && failure === undefined);

@@ -12,7 +12,7 @@ import type { LogDirectoryOptions } from '../../log/log-directory-options.ts';
 import { type MetaProperties, readMetaProperties } from '../../log/meta-properties.ts';
 import { METADATA_DIRECTORY } from '../../log/metadata-topic.ts';
 import { parseDirectoryName } from '../../log/partition-directory-name.ts';
-import type { DiskNames } from '../../machine/metadata/topic-operations.ts';
+import type { FileSystemNameRules } from '../../machine/metadata/topic-operations.ts';
 import type { BatchThread } from '../../log/batch-thread.ts';
 import { TailCacheMemory } from '../../log/tail-memory.ts';
 import { DIRECTORY_LOST } from '../../wire/directory-id.ts';
@@ -36,7 +36,7 @@ export interface DataDirectories {
   /** The broker epoch at the last clean shutdown; -1 if the directories disagree or if any directory is offline. */
   readonly previousBrokerEpoch: number;
   /** How the file systems of `log.dirs` treat the names of partition directories. */
-  readonly diskNames: DiskNames;
+  readonly diskNames: FileSystemNameRules;
 }
 
 /** The ids for directories that are not formatted yet. Undefined stands for a random id. */
@@ -128,7 +128,7 @@ export async function openDirectories(
     previousBrokerEpoch: commonEpoch(all),
     diskNames: {
       isCaseInsensitive: all.some(({ failure, path }) => failure === undefined && isCaseInsensitive(world.files, path)),
-      hasDevices: process.platform === 'win32',
+      hasReservedDeviceNames: process.platform === 'win32',
     },
   };
 }

@@ -4,7 +4,7 @@ import { formatDirectoryName, listPartitionFolders } from '../../log/partition-d
 import { readPartitionMetadata } from '../../log/partition-metadata.ts';
 import { LOG_SUFFIX } from '../../log/segment-names.ts';
 import type { MetadataImage } from '../../machine/metadata/image.ts';
-import { isReportedLost, lastLeaderOf } from '../../machine/metadata/lost-replicas.ts';
+import { isReportedLost, findLastKnownLeader } from '../../machine/metadata/lost-replicas.ts';
 import type { Partitions } from '../../partition/partitions.ts';
 import type { ReplicaAssignment } from '../../partition/replica-moves.ts';
 import { DIRECTORY_LOST, DIRECTORY_UNASSIGNED, directoryOf, isDirectoryOnline } from '../../wire/directory-id.ts';
@@ -101,7 +101,7 @@ export function returnedLogs(partitions: Partitions, { image, nodeId }: Node): R
   const returned: ReplicaAssignment[] = [];
   for (const replica of partitions.listAll()) {
     const partition = image.partition(replica.topic, replica.index);
-    if (partition === undefined || !isReportedLost(partition, nodeId) || lastLeaderOf(partition) !== nodeId) continue;
+    if (partition === undefined || !isReportedLost(partition, nodeId) || findLastKnownLeader(partition) !== nodeId) continue;
     if (replica.failure !== ErrorCode.NONE || replica.log.logEndOffset === 0) continue;
     returned.push({ topicId: replica.topicId, partitionIndex: replica.index, directoryId: DIRECTORY_UNASSIGNED });
   }

@@ -5,7 +5,7 @@ import type { Formatting, InitialVoter } from '../../broker/storage/formatting.t
 import { listOfText } from '../../config/list.ts';
 import type { BrokerConfigs } from '../../config/reader.ts';
 import { featureRecords } from '../../host/metadata/metadata-bootstrap.ts';
-import { FIRST_WITH_SCRAM } from '../../machine/metadata/record-versions.ts';
+import { MIN_SCRAM_METADATA_VERSION } from '../../machine/metadata/record-versions.ts';
 import { randomUuid, decodeUuid, ZERO_UUID } from '../../wire/uuid.ts';
 import { NodeRandom } from '../../world/node-random.ts';
 import { STORAGE_FLAGS } from '../kafka-tools/tool-flags.ts';
@@ -47,7 +47,7 @@ export function formattingOf(
   });
   const random = new NodeRandom();
   const users = options.values('add-scram').map((argument) => scramUser(argument, random));
-  if (users.length > 0 && (levels.get(METADATA_VERSION) ?? 0) < FIRST_WITH_SCRAM)
+  if (users.length > 0 && (levels.get(METADATA_VERSION) ?? 0) < MIN_SCRAM_METADATA_VERSION)
     throw new Error('SCRAM is only supported in metadata.version 3.5-IV2 or later.');
   const voters = votersOf(options, settings, warn);
   const isDefault = users.length === 0 && voters === undefined && !options.has('release-version') && !options.has('feature');

@@ -31,10 +31,10 @@ export function consumerSettingsOf(configs: Configs, image: MetadataImage, hasTh
   return {
     maxSize: configs.int('group.consumer.max.size'),
     assignors: configs.list('group.consumer.assignors').map(shortName),
-    mayUpgrade: policy === 'upgrade' || policy === 'bidirectional',
-    mayDowngrade: policy === 'downgrade' || policy === 'bidirectional',
+    canUpgrade: policy === 'upgrade' || policy === 'bidirectional',
+    canDowngrade: policy === 'downgrade' || policy === 'bidirectional',
     regexRefreshIntervalMs: configs.int('group.consumer.regex.refresh.interval.ms'),
-    settingsOf: settingsByGroup(image, (own) => new Settings('consumer', configs, own)),
+    getGroupSettings: settingsByGroup(image, (own) => new Settings('consumer', configs, own)),
   };
 }
 

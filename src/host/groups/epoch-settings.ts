@@ -1,13 +1,13 @@
 /** Configs of consumer, share and streams groups: the group's own value if it is set, otherwise the broker's. */
 import type { ConfigReader } from '../../config/reader.ts';
-import type { EpochSettings } from '../../machine/group/epoch-group.ts';
-import type { EpochType } from '../../machine/group/record.ts';
+import type { EpochGroupSettings } from '../../machine/group/epoch-group.ts';
+import type { EpochGroupType } from '../../machine/group/record.ts';
 import type { MetadataImage } from '../../machine/metadata/image.ts';
 import { ConfigResourceType } from '../../wire/config-resource.ts';
 
 type OwnConfigs = ReadonlyMap<string, string>;
 
-const namesOf = <Name extends string>(type: EpochType, name: Name) =>
+const namesOf = <Name extends string>(type: EpochGroupType, name: Name) =>
   ({
     own: `${type}.${name}`,
     broker: `group.${type}.${name}`,
@@ -15,22 +15,22 @@ const namesOf = <Name extends string>(type: EpochType, name: Name) =>
     most: `group.${type}.max.${name}`,
   }) as const;
 
-const timesOf = (type: EpochType) => ({
+const timesOf = (type: EpochGroupType) => ({
   session: namesOf(type, 'session.timeout.ms'),
   heartbeat: namesOf(type, 'heartbeat.interval.ms'),
   assignment: namesOf(type, 'assignment.interval.ms'),
 });
 
 const TIMES = { consumer: timesOf('consumer'), share: timesOf('share'), streams: timesOf('streams') };
-type Time = (typeof TIMES)[EpochType][keyof ReturnType<typeof timesOf>];
+type Time = (typeof TIMES)[EpochGroupType][keyof ReturnType<typeof timesOf>];
 
 /** Looks up each config only when it is read, because a heartbeat needs only two of them. */
-export class GroupTimes<Configs extends Pick<ConfigReader, 'int'>> implements EpochSettings {
+export class GroupTimes<Configs extends Pick<ConfigReader, 'int'>> implements EpochGroupSettings {
   protected readonly configs: Configs;
   protected readonly own: OwnConfigs;
   readonly #names: ReturnType<typeof timesOf>;
 
-  constructor(type: EpochType, configs: Configs, own: OwnConfigs) {
+  constructor(type: EpochGroupType, configs: Configs, own: OwnConfigs) {
     this.#names = TIMES[type];
     this.configs = configs;
     this.own = own;

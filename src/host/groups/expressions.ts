@@ -1,5 +1,5 @@
 /** Matches subscribed regular expressions. Yields to other requests, and matches large expressions in a worker thread. */
-import type { ResolvedExpression, ResolveExpressions } from '../../machine/group/input.ts';
+import type { ResolvedRegex, ResolveRegexesEffect } from '../../machine/group/input.ts';
 import type { MetadataImage } from '../../machine/metadata/image.ts';
 import { isLargePattern, compileRe2Pattern } from '../../wire/re2-pattern.ts';
 import type { Clock } from '../../world/clock.ts';
@@ -7,11 +7,11 @@ import { inSlices, Slices } from '../../world/slices.ts';
 import type { GroupThread } from './group-thread.ts';
 
 export async function resolvedExpressions(
-  { expressions, client }: ResolveExpressions,
+  { expressions, client }: ResolveRegexesEffect,
   image: MetadataImage,
   clock: Clock,
   thread: GroupThread,
-): Promise<ReadonlyMap<string, ResolvedExpression>> {
+): Promise<ReadonlyMap<string, ResolvedRegex>> {
   const timestampMs = clock.now();
   const version = image.offset;
   const names = [...image.topicsByName.keys()];
@@ -26,7 +26,7 @@ export async function resolvedExpressions(
     );
   }
   const all = [...new Set([...matched.values()].flat())];
-  const allowed = client.mayDescribe?.(all);
+  const allowed = client.filterDescribableTopics?.(all);
   const seen = (topics: readonly string[]) =>
     new Set(allowed === undefined ? topics : topics.filter((name) => allowed.has(name)));
   return new Map([...matched].map(([expression, topics]) => [expression, { topics: seen(topics), version, timestampMs }]));

@@ -5,22 +5,22 @@
  * Source: KIP-98 and earlier for the mapping of groups to partitions; KIP-394, KIP-345, KIP-447 and KIP-848 for the responses.
  */
 import { GroupMachine } from '../../machine/group/group-machine.ts';
-import { jobOf } from '../../machine/group/assignor/job.ts';
-import { NOT_DESCRIBED } from '../../machine/group/epochs/members.ts';
+import { encodeAssignmentJob } from '../../machine/group/assignor/job.ts';
+import { EMPTY_GROUP_DESCRIPTION } from '../../machine/group/epochs/members.ts';
 import type { GroupClient } from '../../machine/group/group-client.ts';
 import type {
-  Assign,
-  Evicted,
-  GroupAfter,
+  ComputeAssignmentEffect,
+  MemberEvictedEffect,
+  GroupFollowUp,
   GroupEffect,
   GroupInput,
   GroupReply,
   PartitionOffset,
-  ResolveExpressions,
+  ResolveRegexesEffect,
 } from '../../machine/group/input.ts';
 import type { TopicsChange } from '../../machine/machine.ts';
 import type { MetadataImage } from '../../machine/metadata/image.ts';
-import type { Topics } from '../../machine/topics.ts';
+import type { TopicLookup } from '../../machine/topics.ts';
 import type { Partition } from '../../partition/partition.ts';
 import type { Partitions } from '../../partition/partitions.ts';
 import type { EndTransactionMarker } from '../../partition/transaction-end.ts';
@@ -46,7 +46,7 @@ import type { ConfigReader } from '../../config/reader.ts';
 import { type GroupSettings, groupSettingsOf } from './group-settings.ts';
 import { Host, type TransactionalWrite } from '../host.ts';
 import { type CoordinatorAnswer, coordinatorErrorOf, failed } from '../coordinator-answer.ts';
-import { setOfNames } from '../../machine/group/topic-names.ts';
+import { toTopicNameSet } from '../../machine/group/topic-names.ts';
 import { groupedBy } from '../../basics/grouped-by.ts';
 import { sortLikeJavaComputeIfAbsent, hashTopicPartition } from '../../wire/java-hash.ts';
 import type { Request, Response } from '../../wire/message-types.ts';
@@ -90,19 +90,19 @@ const TOO_LARGE = 'expression too large';
 
 const NO_ERRORS: ReadonlyMap<string, ErrorCode> = new Map();
 
-type GroupHost = Host<GroupInput, GroupRecord, GroupReply, GroupAfter, GroupEffect>;
+type GroupHost = Host<GroupInput, GroupRecord, GroupReply, GroupFollowUp, GroupEffect>;
 type Answer<K extends GroupReply['kind']> = CoordinatorAnswer<GroupReply, K>;
 
 export class GroupCoordinator {
   readonly #options: GroupCoordinatorOptions;
   readonly #settings: GroupSettings;
-  readonly #topics: Topics;
+  readonly #topics: TopicLookup;
   readonly #thread: GroupThread;
   readonly #later: LaterGroups;
   /** `__consumer_offsets`, keyed by group id. */
   readonly topic: CoordinatedTopic<GroupHost>;
   /** The latest members that missed a deadline, of all groups. Lost when the broker stops. */
-  readonly evicted: Evicted[] = [];
+  readonly evicted: MemberEvictedEffect[] = [];
 
   readonly #machines: Pick<GroupServices, 'submit' | 'submitEach'> = {
     submit: (kind, groupId, input) => this.#submit(kind, this.topic.partitionOf(groupId), input),
@@ -172,14 +172,17 @@ export class GroupCoordinator {
     }
   }
 
-  async #resolve(host: GroupHost, effect: ResolveExpressions): Promise<void> {
+  async #resolve(host: GroupHost, effect: ResolveRegexesEffect): Promise<void> {
     const { image, clock } = this.#options;
     const resolved = await resolvedExpressions(effect, image, clock, this.#thread);
-    await host.submit({ kind: 'expressionsResolved', groupId: effect.groupId, resolved });
+    await host.submit({ kind: 'expressionsResolved', groupId: effect.groupId, resolvedRegexes: resolved });
   }
 
-  async #assign(host: GroupHost, { groupId, group }: Assign): Promise<void> {
-    const job = await inSlices(jobOf(group, this.#topics), new Slices(this.#options.clock, { areItemsLarge: true }));
+  async #assign(host: GroupHost, { groupId, group }: ComputeAssignmentEffect): Promise<void> {
+    const job = await inSlices(
+      encodeAssignmentJob(group, this.#topics),
+      new Slices(this.#options.clock, { areItemsLarge: true }),
+    );
     const changes = await this.#thread.do({ kind: 'assign', job });
     await host.submit({ kind: 'assigned', groupId, group, outcome: changes && { job, changes } });
   }
@@ -223,7 +226,8 @@ export class GroupCoordinator {
 
   /** Keeps the members of all groups while the clock advances by this time, except those whose clients are gone. */
   keepMembers(byMs: number, goneMembers: ReadonlySet<string>): void {
-    for (const host of this.topic.hosts()) void host.submit({ kind: 'keepMembers', byMs, goneMembers });
+    for (const host of this.topic.hosts())
+      void host.submit({ kind: 'keepMembers', durationMs: byMs, disconnectedMemberIds: goneMembers });
   }
 
   /** Deletes all groups and their offsets. Only for partitions without followers. */
@@ -265,7 +269,7 @@ export class GroupCoordinator {
       return refuse(ErrorCode.INVALID_SESSION_TIMEOUT, request.memberId);
     }
     const { random } = this.#options;
-    const fresh = { freshId: randomCanonicalUuid(random), freshUuid: randomUuid(random) };
+    const fresh = { newMemberIdSuffix: randomCanonicalUuid(random), newMemberUuid: randomUuid(random) };
     const answer = await this.#submit('join', this.topic.partitionOf(request.groupId), {
       kind: 'join',
       request,
@@ -313,7 +317,7 @@ export class GroupCoordinator {
     const { subscribedTopicRegex: expression } = request;
     const isLarge = expression !== null && isLargePattern(expression);
     const error = isLarge ? await this.#thread.do({ kind: 'check', expression }) : undefined;
-    const known = isLarge ? { ...client, expression: { error: error === undefined ? TOO_LARGE : error } } : client;
+    const known = isLarge ? { ...client, regexValidation: { error: error === undefined ? TOO_LARGE : error } } : client;
     const index = this.topic.partitionOf(request.groupId);
     const names = request.subscribedTopicNames;
     const subscribedTopicNames = names !== null && names.length > MANY_TOPICS ? await this.#prepared(names, index) : names;
@@ -321,7 +325,7 @@ export class GroupCoordinator {
       kind: 'consumerHeartbeat',
       request: names === subscribedTopicNames ? request : { ...request, subscribedTopicNames },
       client: known,
-      freshUuid,
+      newMemberUuid: freshUuid,
     };
     const answer = await this.#submit('consumerHeartbeat', index, input);
     if (answer.reply !== undefined) return answer.reply.response;
@@ -334,19 +338,19 @@ export class GroupCoordinator {
     await giveWay(clock);
     const sorted = names.toSorted();
     await giveWay(clock);
-    const all = setOfNames(sorted);
+    const all = toTopicNameSet(sorted);
     for (let at = 0; at < sorted.length; at += MANY_TOPICS) {
       await giveWay(clock);
       await this.#submit('lookAhead', index, { kind: 'lookAhead', topicNames: sorted.slice(at, at + MANY_TOPICS) });
     }
     await giveWay(clock);
-    await this.#submit('lookAhead', index, { kind: 'lookAhead', topicNames: [], all });
+    await this.#submit('lookAhead', index, { kind: 'lookAhead', topicNames: [], allTopicNames: all });
     await giveWay(clock);
     return sorted;
   }
 
   describeConsumerGroups(groupIds: readonly string[]): Promise<Response<'consumerGroupDescribe'>['groups'][number][]> {
-    return describeEach(groupIds, NOT_DESCRIBED, (named) => {
+    return describeEach(groupIds, EMPTY_GROUP_DESCRIPTION, (named) => {
       return this.#machines.submitEach('describeConsumers', named, (ids) => ({ kind: 'describeConsumers', groupIds: ids }));
     });
   }

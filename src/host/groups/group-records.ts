@@ -1,6 +1,6 @@
 /** Encodes and decodes the records of `__consumer_offsets`. */
 import { type GroupRecord, readGroupRecord, writeGroupRecord } from '../../wire/coordinator-record.ts';
-import { valueVersion } from '../../machine/group/record.ts';
+import { getGroupRecordValueVersion } from '../../machine/group/record.ts';
 
 /** Key versions 0 and 1 are offset commits, whose values contain only numbers and strings. */
 const LAST_OFFSET_COMMIT_KIND = 1;
@@ -12,5 +12,5 @@ export function readRecord(key: Buffer, value: Buffer | null): GroupRecord | und
 }
 
 export function writeRecord(record: GroupRecord): { readonly key: Buffer; readonly value: Buffer | null } {
-  return writeGroupRecord(record, valueVersion(record));
+  return writeGroupRecord(record, getGroupRecordValueVersion(record));
 }

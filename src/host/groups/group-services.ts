@@ -1,7 +1,7 @@
 /** The group coordinator's services for share and streams groups. */
 import type { ConfigReader } from '../../config/reader.ts';
 import type { GroupInput, GroupReply } from '../../machine/group/input.ts';
-import type { Topics } from '../../machine/topics.ts';
+import type { TopicLookup } from '../../machine/topics.ts';
 import { ErrorCode } from '../../wire/generated/errors.ts';
 import type { Clock } from '../../world/clock.ts';
 import type { Random } from '../../world/random.ts';
@@ -13,7 +13,7 @@ export interface GroupServices extends OffsetSources {
   readonly clock: Clock;
   readonly random: Random;
   readonly configs: Pick<ConfigReader, 'int' | 'long' | 'string' | 'list' | 'boolean'>;
-  readonly topics: Topics;
+  readonly topics: TopicLookup;
   shareState(): Promise<SharePersister>;
   submit<K extends GroupReply['kind']>(kind: K, groupId: string, input: GroupInput): Promise<CoordinatorAnswer<GroupReply, K>>;
   /** Sends one input to each state machine that holds some of the groups. `inputFor` gets the ids of these groups. */

@@ -11,7 +11,7 @@ const MS_PER_MINUTE = 60_000;
 export function groupSettingsOf(
   settings: Pick<ConfigReader, 'int' | 'long'>,
   consumer: ConsumerGroupConfig,
-  older?: GroupConfig['older'],
+  older?: GroupConfig['olderReleaseBehaviour'],
 ) {
   return {
     machine: {
@@ -20,7 +20,7 @@ export function groupSettingsOf(
       offsetMetadataMaxBytes: settings.int('offset.metadata.max.bytes'),
       offsetsRetentionMs: settings.int('offsets.retention.minutes') * MS_PER_MINUTE,
       offsetsRetentionCheckIntervalMs: settings.long('offsets.retention.check.interval.ms'),
-      older,
+      olderReleaseBehaviour: older,
       consumer,
     },
     groupMinSessionTimeoutMs: settings.int('group.min.session.timeout.ms'),

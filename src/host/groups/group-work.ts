@@ -1,5 +1,5 @@
 /** Computations of consumer groups that would block the event loop for too long. */
-import { type AssignmentJob, type ChangedAssignments, computed } from '../../machine/group/assignor/job.ts';
+import { type AssignmentJob, type ChangedAssignments, runAssignmentJob } from '../../machine/group/assignor/job.ts';
 import { findPatternError, compileRe2Pattern } from '../../wire/re2-pattern.ts';
 import type { Port } from '../../world/threads.ts';
 import { serveWork } from '../../world/work-thread.ts';
@@ -23,7 +23,7 @@ export const GROUP_WORK = 'groupWork';
 export function doGroupWork(work: GroupWork): GroupWorkResults[GroupWork['kind']] {
   switch (work.kind) {
     case 'assign':
-      return computed(work.job);
+      return runAssignmentJob(work.job);
     case 'check':
       return findPatternError(work.expression) ?? null;
     case 'match': {

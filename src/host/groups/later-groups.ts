@@ -1,12 +1,12 @@
 /** Loads the code for share and streams groups on first use: with the first request or record of such a group. */
 import type { GroupEffect, GroupInput } from '../../machine/group/input.ts';
 import type { GroupProtocol, GroupProtocols } from '../../machine/group/protocol.ts';
-import type { LaterType } from '../../machine/group/record.ts';
+import type { LazyLoadedGroupType } from '../../machine/group/record.ts';
 import type { GroupServices } from './group-services.ts';
 import type { ShareGroups } from '../share/share-groups.ts';
 import type { StreamsGroups } from './streams-groups.ts';
 
-type LaterEffect = Extract<GroupEffect, { readonly kind: LaterType }>;
+type LaterEffect = Extract<GroupEffect, { readonly kind: LazyLoadedGroupType }>;
 
 export class LaterGroups {
   readonly #services: GroupServices;
@@ -36,12 +36,12 @@ export class LaterGroups {
     return this.#streams;
   }
 
-  #loaded<T extends { readonly protocol: GroupProtocol }>(type: LaterType, groups: T): T {
+  #loaded<T extends { readonly protocol: GroupProtocol }>(type: LazyLoadedGroupType, groups: T): T {
     this.protocols[type] = groups.protocol;
     return groups;
   }
 
-  load(types: ReadonlySet<LaterType>): Promise<unknown> | undefined {
+  load(types: ReadonlySet<LazyLoadedGroupType>): Promise<unknown> | undefined {
     return types.size === 0 ? undefined : Promise.all([...types].map((type) => this[type]()));
   }
 

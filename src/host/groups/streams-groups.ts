@@ -3,10 +3,10 @@ import type { ConfigReader } from '../../config/reader.ts';
 import type { InternalTopic } from '../../machine/group/streams-input.ts';
 import type { GroupClient } from '../../machine/group/group-client.ts';
 import type { GroupInput } from '../../machine/group/input.ts';
-import { STREAMS_NOT_DESCRIBED } from '../../machine/group/streams/describe.ts';
+import { EMPTY_STREAMS_GROUP_DESCRIPTION } from '../../machine/group/streams/describe.ts';
 import type { StreamsGroupConfig, StreamsGroupSettings } from '../../machine/group/streams/settings.ts';
 import type { MetadataImage } from '../../machine/metadata/image.ts';
-import { type StreamsProtocol, streamsProtocol } from '../../machine/group/streams/protocol.ts';
+import { type StreamsProtocol, createStreamsProtocol } from '../../machine/group/streams/protocol.ts';
 import type { ApiTypes } from '../../wire/generated/apis.ts';
 import { GroupTimes, settingsByGroup } from './epoch-settings.ts';
 import { type GroupServices, describeEach } from './group-services.ts';
@@ -25,7 +25,7 @@ export class StreamsGroups {
   constructor(services: GroupServices) {
     this.#services = services;
     this.creations = new TopicCreations();
-    this.protocol = streamsProtocol(streamsGroupSettingsOf(services.configs, services.image));
+    this.protocol = createStreamsProtocol(streamsGroupSettingsOf(services.configs, services.image));
   }
 
   /** The request handler has already validated the request. */
@@ -36,7 +36,7 @@ export class StreamsGroups {
   }
 
   describe(groupIds: readonly string[]): Promise<ApiTypes['streamsGroupDescribe']['responseDraft']['groups'][number][]> {
-    return describeEach(groupIds, STREAMS_NOT_DESCRIBED, (named) => {
+    return describeEach(groupIds, EMPTY_STREAMS_GROUP_DESCRIPTION, (named) => {
       return this.#services.submitEach('describeStreams', named, (ids) => {
         return { kind: 'streams', input: { kind: 'describe', groupIds: ids } };
       });
@@ -123,6 +123,6 @@ class StreamsSettings extends GroupTimes<Configs> implements StreamsGroupSetting
 function streamsGroupSettingsOf(configs: Configs, image: MetadataImage): StreamsGroupConfig {
   return {
     maxSize: configs.int('group.streams.max.size'),
-    settingsOf: settingsByGroup(image, (own) => new StreamsSettings('streams', configs, own)),
+    getGroupSettings: settingsByGroup(image, (own) => new StreamsSettings('streams', configs, own)),
   };
 }

@@ -12,9 +12,9 @@ import type { Stepwise } from '../../basics/stepwise.ts';
 import { asError } from '../../basics/thrown.ts';
 import type { BrokerConfigs } from '../../config/reader.ts';
 import { BrokerSessions } from '../../machine/metadata/broker-sessions.ts';
-import { type Deciding, type Decision, decisionOf } from '../../machine/metadata/decision.ts';
-import { hasTransactions } from '../../machine/metadata/record-versions.ts';
-import type { AroundTopics, DiskNames } from '../../machine/metadata/topic-operations.ts';
+import { type PendingControllerResult, type ControllerResult, resolveControllerResult } from '../../machine/metadata/decision.ts';
+import { supportsMetadataTransactions } from '../../machine/metadata/record-versions.ts';
+import type { CreateTopicsContext, FileSystemNameRules } from '../../machine/metadata/topic-operations.ts';
 import { votersOf } from '../../machine/quorum/quorum.ts';
 import type { MetadataRecordDraft } from '../../wire/metadata-record.ts';
 import { randomUuid } from '../../wire/uuid.ts';
@@ -26,13 +26,13 @@ import { type EncodedBatch, encodingBatch, inBatches } from './metadata-batch.ts
 import type { MetadataPublisher, Settle } from './metadata-publisher.ts';
 import type { MetadataState } from './metadata-state.ts';
 
-export type Decide<Reply> = (around: AroundTopics) => Deciding<Reply>;
+export type Decide<Reply> = (around: CreateTopicsContext) => PendingControllerResult<Reply>;
 
 export interface ActiveControllerOptions {
   readonly clock: Clock;
   readonly random: Random;
   readonly brokerConfigs: BrokerConfigs;
-  readonly diskNames: DiskNames | undefined;
+  readonly diskNames: FileSystemNameRules | undefined;
   readonly quorum: QuorumDriver;
   readonly state: MetadataState;
   readonly publisher: MetadataPublisher;
@@ -94,18 +94,18 @@ export class ActiveController {
 
   *#performing<Reply>(decide: Decide<Reply>, settleWith: (reply: Reply) => Settle): Stepwise {
     this.#checkActive();
-    const decision = yield* decisionOf(decide(this.#surroundings()));
+    const decision = yield* resolveControllerResult(decide(this.#surroundings()));
     yield* this.#appending(decision, settleWith(decision.reply));
   }
 
-  *#appending({ records: drafts, kraftVersion }: Decision<unknown>, settle: Settle): Stepwise {
+  *#appending({ records: drafts, kraftVersion }: ControllerResult<unknown>, settle: Settle): Stepwise {
     const { quorum, publisher, state, clock } = this.#o;
     this.#checkActive();
     if (kraftVersion !== undefined) quorum.upgrade();
     if (drafts.length === 0) return publisher.afterEarlier(settle);
     const place = { baseOffset: 0, leaderEpoch: this.epoch, nowMs: clock.now() };
     const batches: EncodedBatch[] = [];
-    for (const batchDrafts of inBatches(drafts, hasTransactions(state.ahead)))
+    for (const batchDrafts of inBatches(drafts, supportsMetadataTransactions(state.ahead)))
       batches.push(yield* encodingBatch(batchDrafts, place));
     this.#checkActive();
     const { endOffset } = quorum.log;
@@ -139,7 +139,7 @@ export class ActiveController {
     });
   }
 
-  #surroundings(): AroundTopics {
+  #surroundings(): CreateTopicsContext {
     const { state, quorum, diskNames, brokerConfigs, clock, random } = this.#o;
     const nodeId = quorum.options.self.id;
     return {
@@ -155,8 +155,8 @@ export class ActiveController {
       sessions: this.#sessions,
       firstLeaderEpoch: this.#o.firstLeaderEpoch(),
       nextOffset: quorum.log.endOffset,
-      uuid: () => randomUuid(random),
-      below: (bound) => random.below(bound),
+      generateUuid: () => randomUuid(random),
+      randomIntBelow: (bound) => random.below(bound),
       mayChangePartitions: () => true,
     };
   }

@@ -1,9 +1,9 @@
 /** Presents the topics of the metadata image to the coordinators' state machines. */
 import type { MetadataImage } from '../../machine/metadata/image.ts';
 import type { TopicImage } from '../../machine/metadata/topic-image.ts';
-import type { Topic, Topics } from '../../machine/topics.ts';
+import type { Topic, TopicLookup } from '../../machine/topics.ts';
 
-export function topicsOf(image: MetadataImage): Topics {
+export function topicsOf(image: MetadataImage): TopicLookup {
   const seen = ({ id, name, partitions }: TopicImage): Topic => ({
     id,
     name,
@@ -17,11 +17,11 @@ export function topicsOf(image: MetadataImage): Topics {
     get version() {
       return image.offset;
     },
-    named: (name) => {
+    getByName: (name) => {
       const topic = image.topicsByName.get(name);
       return topic && seen(topic);
     },
-    identified: (id) => {
+    getById: (id) => {
       const topic = image.topicsById.get(id);
       return topic && seen(topic);
     },

@@ -7,7 +7,7 @@ import type { Log } from '../../log/log.ts';
 import { SUPPORTED_FEATURES } from '../../machine/metadata/features.ts';
 import type { ElectionState } from '../../machine/quorum/contract.ts';
 import type { Endpoint, Voter } from '../../machine/quorum/messages.ts';
-import { matches } from '../../machine/quorum/quorum.ts';
+import { matchesReplica } from '../../machine/quorum/quorum.ts';
 import type { RecordBatch } from '../../wire/record-batch.ts';
 import { ZERO_UUID } from '../../wire/uuid.ts';
 import type { Files } from '../../world/files.ts';
@@ -202,7 +202,7 @@ function membershipOf(
   }
   const [first, ...others] = log.voters?.voters ?? staticVoters;
   const isOnlyVoter =
-    isController && first !== undefined && others.length === 0 && matches(first, own(directory.directoryId, []));
+    isController && first !== undefined && others.length === 0 && matchesReplica(first, own(directory.directoryId, []));
   // The ports of a single broker often change, and no other voter needs them.
   const keepsEndpoints = isOnlyVoter || o.isEndpointGuessed === true;
   const self = own(directory.directoryId, keepsEndpoints ? [] : [controllerEndpoint]);

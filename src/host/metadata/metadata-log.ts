@@ -16,15 +16,20 @@
 import type { Log } from '../../log/log.ts';
 import type { ListenerEndpoint } from '../../machine/metadata/broker-image.ts';
 import type { BrokerRegistration } from '../../machine/metadata/broker-operations.ts';
-import { type DescribedConfigs, describedConfigs } from '../../machine/metadata/config-description.ts';
-import { type ControllerOperation, type ControllerOperations, deciding, step } from '../../machine/metadata/controller.ts';
-import type { Decision } from '../../machine/metadata/decision.ts';
+import { type DescribedConfigs, describeResourceConfigs } from '../../machine/metadata/config-description.ts';
+import {
+  type ControllerOperation,
+  type ControllerOperations,
+  startControllerOperation,
+  runControllerOperation,
+} from '../../machine/metadata/controller.ts';
+import type { ControllerResult } from '../../machine/metadata/decision.ts';
 import { SUPPORTED_FEATURES } from '../../machine/metadata/features.ts';
 import type { MetadataImage } from '../../machine/metadata/image.ts';
 import type { ConfigResource } from '../../machine/metadata/metadata-change.ts';
-import { hasDirectories } from '../../machine/metadata/record-versions.ts';
-import type { AroundTopics, DiskNames } from '../../machine/metadata/topic-operations.ts';
-import { currentLeader, leaderHighWatermark, votersOf } from '../../machine/quorum/quorum.ts';
+import { supportsDirectoryAssignment } from '../../machine/metadata/record-versions.ts';
+import type { CreateTopicsContext, FileSystemNameRules } from '../../machine/metadata/topic-operations.ts';
+import { getCurrentLeader, getLeaderHighWatermark, votersOf } from '../../machine/quorum/quorum.ts';
 import type { WorstCaseDelays } from '../../partition/late-steps.ts';
 import { ErrorCode } from '../../wire/generated/errors.ts';
 import type { VotersRecordVoterDraft } from '../../wire/generated/records/voters-record.ts';
@@ -67,7 +72,7 @@ export interface MetadataLogOptions extends LoadingOptions {
   /** The feature levels of a new cluster, unless it was formatted. Default: the highest. */
   readonly initialFeatures?: ReadonlyMap<string, number> | undefined;
   /** How the file systems treat the names of partition directories. Default: no restrictions. */
-  readonly diskNames?: DiskNames;
+  readonly diskNames?: FileSystemNameRules;
   /** Snapshot and retention rules. Default: as in Apache Kafka. */
   readonly snapshotRules?: SnapshotRules;
   /**
@@ -150,7 +155,7 @@ export class MetadataLog implements Controller, Metadata {
   }
 
   get leaderId(): number {
-    return currentLeader(this.quorum.state).id;
+    return getCurrentLeader(this.quorum.state).id;
   }
 
   get leaderEpoch(): number {
@@ -198,7 +203,9 @@ export class MetadataLog implements Controller, Metadata {
     origin?: RequestOrigin,
   ): Promise<ControllerOperations[K]['reply']> {
     const { isControllerListener, mayChangePartitions = () => true } = origin ?? {};
-    return this.decide((around) => deciding(operation, request, { ...around, isControllerListener, mayChangePartitions }));
+    return this.decide((around) =>
+      startControllerOperation(operation, request, { ...around, isControllerListener, mayChangePartitions }),
+    );
   }
 
   /** Like `submit`, for decisions that no client requests. */
@@ -208,7 +215,7 @@ export class MetadataLog implements Controller, Metadata {
   }
 
   describeConfigs(resource: ConfigResource, names?: ReadonlySet<string>): DescribedConfigs {
-    return describedConfigs(resource, this.image, this.#o.nodeId, this.#o.brokerConfigs, names);
+    return describeResourceConfigs(resource, this.image, this.#o.nodeId, this.#o.brokerConfigs, names);
   }
 
   get appliedOffset(): number {
@@ -297,7 +304,7 @@ export class MetadataLog implements Controller, Metadata {
       this.#o.onLoaded?.(this.image);
       quorum.start();
       await this.decide(() => ({ records: [], reply: null }));
-      await quorum.conditions.until(() => quorum.isStopped || quorum.state.storing === 'nothing');
+      await quorum.conditions.until(() => quorum.isStopped || quorum.state.activeStateWrite === 'nothing');
       if (this.failure !== undefined) throw this.failure;
     } catch (error) {
       quorum.fail(error);
@@ -317,7 +324,7 @@ export class MetadataLog implements Controller, Metadata {
     this.#publisher.settleEarly();
     if (this.#controller !== undefined || !quorum.isLeader) return;
     // All records of the only voter are committed with its first sync, so it need not wait for that sync.
-    const isEpochCommitted = quorum.isOnlyVoter || leaderHighWatermark(quorum.state) >= 0;
+    const isEpochCommitted = quorum.isOnlyVoter || getLeaderHighWatermark(quorum.state) >= 0;
     if (isEpochCommitted && this.#publisher.isAtLogEnd) this.#activate();
   }
 
@@ -351,7 +358,7 @@ export class MetadataLog implements Controller, Metadata {
   }
 
   /** Only the first leader of a cluster finds no features. */
-  #bootstrap({ image }: AroundTopics): Decision<null> {
+  #bootstrap({ image }: CreateTopicsContext): ControllerResult<null> {
     const { files, directory, brokerConfigs, initialFeatures } = this.#o;
     if (image.features.size > 0) {
       checkMetadataVersion(image.featureLevel(METADATA_VERSION), directory.path);
@@ -366,8 +373,8 @@ export class MetadataLog implements Controller, Metadata {
     return { records, reply: null };
   }
 
-  #register(around: AroundTopics): Decision<unknown> {
-    const registered = step('registerBroker', this.#registration(randomUuid(this.#o.random)), around);
+  #register(around: CreateTopicsContext): ControllerResult<unknown> {
+    const registered = runControllerOperation('registerBroker', this.#registration(randomUuid(this.#o.random)), around);
     this.#brokerEpoch = registered.reply.brokerEpoch;
     return registered;
   }
@@ -380,10 +387,11 @@ export class MetadataLog implements Controller, Metadata {
 
   /** Registers this broker again, with its directories, after an upgrade to a metadata.version that supports directory ids. */
   #amendRegistration(): void {
-    const amended = this.decide((around): Decision<unknown> => {
+    const amended = this.decide((around): ControllerResult<unknown> => {
       const own = around.image.brokers.get(this.#o.nodeId);
-      if (own === undefined || own.logDirs.length > 0 || !hasDirectories(around.image)) return { records: [], reply: null };
-      return step('registerBroker', this.#registration(own.incarnationId), around);
+      if (own === undefined || own.logDirs.length > 0 || !supportsDirectoryAssignment(around.image))
+        return { records: [], reply: null };
+      return runControllerOperation('registerBroker', this.#registration(own.incarnationId), around);
     });
     // Ignored here, because a failure of the metadata log is reported to all pending operations.
     amended.catch(() => undefined);

@@ -10,7 +10,7 @@
  */
 import { JobScheduler } from '../../log/jobs.ts';
 import type { Log } from '../../log/log.ts';
-import { imageRecords } from '../../machine/metadata/image-records.ts';
+import { generateImageRecords } from '../../machine/metadata/image-records.ts';
 import type { Clock } from '../../world/clock.ts';
 import type { Files } from '../../world/files.ts';
 import { Slices } from '../../world/slices.ts';
@@ -107,7 +107,13 @@ export class MetadataSnapshots {
     this.#lastMs = clock.monotonic();
     const newest = snapshotsIn(files, log.directory).at(-1);
     if (newest !== undefined && newest.endOffset >= id.endOffset) return undefined;
-    const contents = { id, lastTimestampMs: committedTimestampMs, kraftVersion, voters, records: imageRecords(committed) };
+    const contents = {
+      id,
+      lastTimestampMs: committedTimestampMs,
+      kraftVersion,
+      voters,
+      records: generateImageRecords(committed),
+    };
     this.#isTaking = true;
     await writeSnapshot(files, log.directory, contents, clock.now(), new Slices(clock, { areItemsLarge: true }), onWritten);
     this.#isTaking = false;

@@ -5,7 +5,7 @@
  * decides on it. Both images share the contents of the records.
  */
 import { atOnce, forEach, type Stepwise } from '../../basics/stepwise.ts';
-import { differenceRecords } from '../../machine/metadata/image-difference.ts';
+import { diffImages } from '../../machine/metadata/image-difference.ts';
 import { MetadataImage } from '../../machine/metadata/image.ts';
 import { type MetadataChange, MetadataChanges } from '../../machine/metadata/metadata-change.ts';
 import { MetadataReplay } from '../../machine/metadata/replay.ts';
@@ -164,7 +164,7 @@ export class MetadataState {
       timestampMs = part.timestampMs;
     }
     const records: MetadataRecord[] = [];
-    const drafts = differenceRecords(this.ahead, target.image);
+    const drafts = diffImages(this.ahead, target.image);
     yield* forEach(drafts, (draft) => records.push(readMetadataRecord(writeMetadataRecord(draft, 0))));
     return { records, controls, lastOffset: endOffset - 1, epoch, timestampMs, sizeInBytes: 0, isSnapshot: true };
   }

@@ -3,7 +3,7 @@ import { dirname } from 'node:path';
 import { formatMetaProperties, META_PROPERTIES_FILE, type MetaProperties } from '../../log/meta-properties.ts';
 import { METADATA_DIRECTORY } from '../../log/metadata-topic.ts';
 import { LOG_SUFFIX, parseOffsetFromFileName, formatOffsetPrefix } from '../../log/segment-names.ts';
-import { imageRecords } from '../../machine/metadata/image-records.ts';
+import { generateImageRecords } from '../../machine/metadata/image-records.ts';
 import type { VotersRecordVoter } from '../../wire/generated/records/voters-record.ts';
 import type { MetadataRecordDraft } from '../../wire/metadata-record.ts';
 import type { Files } from '../../world/files.ts';
@@ -81,7 +81,7 @@ async function writeMetadata(
   voters: readonly VotersRecordVoter[],
   nowMs: number,
 ): Promise<void> {
-  const records = withoutControllers(imageRecords(state.committed));
+  const records = withoutControllers(generateImageRecords(state.committed));
   const contents = { id, lastTimestampMs: state.committedTimestampMs, kraftVersion: 1, voters, records };
   await writeSnapshot(files, directory, contents, nowMs);
   // Creates an empty log that starts at the end of the snapshot.

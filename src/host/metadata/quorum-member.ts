@@ -1,7 +1,7 @@
 /** Connects a node's metadata log to the other nodes of its quorum. A node that is the only voter does not load this file. */
-import { featureRanges, type ListenerEndpoint } from '../../machine/metadata/broker-image.ts';
+import { toFeatureRangeList, type ListenerEndpoint } from '../../machine/metadata/broker-image.ts';
 import { SUPPORTED_FEATURES } from '../../machine/metadata/features.ts';
-import { hasControllerRegistrations } from '../../machine/metadata/record-versions.ts';
+import { supportsControllerRegistration } from '../../machine/metadata/record-versions.ts';
 import { ErrorCode } from '../../wire/generated/errors.ts';
 import { randomUuid } from '../../wire/uuid.ts';
 import type { QuorumDriver } from '../quorum/quorum-driver.ts';
@@ -58,11 +58,11 @@ async function keepRegistered(
     incarnationId,
     zkMigrationReady: false,
     listeners,
-    features: featureRanges(SUPPORTED_FEATURES),
+    features: toFeatureRangeList(SUPPORTED_FEATURES),
   };
   const isOver = (): boolean => quorum.isStopped || channel.isStopped;
   const isMissing = (): boolean =>
-    hasControllerRegistrations(image) && image.controllers.get(controllerId)?.incarnationId !== incarnationId;
+    supportsControllerRegistration(image) && image.controllers.get(controllerId)?.incarnationId !== incarnationId;
   for (;;) {
     await quorum.conditions.until(() => isOver() || (isMissing() && quorum.leaderAddress !== undefined));
     if (isOver()) return;

@@ -8,11 +8,11 @@
 import { hostAndPort } from '../../basics/host-and-port.ts';
 import { METADATA_DIRECTORY } from '../../log/metadata-topic.ts';
 import type { Address } from '../../machine/quorum/contract.ts';
-import { answerTimeoutMs } from '../../machine/quorum/empty-voter.ts';
-import { addressIn, otherVoters } from '../../machine/quorum/lanes.ts';
+import { getVoterResponseTimeoutMs } from '../../machine/quorum/empty-voter.ts';
+import { selectListenerAddress, listOtherVoters } from '../../machine/quorum/lanes.ts';
 import type { EpochEnd } from '../../machine/quorum/messages.ts';
 import { isVoter } from '../../machine/quorum/quorum.ts';
-import { checkQuorumMs, roundTripMs } from '../../machine/quorum/roles.ts';
+import { getCheckQuorumTimeoutMs, estimateRoundTripMs } from '../../machine/quorum/roles.ts';
 import { ErrorCode } from '../../wire/generated/errors.ts';
 import { parseBatches, type RecordBatch } from '../../wire/record-batch.ts';
 import { soundBatches } from '../metadata/metadata-snapshot.ts';
@@ -57,7 +57,7 @@ export class HistoryCheck {
   async beforeVoting(): Promise<void> {
     const driver = this.#driver;
     const { state, conditions } = driver;
-    const addresses = otherVoters(state).flatMap(({ endpoints }) => addressIn(state, endpoints) ?? []);
+    const addresses = listOtherVoters(state).flatMap(({ endpoints }) => selectListenerAddress(state, endpoints) ?? []);
     let withoutLeader = 1;
     let pending = addresses.length;
     const isOver = (): boolean =>
@@ -68,12 +68,12 @@ export class HistoryCheck {
       if (leader === undefined || leader.id < 0 || leader.id === state.options.self.id) withoutLeader++;
       else
         while (!isOver() && (await this.#judge(address, leader.epoch)) === 'behind')
-          await conditions.until(isOver, roundTripMs(state));
+          await conditions.until(isOver, estimateRoundTripMs(state));
       pending--;
       conditions.check();
     };
     for (const address of addresses) ask(address).catch((error: unknown) => driver.fail(error));
-    do await conditions.until(isOver, answerTimeoutMs(state.options.timeouts));
+    do await conditions.until(isOver, getVoterResponseTimeoutMs(state.options.timeouts));
     while (!isOver() && this.#behind.size > 0);
   }
 
@@ -117,7 +117,7 @@ export class HistoryCheck {
     const nowMs = steadyClock.monotonic();
     const known = this.#behind.get(address);
     const { sinceMs, isOverdue } = known?.epoch === epoch ? known : { sinceMs: nowMs, isOverdue: false };
-    this.#behind.set(address, { epoch, sinceMs, isOverdue: nowMs - sinceMs > 2 * checkQuorumMs(state) });
+    this.#behind.set(address, { epoch, sinceMs, isOverdue: nowMs - sinceMs > 2 * getCheckQuorumTimeoutMs(state) });
     return isOverdue;
   }
 
@@ -139,7 +139,7 @@ export class HistoryCheck {
 /** Undefined if the answer shows nothing, as when the leader names its snapshot. */
 function verdictOn({ before, batch, isCommitted }: Sample, received: Received): Verdict | undefined {
   if (received.kind === 'failure' || received.response.errorCode !== ErrorCode.NONE) return 'unanswered';
-  const { diverging, snapshot, leader } = received.response;
+  const { divergingEpoch: diverging, snapshot, leader } = received.response;
   if (diverging !== undefined) return isCommitted || leader.epoch === before.epoch ? 'other' : 'behind';
   if (snapshot !== undefined || batch === undefined) return undefined;
   const [theirs] = soundBatches(received.bytes ?? Buffer.alloc(0));

@@ -4,7 +4,7 @@
  */
 import { METADATA_TOPIC_ID } from '../../log/metadata-topic.ts';
 import type { Endpoint, Leader, QuorumRequest, QuorumResponse } from '../../machine/quorum/messages.ts';
-import { currentLeader } from '../../machine/quorum/quorum.ts';
+import { getCurrentLeader } from '../../machine/quorum/quorum.ts';
 import type { ApiTypes } from '../../wire/generated/apis.ts';
 import { ErrorCode } from '../../wire/generated/errors.ts';
 import { CLUSTER_METADATA_TOPIC } from '../../wire/topic-name.ts';
@@ -131,7 +131,7 @@ const fetch: Answer<'fetch'> = async (request, call) => {
     highWatermark: Number(wanted.highWatermark),
     maxWaitMs: request.maxWaitMs,
   });
-  const { errorCode, leader, highWatermark = -1, diverging, snapshot } = response;
+  const { errorCode, leader, highWatermark = -1, divergingEpoch: diverging, snapshot } = response;
   const maxBytes = Math.min(request.maxBytes, MAX_FETCH_BYTES);
   const data = {
     partitionIndex: 0,
@@ -184,7 +184,7 @@ const fetchSnapshot: Answer<'fetchSnapshot'> = async (request, call) => {
     };
   };
   if (topic.name !== CLUSTER_METADATA_TOPIC || index !== 0)
-    return answer(ErrorCode.UNKNOWN_TOPIC_OR_PARTITION, currentLeader(driver.state));
+    return answer(ErrorCode.UNKNOWN_TOPIC_OR_PARTITION, getCurrentLeader(driver.state));
   const snapshot = epochEndOf(snapshotId);
   const position = Number(wanted.position);
   const replica = { id: request.replicaId, directoryId: wanted.replicaDirectoryId };
@@ -207,7 +207,7 @@ const updateRaftVoter: Answer<'updateRaftVoter'> = async (request, call) => {
   const endpoints = request.listeners.map(endpointOf);
   const voter = { id: request.voterId, directoryId: request.voterDirectoryId, endpoints, minVersion, maxVersion };
   const { errorCode, leader } = isOtherCluster(request.clusterId, call)
-    ? { errorCode: ErrorCode.INCONSISTENT_CLUSTER_ID, leader: currentLeader(call.driver.state) }
+    ? { errorCode: ErrorCode.INCONSISTENT_CLUSTER_ID, leader: getCurrentLeader(call.driver.state) }
     : await ask(call, { kind: 'updateRaftVoter', epoch: request.currentLeaderEpoch, voter });
   const { host = '', port = 0 } = nodeEndpointsOf(leader, call)[0] ?? {};
   return { throttleTimeMs: 0, errorCode, currentLeader: { leaderId: leader.id, leaderEpoch: leader.epoch, host, port } };

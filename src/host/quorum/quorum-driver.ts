@@ -10,9 +10,9 @@ import { asError } from '../../basics/thrown.ts';
 import type { BrokerConfigs } from '../../config/reader.ts';
 import type { Instant } from '../../machine/machine.ts';
 import type { Address, ElectionState, LocalInput, QuorumEffect, ReplicaDescription } from '../../machine/quorum/contract.ts';
-import { describeQuorum, upgradedVoters } from '../../machine/quorum/description.ts';
+import { describeQuorum, buildUpgradedVoterSet } from '../../machine/quorum/description.ts';
 import type { Voter } from '../../machine/quorum/messages.ts';
-import { currentLeader, isOnlyVoter, newQuorum, type Quorum, stepAlone } from '../../machine/quorum/quorum.ts';
+import { getCurrentLeader, isOnlyVoter, newQuorum, type Quorum, stepAsOnlyVoter } from '../../machine/quorum/quorum.ts';
 import type { ControlRecordDraft } from '../../wire/control-record.ts';
 import { RecordBatch } from '../../wire/record-batch.ts';
 import type { Clock } from '../../world/clock.ts';
@@ -85,7 +85,11 @@ export class QuorumDriver {
     this.options = o;
     this.log = log;
     this.#listener = listener;
-    this.state = newQuorum({ self, isController, listenerName, staticVoters, bootstrapServers, timeouts, below }, log, o.stored);
+    this.state = newQuorum(
+      { self, isController, listenerName, staticVoters, bootstrapServers, timeouts, randomIntBelow: below },
+      log,
+      o.stored,
+    );
     this.isOnlyVoter = isOnlyVoter(this.state);
     this.steadyClock = clock.steady;
     this.conditions = new Conditions(this.steadyClock);
@@ -119,7 +123,7 @@ export class QuorumDriver {
 
   /** Undefined while the leader is unknown. */
   get leaderAddress(): Address | undefined {
-    const { endpoints } = currentLeader(this.state);
+    const { endpoints } = getCurrentLeader(this.state);
     return this.state.leaderAddress ?? endpoints.find(({ name }) => name === this.options.listenerName) ?? endpoints[0];
   }
 
@@ -152,12 +156,12 @@ export class QuorumDriver {
 
   /** Whether every voter is known to support kraft.version 1. */
   get canUpgrade(): boolean {
-    return upgradedVoters(this.state) !== undefined;
+    return buildUpgradedVoterSet(this.state) !== undefined;
   }
 
   /** Raises kraft.version to 1: the log names the voters from now on. */
   upgrade(): void {
-    const voters = upgradedVoters(this.state);
+    const voters = buildUpgradedVoterSet(this.state);
     if (voters !== undefined) this.#appendControls(dynamicQuorum(voters));
   }
 
@@ -208,7 +212,7 @@ export class QuorumDriver {
   }
 
   #pass(input: LocalInput): void {
-    if (this.remote === undefined) this.run(() => stepAlone(this.state, input));
+    if (this.remote === undefined) this.run(() => stepAsOnlyVoter(this.state, input));
     else this.remote.pass(input);
   }
 
@@ -218,8 +222,8 @@ export class QuorumDriver {
     if (effect.kind === 'store') this.track(this.#store(effect.state));
     else if (effect.kind === 'appendVoters') this.#appendControls([votersRecord(effect.voters)]);
     else if (effect.kind === 'lead') {
-      const { voterIds, grantingIds, voters } = effect;
-      const change = leaderChange(this.options.self.id, voterIds, grantingIds);
+      const { voterIds, grantingVoterIds, voters } = effect;
+      const change = leaderChange(this.options.self.id, voterIds, grantingVoterIds);
       this.#appendControls([change, ...(voters === undefined ? [] : dynamicQuorum(voters))]);
     } else return false;
     return true;

@@ -8,10 +8,10 @@ import { ConnectionFailure } from '../../client/connections/connection-failure.t
 import { Peer, type PeerOptions } from '../../client/connections/peer.ts';
 import type { Address, QuorumEffect, QuorumInput, WriteEffect } from '../../machine/quorum/contract.ts';
 import type { QuorumRequest, QuorumResponse } from '../../machine/quorum/messages.ts';
-import { hasVotedEmpty } from '../../machine/quorum/empty-voter.ts';
-import { currentLeader, isVoter } from '../../machine/quorum/quorum.ts';
-import { checkQuorumMs } from '../../machine/quorum/roles.ts';
-import { step } from '../../machine/quorum/step.ts';
+import { hasVotedWithEmptyLog } from '../../machine/quorum/empty-voter.ts';
+import { getCurrentLeader, isVoter } from '../../machine/quorum/quorum.ts';
+import { getCheckQuorumTimeoutMs } from '../../machine/quorum/roles.ts';
+import { stepQuorum } from '../../machine/quorum/step.ts';
 import { ERROR_NAMES, ErrorCode } from '../../wire/generated/errors.ts';
 import type { Timer } from '../../world/clock.ts';
 import { HistoryCheck, restoring } from './history.ts';
@@ -85,7 +85,7 @@ export class QuorumNetwork implements QuorumRemote {
       backoffMs: 0,
     };
     // The machine has its own message for a founder whose quorum has gone on without it.
-    if (!isVoter(driver.state) || driver.log.endOffset === 0 || driver.state.founderId === self.id) driver.start(bootstrap);
+    if (!isVoter(driver.state) || driver.log.endOffset === 0 || driver.state.legacyLeaderId === self.id) driver.start(bootstrap);
     else driver.track(this.#history.beforeVoting().then(() => driver.start(bootstrap)));
   }
 
@@ -95,9 +95,9 @@ export class QuorumNetwork implements QuorumRemote {
     // Voters that start together ask each other for a leader, and must not wait for each other.
     if (driver.isNew && request.kind === 'fetch' && request.replica.id < 0) return this.#unavailable();
     if (driver.isNew) await driver.conditions.until(() => !driver.isNew || this.#isLeaving);
-    if (driver.isStopped || this.#isLeaving || driver.state.held.length >= MOST_HELD) return this.#unavailable();
+    if (driver.isStopped || this.#isLeaving || driver.state.heldMessages.length >= MOST_HELD) return this.#unavailable();
     const refusal = driver.isOnlyVoter ? REFUSALS_OF_ONLY_VOTER[request.kind] : undefined;
-    if (refusal !== undefined) return { errorCode: refusal, leader: currentLeader(driver.state) };
+    if (refusal !== undefined) return { errorCode: refusal, leader: getCurrentLeader(driver.state) };
     return new Promise((resolve) => {
       const requestId = ++this.#lastRequestId;
       this.#replies.set(requestId, resolve);
@@ -109,7 +109,7 @@ export class QuorumNetwork implements QuorumRemote {
   pass(input: QuorumInput, bytes: Buffer = NO_BYTES): void {
     const driver = this.#driver;
     driver.run(
-      () => step(driver.state, input, driver.now),
+      () => stepQuorum(driver.state, input, driver.now),
       (effect) => this.#carryOut(effect, bytes),
     );
     if (driver.isStopped) return;
@@ -152,7 +152,7 @@ export class QuorumNetwork implements QuorumRemote {
       this.#replies.get(effect.requestId)?.(effect.response);
       this.#replies.delete(effect.requestId);
     } else if (effect.kind === 'send') {
-      this.#send(effect.requestId, effect.to, effect.request).catch((error: unknown) => this.#driver.fail(error));
+      this.#send(effect.requestId, effect.destination, effect.request).catch((error: unknown) => this.#driver.fail(error));
     } else if (effect.kind === 'append' || effect.kind === 'truncate' || effect.kind === 'writeSnapshot') {
       this.#driver.track(this.#write(effect, bytes).then(() => this.pass({ kind: 'written' })));
     }
@@ -214,14 +214,14 @@ export class QuorumNetwork implements QuorumRemote {
     if (state.isStalled === this.#wasStalled) return;
     this.#wasStalled = state.isStalled;
     const what = state.isStalled
-      ? `has not returned for ${checkQuorumMs(state)} ms: this node neither leads the quorum nor gets new metadata until it does; check the disk`
+      ? `has not returned for ${getCheckQuorumTimeoutMs(state)} ms: this node neither leads the quorum nor gets new metadata until it does; check the disk`
       : 'has returned: this node takes part in the quorum again';
     options.report?.('warn', `a sync in ${log.log.directory} ${what}`);
   }
 
   #reportEmptyVote(): void {
     const { state, options } = this.#driver;
-    if (this.#hasVotedEmpty || !hasVotedEmpty(state)) return;
+    if (this.#hasVotedEmpty || !hasVotedWithEmptyLog(state)) return;
     this.#hasVotedEmpty = true;
     options.report?.(
       'warn',
@@ -233,7 +233,7 @@ export class QuorumNetwork implements QuorumRemote {
   #reportLeader(): void {
     const { state, options, isOnlyVoter } = this.#driver;
     if (isOnlyVoter || !options.isController) return;
-    const { id, epoch } = currentLeader(state);
+    const { id, epoch } = getCurrentLeader(state);
     const before = this.#reportedLeader;
     if (id === before.id && (id < 0 || epoch === before.epoch)) return;
     this.#reportedLeader = { id, epoch };

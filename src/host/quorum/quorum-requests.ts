@@ -161,7 +161,7 @@ async function fetch(peer: Peer, request: FetchRequest, sender: Sender): Promise
     leader: leaderOf(currentLeader, [...nodeEndpoints, ...responder], sender),
     highWatermark: Number(data.highWatermark),
     hasRecords: bytes.length > 0,
-    ...(divergingEpoch.epoch >= 0 && { diverging: epochEndOf(divergingEpoch) }),
+    ...(divergingEpoch.epoch >= 0 && { divergingEpoch: epochEndOf(divergingEpoch) }),
     ...(snapshotId.epoch >= 0 && snapshotId.endOffset >= 0n && { snapshot: epochEndOf(snapshotId) }),
   };
   return { kind: 'response', response, bytes };
@@ -188,7 +188,7 @@ async function fetchSnapshot(peer: Peer, request: FetchSnapshotRequest, sender: 
   const response: QuorumResponse = {
     errorCode: data.errorCode as ErrorCode,
     leader: leaderOf(data.currentLeader, nodeEndpoints, sender),
-    part: { position: Number(data.position), bytes: bytes.length, snapshotBytes: Number(data.size) },
+    snapshotChunk: { position: Number(data.position), sizeBytes: bytes.length, snapshotBytes: Number(data.size) },
   };
   return { kind: 'response', response, bytes };
 }

@@ -1,11 +1,11 @@
 /** Share groups (KIP-932) at this broker's group coordinator, and their offsets at the share coordinator. */
 import type { ConfigReader } from '../../config/reader.ts';
-import type { Partitions, ShareEffect, ShareGroupConfig, ShareInput } from '../../machine/group/share-input.ts';
-import { type ShareProtocol, shareProtocol } from '../../machine/group/share/protocol.ts';
-import { NOT_DESCRIBED } from '../../machine/group/epochs/members.ts';
+import type { PartitionsByTopicId, ShareEffect, ShareGroupConfig, ShareInput } from '../../machine/group/share-input.ts';
+import { type ShareProtocol, createShareProtocol } from '../../machine/group/share/protocol.ts';
+import { EMPTY_GROUP_DESCRIPTION } from '../../machine/group/epochs/members.ts';
 import type { GroupClient } from '../../machine/group/group-client.ts';
 import type { GroupInput } from '../../machine/group/input.ts';
-import { isRefusal } from '../../machine/group/refusal.ts';
+import { isGroupRequestError } from '../../machine/group/refusal.ts';
 import type { ApiTypes } from '../../wire/generated/apis.ts';
 import { ErrorCode } from '../../wire/generated/errors.ts';
 import type { MetadataImage } from '../../machine/metadata/image.ts';
@@ -22,7 +22,7 @@ export class ShareGroups {
 
   constructor(services: GroupServices) {
     this.#services = services;
-    this.protocol = shareProtocol(shareGroupSettingsOf(services.configs, services.image));
+    this.protocol = createShareProtocol(shareGroupSettingsOf(services.configs, services.image));
   }
 
   carryOut({ request }: ShareEffect, submit: (input: GroupInput) => Promise<unknown>): void {
@@ -53,7 +53,7 @@ export class ShareGroups {
   }
 
   describe(groupIds: readonly string[]): Promise<ApiTypes['shareGroupDescribe']['responseDraft']['groups'][number][]> {
-    return describeEach(groupIds, NOT_DESCRIBED, (named) => {
+    return describeEach(groupIds, EMPTY_GROUP_DESCRIPTION, (named) => {
       return this.#services.submitEach('describeShares', named, (ids) => {
         return { kind: 'share', input: { kind: 'describe', groupIds: ids } };
       });
@@ -86,7 +86,7 @@ export class ShareGroups {
     const answer = await this.#services.submit('alterShareOffsets', groupId, input);
     if (answer.reply === undefined) return noOffsets(answer.error);
     const { outcome } = answer.reply;
-    if (isRefusal(outcome)) return noOffsets(outcome.error, outcome.message);
+    if (isGroupRequestError(outcome)) return noOffsets(outcome.error, outcome.message);
     const { response, initialize } = outcome;
     if (initialize.topics.length === 0) return response;
     const errors = errorsOf(await this.#initialize(initialize, submit));
@@ -109,7 +109,7 @@ export class ShareGroups {
     const answer = await this.#services.submit('deleteShareOffsets', groupId, input);
     if (answer.reply === undefined) return noOffsets(answer.error);
     const { outcome } = answer.reply;
-    if (isRefusal(outcome)) return noOffsets(outcome.error, outcome.message);
+    if (isGroupRequestError(outcome)) return noOffsets(outcome.error, outcome.message);
     const { refused, deletion } = outcome;
     if (deletion.topics.length === 0) return { ...noOffsets(ErrorCode.NONE), responses: refused };
     const { results } = await (await this.#services.shareState()).delete(deletion);
@@ -142,7 +142,7 @@ export class ShareGroups {
       if (answer.reply === undefined) for (const groupId of ids) errors.set(groupId, answer.error);
       else {
         for (const [groupId, found] of answer.reply.groups) {
-          const error = isRefusal(found) ? found.error : await this.#delete(found);
+          const error = isGroupRequestError(found) ? found.error : await this.#delete(found);
           if (error !== ErrorCode.NONE) errors.set(groupId, error);
         }
       }
@@ -159,7 +159,7 @@ function noOffsets(errorCode: number, errorMessage: string | null = null) {
   return { throttleTimeMs: 0, errorCode, errorMessage, responses: [] };
 }
 
-function partitionsOf({ topics }: Initialization): Partitions {
+function partitionsOf({ topics }: Initialization): PartitionsByTopicId {
   return new Map(topics.map(({ topicId, partitions }) => [topicId, new Set(partitions.map(({ partition }) => partition))]));
 }
 
@@ -187,6 +187,6 @@ function shareGroupSettingsOf(configs: Pick<ConfigReader, 'int'>, image: Metadat
   return {
     maxSize: configs.int('group.share.max.size'),
     initializeRetryIntervalMs: configs.int('group.share.initialize.retry.interval.ms'),
-    settingsOf: settingsByGroup(image, (own) => new GroupTimes('share', configs, own)),
+    getGroupSettings: settingsByGroup(image, (own) => new GroupTimes('share', configs, own)),
   };
 }

@@ -1,6 +1,6 @@
 /** The five requests for share-group state as data: each lists partitions and gets a result for each of them. */
 import type { ShareInput, ShareReply } from '../../machine/share/input.ts';
-import { offsetOf, type SharePartitionKey } from '../../machine/share/share-state.ts';
+import { toSafeOffset, type SharePartitionKey } from '../../machine/share/share-state.ts';
 import type { ApiTypes } from '../../wire/generated/apis.ts';
 import type { SharePersister } from './share-persister.ts';
 import { batchesOf } from './share-records.ts';
@@ -51,7 +51,7 @@ type OperationOf<N extends ShareStateApi> = Operation<RequestedPartition<N>, Par
 
 const INITIALIZE: OperationOf<'initializeShareGroupState'> = {
   rpc: 'initialize state',
-  input: (key, { stateEpoch, startOffset }) => ({ kind: 'initialize', key, stateEpoch, startOffset: offsetOf(startOffset) }),
+  input: (key, { stateEpoch, startOffset }) => ({ kind: 'initialize', key, stateEpoch, startOffset: toSafeOffset(startOffset) }),
   result: (common) => common,
   send: (peer, request) => peer.request('initializeShareGroupState', request),
 };
@@ -80,7 +80,7 @@ const WRITE: OperationOf<'writeShareGroupState'> = {
     key,
     stateEpoch,
     leaderEpoch,
-    startOffset: offsetOf(startOffset),
+    startOffset: toSafeOffset(startOffset),
     deliveryCompleteCount,
     stateBatches: batchesOf(stateBatches),
   }),

@@ -1,5 +1,5 @@
 /** Encodes and decodes the records of `__share_group_state`. Unknown types are skipped, as in Apache Kafka. */
-import { offsetOf, type ShareRecord, type ShareState, type ShareUpdate } from '../../machine/share/share-state.ts';
+import { toSafeOffset, type ShareRecord, type ShareState, type ShareUpdate } from '../../machine/share/share-state.ts';
 import type { StateBatch } from '../../machine/share/state-batches.ts';
 import { readShareRecord, writeShareRecord } from '../../wire/coordinator-record.ts';
 import type { ShareSnapshotValue } from '../../wire/generated/records/share-snapshot.ts';
@@ -33,7 +33,7 @@ const updateOf = ({
 }: ShareUpdateValue): ShareUpdate => ({
   snapshotEpoch,
   leaderEpoch,
-  startOffset: offsetOf(startOffset),
+  startOffset: toSafeOffset(startOffset),
   deliveryCompleteCount,
   stateBatches: batchesOf(stateBatches),
 });
@@ -41,8 +41,8 @@ const updateOf = ({
 /** Converts the state batches of requests and records. */
 export const batchesOf = (stored: readonly ShareUpdateValueStateBatchDraft[]): readonly StateBatch[] =>
   stored.map(({ firstOffset, lastOffset, deliveryState, deliveryCount }) => ({
-    firstOffset: offsetOf(firstOffset),
-    lastOffset: offsetOf(lastOffset),
+    firstOffset: toSafeOffset(firstOffset),
+    lastOffset: toSafeOffset(lastOffset),
     deliveryState,
     deliveryCount,
   }));

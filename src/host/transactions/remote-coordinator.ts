@@ -57,7 +57,7 @@ export class RemoteCoordinator implements VerificationCoordinator {
       if (error !== ErrorCode.TRANSACTION_ABORTABLE) return failed(error);
       missing.set(topic, (missing.get(topic) ?? new Set()).add(index));
     }
-    return { error: ErrorCode.NONE, reply: { kind: 'verify', missing } };
+    return { error: ErrorCode.NONE, reply: { kind: 'verify', missingPartitions: missing } };
   }
 
   #leaderOf({ transactionalId }: TransactionClaim): number {

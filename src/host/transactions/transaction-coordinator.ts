@@ -7,7 +7,7 @@
  */
 import { getOrAdd } from '../../basics/map-entries.ts';
 import type {
-  TransactionAfter,
+  TransactionFollowUp,
   TransactionDescription,
   TransactionEffect,
   TransactionFilter,
@@ -45,7 +45,7 @@ export interface TransactionCoordinatorOptions {
   onStep?: ((step: TransactionStepName) => void) | undefined;
 }
 
-type TransactionHost = Host<TransactionInput, TransactionRecord, TransactionReply, TransactionAfter, TransactionEffect>;
+type TransactionHost = Host<TransactionInput, TransactionRecord, TransactionReply, TransactionFollowUp, TransactionEffect>;
 type WriteMarkers = Extract<TransactionEffect, { kind: 'writeMarkers' }>;
 
 export type Answer<K extends TransactionReply['kind']> = CoordinatorAnswer<TransactionReply, K>;
@@ -186,7 +186,7 @@ export class TransactionCoordinator {
     const isValid = timeoutMs > 0 && timeoutMs <= this.#settings.maxTimeoutMs;
     if (!isValid) return identified(failed(ErrorCode.INVALID_TRANSACTION_TIMEOUT));
     const answer = await this.#submitWithProducerId('init', transactionalId, (freshProducerId) => {
-      return { kind: 'init', transactionalId, timeoutMs, expected, freshProducerId };
+      return { kind: 'init', transactionalId, timeoutMs, expectedProducer: expected, freshProducerId };
     });
     if (answer.error === ErrorCode.NONE) this.#interrupted.delete(transactionalId);
     return identified(answer);

@@ -8,7 +8,7 @@
  * Source: Apache Kafka's TransactionMarkerChannelManager and TransactionMarkerRequestCompletionHandler.
  */
 import { backoffMs } from '../../basics/backoff.ts';
-import { type TopicPartitions, topicPartitionsOf } from '../../machine/transaction/transaction.ts';
+import { type TopicPartitions, toTopicPartitions } from '../../machine/transaction/transaction.ts';
 import type { MetadataImage } from '../../machine/metadata/image.ts';
 import type { Partitions } from '../../partition/partitions.ts';
 import { appendEndMarker, type EndTransactionMarker } from '../../partition/transaction-end.ts';
@@ -101,7 +101,7 @@ export class TransactionMarkers {
       const isFenced = isFencing(error);
       if (error === ErrorCode.NONE) marked.push(partition);
       else if (!isFenced) failed.push(partition);
-      if ((pending === 0 || isFenced) && marked.length > 0) onMarked(topicPartitionsOf(marked.splice(0)));
+      if ((pending === 0 || isFenced) && marked.length > 0) onMarked(toTopicPartitions(marked.splice(0)));
       if (isFenced) {
         cancel();
         onFenced(partition.topic, partition.index, error);

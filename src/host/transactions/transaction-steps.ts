@@ -24,10 +24,10 @@ export type TransactionStepName = (typeof TRANSACTION_STEPS)[number];
 
 export function withStepObserver(machine: TransactionMachine, onStep: (step: TransactionStepName) => void): TransactionMachine {
   const apply = machine.apply.bind(machine);
-  const stored = machine.stored.bind(machine);
-  const loaded = machine.loaded.bind(machine);
+  const stored = machine.onStored.bind(machine);
+  const loaded = machine.onLoaded.bind(machine);
   let isLive = false;
-  machine.loaded = (now) => {
+  machine.onLoaded = (now) => {
     isLive = true;
     return loaded(now);
   };
@@ -35,7 +35,7 @@ export function withStepObserver(machine: TransactionMachine, onStep: (step: Tra
     apply(record);
     if (isLive && record.transaction !== null) onStep(record.transaction.state);
   };
-  machine.stored = (after, now) => {
+  machine.onStored = (after, now) => {
     onStep(after.kind);
     return stored(after, now);
   };

@@ -7,7 +7,7 @@
  * verified one at a time, to keep their batches in order. Source: AddPartitionsToTxnManager, ReplicaManager.handleProduceAppend.
  */
 import type { TransactionFirstBatch, VerificationGuard } from '../../log/verification.ts';
-import { EPOCH_BUMP_VERSION, topicPartitionsOf } from '../../machine/transaction/transaction.ts';
+import { EPOCH_BUMP_VERSION, toTopicPartitions } from '../../machine/transaction/transaction.ts';
 import type { Partition } from '../../partition/partition.ts';
 import { ErrorCode } from '../../wire/generated/errors.ts';
 import type { Clock } from '../../world/clock.ts';
@@ -141,7 +141,7 @@ export class TransactionVerifier {
   ): Promise<(topic: string, index: number) => ErrorCode> {
     const { coordinator } = this.#options;
     if (!coordinator.topic.exists) return () => ErrorCode.COORDINATOR_NOT_AVAILABLE;
-    const wanted = topicPartitionsOf(partitions);
+    const wanted = toTopicPartitions(partitions);
     if (support === 'adds') {
       const error = asPartitionError(await coordinator.addPartitions(claim, wanted, EPOCH_BUMP_VERSION));
       return () => error;
@@ -149,7 +149,7 @@ export class TransactionVerifier {
     const { error, reply } = await coordinator.verifyPartitions(claim, wanted);
     if (reply === undefined) return () => asPartitionError(error);
     const missed = support === 'abortable' ? ErrorCode.TRANSACTION_ABORTABLE : ErrorCode.INVALID_TXN_STATE;
-    return (topic, index) => (reply.missing.get(topic)?.has(index) === true ? missed : ErrorCode.NONE);
+    return (topic, index) => (reply.missingPartitions.get(topic)?.has(index) === true ? missed : ErrorCode.NONE);
   }
 }
 

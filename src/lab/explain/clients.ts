@@ -340,7 +340,7 @@ function whatHappened(error: ClientError, name: string, nowMs: number): string {
 }
 
 export function throttled({ members }: Group, { services: { quotas }, connections }: RunningBroker): readonly Cause[] {
-  if (!quotas.areSet) return [];
+  if (!quotas.hasAnyQuota) return [];
   const isMember = (clientId: string, host: string): boolean =>
     members.some((member) => member.clientId === clientId && hostOf(member) === host);
   const held = [...connections()].find((one) => one.throttledMs > 0 && isMember(one.clientId, one.remoteHost));
@@ -349,7 +349,7 @@ export function throttled({ members }: Group, { services: { quotas }, connection
   const client = { user: requester.principal.name, clientId };
   const limits = Object.entries({ consumer_byte_rate: quotas.fetch, request_percentage: quotas.request }).flatMap(
     ([name, { limits: all }]) => {
-      const quota = all.quotaOf(client);
+      const quota = all.findClientQuota(client);
       return quota === undefined ? [] : [{ name, ...quota }];
     },
   );

@@ -1,7 +1,7 @@
 /** Says which members of a group have missed a deadline. */
 import { type Cause, clientsOf, times } from '../../inspect/explain/cause.ts';
 import { SILENT_REMEDY } from '../../inspect/explain/membership.ts';
-import type { Evicted } from '../../machine/group/input.ts';
+import type { MemberEvictedEffect } from '../../machine/group/input.ts';
 
 const RECENT_MS = 600_000;
 const SLOW_REMEDY = 'Raise max.poll.interval.ms, or lower max.poll.records';
@@ -24,7 +24,7 @@ const DEADLINES = {
   },
 };
 
-export function evictionsIn(all: readonly Evicted[], nowMs: number): readonly Cause[] {
+export function evictionsIn(all: readonly MemberEvictedEffect[], nowMs: number): readonly Cause[] {
   return Object.entries(DEADLINES).flatMap(([deadline, { cause, setting, remedy }]) => {
     const evicted = all.filter(({ missed, timeMs }) => missed === deadline && nowMs - timeMs <= RECENT_MS);
     const last = evicted.at(-1);

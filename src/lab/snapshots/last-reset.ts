@@ -1,6 +1,6 @@
 /** Remembers the clients that were connected during the latest reset or restore, and the topics that they lost. */
 import type { Group } from '../../admin/group-kinds.ts';
-import type { Evicted } from '../../machine/group/input.ts';
+import type { MemberEvictedEffect } from '../../machine/group/input.ts';
 import { giveWay } from '../../world/slices.ts';
 import type { ClientConnection, RunningBroker } from '../broker-access.ts';
 import { notesOf } from '../client-notes.ts';
@@ -33,7 +33,7 @@ export interface LastReset {
   /** Also the topics that were created again. */
   readonly formerTopics: ReadonlySet<string>;
   /** The evictions before the reset. */
-  readonly evicted: ReadonlySet<Evicted>;
+  readonly evicted: ReadonlySet<MemberEvictedEffect>;
 }
 
 const MOST_DELETED = 1000;

@@ -8,7 +8,7 @@ import type { Stepwise } from '../../basics/stepwise.ts';
 import { ControllerUnavailable } from '../../host/metadata/controller.ts';
 import { MetadataLog } from '../../host/metadata/metadata-log.ts';
 import { formatDirectoryName } from '../../log/partition-directory-name.ts';
-import { recordVersions } from '../../machine/metadata/record-versions.ts';
+import { getRecordVersions } from '../../machine/metadata/record-versions.ts';
 import type { PartitionImage } from '../../machine/metadata/topic-image.ts';
 import type { Partition } from '../../partition/partition.ts';
 import type { NewRecord } from '../../registry/topic/schemas-topic.ts';
@@ -377,7 +377,7 @@ export class NodeSnapshots implements SnapshotNode {
       if (found === undefined || partition === undefined)
         throw new Refusal('missing', `there is no partition ${formatPartitionName(topic, index)}`);
       const value = { topicId: found.id, partitionId: index, leader: partition.leader };
-      const version = recordVersions(image).partitionChangeRecord;
+      const version = getRecordVersions(image).partitionChangeRecord;
       return { records: [{ kind: 'PartitionChangeRecord', value, version }], reply: null };
     });
     await this.#decided(raised);

@@ -9,14 +9,14 @@ import type { MetadataLog } from '../../host/metadata/metadata-log.ts';
 import { cloneLogCopy } from '../../log/log-copy.ts';
 import { formatDirectoryName, generateDeletedOrStrayName } from '../../log/partition-directory-name.ts';
 import { readPartitionMetadata } from '../../log/partition-metadata.ts';
-import type { Surroundings } from '../../machine/metadata/decision.ts';
-import { differenceBetween } from '../../machine/metadata/image-difference.ts';
-import { administeredRecords } from '../../machine/metadata/image-records.ts';
+import type { ControllerContext } from '../../machine/metadata/decision.ts';
+import { diffMetadataRecords } from '../../machine/metadata/image-difference.ts';
+import { collectConfigAndAccessRecords } from '../../machine/metadata/image-records.ts';
 import { MetadataImage } from '../../machine/metadata/image.ts';
 import type { PartitionImage } from '../../machine/metadata/topic-image.ts';
 import { MetadataChanges } from '../../machine/metadata/metadata-change.ts';
-import { partitionRecord, recordVersions } from '../../machine/metadata/record-versions.ts';
-import { directoryFor, newPartition } from '../../machine/metadata/replica-placement.ts';
+import { buildPartitionRecord, getRecordVersions } from '../../machine/metadata/record-versions.ts';
+import { chooseDefaultDirectory, newPartition } from '../../machine/metadata/replica-placement.ts';
 import { ConfigResourceType } from '../../wire/config-resource.ts';
 import type { MetadataRecordDraft } from '../../wire/metadata-record.ts';
 import { Refusal } from '../../wire/refusal.ts';
@@ -65,7 +65,10 @@ export async function replaceTopics(
   // Logs of the snapshot may have higher leader epochs than the current metadata.
   for (const image of [controller.image, then]) startLeaderEpochsAbove(controller, image);
   await Promise.all([
-    controller.decide(({ image }) => ({ records: removalsOf(image, new Set(), administeredRecords(then)), reply: null })),
+    controller.decide(({ image }) => ({
+      records: removalsOf(image, new Set(), collectConfigAndAccessRecords(then)),
+      reply: null,
+    })),
     controller.decide((around) => ({
       records: [...topicsOf(then, replicasOf, places, around), ...producerIdsOf(then, controller.brokerEpoch, around)],
       reply: null,
@@ -77,9 +80,9 @@ function* topicsOf(
   then: MetadataImage,
   replicasOf: ReplicasOf,
   places: Readonly<Record<string, string>>,
-  around: Surroundings,
+  around: ControllerContext,
 ): Generator<MetadataRecordDraft> {
-  const version = recordVersions(around.image).partitionRecord;
+  const version = getRecordVersions(around.image).partitionRecord;
   for (const { name, id, partitions } of then.topicsById.values()) {
     yield { kind: 'TopicRecord', value: { name, topicId: id }, version: 0 };
     for (const [config, value] of then.configsOf(ConfigResourceType.TOPIC, name))
@@ -91,9 +94,9 @@ function* topicsOf(
       if (partition === undefined)
         throw new Error(`all replicas of ${formatPartitionName(name, index)} are fenced: ${replicas.join(', ')}`);
       const directories = replicas.map(
-        (broker) => places[`${broker}/${formatDirectoryName(name, index)}`] ?? directoryFor(broker, around),
+        (broker) => places[`${broker}/${formatDirectoryName(name, index)}`] ?? chooseDefaultDirectory(broker, around),
       );
-      yield partitionRecord(id, { ...partition, directories, partitionEpoch: partitionEpoch + 1 }, version);
+      yield buildPartitionRecord(id, { ...partition, directories, partitionEpoch: partitionEpoch + 1 }, version);
     }
   }
 }
@@ -106,7 +109,7 @@ export function startLeaderEpochsAbove(controller: MetadataLog, image: MetadataI
 }
 
 /** The records may come from another broker, with producer ids that this cluster has not assigned yet. */
-function producerIdsOf({ nextProducerId }: MetadataImage, brokerEpoch: number, around: Surroundings): MetadataRecordDraft[] {
+function producerIdsOf({ nextProducerId }: MetadataImage, brokerEpoch: number, around: ControllerContext): MetadataRecordDraft[] {
   if (nextProducerId <= around.image.nextProducerId) return [];
   return [{ kind: 'ProducerIdsRecord', value: { brokerId: around.nodeId, brokerEpoch, nextProducerId } }];
 }
@@ -119,7 +122,7 @@ export function removalsOf(
 ): readonly MetadataRecordDraft[] {
   const deleted = Array.from(image.topicsById.values()).filter(({ name }) => !kept.has(name));
   const removals = deleted.map(({ id }): MetadataRecordDraft => ({ kind: 'RemoveTopicRecord', value: { topicId: id } }));
-  return [...removals, ...differenceBetween(administeredRecords(image), administered)];
+  return [...removals, ...diffMetadataRecords(collectConfigAndAccessRecords(image), administered)];
 }
 
 /** Returns the replicas of a partition, without those that a reassignment is removing. */

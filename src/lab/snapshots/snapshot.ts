@@ -1,5 +1,5 @@
 /** Copies the logs and the metadata of a node into a snapshot. */
-import { imageRecords } from '../../machine/metadata/image-records.ts';
+import { generateImageRecords } from '../../machine/metadata/image-records.ts';
 import type { MetadataImage } from '../../machine/metadata/image.ts';
 import type { Log } from '../../log/log.ts';
 import type { Partition } from '../../partition/partition.ts';
@@ -113,7 +113,7 @@ async function copyOne({ topic, index, place, log }: PlacedLog, folder: string):
 }
 
 export const recordsOf = (image: MetadataImage): readonly MetadataRecordDraft[] =>
-  Array.from(imageRecords(image)).filter(({ kind }) => !OF_BROKERS.has(kind));
+  Array.from(generateImageRecords(image)).filter(({ kind }) => !OF_BROKERS.has(kind));
 
 /** Pauses the log cleaner, which would replace segments during the copy. */
 async function whileUncompacted<T>(logs: readonly Log[], run: () => Promise<T>): Promise<T> {

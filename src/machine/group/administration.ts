@@ -6,26 +6,38 @@ import { ZERO_UUID } from '../../wire/uuid.ts';
 import type { TopicsChange } from '../machine.ts';
 import type { ConsumerGroup } from './consumer/consumer-group.ts';
 import { describeConsumerGroup } from './consumer/consumer-kind.ts';
-import { NOT_DESCRIBED, describedGroups } from './epochs/members.ts';
+import { EMPTY_GROUP_DESCRIPTION, describeGroupsOfType } from './epochs/members.ts';
 import type { Group } from './group.ts';
-import { isOfOtherTopic } from './offsets.ts';
-import { type StoredOffset, offsetTombstone } from './record.ts';
-import { partitionsIn } from './stored-offsets.ts';
+import { isTopicIdMismatch } from './offsets.ts';
+import { type StoredOffset, buildOffsetTombstone } from './record.ts';
+import { collectPartitionsWithOffsets } from './stored-offsets.ts';
 import type { GroupState } from './transitions.ts';
-import { type Turn, reply } from './turn.ts';
+import { type GroupStepContext, queueReply } from './turn.ts';
 
 /** First version that reports a missing group as an error (KIP-1043). Earlier versions describe it as Dead. */
 const NOT_FOUND_FROM_VERSION = 6;
 
-export function describe(turn: Turn, requestId: number, groupIds: readonly string[], apiVersion: number): void {
-  reply(turn, requestId, { kind: 'describe', groups: groupIds.map((groupId) => describeOne(turn, groupId, apiVersion)) });
+export function handleDescribeGroups(
+  context: GroupStepContext,
+  requestId: number,
+  groupIds: readonly string[],
+  apiVersion: number,
+): void {
+  queueReply(context, requestId, {
+    kind: 'describe',
+    groups: groupIds.map((groupId) => describeClassicGroup(context, groupId, apiVersion)),
+  });
 }
 
-function describeOne(turn: Turn, groupId: string, apiVersion: number): Response<'describeGroups'>['groups'][number] {
-  const group = turn.find(groupId);
-  const described = group?.describe?.();
-  if (described !== undefined) return described;
-  const dead: Response<'describeGroups'>['groups'][number] = {
+function describeClassicGroup(
+  context: GroupStepContext,
+  groupId: string,
+  apiVersion: number,
+): Response<'describeGroups'>['groups'][number] {
+  const group = context.findGroup(groupId);
+  const description = group?.describe?.();
+  if (description !== undefined) return description;
+  const deadGroupDescription: Response<'describeGroups'>['groups'][number] = {
     errorCode: ErrorCode.NONE,
     groupId,
     groupState: 'Dead' satisfies GroupState,
@@ -33,123 +45,139 @@ function describeOne(turn: Turn, groupId: string, apiVersion: number): Response<
     protocolData: '',
     members: [],
   };
-  if (apiVersion < NOT_FOUND_FROM_VERSION) return dead;
+  if (apiVersion < NOT_FOUND_FROM_VERSION) return deadGroupDescription;
   const errorMessage = group === undefined ? `Group ${groupId} not found.` : `Group ${groupId} is not a classic group.`;
-  return { ...dead, errorCode: ErrorCode.GROUP_ID_NOT_FOUND, errorMessage };
+  return { ...deadGroupDescription, errorCode: ErrorCode.GROUP_ID_NOT_FOUND, errorMessage };
 }
 
-export function describeConsumers(turn: Turn, requestId: number, groupIds: readonly string[]): void {
-  const describeOwn = (group: ConsumerGroup) => describeConsumerGroup(turn, group);
-  const groups = describedGroups(turn, 'consumer', groupIds, NOT_DESCRIBED, describeOwn);
-  reply(turn, requestId, { kind: 'describeConsumers', groups });
+export function handleConsumerGroupDescribe(context: GroupStepContext, requestId: number, groupIds: readonly string[]): void {
+  const describeGroup = (group: ConsumerGroup) => describeConsumerGroup(context, group);
+  const groups = describeGroupsOfType(context, 'consumer', groupIds, EMPTY_GROUP_DESCRIPTION, describeGroup);
+  queueReply(context, requestId, { kind: 'describeConsumers', groups });
 }
 
-export function list(turn: Turn, requestId: number, request: Request<'listGroups'>): void {
-  const { durable } = turn;
+export function handleListGroups(context: GroupStepContext, requestId: number, request: Request<'listGroups'>): void {
+  const { durable } = context;
   const states = new Set(request.statesFilter.map((state) => state.toLowerCase().trim()));
   const types = new Set(request.typesFilter.map((type) => type.toLowerCase()));
   const groups: Response<'listGroups'>['groups'][number][] = [];
-  for (const groupId of sortLikeTimelineHashMap([...durable.groups.keys()], (id) => id, durable.mostGroups)) {
-    const group = turn.find(groupId);
+  for (const groupId of sortLikeTimelineHashMap([...durable.groups.keys()], (id) => id, durable.peakGroupCount)) {
+    const group = context.findGroup(groupId);
     if (group === undefined) continue;
-    const listed = { groupId, protocolType: group.protocolType, groupState: group.state, groupType: group.type };
-    if (states.size > 0 && !states.has(listed.groupState.toLowerCase())) continue;
-    if (types.size > 0 && !types.has(listed.groupType.toLowerCase())) continue;
-    groups.push(listed);
+    const listedGroup = { groupId, protocolType: group.protocolType, groupState: group.state, groupType: group.type };
+    if (states.size > 0 && !states.has(listedGroup.groupState.toLowerCase())) continue;
+    if (types.size > 0 && !types.has(listedGroup.groupType.toLowerCase())) continue;
+    groups.push(listedGroup);
   }
-  reply(turn, requestId, { kind: 'list', groups });
+  queueReply(context, requestId, { kind: 'list', groups });
 }
 
-export function deleteGroups(turn: Turn, requestId: number, groupIds: readonly string[]): void {
-  const { durable } = turn;
+export function handleDeleteGroups(context: GroupStepContext, requestId: number, groupIds: readonly string[]): void {
+  const { durable } = context;
   const results = groupIds.map((groupId): Response<'deleteGroups'>['results'][number] => {
-    const group = turn.find(groupId);
+    const group = context.findGroup(groupId);
     if (group === undefined) return { groupId, errorCode: ErrorCode.GROUP_ID_NOT_FOUND };
     if (!group.isEmpty) return { groupId, errorCode: ErrorCode.NON_EMPTY_GROUP };
-    for (const [topic, partitions] of partitionsIn([durable.offsets, ...durable.openTransactions.values()], groupId)) {
-      for (const partition of partitions) turn.records.push(offsetTombstone(groupId, topic, partition));
+    for (const [topic, partitions] of collectPartitionsWithOffsets(
+      [durable.offsets, ...durable.openTransactions.values()],
+      groupId,
+    )) {
+      for (const partition of partitions) context.records.push(buildOffsetTombstone(groupId, topic, partition));
     }
-    turn.records.push(...group.tombstones());
+    context.records.push(...group.buildTombstones());
     return { groupId, errorCode: ErrorCode.NONE };
   });
-  reply(turn, requestId, { kind: 'deleteGroups', results });
+  queueReply(context, requestId, { kind: 'deleteGroups', results });
 }
 
 /**
  * Deletes the committed offsets of deleted topics. An offset committed with a topic id belongs to that topic only. An offset
  * committed without a topic id belongs to any topic with that name.
  */
-export function topicsChanged(turn: Turn, requestId: number, change: TopicsChange): void {
-  const { deleted } = change;
-  topicsSeenBefore(turn, change);
-  for (const offsets of [turn.durable.offsets, ...turn.durable.openTransactions.values()]) {
+export function handleTopicsChanged(context: GroupStepContext, requestId: number, change: TopicsChange): void {
+  const { deletedTopics } = change;
+  invalidateTopicMetadata(context, change);
+  for (const offsets of [context.durable.offsets, ...context.durable.openTransactions.values()]) {
     for (const groupId of offsets.groupIds()) {
-      for (const { name, id } of deleted) {
-        for (const [partition, offset] of offsets.ofGroup(groupId)?.get(name) ?? []) {
-          if (offset.topicId === ZERO_UUID || offset.topicId === id) turn.records.push(offsetTombstone(groupId, name, partition));
+      for (const { name, id } of deletedTopics) {
+        for (const [partition, offset] of offsets.getGroupOffsets(groupId)?.get(name) ?? []) {
+          if (offset.topicId === ZERO_UUID || offset.topicId === id)
+            context.records.push(buildOffsetTombstone(groupId, name, partition));
         }
       }
     }
   }
-  reply(turn, requestId, { kind: 'topicsChanged' });
+  queueReply(context, requestId, { kind: 'topicsChanged' });
 }
 
 /** Deletes the offsets of topics that were deleted while no coordinator had loaded them, or just before a crash. */
-export function removeOffsetsOfDeleted({ durable, topics, records }: Turn): void {
+export function removeOffsetsOfDeletedTopics({ durable, topics, records }: GroupStepContext): void {
   for (const offsets of [durable.offsets, ...durable.openTransactions.values()]) {
     for (const groupId of offsets.groupIds()) {
-      for (const [name, partitions] of offsets.ofGroup(groupId) ?? []) {
-        const id = topics.named(name)?.id;
+      for (const [name, partitions] of offsets.getGroupOffsets(groupId) ?? []) {
+        const id = topics.getByName(name)?.id;
         for (const [partition, offset] of partitions)
-          if (id === undefined || isOfOtherTopic(offset, id)) records.push(offsetTombstone(groupId, name, partition));
+          if (id === undefined || isTopicIdMismatch(offset, id)) records.push(buildOffsetTombstone(groupId, name, partition));
       }
     }
   }
 }
 
 /** Makes each group that subscribes to one of these topics check its topics again at the next heartbeat. */
-function topicsSeenBefore(turn: Turn, { deleted, grown, moved = [] }: TopicsChange): void {
-  const { volatile, topics } = turn;
-  const { seenAt, hashes } = volatile.topics;
-  if (grown.length > 0) volatile.topics.lastCreated = topics.version;
-  const names = [...deleted, ...grown, ...moved].map(({ name }) => name);
-  for (const name of names) hashes.delete(name);
-  for (const groupId of seenAt.keys()) {
-    const group = turn.find(groupId);
-    if (group === undefined || names.some((name) => group.isSubscribedTo(name))) seenAt.delete(groupId);
+function invalidateTopicMetadata(
+  context: GroupStepContext,
+  { deletedTopics, createdOrExpandedTopics, reassignedTopics = [] }: TopicsChange,
+): void {
+  const { volatile, topics } = context;
+  const { refreshEpochByGroupId, hashByTopicName } = volatile.topics;
+  if (createdOrExpandedTopics.length > 0) volatile.topics.lastTopicCreationVersion = topics.version;
+  const changedTopicNames = [...deletedTopics, ...createdOrExpandedTopics, ...reassignedTopics].map(({ name }) => name);
+  for (const name of changedTopicNames) hashByTopicName.delete(name);
+  for (const groupId of refreshEpochByGroupId.keys()) {
+    const group = context.findGroup(groupId);
+    if (group === undefined || changedTopicNames.some((name) => group.isSubscribedTo(name)))
+      refreshEpochByGroupId.delete(groupId);
   }
 }
 
 /** Expires offsets past their retention, and an empty group together with its last offset (KIP-211). */
-export function expire(turn: Turn, groupIds: Iterable<string> = turn.durable.groups.keys()): void {
+export function expireGroupsAndOffsets(
+  context: GroupStepContext,
+  groupIds: Iterable<string> = context.durable.groups.keys(),
+): void {
   for (const groupId of groupIds) {
-    const group = turn.find(groupId);
-    if (group?.expires !== true) continue;
-    if (expireOffsets(turn, groupId, group) && group.isEmpty) turn.records.push(...group.tombstones());
+    const group = context.findGroup(groupId);
+    if (group?.canExpire !== true) continue;
+    if (expireOffsets(context, groupId, group) && group.isEmpty) context.records.push(...group.buildTombstones());
   }
 }
 
 /** True when the group has no offsets left. */
-function expireOffsets(turn: Turn, groupId: string, group: Group): boolean {
-  const open = partitionsIn(turn.durable.openTransactions.values(), groupId);
-  const offsets = turn.durable.offsets.ofGroup(groupId);
-  if (offsets === undefined) return open.size === 0;
-  const retainedSince = group.retainedSince();
-  if (retainedSince === null) return false;
-  let all = true;
+function expireOffsets(context: GroupStepContext, groupId: string, group: Group): boolean {
+  const pendingTransactionalPartitions = collectPartitionsWithOffsets(context.durable.openTransactions.values(), groupId);
+  const offsets = context.durable.offsets.getGroupOffsets(groupId);
+  if (offsets === undefined) return pendingTransactionalPartitions.size === 0;
+  const getRetentionStartMs = group.getRetentionStartResolver();
+  if (getRetentionStartMs === null) return false;
+  let areAllExpired = true;
   for (const [topic, partitions] of offsets) {
-    const isKept = group.isSubscribedTo(topic);
+    const isSubscribed = group.isSubscribedTo(topic);
     for (const [partition, offset] of partitions) {
-      if (isKept || open.get(topic)?.has(partition) || !isExpired(turn, offset, retainedSince(offset))) all = false;
-      else turn.records.push(offsetTombstone(groupId, topic, partition));
+      if (
+        isSubscribed ||
+        pendingTransactionalPartitions.get(topic)?.has(partition) ||
+        !isExpired(context, offset, getRetentionStartMs(offset))
+      )
+        areAllExpired = false;
+      else context.records.push(buildOffsetTombstone(groupId, topic, partition));
     }
   }
-  return all && open.size === 0;
+  return areAllExpired && pendingTransactionalPartitions.size === 0;
 }
 
-function isExpired(turn: Turn, offset: StoredOffset, sinceMs: number): boolean {
-  const { timeMs } = turn.now;
+function isExpired(context: GroupStepContext, offset: StoredOffset, retentionStartMs: number): boolean {
+  const { timeMs } = context.now;
   return offset.expireTimestampMs === null
-    ? timeMs - sinceMs >= turn.config.offsetsRetentionMs
+    ? timeMs - retentionStartMs >= context.config.offsetsRetentionMs
     : BigInt(timeMs) >= offset.expireTimestampMs;
 }

@@ -8,8 +8,8 @@
 import type { GroupMetadataValue, GroupMetadataValueMemberMetadata } from '../../wire/generated/records/group-metadata.ts';
 import { ErrorCode } from '../../wire/generated/errors.ts';
 import { CONSUMER_PROTOCOL_TYPE, decodeSubscribedTopics } from '../../wire/consumer-protocol.ts';
-import { type GroupRecord, groupRecord } from './record.ts';
-import { TRANSITIONS } from './transitions.ts';
+import { type GroupRecord, buildGroupMetadataRecord } from './record.ts';
+import { GROUP_STATE_TRANSITIONS } from './transitions.ts';
 
 export interface StoredClassicGroup {
   readonly type: 'classic';
@@ -18,7 +18,7 @@ export interface StoredClassicGroup {
 }
 
 /** Dead is missing because a dead group is not kept in memory. */
-export type Phase =
+export type ClassicGroupPhase =
   | { readonly state: 'Empty' }
   | {
       readonly state: 'PreparingRebalance';
@@ -26,16 +26,16 @@ export type Phase =
        * Set if the group was Empty before the rebalance. The join phase then lasts for `delayMs`. It is extended while members
        * join, by at most `remainingMs`.
        */
-      readonly initial: { readonly delayMs: number; readonly remainingMs: number; readonly memberAdded: boolean } | null;
+      readonly initialDelay: { readonly delayMs: number; readonly remainingMs: number; readonly wasMemberAdded: boolean } | null;
     }
   | {
       readonly state: 'CompletingRebalance';
       /** Members that have not sent SyncGroup in this generation. */
-      readonly pendingSync: Set<string>;
+      readonly pendingSyncMembers: Set<string>;
       /** The leader's assignment is being appended. */
-      readonly storing: boolean;
+      readonly isStoringAssignment: boolean;
     }
-  | { readonly state: 'Stable'; readonly pendingSync: Set<string> };
+  | { readonly state: 'Stable'; readonly pendingSyncMembers: Set<string> };
 
 export interface JoinProtocol {
   readonly name: string;
@@ -54,18 +54,18 @@ export interface ClassicMember {
   protocols: readonly JoinProtocol[];
   assignment: Buffer;
   /** The pending JoinGroup request, answered when the join phase ends. */
-  awaitingJoin: number | null;
+  pendingJoinRequestId: number | null;
   /** The pending SyncGroup request, answered when the assignment is committed. */
-  awaitingSync: number | null;
+  pendingSyncRequestId: number | null;
   /** The member has not completed its first rebalance. It does not know its id yet, so it cannot send heartbeats. */
   isNew: boolean;
 }
 
 export interface ClassicGroup {
   readonly groupId: string;
-  phase: Phase;
+  phase: ClassicGroupPhase;
   /** Wall-clock time of the last state change; null if the stored record is too old to contain it. */
-  stateTimeMs: number | null;
+  stateChangeTimeMs: number | null;
   generation: number;
   /** Null for a group that only has offsets. */
   protocolType: string | null;
@@ -85,7 +85,7 @@ export function newClassicGroup(groupId: string, timeMs: number): ClassicGroup {
   return {
     groupId,
     phase: { state: 'Empty' },
-    stateTimeMs: timeMs,
+    stateChangeTimeMs: timeMs,
     generation: 0,
     protocolType: null,
     protocol: null,
@@ -97,26 +97,26 @@ export function newClassicGroup(groupId: string, timeMs: number): ClassicGroup {
   };
 }
 
-export function classicGroupOf(groupId: string, stored: StoredClassicGroup): ClassicGroup {
+export function restoreClassicGroup(groupId: string, storedClassicGroup: StoredClassicGroup): ClassicGroup {
   const group = newClassicGroup(groupId, 0);
-  const value = stored.value;
-  group.stateTimeMs = null;
+  const value = storedClassicGroup.value;
+  group.stateChangeTimeMs = null;
   if (value === null) return group;
-  group.phase = value.members.length === 0 ? { state: 'Empty' } : { state: 'Stable', pendingSync: new Set() };
-  group.stateTimeMs = value.currentStateTimestamp === -1n ? null : Number(value.currentStateTimestamp);
+  group.phase = value.members.length === 0 ? { state: 'Empty' } : { state: 'Stable', pendingSyncMembers: new Set() };
+  group.stateChangeTimeMs = value.currentStateTimestamp === -1n ? null : Number(value.currentStateTimestamp);
   group.generation = value.generation;
   group.protocolType = value.protocolType === '' ? null : value.protocolType;
   group.protocol = value.protocol;
   group.leader = value.leader;
   for (const member of value.members) {
-    group.members.set(member.memberId, memberOf(member, value));
+    group.members.set(member.memberId, restoreMember(member, value));
     if (member.groupInstanceId !== null) group.staticMembers.set(member.groupInstanceId, member.memberId);
   }
-  computeSubscribedTopics(group);
+  updateSubscribedTopics(group);
   return group;
 }
 
-function memberOf(member: GroupMetadataValueMemberMetadata, group: GroupMetadataValue): ClassicMember {
+function restoreMember(member: GroupMetadataValueMemberMetadata, group: GroupMetadataValue): ClassicMember {
   return {
     memberId: member.memberId,
     groupInstanceId: member.groupInstanceId,
@@ -127,20 +127,23 @@ function memberOf(member: GroupMetadataValueMemberMetadata, group: GroupMetadata
     sessionTimeoutMs: member.sessionTimeout,
     protocols: [{ name: group.protocol ?? '', metadata: member.subscription }],
     assignment: member.assignment,
-    awaitingJoin: null,
-    awaitingSync: null,
+    pendingJoinRequestId: null,
+    pendingSyncRequestId: null,
     isNew: false,
   };
 }
 
 /** The record that stores the group with these assignments. */
-export function storedGroup(group: ClassicGroup, assignmentOf: (member: ClassicMember) => Buffer = noAssignment): GroupRecord {
-  return groupRecord(group.groupId, {
+export function buildClassicGroupRecord(
+  group: ClassicGroup,
+  getAssignment: (member: ClassicMember) => Buffer = getEmptyAssignment,
+): GroupRecord {
+  return buildGroupMetadataRecord(group.groupId, {
     protocolType: group.protocolType ?? '',
     generation: group.generation,
     protocol: group.protocol,
     leader: group.leader,
-    currentStateTimestamp: BigInt(group.stateTimeMs ?? -1),
+    currentStateTimestamp: BigInt(group.stateChangeTimeMs ?? -1),
     members: [...group.members.values()].map((member) => ({
       memberId: member.memberId,
       groupInstanceId: member.groupInstanceId,
@@ -148,25 +151,25 @@ export function storedGroup(group: ClassicGroup, assignmentOf: (member: ClassicM
       clientHost: member.clientHost,
       rebalanceTimeout: member.rebalanceTimeoutMs,
       sessionTimeout: member.sessionTimeoutMs,
-      subscription: metadataOf(member, group.protocol),
-      assignment: assignmentOf(member),
+      subscription: getProtocolMetadata(member, group.protocol),
+      assignment: getAssignment(member),
     })),
   });
 }
 
-const noAssignment = (): Buffer => EMPTY_ASSIGNMENT;
+const getEmptyAssignment = (): Buffer => EMPTY_ASSIGNMENT;
 
 /** The member's metadata for this protocol; empty if the member does not support the protocol. */
-export function metadataOf(member: ClassicMember, protocol: string | null): Buffer {
-  return member.protocols.find((own) => own.name === protocol)?.metadata ?? EMPTY_ASSIGNMENT;
+export function getProtocolMetadata(member: ClassicMember, protocol: string | null): Buffer {
+  return member.protocols.find((memberProtocol) => memberProtocol.name === protocol)?.metadata ?? EMPTY_ASSIGNMENT;
 }
 
-export function setPhase(group: ClassicGroup, phase: Phase, timeMs: number): void {
+export function setPhase(group: ClassicGroup, phase: ClassicGroupPhase, timeMs: number): void {
   const { state } = group.phase;
-  if (!TRANSITIONS[state].includes(phase.state))
+  if (!GROUP_STATE_TRANSITIONS[state].includes(phase.state))
     throw new Error(`group ${group.groupId} cannot go from ${state} to ${phase.state}`);
   group.phase = phase;
-  group.stateTimeMs = timeMs;
+  group.stateChangeTimeMs = timeMs;
 }
 
 /** The first member of an empty group sets its protocol type and becomes leader. */
@@ -182,30 +185,37 @@ export function removeMember(group: ClassicGroup, memberId: string): void {
   const instanceId = group.members.get(memberId)?.groupInstanceId ?? null;
   if (instanceId !== null) group.staticMembers.delete(instanceId);
   group.members.delete(memberId);
-  const [first = null] = group.members.keys();
-  if (group.leader === memberId) group.leader = first;
+  const [firstMemberId = null] = group.members.keys();
+  if (group.leader === memberId) group.leader = firstMemberId;
   group.pendingMembers.delete(memberId);
-  if (group.phase.state === 'CompletingRebalance' || group.phase.state === 'Stable') group.phase.pendingSync.delete(memberId);
+  if (group.phase.state === 'CompletingRebalance' || group.phase.state === 'Stable')
+    group.phase.pendingSyncMembers.delete(memberId);
 }
 
 /** Gives a static member a new member id and drops its pending requests. Everything else stays the same (KIP-345). */
 export function renameStaticMember(group: ClassicGroup, member: ClassicMember, memberId: string): ClassicMember {
-  const renamed: ClassicMember = { ...member, memberId, awaitingJoin: null, awaitingSync: null, isNew: false };
+  const renamedMember: ClassicMember = {
+    ...member,
+    memberId,
+    pendingJoinRequestId: null,
+    pendingSyncRequestId: null,
+    isNew: false,
+  };
   group.members.delete(member.memberId);
-  group.members.set(memberId, renamed);
+  group.members.set(memberId, renamedMember);
   if (member.groupInstanceId !== null) group.staticMembers.set(member.groupInstanceId, memberId);
   if (group.leader === member.memberId) group.leader = memberId;
-  return renamed;
+  return renamedMember;
 }
 
-export function awaitingJoinCount(group: ClassicGroup): number {
+export function countMembersAwaitingJoin(group: ClassicGroup): number {
   let count = 0;
-  for (const member of group.members.values()) if (member.awaitingJoin !== null) count++;
+  for (const member of group.members.values()) if (member.pendingJoinRequestId !== null) count++;
   return count;
 }
 
-export function allHaveJoined(group: ClassicGroup): boolean {
-  return group.pendingMembers.size === 0 && awaitingJoinCount(group) === group.members.size;
+export function haveAllMembersJoined(group: ClassicGroup): boolean {
+  return group.pendingMembers.size === 0 && countMembersAwaitingJoin(group) === group.members.size;
 }
 
 /**
@@ -214,9 +224,9 @@ export function allHaveJoined(group: ClassicGroup): boolean {
  */
 export function electJoinedLeader(group: ClassicGroup): boolean {
   const leader = group.leader === null ? undefined : group.members.get(group.leader);
-  if (leader !== undefined && leader.awaitingJoin !== null) return true;
+  if (leader !== undefined && leader.pendingJoinRequestId !== null) return true;
   for (const member of group.members.values()) {
-    if (member.awaitingJoin === null) continue;
+    if (member.pendingJoinRequestId === null) continue;
     group.leader = member.memberId;
     return true;
   }
@@ -224,10 +234,10 @@ export function electJoinedLeader(group: ClassicGroup): boolean {
 }
 
 /** The longest rebalance timeout of any member. */
-export function rebalanceTimeoutMs(group: ClassicGroup): number {
-  let longest = 0;
-  for (const member of group.members.values()) longest = Math.max(longest, member.rebalanceTimeoutMs);
-  return longest;
+export function getMaxRebalanceTimeoutMs(group: ClassicGroup): number {
+  let maxTimeoutMs = 0;
+  for (const member of group.members.values()) maxTimeoutMs = Math.max(maxTimeoutMs, member.rebalanceTimeoutMs);
+  return maxTimeoutMs;
 }
 
 export function supportsProtocols(group: ClassicGroup, protocolType: string, protocols: readonly JoinProtocol[]): boolean {
@@ -238,7 +248,7 @@ export function supportsProtocols(group: ClassicGroup, protocolType: string, pro
 
 function isSupportedByAll(group: ClassicGroup, name: string): boolean {
   for (const member of group.members.values()) {
-    if (!member.protocols.some((own) => own.name === name)) return false;
+    if (!member.protocols.some((memberProtocol) => memberProtocol.name === name)) return false;
   }
   return true;
 }
@@ -247,29 +257,29 @@ function isSupportedByAll(group: ClassicGroup, name: string): boolean {
 export function selectProtocol(group: ClassicGroup): string | null {
   const votes = new Map<string, number>();
   for (const member of group.members.values()) {
-    const choice = member.protocols.find((own) => isSupportedByAll(group, own.name));
-    if (choice !== undefined) votes.set(choice.name, (votes.get(choice.name) ?? 0) + 1);
+    const preferredProtocol = member.protocols.find((memberProtocol) => isSupportedByAll(group, memberProtocol.name));
+    if (preferredProtocol !== undefined) votes.set(preferredProtocol.name, (votes.get(preferredProtocol.name) ?? 0) + 1);
   }
-  let selected: string | null = null;
-  let most = 0;
+  let selectedProtocol: string | null = null;
+  let maxVotes = 0;
   for (const [name, count] of votes) {
-    if (count > most) [selected, most] = [name, count];
+    if (count > maxVotes) [selectedProtocol, maxVotes] = [name, count];
   }
-  return selected;
+  return selectedProtocol;
 }
 
-export function computeSubscribedTopics(group: ClassicGroup): void {
-  group.subscribedTopics = subscribedTopicsOf(group);
+export function updateSubscribedTopics(group: ClassicGroup): void {
+  group.subscribedTopics = collectSubscribedTopics(group);
 }
 
 /** Null when unknown: the group has another protocol type, has no protocol yet, or has unreadable member metadata. */
-function subscribedTopicsOf({ protocolType, protocol, members }: ClassicGroup): ReadonlySet<string> | null {
+function collectSubscribedTopics({ protocolType, protocol, members }: ClassicGroup): ReadonlySet<string> | null {
   if (protocolType !== CONSUMER_PROTOCOL_TYPE || (members.size > 0 && protocol === null)) return null;
   const topics = new Set<string>();
   for (const member of members.values()) {
-    const own = decodeSubscribedTopics(metadataOf(member, protocol));
-    if (own === null) return null;
-    for (const topic of own) topics.add(topic);
+    const memberTopics = decodeSubscribedTopics(getProtocolMetadata(member, protocol));
+    if (memberTopics === null) return null;
+    for (const topic of memberTopics) topics.add(topic);
   }
   return topics;
 }
@@ -281,15 +291,20 @@ export function isSubscribedToTopic(group: ClassicGroup, topic: string): boolean
 /** Returns UNKNOWN_MEMBER_ID, FENCED_INSTANCE_ID if the instance id belongs to a newer member id, or NONE. */
 export function checkMember(group: ClassicGroup, memberId: string, groupInstanceId: string | null): ErrorCode {
   if (groupInstanceId !== null) {
-    const current = group.staticMembers.get(groupInstanceId);
-    if (current === undefined) return ErrorCode.UNKNOWN_MEMBER_ID;
-    if (current !== memberId) return ErrorCode.FENCED_INSTANCE_ID;
+    const currentMemberId = group.staticMembers.get(groupInstanceId);
+    if (currentMemberId === undefined) return ErrorCode.UNKNOWN_MEMBER_ID;
+    if (currentMemberId !== memberId) return ErrorCode.FENCED_INSTANCE_ID;
   }
   return group.members.has(memberId) ? ErrorCode.NONE : ErrorCode.UNKNOWN_MEMBER_ID;
 }
 
-export function sameProtocols(a: readonly JoinProtocol[], b: readonly JoinProtocol[]): boolean {
-  return a.length === b.length && a.every((own, index) => own.name === b[index]?.name && own.metadata.equals(b[index].metadata));
+export function areProtocolsEqual(a: readonly JoinProtocol[], b: readonly JoinProtocol[]): boolean {
+  return (
+    a.length === b.length &&
+    a.every(
+      (memberProtocol, index) => memberProtocol.name === b[index]?.name && memberProtocol.metadata.equals(b[index].metadata),
+    )
+  );
 }
 
 /**
@@ -297,5 +312,5 @@ export function sameProtocols(a: readonly JoinProtocol[], b: readonly JoinProtoc
  * JoinGroup or SyncGroup.
  */
 export function hasSatisfiedHeartbeat(member: ClassicMember): boolean {
-  return !member.isNew && (member.awaitingJoin !== null || member.awaitingSync !== null);
+  return !member.isNew && (member.pendingJoinRequestId !== null || member.pendingSyncRequestId !== null);
 }

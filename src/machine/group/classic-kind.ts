@@ -2,38 +2,38 @@
 import type { Request, Response } from '../../wire/message-types.ts';
 import { ErrorCode } from '../../wire/generated/errors.ts';
 import { sortLikeJavaHashMap } from '../../wire/java-hash.ts';
-import { type ClassicGroup, checkMember, isSubscribedToTopic, metadataOf } from './classic-group.ts';
-import { isAnonymous } from './commit-errors.ts';
+import { type ClassicGroup, checkMember, isSubscribedToTopic, getProtocolMetadata } from './classic-group.ts';
+import { isCommitWithoutMember } from './commit-errors.ts';
 import { CONSUMER_PROTOCOL_TYPE } from '../../wire/consumer-protocol.ts';
-import type { Group, RetainedSince, Sessions } from './group.ts';
-import { type GroupRecord, groupRecord } from './record.ts';
+import type { Group, RetentionStartResolver, SessionContext } from './group.ts';
+import { type GroupRecord, buildGroupMetadataRecord } from './record.ts';
 import { renewSession } from './turn.ts';
 
-export class ClassicKind implements Group {
+export class ClassicGroupAdapter implements Group {
   readonly type = 'classic';
-  readonly expires = true;
+  readonly canExpire = true;
   readonly admitsClassicMembers = true;
-  readonly classic: ClassicGroup;
+  readonly classicGroup: ClassicGroup;
 
   constructor(group: ClassicGroup) {
-    this.classic = group;
+    this.classicGroup = group;
   }
 
   get protocolType(): string {
-    return this.classic.protocolType ?? '';
+    return this.classicGroup.protocolType ?? '';
   }
 
   get state(): string {
-    return this.classic.phase.state;
+    return this.classicGroup.phase.state;
   }
 
   get isEmpty(): boolean {
-    return this.classic.phase.state === 'Empty';
+    return this.classicGroup.phase.state === 'Empty';
   }
 
   /** Only a Stable group shows its protocol and its members' metadata. */
   describe(): Response<'describeGroups'>['groups'][number] {
-    const group = this.classic;
+    const group = this.classicGroup;
     const isStable = group.phase.state === 'Stable';
     return {
       errorCode: ErrorCode.NONE,
@@ -46,23 +46,23 @@ export class ClassicKind implements Group {
         groupInstanceId: member.groupInstanceId,
         clientId: member.clientId,
         clientHost: member.clientHost,
-        memberMetadata: isStable ? metadataOf(member, group.protocol) : Buffer.alloc(0),
+        memberMetadata: isStable ? getProtocolMetadata(member, group.protocol) : Buffer.alloc(0),
         memberAssignment: member.assignment,
       })),
     };
   }
 
   isSubscribedTo(topic: string): boolean {
-    return isSubscribedToTopic(this.classic, topic);
+    return isSubscribedToTopic(this.classicGroup, topic);
   }
 
-  renewMemberSession(sessions: Sessions, memberId: string): void {
-    const member = this.classic.members.get(memberId);
-    if (member !== undefined) renewSession(sessions, this.classic.groupId, memberId, member.sessionTimeoutMs);
+  renewMemberSession(sessions: SessionContext, memberId: string): void {
+    const member = this.classicGroup.members.get(memberId);
+    if (member !== undefined) renewSession(sessions, this.classicGroup.groupId, memberId, member.sessionTimeoutMs);
   }
 
   checkCommit({ memberId, groupInstanceId, generationIdOrMemberEpoch: generation }: Request<'offsetCommit'>): ErrorCode {
-    const group = this.classic;
+    const group = this.classicGroup;
     if (generation < 0 && this.isEmpty) return ErrorCode.NONE;
     const error = checkMember(group, memberId, groupInstanceId);
     if (error !== ErrorCode.NONE) return error;
@@ -74,10 +74,10 @@ export class ClassicKind implements Group {
   checkCommitInTransaction(request: Request<'txnOffsetCommit'>): ErrorCode {
     const { memberId, groupInstanceId, generationIdOrMemberEpoch: generation } = request;
     if (generation < 0 && this.isEmpty) return ErrorCode.NONE;
-    if (isAnonymous(request)) return ErrorCode.NONE;
-    const error = checkMember(this.classic, memberId, groupInstanceId);
+    if (isCommitWithoutMember(request)) return ErrorCode.NONE;
+    const error = checkMember(this.classicGroup, memberId, groupInstanceId);
     if (error !== ErrorCode.NONE) return error;
-    return generation === this.classic.generation ? ErrorCode.NONE : ErrorCode.ILLEGAL_GENERATION;
+    return generation === this.classicGroup.generation ? ErrorCode.NONE : ErrorCode.ILLEGAL_GENERATION;
   }
 
   /**
@@ -85,20 +85,20 @@ export class ClassicKind implements Group {
    * empty.
    */
   checkDeleteOffsets(): ErrorCode {
-    return this.isEmpty || this.classic.protocolType === CONSUMER_PROTOCOL_TYPE ? ErrorCode.NONE : ErrorCode.NON_EMPTY_GROUP;
+    return this.isEmpty || this.classicGroup.protocolType === CONSUMER_PROTOCOL_TYPE ? ErrorCode.NONE : ErrorCode.NON_EMPTY_GROUP;
   }
 
-  retainedSince(): RetainedSince | null {
-    const group = this.classic;
-    if (group.protocolType === null) return sinceCommit;
-    if (this.isEmpty) return (offset) => group.stateTimeMs ?? offset.commitTimestampMs;
-    const knowsTopics = group.protocolType === CONSUMER_PROTOCOL_TYPE && group.subscribedTopics !== null;
-    return knowsTopics && group.phase.state === 'Stable' ? sinceCommit : null;
+  getRetentionStartResolver(): RetentionStartResolver | null {
+    const group = this.classicGroup;
+    if (group.protocolType === null) return getCommitTimestampMs;
+    if (this.isEmpty) return (offset) => group.stateChangeTimeMs ?? offset.commitTimestampMs;
+    const areSubscribedTopicsKnown = group.protocolType === CONSUMER_PROTOCOL_TYPE && group.subscribedTopics !== null;
+    return areSubscribedTopicsKnown && group.phase.state === 'Stable' ? getCommitTimestampMs : null;
   }
 
-  tombstones(): readonly GroupRecord[] {
-    return [groupRecord(this.classic.groupId, null)];
+  buildTombstones(): readonly GroupRecord[] {
+    return [buildGroupMetadataRecord(this.classicGroup.groupId, null)];
   }
 }
 
-const sinceCommit: RetainedSince = (offset) => offset.commitTimestampMs;
+const getCommitTimestampMs: RetentionStartResolver = (offset) => offset.commitTimestampMs;

@@ -3,17 +3,17 @@ import { ErrorCode } from '../../wire/generated/errors.ts';
 import type { Request } from '../../wire/message-types.ts';
 
 /** First versions that may return GROUP_ID_NOT_FOUND and STALE_MEMBER_EPOCH. */
-export const OFFSET_COMMIT_NEW_ERRORS = 9;
-export const TXN_OFFSET_COMMIT_NEW_ERRORS = 6;
+export const OFFSET_COMMIT_KIP_848_MIN_VERSION = 9;
+export const TXN_OFFSET_COMMIT_KIP_848_MIN_VERSION = 6;
 
 /** A commit without a generation needs no group: it comes from a tool, or from a consumer that assigns its partitions itself. */
-export function checkCommitWithoutGroup(generation: number, knowsNewErrors: boolean): ErrorCode {
+export function checkCommitWithoutGroup(generation: number, supportsKip848Errors: boolean): ErrorCode {
   if (generation < 0) return ErrorCode.NONE;
-  return knowsNewErrors ? ErrorCode.GROUP_ID_NOT_FOUND : ErrorCode.ILLEGAL_GENERATION;
+  return supportsKip848Errors ? ErrorCode.GROUP_ID_NOT_FOUND : ErrorCode.ILLEGAL_GENERATION;
 }
 
 /** Before version 3 of TxnOffsetCommit a producer could not name its consumer group member. */
-export function isAnonymous(
+export function isCommitWithoutMember(
   request: Pick<Request<'offsetCommit'>, 'memberId' | 'groupInstanceId' | 'generationIdOrMemberEpoch'>,
 ): boolean {
   return request.generationIdOrMemberEpoch < 0 && request.memberId === '' && request.groupInstanceId === null;

@@ -4,52 +4,69 @@
  */
 import type { OffsetCommitKey, OffsetCommitValue } from '../../wire/generated/records/offset-commit.ts';
 import { ZERO_UUID } from '../../wire/uuid.ts';
-import type { RecordPlace } from '../machine.ts';
+import type { RecordLocation } from '../machine.ts';
 import type { StoredClassicGroup } from './classic-group.ts';
 import type { EpochGroup } from './epoch-group.ts';
-import { type EpochType, type GroupRecord, type LaterType, type StoredOffset, epochTypeOf, removesGroup } from './record.ts';
+import {
+  type EpochGroupType,
+  type GroupRecord,
+  type LazyLoadedGroupType,
+  type StoredOffset,
+  getRecordGroupType,
+  isGroupTombstone,
+} from './record.ts';
 import { StoredOffsets } from './stored-offsets.ts';
 
 /**
  * A group that was read in a replay before the code of its type is loaded. `records` contains its latest records by kind and key,
  * in log order.
  */
-interface UnreadGroup {
+interface DeferredGroup {
   readonly type: 'unread';
-  readonly of: LaterType;
+  readonly groupType: LazyLoadedGroupType;
   readonly records: Map<string, GroupRecord>;
 }
 
-export type StoredGroup = StoredClassicGroup | EpochGroup | UnreadGroup;
+export type StoredGroup = StoredClassicGroup | EpochGroup | DeferredGroup;
 
 /** Undefined while the code of this type of group is not loaded. */
-export type ReaderOf = (type: EpochType) => RecordReader | undefined;
+export type RecordReplayerLookup = (type: EpochGroupType) => GroupRecordReplayer | undefined;
 
-export interface RecordReader<Stored extends EpochGroup = EpochGroup> {
-  create(groupId: string): Stored;
+export interface GroupRecordReplayer<TGroup extends EpochGroup = EpochGroup> {
+  create(groupId: string): TGroup;
   /** Applies a record to its group. The caller handles the tombstone that removes the group. */
-  apply(group: Stored, record: GroupRecord): void;
+  apply(group: TGroup, record: GroupRecord): void;
 }
 
-export interface DurableState<Stored = StoredGroup> {
-  readonly groups: Map<string, Stored>;
+export interface GroupDurableState<TGroup = StoredGroup> {
+  readonly groups: Map<string, TGroup>;
   /** The largest number of groups so far. It determines the order in which Apache Kafka lists the groups. */
-  mostGroups: number;
+  peakGroupCount: number;
   readonly offsets: StoredOffsets;
   /** Offsets of open transactions, by producer id. */
   readonly openTransactions: Map<number, StoredOffsets>;
 }
 
-export function emptyDurableState(): DurableState {
-  return { groups: new Map(), mostGroups: 0, offsets: new StoredOffsets(), openTransactions: new Map() };
+export function createGroupDurableState(): GroupDurableState {
+  return { groups: new Map(), peakGroupCount: 0, offsets: new StoredOffsets(), openTransactions: new Map() };
 }
 
-export function applyRecord(state: DurableState, readerOf: ReaderOf, record: GroupRecord, place: RecordPlace): void {
-  applyByKind(state, readerOf, record, place);
-  state.mostGroups = Math.max(state.mostGroups, state.groups.size);
+export function applyRecord(
+  state: GroupDurableState,
+  getReplayer: RecordReplayerLookup,
+  record: GroupRecord,
+  recordLocation: RecordLocation,
+): void {
+  applyByKind(state, getReplayer, record, recordLocation);
+  state.peakGroupCount = Math.max(state.peakGroupCount, state.groups.size);
 }
 
-function applyByKind(state: DurableState, readerOf: ReaderOf, record: GroupRecord, place: RecordPlace): void {
+function applyByKind(
+  state: GroupDurableState,
+  getReplayer: RecordReplayerLookup,
+  record: GroupRecord,
+  recordLocation: RecordLocation,
+): void {
   switch (record.kind) {
     case 'GroupMetadata': {
       const groupId = record.key.group;
@@ -58,55 +75,63 @@ function applyByKind(state: DurableState, readerOf: ReaderOf, record: GroupRecor
       return;
     }
     case 'OffsetCommit':
-      return applyOffset(state, record.key, record.value, place);
+      return applyOffset(state, record.key, record.value, recordLocation);
     case 'LegacyOffsetCommit': {
       const value = record.value;
-      const converted = value && { ...value, leaderEpoch: -1, expireTimestamp: -1n, topicId: ZERO_UUID };
-      return applyOffset(state, record.key, converted, place);
+      const convertedValue = value && { ...value, leaderEpoch: -1, expireTimestamp: -1n, topicId: ZERO_UUID };
+      return applyOffset(state, record.key, convertedValue, recordLocation);
     }
     default:
-      return applyToEpochGroup(state, readerOf, record, record.key.groupId);
+      return applyToEpochGroup(state, getReplayer, record, record.key.groupId);
   }
 }
 
-function applyToEpochGroup({ groups }: DurableState, readerOf: ReaderOf, record: GroupRecord, groupId: string): void {
-  const type = epochTypeOf(record);
-  const existing = groups.get(groupId);
-  const isOfType = existing?.type === type || (existing?.type === 'unread' && existing.of === type);
-  if (!isOfType && record.value === null) return;
-  if (removesGroup(record)) {
+function applyToEpochGroup(
+  { groups }: GroupDurableState,
+  getReplayer: RecordReplayerLookup,
+  record: GroupRecord,
+  groupId: string,
+): void {
+  const type = getRecordGroupType(record);
+  const existingGroup = groups.get(groupId);
+  const hasSameType = existingGroup?.type === type || (existingGroup?.type === 'unread' && existingGroup.groupType === type);
+  if (!hasSameType && record.value === null) return;
+  if (isGroupTombstone(record)) {
     groups.delete(groupId);
     return;
   }
-  let group = existing as EpochGroup | UnreadGroup;
-  if (!isOfType) {
-    group = readerOf(type)?.create(groupId) ?? { type: 'unread', of: type as LaterType, records: new Map() };
+  let group = existingGroup as EpochGroup | DeferredGroup;
+  if (!hasSameType) {
+    group = getReplayer(type)?.create(groupId) ?? { type: 'unread', groupType: type as LazyLoadedGroupType, records: new Map() };
     groups.set(groupId, group);
   }
-  if (group.type === 'unread') keep(group, record);
-  else readerOf(type)?.apply(group, record);
+  if (group.type === 'unread') bufferRecord(group, record);
+  else getReplayer(type)?.apply(group, record);
 }
 
-function keep({ records }: UnreadGroup, record: GroupRecord): void {
+function bufferRecord({ records }: DeferredGroup, record: GroupRecord): void {
   const key = `${record.kind} ${JSON.stringify(record.key)}`;
   records.delete(key);
   if (record.value !== null) records.set(key, record);
 }
 
 /** Types of groups whose code is not loaded yet. */
-export function unreadTypes({ groups }: DurableState): ReadonlySet<LaterType> {
-  const types = new Set<LaterType>();
-  for (const group of groups.values()) if (group.type === 'unread') types.add(group.of);
+export function listDeferredGroupTypes({ groups }: GroupDurableState): ReadonlySet<LazyLoadedGroupType> {
+  const types = new Set<LazyLoadedGroupType>();
+  for (const group of groups.values()) if (group.type === 'unread') types.add(group.groupType);
   return types;
 }
 
 /** Called at the end of a replay: builds the groups whose records were kept until the code of their type was loaded. */
-export function readGroups({ groups }: DurableState, readerOf: (type: LaterType) => RecordReader): void {
-  for (const [groupId, unread] of groups) {
-    if (unread.type !== 'unread') continue;
-    const reader = readerOf(unread.of);
-    const group = reader.create(groupId);
-    for (const record of unread.records.values()) reader.apply(group, record);
+export function replayDeferredGroups(
+  { groups }: GroupDurableState,
+  getReplayer: (type: LazyLoadedGroupType) => GroupRecordReplayer,
+): void {
+  for (const [groupId, storedGroup] of groups) {
+    if (storedGroup.type !== 'unread') continue;
+    const replayer = getReplayer(storedGroup.groupType);
+    const group = replayer.create(groupId);
+    for (const record of storedGroup.records.values()) replayer.apply(group, record);
     groups.set(groupId, group);
   }
 }
@@ -115,34 +140,39 @@ export function readGroups({ groups }: DurableState, readerOf: (type: LaterType)
  * Makes the offsets of a committed transaction visible, or drops the offsets of an aborted transaction. If a later commit outside
  * the transaction exists, that commit stays valid.
  */
-export function applyTransactionEnd(state: DurableState, producerId: number, committed: boolean): void {
-  const pending = state.openTransactions.get(producerId);
-  if (pending === undefined) return;
+export function applyTransactionEnd(state: GroupDurableState, producerId: number, isCommitted: boolean): void {
+  const pendingOffsets = state.openTransactions.get(producerId);
+  if (pendingOffsets === undefined) return;
   state.openTransactions.delete(producerId);
-  if (!committed) return;
-  for (const { groupId, topic, partition, offset } of pending.all()) {
-    const existing = state.offsets.get(groupId, topic, partition);
-    if (existing === undefined || offset.recordOffset > existing.recordOffset)
+  if (!isCommitted) return;
+  for (const { groupId, topic, partition, offset } of pendingOffsets.entries()) {
+    const existingOffset = state.offsets.get(groupId, topic, partition);
+    if (existingOffset === undefined || offset.recordOffset > existingOffset.recordOffset)
       state.offsets.put(groupId, topic, partition, offset);
   }
 }
 
-function applyOffset(state: DurableState, key: OffsetCommitKey, value: OffsetCommitValue | null, place: RecordPlace): void {
+function applyOffset(
+  state: GroupDurableState,
+  key: OffsetCommitKey,
+  value: OffsetCommitValue | null,
+  recordLocation: RecordLocation,
+): void {
   if (value === null) {
     state.offsets.remove(key.group, key.topic, key.partition);
-    for (const pending of state.openTransactions.values()) pending.remove(key.group, key.topic, key.partition);
+    for (const pendingOffsets of state.openTransactions.values()) pendingOffsets.remove(key.group, key.topic, key.partition);
     return;
   }
   if (!state.groups.has(key.group)) state.groups.set(key.group, { type: 'classic', value: null });
-  let target = state.offsets;
-  if (place.producerId >= 0) {
-    target = state.openTransactions.get(place.producerId) ?? new StoredOffsets();
-    state.openTransactions.set(place.producerId, target);
+  let targetOffsets = state.offsets;
+  if (recordLocation.producerId >= 0) {
+    targetOffsets = state.openTransactions.get(recordLocation.producerId) ?? new StoredOffsets();
+    state.openTransactions.set(recordLocation.producerId, targetOffsets);
   }
-  target.put(key.group, key.topic, key.partition, storedOffset(value, place));
+  targetOffsets.put(key.group, key.topic, key.partition, toStoredOffset(value, recordLocation));
 }
 
-function storedOffset(value: OffsetCommitValue, place: RecordPlace): StoredOffset {
+function toStoredOffset(value: OffsetCommitValue, recordLocation: RecordLocation): StoredOffset {
   return {
     committedOffset: value.offset,
     leaderEpoch: value.leaderEpoch,
@@ -150,6 +180,6 @@ function storedOffset(value: OffsetCommitValue, place: RecordPlace): StoredOffse
     commitTimestampMs: Number(value.commitTimestamp),
     expireTimestampMs: value.expireTimestamp === -1n ? null : value.expireTimestamp,
     topicId: value.topicId,
-    recordOffset: place.offset,
+    recordOffset: recordLocation.offset,
   };
 }

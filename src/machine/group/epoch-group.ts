@@ -7,7 +7,7 @@
  */
 import { isDeepStrictEqual } from 'node:util';
 import { sortLikeTimelineHashMap } from '../../wire/java-hash.ts';
-import type { EpochType } from './record.ts';
+import type { EpochGroupType } from './record.ts';
 import { JOIN_GROUP_MEMBER_EPOCH } from '../../wire/special-values.ts';
 
 export const MemberState = {
@@ -38,7 +38,7 @@ export interface EpochMember {
 }
 
 export interface EpochGroup<Member extends EpochMember = EpochMember, Target = unknown> {
-  readonly type: EpochType;
+  readonly type: EpochGroupType;
   readonly groupId: string;
   epoch: number;
   /** Hash of the topics that the group subscribes to, including their partitions and racks. */
@@ -55,7 +55,7 @@ export interface EpochGroup<Member extends EpochMember = EpochMember, Target = u
   assignmentTimestampMs: number;
 }
 
-export interface EpochSettings {
+export interface EpochGroupSettings {
   readonly sessionTimeoutMs: number;
   readonly heartbeatIntervalMs: number;
   readonly assignmentIntervalMs: number;
@@ -64,7 +64,7 @@ export interface EpochSettings {
 /** A new group and its first, empty assignment have this epoch. */
 const FIRST_EPOCH = 1;
 
-export function newEpochGroup<Type extends EpochType>(type: Type, groupId: string) {
+export function newEpochGroup<Type extends EpochGroupType>(type: Type, groupId: string) {
   return {
     type,
     groupId,
@@ -95,12 +95,14 @@ export function newEpochMember(memberId: string): EpochMember {
 
 /** The member with these changes; the same object if nothing has changed. Equal values are not replaced. */
 export function withChanges<Member extends EpochMember>(member: Member, changes: Partial<Member>): Member {
-  const names = Object.keys(changes) as (keyof Member)[];
-  const changed = names.filter((name) => !isDeepStrictEqual(member[name], changes[name]));
-  return changed.length === 0 ? member : { ...member, ...Object.fromEntries(changed.map((name) => [name, changes[name]])) };
+  const fieldNames = Object.keys(changes) as (keyof Member)[];
+  const changedFields = fieldNames.filter((name) => !isDeepStrictEqual(member[name], changes[name]));
+  return changedFields.length === 0
+    ? member
+    : { ...member, ...Object.fromEntries(changedFields.map((name) => [name, changes[name]])) };
 }
 
-export function staticMember<Member extends EpochMember>(
+export function findStaticMember<Member extends EpochMember>(
   { members, staticMembers }: EpochGroup<Member>,
   instanceId: string | null,
 ): Member | undefined {
@@ -112,7 +114,7 @@ export function isReconciled({ state, epoch }: EpochMember, assignmentEpoch: num
   return state === MemberState.STABLE && epoch === assignmentEpoch;
 }
 
-export function epochGroupState(group: EpochGroup): 'Empty' | 'Assigning' | 'Reconciling' | 'Stable' {
+export function computeEpochGroupState(group: EpochGroup): 'Empty' | 'Assigning' | 'Reconciling' | 'Stable' {
   if (group.members.size === 0) return 'Empty';
   if (group.epoch > group.assignmentEpoch) return 'Assigning';
   for (const member of group.members.values()) if (!isReconciled(member, group.assignmentEpoch)) return 'Reconciling';
@@ -120,15 +122,18 @@ export function epochGroupState(group: EpochGroup): 'Empty' | 'Assigning' | 'Rec
 }
 
 /** The members, in Apache Kafka's order. */
-export function listedMembers<Member extends EpochMember>({ members, mostMembers }: EpochGroup<Member>): readonly Member[] {
-  return sortLikeTimelineHashMap([...members.values()], ({ memberId }) => memberId, mostMembers);
+export function listMembersInKafkaOrder<Member extends EpochMember>({
+  members,
+  mostMembers: peakMemberCount,
+}: EpochGroup<Member>): readonly Member[] {
+  return sortLikeTimelineHashMap([...members.values()], ({ memberId }) => memberId, peakMemberCount);
 }
 
 /** Whether a new assignment may be computed: there is at most one per assignment interval. */
-export function mayAssign(
+export function hasAssignmentIntervalElapsed(
   { assignmentTimestampMs }: EpochGroup,
   { timeMs }: { readonly timeMs: number },
-  { assignmentIntervalMs }: EpochSettings,
+  { assignmentIntervalMs }: EpochGroupSettings,
 ): boolean {
   return assignmentTimestampMs === 0 || timeMs >= assignmentTimestampMs + assignmentIntervalMs;
 }

@@ -4,293 +4,324 @@
  */
 import type { ErrorCode } from '../../wire/generated/errors.ts';
 import { Alarms } from '../alarms.ts';
-import type { Instant, Machine, RecordPlace, Step } from '../machine.ts';
-import type { Topics } from '../topics.ts';
+import type { Instant, Machine, RecordLocation, MachineStep } from '../machine.ts';
+import type { TopicLookup } from '../topics.ts';
 import {
-  deleteGroups,
-  describe,
-  describeConsumers,
-  expire,
-  list,
-  removeOffsetsOfDeleted,
-  topicsChanged,
+  handleDeleteGroups,
+  handleDescribeGroups,
+  handleConsumerGroupDescribe,
+  expireGroupsAndOffsets,
+  handleListGroups,
+  removeOffsetsOfDeletedTopics,
+  handleTopicsChanged,
 } from './administration.ts';
-import { type StoredClassicGroup, classicGroupOf } from './classic-group.ts';
-import { ClassicKind } from './classic-kind.ts';
+import { type StoredClassicGroup, restoreClassicGroup } from './classic-group.ts';
+import { ClassicGroupAdapter } from './classic-kind.ts';
 import type { ConsumerGroup } from './consumer/consumer-group.ts';
-import { downgradeNotStored } from './consumer/downgrade.ts';
-import { expressionsResolved } from './consumer/expressions.ts';
-import { consumerHeartbeat } from './consumer/heartbeat.ts';
+import { revertDowngrade } from './consumer/downgrade.ts';
+import { handleRegexesResolved } from './consumer/expressions.ts';
+import { handleConsumerGroupHeartbeat } from './consumer/heartbeat.ts';
 import { CONSUMER_PROTOCOL } from './consumer/protocol.ts';
-import { lookAhead } from './seen-topics.ts';
-import { assigned, assignedNotStored } from './consumer/target.ts';
-import { undoOne } from './consumer/undo.ts';
-import type { GroupAfter, GroupAlarm, GroupConfig, GroupEffect, GroupInput, GroupReply, MemberAlarm } from './input.ts';
-import { join, newGroupNotStored, staticMemberNotStored, staticMemberStored } from './join.ts';
+import { precomputeTopicHashes } from './seen-topics.ts';
+import { handleAssignmentComputed, onComputedAssignmentNotStored } from './consumer/target.ts';
+import { rollBackFollowUp } from './consumer/undo.ts';
+import type { GroupFollowUp, GroupAlarm, GroupConfig, GroupEffect, GroupInput, GroupReply, MemberAlarm } from './input.ts';
+import { handleJoinGroup, onNewGroupNotStored, onStaticMemberNotStored, onStaticMemberStored } from './join.ts';
 import {
-  type DurableState,
+  type GroupDurableState,
   applyRecord,
   applyTransactionEnd,
-  emptyDurableState,
-  readGroups,
-  unreadTypes,
+  createGroupDurableState,
+  replayDeferredGroups,
+  listDeferredGroupTypes,
 } from './durable-state.ts';
 import type { Group } from './group.ts';
-import { assignmentNotStored, assignmentStored, heartbeat, leave, sync } from './membership.ts';
-import { advanceOffsets, commit, deleteOffsets, fetch } from './offsets.ts';
-import { type EpochProtocol, type GroupProtocols, protocolOf } from './protocol.ts';
+import {
+  onAssignmentNotStored,
+  onAssignmentStored,
+  handleClassicHeartbeat,
+  handleLeaveGroup,
+  handleSyncGroup,
+} from './membership.ts';
+import { advanceOffsets, handleOffsetCommit, handleOffsetDelete, handleOffsetFetch } from './offsets.ts';
+import { type EpochGroupProtocol, type GroupProtocols, requireGroupProtocol } from './protocol.ts';
 import { onJoinAlarm, onSessionAlarm, onSyncAlarm, prepareRebalance } from './rebalance.ts';
-import { type EpochType, type GroupRecord, type LaterType, epochTypeOf, removesGroup } from './record.ts';
+import {
+  type EpochGroupType,
+  type GroupRecord,
+  type LazyLoadedGroupType,
+  getRecordGroupType,
+  isGroupTombstone,
+} from './record.ts';
 import type { ShareGroup } from './share/share-group.ts';
 import type { StreamsGroup } from './streams/streams-group.ts';
-import { commitInTransaction } from './transactional-offsets.ts';
-import { type VolatileState, type Turn, endDeadline, renewSession, reply } from './turn.ts';
+import { handleTxnOffsetCommit } from './transactional-offsets.ts';
+import { type GroupVolatileState, type GroupStepContext, cancelDeadline, renewSession, queueReply } from './turn.ts';
 
-export type GroupStep = Step<GroupRecord, GroupReply, GroupAfter, GroupEffect>;
+export type GroupStep = MachineStep<GroupRecord, GroupReply, GroupFollowUp, GroupEffect>;
 
 /** A group as stored in the log, once the code of its type is loaded. */
 export type LoadedGroup = StoredClassicGroup | ConsumerGroup | ShareGroup | StreamsGroup;
 
-export class GroupMachine implements Machine<GroupInput, GroupRecord, GroupReply, GroupAfter, GroupEffect> {
+export class GroupMachine implements Machine<GroupInput, GroupRecord, GroupReply, GroupFollowUp, GroupEffect> {
   readonly config: GroupConfig;
-  readonly durable = emptyDurableState() as DurableState<LoadedGroup>;
-  readonly volatile: VolatileState = {
+  readonly durable = createGroupDurableState() as GroupDurableState<LoadedGroup>;
+  readonly volatile: GroupVolatileState = {
     groups: new Map(),
     alarms: new Alarms<GroupAlarm>(),
-    topics: { seenAt: new Map(), hashes: new Map(), ofMany: undefined, resolving: new Set(), lastCreated: 0 },
-    assigning: new Map(),
-    statesChangedAtMs: new Map(),
-    membersKeptUntilMs: 0,
+    topics: {
+      refreshEpochByGroupId: new Map(),
+      hashByTopicName: new Map(),
+      precomputedHash: undefined,
+      groupsResolvingRegexes: new Set(),
+      lastTopicCreationVersion: 0,
+    },
+    pendingAssignments: new Map(),
+    shareStateWriteTimesMs: new Map(),
+    deadlinesPausedUntilMs: 0,
   };
-  readonly topics: Topics;
+  readonly topics: TopicLookup;
   /** The code of share and streams groups, which may be loaded later. */
   readonly protocols: GroupProtocols;
 
-  readonly #find = (groupId: string): Group | undefined => {
-    const live = this.volatile.groups.get(groupId);
-    if (live !== undefined) return new ClassicKind(live);
-    const stored = this.durable.groups.get(groupId);
-    if (stored?.type === 'classic') return new ClassicKind(classicGroupOf(groupId, stored));
-    return stored && this.#protocolOf(stored.type).kindOf(stored);
+  readonly #findGroup = (groupId: string): Group | undefined => {
+    const liveGroup = this.volatile.groups.get(groupId);
+    if (liveGroup !== undefined) return new ClassicGroupAdapter(liveGroup);
+    const storedGroup = this.durable.groups.get(groupId);
+    if (storedGroup?.type === 'classic') return new ClassicGroupAdapter(restoreClassicGroup(groupId, storedGroup));
+    return storedGroup && this.#getProtocol(storedGroup.type).createAdapter(storedGroup);
   };
 
-  constructor(config: GroupConfig, topics: Topics, protocols: GroupProtocols = {}) {
+  constructor(config: GroupConfig, topics: TopicLookup, protocols: GroupProtocols = {}) {
     this.config = config;
     this.topics = topics;
     this.protocols = protocols;
   }
 
   /** The protocol for this type of group; undefined while its code is not loaded. */
-  readonly #loadedOf = (type: EpochType) => (type === 'consumer' ? CONSUMER_PROTOCOL : this.protocols[type]);
+  readonly #findLoadedProtocol = (type: EpochGroupType) => (type === 'consumer' ? CONSUMER_PROTOCOL : this.protocols[type]);
 
-  #protocolOf(type: EpochType): EpochProtocol {
-    return type === 'consumer' ? CONSUMER_PROTOCOL : protocolOf(this.protocols, type);
+  #getProtocol(type: EpochGroupType): EpochGroupProtocol {
+    return type === 'consumer' ? CONSUMER_PROTOCOL : requireGroupProtocol(this.protocols, type);
   }
 
-  apply(record: GroupRecord, place: RecordPlace): void {
-    applyRecord(this.durable, this.#loadedOf, record, place);
+  apply(record: GroupRecord, recordLocation: RecordLocation): void {
+    applyRecord(this.durable, this.#findLoadedProtocol, record, recordLocation);
     if (record.value !== null) return;
-    if (record.kind === 'GroupMetadata') this.#forget(record.key.group);
-    if (!('groupId' in record.key) || !removesGroup(record)) return;
+    if (record.kind === 'GroupMetadata') this.#evictClassicGroup(record.key.group);
+    if (!('groupId' in record.key) || !isGroupTombstone(record)) return;
     const { groupId } = record.key;
-    this.#loadedOf(epochTypeOf(record))?.forget(this.volatile, groupId);
-    this.volatile.topics.seenAt.delete(groupId);
+    this.#findLoadedProtocol(getRecordGroupType(record))?.onGroupRemoved(this.volatile, groupId);
+    this.volatile.topics.refreshEpochByGroupId.delete(groupId);
   }
 
-  /** Types of groups in the log whose code has to be loaded before `loaded` is called. */
-  get missingProtocols(): ReadonlySet<LaterType> {
-    return unreadTypes(this.durable);
+  /** Types of groups in the log whose code has to be loaded before `onLoaded` is called. */
+  get missingProtocols(): ReadonlySet<LazyLoadedGroupType> {
+    return listDeferredGroupTypes(this.durable);
   }
 
-  applyTransactionEnd(producerId: number, committed: boolean): void {
-    applyTransactionEnd(this.durable, producerId, committed);
+  applyTransactionEnd(producerId: number, isCommitted: boolean): void {
+    applyTransactionEnd(this.durable, producerId, isCommitted);
   }
 
   /** Called after the last `apply` of a replay. Every member gets a full session timeout to send its next heartbeat. */
-  loaded(now: Instant): GroupStep {
-    readGroups(this.durable, (type) => protocolOf(this.protocols, type));
-    return this.#turn(now, false, (turn) => {
-      expireLater(turn);
-      removeOffsetsOfDeleted(turn);
-      turn.volatile.topics.lastCreated = turn.topics.version;
-      for (const [groupId, stored] of this.durable.groups) {
-        this.#restoreDeadlines(turn, groupId);
-        if (stored.type !== 'classic') this.#protocolOf(stored.type).loaded?.(turn, stored);
-        if (stored.type !== 'classic' || stored.value === null || stored.value.members.length === 0) continue;
-        const group = classicGroupOf(groupId, stored);
-        turn.volatile.groups.set(groupId, group);
-        for (const member of group.members.values()) renewSession(turn, groupId, member.memberId, member.sessionTimeoutMs);
-        if (group.members.size > this.config.groupMaxSize) prepareRebalance(turn, group);
+  onLoaded(now: Instant): GroupStep {
+    replayDeferredGroups(this.durable, (type) => requireGroupProtocol(this.protocols, type));
+    return this.#runStep(now, false, (context) => {
+      scheduleExpiryCheck(context);
+      removeOffsetsOfDeletedTopics(context);
+      context.volatile.topics.lastTopicCreationVersion = context.topics.version;
+      for (const [groupId, storedGroup] of this.durable.groups) {
+        this.#restoreDeadlines(context, groupId);
+        if (storedGroup.type !== 'classic') this.#getProtocol(storedGroup.type).onLoaded?.(context, storedGroup);
+        if (storedGroup.type !== 'classic' || storedGroup.value === null || storedGroup.value.members.length === 0) continue;
+        const group = restoreClassicGroup(groupId, storedGroup);
+        context.volatile.groups.set(groupId, group);
+        for (const member of group.members.values()) renewSession(context, groupId, member.memberId, member.sessionTimeoutMs);
+        if (group.members.size > this.config.groupMaxSize) prepareRebalance(context, group);
       }
     });
   }
 
   step(requestId: number, input: GroupInput, now: Instant): GroupStep {
-    return this.#turn(now, input.kind !== 'topicsChanged' && input.kind !== 'expire', (turn) => {
+    return this.#runStep(now, input.kind !== 'topicsChanged' && input.kind !== 'expire', (context) => {
       if (input.kind === 'share' || input.kind === 'streams')
-        return protocolOf(this.protocols, input.kind).decide(turn, requestId, input.input);
-      if (input.kind === 'rebalance') return this.#rebalance(turn, requestId, input.groupId);
-      decide(turn, requestId, input);
+        return requireGroupProtocol(this.protocols, input.kind).handleInput(context, requestId, input.input);
+      if (input.kind === 'rebalance') return this.#forceRebalance(context, requestId, input.groupId);
+      dispatchInput(context, requestId, input);
       if (input.kind !== 'topicsChanged') return;
-      for (const protocol of Object.values(this.protocols)) protocol.topicsChanged(turn, input.change);
+      for (const protocol of Object.values(this.protocols)) protocol.onTopicsChanged(context, input.change);
     });
   }
 
-  #rebalance(turn: Turn, requestId: number, groupId: string): void {
-    const classic = this.volatile.groups.get(groupId);
-    const stored = this.durable.groups.get(groupId);
-    if (classic?.phase.state === 'Stable' || classic?.phase.state === 'CompletingRebalance') prepareRebalance(turn, classic);
-    else if (stored !== undefined && stored.type !== 'classic')
-      turn.records.push(this.#protocolOf(stored.type).epochRecord(stored, stored.epoch + 1));
-    reply(turn, requestId, { kind: 'rebalance' });
+  #forceRebalance(context: GroupStepContext, requestId: number, groupId: string): void {
+    const classicGroup = this.volatile.groups.get(groupId);
+    const storedGroup = this.durable.groups.get(groupId);
+    if (classicGroup?.phase.state === 'Stable' || classicGroup?.phase.state === 'CompletingRebalance')
+      prepareRebalance(context, classicGroup);
+    else if (storedGroup !== undefined && storedGroup.type !== 'classic')
+      context.records.push(this.#getProtocol(storedGroup.type).buildEpochRecord(storedGroup, storedGroup.epoch + 1));
+    queueReply(context, requestId, { kind: 'rebalance' });
   }
 
   /** Handles every deadline that has passed. */
-  wake(now: Instant): GroupStep {
+  onDeadline(now: Instant): GroupStep {
     let isExpiry = false;
-    return this.#turn(
+    return this.#runStep(
       now,
       () => !isExpiry,
-      (turn) => {
-        const overdue: Overdue = { consumer: [], share: [], streams: [] };
-        const due: string[] = [];
+      (context) => {
+        const expiredAlarmsByType: MemberAlarmsByGroupType = { consumer: [], share: [], streams: [] };
+        const firstAssignmentGroupIds: string[] = [];
         for (
-          let alarm = turn.volatile.alarms.takeDue(now.monotonicMs);
+          let alarm = context.volatile.alarms.takeDue(now.monotonicMs);
           alarm !== undefined;
-          alarm = turn.volatile.alarms.takeDue(now.monotonicMs)
+          alarm = context.volatile.alarms.takeDue(now.monotonicMs)
         ) {
           if (alarm.kind === 'expiry') isExpiry = true;
           const type = 'memberId' in alarm ? this.durable.groups.get(alarm.groupId)?.type : undefined;
-          if (alarm.kind === 'firstAssignment') due.push(alarm.groupId);
-          else if (!('memberId' in alarm) || type === undefined || type === 'classic') onAlarm(turn, alarm);
-          else overdue[type].push(alarm);
+          if (alarm.kind === 'firstAssignment') firstAssignmentGroupIds.push(alarm.groupId);
+          else if (!('memberId' in alarm) || type === undefined || type === 'classic') onAlarm(context, alarm);
+          else expiredAlarmsByType[type].push(alarm);
         }
         for (const type of ['consumer', 'share', 'streams'] as const) {
-          const dueGroups = type === 'streams' ? due : [];
-          if (overdue[type].length + dueGroups.length > 0) this.#protocolOf(type).onAlarms(turn, overdue[type], dueGroups);
+          const dueGroups = type === 'streams' ? firstAssignmentGroupIds : [];
+          if (expiredAlarmsByType[type].length + dueGroups.length > 0)
+            this.#getProtocol(type).onAlarms(context, expiredAlarmsByType[type], dueGroups);
         }
       },
     );
   }
 
-  stored(after: GroupAfter, now: Instant): GroupStep {
-    return this.#turn(now, true, (turn) => {
-      if (after.kind === 'assignment') assignmentStored(turn, after);
-      else if (after.kind === 'staticMember') staticMemberStored(turn, after);
+  onStored(followUp: GroupFollowUp, now: Instant): GroupStep {
+    return this.#runStep(now, true, (context) => {
+      if (followUp.kind === 'assignment') onAssignmentStored(context, followUp);
+      else if (followUp.kind === 'staticMember') onStaticMemberStored(context, followUp);
     });
   }
 
   /** The append failed and left none of the records in the log, so the decision is rolled back. */
-  notStored(after: GroupAfter, error: ErrorCode, now: Instant): GroupStep {
-    return this.#turn(now, true, (turn) => {
-      switch (after.kind) {
+  onNotStored(followUp: GroupFollowUp, error: ErrorCode, now: Instant): GroupStep {
+    return this.#runStep(now, true, (context) => {
+      switch (followUp.kind) {
         case 'assignment':
-          return assignmentNotStored(turn, after, error);
+          return onAssignmentNotStored(context, followUp, error);
         case 'staticMember':
-          return staticMemberNotStored(turn, after, error);
+          return onStaticMemberNotStored(context, followUp, error);
         case 'newGroup':
-          return newGroupNotStored(turn, after.groupId, error);
+          return onNewGroupNotStored(context, followUp.groupId, error);
         case 'downgrade':
-          downgradeNotStored(turn, after.groupId);
-          return this.#restoreDeadlines(turn, after.groupId);
+          revertDowngrade(context, followUp.groupId);
+          return this.#restoreDeadlines(context, followUp.groupId);
         case 'deadlines':
-          return this.#restoreDeadlines(turn, after.groupId);
+          return this.#restoreDeadlines(context, followUp.groupId);
         case 'assigned':
-          return assignedNotStored(turn, after.groupId, after.epoch);
+          return onComputedAssignmentNotStored(context, followUp.groupId, followUp.epoch);
         default:
-          return undoOne(turn, after);
+          return rollBackFollowUp(context, followUp);
       }
     });
   }
 
-  #restoreDeadlines(turn: Turn, groupId: string): void {
+  #restoreDeadlines(context: GroupStepContext, groupId: string): void {
     const group = this.durable.groups.get(groupId);
-    if (group !== undefined && group.type !== 'classic') this.#protocolOf(group.type).restoreDeadlines(turn, group);
+    if (group !== undefined && group.type !== 'classic') this.#getProtocol(group.type).restoreDeadlines(context, group);
   }
 
-  #turn(now: Instant, atomic: boolean | (() => boolean), run: (turn: Turn) => void): GroupStep {
+  #runStep(now: Instant, atomic: boolean | (() => boolean), run: (context: GroupStepContext) => void): GroupStep {
     const { config, durable, volatile, topics } = this;
-    const outcome = { records: [], replies: [], after: [], effects: [] };
-    const turn: Turn = { config, durable, volatile, topics, now, find: this.#find, ...outcome };
-    run(turn);
-    const { records, replies, after, effects } = turn;
+    const emptyOutputs = { records: [], replies: [], followUps: [], effects: [] };
+    const context: GroupStepContext = { config, durable, volatile, topics, now, findGroup: this.#findGroup, ...emptyOutputs };
+    run(context);
+    const { records, replies, followUps, effects } = context;
     const isAtomic = typeof atomic === 'boolean' ? atomic : atomic();
-    return { records, atomic: isAtomic, replies, after, effects, wakeAtMs: volatile.alarms.nextMs };
+    return { records, isAtomic, replies, followUps, effects, wakeAtMs: volatile.alarms.nextDeadlineMs };
   }
 
-  #forget(groupId: string): void {
+  #evictClassicGroup(groupId: string): void {
     const group = this.volatile.groups.get(groupId);
     if (group === undefined) return;
     this.volatile.groups.delete(groupId);
-    for (const memberId of [...group.members.keys(), ...group.pendingMembers]) endDeadline(this, 'session', groupId, memberId);
-    endDeadline(this, 'join', groupId);
-    endDeadline(this, 'sync', groupId);
+    for (const memberId of [...group.members.keys(), ...group.pendingMembers]) cancelDeadline(this, 'session', groupId, memberId);
+    cancelDeadline(this, 'join', groupId);
+    cancelDeadline(this, 'sync', groupId);
   }
 }
 
-function decide(turn: Turn, requestId: number, input: Exclude<GroupInput, { kind: LaterType | 'rebalance' }>): void {
+function dispatchInput(
+  context: GroupStepContext,
+  requestId: number,
+  input: Exclude<GroupInput, { kind: LazyLoadedGroupType | 'rebalance' }>,
+): void {
   switch (input.kind) {
     case 'join':
-      return join(turn, requestId, input);
+      return handleJoinGroup(context, requestId, input);
     case 'sync':
-      return sync(turn, requestId, input.request);
+      return handleSyncGroup(context, requestId, input.request);
     case 'heartbeat':
-      return heartbeat(turn, requestId, input.request);
+      return handleClassicHeartbeat(context, requestId, input.request);
     case 'leave':
-      return leave(turn, requestId, input.request);
+      return handleLeaveGroup(context, requestId, input.request);
     case 'consumerHeartbeat':
-      return consumerHeartbeat(turn, requestId, input);
+      return handleConsumerGroupHeartbeat(context, requestId, input);
     case 'describeConsumers':
-      return describeConsumers(turn, requestId, input.groupIds);
+      return handleConsumerGroupDescribe(context, requestId, input.groupIds);
     case 'expressionsResolved':
-      return expressionsResolved(turn, requestId, input);
+      return handleRegexesResolved(context, requestId, input);
     case 'lookAhead':
-      return lookAhead(turn, requestId, input.topicNames, input.all);
+      return precomputeTopicHashes(context, requestId, input.topicNames, input.allTopicNames);
     case 'assigned':
-      return assigned(turn, requestId, input);
+      return handleAssignmentComputed(context, requestId, input);
     case 'commit':
-      return commit(turn, requestId, input);
+      return handleOffsetCommit(context, requestId, input);
     case 'advanceOffsets':
-      return advanceOffsets(turn, requestId, input);
+      return advanceOffsets(context, requestId, input);
     case 'commitInTransaction':
-      return commitInTransaction(turn, requestId, input.request, input.apiVersion);
+      return handleTxnOffsetCommit(context, requestId, input.request, input.apiVersion);
     case 'fetch':
-      return fetch(turn, requestId, input.group, input.requireStable);
+      return handleOffsetFetch(context, requestId, input.group, input.requireStable);
     case 'deleteOffsets':
-      return deleteOffsets(turn, requestId, input.request);
+      return handleOffsetDelete(context, requestId, input.request);
     case 'describe':
-      return describe(turn, requestId, input.groupIds, input.client.apiVersion);
+      return handleDescribeGroups(context, requestId, input.groupIds, input.client.apiVersion);
     case 'list':
-      return list(turn, requestId, input.request);
+      return handleListGroups(context, requestId, input.request);
     case 'deleteGroups':
-      return deleteGroups(turn, requestId, input.groupIds);
+      return handleDeleteGroups(context, requestId, input.groupIds);
     case 'topicsChanged':
-      return topicsChanged(turn, requestId, input.change);
+      return handleTopicsChanged(context, requestId, input.change);
     case 'expire':
-      expire(turn, input.groupId === undefined ? undefined : [input.groupId]);
-      return reply(turn, requestId, { kind: 'expire' });
+      expireGroupsAndOffsets(context, input.groupId === undefined ? undefined : [input.groupId]);
+      return queueReply(context, requestId, { kind: 'expire' });
     case 'keepMembers':
-      return keepMembers(turn, requestId, input);
+      return postponeMemberDeadlines(context, requestId, input);
   }
 }
 
-type KeepMembers = Extract<GroupInput, { kind: 'keepMembers' }>;
+type KeepMembersInput = Extract<GroupInput, { kind: 'keepMembers' }>;
 
-function keepMembers(turn: Turn, requestId: number, { byMs, goneMembers }: KeepMembers): void {
-  const { volatile, now } = turn;
-  volatile.membersKeptUntilMs = Math.max(now.monotonicMs, volatile.membersKeptUntilMs) + byMs;
-  volatile.alarms.postpone(byMs, (alarm) => alarm.kind !== 'expiry' && !('memberId' in alarm && goneMembers.has(alarm.memberId)));
-  reply(turn, requestId, { kind: 'keepMembers' });
+function postponeMemberDeadlines(
+  context: GroupStepContext,
+  requestId: number,
+  { durationMs, disconnectedMemberIds }: KeepMembersInput,
+): void {
+  const { volatile, now } = context;
+  volatile.deadlinesPausedUntilMs = Math.max(now.monotonicMs, volatile.deadlinesPausedUntilMs) + durationMs;
+  volatile.alarms.postpone(
+    durationMs,
+    (alarm) => alarm.kind !== 'expiry' && !('memberId' in alarm && disconnectedMemberIds.has(alarm.memberId)),
+  );
+  queueReply(context, requestId, { kind: 'keepMembers' });
 }
 
-function expireLater({ volatile, now, config }: Turn): void {
+function scheduleExpiryCheck({ volatile, now, config }: GroupStepContext): void {
   volatile.alarms.set('expiry', now.monotonicMs + config.offsetsRetentionCheckIntervalMs, { kind: 'expiry' });
 }
 
 /** Member deadlines that have passed, by type of group. */
-type Overdue = { readonly [type in EpochType]: MemberAlarm[] };
+type MemberAlarmsByGroupType = { readonly [type in EpochGroupType]: MemberAlarm[] };
 
-function onAlarm(turn: Turn, alarm: Exclude<GroupAlarm, { kind: 'firstAssignment' }>): void {
+function onAlarm(context: GroupStepContext, alarm: Exclude<GroupAlarm, { kind: 'firstAssignment' }>): void {
   switch (alarm.kind) {
     // The group has become a classic group since then.
     case 'revocation':
@@ -298,13 +329,13 @@ function onAlarm(turn: Turn, alarm: Exclude<GroupAlarm, { kind: 'firstAssignment
     case 'resync':
       return;
     case 'session':
-      return onSessionAlarm(turn, alarm.groupId, alarm.memberId);
+      return onSessionAlarm(context, alarm.groupId, alarm.memberId);
     case 'join':
-      return onJoinAlarm(turn, alarm.groupId);
+      return onJoinAlarm(context, alarm.groupId);
     case 'sync':
-      return onSyncAlarm(turn, alarm.groupId, alarm.generation);
+      return onSyncAlarm(context, alarm.groupId, alarm.generation);
     case 'expiry':
-      expireLater(turn);
-      return expire(turn);
+      scheduleExpiryCheck(context);
+      return expireGroupsAndOffsets(context);
   }
 }

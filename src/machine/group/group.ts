@@ -14,15 +14,15 @@ import type { GroupAlarm } from './input.ts';
 import type { GroupRecord, GroupType, StoredOffset } from './record.ts';
 
 /** Wall-clock time at which the retention of an offset starts. */
-export type RetainedSince = (offset: StoredOffset) => number;
+export type RetentionStartResolver = (offset: StoredOffset) => number;
 
 /** The member that sent OffsetCommit or TxnOffsetCommit. */
-export type Committer = Pick<Request<'offsetCommit'>, 'memberId' | 'generationIdOrMemberEpoch'>;
+export type CommittingMember = Pick<Request<'offsetCommit'>, 'memberId' | 'generationIdOrMemberEpoch'>;
 
 /** The part of a step that tracks the members' deadlines. */
-export interface Sessions {
+export interface SessionContext {
   readonly now: Instant;
-  readonly volatile: { readonly alarms: Alarms<GroupAlarm>; readonly membersKeptUntilMs: number };
+  readonly volatile: { readonly alarms: Alarms<GroupAlarm>; readonly deadlinesPausedUntilMs: number };
 }
 
 export interface Group {
@@ -32,26 +32,26 @@ export interface Group {
   readonly state: string;
   /** Only an empty group can be deleted. */
   readonly isEmpty: boolean;
-  readonly classic: ClassicGroup | undefined;
+  readonly classicGroup: ClassicGroup | undefined;
   /** Missing if DescribeGroups does not support the group's type. */
   describe?(): Response<'describeGroups'>['groups'][number];
   isSubscribedTo(topic: string): boolean;
 
   /** A commit counts as a heartbeat. */
-  renewMemberSession?(sessions: Sessions, memberId: string): void;
+  renewMemberSession?(sessions: SessionContext, memberId: string): void;
   checkCommit(request: Request<'offsetCommit'>, apiVersion: number): ErrorCode;
   checkCommitInTransaction(request: Request<'txnOffsetCommit'>, apiVersion: number): ErrorCode;
   /** Checks one partition of a commit. An error rejects the whole request. */
-  checkPartition?(committer: Committer, topicId: string, index: number, topic: string): ErrorCode;
-  checkFetch?(asked: Request<'offsetFetch'>['groups'][number]): ErrorCode;
+  checkPartition?(committer: CommittingMember, topicId: string, partition: number, topic: string): ErrorCode;
+  checkFetch?(groupRequest: Request<'offsetFetch'>['groups'][number]): ErrorCode;
   checkDeleteOffsets(): ErrorCode;
 
   /** Whether the group's offsets expire. An empty group is deleted together with its last offset (KIP-211). */
-  readonly expires: boolean;
+  readonly canExpire: boolean;
   /** Null while none of the group's offsets can expire. */
-  retainedSince(): RetainedSince | null;
+  getRetentionStartResolver(): RetentionStartResolver | null;
 
   /** Whether a classic member may join and convert the group to a classic group. */
   readonly admitsClassicMembers: boolean;
-  tombstones(): readonly GroupRecord[];
+  buildTombstones(): readonly GroupRecord[];
 }

@@ -2,9 +2,9 @@
 import type { Behaviour } from '../../wire/generated/older/behaviour.ts';
 import type { Request, Response } from '../../wire/message-types.ts';
 import type { TopicsChange } from '../machine.ts';
-import type { AssignmentOutcome, GroupToAssign } from './assignor/job.ts';
+import type { AssignmentJobResult, GroupToAssign } from './assignor/job.ts';
 import type { ClassicGroup, JoinProtocol } from './classic-group.ts';
-import type { EpochSettings } from './epoch-group.ts';
+import type { EpochGroupSettings } from './epoch-group.ts';
 import type { GroupClient } from './group-client.ts';
 import type { ShareEffect, ShareInput, ShareReply } from './share-input.ts';
 import type { StreamsInput, StreamsReply } from './streams-input.ts';
@@ -12,15 +12,15 @@ import type { TopicNames } from './topic-names.ts';
 
 export type GroupInput =
   /**
-   * Both ids are random UUIDs for a new member id: `freshId` in canonical text form for a classic group, `freshUuid` in Kafka's
+   * Both ids are random UUIDs for a new member id: `newMemberIdSuffix` in canonical text form for a classic group, `newMemberUuid` in Kafka's
    * form for a consumer group.
    */
   | {
       readonly kind: 'join';
       readonly request: Request<'joinGroup'>;
       readonly client: GroupClient;
-      readonly freshId: string;
-      readonly freshUuid: string;
+      readonly newMemberIdSuffix: string;
+      readonly newMemberUuid: string;
     }
   | { readonly kind: 'sync'; readonly request: Request<'syncGroup'> }
   | { readonly kind: 'heartbeat'; readonly request: Request<'heartbeat'> }
@@ -29,23 +29,23 @@ export type GroupInput =
       readonly kind: 'consumerHeartbeat';
       readonly request: Request<'consumerGroupHeartbeat'>;
       readonly client: GroupClient;
-      readonly freshUuid: string;
+      readonly newMemberUuid: string;
     }
   | { readonly kind: 'describeConsumers'; readonly groupIds: readonly string[] }
   /** The result of the effect `resolveExpressions`; empty if the effect has failed. */
   | {
       readonly kind: 'expressionsResolved';
       readonly groupId: string;
-      readonly resolved: ReadonlyMap<string, ResolvedExpression>;
+      readonly resolvedRegexes: ReadonlyMap<string, ResolvedRegex>;
     }
   /** Prepares a member's subscription to many topics, some topics at a time. The last of these inputs also contains all names. */
-  | { readonly kind: 'lookAhead'; readonly topicNames: readonly string[]; readonly all?: TopicNames }
+  | { readonly kind: 'lookAhead'; readonly topicNames: readonly string[]; readonly allTopicNames?: TopicNames }
   /** The result of the effect `assign`. If `outcome` is undefined, the effect has failed and has to be requested again. */
   | {
       readonly kind: 'assigned';
       readonly groupId: string;
       readonly group: GroupToAssign;
-      readonly outcome: AssignmentOutcome | undefined;
+      readonly outcome: AssignmentJobResult | undefined;
     }
   /** Topics have both name and id. */
   | { readonly kind: 'commit'; readonly request: Request<'offsetCommit'>; readonly client: GroupClient }
@@ -65,7 +65,7 @@ export type GroupInput =
   /** Commits the offsets that are above the committed ones, even while the group has members. Tests use it. */
   | { readonly kind: 'advanceOffsets'; readonly groupId: string; readonly offsets: readonly PartitionOffset[] }
   /** Keeps all members until the clock has advanced by this time, except those whose clients are gone. Tests use it. */
-  | { readonly kind: 'keepMembers'; readonly byMs: number; readonly goneMembers: ReadonlySet<string> }
+  | { readonly kind: 'keepMembers'; readonly durationMs: number; readonly disconnectedMemberIds: ReadonlySet<string> }
   | { readonly kind: 'share'; readonly input: ShareInput }
   | { readonly kind: 'streams'; readonly input: StreamsInput };
 
@@ -103,7 +103,7 @@ export type GroupReply =
   | StreamsReply
   | { readonly kind: 'refused'; readonly error: number };
 
-export type GroupAfter =
+export type GroupFollowUp =
   /** The leader's assignment. The group becomes Stable once the assignment is committed. */
   | {
       readonly kind: 'assignment';
@@ -119,13 +119,13 @@ export type GroupAfter =
       readonly groupInstanceId: string;
       readonly oldMemberId: string;
       readonly memberId: string;
-      readonly before: {
+      readonly previousSettings: {
         readonly protocols: readonly JoinProtocol[];
         readonly rebalanceTimeoutMs: number;
         readonly sessionTimeoutMs: number;
       };
-      readonly leaderBefore: string | null;
-      readonly skipsAssignment: boolean;
+      readonly previousLeader: string | null;
+      readonly supportsSkipAssignment: boolean;
     }
   /** The first record of a new group. */
   | { readonly kind: 'newGroup'; readonly groupId: string }
@@ -140,10 +140,14 @@ export type GroupAfter =
   /** The assignment that `assign` has computed for this epoch. */
   | { readonly kind: 'assigned'; readonly groupId: string; readonly epoch: number };
 
-export type GroupEffect = ResolveExpressions | Assign | Evicted | { readonly kind: 'share'; readonly effect: ShareEffect };
+export type GroupEffect =
+  | ResolveRegexesEffect
+  | ComputeAssignmentEffect
+  | MemberEvictedEffect
+  | { readonly kind: 'share'; readonly effect: ShareEffect };
 
 /** Remember that a member was removed because it missed a deadline. */
-export interface Evicted {
+export interface MemberEvictedEffect {
   readonly kind: 'evicted';
   readonly groupId: string;
   readonly clientId: string;
@@ -155,7 +159,7 @@ export interface Evicted {
 }
 
 /** The topics that an expression matched when it was resolved. */
-export interface ResolvedExpression {
+export interface ResolvedRegex {
   readonly topics: ReadonlySet<string>;
   /** Version of the metadata at that time. */
   readonly version: number;
@@ -166,7 +170,7 @@ export interface ResolvedExpression {
  * Match the regular expressions with the topics that the client may describe, and pass the result as the input
  * `expressionsResolved`.
  */
-export interface ResolveExpressions {
+export interface ResolveRegexesEffect {
   readonly kind: 'resolveExpressions';
   readonly groupId: string;
   readonly expressions: readonly string[];
@@ -174,7 +178,7 @@ export interface ResolveExpressions {
 }
 
 /** Compute the assignment of a large group in another thread, and pass the result as the input `assigned`. */
-export interface Assign {
+export interface ComputeAssignmentEffect {
   readonly kind: 'assign';
   readonly groupId: string;
   readonly group: GroupToAssign;
@@ -199,7 +203,7 @@ export interface GroupConfig {
   readonly groupMaxSize: number;
   readonly groupInitialRebalanceDelayMs: number;
   /** Not a config: set if the broker imitates an older release. */
-  readonly older?: Behaviour | undefined;
+  readonly olderReleaseBehaviour?: Behaviour | undefined;
   readonly offsetMetadataMaxBytes: number;
   readonly offsetsRetentionMs: number;
   readonly offsetsRetentionCheckIntervalMs: number;
@@ -211,13 +215,13 @@ export interface ConsumerGroupConfig {
   /** Names of the enabled assignors. The first one is the default. */
   readonly assignors: readonly string[];
   /** Whether a classic group may become a consumer group, and a consumer group a classic group. */
-  readonly mayUpgrade: boolean;
-  readonly mayDowngrade: boolean;
+  readonly canUpgrade: boolean;
+  readonly canDowngrade: boolean;
   readonly regexRefreshIntervalMs: number;
-  settingsOf(groupId: string): ConsumerGroupSettings;
+  getGroupSettings(groupId: string): ConsumerGroupSettings;
 }
 
-export interface ConsumerGroupSettings extends EpochSettings {
+export interface ConsumerGroupSettings extends EpochGroupSettings {
   /** Maximum sum of members, subscribed topics and partitions. The assignment of a larger group is computed in another thread. */
   readonly mostAssignedAtOnce: number;
 }

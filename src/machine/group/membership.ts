@@ -1,136 +1,167 @@
 /** SyncGroup, Heartbeat and LeaveGroup. */
 import { ErrorCode } from '../../wire/generated/errors.ts';
 import type { Request } from '../../wire/message-types.ts';
-import { type ClassicGroup, EMPTY_ASSIGNMENT, checkMember, setPhase, storedGroup } from './classic-group.ts';
-import { ConsumerKind } from './consumer/consumer-kind.ts';
-import { heartbeatToConsumerGroup, leaveConsumerGroup, syncWithConsumerGroup } from './consumer/classic-members.ts';
-import type { GroupAfter } from './input.ts';
-import { checkedInstanceId } from './older-rules.ts';
-import { dropAssignments, evicted, expel, prepareRebalance, rebalanceOrCompleteJoin } from './rebalance.ts';
-import { type Turn, endDeadline, endSync, refuse, renewSession, reply, replySync, syncResponse } from './turn.ts';
+import { type ClassicGroup, EMPTY_ASSIGNMENT, checkMember, setPhase, buildClassicGroupRecord } from './classic-group.ts';
+import { ConsumerGroupAdapter } from './consumer/consumer-kind.ts';
+import { handleClassicMemberHeartbeat, leaveConsumerGroup, handleClassicMemberSync } from './consumer/classic-members.ts';
+import type { GroupFollowUp } from './input.ts';
+import { getEffectiveInstanceId } from './older-rules.ts';
+import {
+  dropAssignments,
+  buildEvictionEffect,
+  removeMemberAndFailRequests,
+  prepareRebalance,
+  rebalanceOrCompleteJoin,
+} from './rebalance.ts';
+import {
+  type GroupStepContext,
+  cancelDeadline,
+  completePendingSync,
+  replyWithError,
+  renewSession,
+  queueReply,
+  replySync,
+  buildSyncResponse,
+} from './turn.ts';
 
-export function sync(turn: Turn, requestId: number, request: Request<'syncGroup'>): void {
-  const found = turn.find(request.groupId);
-  if (found instanceof ConsumerKind) return syncWithConsumerGroup(turn, requestId, found.group, request);
-  const group = found?.classic;
-  const error = group === undefined ? ErrorCode.UNKNOWN_MEMBER_ID : checkSync(turn, group, request);
+export function handleSyncGroup(context: GroupStepContext, requestId: number, request: Request<'syncGroup'>): void {
+  const existingGroup = context.findGroup(request.groupId);
+  if (existingGroup instanceof ConsumerGroupAdapter)
+    return handleClassicMemberSync(context, requestId, existingGroup.group, request);
+  const group = existingGroup?.classicGroup;
+  const error = group === undefined ? ErrorCode.UNKNOWN_MEMBER_ID : checkSync(context, group, request);
   const member = group?.members.get(request.memberId);
   if (group === undefined || member === undefined || error !== ErrorCode.NONE)
-    return replySync(turn, requestId, syncResponse(error));
+    return replySync(context, requestId, buildSyncResponse(error));
   const phase = group.phase;
   if (phase.state === 'CompletingRebalance') {
-    endSync(turn, member, syncResponse(ErrorCode.REBALANCE_IN_PROGRESS));
-    member.awaitingSync = requestId;
-    synced(turn, group, member.memberId);
-    if (group.leader !== member.memberId || phase.storing) return;
-    group.phase = { ...phase, storing: true };
-    const assignments = new Map(request.assignments.map((own) => [own.memberId, Buffer.from(own.assignment)]));
-    turn.records.push(storedGroup(group, (own) => assignments.get(own.memberId) ?? EMPTY_ASSIGNMENT));
-    turn.after.push({ kind: 'assignment', groupId: group.groupId, generation: group.generation, assignments });
+    completePendingSync(context, member, buildSyncResponse(ErrorCode.REBALANCE_IN_PROGRESS));
+    member.pendingSyncRequestId = requestId;
+    markMemberSynced(context, group, member.memberId);
+    if (group.leader !== member.memberId || phase.isStoringAssignment) return;
+    group.phase = { ...phase, isStoringAssignment: true };
+    const assignments = new Map(
+      request.assignments.map((memberAssignment) => [memberAssignment.memberId, Buffer.from(memberAssignment.assignment)]),
+    );
+    context.records.push(
+      buildClassicGroupRecord(group, (groupMember) => assignments.get(groupMember.memberId) ?? EMPTY_ASSIGNMENT),
+    );
+    context.followUps.push({ kind: 'assignment', groupId: group.groupId, generation: group.generation, assignments });
   } else {
-    synced(turn, group, member.memberId);
+    markMemberSynced(context, group, member.memberId);
     const { protocolType, protocol: protocolName } = group;
-    replySync(turn, requestId, syncResponse(ErrorCode.NONE, { protocolType, protocolName, assignment: member.assignment }));
+    replySync(
+      context,
+      requestId,
+      buildSyncResponse(ErrorCode.NONE, { protocolType, protocolName, assignment: member.assignment }),
+    );
   }
 }
 
-function checkSync(turn: Turn, group: ClassicGroup, request: Request<'syncGroup'>): ErrorCode {
-  const error = checkMember(group, request.memberId, checkedInstanceId(turn, group, request));
+function checkSync(context: GroupStepContext, group: ClassicGroup, request: Request<'syncGroup'>): ErrorCode {
+  const error = checkMember(group, request.memberId, getEffectiveInstanceId(context, group, request));
   if (error !== ErrorCode.NONE) return error;
   if (request.generationId !== group.generation) return ErrorCode.ILLEGAL_GENERATION;
-  if (differ(request.protocolType, group.protocolType) || differ(request.protocolName, group.protocol)) {
+  if (isMismatch(request.protocolType, group.protocolType) || isMismatch(request.protocolName, group.protocol)) {
     return ErrorCode.INCONSISTENT_GROUP_PROTOCOL;
   }
   return group.phase.state === 'PreparingRebalance' ? ErrorCode.REBALANCE_IN_PROGRESS : ErrorCode.NONE;
 }
 
-function differ(asked: string | null, own: string | null): boolean {
-  return asked !== null && own !== null && asked !== own;
+function isMismatch(requestedValue: string | null, groupValue: string | null): boolean {
+  return requestedValue !== null && groupValue !== null && requestedValue !== groupValue;
 }
 
 /** Records that a member has synced. Once all members have synced, the sync deadline is cancelled. */
-function synced(turn: Turn, group: ClassicGroup, memberId: string): void {
+function markMemberSynced(context: GroupStepContext, group: ClassicGroup, memberId: string): void {
   if (group.phase.state !== 'CompletingRebalance' && group.phase.state !== 'Stable') return;
-  group.phase.pendingSync.delete(memberId);
-  if (group.phase.pendingSync.size === 0) endDeadline(turn, 'sync', group.groupId);
+  group.phase.pendingSyncMembers.delete(memberId);
+  if (group.phase.pendingSyncMembers.size === 0) cancelDeadline(context, 'sync', group.groupId);
 }
 
-type AssignmentAfter = Extract<GroupAfter, { kind: 'assignment' }>;
+type AssignmentFollowUp = Extract<GroupFollowUp, { kind: 'assignment' }>;
 
 /** The group that waits for this assignment; undefined if the group has begun another rebalance meanwhile. */
-function groupAwaiting(turn: Turn, after: AssignmentAfter): ClassicGroup | undefined {
-  const group = turn.volatile.groups.get(after.groupId);
-  return group?.phase.state === 'CompletingRebalance' && group.generation === after.generation ? group : undefined;
+function findGroupAwaitingAssignment(context: GroupStepContext, followUp: AssignmentFollowUp): ClassicGroup | undefined {
+  const group = context.volatile.groups.get(followUp.groupId);
+  return group?.phase.state === 'CompletingRebalance' && group.generation === followUp.generation ? group : undefined;
 }
 
-export function assignmentStored(turn: Turn, after: AssignmentAfter): void {
-  const group = groupAwaiting(turn, after);
+export function onAssignmentStored(context: GroupStepContext, followUp: AssignmentFollowUp): void {
+  const group = findGroupAwaitingAssignment(context, followUp);
   if (group?.phase.state !== 'CompletingRebalance') return;
   const { protocolType, protocol: protocolName } = group;
   for (const member of group.members.values()) {
-    member.assignment = after.assignments.get(member.memberId) ?? EMPTY_ASSIGNMENT;
-    const response = syncResponse(ErrorCode.NONE, { protocolType, protocolName, assignment: member.assignment });
+    member.assignment = followUp.assignments.get(member.memberId) ?? EMPTY_ASSIGNMENT;
+    const response = buildSyncResponse(ErrorCode.NONE, { protocolType, protocolName, assignment: member.assignment });
     // The session may have expired during the pending sync.
-    if (endSync(turn, member, response)) renewSession(turn, group.groupId, member.memberId, member.sessionTimeoutMs);
+    if (completePendingSync(context, member, response))
+      renewSession(context, group.groupId, member.memberId, member.sessionTimeoutMs);
   }
-  setPhase(group, { state: 'Stable', pendingSync: group.phase.pendingSync }, turn.now.timeMs);
+  setPhase(group, { state: 'Stable', pendingSyncMembers: group.phase.pendingSyncMembers }, context.now.timeMs);
 }
 
-export function assignmentNotStored(turn: Turn, after: AssignmentAfter, error: ErrorCode): void {
-  const group = groupAwaiting(turn, after);
+export function onAssignmentNotStored(context: GroupStepContext, followUp: AssignmentFollowUp, error: ErrorCode): void {
+  const group = findGroupAwaitingAssignment(context, followUp);
   if (group === undefined) return;
-  dropAssignments(turn, group, error);
-  prepareRebalance(turn, group);
+  dropAssignments(context, group, error);
+  prepareRebalance(context, group);
 }
 
-export function heartbeat(turn: Turn, requestId: number, request: Request<'heartbeat'>): void {
-  const found = turn.find(request.groupId);
-  if (found instanceof ConsumerKind) return heartbeatToConsumerGroup(turn, requestId, found.group, request);
-  const group = found?.classic;
-  if (group === undefined) return refuse(turn, requestId, ErrorCode.UNKNOWN_MEMBER_ID);
-  const error = checkMember(group, request.memberId, checkedInstanceId(turn, group, request));
-  if (error !== ErrorCode.NONE) return refuse(turn, requestId, error);
-  if (request.generationId !== group.generation) return refuse(turn, requestId, ErrorCode.ILLEGAL_GENERATION);
+export function handleClassicHeartbeat(context: GroupStepContext, requestId: number, request: Request<'heartbeat'>): void {
+  const existingGroup = context.findGroup(request.groupId);
+  if (existingGroup instanceof ConsumerGroupAdapter)
+    return handleClassicMemberHeartbeat(context, requestId, existingGroup.group, request);
+  const group = existingGroup?.classicGroup;
+  if (group === undefined) return replyWithError(context, requestId, ErrorCode.UNKNOWN_MEMBER_ID);
+  const error = checkMember(group, request.memberId, getEffectiveInstanceId(context, group, request));
+  if (error !== ErrorCode.NONE) return replyWithError(context, requestId, error);
+  if (request.generationId !== group.generation) return replyWithError(context, requestId, ErrorCode.ILLEGAL_GENERATION);
   const member = group.members.get(request.memberId);
-  if (member !== undefined) renewSession(turn, group.groupId, member.memberId, member.sessionTimeoutMs);
+  if (member !== undefined) renewSession(context, group.groupId, member.memberId, member.sessionTimeoutMs);
   const errorCode = group.phase.state === 'PreparingRebalance' ? ErrorCode.REBALANCE_IN_PROGRESS : ErrorCode.NONE;
-  reply(turn, requestId, { kind: 'heartbeat', response: { errorCode } });
+  queueReply(context, requestId, { kind: 'heartbeat', response: { errorCode } });
 }
 
-export function leave(turn: Turn, requestId: number, request: Request<'leaveGroup'>): void {
-  const found = turn.find(request.groupId);
-  if (found instanceof ConsumerKind) return leaveConsumerGroup(turn, requestId, found.group, request);
-  const group = found?.classic;
-  if (group === undefined) return refuse(turn, requestId, ErrorCode.UNKNOWN_MEMBER_ID);
+export function handleLeaveGroup(context: GroupStepContext, requestId: number, request: Request<'leaveGroup'>): void {
+  const existingGroup = context.findGroup(request.groupId);
+  if (existingGroup instanceof ConsumerGroupAdapter) return leaveConsumerGroup(context, requestId, existingGroup.group, request);
+  const group = existingGroup?.classicGroup;
+  if (group === undefined) return replyWithError(context, requestId, ErrorCode.UNKNOWN_MEMBER_ID);
   const members = request.members.map((identity) => ({
     memberId: identity.memberId,
     groupInstanceId: identity.groupInstanceId,
-    errorCode: leaveOne(turn, group, identity),
+    errorCode: removeLeavingMember(context, group, identity),
   }));
-  const anyLeft = members.some((member) => member.errorCode === ErrorCode.NONE);
-  if (anyLeft && group.phase.state !== 'Empty') rebalanceOrCompleteJoin(turn, group);
-  reply(turn, requestId, { kind: 'leave', response: { errorCode: ErrorCode.NONE, members } });
+  const hasAnyMemberLeft = members.some((member) => member.errorCode === ErrorCode.NONE);
+  if (hasAnyMemberLeft && group.phase.state !== 'Empty') rebalanceOrCompleteJoin(context, group);
+  queueReply(context, requestId, { kind: 'leave', response: { errorCode: ErrorCode.NONE, members } });
 }
 
 /** Part of the reason that Apache Kafka's consumers send when they exceed max.poll.interval.ms. */
-const POLL_TIMEOUT = 'poll timeout';
+const POLL_TIMEOUT_REASON = 'poll timeout';
 
 /** Removes one member. An administrator sends no member id, but only the instance id of a static member. */
-function leaveOne(turn: Turn, group: ClassicGroup, identity: Request<'leaveGroup'>['members'][number]): ErrorCode {
+function removeLeavingMember(
+  context: GroupStepContext,
+  group: ClassicGroup,
+  identity: Request<'leaveGroup'>['members'][number],
+): ErrorCode {
   const { groupInstanceId } = identity;
   let { memberId } = identity;
   if (memberId === '') {
-    const holder = groupInstanceId === null ? undefined : group.staticMembers.get(groupInstanceId);
-    if (holder === undefined) return ErrorCode.UNKNOWN_MEMBER_ID;
-    memberId = holder;
+    const staticMemberId = groupInstanceId === null ? undefined : group.staticMembers.get(groupInstanceId);
+    if (staticMemberId === undefined) return ErrorCode.UNKNOWN_MEMBER_ID;
+    memberId = staticMemberId;
   } else if (group.pendingMembers.delete(memberId)) {
-    endDeadline(turn, 'session', group.groupId, memberId);
+    cancelDeadline(context, 'session', group.groupId, memberId);
     return ErrorCode.NONE;
   }
-  const error = checkMember(group, memberId, checkedInstanceId(turn, group, identity));
+  const error = checkMember(group, memberId, getEffectiveInstanceId(context, group, identity));
   const member = group.members.get(memberId);
   if (error !== ErrorCode.NONE || member === undefined) return error;
-  if (identity.reason?.includes(POLL_TIMEOUT) === true) turn.effects.push(evicted(turn, group, member, 'poll'));
-  expel(turn, group, member);
+  if (identity.reason?.includes(POLL_TIMEOUT_REASON) === true)
+    context.effects.push(buildEvictionEffect(context, group, member, 'poll'));
+  removeMemberAndFailRequests(context, group, member);
   return error;
 }

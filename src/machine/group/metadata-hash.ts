@@ -10,45 +10,45 @@ import type { Topic } from '../topics.ts';
 const BYTES_BEFORE_NAME = 17;
 
 /** The hash of one topic. Like all hashes here, it is a signed 64-bit number. */
-export function topicHash(topic: Topic): bigint {
+export function computeTopicHash(topic: Topic): bigint {
   const { id, name, partitions } = topic;
-  const racks: (readonly string[])[] = [];
-  let size = BYTES_BEFORE_NAME + 2 * name.length + 8 + 4 * partitions;
+  const racksByPartition: (readonly string[])[] = [];
+  let sizeBytes = BYTES_BEFORE_NAME + 2 * name.length + 8 + 4 * partitions;
   for (let index = 0; index < partitions; index++) {
-    const those = topic.racksOf(index);
-    for (const rack of those) size += 2 * rack.length + 8;
-    racks.push(those.length > 1 ? [...those].sort() : those);
+    const partitionRacks = topic.racksOf(index);
+    for (const rack of partitionRacks) sizeBytes += 2 * rack.length + 8;
+    racksByPartition.push(partitionRacks.length > 1 ? [...partitionRacks].sort() : partitionRacks);
   }
-  const bytes = Buffer.allocUnsafe(size);
+  const bytes = Buffer.allocUnsafe(sizeBytes);
   bytes[0] = 0;
   writeUuid(bytes, id, 1);
   bytes.subarray(1, BYTES_BEFORE_NAME).swap64();
-  let position = bytes.writeInt32LE(partitions, putString(bytes, name, BYTES_BEFORE_NAME));
-  for (const [index, those] of racks.entries()) {
+  let position = bytes.writeInt32LE(partitions, writeUtf16String(bytes, name, BYTES_BEFORE_NAME));
+  for (const [index, partitionRacks] of racksByPartition.entries()) {
     position = bytes.writeInt32LE(index, position);
-    for (const rack of those) position = putString(bytes, rack, bytes.writeInt32LE(rack.length, position));
+    for (const rack of partitionRacks) position = writeUtf16String(bytes, rack, bytes.writeInt32LE(rack.length, position));
   }
   return BigInt.asIntN(64, xxh3(bytes));
 }
 
 /** Returns the position after the string. */
-function putString(bytes: Buffer, text: string, position: number): number {
+function writeUtf16String(bytes: Buffer, text: string, position: number): number {
   for (let i = 0; i < text.length; i++) {
-    const unit = text.charCodeAt(i);
-    bytes[position++] = unit;
-    bytes[position++] = unit >> 8;
+    const codeUnit = text.charCodeAt(i);
+    bytes[position++] = codeUnit;
+    bytes[position++] = codeUnit >> 8;
   }
   return bytes.writeInt32LE(text.length, position);
 }
 
 /** The hash of a group, computed from the hashes of its topics by topic name. */
-export function groupHash(hashes: ReadonlyMap<string, bigint>): bigint {
-  if (hashes.size === 0) return 0n;
-  const bytes = new Uint8Array(8 * hashes.size);
+export function computeGroupHash(hashByTopicName: ReadonlyMap<string, bigint>): bigint {
+  if (hashByTopicName.size === 0) return 0n;
+  const bytes = new Uint8Array(8 * hashByTopicName.size);
   const view = new DataView(bytes.buffer);
   let position = 0;
-  for (const name of [...hashes.keys()].sort()) {
-    view.setBigInt64(position, hashes.get(name) ?? 0n, true);
+  for (const name of [...hashByTopicName.keys()].sort()) {
+    view.setBigInt64(position, hashByTopicName.get(name) ?? 0n, true);
     position += 8;
   }
   return BigInt.asIntN(64, xxh3(bytes));

@@ -4,35 +4,35 @@
  * their records.
  */
 import type { TopicsChange } from '../machine.ts';
-import type { RecordReader } from './durable-state.ts';
+import type { GroupRecordReplayer } from './durable-state.ts';
 import type { EpochGroup } from './epoch-group.ts';
 import type { Group } from './group.ts';
 import type { MemberAlarm } from './input.ts';
-import type { GroupRecord, LaterType } from './record.ts';
-import type { Turn, VolatileState } from './turn.ts';
+import type { GroupRecord, LazyLoadedGroupType } from './record.ts';
+import type { GroupStepContext, GroupVolatileState } from './turn.ts';
 
-export interface EpochProtocol<Stored extends EpochGroup = EpochGroup> extends RecordReader<Stored> {
+export interface EpochGroupProtocol<TGroup extends EpochGroup = EpochGroup> extends GroupRecordReplayer<TGroup> {
   /** The group, as the rest of the coordinator sees it. */
-  kindOf(group: Stored): Group;
-  loaded?(turn: Turn, group: Stored): void;
+  createAdapter(group: TGroup): Group;
+  onLoaded?(context: GroupStepContext, group: TGroup): void;
   /** The record that raises the group epoch while everything else stays. */
-  epochRecord(group: Stored, epoch: number): GroupRecord;
-  restoreDeadlines(turn: Turn, group: Stored): void;
+  buildEpochRecord(group: TGroup, epoch: number): GroupRecord;
+  restoreDeadlines(context: GroupStepContext, group: TGroup): void;
   /** Handles deadlines that have passed: `alarms` of members, and groups whose first assignment is due. */
-  onAlarms(turn: Turn, alarms: readonly MemberAlarm[], dueGroupIds: readonly string[]): void;
+  onAlarms(context: GroupStepContext, alarms: readonly MemberAlarm[], dueGroupIds: readonly string[]): void;
   /** Called when the group is no longer in the log. */
-  forget(volatile: VolatileState, groupId: string): void;
+  onGroupRemoved(volatileState: GroupVolatileState, groupId: string): void;
 }
 
-export interface GroupProtocol<Stored extends EpochGroup = EpochGroup, Input = unknown> extends EpochProtocol<Stored> {
-  decide(turn: Turn, requestId: number, input: Input): void;
-  topicsChanged(turn: Turn, change: TopicsChange): void;
+export interface GroupProtocol<TGroup extends EpochGroup = EpochGroup, Input = unknown> extends EpochGroupProtocol<TGroup> {
+  handleInput(context: GroupStepContext, requestId: number, input: Input): void;
+  onTopicsChanged(context: GroupStepContext, change: TopicsChange): void;
 }
 
 /** The protocols whose code is loaded. */
-export type GroupProtocols = { [type in LaterType]?: GroupProtocol };
+export type GroupProtocols = { [type in LazyLoadedGroupType]?: GroupProtocol };
 
-export function protocolOf(protocols: GroupProtocols, type: LaterType): GroupProtocol {
+export function requireGroupProtocol(protocols: GroupProtocols, type: LazyLoadedGroupType): GroupProtocol {
   const protocol = protocols[type];
   if (protocol === undefined) throw new Error(`the code of ${type} groups is not loaded`);
   return protocol;

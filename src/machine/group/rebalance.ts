@@ -4,180 +4,196 @@ import {
   type ClassicGroup,
   type ClassicMember,
   EMPTY_ASSIGNMENT,
-  allHaveJoined,
-  computeSubscribedTopics,
+  haveAllMembersJoined,
+  updateSubscribedTopics,
   electJoinedLeader,
   hasSatisfiedHeartbeat,
-  metadataOf,
-  rebalanceTimeoutMs,
+  getProtocolMetadata,
+  getMaxRebalanceTimeoutMs,
   removeMember,
   selectProtocol,
   setPhase,
-  storedGroup,
+  buildClassicGroupRecord,
 } from './classic-group.ts';
-import type { Evicted } from './input.ts';
+import type { MemberEvictedEffect } from './input.ts';
 import {
-  type Turn,
-  currentJoinResponse,
-  endJoin,
-  endDeadline,
-  endSync,
-  joinResponse,
+  type GroupStepContext,
+  buildCurrentJoinResponse,
+  completePendingJoin,
+  cancelDeadline,
+  completePendingSync,
+  buildJoinResponse,
   renewSession,
-  startDeadline,
-  syncResponse,
+  scheduleDeadline,
+  buildSyncResponse,
 } from './turn.ts';
 
 /** After a change in membership: starts a rebalance, or ends the current join phase if it is complete now. */
-export function rebalanceOrCompleteJoin(turn: Turn, group: ClassicGroup): void {
-  if (group.phase.state === 'PreparingRebalance') completeJoinWhenAllHaveJoined(turn, group);
-  else prepareRebalance(turn, group);
+export function rebalanceOrCompleteJoin(context: GroupStepContext, group: ClassicGroup): void {
+  if (group.phase.state === 'PreparingRebalance') completeJoinWhenAllHaveJoined(context, group);
+  else prepareRebalance(context, group);
 }
 
-export function prepareRebalance(turn: Turn, group: ClassicGroup): void {
-  if (group.phase.state === 'CompletingRebalance') dropAssignments(turn, group, ErrorCode.REBALANCE_IN_PROGRESS);
-  endDeadline(turn, 'sync', group.groupId);
+export function prepareRebalance(context: GroupStepContext, group: ClassicGroup): void {
+  if (group.phase.state === 'CompletingRebalance') dropAssignments(context, group, ErrorCode.REBALANCE_IN_PROGRESS);
+  cancelDeadline(context, 'sync', group.groupId);
   if (group.phase.state === 'Empty') {
-    const delayMs = turn.config.groupInitialRebalanceDelayMs;
-    const remainingMs = Math.max(rebalanceTimeoutMs(group) - delayMs, 0);
-    setPhase(group, { state: 'PreparingRebalance', initial: { delayMs, remainingMs, memberAdded: false } }, turn.now.timeMs);
-    setJoinAlarm(turn, group, delayMs);
+    const delayMs = context.config.groupInitialRebalanceDelayMs;
+    const remainingMs = Math.max(getMaxRebalanceTimeoutMs(group) - delayMs, 0);
+    setPhase(
+      group,
+      { state: 'PreparingRebalance', initialDelay: { delayMs, remainingMs, wasMemberAdded: false } },
+      context.now.timeMs,
+    );
+    setJoinAlarm(context, group, delayMs);
     return;
   }
-  setPhase(group, { state: 'PreparingRebalance', initial: null }, turn.now.timeMs);
-  if (allHaveJoined(group)) completeJoin(turn, group);
-  else setJoinAlarm(turn, group, rebalanceTimeoutMs(group));
+  setPhase(group, { state: 'PreparingRebalance', initialDelay: null }, context.now.timeMs);
+  if (haveAllMembersJoined(group)) completeJoin(context, group);
+  else setJoinAlarm(context, group, getMaxRebalanceTimeoutMs(group));
 }
 
 /**
  * Ends the join phase if all members have joined. The initial join phase of an empty group always lasts until its delay has
  * passed.
  */
-export function completeJoinWhenAllHaveJoined(turn: Turn, group: ClassicGroup): void {
-  if (group.phase.state === 'PreparingRebalance' && group.phase.initial === null && allHaveJoined(group))
-    completeJoin(turn, group);
+export function completeJoinWhenAllHaveJoined(context: GroupStepContext, group: ClassicGroup): void {
+  if (group.phase.state === 'PreparingRebalance' && group.phase.initialDelay === null && haveAllMembersJoined(group))
+    completeJoin(context, group);
 }
 
 /** Continues a rebalance whose requests have been answered and whose deadlines have been cancelled. */
-export function resumeRebalance(turn: Turn, group: ClassicGroup): void {
-  if (group.phase.state === 'CompletingRebalance') prepareRebalance(turn, group);
-  else if (group.phase.state === 'PreparingRebalance') setJoinAlarm(turn, group, rebalanceTimeoutMs(group));
+export function resumeRebalance(context: GroupStepContext, group: ClassicGroup): void {
+  if (group.phase.state === 'CompletingRebalance') prepareRebalance(context, group);
+  else if (group.phase.state === 'PreparingRebalance') setJoinAlarm(context, group, getMaxRebalanceTimeoutMs(group));
 }
 
-function setJoinAlarm(turn: Turn, group: ClassicGroup, delayMs: number): void {
-  startDeadline(turn, delayMs, { kind: 'join', groupId: group.groupId });
+function setJoinAlarm(context: GroupStepContext, group: ClassicGroup, delayMs: number): void {
+  scheduleDeadline(context, delayMs, { kind: 'join', groupId: group.groupId });
 }
 
-export function onJoinAlarm(turn: Turn, groupId: string): void {
-  const group = turn.volatile.groups.get(groupId);
+export function onJoinAlarm(context: GroupStepContext, groupId: string): void {
+  const group = context.volatile.groups.get(groupId);
   if (group?.phase.state !== 'PreparingRebalance') return;
-  const initial = group.phase.initial;
-  if (initial?.memberAdded && initial.remainingMs !== 0) {
-    const delayMs = Math.min(turn.config.groupInitialRebalanceDelayMs, initial.remainingMs);
-    const remainingMs = Math.max(initial.remainingMs - initial.delayMs, 0);
-    group.phase = { state: 'PreparingRebalance', initial: { delayMs, remainingMs, memberAdded: false } };
-    setJoinAlarm(turn, group, delayMs);
-  } else completeJoin(turn, group);
+  const initialDelay = group.phase.initialDelay;
+  if (initialDelay?.wasMemberAdded && initialDelay.remainingMs !== 0) {
+    const delayMs = Math.min(context.config.groupInitialRebalanceDelayMs, initialDelay.remainingMs);
+    const remainingMs = Math.max(initialDelay.remainingMs - initialDelay.delayMs, 0);
+    group.phase = { state: 'PreparingRebalance', initialDelay: { delayMs, remainingMs, wasMemberAdded: false } };
+    setJoinAlarm(context, group, delayMs);
+  } else completeJoin(context, group);
 }
 
 /**
  * Ends the join phase with the members that have rejoined. Static members stay in the group even if they have not rejoined. If no
  * member has rejoined, the group waits for another rebalance timeout.
  */
-function completeJoin(turn: Turn, group: ClassicGroup): void {
-  endDeadline(turn, 'join', group.groupId);
+function completeJoin(context: GroupStepContext, group: ClassicGroup): void {
+  cancelDeadline(context, 'join', group.groupId);
   for (const member of group.members.values()) {
-    if (member.awaitingJoin !== null || member.groupInstanceId !== null) continue;
-    turn.effects.push(evicted(turn, group, member, 'rebalance'));
+    if (member.pendingJoinRequestId !== null || member.groupInstanceId !== null) continue;
+    context.effects.push(buildEvictionEffect(context, group, member, 'rebalance'));
     removeMember(group, member.memberId);
-    endDeadline(turn, 'session', group.groupId, member.memberId);
+    cancelDeadline(context, 'session', group.groupId, member.memberId);
   }
-  if (!electJoinedLeader(group) && group.members.size > 0) return setJoinAlarm(turn, group, rebalanceTimeoutMs(group));
+  if (!electJoinedLeader(group) && group.members.size > 0) return setJoinAlarm(context, group, getMaxRebalanceTimeoutMs(group));
   group.generation++;
-  if (group.members.size === 0) becomeEmpty(turn, group);
-  else beginSync(turn, group);
+  if (group.members.size === 0) transitionToEmpty(context, group);
+  else beginSync(context, group);
 }
 
-function becomeEmpty(turn: Turn, group: ClassicGroup): void {
+function transitionToEmpty(context: GroupStepContext, group: ClassicGroup): void {
   group.protocol = null;
-  computeSubscribedTopics(group);
-  setPhase(group, { state: 'Empty' }, turn.now.timeMs);
-  turn.records.push(storedGroup(group));
+  updateSubscribedTopics(group);
+  setPhase(group, { state: 'Empty' }, context.now.timeMs);
+  context.records.push(buildClassicGroupRecord(group));
 }
 
-function beginSync(turn: Turn, group: ClassicGroup): void {
+function beginSync(context: GroupStepContext, group: ClassicGroup): void {
   group.protocol = selectProtocol(group);
-  computeSubscribedTopics(group);
-  setPhase(group, { state: 'CompletingRebalance', pendingSync: new Set(group.members.keys()), storing: false }, turn.now.timeMs);
+  updateSubscribedTopics(group);
+  setPhase(
+    group,
+    { state: 'CompletingRebalance', pendingSyncMembers: new Set(group.members.keys()), isStoringAssignment: false },
+    context.now.timeMs,
+  );
   for (const member of group.members.values()) {
-    const members = group.leader === member.memberId ? membersForLeader(group) : [];
-    endJoin(turn, member, { ...currentJoinResponse(group, member.memberId), members });
-    renewSession(turn, group.groupId, member.memberId, member.sessionTimeoutMs);
+    const members = group.leader === member.memberId ? listJoinResponseMembers(group) : [];
+    completePendingJoin(context, member, { ...buildCurrentJoinResponse(group, member.memberId), members });
+    renewSession(context, group.groupId, member.memberId, member.sessionTimeoutMs);
     member.isNew = false;
   }
   const { groupId, generation } = group;
-  if (turn.config.older?.hasSyncDeadline !== false)
-    startDeadline(turn, rebalanceTimeoutMs(group), { kind: 'sync', groupId, generation });
+  if (context.config.olderReleaseBehaviour?.hasSyncDeadline !== false)
+    scheduleDeadline(context, getMaxRebalanceTimeoutMs(group), { kind: 'sync', groupId, generation });
 }
 
-export function membersForLeader(group: ClassicGroup): { memberId: string; groupInstanceId: string | null; metadata: Buffer }[] {
+export function listJoinResponseMembers(
+  group: ClassicGroup,
+): { memberId: string; groupInstanceId: string | null; metadata: Buffer }[] {
   return [...group.members.values()].map((member) => ({
     memberId: member.memberId,
     groupInstanceId: member.groupInstanceId,
-    metadata: metadataOf(member, group.protocol),
+    metadata: getProtocolMetadata(member, group.protocol),
   }));
 }
 
 /** Clears all assignments, and answers pending syncs with `error`. */
-export function dropAssignments(turn: Turn, group: ClassicGroup, error: ErrorCode): void {
+export function dropAssignments(context: GroupStepContext, group: ClassicGroup, error: ErrorCode): void {
   for (const member of group.members.values()) {
     member.assignment = EMPTY_ASSIGNMENT;
-    if (endSync(turn, member, syncResponse(error))) renewSession(turn, group.groupId, member.memberId, member.sessionTimeoutMs);
+    if (completePendingSync(context, member, buildSyncResponse(error)))
+      renewSession(context, group.groupId, member.memberId, member.sessionTimeoutMs);
   }
 }
 
 /** Removes a member and answers its pending requests. The caller decides whether the group rebalances. */
-export function expel(turn: Turn, group: ClassicGroup, member: ClassicMember): void {
-  endJoin(turn, member, joinResponse('', ErrorCode.UNKNOWN_MEMBER_ID));
-  endSync(turn, member, syncResponse(ErrorCode.UNKNOWN_MEMBER_ID));
+export function removeMemberAndFailRequests(context: GroupStepContext, group: ClassicGroup, member: ClassicMember): void {
+  completePendingJoin(context, member, buildJoinResponse('', ErrorCode.UNKNOWN_MEMBER_ID));
+  completePendingSync(context, member, buildSyncResponse(ErrorCode.UNKNOWN_MEMBER_ID));
   removeMember(group, member.memberId);
-  endDeadline(turn, 'session', group.groupId, member.memberId);
+  cancelDeadline(context, 'session', group.groupId, member.memberId);
 }
 
-export function onSessionAlarm(turn: Turn, groupId: string, memberId: string): void {
-  const group = turn.volatile.groups.get(groupId);
+export function onSessionAlarm(context: GroupStepContext, groupId: string, memberId: string): void {
+  const group = context.volatile.groups.get(groupId);
   if (group === undefined) return;
-  if (group.pendingMembers.delete(memberId)) return completePreparedJoin(turn, group);
+  if (group.pendingMembers.delete(memberId)) return completeJoinIgnoringInitialDelay(context, group);
   const member = group.members.get(memberId);
   if (member === undefined || hasSatisfiedHeartbeat(member)) return;
-  turn.effects.push(evicted(turn, group, member, 'session'));
-  expel(turn, group, member);
-  if (group.phase.state === 'PreparingRebalance') completePreparedJoin(turn, group);
-  else if (group.phase.state !== 'Empty') prepareRebalance(turn, group);
+  context.effects.push(buildEvictionEffect(context, group, member, 'session'));
+  removeMemberAndFailRequests(context, group, member);
+  if (group.phase.state === 'PreparingRebalance') completeJoinIgnoringInitialDelay(context, group);
+  else if (group.phase.state !== 'Empty') prepareRebalance(context, group);
 }
 
 /** As in Kafka, the initial join phase can end early when a member's session expires, but not when a member leaves. */
-function completePreparedJoin(turn: Turn, group: ClassicGroup): void {
-  if (group.phase.state === 'PreparingRebalance' && allHaveJoined(group)) completeJoin(turn, group);
+function completeJoinIgnoringInitialDelay(context: GroupStepContext, group: ClassicGroup): void {
+  if (group.phase.state === 'PreparingRebalance' && haveAllMembersJoined(group)) completeJoin(context, group);
 }
 
 /** Removes members that have not sent SyncGroup in time. */
-export function onSyncAlarm(turn: Turn, groupId: string, generation: number): void {
-  const group = turn.volatile.groups.get(groupId);
+export function onSyncAlarm(context: GroupStepContext, groupId: string, generation: number): void {
+  const group = context.volatile.groups.get(groupId);
   if (group === undefined || group.generation !== generation) return;
   if (group.phase.state !== 'CompletingRebalance' && group.phase.state !== 'Stable') return;
-  const missing = [...group.phase.pendingSync];
-  if (missing.length === 0) return;
-  for (const memberId of missing) {
+  const unsyncedMemberIds = [...group.phase.pendingSyncMembers];
+  if (unsyncedMemberIds.length === 0) return;
+  for (const memberId of unsyncedMemberIds) {
     const member = group.members.get(memberId);
     if (member === undefined) continue;
-    turn.effects.push(evicted(turn, group, member, 'rebalance'));
-    expel(turn, group, member);
+    context.effects.push(buildEvictionEffect(context, group, member, 'rebalance'));
+    removeMemberAndFailRequests(context, group, member);
   }
-  prepareRebalance(turn, group);
+  prepareRebalance(context, group);
 }
 
-export function evicted(turn: Turn, { groupId }: ClassicGroup, member: ClassicMember, missed: Evicted['missed']): Evicted {
-  const timeoutMs = missed === 'session' ? member.sessionTimeoutMs : member.rebalanceTimeoutMs;
-  return { kind: 'evicted', groupId, clientId: member.clientId, timeMs: turn.now.timeMs, missed, timeoutMs };
+export function buildEvictionEffect(
+  context: GroupStepContext,
+  { groupId }: ClassicGroup,
+  member: ClassicMember,
+  missedDeadline: MemberEvictedEffect['missed'],
+): MemberEvictedEffect {
+  const timeoutMs = missedDeadline === 'session' ? member.sessionTimeoutMs : member.rebalanceTimeoutMs;
+  return { kind: 'evicted', groupId, clientId: member.clientId, timeMs: context.now.timeMs, missed: missedDeadline, timeoutMs };
 }

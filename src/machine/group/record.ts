@@ -12,19 +12,19 @@ export type { GroupRecord };
 export type GroupType = 'classic' | 'consumer' | 'share' | 'streams';
 
 /** Types of groups whose assignment the coordinator computes. */
-export type EpochType = Exclude<GroupType, 'classic'>;
+export type EpochGroupType = Exclude<GroupType, 'classic'>;
 
 /** Types of groups whose code is loaded with the first group of that type. */
-export type LaterType = Exclude<EpochType, 'consumer'>;
+export type LazyLoadedGroupType = Exclude<EpochGroupType, 'consumer'>;
 
 /** The type of the group that the record belongs to. The group must be a group with epochs. */
-export function epochTypeOf({ kind }: GroupRecord): EpochType {
+export function getRecordGroupType({ kind }: GroupRecord): EpochGroupType {
   if (kind.startsWith('ConsumerGroup')) return 'consumer';
   return kind.startsWith('ShareGroup') ? 'share' : 'streams';
 }
 
 /** Whether the record removes a group with epochs. */
-export function removesGroup({ kind, value }: GroupRecord): boolean {
+export function isGroupTombstone({ kind, value }: GroupRecord): boolean {
   return value === null && /^(?:Consumer|Share|Streams)GroupMetadata$/.test(kind);
 }
 
@@ -47,41 +47,41 @@ const GROUP_METADATA_VALUE_VERSION = 3;
 const OFFSET_COMMIT_VALUE_VERSION = 4;
 const OFFSET_COMMIT_VALUE_VERSION_WITH_EXPIRY = 1;
 
-export function valueVersion(record: GroupRecord): number {
+export function getGroupRecordValueVersion(record: GroupRecord): number {
   if (record.kind === 'GroupMetadata') return GROUP_METADATA_VALUE_VERSION;
   if (record.kind !== 'OffsetCommit') return 0;
-  const expires = record.value !== null && record.value.expireTimestamp !== NO_TIMESTAMP;
-  return expires ? OFFSET_COMMIT_VALUE_VERSION_WITH_EXPIRY : OFFSET_COMMIT_VALUE_VERSION;
+  const hasExpiry = record.value !== null && record.value.expireTimestamp !== NO_TIMESTAMP;
+  return hasExpiry ? OFFSET_COMMIT_VALUE_VERSION_WITH_EXPIRY : OFFSET_COMMIT_VALUE_VERSION;
 }
 
-export function groupRecord(groupId: string, value: GroupMetadataValue | null): GroupRecord {
+export function buildGroupMetadataRecord(groupId: string, value: GroupMetadataValue | null): GroupRecord {
   return { kind: 'GroupMetadata', key: { group: groupId }, value };
 }
 
 /**
  * The record of a commit. A commit with an expiry timestamp is written in version 1, which has no leader epoch and no topic id.
  */
-export function offsetRecord(
+export function buildOffsetCommitRecord(
   groupId: string,
   topic: string,
   partition: number,
-  stored: Omit<StoredOffset, 'recordOffset'>,
+  storedOffset: Omit<StoredOffset, 'recordOffset'>,
 ): GroupRecord {
-  const expires = stored.expireTimestampMs !== null;
+  const hasExpiry = storedOffset.expireTimestampMs !== null;
   return {
     kind: 'OffsetCommit',
     key: { group: groupId, topic, partition },
     value: {
-      offset: stored.committedOffset,
-      leaderEpoch: expires ? -1 : stored.leaderEpoch,
-      metadata: stored.metadata,
-      commitTimestamp: BigInt(stored.commitTimestampMs),
-      expireTimestamp: stored.expireTimestampMs ?? NO_TIMESTAMP,
-      topicId: expires ? ZERO_UUID : stored.topicId,
+      offset: storedOffset.committedOffset,
+      leaderEpoch: hasExpiry ? -1 : storedOffset.leaderEpoch,
+      metadata: storedOffset.metadata,
+      commitTimestamp: BigInt(storedOffset.commitTimestampMs),
+      expireTimestamp: storedOffset.expireTimestampMs ?? NO_TIMESTAMP,
+      topicId: hasExpiry ? ZERO_UUID : storedOffset.topicId,
     },
   };
 }
 
-export function offsetTombstone(groupId: string, topic: string, partition: number): GroupRecord {
+export function buildOffsetTombstone(groupId: string, topic: string, partition: number): GroupRecord {
   return { kind: 'OffsetCommit', key: { group: groupId, topic, partition }, value: null };
 }

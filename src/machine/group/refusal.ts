@@ -1,6 +1,6 @@
 /** The error that rejects a member's request. The message is Apache Kafka's, because clients show it to their users. */
 import type { ApiError } from '../../wire/api-error.ts';
 
-export type Refusal = ApiError;
+export type GroupRequestError = ApiError;
 
-export const isRefusal = (found: object): found is Refusal => 'error' in found;
+export const isGroupRequestError = (result: object): result is GroupRequestError => 'error' in result;

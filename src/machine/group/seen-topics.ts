@@ -1,53 +1,67 @@
 /** Tracks whether a group has seen the current state of its topics. The group's record contains a hash of that state. */
 import type { EpochGroup } from './epoch-group.ts';
-import { groupHash, topicHash } from './metadata-hash.ts';
-import { type Subscriptions, isEmpty, noSubscriptions, subscribedTopics } from './subscriptions.ts';
+import { computeGroupHash, computeTopicHash } from './metadata-hash.ts';
+import { type Subscriptions, hasNoSubscribedTopics, createEmptySubscriptions, iterateSubscribedTopics } from './subscriptions.ts';
 import type { TopicNames } from './topic-names.ts';
-import type { Topics } from '../topics.ts';
-import { type Turn, reply } from './turn.ts';
+import type { TopicLookup } from '../topics.ts';
+import { type GroupStepContext, queueReply } from './turn.ts';
 
 /**
  * Whether the group has seen the current state of its topics. False after loading, after a change of its topics, and until the
  * new group epoch is in the log.
  */
-export function isFresh(turn: Turn, group: Pick<EpochGroup, 'groupId' | 'epoch'>): boolean {
-  const seenAt = turn.volatile.topics.seenAt.get(group.groupId);
-  return seenAt !== undefined && group.epoch >= seenAt;
+export function isTopicMetadataFresh(context: GroupStepContext, group: Pick<EpochGroup, 'groupId' | 'epoch'>): boolean {
+  const refreshEpoch = context.volatile.topics.refreshEpochByGroupId.get(group.groupId);
+  return refreshEpoch !== undefined && group.epoch >= refreshEpoch;
 }
 
-/** `more`: topics that a new member adds to the subscriptions. */
-export function metadataHashOf({ topics, volatile }: Turn, subscriptions: Subscriptions, more: TopicNames = NO_TOPICS): bigint {
-  const { ofMany } = volatile.topics;
-  const isKnown = ofMany !== undefined && ofMany.names === more && ofMany.version === topics.version;
-  if (isKnown && isEmpty(subscriptions)) return ofMany.hash;
-  const own = new Map<string, bigint>();
-  for (const names of [subscribedTopics(subscriptions), more]) {
+/** `additionalTopics`: topics that a new member adds to the subscriptions. */
+export function computeMetadataHash(
+  { topics, volatile }: GroupStepContext,
+  subscriptions: Subscriptions,
+  additionalTopics: TopicNames = NO_TOPICS,
+): bigint {
+  const { precomputedHash } = volatile.topics;
+  const isPrecomputed =
+    precomputedHash !== undefined && precomputedHash.names === additionalTopics && precomputedHash.version === topics.version;
+  if (isPrecomputed && hasNoSubscribedTopics(subscriptions)) return precomputedHash.hash;
+  const subscribedTopicHashes = new Map<string, bigint>();
+  for (const names of [iterateSubscribedTopics(subscriptions), additionalTopics]) {
     for (const name of names) {
-      const hash = hashOf(volatile.topics.hashes, topics, name);
-      if (hash !== undefined) own.set(name, hash);
+      const hash = getOrComputeTopicHash(volatile.topics.hashByTopicName, topics, name);
+      if (hash !== undefined) subscribedTopicHashes.set(name, hash);
     }
   }
-  return groupHash(own);
+  return computeGroupHash(subscribedTopicHashes);
 }
 
 const NO_TOPICS: TopicNames = new Set();
 
-function hashOf(hashes: Map<string, bigint>, topics: Topics, name: string): bigint | undefined {
-  const known = hashes.get(name);
-  if (known !== undefined) return known;
-  const topic = topics.named(name);
+function getOrComputeTopicHash(hashes: Map<string, bigint>, topics: TopicLookup, name: string): bigint | undefined {
+  const cachedHash = hashes.get(name);
+  if (cachedHash !== undefined) return cachedHash;
+  const topic = topics.getByName(name);
   if (topic === undefined) return undefined;
-  const hash = topicHash(topic);
+  const hash = computeTopicHash(topic);
   hashes.set(name, hash);
   return hash;
 }
 
 /** Hashes some of the many topics that a member is about to subscribe to, because hashing all of them at once takes long. */
-export function lookAhead(turn: Turn, requestId: number, names: readonly string[], all: TopicNames | undefined): void {
-  const { volatile, topics } = turn;
-  for (const name of names) hashOf(volatile.topics.hashes, topics, name);
-  if (all !== undefined) {
-    volatile.topics.ofMany = { names: all, version: topics.version, hash: metadataHashOf(turn, noSubscriptions(), all) };
+export function precomputeTopicHashes(
+  context: GroupStepContext,
+  requestId: number,
+  names: readonly string[],
+  allTopicNames: TopicNames | undefined,
+): void {
+  const { volatile, topics } = context;
+  for (const name of names) getOrComputeTopicHash(volatile.topics.hashByTopicName, topics, name);
+  if (allTopicNames !== undefined) {
+    volatile.topics.precomputedHash = {
+      names: allTopicNames,
+      version: topics.version,
+      hash: computeMetadataHash(context, createEmptySubscriptions(), allTopicNames),
+    };
   }
-  reply(turn, requestId, { kind: 'lookAhead' });
+  queueReply(context, requestId, { kind: 'lookAhead' });
 }

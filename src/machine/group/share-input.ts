@@ -1,17 +1,17 @@
 /** Inputs, replies, callbacks and effects of the group machine that only share groups (KIP-932) have. */
 import type { Request, RequestDraft, Response } from '../../wire/message-types.ts';
-import type { EpochSettings } from './epoch-group.ts';
+import type { EpochGroupSettings } from './epoch-group.ts';
 import type { GroupClient } from './group-client.ts';
-import type { Refusal } from './refusal.ts';
+import type { GroupRequestError } from './refusal.ts';
 
 /** Partition indexes by topic id. */
-export type Partitions = ReadonlyMap<string, ReadonlySet<number>>;
+export type PartitionsByTopicId = ReadonlyMap<string, ReadonlySet<number>>;
 
 export type ShareInput =
   | { readonly kind: 'heartbeat'; readonly request: Request<'shareGroupHeartbeat'>; readonly client: GroupClient }
   | { readonly kind: 'describe'; readonly groupIds: readonly string[] }
   /** The result of the effect `initialize`, or of a change of offsets. */
-  | { readonly kind: 'initialized'; readonly groupId: string; readonly partitions: Partitions; readonly isDone: boolean }
+  | { readonly kind: 'initialized'; readonly groupId: string; readonly partitions: PartitionsByTopicId; readonly isDone: boolean }
   /** Asks which partitions have offsets. */
   | { readonly kind: 'findOffsets'; readonly groupId: string }
   | { readonly kind: 'alterOffsets'; readonly request: Request<'alterShareGroupOffsets'> }
@@ -21,16 +21,16 @@ export type ShareInput =
   /** Groups that are about to be deleted. Other types of groups are ignored. */
   | { readonly kind: 'deleteStates'; readonly groupIds: readonly string[] };
 
-export type DeletedTopic = Response<'deleteShareGroupOffsets'>['responses'][number];
+export type DeleteOffsetsTopicResponse = Response<'deleteShareGroupOffsets'>['responses'][number];
 
 /** `response` may be sent only after the share coordinator has also carried out `initialize`. */
-export interface AlteredOffsets {
+export interface AlterShareOffsetsResult {
   readonly response: Response<'alterShareGroupOffsets'>;
   readonly initialize: RequestDraft<'initializeShareGroupState'>;
 }
 
-export interface DeletedOffsets {
-  readonly refused: readonly DeletedTopic[];
+export interface DeleteShareOffsetsResult {
+  readonly refused: readonly DeleteOffsetsTopicResponse[];
   readonly deletion: RequestDraft<'deleteShareGroupState'>;
 }
 
@@ -38,14 +38,14 @@ export type ShareReply =
   | { readonly kind: 'shareHeartbeat'; readonly response: Response<'shareGroupHeartbeat'> }
   | { readonly kind: 'describeShares'; readonly groups: Response<'shareGroupDescribe'>['groups'] }
   | { readonly kind: 'shareInitialized' }
-  | { readonly kind: 'shareOffsets'; readonly partitions: Partitions }
-  | { readonly kind: 'alterShareOffsets'; readonly outcome: Refusal | AlteredOffsets }
-  | { readonly kind: 'deleteShareOffsets'; readonly outcome: Refusal | DeletedOffsets }
+  | { readonly kind: 'shareOffsets'; readonly partitions: PartitionsByTopicId }
+  | { readonly kind: 'alterShareOffsets'; readonly outcome: GroupRequestError | AlterShareOffsetsResult }
+  | { readonly kind: 'deleteShareOffsets'; readonly outcome: GroupRequestError | DeleteShareOffsetsResult }
   | { readonly kind: 'shareOffsetsDeleted' }
   /** By group id: why the group cannot be deleted, or the state that has to be deleted first. */
   | {
       readonly kind: 'deleteShareStates';
-      readonly groups: ReadonlyMap<string, Refusal | RequestDraft<'deleteShareGroupState'>>;
+      readonly groups: ReadonlyMap<string, GroupRequestError | RequestDraft<'deleteShareGroupState'>>;
     };
 
 /** Ask the share coordinator to initialize the state of these partitions, and pass the result as the input `initialized`. */
@@ -58,5 +58,5 @@ export interface ShareGroupConfig {
   readonly maxSize: number;
   /** An initialization without a result is tried again after this time. */
   readonly initializeRetryIntervalMs: number;
-  settingsOf(groupId: string): EpochSettings;
+  getGroupSettings(groupId: string): EpochGroupSettings;
 }

@@ -2,17 +2,17 @@
  * Counts the subscriptions of a group's members. A topic is subscribed to while a member names it or a member's regular
  * expression matches it. All groups whose assignment the coordinator computes use this file.
  */
-import { type TopicNames, isLargeSet, sameNames } from './topic-names.ts';
+import { type TopicNames, isLargeSet, areTopicNamesEqual } from './topic-names.ts';
 
 export interface Subscriptions {
-  /** Number of members that name each topic, without the members in `large`. */
-  readonly byName: Map<string, number>;
+  /** Number of members that name each topic, without the members in `memberCountByLargeSet`. */
+  readonly memberCountByTopic: Map<string, number>;
   /** Number of members that name all topics of a large set. Counting each of a hundred thousand names would take long. */
-  readonly large: Map<TopicNames, number>;
+  readonly memberCountByLargeSet: Map<TopicNames, number>;
   /** Number of expressions that match each topic. */
-  readonly byExpression: Map<string, number>;
+  readonly regexCountByTopic: Map<string, number>;
   /** Number of members that subscribe with each expression. */
-  readonly expressions: Map<string, number>;
+  readonly memberCountByRegex: Map<string, number>;
 }
 
 /** The subscription of one member. */
@@ -22,96 +22,110 @@ export interface Subscriber {
   readonly topicRegex: string | null;
 }
 
-export function noSubscriptions(): Subscriptions {
-  return { byName: new Map(), large: new Map(), byExpression: new Map(), expressions: new Map() };
+export function createEmptySubscriptions(): Subscriptions {
+  return {
+    memberCountByTopic: new Map(),
+    memberCountByLargeSet: new Map(),
+    regexCountByTopic: new Map(),
+    memberCountByRegex: new Map(),
+  };
 }
 
-export function copyOfSubscriptions({ byName, large, byExpression, expressions }: Subscriptions): Subscriptions {
+export function cloneSubscriptions({
+  memberCountByTopic,
+  memberCountByLargeSet,
+  regexCountByTopic,
+  memberCountByRegex,
+}: Subscriptions): Subscriptions {
   return {
-    byName: new Map(byName),
-    large: new Map(large),
-    byExpression: new Map(byExpression),
-    expressions: new Map(expressions),
+    memberCountByTopic: new Map(memberCountByTopic),
+    memberCountByLargeSet: new Map(memberCountByLargeSet),
+    regexCountByTopic: new Map(regexCountByTopic),
+    memberCountByRegex: new Map(memberCountByRegex),
   };
 }
 
 /** Adds to a count, and removes it at zero. */
-export function count<K>(counts: Map<K, number>, key: K, by: 1 | -1): void {
-  const next = (counts.get(key) ?? 0) + by;
-  if (next > 0) counts.set(key, next);
+export function adjustCount<K>(counts: Map<K, number>, key: K, delta: 1 | -1): void {
+  const newCount = (counts.get(key) ?? 0) + delta;
+  if (newCount > 0) counts.set(key, newCount);
   else counts.delete(key);
 }
 
-export function countSubscriber(
-  { byName, large, expressions }: Subscriptions,
+export function adjustSubscriberCounts(
+  { memberCountByTopic, memberCountByLargeSet, memberCountByRegex }: Subscriptions,
   { topicNames, topicRegex }: Subscriber,
-  by: 1 | -1,
+  delta: 1 | -1,
 ): void {
-  if (isLargeSet(topicNames)) count(large, shared(large, topicNames), by);
-  else for (const name of topicNames) count(byName, name, by);
-  if (topicRegex !== null && topicRegex !== '') count(expressions, topicRegex, by);
+  if (isLargeSet(topicNames)) adjustCount(memberCountByLargeSet, internLargeSet(memberCountByLargeSet, topicNames), delta);
+  else for (const name of topicNames) adjustCount(memberCountByTopic, name, delta);
+  if (topicRegex !== null && topicRegex !== '') adjustCount(memberCountByRegex, topicRegex, delta);
 }
 
 /** Returns the set of another member if it is large and has the same names, so that it is stored only once. */
-export function sharedNames({ large }: Subscriptions, names: TopicNames): TopicNames {
-  return isLargeSet(names) ? shared(large, names) : names;
+export function internTopicNames({ memberCountByLargeSet }: Subscriptions, names: TopicNames): TopicNames {
+  return isLargeSet(names) ? internLargeSet(memberCountByLargeSet, names) : names;
 }
 
-function shared(large: Subscriptions['large'], names: TopicNames): TopicNames {
-  if (large.has(names)) return names;
-  for (const others of large.keys()) if (sameNames(others, names)) return others;
+function internLargeSet(memberCountByLargeSet: Subscriptions['memberCountByLargeSet'], names: TopicNames): TopicNames {
+  if (memberCountByLargeSet.has(names)) return names;
+  for (const existingNames of memberCountByLargeSet.keys()) if (areTopicNamesEqual(existingNames, names)) return existingNames;
   return names;
 }
 
-export function countMatches({ byExpression }: Subscriptions, topics: Iterable<string>, by: 1 | -1): void {
-  for (const topic of topics) count(byExpression, topic, by);
+export function adjustRegexMatchCounts({ regexCountByTopic }: Subscriptions, topics: Iterable<string>, delta: 1 | -1): void {
+  for (const topic of topics) adjustCount(regexCountByTopic, topic, delta);
 }
 
-export function isEmpty({ byName, large, byExpression }: Subscriptions): boolean {
-  return byName.size + large.size + byExpression.size === 0;
+export function hasNoSubscribedTopics({ memberCountByTopic, memberCountByLargeSet, regexCountByTopic }: Subscriptions): boolean {
+  return memberCountByTopic.size + memberCountByLargeSet.size + regexCountByTopic.size === 0;
 }
 
 export function isSubscribed(subscriptions: Subscriptions, topic: string): boolean {
-  return subscriptions.byExpression.has(topic) || isNamed(subscriptions, topic);
+  return subscriptions.regexCountByTopic.has(topic) || isSubscribedByName(subscriptions, topic);
 }
 
-function isNamed({ byName, large }: Pick<Subscriptions, 'byName' | 'large'>, topic: string): boolean {
-  if (byName.has(topic)) return true;
-  for (const names of large.keys()) if (names.has(topic)) return true;
+function isSubscribedByName(
+  { memberCountByTopic, memberCountByLargeSet }: Pick<Subscriptions, 'memberCountByTopic' | 'memberCountByLargeSet'>,
+  topic: string,
+): boolean {
+  if (memberCountByTopic.has(topic)) return true;
+  for (const names of memberCountByLargeSet.keys()) if (names.has(topic)) return true;
   return false;
 }
 
 /** All subscribed topics, each of them once. */
-export function* subscribedTopics(subscriptions: Subscriptions): Iterable<string> {
-  const { byName, large, byExpression } = subscriptions;
-  yield* byName.keys();
-  const yielded = { byName, large: new Map<TopicNames, number>() };
-  for (const [names, members] of large) {
-    const isFirst = byName.size === 0 && yielded.large.size === 0;
-    for (const name of names) if (isFirst || !isNamed(yielded, name)) yield name;
-    yielded.large.set(names, members);
+export function* iterateSubscribedTopics(subscriptions: Subscriptions): Iterable<string> {
+  const { memberCountByTopic, memberCountByLargeSet, regexCountByTopic } = subscriptions;
+  yield* memberCountByTopic.keys();
+  const yieldedSubscriptions = { memberCountByTopic, memberCountByLargeSet: new Map<TopicNames, number>() };
+  for (const [names, memberCount] of memberCountByLargeSet) {
+    const isFirst = memberCountByTopic.size === 0 && yieldedSubscriptions.memberCountByLargeSet.size === 0;
+    for (const name of names) if (isFirst || !isSubscribedByName(yieldedSubscriptions, name)) yield name;
+    yieldedSubscriptions.memberCountByLargeSet.set(names, memberCount);
   }
-  for (const topic of byExpression.keys()) if (!isNamed(subscriptions, topic)) yield topic;
+  for (const topic of regexCountByTopic.keys()) if (!isSubscribedByName(subscriptions, topic)) yield topic;
 }
 
 /** Number of topics that each member names, summed over all members. */
-export function namedTopics({ byName, large }: Subscriptions): number {
+export function countSubscriptionsByName({ memberCountByTopic, memberCountByLargeSet }: Subscriptions): number {
   let sum = 0;
-  for (const members of byName.values()) sum += members;
-  for (const [names, members] of large) sum += names.size * members;
+  for (const memberCount of memberCountByTopic.values()) sum += memberCount;
+  for (const [names, memberCount] of memberCountByLargeSet) sum += names.size * memberCount;
   return sum;
 }
 
-/** Whether all of `members` members subscribe to the same topics: all by the same names, or all with one expression. */
-export function areHomogeneous(subscriptions: Subscriptions, members: number): boolean {
-  const { byName, large, byExpression, expressions } = subscriptions;
-  const [membersOfFirst] = expressions.values();
-  if (membersOfFirst === undefined) {
-    for (const topic of byExpression.keys()) if (!isNamed(subscriptions, topic)) return false;
-    for (const counts of [byName, large]) for (const own of counts.values()) if (own !== members) return false;
+/** Whether all of `memberCount` members subscribe to the same topics: all by the same names, or all with one expression. */
+export function areSubscriptionsHomogeneous(subscriptions: Subscriptions, memberCount: number): boolean {
+  const { memberCountByTopic, memberCountByLargeSet, regexCountByTopic, memberCountByRegex } = subscriptions;
+  const [firstRegexMemberCount] = memberCountByRegex.values();
+  if (firstRegexMemberCount === undefined) {
+    for (const topic of regexCountByTopic.keys()) if (!isSubscribedByName(subscriptions, topic)) return false;
+    for (const counts of [memberCountByTopic, memberCountByLargeSet])
+      for (const subscriberCount of counts.values()) if (subscriberCount !== memberCount) return false;
     return true;
   }
-  if (membersOfFirst !== members || byName.size > 0 || large.size > 0) return false;
-  for (const own of byExpression.values()) if (own !== 1) return false;
+  if (firstRegexMemberCount !== memberCount || memberCountByTopic.size > 0 || memberCountByLargeSet.size > 0) return false;
+  for (const regexCount of regexCountByTopic.values()) if (regexCount !== 1) return false;
   return true;
 }

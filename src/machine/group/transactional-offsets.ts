@@ -4,26 +4,27 @@
  */
 import { ErrorCode } from '../../wire/generated/errors.ts';
 import type { Request } from '../../wire/message-types.ts';
-import { TXN_OFFSET_COMMIT_NEW_ERRORS, checkCommitWithoutGroup } from './commit-errors.ts';
-import { checkPartitions, commitTopics } from './offsets.ts';
-import { checkOlderCommitInTransaction } from './older-rules.ts';
-import { type Turn, refuse, reply } from './turn.ts';
+import { TXN_OFFSET_COMMIT_KIP_848_MIN_VERSION, checkCommitWithoutGroup } from './commit-errors.ts';
+import { validateCommitPartitions, commitTopicOffsets } from './offsets.ts';
+import { checkTxnCommitAsOlderRelease } from './older-rules.ts';
+import { type GroupStepContext, replyWithError, queueReply } from './turn.ts';
 
-export function commitInTransaction(
-  turn: Turn,
+export function handleTxnOffsetCommit(
+  context: GroupStepContext,
   requestId: number,
   request: Request<'txnOffsetCommit'>,
   apiVersion: number,
 ): void {
-  const knowsNewErrors = apiVersion >= TXN_OFFSET_COMMIT_NEW_ERRORS;
-  const group = turn.find(request.groupId);
+  const supportsKip848Errors = apiVersion >= TXN_OFFSET_COMMIT_KIP_848_MIN_VERSION;
+  const group = context.findGroup(request.groupId);
   const error =
-    checkOlderCommitInTransaction(turn, group, request) ??
+    checkTxnCommitAsOlderRelease(context, group, request) ??
     group?.checkCommitInTransaction(request, apiVersion) ??
-    checkCommitWithoutGroup(request.generationIdOrMemberEpoch, knowsNewErrors);
-  if (error !== ErrorCode.NONE) return refuse(turn, requestId, error);
-  const stale = group === undefined ? ErrorCode.NONE : checkPartitions(turn, group, request);
-  if (stale !== ErrorCode.NONE) return refuse(turn, requestId, knowsNewErrors ? stale : ErrorCode.ILLEGAL_GENERATION);
-  const topics = commitTopics(turn, request, null);
-  reply(turn, requestId, { kind: 'commitInTransaction', response: { throttleTimeMs: 0, topics } });
+    checkCommitWithoutGroup(request.generationIdOrMemberEpoch, supportsKip848Errors);
+  if (error !== ErrorCode.NONE) return replyWithError(context, requestId, error);
+  const partitionError = group === undefined ? ErrorCode.NONE : validateCommitPartitions(context, group, request);
+  if (partitionError !== ErrorCode.NONE)
+    return replyWithError(context, requestId, supportsKip848Errors ? partitionError : ErrorCode.ILLEGAL_GENERATION);
+  const topics = commitTopicOffsets(context, request, null);
+  queueReply(context, requestId, { kind: 'commitInTransaction', response: { throttleTimeMs: 0, topics } });
 }

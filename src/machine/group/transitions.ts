@@ -2,7 +2,7 @@
 
 export type GroupState = 'Empty' | 'PreparingRebalance' | 'CompletingRebalance' | 'Stable' | 'Dead';
 
-export const TRANSITIONS: { readonly [from in GroupState]: readonly GroupState[] } = {
+export const GROUP_STATE_TRANSITIONS: { readonly [from in GroupState]: readonly GroupState[] } = {
   Empty: ['PreparingRebalance', 'Dead'],
   PreparingRebalance: ['CompletingRebalance', 'Empty', 'Dead'],
   CompletingRebalance: ['Stable', 'PreparingRebalance', 'Dead'],

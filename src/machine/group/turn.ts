@@ -2,83 +2,83 @@
 import { ErrorCode } from '../../wire/generated/errors.ts';
 import type { Response } from '../../wire/message-types.ts';
 import type { Alarms } from '../alarms.ts';
-import type { Deciding } from '../machine.ts';
-import type { Topics } from '../topics.ts';
+import type { StepContext } from '../machine.ts';
+import type { TopicLookup } from '../topics.ts';
 import type { GroupToAssign } from './assignor/job.ts';
 import { type ClassicGroup, type ClassicMember, EMPTY_ASSIGNMENT } from './classic-group.ts';
-import type { GroupAfter, GroupAlarm, GroupConfig, GroupEffect, GroupReply } from './input.ts';
-import type { DurableState } from './durable-state.ts';
-import type { Group, Sessions } from './group.ts';
+import type { GroupFollowUp, GroupAlarm, GroupConfig, GroupEffect, GroupReply } from './input.ts';
+import type { GroupDurableState } from './durable-state.ts';
+import type { Group, SessionContext } from './group.ts';
 import type { GroupRecord } from './record.ts';
 import type { TopicNames } from './topic-names.ts';
 
 /** State that is lost on restart: groups in memory and all deadlines. */
-export interface VolatileState {
+export interface GroupVolatileState {
   readonly groups: Map<string, ClassicGroup>;
   readonly alarms: Alarms<GroupAlarm>;
-  readonly topics: SeenTopics;
+  readonly topics: TopicMetadataCache;
   /** Assignments of consumer groups that another thread computes, by group id. */
-  readonly assigning: Map<string, Assigning>;
+  readonly pendingAssignments: Map<string, PendingAssignment>;
   /** Time at which a share group's record of its states was last written, by group id. */
-  readonly statesChangedAtMs: Map<string, number>;
+  readonly shareStateWriteTimesMs: Map<string, number>;
   /** Deadlines that are set earlier count from this time on. */
-  membersKeptUntilMs: number;
+  deadlinesPausedUntilMs: number;
 }
 
-export interface Assigning {
+export interface PendingAssignment {
   /** The group epoch for which the assignment is computed. */
   readonly epoch: number;
-  /** Undefined if the result could not be stored. The assignment is then not computed again before `untilMs`. */
+  /** Undefined if the result could not be stored. The assignment is then not computed again before `retryAtMs`. */
   readonly group: GroupToAssign | undefined;
-  readonly untilMs: number;
+  readonly retryAtMs: number;
 }
 
 /** Tracks which state of their topics the groups have seen. */
-export interface SeenTopics {
+export interface TopicMetadataCache {
   /** The group epoch when a group last checked its topics; missing if the topics may have changed since then. */
-  readonly seenAt: Map<string, number>;
-  readonly hashes: Map<string, bigint>;
+  readonly refreshEpochByGroupId: Map<string, number>;
+  readonly hashByTopicName: Map<string, bigint>;
   /** The combined hash of many topics that a member is about to subscribe to. */
-  ofMany: { readonly names: TopicNames; readonly version: number; readonly hash: bigint } | undefined;
+  precomputedHash: { readonly names: TopicNames; readonly version: number; readonly hash: bigint } | undefined;
   /** Groups that wait for the result of `resolveExpressions`. */
-  readonly resolving: Set<string>;
+  readonly groupsResolvingRegexes: Set<string>;
   /** Metadata version at which a topic was last created. */
-  lastCreated: number;
+  lastTopicCreationVersion: number;
 }
 
-export interface Turn extends Deciding<GroupRecord, GroupReply, GroupAfter> {
+export interface GroupStepContext extends StepContext<GroupRecord, GroupReply, GroupFollowUp> {
   readonly config: GroupConfig;
-  readonly durable: DurableState;
-  readonly volatile: VolatileState;
-  readonly topics: Topics;
+  readonly durable: GroupDurableState;
+  readonly volatile: GroupVolatileState;
+  readonly topics: TopicLookup;
   /** A group in memory or in the log. For reading only: changes to a classic group that is not in memory are lost. */
-  find(groupId: string): Group | undefined;
+  findGroup(groupId: string): Group | undefined;
   readonly effects: GroupEffect[];
 }
 
-export function reply(turn: Turn, requestId: number, answer: GroupReply): void {
-  turn.replies.push({ requestId, reply: answer });
+export function queueReply(context: GroupStepContext, requestId: number, groupReply: GroupReply): void {
+  context.replies.push({ requestId, reply: groupReply });
 }
 
-export function refuse(turn: Turn, requestId: number, error: ErrorCode): void {
-  reply(turn, requestId, { kind: 'refused', error });
+export function replyWithError(context: GroupStepContext, requestId: number, error: ErrorCode): void {
+  queueReply(context, requestId, { kind: 'refused', error });
 }
 
-export function joinResponse(
+export function buildJoinResponse(
   memberId: string,
   errorCode: ErrorCode,
-  more: Partial<Response<'joinGroup'>> = {},
+  overrides: Partial<Response<'joinGroup'>> = {},
 ): Response<'joinGroup'> {
-  return { errorCode, generationId: -1, protocolType: null, protocolName: null, leader: '', memberId, members: [], ...more };
+  return { errorCode, generationId: -1, protocolType: null, protocolName: null, leader: '', memberId, members: [], ...overrides };
 }
 
-export function replyJoin(turn: Turn, requestId: number, response: Response<'joinGroup'>): void {
-  reply(turn, requestId, { kind: 'join', response });
+export function replyJoin(context: GroupStepContext, requestId: number, response: Response<'joinGroup'>): void {
+  queueReply(context, requestId, { kind: 'join', response });
 }
 
 /** A JoinGroup response with the current generation. */
-export function currentJoinResponse(group: ClassicGroup, memberId: string): Response<'joinGroup'> {
-  return joinResponse(memberId, ErrorCode.NONE, {
+export function buildCurrentJoinResponse(group: ClassicGroup, memberId: string): Response<'joinGroup'> {
+  return buildJoinResponse(memberId, ErrorCode.NONE, {
     generationId: group.generation,
     protocolType: group.protocolType,
     protocolName: group.protocol,
@@ -87,54 +87,57 @@ export function currentJoinResponse(group: ClassicGroup, memberId: string): Resp
 }
 
 /** Answers a pending JoinGroup request. */
-export function endJoin(turn: Turn, member: ClassicMember, response: Response<'joinGroup'>): void {
-  if (member.awaitingJoin === null) return;
-  replyJoin(turn, member.awaitingJoin, response);
-  member.awaitingJoin = null;
+export function completePendingJoin(context: GroupStepContext, member: ClassicMember, response: Response<'joinGroup'>): void {
+  if (member.pendingJoinRequestId === null) return;
+  replyJoin(context, member.pendingJoinRequestId, response);
+  member.pendingJoinRequestId = null;
 }
 
-export function syncResponse(errorCode: ErrorCode, more: Partial<Response<'syncGroup'>> = {}): Response<'syncGroup'> {
-  return { errorCode, protocolType: null, protocolName: null, assignment: EMPTY_ASSIGNMENT, ...more };
+export function buildSyncResponse(errorCode: ErrorCode, overrides: Partial<Response<'syncGroup'>> = {}): Response<'syncGroup'> {
+  return { errorCode, protocolType: null, protocolName: null, assignment: EMPTY_ASSIGNMENT, ...overrides };
 }
 
-export function replySync(turn: Turn, requestId: number, response: Response<'syncGroup'>): void {
-  reply(turn, requestId, { kind: 'sync', response });
+export function replySync(context: GroupStepContext, requestId: number, response: Response<'syncGroup'>): void {
+  queueReply(context, requestId, { kind: 'sync', response });
 }
 
 /** Answers a pending SyncGroup request. Returns false if there is none. */
-export function endSync(turn: Turn, member: ClassicMember, response: Response<'syncGroup'>): boolean {
-  if (member.awaitingSync === null) return false;
-  replySync(turn, member.awaitingSync, response);
-  member.awaitingSync = null;
+export function completePendingSync(context: GroupStepContext, member: ClassicMember, response: Response<'syncGroup'>): boolean {
+  if (member.pendingSyncRequestId === null) return false;
+  replySync(context, member.pendingSyncRequestId, response);
+  member.pendingSyncRequestId = null;
   return true;
 }
 
 /** A group or a member has at most one deadline of each kind. The length separates the ids, which may contain spaces. */
-export function deadlineKey(kind: GroupAlarm['kind'], groupId: string, memberId = ''): string {
+export function buildDeadlineKey(kind: GroupAlarm['kind'], groupId: string, memberId = ''): string {
   return `${kind} ${groupId.length} ${groupId} ${memberId}`;
 }
 
-export function startDeadline(
-  { volatile, now }: Sessions,
+export function scheduleDeadline(
+  { volatile, now }: SessionContext,
   delayMs: number,
   alarm: GroupAlarm & { readonly groupId: string; readonly memberId?: string },
 ): void {
-  const fromMs = Math.max(now.monotonicMs, volatile.membersKeptUntilMs);
-  volatile.alarms.set(deadlineKey(alarm.kind, alarm.groupId, alarm.memberId), fromMs + delayMs, alarm);
+  const startMs = Math.max(now.monotonicMs, volatile.deadlinesPausedUntilMs);
+  volatile.alarms.set(buildDeadlineKey(alarm.kind, alarm.groupId, alarm.memberId), startMs + delayMs, alarm);
 }
 
-export function hasDeadline({ volatile }: Turn, ...key: Parameters<typeof deadlineKey>): boolean {
-  return volatile.alarms.at(deadlineKey(...key)) !== undefined;
+export function hasDeadline({ volatile }: GroupStepContext, ...key: Parameters<typeof buildDeadlineKey>): boolean {
+  return volatile.alarms.getDeadlineMs(buildDeadlineKey(...key)) !== undefined;
 }
 
-export function endDeadline({ volatile }: Pick<Sessions, 'volatile'>, ...key: Parameters<typeof deadlineKey>): void {
-  volatile.alarms.cancel(deadlineKey(...key));
+export function cancelDeadline(
+  { volatile }: Pick<SessionContext, 'volatile'>,
+  ...key: Parameters<typeof buildDeadlineKey>
+): void {
+  volatile.alarms.cancel(buildDeadlineKey(...key));
 }
 
-export function renewSession(sessions: Sessions, groupId: string, memberId: string, timeoutMs: number): void {
-  startDeadline(sessions, timeoutMs, { kind: 'session', groupId, memberId });
+export function renewSession(context: SessionContext, groupId: string, memberId: string, timeoutMs: number): void {
+  scheduleDeadline(context, timeoutMs, { kind: 'session', groupId, memberId });
 }
 
-export function endDeadlines(turn: Turn, groupId: string, memberId: string): void {
-  for (const kind of ['session', 'revocation', 'rejoin', 'resync'] as const) endDeadline(turn, kind, groupId, memberId);
+export function cancelMemberDeadlines(context: GroupStepContext, groupId: string, memberId: string): void {
+  for (const kind of ['session', 'revocation', 'rejoin', 'resync'] as const) cancelDeadline(context, kind, groupId, memberId);
 }

@@ -16,49 +16,54 @@ import { parseAddressRange } from '../../wire/address-range.ts';
 import { type ApiError, createInvalidRequestError } from '../../wire/api-error.ts';
 import { ErrorCode } from '../../wire/generated/errors.ts';
 import type { MetadataRecordDraft } from '../../wire/metadata-record.ts';
-import type { Decision, Surroundings } from './decision.ts';
+import type { ControllerResult, ControllerContext } from './decision.ts';
 import type { MetadataImage } from './image.ts';
-import { MAX_RECORDS_PER_OPERATION, TOO_LARGE } from './operation-errors.ts';
-import { knowsAddressRanges } from './record-versions.ts';
+import { MAX_RECORDS_PER_OPERATION, BATCH_TOO_LARGE_ERROR } from './operation-errors.ts';
+import { supportsCidrAcls } from './record-versions.ts';
 
-type Created = Response<'createAcls'>['results'][number];
-type Deleted = Response<'deleteAcls'>['filterResults'][number];
+type AclCreationResult = Response<'createAcls'>['results'][number];
+type AclFilterResult = Response<'deleteAcls'>['filterResults'][number];
 
-const CREATED: Created = { errorCode: ErrorCode.NONE, errorMessage: '' };
+const CREATION_SUCCESS: AclCreationResult = { errorCode: ErrorCode.NONE, errorMessage: '' };
 const OK = { errorCode: ErrorCode.NONE, errorMessage: null };
 
-export function createAcls({ creations }: Request<'createAcls'>, { image, uuid }: Surroundings): Decision<readonly Created[]> {
+export function createAcls(
+  { creations }: Request<'createAcls'>,
+  { image, generateUuid }: ControllerContext,
+): ControllerResult<readonly AclCreationResult[]> {
   const names = new Set(creations.map(({ resourceName }) => resourceName));
-  const known = new Set<string>();
-  for (const acl of image.acls.values()) if (names.has(acl.resourceName)) known.add(aclKey(acl));
+  const existingAclKeys = new Set<string>();
+  for (const acl of image.acls.values()) if (names.has(acl.resourceName)) existingAclKeys.add(buildAclKey(acl));
   const records: MetadataRecordDraft[] = [];
-  const reply = creations.map(({ resourcePatternType: patternType, ...rest }) => {
-    const acl = withoutId({ ...rest, patternType });
-    const problem = problemOf(acl, image);
-    if (problem !== undefined) return refusal(problem);
-    const key = aclKey(acl);
-    if (!known.has(key)) records.push({ kind: 'AccessControlEntryRecord', value: { id: newId(image, uuid), ...acl } });
-    known.add(key);
-    return CREATED;
+  const reply = creations.map(({ resourcePatternType: patternType, ...otherFields }) => {
+    const acl = withoutId({ ...otherFields, patternType });
+    const problem = validateAcl(acl, image);
+    if (problem !== undefined) return toErrorResult(problem);
+    const key = buildAclKey(acl);
+    if (!existingAclKeys.has(key))
+      records.push({ kind: 'AccessControlEntryRecord', value: { id: generateAclId(image, generateUuid), ...acl } });
+    existingAclKeys.add(key);
+    return CREATION_SUCCESS;
   });
-  if (records.length > MAX_RECORDS_PER_OPERATION) return { records: [], reply: creations.map(() => refusal(TOO_LARGE)) };
+  if (records.length > MAX_RECORDS_PER_OPERATION)
+    return { records: [], reply: creations.map(() => toErrorResult(BATCH_TOO_LARGE_ERROR)) };
   return { records, reply };
 }
 
-export const aclKey = (acl: Acl): string => JSON.stringify(withoutId(acl));
+export const buildAclKey = (acl: Acl): string => JSON.stringify(withoutId(acl));
 
-function newId(image: MetadataImage, uuid: () => string): string {
+function generateAclId(image: MetadataImage, generateUuid: () => string): string {
   for (;;) {
-    const id = uuid();
+    const id = generateUuid();
     if (!image.acls.has(id)) return id;
   }
 }
 
-const refusal = ({ error, message }: ApiError): Created => ({ errorCode: error, errorMessage: message });
+const toErrorResult = ({ error, message }: ApiError): AclCreationResult => ({ errorCode: error, errorMessage: message });
 
 const isOneOf = (ids: Readonly<Record<string, number>>, id: number): boolean => Object.values(ids).includes(id);
 
-function problemOf(acl: Acl, image: MetadataImage): ApiError | undefined {
+function validateAcl(acl: Acl, image: MetadataImage): ApiError | undefined {
   const { resourceType, resourceName, patternType, principal, operation, permissionType } = acl;
   if (resourceType === ResourceType.CLUSTER && resourceName !== CLUSTER_RESOURCE_NAME)
     return createInvalidRequestError(`The only valid name for the CLUSTER resource is ${CLUSTER_RESOURCE_NAME}`);
@@ -69,41 +74,46 @@ function problemOf(acl: Acl, image: MetadataImage): ApiError | undefined {
     return createInvalidRequestError('Invalid operation UNKNOWN');
   if (!isOneOf(PermissionType, permissionType)) return createInvalidRequestError('Invalid permissionType UNKNOWN');
   if (!principal.includes(':')) {
-    const why = 'no colon is present separating the principal type from the principal name';
-    return createInvalidRequestError(`Could not parse principal from \`${principal}\` (${why})`);
+    const reason = 'no colon is present separating the principal type from the principal name';
+    return createInvalidRequestError(`Could not parse principal from \`${principal}\` (${reason})`);
   }
-  return hostProblem(acl.host, image);
+  return validateHostPattern(acl.host, image);
 }
 
 /** Host names and invalid addresses are accepted, but match no client. */
-function hostProblem(host: string, image: MetadataImage): ApiError | undefined {
+function validateHostPattern(host: string, image: MetadataImage): ApiError | undefined {
   if (host === '') return createInvalidRequestError('Host pattern cannot be null or empty');
   if (host === WILDCARD || !host.includes('/')) return undefined;
-  if (!knowsAddressRanges(image)) {
+  if (!supportsCidrAcls(image)) {
     const message = 'CIDR-based ACL host patterns require metadata version 4.4-IV1 or higher.';
     return { error: ErrorCode.UNSUPPORTED_VERSION, message };
   }
-  const parsed = parseAddressRange(host);
-  return 'problem' in parsed ? createInvalidRequestError(`Invalid CIDR notation '${host}': ${parsed.problem}`) : undefined;
+  const parsedRange = parseAddressRange(host);
+  return 'problem' in parsedRange
+    ? createInvalidRequestError(`Invalid CIDR notation '${host}': ${parsedRange.problem}`)
+    : undefined;
 }
 
-const TOO_MANY = createInvalidRequestError(
+const TOO_MANY_ACLS_ERROR = createInvalidRequestError(
   `Cannot remove more than ${MAX_RECORDS_PER_OPERATION} acls in a single delete operation.`,
 );
 
 /** If an ACL matches several filters, the result of each filter contains it. */
-export function deleteAcls({ filters }: Request<'deleteAcls'>, { image }: Surroundings): Decision<readonly Deleted[]> {
+export function deleteAcls(
+  { filters }: Request<'deleteAcls'>,
+  { image }: ControllerContext,
+): ControllerResult<readonly AclFilterResult[]> {
   const ids = new Set<string>();
-  const reply = filters.map((filter): Deleted => {
-    const problem = filterProblem(filter);
+  const reply = filters.map((filter): AclFilterResult => {
+    const problem = validateAclFilter(filter);
     if (problem !== undefined) return { errorCode: problem.error, errorMessage: problem.message, matchingAcls: [] };
-    const matching = [...image.acls.values()].filter((acl) => matchesFilter(acl, filter));
-    for (const { id } of matching) ids.add(id);
-    return { ...OK, matchingAcls: matching.map((acl) => ({ ...OK, ...withoutId(acl) })) };
+    const matchingAcls = [...image.acls.values()].filter((acl) => matchesFilter(acl, filter));
+    for (const { id } of matchingAcls) ids.add(id);
+    return { ...OK, matchingAcls: matchingAcls.map((acl) => ({ ...OK, ...withoutId(acl) })) };
   });
   if (ids.size > MAX_RECORDS_PER_OPERATION) {
-    const refused = { errorCode: TOO_MANY.error, errorMessage: TOO_MANY.message, matchingAcls: [] };
-    return { records: [], reply: filters.map(() => refused) };
+    const errorResult = { errorCode: TOO_MANY_ACLS_ERROR.error, errorMessage: TOO_MANY_ACLS_ERROR.message, matchingAcls: [] };
+    return { records: [], reply: filters.map(() => errorResult) };
   }
   const records = [...ids].map((id) => ({ kind: 'RemoveAccessControlEntryRecord', value: { id } }) as const);
   return { records, reply };
@@ -113,10 +123,17 @@ function withoutId({ resourceType, resourceName, patternType, principal, host, o
   return { resourceType, resourceName, patternType, principal, host, operation, permissionType };
 }
 
-function filterProblem({ resourceTypeFilter, patternTypeFilter, operation, permissionType }: AclFilter): ApiError | undefined {
+function validateAclFilter({
+  resourceTypeFilter,
+  patternTypeFilter,
+  operation,
+  permissionType,
+}: AclFilter): ApiError | undefined {
   const isKnown = (ids: Readonly<Record<string, number>>, id: number): boolean => id === ACL_FILTER_ANY || isOneOf(ids, id);
   if (!isKnown(ResourceType, resourceTypeFilter) || !isKnown(PatternType, patternTypeFilter))
     return createInvalidRequestError('Unknown patternFilter.');
-  const isOperation = operation === ALL_OPERATIONS || isKnown(AclOperation, operation);
-  return isOperation && isKnown(PermissionType, permissionType) ? undefined : createInvalidRequestError('Unknown entryFilter.');
+  const isKnownOperation = operation === ALL_OPERATIONS || isKnown(AclOperation, operation);
+  return isKnownOperation && isKnown(PermissionType, permissionType)
+    ? undefined
+    : createInvalidRequestError('Unknown entryFilter.');
 }

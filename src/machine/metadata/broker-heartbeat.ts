@@ -9,87 +9,99 @@ import type { MetadataRecordDraft } from '../../wire/metadata-record.ts';
 import type { BrokerImage } from './broker-image.ts';
 import { fenceBroker, unfenceBroker } from './broker-operations.ts';
 import type { BrokerSessions } from './broker-sessions.ts';
-import type { Decision, Surroundings } from './decision.ts';
-import { cordonDirectories, directoriesOffline } from './directory-operations.ts';
-import { NO_EVENT, partitionChanges } from './partition-change.ts';
+import type { ControllerResult, ControllerContext } from './decision.ts';
+import { cordonDirectories, handleDirectoriesOffline } from './directory-operations.ts';
+import { NO_BROKER_EVENT, buildPartitionChangeRecords } from './partition-change.ts';
 
-type State = 'fenced' | 'unfenced' | 'shuttingDown' | 'shutDownNow';
+type BrokerControlState = 'fenced' | 'unfenced' | 'shuttingDown' | 'shutDownNow';
 
 const IN_CONTROLLED_SHUTDOWN = 1;
 
-export function brokerHeartbeat(
+export function handleBrokerHeartbeat(
   request: Request<'brokerHeartbeat'>,
-  around: Surroundings,
-): Decision<Response<'brokerHeartbeat'>> {
+  context: ControllerContext,
+): ControllerResult<Response<'brokerHeartbeat'>> {
   const { brokerId } = request;
-  const { sessions } = around;
-  const broker = around.image.brokers.get(brokerId);
+  const { sessions } = context;
+  const broker = context.image.brokers.get(brokerId);
   if (broker?.epoch !== Number(request.brokerEpoch)) {
     return { records: [], reply: { throttleTimeMs: 0, errorCode: ErrorCode.STALE_BROKER_EPOCH, shouldShutDown: false } };
   }
   const offset = Number(request.currentMetadataOffset);
   const isCaughtUp = offset >= Math.max(broker.epoch, sessions.registeredOffset(brokerId));
-  const current = currentState(broker, sessions);
-  const next = nextState(current, request, isCaughtUp, around);
-  const records = [...(next === current ? [] : recordsFor(next, broker, around))];
-  if (next === 'shuttingDown') sessions.beginShutdown(brokerId, around.nextOffset + records.length - 1);
-  else if (next !== 'unfenced') sessions.endShutdown(brokerId);
-  sessions.touch(brokerId, offset, around.monotonicMs);
+  const currentState = getCurrentState(broker, sessions);
+  const nextState = computeNextState(currentState, request, isCaughtUp, context);
+  const records = [...(nextState === currentState ? [] : buildTransitionRecords(nextState, broker, context))];
+  if (nextState === 'shuttingDown') sessions.beginShutdown(brokerId, context.nextOffset + records.length - 1);
+  else if (nextState !== 'unfenced') sessions.endShutdown(brokerId);
+  sessions.touch(brokerId, offset, context.monotonicMs);
   const directoryIds = request.offlineLogDirs;
-  if (directoryIds.length > 0) records.push(...directoriesOffline({ brokerId, directoryIds }, around).records);
+  if (directoryIds.length > 0) records.push(...handleDirectoriesOffline({ brokerId, directoryIds }, context).records);
   if (request.cordonedLogDirs !== null) {
-    records.push(...cordonDirectories({ brokerId, directoryIds: request.cordonedLogDirs }, around).records);
+    records.push(...cordonDirectories({ brokerId, directoryIds: request.cordonedLogDirs }, context).records);
   }
-  const isFenced = next === 'fenced' || next === 'shutDownNow';
-  const reply = { throttleTimeMs: 0, errorCode: ErrorCode.NONE, isCaughtUp, isFenced, shouldShutDown: next === 'shutDownNow' };
+  const isFenced = nextState === 'fenced' || nextState === 'shutDownNow';
+  const reply = {
+    throttleTimeMs: 0,
+    errorCode: ErrorCode.NONE,
+    isCaughtUp,
+    isFenced,
+    shouldShutDown: nextState === 'shutDownNow',
+  };
   return { records, reply };
 }
 
-function currentState({ id, fenced }: BrokerImage, sessions: BrokerSessions): State {
+function getCurrentState({ id, fenced }: BrokerImage, sessions: BrokerSessions): BrokerControlState {
   if (sessions.shutdownOffset(id) >= 0) return 'shuttingDown';
   return fenced ? 'fenced' : 'unfenced';
 }
 
-function nextState(
-  current: State,
+function computeNextState(
+  currentState: BrokerControlState,
   { brokerId, wantFence, wantShutDown }: Request<'brokerHeartbeat'>,
   isCaughtUp: boolean,
-  { image, sessions }: Surroundings,
-): State {
-  if (current === 'fenced') {
+  { image, sessions }: ControllerContext,
+): BrokerControlState {
+  if (currentState === 'fenced') {
     if (wantShutDown) return 'shutDownNow';
     return !wantFence && isCaughtUp ? 'unfenced' : 'fenced';
   }
-  const leads = (): boolean => {
+  const hasLeaderships = (): boolean => {
     for (const { partitions } of image.topicsByName.values()) {
       for (const { leader } of partitions.values()) if (leader === brokerId) return true;
     }
     return false;
   };
-  if (current === 'unfenced') {
+  if (currentState === 'unfenced') {
     if (wantFence) return wantShutDown ? 'shutDownNow' : 'fenced';
     if (!wantShutDown) return 'unfenced';
-    return leads() ? 'shuttingDown' : 'shutDownNow';
+    return hasLeaderships() ? 'shuttingDown' : 'shutDownNow';
   }
   // The broker may stop once all other active brokers have read who the new leaders are.
-  const isReplaced = !leads() && sessions.shutdownOffset(brokerId) <= sessions.lowestActiveOffset(image);
-  return isReplaced ? 'shutDownNow' : 'shuttingDown';
+  const isLeadershipHandedOver = !hasLeaderships() && sessions.shutdownOffset(brokerId) <= sessions.getLowestActiveOffset(image);
+  return isLeadershipHandedOver ? 'shutDownNow' : 'shuttingDown';
 }
 
-function recordsFor(next: State, { id: brokerId, epoch, inControlledShutdown }: BrokerImage, around: Surroundings) {
-  switch (next) {
+function buildTransitionRecords(
+  nextState: BrokerControlState,
+  { id: brokerId, epoch, inControlledShutdown }: BrokerImage,
+  context: ControllerContext,
+) {
+  switch (nextState) {
     case 'unfenced':
-      return unfenceBroker({ brokerId }, around).records;
+      return unfenceBroker({ brokerId }, context).records;
     case 'fenced':
     case 'shutDownNow':
-      return fenceBroker({ brokerId }, around).records;
+      return fenceBroker({ brokerId }, context).records;
     case 'shuttingDown': {
       const change: MetadataRecordDraft = {
         kind: 'BrokerRegistrationChangeRecord',
         value: { brokerId, brokerEpoch: epoch, inControlledShutdown: IN_CONTROLLED_SHUTDOWN },
         version: 1,
       };
-      const elections = partitionChanges(around, { ...NO_EVENT, leaving: brokerId }, ({ isr }) => isr.includes(brokerId));
+      const elections = buildPartitionChangeRecords(context, { ...NO_BROKER_EVENT, leavingBrokerId: brokerId }, ({ isr }) =>
+        isr.includes(brokerId),
+      );
       return [...(inControlledShutdown ? [] : [change]), ...elections];
     }
   }
@@ -101,12 +113,13 @@ function recordsFor(next: State, { id: brokerId, epoch, inControlledShutdown }: 
  */
 export function fenceStaleBroker(
   { intervalMs }: { readonly intervalMs: number },
-  around: Surroundings,
-): Decision<{ readonly fenced: number | undefined }> {
-  around.sessions.excuseStall(around.monotonicMs, intervalMs);
-  const oldest = around.sessions.oldest(around.image);
-  if (oldest === undefined || oldest.expiresAtMs >= around.monotonicMs) return { records: [], reply: { fenced: undefined } };
-  const { brokerId } = oldest;
-  around.sessions.endShutdown(brokerId);
-  return { records: fenceBroker({ brokerId }, around).records, reply: { fenced: brokerId } };
+  context: ControllerContext,
+): ControllerResult<{ readonly fencedBrokerId: number | undefined }> {
+  context.sessions.extendSessionsAfterStall(context.monotonicMs, intervalMs);
+  const oldestSession = context.sessions.findOldestSession(context.image);
+  if (oldestSession === undefined || oldestSession.expiresAtMs >= context.monotonicMs)
+    return { records: [], reply: { fencedBrokerId: undefined } };
+  const { brokerId } = oldestSession;
+  context.sessions.endShutdown(brokerId);
+  return { records: fenceBroker({ brokerId }, context).records, reply: { fencedBrokerId: brokerId } };
 }

@@ -38,13 +38,13 @@ export interface ControllerImage {
   readonly features: ReadonlyMap<string, FeatureRange>;
 }
 
-export function brokerOfRecord(record: RegisterBrokerRecord): BrokerImage {
+export function toBrokerImage(record: RegisterBrokerRecord): BrokerImage {
   return {
     id: record.brokerId,
     epoch: Number(record.brokerEpoch),
     incarnationId: record.incarnationId,
-    endpoints: endpointsOf(record.endPoints),
-    features: featuresOf(record.features),
+    endpoints: toListenerEndpoints(record.endPoints),
+    features: toFeatureRangeMap(record.features),
     rack: record.rack,
     fenced: record.fenced,
     inControlledShutdown: record.inControlledShutdown,
@@ -53,27 +53,29 @@ export function brokerOfRecord(record: RegisterBrokerRecord): BrokerImage {
   };
 }
 
-export function controllerOfRecord(record: RegisterControllerRecord): ControllerImage {
+export function toControllerImage(record: RegisterControllerRecord): ControllerImage {
   return {
     id: record.controllerId,
     incarnationId: record.incarnationId,
-    endpoints: endpointsOf(record.endPoints),
-    features: featuresOf(record.features),
+    endpoints: toListenerEndpoints(record.endPoints),
+    features: toFeatureRangeMap(record.features),
   };
 }
 
 /** Whether the broker can be a leader and get new partitions. */
-export function isActive(broker: BrokerImage | undefined): boolean {
+export function isBrokerActive(broker: BrokerImage | undefined): boolean {
   return broker !== undefined && !broker.fenced && !broker.inControlledShutdown;
 }
 
-function endpointsOf(endpoints: RegisterBrokerRecord['endPoints']): ListenerEndpoint[] {
+function toListenerEndpoints(endpoints: RegisterBrokerRecord['endPoints']): ListenerEndpoint[] {
   return endpoints.map(({ name, host, port, securityProtocol }) => ({ name, host, port, securityProtocol }));
 }
 
-export function featuresOf(features: RegisterBrokerRecord['features']): ReadonlyMap<string, FeatureRange> {
-  return new Map(features.map((f) => [f.name, { min: f.minSupportedVersion, max: f.maxSupportedVersion }]));
+export function toFeatureRangeMap(features: RegisterBrokerRecord['features']): ReadonlyMap<string, FeatureRange> {
+  return new Map(
+    features.map((feature) => [feature.name, { min: feature.minSupportedVersion, max: feature.maxSupportedVersion }]),
+  );
 }
 
-export const featureRanges = (features: ReadonlyMap<string, FeatureRange>) =>
+export const toFeatureRangeList = (features: ReadonlyMap<string, FeatureRange>) =>
   [...features].map(([name, { min, max }]) => ({ name, minSupportedVersion: min, maxSupportedVersion: max }));

@@ -5,12 +5,12 @@
 import type { Request } from '../../wire/message-types.ts';
 import { ErrorCode } from '../../wire/generated/errors.ts';
 import { isReservedDirectory } from '../../wire/directory-id.ts';
-import { featuresOf } from './broker-image.ts';
+import { toFeatureRangeMap } from './broker-image.ts';
 import { registerBroker } from './broker-operations.ts';
 import type { ApiError } from '../../wire/api-error.ts';
-import type { Decision, Surroundings } from './decision.ts';
+import type { ControllerResult, ControllerContext } from './decision.ts';
 import { KRAFT_VERSION } from './features.ts';
-import { hasDirectories } from './record-versions.ts';
+import { supportsDirectoryAssignment } from './record-versions.ts';
 import { METADATA_VERSION } from '../../wire/special-values.ts';
 
 export interface RegistrationReply extends ApiError {
@@ -18,54 +18,64 @@ export interface RegistrationReply extends ApiError {
   readonly brokerEpoch: number;
 }
 
-export function registerRemoteBroker(request: Request<'brokerRegistration'>, around: Surroundings): Decision<RegistrationReply> {
+export function registerRemoteBroker(
+  request: Request<'brokerRegistration'>,
+  context: ControllerContext,
+): ControllerResult<RegistrationReply> {
   const { brokerId, incarnationId } = request;
-  const refused = problemOf(request, around);
-  if (refused !== undefined) return { records: [], reply: { ...refused, brokerEpoch: -1 } };
-  const isNew = around.image.brokers.get(brokerId)?.incarnationId !== incarnationId;
-  const features = featuresOf(request.features);
+  const registrationError = validateRegistration(request, context);
+  if (registrationError !== undefined) return { records: [], reply: { ...registrationError, brokerEpoch: -1 } };
+  const isNewIncarnation = context.image.brokers.get(brokerId)?.incarnationId !== incarnationId;
+  const features = toFeatureRangeMap(request.features);
   const previousBrokerEpoch = Number(request.previousBrokerEpoch);
   const registration = { ...request, endpoints: request.listeners, features, previousBrokerEpoch };
-  const { records, reply } = registerBroker(registration, around);
-  const registeredOffset = around.nextOffset + records.length - 1;
-  if (isNew) around.sessions.register(brokerId, registeredOffset, around.monotonicMs);
+  const { records, reply } = registerBroker(registration, context);
+  const registeredOffset = context.nextOffset + records.length - 1;
+  if (isNewIncarnation) context.sessions.register(brokerId, registeredOffset, context.monotonicMs);
   return { records, reply: { error: ErrorCode.NONE, message: null, brokerEpoch: reply.brokerEpoch } };
 }
 
-function problemOf(request: Request<'brokerRegistration'>, around: Surroundings): ApiError | undefined {
-  const { image, sessions, monotonicMs, otherVoterIds = [] } = around;
-  const isOwn = request.brokerId === around.nodeId && otherVoterIds.length === 0;
-  const existing = image.brokers.get(request.brokerId);
-  const isOther = existing !== undefined && existing.incarnationId !== request.incarnationId;
-  if (isOther && !existing.fenced && (isOwn || sessions.isValid(request.brokerId, monotonicMs))) {
+function validateRegistration(request: Request<'brokerRegistration'>, context: ControllerContext): ApiError | undefined {
+  const { image, sessions, monotonicMs, otherVoterIds = [] } = context;
+  const isSoleVoterBroker = request.brokerId === context.nodeId && otherVoterIds.length === 0;
+  const existingBroker = image.brokers.get(request.brokerId);
+  const isOtherIncarnation = existingBroker !== undefined && existingBroker.incarnationId !== request.incarnationId;
+  if (isOtherIncarnation && !existingBroker.fenced && (isSoleVoterBroker || sessions.isValid(request.brokerId, monotonicMs))) {
     return { error: ErrorCode.DUPLICATE_BROKER_REGISTRATION, message: 'Another broker is registered with that broker id.' };
   }
   if (request.isMigratingZkBroker) {
     return { error: ErrorCode.BROKER_ID_NOT_REGISTERED, message: 'Controller does not support registering ZK brokers.' };
   }
-  const invalid = hasDirectories(image) ? directoryProblem(request, around) : undefined;
-  if (invalid !== undefined) return { error: ErrorCode.INVALID_REGISTRATION, message: invalid };
-  if (!featuresOf(request.features).has(METADATA_VERSION)) {
+  const directoryError = supportsDirectoryAssignment(image) ? findDirectoryProblem(request, context) : undefined;
+  if (directoryError !== undefined) return { error: ErrorCode.INVALID_REGISTRATION, message: directoryError };
+  if (!toFeatureRangeMap(request.features).has(METADATA_VERSION)) {
     return { error: ErrorCode.INVALID_REGISTRATION, message: "Request features do not contain 'metadata.version'" };
   }
-  const unsupported = featureProblem(request, around);
-  return unsupported === undefined ? undefined : { error: ErrorCode.UNSUPPORTED_VERSION, message: unsupported };
+  const featureError = findFeatureProblem(request, context);
+  return featureError === undefined ? undefined : { error: ErrorCode.UNSUPPORTED_VERSION, message: featureError };
 }
 
-function directoryProblem({ brokerId, logDirs }: Request<'brokerRegistration'>, { image }: Surroundings): string | undefined {
+function findDirectoryProblem(
+  { brokerId, logDirs }: Request<'brokerRegistration'>,
+  { image }: ControllerContext,
+): string | undefined {
   if (logDirs.length === 0) return 'No directories specified in request';
   if (logDirs.some(isReservedDirectory)) return 'Reserved directory ID in request';
   if (new Set(logDirs).size < logDirs.length) return 'Duplicate directory ID in request';
-  for (const { id, logDirs: taken } of image.brokers.values()) {
-    const shared = id === brokerId ? undefined : logDirs.find((directory) => taken.includes(directory));
-    if (shared !== undefined) return `Broker ${id} is already registered with directory ${shared}`;
+  for (const { id, logDirs: registeredDirectories } of image.brokers.values()) {
+    const conflictingDirectory =
+      id === brokerId ? undefined : logDirs.find((directory) => registeredDirectories.includes(directory));
+    if (conflictingDirectory !== undefined) return `Broker ${id} is already registered with directory ${conflictingDirectory}`;
   }
   return undefined;
 }
 
 /** The broker must support the level of every finalized feature. If it does not name a feature, it supports only level 0. */
-function featureProblem(request: Request<'brokerRegistration'>, { image, kraftVersion }: Surroundings): string | undefined {
-  const ranges = featuresOf(request.features);
+function findFeatureProblem(
+  request: Request<'brokerRegistration'>,
+  { image, kraftVersion }: ControllerContext,
+): string | undefined {
+  const ranges = toFeatureRangeMap(request.features);
   for (const [name, level] of [...image.features, [KRAFT_VERSION, kraftVersion] as const]) {
     const { min, max } = ranges.get(name) ?? { min: 0, max: 0 };
     if (level >= min && level <= max) continue;

@@ -34,7 +34,7 @@ export class BrokerSessions {
     this.#sessions.set(brokerId, { lastContactMs: nowMs, metadataOffset: -1, shutdownOffset: -1, registeredOffset });
   }
 
-  forget(brokerId: number): void {
+  remove(brokerId: number): void {
     this.#sessions.delete(brokerId);
   }
 
@@ -52,11 +52,11 @@ export class BrokerSessions {
    * Call this with each periodic check. If the check is late, the controller was suspended, or busy with a large operation or a
    * slow disk. Heartbeats had to wait too, so the sessions are extended by that time.
    */
-  excuseStall(nowMs: number, intervalMs: number): void {
-    const lateMs = nowMs - this.#nextCheckMs;
+  extendSessionsAfterStall(nowMs: number, intervalMs: number): void {
+    const stallMs = nowMs - this.#nextCheckMs;
     this.#nextCheckMs = nowMs + intervalMs;
-    if (lateMs <= this.timeoutMs / 4) return;
-    for (const session of this.#sessions.values()) session.lastContactMs = Math.min(nowMs, session.lastContactMs + lateMs);
+    if (stallMs <= this.timeoutMs / 4) return;
+    for (const session of this.#sessions.values()) session.lastContactMs = Math.min(nowMs, session.lastContactMs + stallMs);
   }
 
   registeredOffset(brokerId: number): number {
@@ -84,22 +84,23 @@ export class BrokerSessions {
   }
 
   /** The lowest offset that any active broker has reached. */
-  lowestActiveOffset(image: MetadataImage): number {
-    let lowest = Number.POSITIVE_INFINITY;
+  getLowestActiveOffset(image: MetadataImage): number {
+    let lowestOffset = Number.POSITIVE_INFINITY;
     for (const [brokerId, { metadataOffset, shutdownOffset }] of this.#sessions) {
-      if (shutdownOffset < 0 && image.brokers.get(brokerId)?.fenced === false) lowest = Math.min(lowest, metadataOffset);
+      if (shutdownOffset < 0 && image.brokers.get(brokerId)?.fenced === false)
+        lowestOffset = Math.min(lowestOffset, metadataOffset);
     }
-    return lowest;
+    return lowestOffset;
   }
 
   /** The unfenced broker that has been silent for longest. */
-  oldest(image: MetadataImage): { readonly brokerId: number; readonly expiresAtMs: number } | undefined {
-    let oldest: { brokerId: number; expiresAtMs: number } | undefined;
+  findOldestSession(image: MetadataImage): { readonly brokerId: number; readonly expiresAtMs: number } | undefined {
+    let oldestSession: { brokerId: number; expiresAtMs: number } | undefined;
     for (const [brokerId, { lastContactMs }] of this.#sessions) {
       if (image.brokers.get(brokerId)?.fenced !== false) continue;
       const expiresAtMs = lastContactMs + this.timeoutMs;
-      if (oldest === undefined || expiresAtMs < oldest.expiresAtMs) oldest = { brokerId, expiresAtMs };
+      if (oldestSession === undefined || expiresAtMs < oldestSession.expiresAtMs) oldestSession = { brokerId, expiresAtMs };
     }
-    return oldest;
+    return oldestSession;
   }
 }

@@ -15,17 +15,20 @@ import type { ConfigResource } from './metadata-change.ts';
 import { effectiveTopicConfigs } from '../../config/topic-configs.ts';
 
 /** Kafka's default message for INVALID_REQUEST. */
-const MALFORMED = RESPONSE_TEXTS.INVALID_REQUEST;
+const INVALID_REQUEST_MESSAGE = RESPONSE_TEXTS.INVALID_REQUEST;
 
 export type DescribedConfigs =
   | { readonly ok: true; readonly configs: readonly EffectiveConfig[] }
   | { readonly ok: false; readonly error: ApiError };
 
-const refused = (message: string): DescribedConfigs => ({ ok: false, error: { error: ErrorCode.INVALID_REQUEST, message } });
-const described = (configs: readonly EffectiveConfig[]): DescribedConfigs => ({ ok: true, configs });
+const toInvalidRequestResult = (message: string): DescribedConfigs => ({
+  ok: false,
+  error: { error: ErrorCode.INVALID_REQUEST, message },
+});
+const toSuccessResult = (configs: readonly EffectiveConfig[]): DescribedConfigs => ({ ok: true, configs });
 
 /** The configs are sorted by name. For brokers, only this broker and the cluster-wide default (empty name) can be described. */
-export function describedConfigs(
+export function describeResourceConfigs(
   { type, name }: ConfigResource,
   image: MetadataImage,
   nodeId: number,
@@ -37,28 +40,32 @@ export function describedConfigs(
     case ConfigResourceType.TOPIC: {
       const message = findTopicNameError(name);
       if (message !== null) return { ok: false, error: { error: ErrorCode.INVALID_TOPIC_EXCEPTION, message } };
-      if (image.topicsByName.has(name)) return described(effectiveTopicConfigs(image.configsOf(type, name), layers, names));
+      if (image.topicsByName.has(name)) return toSuccessResult(effectiveTopicConfigs(image.configsOf(type, name), layers, names));
       return { ok: false, error: { error: ErrorCode.UNKNOWN_TOPIC_OR_PARTITION, message: null } };
     }
     case ConfigResourceType.BROKER:
-      if (name === '') return described(clusterDefaultConfigs(layers));
-      return brokerIdProblem(name, nodeId, `expected ${nodeId} or empty string,`) ?? described(effectiveBrokerConfigs(layers));
+      if (name === '') return toSuccessResult(clusterDefaultConfigs(layers));
+      return (
+        validateBrokerId(name, nodeId, `expected ${nodeId} or empty string,`) ?? toSuccessResult(effectiveBrokerConfigs(layers))
+      );
     case ConfigResourceType.BROKER_LOGGER:
-      if (name === '') return refused('Broker id must not be empty');
-      return brokerIdProblem(name, nodeId, `expected ${nodeId}`) ?? described([]);
+      if (name === '') return toInvalidRequestResult('Broker id must not be empty');
+      return validateBrokerId(name, nodeId, `expected ${nodeId}`) ?? toSuccessResult([]);
     case ConfigResourceType.CLIENT_METRICS:
-      if (name === '') return refused('Client metrics subscription name must not be empty');
-      return described(effectiveClientMetricsConfigs(image.configsOf(type, name)));
+      if (name === '') return toInvalidRequestResult('Client metrics subscription name must not be empty');
+      return toSuccessResult(effectiveClientMetricsConfigs(image.configsOf(type, name)));
     case ConfigResourceType.GROUP:
-      if (name === '') return refused('Group name must not be empty');
-      return described(effectiveGroupConfigs(image.configsOf(type, name), layers));
+      if (name === '') return toInvalidRequestResult('Group name must not be empty');
+      return toSuccessResult(effectiveGroupConfigs(image.configsOf(type, name), layers));
     default:
-      return refused(MALFORMED);
+      return toInvalidRequestResult(INVALID_REQUEST_MESSAGE);
   }
 }
 
-function brokerIdProblem(name: string, nodeId: number, expected: string): DescribedConfigs | undefined {
-  const named = javaInt(name);
-  if (named === undefined) return refused(`Broker id must be an integer, but it is: ${name}`);
-  return named === nodeId ? undefined : refused(`Unexpected broker id, ${expected} but received ${name}`);
+function validateBrokerId(name: string, nodeId: number, expectationText: string): DescribedConfigs | undefined {
+  const requestedBrokerId = javaInt(name);
+  if (requestedBrokerId === undefined) return toInvalidRequestResult(`Broker id must be an integer, but it is: ${name}`);
+  return requestedBrokerId === nodeId
+    ? undefined
+    : toInvalidRequestResult(`Unexpected broker id, ${expectationText} but received ${name}`);
 }

@@ -14,7 +14,7 @@ import { clientMetricsConfigsError } from '../../config/client-metrics-configs.t
 import { storedChanges } from '../../config/small-segments.ts';
 import { BROKER_CONFIG_FACTS, configLayers } from '../../config/sources.ts';
 import { type ApiError, createInvalidConfigError, createInvalidRequestError } from '../../wire/api-error.ts';
-import type { Decision, Surroundings } from './decision.ts';
+import type { ControllerResult, ControllerContext } from './decision.ts';
 import { groupConfigsError } from '../../config/group-configs.ts';
 import { loggerLevelsError } from '../../config/logger-levels.ts';
 import { fitsInResponse } from './operation-errors.ts';
@@ -23,139 +23,151 @@ import { isElrEnabled } from './record-versions.ts';
 import { TOPIC_CONFIG_FACTS, topicConfigsError } from '../../config/topic-configs.ts';
 import { findTopicNameError } from '../../wire/topic-name.ts';
 
-/** The part of `Surroundings` that a broker also has, when it validates a request before it forwards the request. */
-export type ConfigSurroundings = Pick<Surroundings, 'image' | 'nodeId' | 'brokerConfigs' | 'isControllerListener'>;
+/** The part of `ControllerContext` that a broker also has, when it validates a request before it forwards the request. */
+export type ConfigValidationContext = Pick<ControllerContext, 'image' | 'nodeId' | 'brokerConfigs' | 'isControllerListener'>;
 
 const OPERATION_NAMES = ['SET', 'DELETE', 'APPEND', 'SUBTRACT'];
 
 const MAX_VALUE_LENGTH = 32767;
-const MIN_ISR = 'min.insync.replicas';
+const MIN_ISR_CONFIG = 'min.insync.replicas';
 
-type ConfigDraft = Extract<MetadataRecordDraft, { kind: 'ConfigRecord' }>;
+type ConfigRecordDraft = Extract<MetadataRecordDraft, { kind: 'ConfigRecord' }>;
 
-type Change = Request<'incrementalAlterConfigs'>['resources'][number]['configs'][number];
+type ConfigChange = Request<'incrementalAlterConfigs'>['resources'][number]['configs'][number];
 type Resource = Request<'alterConfigs'>['resources'][number];
 
-const FACTS: ReadonlyMap<number, ReadonlyMap<string, ConfigFact>> = new Map([
+const CONFIG_DEFINITIONS_BY_RESOURCE_TYPE: ReadonlyMap<number, ReadonlyMap<string, ConfigFact>> = new Map([
   [ConfigResourceType.TOPIC, TOPIC_CONFIG_FACTS],
   [ConfigResourceType.BROKER, BROKER_CONFIG_FACTS],
-  [ConfigResourceType.CLIENT_METRICS, new Map(CLIENT_METRICS_CONFIGS.map((fact) => [fact.name, fact]))],
-  [ConfigResourceType.GROUP, new Map(GROUP_CONFIGS.map((fact) => [fact.name, fact]))],
+  [ConfigResourceType.CLIENT_METRICS, new Map(CLIENT_METRICS_CONFIGS.map((definition) => [definition.name, definition]))],
+  [ConfigResourceType.GROUP, new Map(GROUP_CONFIGS.map((definition) => [definition.name, definition]))],
 ]);
 
 export function incrementalAlterConfigs(
   request: Request<'incrementalAlterConfigs'>,
-  around: ConfigSurroundings,
-): Decision<Response<'incrementalAlterConfigs'>['responses'][number][]> {
-  return alterEach(request.resources, request.validateOnly, around, (resource) => {
+  context: ConfigValidationContext,
+): ControllerResult<Response<'incrementalAlterConfigs'>['responses'][number][]> {
+  return alterEachResource(request.resources, request.validateOnly, context, (resource) => {
     const { resourceType, resourceName, configs } = resource;
-    if (resourceType === ConfigResourceType.BROKER_LOGGER) return loggerLevelsError(resourceName, configs, around.nodeId) ?? [];
-    return targetProblem(resource, around) ?? incrementalChange(resource, configs, around);
+    if (resourceType === ConfigResourceType.BROKER_LOGGER) return loggerLevelsError(resourceName, configs, context.nodeId) ?? [];
+    return validateResourceTarget(resource, context) ?? buildIncrementalChangeRecords(resource, configs, context);
   });
 }
 
 export function alterConfigs(
   request: Request<'alterConfigs'>,
-  around: ConfigSurroundings,
-): Decision<Response<'alterConfigs'>['responses'][number][]> {
-  return alterEach(request.resources, request.validateOnly, around, (resource) => {
-    return targetProblem(resource, around) ?? replacement(resource, around);
+  context: ConfigValidationContext,
+): ControllerResult<Response<'alterConfigs'>['responses'][number][]> {
+  return alterEachResource(request.resources, request.validateOnly, context, (resource) => {
+    return validateResourceTarget(resource, context) ?? buildReplacementRecords(resource, context);
   });
 }
 
 /** One result per resource, in the order of the request. */
-function alterEach<R extends Resource>(
+function alterEachResource<R extends Resource>(
   resources: readonly R[],
   validateOnly: boolean,
-  around: ConfigSurroundings,
-  alter: (resource: R) => readonly ConfigDraft[] | ApiError,
-): Decision<Response<'incrementalAlterConfigs'>['responses'][number][]> {
+  context: ConfigValidationContext,
+  alter: (resource: R) => readonly ConfigRecordDraft[] | ApiError,
+): ControllerResult<Response<'incrementalAlterConfigs'>['responses'][number][]> {
   const counts = new Map<string, number>();
-  const keyOf = ({ resourceType, resourceName }: R): string => `${resourceType}:${resourceName}`;
-  for (const resource of resources) counts.set(keyOf(resource), (counts.get(keyOf(resource)) ?? 0) + 1);
-  const records: ConfigDraft[] = [];
+  const toResourceKey = ({ resourceType, resourceName }: R): string => `${resourceType}:${resourceName}`;
+  for (const resource of resources) counts.set(toResourceKey(resource), (counts.get(toResourceKey(resource)) ?? 0) + 1);
+  const records: ConfigRecordDraft[] = [];
   const reply = resources.map((resource) => {
     const { resourceType, resourceName } = resource;
-    const altered =
-      (counts.get(keyOf(resource)) ?? 0) > 1
+    const recordsOrError =
+      (counts.get(toResourceKey(resource)) ?? 0) > 1
         ? createInvalidRequestError('Each resource must appear at most once.')
-        : (configListProblem(resource) ?? alter({ ...resource, configs: asStored(resource, around) }));
-    if ('error' in altered) return { resourceType, resourceName, errorCode: altered.error, errorMessage: altered.message };
-    records.push(...altered);
+        : (validateConfigList(resource) ?? alter({ ...resource, configs: toStoredConfigs(resource, context) }));
+    if ('error' in recordsOrError)
+      return { resourceType, resourceName, errorCode: recordsOrError.error, errorMessage: recordsOrError.message };
+    records.push(...recordsOrError);
     return { resourceType, resourceName, errorCode: ErrorCode.NONE, errorMessage: null };
   });
-  return { records: validateOnly ? [] : [...records, ...clearedElrs(records, around)], reply: refusedIfTooLong(reply) };
+  return {
+    records: validateOnly ? [] : [...records, ...buildClearElrRecords(records, context)],
+    reply: failAllIfMessageTooLong(reply),
+  };
 }
 
-function asStored({ resourceType, configs }: Resource, { brokerConfigs }: ConfigSurroundings): Resource['configs'] {
+function toStoredConfigs({ resourceType, configs }: Resource, { brokerConfigs }: ConfigValidationContext): Resource['configs'] {
   return brokerConfigs.allowsSmallSegments && resourceType === ConfigResourceType.TOPIC ? storedChanges(configs) : configs;
 }
 
 /** An error message too long for the response makes the whole request fail. */
-function refusedIfTooLong<R extends { readonly errorMessage: string | null }>(reply: R[]): R[] {
+function failAllIfMessageTooLong<R extends { readonly errorMessage: string | null }>(reply: R[]): R[] {
   if (reply.every(({ errorMessage }) => fitsInResponse(errorMessage))) return reply;
-  return reply.map((one) => ({ ...one, errorCode: ErrorCode.UNKNOWN_SERVER_ERROR, errorMessage: null }));
+  return reply.map((result) => ({ ...result, errorCode: ErrorCode.UNKNOWN_SERVER_ERROR, errorMessage: null }));
 }
 
 /** Errors in the list of configs that do not depend on the resource. */
-function configListProblem({ configs }: Resource): ApiError | undefined {
+function validateConfigList({ configs }: Resource): ApiError | undefined {
   if (new Set(configs.map((config) => config.name)).size < configs.length)
     return createInvalidRequestError('Error due to duplicate config keys');
   const isDelete = (config: object): boolean => 'configOperation' in config && config.configOperation === ConfigOperation.DELETE;
-  const nulls = configs.filter((config) => config.value === null && !isDelete(config)).map((config) => config.name);
-  return nulls.length > 0 ? createInvalidRequestError(`Null value not supported for : ${nulls.join(', ')}`) : undefined;
+  const nullConfigNames = configs.filter((config) => config.value === null && !isDelete(config)).map((config) => config.name);
+  return nullConfigNames.length > 0
+    ? createInvalidRequestError(`Null value not supported for : ${nullConfigNames.join(', ')}`)
+    : undefined;
 }
 
-function targetProblem({ resourceType, resourceName }: Resource, around: ConfigSurroundings): ApiError | undefined {
-  if (!FACTS.has(resourceType)) return createInvalidRequestError(`Unknown resource type ${resourceType}`);
+function validateResourceTarget(
+  { resourceType, resourceName }: Resource,
+  context: ConfigValidationContext,
+): ApiError | undefined {
+  if (!CONFIG_DEFINITIONS_BY_RESOURCE_TYPE.has(resourceType))
+    return createInvalidRequestError(`Unknown resource type ${resourceType}`);
   if (resourceType !== ConfigResourceType.BROKER || resourceName === '') return undefined;
-  const named = javaInt(resourceName);
-  if (around.isControllerListener === true) {
-    if (named === undefined) return createInvalidRequestError('Unable to parse broker name as a base 10 number.');
-    return named < 0 ? createInvalidRequestError('Invalid negative broker ID.') : undefined;
+  const requestedBrokerId = javaInt(resourceName);
+  if (context.isControllerListener === true) {
+    if (requestedBrokerId === undefined) return createInvalidRequestError('Unable to parse broker name as a base 10 number.');
+    return requestedBrokerId < 0 ? createInvalidRequestError('Invalid negative broker ID.') : undefined;
   }
-  if (named === undefined) return createInvalidRequestError(`Node id must be an integer, but it is: ${resourceName}`);
-  if (named === around.nodeId) return undefined;
-  return createInvalidRequestError(`Unexpected broker id, expected ${around.nodeId}, but received ${resourceName}`);
+  if (requestedBrokerId === undefined) return createInvalidRequestError(`Node id must be an integer, but it is: ${resourceName}`);
+  if (requestedBrokerId === context.nodeId) return undefined;
+  return createInvalidRequestError(`Unexpected broker id, expected ${context.nodeId}, but received ${resourceName}`);
 }
 
-function incrementalChange(
+function buildIncrementalChangeRecords(
   resource: Resource,
-  changes: readonly Change[],
-  around: ConfigSurroundings,
-): readonly ConfigDraft[] | ApiError {
+  changes: readonly ConfigChange[],
+  context: ConfigValidationContext,
+): readonly ConfigRecordDraft[] | ApiError {
   const { resourceType, resourceName } = resource;
-  const current = around.image.configsOf(resourceType, resourceName);
+  const currentConfigs = context.image.configsOf(resourceType, resourceName);
   const isBroker = resourceType === ConfigResourceType.BROKER;
-  const records: ConfigDraft[] = [];
+  const records: ConfigRecordDraft[] = [];
   // Kafka's broker validates changes to brokers in request order. The controller validates all others in the iteration order of a
   // Java HashMap.
-  const inOrder = isBroker ? changes : sortLikeJavaHashMap(changes, ({ name }) => name);
-  const asked = new Map(current);
-  for (const change of inOrder) {
-    const changed = changedValue(resourceType, current.get(change.name) ?? null, change);
-    if (typeof changed === 'object' && changed !== null) return changed;
-    if (changed !== (current.get(change.name) ?? null) || isBroker) records.push(configRecord(resource, change.name, changed));
-    if (changed === null) asked.delete(change.name);
-    else asked.set(change.name, askedValue(current.get(change.name) ?? null, change) ?? changed);
+  const orderedChanges = isBroker ? changes : sortLikeJavaHashMap(changes, ({ name }) => name);
+  const requestedConfigs = new Map(currentConfigs);
+  for (const change of orderedChanges) {
+    const newValue = applyConfigOperation(resourceType, currentConfigs.get(change.name) ?? null, change);
+    if (typeof newValue === 'object' && newValue !== null) return newValue;
+    if (newValue !== (currentConfigs.get(change.name) ?? null) || isBroker)
+      records.push(buildConfigRecord(resource, change.name, newValue));
+    if (newValue === null) requestedConfigs.delete(change.name);
+    else requestedConfigs.set(change.name, computeBrokerAppendValue(currentConfigs.get(change.name) ?? null, change) ?? newValue);
   }
-  return checked(resource, asked, records, around);
+  return validateConfigRecords(resource, requestedConfigs, records, context);
 }
 
-/** Returns the records if the resource would be valid with them. `asked`: its configs as the request sets them. */
-function checked(
+/** Returns the records if the resource would be valid with them. `requestedConfigs`: its configs as the request sets them. */
+function validateConfigRecords(
   resource: Resource,
-  asked: ReadonlyMap<string, string>,
-  records: readonly ConfigDraft[],
-  around: ConfigSurroundings,
-): readonly ConfigDraft[] | ApiError {
+  requestedConfigs: ReadonlyMap<string, string>,
+  records: readonly ConfigRecordDraft[],
+  context: ConfigValidationContext,
+): readonly ConfigRecordDraft[] | ApiError {
   const { resourceType, resourceName } = resource;
   // For brokers, Kafka validates the configs on the broker before the controller validates anything.
-  const early = resourceType === ConfigResourceType.BROKER ? resourceConfigsProblem(resource, asked, around) : undefined;
-  const problem = early ?? valuesProblem(resource, records, around);
+  const brokerError =
+    resourceType === ConfigResourceType.BROKER ? validateResourceConfigs(resource, requestedConfigs, context) : undefined;
+  const problem = brokerError ?? validateConfigValues(resource, records, context);
   if (problem !== undefined) return problem;
   // Only topics must exist before they are configured. The broker's id was checked earlier.
-  if (resourceType !== ConfigResourceType.TOPIC || around.image.topicsByName.has(resourceName)) return records;
+  if (resourceType !== ConfigResourceType.TOPIC || context.image.topicsByName.has(resourceName)) return records;
   return { error: ErrorCode.UNKNOWN_TOPIC_OR_PARTITION, message: `The topic '${resourceName}' does not exist.` };
 }
 
@@ -163,13 +175,16 @@ function checked(
  * The result of APPEND as Kafka's broker computes it for validation. Unlike the controller, the broker keeps duplicates within
  * the appended items.
  */
-function askedValue(current: string | null, { name, configOperation, value }: Change): string | undefined {
+function computeBrokerAppendValue(
+  currentValue: string | null,
+  { name, configOperation, value }: ConfigChange,
+): string | undefined {
   if (configOperation !== ConfigOperation.APPEND) return undefined;
-  const items = listed(current ?? BROKER_CONFIG_FACTS.get(name)?.default ?? '');
-  return [...items, ...itemsOf(value ?? '').filter((item) => !items.includes(item))].join(',');
+  const items = splitNonEmptyItems(currentValue ?? BROKER_CONFIG_FACTS.get(name)?.default ?? '');
+  return [...items, ...splitLikeJava(value ?? '').filter((item) => !items.includes(item))].join(',');
 }
 
-function changedValue(type: number, current: string | null, change: Change): string | null | ApiError {
+function applyConfigOperation(type: number, currentValue: string | null, change: ConfigChange): string | null | ApiError {
   const { name, configOperation: operation, value } = change;
   if (operation === ConfigOperation.SET) return value;
   if (operation === ConfigOperation.DELETE) return null;
@@ -177,55 +192,63 @@ function changedValue(type: number, current: string | null, change: Change): str
   if (operationName === undefined) return createInvalidRequestError(`Unknown operations type ${operation}`);
   // Kafka knows the config types of brokers and topics only. For other resources no config is a list.
   const isTyped = type === ConfigResourceType.BROKER || type === ConfigResourceType.TOPIC;
-  const fact = isTyped ? FACTS.get(type)?.get(name) : undefined;
+  const definition = isTyped ? CONFIG_DEFINITIONS_BY_RESOURCE_TYPE.get(type)?.get(name) : undefined;
   if (type === ConfigResourceType.BROKER) {
-    if (fact === undefined || fact.dynamicOnly === true) return createInvalidConfigError(`Unknown config name: ${name}`);
-    if (fact.type !== 'LIST')
+    if (definition === undefined || definition.dynamicOnly === true)
+      return createInvalidConfigError(`Unknown config name: ${name}`);
+    if (definition.type !== 'LIST')
       return createInvalidConfigError(`Config value ${operationName.toLowerCase()} is not allowed for config key: ${name}`);
   }
-  if (fact?.type !== 'LIST')
+  if (definition?.type !== 'LIST')
     return createInvalidConfigError(`Can't ${operationName} to key ${name} because its type is not LIST.`);
   // A required config has no default to append to. Kafka does not handle that case.
-  if (fact.required === true) return { error: ErrorCode.UNKNOWN_SERVER_ERROR, message: null };
-  const items = listed(current ?? fact.default ?? '');
-  const named = itemsOf(value ?? '');
+  if (definition.required === true) return { error: ErrorCode.UNKNOWN_SERVER_ERROR, message: null };
+  const items = splitNonEmptyItems(currentValue ?? definition.default ?? '');
+  const requestedItems = splitLikeJava(value ?? '');
   if (operation === ConfigOperation.APPEND)
-    return [...items, ...named.filter((item, i) => !items.includes(item) && named.indexOf(item) === i)].join(',');
-  for (const item of named) {
-    const at = items.indexOf(item);
-    if (at !== -1) items.splice(at, 1);
+    return [...items, ...requestedItems.filter((item, i) => !items.includes(item) && requestedItems.indexOf(item) === i)].join(
+      ',',
+    );
+  for (const item of requestedItems) {
+    const itemIndex = items.indexOf(item);
+    if (itemIndex !== -1) items.splice(itemIndex, 1);
   }
   return items.join(',');
 }
 
-const listed = (text: string): string[] => text.split(',').filter((item) => item !== '');
+const splitNonEmptyItems = (text: string): string[] => text.split(',').filter((item) => item !== '');
 
 /** Drops empty items at the end as Java's String.split does; empty text gives one empty item. */
-function itemsOf(text: string): string[] {
+function splitLikeJava(text: string): string[] {
   const items = text.split(',');
   while (text !== '' && items[items.length - 1] === '') items.pop();
   return items;
 }
 
 /** AlterConfigs: removes every config that the request does not name. */
-function replacement(resource: Resource, around: ConfigSurroundings): readonly ConfigDraft[] | ApiError {
+function buildReplacementRecords(resource: Resource, context: ConfigValidationContext): readonly ConfigRecordDraft[] | ApiError {
   const { resourceType, resourceName, configs } = resource;
-  const current = around.image.configsOf(resourceType, resourceName);
-  const asked = new Map(configs.map(({ name, value }) => [name, value ?? '']));
+  const currentConfigs = context.image.configsOf(resourceType, resourceName);
+  const requestedConfigs = new Map(configs.map(({ name, value }) => [name, value ?? '']));
   const records = configs
-    .filter(({ name, value }) => resourceType === ConfigResourceType.BROKER || current.get(name) !== value)
-    .map(({ name, value }) => configRecord(resource, name, value));
-  for (const name of current.keys()) if (!asked.has(name)) records.push(configRecord(resource, name, null));
-  return checked(resource, asked, records, around);
+    .filter(({ name, value }) => resourceType === ConfigResourceType.BROKER || currentConfigs.get(name) !== value)
+    .map(({ name, value }) => buildConfigRecord(resource, name, value));
+  for (const name of currentConfigs.keys())
+    if (!requestedConfigs.has(name)) records.push(buildConfigRecord(resource, name, null));
+  return validateConfigRecords(resource, requestedConfigs, records, context);
 }
 
-function configRecord({ resourceType, resourceName }: Resource, name: string, value: string | null): ConfigDraft {
+function buildConfigRecord({ resourceType, resourceName }: Resource, name: string, value: string | null): ConfigRecordDraft {
   return { kind: 'ConfigRecord', value: { resourceType, resourceName, name, value } };
 }
 
-function valuesProblem(resource: Resource, records: readonly ConfigDraft[], around: ConfigSurroundings): ApiError | undefined {
+function validateConfigValues(
+  resource: Resource,
+  records: readonly ConfigRecordDraft[],
+  context: ConfigValidationContext,
+): ApiError | undefined {
   const { resourceType, resourceName } = resource;
-  const configs = new Map(around.image.configsOf(resourceType, resourceName));
+  const configs = new Map(context.image.configsOf(resourceType, resourceName));
   for (const { value: config } of records) {
     const { name, value } = config;
     if (value === null) configs.delete(name);
@@ -234,24 +257,26 @@ function valuesProblem(resource: Resource, records: readonly ConfigDraft[], arou
   const isBroker = resourceType === ConfigResourceType.BROKER;
   for (const { value: config } of records) {
     const { name, value } = config;
-    if (isBroker && name === MIN_ISR && isElrEnabled(around.image)) {
-      if (resourceName !== '') return createInvalidConfigError(`Broker-level ${MIN_ISR} cannot be altered while ELR is enabled.`);
-      if (value === null) return createInvalidConfigError(`Cluster-level ${MIN_ISR} cannot be removed while ELR is enabled.`);
+    if (isBroker && name === MIN_ISR_CONFIG && isElrEnabled(context.image)) {
+      if (resourceName !== '')
+        return createInvalidConfigError(`Broker-level ${MIN_ISR_CONFIG} cannot be altered while ELR is enabled.`);
+      if (value === null)
+        return createInvalidConfigError(`Cluster-level ${MIN_ISR_CONFIG} cannot be removed while ELR is enabled.`);
     }
     if (value !== null && value.length > MAX_VALUE_LENGTH) {
-      const limit = `it exceeds the maximum value size of ${MAX_VALUE_LENGTH} bytes.`;
-      return createInvalidConfigError(`The configuration value cannot be added because ${limit}`);
+      const limitText = `it exceeds the maximum value size of ${MAX_VALUE_LENGTH} bytes.`;
+      return createInvalidConfigError(`The configuration value cannot be added because ${limitText}`);
     }
   }
-  return resourceConfigsProblem(resource, configs, around);
+  return validateResourceConfigs(resource, configs, context);
 }
 
-function resourceConfigsProblem(
+function validateResourceConfigs(
   { resourceType, resourceName }: Resource,
   configs: ReadonlyMap<string, string>,
-  around: ConfigSurroundings,
+  context: ConfigValidationContext,
 ): ApiError | undefined {
-  const layers = configLayers(around.image, around.nodeId, around.brokerConfigs);
+  const layers = configLayers(context.image, context.nodeId, context.brokerConfigs);
   switch (resourceType) {
     case ConfigResourceType.TOPIC: {
       if (resourceName === '') return createInvalidRequestError('Default topic resources are not allowed.');
@@ -261,10 +286,11 @@ function resourceConfigsProblem(
       return message === null ? undefined : createInvalidConfigError(message);
     }
     case ConfigResourceType.BROKER: {
-      if (around.isControllerListener === true) return undefined;
-      const perBroker = resourceName !== '';
-      const after = perBroker ? { ...layers, perBroker: configs } : { ...layers, clusterDefault: configs };
-      const message = brokerConfigsError(configs, perBroker, layers.isBeforeKafka4) ?? reconfigurationError(layers, after);
+      if (context.isControllerListener === true) return undefined;
+      const isPerBroker = resourceName !== '';
+      const updatedLayers = isPerBroker ? { ...layers, perBroker: configs } : { ...layers, clusterDefault: configs };
+      const message =
+        brokerConfigsError(configs, isPerBroker, layers.isBeforeKafka4) ?? reconfigurationError(layers, updatedLayers);
       return message === null ? undefined : createInvalidRequestError(message);
     }
     case ConfigResourceType.CLIENT_METRICS:
@@ -278,25 +304,31 @@ function resourceConfigsProblem(
 }
 
 /** A change of min.insync.replicas invalidates stored ELRs (KIP-966). */
-function clearedElrs(records: readonly ConfigDraft[], around: ConfigSurroundings): MetadataRecordDraft[] {
-  if (!isElrEnabled(around.image)) return [];
+function buildClearElrRecords(records: readonly ConfigRecordDraft[], context: ConfigValidationContext): MetadataRecordDraft[] {
+  if (!isElrEnabled(context.image)) return [];
   return records.flatMap(({ value: { name, resourceType, resourceName } }) => {
-    if (name !== MIN_ISR) return [];
+    if (name !== MIN_ISR_CONFIG) return [];
     return { kind: 'ClearElrRecord', value: { topicName: resourceType === ConfigResourceType.TOPIC ? resourceName : '' } };
   });
 }
 
 /** Validates the configs of a new topic and returns them with their records. */
-export function checkedTopicConfigs(
+export function validateNewTopicConfigs(
   topic: Request<'createTopics'>['topics'][number],
-  around: ConfigSurroundings,
+  context: ConfigValidationContext,
 ): { readonly configs: ReadonlyMap<string, string>; readonly records: readonly MetadataRecordDraft[] } | ApiError {
-  const nulls = topic.configs.filter((config) => config.value === null).map((config) => config.name);
-  if (nulls.length > 0) return createInvalidConfigError(`Null value not supported for topic configs: ${nulls.join(',')}`);
-  const last = new Map(topic.configs.map((config) => [config.name, config]));
-  const resource = { resourceType: ConfigResourceType.TOPIC, resourceName: topic.name, configs: [...last.values()] };
-  const configs = new Map(asStored(resource, around).map(({ name, value }) => [name, value ?? '']));
+  const nullConfigNames = topic.configs.filter((config) => config.value === null).map((config) => config.name);
+  if (nullConfigNames.length > 0)
+    return createInvalidConfigError(`Null value not supported for topic configs: ${nullConfigNames.join(',')}`);
+  const lastConfigByName = new Map(topic.configs.map((config) => [config.name, config]));
+  const resource = { resourceType: ConfigResourceType.TOPIC, resourceName: topic.name, configs: [...lastConfigByName.values()] };
+  const configs = new Map(toStoredConfigs(resource, context).map(({ name, value }) => [name, value ?? '']));
   if (configs.size === 0) return { configs, records: [] };
-  const records = [...configs].map(([name, value]) => configRecord(resource, name, value));
-  return valuesProblem(resource, records, around) ?? { configs, records: [...records, ...clearedElrs(records, around)] };
+  const records = [...configs].map(([name, value]) => buildConfigRecord(resource, name, value));
+  return (
+    validateConfigValues(resource, records, context) ?? {
+      configs,
+      records: [...records, ...buildClearElrRecords(records, context)],
+    }
+  );
 }

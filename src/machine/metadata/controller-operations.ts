@@ -4,10 +4,10 @@
  */
 import type { ApiError } from '../../wire/api-error.ts';
 import { ErrorCode } from '../../wire/generated/errors.ts';
-import { type ListenerEndpoint, featureRanges } from './broker-image.ts';
-import type { Decision, Surroundings } from './decision.ts';
+import { type ListenerEndpoint, toFeatureRangeList } from './broker-image.ts';
+import type { ControllerResult, ControllerContext } from './decision.ts';
 import { SUPPORTED_FEATURES } from './features.ts';
-import { hasControllerRegistrations, hasControllerUnregistrations } from './record-versions.ts';
+import { supportsControllerRegistration, supportsControllerUnregistration } from './record-versions.ts';
 
 export interface ControllerRegistration {
   readonly controllerId: number;
@@ -15,21 +15,29 @@ export interface ControllerRegistration {
   /** Default: a new id. */
   readonly incarnationId?: string;
   /** Default: those of this controller. */
-  readonly features?: ReturnType<typeof featureRanges>;
+  readonly features?: ReturnType<typeof toFeatureRangeList>;
 }
 
-export function registerController(registration: ControllerRegistration, around: Surroundings): Decision<ErrorCode> {
-  if (!hasControllerRegistrations(around.image)) return { records: [], reply: ErrorCode.UNSUPPORTED_VERSION };
-  const { controllerId, endpoints, incarnationId = around.uuid(), features = featureRanges(SUPPORTED_FEATURES) } = registration;
+export function registerController(
+  registration: ControllerRegistration,
+  context: ControllerContext,
+): ControllerResult<ErrorCode> {
+  if (!supportsControllerRegistration(context.image)) return { records: [], reply: ErrorCode.UNSUPPORTED_VERSION };
+  const {
+    controllerId,
+    endpoints,
+    incarnationId = context.generateUuid(),
+    features = toFeatureRangeList(SUPPORTED_FEATURES),
+  } = registration;
   const value = { controllerId, incarnationId, zkMigrationReady: false, endPoints: [...endpoints], features };
   return { records: [{ kind: 'RegisterControllerRecord', value }], reply: ErrorCode.NONE };
 }
 
 export function unregisterController(
   { controllerId }: { readonly controllerId: number },
-  { image, nodeId }: Surroundings,
-): Decision<ApiError> {
-  if (!hasControllerUnregistrations(image)) {
+  { image, nodeId }: ControllerContext,
+): ControllerResult<ApiError> {
+  if (!supportsControllerUnregistration(image)) {
     const message = 'The current MetadataVersion is too old to support controller unregistration.';
     return { records: [], reply: { error: ErrorCode.UNSUPPORTED_VERSION, message } };
   }

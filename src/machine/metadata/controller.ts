@@ -9,19 +9,24 @@
  */
 import { createAcls, deleteAcls } from './acl-operations.ts';
 import { alterPartition } from './alter-partition.ts';
-import { brokerHeartbeat, fenceStaleBroker } from './broker-heartbeat.ts';
+import { handleBrokerHeartbeat, fenceStaleBroker } from './broker-heartbeat.ts';
 import { registerRemoteBroker } from './broker-registration.ts';
 import { fenceBroker, isCurrentBroker, registerBroker, unfenceBroker, unregisterBroker } from './broker-operations.ts';
 import { alterConfigs, incrementalAlterConfigs } from './config-operations.ts';
 import { registerController, unregisterController } from './controller-operations.ts';
-import { type Deciding, type Decision, decisionOf, type Surroundings } from './decision.ts';
+import {
+  type PendingControllerResult,
+  type ControllerResult,
+  resolveControllerResult,
+  type ControllerContext,
+} from './decision.ts';
 import {
   createDelegationToken,
   expireDelegationToken,
   removeExpiredTokens,
   renewDelegationToken,
 } from './delegation-token-operations.ts';
-import { assignReplicasToDirs, cordonDirectories, directoriesOffline } from './directory-operations.ts';
+import { assignReplicasToDirs, cordonDirectories, handleDirectoriesOffline } from './directory-operations.ts';
 import { updateFeatures } from './feature-operations.ts';
 import { balanceLeaders, electLeaders, electUncleanLeaders } from './leader-elections.ts';
 import { allocateProducerIds } from './producer-id-operations.ts';
@@ -53,7 +58,7 @@ const OPERATIONS = {
   allocateProducerIds,
   registerBroker,
   registerRemoteBroker,
-  brokerHeartbeat,
+  brokerHeartbeat: handleBrokerHeartbeat,
   isCurrentBroker,
   fenceStaleBroker,
   unfenceBroker,
@@ -64,12 +69,12 @@ const OPERATIONS = {
   assignReplicasToDirs,
   updateFeatures,
   cordonDirectories,
-  directoriesOffline,
+  directoriesOffline: handleDirectoriesOffline,
 };
 
 export type ControllerOperation = keyof typeof OPERATIONS;
 
-type ReplyOf<Result> = Result extends Deciding<infer Reply> ? Reply : never;
+type ReplyOf<Result> = Result extends PendingControllerResult<infer Reply> ? Reply : never;
 
 /** Request and reply type of every operation. */
 export type ControllerOperations = {
@@ -79,28 +84,28 @@ export type ControllerOperations = {
   };
 };
 
-type Steps = {
+type OperationHandlers = {
   readonly [K in ControllerOperation]: (
     request: ControllerOperations[K]['request'],
-    around: Surroundings,
-  ) => Deciding<ControllerOperations[K]['reply']>;
+    context: ControllerContext,
+  ) => PendingControllerResult<ControllerOperations[K]['reply']>;
 };
 
 /** Decides one request. Throws only on a broken invariant: client errors are in the reply. */
-export function step<K extends ControllerOperation>(
+export function runControllerOperation<K extends ControllerOperation>(
   operation: K,
   request: ControllerOperations[K]['request'],
-  around: Surroundings,
-): Decision<ControllerOperations[K]['reply']> {
-  return atOnce(decisionOf(deciding(operation, request, around)));
+  context: ControllerContext,
+): ControllerResult<ControllerOperations[K]['reply']> {
+  return atOnce(resolveControllerResult(startControllerOperation(operation, request, context)));
 }
 
-/** Like `step`, but the caller may pause between the items of a large request. */
-export function deciding<K extends ControllerOperation>(
+/** Like `runControllerOperation`, but the caller may pause between the items of a large request. */
+export function startControllerOperation<K extends ControllerOperation>(
   operation: K,
   request: ControllerOperations[K]['request'],
-  around: Surroundings,
-): Deciding<ControllerOperations[K]['reply']> {
-  const steps: Steps = OPERATIONS;
-  return steps[operation](request, around);
+  context: ControllerContext,
+): PendingControllerResult<ControllerOperations[K]['reply']> {
+  const handlers: OperationHandlers = OPERATIONS;
+  return handlers[operation](request, context);
 }

@@ -5,7 +5,7 @@ import type { Stepwise } from '../../basics/stepwise.ts';
 import type { BrokerSessions } from './broker-sessions.ts';
 import type { MetadataImage } from './image.ts';
 
-export interface Surroundings {
+export interface ControllerContext {
   readonly image: MetadataImage;
   readonly brokerConfigs: BrokerConfigs;
   /** Id of this node, which is the controller, and may be a broker. */
@@ -26,9 +26,9 @@ export interface Surroundings {
   /** The offset that the first record of this decision will get. */
   readonly nextOffset: number;
   /** A new random UUID in 22 characters, never a reserved one. */
-  uuid(): string;
+  generateUuid(): string;
   /** A random integer from 0 to `bound` - 1. */
-  below(bound: number): number;
+  randomIntBelow(bound: number): number;
   /**
    * Whether the client's controller mutation quota allows creating or deleting this many partitions now (KIP-599). Called once
    * per topic, after all other checks.
@@ -41,10 +41,10 @@ export interface Surroundings {
   readonly isControllerListener?: boolean | undefined;
 }
 
-export type PartitionChangeQuota = (partitions: number) => boolean;
+export type PartitionChangeQuota = (partitionCount: number) => boolean;
 
 /** `records` are appended atomically. `reply` is sent after they are applied. */
-export interface Decision<Reply> {
+export interface ControllerResult<Reply> {
   readonly records: readonly MetadataRecordDraft[];
   readonly reply: Reply;
   /** New finalized level of kraft.version, written before the records. */
@@ -52,8 +52,10 @@ export interface Decision<Reply> {
 }
 
 /** An operation on many items is a generator. The image must not change until it has returned. */
-export type Deciding<Reply> = Decision<Reply> | Stepwise<Decision<Reply>>;
+export type PendingControllerResult<Reply> = ControllerResult<Reply> | Stepwise<ControllerResult<Reply>>;
 
-export function* decisionOf<Reply>(deciding: Deciding<Reply>): Stepwise<Decision<Reply>> {
-  return 'records' in deciding ? deciding : yield* deciding;
+export function* resolveControllerResult<Reply>(
+  pendingResult: PendingControllerResult<Reply>,
+): Stepwise<ControllerResult<Reply>> {
+  return 'records' in pendingResult ? pendingResult : yield* pendingResult;
 }

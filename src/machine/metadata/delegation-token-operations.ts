@@ -12,10 +12,10 @@ import type { MetadataRecordDraft } from '../../wire/metadata-record.ts';
 import { formatPrincipal, USER_PRINCIPAL_TYPE } from '../../wire/principal.ts';
 import type { Principal } from '../../wire/requester.ts';
 import { isTokenHmac, computeTokenHmac, getTokenSecretKey } from '../../wire/token-hmac.ts';
-import type { Decision, Surroundings } from './decision.ts';
-import { hasDelegationTokens } from './record-versions.ts';
+import type { ControllerResult, ControllerContext } from './decision.ts';
+import { supportsDelegationTokens } from './record-versions.ts';
 
-export interface TokenCreation {
+export interface CreateTokenRequest {
   readonly requester: Principal;
   readonly owner: Principal;
   readonly renewers: readonly Principal[];
@@ -24,7 +24,7 @@ export interface TokenCreation {
 }
 
 /** Changes the expiry time of the token with this HMAC. */
-export interface TokenExpiry {
+export interface TokenExpiryRequest {
   readonly requester: Principal;
   readonly hmac: Buffer;
   /** Time from now until the token expires. */
@@ -35,41 +35,47 @@ export interface CreatedToken extends Omit<Response<'createDelegationToken'>, 't
   readonly hmac: Buffer;
 }
 
-export interface ChangedToken {
+export interface TokenExpiryResult {
   readonly errorCode: ErrorCode;
   readonly expiryTimestampMs: bigint;
 }
 
-const LARGEST = 0x7fff_ffff_ffff_ffffn;
+const MAX_INT64 = 0x7fff_ffff_ffff_ffffn;
 
-const smaller = (a: bigint, b: bigint): bigint => (a < b ? a : b);
-const later = (now: bigint, ms: bigint): bigint => smaller(now + ms, LARGEST);
+const minBigInt = (a: bigint, b: bigint): bigint => (a < b ? a : b);
+const addSaturating = (now: bigint, durationMs: bigint): bigint => minBigInt(now + durationMs, MAX_INT64);
 
 const isExpired = ({ maxTimestamp, expirationTimestamp }: DelegationTokenRecord, nowMs: number): boolean =>
   maxTimestamp < nowMs || expirationTimestamp < nowMs;
 
-export function createDelegationToken(request: TokenCreation, around: Surroundings): Decision<CreatedToken> {
+export function createDelegationToken(request: CreateTokenRequest, context: ControllerContext): ControllerResult<CreatedToken> {
   const { requester, owner, renewers } = request;
-  const about = {
+  const principalFields = {
     principalType: owner.type,
     principalName: owner.name,
     tokenRequesterPrincipalType: requester.type,
     tokenRequesterPrincipalName: requester.name,
   };
-  const secret = getTokenSecretKey(around.brokerConfigs);
+  const secret = getTokenSecretKey(context.brokerConfigs);
   const error =
-    problemOf(secret, around) ??
+    checkTokensEnabled(secret, context) ??
     (renewers.some(({ type }) => type !== USER_PRINCIPAL_TYPE) ? ErrorCode.INVALID_PRINCIPAL_TYPE : undefined);
   if (secret === undefined || error !== undefined) {
-    const times = { issueTimestampMs: 0, expiryTimestampMs: 0, maxTimestampMs: 0 };
+    const timestamps = { issueTimestampMs: 0, expiryTimestampMs: 0, maxTimestampMs: 0 };
     const errorCode = error ?? ErrorCode.DELEGATION_TOKEN_AUTH_DISABLED;
-    return { records: [], reply: { ...about, ...times, errorCode, tokenId: '', hmac: Buffer.alloc(0) } };
+    return { records: [], reply: { ...principalFields, ...timestamps, errorCode, tokenId: '', hmac: Buffer.alloc(0) } };
   }
-  const longest = longOf(around, 'delegation.token.max.lifetime.ms');
-  const now = BigInt(around.nowMs);
-  const maxTimestamp = later(now, request.maxLifetimeMs > 0n ? smaller(longest, request.maxLifetimeMs) : longest);
-  const expirationTimestamp = smaller(maxTimestamp, later(now, longOf(around, 'delegation.token.expiry.time.ms')));
-  const tokenId = around.uuid();
+  const maxPeriodMs = getLongConfig(context, 'delegation.token.max.lifetime.ms');
+  const now = BigInt(context.nowMs);
+  const maxTimestamp = addSaturating(
+    now,
+    request.maxLifetimeMs > 0n ? minBigInt(maxPeriodMs, request.maxLifetimeMs) : maxPeriodMs,
+  );
+  const expirationTimestamp = minBigInt(
+    maxTimestamp,
+    addSaturating(now, getLongConfig(context, 'delegation.token.expiry.time.ms')),
+  );
+  const tokenId = context.generateUuid();
   const value = {
     owner: formatPrincipal(owner),
     requester: formatPrincipal(requester),
@@ -79,75 +85,97 @@ export function createDelegationToken(request: TokenCreation, around: Surroundin
     expirationTimestamp,
     tokenId,
   };
-  const times = { issueTimestampMs: now, expiryTimestampMs: expirationTimestamp, maxTimestampMs: maxTimestamp };
+  const timestamps = { issueTimestampMs: now, expiryTimestampMs: expirationTimestamp, maxTimestampMs: maxTimestamp };
   const hmac = computeTokenHmac(value, secret);
   return {
     records: [{ kind: 'DelegationTokenRecord', value }],
-    reply: { ...about, ...times, errorCode: ErrorCode.NONE, tokenId, hmac },
+    reply: { ...principalFields, ...timestamps, errorCode: ErrorCode.NONE, tokenId, hmac },
   };
 }
 
-export function renewDelegationToken(request: TokenExpiry, around: Surroundings): Decision<ChangedToken> {
-  const token = tokenOf(request, around);
-  if (typeof token === 'number') return refused(token);
-  if (isExpired(token, around.nowMs)) return refused(ErrorCode.DELEGATION_TOKEN_EXPIRED);
-  if (!mayRenew(token, request.requester)) return refused(ErrorCode.DELEGATION_TOKEN_OWNER_MISMATCH);
-  const longest = longOf(around, 'delegation.token.expiry.time.ms');
-  return endingAfter(token, request.periodMs > 0n ? smaller(longest, request.periodMs) : longest, around);
+export function renewDelegationToken(
+  request: TokenExpiryRequest,
+  context: ControllerContext,
+): ControllerResult<TokenExpiryResult> {
+  const token = findTokenByHmac(request, context);
+  if (typeof token === 'number') return buildErrorResult(token);
+  if (isExpired(token, context.nowMs)) return buildErrorResult(ErrorCode.DELEGATION_TOKEN_EXPIRED);
+  if (!canRenew(token, request.requester)) return buildErrorResult(ErrorCode.DELEGATION_TOKEN_OWNER_MISMATCH);
+  const maxPeriodMs = getLongConfig(context, 'delegation.token.expiry.time.ms');
+  return updateTokenExpiry(token, request.periodMs > 0n ? minBigInt(maxPeriodMs, request.periodMs) : maxPeriodMs, context);
 }
 
 /** A negative period removes the token at once, even if the token has expired. */
-export function expireDelegationToken(request: TokenExpiry, around: Surroundings): Decision<ChangedToken> {
-  const token = tokenOf(request, around);
-  if (typeof token === 'number') return refused(token);
-  if (!mayRenew(token, request.requester)) return refused(ErrorCode.DELEGATION_TOKEN_OWNER_MISMATCH);
+export function expireDelegationToken(
+  request: TokenExpiryRequest,
+  context: ControllerContext,
+): ControllerResult<TokenExpiryResult> {
+  const token = findTokenByHmac(request, context);
+  if (typeof token === 'number') return buildErrorResult(token);
+  if (!canRenew(token, request.requester)) return buildErrorResult(ErrorCode.DELEGATION_TOKEN_OWNER_MISMATCH);
   if (request.periodMs < 0n) {
-    return { records: [removal(token)], reply: { errorCode: ErrorCode.NONE, expiryTimestampMs: BigInt(around.nowMs) } };
+    return {
+      records: [buildRemoveTokenRecord(token)],
+      reply: { errorCode: ErrorCode.NONE, expiryTimestampMs: BigInt(context.nowMs) },
+    };
   }
-  if (isExpired(token, around.nowMs)) return refused(ErrorCode.DELEGATION_TOKEN_EXPIRED);
-  return endingAfter(token, request.periodMs, around);
+  if (isExpired(token, context.nowMs)) return buildErrorResult(ErrorCode.DELEGATION_TOKEN_EXPIRED);
+  return updateTokenExpiry(token, request.periodMs, context);
 }
 
-export function removeExpiredTokens(_request: null, { image, nowMs }: Surroundings): Decision<readonly DelegationTokenRecord[]> {
-  const expired = [...image.delegationTokens.values()].filter((token) => isExpired(token, nowMs));
-  return { records: expired.map(removal), reply: expired };
+export function removeExpiredTokens(
+  _request: null,
+  { image, nowMs }: ControllerContext,
+): ControllerResult<readonly DelegationTokenRecord[]> {
+  const expiredTokens = [...image.delegationTokens.values()].filter((token) => isExpired(token, nowMs));
+  return { records: expiredTokens.map(buildRemoveTokenRecord), reply: expiredTokens };
 }
 
-const refused = (errorCode: ErrorCode): Decision<ChangedToken> => ({ records: [], reply: { errorCode, expiryTimestampMs: 0n } });
+const buildErrorResult = (errorCode: ErrorCode): ControllerResult<TokenExpiryResult> => ({
+  records: [],
+  reply: { errorCode, expiryTimestampMs: 0n },
+});
 
-const removal = ({ tokenId }: DelegationTokenRecord): MetadataRecordDraft => ({
+const buildRemoveTokenRecord = ({ tokenId }: DelegationTokenRecord): MetadataRecordDraft => ({
   kind: 'RemoveDelegationTokenRecord',
   value: { tokenId },
 });
 
-function endingAfter(token: DelegationTokenRecord, periodMs: bigint, { nowMs }: Surroundings): Decision<ChangedToken> {
-  const expirationTimestamp = smaller(token.maxTimestamp, later(BigInt(nowMs), periodMs));
+function updateTokenExpiry(
+  token: DelegationTokenRecord,
+  periodMs: bigint,
+  { nowMs }: ControllerContext,
+): ControllerResult<TokenExpiryResult> {
+  const expirationTimestamp = minBigInt(token.maxTimestamp, addSaturating(BigInt(nowMs), periodMs));
   return {
     records: [{ kind: 'DelegationTokenRecord', value: { ...token, expirationTimestamp } }],
     reply: { errorCode: ErrorCode.NONE, expiryTimestampMs: expirationTimestamp },
   };
 }
 
-const longOf = ({ brokerConfigs }: Surroundings, name: 'delegation.token.max.lifetime.ms' | 'delegation.token.expiry.time.ms') =>
+const getLongConfig = (
+  { brokerConfigs }: ControllerContext,
+  name: 'delegation.token.max.lifetime.ms' | 'delegation.token.expiry.time.ms',
+) =>
   // `long` would clamp the largest LONG, which users set for tokens that never expire.
   BigInt(brokerConfigs.string(name));
 
-function problemOf(secret: string | undefined, { image }: Surroundings): ErrorCode | undefined {
+function checkTokensEnabled(secret: string | undefined, { image }: ControllerContext): ErrorCode | undefined {
   if (secret === undefined) return ErrorCode.DELEGATION_TOKEN_AUTH_DISABLED;
-  return hasDelegationTokens(image) ? undefined : ErrorCode.UNSUPPORTED_VERSION;
+  return supportsDelegationTokens(image) ? undefined : ErrorCode.UNSUPPORTED_VERSION;
 }
 
-function tokenOf({ hmac }: TokenExpiry, around: Surroundings): DelegationTokenRecord | ErrorCode {
-  const secret = getTokenSecretKey(around.brokerConfigs);
-  const error = problemOf(secret, around);
+function findTokenByHmac({ hmac }: TokenExpiryRequest, context: ControllerContext): DelegationTokenRecord | ErrorCode {
+  const secret = getTokenSecretKey(context.brokerConfigs);
+  const error = checkTokensEnabled(secret, context);
   if (secret === undefined || error !== undefined) return error ?? ErrorCode.DELEGATION_TOKEN_AUTH_DISABLED;
-  for (const token of around.image.delegationTokens.values()) {
+  for (const token of context.image.delegationTokens.values()) {
     if (isTokenHmac(token, secret, hmac)) return token;
   }
   return ErrorCode.DELEGATION_TOKEN_NOT_FOUND;
 }
 
-function mayRenew({ owner, renewers }: DelegationTokenRecord, requester: Principal): boolean {
-  const text = formatPrincipal(requester);
-  return owner === text || renewers.includes(text);
+function canRenew({ owner, renewers }: DelegationTokenRecord, requester: Principal): boolean {
+  const requesterName = formatPrincipal(requester);
+  return owner === requesterName || renewers.includes(requesterName);
 }

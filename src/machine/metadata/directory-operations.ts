@@ -4,10 +4,10 @@
  */
 import { ErrorCode } from '../../wire/generated/errors.ts';
 import type { MetadataRecordDraft } from '../../wire/metadata-record.ts';
-import type { Decision, Surroundings } from './decision.ts';
-import { mustCatchUpFirst, mustWaitForOthers } from './lost-replicas.ts';
-import { NO_EVENT, partitionChange, partitionChanges } from './partition-change.ts';
-import { hasDirectories, knowsCordons } from './record-versions.ts';
+import type { ControllerResult, ControllerContext } from './decision.ts';
+import { mustCatchUpFirst, mustWaitForOtherReplicas } from './lost-replicas.ts';
+import { NO_BROKER_EVENT, buildPartitionChangeRecord, buildPartitionChangeRecords } from './partition-change.ts';
+import { supportsDirectoryAssignment, supportsCordonedLogDirs } from './record-versions.ts';
 import type { PartitionImage } from './topic-image.ts';
 import { DIRECTORY_LOST, directoryOf, isDirectoryOnline } from '../../wire/directory-id.ts';
 
@@ -24,35 +24,47 @@ export interface ReplicaAssignment {
  */
 export function assignReplicasToDirs(
   request: { readonly brokerId: number; readonly assignments: readonly ReplicaAssignment[] },
-  around: Surroundings,
-): Decision<readonly ErrorCode[]> {
+  context: ControllerContext,
+): ControllerResult<readonly ErrorCode[]> {
   const { brokerId } = request;
-  if (!hasDirectories(around.image)) return { records: [], reply: request.assignments.map(() => ErrorCode.UNSUPPORTED_VERSION) };
-  const broker = around.image.brokers.get(brokerId);
+  if (!supportsDirectoryAssignment(context.image))
+    return { records: [], reply: request.assignments.map(() => ErrorCode.UNSUPPORTED_VERSION) };
+  const broker = context.image.brokers.get(brokerId);
   if (broker === undefined) return { records: [], reply: request.assignments.map(() => ErrorCode.BROKER_ID_NOT_REGISTERED) };
   const records: MetadataRecordDraft[] = [];
-  const offline = new Set<PartitionImage>();
-  const lost = new Set<PartitionImage>();
+  const offlinePartitions = new Set<PartitionImage>();
+  const lostPartitions = new Set<PartitionImage>();
   const reply = request.assignments.map((assignment) => {
-    const topic = around.image.topicsById.get(assignment.topicId);
+    const topic = context.image.topicsById.get(assignment.topicId);
     if (topic === undefined) return ErrorCode.UNKNOWN_TOPIC_ID;
     const partition = topic.partitions.get(assignment.partitionIndex);
     if (partition === undefined) return ErrorCode.UNKNOWN_TOPIC_OR_PARTITION;
     if (!partition.replicas.includes(brokerId)) return ErrorCode.NOT_LEADER_OR_FOLLOWER;
     const { directoryId: directory } = assignment;
     const isOnline = isDirectoryOnline(directory, broker.logDirs);
-    if (isOnline && mustCatchUpFirst(around.image, partition, brokerId, directory)) return ErrorCode.REPLICA_NOT_AVAILABLE;
-    const waits = isOnline && mustWaitForOthers(around.image, partition, brokerId);
-    const record = partitionChange(around, topic, partition, { directory: { brokerId, id: waits ? DIRECTORY_LOST : directory } });
+    if (isOnline && mustCatchUpFirst(context.image, partition, brokerId, directory)) return ErrorCode.REPLICA_NOT_AVAILABLE;
+    const mustWait = isOnline && mustWaitForOtherReplicas(context.image, partition, brokerId);
+    const record = buildPartitionChangeRecord(context, topic, partition, {
+      directory: { brokerId, id: mustWait ? DIRECTORY_LOST : directory },
+    });
     if (record !== undefined) records.push(record);
-    if (directory === DIRECTORY_LOST && partition.replicas.length > 1) lost.add(partition);
-    else if (!isOnline) offline.add(partition);
-    return waits ? ErrorCode.REPLICA_NOT_AVAILABLE : ErrorCode.NONE;
+    if (directory === DIRECTORY_LOST && partition.replicas.length > 1) lostPartitions.add(partition);
+    else if (!isOnline) offlinePartitions.add(partition);
+    return mustWait ? ErrorCode.REPLICA_NOT_AVAILABLE : ErrorCode.NONE;
   });
-  if (offline.size > 0) records.push(...partitionChanges(around, { ...NO_EVENT, leaving: brokerId }, (one) => offline.has(one)));
+  if (offlinePartitions.size > 0)
+    records.push(
+      ...buildPartitionChangeRecords(context, { ...NO_BROKER_EVENT, leavingBrokerId: brokerId }, (partition) =>
+        offlinePartitions.has(partition),
+      ),
+    );
   // A replica without its log leaves the ELR too.
-  if (lost.size > 0)
-    records.push(...partitionChanges(around, { ...NO_EVENT, uncleanlyStopped: brokerId }, (one) => lost.has(one)));
+  if (lostPartitions.size > 0)
+    records.push(
+      ...buildPartitionChangeRecords(context, { ...NO_BROKER_EVENT, uncleanShutdownBrokerId: brokerId }, (partition) =>
+        lostPartitions.has(partition),
+      ),
+    );
   return { records, reply };
 }
 
@@ -60,24 +72,24 @@ export function assignReplicasToDirs(
  * Handles offline directories that a broker heartbeat reports: their partitions get another leader, or no leader. Ignores
  * directories that are already recorded as offline.
  */
-export function directoriesOffline(
+export function handleDirectoriesOffline(
   request: { readonly brokerId: number; readonly directoryIds: readonly string[] },
-  around: Surroundings,
-): Decision<null> {
+  context: ControllerContext,
+): ControllerResult<null> {
   const { brokerId } = request;
-  const broker = around.image.brokers.get(brokerId);
+  const broker = context.image.brokers.get(brokerId);
   if (broker === undefined) return { records: [], reply: null };
   const { epoch, logDirs } = broker;
-  const failed = logDirs.filter((directory) => request.directoryIds.includes(directory));
-  if (failed.length === 0) return { records: [], reply: null };
-  const event = { ...NO_EVENT, leaving: brokerId };
+  const failedDirectories = logDirs.filter((directory) => request.directoryIds.includes(directory));
+  if (failedDirectories.length === 0) return { records: [], reply: null };
+  const event = { ...NO_BROKER_EVENT, leavingBrokerId: brokerId };
   const change: MetadataRecordDraft = {
     kind: 'BrokerRegistrationChangeRecord',
-    value: { brokerId, brokerEpoch: epoch, logDirs: logDirs.filter((directory) => !failed.includes(directory)) },
+    value: { brokerId, brokerEpoch: epoch, logDirs: logDirs.filter((directory) => !failedDirectories.includes(directory)) },
     version: 2,
   };
-  const elections = failed.flatMap((directory) =>
-    partitionChanges(around, event, (partition) => directoryOf(partition, brokerId) === directory),
+  const elections = failedDirectories.flatMap((directory) =>
+    buildPartitionChangeRecords(context, event, (partition) => directoryOf(partition, brokerId) === directory),
   );
   return { records: [...elections, change], reply: null };
 }
@@ -88,14 +100,15 @@ export function directoriesOffline(
  */
 export function cordonDirectories(
   request: { readonly brokerId: number; readonly directoryIds: readonly string[] },
-  around: Surroundings,
-): Decision<null> {
+  context: ControllerContext,
+): ControllerResult<null> {
   const { brokerId, directoryIds } = request;
-  const broker = around.image.brokers.get(brokerId);
+  const broker = context.image.brokers.get(brokerId);
   if (broker === undefined) return { records: [], reply: null };
-  const known = new Set(broker.cordonedLogDirs ?? []);
-  const isKnown = known.size === directoryIds.length && directoryIds.every((directory) => known.has(directory));
-  if (isKnown || !knowsCordons(around.image)) return { records: [], reply: null };
+  const cordonedDirectories = new Set(broker.cordonedLogDirs ?? []);
+  const isUnchanged =
+    cordonedDirectories.size === directoryIds.length && directoryIds.every((directory) => cordonedDirectories.has(directory));
+  if (isUnchanged || !supportsCordonedLogDirs(context.image)) return { records: [], reply: null };
   const value = { brokerId, brokerEpoch: broker.epoch, cordonedLogDirs: directoryIds };
   return { records: [{ kind: 'BrokerRegistrationChangeRecord', value, version: 3 }], reply: null };
 }

@@ -31,12 +31,12 @@ export const INITIAL_FEATURES: ReadonlyMap<string, number> = new Map(
  * Finalized features for ApiVersions, sorted by name. Features that the cluster has finalized but this broker does not support
  * are missing. The list includes `kraft.version`, which is not in a metadata record.
  */
-export function reliableFeatures(
+export function listSupportedFinalizedFeatures(
   image: MetadataImage,
   kraftVersion: number,
 ): readonly { readonly name: string; readonly level: number }[] {
-  const all = [...image.features, [KRAFT_VERSION, kraftVersion] as const];
-  return all
+  const finalizedFeatures = [...image.features, [KRAFT_VERSION, kraftVersion] as const];
+  return finalizedFeatures
     .filter(([name, level]) => isSupported(name, level))
     .map(([name, level]) => ({ name, level }))
     .sort((a, b) => (a.name < b.name ? -1 : 1));

@@ -6,43 +6,45 @@ import { ConfigResourceType } from '../../wire/config-resource.ts';
 import type { MetadataRecordDraft } from '../../wire/metadata-record.ts';
 import { writeMetadataRecord } from '../../wire/metadata-record.ts';
 import type { MetadataImage } from './image.ts';
-import { imageRecords } from './image-records.ts';
+import { generateImageRecords } from './image-records.ts';
 
 /** Removals come first, since a topic may have been deleted and created again under the same name. */
-export function differenceRecords(from: MetadataImage, to: MetadataImage): readonly MetadataRecordDraft[] {
-  return differenceBetween(recordsOf(from), recordsOf(to));
+export function diffImages(oldImage: MetadataImage, newImage: MetadataImage): readonly MetadataRecordDraft[] {
+  return diffMetadataRecords(toRecords(oldImage), toRecords(newImage));
 }
 
-/** Like `differenceRecords`, but for parts of images. */
-export function differenceBetween(
-  from: Iterable<MetadataRecordDraft>,
-  to: Iterable<MetadataRecordDraft>,
+/** Like `diffImages`, but for parts of images. */
+export function diffMetadataRecords(
+  oldRecords: Iterable<MetadataRecordDraft>,
+  newRecords: Iterable<MetadataRecordDraft>,
 ): readonly MetadataRecordDraft[] {
-  const before = byKey(from);
-  const after = byKey(to);
+  const oldRecordsByKey = indexByKey(oldRecords);
+  const newRecordsByKey = indexByKey(newRecords);
   const removals: MetadataRecordDraft[] = [];
   const removedTopics = new Set<string>();
-  for (const [key, record] of before) {
-    if (after.has(key)) continue;
+  for (const [key, record] of oldRecordsByKey) {
+    if (newRecordsByKey.has(key)) continue;
     if (record.kind === 'TopicRecord') removedTopics.add(record.value.name);
-    const removal = removalOf(record, removedTopics);
+    const removal = buildRemovalRecord(record, removedTopics);
     if (removal !== undefined) removals.push(removal);
   }
   const additions: MetadataRecordDraft[] = [];
-  for (const [key, record] of after) {
-    const known = before.get(key);
-    if (known === undefined || !writeMetadataRecord(known, 0).equals(writeMetadataRecord(record, 0))) additions.push(record);
+  for (const [key, record] of newRecordsByKey) {
+    const oldRecord = oldRecordsByKey.get(key);
+    if (oldRecord === undefined || !writeMetadataRecord(oldRecord, 0).equals(writeMetadataRecord(record, 0)))
+      additions.push(record);
   }
   return [...removals, ...additions];
 }
 
 /** An image without a metadata.version is empty. */
-const recordsOf = (image: MetadataImage): Iterable<MetadataRecordDraft> => (image.features.size === 0 ? [] : imageRecords(image));
+const toRecords = (image: MetadataImage): Iterable<MetadataRecordDraft> =>
+  image.features.size === 0 ? [] : generateImageRecords(image);
 
 /** Kafka's number of the resource type. */
 
 /** The fields that identify a record among all records of its kind. */
-const KEYS: { readonly [K in MetadataRecordDraft['kind']]?: readonly string[] } = {
+const KEY_FIELDS_BY_RECORD_KIND: { readonly [K in MetadataRecordDraft['kind']]?: readonly string[] } = {
   FeatureLevelRecord: ['name'],
   RegisterBrokerRecord: ['brokerId'],
   RegisterControllerRecord: ['controllerId'],
@@ -59,24 +61,30 @@ const KEYS: { readonly [K in MetadataRecordDraft['kind']]?: readonly string[] } 
  * Records by key. A topic must come before its configs: their keys include the topic id, since a recreated topic has none of the
  * old configs.
  */
-function byKey(records: Iterable<MetadataRecordDraft>): Map<string, MetadataRecordDraft> {
+function indexByKey(records: Iterable<MetadataRecordDraft>): Map<string, MetadataRecordDraft> {
   const topicIds = new Map<string, string>();
-  const found = new Map<string, MetadataRecordDraft>();
+  const recordsByKey = new Map<string, MetadataRecordDraft>();
   for (const record of records) {
     const { kind, value } = record;
     if (kind === 'TopicRecord') topicIds.set(value.name, value.topicId);
     const topicId =
       kind === 'ConfigRecord' && value.resourceType === ConfigResourceType.TOPIC ? topicIds.get(value.resourceName) : undefined;
     const fields = value as unknown as Readonly<Record<string, unknown>>;
-    found.set(JSON.stringify([kind, topicId, ...(KEYS[kind] ?? []).map((name) => fields[name])]), record);
+    recordsByKey.set(
+      JSON.stringify([kind, topicId, ...(KEY_FIELDS_BY_RECORD_KIND[kind] ?? []).map((name) => fields[name])]),
+      record,
+    );
   }
-  return found;
+  return recordsByKey;
 }
 
 /**
  * The record that removes `record`. Undefined if the removal of a topic already removes it, as for partitions and topic configs.
  */
-function removalOf({ kind, value }: MetadataRecordDraft, removedTopics: ReadonlySet<string>): MetadataRecordDraft | undefined {
+function buildRemovalRecord(
+  { kind, value }: MetadataRecordDraft,
+  removedTopics: ReadonlySet<string>,
+): MetadataRecordDraft | undefined {
   switch (kind) {
     case 'FeatureLevelRecord':
       return { kind, value: { ...value, featureLevel: 0 } };

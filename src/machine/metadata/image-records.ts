@@ -6,44 +6,44 @@
  */
 import { ConfigResourceType } from '../../wire/config-resource.ts';
 import type { MetadataRecordDraft } from '../../wire/metadata-record.ts';
-import { type BrokerImage, type ControllerImage, featureRanges } from './broker-image.ts';
+import { type BrokerImage, type ControllerImage, toFeatureRangeList } from './broker-image.ts';
 import type { MetadataImage } from './image.ts';
-import { isElrEnabled, partitionRecord, recordVersions } from './record-versions.ts';
+import { isElrEnabled, buildPartitionRecord, getRecordVersions } from './record-versions.ts';
 import { METADATA_VERSION } from '../../wire/special-values.ts';
 
 /** With the ELR feature disabled, a snapshot does not keep ELRs. */
 const NO_ELR = { elr: [], lastKnownElr: [] };
 
 /** Reads the image lazily, so it must not change during the iteration. Throws when the image has no known metadata.version. */
-export function* imageRecords(image: MetadataImage): Generator<MetadataRecordDraft> {
-  const versions = recordVersions(image);
-  const withElr = isElrEnabled(image);
-  yield* featureRecords(image);
-  for (const broker of image.brokers.values()) yield brokerRecord(broker, versions.registerBrokerRecord);
-  for (const controller of image.controllers.values()) yield controllerRecord(controller);
+export function* generateImageRecords(image: MetadataImage): Generator<MetadataRecordDraft> {
+  const versions = getRecordVersions(image);
+  const hasElr = isElrEnabled(image);
+  yield* generateFeatureRecords(image);
+  for (const broker of image.brokers.values()) yield buildBrokerRecord(broker, versions.registerBrokerRecord);
+  for (const controller of image.controllers.values()) yield buildControllerRecord(controller);
   for (const topic of image.topicsById.values()) {
     yield { kind: 'TopicRecord', value: { name: topic.name, topicId: topic.id } };
     for (const partition of topic.partitions.values())
-      yield partitionRecord(topic.id, withElr ? partition : { ...partition, ...NO_ELR }, versions.partitionRecord);
+      yield buildPartitionRecord(topic.id, hasElr ? partition : { ...partition, ...NO_ELR }, versions.partitionRecord);
   }
-  yield* configRecords(image);
+  yield* generateConfigRecords(image);
   yield {
     kind: 'ProducerIdsRecord',
     value: { brokerId: -1, brokerEpoch: -1, nextProducerId: image.nextProducerId },
   };
-  yield* accessRecords(image);
+  yield* generateAccessRecords(image);
 }
 
 /** Dynamic configs, quotas, ACLs, users and tokens: everything that administrators set, except for topics and their configs. */
-export function administeredRecords(image: MetadataImage): readonly MetadataRecordDraft[] {
+export function collectConfigAndAccessRecords(image: MetadataImage): readonly MetadataRecordDraft[] {
   const records: MetadataRecordDraft[] = [];
-  for (const record of configRecords(image))
+  for (const record of generateConfigRecords(image))
     if (record.kind !== 'ConfigRecord' || record.value.resourceType !== ConfigResourceType.TOPIC) records.push(record);
-  for (const record of accessRecords(image)) records.push(record);
+  for (const record of generateAccessRecords(image)) records.push(record);
   return records;
 }
 
-function* configRecords(image: MetadataImage): Generator<MetadataRecordDraft> {
+function* generateConfigRecords(image: MetadataImage): Generator<MetadataRecordDraft> {
   for (const { resource, configs } of image.configuredResources()) {
     for (const [name, value] of configs) {
       const config = { resourceType: resource.type, resourceName: resource.name, name, value };
@@ -55,26 +55,26 @@ function* configRecords(image: MetadataImage): Generator<MetadataRecordDraft> {
   }
 }
 
-function* accessRecords(image: MetadataImage): Generator<MetadataRecordDraft> {
+function* generateAccessRecords(image: MetadataImage): Generator<MetadataRecordDraft> {
   for (const value of image.acls.values()) yield { kind: 'AccessControlEntryRecord', value };
   for (const value of image.scramCredentials.values()) yield { kind: 'UserScramCredentialRecord', value };
   for (const value of image.delegationTokens.values()) yield { kind: 'DelegationTokenRecord', value };
 }
 
-function* featureRecords(image: MetadataImage): Generator<MetadataRecordDraft> {
-  const others = [...image.features.keys()].filter((name) => name !== METADATA_VERSION);
-  for (const name of [METADATA_VERSION, ...others]) {
+function* generateFeatureRecords(image: MetadataImage): Generator<MetadataRecordDraft> {
+  const otherFeatureNames = [...image.features.keys()].filter((name) => name !== METADATA_VERSION);
+  for (const name of [METADATA_VERSION, ...otherFeatureNames]) {
     yield { kind: 'FeatureLevelRecord', value: { name, featureLevel: image.featureLevel(name) } };
   }
 }
 
-function brokerRecord(broker: BrokerImage, version: number): MetadataRecordDraft {
+function buildBrokerRecord(broker: BrokerImage, version: number): MetadataRecordDraft {
   const value = {
     brokerId: broker.id,
     brokerEpoch: broker.epoch,
     incarnationId: broker.incarnationId,
     endPoints: broker.endpoints,
-    features: featureRanges(broker.features),
+    features: toFeatureRangeList(broker.features),
     rack: broker.rack,
     fenced: broker.fenced,
     ...(version >= 1 ? { inControlledShutdown: broker.inControlledShutdown } : {}),
@@ -84,13 +84,13 @@ function brokerRecord(broker: BrokerImage, version: number): MetadataRecordDraft
   return { kind: 'RegisterBrokerRecord', value, version };
 }
 
-function controllerRecord(controller: ControllerImage): MetadataRecordDraft {
+function buildControllerRecord(controller: ControllerImage): MetadataRecordDraft {
   const value = {
     controllerId: controller.id,
     incarnationId: controller.incarnationId,
     zkMigrationReady: false,
     endPoints: controller.endpoints,
-    features: featureRanges(controller.features),
+    features: toFeatureRangeList(controller.features),
   };
   return { kind: 'RegisterControllerRecord', value };
 }

@@ -9,14 +9,14 @@ import type { ClientQuotaRecord } from '../../wire/generated/records/client-quot
 import type { DelegationTokenRecord } from '../../wire/generated/records/delegation-token-record.ts';
 import type { UserScramCredentialRecord } from '../../wire/generated/records/user-scram-credential-record.ts';
 import type { MetadataRecord } from '../../wire/metadata-record.ts';
-import { type BrokerImage, type ControllerImage, brokerOfRecord, controllerOfRecord } from './broker-image.ts';
+import { type BrokerImage, type ControllerImage, toBrokerImage, toControllerImage } from './broker-image.ts';
 import type { ConfigResource, MetadataChanges } from './metadata-change.ts';
 import {
   type MutableTopicImage,
   type PartitionImage,
   type TopicImage,
-  mergedPartition,
-  partitionOfRecord,
+  applyPartitionChange,
+  toPartitionImage,
 } from './topic-image.ts';
 import { formatPartitionName, unifyCollisionChars } from '../../wire/topic-name.ts';
 
@@ -29,27 +29,27 @@ export interface ClientQuotaImage {
 }
 
 /** Key of an entity in `clientQuotas`, independent of the order of its parts. */
-export function quotaKey(entity: ClientQuotaImage['entity']): string {
+export function buildQuotaKey(entity: ClientQuotaImage['entity']): string {
   const parts = entity.map(({ entityType, entityName }) => [entityType, entityName] as const);
   return JSON.stringify(parts.sort(([a], [b]) => (a < b ? -1 : 1)));
 }
 
 const NO_CONFIGS: ReadonlyMap<string, string> = new Map();
 
-type RecordOf<K extends MetadataRecord['kind']> = Extract<MetadataRecord, { kind: K }>['value'];
+type RecordValue<K extends MetadataRecord['kind']> = Extract<MetadataRecord, { kind: K }>['value'];
 
 export class MetadataImage {
   readonly #topicsByName = new Map<string, MutableTopicImage>();
   readonly #topicsById = new Map<string, MutableTopicImage>();
   /** Topics whose name contains '.' or '_', by their name with '.' replaced by '_'. */
-  readonly #collidable = new Map<string, Set<string>>();
+  readonly #topicsByNormalizedName = new Map<string, Set<string>>();
   readonly #brokers = new Map<number, BrokerImage>();
   readonly #controllers = new Map<number, ControllerImage>();
   readonly #configs = new Map<string, Map<string, string>>();
   readonly #features = new Map<string, number>();
   readonly #acls = new Map<string, AccessControlEntryRecord>();
   readonly #quotas = new Map<string, { entity: ClientQuotaImage['entity']; values: Map<string, number> }>();
-  readonly #scram = new Map<string, UserScramCredentialRecord>();
+  readonly #scramCredentials = new Map<string, UserScramCredentialRecord>();
   readonly #tokens = new Map<string, DelegationTokenRecord>();
   #nextProducerId = 0;
   #partitionCount = 0;
@@ -64,10 +64,10 @@ export class MetadataImage {
    */
   readonly features: ReadonlyMap<string, number> = this.#features;
   readonly acls: ReadonlyMap<string, AccessControlEntryRecord> = this.#acls;
-  /** Client quotas by `quotaKey`. */
+  /** Client quotas by `buildQuotaKey`. */
   readonly clientQuotas: ReadonlyMap<string, ClientQuotaImage> = this.#quotas;
   /** SCRAM credentials by `<mechanism> <user>`. */
-  readonly scramCredentials: ReadonlyMap<string, UserScramCredentialRecord> = this.#scram;
+  readonly scramCredentials: ReadonlyMap<string, UserScramCredentialRecord> = this.#scramCredentials;
   readonly delegationTokens: ReadonlyMap<string, DelegationTokenRecord> = this.#tokens;
   /** Offset of the last applied record; -1 before the first. The caller of `apply` sets it. */
   offset = -1;
@@ -83,7 +83,7 @@ export class MetadataImage {
   }
 
   scramCredential(user: string, mechanism: number): UserScramCredentialRecord | undefined {
-    return this.#scram.get(`${mechanism} ${user}`);
+    return this.#scramCredentials.get(`${mechanism} ${user}`);
   }
 
   partition(topicName: string, index: number): PartitionImage | undefined {
@@ -97,8 +97,8 @@ export class MetadataImage {
 
   *configuredResources(): Iterable<{ readonly resource: ConfigResource; readonly configs: ReadonlyMap<string, string> }> {
     for (const [key, configs] of this.#configs) {
-      const colon = key.indexOf(':');
-      yield { resource: { type: Number(key.slice(0, colon)), name: key.slice(colon + 1) }, configs };
+      const colonIndex = key.indexOf(':');
+      yield { resource: { type: Number(key.slice(0, colonIndex)), name: key.slice(colonIndex + 1) }, configs };
     }
   }
 
@@ -108,8 +108,8 @@ export class MetadataImage {
   }
 
   /** Existing topics whose name equals `name` when '.' and '_' count as the same character. */
-  collidingTopics(name: string): ReadonlySet<string> | undefined {
-    return this.#collidable.get(unifyCollisionChars(name));
+  findCollidingTopics(name: string): ReadonlySet<string> | undefined {
+    return this.#topicsByNormalizedName.get(unifyCollisionChars(name));
   }
 
   /** An equal image that changes independently of this one. */
@@ -120,14 +120,14 @@ export class MetadataImage {
       copy.#topicsByName.set(name, topic);
       copy.#topicsById.set(id, topic);
     }
-    for (const [key, names] of this.#collidable) copy.#collidable.set(key, new Set(names));
+    for (const [key, names] of this.#topicsByNormalizedName) copy.#topicsByNormalizedName.set(key, new Set(names));
     for (const [key, configs] of this.#configs) copy.#configs.set(key, new Map(configs));
     for (const [key, { entity, values }] of this.#quotas) copy.#quotas.set(key, { entity, values: new Map(values) });
     copyEntries(this.#brokers, copy.#brokers);
     copyEntries(this.#controllers, copy.#controllers);
     copyEntries(this.#features, copy.#features);
     copyEntries(this.#acls, copy.#acls);
-    copyEntries(this.#scram, copy.#scram);
+    copyEntries(this.#scramCredentials, copy.#scramCredentials);
     copyEntries(this.#tokens, copy.#tokens);
     copy.#nextProducerId = this.#nextProducerId;
     copy.#partitionCount = this.#partitionCount;
@@ -155,18 +155,18 @@ export class MetadataImage {
       case 'ConfigRecord':
         return this.#putConfig(record.value, changes);
       case 'RegisterBrokerRecord':
-        return this.#putBroker(brokerOfRecord(record.value), changes);
+        return this.#putBroker(toBrokerImage(record.value), changes);
       case 'UnregisterBrokerRecord':
         this.#brokers.delete(record.value.brokerId);
         return changes.add({ kind: 'brokerChanged', brokerId: record.value.brokerId });
       case 'BrokerRegistrationChangeRecord':
         return this.#changeBroker(record.value, changes);
       case 'FenceBrokerRecord':
-        return this.#putBroker({ ...this.#broker(record.value.id, record.value.epoch), fenced: true }, changes);
+        return this.#putBroker({ ...this.#requireBroker(record.value.id, record.value.epoch), fenced: true }, changes);
       case 'UnfenceBrokerRecord':
-        return this.#putBroker({ ...this.#broker(record.value.id, record.value.epoch), fenced: false }, changes);
+        return this.#putBroker({ ...this.#requireBroker(record.value.id, record.value.epoch), fenced: false }, changes);
       case 'RegisterControllerRecord':
-        this.#controllers.set(record.value.controllerId, controllerOfRecord(record.value));
+        this.#controllers.set(record.value.controllerId, toControllerImage(record.value));
         return changes.add({ kind: 'controllerChanged', controllerId: record.value.controllerId });
       case 'UnregisterControllerRecord':
         this.#controllers.delete(record.value.controllerId);
@@ -183,15 +183,15 @@ export class MetadataImage {
         this.#acls.set(record.value.id, record.value);
         return changes.add({ kind: 'aclChanged', id: record.value.id });
       case 'RemoveAccessControlEntryRecord':
-        if (!this.#acls.delete(record.value.id)) throw contradiction(`removes the unknown ACL ${record.value.id}`);
+        if (!this.#acls.delete(record.value.id)) throw createInconsistentLogError(`removes the unknown ACL ${record.value.id}`);
         return changes.add({ kind: 'aclChanged', id: record.value.id });
       case 'ClientQuotaRecord':
         return this.#putQuota(record.value, changes);
       case 'UserScramCredentialRecord':
-        this.#scram.set(`${record.value.mechanism} ${record.value.name}`, record.value);
+        this.#scramCredentials.set(`${record.value.mechanism} ${record.value.name}`, record.value);
         return changes.add({ kind: 'scramCredentialsChanged', user: record.value.name });
       case 'RemoveUserScramCredentialRecord':
-        this.#scram.delete(`${record.value.mechanism} ${record.value.name}`);
+        this.#scramCredentials.delete(`${record.value.mechanism} ${record.value.name}`);
         return changes.add({ kind: 'scramCredentialsChanged', user: record.value.name });
       case 'DelegationTokenRecord':
         this.#tokens.set(record.value.tokenId, record.value);
@@ -211,68 +211,70 @@ export class MetadataImage {
 
   #createTopic(name: string, id: string, changes: MetadataChanges): void {
     if (this.#topicsByName.has(name) || this.#topicsById.has(id))
-      throw contradiction(`creates topic ${name} (${id}), which exists`);
+      throw createInconsistentLogError(`creates topic ${name} (${id}), which exists`);
     const topic: MutableTopicImage = { name, id, partitions: new Map() };
     this.#topicsByName.set(name, topic);
     this.#topicsById.set(id, topic);
     if (hasCollisionCharacter(name)) {
       const key = unifyCollisionChars(name);
-      this.#collidable.set(key, (this.#collidable.get(key) ?? new Set<string>()).add(name));
+      this.#topicsByNormalizedName.set(key, (this.#topicsByNormalizedName.get(key) ?? new Set<string>()).add(name));
     }
-    changes.topicCreated(topic);
+    changes.onTopicCreated(topic);
   }
 
   #removeTopic(id: string, changes: MetadataChanges): void {
-    const topic = this.#topic(id);
+    const topic = this.#requireTopic(id);
     this.#topicsByName.delete(topic.name);
     this.#topicsById.delete(id);
     this.#configs.delete(`${ConfigResourceType.TOPIC}:${topic.name}`);
     this.#partitionCount -= topic.partitions.size;
     if (hasCollisionCharacter(topic.name)) {
       const key = unifyCollisionChars(topic.name);
-      const names = this.#collidable.get(key);
+      const names = this.#topicsByNormalizedName.get(key);
       names?.delete(topic.name);
-      if (names?.size === 0) this.#collidable.delete(key);
+      if (names?.size === 0) this.#topicsByNormalizedName.delete(key);
     }
-    changes.topicDeleted(topic);
+    changes.onTopicDeleted(topic);
   }
 
-  #putPartition(record: RecordOf<'PartitionRecord'>, changes: MetadataChanges): void {
-    const topic = this.#topic(record.topicId);
-    const partition = partitionOfRecord(record);
-    const previous = topic.partitions.get(partition.index);
+  #putPartition(record: RecordValue<'PartitionRecord'>, changes: MetadataChanges): void {
+    const topic = this.#requireTopic(record.topicId);
+    const partition = toPartitionImage(record);
+    const previousPartition = topic.partitions.get(partition.index);
     topic.partitions.set(partition.index, partition);
-    if (previous !== undefined) return changes.partitionChanged(topic, partition, previous);
+    if (previousPartition !== undefined) return changes.onPartitionChanged(topic, partition, previousPartition);
     this.#partitionCount++;
-    changes.partitionAdded(topic, partition);
+    changes.onPartitionAdded(topic, partition);
   }
 
-  #changePartition(record: RecordOf<'PartitionChangeRecord'>, changes: MetadataChanges): void {
-    const topic = this.#topic(record.topicId);
-    const previous = topic.partitions.get(record.partitionId);
-    if (previous === undefined)
-      throw contradiction(`changes partition ${formatPartitionName(topic.name, record.partitionId)}, which does not exist`);
-    const partition = mergedPartition(previous, record);
+  #changePartition(record: RecordValue<'PartitionChangeRecord'>, changes: MetadataChanges): void {
+    const topic = this.#requireTopic(record.topicId);
+    const previousPartition = topic.partitions.get(record.partitionId);
+    if (previousPartition === undefined)
+      throw createInconsistentLogError(
+        `changes partition ${formatPartitionName(topic.name, record.partitionId)}, which does not exist`,
+      );
+    const partition = applyPartitionChange(previousPartition, record);
     topic.partitions.set(partition.index, partition);
-    changes.partitionChanged(topic, partition, previous);
+    changes.onPartitionChanged(topic, partition, previousPartition);
   }
 
   /** An empty name means all topics. */
   #clearElr(topicName: string, changes: MetadataChanges): void {
-    const named = this.#topicsByName.get(topicName);
-    if (topicName !== '' && named === undefined)
-      throw contradiction(`clears the eligible leaders of the unknown topic ${topicName}`);
-    for (const topic of named === undefined ? this.#topicsByName.values() : [named]) {
+    const namedTopic = this.#topicsByName.get(topicName);
+    if (topicName !== '' && namedTopic === undefined)
+      throw createInconsistentLogError(`clears the eligible leaders of the unknown topic ${topicName}`);
+    for (const topic of namedTopic === undefined ? this.#topicsByName.values() : [namedTopic]) {
       for (const partition of topic.partitions.values()) {
         if (partition.elr.length === 0 && partition.lastKnownElr.length === 0) continue;
-        const cleared = { ...partition, elr: [], lastKnownElr: [], partitionEpoch: partition.partitionEpoch + 1 };
-        topic.partitions.set(partition.index, cleared);
-        changes.partitionChanged(topic, cleared, partition);
+        const clearedPartition = { ...partition, elr: [], lastKnownElr: [], partitionEpoch: partition.partitionEpoch + 1 };
+        topic.partitions.set(partition.index, clearedPartition);
+        changes.onPartitionChanged(topic, clearedPartition, partition);
       }
     }
   }
 
-  #putConfig(record: RecordOf<'ConfigRecord'>, changes: MetadataChanges): void {
+  #putConfig(record: RecordValue<'ConfigRecord'>, changes: MetadataChanges): void {
     const key = `${record.resourceType}:${record.resourceName}`;
     const configs = this.#configs.get(key) ?? new Map<string, string>();
     if (record.value === null) configs.delete(record.name);
@@ -280,7 +282,7 @@ export class MetadataImage {
     if (configs.size === 0) this.#configs.delete(key);
     else this.#configs.set(key, configs);
     const topic = record.resourceType === ConfigResourceType.TOPIC ? this.#topicsByName.get(record.resourceName) : undefined;
-    changes.configChanged({ type: record.resourceType, name: record.resourceName }, record.name, topic);
+    changes.onConfigChanged({ type: record.resourceType, name: record.resourceName }, record.name, topic);
   }
 
   #putBroker(broker: BrokerImage, changes: MetadataChanges): void {
@@ -288,21 +290,22 @@ export class MetadataImage {
     changes.add({ kind: 'brokerChanged', brokerId: broker.id });
   }
 
-  #changeBroker(record: RecordOf<'BrokerRegistrationChangeRecord'>, changes: MetadataChanges): void {
-    const old = this.#broker(record.brokerId, record.brokerEpoch);
+  #changeBroker(record: RecordValue<'BrokerRegistrationChangeRecord'>, changes: MetadataChanges): void {
+    const oldBroker = this.#requireBroker(record.brokerId, record.brokerEpoch);
     const broker: BrokerImage = {
-      ...old,
-      fenced: record.fenced === 0 ? old.fenced : record.fenced === 1,
-      inControlledShutdown: record.inControlledShutdown === 0 ? old.inControlledShutdown : record.inControlledShutdown === 1,
-      logDirs: record.logDirs.length === 0 ? old.logDirs : record.logDirs,
-      cordonedLogDirs: record.cordonedLogDirs ?? old.cordonedLogDirs,
+      ...oldBroker,
+      fenced: record.fenced === 0 ? oldBroker.fenced : record.fenced === 1,
+      inControlledShutdown:
+        record.inControlledShutdown === 0 ? oldBroker.inControlledShutdown : record.inControlledShutdown === 1,
+      logDirs: record.logDirs.length === 0 ? oldBroker.logDirs : record.logDirs,
+      cordonedLogDirs: record.cordonedLogDirs ?? oldBroker.cordonedLogDirs,
     };
     this.#putBroker(broker, changes);
   }
 
   #putQuota(record: ClientQuotaRecord, changes: MetadataChanges): void {
     const entity = [...record.entity].sort((a, b) => (a.entityType < b.entityType ? -1 : 1));
-    const key = quotaKey(entity);
+    const key = buildQuotaKey(entity);
     const quota = this.#quotas.get(key) ?? { entity, values: new Map<string, number>() };
     if (record.remove) quota.values.delete(record.key);
     else quota.values.set(record.key, record.value);
@@ -311,27 +314,27 @@ export class MetadataImage {
     changes.add({ kind: 'clientQuotasChanged' });
   }
 
-  #topic(id: string): MutableTopicImage {
+  #requireTopic(id: string): MutableTopicImage {
     const topic = this.#topicsById.get(id);
-    if (topic === undefined) throw contradiction(`names the topic id ${id}, which no topic has`);
+    if (topic === undefined) throw createInconsistentLogError(`names the topic id ${id}, which no topic has`);
     return topic;
   }
 
-  #broker(id: number, epoch: bigint): BrokerImage {
+  #requireBroker(id: number, epoch: bigint): BrokerImage {
     const broker = this.#brokers.get(id);
-    if (broker === undefined) throw contradiction(`changes broker ${id}, which is not registered`);
+    if (broker === undefined) throw createInconsistentLogError(`changes broker ${id}, which is not registered`);
     if (BigInt(broker.epoch) !== epoch)
-      throw contradiction(`changes broker ${id} at epoch ${epoch}, which is at epoch ${broker.epoch}`);
+      throw createInconsistentLogError(`changes broker ${id} at epoch ${epoch}, which is at epoch ${broker.epoch}`);
     return broker;
   }
 }
 
-function copyEntries<K, V>(from: ReadonlyMap<K, V>, to: Map<K, V>): void {
-  for (const [key, value] of from) to.set(key, value);
+function copyEntries<K, V>(source: ReadonlyMap<K, V>, target: Map<K, V>): void {
+  for (const [key, value] of source) target.set(key, value);
 }
 
-function contradiction(what: string): Error {
-  return new Error(`the metadata log contradicts itself: a record ${what}`);
+function createInconsistentLogError(description: string): Error {
+  return new Error(`the metadata log contradicts itself: a record ${description}`);
 }
 
 function hasCollisionCharacter(name: string): boolean {

@@ -7,107 +7,126 @@ import { ErrorCode } from '../../wire/generated/errors.ts';
 import { RESPONSE_TEXTS } from '../../wire/generated/response-texts.ts';
 import type { MetadataRecordDraft } from '../../wire/metadata-record.ts';
 import type { ApiError } from '../../wire/api-error.ts';
-import type { Decision, Surroundings } from './decision.ts';
-import { allowsUncleanElection, partitionChange } from './partition-change.ts';
+import type { ControllerResult, ControllerContext } from './decision.ts';
+import { allowsUncleanElection, buildPartitionChangeRecord } from './partition-change.ts';
 import { NO_LEADER } from '../../wire/special-values.ts';
 import { formatPartitionName } from '../../wire/topic-name.ts';
 
 /** Kafka's ids of election types. */
 const ElectionType = { PREFERRED: 0, UNCLEAN: 1 } as const;
 
-type Results = Response<'electLeaders'>['replicaElectionResults'];
-type Reply = Omit<Response<'electLeaders'>, 'throttleTimeMs'>;
+type ElectionResults = Response<'electLeaders'>['replicaElectionResults'];
+type ElectLeadersReply = Omit<Response<'electLeaders'>, 'throttleTimeMs'>;
 
-const NOT_NEEDED: ApiError = {
+const ELECTION_NOT_NEEDED_ERROR: ApiError = {
   error: ErrorCode.ELECTION_NOT_NEEDED,
   message: RESPONSE_TEXTS.ELECTION_NOT_NEEDED,
 };
-const NO_PREFERRED: ApiError = {
+const NO_PREFERRED_LEADER_ERROR: ApiError = {
   error: ErrorCode.PREFERRED_LEADER_NOT_AVAILABLE,
   message: RESPONSE_TEXTS.PREFERRED_LEADER_NOT_AVAILABLE,
 };
-const NO_ELIGIBLE: ApiError = {
+const NO_ELIGIBLE_LEADER_ERROR: ApiError = {
   error: ErrorCode.ELIGIBLE_LEADERS_NOT_AVAILABLE,
   message: RESPONSE_TEXTS.ELIGIBLE_LEADERS_NOT_AVAILABLE,
 };
-const ELECTED: ApiError = { error: ErrorCode.NONE, message: null };
+const ELECTION_SUCCESS: ApiError = { error: ErrorCode.NONE, message: null };
 
 /** If `topicPartitions` is null, the request is for all partitions, and the response omits partitions that needed no election. */
-export function electLeaders(request: Request<'electLeaders'>, around: Surroundings): Decision<Reply> {
+export function electLeaders(request: Request<'electLeaders'>, context: ControllerContext): ControllerResult<ElectLeadersReply> {
   const { electionType, topicPartitions } = request;
   if (topicPartitions?.length === 0) return { records: [], reply: { errorCode: ErrorCode.NONE, replicaElectionResults: [] } };
-  if (electionType !== ElectionType.PREFERRED && electionType !== ElectionType.UNCLEAN) return unknownType(request);
+  if (electionType !== ElectionType.PREFERRED && electionType !== ElectionType.UNCLEAN) return rejectUnknownElectionType(request);
   const records: MetadataRecordDraft[] = [];
-  const wanted =
+  const requestedTopics =
     topicPartitions ??
-    [...around.image.topicsByName.values()].map(({ name, partitions }) => ({ topic: name, partitions: [...partitions.keys()] }));
-  const replicaElectionResults = wanted.map(({ topic, partitions }) => {
-    const elected = partitions.map((partitionId) => {
-      const { error, message } = elect(topic, partitionId, electionType === ElectionType.UNCLEAN, records, around);
+    [...context.image.topicsByName.values()].map(({ name, partitions }) => ({ topic: name, partitions: [...partitions.keys()] }));
+  const replicaElectionResults = requestedTopics.map(({ topic, partitions }) => {
+    const partitionResults = partitions.map((partitionId) => {
+      const { error, message } = electLeader(topic, partitionId, electionType === ElectionType.UNCLEAN, records, context);
       return { partitionId, errorCode: error, errorMessage: message };
     });
-    const isAsked = topicPartitions !== null;
-    return { topic, partitionResult: elected.filter(({ errorCode }) => isAsked || errorCode !== NOT_NEEDED.error) };
+    const isExplicitlyRequested = topicPartitions !== null;
+    return {
+      topic,
+      partitionResult: partitionResults.filter(
+        ({ errorCode }) => isExplicitlyRequested || errorCode !== ELECTION_NOT_NEEDED_ERROR.error,
+      ),
+    };
   });
   return { records, reply: { errorCode: ErrorCode.NONE, replicaElectionResults } };
 }
 
-function unknownType({ electionType, topicPartitions }: Request<'electLeaders'>): Decision<Reply> {
-  const refused = { errorCode: ErrorCode.INVALID_REQUEST, errorMessage: `Unknown election type ${electionType}` };
-  const replicaElectionResults: Results = (topicPartitions ?? []).map(({ topic, partitions }) => ({
+function rejectUnknownElectionType({
+  electionType,
+  topicPartitions,
+}: Request<'electLeaders'>): ControllerResult<ElectLeadersReply> {
+  const errorFields = { errorCode: ErrorCode.INVALID_REQUEST, errorMessage: `Unknown election type ${electionType}` };
+  const replicaElectionResults: ElectionResults = (topicPartitions ?? []).map(({ topic, partitions }) => ({
     topic,
-    partitionResult: partitions.map((partitionId) => ({ partitionId, ...refused })),
+    partitionResult: partitions.map((partitionId) => ({ partitionId, ...errorFields })),
   }));
   return { records: [], reply: { errorCode: ErrorCode.INVALID_REQUEST, replicaElectionResults } };
 }
 
-function elect(name: string, index: number, unclean: boolean, records: MetadataRecordDraft[], around: Surroundings): ApiError {
-  const unknown = (message: string): ApiError => ({ error: ErrorCode.UNKNOWN_TOPIC_OR_PARTITION, message });
-  const topic = around.image.topicsByName.get(name);
-  if (topic === undefined) return unknown(`No such topic as ${name}`);
+function electLeader(
+  name: string,
+  index: number,
+  isUnclean: boolean,
+  records: MetadataRecordDraft[],
+  context: ControllerContext,
+): ApiError {
+  const buildUnknownPartitionError = (message: string): ApiError => ({ error: ErrorCode.UNKNOWN_TOPIC_OR_PARTITION, message });
+  const topic = context.image.topicsByName.get(name);
+  if (topic === undefined) return buildUnknownPartitionError(`No such topic as ${name}`);
   const partition = topic.partitions.get(index);
-  if (partition === undefined) return unknown(`No such partition as ${formatPartitionName(name, index)}`);
-  const hasLeader = unclean ? partition.leader !== NO_LEADER : partition.leader === partition.replicas[0];
-  if (hasLeader) return NOT_NEEDED;
-  const record = partitionChange(around, topic, partition, { election: unclean ? 'unclean' : 'preferred' });
-  if (record === undefined) return unclean ? NO_ELIGIBLE : NO_PREFERRED;
+  if (partition === undefined) return buildUnknownPartitionError(`No such partition as ${formatPartitionName(name, index)}`);
+  const hasLeader = isUnclean ? partition.leader !== NO_LEADER : partition.leader === partition.replicas[0];
+  if (hasLeader) return ELECTION_NOT_NEEDED_ERROR;
+  const record = buildPartitionChangeRecord(context, topic, partition, { election: isUnclean ? 'unclean' : 'preferred' });
+  if (record === undefined) return isUnclean ? NO_ELIGIBLE_LEADER_ERROR : NO_PREFERRED_LEADER_ERROR;
   records.push(record);
-  return ELECTED;
+  return ELECTION_SUCCESS;
 }
 
 /**
  * Runs every `leader.imbalance.check.interval.seconds`. If the preferred replica of a partition may lead and is not the leader,
  * it becomes the leader.
  */
-export function balanceLeaders(_request: null, around: Surroundings): Decision<{ readonly elected: number }> {
+export function balanceLeaders(_request: null, context: ControllerContext): ControllerResult<{ readonly electedCount: number }> {
   const records: MetadataRecordDraft[] = [];
-  for (const topic of around.image.topicsByName.values()) {
+  for (const topic of context.image.topicsByName.values()) {
     for (const partition of topic.partitions.values()) {
-      if (partition.leader === partition.replicas[0] || records.length >= MOST_AT_ONCE) continue;
-      const record = partitionChange(around, topic, partition, { election: 'preferred' });
+      if (partition.leader === partition.replicas[0] || records.length >= MAX_AUTOMATIC_ELECTIONS) continue;
+      const record = buildPartitionChangeRecord(context, topic, partition, { election: 'preferred' });
       if (record !== undefined) records.push(record);
     }
   }
-  return { records, reply: { elected: records.length } };
+  return { records, reply: { electedCount: records.length } };
 }
 
 /**
  * Runs every `unclean.leader.election.interval.ms`. Elects any live replica for partitions without a leader, if their topic
  * allows unclean elections. The topic may have allowed them only after it lost its last leader.
  */
-export function electUncleanLeaders(_request: null, around: Surroundings): Decision<{ readonly elected: number }> {
+export function electUncleanLeaders(
+  _request: null,
+  context: ControllerContext,
+): ControllerResult<{ readonly electedCount: number }> {
   const records: MetadataRecordDraft[] = [];
-  for (const topic of around.image.topicsByName.values()) {
-    const leaderless = [...topic.partitions.values()].filter(({ leader }) => leader === NO_LEADER);
-    if (leaderless.length === 0 || !allowsUncleanElection(around, topic)) continue;
-    for (const partition of leaderless) {
+  for (const topic of context.image.topicsByName.values()) {
+    const leaderlessPartitions = [...topic.partitions.values()].filter(({ leader }) => leader === NO_LEADER);
+    if (leaderlessPartitions.length === 0 || !allowsUncleanElection(context, topic)) continue;
+    for (const partition of leaderlessPartitions) {
       const record =
-        records.length < MOST_AT_ONCE ? partitionChange(around, topic, partition, { election: 'unclean' }) : undefined;
+        records.length < MAX_AUTOMATIC_ELECTIONS
+          ? buildPartitionChangeRecord(context, topic, partition, { election: 'unclean' })
+          : undefined;
       if (record !== undefined) records.push(record);
     }
   }
-  return { records, reply: { elected: records.length } };
+  return { records, reply: { electedCount: records.length } };
 }
 
 /** Kafka's limit for elections that the controller starts by itself. */
-const MOST_AT_ONCE = 1000;
+const MAX_AUTOMATIC_ELECTIONS = 1000;

@@ -8,7 +8,7 @@ import type { PartitionImage } from './topic-image.ts';
 import { NO_LEADER } from '../../wire/special-values.ts';
 
 /** A broker that is down counts as having the directories of its last registration. */
-export function hasKeptDirectory({ brokers }: MetadataImage, partition: PartitionImage, brokerId: number): boolean {
+export function hasOnlineDirectory({ brokers }: MetadataImage, partition: PartitionImage, brokerId: number): boolean {
   const broker = brokers.get(brokerId);
   return broker !== undefined && isDirectoryOnline(directoryOf(partition, brokerId), broker.logDirs);
 }
@@ -18,12 +18,12 @@ export function isLostReplica(image: MetadataImage, partition: PartitionImage, b
   const { replicas, isr, leader, lastKnownElr } = partition;
   // Without eligible leader replicas, the last leader stays in the ISR, whatever happens to its directory.
   const isInSync = isr.includes(brokerId) && (leader !== NO_LEADER || lastKnownElr.length > 0);
-  return replicas.length > 1 && !isInSync && !hasKeptDirectory(image, partition, brokerId);
+  return replicas.length > 1 && !isInSync && !hasOnlineDirectory(image, partition, brokerId);
 }
 
 /** Whether the partition has several replicas, and none has kept its directory. Some directories may only be offline. */
 export function hasLostAllDirectories(image: MetadataImage, partition: PartitionImage): boolean {
-  return partition.replicas.length > 1 && !partition.replicas.some((id) => hasKeptDirectory(image, partition, id));
+  return partition.replicas.length > 1 && !partition.replicas.some((id) => hasOnlineDirectory(image, partition, id));
 }
 
 /** Whether the broker has reported that the log is gone, which it does not do for a directory that is offline. */
@@ -31,13 +31,13 @@ export const isReportedLost = (partition: PartitionImage, brokerId: number): boo
   directoryOf(partition, brokerId) === DIRECTORY_LOST;
 
 /** Undefined if the partition has a leader, or if its last leader is unknown or no longer a replica. */
-export function lastLeaderOf({ leader, replicas, isr, lastKnownElr }: PartitionImage): number | undefined {
+export function findLastKnownLeader({ leader, replicas, isr, lastKnownElr }: PartitionImage): number | undefined {
   return leader === NO_LEADER ? [...lastKnownElr, ...isr].find((id) => replicas.includes(id)) : undefined;
 }
 
 /** With DIRECTORY_UNASSIGNED, the last leader reports that its lost log is back. */
-const isBack = (partition: PartitionImage, brokerId: number, directoryId: string): boolean =>
-  directoryId === DIRECTORY_UNASSIGNED && isReportedLost(partition, brokerId) && lastLeaderOf(partition) === brokerId;
+const isLostLogRestored = (partition: PartitionImage, brokerId: number, directoryId: string): boolean =>
+  directoryId === DIRECTORY_UNASSIGNED && isReportedLost(partition, brokerId) && findLastKnownLeader(partition) === brokerId;
 
 /** Whether the replica could replace an intact one as the leader if this directory were recorded now. */
 export function mustCatchUpFirst(
@@ -46,7 +46,7 @@ export function mustCatchUpFirst(
   brokerId: number,
   directoryId: string,
 ): boolean {
-  if (!isLostReplica(image, partition, brokerId) || isBack(partition, brokerId, directoryId)) return false;
+  if (!isLostReplica(image, partition, brokerId) || isLostLogRestored(partition, brokerId, directoryId)) return false;
   return !hasLostAllDirectories(image, partition);
 }
 
@@ -54,10 +54,10 @@ export function mustCatchUpFirst(
  * If no replica has kept its directory, the last leader starts the partition again, once all others are reported lost. It has the
  * best log if the directories have only changed their ids.
  */
-export function mustWaitForOthers(image: MetadataImage, partition: PartitionImage, brokerId: number): boolean {
+export function mustWaitForOtherReplicas(image: MetadataImage, partition: PartitionImage, brokerId: number): boolean {
   if (!isLostReplica(image, partition, brokerId) || !hasLostAllDirectories(image, partition)) return false;
   // This replica had caught up, but its directory was not recorded yet.
   if (partition.elr.includes(brokerId)) return false;
   const areOthersLost = partition.replicas.every((id) => id === brokerId || isReportedLost(partition, id));
-  return !areOthersLost || (lastLeaderOf(partition) ?? brokerId) !== brokerId;
+  return !areOthersLost || (findLastKnownLeader(partition) ?? brokerId) !== brokerId;
 }

@@ -30,20 +30,22 @@ export type MetadataChange =
   | { readonly kind: 'delegationTokensChanged' };
 
 /** Topics that were created, deleted, extended or moved, for the coordinators; undefined if there are none. */
-export function topicsChangeOf(changes: readonly MetadataChange[]): TopicsChange | undefined {
-  const deleted: TopicImage[] = [];
-  const grown: TopicsChange['grown'][number][] = [];
-  const moved = new Set<TopicImage>();
+export function summarizeTopicChanges(changes: readonly MetadataChange[]): TopicsChange | undefined {
+  const deletedTopics: TopicImage[] = [];
+  const createdOrExpandedTopics: TopicsChange['createdOrExpandedTopics'][number][] = [];
+  const reassignedTopics = new Set<TopicImage>();
   for (const change of changes) {
-    if (change.kind === 'topicDeleted') deleted.push(change.topic);
+    if (change.kind === 'topicDeleted') deletedTopics.push(change.topic);
     else if (change.kind === 'topicCreated' || change.kind === 'partitionsAdded') {
       const { name, id, partitions } = change.topic;
-      grown.push({ name, id, partitions: partitions.size });
+      createdOrExpandedTopics.push({ name, id, partitions: partitions.size });
     } else if (change.kind === 'partitionChanged' && change.partition.replicas.join() !== change.previous.replicas.join()) {
-      moved.add(change.topic);
+      reassignedTopics.add(change.topic);
     }
   }
-  return deleted.length + grown.length + moved.size === 0 ? undefined : { deleted, grown, moved: [...moved] };
+  return deletedTopics.length + createdOrExpandedTopics.length + reassignedTopics.size === 0
+    ? undefined
+    : { deletedTopics, createdOrExpandedTopics, reassignedTopics: [...reassignedTopics] };
 }
 
 /**
@@ -53,16 +55,18 @@ export function topicsChangeOf(changes: readonly MetadataChange[]): TopicsChange
  */
 export class MetadataChanges {
   #changes: MetadataChange[] = [];
-  readonly #created = new Set<TopicImage>();
-  readonly #added = new Map<TopicImage, PartitionImage[]>();
-  readonly #configs = new Map<string, string[]>();
+  readonly #createdTopics = new Set<TopicImage>();
+  readonly #addedPartitionsByTopic = new Map<TopicImage, PartitionImage[]>();
+  readonly #changedConfigNamesByResource = new Map<string, string[]>();
   /** Deleted topics whose earlier changes are still listed. One pass removes them all, since a batch may delete thousands. */
-  readonly #deleted = new Set<TopicImage>();
+  readonly #deletedTopics = new Set<TopicImage>();
 
   get list(): readonly MetadataChange[] {
-    if (this.#deleted.size > 0) {
-      this.#changes = this.#changes.filter((c) => !('topic' in c) || c.kind === 'topicDeleted' || !this.#deleted.has(c.topic));
-      this.#deleted.clear();
+    if (this.#deletedTopics.size > 0) {
+      this.#changes = this.#changes.filter(
+        (change) => !('topic' in change) || change.kind === 'topicDeleted' || !this.#deletedTopics.has(change.topic),
+      );
+      this.#deletedTopics.clear();
     }
     return this.#changes;
   }
@@ -71,45 +75,45 @@ export class MetadataChanges {
     this.#changes.push(change);
   }
 
-  topicCreated(topic: TopicImage): void {
-    this.#created.add(topic);
+  onTopicCreated(topic: TopicImage): void {
+    this.#createdTopics.add(topic);
     this.add({ kind: 'topicCreated', topic });
   }
 
-  topicDeleted(topic: TopicImage): void {
-    const createdHere = this.#created.delete(topic);
-    this.#added.delete(topic);
-    this.#deleted.add(topic);
-    if (!createdHere) this.add({ kind: 'topicDeleted', topic });
+  onTopicDeleted(topic: TopicImage): void {
+    const wasCreatedInBatch = this.#createdTopics.delete(topic);
+    this.#addedPartitionsByTopic.delete(topic);
+    this.#deletedTopics.add(topic);
+    if (!wasCreatedInBatch) this.add({ kind: 'topicDeleted', topic });
   }
 
-  partitionAdded(topic: TopicImage, partition: PartitionImage): void {
-    if (this.#created.has(topic)) return;
-    const added = this.#added.get(topic);
-    if (added !== undefined) {
-      added.push(partition);
+  onPartitionAdded(topic: TopicImage, partition: PartitionImage): void {
+    if (this.#createdTopics.has(topic)) return;
+    const addedPartitions = this.#addedPartitionsByTopic.get(topic);
+    if (addedPartitions !== undefined) {
+      addedPartitions.push(partition);
       return;
     }
     const partitions = [partition];
-    this.#added.set(topic, partitions);
+    this.#addedPartitionsByTopic.set(topic, partitions);
     this.add({ kind: 'partitionsAdded', topic, partitions });
   }
 
-  partitionChanged(topic: TopicImage, partition: PartitionImage, previous: PartitionImage): void {
-    if (this.#created.has(topic)) return;
+  onPartitionChanged(topic: TopicImage, partition: PartitionImage, previous: PartitionImage): void {
+    if (this.#createdTopics.has(topic)) return;
     this.add({ kind: 'partitionChanged', topic, partition, previous });
   }
 
-  configChanged(resource: ConfigResource, name: string, topic: TopicImage | undefined): void {
-    if (topic !== undefined && this.#created.has(topic)) return;
+  onConfigChanged(resource: ConfigResource, name: string, topic: TopicImage | undefined): void {
+    if (topic !== undefined && this.#createdTopics.has(topic)) return;
     const key = `${resource.type}:${resource.name}`;
-    const names = this.#configs.get(key);
+    const names = this.#changedConfigNamesByResource.get(key);
     if (names !== undefined) {
       names.push(name);
       return;
     }
-    const first = [name];
-    this.#configs.set(key, first);
-    this.add({ kind: 'configsChanged', resource, names: first });
+    const initialNames = [name];
+    this.#changedConfigNamesByResource.set(key, initialNames);
+    this.add({ kind: 'configsChanged', resource, names: initialNames });
   }
 }

@@ -16,13 +16,13 @@ export const UNKNOWN_TOPIC_ID: ApiError = {
   message: RESPONSE_TEXTS.UNKNOWN_TOPIC_ID,
 };
 
-export const TOO_LARGE: ApiError = {
+export const BATCH_TOO_LARGE_ERROR: ApiError = {
   error: ErrorCode.POLICY_VIOLATION,
   message: 'Unable to perform excessively large batch operation.',
 };
 
 /** The controller mutation quota is exceeded. */
-export const THROTTLED: ApiError = { error: ErrorCode.THROTTLING_QUOTA_EXCEEDED, message: null };
+export const MUTATION_QUOTA_EXCEEDED_ERROR: ApiError = { error: ErrorCode.THROTTLING_QUOTA_EXCEEDED, message: null };
 
 const MAX_TEXT_BYTES = 32_767;
 

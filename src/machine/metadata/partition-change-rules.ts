@@ -6,10 +6,10 @@ import { NO_LEADER_CHANGE, type PartitionImage } from './topic-image.ts';
 import { NO_LEADER } from '../../wire/special-values.ts';
 
 /**
- * `online`: keeps an eligible leader, or elects one from the ISR. `preferred`: elects the first replica if it is eligible.
- * `unclean`: elects any live replica if none is eligible, which can lose records.
+ * `online`: keeps an eligible leader, or elects one from the ISR. `preferredReplica`: elects the first replica if it is eligible.
+ * `isUnclean`: elects any live replica if none is eligible, which can lose records.
  */
-export type Election = 'online' | 'preferred' | 'unclean';
+export type ElectionMode = 'online' | 'preferred' | 'unclean';
 
 /** The intended state of the partition, before a leader is elected. */
 export interface PartitionTarget {
@@ -20,17 +20,17 @@ export interface PartitionTarget {
   readonly recovering: boolean;
 }
 
-export interface ChangeRules {
-  readonly election: Election;
+export interface PartitionChangeRules {
+  readonly election: ElectionMode;
   /** Whether eligible leader replicas are enabled. */
-  readonly elr: boolean;
+  readonly isElrEnabled: boolean;
   /** min.insync.replicas, but at most the number of replicas. */
   readonly minInsyncReplicas: number;
   /** A broker that stopped uncleanly, so its replica may lack records that it had acknowledged; NO_LEADER if there is none. */
-  readonly uncleanlyStopped: number;
+  readonly uncleanShutdownBrokerId: number;
   /** Before metadata.version 3.6, the leader epoch rises whenever the ISR shrinks (KAFKA-15021). */
-  readonly raisesEpochOnShrink: boolean;
-  readonly mayLead: (broker: number) => boolean;
+  readonly bumpsEpochOnIsrShrink: boolean;
+  readonly isAcceptableLeader: (broker: number) => boolean;
 }
 
 /** The fields of a PartitionChangeRecord that change. */
@@ -47,44 +47,50 @@ export interface PartitionChange {
 
 const RECOVERING = 1;
 
-export function changeOf(old: PartitionImage, wanted: PartitionTarget, rules: ChangeRules): PartitionChange {
-  const target = reassigned(wanted);
+export function computePartitionChange(
+  oldPartition: PartitionImage,
+  requestedTarget: PartitionTarget,
+  rules: PartitionChangeRules,
+): PartitionChange {
+  const target = maybeCompleteReassignment(requestedTarget);
   let { isr } = target;
-  let elr = eligibleLeaders(old, isr, rules);
+  let elr = computeElr(oldPartition, isr, rules);
   const change: PartitionChange = { leader: NO_LEADER_CHANGE };
 
-  const { leader, unclean } = elect(old, target, elr, rules);
-  if (leader !== old.leader) {
+  const { leader, isUnclean } = electLeader(oldPartition, target, elr, rules);
+  if (leader !== oldPartition.leader) {
     if (elr.includes(leader)) {
       isr = [leader];
       elr = elr.filter((broker) => broker !== leader);
     }
     change.leader = leader;
-    if (unclean) {
+    if (isUnclean) {
       change.isr = [leader];
-      if (!old.recovering) change.leaderRecoveryState = RECOVERING;
+      if (!oldPartition.recovering) change.leaderRecoveryState = RECOVERING;
     }
   }
   // When replicas are removed, the leader epoch must rise, so that brokers that use the old list of replicas notice the change.
-  if (change.leader === NO_LEADER_CHANGE && old.replicas.some((broker) => !target.replicas.includes(broker))) {
-    change.leader = old.leader;
+  if (change.leader === NO_LEADER_CHANGE && oldPartition.replicas.some((broker) => !target.replicas.includes(broker))) {
+    change.leader = oldPartition.leader;
   }
-  if (change.isr !== undefined || !rules.elr) elr = [];
-  if (!sameBrokers(elr, old.elr)) change.eligibleLeaderReplicas = elr;
-  if (change.isr === undefined && (isr.length > 0 || rules.elr) && !sameBrokers(isr, old.isr)) change.isr = isr;
-  const { isr: changed } = change;
-  const shrinks = changed !== undefined && old.isr.some((broker) => !changed.includes(broker));
-  if (rules.raisesEpochOnShrink && shrinks && change.leader === NO_LEADER_CHANGE) change.leader = old.leader;
-  rememberLastLeader(old, change, rules);
+  if (change.isr !== undefined || !rules.isElrEnabled) elr = [];
+  if (!areBrokerListsEqual(elr, oldPartition.elr)) change.eligibleLeaderReplicas = elr;
+  if (change.isr === undefined && (isr.length > 0 || rules.isElrEnabled) && !areBrokerListsEqual(isr, oldPartition.isr))
+    change.isr = isr;
+  const { isr: newIsr } = change;
+  const isIsrShrinking = newIsr !== undefined && oldPartition.isr.some((broker) => !newIsr.includes(broker));
+  if (rules.bumpsEpochOnIsrShrink && isIsrShrinking && change.leader === NO_LEADER_CHANGE) change.leader = oldPartition.leader;
+  updateLastKnownLeader(oldPartition, change, rules);
 
-  if (!sameBrokers(target.replicas, old.replicas)) change.replicas = target.replicas;
-  if (!sameBrokers(target.removingReplicas, old.removingReplicas)) change.removingReplicas = target.removingReplicas;
-  if (!sameBrokers(target.addingReplicas, old.addingReplicas)) change.addingReplicas = target.addingReplicas;
-  if (target.recovering !== old.recovering) change.leaderRecoveryState = target.recovering ? RECOVERING : 0;
+  if (!areBrokerListsEqual(target.replicas, oldPartition.replicas)) change.replicas = target.replicas;
+  if (!areBrokerListsEqual(target.removingReplicas, oldPartition.removingReplicas))
+    change.removingReplicas = target.removingReplicas;
+  if (!areBrokerListsEqual(target.addingReplicas, oldPartition.addingReplicas)) change.addingReplicas = target.addingReplicas;
+  if (target.recovering !== oldPartition.recovering) change.leaderRecoveryState = target.recovering ? RECOVERING : 0;
   return change;
 }
 
-export function isNothing(change: PartitionChange): boolean {
+export function isNoOpChange(change: PartitionChange): boolean {
   return change.leader === NO_LEADER_CHANGE && Object.keys(change).length === 1;
 }
 
@@ -92,56 +98,63 @@ export function isNothing(change: PartitionChange): boolean {
  * Completes the reassignment if the added replicas are in sync: the result no longer contains the replicas to remove. Otherwise
  * returns `target`. Source: PartitionReassignmentReplicas in Apache Kafka 4.4.
  */
-function reassigned(target: PartitionTarget): PartitionTarget {
+function maybeCompleteReassignment(target: PartitionTarget): PartitionTarget {
   const { removingReplicas, addingReplicas } = target;
   if (removingReplicas.length === 0 && addingReplicas.length === 0) return target;
-  const stays = (broker: number): boolean => !removingReplicas.includes(broker);
-  const replicas = target.replicas.filter(stays);
-  const isr = target.isr.filter(stays);
+  const isRetained = (broker: number): boolean => !removingReplicas.includes(broker);
+  const replicas = target.replicas.filter(isRetained);
+  const isr = target.isr.filter(isRetained);
 
   // With fewer replicas the ISR may shrink, so all remaining ones have to be in sync.
-  const awaited = addingReplicas.length < removingReplicas.length ? replicas : addingReplicas.filter(stays);
-  if (isr.length === 0 || !awaited.every((broker) => isr.includes(broker))) return target;
+  const requiredInSyncReplicas = addingReplicas.length < removingReplicas.length ? replicas : addingReplicas.filter(isRetained);
+  if (isr.length === 0 || !requiredInSyncReplicas.every((broker) => isr.includes(broker))) return target;
   return { ...target, replicas, isr, removingReplicas: [], addingReplicas: [] };
 }
 
 /** If the ISR is smaller than min.insync.replicas, a broker that leaves the ISR stays eligible, unless it stopped uncleanly. */
-function eligibleLeaders(old: PartitionImage, isr: readonly number[], rules: ChangeRules): readonly number[] {
-  if (!rules.elr) return old.elr;
+function computeElr(oldPartition: PartitionImage, isr: readonly number[], rules: PartitionChangeRules): readonly number[] {
+  if (!rules.isElrEnabled) return oldPartition.elr;
   if (isr.length >= rules.minInsyncReplicas) return [];
-  const candidates = new Set([...old.elr, ...old.isr]);
-  const eligible = [...candidates].filter((broker) => !isr.includes(broker) && broker !== rules.uncleanlyStopped);
+  const candidates = new Set([...oldPartition.elr, ...oldPartition.isr]);
+  const eligibleReplicas = [...candidates].filter((broker) => !isr.includes(broker) && broker !== rules.uncleanShutdownBrokerId);
   // Sorted by id, as in Apache Kafka.
-  return eligible.sort((a, b) => a - b);
+  return eligibleReplicas.sort((a, b) => a - b);
 }
 
-function elect(
-  old: PartitionImage,
+function electLeader(
+  oldPartition: PartitionImage,
   { replicas, isr }: PartitionTarget,
   elr: readonly number[],
-  { election, elr: remembers, mayLead }: ChangeRules,
-): { readonly leader: number; readonly unclean: boolean } {
+  { election, isElrEnabled, isAcceptableLeader }: PartitionChangeRules,
+): { readonly leader: number; readonly isUnclean: boolean } {
   const isEligible = (broker: number): boolean =>
-    (isr.includes(broker) || (isr.length === 0 && elr.includes(broker))) && mayLead(broker);
-  const [preferred] = replicas;
-  if (election === 'preferred' && preferred !== undefined && isEligible(preferred)) return { leader: preferred, unclean: false };
-  if (isEligible(old.leader)) return { leader: old.leader, unclean: false };
-  const clean = replicas.find(isEligible);
-  if (clean !== undefined) return { leader: clean, unclean: false };
-  const last = old.lastKnownElr.length === 1 ? old.lastKnownElr[0] : undefined;
-  if (remembers && isr.length === 0 && elr.length === 0 && last !== undefined && mayLead(last)) {
-    return { leader: last, unclean: true };
+    (isr.includes(broker) || (isr.length === 0 && elr.includes(broker))) && isAcceptableLeader(broker);
+  const [preferredReplica] = replicas;
+  if (election === 'preferred' && preferredReplica !== undefined && isEligible(preferredReplica))
+    return { leader: preferredReplica, isUnclean: false };
+  if (isEligible(oldPartition.leader)) return { leader: oldPartition.leader, isUnclean: false };
+  const cleanLeader = replicas.find(isEligible);
+  if (cleanLeader !== undefined) return { leader: cleanLeader, isUnclean: false };
+  const lastKnownLeader = oldPartition.lastKnownElr.length === 1 ? oldPartition.lastKnownElr[0] : undefined;
+  if (
+    isElrEnabled &&
+    isr.length === 0 &&
+    elr.length === 0 &&
+    lastKnownLeader !== undefined &&
+    isAcceptableLeader(lastKnownLeader)
+  ) {
+    return { leader: lastKnownLeader, isUnclean: true };
   }
-  const living = election === 'unclean' ? replicas.find(mayLead) : undefined;
-  return living === undefined ? { leader: NO_LEADER, unclean: false } : { leader: living, unclean: true };
+  const liveReplica = election === 'unclean' ? replicas.find(isAcceptableLeader) : undefined;
+  return liveReplica === undefined ? { leader: NO_LEADER, isUnclean: false } : { leader: liveReplica, isUnclean: true };
 }
 
-function rememberLastLeader(old: PartitionImage, change: PartitionChange, rules: ChangeRules): void {
-  if (!rules.elr) return;
-  if (change.leader === NO_LEADER && old.lastKnownElr.length === 0) change.lastKnownElr = [old.leader];
-  else if (change.leader >= 0 && old.lastKnownElr.length > 0) change.lastKnownElr = [];
+function updateLastKnownLeader(oldPartition: PartitionImage, change: PartitionChange, rules: PartitionChangeRules): void {
+  if (!rules.isElrEnabled) return;
+  if (change.leader === NO_LEADER && oldPartition.lastKnownElr.length === 0) change.lastKnownElr = [oldPartition.leader];
+  else if (change.leader >= 0 && oldPartition.lastKnownElr.length > 0) change.lastKnownElr = [];
 }
 
-function sameBrokers(a: readonly number[], b: readonly number[]): boolean {
+function areBrokerListsEqual(a: readonly number[], b: readonly number[]): boolean {
   return a.length === b.length && a.every((broker, i) => broker === b[i]);
 }

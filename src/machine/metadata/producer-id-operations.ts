@@ -1,5 +1,5 @@
 /** Producer ids are allocated in blocks, so that not every id needs a record (KIP-730). */
-import type { Decision, Surroundings } from './decision.ts';
+import type { ControllerResult, ControllerContext } from './decision.ts';
 
 export interface ProducerIdBlock {
   readonly firstProducerId: number;
@@ -11,9 +11,9 @@ const PRODUCER_ID_BLOCK_SIZE = 1000;
 
 export function allocateProducerIds(
   request: { readonly brokerId: number; readonly brokerEpoch: number },
-  around: Surroundings,
-): Decision<ProducerIdBlock> {
-  const firstProducerId = around.image.nextProducerId;
+  context: ControllerContext,
+): ControllerResult<ProducerIdBlock> {
+  const firstProducerId = context.image.nextProducerId;
   const nextProducerId = firstProducerId + PRODUCER_ID_BLOCK_SIZE;
   return {
     records: [{ kind: 'ProducerIdsRecord', value: { ...request, nextProducerId } }],

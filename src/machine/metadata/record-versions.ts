@@ -18,7 +18,7 @@ export interface RecordVersions {
   readonly listOffsetRequest: number;
 }
 
-const BY_LEVEL: ReadonlyMap<number, RecordVersions> = new Map(
+const RECORD_VERSIONS_BY_LEVEL: ReadonlyMap<number, RecordVersions> = new Map(
   FEATURES.find((feature) => feature.name === METADATA_VERSION)?.levels.map((level) => [
     level.level,
     level['messageVersions'] as RecordVersions,
@@ -26,48 +26,48 @@ const BY_LEVEL: ReadonlyMap<number, RecordVersions> = new Map(
 );
 
 /** Throws when the image has no metadata.version or an unknown one. */
-export function recordVersions(image: MetadataImage): RecordVersions {
+export function getRecordVersions(image: MetadataImage): RecordVersions {
   const level = image.featureLevel(METADATA_VERSION);
-  const versions = BY_LEVEL.get(level);
+  const versions = RECORD_VERSIONS_BY_LEVEL.get(level);
   if (versions === undefined) throw new Error(`metadata.version ${level} is not known`);
   return versions;
 }
 
-const since =
+const createMinLevelCheck =
   (level: number) =>
   (image: MetadataImage): boolean =>
     image.featureLevel(METADATA_VERSION) >= level;
 
-const hasNoEpochOnShrink = since(12);
+const skipsEpochBumpOnIsrShrink = createMinLevelCheck(12);
 
 /** Whether the leader epoch rises when the ISR shrinks, which brokers before 3.6 need (KAFKA-15021). */
-export const raisesEpochOnShrink = (image: MetadataImage): boolean => !hasNoEpochOnShrink(image);
+export const bumpsEpochOnIsrShrink = (image: MetadataImage): boolean => !skipsEpochBumpOnIsrShrink(image);
 
-export const FIRST_WITH_SCRAM = 11;
+export const MIN_SCRAM_METADATA_VERSION = 11;
 
 /** Whether the cluster supports SCRAM credentials (KIP-900). */
-export const hasScram = since(FIRST_WITH_SCRAM);
+export const supportsScram = createMinLevelCheck(MIN_SCRAM_METADATA_VERSION);
 
 /** Whether the cluster supports metadata transactions (KIP-868). */
-export const hasTransactions = since(13);
+export const supportsMetadataTransactions = createMinLevelCheck(13);
 
 /** Whether the cluster supports delegation tokens (KIP-48). */
-export const hasDelegationTokens = since(14);
+export const supportsDelegationTokens = createMinLevelCheck(14);
 
 /** Whether controllers register with their supported features (KIP-919). */
-export const hasControllerRegistrations = since(15);
+export const supportsControllerRegistration = createMinLevelCheck(15);
 
 /** Whether partition records include log directories (KIP-858). */
-export const hasDirectories = since(17);
+export const supportsDirectoryAssignment = createMinLevelCheck(17);
 
 /** Whether brokers report cordoned log directories (KIP-1066). */
-export const knowsCordons = since(30);
+export const supportsCordonedLogDirs = createMinLevelCheck(30);
 
 /** Whether the hosts of ACLs may be ranges of addresses (KIP-1276). */
-export const knowsAddressRanges = since(32);
+export const supportsCidrAcls = createMinLevelCheck(32);
 
 /** Whether the registration of a controller can be removed. */
-export const hasControllerUnregistrations = since(33);
+export const supportsControllerUnregistration = createMinLevelCheck(33);
 
 /** Whether partitions have eligible leader replicas (KIP-966). */
 export function isElrEnabled(image: MetadataImage): boolean {
@@ -75,7 +75,7 @@ export function isElrEnabled(image: MetadataImage): boolean {
 }
 
 /** The full state of a partition as a record, without fields that the version does not have. */
-export function partitionRecord(topicId: string, partition: PartitionImage, version: number): MetadataRecordDraft {
+export function buildPartitionRecord(topicId: string, partition: PartitionImage, version: number): MetadataRecordDraft {
   const value: PartitionRecordDraft = {
     topicId,
     partitionId: partition.index,
@@ -87,7 +87,7 @@ export function partitionRecord(topicId: string, partition: PartitionImage, vers
     leaderRecoveryState: partition.recovering ? 1 : 0,
     leaderEpoch: partition.leaderEpoch,
     partitionEpoch: partition.partitionEpoch,
-    ...(version >= 1 ? { directories: directoriesOf(partition) } : {}),
+    ...(version >= 1 ? { directories: getDirectoriesOrDefault(partition) } : {}),
     ...(version >= 2 && partition.elr.length > 0 ? { eligibleLeaderReplicas: partition.elr } : {}),
     ...(version >= 2 && partition.lastKnownElr.length > 0 ? { lastKnownElr: partition.lastKnownElr } : {}),
   };
@@ -95,6 +95,6 @@ export function partitionRecord(topicId: string, partition: PartitionImage, vers
 }
 
 /** Partitions that were recorded before KIP-858 have no directories. Their records contain DIRECTORY_MIGRATING instead. */
-function directoriesOf({ replicas, directories }: PartitionImage): readonly string[] {
+function getDirectoriesOrDefault({ replicas, directories }: PartitionImage): readonly string[] {
   return directories.length > 0 ? directories : replicas.map(() => DIRECTORY_MIGRATING);
 }

@@ -9,7 +9,7 @@ import type { MetadataChanges } from './metadata-change.ts';
 
 export class MetadataReplay {
   readonly image: MetadataImage;
-  #pending: MetadataRecord[] | undefined;
+  #transactionRecords: MetadataRecord[] | undefined;
 
   constructor(image: MetadataImage) {
     this.image = image;
@@ -17,45 +17,45 @@ export class MetadataReplay {
 
   /** True after a BeginTransactionRecord, until the transaction ends or aborts. */
   get inTransaction(): boolean {
-    return this.#pending !== undefined;
+    return this.#transactionRecords !== undefined;
   }
 
   /** A replay at the same point, with an image of its own. */
   copy(): MetadataReplay {
     const copy = new MetadataReplay(this.image.copy());
-    copy.#pending = this.#pending?.slice();
+    copy.#transactionRecords = this.#transactionRecords?.slice();
     return copy;
   }
 
   /** Throws when the records of transactions are out of order. */
   replay(record: MetadataRecord, changes: MetadataChanges): void {
-    for (const due of this.#dueAfter(record)) this.image.apply(due, changes);
+    for (const readyRecord of this.#bufferOrReleaseRecords(record)) this.image.apply(readyRecord, changes);
   }
 
   /** Others can see half a change at each `yield`, so this is not for an image that handlers read. */
   *replayAll(records: readonly MetadataRecord[], changes: MetadataChanges): Stepwise {
     for (const record of records) {
-      for (const due of this.#dueAfter(record)) {
-        this.image.apply(due, changes);
+      for (const readyRecord of this.#bufferOrReleaseRecords(record)) {
+        this.image.apply(readyRecord, changes);
         yield;
       }
     }
   }
 
-  #dueAfter(record: MetadataRecord): readonly MetadataRecord[] {
-    const pending = this.#pending;
+  #bufferOrReleaseRecords(record: MetadataRecord): readonly MetadataRecord[] {
+    const transactionRecords = this.#transactionRecords;
     if (record.kind === 'BeginTransactionRecord') {
-      if (pending !== undefined) throw new Error('the metadata log begins a transaction inside a transaction');
-      this.#pending = [];
+      if (transactionRecords !== undefined) throw new Error('the metadata log begins a transaction inside a transaction');
+      this.#transactionRecords = [];
       return [];
     }
     if (record.kind === 'EndTransactionRecord' || record.kind === 'AbortTransactionRecord') {
-      if (pending === undefined) throw new Error(`the metadata log has ${record.kind} outside a transaction`);
-      this.#pending = undefined;
-      return record.kind === 'EndTransactionRecord' ? pending : [];
+      if (transactionRecords === undefined) throw new Error(`the metadata log has ${record.kind} outside a transaction`);
+      this.#transactionRecords = undefined;
+      return record.kind === 'EndTransactionRecord' ? transactionRecords : [];
     }
-    if (pending === undefined) return [record];
-    pending.push(record);
+    if (transactionRecords === undefined) return [record];
+    transactionRecords.push(record);
     return [];
   }
 }

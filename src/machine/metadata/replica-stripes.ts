@@ -7,120 +7,126 @@
  */
 import type { BrokerImage } from './broker-image.ts';
 
-type Place = Pick<BrokerImage, 'id' | 'rack' | 'fenced'>;
+type UsableBroker = Pick<BrokerImage, 'id' | 'rack' | 'fenced'>;
 
 /** A random integer from 0 to `bound` - 1. */
-type Below = (bound: number) => number;
+type RandomIntBelow = (bound: number) => number;
 
-export class ReplicaStripes {
-  readonly #below: Below;
+export class StripedReplicaPlacer {
+  readonly #randomIntBelow: RandomIntBelow;
   readonly #racks: readonly Rack[];
   /** The order in which the racks take turns. */
-  readonly #order: Rack[];
-  readonly #unfenced: number;
+  readonly #rackOrder: Rack[];
+  readonly #unfencedBrokerCount: number;
   #partition = 0;
-  #firstRack: number;
+  #firstRackIndex: number;
 
   /** All `brokers` may get replicas, and at least one of them must be unfenced. */
-  constructor(brokers: readonly Place[], below: Below) {
-    this.#below = (bound) => (bound > 1 ? below(bound) : 0);
-    const names = [...new Set(brokers.map(({ rack }) => rack))].sort(byName);
-    this.#racks = names.map((name) => rackOf(brokers.filter(({ rack }) => rack === name)));
-    this.#order = [...this.#racks];
-    this.#unfenced = brokers.filter(({ fenced }) => !fenced).length;
-    for (const { fenced, unfenced } of this.#racks) for (const turns of [fenced, unfenced]) turns.startAt(this.#below);
-    this.#firstRack = this.#below(this.#racks.length);
+  constructor(brokers: readonly UsableBroker[], randomIntBelow: RandomIntBelow) {
+    this.#randomIntBelow = (bound) => (bound > 1 ? randomIntBelow(bound) : 0);
+    const rackNames = [...new Set(brokers.map(({ rack }) => rack))].sort(compareRackNames);
+    this.#racks = rackNames.map((name) => createRack(brokers.filter(({ rack }) => rack === name)));
+    this.#rackOrder = [...this.#racks];
+    this.#unfencedBrokerCount = brokers.filter(({ fenced }) => !fenced).length;
+    for (const { fencedBrokers, unfencedBrokers } of this.#racks)
+      for (const rotation of [fencedBrokers, unfencedBrokers]) rotation.randomizeStart(this.#randomIntBelow);
+    this.#firstRackIndex = this.#randomIntBelow(this.#racks.length);
   }
 
   /** The replicas of the next partition, preferred leader first. There must be at least `replicationFactor` brokers. */
   next(replicationFactor: number): readonly number[] {
     // Every unfenced broker has led a partition. Another order avoids the same sets of replicas.
-    if (this.#partition === this.#unfenced && this.#unfenced > 1) this.#shuffle();
-    const order = this.#order;
+    if (this.#partition === this.#unfencedBrokerCount && this.#unfencedBrokerCount > 1) this.#shuffle();
+    const rackOrder = this.#rackOrder;
     const partition = this.#partition++;
-    const first = this.#firstRack;
-    this.#firstRack = (first + 1) % order.length;
-    let leading = first;
-    let leader = order[leading]?.unfenced.next(partition);
+    const firstRackIndex = this.#firstRackIndex;
+    this.#firstRackIndex = (firstRackIndex + 1) % rackOrder.length;
+    let leaderRackIndex = firstRackIndex;
+    let leader = rackOrder[leaderRackIndex]?.unfencedBrokers.next(partition);
     while (leader === undefined) {
-      leading = (leading + 1) % order.length;
-      leader = order[leading]?.unfenced.next(partition);
+      leaderRackIndex = (leaderRackIndex + 1) % rackOrder.length;
+      leader = rackOrder[leaderRackIndex]?.unfencedBrokers.next(partition);
     }
     const replicas = [leader];
-    let hasPassedLeader = false;
-    for (let turn = first; replicas.length < replicationFactor; turn = (turn + 1) % order.length) {
-      if (turn === leading && !hasPassedLeader) {
-        hasPassedLeader = true;
+    let hasSkippedLeaderRack = false;
+    for (let rackIndex = firstRackIndex; replicas.length < replicationFactor; rackIndex = (rackIndex + 1) % rackOrder.length) {
+      if (rackIndex === leaderRackIndex && !hasSkippedLeaderRack) {
+        hasSkippedLeaderRack = true;
         continue;
       }
-      const rack = order[turn];
-      const replica = rack?.unfenced.next(partition) ?? rack?.fenced.next(partition);
+      const rack = rackOrder[rackIndex];
+      const replica = rack?.unfencedBrokers.next(partition) ?? rack?.fencedBrokers.next(partition);
       if (replica !== undefined) replicas.push(replica);
     }
     return replicas;
   }
 
   #shuffle(): void {
-    shuffle(this.#order, this.#below);
-    for (const { fenced, unfenced } of this.#racks) for (const turns of [fenced, unfenced]) turns.shuffle(this.#below);
+    shuffle(this.#rackOrder, this.#randomIntBelow);
+    for (const { fencedBrokers, unfencedBrokers } of this.#racks)
+      for (const rotation of [fencedBrokers, unfencedBrokers]) rotation.shuffle(this.#randomIntBelow);
     this.#partition = 0;
   }
 }
 
 interface Rack {
-  readonly fenced: Turns;
-  readonly unfenced: Turns;
+  readonly fencedBrokers: BrokerRotation;
+  readonly unfencedBrokers: BrokerRotation;
 }
 
-function rackOf(brokers: readonly Place[]): Rack {
-  const idsOf = (isFenced: boolean): number[] => brokers.filter(({ fenced }) => fenced === isFenced).map(({ id }) => id);
-  return { fenced: new Turns(idsOf(true)), unfenced: new Turns(idsOf(false)) };
+function createRack(brokers: readonly UsableBroker[]): Rack {
+  const selectBrokerIds = (isFenced: boolean): number[] =>
+    brokers.filter(({ fenced }) => fenced === isFenced).map(({ id }) => id);
+  return {
+    fencedBrokers: new BrokerRotation(selectBrokerIds(true)),
+    unfencedBrokers: new BrokerRotation(selectBrokerIds(false)),
+  };
 }
 
 /**
  * Brokers that take turns. Each broker gets at most one replica of a partition, and each partition begins with the next broker.
  */
-class Turns {
-  readonly #ids: number[];
-  #start = 0;
-  #taken = 0;
+class BrokerRotation {
+  readonly #brokerIds: number[];
+  #startIndex = 0;
+  #usedBrokerCount = 0;
   #partition = 0;
 
   constructor(ids: number[]) {
-    this.#ids = ids.sort((a, b) => a - b);
+    this.#brokerIds = ids.sort((a, b) => a - b);
   }
 
-  startAt(below: Below): void {
-    this.#start = below(this.#ids.length);
+  randomizeStart(randomIntBelow: RandomIntBelow): void {
+    this.#startIndex = randomIntBelow(this.#brokerIds.length);
   }
 
-  shuffle(below: Below): void {
-    shuffle(this.#ids, below);
+  shuffle(randomIntBelow: RandomIntBelow): void {
+    shuffle(this.#brokerIds, randomIntBelow);
   }
 
   /** Undefined once each broker has a replica of `partition`. */
   next(partition: number): number | undefined {
-    const { length } = this.#ids;
+    const { length } = this.#brokerIds;
     if (length === 0) return undefined;
     if (this.#partition !== partition) {
       this.#partition = partition;
-      this.#taken = 0;
-      this.#start = (this.#start + 1) % length;
+      this.#usedBrokerCount = 0;
+      this.#startIndex = (this.#startIndex + 1) % length;
     }
-    return this.#taken < length ? this.#ids[(this.#start + this.#taken++) % length] : undefined;
+    return this.#usedBrokerCount < length ? this.#brokerIds[(this.#startIndex + this.#usedBrokerCount++) % length] : undefined;
   }
 }
 
-function byName(a: string | null, b: string | null): number {
+function compareRackNames(a: string | null, b: string | null): number {
   if (a === null || b === null) return Number(b === null) - Number(a === null);
   return a < b ? -1 : Number(a > b);
 }
 
 /** Shuffles in the same way as Java's `Collections.shuffle`. */
-function shuffle<T>(list: T[], below: Below): void {
-  for (let left = list.length; left > 1; left--) {
-    const index = below(left);
-    const [drawn] = list.splice(index, 1, ...list.slice(left - 1, left));
-    if (drawn !== undefined) list[left - 1] = drawn;
+function shuffle<T>(list: T[], randomIntBelow: RandomIntBelow): void {
+  for (let remainingCount = list.length; remainingCount > 1; remainingCount--) {
+    const index = randomIntBelow(remainingCount);
+    const [pickedItem] = list.splice(index, 1, ...list.slice(remainingCount - 1, remainingCount));
+    if (pickedItem !== undefined) list[remainingCount - 1] = pickedItem;
   }
 }

@@ -7,15 +7,15 @@ import { ErrorCode } from '../../wire/generated/errors.ts';
 import type { MetadataRecordDraft } from '../../wire/metadata-record.ts';
 import { deriveScramKeys } from '../../wire/scram-keys.ts';
 import type { ApiError } from '../../wire/api-error.ts';
-import type { Decision, Surroundings } from './decision.ts';
-import { hasScram } from './record-versions.ts';
+import type { ControllerResult, ControllerContext } from './decision.ts';
+import { supportsScram } from './record-versions.ts';
 import { MIN_SCRAM_ITERATIONS } from '../../wire/special-values.ts';
 
 type Upsertion = Request<'alterUserScramCredentials'>['upsertions'][number];
-type Result = Response<'alterUserScramCredentials'>['results'][number];
+type UserResult = Response<'alterUserScramCredentials'>['results'][number];
 
 /** Hash functions by Kafka's id of the SCRAM mechanism. */
-const HASHES: ReadonlyMap<number, string> = new Map([
+const HASH_BY_MECHANISM: ReadonlyMap<number, string> = new Map([
   [1, 'sha256'],
   [2, 'sha512'],
 ]);
@@ -38,47 +38,54 @@ const NO_SUCH_CREDENTIAL: ApiError = {
 /** One result per user. A user that the request names more than once is not changed. */
 export function alterUserScramCredentials(
   request: Request<'alterUserScramCredentials'>,
-  around: Surroundings,
-): Decision<readonly Result[]> {
+  context: ControllerContext,
+): ControllerResult<readonly UserResult[]> {
   const errors = new Map<string, ApiError>();
   const records = new Map<string, MetadataRecordDraft>();
-  const decide = (name: string, mechanism: number, problem: ApiError | undefined, record: () => MetadataRecordDraft): void => {
+  const addAlteration = (
+    name: string,
+    mechanism: number,
+    problem: ApiError | undefined,
+    buildRecord: () => MetadataRecordDraft,
+  ): void => {
     if (errors.has(name)) return;
-    const error = records.delete(name) ? DUPLICATE_USER : (generalProblem(name, mechanism, around) ?? problem);
-    if (error === undefined) records.set(name, record());
+    const error = records.delete(name) ? DUPLICATE_USER : (validateUserAndMechanism(name, mechanism, context) ?? problem);
+    if (error === undefined) records.set(name, buildRecord());
     else errors.set(name, error);
   };
   for (const { name, mechanism } of request.deletions) {
-    const problem = around.image.scramCredential(name, mechanism) === undefined ? NO_SUCH_CREDENTIAL : undefined;
+    const problem = context.image.scramCredential(name, mechanism) === undefined ? NO_SUCH_CREDENTIAL : undefined;
     const value = { name, mechanism };
-    decide(name, mechanism, problem, () => ({ kind: 'RemoveUserScramCredentialRecord', value }));
+    addAlteration(name, mechanism, problem, () => ({ kind: 'RemoveUserScramCredentialRecord', value }));
   }
   for (const upsertion of request.upsertions) {
     const { name, mechanism } = upsertion;
-    decide(name, mechanism, upsertionProblem(upsertion), () => credential(upsertion));
+    addAlteration(name, mechanism, validateUpsertion(upsertion), () => buildCredentialRecord(upsertion));
   }
-  const done = [...records.keys()].map((user): Result => ({ user, errorCode: ErrorCode.NONE, errorMessage: null }));
-  const refused = [...errors].map(([user, one]): Result => ({ user, errorCode: one.error, errorMessage: one.message }));
-  return { records: [...records.values()], reply: [...done, ...refused] };
+  const successResults = [...records.keys()].map((user): UserResult => ({ user, errorCode: ErrorCode.NONE, errorMessage: null }));
+  const errorResults = [...errors].map(
+    ([user, apiError]): UserResult => ({ user, errorCode: apiError.error, errorMessage: apiError.message }),
+  );
+  return { records: [...records.values()], reply: [...successResults, ...errorResults] };
 }
 
-function generalProblem(name: string, mechanism: number, around: Surroundings): ApiError | undefined {
-  if (!hasScram(around.image)) return SCRAM_UNSUPPORTED;
+function validateUserAndMechanism(name: string, mechanism: number, context: ControllerContext): ApiError | undefined {
+  if (!supportsScram(context.image)) return SCRAM_UNSUPPORTED;
   if (name === '') return { error: ErrorCode.UNACCEPTABLE_CREDENTIAL, message: 'Username must not be empty' };
-  if (HASHES.has(mechanism)) return undefined;
+  if (HASH_BY_MECHANISM.has(mechanism)) return undefined;
   return { error: ErrorCode.UNSUPPORTED_SASL_MECHANISM, message: 'Unknown SCRAM mechanism' };
 }
 
-function upsertionProblem({ iterations, saltedPassword }: Upsertion): ApiError | undefined {
-  const unacceptable = (message: string): ApiError => ({ error: ErrorCode.UNACCEPTABLE_CREDENTIAL, message });
-  if (iterations < MIN_SCRAM_ITERATIONS) return unacceptable('Too few iterations');
-  if (iterations > MAX_ITERATIONS) return unacceptable('Too many iterations');
+function validateUpsertion({ iterations, saltedPassword }: Upsertion): ApiError | undefined {
+  const buildCredentialError = (message: string): ApiError => ({ error: ErrorCode.UNACCEPTABLE_CREDENTIAL, message });
+  if (iterations < MIN_SCRAM_ITERATIONS) return buildCredentialError('Too few iterations');
+  if (iterations > MAX_ITERATIONS) return buildCredentialError('Too many iterations');
   // Java's Mac rejects an empty key, and Kafka does not handle that.
   return saltedPassword.length === 0 ? { error: ErrorCode.UNKNOWN_SERVER_ERROR, message: null } : undefined;
 }
 
-function credential({ name, mechanism, iterations, salt, saltedPassword }: Upsertion): MetadataRecordDraft {
-  const keys = deriveScramKeys(HASHES.get(mechanism) ?? '', saltedPassword);
+function buildCredentialRecord({ name, mechanism, iterations, salt, saltedPassword }: Upsertion): MetadataRecordDraft {
+  const keys = deriveScramKeys(HASH_BY_MECHANISM.get(mechanism) ?? '', saltedPassword);
   const value = { name, mechanism, salt: Buffer.from(salt), ...keys, iterations };
   return { kind: 'UserScramCredentialRecord', value };
 }

@@ -41,40 +41,40 @@ export interface TopicImage {
  * Shares equal lists between partitions. Thousands of partitions have the same empty or one-element lists. Longer lists are
  * copied, because a list built entry by entry has spare capacity.
  */
-class SharedLists<T> {
-  readonly #none: readonly T[] = [];
-  readonly #single = new Map<T, readonly T[]>();
+class ListInterner<T> {
+  readonly #emptyList: readonly T[] = [];
+  readonly #singletonLists = new Map<T, readonly T[]>();
 
-  shared(list: readonly T[]): readonly T[] {
-    const [first] = list;
-    if (first === undefined) return this.#none;
+  intern(list: readonly T[]): readonly T[] {
+    const [firstItem] = list;
+    if (firstItem === undefined) return this.#emptyList;
     if (list.length > 1) return list.slice();
-    const known = this.#single.get(first);
-    if (known !== undefined) return known;
-    const single: readonly T[] = [first];
-    this.#single.set(first, single);
-    return single;
+    const cachedList = this.#singletonLists.get(firstItem);
+    if (cachedList !== undefined) return cachedList;
+    const singletonList: readonly T[] = [firstItem];
+    this.#singletonLists.set(firstItem, singletonList);
+    return singletonList;
   }
 }
 
-const brokers = new SharedLists<number>();
-const directoryIds = new SharedLists<string>();
+const brokerLists = new ListInterner<number>();
+const directoryLists = new ListInterner<string>();
 
 /** Only the image itself may use this. */
 export interface MutableTopicImage extends TopicImage {
   readonly partitions: Map<number, PartitionImage>;
 }
 
-export function partitionOfRecord(record: PartitionRecord): PartitionImage {
+export function toPartitionImage(record: PartitionRecord): PartitionImage {
   return {
     index: record.partitionId,
-    replicas: brokers.shared(record.replicas),
-    directories: directoriesFor(record.directories, record.replicas.length),
-    isr: brokers.shared(record.isr),
-    elr: brokers.shared(record.eligibleLeaderReplicas ?? []),
-    lastKnownElr: brokers.shared(record.lastKnownElr ?? []),
-    removingReplicas: brokers.shared(record.removingReplicas),
-    addingReplicas: brokers.shared(record.addingReplicas),
+    replicas: brokerLists.intern(record.replicas),
+    directories: normalizeDirectories(record.directories, record.replicas.length),
+    isr: brokerLists.intern(record.isr),
+    elr: brokerLists.intern(record.eligibleLeaderReplicas ?? []),
+    lastKnownElr: brokerLists.intern(record.lastKnownElr ?? []),
+    removingReplicas: brokerLists.intern(record.removingReplicas),
+    addingReplicas: brokerLists.intern(record.addingReplicas),
     leader: record.leader,
     recovering: record.leaderRecoveryState === 1,
     leaderEpoch: record.leaderEpoch,
@@ -86,28 +86,28 @@ export function partitionOfRecord(record: PartitionRecord): PartitionImage {
  * Applies a PartitionChangeRecord. Null, and -2 for the leader, leave a field unchanged. The leader epoch rises whenever the
  * record contains a leader, even if it is the same leader or NO_LEADER. The partition epoch always rises.
  */
-export function mergedPartition(old: PartitionImage, record: PartitionChangeRecordDraft): PartitionImage {
-  const replicas = brokers.shared(record.replicas ?? old.replicas);
+export function applyPartitionChange(oldPartition: PartitionImage, record: PartitionChangeRecordDraft): PartitionImage {
+  const replicas = brokerLists.intern(record.replicas ?? oldPartition.replicas);
   const { leader = NO_LEADER_CHANGE, leaderRecoveryState = NO_RECOVERY_CHANGE } = record;
-  const leaderNamed = leader !== NO_LEADER_CHANGE;
+  const hasLeaderChange = leader !== NO_LEADER_CHANGE;
   return {
-    index: old.index,
+    index: oldPartition.index,
     replicas,
-    directories: directoriesFor(record.directories ?? old.directories, replicas.length),
-    isr: brokers.shared(record.isr ?? old.isr),
-    elr: brokers.shared(record.eligibleLeaderReplicas ?? old.elr),
-    lastKnownElr: brokers.shared(record.lastKnownElr ?? old.lastKnownElr),
-    removingReplicas: brokers.shared(record.removingReplicas ?? old.removingReplicas),
-    addingReplicas: brokers.shared(record.addingReplicas ?? old.addingReplicas),
-    leader: leaderNamed ? leader : old.leader,
-    recovering: leaderRecoveryState === NO_RECOVERY_CHANGE ? old.recovering : leaderRecoveryState === 1,
-    leaderEpoch: leaderNamed ? old.leaderEpoch + 1 : old.leaderEpoch,
-    partitionEpoch: old.partitionEpoch + 1,
+    directories: normalizeDirectories(record.directories ?? oldPartition.directories, replicas.length),
+    isr: brokerLists.intern(record.isr ?? oldPartition.isr),
+    elr: brokerLists.intern(record.eligibleLeaderReplicas ?? oldPartition.elr),
+    lastKnownElr: brokerLists.intern(record.lastKnownElr ?? oldPartition.lastKnownElr),
+    removingReplicas: brokerLists.intern(record.removingReplicas ?? oldPartition.removingReplicas),
+    addingReplicas: brokerLists.intern(record.addingReplicas ?? oldPartition.addingReplicas),
+    leader: hasLeaderChange ? leader : oldPartition.leader,
+    recovering: leaderRecoveryState === NO_RECOVERY_CHANGE ? oldPartition.recovering : leaderRecoveryState === 1,
+    leaderEpoch: hasLeaderChange ? oldPartition.leaderEpoch + 1 : oldPartition.leaderEpoch,
+    partitionEpoch: oldPartition.partitionEpoch + 1,
   };
 }
 
 /** Before metadata.version 3.7-IV2, a record changes the number of replicas without naming their directories. */
-function directoriesFor(directories: readonly string[], replicaCount: number): readonly string[] {
-  if (directories.some((id) => id !== DIRECTORY_MIGRATING)) return directoryIds.shared(directories);
+function normalizeDirectories(directories: readonly string[], replicaCount: number): readonly string[] {
+  if (directories.some((id) => id !== DIRECTORY_MIGRATING)) return directoryLists.intern(directories);
   return new Array<string>(replicaCount).fill(DIRECTORY_MIGRATING);
 }

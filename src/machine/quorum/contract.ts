@@ -35,7 +35,7 @@ export interface QuorumOptions {
   readonly bootstrapServers: readonly Address[];
   readonly timeouts: QuorumTimeouts;
   /** Returns a random integer from 0 to `bound` - 1. The only voter never calls it. */
-  below(bound: number): number;
+  randomIntBelow(bound: number): number;
 }
 
 /** The contents of the file `quorum-state`. */
@@ -120,7 +120,7 @@ export type QuorumEffect =
       readonly kind: 'lead';
       readonly epoch: number;
       readonly voterIds: readonly number[];
-      readonly grantingIds: readonly number[];
+      readonly grantingVoterIds: readonly number[];
       readonly voters: readonly Voter[] | undefined;
     }
   /** As leader, append a Voters record before the next step. Only endpoints and versions differ from the last one. */
@@ -129,7 +129,7 @@ export type QuorumEffect =
    * Pass exactly one `response` or `failure` with this id, in a later step. The leader may hold a Fetch, so Fetch and
    * FetchSnapshot must not share a connection with the other requests.
    */
-  | { readonly kind: 'send'; readonly requestId: number; readonly to: Address; readonly request: QuorumRequest }
+  | { readonly kind: 'send'; readonly requestId: number; readonly destination: Address; readonly request: QuorumRequest }
   | { readonly kind: 'reply'; readonly requestId: number; readonly response: QuorumResponse }
   | WriteEffect
   /** The quorum has lost data or has two leaders. Stop the node with this message, and pass no more inputs. */
@@ -148,7 +148,7 @@ export type WriteEffect =
   | { readonly kind: 'writeSnapshot'; readonly snapshot: EpochEnd; readonly position: number; readonly isLast: boolean };
 
 /** An observer is a `follower` if it knows a leader, and else `unattached`. */
-export type Role = 'unattached' | 'prospective' | 'candidate' | 'leader' | 'follower' | 'resigned';
+export type QuorumRole = 'unattached' | 'prospective' | 'candidate' | 'leader' | 'follower' | 'resigned';
 
 export interface ReplicaDescription extends ReplicaKey {
   /** This field and the wall-clock times are -1 if they are unknown. */

@@ -1,8 +1,22 @@
 /** Pre-votes and votes on both sides (KIP-595, KIP-996), and the announcements of a leader's start and end. */
 import { ErrorCode } from '../../wire/generated/errors.ts';
-import { abstains, awaitOtherVoters, endAbstention, noteAbsence, noteObjection } from './empty-voter.ts';
-import { lacksLeaderChange, mayStand, maySupport, releaseIfFounder } from './founder.ts';
-import { ACCEPTED, addressIn, type Answer, backOff, laneTo, otherVoters, send } from './lanes.ts';
+import {
+  isAbstaining,
+  awaitOtherVoters,
+  endAbstention,
+  recordVoterUnreachable,
+  recordBootstrapObjection,
+} from './empty-voter.ts';
+import { lacksLeaderChangeRecord, canBecomeCandidate, canVoteForCandidate, clearLegacyLeaderIfMatches } from './founder.ts';
+import {
+  SUCCESS_RESPONSE,
+  selectListenerAddress,
+  type QuorumResponseBody,
+  backOff,
+  findRequestChannel,
+  listOtherVoters,
+  maybeSendRequest,
+} from './lanes.ts';
 import type {
   BeginQuorumEpochRequest,
   EndQuorumEpochRequest,
@@ -12,136 +26,181 @@ import type {
   Voter,
   VoteRequest,
 } from './messages.ts';
-import { isVoter, type Lane, lead, matches, type Quorum, voteForSelf, votersOf } from './quorum.ts';
-import { become, electionBackoffMs, electionTimeoutMs, isLogSynced, logEndOf, observe, roundTripMs } from './roles.ts';
+import { isVoter, type RequestChannel, becomeLeader, matchesReplica, type Quorum, voteForSelf, votersOf } from './quorum.ts';
+import {
+  transitionToRole,
+  pickElectionBackoffMs,
+  pickElectionTimeoutMs,
+  isLogSynced,
+  getStableLogEnd,
+  adoptLeaderAndEpoch,
+  estimateRoundTripMs,
+} from './roles.ts';
 
-const compare = (a: EpochEnd, b: EpochEnd): number => a.epoch - b.epoch || a.endOffset - b.endOffset;
+const compareLogEnds = (a: EpochEnd, b: EpochEnd): number => a.epoch - b.epoch || a.endOffset - b.endOffset;
 
-const isForThisNode = (q: Quorum, voter: ReplicaKey): boolean => voter.id < 0 || matches(voter, q.options.self);
+const isForThisNode = (quorum: Quorum, voter: ReplicaKey): boolean => voter.id < 0 || matchesReplica(voter, quorum.options.self);
 
-function senderError(q: Quorum, id: number, epoch: number): ErrorCode {
-  if (epoch < q.epoch) return ErrorCode.FENCED_LEADER_EPOCH;
+function validateSender(quorum: Quorum, id: number, epoch: number): ErrorCode {
+  if (epoch < quorum.epoch) return ErrorCode.FENCED_LEADER_EPOCH;
   return id < 0 ? ErrorCode.INVALID_REQUEST : ErrorCode.NONE;
 }
 
-export function answerVote(q: Quorum, request: VoteRequest): Answer {
+export function handleVoteRequest(quorum: Quorum, request: VoteRequest): QuorumResponseBody {
   const { epoch, candidate, logEnd, isPreVote } = request;
   const isValid = logEnd.endOffset >= 0 && logEnd.epoch >= 0 && logEnd.epoch <= epoch;
-  const errorCode = isValid ? senderError(q, candidate.id, epoch) : ErrorCode.INVALID_REQUEST;
+  const errorCode = isValid ? validateSender(quorum, candidate.id, epoch) : ErrorCode.INVALID_REQUEST;
   if (errorCode !== ErrorCode.NONE) return { errorCode, isGranted: false };
-  observe(q, { id: -1, epoch, endpoints: [] });
-  if (!isForThisNode(q, request.voter)) return { errorCode: ErrorCode.INVALID_VOTER_KEY, isGranted: false };
-  if (candidate.id === q.options.self.id) return { errorCode, isGranted: false };
+  adoptLeaderAndEpoch(quorum, { id: -1, epoch, endpoints: [] });
+  if (!isForThisNode(quorum, request.voter)) return { errorCode: ErrorCode.INVALID_VOTER_KEY, isGranted: false };
+  if (candidate.id === quorum.options.self.id) return { errorCode, isGranted: false };
   if (logEnd.endOffset === 0) {
-    releaseIfFounder(q, candidate.id);
-    endAbstention(q);
-  } else noteObjection(q, candidate.id);
-  if (abstains(q)) return { errorCode, isGranted: false };
-  return { errorCode, isGranted: isPreVote ? grantsPreVote(q, request) : grantsVote(q, request) };
+    clearLegacyLeaderIfMatches(quorum, candidate.id);
+    endAbstention(quorum);
+  } else recordBootstrapObjection(quorum, candidate.id);
+  if (isAbstaining(quorum)) return { errorCode, isGranted: false };
+  return { errorCode, isGranted: isPreVote ? decidePreVote(quorum, request) : tryGrantVote(quorum, request) };
 }
 
-function grantsPreVote(q: Quorum, request: VoteRequest): boolean {
-  if (q.role === 'leader' || (q.role === 'follower' && q.contact === 'alive')) return false;
-  const order = compare(request.logEnd, logEndOf(q));
-  const rival = votersOf(q).find(({ id }) => id === request.candidate.id);
-  const lane = q.role === 'prospective' && rival !== undefined ? laneTo(q, 'vote', addressIn(q, rival.endpoints)) : undefined;
+function decidePreVote(quorum: Quorum, request: VoteRequest): boolean {
+  if (quorum.role === 'leader' || (quorum.role === 'follower' && quorum.leaderContact === 'alive')) return false;
+  const logComparison = compareLogEnds(request.logEnd, getStableLogEnd(quorum));
+  const rivalVoter = votersOf(quorum).find(({ id }) => id === request.candidate.id);
+  const channel =
+    quorum.role === 'prospective' && rivalVoter !== undefined
+      ? findRequestChannel(quorum, 'vote', selectListenerAddress(quorum, rivalVoter.endpoints))
+      : undefined;
   // The rival is up and has no leader, so it would now grant this node's request.
-  if (order < 0 && lane !== undefined) lane.readyAtMs = q.nowMs;
+  if (logComparison < 0 && channel !== undefined) channel.readyAtMs = quorum.nowMs;
   // If two requests cross, both voters would become candidates and split the vote. The lower id goes first.
-  const isCrossing = lane?.inFlight !== undefined && q.nowMs - lane.inFlight.sentMs < roundTripMs(q);
+  const areRequestsConcurrent =
+    channel?.inFlight !== undefined && quorum.nowMs - channel.inFlight.sentAtMs < estimateRoundTripMs(quorum);
   // So would two empty voters that wait for the same third one.
-  const isFounding = q.role === 'prospective' && q.log.endOffset === 0 && hasMajority(q) && mayStand(q);
-  if (order === 0 && (isCrossing || isFounding) && q.options.self.id < request.candidate.id && mayStand(q)) return false;
-  if (isFounding) q.answers.delete(request.candidate.id);
-  return order >= 0 && maySupport(q, request);
+  const isBootstrappingCluster =
+    quorum.role === 'prospective' && quorum.log.endOffset === 0 && hasMajority(quorum) && canBecomeCandidate(quorum);
+  if (
+    logComparison === 0 &&
+    (areRequestsConcurrent || isBootstrappingCluster) &&
+    quorum.options.self.id < request.candidate.id &&
+    canBecomeCandidate(quorum)
+  )
+    return false;
+  if (isBootstrappingCluster) quorum.responsesByVoterId.delete(request.candidate.id);
+  return logComparison >= 0 && canVoteForCandidate(quorum, request);
 }
 
-function grantsVote(q: Quorum, request: VoteRequest): boolean {
+function tryGrantVote(quorum: Quorum, request: VoteRequest): boolean {
   // A voter of Apache Kafka that has lost an election asks for it again after a restart, although it has the winner's records.
-  if (q.leaderId >= 0 || request.logEnd.epoch === request.epoch) return false;
-  if (q.votedFor !== undefined) return matches(q.votedFor, request.candidate);
-  if (compare(request.logEnd, logEndOf(q)) < 0 || !maySupport(q, request)) return false;
-  q.votedFor = { id: request.candidate.id, directoryId: request.candidate.directoryId };
-  q.unstored = 'urgent';
-  become(q, 'unattached', electionTimeoutMs(q));
+  if (quorum.leaderId >= 0 || request.logEnd.epoch === request.epoch) return false;
+  if (quorum.votedFor !== undefined) return matchesReplica(quorum.votedFor, request.candidate);
+  if (compareLogEnds(request.logEnd, getStableLogEnd(quorum)) < 0 || !canVoteForCandidate(quorum, request)) return false;
+  quorum.votedFor = { id: request.candidate.id, directoryId: request.candidate.directoryId };
+  quorum.pendingStateWrite = 'urgent';
+  transitionToRole(quorum, 'unattached', pickElectionTimeoutMs(quorum));
   return true;
 }
 
 /** As prospective or candidate: moves on with a majority, and else asks the voters that have not answered. */
-export function campaign(q: Quorum): void {
-  const isReady = mayStand(q) && isLogSynced(q) && !q.isStalled && (!abstains(q) || q.log.endOffset === 0);
-  if (q.role === 'prospective' && hasMajority(q) && isReady && (q.log.endOffset > 0 || !awaitOtherVoters(q))) {
-    endAbstention(q);
-    voteForSelf(q);
-    q.rounds++;
-    become(q, 'candidate', electionTimeoutMs(q));
+export function pollElection(quorum: Quorum): void {
+  const isReady =
+    canBecomeCandidate(quorum) &&
+    isLogSynced(quorum) &&
+    !quorum.isStalled &&
+    (!isAbstaining(quorum) || quorum.log.endOffset === 0);
+  if (
+    quorum.role === 'prospective' &&
+    hasMajority(quorum) &&
+    isReady &&
+    (quorum.log.endOffset > 0 || !awaitOtherVoters(quorum))
+  ) {
+    endAbstention(quorum);
+    voteForSelf(quorum);
+    quorum.electionAttempts++;
+    transitionToRole(quorum, 'candidate', pickElectionTimeoutMs(quorum));
   }
-  if (q.role === 'candidate' && hasMajority(q)) return lead(q, grantingIds(q));
-  for (const voter of otherVoters(q)) if (!q.answers.has(voter.id)) askForVote(q, voter);
+  if (quorum.role === 'candidate' && hasMajority(quorum)) return becomeLeader(quorum, listGrantingVoterIds(quorum));
+  for (const voter of listOtherVoters(quorum)) if (!quorum.responsesByVoterId.has(voter.id)) sendVoteRequest(quorum, voter);
 }
 
-function askForVote(q: Quorum, voter: Voter): void {
-  const { epoch, role, options } = q;
+function sendVoteRequest(quorum: Quorum, voter: Voter): void {
+  const { epoch, role, options } = quorum;
   const isPreVote = role !== 'candidate';
-  send(q, addressIn(q, voter.endpoints), { kind: 'vote', epoch, candidate: options.self, voter, logEnd: logEndOf(q), isPreVote });
+  maybeSendRequest(quorum, selectListenerAddress(quorum, voter.endpoints), {
+    kind: 'vote',
+    epoch,
+    candidate: options.self,
+    voter,
+    logEnd: getStableLogEnd(quorum),
+    isPreVote,
+  });
 }
 
 /** A leader refuses a pre-vote and is not disturbed by it. A controller of an earlier release does not answer at all. */
-export function probeLeader(q: Quorum): void {
-  if (!lacksLeaderChange(q) || q.electedEpoch === q.epoch || !isVoter(q)) return;
-  for (const voter of otherVoters(q)) if (voter.id === q.leaderId) askForVote(q, voter);
+export function probeLeader(quorum: Quorum): void {
+  if (!lacksLeaderChangeRecord(quorum) || quorum.electedEpoch === quorum.epoch || !isVoter(quorum)) return;
+  for (const voter of listOtherVoters(quorum)) if (voter.id === quorum.leaderId) sendVoteRequest(quorum, voter);
 }
 
-const grantingIds = (q: Quorum): number[] =>
-  votersOf(q)
+const listGrantingVoterIds = (quorum: Quorum): number[] =>
+  votersOf(quorum)
     .map(({ id }) => id)
-    .filter((id) => id === q.options.self.id || q.answers.get(id) === true);
+    .filter((id) => id === quorum.options.self.id || quorum.responsesByVoterId.get(id) === true);
 
-const hasMajority = (q: Quorum): boolean => grantingIds(q).length > votersOf(q).length / 2;
+const hasMajority = (quorum: Quorum): boolean => listGrantingVoterIds(quorum).length > votersOf(quorum).length / 2;
 
-export function countVote(q: Quorum, lane: Lane, request: VoteRequest, response: QuorumResponse): void {
+export function handleVoteResponse(
+  quorum: Quorum,
+  channel: RequestChannel,
+  request: VoteRequest,
+  response: QuorumResponse,
+): void {
   const { id } = request.voter;
-  if (response.leader.id === id && response.leader.epoch === q.epoch) q.electedEpoch = q.epoch;
-  const isAnswer = response.errorCode === ErrorCode.NONE && response.leader.epoch === request.epoch;
-  const isGranted = isAnswer && response.isGranted === true;
-  if (isGranted) releaseIfFounder(q, id);
-  else if (response.errorCode === ErrorCode.NONE || response.errorCode === ErrorCode.FENCED_LEADER_EPOCH) noteObjection(q, id);
-  else voteFailed(q, request);
-  if (!isGranted || q.role === 'follower') backOff(q, lane);
-  if (request.epoch !== q.epoch || q.role !== (request.isPreVote ? 'prospective' : 'candidate')) return;
-  if (isGranted) q.answers.set(id, true);
-  else if (isAnswer && !request.isPreVote) {
-    q.answers.set(id, false);
+  if (response.leader.id === id && response.leader.epoch === quorum.epoch) quorum.electedEpoch = quorum.epoch;
+  const isValidResponse = response.errorCode === ErrorCode.NONE && response.leader.epoch === request.epoch;
+  const isGranted = isValidResponse && response.isGranted === true;
+  if (isGranted) clearLegacyLeaderIfMatches(quorum, id);
+  else if (response.errorCode === ErrorCode.NONE || response.errorCode === ErrorCode.FENCED_LEADER_EPOCH)
+    recordBootstrapObjection(quorum, id);
+  else handleVoteFailure(quorum, request);
+  if (!isGranted || quorum.role === 'follower') backOff(quorum, channel);
+  if (request.epoch !== quorum.epoch || quorum.role !== (request.isPreVote ? 'prospective' : 'candidate')) return;
+  if (isGranted) quorum.responsesByVoterId.set(id, true);
+  else if (isValidResponse && !request.isPreVote) {
+    quorum.responsesByVoterId.set(id, false);
     // The vote may be split, and the voter that would decide it may be down.
-    q.deadlineMs = Math.min(q.deadlineMs, q.nowMs + electionBackoffMs(q));
+    quorum.deadlineMs = Math.min(quorum.deadlineMs, quorum.nowMs + pickElectionBackoffMs(quorum));
   }
 }
 
-export function voteFailed(q: Quorum, { voter }: VoteRequest): void {
-  noteAbsence(q, voter.id, hasMajority(q));
+export function handleVoteFailure(quorum: Quorum, { voter }: VoteRequest): void {
+  recordVoterUnreachable(quorum, voter.id, hasMajority(quorum));
 }
 
 /** A voter of Apache Kafka 3.9 cannot protect a live leader, so its consent is assumed only after the whole fetch timeout. */
-export function assumePreVote(q: Quorum, { voter }: VoteRequest): void {
-  if (q.role === 'prospective' && q.nowMs - q.contactMs >= q.options.timeouts.fetchTimeoutMs) q.answers.set(voter.id, true);
+export function assumePreVoteGranted(quorum: Quorum, { voter }: VoteRequest): void {
+  if (quorum.role === 'prospective' && quorum.nowMs - quorum.lastContactMs >= quorum.options.timeouts.fetchTimeoutMs)
+    quorum.responsesByVoterId.set(voter.id, true);
 }
 
-export function answerBeginQuorumEpoch(q: Quorum, { leader, voter }: BeginQuorumEpochRequest): Answer {
-  const errorCode = senderError(q, leader.id, leader.epoch);
+export function handleBeginQuorumEpoch(quorum: Quorum, { leader, voter }: BeginQuorumEpochRequest): QuorumResponseBody {
+  const errorCode = validateSender(quorum, leader.id, leader.epoch);
   if (errorCode !== ErrorCode.NONE) return { errorCode };
-  observe(q, leader);
-  q.electedEpoch = q.epoch;
-  if (q.contact === 'untried') q.contact = 'alive';
-  return isForThisNode(q, voter) ? ACCEPTED : { errorCode: ErrorCode.INVALID_VOTER_KEY };
+  adoptLeaderAndEpoch(quorum, leader);
+  quorum.electedEpoch = quorum.epoch;
+  if (quorum.leaderContact === 'untried') quorum.leaderContact = 'alive';
+  return isForThisNode(quorum, voter) ? SUCCESS_RESPONSE : { errorCode: ErrorCode.INVALID_VOTER_KEY };
 }
 
-export function answerEndQuorumEpoch(q: Quorum, { leader, successors }: EndQuorumEpochRequest): Answer {
-  const errorCode = senderError(q, leader.id, leader.epoch);
+export function handleEndQuorumEpoch(quorum: Quorum, { leader, successors }: EndQuorumEpochRequest): QuorumResponseBody {
+  const errorCode = validateSender(quorum, leader.id, leader.epoch);
   if (errorCode !== ErrorCode.NONE) return { errorCode };
-  observe(q, leader);
-  if (q.role !== 'follower' || q.leaderId !== leader.id) return ACCEPTED;
-  const index = successors.findIndex((successor) => matches(successor, q.options.self));
-  q.contact = 'lost';
-  q.deadlineMs = Math.min(q.deadlineMs, q.nowMs + roundTripMs(q) * (index < 0 ? successors.length : index));
-  return ACCEPTED;
+  adoptLeaderAndEpoch(quorum, leader);
+  if (quorum.role !== 'follower' || quorum.leaderId !== leader.id) return SUCCESS_RESPONSE;
+  const index = successors.findIndex((successor) => matchesReplica(successor, quorum.options.self));
+  quorum.leaderContact = 'lost';
+  quorum.deadlineMs = Math.min(
+    quorum.deadlineMs,
+    quorum.nowMs + estimateRoundTripMs(quorum) * (index < 0 ? successors.length : index),
+  );
+  return SUCCESS_RESPONSE;
 }

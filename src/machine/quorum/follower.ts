@@ -1,133 +1,155 @@
 /** A follower or an observer: finds the leader, and keeps its log equal to the leader's (KIP-595, KIP-630). */
 import { ErrorCode } from '../../wire/generated/errors.ts';
 import type { Address, WriteEffect } from './contract.ts';
-import { ownEntry } from './description.ts';
+import { getLocalVoter } from './description.ts';
 import { endAbstention } from './empty-voter.ts';
-import { releaseIfJoined } from './founder.ts';
-import { addressIn, backOff, isSameAddress, otherVoters, send } from './lanes.ts';
+import { clearLegacyLeaderIfElectionSeen } from './founder.ts';
+import { selectListenerAddress, backOff, isSameAddress, listOtherVoters, maybeSendRequest } from './lanes.ts';
 import type { EpochEnd, FetchRequest, FetchSnapshotRequest, QuorumResponse } from './messages.ts';
-import { currentLeader, isOutdated, isVoter, type Lane, type Quorum } from './quorum.ts';
-import { become, isLogSynced, jittered, logEndOf, QuorumFailure, roundTripMs } from './roles.ts';
+import { getCurrentLeader, isVoterEntryOutdated, isVoter, type RequestChannel, type Quorum } from './quorum.ts';
+import { transitionToRole, isLogSynced, addJitter, getStableLogEnd, QuorumFailure, estimateRoundTripMs } from './roles.ts';
 
-const MAX_WAIT_MS = 500;
+const MAX_FETCH_WAIT_MS = 500;
 
-const leaderAddress = (q: Quorum): Address | undefined => q.leaderAddress ?? addressIn(q, currentLeader(q).endpoints);
+const getLeaderAddress = (quorum: Quorum): Address | undefined =>
+  quorum.leaderAddress ?? selectListenerAddress(quorum, getCurrentLeader(quorum).endpoints);
 
 /** The work of every step, unless the node is a candidate, a leader or resigned. */
-export function keepFetching(q: Quorum): void {
+export function pollFollower(quorum: Quorum): void {
   // The leader takes the fetch offset as a promise that everything before it is on disk.
-  if (!isLogSynced(q)) return;
-  const leader = leaderAddress(q);
-  const isFollowing = q.role === 'follower' && q.contact !== 'lost' && leader !== undefined;
+  if (!isLogSynced(quorum)) return;
+  const leader = getLeaderAddress(quorum);
+  const isFollowing = quorum.role === 'follower' && quorum.leaderContact !== 'lost' && leader !== undefined;
   if (isFollowing) {
-    send(q, leader, nextFetch(q, Math.min(MAX_WAIT_MS, Math.ceil(q.options.timeouts.fetchTimeoutMs / 4))));
-    return updateVoter(q, leader);
+    maybeSendRequest(
+      quorum,
+      leader,
+      buildNextFetchRequest(quorum, Math.min(MAX_FETCH_WAIT_MS, Math.ceil(quorum.options.timeouts.fetchTimeoutMs / 4))),
+    );
+    return maybeSendUpdateVoter(quorum, leader);
   }
   // All known nodes are asked at once, so that one that does not answer delays nothing.
-  const request = nextFetch(q, 0);
-  send(q, leader, request);
-  for (const server of q.options.bootstrapServers) send(q, server, request);
-  for (const { endpoints } of otherVoters(q)) send(q, addressIn(q, endpoints), request);
+  const request = buildNextFetchRequest(quorum, 0);
+  maybeSendRequest(quorum, leader, request);
+  for (const server of quorum.options.bootstrapServers) maybeSendRequest(quorum, server, request);
+  for (const { endpoints } of listOtherVoters(quorum))
+    maybeSendRequest(quorum, selectListenerAddress(quorum, endpoints), request);
 }
 
-function nextFetch(q: Quorum, maxWaitMs: number): FetchRequest | FetchSnapshotRequest {
-  const { epoch, download } = q;
-  const replica = q.options.self;
-  if (download !== undefined) return { kind: 'fetchSnapshot', epoch, replica, ...download };
-  const highWatermark = q.highWatermark > 0 ? q.highWatermark : -1;
-  return { kind: 'fetch', epoch, replica, logEnd: logEndOf(q), highWatermark, maxWaitMs };
+function buildNextFetchRequest(quorum: Quorum, maxWaitMs: number): FetchRequest | FetchSnapshotRequest {
+  const { epoch, snapshotDownload } = quorum;
+  const replica = quorum.options.self;
+  if (snapshotDownload !== undefined) return { kind: 'fetchSnapshot', epoch, replica, ...snapshotDownload };
+  const highWatermark = quorum.highWatermark > 0 ? quorum.highWatermark : -1;
+  return { kind: 'fetch', epoch, replica, logEnd: getStableLogEnd(quorum), highWatermark, maxWaitMs };
 }
 
 /** A static voter reports to each leader, which needs its directory id to raise kraft.version. */
-function updateVoter(q: Quorum, leader: Address): void {
-  const logged = q.log.voters;
-  const isNeeded = logged === undefined ? !q.answers.has(q.leaderId) : isOutdated(logged.voters, q.options.self);
-  if (!isNeeded || q.contact !== 'alive' || !isVoter(q)) return;
-  send(q, leader, { kind: 'updateRaftVoter', epoch: q.epoch, voter: ownEntry(q) });
+function maybeSendUpdateVoter(quorum: Quorum, leader: Address): void {
+  const loggedVoters = quorum.log.voters;
+  const isNeeded =
+    loggedVoters === undefined
+      ? !quorum.responsesByVoterId.has(quorum.leaderId)
+      : isVoterEntryOutdated(loggedVoters.voters, quorum.options.self);
+  if (!isNeeded || quorum.leaderContact !== 'alive' || !isVoter(quorum)) return;
+  maybeSendRequest(quorum, leader, { kind: 'updateRaftVoter', epoch: quorum.epoch, voter: getLocalVoter(quorum) });
 }
 
 /** A leader that has died usually closes its connections, so a voter need not wait for the whole fetch timeout. */
-export function fetchFailed(q: Quorum, lane: Lane): void {
-  backOff(q, lane);
-  if (q.role !== 'follower' || !isSameAddress(lane.to, leaderAddress(q))) return;
-  if (q.contact !== 'lost') q.deadlineMs = Math.min(q.deadlineMs, q.nowMs + jittered(q, roundTripMs(q)));
-  q.contact = 'lost';
+export function handleFetchFailure(quorum: Quorum, channel: RequestChannel): void {
+  backOff(quorum, channel);
+  if (quorum.role !== 'follower' || !isSameAddress(channel.destination, getLeaderAddress(quorum))) return;
+  if (quorum.leaderContact !== 'lost')
+    quorum.deadlineMs = Math.min(quorum.deadlineMs, quorum.nowMs + addJitter(quorum, estimateRoundTripMs(quorum)));
+  quorum.leaderContact = 'lost';
   // A bootstrap address may lead to another node with the next connection.
-  q.leaderAddress = undefined;
+  quorum.leaderAddress = undefined;
 }
 
-export function takeFetched(q: Quorum, lane: Lane, request: FetchRequest | FetchSnapshotRequest, response: QuorumResponse): void {
+export function handleFetchResponse(
+  quorum: Quorum,
+  channel: RequestChannel,
+  request: FetchRequest | FetchSnapshotRequest,
+  response: QuorumResponse,
+): void {
   const { errorCode, leader } = response;
-  if (request.epoch !== q.epoch) return;
-  if (errorCode === ErrorCode.SNAPSHOT_NOT_FOUND || errorCode === ErrorCode.POSITION_OUT_OF_RANGE) return dropDownload(q, lane);
-  const isFromLeader = leader.epoch === q.epoch && leader.id >= 0 && leader.id !== q.options.self.id;
+  if (request.epoch !== quorum.epoch) return;
+  if (errorCode === ErrorCode.SNAPSHOT_NOT_FOUND || errorCode === ErrorCode.POSITION_OUT_OF_RANGE)
+    return abortSnapshotDownload(quorum, channel);
+  const isFromLeader = leader.epoch === quorum.epoch && leader.id >= 0 && leader.id !== quorum.options.self.id;
   if (errorCode !== ErrorCode.NONE || !isFromLeader) {
     // A node that has only just named the leader has not failed as that leader.
-    if (q.lanes.includes(lane)) fetchFailed(q, lane);
+    if (quorum.channels.includes(channel)) handleFetchFailure(quorum, channel);
     return;
   }
-  if (q.role !== 'follower') become(q, 'follower', 0);
-  q.deadlineMs = q.nowMs + Math.max(1, q.options.timeouts.fetchTimeoutMs);
-  q.contact = 'alive';
-  q.contactMs = q.nowMs;
-  q.leaderAddress = lane.to;
+  if (quorum.role !== 'follower') transitionToRole(quorum, 'follower', 0);
+  quorum.deadlineMs = quorum.nowMs + Math.max(1, quorum.options.timeouts.fetchTimeoutMs);
+  quorum.leaderContact = 'alive';
+  quorum.lastContactMs = quorum.nowMs;
+  quorum.leaderAddress = channel.destination;
   // Other fetches in flight describe the log as it was before this response.
-  q.lanes = q.lanes.filter(({ kind }) => kind !== 'fetch' && kind !== 'fetchSnapshot');
-  if (request.kind === 'fetchSnapshot') takeSnapshotPart(q, request, response);
-  else takeRecords(q, response);
+  quorum.channels = quorum.channels.filter(({ kind }) => kind !== 'fetch' && kind !== 'fetchSnapshot');
+  if (request.kind === 'fetchSnapshot') applySnapshotChunk(quorum, request, response);
+  else applyFetchResult(quorum, response);
 }
 
-function takeRecords(q: Quorum, { diverging, snapshot, hasRecords, highWatermark = -1 }: QuorumResponse): void {
-  if (diverging !== undefined) write(q, { kind: 'truncate', offset: truncationOffset(q, diverging) }, -1);
+function applyFetchResult(quorum: Quorum, { divergingEpoch, snapshot, hasRecords, highWatermark = -1 }: QuorumResponse): void {
+  if (divergingEpoch !== undefined)
+    startWrite(quorum, { kind: 'truncate', offset: computeTruncationOffset(quorum, divergingEpoch) }, -1);
   else if (snapshot !== undefined) {
-    checkKept(q, snapshot.endOffset);
-    q.download = { snapshot, position: 0 };
-  } else if (hasRecords === true) write(q, { kind: 'append', epoch: q.epoch }, highWatermark);
-  else agreeWithLeader(q, highWatermark);
+    assertCommittedRecordsKept(quorum, snapshot.endOffset);
+    quorum.snapshotDownload = { snapshot, position: 0 };
+  } else if (hasRecords === true) startWrite(quorum, { kind: 'append', epoch: quorum.epoch }, highWatermark);
+  else updateFollowerHighWatermark(quorum, highWatermark);
 }
 
-function truncationOffset(q: Quorum, diverging: EpochEnd): number {
-  const own = q.log.endOffsetForEpoch(diverging.epoch);
-  const offset = own.leaderEpoch < 0 ? diverging.endOffset : Math.min(diverging.endOffset, own.endOffset);
+function computeTruncationOffset(quorum: Quorum, divergingEpoch: EpochEnd): number {
+  const localEpochEnd = quorum.log.endOffsetForEpoch(divergingEpoch.epoch);
+  const offset =
+    localEpochEnd.leaderEpoch < 0 ? divergingEpoch.endOffset : Math.min(divergingEpoch.endOffset, localEpochEnd.endOffset);
   // If no record can be removed, the snapshot itself has an epoch that the leader's log lacks.
-  checkKept(q, Math.min(offset, q.log.endOffset - 1));
+  assertCommittedRecordsKept(quorum, Math.min(offset, quorum.log.endOffset - 1));
   return offset;
 }
 
-function checkKept(q: Quorum, offset: number): void {
-  if (offset >= q.highWatermark) return;
+function assertCommittedRecordsKept(quorum: Quorum, offset: number): void {
+  if (offset >= quorum.highWatermark) return;
   throw new QuorumFailure(
-    `the quorum's log ends at offset ${offset}, and ${q.highWatermark} were committed: it has lost metadata; restore its controllers`,
+    `the quorum's log ends at offset ${offset}, and ${quorum.highWatermark} were committed: it has lost metadata; restore its controllers`,
   );
 }
 
-function takeSnapshotPart(q: Quorum, { snapshot, position }: FetchSnapshotRequest, { part }: QuorumResponse): void {
-  q.download = undefined;
-  if (part?.position !== position || part.bytes === 0) return;
-  const isLast = position + part.bytes >= part.snapshotBytes;
-  if (!isLast) q.download = { snapshot, position: position + part.bytes };
-  write(q, { kind: 'writeSnapshot', snapshot, position, isLast }, isLast ? snapshot.endOffset : -1);
+function applySnapshotChunk(
+  quorum: Quorum,
+  { snapshot, position }: FetchSnapshotRequest,
+  { snapshotChunk }: QuorumResponse,
+): void {
+  quorum.snapshotDownload = undefined;
+  if (snapshotChunk?.position !== position || snapshotChunk.sizeBytes === 0) return;
+  const isLast = position + snapshotChunk.sizeBytes >= snapshotChunk.snapshotBytes;
+  if (!isLast) quorum.snapshotDownload = { snapshot, position: position + snapshotChunk.sizeBytes };
+  startWrite(quorum, { kind: 'writeSnapshot', snapshot, position, isLast }, isLast ? snapshot.endOffset : -1);
 }
 
 /** The leader has deleted the snapshot. The next Fetch returns a newer one. */
-function dropDownload(q: Quorum, lane: Lane): void {
-  q.download = undefined;
-  q.lanes = q.lanes.filter((other) => other.kind !== lane.kind);
+function abortSnapshotDownload(quorum: Quorum, channel: RequestChannel): void {
+  quorum.snapshotDownload = undefined;
+  quorum.channels = quorum.channels.filter((otherChannel) => otherChannel.kind !== channel.kind);
 }
 
-function write(q: Quorum, effect: WriteEffect, highWatermark: number): void {
-  q.writing = { logEnd: logEndOf(q), highWatermark };
-  q.effects.push(effect);
+function startWrite(quorum: Quorum, effect: WriteEffect, highWatermark: number): void {
+  quorum.pendingWrite = { logEnd: getStableLogEnd(quorum), highWatermark };
+  quorum.effects.push(effect);
 }
 
-export function finishWrite(q: Quorum): void {
-  const highWatermark = q.writing?.highWatermark ?? -1;
-  q.writing = undefined;
-  agreeWithLeader(q, highWatermark);
+export function finishWrite(quorum: Quorum): void {
+  const highWatermark = quorum.pendingWrite?.highWatermark ?? -1;
+  quorum.pendingWrite = undefined;
+  updateFollowerHighWatermark(quorum, highWatermark);
 }
 
-function agreeWithLeader(q: Quorum, highWatermark: number): void {
-  q.highWatermark = Math.max(q.highWatermark, Math.min(highWatermark, q.log.endOffset));
-  if (highWatermark > 0 && q.highWatermark >= highWatermark) endAbstention(q);
-  releaseIfJoined(q);
+function updateFollowerHighWatermark(quorum: Quorum, highWatermark: number): void {
+  quorum.highWatermark = Math.max(quorum.highWatermark, Math.min(highWatermark, quorum.log.endOffset));
+  if (highWatermark > 0 && quorum.highWatermark >= highWatermark) endAbstention(quorum);
+  clearLegacyLeaderIfElectionSeen(quorum);
 }

@@ -106,7 +106,7 @@ export interface QuorumResponse {
   /** Fetch. -1 until the leader has committed a record of its epoch. */
   readonly highWatermark?: number;
   /** Fetch: the follower has to truncate its log. */
-  readonly diverging?: EpochEnd;
+  readonly divergingEpoch?: EpochEnd;
   /** Fetch: the follower has to fetch this snapshot. */
   readonly snapshot?: EpochEnd;
   /**
@@ -118,5 +118,5 @@ export interface QuorumResponse {
    * FetchSnapshot, set by the host in a response. If a reply has no error, the host reads the file, and may itself answer with
    * SNAPSHOT_NOT_FOUND or POSITION_OUT_OF_RANGE.
    */
-  readonly part?: { readonly position: number; readonly bytes: number; readonly snapshotBytes: number };
+  readonly snapshotChunk?: { readonly position: number; readonly sizeBytes: number; readonly snapshotBytes: number };
 }

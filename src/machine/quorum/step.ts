@@ -3,154 +3,173 @@ import { ErrorCode } from '../../wire/generated/errors.ts';
 import type { Instant } from '../machine.ts';
 import type { QuorumEffect, QuorumInput } from './contract.ts';
 import {
-  answerBeginQuorumEpoch,
-  answerEndQuorumEpoch,
-  answerVote,
-  assumePreVote,
-  campaign,
-  countVote,
+  handleBeginQuorumEpoch,
+  handleEndQuorumEpoch,
+  handleVoteRequest,
+  assumePreVoteGranted,
+  pollElection,
+  handleVoteResponse,
   probeLeader,
-  voteFailed,
+  handleVoteFailure,
 } from './election.ts';
-import { abstainIfEmpty } from './empty-voter.ts';
-import { fetchFailed, finishWrite, keepFetching, takeFetched } from './follower.ts';
-import { addressIn, type Answer, backOff, isSameAddress, otherVoters, reply, wakeAt } from './lanes.ts';
+import { abstainIfLogIsEmpty } from './empty-voter.ts';
+import { handleFetchFailure, finishWrite, pollFollower, handleFetchResponse } from './follower.ts';
 import {
-  announceIntervalMs,
-  answerFetch,
-  answerFetchSnapshot,
-  answerUpdateRaftVoter,
-  handOver,
-  keepLeading,
+  selectListenerAddress,
+  type QuorumResponseBody,
+  backOff,
+  isSameAddress,
+  listOtherVoters,
+  queueResponse,
+  scheduleWakeUp,
+} from './lanes.ts';
+import {
+  getBeginEpochIntervalMs,
+  handleFetchRequest,
+  handleFetchSnapshotRequest,
+  handleUpdateRaftVoter,
+  pollResigned,
+  pollLeader,
   resign,
 } from './leader.ts';
 import type { QuorumRequest, QuorumResponse } from './messages.ts';
-import { advanceHighWatermark, isOnlyVoter, type Lane, type Quorum, takeEffects } from './quorum.ts';
-import { checkQuorumMs, isLogSynced, lookForLeader, mayCampaign, observe, QuorumFailure } from './roles.ts';
+import { advanceHighWatermark, isOnlyVoter, type RequestChannel, type Quorum, drainEffects } from './quorum.ts';
+import {
+  getCheckQuorumTimeoutMs,
+  isLogSynced,
+  startLeaderDiscovery,
+  canStartElection,
+  adoptLeaderAndEpoch,
+  QuorumFailure,
+} from './roles.ts';
 
-export function step(q: Quorum, input: QuorumInput, now: Instant): readonly QuorumEffect[] {
-  q.nowMs = now.monotonicMs;
-  q.wakeAtMs = Infinity;
+export function stepQuorum(quorum: Quorum, input: QuorumInput, now: Instant): readonly QuorumEffect[] {
+  quorum.nowMs = now.monotonicMs;
+  quorum.wakeAtMs = Infinity;
   try {
-    handle(q, input, now);
+    handleInput(quorum, input, now);
   } catch (error) {
     if (!(error instanceof QuorumFailure)) throw error;
     return [{ kind: 'fail', message: error.message }];
   }
-  watchDisk(q);
-  act(q);
-  return takeEffects(q);
+  detectDiskStall(quorum);
+  pollCurrentRole(quorum);
+  return drainEffects(quorum);
 }
 
 /** The only voter waits for its disk as long as it takes, since no other node can replace it. */
-function watchDisk(q: Quorum): void {
-  const { syncedOffset } = q.log;
-  if (isLogSynced(q)) q.syncing = undefined;
-  else if (q.syncing?.syncedOffset !== syncedOffset) q.syncing = { sinceMs: q.nowMs, syncedOffset };
-  const sinceMs = Math.min(q.syncing?.sinceMs ?? Infinity, q.storing === 'nothing' ? Infinity : q.storingSinceMs);
-  const stalledAtMs = isOnlyVoter(q) ? Infinity : sinceMs + checkQuorumMs(q);
-  q.isStalled = q.nowMs >= stalledAtMs;
-  if (!q.isStalled) wakeAt(q, stalledAtMs);
+function detectDiskStall(quorum: Quorum): void {
+  const { syncedOffset } = quorum.log;
+  if (isLogSynced(quorum)) quorum.pendingSync = undefined;
+  else if (quorum.pendingSync?.syncedOffset !== syncedOffset) quorum.pendingSync = { startedAtMs: quorum.nowMs, syncedOffset };
+  const diskWaitStartMs = Math.min(
+    quorum.pendingSync?.startedAtMs ?? Infinity,
+    quorum.activeStateWrite === 'nothing' ? Infinity : quorum.stateWriteStartedAtMs,
+  );
+  const stalledAtMs = isOnlyVoter(quorum) ? Infinity : diskWaitStartMs + getCheckQuorumTimeoutMs(quorum);
+  quorum.isStalled = quorum.nowMs >= stalledAtMs;
+  if (!quorum.isStalled) scheduleWakeUp(quorum, stalledAtMs);
 }
 
-function handle(q: Quorum, input: QuorumInput, now: Instant): void {
+function handleInput(quorum: Quorum, input: QuorumInput, now: Instant): void {
   switch (input.kind) {
     case 'start':
-      q.contactMs = q.nowMs;
-      abstainIfEmpty(q);
-      return lookForLeader(q);
+      quorum.lastContactMs = quorum.nowMs;
+      abstainIfLogIsEmpty(quorum);
+      return startLeaderDiscovery(quorum);
     case 'stored':
-      q.storing = 'nothing';
+      quorum.activeStateWrite = 'nothing';
       return;
     case 'logChanged':
-      return advanceHighWatermark(q);
+      return advanceHighWatermark(quorum);
     case 'written':
-      return finishWrite(q);
+      return finishWrite(quorum);
     case 'request': {
-      const answer = answerTo(q, input.requestId, input.request, now);
-      if (answer !== undefined) reply(q, input.requestId, answer);
+      const responseBody = handleRequest(quorum, input.requestId, input.request, now);
+      if (responseBody !== undefined) queueResponse(quorum, input.requestId, responseBody);
       return;
     }
     case 'response':
     case 'failure':
-      return settle(q, input);
+      return completeInFlightRequest(quorum, input);
     case 'resign':
-      q.isStopping ||= input.isStopping;
-      return resign(q);
+      quorum.isStopping ||= input.isStopping;
+      return resign(quorum);
     case 'wake':
       return;
   }
 }
 
-function answerTo(q: Quorum, requestId: number, request: QuorumRequest, now: Instant): Answer | undefined {
+function handleRequest(quorum: Quorum, requestId: number, request: QuorumRequest, now: Instant): QuorumResponseBody | undefined {
   switch (request.kind) {
     case 'vote':
-      return answerVote(q, request);
+      return handleVoteRequest(quorum, request);
     case 'beginQuorumEpoch':
-      return answerBeginQuorumEpoch(q, request);
+      return handleBeginQuorumEpoch(quorum, request);
     case 'endQuorumEpoch':
-      return answerEndQuorumEpoch(q, request);
+      return handleEndQuorumEpoch(quorum, request);
     case 'fetch':
-      return answerFetch(q, requestId, request, now.timeMs);
+      return handleFetchRequest(quorum, requestId, request, now.timeMs);
     case 'fetchSnapshot':
-      return answerFetchSnapshot(q, request);
+      return handleFetchSnapshotRequest(quorum, request);
     case 'updateRaftVoter':
-      return answerUpdateRaftVoter(q, request);
+      return handleUpdateRaftVoter(quorum, request);
   }
 }
 
 /** Ignores the outcome of a request whose lane is gone, as after a change of the epoch. */
-function settle(q: Quorum, input: Extract<QuorumInput, { kind: 'response' | 'failure' }>): void {
-  const lane = q.lanes.find(({ inFlight }) => inFlight?.requestId === input.requestId);
-  if (lane?.inFlight === undefined) return;
-  const { request } = lane.inFlight;
-  lane.inFlight = undefined;
-  if (input.kind === 'response') return takeResponse(q, lane, request, input.response);
-  if (request.kind === 'fetch' || request.kind === 'fetchSnapshot') return fetchFailed(q, lane);
-  backOff(q, lane);
-  if (request.kind === 'vote') voteFailed(q, request);
-  if (request.kind === 'vote' && input.lacksPreVote === true) assumePreVote(q, request);
+function completeInFlightRequest(quorum: Quorum, input: Extract<QuorumInput, { kind: 'response' | 'failure' }>): void {
+  const channel = quorum.channels.find(({ inFlight }) => inFlight?.requestId === input.requestId);
+  if (channel?.inFlight === undefined) return;
+  const { request } = channel.inFlight;
+  channel.inFlight = undefined;
+  if (input.kind === 'response') return handleResponse(quorum, channel, request, input.response);
+  if (request.kind === 'fetch' || request.kind === 'fetchSnapshot') return handleFetchFailure(quorum, channel);
+  backOff(quorum, channel);
+  if (request.kind === 'vote') handleVoteFailure(quorum, request);
+  if (request.kind === 'vote' && input.lacksPreVote === true) assumePreVoteGranted(quorum, request);
   // A node that stops does not wait for a voter that is down.
-  else if (request.kind === 'endQuorumEpoch' && q.isStopping) noteTold(q, lane);
-  else if (q.role === 'follower') lane.readyAtMs = q.nowMs + announceIntervalMs(q);
+  else if (request.kind === 'endQuorumEpoch' && quorum.isStopping) markResignationAcknowledged(quorum, channel);
+  else if (quorum.role === 'follower') channel.readyAtMs = quorum.nowMs + getBeginEpochIntervalMs(quorum);
 }
 
-function takeResponse(q: Quorum, lane: Lane, request: QuorumRequest, response: QuorumResponse): void {
-  observe(q, response.leader);
+function handleResponse(quorum: Quorum, channel: RequestChannel, request: QuorumRequest, response: QuorumResponse): void {
+  adoptLeaderAndEpoch(quorum, response.leader);
   switch (request.kind) {
     case 'vote':
-      return countVote(q, lane, request, response);
+      return handleVoteResponse(quorum, channel, request, response);
     case 'fetch':
     case 'fetchSnapshot':
-      return takeFetched(q, lane, request, response);
+      return handleFetchResponse(quorum, channel, request, response);
     case 'endQuorumEpoch':
-      return noteTold(q, lane);
+      return markResignationAcknowledged(quorum, channel);
     case 'beginQuorumEpoch':
-      lane.readyAtMs = q.nowMs + announceIntervalMs(q);
+      channel.readyAtMs = quorum.nowMs + getBeginEpochIntervalMs(quorum);
       return;
     case 'updateRaftVoter': {
-      lane.readyAtMs = q.nowMs + announceIntervalMs(q);
-      const isFinal = request.epoch === q.epoch && response.errorCode !== ErrorCode.REQUEST_TIMED_OUT;
-      if (isFinal && q.role === 'follower') q.answers.set(q.leaderId, true);
+      channel.readyAtMs = quorum.nowMs + getBeginEpochIntervalMs(quorum);
+      const isFinal = request.epoch === quorum.epoch && response.errorCode !== ErrorCode.REQUEST_TIMED_OUT;
+      if (isFinal && quorum.role === 'follower') quorum.responsesByVoterId.set(quorum.leaderId, true);
       return;
     }
   }
 }
 
-function noteTold(q: Quorum, lane: Lane): void {
-  if (q.role !== 'resigned') return;
-  for (const { id, endpoints } of otherVoters(q)) if (isSameAddress(lane.to, addressIn(q, endpoints))) q.answers.set(id, true);
+function markResignationAcknowledged(quorum: Quorum, channel: RequestChannel): void {
+  if (quorum.role !== 'resigned') return;
+  for (const { id, endpoints } of listOtherVoters(quorum))
+    if (isSameAddress(channel.destination, selectListenerAddress(quorum, endpoints))) quorum.responsesByVoterId.set(id, true);
 }
 
 const isCampaigning = ({ role }: Quorum): boolean => role === 'prospective' || role === 'candidate';
 
 /** Each part may change the role, and the parts after it then act for the new role. */
-function act(q: Quorum): void {
-  if (q.nowMs >= q.deadlineMs || (isCampaigning(q) && !mayCampaign(q))) lookForLeader(q);
-  if (isCampaigning(q)) campaign(q);
-  if (q.leadership !== undefined) keepLeading(q, q.leadership);
-  if (q.role === 'resigned') handOver(q);
-  if (q.role === 'follower' || q.role === 'unattached' || q.role === 'prospective') keepFetching(q);
-  if (q.role === 'follower') probeLeader(q);
-  wakeAt(q, q.deadlineMs);
+function pollCurrentRole(quorum: Quorum): void {
+  if (quorum.nowMs >= quorum.deadlineMs || (isCampaigning(quorum) && !canStartElection(quorum))) startLeaderDiscovery(quorum);
+  if (isCampaigning(quorum)) pollElection(quorum);
+  if (quorum.leadership !== undefined) pollLeader(quorum, quorum.leadership);
+  if (quorum.role === 'resigned') pollResigned(quorum);
+  if (quorum.role === 'follower' || quorum.role === 'unattached' || quorum.role === 'prospective') pollFollower(quorum);
+  if (quorum.role === 'follower') probeLeader(quorum);
+  scheduleWakeUp(quorum, quorum.deadlineMs);
 }

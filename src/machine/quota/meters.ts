@@ -1,49 +1,50 @@
 /** One meter per holder of a limit. It is created on first use and dropped after an hour without use, as in Apache Kafka. */
-import type { Client } from './quota-limits.ts';
+import type { QuotaClient } from './quota-limits.ts';
 
-const FORGOTTEN_AFTER_MS = 3_600_000;
+const METER_EXPIRY_MS = 3_600_000;
 /** Shortest time between two searches for expired meters. A search starts only when a meter is created. */
-const SWEEP_MS = 30_000;
+const SWEEP_INTERVAL_MS = 30_000;
 
-interface Used<Meter> {
+interface MeterEntry<Meter> {
   readonly meter: Meter;
-  usedMs: number;
+  lastUsedAtMs: number;
 }
 
-export class Meters<Meter> {
-  private readonly make: () => Meter;
-  private readonly byUser = new Map<string, Map<string, Used<Meter>>>();
-  private sweptMs = 0;
+export class QuotaMeterRegistry<Meter> {
+  private readonly createMeter: () => Meter;
+  private readonly metersByUser = new Map<string, Map<string, MeterEntry<Meter>>>();
+  private lastSweepAtMs = 0;
 
-  constructor(make: () => Meter) {
-    this.make = make;
+  constructor(createMeter: () => Meter) {
+    this.createMeter = createMeter;
   }
 
-  of({ user, clientId }: Client, nowMs: number): Meter {
-    let ofUser = this.byUser.get(user);
-    const known = ofUser?.get(clientId);
-    if (known !== undefined) {
-      known.usedMs = nowMs;
-      return known.meter;
+  getOrCreate({ user, clientId }: QuotaClient, nowMs: number): Meter {
+    let metersByClientId = this.metersByUser.get(user);
+    const existingEntry = metersByClientId?.get(clientId);
+    if (existingEntry !== undefined) {
+      existingEntry.lastUsedAtMs = nowMs;
+      return existingEntry.meter;
     }
-    if (nowMs - this.sweptMs >= SWEEP_MS) this.sweep(nowMs);
-    ofUser = this.byUser.get(user) ?? new Map<string, Used<Meter>>();
-    const made = { meter: this.make(), usedMs: nowMs };
-    this.byUser.set(user, ofUser.set(clientId, made));
-    return made.meter;
+    if (nowMs - this.lastSweepAtMs >= SWEEP_INTERVAL_MS) this.removeExpiredMeters(nowMs);
+    metersByClientId = this.metersByUser.get(user) ?? new Map<string, MeterEntry<Meter>>();
+    const newEntry = { meter: this.createMeter(), lastUsedAtMs: nowMs };
+    this.metersByUser.set(user, metersByClientId.set(clientId, newEntry));
+    return newEntry.meter;
   }
 
   get size(): number {
     let size = 0;
-    for (const ofUser of this.byUser.values()) size += ofUser.size;
+    for (const metersByClientId of this.metersByUser.values()) size += metersByClientId.size;
     return size;
   }
 
-  private sweep(nowMs: number): void {
-    this.sweptMs = nowMs;
-    for (const [user, ofUser] of this.byUser) {
-      for (const [clientId, { usedMs }] of ofUser) if (nowMs - usedMs > FORGOTTEN_AFTER_MS) ofUser.delete(clientId);
-      if (ofUser.size === 0) this.byUser.delete(user);
+  private removeExpiredMeters(nowMs: number): void {
+    this.lastSweepAtMs = nowMs;
+    for (const [user, metersByClientId] of this.metersByUser) {
+      for (const [clientId, { lastUsedAtMs }] of metersByClientId)
+        if (nowMs - lastUsedAtMs > METER_EXPIRY_MS) metersByClientId.delete(clientId);
+      if (metersByClientId.size === 0) this.metersByUser.delete(user);
     }
   }
 }

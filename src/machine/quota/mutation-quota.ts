@@ -4,38 +4,38 @@
  * While the quota is exceeded, a strict request is refused. An older client would not understand the error, so its request
  * succeeds and the client is throttled afterwards.
  */
-import { Meters } from './meters.ts';
-import type { Client, QuotaLimits } from './quota-limits.ts';
+import { QuotaMeterRegistry } from './meters.ts';
+import type { QuotaClient, QuotaLimits } from './quota-limits.ts';
 import { TokenBucket } from './token-bucket.ts';
 import type { QuotaWindows } from './windowed-rate.ts';
 
 export class MutationQuota {
   limits: QuotaLimits;
-  private readonly meters: Meters<TokenBucket>;
+  private readonly meters: QuotaMeterRegistry<TokenBucket>;
 
   constructor(limits: QuotaLimits, windows: QuotaWindows) {
     this.limits = limits;
-    this.meters = new Meters(() => new TokenBucket(windows));
+    this.meters = new QuotaMeterRegistry(() => new TokenBucket(windows));
   }
 
   /** The quota for one request. `now` is called on every change. */
-  forRequest(client: Client, isStrict: boolean, now: () => number): Mutations {
+  forRequest(client: QuotaClient, isStrict: boolean, now: () => number): RequestMutationQuota {
     if (this.limits.isEmpty) return UNLIMITED;
-    const holder = this.limits.holderOf(client);
-    const bucket = this.meters.of(holder, now());
-    const perSecond = this.limits.limitOf(holder);
+    const quotaEntity = this.limits.resolveQuotaEntity(client);
+    const bucket = this.meters.getOrCreate(quotaEntity, now());
+    const limitPerSecond = this.limits.getLimit(quotaEntity);
     let throttle = { ms: 0, atMs: 0 };
     /** Returns whether the quota is exceeded. */
     const updateThrottle = (nowMs: number): boolean => {
-      const ms = bucket.throttleTimeMs(perSecond, nowMs);
-      if (ms > 0) throttle = { ms, atMs: nowMs };
-      return ms > 0;
+      const throttleTimeMs = bucket.throttleTimeMs(limitPerSecond, nowMs);
+      if (throttleTimeMs > 0) throttle = { ms: throttleTimeMs, atMs: nowMs };
+      return throttleTimeMs > 0;
     };
     return {
-      apply: (partitions) => {
+      tryConsume: (partitionCount) => {
         const nowMs = now();
         if (isStrict && updateThrottle(nowMs)) return false;
-        bucket.take(partitions, perSecond, nowMs);
+        bucket.take(partitionCount, limitPerSecond, nowMs);
         if (!isStrict) updateThrottle(nowMs);
         return true;
       },
@@ -44,10 +44,10 @@ export class MutationQuota {
   }
 }
 
-export interface Mutations {
+export interface RequestMutationQuota {
   /** Whether this many partitions may be created or deleted now. */
-  readonly apply: (partitions: number) => boolean;
+  readonly tryConsume: (partitionCount: number) => boolean;
   throttleTimeMs(): number;
 }
 
-const UNLIMITED: Mutations = { apply: () => true, throttleTimeMs: () => 0 };
+const UNLIMITED: RequestMutationQuota = { tryConsume: () => true, throttleTimeMs: () => 0 };

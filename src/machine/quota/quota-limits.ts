@@ -13,7 +13,7 @@ import { getOrAdd } from '../../basics/map-entries.ts';
 import type { ClientQuotaImage } from '../metadata/image.ts';
 
 /** The sender of a request, or the holder of a limit. For a holder, an empty name means all users or all client ids. */
-export interface Client {
+export interface QuotaClient {
   readonly user: string;
   readonly clientId: string;
 }
@@ -21,12 +21,12 @@ export interface Client {
 /**
  * Null is the default entity, as in the image. Undefined means that the limit does not depend on the user, or on the client id.
  */
-type Name = string | null | undefined;
+type EntityName = string | null | undefined;
 
 /** A limit, and the entity for which it is set. */
 export interface Quota {
-  readonly user: Name;
-  readonly clientId: Name;
+  readonly user: EntityName;
+  readonly clientId: EntityName;
   readonly limit: number;
 }
 
@@ -34,38 +34,38 @@ export interface Quota {
 const UNLIMITED = 2 ** 63;
 
 export class QuotaLimits {
-  private readonly byUser = new Map<Name, Map<Name, Quota>>();
-  private readonly ofClients: boolean;
-  private readonly ofUsers: boolean;
-  private readonly ofBoth: boolean;
+  private readonly quotasByUser = new Map<EntityName, Map<EntityName, Quota>>();
+  private readonly hasClientIdQuotas: boolean;
+  private readonly hasUserQuotas: boolean;
+  private readonly hasUserClientIdQuotas: boolean;
 
-  /** `key` is the quota type, such as producer_byte_rate. */
-  constructor(quotas: Iterable<ClientQuotaImage>, key: string) {
-    let [ofClients, ofUsers, ofBoth] = [false, false, false];
+  /** `quotaType` is the quota type, such as producer_byte_rate. */
+  constructor(quotas: Iterable<ClientQuotaImage>, quotaType: string) {
+    let [hasClientIdQuotas, hasUserQuotas, hasUserClientIdQuotas] = [false, false, false];
     for (const { entity, values } of quotas) {
-      const limit = values.get(key);
+      const limit = values.get(quotaType);
       if (limit === undefined) continue;
-      const nameOf = (type: string): Name => entity.find(({ entityType }) => entityType === type)?.entityName;
-      const [user, clientId] = [nameOf('user'), nameOf('client-id')];
+      const getEntityName = (type: string): EntityName => entity.find(({ entityType }) => entityType === type)?.entityName;
+      const [user, clientId] = [getEntityName('user'), getEntityName('client-id')];
       if (user === undefined && clientId === undefined) continue;
-      if (user === undefined) ofClients = true;
-      else if (clientId === undefined) ofUsers = true;
-      else ofBoth = true;
-      getOrAdd(this.byUser, user, () => new Map()).set(clientId, { user, clientId, limit });
+      if (user === undefined) hasClientIdQuotas = true;
+      else if (clientId === undefined) hasUserQuotas = true;
+      else hasUserClientIdQuotas = true;
+      getOrAdd(this.quotasByUser, user, () => new Map()).set(clientId, { user, clientId, limit });
     }
-    this.ofClients = ofClients;
-    this.ofUsers = ofUsers;
-    this.ofBoth = ofBoth;
+    this.hasClientIdQuotas = hasClientIdQuotas;
+    this.hasUserQuotas = hasUserQuotas;
+    this.hasUserClientIdQuotas = hasUserClientIdQuotas;
   }
 
   get isEmpty(): boolean {
-    return this.byUser.size === 0;
+    return this.quotasByUser.size === 0;
   }
 
-  holderOf({ user, clientId }: Client): Client {
-    if (!this.ofUsers && !this.ofBoth) return { user: '', clientId };
-    if (!this.ofClients && !this.ofUsers) return { user, clientId };
-    if (!this.ofClients && !this.ofBoth) return { user, clientId: '' };
+  resolveQuotaEntity({ user, clientId }: QuotaClient): QuotaClient {
+    if (!this.hasUserQuotas && !this.hasUserClientIdQuotas) return { user: '', clientId };
+    if (!this.hasClientIdQuotas && !this.hasUserQuotas) return { user, clientId };
+    if (!this.hasClientIdQuotas && !this.hasUserClientIdQuotas) return { user, clientId: '' };
     for (const name of [user, null]) {
       if (this.find(name, clientId) !== undefined || this.find(name, null) !== undefined) return { user, clientId };
       if (this.find(name, undefined) !== undefined) return { user, clientId: '' };
@@ -73,16 +73,16 @@ export class QuotaLimits {
     return { user: '', clientId };
   }
 
-  limitOf(holder: Client): number {
-    return this.quotaOfHolder(holder)?.limit ?? UNLIMITED;
+  getLimit(quotaEntity: QuotaClient): number {
+    return this.findEntityQuota(quotaEntity)?.limit ?? UNLIMITED;
   }
 
   /** Returns the quota that applies to a client. */
-  quotaOf(client: Client): Quota | undefined {
-    return this.quotaOfHolder(this.holderOf(client));
+  findClientQuota(client: QuotaClient): Quota | undefined {
+    return this.findEntityQuota(this.resolveQuotaEntity(client));
   }
 
-  private quotaOfHolder({ user, clientId }: Client): Quota | undefined {
+  private findEntityQuota({ user, clientId }: QuotaClient): Quota | undefined {
     if (user === '' && clientId === '') return undefined;
     const users = user === '' ? [undefined] : [user, null];
     const clientIds = clientId === '' ? [undefined] : [clientId, null];
@@ -95,7 +95,7 @@ export class QuotaLimits {
     return undefined;
   }
 
-  private find(user: Name, clientId: Name): Quota | undefined {
-    return this.byUser.get(user)?.get(clientId);
+  private find(user: EntityName, clientId: EntityName): Quota | undefined {
+    return this.quotasByUser.get(user)?.get(clientId);
   }
 }

@@ -11,44 +11,44 @@ export interface ReplicationThrottleOptions {
   readonly windows: QuotaWindows;
   now(): number;
   /** Bytes per second; undefined if there is no limit. */
-  limit(): number | undefined;
+  getLimitBytesPerSecond(): number | undefined;
   /** The topic's list of throttled replicas: `*`, or `partition:broker` pairs with commas. */
-  replicasOf(topic: string): string;
+  getThrottledReplicas(topic: string): string;
 }
 
-const ALL = '*';
+const ALL_REPLICAS = '*';
 
 export class ReplicationThrottle {
-  private readonly o: ReplicationThrottleOptions;
+  private readonly options: ReplicationThrottleOptions;
   private readonly rate: WindowedRate;
   /** The last parsed list of each topic, cached because every fetch needs it. */
-  private readonly listed = new Map<string, { readonly text: string; readonly replicas: ReadonlySet<string> }>();
+  private readonly parsedListsByTopic = new Map<string, { readonly text: string; readonly replicas: ReadonlySet<string> }>();
 
-  constructor(o: ReplicationThrottleOptions) {
-    this.o = o;
-    this.rate = new WindowedRate(o.windows, true);
+  constructor(options: ReplicationThrottleOptions) {
+    this.options = options;
+    this.rate = new WindowedRate(options.windows, true);
   }
 
   /** Whether this broker's replica of the partition is throttled. */
-  holds(topic: string, index: number): boolean {
-    if (this.o.limit() === undefined) return false;
-    const text = this.o.replicasOf(topic);
+  isThrottled(topic: string, partition: number): boolean {
+    if (this.options.getLimitBytesPerSecond() === undefined) return false;
+    const text = this.options.getThrottledReplicas(topic);
     if (text === '') return false;
-    let listed = this.listed.get(topic);
-    if (listed?.text !== text) {
-      listed = { text, replicas: new Set(text.split(',').map((one) => one.trim())) };
-      this.listed.set(topic, listed);
+    let parsedList = this.parsedListsByTopic.get(topic);
+    if (parsedList?.text !== text) {
+      parsedList = { text, replicas: new Set(text.split(',').map((entry) => entry.trim())) };
+      this.parsedListsByTopic.set(topic, parsedList);
     }
-    return listed.replicas.has(ALL) || listed.replicas.has(`${index}:${this.o.nodeId}`);
+    return parsedList.replicas.has(ALL_REPLICAS) || parsedList.replicas.has(`${partition}:${this.options.nodeId}`);
   }
 
   /** Call it for throttled partitions only. */
   record(bytes: number): void {
-    this.rate.record(bytes, this.o.now());
+    this.rate.record(bytes, this.options.now());
   }
 
   get isExceeded(): boolean {
-    const limit = this.o.limit();
-    return limit !== undefined && this.rate.perSecond(this.o.now()) > limit;
+    const limit = this.options.getLimitBytesPerSecond();
+    return limit !== undefined && this.rate.measureRatePerSecond(this.options.now()) > limit;
   }
 }

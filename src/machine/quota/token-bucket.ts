@@ -12,26 +12,26 @@ export class TokenBucket {
   private readonly windows: QuotaWindows;
   /** A new bucket is full. */
   private tokens = Number.POSITIVE_INFINITY;
-  private updatedMs = 0;
+  private lastRefillAtMs = 0;
 
   constructor(windows: QuotaWindows) {
     this.windows = windows;
   }
 
-  take(tokens: number, perSecond: number, nowMs: number): void {
-    this.refill(perSecond, nowMs);
+  take(tokens: number, tokensPerSecond: number, nowMs: number): void {
+    this.refill(tokensPerSecond, nowMs);
     this.tokens -= tokens;
   }
 
   /** Time until the balance is no longer negative; 0 if it is not negative now. */
-  throttleTimeMs(perSecond: number, nowMs: number): number {
-    this.refill(perSecond, nowMs);
-    return this.tokens >= 0 ? 0 : Math.round((-this.tokens / perSecond) * MS_PER_SECOND);
+  throttleTimeMs(tokensPerSecond: number, nowMs: number): number {
+    this.refill(tokensPerSecond, nowMs);
+    return this.tokens >= 0 ? 0 : Math.round((-this.tokens / tokensPerSecond) * MS_PER_SECOND);
   }
 
-  private refill(perSecond: number, nowMs: number): void {
-    const most = (this.windows.count * this.windows.sizeMs * perSecond) / MS_PER_SECOND;
-    this.tokens = Math.min(most, this.tokens + (perSecond * (nowMs - this.updatedMs)) / MS_PER_SECOND);
-    this.updatedMs = nowMs;
+  private refill(tokensPerSecond: number, nowMs: number): void {
+    const maxTokens = (this.windows.count * this.windows.sizeMs * tokensPerSecond) / MS_PER_SECOND;
+    this.tokens = Math.min(maxTokens, this.tokens + (tokensPerSecond * (nowMs - this.lastRefillAtMs)) / MS_PER_SECOND);
+    this.lastRefillAtMs = nowMs;
   }
 }

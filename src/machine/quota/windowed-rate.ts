@@ -16,7 +16,7 @@ export interface QuotaWindows {
 
 interface Sample {
   startMs: number;
-  lastMs: number;
+  lastRecordedAtMs: number;
   sum: number;
 }
 
@@ -24,24 +24,24 @@ const MS_PER_SECOND = 1000;
 
 export class WindowedRate {
   private readonly windows: QuotaWindows;
-  private readonly countsBursts: boolean;
+  private readonly allowsSingleWindowSpan: boolean;
   private readonly samples: Sample[] = [];
-  private current = 0;
+  private currentSampleIndex = 0;
 
-  /** If `countsBursts` is true, the rate may be computed over as little as one window. */
-  constructor(windows: QuotaWindows, countsBursts = false) {
+  /** If `allowsSingleWindowSpan` is true, the rate may be computed over as little as one window. */
+  constructor(windows: QuotaWindows, allowsSingleWindowSpan = false) {
     this.windows = windows;
-    this.countsBursts = countsBursts;
+    this.allowsSingleWindowSpan = allowsSingleWindowSpan;
   }
 
   record(value: number, nowMs: number): void {
-    const sample = this.sampleAt(nowMs);
+    const sample = this.getOrStartSample(nowMs);
     sample.sum += value;
-    sample.lastMs = nowMs;
+    sample.lastRecordedAtMs = nowMs;
   }
 
-  perSecond(nowMs: number): number {
-    const spanMs = this.spanMs(nowMs);
+  measureRatePerSecond(nowMs: number): number {
+    const spanMs = this.computeSpanMs(nowMs);
     let sum = 0;
     for (const sample of this.samples) sum += sample.sum;
     return (sum * MS_PER_SECOND) / spanMs;
@@ -49,29 +49,30 @@ export class WindowedRate {
 
   /** How long the client must stay idle until the rate is back at `limit`; 0 if the rate is not above `limit`. */
   throttleTimeMs(limit: number, nowMs: number): number {
-    const rate = this.perSecond(nowMs);
-    return rate <= limit ? 0 : Math.round(((rate - limit) / limit) * this.spanMs(nowMs));
+    const rate = this.measureRatePerSecond(nowMs);
+    return rate <= limit ? 0 : Math.round(((rate - limit) / limit) * this.computeSpanMs(nowMs));
   }
 
-  private sampleAt(nowMs: number): Sample {
-    const sample = this.samples[this.current];
+  private getOrStartSample(nowMs: number): Sample {
+    const sample = this.samples[this.currentSampleIndex];
     if (sample !== undefined && nowMs - sample.startMs < this.windows.sizeMs) return sample;
-    if (sample !== undefined) this.current = (this.current + 1) % (this.windows.count + 1);
-    const fresh = { startMs: nowMs, lastMs: nowMs, sum: 0 };
-    this.samples[this.current] = fresh;
-    return fresh;
+    if (sample !== undefined) this.currentSampleIndex = (this.currentSampleIndex + 1) % (this.windows.count + 1);
+    const newSample = { startMs: nowMs, lastRecordedAtMs: nowMs, sum: 0 };
+    this.samples[this.currentSampleIndex] = newSample;
+    return newSample;
   }
 
-  private spanMs(nowMs: number): number {
+  private computeSpanMs(nowMs: number): number {
     const { count, sizeMs } = this.windows;
-    let oldestMs = nowMs;
+    let oldestStartMs = nowMs;
     for (const sample of this.samples) {
-      if (nowMs - sample.lastMs >= count * sizeMs) Object.assign(sample, { startMs: nowMs, lastMs: nowMs, sum: 0 });
-      oldestMs = Math.min(oldestMs, sample.startMs);
+      if (nowMs - sample.lastRecordedAtMs >= count * sizeMs)
+        Object.assign(sample, { startMs: nowMs, lastRecordedAtMs: nowMs, sum: 0 });
+      oldestStartMs = Math.min(oldestStartMs, sample.startMs);
     }
-    const elapsedMs = nowMs - oldestMs;
-    if (this.countsBursts) return Math.max(sizeMs, elapsedMs);
-    const missing = count - 1 - Math.trunc(elapsedMs / sizeMs);
-    return Math.max(1, elapsedMs + Math.max(0, missing) * sizeMs);
+    const elapsedMs = nowMs - oldestStartMs;
+    if (this.allowsSingleWindowSpan) return Math.max(sizeMs, elapsedMs);
+    const missingWindowCount = count - 1 - Math.trunc(elapsedMs / sizeMs);
+    return Math.max(1, elapsedMs + Math.max(0, missingWindowCount) * sizeMs);
   }
 }

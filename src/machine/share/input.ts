@@ -1,10 +1,10 @@
 /** The share machine's inputs, replies and effects. Each request is about one partition of one group. */
 import type { ErrorCode } from '../../wire/generated/errors.ts';
-import type { Topics } from '../topics.ts';
+import type { TopicLookup } from '../topics.ts';
 import type { SharePartitionKey, ShareState, ShareUpdate } from './share-state.ts';
 
 export interface ShareConfig {
-  readonly topics: Pick<Topics, 'identified'>;
+  readonly topics: Pick<TopicLookup, 'getById'>;
   /** share.coordinator.snapshot.update.records.per.snapshot */
   readonly updatesPerSnapshot: number;
   /** share.coordinator.cold.partition.snapshot.interval.ms */

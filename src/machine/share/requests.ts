@@ -3,8 +3,15 @@ import { ErrorCode } from '../../wire/generated/errors.ts';
 import type { InitializeInput, ReadInput, WriteInput } from './input.ts';
 import type { SharePartitionKey, ShareRecord } from './share-state.ts';
 import { formatShareCoordinatorKey } from '../../wire/java-hash.ts';
-import { combined } from './state-batches.ts';
-import { type Kept, put, type Refusal, refuse, reply, type Turn } from './turn.ts';
+import { combineStateBatches } from './state-batches.ts';
+import {
+  type StoredSharePartition,
+  appendShareRecord,
+  type ShareRequestError,
+  replyWithError,
+  queueReply,
+  type ShareStepContext,
+} from './turn.ts';
 
 const NOT_INITIALIZED = -1;
 
@@ -13,15 +20,19 @@ const NEGATIVE_LEADER_EPOCH = { invalid: 'The leader epoch cannot be a negative 
 const NEGATIVE_STATE_EPOCH = { invalid: 'The state epoch cannot be a negative number.' };
 
 /** Resets the state to a new start offset, at the request of the group coordinator. */
-export function initialize(turn: Turn, requestId: number, { key, stateEpoch, startOffset }: InitializeInput): void {
-  const kept = keptOf(turn, key);
-  const refusal =
-    negative(key.partition, 0, stateEpoch) ??
-    (stateEpoch < highestStateEpochOf(kept) ? ErrorCode.FENCED_STATE_EPOCH : unknownPartition(turn, key));
-  if (refusal !== undefined) return refuse(turn, requestId, refusal);
-  const { timeMs } = turn.now;
+export function handleInitializeState(
+  context: ShareStepContext,
+  requestId: number,
+  { key, stateEpoch, startOffset }: InitializeInput,
+): void {
+  const storedPartition = findStoredPartition(context, key);
+  const requestError =
+    validateNonNegative(key.partition, 0, stateEpoch) ??
+    (stateEpoch < highestStateEpochOf(storedPartition) ? ErrorCode.FENCED_STATE_EPOCH : checkPartitionExists(context, key));
+  if (requestError !== undefined) return replyWithError(context, requestId, requestError);
+  const { timeMs } = context.now;
   const state = {
-    snapshotEpoch: kept === undefined ? 0 : kept.state.snapshotEpoch + 1,
+    snapshotEpoch: storedPartition === undefined ? 0 : storedPartition.state.snapshotEpoch + 1,
     stateEpoch,
     leaderEpoch: 0,
     startOffset,
@@ -30,65 +41,75 @@ export function initialize(turn: Turn, requestId: number, { key, stateEpoch, sta
     createTimestamp: timeMs,
     writeTimestamp: timeMs,
   };
-  put(turn, { kind: 'snapshot', key, state });
-  reply(turn, requestId, { kind: 'done' });
+  appendShareRecord(context, { kind: 'snapshot', key, state });
+  queueReply(context, requestId, { kind: 'done' });
 }
 
 /**
  * Returns the state to a new leader of the partition. Stores the leader's epoch, so that writes from earlier leaders are fenced.
  */
-export function read(turn: Turn, requestId: number, { key, leaderEpoch }: ReadInput): void {
-  const kept = keptOf(turn, key);
-  const invalid = negative(key.partition, leaderEpoch, 0);
-  if (invalid !== undefined) return refuse(turn, requestId, invalid);
-  if (kept === undefined)
-    return refuse(turn, requestId, { invalid: 'Read operation on uninitialized share partition not allowed.' });
-  const refusal = leaderEpoch < kept.highestLeaderEpoch ? ErrorCode.FENCED_LEADER_EPOCH : unknownPartition(turn, key);
-  if (refusal !== undefined) return refuse(turn, requestId, refusal);
-  const { state } = kept;
-  if (leaderEpoch !== kept.highestLeaderEpoch) put(turn, changed(turn, kept, { ...state, stateBatches: [] }, leaderEpoch));
-  reply(turn, requestId, { kind: 'read', state });
+export function handleReadState(context: ShareStepContext, requestId: number, { key, leaderEpoch }: ReadInput): void {
+  const storedPartition = findStoredPartition(context, key);
+  const validationError = validateNonNegative(key.partition, leaderEpoch, 0);
+  if (validationError !== undefined) return replyWithError(context, requestId, validationError);
+  if (storedPartition === undefined)
+    return replyWithError(context, requestId, { invalid: 'Read operation on uninitialized share partition not allowed.' });
+  const requestError =
+    leaderEpoch < storedPartition.highestLeaderEpoch ? ErrorCode.FENCED_LEADER_EPOCH : checkPartitionExists(context, key);
+  if (requestError !== undefined) return replyWithError(context, requestId, requestError);
+  const { state } = storedPartition;
+  if (leaderEpoch !== storedPartition.highestLeaderEpoch)
+    appendShareRecord(context, buildChangeRecord(context, storedPartition, { ...state, stateBatches: [] }, leaderEpoch));
+  queueReply(context, requestId, { kind: 'read', state });
 }
 
-export function write(turn: Turn, requestId: number, input: WriteInput): void {
+export function handleWriteState(context: ShareStepContext, requestId: number, input: WriteInput): void {
   const { key, leaderEpoch, stateEpoch } = input;
-  const kept = keptOf(turn, key);
-  const invalid = negative(key.partition, leaderEpoch, stateEpoch);
-  if (invalid !== undefined) return refuse(turn, requestId, invalid);
-  if (kept === undefined)
-    return refuse(turn, requestId, { invalid: 'Write operation on uninitialized share partition not allowed.' });
-  const refusal = fencing(kept, leaderEpoch, stateEpoch) ?? unknownPartition(turn, key);
-  if (refusal !== undefined) return refuse(turn, requestId, refusal);
-  put(turn, changed(turn, kept, input, kept.state.leaderEpoch));
-  reply(turn, requestId, { kind: 'done' });
+  const storedPartition = findStoredPartition(context, key);
+  const validationError = validateNonNegative(key.partition, leaderEpoch, stateEpoch);
+  if (validationError !== undefined) return replyWithError(context, requestId, validationError);
+  if (storedPartition === undefined)
+    return replyWithError(context, requestId, { invalid: 'Write operation on uninitialized share partition not allowed.' });
+  const requestError = checkEpochFencing(storedPartition, leaderEpoch, stateEpoch) ?? checkPartitionExists(context, key);
+  if (requestError !== undefined) return replyWithError(context, requestId, requestError);
+  appendShareRecord(context, buildChangeRecord(context, storedPartition, input, storedPartition.state.leaderEpoch));
+  queueReply(context, requestId, { kind: 'done' });
 }
 
-export function remove(turn: Turn, requestId: number, key: SharePartitionKey): void {
-  const refusal = negative(key.partition, 0, 0) ?? unknownPartition(turn, key);
-  if (refusal !== undefined) return refuse(turn, requestId, refusal);
-  if (keptOf(turn, key) !== undefined) put(turn, { kind: 'snapshot', key, state: null });
-  reply(turn, requestId, { kind: 'done' });
+export function handleDeleteState(context: ShareStepContext, requestId: number, key: SharePartitionKey): void {
+  const requestError = validateNonNegative(key.partition, 0, 0) ?? checkPartitionExists(context, key);
+  if (requestError !== undefined) return replyWithError(context, requestId, requestError);
+  if (findStoredPartition(context, key) !== undefined) appendShareRecord(context, { kind: 'snapshot', key, state: null });
+  queueReply(context, requestId, { kind: 'done' });
 }
 
-export function readSummary(turn: Turn, requestId: number, key: SharePartitionKey): void {
-  const refusal = negative(key.partition, 0, 0) ?? unknownPartition(turn, key);
-  if (refusal !== undefined) return refuse(turn, requestId, refusal);
-  reply(turn, requestId, { kind: 'readSummary', state: keptOf(turn, key)?.state ?? NOTHING });
+export function handleReadStateSummary(context: ShareStepContext, requestId: number, key: SharePartitionKey): void {
+  const requestError = validateNonNegative(key.partition, 0, 0) ?? checkPartitionExists(context, key);
+  if (requestError !== undefined) return replyWithError(context, requestId, requestError);
+  queueReply(context, requestId, {
+    kind: 'readSummary',
+    state: findStoredPartition(context, key)?.state ?? UNINITIALIZED_SUMMARY,
+  });
 }
 
-const NOTHING = { stateEpoch: 0, leaderEpoch: 0, startOffset: NOT_INITIALIZED, deliveryCompleteCount: NOT_INITIALIZED };
+const UNINITIALIZED_SUMMARY = {
+  stateEpoch: 0,
+  leaderEpoch: 0,
+  startOffset: NOT_INITIALIZED,
+  deliveryCompleteCount: NOT_INITIALIZED,
+};
 
 /** The record for a change: an update with the new values or, after enough updates, a snapshot of the whole state. */
-function changed(
-  { config, now }: Turn,
-  { key, state, updates }: Kept,
+function buildChangeRecord(
+  { config, now }: ShareStepContext,
+  { key, state, updatesSinceSnapshot }: StoredSharePartition,
   change: Pick<WriteInput, 'startOffset' | 'deliveryCompleteCount' | 'stateBatches'>,
   leaderEpoch: number,
 ): ShareRecord {
   const startOffset = Math.max(change.startOffset, state.startOffset);
-  const deliveryCompleteCount = completeCountOf(change, state);
-  if (updates < config.updatesPerSnapshot) {
-    const stateBatches = combined([], change.stateBatches, startOffset);
+  const deliveryCompleteCount = mergeDeliveryCompleteCount(change, state);
+  if (updatesSinceSnapshot < config.updatesPerSnapshot) {
+    const stateBatches = combineStateBatches([], change.stateBatches, startOffset);
     const { snapshotEpoch } = state;
     return { kind: 'update', key, update: { snapshotEpoch, leaderEpoch, startOffset, deliveryCompleteCount, stateBatches } };
   }
@@ -101,39 +122,47 @@ function changed(
       leaderEpoch,
       startOffset,
       deliveryCompleteCount,
-      stateBatches: combined(state.stateBatches, change.stateBatches, startOffset),
+      stateBatches: combineStateBatches(state.stateBatches, change.stateBatches, startOffset),
       createTimestamp: now.timeMs,
       writeTimestamp: now.timeMs,
     },
   };
 }
 
-type Counted = Pick<WriteInput, 'startOffset' | 'deliveryCompleteCount'>;
+type DeliveryProgress = Pick<WriteInput, 'startOffset' | 'deliveryCompleteCount'>;
 
 /** The count belongs to its start offset. A late write does not lower the count. */
-function completeCountOf(change: Counted, state: Counted): number {
+function mergeDeliveryCompleteCount(change: DeliveryProgress, state: DeliveryProgress): number {
   if (change.startOffset > state.startOffset) return change.deliveryCompleteCount;
   if (change.startOffset < state.startOffset) return state.deliveryCompleteCount;
   return Math.max(change.deliveryCompleteCount, state.deliveryCompleteCount);
 }
 
-const keptOf = ({ durable }: Turn, key: SharePartitionKey): Kept | undefined =>
+const findStoredPartition = ({ durable }: ShareStepContext, key: SharePartitionKey): StoredSharePartition | undefined =>
   durable.partitions.get(formatShareCoordinatorKey(key));
 
-const highestStateEpochOf = (kept: Kept | undefined): number => kept?.highestStateEpoch ?? 0;
+const highestStateEpochOf = (storedPartition: StoredSharePartition | undefined): number =>
+  storedPartition?.highestStateEpoch ?? 0;
 
-function negative(partition: number, leaderEpoch: number, stateEpoch: number): Refusal | undefined {
+function validateNonNegative(partition: number, leaderEpoch: number, stateEpoch: number): ShareRequestError | undefined {
   if (partition < 0) return NEGATIVE_PARTITION;
   if (leaderEpoch < 0) return NEGATIVE_LEADER_EPOCH;
   return stateEpoch < 0 ? NEGATIVE_STATE_EPOCH : undefined;
 }
 
-function fencing(kept: Kept, leaderEpoch: number, stateEpoch: number): Refusal | undefined {
-  if (leaderEpoch < kept.highestLeaderEpoch) return ErrorCode.FENCED_LEADER_EPOCH;
-  return stateEpoch < kept.highestStateEpoch ? ErrorCode.FENCED_STATE_EPOCH : undefined;
+function checkEpochFencing(
+  storedPartition: StoredSharePartition,
+  leaderEpoch: number,
+  stateEpoch: number,
+): ShareRequestError | undefined {
+  if (leaderEpoch < storedPartition.highestLeaderEpoch) return ErrorCode.FENCED_LEADER_EPOCH;
+  return stateEpoch < storedPartition.highestStateEpoch ? ErrorCode.FENCED_STATE_EPOCH : undefined;
 }
 
-function unknownPartition({ config }: Turn, { topicId, partition }: SharePartitionKey): Refusal | undefined {
-  const partitions = config.topics.identified(topicId)?.partitions ?? 0;
-  return partition < partitions ? undefined : ErrorCode.UNKNOWN_TOPIC_OR_PARTITION;
+function checkPartitionExists(
+  { config }: ShareStepContext,
+  { topicId, partition }: SharePartitionKey,
+): ShareRequestError | undefined {
+  const partitionCount = config.topics.getById(topicId)?.partitions ?? 0;
+  return partition < partitionCount ? undefined : ErrorCode.UNKNOWN_TOPIC_OR_PARTITION;
 }

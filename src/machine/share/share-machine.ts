@@ -5,16 +5,22 @@
  * SPEC.md contains the numbered invariants.
  */
 import { Alarms } from '../alarms.ts';
-import type { Instant, Machine, RecordPlace, Step } from '../machine.ts';
+import type { Instant, Machine, RecordLocation, MachineStep } from '../machine.ts';
 import type { ShareAlarm, ShareConfig, ShareEffect, ShareInput, ShareReply } from './input.ts';
-import { initialize, read, readSummary, remove, write } from './requests.ts';
+import {
+  handleInitializeState,
+  handleReadState,
+  handleReadStateSummary,
+  handleDeleteState,
+  handleWriteState,
+} from './requests.ts';
 import type { ShareRecord, ShareState, ShareUpdate } from './share-state.ts';
 import { formatShareCoordinatorKey } from '../../wire/java-hash.ts';
-import { combined } from './state-batches.ts';
-import { arm, type DurableState, reply, type Turn } from './turn.ts';
-import { prune, removeDeleted, snapshotCold } from './upkeep.ts';
+import { combineStateBatches } from './state-batches.ts';
+import { schedulePeriodicAlarm, type ShareDurableState, queueReply, type ShareStepContext } from './turn.ts';
+import { pruneRedundantRecords, removeStateOfDeletedTopics, snapshotColdPartitions } from './upkeep.ts';
 
-export type ShareStep = Step<ShareRecord, ShareReply, never, ShareEffect>;
+export type ShareStep = MachineStep<ShareRecord, ShareReply, never, ShareEffect>;
 
 /** The state to which an update is applied if no snapshot comes before it. */
 const UNKNOWN_STATE: ShareState = {
@@ -30,31 +36,33 @@ const UNKNOWN_STATE: ShareState = {
 
 export class ShareMachine implements Machine<ShareInput, ShareRecord, ShareReply, never, ShareEffect> {
   readonly config: ShareConfig;
-  readonly durable: DurableState = { partitions: new Map(), deletedOffset: -1 };
+  readonly durable: ShareDurableState = { partitions: new Map(), lastTombstoneOffset: -1 };
   readonly alarms = new Alarms<ShareAlarm>();
 
   constructor(config: ShareConfig) {
     this.config = config;
   }
 
-  apply(record: ShareRecord, { offset }: RecordPlace): void {
+  apply(record: ShareRecord, { offset }: RecordLocation): void {
     const { partitions } = this.durable;
-    const id = formatShareCoordinatorKey(record.key);
-    const kept = partitions.get(id);
+    const partitionKey = formatShareCoordinatorKey(record.key);
+    const storedPartition = partitions.get(partitionKey);
     if (record.kind === 'snapshot' && record.state === null) {
-      partitions.delete(id);
-      this.durable.deletedOffset = offset;
+      partitions.delete(partitionKey);
+      this.durable.lastTombstoneOffset = offset;
       return;
     }
     const isUpdate = record.kind === 'update';
-    const state = isUpdate ? updated(kept?.state ?? UNKNOWN_STATE, record.update) : (record.state ?? UNKNOWN_STATE);
-    partitions.set(id, {
-      key: kept?.key ?? record.key,
+    const state = isUpdate
+      ? applyUpdate(storedPartition?.state ?? UNKNOWN_STATE, record.update)
+      : (record.state ?? UNKNOWN_STATE);
+    partitions.set(partitionKey, {
+      key: storedPartition?.key ?? record.key,
       state,
-      highestLeaderEpoch: Math.max(kept?.highestLeaderEpoch ?? 0, state.leaderEpoch),
-      highestStateEpoch: Math.max(kept?.highestStateEpoch ?? 0, state.stateEpoch),
-      updates: isUpdate ? (kept?.updates ?? 0) + 1 : 0,
-      snapshotOffset: isUpdate && kept !== undefined ? kept.snapshotOffset : offset,
+      highestLeaderEpoch: Math.max(storedPartition?.highestLeaderEpoch ?? 0, state.leaderEpoch),
+      highestStateEpoch: Math.max(storedPartition?.highestStateEpoch ?? 0, state.stateEpoch),
+      updatesSinceSnapshot: isUpdate ? (storedPartition?.updatesSinceSnapshot ?? 0) + 1 : 0,
+      snapshotOffset: isUpdate && storedPartition !== undefined ? storedPartition.snapshotOffset : offset,
     });
   }
 
@@ -62,72 +70,75 @@ export class ShareMachine implements Machine<ShareInput, ShareRecord, ShareReply
   applyTransactionEnd(): void {}
 
   /** Called after the last `apply` of a replay. Topics may have been deleted while no coordinator had loaded this state. */
-  loaded(now: Instant): ShareStep {
-    return this.#turn(now, (turn) => {
-      removeDeleted(turn);
-      if (turn.durable.partitions.size === 0) return;
-      arm(turn, 'prune', turn.config.pruneIntervalMs);
-      arm(turn, 'snapshotCold', turn.config.coldSnapshotIntervalMs);
+  onLoaded(now: Instant): ShareStep {
+    return this.#runStep(now, (context) => {
+      removeStateOfDeletedTopics(context);
+      if (context.durable.partitions.size === 0) return;
+      schedulePeriodicAlarm(context, 'prune', context.config.pruneIntervalMs);
+      schedulePeriodicAlarm(context, 'snapshotCold', context.config.coldSnapshotIntervalMs);
     });
   }
 
   step(requestId: number, input: ShareInput, now: Instant): ShareStep {
-    return this.#turn(now, (turn) => decide(turn, requestId, input));
+    return this.#runStep(now, (context) => dispatchInput(context, requestId, input));
   }
 
-  /** Handles the first deadline that has passed. If more deadlines have passed, the host calls `wake` again at once. */
-  wake(now: Instant): ShareStep {
-    return this.#turn(now, (turn) => {
-      const alarm = turn.alarms.takeDue(now.monotonicMs);
-      if (alarm?.kind === 'snapshotCold') snapshotCold(turn);
-      else if (alarm?.kind === 'prune') prune(turn);
+  /** Handles the first deadline that has passed. If more deadlines have passed, the host calls `onDeadline` again at once. */
+  onDeadline(now: Instant): ShareStep {
+    return this.#runStep(now, (context) => {
+      const alarm = context.alarms.takeDue(now.monotonicMs);
+      if (alarm?.kind === 'snapshotCold') snapshotColdPartitions(context);
+      else if (alarm?.kind === 'prune') pruneRedundantRecords(context);
     });
   }
 
-  stored(_after: never, now: Instant): ShareStep {
-    return this.#turn(now, () => undefined);
+  onStored(_followUp: never, now: Instant): ShareStep {
+    return this.#runStep(now, () => undefined);
   }
 
-  notStored(_after: never, _error: number, now: Instant): ShareStep {
-    return this.#turn(now, () => undefined);
+  onNotStored(_followUp: never, _error: number, now: Instant): ShareStep {
+    return this.#runStep(now, () => undefined);
   }
 
   /** If a step has several records, they are for different partitions and need not be in one batch. */
-  #turn(now: Instant, run: (turn: Turn) => void): ShareStep {
+  #runStep(now: Instant, run: (context: ShareStepContext) => void): ShareStep {
     const { config, durable, alarms } = this;
-    const turn: Turn = { config, durable, alarms, now, records: [], replies: [], after: [], effects: [] };
-    run(turn);
-    const { records, replies, after, effects } = turn;
-    return { records, atomic: records.length <= 1, replies, after, effects, wakeAtMs: alarms.nextMs };
+    const context: ShareStepContext = { config, durable, alarms, now, records: [], replies: [], followUps: [], effects: [] };
+    run(context);
+    const { records, replies, followUps, effects } = context;
+    return { records, isAtomic: records.length <= 1, replies, followUps, effects, wakeAtMs: alarms.nextDeadlineMs };
   }
 }
 
-function decide(turn: Turn, requestId: number, input: ShareInput): void {
+function dispatchInput(context: ShareStepContext, requestId: number, input: ShareInput): void {
   switch (input.kind) {
     case 'initialize':
-      return initialize(turn, requestId, input);
+      return handleInitializeState(context, requestId, input);
     case 'read':
-      return read(turn, requestId, input);
+      return handleReadState(context, requestId, input);
     case 'write':
-      return write(turn, requestId, input);
+      return handleWriteState(context, requestId, input);
     case 'delete':
-      return remove(turn, requestId, input.key);
+      return handleDeleteState(context, requestId, input.key);
     case 'readSummary':
-      return readSummary(turn, requestId, input.key);
+      return handleReadStateSummary(context, requestId, input.key);
     case 'topicsDeleted':
-      removeDeleted(turn);
-      return reply(turn, requestId, { kind: 'done' });
+      removeStateOfDeletedTopics(context);
+      return queueReply(context, requestId, { kind: 'done' });
   }
 }
 
 /** Applies an update. It contains the epoch of the snapshot before it, but no state epoch and no timestamps. */
-function updated(state: ShareState, { leaderEpoch, startOffset, deliveryCompleteCount, stateBatches }: ShareUpdate): ShareState {
-  const start = startOffset === -1 ? state.startOffset : startOffset;
+function applyUpdate(
+  state: ShareState,
+  { leaderEpoch, startOffset, deliveryCompleteCount, stateBatches }: ShareUpdate,
+): ShareState {
+  const newStartOffset = startOffset === -1 ? state.startOffset : startOffset;
   return {
     ...state,
     leaderEpoch: leaderEpoch === -1 ? state.leaderEpoch : leaderEpoch,
-    startOffset: start,
+    startOffset: newStartOffset,
     deliveryCompleteCount,
-    stateBatches: combined(state.stateBatches, stateBatches, start),
+    stateBatches: combineStateBatches(state.stateBatches, stateBatches, newStartOffset),
   };
 }

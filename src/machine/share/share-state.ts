@@ -35,4 +35,4 @@ export type ShareRecord =
   | { readonly kind: 'update'; readonly key: SharePartitionKey; readonly update: ShareUpdate };
 
 /** Converts an offset that a client has sent. Clients may send any number, but offsets in the log are always safe integers. */
-export const offsetOf = safeInteger;
+export const toSafeOffset = safeInteger;

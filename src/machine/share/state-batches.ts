@@ -14,49 +14,57 @@ export interface StateBatch {
  * range with the highest delivery count applies or, if the counts are equal, the range with the highest state. So the order in
  * which the ranges were written does not matter.
  */
-export function combined(
-  earlier: readonly StateBatch[],
-  later: readonly StateBatch[],
+export function combineStateBatches(
+  existingBatches: readonly StateBatch[],
+  newBatches: readonly StateBatch[],
   startOffset: number,
 ): readonly StateBatch[] {
-  const batches = [...after(startOffset, earlier), ...after(startOffset, later)];
+  const batches = [...trimToStartOffset(startOffset, existingBatches), ...trimToStartOffset(startOffset, newBatches)];
   if (batches.length <= 1) return batches;
   batches.sort((a, b) => a.firstOffset - b.firstOffset);
-  const bounds = batches.flatMap(({ firstOffset, lastOffset }) => [firstOffset, lastOffset + 1]).sort((a, b) => a - b);
-  const found: StateBatch[] = [];
-  let open: StateBatch[] = [];
-  let next = 0;
-  let from = Number.NEGATIVE_INFINITY;
-  for (const bound of bounds) {
-    if (bound === from) continue;
-    const winner = highest(open);
-    if (winner !== undefined) append(found, from, bound - 1, winner);
-    open = open.filter(({ lastOffset }) => lastOffset >= bound);
-    for (let batch = batches[next]; batch?.firstOffset === bound; batch = batches[++next]) open.push(batch);
-    from = bound;
+  const boundaryOffsets = batches.flatMap(({ firstOffset, lastOffset }) => [firstOffset, lastOffset + 1]).sort((a, b) => a - b);
+  const combinedBatches: StateBatch[] = [];
+  let activeBatches: StateBatch[] = [];
+  let nextBatchIndex = 0;
+  let rangeStartOffset = Number.NEGATIVE_INFINITY;
+  for (const boundaryOffset of boundaryOffsets) {
+    if (boundaryOffset === rangeStartOffset) continue;
+    const dominantBatch = findHighestPriorityBatch(activeBatches);
+    if (dominantBatch !== undefined) appendOrMergeRange(combinedBatches, rangeStartOffset, boundaryOffset - 1, dominantBatch);
+    activeBatches = activeBatches.filter(({ lastOffset }) => lastOffset >= boundaryOffset);
+    for (let batch = batches[nextBatchIndex]; batch?.firstOffset === boundaryOffset; batch = batches[++nextBatchIndex])
+      activeBatches.push(batch);
+    rangeStartOffset = boundaryOffset;
   }
-  return found;
+  return combinedBatches;
 }
 
-function after(startOffset: number, batches: readonly StateBatch[]): readonly StateBatch[] {
-  const kept = batches.filter(({ firstOffset, lastOffset }) => lastOffset >= Math.max(firstOffset, startOffset));
-  if (startOffset === NO_START_OFFSET) return kept;
-  return kept.map((batch) => (batch.firstOffset < startOffset ? { ...batch, firstOffset: startOffset } : batch));
+function trimToStartOffset(startOffset: number, batches: readonly StateBatch[]): readonly StateBatch[] {
+  const remainingBatches = batches.filter(({ firstOffset, lastOffset }) => lastOffset >= Math.max(firstOffset, startOffset));
+  if (startOffset === NO_START_OFFSET) return remainingBatches;
+  return remainingBatches.map((batch) => (batch.firstOffset < startOffset ? { ...batch, firstOffset: startOffset } : batch));
 }
 
-function highest(batches: readonly StateBatch[]): StateBatch | undefined {
-  let found = batches[0];
-  for (const batch of batches) if (found !== undefined && outranks(batch, found)) found = batch;
-  return found;
+function findHighestPriorityBatch(batches: readonly StateBatch[]): StateBatch | undefined {
+  let bestBatch = batches[0];
+  for (const batch of batches) if (bestBatch !== undefined && hasHigherPriority(batch, bestBatch)) bestBatch = batch;
+  return bestBatch;
 }
 
-const outranks = (a: StateBatch, b: StateBatch): boolean =>
+const hasHigherPriority = (a: StateBatch, b: StateBatch): boolean =>
   a.deliveryCount > b.deliveryCount || (a.deliveryCount === b.deliveryCount && a.deliveryState > b.deliveryState);
 
-function append(to: StateBatch[], firstOffset: number, lastOffset: number, { deliveryState, deliveryCount }: StateBatch): void {
-  const last = to.at(-1);
-  const continues =
-    last?.lastOffset === firstOffset - 1 && last.deliveryState === deliveryState && last.deliveryCount === deliveryCount;
-  if (continues) to[to.length - 1] = { ...last, lastOffset };
-  else to.push({ firstOffset, lastOffset, deliveryState, deliveryCount });
+function appendOrMergeRange(
+  batches: StateBatch[],
+  firstOffset: number,
+  lastOffset: number,
+  { deliveryState, deliveryCount }: StateBatch,
+): void {
+  const lastBatch = batches.at(-1);
+  const canMerge =
+    lastBatch?.lastOffset === firstOffset - 1 &&
+    lastBatch.deliveryState === deliveryState &&
+    lastBatch.deliveryCount === deliveryCount;
+  if (canMerge) batches[batches.length - 1] = { ...lastBatch, lastOffset };
+  else batches.push({ firstOffset, lastOffset, deliveryState, deliveryCount });
 }

@@ -2,66 +2,66 @@
 import { ErrorCode } from '../../wire/generated/errors.ts';
 import { RESPONSE_TEXTS } from '../../wire/generated/response-texts.ts';
 import type { Alarms } from '../alarms.ts';
-import type { Deciding } from '../machine.ts';
+import type { StepContext } from '../machine.ts';
 import type { ShareAlarm, ShareConfig, ShareEffect, ShareReply } from './input.ts';
 import type { SharePartitionKey, ShareRecord, ShareState } from './share-state.ts';
 
 /** The stored state of one partition of one group, with values that are derived from its records. */
-export interface Kept {
+export interface StoredSharePartition {
   readonly key: SharePartitionKey;
   readonly state: ShareState;
   /** Requests with an earlier leader epoch are fenced. A new start offset resets the stored leader epoch, but not this one. */
   readonly highestLeaderEpoch: number;
   readonly highestStateEpoch: number;
   /** Number of update records since the last snapshot. */
-  readonly updates: number;
+  readonly updatesSinceSnapshot: number;
   /** Offset of the last snapshot. Earlier records of the partition are redundant. */
   readonly snapshotOffset: number;
 }
 
-export interface DurableState {
+export interface ShareDurableState {
   /** Share partitions by `coordinatorKey`. */
-  readonly partitions: Map<string, Kept>;
+  readonly partitions: Map<string, StoredSharePartition>;
   /** Offset of the last record that deleted a state; -1 if there was none. */
-  deletedOffset: number;
+  lastTombstoneOffset: number;
 }
 
-export interface Turn extends Deciding<ShareRecord, ShareReply, never> {
+export interface ShareStepContext extends StepContext<ShareRecord, ShareReply, never> {
   readonly config: ShareConfig;
-  readonly durable: DurableState;
+  readonly durable: ShareDurableState;
   readonly alarms: Alarms<ShareAlarm>;
   readonly effects: ShareEffect[];
 }
 
-export function reply(turn: Turn, requestId: number, answer: ShareReply): void {
-  turn.replies.push({ requestId, reply: answer });
+export function queueReply(context: ShareStepContext, requestId: number, shareReply: ShareReply): void {
+  context.replies.push({ requestId, reply: shareReply });
 }
 
 /** Apache Kafka's messages for these errors. */
-const MESSAGES = {
+const MESSAGE_BY_ERROR_CODE = {
   [ErrorCode.UNKNOWN_TOPIC_OR_PARTITION]: RESPONSE_TEXTS.UNKNOWN_TOPIC_OR_PARTITION,
   [ErrorCode.FENCED_LEADER_EPOCH]: RESPONSE_TEXTS.FENCED_LEADER_EPOCH,
   [ErrorCode.FENCED_STATE_EPOCH]: RESPONSE_TEXTS.FENCED_STATE_EPOCH,
 } as const;
 
-export type Refusal = keyof typeof MESSAGES | { readonly invalid: string };
+export type ShareRequestError = keyof typeof MESSAGE_BY_ERROR_CODE | { readonly invalid: string };
 
-export function refuse(turn: Turn, requestId: number, refusal: Refusal): void {
+export function replyWithError(context: ShareStepContext, requestId: number, requestError: ShareRequestError): void {
   const { error, message } =
-    typeof refusal === 'number'
-      ? { error: refusal, message: MESSAGES[refusal] }
-      : { error: ErrorCode.INVALID_REQUEST, message: refusal.invalid };
-  reply(turn, requestId, { kind: 'refused', error, message });
+    typeof requestError === 'number'
+      ? { error: requestError, message: MESSAGE_BY_ERROR_CODE[requestError] }
+      : { error: ErrorCode.INVALID_REQUEST, message: requestError.invalid };
+  queueReply(context, requestId, { kind: 'refused', error, message });
 }
 
-export function put(turn: Turn, record: ShareRecord): void {
-  turn.records.push(record);
-  arm(turn, 'prune', turn.config.pruneIntervalMs);
-  arm(turn, 'snapshotCold', turn.config.coldSnapshotIntervalMs);
+export function appendShareRecord(context: ShareStepContext, record: ShareRecord): void {
+  context.records.push(record);
+  schedulePeriodicAlarm(context, 'prune', context.config.pruneIntervalMs);
+  schedulePeriodicAlarm(context, 'snapshotCold', context.config.coldSnapshotIntervalMs);
 }
 
 /** Sets an alarm for the next multiple of the interval, unless an alarm of this kind is already set. */
-export function arm({ alarms, now }: Turn, kind: ShareAlarm['kind'], intervalMs: number): void {
-  if (alarms.at(kind) !== undefined) return;
+export function schedulePeriodicAlarm({ alarms, now }: ShareStepContext, kind: ShareAlarm['kind'], intervalMs: number): void {
+  if (alarms.getDeadlineMs(kind) !== undefined) return;
   alarms.set(kind, (Math.floor(now.monotonicMs / intervalMs) + 1) * intervalMs, { kind });
 }

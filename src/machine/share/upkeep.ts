@@ -1,29 +1,30 @@
 /** Keeps `__share_group_state` short by writing old snapshots again, so that all records before them can be removed. */
-import { arm, type Kept, put, type Turn } from './turn.ts';
+import { schedulePeriodicAlarm, type StoredSharePartition, appendShareRecord, type ShareStepContext } from './turn.ts';
 
-export function removeDeleted(turn: Turn): void {
-  for (const { key } of turn.durable.partitions.values())
-    if (turn.config.topics.identified(key.topicId) === undefined) put(turn, { kind: 'snapshot', key, state: null });
+export function removeStateOfDeletedTopics(context: ShareStepContext): void {
+  for (const { key } of context.durable.partitions.values())
+    if (context.config.topics.getById(key.topicId) === undefined)
+      appendShareRecord(context, { kind: 'snapshot', key, state: null });
 }
 
 /** Writes snapshots again that are older than the interval. Stops once this has been done for all partitions. */
-export function snapshotCold(turn: Turn): void {
-  const { config, durable, now } = turn;
+export function snapshotColdPartitions(context: ShareStepContext): void {
+  const { config, durable, now } = context;
   const partitions = [...durable.partitions.values()];
-  if (partitions.every(isResting)) return;
+  if (partitions.every(hasColdSnapshot)) return;
   for (const { key, state } of partitions) {
     if (now.timeMs - state.writeTimestamp < config.coldSnapshotIntervalMs) continue;
-    const again = { ...state, snapshotEpoch: state.snapshotEpoch + 1, writeTimestamp: now.timeMs };
-    put(turn, { kind: 'snapshot', key, state: again });
+    const refreshedState = { ...state, snapshotEpoch: state.snapshotEpoch + 1, writeTimestamp: now.timeMs };
+    appendShareRecord(context, { kind: 'snapshot', key, state: refreshedState });
   }
-  arm(turn, 'snapshotCold', config.coldSnapshotIntervalMs);
+  schedulePeriodicAlarm(context, 'snapshotCold', config.coldSnapshotIntervalMs);
 }
 
-const isResting = ({ state }: Kept): boolean => state.writeTimestamp !== state.createTimestamp;
+const hasColdSnapshot = ({ state }: StoredSharePartition): boolean => state.writeTimestamp !== state.createTimestamp;
 
-export function prune(turn: Turn): void {
-  const { partitions, deletedOffset } = turn.durable;
-  let offset = partitions.size === 0 ? deletedOffset : Number.POSITIVE_INFINITY;
+export function pruneRedundantRecords(context: ShareStepContext): void {
+  const { partitions, lastTombstoneOffset } = context.durable;
+  let offset = partitions.size === 0 ? lastTombstoneOffset : Number.POSITIVE_INFINITY;
   for (const { snapshotOffset } of partitions.values()) offset = Math.min(offset, snapshotOffset);
-  if (offset > 0) turn.effects.push({ kind: 'prune', offset });
+  if (offset > 0) context.effects.push({ kind: 'prune', offset });
 }

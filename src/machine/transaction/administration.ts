@@ -2,27 +2,34 @@
 import { ErrorCode } from '../../wire/generated/errors.ts';
 import type { TransactionFilter } from './input.ts';
 import { type Transaction, isPrepared } from './transaction.ts';
-import { type Turn, refuse, reply } from './turn.ts';
+import { type TransactionStepContext, replyWithError, queueReply } from './turn.ts';
 
-export function describe(turn: Turn, requestId: number, transactionalId: string): void {
-  const transaction = turn.durable.transactions.get(transactionalId);
-  if (transaction === undefined) return refuse(turn, requestId, ErrorCode.TRANSACTIONAL_ID_NOT_FOUND);
-  const unmarked = isPrepared(transaction) ? turn.volatile.unmarked.get(transactionalId) : undefined;
-  const partitions = unmarked ?? transaction.partitions;
-  reply(turn, requestId, { kind: 'describe', description: { transaction, partitions } });
+export function handleDescribeTransaction(context: TransactionStepContext, requestId: number, transactionalId: string): void {
+  const transaction = context.durable.transactions.get(transactionalId);
+  if (transaction === undefined) return replyWithError(context, requestId, ErrorCode.TRANSACTIONAL_ID_NOT_FOUND);
+  const partitionsAwaitingMarkers = isPrepared(transaction)
+    ? context.volatile.partitionsAwaitingMarkers.get(transactionalId)
+    : undefined;
+  const partitions = partitionsAwaitingMarkers ?? transaction.partitions;
+  queueReply(context, requestId, { kind: 'describe', description: { transaction, partitions } });
 }
 
-export function list(turn: Turn, requestId: number, filter: TransactionFilter): void {
-  const transactions = [...turn.durable.transactions]
-    .filter(([transactionalId, transaction]) => isWanted(turn, transactionalId, transaction, filter))
+export function handleListTransactions(context: TransactionStepContext, requestId: number, filter: TransactionFilter): void {
+  const transactions = [...context.durable.transactions]
+    .filter(([transactionalId, transaction]) => matchesFilter(context, transactionalId, transaction, filter))
     .map(([transactionalId, { producerId, state }]) => ({ transactionalId, producerId, state }));
-  reply(turn, requestId, { kind: 'list', transactions });
+  queueReply(context, requestId, { kind: 'list', transactions });
 }
 
-function isWanted(turn: Turn, transactionalId: string, transaction: Transaction, filter: TransactionFilter): boolean {
+function matchesFilter(
+  context: TransactionStepContext,
+  transactionalId: string,
+  transaction: Transaction,
+  filter: TransactionFilter,
+): boolean {
   const { producerIds, states, durationMs } = filter;
   if (producerIds.size > 0 && !producerIds.has(transaction.producerId)) return false;
   if (states !== undefined && !states.has(transaction.state)) return false;
-  if (durationMs >= 0 && turn.now.timeMs - transaction.startMs <= durationMs) return false;
+  if (durationMs >= 0 && context.now.timeMs - transaction.startMs <= durationMs) return false;
   return filter.matches(transactionalId);
 }

@@ -18,7 +18,7 @@ export type TransactionInput =
       readonly transactionalId: string;
       /** Already validated; `TWO_PHASE_TIMEOUT_MS` for a producer in a two-phase commit. */
       readonly timeoutMs: number;
-      readonly expected: { readonly producerId: number; readonly producerEpoch: number } | undefined;
+      readonly expectedProducer: { readonly producerId: number; readonly producerEpoch: number } | undefined;
       readonly freshProducerId: number | undefined;
     }
   /** `clientVersion`: 0, or 2 when a partition leader adds partitions for its client. */
@@ -58,7 +58,7 @@ export interface TransactionDescription {
 export type TransactionReply =
   | { readonly kind: 'init'; readonly producerId: number; readonly producerEpoch: number }
   | { readonly kind: 'add' }
-  | { readonly kind: 'verify'; readonly missing: TopicPartitions }
+  | { readonly kind: 'verify'; readonly missingPartitions: TopicPartitions }
   /** The producer id and epoch to continue with; both -1 when the epoch is not bumped. */
   | { readonly kind: 'end'; readonly producerId: number; readonly producerEpoch: number }
   | { readonly kind: 'describe'; readonly description: TransactionDescription }
@@ -67,7 +67,7 @@ export type TransactionReply =
   | { readonly kind: 'needsProducerId' }
   | { readonly kind: 'refused'; readonly error: ErrorCode };
 
-export type TransactionAfter =
+export type TransactionFollowUp =
   | (Producer & { readonly kind: 'prepared' })
   | { readonly kind: 'completed'; readonly transactionalId: string };
 

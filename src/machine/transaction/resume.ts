@@ -2,24 +2,29 @@
  * Gives a transactional id back to the producer that had it before a test reset the broker or restored a snapshot. Apache Kafka
  * has no such step.
  */
-import { ended, prepare } from './end-transaction.ts';
+import { toCompletedTransaction, appendPrepareRecord } from './end-transaction.ts';
 import type { TransactionInput } from './input.ts';
-import { isAtRest, isPrepared } from './transaction.ts';
-import { type Turn, put, reply } from './turn.ts';
+import { isEmptyOrComplete, isPrepared } from './transaction.ts';
+import { type TransactionStepContext, appendTransactionRecord, queueReply } from './turn.ts';
 
 type ResumeInput = Extract<TransactionInput, { kind: 'resume' }>;
 
 /** A transaction that is open in the snapshot stays open. Its producer ends it, or its timeout. */
-export function resume(turn: Turn, requestId: number, { transactionalId, transaction }: ResumeInput): void {
-  const latest = { ...ended(transaction), lastUpdateMs: turn.now.timeMs };
-  const stored = turn.durable.transactions.get(transactionalId);
-  const isSameId = stored?.producerId === latest.producerId;
-  if (stored === undefined || isAtRest(stored)) {
-    if (!isSameId || stored.producerEpoch <= latest.producerEpoch) put(turn, transactionalId, latest);
-  } else if (isSameId && stored.producerEpoch < latest.producerEpoch) {
-    const raised = { ...stored, producerEpoch: latest.producerEpoch };
-    if (isPrepared(stored)) prepare(turn, transactionalId, raised);
-    else put(turn, transactionalId, raised);
+export function resumeTransactionalId(
+  context: TransactionStepContext,
+  requestId: number,
+  { transactionalId, transaction }: ResumeInput,
+): void {
+  const latestTransaction = { ...toCompletedTransaction(transaction), lastUpdateMs: context.now.timeMs };
+  const storedTransaction = context.durable.transactions.get(transactionalId);
+  const isSameProducerId = storedTransaction?.producerId === latestTransaction.producerId;
+  if (storedTransaction === undefined || isEmptyOrComplete(storedTransaction)) {
+    if (!isSameProducerId || storedTransaction.producerEpoch <= latestTransaction.producerEpoch)
+      appendTransactionRecord(context, transactionalId, latestTransaction);
+  } else if (isSameProducerId && storedTransaction.producerEpoch < latestTransaction.producerEpoch) {
+    const bumpedTransaction = { ...storedTransaction, producerEpoch: latestTransaction.producerEpoch };
+    if (isPrepared(storedTransaction)) appendPrepareRecord(context, transactionalId, bumpedTransaction);
+    else appendTransactionRecord(context, transactionalId, bumpedTransaction);
   }
-  reply(turn, requestId, { kind: 'noted' });
+  queueReply(context, requestId, { kind: 'noted' });
 }

@@ -4,14 +4,14 @@
  */
 import type { ErrorCode } from '../../wire/generated/errors.ts';
 import { Alarms } from '../alarms.ts';
-import type { Instant, Machine, Step } from '../machine.ts';
+import type { Instant, Machine, MachineStep } from '../machine.ts';
 import { addPartitions, verifyPartitions } from './add-partitions.ts';
-import { describe, list } from './administration.ts';
-import { complete, completionNotStored, onMarked, onPrepared, resumeCompletion } from './completion.ts';
+import { handleDescribeTransaction, handleListTransactions } from './administration.ts';
+import { completeTransaction, onCompletionNotStored, onMarkersWritten, onPrepareStored, resumeCompletion } from './completion.ts';
 import { endTransaction } from './end-transaction.ts';
 import { initProducerId } from './init-producer-id.ts';
 import type {
-  TransactionAfter,
+  TransactionFollowUp,
   TransactionAlarm,
   TransactionConfig,
   TransactionEffect,
@@ -19,105 +19,124 @@ import type {
   TransactionRecord,
   TransactionReply,
 } from './input.ts';
-import { resume } from './resume.ts';
-import { abortTimedOut, abortTimedOutWith, expire, retryTimeoutsLater } from './expiration.ts';
+import { resumeTransactionalId } from './resume.ts';
+import {
+  abortNextTimedOutTransaction,
+  abortTimedOutWithNewProducerId,
+  expireTransactionalIds,
+  retryTimeoutsLater,
+} from './expiration.ts';
 import { isPrepared } from './transaction.ts';
-import { type DurableState, type VolatileState, type Turn, arm } from './turn.ts';
+import {
+  type TransactionDurableState,
+  type TransactionVolatileState,
+  type TransactionStepContext,
+  schedulePeriodicAlarm,
+} from './turn.ts';
 
-export type TransactionStep = Step<TransactionRecord, TransactionReply, TransactionAfter, TransactionEffect>;
+export type TransactionStep = MachineStep<TransactionRecord, TransactionReply, TransactionFollowUp, TransactionEffect>;
 
 export class TransactionMachine
-  implements Machine<TransactionInput, TransactionRecord, TransactionReply, TransactionAfter, TransactionEffect>
+  implements Machine<TransactionInput, TransactionRecord, TransactionReply, TransactionFollowUp, TransactionEffect>
 {
   readonly config: TransactionConfig;
-  readonly durable: DurableState = { transactions: new Map(), ongoing: new Set() };
-  readonly volatile: VolatileState = { unmarked: new Map(), alarms: new Alarms<TransactionAlarm>() };
+  readonly durable: TransactionDurableState = { transactions: new Map(), ongoingTransactionalIds: new Set() };
+  readonly volatile: TransactionVolatileState = { partitionsAwaitingMarkers: new Map(), alarms: new Alarms<TransactionAlarm>() };
 
   constructor(config: TransactionConfig) {
     this.config = config;
   }
 
   apply({ transactionalId, transaction }: TransactionRecord): void {
-    const { transactions, ongoing } = this.durable;
+    const { transactions, ongoingTransactionalIds } = this.durable;
     if (transaction === null) transactions.delete(transactionalId);
     else transactions.set(transactionalId, transaction);
-    if (transaction?.state === 'Ongoing') ongoing.add(transactionalId);
-    else ongoing.delete(transactionalId);
-    if (transaction === null || !isPrepared(transaction)) this.volatile.unmarked.delete(transactionalId);
+    if (transaction?.state === 'Ongoing') ongoingTransactionalIds.add(transactionalId);
+    else ongoingTransactionalIds.delete(transactionalId);
+    if (transaction === null || !isPrepared(transaction)) this.volatile.partitionsAwaitingMarkers.delete(transactionalId);
   }
 
   /** `__transaction_state` has no transactional records itself. */
   applyTransactionEnd(): void {}
 
   /** Called after the last `apply` of a replay. Resumes the completion of prepared transactions. */
-  loaded(now: Instant): TransactionStep {
-    return this.#turn(now, (turn) => {
-      const { transactions, ongoing } = turn.durable;
-      if (transactions.size > 0) arm(turn, 'expiry', turn.config.removeExpiredIntervalMs);
-      if (ongoing.size > 0) arm(turn, 'timeouts', turn.config.abortTimedOutIntervalMs);
+  onLoaded(now: Instant): TransactionStep {
+    return this.#runStep(now, (context) => {
+      const { transactions, ongoingTransactionalIds } = context.durable;
+      if (transactions.size > 0) schedulePeriodicAlarm(context, 'expiry', context.config.removeExpiredIntervalMs);
+      if (ongoingTransactionalIds.size > 0) schedulePeriodicAlarm(context, 'timeouts', context.config.abortTimedOutIntervalMs);
       for (const [transactionalId, transaction] of transactions)
-        if (isPrepared(transaction)) resumeCompletion(turn, transactionalId, transaction);
+        if (isPrepared(transaction)) resumeCompletion(context, transactionalId, transaction);
     });
   }
 
   step(requestId: number, input: TransactionInput, now: Instant): TransactionStep {
-    return this.#turn(now, (turn) => decide(turn, requestId, input));
+    return this.#runStep(now, (context) => dispatchInput(context, requestId, input));
   }
 
-  /** Handles the first deadline that has passed. If more deadlines have passed, the host calls `wake` again at once. */
-  wake(now: Instant): TransactionStep {
-    return this.#turn(now, (turn) => {
-      const alarm = turn.volatile.alarms.takeDue(now.monotonicMs);
-      if (alarm?.kind === 'timeouts') abortTimedOut(turn);
-      else if (alarm?.kind === 'expiry') expire(turn);
-      else if (alarm?.kind === 'complete') complete(turn, alarm.transactionalId);
+  /** Handles the first deadline that has passed. If more deadlines have passed, the host calls `onDeadline` again at once. */
+  onDeadline(now: Instant): TransactionStep {
+    return this.#runStep(now, (context) => {
+      const alarm = context.volatile.alarms.takeDue(now.monotonicMs);
+      if (alarm?.kind === 'timeouts') abortNextTimedOutTransaction(context);
+      else if (alarm?.kind === 'expiry') expireTransactionalIds(context);
+      else if (alarm?.kind === 'complete') completeTransaction(context, alarm.transactionalId);
     });
   }
 
-  stored(after: TransactionAfter, now: Instant): TransactionStep {
-    return this.#turn(now, (turn) => {
-      if (after.kind === 'prepared') onPrepared(turn, after);
-      else turn.effects.push(after);
+  onStored(followUp: TransactionFollowUp, now: Instant): TransactionStep {
+    return this.#runStep(now, (context) => {
+      if (followUp.kind === 'prepared') onPrepareStored(context, followUp);
+      else context.effects.push(followUp);
     });
   }
 
   /** The append failed and left none of the records in the log, so the decision is void. A completion or a timeout is retried. */
-  notStored(after: TransactionAfter, _error: ErrorCode, now: Instant): TransactionStep {
-    return this.#turn(now, (turn) => {
-      if (after.kind === 'completed') completionNotStored(turn, after.transactionalId);
-      else retryTimeoutsLater(turn);
+  onNotStored(followUp: TransactionFollowUp, _error: ErrorCode, now: Instant): TransactionStep {
+    return this.#runStep(now, (context) => {
+      if (followUp.kind === 'completed') onCompletionNotStored(context, followUp.transactionalId);
+      else retryTimeoutsLater(context);
     });
   }
 
   /** A step has either one record, or tombstones, which need not be in one batch. */
-  #turn(now: Instant, run: (turn: Turn) => void): TransactionStep {
+  #runStep(now: Instant, run: (context: TransactionStepContext) => void): TransactionStep {
     const { config, durable, volatile } = this;
-    const turn: Turn = { config, durable, volatile, now, records: [], replies: [], after: [], effects: [] };
-    run(turn);
-    const { records, replies, after, effects } = turn;
-    return { records, atomic: records.length <= 1, replies, after, effects, wakeAtMs: volatile.alarms.nextMs };
+    const context: TransactionStepContext = {
+      config,
+      durable,
+      volatile,
+      now,
+      records: [],
+      replies: [],
+      followUps: [],
+      effects: [],
+    };
+    run(context);
+    const { records, replies, followUps, effects } = context;
+    return { records, isAtomic: records.length <= 1, replies, followUps, effects, wakeAtMs: volatile.alarms.nextDeadlineMs };
   }
 }
 
-function decide(turn: Turn, requestId: number, input: TransactionInput): void {
+function dispatchInput(context: TransactionStepContext, requestId: number, input: TransactionInput): void {
   switch (input.kind) {
     case 'init':
-      return initProducerId(turn, requestId, input);
+      return initProducerId(context, requestId, input);
     case 'add':
-      return addPartitions(turn, requestId, input);
+      return addPartitions(context, requestId, input);
     case 'verify':
-      return verifyPartitions(turn, requestId, input);
+      return verifyPartitions(context, requestId, input);
     case 'end':
-      return endTransaction(turn, requestId, input);
+      return endTransaction(context, requestId, input);
     case 'abortTimedOut':
-      return abortTimedOutWith(turn, requestId, input);
+      return abortTimedOutWithNewProducerId(context, requestId, input);
     case 'marked':
-      return onMarked(turn, requestId, input);
+      return onMarkersWritten(context, requestId, input);
     case 'resume':
-      return resume(turn, requestId, input);
+      return resumeTransactionalId(context, requestId, input);
     case 'describe':
-      return describe(turn, requestId, input.transactionalId);
+      return handleDescribeTransaction(context, requestId, input.transactionalId);
     case 'list':
-      return list(turn, requestId, input.filter);
+      return handleListTransactions(context, requestId, input.filter);
   }
 }

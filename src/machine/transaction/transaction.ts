@@ -1,7 +1,7 @@
 /**
  * The coordinator's state of one transactional id as stored in the log, and its transitions.
  *
- * Every state is derived from the previous state by `next`, which rejects transitions that are not in SPEC.md.
+ * Every state is derived from the previous state by `transitionTransaction`, which rejects transitions that are not in SPEC.md.
  *
  * Source: TransactionMetadata and TransactionState in Apache Kafka; KIP-98, KIP-360, KIP-890, KIP-939.
  */
@@ -35,7 +35,7 @@ export interface Transaction {
   readonly clientVersion: number;
 }
 
-export const PREVIOUS_STATES: Readonly<Record<TransactionState, ReadonlySet<TransactionState>>> = {
+export const VALID_PREVIOUS_STATES: Readonly<Record<TransactionState, ReadonlySet<TransactionState>>> = {
   Empty: new Set(['Empty', 'CompleteCommit', 'CompleteAbort']),
   Ongoing: new Set(['Ongoing', 'Empty', 'CompleteCommit', 'CompleteAbort']),
   PrepareCommit: new Set(['Ongoing']),
@@ -56,7 +56,7 @@ export const isEpochExhausted = (epoch: number): boolean => epoch >= MAX_PRODUCE
 /** The end is decided, but some partitions may not have their marker yet. */
 export const isPrepared = ({ state }: Transaction): boolean => state === 'PrepareCommit' || state === 'PrepareAbort';
 
-export const isAtRest = ({ state }: Transaction): boolean =>
+export const isEmptyOrComplete = ({ state }: Transaction): boolean =>
   state === 'Empty' || state === 'CompleteCommit' || state === 'CompleteAbort';
 
 export function newTransaction(producerId: number, timeoutMs: number, nowMs: number): Transaction {
@@ -76,56 +76,58 @@ export function newTransaction(producerId: number, timeoutMs: number, nowMs: num
 }
 
 /** Throws on an invalid transition, which is a bug in this machine and not a client error. */
-export function next(
-  from: Transaction,
+export function transitionTransaction(
+  oldTransaction: Transaction,
   state: TransactionState,
   changes: Partial<Omit<Transaction, 'state' | 'previousProducerId'>>,
 ): Transaction {
-  if (!PREVIOUS_STATES[state].has(from.state)) throw new Error(`a transaction does not go from ${from.state} to ${state}`);
-  const to: Transaction = {
+  if (!VALID_PREVIOUS_STATES[state].has(oldTransaction.state))
+    throw new Error(`a transaction does not go from ${oldTransaction.state} to ${state}`);
+  const nextTransaction: Transaction = {
     state,
-    producerId: changes.producerId ?? from.producerId,
-    previousProducerId: from.producerId,
-    nextProducerId: changes.nextProducerId ?? from.nextProducerId,
-    producerEpoch: changes.producerEpoch ?? from.producerEpoch,
-    lastProducerEpoch: changes.lastProducerEpoch ?? from.lastProducerEpoch,
-    timeoutMs: changes.timeoutMs ?? from.timeoutMs,
-    partitions: changes.partitions ?? from.partitions,
-    startMs: changes.startMs ?? from.startMs,
-    lastUpdateMs: changes.lastUpdateMs ?? from.lastUpdateMs,
-    clientVersion: changes.clientVersion ?? from.clientVersion,
+    producerId: changes.producerId ?? oldTransaction.producerId,
+    previousProducerId: oldTransaction.producerId,
+    nextProducerId: changes.nextProducerId ?? oldTransaction.nextProducerId,
+    producerEpoch: changes.producerEpoch ?? oldTransaction.producerEpoch,
+    lastProducerEpoch: changes.lastProducerEpoch ?? oldTransaction.lastProducerEpoch,
+    timeoutMs: changes.timeoutMs ?? oldTransaction.timeoutMs,
+    partitions: changes.partitions ?? oldTransaction.partitions,
+    startMs: changes.startMs ?? oldTransaction.startMs,
+    lastUpdateMs: changes.lastUpdateMs ?? oldTransaction.lastUpdateMs,
+    clientVersion: changes.clientVersion ?? oldTransaction.clientVersion,
   };
-  if (to.producerId < 0 || to.producerEpoch < 0 || to.producerEpoch > MAX_PRODUCER_EPOCH)
-    throw new Error(`${state} with producer ${to.producerId} and epoch ${to.producerEpoch}`);
-  return to;
+  if (nextTransaction.producerId < 0 || nextTransaction.producerEpoch < 0 || nextTransaction.producerEpoch > MAX_PRODUCER_EPOCH)
+    throw new Error(`${state} with producer ${nextTransaction.producerId} and epoch ${nextTransaction.producerEpoch}`);
+  return nextTransaction;
 }
 
-export function topicPartitionsOf(places: Iterable<{ readonly topic: string; readonly index: number }>): TopicPartitions {
+export function toTopicPartitions(partitions: Iterable<{ readonly topic: string; readonly index: number }>): TopicPartitions {
   const topics = new Map<string, Set<number>>();
-  for (const { topic, index } of places) topics.set(topic, (topics.get(topic) ?? new Set<number>()).add(index));
+  for (const { topic, index } of partitions) topics.set(topic, (topics.get(topic) ?? new Set<number>()).add(index));
   return topics;
 }
 
-export function containsAll(partitions: TopicPartitions, wanted: TopicPartitions): boolean {
-  for (const [topic, indexes] of wanted) {
-    const known = partitions.get(topic);
-    for (const index of indexes) if (known?.has(index) !== true) return false;
+export function containsAllPartitions(partitions: TopicPartitions, requiredPartitions: TopicPartitions): boolean {
+  for (const [topic, indexes] of requiredPartitions) {
+    const existingIndexes = partitions.get(topic);
+    for (const index of indexes) if (existingIndexes?.has(index) !== true) return false;
   }
   return true;
 }
 
-export function union(partitions: TopicPartitions, added: TopicPartitions): TopicPartitions {
-  const all = new Map(partitions);
-  for (const [topic, indexes] of added) all.set(topic, new Set([...(all.get(topic) ?? []), ...indexes]));
-  return all;
+export function mergeTopicPartitions(partitions: TopicPartitions, addedPartitions: TopicPartitions): TopicPartitions {
+  const mergedPartitions = new Map(partitions);
+  for (const [topic, indexes] of addedPartitions)
+    mergedPartitions.set(topic, new Set([...(mergedPartitions.get(topic) ?? []), ...indexes]));
+  return mergedPartitions;
 }
 
-export function without(partitions: TopicPartitions, removed: TopicPartitions): TopicPartitions {
-  const rest = new Map<string, ReadonlySet<number>>();
+export function subtractTopicPartitions(partitions: TopicPartitions, removedPartitions: TopicPartitions): TopicPartitions {
+  const remainingPartitions = new Map<string, ReadonlySet<number>>();
   for (const [topic, indexes] of partitions) {
-    const gone = removed.get(topic);
-    const left = [...indexes].filter((index) => gone?.has(index) !== true);
-    if (left.length > 0) rest.set(topic, new Set(left));
+    const removedIndexes = removedPartitions.get(topic);
+    const remainingIndexes = [...indexes].filter((index) => removedIndexes?.has(index) !== true);
+    if (remainingIndexes.length > 0) remainingPartitions.set(topic, new Set(remainingIndexes));
   }
-  return rest;
+  return remainingPartitions;
 }

@@ -1,9 +1,9 @@
 /** One step of the transaction machine: the state it reads, its outcome so far, and helpers to write records. */
 import type { ErrorCode } from '../../wire/generated/errors.ts';
 import type { Alarms } from '../alarms.ts';
-import type { Deciding } from '../machine.ts';
+import type { StepContext } from '../machine.ts';
 import type {
-  TransactionAfter,
+  TransactionFollowUp,
   TransactionAlarm,
   TransactionConfig,
   TransactionEffect,
@@ -12,49 +12,59 @@ import type {
 } from './input.ts';
 import type { TopicPartitions, Transaction } from './transaction.ts';
 
-export interface DurableState {
+export interface TransactionDurableState {
   readonly transactions: Map<string, Transaction>;
-  readonly ongoing: Set<string>;
+  readonly ongoingTransactionalIds: Set<string>;
 }
 
-export interface VolatileState {
+export interface TransactionVolatileState {
   /** Partitions of prepared transactions that have no marker yet, by transactional id. */
-  readonly unmarked: Map<string, TopicPartitions>;
+  readonly partitionsAwaitingMarkers: Map<string, TopicPartitions>;
   readonly alarms: Alarms<TransactionAlarm>;
 }
 
 /** Records and transaction timeouts use wall-clock time. The alarms that check for timeouts use monotonic time. */
-export interface Turn extends Deciding<TransactionRecord, TransactionReply, TransactionAfter> {
+export interface TransactionStepContext extends StepContext<TransactionRecord, TransactionReply, TransactionFollowUp> {
   readonly config: TransactionConfig;
-  readonly durable: DurableState;
-  readonly volatile: VolatileState;
+  readonly durable: TransactionDurableState;
+  readonly volatile: TransactionVolatileState;
   readonly effects: TransactionEffect[];
 }
 
-const FIRST_WITH_CLIENT_VERSIONS = 1;
+const MIN_VERSION_STORING_CLIENT_VERSION = 1;
 
-export function reply(turn: Turn, requestId: number, answer: TransactionReply): void {
-  turn.replies.push({ requestId, reply: answer });
+export function queueReply(context: TransactionStepContext, requestId: number, transactionReply: TransactionReply): void {
+  context.replies.push({ requestId, reply: transactionReply });
 }
 
-export function refuse(turn: Turn, requestId: number, error: ErrorCode): void {
-  reply(turn, requestId, { kind: 'refused', error });
+export function replyWithError(context: TransactionStepContext, requestId: number, error: ErrorCode): void {
+  queueReply(context, requestId, { kind: 'refused', error });
 }
 
 /** Whether a record can store the client's version. Records of transaction.version 0 have no field for it. */
-export function canHold({ config }: Turn, clientVersion: number): boolean {
-  return clientVersion === 0 || config.transactionVersion >= FIRST_WITH_CLIENT_VERSIONS;
+export function canStoreClientVersion({ config }: TransactionStepContext, clientVersion: number): boolean {
+  return clientVersion === 0 || config.transactionVersion >= MIN_VERSION_STORING_CLIENT_VERSION;
 }
 
-export function put(turn: Turn, transactionalId: string, next: Transaction): void {
-  const transaction = canHold(turn, next.clientVersion) ? next : { ...next, clientVersion: 0 };
-  turn.records.push({ transactionalId, transaction });
-  arm(turn, 'expiry', turn.config.removeExpiredIntervalMs);
-  if (transaction.state === 'Ongoing') arm(turn, 'timeouts', turn.config.abortTimedOutIntervalMs);
+export function appendTransactionRecord(
+  context: TransactionStepContext,
+  transactionalId: string,
+  nextTransaction: Transaction,
+): void {
+  const transaction = canStoreClientVersion(context, nextTransaction.clientVersion)
+    ? nextTransaction
+    : { ...nextTransaction, clientVersion: 0 };
+  context.records.push({ transactionalId, transaction });
+  schedulePeriodicAlarm(context, 'expiry', context.config.removeExpiredIntervalMs);
+  if (transaction.state === 'Ongoing') schedulePeriodicAlarm(context, 'timeouts', context.config.abortTimedOutIntervalMs);
 }
 
 /** Sets an alarm for the next multiple of the interval, unless an alarm of this kind is already set. */
-export function arm({ volatile, now }: Turn, kind: 'timeouts' | 'expiry', intervalMs: number): void {
-  if (volatile.alarms.at(kind) !== undefined) return;
+export function schedulePeriodicAlarm(
+  { volatile, now }: TransactionStepContext,
+  kind: 'timeouts' | 'expiry',
+  intervalMs: number,
+): void {
+  if (volatile.alarms.getDeadlineMs(kind) !== undefined) return;
   volatile.alarms.set(kind, (Math.floor(now.monotonicMs / intervalMs) + 1) * intervalMs, { kind });
 }

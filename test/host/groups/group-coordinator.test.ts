@@ -339,7 +339,7 @@ describe('The group coordinator', () => {
   it('deletes the offsets of deleted topics', async () => {
     const one = await ready();
     await one.commit('g', 9, 1);
-    one.groups.onTopicsChanged({ deleted: [{ name: 't', id: idOf('t') }], grown: [] });
+    one.groups.onTopicsChanged({ deletedTopics: [{ name: 't', id: idOf('t') }], createdOrExpandedTopics: [] });
     await one.broker.turn();
     const { groups } = await one.ask('offsetFetch', offsetFetch, 9, { groups: [{ groupId: 'g', topics: null }] });
     expect(groups[0]?.topics).to.deep.equal([]);

@@ -8,7 +8,7 @@ import { readSnapshot, snapshotName, snapshotsIn } from '../../../src/host/metad
 import { loadSnapshot, MetadataState } from '../../../src/host/metadata/metadata-state.ts';
 import { controlEntries, metadataEntries } from '../../../src/host/metadata/metadata-batch.ts';
 import { LogDirectory } from '../../../src/log/log-directory.ts';
-import { imageRecords } from '../../../src/machine/metadata/image-records.ts';
+import { generateImageRecords } from '../../../src/machine/metadata/image-records.ts';
 import { StorageFailure } from '../../../src/world/files.ts';
 import { VirtualClock } from '../../../src/world/virtual-clock.ts';
 import { BrokerProperties } from '../../machine/metadata/cluster.ts';
@@ -101,10 +101,10 @@ describe('snapshots of the metadata log', () => {
     const [endOffset] = node.snapshots();
     expect(endOffset).to.be.greaterThan(0).and.at.most(log.log.logEndOffset);
     await node.create('z');
-    const image = [...imageRecords(log.image)].filter(({ kind }) => kind === 'TopicRecord');
+    const image = [...generateImageRecords(log.image)].filter(({ kind }) => kind === 'TopicRecord');
     await node.stop();
     const again = await node.start({ snapshotRules: RULES });
-    expect([...imageRecords(again.image)].filter(({ kind }) => kind === 'TopicRecord')).to.deep.equal(image);
+    expect([...generateImageRecords(again.image)].filter(({ kind }) => kind === 'TopicRecord')).to.deep.equal(image);
     expect([again.kraftVersion, again.leaderEpoch]).to.deep.equal([1, 2]);
     await node.stop();
   });
@@ -141,7 +141,7 @@ describe('snapshots of the metadata log', () => {
     ).to.deep.equal([
       [true, 0, 1],
       [false, 3, 1],
-      [true, 3 + [...imageRecords(log.image)].length, 1],
+      [true, 3 + [...generateImageRecords(log.image)].length, 1],
     ]);
     const [header, data, footer] = batches;
     if (header === undefined || data === undefined || footer === undefined) throw new Error('a batch is missing');

@@ -41,7 +41,7 @@ describe('RemoteCoordinator', () => {
   it('returns the partitions that are not in the transaction', async () => {
     const { claim, coordinator } = await elsewhere([NONE, TRANSACTION_ABORTABLE]);
     const { reply } = await coordinator.verifyPartitions(claim, PARTITIONS);
-    expect(reply?.missing).to.deep.equal(new Map([['t', new Set([1])]]));
+    expect(reply?.missingPartitions).to.deep.equal(new Map([['t', new Set([1])]]));
     const lagging = await elsewhere([OPERATION_NOT_ATTEMPTED, UNKNOWN_TOPIC_OR_PARTITION]);
     expect((await lagging.coordinator.verifyPartitions(lagging.claim, PARTITIONS)).error).to.equal(UNKNOWN_TOPIC_OR_PARTITION);
   });

@@ -1,7 +1,7 @@
 /** The transaction coordinator with partitions in memory, called through the handlers and codecs. */
 import { expect } from 'chai';
 import { writeRecord } from '../../../src/host/transactions/transaction-records.ts';
-import { newTransaction, next } from '../../../src/machine/transaction/transaction.ts';
+import { newTransaction, transitionTransaction } from '../../../src/machine/transaction/transaction.ts';
 import { buildBatch } from '../../../src/wire/record-batch-builder.ts';
 import { parseBatches } from '../../../src/wire/record-batch.ts';
 import { readTransactionRecord } from '../../../src/wire/coordinator-record.ts';
@@ -53,7 +53,9 @@ async function agedTo(
   producerEpoch: number,
 ): Promise<void> {
   const partition = one.small.partition('__transaction_state', one.transactions.topic.partitionOf(transactionalId));
-  const transaction = next(newTransaction(producerId, 60_000, one.small.clock.now()), 'Empty', { producerEpoch });
+  const transaction = transitionTransaction(newTransaction(producerId, 60_000, one.small.clock.now()), 'Empty', {
+    producerEpoch,
+  });
   const record = { ...writeRecord({ transactionalId, transaction }, 2), timestamp: one.small.clock.now() };
   partition.append(buildBatch({ baseOffset: 0, partitionLeaderEpoch: 0, records: [record] }), {
     requiredAcks: -1,

@@ -5,7 +5,7 @@ import { mkdtempSync, readFileSync, readdirSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { readRecord, writeRecord } from '../../../src/host/transactions/transaction-records.ts';
-import { newTransaction, next } from '../../../src/machine/transaction/transaction.ts';
+import { newTransaction, transitionTransaction } from '../../../src/machine/transaction/transaction.ts';
 import { parseBatches } from '../../../src/wire/record-batch.ts';
 import { decodeBatchRecords } from '../../../src/wire/record.ts';
 import { FACTS } from '../../support/protocol-data.ts';
@@ -26,8 +26,8 @@ function goldenRecords(name: string): { key: Buffer; value: Buffer | null }[] {
   }
 }
 
-const PREPARED = next(
-  next({ ...newTransaction(7, 1000, 5), producerEpoch: 3 }, 'Ongoing', {
+const PREPARED = transitionTransaction(
+  transitionTransaction({ ...newTransaction(7, 1000, 5), producerEpoch: 3 }, 'Ongoing', {
     partitions: new Map([
       ['a', new Set([0, 2])],
       ['b', new Set([1])],

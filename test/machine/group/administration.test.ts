@@ -104,7 +104,7 @@ describe('DescribeGroups, ListGroups, DeleteGroups', () => {
       ['GroupMetadata', null],
     ]);
     expect(groups.state('simple')).to.equal('Dead');
-    expect(groups.machine.durable.offsets.ofGroup('simple')).to.equal(undefined);
+    expect(groups.machine.durable.offsets.getGroupOffsets('simple')).to.equal(undefined);
   });
 
   it('drop the pending member ids and deadlines of a deleted group', () => {
@@ -194,7 +194,7 @@ describe('Expiration of offsets (KIP-211)', () => {
     groups.topics.remove('deleted');
     groups.topics.put('replaced', 2, TOPIC_ID);
     groups.restart();
-    const left = [...groups.replayed().durable.offsets.all()].map(({ topic, partition }) => `${topic}-${partition}`);
+    const left = [...groups.replayed().durable.offsets.entries()].map(({ topic, partition }) => `${topic}-${partition}`);
     // An offset without a topic id may belong to the new topic.
     expect(left).to.deep.equal(['kept-0', 'kept-1', 'replaced-1']);
   });
@@ -206,7 +206,7 @@ describe('Expiration of offsets (KIP-211)', () => {
     expect(groups.fetched({ topicId: ZERO_UUID })).to.equal(1n);
     groups.refusing = ErrorCode.NOT_ENOUGH_REPLICAS;
     groups.topics.put('t', 1, TOPIC_ID);
-    groups.ask({ kind: 'topicsChanged', change: { deleted: [deleted], grown: [] } });
+    groups.ask({ kind: 'topicsChanged', change: { deletedTopics: [deleted], createdOrExpandedTopics: [] } });
     expect(groups.fetched({ topicId: ZERO_UUID })).to.equal(-1n);
   });
 
@@ -217,11 +217,11 @@ describe('Expiration of offsets (KIP-211)', () => {
     groups.ask({
       kind: 'topicsChanged',
       change: {
-        deleted: [
+        deletedTopics: [
           { name: 't', id: TOPIC_ID },
           { name: 'u', id: 'other' },
         ],
-        grown: [],
+        createdOrExpandedTopics: [],
       },
     });
     expect([groups.fetched({ topic: 't' }), groups.fetched({ topic: 'u' })]).to.deep.equal([-1n, 1n]);

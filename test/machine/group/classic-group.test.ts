@@ -1,5 +1,5 @@
 import { expect } from 'chai';
-import { classicGroupOf } from '../../../src/machine/group/classic-group.ts';
+import { restoreClassicGroup } from '../../../src/machine/group/classic-group.ts';
 import { encodeSubscription } from '../../../src/wire/consumer-protocol.ts';
 import { Groups, classicGroupIn } from './groups.ts';
 
@@ -10,8 +10,8 @@ describe('A stored classic group', () => {
     const members = [{ ...ids, rebalanceTimeout, sessionTimeout: 7000, subscription, assignment: Buffer.alloc(0) }];
     const value = { protocolType: 'consumer', generation: 1, protocol: 'range', leader: 'm', currentStateTimestamp, members };
 
-    const group = classicGroupOf('g', { type: 'classic', value });
-    return [group.stateTimeMs, group.members.get('m')?.rebalanceTimeoutMs, group.staticMembers.size];
+    const group = restoreClassicGroup('g', { type: 'classic', value });
+    return [group.stateChangeTimeMs, group.members.get('m')?.rebalanceTimeoutMs, group.staticMembers.size];
   }
 
   it('has the time of its last change and the rebalance timeouts, unless its record is too old for them', () => {

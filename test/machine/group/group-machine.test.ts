@@ -197,7 +197,10 @@ class Run {
         if (client.state !== 'out') client.join(groups);
         return;
       case 11:
-        groups.ask({ kind: 'topicsChanged', change: { deleted: [{ name: `t${this.random(4)}`, id: 'x' }], grown: [] } });
+        groups.ask({
+          kind: 'topicsChanged',
+          change: { deletedTopics: [{ name: `t${this.random(4)}`, id: 'x' }], createdOrExpandedTopics: [] },
+        });
         return;
       default:
         if (client.state === 'out') client.join(groups);
@@ -229,9 +232,9 @@ class Run {
   checkAnswers(): void {
     const waiting = new Set<number>();
     for (const group of this.groups.machine.volatile.groups.values()) {
-      for (const { awaitingJoin, awaitingSync } of group.members.values()) {
-        if (awaitingJoin !== null) waiting.add(awaitingJoin);
-        if (awaitingSync !== null) waiting.add(awaitingSync);
+      for (const { pendingJoinRequestId, pendingSyncRequestId } of group.members.values()) {
+        if (pendingJoinRequestId !== null) waiting.add(pendingJoinRequestId);
+        if (pendingSyncRequestId !== null) waiting.add(pendingSyncRequestId);
       }
     }
     for (const client of this.clients) {

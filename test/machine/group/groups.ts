@@ -1,25 +1,25 @@
 /** A group machine with an array as its log, for tests. */
 import { expect } from 'chai';
 import type { ClassicGroup } from '../../../src/machine/group/classic-group.ts';
-import { computed, jobOf } from '../../../src/machine/group/assignor/job.ts';
+import { runAssignmentJob, encodeAssignmentJob } from '../../../src/machine/group/assignor/job.ts';
 import { GroupMachine, type GroupStep } from '../../../src/machine/group/group-machine.ts';
 import type {
-  Evicted,
-  Assign,
+  MemberEvictedEffect,
+  ComputeAssignmentEffect,
   ConsumerGroupConfig,
   ConsumerGroupSettings,
-  GroupAfter,
+  GroupFollowUp,
   GroupConfig,
   GroupEffect,
   GroupInput,
   GroupReply,
 } from '../../../src/machine/group/input.ts';
-import type { Topic, Topics } from '../../../src/machine/topics.ts';
+import type { Topic, TopicLookup } from '../../../src/machine/topics.ts';
 import { consumerViolations } from './consumer/invariants.ts';
 import { violations } from './invariants.ts';
 import { shareViolations } from './share/invariants.ts';
 import type { GroupProtocols } from '../../../src/machine/group/protocol.ts';
-import { type GroupRecord, offsetRecord } from '../../../src/machine/group/record.ts';
+import { type GroupRecord, buildOffsetCommitRecord } from '../../../src/machine/group/record.ts';
 import { readRecord, writeRecord } from '../../../src/host/groups/group-records.ts';
 import { ErrorCode } from '../../../src/wire/generated/errors.ts';
 import type { JoinGroupResponseDraft } from '../../../src/wire/generated/join-group.ts';
@@ -36,14 +36,14 @@ export const CONSUMER_SETTINGS: ConsumerGroupSettings = {
 export const CONSUMER_CONFIG: ConsumerGroupConfig = {
   maxSize: 100,
   assignors: ['uniform', 'range'],
-  mayUpgrade: true,
-  mayDowngrade: true,
+  canUpgrade: true,
+  canDowngrade: true,
   regexRefreshIntervalMs: 600_000,
-  settingsOf: () => CONSUMER_SETTINGS,
+  getGroupSettings: () => CONSUMER_SETTINGS,
 };
 
 /** Topics that a test creates and deletes. */
-export class TestTopics implements Topics {
+export class TestTopics implements TopicLookup {
   readonly #byName = new Map<string, Topic>();
   version = 1;
 
@@ -64,11 +64,11 @@ export class TestTopics implements Topics {
     return [...this.#byName.keys()];
   }
 
-  named(name: string): Topic | undefined {
+  getByName(name: string): Topic | undefined {
     return this.#byName.get(name);
   }
 
-  identified(id: string): Topic | undefined {
+  getById(id: string): Topic | undefined {
     return [...this.#byName.values()].find((topic) => topic.id === id);
   }
 }
@@ -83,12 +83,12 @@ const CONFIG: GroupConfig = {
 };
 
 /** The result of the effect `assign`. The job and its result are copied, as they are between threads. */
-export function assignedElsewhere({ groupId, group }: Assign, topics: Topics): GroupInput {
-  const work = jobOf(group, topics);
+export function assignedElsewhere({ groupId, group }: ComputeAssignmentEffect, topics: TopicLookup): GroupInput {
+  const work = encodeAssignmentJob(group, topics);
   let step = work.next();
   while (step.done !== true) step = work.next();
   const job = step.value;
-  return { kind: 'assigned', groupId, group, outcome: { job, changes: structuredClone(computed(structuredClone(job))) } };
+  return { kind: 'assigned', groupId, group, outcome: { job, changes: structuredClone(runAssignmentJob(structuredClone(job))) } };
 }
 
 const START_MS = 1_700_000_000_000;
@@ -99,8 +99,8 @@ export class Groups {
   readonly protocols: GroupProtocols;
   readonly topics = new TestTopics();
   /** Effects whose results the machine waits for. */
-  readonly effects: Exclude<GroupEffect, Evicted>[] = [];
-  readonly evictions: Evicted[] = [];
+  readonly effects: Exclude<GroupEffect, MemberEvictedEffect>[] = [];
+  readonly evictions: MemberEvictedEffect[] = [];
   /** For each append, whether its records had to be in one batch. */
   readonly atomicAppends: boolean[] = [];
   readonly log: GroupRecord[] = [];
@@ -113,13 +113,13 @@ export class Groups {
   wakeAtMs = Number.POSITIVE_INFINITY;
   asked = 0;
   #fresh = 0;
-  readonly #uncommitted: GroupAfter[] = [];
+  readonly #uncommitted: GroupFollowUp[] = [];
 
   constructor(config: Partial<GroupConfig> = {}, protocols: GroupProtocols = {}) {
     this.config = { ...CONFIG, ...config };
     this.protocols = protocols;
     this.machine = new GroupMachine(this.config, this.topics, this.protocols);
-    this.#take(this.machine.loaded(this.now), undefined);
+    this.#take(this.machine.onLoaded(this.now), undefined);
   }
 
   get now() {
@@ -143,15 +143,15 @@ export class Groups {
       );
     }
     if (isRefused) {
-      for (const after of step.after)
-        this.#take(this.machine.notStored(after, this.refusing ?? ErrorCode.NONE, this.now), undefined);
+      for (const after of step.followUps)
+        this.#take(this.machine.onNotStored(after, this.refusing ?? ErrorCode.NONE, this.now), undefined);
       return;
     }
     this.append(...step.records);
-    if (step.records.length > 0) this.atomicAppends.push(step.atomic);
+    if (step.records.length > 0) this.atomicAppends.push(step.isAtomic);
     this.evictions.push(...step.effects.filter((effect) => effect.kind === 'evicted'));
     this.effects.push(...step.effects.filter((effect) => effect.kind !== 'evicted'));
-    this.#uncommitted.push(...step.after);
+    this.#uncommitted.push(...step.followUps);
     if (this.commitsAtOnce) this.commit();
     // Most steps only commit offsets, which changes no group.
     const isChanged = step.records.some(({ kind }) => kind !== 'OffsetCommit');
@@ -169,7 +169,7 @@ export class Groups {
   /** Commits offset 7 in the transaction of producer 0, which stays open. */
   appendInTransaction(topic: string, partition = 0): void {
     const offset = { committedOffset: 7n, leaderEpoch: -1, metadata: '', topicId: TOPIC_ID };
-    const record = offsetRecord('g', topic, partition, {
+    const record = buildOffsetCommitRecord('g', topic, partition, {
       ...offset,
       commitTimestampMs: this.now.timeMs,
       expireTimestampMs: null,
@@ -199,16 +199,16 @@ export class Groups {
 
   commit(): void {
     for (let after = this.#uncommitted.shift(); after !== undefined; after = this.#uncommitted.shift()) {
-      this.#take(this.machine.stored(after, this.now), undefined);
+      this.#take(this.machine.onStored(after, this.now), undefined);
     }
   }
 
-  /** Lets time pass, and calls `wake` at every deadline. */
+  /** Lets time pass, and calls `onDeadline` at every deadline. */
   pass(ms: number): void {
     const until = this.elapsedMs + ms;
     while (this.wakeAtMs <= until) {
       this.elapsedMs = Math.max(this.elapsedMs, this.wakeAtMs);
-      this.#take(this.machine.wake(this.now), undefined);
+      this.#take(this.machine.onDeadline(this.now), undefined);
     }
     this.elapsedMs = until;
   }
@@ -229,7 +229,7 @@ export class Groups {
   restart(): void {
     this.#uncommitted.length = 0;
     this.machine = this.replayed();
-    this.#take(this.machine.loaded(this.now), undefined);
+    this.#take(this.machine.onLoaded(this.now), undefined);
   }
 
   freshId(): string {
@@ -282,13 +282,13 @@ export class Groups {
 
   grow(name: string, partitions: number): void {
     const { id } = this.topics.put(name, partitions);
-    this.ask({ kind: 'topicsChanged', change: { deleted: [], grown: [{ name, id, partitions }] } });
+    this.ask({ kind: 'topicsChanged', change: { deletedTopics: [], createdOrExpandedTopics: [{ name, id, partitions }] } });
   }
 
   remove(name: string): void {
-    const id = this.topics.named(name)?.id ?? '';
+    const id = this.topics.getByName(name)?.id ?? '';
     this.topics.remove(name);
-    this.ask({ kind: 'topicsChanged', change: { deleted: [{ name, id }], grown: [] } });
+    this.ask({ kind: 'topicsChanged', change: { deletedTopics: [{ name, id }], createdOrExpandedTopics: [] } });
   }
 
   join(o: JoinOptions = {}): number {
@@ -306,7 +306,7 @@ export class Groups {
       reason: null,
     };
     const client = { apiVersion: o.version ?? 9, clientId: o.clientId ?? 'c', host: '127.0.0.1' };
-    return this.ask({ kind: 'join', request, client, freshId: this.freshId(), freshUuid: this.freshUuid() });
+    return this.ask({ kind: 'join', request, client, newMemberIdSuffix: this.freshId(), newMemberUuid: this.freshUuid() });
   }
 
   /** Joins a dynamic member: gets a member id, then joins with it. */

@@ -1,7 +1,7 @@
 /** Checks the invariants of SPEC.md. Tests and simulations call this after every step. */
 import { type ClassicGroup, hasSatisfiedHeartbeat } from '../../../src/machine/group/classic-group.ts';
 import type { GroupMachine } from '../../../src/machine/group/group-machine.ts';
-import { deadlineKey } from '../../../src/machine/group/turn.ts';
+import { buildDeadlineKey } from '../../../src/machine/group/turn.ts';
 
 /** One sentence per violated invariant, starting with its number. All records must be applied. */
 export function violations(machine: GroupMachine): string[] {
@@ -15,7 +15,7 @@ export function violations(machine: GroupMachine): string[] {
     checkAlarms(machine, group, say);
     checkStored(machine, group, say);
     for (const member of group.members.values()) {
-      for (const request of [member.awaitingJoin, member.awaitingSync]) {
+      for (const request of [member.pendingJoinRequestId, member.pendingSyncRequestId]) {
         if (request === null) continue;
         if (requests.has(request)) say(6, `request ${request} is waited for twice`);
         requests.add(request);
@@ -49,18 +49,19 @@ function checkPhase(group: ClassicGroup, say: Say): void {
   if (phase.state === 'Empty' && hasMembers) say(4, `${members.size} members`);
   if ((phase.state === 'Stable' || phase.state === 'CompletingRebalance') && !hasMembers) say(4, 'no members');
   if (phase.state === 'CompletingRebalance' || phase.state === 'Stable') {
-    for (const memberId of phase.pendingSync) if (!members.has(memberId)) say(5, `${memberId} is to sync and no member`);
+    for (const memberId of phase.pendingSyncMembers) if (!members.has(memberId)) say(5, `${memberId} is to sync and no member`);
     for (const { memberId, protocols } of members.values()) {
       if (!protocols.some(({ name }) => name === group.protocol)) say(3, `${memberId} does not know protocol ${group.protocol}`);
     }
   }
   for (const member of members.values()) {
-    if (member.awaitingSync !== null && phase.state !== 'CompletingRebalance')
+    if (member.pendingSyncRequestId !== null && phase.state !== 'CompletingRebalance')
       say(5, `${member.memberId} waits for an assignment`);
-    if (member.awaitingSync !== null && member.awaitingJoin !== null) say(5, `${member.memberId} waits for two things`);
-    if (member.awaitingJoin !== null && phase.state === 'CompletingRebalance') say(5, `${member.memberId} waits to join`);
+    if (member.pendingSyncRequestId !== null && member.pendingJoinRequestId !== null)
+      say(5, `${member.memberId} waits for two things`);
+    if (member.pendingJoinRequestId !== null && phase.state === 'CompletingRebalance') say(5, `${member.memberId} waits to join`);
     // A static member that rejoined waits for the commit of its new member id (KIP-345).
-    if (member.awaitingJoin !== null && phase.state === 'Stable' && member.groupInstanceId === null)
+    if (member.pendingJoinRequestId !== null && phase.state === 'Stable' && member.groupInstanceId === null)
       say(5, `${member.memberId} waits to join`);
   }
 }
@@ -68,10 +69,11 @@ function checkPhase(group: ClassicGroup, say: Say): void {
 function checkAlarms(machine: GroupMachine, group: ClassicGroup, say: Say): void {
   const { alarms } = machine.volatile;
   const { groupId, phase } = group;
-  const isSet = (...key: Parameters<typeof deadlineKey>): boolean => alarms.at(deadlineKey(...key)) !== undefined;
+  const isSet = (...key: Parameters<typeof buildDeadlineKey>): boolean =>
+    alarms.getDeadlineMs(buildDeadlineKey(...key)) !== undefined;
   if (isSet('join', groupId) !== (phase.state === 'PreparingRebalance')) say(7, 'join deadline');
-  const awaitsSync = (phase.state === 'CompletingRebalance' || phase.state === 'Stable') && phase.pendingSync.size > 0;
-  const needsDeadline = awaitsSync && machine.config.older?.hasSyncDeadline !== false;
+  const awaitsSync = (phase.state === 'CompletingRebalance' || phase.state === 'Stable') && phase.pendingSyncMembers.size > 0;
+  const needsDeadline = awaitsSync && machine.config.olderReleaseBehaviour?.hasSyncDeadline !== false;
   if (needsDeadline && !isSet('sync', groupId) && !isReloaded(group)) say(7, 'no sync deadline');
   if (!awaitsSync && isSet('sync', groupId) && phase.state !== 'Stable' && phase.state !== 'CompletingRebalance')
     say(7, 'sync deadline');
@@ -84,7 +86,7 @@ function checkAlarms(machine: GroupMachine, group: ClassicGroup, say: Say): void
 
 /** After loading, no member is expected to sync, because only the Stable group was stored. */
 function isReloaded(group: ClassicGroup): boolean {
-  return group.phase.state === 'Stable' && group.phase.pendingSync.size === 0;
+  return group.phase.state === 'Stable' && group.phase.pendingSyncMembers.size === 0;
 }
 
 function checkStored(machine: GroupMachine, group: ClassicGroup, say: Say): void {

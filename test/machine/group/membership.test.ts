@@ -1,6 +1,6 @@
 import { expect } from 'chai';
 import { readFileSync } from 'node:fs';
-import { TRANSITIONS } from '../../../src/machine/group/transitions.ts';
+import { GROUP_STATE_TRANSITIONS } from '../../../src/machine/group/transitions.ts';
 import { ErrorCode } from '../../../src/wire/generated/errors.ts';
 import { Groups, classicGroupIn, STATES_WITH_MEMBERS } from './groups.ts';
 
@@ -177,7 +177,7 @@ describe('The states of a group', () => {
     for (const [, from = '', to = ''] of section.matchAll(/^\| ([A-Za-z, ]+?) *\| ([A-Za-z]+) *\|/gm)) {
       if (from !== 'from') for (const one of from.split(', ')) shown.add(`${one} ${to}`);
     }
-    const known = Object.entries(TRANSITIONS).flatMap(([from, tos]) => tos.map((to) => `${from} ${to}`));
+    const known = Object.entries(GROUP_STATE_TRANSITIONS).flatMap(([from, tos]) => tos.map((to) => `${from} ${to}`));
     expect([...shown].toSorted()).to.deep.equal(known.toSorted());
   });
 });
@@ -242,8 +242,8 @@ describe("The leader's assignment", () => {
     const { groups, leader, follower } = classicGroupIn('CompletingRebalance');
     const after = { kind: 'assignment', groupId: 'g', generation: 1, assignments: new Map() } as const;
     const stateAfterOutcomes = (): string => {
-      groups.machine.stored(after, groups.now);
-      groups.machine.notStored(after, ErrorCode.NOT_COORDINATOR, groups.now);
+      groups.machine.onStored(after, groups.now);
+      groups.machine.onNotStored(after, ErrorCode.NOT_COORDINATOR, groups.now);
       return groups.state();
     };
 

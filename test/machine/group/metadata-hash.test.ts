@@ -1,8 +1,8 @@
 import { expect } from 'chai';
-import { groupHash, topicHash } from '../../../src/machine/group/metadata-hash.ts';
+import { computeGroupHash, computeTopicHash } from '../../../src/machine/group/metadata-hash.ts';
 
 const hashOf = (name: string, id: string, racks: readonly (readonly string[])[]): bigint =>
-  topicHash({ id, name, partitions: racks.length, racksOf: (index) => racks[index] ?? [] });
+  computeTopicHash({ id, name, partitions: racks.length, racksOf: (index) => racks[index] ?? [] });
 
 /** The expected hashes come from Apache Kafka 4.4. `compat/apache-kafka` compares the hashes of random topics. */
 describe('The metadata hash', () => {
@@ -19,15 +19,15 @@ describe('The metadata hash', () => {
       ['orders', -545218790651726591n],
       ['payments', -6494698384000779125n],
     ] as const;
-    expect(groupHash(new Map([orders, payments]))).to.equal(-1863531327969677174n);
-    expect(groupHash(new Map([payments, orders]))).to.equal(-1863531327969677174n);
-    expect(groupHash(new Map([['orders', 1541231155000422089n]]))).to.equal(8803266632207587259n);
-    expect(groupHash(new Map())).to.equal(0n);
+    expect(computeGroupHash(new Map([orders, payments]))).to.equal(-1863531327969677174n);
+    expect(computeGroupHash(new Map([payments, orders]))).to.equal(-1863531327969677174n);
+    expect(computeGroupHash(new Map([['orders', 1541231155000422089n]]))).to.equal(8803266632207587259n);
+    expect(computeGroupHash(new Map())).to.equal(0n);
   });
 
   it('does not reorder the list of racks that it reads', () => {
     const racks = ['b', 'a'];
-    topicHash({ id: 'BvRGoahMRoeTU9pVJsvIJg', name: 'orders', partitions: 1, racksOf: () => racks });
+    computeTopicHash({ id: 'BvRGoahMRoeTU9pVJsvIJg', name: 'orders', partitions: 1, racksOf: () => racks });
     expect(racks).to.deep.equal(['b', 'a']);
   });
 });

@@ -1,6 +1,6 @@
 import { expect } from 'chai';
 import { applyTransactionEnd } from '../../../src/machine/group/durable-state.ts';
-import { offsetRecord, valueVersion } from '../../../src/machine/group/record.ts';
+import { buildOffsetCommitRecord, getGroupRecordValueVersion } from '../../../src/machine/group/record.ts';
 import { ErrorCode } from '../../../src/wire/generated/errors.ts';
 import { ZERO_UUID } from '../../../src/wire/uuid.ts';
 import { Groups, TOPIC_ID } from './groups.ts';
@@ -28,7 +28,7 @@ describe('OffsetCommit', () => {
       topicId: TOPIC_ID,
       expireTimestamp: -1n,
     });
-    expect(groups.log.map(valueVersion)).to.deep.equal([4]);
+    expect(groups.log.map(getGroupRecordValueVersion)).to.deep.equal([4]);
     expect(groups.fetched({ groupId: 'simple' })).to.equal(42n);
     groups.restart();
     expect(groups.fetched({ groupId: 'simple' })).to.equal(42n);
@@ -37,7 +37,7 @@ describe('OffsetCommit', () => {
   it('writes an offset with a retention time in version 1, and expires it after that time', () => {
     const groups = new Groups();
     groups.offset({ version: 4, retentionMs: 1000 });
-    expect(groups.log.map(valueVersion)).to.deep.equal([1]);
+    expect(groups.log.map(getGroupRecordValueVersion)).to.deep.equal([1]);
     expect(groups.log[0]?.value).to.deep.include({ leaderEpoch: -1, topicId: ZERO_UUID });
     groups.pass(600_000);
     expect(groups.fetched()).to.equal(-1n);
@@ -86,8 +86,8 @@ describe('OffsetFetch', () => {
 
   it('returns transactional offsets after the transaction commits, and reports them as unstable before (KIP-447)', () => {
     const groups = new Groups();
-    groups.machine.apply(offsetRecord('g', 't', 0, stored), { offset: 0, producerId: 5 });
-    groups.machine.apply(offsetRecord('g', 't', 1, stored), { offset: 1, producerId: 6 });
+    groups.machine.apply(buildOffsetCommitRecord('g', 't', 0, stored), { offset: 0, producerId: 5 });
+    groups.machine.apply(buildOffsetCommitRecord('g', 't', 1, stored), { offset: 1, producerId: 6 });
     expect(groups.fetched()).to.equal(-1n);
     const topics = [{ name: 't', topicId: ZERO_UUID, partitionIndexes: [0] }];
     const group = { groupId: 'g', memberId: null, memberEpoch: -1, topics };
@@ -103,8 +103,11 @@ describe('OffsetFetch', () => {
 
   it('returns the later of two commits, transactional or not', () => {
     const groups = new Groups();
-    groups.machine.apply(offsetRecord('g', 't', 0, stored), { offset: 10, producerId: 5 });
-    groups.machine.apply(offsetRecord('g', 't', 0, { ...stored, committedOffset: 8n }), { offset: 11, producerId: -1 });
+    groups.machine.apply(buildOffsetCommitRecord('g', 't', 0, stored), { offset: 10, producerId: 5 });
+    groups.machine.apply(buildOffsetCommitRecord('g', 't', 0, { ...stored, committedOffset: 8n }), {
+      offset: 11,
+      producerId: -1,
+    });
     applyTransactionEnd(groups.machine.durable, 5, true);
     expect(groups.fetched()).to.equal(8n);
   });

@@ -3,7 +3,7 @@ import type { Behaviour } from '../../../src/wire/generated/older/behaviour.ts';
 import { ErrorCode } from '../../../src/wire/generated/errors.ts';
 import { classicGroupIn, type CommitOptions } from './groups.ts';
 
-const like = (behaviour: Partial<Behaviour>) => ({ older: behaviour as Behaviour });
+const like = (behaviour: Partial<Behaviour>) => ({ olderReleaseBehaviour: behaviour as Behaviour });
 
 describe('Groups of older releases', () => {
   it('ignore an unknown instance id before 3.0, but fence with a known one', () => {

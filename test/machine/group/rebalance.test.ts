@@ -122,7 +122,7 @@ describe('Deadlines of classic members', () => {
     const { groups, leader, follower } = classicGroupIn('CompletingRebalance', { offsetsRetentionMs: 1 });
     groups.offset({ groupId: 'h' });
 
-    groups.ask({ kind: 'keepMembers', byMs: 600_000, goneMembers: new Set([follower]) });
+    groups.ask({ kind: 'keepMembers', durationMs: 600_000, disconnectedMemberIds: new Set([follower]) });
     groups.pass(600_000);
 
     expect([...groups.group().members.keys()]).to.deep.equal([leader]);

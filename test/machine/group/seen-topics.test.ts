@@ -1,6 +1,6 @@
 import { expect } from 'chai';
-import { groupHash, topicHash } from '../../../src/machine/group/metadata-hash.ts';
-import { setOfNames } from '../../../src/machine/group/topic-names.ts';
+import { computeGroupHash, computeTopicHash } from '../../../src/machine/group/metadata-hash.ts';
+import { toTopicNameSet } from '../../../src/machine/group/topic-names.ts';
 import { ConsumerGroups } from './consumer/consumer-groups.ts';
 import { ErrorCode } from '../../../src/wire/generated/errors.ts';
 
@@ -15,28 +15,30 @@ describe('The hash of a large subscription that was prepared ahead', () => {
   for (const [title, change, subscribedTopicNames, existing] of cases) {
     it(`is not used if ${title}`, () => {
       const groups = new ConsumerGroups({ mostAssignedAtOnce: 0 });
-      groups.ask({ kind: 'lookAhead', topicNames: ['t'], all: setOfNames(names) });
+      groups.ask({ kind: 'lookAhead', topicNames: ['t'], allTopicNames: toTopicNameSet(names) });
       change(groups);
 
       groups.add('a', { subscribedTopicNames });
 
-      const hashes = new Map(existing.map((name) => [name, topicHash(groups.topics.named(name) ?? expect.fail(name))]));
-      expect(groups.stored.metadataHash).to.equal(groupHash(hashes));
+      const hashes = new Map(
+        existing.map((name) => [name, computeTopicHash(groups.topics.getByName(name) ?? expect.fail(name))]),
+      );
+      expect(groups.stored.metadataHash).to.equal(computeGroupHash(hashes));
     });
   }
 
   it('is used if nothing has changed', () => {
     const groups = new ConsumerGroups({ mostAssignedAtOnce: 0 });
-    groups.ask({ kind: 'lookAhead', topicNames: ['t'], all: setOfNames(names) });
+    groups.ask({ kind: 'lookAhead', topicNames: ['t'], allTopicNames: toTopicNameSet(names) });
     groups.ask({ kind: 'lookAhead', topicNames: ['u'] });
-    const first = groups.topics.named('t');
-    groups.topics.named = (name) => (name === 't' ? first : expect.fail(`topic ${name} is read`));
+    const first = groups.topics.getByName('t');
+    groups.topics.getByName = (name) => (name === 't' ? first : expect.fail(`topic ${name} is read`));
 
     expect(groups.add('a', { subscribedTopicNames: names })?.errorCode).to.equal(ErrorCode.NONE);
     expect(groups.add('b', { subscribedTopicNames: [...names] })?.errorCode).to.equal(ErrorCode.NONE);
     expect(groups.member('b').topicNames).to.equal(groups.member('a').topicNames);
 
     groups.beat('b', { subscribedTopicRegex: 'u.*' });
-    expect([...groups.stored.subscriptions.expressions.keys()]).to.deep.equal(['u.*']);
+    expect([...groups.stored.subscriptions.memberCountByRegex.keys()]).to.deep.equal(['u.*']);
   });
 });

@@ -137,7 +137,7 @@ describe('ACLs', () => {
     const cluster = new Cluster();
     create(cluster, {});
     const takenIds = [...cluster.image.acls.keys()];
-    cluster.surroundings = { uuid: () => takenIds.pop() ?? cluster.uuid() };
+    cluster.surroundings = { generateUuid: () => takenIds.pop() ?? cluster.uuid() };
     create(cluster, { resourceName: 'b' });
     expect(cluster.image.acls.size).to.equal(2);
   });

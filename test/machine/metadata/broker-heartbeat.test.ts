@@ -119,18 +119,18 @@ describe('A broker on another node', () => {
     cluster.create('t', { assignments: { 0: [2, 3, 1] } });
     cluster.elapsedMs = SESSION_MS;
     beat(cluster, 3);
-    expect(cluster.perform('fenceStaleBroker', { intervalMs: 1 }).fenced).to.equal(undefined);
+    expect(cluster.perform('fenceStaleBroker', { intervalMs: 1 }).fencedBrokerId).to.equal(undefined);
     cluster.elapsedMs = SESSION_MS + 1;
-    expect(cluster.perform('fenceStaleBroker', { intervalMs: 1 }).fenced).to.equal(2);
+    expect(cluster.perform('fenceStaleBroker', { intervalMs: 1 }).fencedBrokerId).to.equal(2);
     expect(cluster.image.partition('t', 0)).to.deep.include({ leader: 3, isr: [3, 1] });
-    expect(cluster.perform('fenceStaleBroker', { intervalMs: 1 }).fenced).to.equal(undefined);
+    expect(cluster.perform('fenceStaleBroker', { intervalMs: 1 }).fencedBrokerId).to.equal(undefined);
   });
 
   it('keeps its session while the controller is stalled, and loses it if it stays silent afterwards', () => {
     const cluster = three();
     const fencedAt = (elapsedMs: number) => {
       cluster.elapsedMs = elapsedMs;
-      return cluster.perform('fenceStaleBroker', { intervalMs: SESSION_MS / 2 }).fenced;
+      return cluster.perform('fenceStaleBroker', { intervalMs: SESSION_MS / 2 }).fencedBrokerId;
     };
     const stalledMs = 3 * SESSION_MS;
     const times = [0, stalledMs + SESSION_MS / 2, stalledMs + SESSION_MS, stalledMs + SESSION_MS + 1];
@@ -206,7 +206,7 @@ describe('A broker on another node', () => {
     beat(cluster, 3);
     expect(beat(cluster, 2, { shutDown: true }).shouldShutDown).to.equal(false);
 
-    cluster.sessions.forget(2);
+    cluster.sessions.remove(2);
     beat(cluster, 2, { shutDown: true });
     expect(cluster.records.map(({ kind }) => kind)).to.deep.equal(['PartitionChangeRecord']);
   });

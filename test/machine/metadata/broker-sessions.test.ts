@@ -20,8 +20,8 @@ describe('the sessions of brokers', () => {
   it('expire in the order of their last heartbeats', () => {
     const { sessions, image } = takenOver();
     sessions.touch(1, 0, 5);
-    expect(sessions.oldest(image)).to.deep.equal({ brokerId: 2, expiresAtMs: 9000 });
-    expect(new Cluster().perform('fenceStaleBroker', { intervalMs: 1 }).fenced).to.equal(undefined);
+    expect(sessions.findOldestSession(image)).to.deep.equal({ brokerId: 2, expiresAtMs: 9000 });
+    expect(new Cluster().perform('fenceStaleBroker', { intervalMs: 1 }).fencedBrokerId).to.equal(undefined);
   });
 
   it('are extended if a check is late by more than a quarter of a session', () => {
@@ -30,8 +30,8 @@ describe('the sessions of brokers', () => {
       [2251, 11_251],
     ] as const) {
       const { sessions, image } = takenOver();
-      sessions.excuseStall(lateMs, 1000);
-      expect(sessions.oldest(image)).to.include({ expiresAtMs });
+      sessions.extendSessionsAfterStall(lateMs, 1000);
+      expect(sessions.findOldestSession(image)).to.include({ expiresAtMs });
     }
   });
 
@@ -47,6 +47,6 @@ describe('the sessions of brokers', () => {
     const { sessions, image } = takenOver();
     for (const id of [1, 2, 3, 4]) sessions.touch(id, 10 - id, 0);
     sessions.beginShutdown(3, 0);
-    expect(sessions.lowestActiveOffset(image)).to.equal(8);
+    expect(sessions.getLowestActiveOffset(image)).to.equal(8);
   });
 });

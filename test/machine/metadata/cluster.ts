@@ -2,14 +2,18 @@
  * A controller and its metadata image without a log: decisions are applied at once. By default, the only broker has id 1, and is
  * registered and unfenced.
  */
-import { type ControllerOperation, type ControllerOperations, step } from '../../../src/machine/metadata/controller.ts';
+import {
+  type ControllerOperation,
+  type ControllerOperations,
+  runControllerOperation,
+} from '../../../src/machine/metadata/controller.ts';
 import { ConfigsInForce } from '../../../src/config/in-force.ts';
-import type { Surroundings } from '../../../src/machine/metadata/decision.ts';
+import type { ControllerContext } from '../../../src/machine/metadata/decision.ts';
 import { BrokerSessions } from '../../../src/machine/metadata/broker-sessions.ts';
 import { SUPPORTED_FEATURES } from '../../../src/machine/metadata/features.ts';
 import { MetadataImage } from '../../../src/machine/metadata/image.ts';
 import { type MetadataChange, MetadataChanges } from '../../../src/machine/metadata/metadata-change.ts';
-import { partitionRecord } from '../../../src/machine/metadata/record-versions.ts';
+import { buildPartitionRecord } from '../../../src/machine/metadata/record-versions.ts';
 import type { PartitionImage } from '../../../src/machine/metadata/topic-image.ts';
 import { type MetadataRecordDraft, readMetadataRecord, writeMetadataRecord } from '../../../src/wire/metadata-record.ts';
 import { decodeUuid } from '../../../src/wire/uuid.ts';
@@ -37,7 +41,7 @@ export class Cluster {
   /** The source of random numbers. */
   below: (bound: number) => number = () => 0;
   /** Replaces parts of the input of the next operations. */
-  surroundings: Partial<Surroundings> = {};
+  surroundings: Partial<ControllerContext> = {};
   #uuids = 0;
   /** Changes and records of the last operation. */
   changes: readonly MetadataChange[] = [];
@@ -81,14 +85,14 @@ export class Cluster {
     operation: K,
     request: ControllerOperations[K]['request'],
   ): ControllerOperations[K]['reply'] {
-    const { records, reply } = step(operation, request, this.around());
+    const { records, reply } = runControllerOperation(operation, request, this.around());
     this.apply(records);
     const broken = violations(this.image, this.changes);
     if (broken.length > 0) throw new Error(`after ${operation}: ${broken.join('; ')}`);
     return reply;
   }
 
-  around(): Surroundings {
+  around(): ControllerContext {
     return {
       image: this.image,
       brokerConfigs: this.properties,
@@ -99,8 +103,8 @@ export class Cluster {
       monotonicMs: this.elapsedMs,
       sessions: this.sessions,
       nextOffset: this.nextOffset,
-      uuid: () => this.uuid(),
-      below: (bound) => this.below(bound),
+      generateUuid: () => this.uuid(),
+      randomIntBelow: (bound) => this.below(bound),
       mayChangePartitions: (partitions) => this.mayChangePartitions(partitions),
       ...this.surroundings,
     };
@@ -125,7 +129,7 @@ export class Cluster {
     const topic = this.image.topicsByName.get(topicName);
     const partition = topic?.partitions.get(0);
     if (topic === undefined || partition === undefined) throw new Error(`there is no topic ${topicName}`);
-    this.apply([partitionRecord(topic.id, { ...partition, ...state }, 2)]);
+    this.apply([buildPartitionRecord(topic.id, { ...partition, ...state }, 2)]);
   }
 
   uuid(): string {

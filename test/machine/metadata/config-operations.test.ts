@@ -2,7 +2,7 @@
 import { expect } from 'chai';
 import { ConfigResourceType, ConfigSource } from '../../../src/wire/config-resource.ts';
 import { ErrorCode } from '../../../src/wire/generated/errors.ts';
-import { describedConfigs } from '../../../src/machine/metadata/config-description.ts';
+import { describeResourceConfigs } from '../../../src/machine/metadata/config-description.ts';
 import { Cluster } from './cluster.ts';
 
 const { TOPIC, BROKER, BROKER_LOGGER, GROUP, CLIENT_METRICS } = ConfigResourceType;
@@ -18,7 +18,7 @@ function withTopic(properties: Readonly<Record<string, string>> = {}): Cluster {
 }
 
 function shown(cluster: Cluster, type: number, resource: string, config: string) {
-  const found = describedConfigs({ type, name: resource }, cluster.image, 1, cluster.properties);
+  const found = describeResourceConfigs({ type, name: resource }, cluster.image, 1, cluster.properties);
   if (!found.ok) throw new Error(`${found.error.message}`);
   const one = found.configs.find(({ name }) => name === config);
   return one === undefined ? undefined : { value: one.value, source: one.source, synonyms: one.synonyms };
@@ -451,7 +451,7 @@ describe('describing configs', () => {
   for (const [type, name, error, message] of resources) {
     it(`returns error code ${error} for "${name}" of resource type ${type}`, () => {
       const { image, properties } = new Cluster();
-      const described = describedConfigs({ type, name }, image, 1, properties);
+      const described = describeResourceConfigs({ type, name }, image, 1, properties);
       expect(described.ok ? ErrorCode.NONE : described.error.error).to.equal(error);
       if (message !== undefined) expect(described).to.have.nested.property('error.message').that.includes(message);
     });

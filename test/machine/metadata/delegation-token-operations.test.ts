@@ -1,8 +1,8 @@
 /** Delegation tokens: who may create and change them, and how long they last. */
 import { expect } from 'chai';
 import { createHmac } from 'node:crypto';
-import type { TokenCreation } from '../../../src/machine/metadata/delegation-token-operations.ts';
-import { step } from '../../../src/machine/metadata/controller.ts';
+import type { CreateTokenRequest } from '../../../src/machine/metadata/delegation-token-operations.ts';
+import { runControllerOperation } from '../../../src/machine/metadata/controller.ts';
 import { ErrorCode } from '../../../src/wire/generated/errors.ts';
 import { Cluster } from './cluster.ts';
 
@@ -22,7 +22,7 @@ class Vault extends Cluster {
     return { ...super.around(), nowMs: this.nowMs };
   }
 
-  issue(wanted: Partial<TokenCreation> = {}) {
+  issue(wanted: Partial<CreateTokenRequest> = {}) {
     const defaults = { requester: ALI, owner: ALI, renewers: [MORGIANA], maxLifetimeMs: -1n };
     return this.perform('createDelegationToken', { ...defaults, ...wanted });
   }
@@ -124,7 +124,7 @@ describe('Delegation tokens', () => {
   it('accept only users as renewers', () => {
     const cluster = vault();
     const request = { requester: ALI, owner: ALI, renewers: [MORGIANA, { type: 'Group', name: 'thieves' }], maxLifetimeMs: -1n };
-    const { records, reply } = step('createDelegationToken', request, cluster.around());
+    const { records, reply } = runControllerOperation('createDelegationToken', request, cluster.around());
     expect([records, reply.errorCode]).to.deep.equal([[], ErrorCode.INVALID_PRINCIPAL_TYPE]);
   });
 

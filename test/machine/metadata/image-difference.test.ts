@@ -1,8 +1,8 @@
 /** A follower that gets a snapshot has the same image afterwards as a follower that has replayed the log. */
 import { expect } from 'chai';
 import * as fc from 'fast-check';
-import { differenceRecords } from '../../../src/machine/metadata/image-difference.ts';
-import { imageRecords } from '../../../src/machine/metadata/image-records.ts';
+import { diffImages } from '../../../src/machine/metadata/image-difference.ts';
+import { generateImageRecords } from '../../../src/machine/metadata/image-records.ts';
 import { MetadataImage } from '../../../src/machine/metadata/image.ts';
 import { MetadataChanges } from '../../../src/machine/metadata/metadata-change.ts';
 import { type MetadataRecordDraft, readMetadataRecord, writeMetadataRecord } from '../../../src/wire/metadata-record.ts';
@@ -24,7 +24,7 @@ function imageOf(drafts: Iterable<MetadataRecordDraft>): MetadataImage {
 
 /** The image's records as strings, sorted so that their order does not matter. */
 const contentsOf = (image: MetadataImage): readonly string[] =>
-  Array.from(imageRecords(image), (record) =>
+  Array.from(generateImageRecords(image), (record) =>
     JSON.stringify([record.kind, writeMetadataRecord(record, 0).toString('hex')]),
   ).sort();
 
@@ -131,7 +131,7 @@ describe('the copy of a metadata image', () => {
       const image = imageOf(from);
       const copy = image.copy();
       expect([contentsOf(copy), copy.partitionCount]).to.deep.equal([contentsOf(image), image.partitionCount]);
-      apply(copy, differenceRecords(copy, imageOf(to)));
+      apply(copy, diffImages(copy, imageOf(to)));
       expect(contentsOf(image)).to.deep.equal(contentsOf(imageOf(from)));
     });
     checked(isIndependent, 50);
@@ -142,7 +142,7 @@ describe('the difference of two metadata images', () => {
   it('turns the first image into the second', () => {
     const makes = fc.property(contents(fc.constant(1)), contents(fc.integer({ min: 1, max: 3 })), (from, to) => {
       const image = imageOf(from);
-      apply(image, differenceRecords(image, imageOf(to)));
+      apply(image, diffImages(image, imageOf(to)));
       expect(contentsOf(image)).to.deep.equal(contentsOf(imageOf(to)));
     });
     checked(makes, 100);
@@ -155,19 +155,19 @@ describe('the difference of two metadata images', () => {
       config(2, 'orders', 'cleanup.policy', 'compact'),
     ];
     const image = imageOf(created('first'));
-    const changes = apply(image, differenceRecords(image, imageOf(created('second'))));
+    const changes = apply(image, diffImages(image, imageOf(created('second'))));
     expect(image.configsOf(2, 'orders')).to.deep.equal(new Map([['cleanup.policy', 'compact']]));
     expect(changes.list.map(({ kind }) => kind)).to.deep.equal(['topicDeleted', 'topicCreated']);
   });
 
   it('contains everything if the first image is empty', () => {
-    expect(differenceRecords(new MetadataImage(), imageOf([]))).to.deep.equal([...imageRecords(imageOf([]))]);
+    expect(diffImages(new MetadataImage(), imageOf([]))).to.deep.equal([...generateImageRecords(imageOf([]))]);
   });
 
   it('does not confuse a topic with a group or a config of the same name', () => {
     const topicOf = (id: string): MetadataRecordDraft => ({ kind: 'TopicRecord', value: { name: 'a', topicId: uuid(id) } });
     const valuesBetween = (from: MetadataRecordDraft[], to: MetadataRecordDraft[]) =>
-      differenceRecords(imageOf(from), imageOf(to)).flatMap(({ kind, value }) => (kind === 'ConfigRecord' ? [value.value] : []));
+      diffImages(imageOf(from), imageOf(to)).flatMap(({ kind, value }) => (kind === 'ConfigRecord' ? [value.value] : []));
     const ofGroup = config(32, 'a', 'a', '1');
     const ofTopic = config(2, 'a', 'retention.ms', '2');
 

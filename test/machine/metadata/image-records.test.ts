@@ -1,6 +1,6 @@
 /** Writing an image as records and replaying them gives the same image. */
 import { expect } from 'chai';
-import { imageRecords, administeredRecords } from '../../../src/machine/metadata/image-records.ts';
+import { generateImageRecords, collectConfigAndAccessRecords } from '../../../src/machine/metadata/image-records.ts';
 import { MetadataImage } from '../../../src/machine/metadata/image.ts';
 import { MetadataChanges } from '../../../src/machine/metadata/metadata-change.ts';
 import { type MetadataRecordDraft, readMetadataRecord, writeMetadataRecord } from '../../../src/wire/metadata-record.ts';
@@ -113,9 +113,9 @@ const EVERYTHING: readonly MetadataRecordDraft[] = [
 describe('a metadata image as records', () => {
   it('gives the same image when it is replayed', () => {
     const image = imageOf(EVERYTHING);
-    const records = [...imageRecords(image)];
+    const records = [...generateImageRecords(image)];
     const again = imageOf(records);
-    expect([...imageRecords(again)]).to.deep.equal(records);
+    expect([...generateImageRecords(again)]).to.deep.equal(records);
     expect(again.topicsByName.get('orders')?.partitions).to.deep.equal(image.topicsByName.get('orders')?.partitions);
     expect([again.brokers, again.controllers, again.features]).to.deep.equal([image.brokers, image.controllers, image.features]);
     expect([again.acls, again.clientQuotas, again.scramCredentials]).to.deep.equal([
@@ -134,20 +134,20 @@ describe('a metadata image as records', () => {
       { kind: 'TopicRecord', value: { name: 'a', topicId: id } },
       partition(id, 0, { isr: [], eligibleLeaderReplicas: [1], lastKnownElr: [1], directories: [] }),
     ];
-    const written = [...imageRecords(imageOf(records))].find(({ kind }) => kind === 'PartitionRecord')?.value;
+    const written = [...generateImageRecords(imageOf(records))].find(({ kind }) => kind === 'PartitionRecord')?.value;
     expect(written).to.not.have.any.keys('eligibleLeaderReplicas', 'lastKnownElr');
     expect(written).to.deep.include({ directories: [ZERO_UUID, ZERO_UUID] });
   });
 
   it('begins with metadata.version and includes every record type', () => {
-    const kinds = [...imageRecords(imageOf(EVERYTHING))].map(({ kind }) => kind);
+    const kinds = [...generateImageRecords(imageOf(EVERYTHING))].map(({ kind }) => kind);
     expect(new Set(kinds)).to.deep.equal(new Set(EVERYTHING.map(({ kind }) => kind)));
-    const [first] = imageRecords(imageOf(EVERYTHING));
+    const [first] = generateImageRecords(imageOf(EVERYTHING));
     expect(first?.value).to.deep.include({ name: 'metadata.version', featureLevel: 33 });
   });
 
   it('can be limited to what administrators set, without topics and their configs', () => {
-    const records = administeredRecords(imageOf(EVERYTHING));
+    const records = collectConfigAndAccessRecords(imageOf(EVERYTHING));
     expect(records.map(({ kind }) => kind)).to.deep.equal([
       'ConfigRecord',
       'ClientQuotaRecord',

@@ -1,6 +1,6 @@
 import { expect } from 'chai';
-import { reliableFeatures } from '../../../src/machine/metadata/features.ts';
-import { quotaKey } from '../../../src/machine/metadata/image.ts';
+import { listSupportedFinalizedFeatures } from '../../../src/machine/metadata/features.ts';
+import { buildQuotaKey } from '../../../src/machine/metadata/image.ts';
 import type { MetadataRecordDraft } from '../../../src/wire/metadata-record.ts';
 import { Cluster } from './cluster.ts';
 
@@ -43,7 +43,7 @@ describe('the metadata image', () => {
     cluster.apply(['a.b', 'a_b', 'c'].map((name) => ({ kind: 'TopicRecord', value: { name, topicId: cluster.uuid() } })));
     const collisionsWithout = (name: string) => {
       cluster.perform('deleteTopics', { timeoutMs: 0, topics: [], topicNames: [name] });
-      return cluster.image.collidingTopics(name)?.size;
+      return cluster.image.findCollidingTopics(name)?.size;
     };
     expect(['a.b', 'a_b', 'c'].map(collisionsWithout)).to.deep.equal([1, undefined, undefined]);
   });
@@ -53,7 +53,7 @@ describe('the metadata image', () => {
     for (const entity of [sorted, sorted.toReversed()]) {
       const cluster = new Cluster();
       cluster.apply([{ kind: 'ClientQuotaRecord', value: { entity, key: 'producer_byte_rate', value: 1, remove: false } }]);
-      expect(cluster.image.clientQuotas.get(quotaKey(entity))?.entity).to.deep.equal(sorted);
+      expect(cluster.image.clientQuotas.get(buildQuotaKey(entity))?.entity).to.deep.equal(sorted);
     }
   });
 
@@ -64,7 +64,9 @@ describe('the metadata image', () => {
   it('shows clients only supported features above level 0, sorted by name', () => {
     const cluster = new Cluster({ elr: false }).finalize('unknown', 1).finalize('group.version', 1).finalize('share.version', 9);
     const namesAt = (metadataVersion: number, kraftVersion: number) =>
-      reliableFeatures(cluster.finalize('metadata.version', metadataVersion).image, kraftVersion).map(({ name }) => name);
+      listSupportedFinalizedFeatures(cluster.finalize('metadata.version', metadataVersion).image, kraftVersion).map(
+        ({ name }) => name,
+      );
     expect(namesAt(7, 1)).to.deep.equal(['group.version', 'kraft.version', 'metadata.version']);
     expect(namesAt(6, 0)).to.deep.equal(['group.version']);
   });

@@ -101,18 +101,18 @@ describe('periodic elections', () => {
   it('return leadership to the preferred replica once it is in sync', () => {
     const cluster = withoutBroker2();
     cluster.perform('unfenceBroker', { brokerId: 2 });
-    expect(cluster.perform('balanceLeaders', null).elected).to.equal(0);
+    expect(cluster.perform('balanceLeaders', null).electedCount).to.equal(0);
     cluster.setPartition('a', { isr: [1, 2] });
-    expect(cluster.perform('balanceLeaders', null).elected).to.equal(1);
+    expect(cluster.perform('balanceLeaders', null).electedCount).to.equal(1);
     expect(cluster.image.partition('a', 0)?.leader).to.equal(2);
   });
 
   it('elect a live replica as unclean leader once the topic allows it', () => {
     const cluster = withoutBroker2({ unclean: true });
     cluster.setPartition('a', { leader: -1, isr: [2] });
-    expect(cluster.perform('electUncleanLeaders', null).elected).to.equal(0);
+    expect(cluster.perform('electUncleanLeaders', null).electedCount).to.equal(0);
     cluster.alter(2, 'a', [['unclean.leader.election.enable', 0, 'true']]);
-    expect(cluster.perform('electUncleanLeaders', null).elected).to.equal(1);
+    expect(cluster.perform('electUncleanLeaders', null).electedCount).to.equal(1);
     expect(cluster.image.partition('a', 0)).to.include({ leader: 1, recovering: true });
   });
 

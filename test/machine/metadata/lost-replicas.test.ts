@@ -3,7 +3,7 @@ import { expect } from 'chai';
 import { directoryOf, DIRECTORY_LOST, DIRECTORY_UNASSIGNED } from '../../../src/wire/directory-id.ts';
 import { ErrorCode } from '../../../src/wire/generated/errors.ts';
 import { decodeUuid } from '../../../src/wire/uuid.ts';
-import { hasLostAllDirectories, isLostReplica, lastLeaderOf } from '../../../src/machine/metadata/lost-replicas.ts';
+import { hasLostAllDirectories, isLostReplica, findLastKnownLeader } from '../../../src/machine/metadata/lost-replicas.ts';
 import { Cluster } from './cluster.ts';
 
 const newDirectory = (brokerId: number): string => decodeUuid(Buffer.alloc(16, 100 + brokerId));
@@ -186,7 +186,7 @@ describe('A replica that has lost its directory', () => {
     expect(assign(cluster, 1, DIRECTORY_UNASSIGNED)).to.equal(ErrorCode.REPLICA_NOT_AVAILABLE);
     expect(assign(cluster, 3)).to.equal(ErrorCode.REPLICA_NOT_AVAILABLE);
     expect(assign(cluster, 3, DIRECTORY_UNASSIGNED)).to.equal(ErrorCode.NONE);
-    expect([partitionOf(cluster).leader, lastLeaderOf(partitionOf(cluster))]).to.deep.equal([3, undefined]);
+    expect([partitionOf(cluster).leader, findLastKnownLeader(partitionOf(cluster))]).to.deep.equal([3, undefined]);
   });
 
   it('does not wait as the last leader if all others are reported lost', () => {

@@ -8,7 +8,7 @@ describe('a batch that deletes many topics', () => {
     let looks = 0;
     const other = new Proxy({ kind: 'clientQuotasChanged' } as const, { has: () => ++looks < 0 });
     changes.add(other);
-    for (let i = 0; i < 1000; i++) changes.topicDeleted({ name: `topic-${i}` } as TopicImage);
+    for (let i = 0; i < 1000; i++) changes.onTopicDeleted({ name: `topic-${i}` } as TopicImage);
     expect(changes.list.length).to.equal(1001);
     expect(looks).to.be.below(5);
   });

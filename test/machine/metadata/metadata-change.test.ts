@@ -1,5 +1,5 @@
 import { expect } from 'chai';
-import { topicsChangeOf } from '../../../src/machine/metadata/metadata-change.ts';
+import { summarizeTopicChanges } from '../../../src/machine/metadata/metadata-change.ts';
 import type { MetadataRecordDraft } from '../../../src/wire/metadata-record.ts';
 import { Cluster } from './cluster.ts';
 
@@ -7,8 +7,8 @@ describe('the changes of a metadata batch', () => {
   it('tell coordinators of created, extended, moved and deleted topics, and of nothing else', () => {
     const cluster = new Cluster({ brokers: [1, 2] });
     const counts = () => {
-      const change = topicsChangeOf(cluster.changes);
-      return change && [change.grown.length, change.moved?.length, change.deleted.length];
+      const change = summarizeTopicChanges(cluster.changes);
+      return change && [change.createdOrExpandedTopics.length, change.reassignedTopics?.length, change.deletedTopics.length];
     };
     expect(counts()).to.equal(undefined);
     cluster.create('a', { assignments: { 0: [1, 2] } });

@@ -1,8 +1,8 @@
 /** Expected changes are those of Apache Kafka's PartitionChangeBuilder. */
 import { expect } from 'chai';
 import {
-  changeOf,
-  type ChangeRules,
+  computePartitionChange,
+  type PartitionChangeRules,
   type PartitionChange,
   type PartitionTarget,
 } from '../../../src/machine/metadata/partition-change-rules.ts';
@@ -23,18 +23,24 @@ const HEALTHY: PartitionImage = {
   partitionEpoch: 0,
 };
 const OFFLINE = { leader: -1, isr: [], lastKnownElr: [0] };
-const RULES: ChangeRules = {
+const RULES: PartitionChangeRules = {
   election: 'online',
-  elr: true,
+  isElrEnabled: true,
   minInsyncReplicas: 2,
-  uncleanlyStopped: -1,
-  raisesEpochOnShrink: false,
-  mayLead: () => true,
+  uncleanShutdownBrokerId: -1,
+  bumpsEpochOnIsrShrink: false,
+  isAcceptableLeader: () => true,
 };
-const OLD_RULES = { elr: false, raisesEpochOnShrink: true };
-const only = (liveId: number) => ({ mayLead: (id: number) => id === liveId });
+const OLD_RULES = { isElrEnabled: false, bumpsEpochOnIsrShrink: true };
+const only = (liveId: number) => ({ isAcceptableLeader: (id: number) => id === liveId });
 
-type Case = readonly [string, Partial<PartitionImage>, Partial<PartitionTarget>, Partial<ChangeRules>, Partial<PartitionChange>];
+type Case = readonly [
+  string,
+  Partial<PartitionImage>,
+  Partial<PartitionTarget>,
+  Partial<PartitionChangeRules>,
+  Partial<PartitionChange>,
+];
 
 const CASES: readonly Case[] = [
   ['keeps an eligible leader', {}, {}, {}, {}],
@@ -52,7 +58,7 @@ const CASES: readonly Case[] = [
   ['waits for the ELR before the last known leader', { ...OFFLINE, elr: [1] }, {}, only(0), {}],
   ['waits for the ISR before the last known leader', { ...OFFLINE, isr: [1] }, {}, only(0), {}],
   ['elects none of several last known leaders', { ...OFFLINE, lastKnownElr: [0, 1] }, {}, {}, {}],
-  ['elects no last known leader if ELRs are disabled', OFFLINE, {}, { elr: false }, {}],
+  ['elects no last known leader if ELRs are disabled', OFFLINE, {}, { isElrEnabled: false }, {}],
   ['keeps a last known leader', { lastKnownElr: [0] }, {}, only(9), { leader: -1 }],
   [
     'clears the ELR in an unclean election',
@@ -68,13 +74,19 @@ const CASES: readonly Case[] = [
     { election: 'unclean', ...only(2) },
     { leader: 2, isr: [2], leaderRecoveryState: 1 },
   ],
-  ['clears the ELR if the feature is disabled', { isr: [1], elr: [0] }, {}, { elr: false }, { eligibleLeaderReplicas: [] }],
-  ['elects no former member of the ISR if ELRs are disabled', {}, { isr: [] }, { elr: false }, { leader: -1 }],
+  [
+    'clears the ELR if the feature is disabled',
+    { isr: [1], elr: [0] },
+    {},
+    { isElrEnabled: false },
+    { eligibleLeaderReplicas: [] },
+  ],
+  ['elects no former member of the ISR if ELRs are disabled', {}, { isr: [] }, { isElrEnabled: false }, { leader: -1 }],
   [
     'keeps a broker that stopped uncleanly out of the ELR',
     {},
     { isr: [] },
-    { uncleanlyStopped: 1, ...only(9) },
+    { uncleanShutdownBrokerId: 1, ...only(9) },
     { leader: -1, isr: [], eligibleLeaderReplicas: [0, 2], lastKnownElr: [1] },
   ],
   ['raises the leader epoch for a smaller ISR before 3.6', {}, { isr: [1] }, OLD_RULES, { leader: 1, isr: [1] }],
@@ -91,7 +103,7 @@ describe('the change of a partition', () => {
   for (const [title, state, target, rules, change] of CASES) {
     it(title, () => {
       const partition = { ...HEALTHY, ...state };
-      expect(changeOf(partition, { ...partition, ...target }, { ...RULES, ...rules })).to.deep.equal({
+      expect(computePartitionChange(partition, { ...partition, ...target }, { ...RULES, ...rules })).to.deep.equal({
         leader: NO_LEADER_CHANGE,
         ...change,
       });

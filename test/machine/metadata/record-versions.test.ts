@@ -1,7 +1,7 @@
 /** What the controller writes at older levels of metadata.version. */
 import { expect } from 'chai';
-import { imageRecords } from '../../../src/machine/metadata/image-records.ts';
-import { recordVersions } from '../../../src/machine/metadata/record-versions.ts';
+import { generateImageRecords } from '../../../src/machine/metadata/image-records.ts';
+import { getRecordVersions } from '../../../src/machine/metadata/record-versions.ts';
 import { DIRECTORY_MIGRATING } from '../../../src/wire/directory-id.ts';
 import { ErrorCode } from '../../../src/wire/generated/errors.ts';
 import { Cluster } from './cluster.ts';
@@ -29,7 +29,7 @@ describe('metadata.version', () => {
     it(`${level} keeps later fields out of snapshots`, () => {
       const cluster = clusterAt(level).finalize('eligible.leader.replicas.version', 1);
       cluster.setPartition('a', { leader: -1, isr: [], elr: [1], lastKnownElr: [1] });
-      const fields = [...imageRecords(cluster.image)].flatMap(({ value }) => Object.keys(value));
+      const fields = [...generateImageRecords(cluster.image)].flatMap(({ value }) => Object.keys(value));
       for (const [field, firstLevel] of Object.entries(firstLevels))
         expect(fields.includes(field), field).to.equal(level >= firstLevel);
     });
@@ -57,6 +57,6 @@ describe('metadata.version', () => {
   });
 
   it('has to be known', () => {
-    expect(() => recordVersions(new Cluster().finalize('metadata.version', 99).image)).to.throw('99 is not known');
+    expect(() => getRecordVersions(new Cluster().finalize('metadata.version', 99).image)).to.throw('99 is not known');
   });
 });

@@ -1,5 +1,5 @@
 import { expect } from 'chai';
-import { ReplicaStripes } from '../../../src/machine/metadata/replica-stripes.ts';
+import { StripedReplicaPlacer } from '../../../src/machine/metadata/replica-stripes.ts';
 
 /**
  * The rack of each broker, or `-` for none, and the replicas of eight partitions. StripedReplicaPlacer of Apache Kafka 4.4 has
@@ -19,7 +19,7 @@ describe('the stripes of replicas', () => {
         .split('')
         .map((rack, index) => ({ id: index + 1, rack: rack === '-' ? null : rack, fenced: index === 5 }));
       let draws = 0;
-      const stripes = new ReplicaStripes(brokers, (bound) => ++draws % bound);
+      const stripes = new StripedReplicaPlacer(brokers, (bound) => ++draws % bound);
       const expected = placement.split(' ');
       expect(expected.map(({ length }) => stripes.next(length).join(''))).to.deep.equal(expected);
     });

@@ -1,7 +1,7 @@
 /** Creating, deleting and extending topics, with Kafka's errors and messages. */
 import { expect } from 'chai';
 import { atOnce } from '../../../src/basics/stepwise.ts';
-import { createTopics, type DiskNames } from '../../../src/machine/metadata/topic-operations.ts';
+import { createTopics, type FileSystemNameRules } from '../../../src/machine/metadata/topic-operations.ts';
 import { ErrorCode } from '../../../src/wire/generated/errors.ts';
 import { ZERO_UUID } from '../../../src/wire/uuid.ts';
 import { Cluster } from './cluster.ts';
@@ -37,14 +37,14 @@ describe('creating topics', () => {
   });
 
   describe('when the file system of a log directory has its own rules for names', () => {
-    const disk = { isCaseInsensitive: false, hasDevices: false };
+    const disk = { isCaseInsensitive: false, hasReservedDeviceNames: false };
     /**
      * Creates the topic `there`, then the topics `names` in one request. Returns the error codes and messages of this request.
      */
     const refusals = (
       there: string,
       names: readonly string[],
-      diskNames?: DiskNames,
+      diskNames?: FileSystemNameRules,
     ): readonly (readonly [number, unknown])[] => {
       const cluster = new Cluster();
       cluster.create(there);
@@ -73,7 +73,7 @@ describe('creating topics', () => {
 
     it('refuses device names on systems that have them', () => {
       const message = "Topic name is invalid: 'Nul.x' is the name of a device on the broker's system";
-      expect(refusals('x', ['Nul.x', 'nul', 'null.x', 'com10.x'], { ...disk, hasDevices: true })).to.deep.equal([
+      expect(refusals('x', ['Nul.x', 'nul', 'null.x', 'com10.x'], { ...disk, hasReservedDeviceNames: true })).to.deep.equal([
         [ErrorCode.INVALID_TOPIC_EXCEPTION, message],
         ...Array.from({ length: 3 }, () => [ErrorCode.NONE, null]),
       ]);

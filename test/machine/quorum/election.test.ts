@@ -89,7 +89,7 @@ describe('a campaign', () => {
     const node = among([0, 1, 2, 3]);
     const roles = [2, 3, 2, 3].map((id) => node.grantFrom(id).q.role);
     expect(roles).to.deep.equal(['prospective', 'candidate', 'candidate', 'leader']);
-    expect(node.all('lead')[0]?.grantingIds).to.deep.equal([1, 2, 3]);
+    expect(node.all('lead')[0]?.grantingVoterIds).to.deep.equal([1, 2, 3]);
   });
 
   it('repeats a refused pre-vote after a pause, and no granted one', () => {

@@ -1,6 +1,6 @@
 /** The rules of SPEC.md for a voter that starts with an empty log. */
 import { expect } from 'chai';
-import { hasVotedEmpty } from '../../../src/machine/quorum/empty-voter.ts';
+import { hasVotedWithEmptyLog } from '../../../src/machine/quorum/empty-voter.ts';
 import { ErrorCode } from '../../../src/wire/generated/errors.ts';
 import { EMPTY_LOG, emptyNode, logOf, Node, preVote, STORED, vote } from './node.ts';
 import { voterOf } from './simulated-voter.ts';
@@ -9,19 +9,19 @@ describe('a voter with an empty log', () => {
   it('abstains for ten election timeouts', () => {
     const node = emptyNode();
     expect(node.wakeAt(9999).ask(vote())).to.include({ isGranted: false });
-    expect(hasVotedEmpty(node.wakeAt(10_000).q)).to.equal(false);
+    expect(hasVotedWithEmptyLog(node.wakeAt(10_000).q)).to.equal(false);
     expect(node.ask(vote())).to.include({ isGranted: true });
-    expect(hasVotedEmpty(node.q)).to.equal(true);
+    expect(hasVotedWithEmptyLog(node.q)).to.equal(true);
   });
 
   it('votes at once for another empty voter', () => {
     const node = emptyNode();
     expect(node.ask(vote({ logEnd: EMPTY_LOG }))).to.include({ isGranted: true });
-    expect(hasVotedEmpty(node.q)).to.equal(false);
+    expect(hasVotedWithEmptyLog(node.q)).to.equal(false);
   });
 
   it('does not report a vote from before its start', () => {
-    expect(hasVotedEmpty(new Node({}, { ...STORED, votedFor: voterOf(2) }, logOf([])).q)).to.equal(false);
+    expect(hasVotedWithEmptyLog(new Node({}, { ...STORED, votedFor: voterOf(2) }, logOf([])).q)).to.equal(false);
   });
 
   for (const [highWatermark, isCaughtUp] of [

@@ -1,6 +1,6 @@
 /** Quorums with Apache Kafka's default timeouts, 1 to 2 ms for a message and 1 to 5 ms for a sync. */
 import { expect } from 'chai';
-import { step } from '../../../src/machine/quorum/step.ts';
+import { stepQuorum } from '../../../src/machine/quorum/step.ts';
 import { SimulatedQuorum } from './simulated-quorum.ts';
 import { SimulatedVoter, staticVoters, voterOf } from './simulated-voter.ts';
 
@@ -13,7 +13,7 @@ class Nodes {
   readonly all: readonly SimulatedVoter[];
 
   constructor(seed: number, ids: readonly number[]) {
-    this.world = new SimulatedQuorum(seed, TIMEOUTS, step);
+    this.world = new SimulatedQuorum(seed, TIMEOUTS, stepQuorum);
     const settings = { isController: true, staticVoters: staticVoters(ids), bootstrapServers: [] };
     this.all = ids.map((id) => new SimulatedVoter(this.world, { ...settings, self: voterOf(id) }));
   }

@@ -1,7 +1,7 @@
 /** How a node finds its leader, and what it does with the responses to its fetches. */
 import { expect } from 'chai';
 import type { Leader, QuorumResponse } from '../../../src/machine/quorum/messages.ts';
-import { currentLeader } from '../../../src/machine/quorum/quorum.ts';
+import { getCurrentLeader } from '../../../src/machine/quorum/quorum.ts';
 import { ErrorCode } from '../../../src/wire/generated/errors.ts';
 import { among, leaderOf, logOf, Node, vote, withLoggedVoters } from './node.ts';
 import { staticVoters, voterOf } from './simulated-voter.ts';
@@ -24,7 +24,12 @@ describe('a node without a leader', () => {
       { host: 'other', port: 2 },
     ];
     const node = new Node({ isController: false, staticVoters: [voterOf(0), voterOf(1), voterOf(2), third], bootstrapServers });
-    expect(node.all('send').map(({ to }) => `${to.host}:${to.port}`)).to.deep.equal(['node:2', 'other:2', 'node:0', 'node:3']);
+    expect(node.all('send').map(({ destination }) => `${destination.host}:${destination.port}`)).to.deep.equal([
+      'node:2',
+      'other:2',
+      'node:0',
+      'node:3',
+    ]);
     expect(node.lastSent('fetch')).to.include({ maxWaitMs: 0, highWatermark: -1 });
   });
 
@@ -59,7 +64,7 @@ describe('a node without a leader', () => {
   it('goes on asking all nodes if it has no address of the leader', () => {
     const node = new Node();
     expect(node.receivers('fetch', () => node.follow(9, 4))).to.deep.equal([2, 3]);
-    expect(currentLeader(node.q).id).to.equal(-1);
+    expect(getCurrentLeader(node.q).id).to.equal(-1);
   });
 
   it('asks all nodes after a vote, and none as a candidate', () => {
@@ -106,7 +111,9 @@ describe('a follower', () => {
       [0, 1, 0],
       [4, 3, 3],
     ] as const) {
-      expect(followerAfter({ diverging: { epoch, endOffset } }).all('truncate')).to.deep.equal([{ kind: 'truncate', offset }]);
+      expect(followerAfter({ divergingEpoch: { epoch, endOffset } }).all('truncate')).to.deep.equal([
+        { kind: 'truncate', offset },
+      ]);
     }
   });
 
@@ -185,7 +192,7 @@ describe('a follower', () => {
 });
 
 describe('the download of a snapshot', () => {
-  const partAt = (position: number, bytes: number) => ({ part: { position, bytes, snapshotBytes: 10 } });
+  const partAt = (position: number, bytes: number) => ({ snapshotChunk: { position, sizeBytes: bytes, snapshotBytes: 10 } });
 
   function afterFirstPart(): Node {
     const node = followerAfter({ snapshot: SNAPSHOT });

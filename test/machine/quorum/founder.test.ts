@@ -32,7 +32,9 @@ describe('the founder of a quorum', () => {
     ['does not concern a node with the record of an elected leader', {}, logLedBy([2, 1]), [2], -1],
   ];
   for (const [title, options, log, voterIds, founderId] of cases) {
-    it(title, () => expect(newQuorum({ ...OPTIONS, ...options }, log, { ...STORED, voterIds }).founderId).to.equal(founderId));
+    it(title, () =>
+      expect(newQuorum({ ...OPTIONS, ...options }, log, { ...STORED, voterIds }).legacyLeaderId).to.equal(founderId),
+    );
   }
 
   it('stores all voters before it announces its election', () => {
@@ -49,7 +51,7 @@ describe('the founder of a quorum', () => {
   it('releases no voter by a grant of another epoch', () => {
     const node = withFounder(2);
     node.answer('vote', 2, { isGranted: true, leader: leaderOf(-1, 4) });
-    expect(node.q.founderId).to.equal(2);
+    expect(node.q.legacyLeaderId).to.equal(2);
   });
 
   it('is awaited by an empty voter, which keeps its other pre-votes meanwhile', () => {
@@ -99,7 +101,7 @@ for (const [founderId, otherId] of [
         node.answer('fetch', 3, { hasRecords: true });
         node.log.append(epoch, record);
         node.step({ kind: 'written' });
-        return node.q.founderId;
+        return node.q.legacyLeaderId;
       };
       expect(founderAfter(3, {})).to.equal(founderId);
       expect(founderAfter(4, { voterIds: [founderId] })).to.equal(founderId);
@@ -111,7 +113,7 @@ for (const [founderId, otherId] of [
     it('asks its leader for a pre-vote if its log lacks the LeaderChange record, and is released by the answer', () => {
       const node = withFounder(founderId);
       expect(node.receivers('vote', () => node.answer('fetch', 2, { leader: leaderOf(2, 3) }))).to.deep.equal([2]);
-      expect(node.q.founderId).to.equal(founderId);
+      expect(node.q.legacyLeaderId).to.equal(founderId);
 
       node.fail('vote', 2);
       expect(node.receivers('vote', () => node.wakeAt(999))).to.deep.equal([]);
@@ -120,7 +122,7 @@ for (const [founderId, otherId] of [
       node.answer('vote', 2, { isGranted: false });
       expect(node.receivers('vote', () => node.wakeAt(1500))).to.deep.equal([]);
       node.answer('fetch', 2, {});
-      expect(node.q.founderId).to.equal(-1);
+      expect(node.q.legacyLeaderId).to.equal(-1);
     });
 
     it('is not released by an answer of another voter, or of an earlier epoch', () => {
@@ -132,7 +134,7 @@ for (const [founderId, otherId] of [
         const node = withFounder(founderId);
         node.answer('vote', from, { leader: leaderOf(2, epoch) });
         node.answer('fetch', 2, { leader: leaderOf(2, 3) });
-        expect(node.q).to.include({ role: 'follower', founderId });
+        expect(node.q).to.include({ role: 'follower', legacyLeaderId: founderId });
       }
     });
   });

@@ -1,8 +1,8 @@
 /** The leader of epoch 4, whose log has the epochs 1, 1, 3, 3, 4. */
 import { expect } from 'chai';
-import { describeQuorum, upgradedVoters } from '../../../src/machine/quorum/description.ts';
+import { describeQuorum, buildUpgradedVoterSet } from '../../../src/machine/quorum/description.ts';
 import type { FetchRequest, QuorumRequest, QuorumResponse, Voter } from '../../../src/machine/quorum/messages.ts';
-import { currentLeader } from '../../../src/machine/quorum/quorum.ts';
+import { getCurrentLeader } from '../../../src/machine/quorum/quorum.ts';
 import { ErrorCode } from '../../../src/wire/generated/errors.ts';
 import { ZERO_UUID } from '../../../src/wire/uuid.ts';
 import { among, fetch, leaderOf, logOf, Node, WALL_CLOCK_MS, withLoggedVoters } from './node.ts';
@@ -92,13 +92,13 @@ describe('a fetch from the leader', () => {
   });
 
   const cases: readonly [string, snapshotOffset: number, startOffset: number, FetchRequest, Partial<QuorumResponse>][] = [
-    ['an epoch that the leader lacks', 0, 0, fetch(2, 2), { diverging: { epoch: 1, endOffset: 2 } }],
+    ['an epoch that the leader lacks', 0, 0, fetch(2, 2), { divergingEpoch: { epoch: 1, endOffset: 2 } }],
     ['an empty log', 3, 0, fetch(0, 0), { snapshot: { epoch: 3, endOffset: 3 } }],
-    ['an epoch before the first record', 3, 0, fetch(0, 1), { diverging: { epoch: 0, endOffset: 0 } }],
+    ['an epoch before the first record', 3, 0, fetch(0, 1), { divergingEpoch: { epoch: 0, endOffset: 0 } }],
     ['an offset before the start', 4, 3, fetch(3, 2), { snapshot: { epoch: 3, endOffset: 4 } }],
     ['the start offset', 4, 3, fetch(3, 3), { hasRecords: true }],
-    ['a longer log in the epoch of the snapshot', 3, 3, fetch(3, 5), { diverging: { epoch: 3, endOffset: 4 } }],
-    ['the offset of the snapshot in a later epoch', 2, 0, fetch(2, 2), { diverging: { epoch: 1, endOffset: 2 } }],
+    ['a longer log in the epoch of the snapshot', 3, 3, fetch(3, 5), { divergingEpoch: { epoch: 3, endOffset: 4 } }],
+    ['the offset of the snapshot in a later epoch', 2, 0, fetch(2, 2), { divergingEpoch: { epoch: 1, endOffset: 2 } }],
   ];
   for (const [what, snapshotOffset, startOffset, request, expected] of cases) {
     it(`with ${what} is answered with the field ${Object.keys(expected).join()}`, () => {
@@ -213,7 +213,7 @@ describe('the leader of several voters', () => {
     expect(node.receivers('endQuorumEpoch', () => node.fail('endQuorumEpoch', 3).wakeAt(20))).to.deep.equal([3]);
     node.answer('endQuorumEpoch', 3, {});
     expect(node.q.role).to.equal('resigned');
-    expect(currentLeader(node.q)).to.deep.equal(leaderOf(-1, 4));
+    expect(getCurrentLeader(node.q)).to.deep.equal(leaderOf(-1, 4));
   });
 
   it('stops after one attempt to tell each voter', () => {
@@ -266,9 +266,9 @@ describe('the update of a voter', () => {
     const node = established(among([0, 1, 2]));
     node.ask(update());
     node.ask(update({ ...voterOf(0), maxVersion: 0 }));
-    expect(upgradedVoters(node.q)).to.equal(undefined);
+    expect(buildUpgradedVoterSet(node.q)).to.equal(undefined);
     node.ask(update(voterOf(0)));
-    expect(upgradedVoters(node.q)).to.deep.equal([voterOf(0), voterOf(1), voterOf(2)]);
-    expect(upgradedVoters(among([1]).resign().q)).to.equal(undefined);
+    expect(buildUpgradedVoterSet(node.q)).to.deep.equal([voterOf(0), voterOf(1), voterOf(2)]);
+    expect(buildUpgradedVoterSet(among([1]).resign().q)).to.equal(undefined);
   });
 });

@@ -1,7 +1,7 @@
 /** Classic mistakes of consensus protocols, planted from outside by changing what the machine sees, keeps or stores. */
 import type { QuorumLog } from '../../../src/machine/quorum/contract.ts';
 import type { Quorum } from '../../../src/machine/quorum/quorum.ts';
-import { step } from '../../../src/machine/quorum/step.ts';
+import { stepQuorum } from '../../../src/machine/quorum/step.ts';
 
 export interface Mistake {
   readonly name: string;
@@ -9,7 +9,7 @@ export interface Mistake {
   readonly breaks: RegExp;
   /** For a mistake that few seeds reveal, the search starts at one that did. */
   readonly firstSeed?: number;
-  readonly machine: typeof step;
+  readonly machine: typeof stepQuorum;
 }
 
 const distorted = new WeakSet<Quorum>();
@@ -27,14 +27,14 @@ export const MISTAKES: readonly Mistake[] = [
   {
     name: 'a vote that is sent before it is synced',
     breaks: /Q[12]/,
-    machine: (q, input, now) => [...step(q, input, now), ...q.held.splice(0)],
+    machine: (q, input, now) => [...stepQuorum(q, input, now), ...q.heldMessages.splice(0)],
   },
   {
     name: 'a vote that a restart forgets',
     breaks: /Q[12]/,
     machine: (q, input, now) => {
       if (input.kind === 'start') q.votedFor = undefined;
-      return step(q, input, now);
+      return stepQuorum(q, input, now);
     },
   },
   {
@@ -43,24 +43,24 @@ export const MISTAKES: readonly Mistake[] = [
     breaks: /Q[45]/,
     machine: (q, input, now) => {
       if (q.leadership !== undefined) Object.assign(q.leadership, { startOffset: 0 });
-      return step(q, input, now);
+      return stepQuorum(q, input, now);
     },
   },
   {
     name: 'a vote for the longer log, whatever its epoch',
     breaks: /Q[45]/,
     machine: (q, input, now) => {
-      if (input.kind !== 'request' || input.request.kind !== 'vote') return step(q, input, now);
+      if (input.kind !== 'request' || input.request.kind !== 'vote') return stepQuorum(q, input, now);
       const logEnd = { ...input.request.logEnd, epoch: q.log.lastEpoch };
-      return step(q, { ...input, request: { ...input.request, logEnd } }, now);
+      return stepQuorum(q, { ...input, request: { ...input.request, logEnd } }, now);
     },
   },
   {
     name: 'a follower that acknowledges records before it has synced them',
     breaks: /Q[45]/,
     machine: (q, input, now) => {
-      if (input.kind !== 'request' || input.request.kind !== 'fetch') return step(q, input, now);
-      const effects = step(q, input, now);
+      if (input.kind !== 'request' || input.request.kind !== 'fetch') return stepQuorum(q, input, now);
+      const effects = stepQuorum(q, input, now);
       const progress = q.leadership?.replicas.find(({ id }) => input.request.kind === 'fetch' && id === input.request.replica.id);
       const isSent = effects.some((effect) => effect.kind === 'reply' && effect.response.hasRecords === true);
       if (progress !== undefined && isSent) progress.endOffset++;
@@ -74,7 +74,7 @@ export const MISTAKES: readonly Mistake[] = [
       distortLog(q, (log) => ({
         endOffsetForEpoch: { value: (epoch: number) => ({ leaderEpoch: epoch, endOffset: log.endOffset }) },
       }));
-      return step(q, input, now);
+      return stepQuorum(q, input, now);
     },
   },
   {
@@ -82,15 +82,15 @@ export const MISTAKES: readonly Mistake[] = [
     breaks: /Q8/,
     machine: (q, input, now) => {
       if (q.role === 'follower') q.deadlineMs = Infinity;
-      return step(q, input, now);
+      return stepQuorum(q, input, now);
     },
   },
   {
     name: 'an upgrade without the rule for earlier releases',
     breaks: /Q[145]/,
     machine: (q, input, now) => {
-      q.founderId = -1;
-      return step(q, input, now);
+      q.legacyLeaderId = -1;
+      return stepQuorum(q, input, now);
     },
   },
 ];

@@ -9,7 +9,7 @@ import type {
   VoteRequest,
 } from '../../../src/machine/quorum/messages.ts';
 import { newQuorum, type Quorum } from '../../../src/machine/quorum/quorum.ts';
-import { step } from '../../../src/machine/quorum/step.ts';
+import { stepQuorum } from '../../../src/machine/quorum/step.ts';
 import { ErrorCode } from '../../../src/wire/generated/errors.ts';
 import { SimulatedLog } from './simulated-log.ts';
 import { staticVoters, voterOf } from './simulated-voter.ts';
@@ -21,7 +21,7 @@ export const OPTIONS: QuorumOptions = {
   staticVoters: staticVoters([1, 2, 3]),
   bootstrapServers: [],
   timeouts: { electionTimeoutMs: 1000, electionBackoffMaxMs: 1000, fetchTimeoutMs: 2000, retryBackoffMs: 20 },
-  below: () => 0,
+  randomIntBelow: () => 0,
 };
 export const STORED: ElectionState = { epoch: 3, leaderId: -1, votedFor: undefined, voterIds: [1, 2, 3] };
 export const WALL_CLOCK_MS = 1_000_000;
@@ -49,7 +49,7 @@ export class Node {
   }
 
   step(input: QuorumInput): void {
-    const effects = step(this.q, input, this.now);
+    const effects = stepQuorum(this.q, input, this.now);
     this.effects.push(...effects);
     for (const effect of effects)
       if (effect.kind === 'lead' || effect.kind === 'appendVoters') this.log.append(this.q.epoch, this.#control(effect));
@@ -75,7 +75,7 @@ export class Node {
   }
 
   sentId(kind: QuorumRequest['kind'], to: number): number {
-    return this.all('send').findLast((sent) => sent.request.kind === kind && sent.to.port === to)?.requestId ?? -1;
+    return this.all('send').findLast((sent) => sent.request.kind === kind && sent.destination.port === to)?.requestId ?? -1;
   }
 
   answer(kind: QuorumRequest['kind'], from: number, more: Partial<QuorumResponse>): void {
@@ -99,7 +99,7 @@ export class Node {
     const { length } = this.all('send');
     action();
     const sends = this.all('send').slice(length);
-    return sends.filter(({ request }) => request.kind === kind).map(({ to }) => to.port);
+    return sends.filter(({ request }) => request.kind === kind).map(({ destination }) => destination.port);
   }
 
   lastSent(kind: QuorumRequest['kind']): QuorumRequest | undefined {

@@ -1,9 +1,15 @@
 /** The election state and the voter set of one node. */
 import { expect } from 'chai';
-import { ownEntry } from '../../../src/machine/quorum/description.ts';
+import { getLocalVoter } from '../../../src/machine/quorum/description.ts';
 import type { Voter } from '../../../src/machine/quorum/messages.ts';
-import { currentLeader, isOnlyVoter, isOutdated, newQuorum, stepAlone } from '../../../src/machine/quorum/quorum.ts';
-import { step } from '../../../src/machine/quorum/step.ts';
+import {
+  getCurrentLeader,
+  isOnlyVoter,
+  isVoterEntryOutdated,
+  newQuorum,
+  stepAsOnlyVoter,
+} from '../../../src/machine/quorum/quorum.ts';
+import { stepQuorum } from '../../../src/machine/quorum/step.ts';
 import { ErrorCode } from '../../../src/wire/generated/errors.ts';
 import { among, fetch, logOf, Node, OPTIONS, STORED } from './node.ts';
 import { staticVoters, voterOf } from './simulated-voter.ts';
@@ -41,9 +47,11 @@ describe('the election state', () => {
 
   it('delays the replies of the only voter until its epoch is stored', () => {
     const q = newQuorum({ ...OPTIONS, staticVoters: staticVoters([1]) }, logOf([3]), STORED);
-    stepAlone(q, { kind: 'start' });
-    expect(step(q, { kind: 'request', requestId: 1, request: fetch(0, 0) }, { timeMs: 0, monotonicMs: 0 })).to.deep.equal([]);
-    expect(stepAlone(q, { kind: 'stored' }).map(({ kind }) => kind)).to.deep.equal(['reply']);
+    stepAsOnlyVoter(q, { kind: 'start' });
+    expect(stepQuorum(q, { kind: 'request', requestId: 1, request: fetch(0, 0) }, { timeMs: 0, monotonicMs: 0 })).to.deep.equal(
+      [],
+    );
+    expect(stepAsOnlyVoter(q, { kind: 'stored' }).map(({ kind }) => kind)).to.deep.equal(['reply']);
   });
 });
 
@@ -65,16 +73,16 @@ describe('the voter set', () => {
       { maxVersion: 2 },
     ]) {
       const changed = { ...voterOf(1), ...change };
-      expect([isOutdated([voterOf(1)], changed), isOutdated([changed], voterOf(1))], JSON.stringify(change)).to.deep.equal([
-        true,
-        true,
-      ]);
+      expect(
+        [isVoterEntryOutdated([voterOf(1)], changed), isVoterEntryOutdated([changed], voterOf(1))],
+        JSON.stringify(change),
+      ).to.deep.equal([true, true]);
     }
   });
 
   it('is not outdated by an observer, or by a voter that does not know its endpoints', () => {
     for (const voter of [voterOf(1), voterOf(2), { ...voterOf(1), endpoints: [] }])
-      expect(isOutdated([voterOf(1)], voter)).to.equal(false);
+      expect(isVoterEntryOutdated([voterOf(1)], voter)).to.equal(false);
   });
 
   it('is written again by a new leader only if its own entry is outdated', () => {
@@ -98,8 +106,8 @@ describe('the voter set', () => {
       [moved, moved],
     ] as const) {
       const { q } = new Node({ self: { ...voterOf(1), endpoints }, staticVoters: staticVoters([0, 2, 1]) }).elect();
-      expect(ownEntry(q).endpoints).to.deep.equal(expected);
-      expect(currentLeader(q)).to.deep.equal({ id: 1, epoch: 4, endpoints: expected });
+      expect(getLocalVoter(q).endpoints).to.deep.equal(expected);
+      expect(getCurrentLeader(q)).to.deep.equal({ id: 1, epoch: 4, endpoints: expected });
     }
   });
 });

@@ -2,7 +2,7 @@
 import { Heap } from '../../../src/machine/heap.ts';
 import type { QuorumTimeouts } from '../../../src/machine/quorum/contract.ts';
 import type { QuorumRequest, QuorumResponse } from '../../../src/machine/quorum/messages.ts';
-import type { step } from '../../../src/machine/quorum/step.ts';
+import type { stepQuorum } from '../../../src/machine/quorum/step.ts';
 import { SeededRandom } from '../../sim/seeded-random.ts';
 import { QuorumAuditor } from './invariants.ts';
 import type { Entry } from './simulated-log.ts';
@@ -46,7 +46,7 @@ export class SimulatedQuorum {
     maxRecordsPerFetch: 100,
   };
   readonly timeouts: QuorumTimeouts;
-  readonly step: typeof step;
+  readonly step: typeof stepQuorum;
   trace: ((line: string) => void) | undefined;
   nowMs = 0;
   events = 0;
@@ -55,7 +55,7 @@ export class SimulatedQuorum {
   /** `connections`: requests in this direction are lost. `packets`: responses are lost, too. */
   readonly #cuts = new Map<number, 'connections' | 'packets'>();
 
-  constructor(seed: number, timeouts: QuorumTimeouts, machine: typeof step) {
+  constructor(seed: number, timeouts: QuorumTimeouts, machine: typeof stepQuorum) {
     this.random = new SeededRandom(seed);
     this.timeouts = timeouts;
     this.step = machine;
@@ -74,7 +74,7 @@ export class SimulatedQuorum {
         this.nowMs = endMs;
         return false;
       }
-      this.#queue.take();
+      this.#queue.pop();
       this.nowMs = event.atMs;
       this.events++;
       event.run();

@@ -71,7 +71,12 @@ export class SimulatedVoter {
   start(): void {
     if (this.quorum !== undefined) return;
     const { timeouts, random, auditor } = this.#world;
-    const options = { ...this.settings, listenerName: 'CONTROLLER', timeouts, below: (bound: number) => random.below(bound) };
+    const options = {
+      ...this.settings,
+      listenerName: 'CONTROLLER',
+      timeouts,
+      randomIntBelow: (bound: number) => random.below(bound),
+    };
     this.quorum = newQuorum(options, this.log, this.stored);
     if (options.isController) auditor.started(this.id, this.log, this.quorum.epoch);
     this.#rate = this.clockRate;
@@ -141,8 +146,8 @@ export class SimulatedVoter {
   }
 
   takeSnapshot(deletesLog: boolean): void {
-    this.soon(({ highWatermark, writing }) => {
-      if (writing === undefined) this.log.takeSnapshot(highWatermark, deletesLog);
+    this.soon(({ highWatermark, pendingWrite }) => {
+      if (pendingWrite === undefined) this.log.takeSnapshot(highWatermark, deletesLog);
     });
   }
 
@@ -171,7 +176,7 @@ export class SimulatedVoter {
   #sync(): void {
     const { log } = this;
     const { endOffset } = log;
-    if (this.quorum === undefined || this.#isSyncing || log.syncedOffset >= endOffset || this.quorum.writing !== undefined)
+    if (this.quorum === undefined || this.#isSyncing || log.syncedOffset >= endOffset || this.quorum.pendingWrite !== undefined)
       return;
     this.#isSyncing = true;
     const finish = (): void => {
@@ -288,7 +293,7 @@ export class SimulatedVoter {
     }
   }
 
-  #send(quorum: Quorum, { requestId, to, request }: Extract<QuorumEffect, { kind: 'send' }>): void {
+  #send(quorum: Quorum, { requestId, destination, request }: Extract<QuorumEffect, { kind: 'send' }>): void {
     const world = this.#world;
     if (this.settings.isController) world.auditor.sent(this.id, this.log, request);
     if (request.kind === 'beginQuorumEpoch') world.auditor.leads(this.id, request.leader.epoch);
@@ -299,7 +304,7 @@ export class SimulatedVoter {
       const input: QuorumInput = response ? { kind: 'response', requestId, response } : { kind: 'failure', requestId };
       this.soon(() => this.#step(input, entries), quorum);
     };
-    world.call({ from: this.id, to: to.port, request, settle });
+    world.call({ from: this.id, to: destination.port, request, settle });
   }
 
   #reply(quorum: Quorum, requestId: number, response: QuorumResponse): void {
@@ -324,7 +329,7 @@ export class SimulatedVoter {
     if (snapshot?.endOffset !== snapshotBytes)
       return world.respond(call, { ...response, errorCode: ErrorCode.SNAPSHOT_NOT_FOUND });
     const part = entries.slice(position, Math.min(snapshotBytes, position + SNAPSHOT_PART));
-    world.respond(call, { ...response, part: { position, bytes: part.length, snapshotBytes } }, part);
+    world.respond(call, { ...response, snapshotChunk: { position, sizeBytes: part.length, snapshotBytes } }, part);
   }
 }
 

@@ -1,7 +1,7 @@
 /** One seed: a quorum runs with faults, then a majority has to commit, and at last all nodes have to catch up. */
-import { upgradedVoters } from '../../../src/machine/quorum/description.ts';
-import { isOutdated, isVoter, leaderHighWatermark, votersOf } from '../../../src/machine/quorum/quorum.ts';
-import { step } from '../../../src/machine/quorum/step.ts';
+import { buildUpgradedVoterSet } from '../../../src/machine/quorum/description.ts';
+import { isVoterEntryOutdated, isVoter, getLeaderHighWatermark, votersOf } from '../../../src/machine/quorum/quorum.ts';
+import { stepQuorum } from '../../../src/machine/quorum/step.ts';
 import { demand, Violation } from '../../sim/violation.ts';
 import { SimulatedLog } from './simulated-log.ts';
 import { SimulatedQuorum } from './simulated-quorum.ts';
@@ -38,7 +38,7 @@ export interface Outcome {
 }
 
 /** Throws a Violation with the seed. `machine` lets a test plant a mistake. */
-export function simulateQuorum(seed: number, trace?: (line: string) => void, machine = step): Outcome {
+export function simulateQuorum(seed: number, trace?: (line: string) => void, machine = stepQuorum): Outcome {
   const world = new SimulatedQuorum(seed, TIMEOUTS, machine);
   world.trace = trace && ((line) => trace(`${world.nowMs} ${line}`));
   try {
@@ -182,14 +182,15 @@ function change(scene: Scene): void {
 
 function raiseKraftVersion(leader: SimulatedVoter): void {
   const { quorum, log } = leader;
-  const voters = quorum && log.voters === undefined && leaderHighWatermark(quorum) > 0 ? upgradedVoters(quorum) : undefined;
+  const voters =
+    quorum && log.voters === undefined && getLeaderHighWatermark(quorum) > 0 ? buildUpgradedVoterSet(quorum) : undefined;
   if (voters !== undefined) leader.append(voters);
 }
 
 /** Adds or removes the node by Apache Kafka's rules: one change at a time, and a leader that has removed itself then resigns. */
 function changeVoters(leader: SimulatedVoter, node: SimulatedVoter): void {
   const { quorum, log } = leader;
-  if (quorum === undefined || leaderHighWatermark(quorum) <= (log.voters?.offset ?? 0)) return;
+  if (quorum === undefined || getLeaderHighWatermark(quorum) <= (log.voters?.offset ?? 0)) return;
   if (!isVoter(quorum)) return leader.resign(false);
   const voters = votersOf(quorum);
   const others = voters.filter(({ id }) => id !== node.id);
@@ -219,7 +220,7 @@ function runMajority(scene: Scene): void {
 
 /** A limit in SPEC.md: of five voters, one votes only for the founder, and another one's log is ahead of the founder's. */
 function waitsForMoreVoters({ voterIds }: Scene, majority: readonly SimulatedVoter[]): boolean {
-  const founder = majority.find(({ id }) => majority.some(({ quorum }) => quorum?.founderId === id))?.log;
+  const founder = majority.find(({ id }) => majority.some(({ quorum }) => quorum?.legacyLeaderId === id))?.log;
   if (founder === undefined || voterIds.length < 5) return false;
   return majority.some(({ log }) => (log.lastEpoch - founder.lastEpoch || log.endOffset - founder.endOffset) > 0);
 }
@@ -272,8 +273,9 @@ function runAll(scene: Scene): void {
   const { length } = world.auditor.committed;
   startAll(scene);
   const hasCaughtUp = ({ quorum }: SimulatedVoter): boolean => quorum !== undefined && quorum.highWatermark >= length;
-  const isUpToDate = ({ log, settings }: SimulatedVoter): boolean => !isOutdated(log.voters?.voters ?? [], settings.self);
-  const isReleased = ({ quorum }: SimulatedVoter): boolean => quorum?.founderId === -1;
+  const isUpToDate = ({ log, settings }: SimulatedVoter): boolean =>
+    !isVoterEntryOutdated(log.voters?.voters ?? [], settings.self);
+  const isReleased = ({ quorum }: SimulatedVoter): boolean => quorum?.legacyLeaderId === -1;
   const isSettled = (): boolean => nodes.every(hasCaughtUp) && controllers.every((node) => isUpToDate(node) && isReleased(node));
   demand(world.runUntil(isSettled, RECOVERY_MS), () => 'Q8: not all nodes catch up, report their versions and may vote freely');
 }

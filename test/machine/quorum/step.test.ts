@@ -1,9 +1,9 @@
 import { expect } from 'chai';
 import type { QuorumInput } from '../../../src/machine/quorum/contract.ts';
-import { describeQuorum, upgradedVoters } from '../../../src/machine/quorum/description.ts';
+import { describeQuorum, buildUpgradedVoterSet } from '../../../src/machine/quorum/description.ts';
 import type { VoteRequest } from '../../../src/machine/quorum/messages.ts';
-import { newQuorum, stepAlone } from '../../../src/machine/quorum/quorum.ts';
-import { step } from '../../../src/machine/quorum/step.ts';
+import { newQuorum, stepAsOnlyVoter } from '../../../src/machine/quorum/quorum.ts';
+import { stepQuorum } from '../../../src/machine/quorum/step.ts';
 import { ErrorCode } from '../../../src/wire/generated/errors.ts';
 import { ZERO_UUID } from '../../../src/wire/uuid.ts';
 import { fetch, logOf, Node, OPTIONS, STORED, vote, WALL_CLOCK_MS } from './node.ts';
@@ -14,14 +14,18 @@ describe('the only voter', () => {
   it('leads in its first step, with one write of its election state and no timer', () => {
     const log = new SimulatedLog([voterOf(1)]);
     const q = newQuorum({ ...OPTIONS, staticVoters: [] }, log, undefined);
-    expect(stepAlone(q, { kind: 'start' })).to.deep.equal([
-      { kind: 'lead', epoch: 1, voterIds: [1], grantingIds: [1], voters: [voterOf(1)] },
+    expect(stepAsOnlyVoter(q, { kind: 'start' })).to.deep.equal([
+      { kind: 'lead', epoch: 1, voterIds: [1], grantingVoterIds: [1], voters: [voterOf(1)] },
       { kind: 'store', state: { epoch: 1, leaderId: 1, votedFor: { id: 1, directoryId: 'directory-1' }, voterIds: [1] } },
     ]);
     log.append(1);
-    expect([stepAlone(q, { kind: 'stored' }), stepAlone(q, { kind: 'logChanged' }), q.highWatermark]).to.deep.equal([[], [], 0]);
+    expect([stepAsOnlyVoter(q, { kind: 'stored' }), stepAsOnlyVoter(q, { kind: 'logChanged' }), q.highWatermark]).to.deep.equal([
+      [],
+      [],
+      0,
+    ]);
     log.syncedOffset = 1;
-    stepAlone(q, { kind: 'logChanged' });
+    stepAsOnlyVoter(q, { kind: 'logChanged' });
     expect([q.role, q.highWatermark, q.wakeAtMs]).to.deep.equal(['leader', 1, Infinity]);
   });
 
@@ -35,7 +39,7 @@ describe('the only voter', () => {
 describe('a voter whose log has a higher epoch than its election state', () => {
   it('stores that epoch before it sends a request', () => {
     const q = newQuorum(OPTIONS, logOf([1, 4]), STORED);
-    const kindsAfter = (input: QuorumInput) => step(q, input, { timeMs: 0, monotonicMs: 0 }).map(({ kind }) => kind);
+    const kindsAfter = (input: QuorumInput) => stepQuorum(q, input, { timeMs: 0, monotonicMs: 0 }).map(({ kind }) => kind);
     expect(kindsAfter({ kind: 'start' })).to.deep.equal(['store']);
     expect(kindsAfter({ kind: 'stored' })).to.include('send');
   });
@@ -68,8 +72,10 @@ describe('a voter that is asked for its vote', () => {
 
   it('replies only once the vote is stored', () => {
     const { q, now } = new Node();
-    expect(step(q, { kind: 'request', requestId: 1, request: vote() }, now).map(({ kind }) => kind)).to.deep.equal(['store']);
-    expect(step(q, { kind: 'stored' }, now).map(({ kind }) => kind)).to.include('reply');
+    expect(stepQuorum(q, { kind: 'request', requestId: 1, request: vote() }, now).map(({ kind }) => kind)).to.deep.equal([
+      'store',
+    ]);
+    expect(stepQuorum(q, { kind: 'stored' }, now).map(({ kind }) => kind)).to.include('reply');
   });
 
   it('grants a pre-vote only after it has lost its leader, and stores nothing for it', () => {
@@ -109,8 +115,8 @@ describe('the leader', () => {
 
   it('tells a follower where its log diverges', () => {
     const node = new Node().elect();
-    expect(node.ask(fetch(2, 3))?.diverging).to.deep.equal({ epoch: 1, endOffset: 2 });
-    expect(node.ask(fetch(3, 7))?.diverging).to.deep.equal({ epoch: 3, endOffset: 4 });
+    expect(node.ask(fetch(2, 3))?.divergingEpoch).to.deep.equal({ epoch: 1, endOffset: 2 });
+    expect(node.ask(fetch(3, 7))?.divergingEpoch).to.deep.equal({ epoch: 3, endOffset: 4 });
   });
 
   it('offers its snapshot for an empty log, and for one that it cannot compare', () => {
@@ -183,9 +189,9 @@ describe('the leader', () => {
     const node = new Node().elect();
     node.ask(fetch(4, 5));
     node.ask({ kind: 'updateRaftVoter', epoch: 4, voter: voterOf(2) });
-    expect(upgradedVoters(node.q)).to.equal(undefined);
+    expect(buildUpgradedVoterSet(node.q)).to.equal(undefined);
     node.ask({ kind: 'updateRaftVoter', epoch: 4, voter: voterOf(3) });
-    expect(upgradedVoters(node.q)).to.deep.equal([voterOf(1), voterOf(2), voterOf(3)]);
+    expect(buildUpgradedVoterSet(node.q)).to.deep.equal([voterOf(1), voterOf(2), voterOf(3)]);
   });
 
   it('updates the voters in the log one at a time', () => {
@@ -211,7 +217,7 @@ describe('a node stops with a message', () => {
   it('if the leader lacks committed records', () => {
     const node = new Node().follow(2, 4);
     node.answer('fetch', 2, { highWatermark: 4 });
-    node.answer('fetch', 2, { diverging: { epoch: 1, endOffset: 2 } });
+    node.answer('fetch', 2, { divergingEpoch: { epoch: 1, endOffset: 2 } });
     expect(failure(node)).to.include('ends at offset 2, and 4 were committed');
   });
 

@@ -1,6 +1,6 @@
 /** The usage that one request adds to its client's quotas: time, fetched bytes and created partitions. */
 import { expect } from 'chai';
-import { ClientQuotas, RequestCharge } from '../../../src/machine/quota/client-quotas.ts';
+import { ClientQuotas, RequestQuotaUsage } from '../../../src/machine/quota/client-quotas.ts';
 
 const WINDOWS = { count: 11, sizeMs: 1000 };
 const CLIENT = { user: 'ann', clientId: 'one' };
@@ -10,14 +10,14 @@ function charged(values: Record<string, number>) {
   const entity = [{ entityType: 'user', entityName: 'ann' }];
   quotas.configure(new Map([['ann', { entity, values: new Map(Object.entries(values)) }]]));
   const clock = { ms: 0 };
-  return { quotas, clock, charge: () => new RequestCharge(quotas, CLIENT, () => clock.ms) };
+  return { quotas, clock, charge: () => new RequestQuotaUsage(quotas, CLIENT, () => clock.ms) };
 }
 
 describe('the charge for a request', () => {
   it('exists only while a quota for requests is set', () => {
-    expect(charged({ producer_byte_rate: 1 }).quotas.areSet).to.equal(true);
-    expect(charged({ connection_creation_rate: 1 }).quotas.areSet).to.equal(false);
-    expect(charged({}).quotas.areSet).to.equal(false);
+    expect(charged({ producer_byte_rate: 1 }).quotas.hasAnyQuota).to.equal(true);
+    expect(charged({ connection_creation_rate: 1 }).quotas.hasAnyQuota).to.equal(false);
+    expect(charged({}).quotas.hasAnyQuota).to.equal(false);
   });
 
   it('includes the time before the request waits and the time to send its response, each of them once', () => {
@@ -28,12 +28,12 @@ describe('the charge for a request', () => {
     clock.ms = 5000;
     expect(first.chargeTime(), 'ten percent of ten seconds').to.equal(0);
     clock.ms = 5050;
-    first.end();
+    first.chargeSendTime();
     const second = charge();
     expect(second.chargeTime(), 'a hundred and five percent in 10.05 seconds').to.equal(450);
     expect(second.chargeTime()).to.equal(0);
     const exempt = charge();
-    exempt.exempt();
+    exempt.exemptFromTimeQuota();
     clock.ms = 9000;
     expect(exempt.chargeTime()).to.equal(0);
   });
@@ -41,49 +41,49 @@ describe('the charge for a request', () => {
   it('leaves out bytes that a throttled client did not get', () => {
     const { clock, charge } = charged({ consumer_byte_rate: 100, request_percentage: 1 });
     expect(charge().maxFetchBytes).to.equal(1000);
-    expect(charge().chargeFetched(1500)).to.equal(5000);
-    expect(charge().chargeFetched(900)).to.equal(0);
+    expect(charge().chargeFetchedBytes(1500)).to.equal(5000);
+    expect(charge().chargeFetchedBytes(900)).to.equal(0);
     const slow = charge();
     clock.ms = 150;
-    expect(slow.chargeFetched(100), 'for its time').to.be.greaterThan(0);
-    expect(charge().chargeFetched(50)).to.be.greaterThan(0);
+    expect(slow.chargeFetchedBytes(100), 'for its time').to.be.greaterThan(0);
+    expect(charge().chargeFetchedBytes(50)).to.be.greaterThan(0);
   });
 
   it('refuses strict requests while the mutation quota is exceeded, and throttles older clients afterwards', () => {
     const { clock, charge } = charged({ controller_mutation_rate: 2 });
-    const strict = charge().mutations(true);
-    expect([strict.apply(30), strict.throttleTimeMs()]).to.deep.equal([true, 0]);
-    expect([strict.apply(1), strict.throttleTimeMs()]).to.deep.equal([false, 4000]);
+    const strict = charge().createMutationQuota(true);
+    expect([strict.tryConsume(30), strict.throttleTimeMs()]).to.deep.equal([true, 0]);
+    expect([strict.tryConsume(1), strict.throttleTimeMs()]).to.deep.equal([false, 4000]);
     clock.ms = 1000;
     expect(strict.throttleTimeMs(), 'time has passed since').to.equal(3000);
-    const permissive = charge().mutations(false);
-    expect([permissive.apply(1), permissive.throttleTimeMs()]).to.deep.equal([true, 3500]);
+    const permissive = charge().createMutationQuota(false);
+    expect([permissive.tryConsume(1), permissive.throttleTimeMs()]).to.deep.equal([true, 3500]);
     clock.ms = 4500;
-    expect(charge().mutations(true).apply(1)).to.equal(true);
+    expect(charge().createMutationQuota(true).tryConsume(1)).to.equal(true);
   });
 
   it('includes the bytes that a client got', () => {
     const { charge } = charged({ consumer_byte_rate: 100 });
-    expect([charge().chargeFetched(1000), charge().chargeFetched(100)]).to.deep.equal([0, 1000]);
+    expect([charge().chargeFetchedBytes(1000), charge().chargeFetchedBytes(100)]).to.deep.equal([0, 1000]);
   });
 
   it('includes no time to send the response of an exempt request', () => {
     const { clock, charge } = charged({ request_percentage: 1 });
     const exempt = charge();
-    exempt.exempt();
+    exempt.exemptFromTimeQuota();
     clock.ms = 5000;
-    exempt.end();
+    exempt.chargeSendTime();
     expect(charge().chargeTime()).to.equal(0);
   });
 
   it('is not measured for a type of quota that nobody has', () => {
     const { quotas, charge } = charged({});
     expect(charge().maxFetchBytes).to.equal(Infinity);
-    charge().chargeProduced(5000);
+    charge().chargeProducedBytes(5000);
     quotas.produce.adjust(CLIENT, 5000, 0);
 
     const entity = [{ entityType: 'client-id', entityName: null }];
     quotas.configure(new Map([['all', { entity, values: new Map([['producer_byte_rate', 1]]) }]]));
-    expect(charge().chargeProduced(1)).to.equal(0);
+    expect(charge().chargeProducedBytes(1)).to.equal(0);
   });
 });

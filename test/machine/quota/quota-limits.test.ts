@@ -30,7 +30,7 @@ function quota({ user, clientId }: { readonly user?: Name; readonly clientId?: N
 
 const limitFor = (quotas: readonly ClientQuotaImage[], user: string, clientId: string): number => {
   const limits = new QuotaLimits(quotas, KIND);
-  return limits.limitOf(limits.holderOf({ user, clientId }));
+  return limits.getLimit(limits.resolveQuotaEntity({ user, clientId }));
 };
 
 describe('quota limits', () => {
@@ -50,7 +50,7 @@ describe('quota limits', () => {
 
   it('are shared by all clients of a user or all users of a client id', () => {
     const holder = (quotas: readonly ClientQuotaImage[]) =>
-      new QuotaLimits(quotas, KIND).holderOf({ user: 'ann', clientId: 'one' });
+      new QuotaLimits(quotas, KIND).resolveQuotaEntity({ user: 'ann', clientId: 'one' });
     expect(holder([quota({ user: null }, 1)])).to.deep.equal({ user: 'ann', clientId: '' });
     expect(holder([quota({ clientId: null }, 1)])).to.deep.equal({ user: '', clientId: 'one' });
     expect(holder([quota({ user: null, clientId: null }, 1)])).to.deep.equal({ user: 'ann', clientId: 'one' });
@@ -59,9 +59,9 @@ describe('quota limits', () => {
 
   it('name the entity for which the limit is set', () => {
     const limits = new QuotaLimits([quota({ user: null }, 1), quota({ user: 'ann', clientId: null }, 2)], KIND);
-    expect(limits.quotaOf({ user: 'ann', clientId: 'one' })).to.deep.equal({ user: 'ann', clientId: null, limit: 2 });
-    expect(limits.quotaOf({ user: 'bob', clientId: 'one' })).to.deep.equal({ user: null, clientId: undefined, limit: 1 });
-    expect(new QuotaLimits([], KIND).quotaOf({ user: 'ann', clientId: 'one' })).to.equal(undefined);
+    expect(limits.findClientQuota({ user: 'ann', clientId: 'one' })).to.deep.equal({ user: 'ann', clientId: null, limit: 2 });
+    expect(limits.findClientQuota({ user: 'bob', clientId: 'one' })).to.deep.equal({ user: null, clientId: undefined, limit: 1 });
+    expect(new QuotaLimits([], KIND).findClientQuota({ user: 'ann', clientId: 'one' })).to.equal(undefined);
   });
 
   it('for default client ids do not apply to clients without an id, as in Apache Kafka', () => {
@@ -82,8 +82,11 @@ describe('quota limits', () => {
 
   it('of a single kind of entity determine the holder also for clients without a limit', () => {
     const client = { user: 'bob', clientId: 'two' };
-    expect(new QuotaLimits([quota({ user: 'ann' }, 1)], KIND).holderOf(client)).to.deep.equal({ user: 'bob', clientId: '' });
-    expect(new QuotaLimits([quota({ user: 'ann', clientId: 'one' }, 1)], KIND).holderOf(client)).to.deep.equal(client);
-    expect(new QuotaLimits([], KIND).holderOf(client)).to.deep.equal({ user: '', clientId: 'two' });
+    expect(new QuotaLimits([quota({ user: 'ann' }, 1)], KIND).resolveQuotaEntity(client)).to.deep.equal({
+      user: 'bob',
+      clientId: '',
+    });
+    expect(new QuotaLimits([quota({ user: 'ann', clientId: 'one' }, 1)], KIND).resolveQuotaEntity(client)).to.deep.equal(client);
+    expect(new QuotaLimits([], KIND).resolveQuotaEntity(client)).to.deep.equal({ user: '', clientId: 'two' });
   });
 });

@@ -2,7 +2,13 @@ import { expect } from 'chai';
 import { ReplicationThrottle } from '../../../src/machine/quota/replication-throttle.ts';
 
 const throttleOf = (limit: number | undefined, replicasOf = () => '*') =>
-  new ReplicationThrottle({ nodeId: 1, windows: { count: 11, sizeMs: 1000 }, now: () => 0, limit: () => limit, replicasOf });
+  new ReplicationThrottle({
+    nodeId: 1,
+    windows: { count: 11, sizeMs: 1000 },
+    now: () => 0,
+    getLimitBytesPerSecond: () => limit,
+    getThrottledReplicas: replicasOf,
+  });
 
 describe('the throttle of replication', () => {
   it('holds the replicas of this broker that the topic lists now', () => {
@@ -15,12 +21,12 @@ describe('the throttle of replication', () => {
       ['0:2, 0:1', true],
     ] as const) {
       replicas = list;
-      expect(throttle.holds('t', 0), list).to.equal(isHeld);
+      expect(throttle.isThrottled('t', 0), list).to.equal(isHeld);
     }
   });
 
   it('holds nothing without a limit', () => {
-    expect(throttleOf(undefined).holds('t', 0)).to.equal(false);
+    expect(throttleOf(undefined).isThrottled('t', 0)).to.equal(false);
   });
 
   it('is exceeded only above its limit', () => {

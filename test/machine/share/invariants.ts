@@ -2,22 +2,23 @@
 import type { ShareMachine } from '../../../src/machine/share/share-machine.ts';
 import type { ShareState } from '../../../src/machine/share/share-state.ts';
 import type { StateBatch } from '../../../src/machine/share/state-batches.ts';
-import type { Kept } from '../../../src/machine/share/turn.ts';
+import type { StoredSharePartition } from '../../../src/machine/share/turn.ts';
 
 /**
  * One sentence per violated invariant. `before` is the state before the step, without partitions that the step has initialized.
  */
-export function violations(machine: ShareMachine, before: ReadonlyMap<string, Kept>): string[] {
+export function violations(machine: ShareMachine, before: ReadonlyMap<string, StoredSharePartition>): string[] {
   const broken: string[] = [];
   const { partitions } = machine.durable;
   for (const [id, kept] of partitions) {
     broken.push(...batchesOf(kept.state).map((what) => `${what} of ${id}`));
-    if (kept.updates > machine.config.updatesPerSnapshot) broken.push(`S6 ${id}: ${kept.updates} updates`);
+    if (kept.updatesSinceSnapshot > machine.config.updatesPerSnapshot)
+      broken.push(`S6 ${id}: ${kept.updatesSinceSnapshot} updates`);
     const earlier = before.get(id);
     if (earlier !== undefined && earlier !== kept) broken.push(...changes(earlier, kept).map((what) => `${what} of ${id}`));
   }
   const isDue = [...partitions.values()].some(({ state }) => state.writeTimestamp === state.createTimestamp);
-  if (isDue && machine.alarms.at('snapshotCold') === undefined) broken.push('S7 nobody looks for old snapshots');
+  if (isDue && machine.alarms.getDeadlineMs('snapshotCold') === undefined) broken.push('S7 nobody looks for old snapshots');
   return broken;
 }
 
@@ -35,7 +36,7 @@ function batchesOf({ startOffset, stateBatches }: ShareState): string[] {
   return broken;
 }
 
-function changes(before: Kept, now: Kept): string[] {
+function changes(before: StoredSharePartition, now: StoredSharePartition): string[] {
   const broken: string[] = [];
   if (now.state.snapshotEpoch < before.state.snapshotEpoch) broken.push('S3 an earlier snapshot epoch');
   if (now.state.stateEpoch < before.state.stateEpoch) broken.push('S3 an earlier state epoch');

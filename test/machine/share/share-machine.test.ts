@@ -2,7 +2,7 @@
 import { expect } from 'chai';
 import type { ShareReply } from '../../../src/machine/share/input.ts';
 import { formatShareCoordinatorKey } from '../../../src/wire/java-hash.ts';
-import { combined, type StateBatch } from '../../../src/machine/share/state-batches.ts';
+import { combineStateBatches, type StateBatch } from '../../../src/machine/share/state-batches.ts';
 import { ErrorCode } from '../../../src/wire/generated/errors.ts';
 import { SeededRandom } from '../../sim/seeded-random.ts';
 import { SEED } from '../../support/property.ts';
@@ -50,7 +50,7 @@ describe('The share machine', () => {
       ['and drops one that has no records', [batch(9, 1, 0, 1)], [], 0, []],
     ];
     for (const [what, earlier, later, startOffset, expected] of cases) {
-      it(what, () => expect(combined(earlier, later, startOffset)).to.deep.equal(expected));
+      it(what, () => expect(combineStateBatches(earlier, later, startOffset)).to.deep.equal(expected));
     }
   });
 
@@ -135,7 +135,7 @@ describe('The share machine', () => {
     const records = one.log.length;
     one.advance(20 * INTERVAL_MS);
     expect(one.log.length, 'nothing is written for ever').to.be.lessThan(records + 3);
-    expect(one.machine.alarms.at('snapshotCold')).to.equal(undefined);
+    expect(one.machine.alarms.getDeadlineMs('snapshotCold')).to.equal(undefined);
   });
 
   it('deletes the state of deleted topics, even if they were deleted before the state was loaded', () => {
@@ -209,7 +209,7 @@ describe('The share machine', () => {
     shares.initialize(KEY);
     shares.initialize(KEY);
     shares.write(KEY);
-    expect(shares.machine.wake(shares.now).effects).to.deep.equal([]);
+    expect(shares.machine.onDeadline(shares.now).effects).to.deep.equal([]);
     shares.advance(10);
     shares.ask({ kind: 'delete', key: KEY });
     shares.advance(10);

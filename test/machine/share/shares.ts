@@ -37,7 +37,7 @@ export class Shares {
       coldSnapshotIntervalMs: INTERVAL_MS,
       pruneIntervalMs: INTERVAL_MS,
       topics: {
-        identified: (id) => {
+        getById: (id) => {
           const partitions = this.topics.get(id);
           return partitions === undefined ? undefined : { id, name: id, partitions, racksOf: () => [] };
         },
@@ -45,7 +45,7 @@ export class Shares {
       ...config,
     };
     this.machine = new ShareMachine(this.#config);
-    this.#take(this.machine.loaded(this.now));
+    this.#take(this.machine.onLoaded(this.now));
   }
 
   get now() {
@@ -60,7 +60,7 @@ export class Shares {
   reload(offset = 0): void {
     this.machine = new ShareMachine(this.#config);
     for (const one of this.log) if (one.offset >= offset) this.machine.apply(one.record, { offset: one.offset, producerId: -1 });
-    this.#take(this.machine.loaded(this.now));
+    this.#take(this.machine.onLoaded(this.now));
   }
 
   ask(input: ShareInput): ShareReply {
@@ -81,19 +81,19 @@ export class Shares {
     return this.ask({ kind: 'write', key, ...rest, ...more });
   }
 
-  /** Lets time pass, and calls `wake` at every deadline. */
+  /** Lets time pass, and calls `onDeadline` at every deadline. */
   advance(ms: number): void {
     const until = this.elapsedMs + ms;
     for (let turn = 0; this.wakeAtMs <= until; turn++) {
       if (turn > 10_000) throw new Error('the machine wants to be woken without end');
       this.elapsedMs = Math.max(this.elapsedMs, this.wakeAtMs);
-      this.#take(this.machine.wake(this.now));
+      this.#take(this.machine.onDeadline(this.now));
     }
     this.elapsedMs = until;
   }
 
   #take(step: ShareStep, initialized?: SharePartitionKey): void {
-    if (step.atomic === step.records.length > 1) throw new Error('only several records may be split into batches');
+    if (step.isAtomic === step.records.length > 1) throw new Error('only several records may be split into batches');
     const before = new Map(this.machine.durable.partitions);
     if (initialized !== undefined) before.delete(formatShareCoordinatorKey(initialized));
     for (const record of step.records) {

@@ -9,7 +9,9 @@ describe('the completion of a transaction', () => {
   it('ignores the records and markers of other producers and epochs', () => {
     for (const other of OTHERS) {
       const coordinator = loadedIn('PrepareCommit');
-      expect(coordinator.machine.stored({ kind: 'prepared', ...PRODUCER, ...other }, coordinator.now).effects).to.deep.equal([]);
+      expect(coordinator.machine.onStored({ kind: 'prepared', ...PRODUCER, ...other }, coordinator.now).effects).to.deep.equal(
+        [],
+      );
       coordinator.ask({ ...MARKED, ...other });
       expect(coordinator.transaction('id').state).to.equal('PrepareCommit');
     }
@@ -31,8 +33,9 @@ describe('the completion of a transaction', () => {
 
   it('is not retried once the next transaction has begun', () => {
     const { machine, now } = loadedIn('Ongoing');
-    const { wakeAtMs } = machine.notStored({ kind: 'completed', transactionalId: 'id' }, ErrorCode.REQUEST_TIMED_OUT, now);
-    for (const monotonicMs of [wakeAtMs - 1, wakeAtMs]) expect(machine.wake({ ...now, monotonicMs }).records).to.deep.equal([]);
+    const { wakeAtMs } = machine.onNotStored({ kind: 'completed', transactionalId: 'id' }, ErrorCode.REQUEST_TIMED_OUT, now);
+    for (const monotonicMs of [wakeAtMs - 1, wakeAtMs])
+      expect(machine.onDeadline({ ...now, monotonicMs }).records).to.deep.equal([]);
   });
 
   it('writes no record while the state is loaded', () => {

@@ -31,7 +31,13 @@ describe('InitProducerId', () => {
   });
 
   it('needs a new producer id for an abort only if the epochs are exhausted', () => {
-    const input = { kind: 'init', transactionalId: 'id', timeoutMs: 1, expected: undefined, freshProducerId: undefined } as const;
+    const input = {
+      kind: 'init',
+      transactionalId: 'id',
+      timeoutMs: 1,
+      expectedProducer: undefined,
+      freshProducerId: undefined,
+    } as const;
     const replies = [LAST_EPOCH - 1, LAST_EPOCH].map((producerEpoch) => loadedIn('Ongoing', { producerEpoch }).ask(input));
     expect(replies).to.deep.equal([refused(ErrorCode.CONCURRENT_TRANSACTIONS), { kind: 'needsProducerId' }]);
   });

@@ -1,26 +1,27 @@
 /** Checks T1 to T8 of SPEC.md between two steps. */
 import type { TransactionRecord } from '../../../src/machine/transaction/input.ts';
-import { isAtRest, isPrepared } from '../../../src/machine/transaction/transaction.ts';
+import { isEmptyOrComplete, isPrepared } from '../../../src/machine/transaction/transaction.ts';
 import type { TransactionMachine } from '../../../src/machine/transaction/transaction-machine.ts';
 
 /** One sentence per violated invariant. */
 export function violations(machine: TransactionMachine, log: readonly TransactionRecord[]): string[] {
   const broken: string[] = [];
-  const { transactions, ongoing } = machine.durable;
+  const { transactions, ongoingTransactionalIds } = machine.durable;
   for (const [id, transaction] of transactions) {
     const { state, producerId, producerEpoch, partitions, startMs, nextProducerId } = transaction;
     if (producerId < 0 || producerEpoch < 0) broken.push(`T1 ${id}: producer ${producerId}, epoch ${producerEpoch}`);
-    if (isAtRest(transaction) && partitions.size > 0) broken.push(`T2 ${id}: ${state} with partitions`);
+    if (isEmptyOrComplete(transaction) && partitions.size > 0) broken.push(`T2 ${id}: ${state} with partitions`);
     if ((state === 'Empty') !== (startMs === -1)) broken.push(`T3 ${id}: ${state} began at ${startMs}`);
-    if (ongoing.has(id) !== (state === 'Ongoing')) broken.push(`T4 ${id}: ${state}`);
+    if (ongoingTransactionalIds.has(id) !== (state === 'Ongoing')) broken.push(`T4 ${id}: ${state}`);
     if (!isPrepared(transaction) && nextProducerId !== -1) broken.push(`T5 ${id}: ${state} with a next producer id`);
-    if (!isPrepared(transaction) && machine.volatile.unmarked.has(id)) broken.push(`T6 ${id}: ${state} waits for markers`);
+    if (!isPrepared(transaction) && machine.volatile.partitionsAwaitingMarkers.has(id))
+      broken.push(`T6 ${id}: ${state} waits for markers`);
   }
-  for (const id of machine.volatile.unmarked.keys())
+  for (const id of machine.volatile.partitionsAwaitingMarkers.keys())
     if (!transactions.has(id)) broken.push(`T6 ${id}: waits for markers and is not there`);
-  const timeouts = machine.volatile.alarms.at('timeouts');
-  if (ongoing.size > 0 && timeouts === undefined) broken.push('T7 nobody looks at the time of what is Ongoing');
-  if (transactions.size > 0 && machine.volatile.alarms.at('expiry') === undefined)
+  const timeouts = machine.volatile.alarms.getDeadlineMs('timeouts');
+  if (ongoingTransactionalIds.size > 0 && timeouts === undefined) broken.push('T7 nobody looks at the time of what is Ongoing');
+  if (transactions.size > 0 && machine.volatile.alarms.getDeadlineMs('expiry') === undefined)
     broken.push('T7 nobody looks for what has expired');
   broken.push(...producersOf(log));
   return broken;

@@ -4,8 +4,8 @@ import type { Transaction } from '../../../src/machine/transaction/transaction.t
 import { inState, loadedIn, Transactions } from './transactions.ts';
 
 function resume({ machine, now }: Transactions, transaction: Transaction) {
-  const { records, after } = machine.step(1, { kind: 'resume', transactionalId: 'id', transaction }, now);
-  return { written: records[0]?.transaction, isPrepared: after.length > 0 };
+  const { records, followUps } = machine.step(1, { kind: 'resume', transactionalId: 'id', transaction }, now);
+  return { written: records[0]?.transaction, isPrepared: followUps.length > 0 };
 }
 
 describe('a resumed transactional id', () => {

@@ -137,7 +137,7 @@ describe('The transaction machine', () => {
       one.add(producer, partitions('t', 0, 2), 0);
       expect(one.ask({ kind: 'verify', ...producer, partitions: partitions('t', 0, 1, 2, 3) })).to.deep.equal({
         kind: 'verify',
-        missing: partitions('t', 1, 3),
+        missingPartitions: partitions('t', 1, 3),
       });
       const verify = (over: Partial<Producer>) => one.ask({ kind: 'verify', ...producer, ...over, partitions: T0 });
       expect(verify({ producerEpoch: 3 })).to.deep.equal(refused(ErrorCode.PRODUCER_FENCED));

@@ -3,18 +3,18 @@ import { expect } from 'chai';
 import { readFileSync } from 'node:fs';
 import { fileURLToPath } from 'node:url';
 import {
-  PREVIOUS_STATES,
+  VALID_PREVIOUS_STATES,
   type Transaction,
   type TransactionState,
-  containsAll,
+  containsAllPartitions,
   newTransaction,
-  next,
-  union,
-  without,
+  transitionTransaction,
+  mergeTopicPartitions,
+  subtractTopicPartitions,
 } from '../../../src/machine/transaction/transaction.ts';
 
 const SPEC = fileURLToPath(new URL('../../../../src/machine/transaction/SPEC.md', import.meta.url));
-const STATES = Object.keys(PREVIOUS_STATES) as TransactionState[];
+const STATES = Object.keys(VALID_PREVIOUS_STATES) as TransactionState[];
 
 /** Every transition between stored states in the table, as `from to`. */
 function specified(): Set<string> {
@@ -42,7 +42,7 @@ describe('A transaction', () => {
     for (const to of STATES) {
       const isAllowed = moves.has(`${from} ${to}`);
       it(`${isAllowed ? 'goes' : 'does not go'} from ${from} to ${to}`, () => {
-        const move = () => next(inState(from), to, {});
+        const move = () => transitionTransaction(inState(from), to, {});
         if (isAllowed) expect(move()).to.deep.equal({ ...inState(to), previousProducerId: 7 });
         else expect(move).to.throw(`does not go from ${from} to ${to}`);
       });
@@ -51,7 +51,7 @@ describe('A transaction', () => {
 
   it('must have a valid producer id and epoch', () => {
     for (const changes of [{ producerId: -1 }, { producerEpoch: -1 }, { producerEpoch: 32_768 }])
-      expect(() => next(inState('Empty'), 'Empty', changes)).to.throw('Empty with producer');
+      expect(() => transitionTransaction(inState('Empty'), 'Empty', changes)).to.throw('Empty with producer');
   });
 
   it('can compare, add and remove sets of partitions', () => {
@@ -60,16 +60,16 @@ describe('A transaction', () => {
       ['b', new Set([2])],
     ]);
     const one = new Map([['a', new Set([1])]]);
-    expect(containsAll(some, one)).to.equal(true);
-    expect(containsAll(one, some)).to.equal(false);
-    expect(containsAll(some, new Map([['c', new Set([0])]]))).to.equal(false);
-    expect(union(one, some)).to.deep.equal(some);
-    expect(without(some, one)).to.deep.equal(
+    expect(containsAllPartitions(some, one)).to.equal(true);
+    expect(containsAllPartitions(one, some)).to.equal(false);
+    expect(containsAllPartitions(some, new Map([['c', new Set([0])]]))).to.equal(false);
+    expect(mergeTopicPartitions(one, some)).to.deep.equal(some);
+    expect(subtractTopicPartitions(some, one)).to.deep.equal(
       new Map([
         ['a', new Set([0])],
         ['b', new Set([2])],
       ]),
     );
-    expect(without(some, some).size).to.equal(0);
+    expect(subtractTopicPartitions(some, some).size).to.equal(0);
   });
 });

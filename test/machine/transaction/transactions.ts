@@ -1,6 +1,6 @@
 /** A transaction machine with a log and a clock under a test's control. Decisions are applied and committed at once. */
 import type {
-  TransactionAfter,
+  TransactionFollowUp,
   TransactionConfig,
   TransactionEffect,
   TransactionInput,
@@ -9,7 +9,7 @@ import type {
 } from '../../../src/machine/transaction/input.ts';
 import {
   newTransaction,
-  PREVIOUS_STATES,
+  VALID_PREVIOUS_STATES,
   type TopicPartitions,
   type Transaction,
 } from '../../../src/machine/transaction/transaction.ts';
@@ -49,7 +49,7 @@ export class Transactions {
   constructor(config: Partial<TransactionConfig> = {}) {
     this.#config = { ...CONFIG, ...config };
     this.machine = new TransactionMachine(this.#config);
-    this.#take(this.machine.loaded(this.now));
+    this.#take(this.machine.onLoaded(this.now));
   }
 
   get now() {
@@ -68,7 +68,7 @@ export class Transactions {
     this.machine = new TransactionMachine(this.#config);
     this.effects.length = 0;
     for (const record of this.log) this.machine.apply(asRead(record));
-    this.#take(this.machine.loaded(this.now));
+    this.#take(this.machine.onLoaded(this.now));
   }
 
   freshProducerId(): number {
@@ -84,19 +84,19 @@ export class Transactions {
     return answered.reply;
   }
 
-  /** Lets time pass, and calls `wake` at every deadline. */
+  /** Lets time pass, and calls `onDeadline` at every deadline. */
   advance(ms: number): void {
     const until = this.elapsedMs + ms;
     for (let turn = 0; this.wakeAtMs <= until; turn++) {
       if (turn > 100_000) throw new Error('the machine wants to be woken without end');
       this.elapsedMs = Math.max(this.elapsedMs, this.wakeAtMs);
-      this.#take(this.machine.wake(this.now));
+      this.#take(this.machine.onDeadline(this.now));
     }
     this.elapsedMs = until;
   }
 
   init(transactionalId: string, expected?: Omit<Producer, 'transactionalId'>, timeoutMs = 60_000): TransactionReply {
-    const input = { kind: 'init', transactionalId, timeoutMs, expected } as const;
+    const input = { kind: 'init', transactionalId, timeoutMs, expectedProducer: expected } as const;
     const answer = this.ask({ ...input, freshProducerId: undefined });
     return answer.kind === 'needsProducerId' ? this.ask({ ...input, freshProducerId: this.freshProducerId() }) : answer;
   }
@@ -126,27 +126,27 @@ export class Transactions {
   }
 
   #take(step: TransactionStep): void {
-    if (step.atomic === step.records.length > 1) throw new Error('only several records may be split into batches');
+    if (step.isAtomic === step.records.length > 1) throw new Error('only several records may be split into batches');
     this.wakeAtMs = step.wakeAtMs;
     if (this.isRefusing && step.records.length > 0) {
-      for (const after of step.after) this.#take(this.machine.notStored(after, 7, this.now));
+      for (const after of step.followUps) this.#take(this.machine.onNotStored(after, 7, this.now));
       return;
     }
     for (const record of step.records) this.#apply(record);
     this.effects.push(...step.effects);
     const broken = violations(this.machine, this.log);
     if (broken.length > 0) throw new Error(broken.join('; '));
-    for (const after of step.after) this.#stored(after);
+    for (const after of step.followUps) this.#stored(after);
   }
 
-  #stored(after: TransactionAfter): void {
-    this.#take(this.machine.stored(after, this.now));
+  #stored(after: TransactionFollowUp): void {
+    this.#take(this.machine.onStored(after, this.now));
   }
 
   #apply(record: TransactionRecord): void {
     const before = this.machine.durable.transactions.get(record.transactionalId);
     const state = record.transaction?.state;
-    if (state !== undefined && before !== undefined && !PREVIOUS_STATES[state].has(before.state))
+    if (state !== undefined && before !== undefined && !VALID_PREVIOUS_STATES[state].has(before.state))
       throw new Error(`from ${before.state} to ${state}`);
     this.log.push(record);
     this.machine.apply(record);

@@ -5,14 +5,14 @@ export type Assignment = ReadonlyMap<string, ReadonlySet<number>>;
 
 export const NO_PARTITIONS: Assignment = new Map();
 
-export function sameAssignment(a: Assignment, b: Assignment): boolean {
+export function isSameAssignment(a: Assignment, b: Assignment): boolean {
   if (a === b) return true;
   if (a.size !== b.size) return false;
   for (const [topicId, partitions] of a) {
-    const others = b.get(topicId);
-    if (others === partitions) continue;
-    if (others?.size !== partitions.size) return false;
-    for (const index of partitions) if (!others.has(index)) return false;
+    const otherPartitions = b.get(topicId);
+    if (otherPartitions === partitions) continue;
+    if (otherPartitions?.size !== partitions.size) return false;
+    for (const partition of partitions) if (!otherPartitions.has(partition)) return false;
   }
   return true;
 }
@@ -30,7 +30,7 @@ export interface AssignorGroup {
   readonly members: ReadonlyMap<string, AssignorMember>;
   /** All members subscribe to the same topics. */
   readonly isHomogeneous: boolean;
-  partitionsOf(topicId: string): number;
+  getPartitionCount(topicId: string): number;
 }
 
 /**

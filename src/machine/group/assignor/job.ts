@@ -2,10 +2,10 @@
  * An assignment that another thread computes. The group is encoded as numbers and a few strings, which are fast to copy to the
  * other thread. The result contains only the members whose assignment changes.
  */
-import type { Topics } from '../../topics.ts';
+import type { TopicLookup } from '../../topics.ts';
 import type { Subscriber } from '../subscriptions.ts';
-import { type AssignorMember, type Assignment, sameAssignment } from './assignor.ts';
-import { assignorOf } from './table.ts';
+import { type AssignorMember, type Assignment, isSameAssignment } from './assignor.ts';
+import { findAssignor } from './table.ts';
 
 export interface AssignmentJob {
   readonly assignor: string;
@@ -25,7 +25,7 @@ export interface AssignmentJob {
 /** For each member whose assignment changes: the member's index, then the assignment, encoded as in `AssignmentJob`. */
 export type ChangedAssignments = Int32Array;
 
-export interface AssignmentOutcome {
+export interface AssignmentJobResult {
   readonly job: AssignmentJob;
   readonly changes: ChangedAssignments;
 }
@@ -41,9 +41,9 @@ export interface GroupToAssign {
   readonly assignor: string;
   readonly isHomogeneous: boolean;
   readonly members: ReadonlyMap<string, MemberToAssign>;
-  readonly targets: ReadonlyMap<string, Assignment>;
+  readonly targetAssignments: ReadonlyMap<string, Assignment>;
   /** Matching topics by regular expression. */
-  readonly resolved: ReadonlyMap<string, { readonly topics: ReadonlySet<string> }>;
+  readonly resolvedRegexes: ReadonlyMap<string, { readonly topics: ReadonlySet<string> }>;
 }
 
 export interface MemberToAssign extends Subscriber {
@@ -51,161 +51,164 @@ export interface MemberToAssign extends Subscriber {
 }
 
 /** Encodes the group. Yields often, so that other work can run in between. */
-export function* jobOf(
-  { members, targets, resolved, ...group }: GroupToAssign,
-  topics: Topics,
+export function* encodeAssignmentJob(
+  { members, targetAssignments, resolvedRegexes, ...group }: GroupToAssign,
+  topics: TopicLookup,
 ): Generator<undefined, AssignmentJob> {
-  const places = new Places(topics);
+  const topicIndexer = new TopicIndexer(topics);
   const subscriptions: number[] = [];
   const assignments: number[] = [];
   for (const [memberId, member] of members) {
     if (!group.isHomogeneous || subscriptions.length === 0) {
-      const those = new Set<number>();
-      for (const names of [member.topicNames, resolved.get(member.topicRegex ?? '')?.topics ?? []]) {
+      const subscribedTopicIndexes = new Set<number>();
+      for (const names of [member.topicNames, resolvedRegexes.get(member.topicRegex ?? '')?.topics ?? []]) {
         for (const name of names) {
-          const place = places.named(name);
-          if (place !== undefined) those.add(place);
-          if (those.size % READ_AT_ONCE === 0) yield;
+          const topicIndex = topicIndexer.getIndexByName(name);
+          if (topicIndex !== undefined) subscribedTopicIndexes.add(topicIndex);
+          if (subscribedTopicIndexes.size % TOPICS_PER_YIELD === 0) yield;
         }
       }
-      subscriptions.push(those.size);
-      for (const place of those) subscriptions.push(place);
+      subscriptions.push(subscribedTopicIndexes.size);
+      for (const topicIndex of subscribedTopicIndexes) subscriptions.push(topicIndex);
     }
-    putAssignment(assignments, targets.get(memberId) ?? NOTHING, (topicId) => places.identified(topicId));
+    encodeAssignment(assignments, targetAssignments.get(memberId) ?? EMPTY_ASSIGNMENT, (topicId) =>
+      topicIndexer.getIndexById(topicId),
+    );
     yield;
   }
   return {
     ...group,
     memberIds: [...members.keys()],
     instanceIds: Array.from(members.values(), ({ instanceId }) => instanceId),
-    topicIds: places.topicIds.join('\n'),
-    partitions: Int32Array.from(places.partitions),
+    topicIds: topicIndexer.topicIds.join('\n'),
+    partitions: Int32Array.from(topicIndexer.partitions),
     subscriptions: Int32Array.from(subscriptions),
     assignments: Int32Array.from(assignments),
   };
 }
 
-const READ_AT_ONCE = 100;
+const TOPICS_PER_YIELD = 100;
 
 /** Gives each topic an index, in the order in which topics are first looked up. */
-class Places {
-  readonly #topics: Topics;
-  readonly #byName = new Map<string, number | undefined>();
-  readonly #byId = new Map<string, number>();
+class TopicIndexer {
+  readonly #topics: TopicLookup;
+  readonly #indexByName = new Map<string, number | undefined>();
+  readonly #indexById = new Map<string, number>();
   readonly topicIds: string[] = [];
   readonly partitions: number[] = [];
 
-  constructor(topics: Topics) {
+  constructor(topics: TopicLookup) {
     this.#topics = topics;
   }
 
-  named(name: string): number | undefined {
-    if (this.#byName.has(name)) return this.#byName.get(name);
-    const id = this.#topics.named(name)?.id;
-    const place = id === undefined ? undefined : this.identified(id);
-    this.#byName.set(name, place);
-    return place;
+  getIndexByName(name: string): number | undefined {
+    if (this.#indexByName.has(name)) return this.#indexByName.get(name);
+    const id = this.#topics.getByName(name)?.id;
+    const topicIndex = id === undefined ? undefined : this.getIndexById(id);
+    this.#indexByName.set(name, topicIndex);
+    return topicIndex;
   }
 
   /** A deleted topic has no partitions. */
-  identified(topicId: string): number {
-    let place = this.#byId.get(topicId);
-    if (place !== undefined) return place;
-    place = this.topicIds.push(topicId) - 1;
-    this.#byId.set(topicId, place);
-    this.partitions.push(this.#topics.identified(topicId)?.partitions ?? 0);
-    return place;
+  getIndexById(topicId: string): number {
+    let topicIndex = this.#indexById.get(topicId);
+    if (topicIndex !== undefined) return topicIndex;
+    topicIndex = this.topicIds.push(topicId) - 1;
+    this.#indexById.set(topicId, topicIndex);
+    this.partitions.push(this.#topics.getById(topicId)?.partitions ?? 0);
+    return topicIndex;
   }
 }
 
-function putAssignment(numbers: number[], assignment: Assignment, placeOf: (topicId: string) => number): void {
-  numbers.push(assignment.size);
+function encodeAssignment(output: number[], assignment: Assignment, getTopicIndex: (topicId: string) => number): void {
+  output.push(assignment.size);
   for (const [topicId, partitions] of assignment) {
-    numbers.push(placeOf(topicId), partitions.size);
-    for (const partition of partitions) numbers.push(partition);
+    output.push(getTopicIndex(topicId), partitions.size);
+    for (const partition of partitions) output.push(partition);
   }
 }
 
-export function computed(job: AssignmentJob): ChangedAssignments {
-  const assign = assignorOf(job.assignor);
+export function runAssignmentJob(job: AssignmentJob): ChangedAssignments {
+  const assign = findAssignor(job.assignor);
   if (assign === undefined) throw new Error(`there is no assignor '${job.assignor}'`);
   const topicIds = job.topicIds.split('\n');
-  const places = new Map(topicIds.map((topicId, place) => [topicId, place]));
-  const members = membersOf(job, topicIds);
+  const topicIndexById = new Map(topicIds.map((topicId, topicIndex) => [topicId, topicIndex]));
+  const members = decodeMembers(job, topicIds);
   const assignments = assign({
     members,
     isHomogeneous: job.isHomogeneous,
-    partitionsOf: (topicId) => job.partitions[places.get(topicId) ?? -1] ?? 0,
+    getPartitionCount: (topicId) => job.partitions[topicIndexById.get(topicId) ?? -1] ?? 0,
   });
   const changes: number[] = [];
-  let place = 0;
+  let memberIndex = 0;
   for (const [memberId, { assignment }] of members) {
-    const next = assignments.get(memberId) ?? NOTHING;
-    if (!sameAssignment(assignment, next)) {
-      changes.push(place);
-      putAssignment(changes, next, (topicId) => places.get(topicId) ?? 0);
+    const newAssignment = assignments.get(memberId) ?? EMPTY_ASSIGNMENT;
+    if (!isSameAssignment(assignment, newAssignment)) {
+      changes.push(memberIndex);
+      encodeAssignment(changes, newAssignment, (topicId) => topicIndexById.get(topicId) ?? 0);
     }
-    place++;
+    memberIndex++;
   }
   return Int32Array.from(changes);
 }
 
-const NOTHING: Assignment = new Map();
+const EMPTY_ASSIGNMENT: Assignment = new Map();
 
-function membersOf(job: AssignmentJob, topicIds: readonly string[]): ReadonlyMap<string, AssignorMember> {
+function decodeMembers(job: AssignmentJob, topicIds: readonly string[]): ReadonlyMap<string, AssignorMember> {
   const { memberIds, instanceIds, subscriptions, assignments, isHomogeneous } = job;
-  const subscribed = new Numbers(subscriptions);
-  const assigned = new Numbers(assignments);
-  const nextTopics = (): ReadonlySet<string> => new Set(subscribed.list().map((place) => topicIds[place] ?? ''));
-  const shared = isHomogeneous ? nextTopics() : undefined;
+  const subscriptionReader = new Int32Reader(subscriptions);
+  const assignmentReader = new Int32Reader(assignments);
+  const readTopicIds = (): ReadonlySet<string> =>
+    new Set(subscriptionReader.readList().map((topicIndex) => topicIds[topicIndex] ?? ''));
+  const sharedTopicIds = isHomogeneous ? readTopicIds() : undefined;
   const members = new Map<string, AssignorMember>();
-  for (const [place, memberId] of memberIds.entries()) {
+  for (const [memberIndex, memberId] of memberIds.entries()) {
     const assignment = new Map<string, ReadonlySet<number>>();
-    for (let topics = assigned.next(); topics > 0; topics--) {
-      const topicId = topicIds[assigned.next()] ?? '';
-      assignment.set(topicId, new Set(assigned.list()));
+    for (let remainingTopics = assignmentReader.readInt(); remainingTopics > 0; remainingTopics--) {
+      const topicId = topicIds[assignmentReader.readInt()] ?? '';
+      assignment.set(topicId, new Set(assignmentReader.readList()));
     }
-    const instanceId = instanceIds[place] ?? null;
-    members.set(memberId, { instanceId, rackId: null, topicIds: shared ?? nextTopics(), assignment });
+    const instanceId = instanceIds[memberIndex] ?? null;
+    members.set(memberId, { instanceId, rackId: null, topicIds: sharedTopicIds ?? readTopicIds(), assignment });
   }
   return members;
 }
 
-export function* changesOf(job: AssignmentJob, changes: ChangedAssignments): Iterable<ChangedAssignment> {
-  const numbers = new Numbers(changes);
+export function* decodeChangedAssignments(job: AssignmentJob, changes: ChangedAssignments): Iterable<ChangedAssignment> {
+  const reader = new Int32Reader(changes);
   const topicIds = job.topicIds.split('\n');
-  while (!numbers.isAtEnd) {
-    const place = numbers.next();
+  while (!reader.isAtEnd) {
+    const memberIndex = reader.readInt();
     const topicPartitions: ChangedAssignment['topicPartitions'] = [];
-    for (let topics = numbers.next(); topics > 0; topics--) {
-      const topicId = topicIds[numbers.next()] ?? '';
-      topicPartitions.push({ topicId, partitions: numbers.list() });
+    for (let remainingTopics = reader.readInt(); remainingTopics > 0; remainingTopics--) {
+      const topicId = topicIds[reader.readInt()] ?? '';
+      topicPartitions.push({ topicId, partitions: reader.readList() });
     }
-    yield { memberId: job.memberIds[place] ?? '', instanceId: job.instanceIds[place] ?? null, topicPartitions };
+    yield { memberId: job.memberIds[memberIndex] ?? '', instanceId: job.instanceIds[memberIndex] ?? null, topicPartitions };
   }
 }
 
-class Numbers {
-  readonly #all: Int32Array;
-  #at = 0;
+class Int32Reader {
+  readonly #values: Int32Array;
+  #index = 0;
 
-  constructor(all: Int32Array) {
-    this.#all = all;
+  constructor(values: Int32Array) {
+    this.#values = values;
   }
 
   get isAtEnd(): boolean {
-    return this.#at >= this.#all.length;
+    return this.#index >= this.#values.length;
   }
 
-  next(): number {
-    return this.#all[this.#at++] ?? 0;
+  readInt(): number {
+    return this.#values[this.#index++] ?? 0;
   }
 
   /** Reads a count, then as many numbers. */
-  list(): number[] {
-    const count = this.next();
-    const numbers = Array.from(this.#all.subarray(this.#at, this.#at + count));
-    this.#at += count;
+  readList(): number[] {
+    const count = this.readInt();
+    const numbers = Array.from(this.#values.subarray(this.#index, this.#index + count));
+    this.#index += count;
     return numbers;
   }
 }

@@ -5,85 +5,96 @@
  */
 import { appendTo } from '../../../basics/map-entries.ts';
 
-export class Leveller {
+export class MemberLoadBalancer {
   /** Number of partitions by member index. */
-  readonly #sizes: Int32Array;
+  readonly #partitionCounts: Int32Array;
   /** Member indexes, sorted by size, then by index. */
-  #members: number[] = [];
+  #sortedMembers: number[] = [];
   /** The members before this position have the fewest partitions and receive new ones in turn. */
-  #lowEnd = 0;
-  #lowSize = 0;
-  #nextLow = 0;
+  #leastLoadedRangeEnd = 0;
+  #leastLoadedPartitionCount = 0;
+  #nextLeastLoadedIndex = 0;
   /** The members between these positions have the most partitions and give them away in turn. */
-  #highStart = 0;
-  #highEnd = 0;
-  #highSize = 0;
-  #nextHigh = 0;
+  #mostLoadedRangeStart = 0;
+  #mostLoadedRangeEnd = 0;
+  #mostLoadedPartitionCount = 0;
+  #nextMostLoadedIndex = 0;
 
-  constructor(sizes: Int32Array) {
-    this.#sizes = sizes;
+  constructor(partitionCounts: Int32Array) {
+    this.#partitionCounts = partitionCounts;
   }
 
-  begin(members: readonly number[]): void {
-    this.#members = this.#sorted(members);
+  initialize(members: readonly number[]): void {
+    this.#sortedMembers = this.#sortByPartitionCount(members);
     const { length } = members;
-    this.#lowEnd = 0;
-    this.#lowSize = this.#sizeAt(0) - 1;
-    this.#nextLow = 0;
-    this.#highStart = length;
-    this.#highEnd = length;
-    this.#highSize = this.#sizeAt(length - 1) + 1;
-    this.#nextHigh = length - 1;
+    this.#leastLoadedRangeEnd = 0;
+    this.#leastLoadedPartitionCount = this.#getPartitionCountAt(0) - 1;
+    this.#nextLeastLoadedIndex = 0;
+    this.#mostLoadedRangeStart = length;
+    this.#mostLoadedRangeEnd = length;
+    this.#mostLoadedPartitionCount = this.#getPartitionCountAt(length - 1) + 1;
+    this.#nextMostLoadedIndex = length - 1;
   }
 
   /** Members have only a few different sizes, so grouping by size is faster than comparing members. */
-  #sorted(members: readonly number[]): number[] {
-    const bySize = new Map<number, number[]>();
+  #sortByPartitionCount(members: readonly number[]): number[] {
+    const membersByPartitionCount = new Map<number, number[]>();
     for (const member of members) {
-      const size = this.#sizes[member] ?? 0;
-      appendTo(bySize, size, member);
+      const partitionCount = this.#partitionCounts[member] ?? 0;
+      appendTo(membersByPartitionCount, partitionCount, member);
     }
-    const sorted: number[] = [];
-    for (const [, those] of [...bySize].sort(([a], [b]) => a - b)) for (const member of those) sorted.push(member);
-    return sorted;
+    const sortedMembers: number[] = [];
+    for (const [, equallyLoadedMembers] of [...membersByPartitionCount].sort(([a], [b]) => a - b))
+      for (const member of equallyLoadedMembers) sortedMembers.push(member);
+    return sortedMembers;
   }
 
-  #sizeAt(place: number): number {
-    return this.#sizes[this.#members[place] ?? -1] ?? -1;
+  #getPartitionCountAt(sortedIndex: number): number {
+    return this.#partitionCounts[this.#sortedMembers[sortedIndex] ?? -1] ?? -1;
   }
 
-  nextLowest(): number {
-    if (this.#nextLow >= this.#lowEnd) {
-      this.#lowSize++;
-      while (this.#lowEnd < this.#members.length && this.#sizeAt(this.#lowEnd) === this.#lowSize) this.#lowEnd++;
-      this.#nextLow = 0;
+  nextLeastLoadedMember(): number {
+    if (this.#nextLeastLoadedIndex >= this.#leastLoadedRangeEnd) {
+      this.#leastLoadedPartitionCount++;
+      while (
+        this.#leastLoadedRangeEnd < this.#sortedMembers.length &&
+        this.#getPartitionCountAt(this.#leastLoadedRangeEnd) === this.#leastLoadedPartitionCount
+      )
+        this.#leastLoadedRangeEnd++;
+      this.#nextLeastLoadedIndex = 0;
     }
-    return this.#members[this.#nextLow++] ?? -1;
+    return this.#sortedMembers[this.#nextLeastLoadedIndex++] ?? -1;
   }
 
   /** Undefined when all members are excluded. */
-  nextHighest(): number | undefined {
-    if (this.#nextHigh < this.#highStart) {
-      const isExhausted = this.#highEnd <= this.#highStart && this.#highStart > 0;
-      this.#highSize = isExhausted ? this.#sizeAt(this.#highStart - 1) : this.#highSize - 1;
-      while (this.#highStart > 0 && this.#sizeAt(this.#highStart - 1) === this.#highSize) this.#highStart--;
-      this.#nextHigh = this.#highEnd - 1;
+  nextMostLoadedMember(): number | undefined {
+    if (this.#nextMostLoadedIndex < this.#mostLoadedRangeStart) {
+      const isExhausted = this.#mostLoadedRangeEnd <= this.#mostLoadedRangeStart && this.#mostLoadedRangeStart > 0;
+      this.#mostLoadedPartitionCount = isExhausted
+        ? this.#getPartitionCountAt(this.#mostLoadedRangeStart - 1)
+        : this.#mostLoadedPartitionCount - 1;
+      while (
+        this.#mostLoadedRangeStart > 0 &&
+        this.#getPartitionCountAt(this.#mostLoadedRangeStart - 1) === this.#mostLoadedPartitionCount
+      )
+        this.#mostLoadedRangeStart--;
+      this.#nextMostLoadedIndex = this.#mostLoadedRangeEnd - 1;
     }
-    return this.#nextHigh < 0 ? undefined : this.#members[this.#nextHigh--];
+    return this.#nextMostLoadedIndex < 0 ? undefined : this.#sortedMembers[this.#nextMostLoadedIndex--];
   }
 
-  /** Excludes the member that `nextHighest` has just returned, since this member cannot give a partition away. */
-  excludeHighest(): void {
-    const place = this.#nextHigh + 1;
-    const last = this.#highEnd - 1;
-    const excluded = this.#members[place] ?? -1;
-    this.#members[place] = this.#members[last] ?? -1;
-    this.#members[last] = excluded;
-    this.#highEnd = last;
+  /** Excludes the member that `nextMostLoadedMember` has just returned, since this member cannot give a partition away. */
+  excludeMostLoadedMember(): void {
+    const sortedIndex = this.#nextMostLoadedIndex + 1;
+    const lastIndex = this.#mostLoadedRangeEnd - 1;
+    const excludedMember = this.#sortedMembers[sortedIndex] ?? -1;
+    this.#sortedMembers[sortedIndex] = this.#sortedMembers[lastIndex] ?? -1;
+    this.#sortedMembers[lastIndex] = excludedMember;
+    this.#mostLoadedRangeEnd = lastIndex;
   }
 
   /** Whether the sizes of the highest and the lowest members differ by at most one. */
-  isLevel(): boolean {
-    return this.#highSize - this.#lowSize <= 1;
+  isBalanced(): boolean {
+    return this.#mostLoadedPartitionCount - this.#leastLoadedPartitionCount <= 1;
   }
 }

@@ -5,80 +5,106 @@
  */
 import { compareTexts } from '../../../basics/compare-texts.ts';
 import type { Assignment, AssignorGroup, AssignorMember } from './assignor.ts';
-import { assignAll, isRange, Ranges } from './ranges.ts';
+import { assignAllToSingleMember, isPartitionRange, PartitionRangeCache } from './ranges.ts';
 
-interface Topic {
+interface TopicRangeState {
   readonly topicId: string;
-  readonly partitions: number;
-  subscribers: number;
+  readonly partitionCount: number;
+  subscriberCount: number;
   /** First partition of the next subscriber's range. */
-  start: number;
+  nextRangeStart: number;
   /** Number of subscribers that already have a range. */
-  served: number;
+  assignedSubscriberCount: number;
 }
 
 export function assignRanges(group: AssignorGroup): ReadonlyMap<string, Assignment> {
-  if (group.members.size === 1) return assignAll(group);
-  const members = [...group.members].sort(byInstanceThenMember);
-  const topics = topicsOf(group, members);
-  const ranges = new Ranges();
+  if (group.members.size === 1) return assignAllToSingleMember(group);
+  const members = [...group.members].sort(compareByInstanceIdThenMemberId);
+  const topics = collectSubscribedTopics(group, members);
+  const rangeCache = new PartitionRangeCache();
   const assignments = new Map<string, Assignment>();
-  let unfinished = [...topics.values()];
+  let topicsToAssign = [...topics.values()];
   for (const [memberId, { topicIds, assignment }] of members) {
-    if (!group.isHomogeneous) unfinished = [...topicIds].flatMap((topicId) => topics.get(topicId) ?? []);
-    else if (unfinished.some(isFinished)) unfinished = unfinished.filter((topic) => !isFinished(topic));
-    assignments.set(memberId, keepsAll(assignment, unfinished) ? assignment : nextRanges(unfinished, ranges));
-    for (const topic of unfinished) {
-      topic.start = endOf(topic);
-      topic.served++;
+    if (!group.isHomogeneous) topicsToAssign = [...topicIds].flatMap((topicId) => topics.get(topicId) ?? []);
+    else if (topicsToAssign.some(isFullyAssigned)) topicsToAssign = topicsToAssign.filter((topic) => !isFullyAssigned(topic));
+    assignments.set(
+      memberId,
+      isAssignmentUnchanged(assignment, topicsToAssign) ? assignment : buildNextRangeAssignment(topicsToAssign, rangeCache),
+    );
+    for (const topic of topicsToAssign) {
+      topic.nextRangeStart = computeNextRangeEnd(topic);
+      topic.assignedSubscriberCount++;
     }
   }
   return assignments;
 }
 
 /** Static members come first. */
-function byInstanceThenMember([id, member]: [string, AssignorMember], [otherId, other]: [string, AssignorMember]): number {
-  if (member.instanceId !== null && other.instanceId !== null) return compareTexts(member.instanceId, other.instanceId);
+function compareByInstanceIdThenMemberId(
+  [id, member]: [string, AssignorMember],
+  [otherId, otherMember]: [string, AssignorMember],
+): number {
+  if (member.instanceId !== null && otherMember.instanceId !== null)
+    return compareTexts(member.instanceId, otherMember.instanceId);
   if (member.instanceId !== null) return -1;
-  return other.instanceId === null ? compareTexts(id, otherId) : 1;
+  return otherMember.instanceId === null ? compareTexts(id, otherId) : 1;
 }
 
-function topicsOf(group: AssignorGroup, members: readonly [string, AssignorMember][]): ReadonlyMap<string, Topic> {
-  const topics = new Map<string, Topic>();
+function collectSubscribedTopics(
+  group: AssignorGroup,
+  members: readonly [string, AssignorMember][],
+): ReadonlyMap<string, TopicRangeState> {
+  const topics = new Map<string, TopicRangeState>();
   for (const [, { topicIds }] of members) {
     for (const topicId of topicIds) {
       const topic = topics.get(topicId);
-      if (topic !== undefined) topic.subscribers++;
-      else topics.set(topicId, { topicId, partitions: group.partitionsOf(topicId), subscribers: 1, start: 0, served: 0 });
+      if (topic !== undefined) topic.subscriberCount++;
+      else
+        topics.set(topicId, {
+          topicId,
+          partitionCount: group.getPartitionCount(topicId),
+          subscriberCount: 1,
+          nextRangeStart: 0,
+          assignedSubscriberCount: 0,
+        });
     }
     if (group.isHomogeneous) break;
   }
-  if (group.isHomogeneous) for (const topic of topics.values()) topic.subscribers = members.length;
+  if (group.isHomogeneous) for (const topic of topics.values()) topic.subscriberCount = members.length;
   return topics;
 }
 
-const isFinished = (topic: Topic): boolean => topic.start === topic.partitions;
+const isFullyAssigned = (topic: TopicRangeState): boolean => topic.nextRangeStart === topic.partitionCount;
 
-function endOf({ partitions, subscribers, start, served }: Topic): number {
-  return start + Math.floor(partitions / subscribers) + (served < partitions % subscribers ? 1 : 0);
+function computeNextRangeEnd({
+  partitionCount,
+  subscriberCount,
+  nextRangeStart,
+  assignedSubscriberCount,
+}: TopicRangeState): number {
+  return (
+    nextRangeStart +
+    Math.floor(partitionCount / subscriberCount) +
+    (assignedSubscriberCount < partitionCount % subscriberCount ? 1 : 0)
+  );
 }
 
-function keepsAll(assignment: Assignment, topics: readonly Topic[]): boolean {
-  let kept = 0;
+function isAssignmentUnchanged(assignment: Assignment, topics: readonly TopicRangeState[]): boolean {
+  let unchangedTopicCount = 0;
   for (const topic of topics) {
-    const end = endOf(topic);
-    if (end === topic.start) continue;
-    if (!isRange(assignment.get(topic.topicId), topic.start, end)) return false;
-    kept++;
+    const rangeEnd = computeNextRangeEnd(topic);
+    if (rangeEnd === topic.nextRangeStart) continue;
+    if (!isPartitionRange(assignment.get(topic.topicId), topic.nextRangeStart, rangeEnd)) return false;
+    unchangedTopicCount++;
   }
-  return kept === assignment.size;
+  return unchangedTopicCount === assignment.size;
 }
 
-function nextRanges(topics: readonly Topic[], ranges: Ranges): Assignment {
+function buildNextRangeAssignment(topics: readonly TopicRangeState[], rangeCache: PartitionRangeCache): Assignment {
   const assignment = new Map<string, ReadonlySet<number>>();
   for (const topic of topics) {
-    const end = endOf(topic);
-    if (end > topic.start) assignment.set(topic.topicId, ranges.of(topic.start, end));
+    const rangeEnd = computeNextRangeEnd(topic);
+    if (rangeEnd > topic.nextRangeStart) assignment.set(topic.topicId, rangeCache.getRange(topic.nextRangeStart, rangeEnd));
   }
   return assignment;
 }

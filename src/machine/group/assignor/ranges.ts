@@ -2,41 +2,42 @@
 import type { Assignment, AssignorGroup } from './assignor.ts';
 
 /** Larger than the number of partitions of any topic. */
-const MANY = 2 ** 26;
+const PARTITION_COUNT_UPPER_BOUND = 2 ** 26;
 
-export function isRange(partitions: ReadonlySet<number> | undefined, start: number, end: number): boolean {
+export function isPartitionRange(partitions: ReadonlySet<number> | undefined, start: number, end: number): boolean {
   if (partitions === undefined || partitions.size !== end - start) return false;
   for (let partition = start; partition < end; partition++) if (!partitions.has(partition)) return false;
   return true;
 }
 
 /** Creates each set of partitions once, since most topics are divided in the same way. */
-export class Ranges {
-  readonly #made = new Map<number, ReadonlySet<number>>();
+export class PartitionRangeCache {
+  readonly #rangesByKey = new Map<number, ReadonlySet<number>>();
 
   /** The partitions from `start` to `end`, exclusive. */
-  of(start: number, end: number): ReadonlySet<number> {
-    const key = start * MANY + end;
-    const made = this.#made.get(key);
-    if (made !== undefined) return made;
+  getRange(start: number, end: number): ReadonlySet<number> {
+    const key = start * PARTITION_COUNT_UPPER_BOUND + end;
+    const cachedRange = this.#rangesByKey.get(key);
+    if (cachedRange !== undefined) return cachedRange;
     const partitions = new Set<number>();
     for (let partition = start; partition < end; partition++) partitions.add(partition);
-    this.#made.set(key, partitions);
+    this.#rangesByKey.set(key, partitions);
     return partitions;
   }
 }
 
 /** The only member of a group gets all partitions. */
-export function assignAll(group: AssignorGroup): ReadonlyMap<string, Assignment> {
+export function assignAllToSingleMember(group: AssignorGroup): ReadonlyMap<string, Assignment> {
   const assignments = new Map<string, Assignment>();
   for (const [memberId, { topicIds, assignment }] of group.members) {
-    const hasAll = (topicId: string): boolean => isRange(assignment.get(topicId), 0, group.partitionsOf(topicId));
-    if (assignment.size === topicIds.size && [...topicIds].every(hasAll)) assignments.set(memberId, assignment);
+    const hasAllPartitions = (topicId: string): boolean =>
+      isPartitionRange(assignment.get(topicId), 0, group.getPartitionCount(topicId));
+    if (assignment.size === topicIds.size && [...topicIds].every(hasAllPartitions)) assignments.set(memberId, assignment);
     else {
-      const ranges = new Ranges();
-      const next = new Map<string, ReadonlySet<number>>();
-      for (const topicId of topicIds) next.set(topicId, ranges.of(0, group.partitionsOf(topicId)));
-      assignments.set(memberId, next);
+      const rangeCache = new PartitionRangeCache();
+      const newAssignment = new Map<string, ReadonlySet<number>>();
+      for (const topicId of topicIds) newAssignment.set(topicId, rangeCache.getRange(0, group.getPartitionCount(topicId)));
+      assignments.set(memberId, newAssignment);
     }
   }
   return assignments;

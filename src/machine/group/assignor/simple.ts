@@ -6,88 +6,106 @@
 import { appendTo, getOrAdd } from '../../../basics/map-entries.ts';
 import type { Assignment, AssignorGroup, AssignorMember } from './assignor.ts';
 
-export type SharingMember = Pick<AssignorMember, 'topicIds' | 'assignment'>;
+export type ShareAssignorMember = Pick<AssignorMember, 'topicIds' | 'assignment'>;
 
-export interface SharingGroup extends Pick<AssignorGroup, 'isHomogeneous'> {
-  readonly members: ReadonlyMap<string, SharingMember>;
+export interface ShareAssignorGroup extends Pick<AssignorGroup, 'isHomogeneous'> {
+  readonly members: ReadonlyMap<string, ShareAssignorMember>;
   /** The partitions of a topic whose records can be delivered. */
-  partitionsOf(topicId: string): readonly number[];
+  getPartitionCount(topicId: string): readonly number[];
 }
 
-interface Place {
+interface TopicIdPartition {
   readonly topicId: string;
-  readonly index: number;
+  readonly partition: number;
 }
 
-export function assignSimply({ members, isHomogeneous, partitionsOf }: SharingGroup): ReadonlyMap<string, Assignment> {
+export function assignShareGroupPartitions({
+  members,
+  isHomogeneous,
+  getPartitionCount,
+}: ShareAssignorGroup): ReadonlyMap<string, Assignment> {
   const assignments = new Map([...members.keys()].map((memberId) => [memberId, new Map<string, Set<number>>()]));
-  const assign = (topicIds: Iterable<string>, memberIds: readonly string[]): void => {
-    const places = [...topicIds].flatMap((topicId) => partitionsOf(topicId).map((index): Place => ({ topicId, index })));
-    const held = memberIds.map((memberId) => {
-      const before = members.get(memberId)?.assignment;
-      return (place: number) => isAssigned(before, places[place]);
+  const assignTopics = (topicIds: Iterable<string>, memberIds: readonly string[]): void => {
+    const topicPartitions = [...topicIds].flatMap((topicId) =>
+      getPartitionCount(topicId).map((partition): TopicIdPartition => ({ topicId, partition })),
+    );
+    const wasAssignedByMember = memberIds.map((memberId) => {
+      const previousAssignment = members.get(memberId)?.assignment;
+      return (partitionIndex: number) => isAssigned(previousAssignment, topicPartitions[partitionIndex]);
     });
-    for (const [member, own] of sharedOut(places.length, held).entries()) {
-      const assignment = assignments.get(memberIds[member] ?? '');
-      for (const place of own) put(assignment, places[place]);
+    for (const [memberIndex, partitionIndexes] of distributePartitions(topicPartitions.length, wasAssignedByMember).entries()) {
+      const assignment = assignments.get(memberIds[memberIndex] ?? '');
+      for (const partitionIndex of partitionIndexes) addToAssignment(assignment, topicPartitions[partitionIndex]);
     }
   };
   if (isHomogeneous) {
-    const [first] = members.values();
-    assign(first?.topicIds ?? [], [...members.keys()]);
+    const [firstMember] = members.values();
+    assignTopics(firstMember?.topicIds ?? [], [...members.keys()]);
     return assignments;
   }
-  const subscribers = new Map<string, string[]>();
+  const subscribersByTopicId = new Map<string, string[]>();
   for (const [memberId, { topicIds }] of members) {
-    for (const topicId of topicIds) appendTo(subscribers, topicId, memberId);
+    for (const topicId of topicIds) appendTo(subscribersByTopicId, topicId, memberId);
   }
-  for (const [topicId, memberIds] of subscribers) assign([topicId], memberIds);
+  for (const [topicId, memberIds] of subscribersByTopicId) assignTopics([topicId], memberIds);
   return assignments;
 }
 
-function isAssigned(assignment: Assignment | undefined, place: Place | undefined): boolean {
-  return place !== undefined && assignment?.get(place.topicId)?.has(place.index) === true;
+function isAssigned(assignment: Assignment | undefined, topicPartition: TopicIdPartition | undefined): boolean {
+  return topicPartition !== undefined && assignment?.get(topicPartition.topicId)?.has(topicPartition.partition) === true;
 }
 
-function put(assignment: Map<string, Set<number>> | undefined, place: Place | undefined): void {
-  if (assignment === undefined || place === undefined) return;
-  getOrAdd(assignment, place.topicId, () => new Set()).add(place.index);
+function addToAssignment(assignment: Map<string, Set<number>> | undefined, topicPartition: TopicIdPartition | undefined): void {
+  if (assignment === undefined || topicPartition === undefined) return;
+  getOrAdd(assignment, topicPartition.topicId, () => new Set()).add(topicPartition.partition);
 }
 
-/** The partitions that each member gets out of `count` partitions. `held` tells whether a member had a partition before. */
-function sharedOut(count: number, held: readonly ((place: number) => boolean)[]): readonly ReadonlySet<number>[] {
-  const shares = held.map(() => new Set<number>());
-  if (count === 0) return shares;
-  const membersOfEach = Math.ceil(held.length / count);
-  const total = membersOfEach * count;
-  const mostOf = (member: number): number =>
-    Math.ceil((total * (member + 1)) / held.length) - Math.ceil((total * member) / held.length);
-  const taken = new Int32Array(count);
-  const unfilled: { readonly share: Set<number>; readonly most: number }[] = [];
-  for (const [member, share] of shares.entries()) {
-    const most = mostOf(member);
-    for (let place = 0; place < count && share.size < most; place++) {
-      if ((taken[place] ?? 0) >= membersOfEach || held[member]?.(place) !== true) continue;
-      share.add(place);
-      taken[place] = (taken[place] ?? 0) + 1;
+/** The partitions that each member gets out of `partitionCount` partitions. `wasAssignedByMember` tells whether a member had a partition before. */
+function distributePartitions(
+  partitionCount: number,
+  wasAssignedByMember: readonly ((partitionIndex: number) => boolean)[],
+): readonly ReadonlySet<number>[] {
+  const partitionsByMember = wasAssignedByMember.map(() => new Set<number>());
+  if (partitionCount === 0) return partitionsByMember;
+  const membersPerPartition = Math.ceil(wasAssignedByMember.length / partitionCount);
+  const totalAssignmentCount = membersPerPartition * partitionCount;
+  const computeQuota = (memberIndex: number): number =>
+    Math.ceil((totalAssignmentCount * (memberIndex + 1)) / wasAssignedByMember.length) -
+    Math.ceil((totalAssignmentCount * memberIndex) / wasAssignedByMember.length);
+  const memberCountByPartition = new Int32Array(partitionCount);
+  const unfilledMembers: { readonly assignedPartitions: Set<number>; readonly quota: number }[] = [];
+  for (const [memberIndex, assignedPartitions] of partitionsByMember.entries()) {
+    const quota = computeQuota(memberIndex);
+    for (let partitionIndex = 0; partitionIndex < partitionCount && assignedPartitions.size < quota; partitionIndex++) {
+      if (
+        (memberCountByPartition[partitionIndex] ?? 0) >= membersPerPartition ||
+        wasAssignedByMember[memberIndex]?.(partitionIndex) !== true
+      )
+        continue;
+      assignedPartitions.add(partitionIndex);
+      memberCountByPartition[partitionIndex] = (memberCountByPartition[partitionIndex] ?? 0) + 1;
     }
-    if (share.size < most) unfilled.push({ share, most });
+    if (assignedPartitions.size < quota) unfilledMembers.push({ assignedPartitions, quota });
   }
-  let next = 0;
-  for (let place = 0; place < count; place++) {
-    let missing = membersOfEach - (taken[place] ?? 0);
-    for (let untried = unfilled.length; untried > 0 && missing > 0; untried--) {
-      if (next >= unfilled.length) next = 0;
-      const member = unfilled[next];
-      if (member === undefined || member.share.has(place)) {
-        next++;
+  let nextUnfilledIndex = 0;
+  for (let partitionIndex = 0; partitionIndex < partitionCount; partitionIndex++) {
+    let missingMemberCount = membersPerPartition - (memberCountByPartition[partitionIndex] ?? 0);
+    for (
+      let untriedMemberCount = unfilledMembers.length;
+      untriedMemberCount > 0 && missingMemberCount > 0;
+      untriedMemberCount--
+    ) {
+      if (nextUnfilledIndex >= unfilledMembers.length) nextUnfilledIndex = 0;
+      const member = unfilledMembers[nextUnfilledIndex];
+      if (member === undefined || member.assignedPartitions.has(partitionIndex)) {
+        nextUnfilledIndex++;
         continue;
       }
-      member.share.add(place);
-      missing--;
-      if (member.share.size < member.most) next++;
-      else unfilled.splice(next, 1);
+      member.assignedPartitions.add(partitionIndex);
+      missingMemberCount--;
+      if (member.assignedPartitions.size < member.quota) nextUnfilledIndex++;
+      else unfilledMembers.splice(nextUnfilledIndex, 1);
     }
   }
-  return shares;
+  return partitionsByMember;
 }

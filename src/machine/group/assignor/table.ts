@@ -8,4 +8,4 @@ const ASSIGNORS: ReadonlyMap<string, Assignor> = new Map([
   ['range', assignRanges],
 ]);
 
-export const assignorOf = (name: string): Assignor | undefined => ASSIGNORS.get(name);
+export const findAssignor = (name: string): Assignor | undefined => ASSIGNORS.get(name);

@@ -5,69 +5,79 @@
  * partitions per subscriber come first.
  */
 import type { Assignment, AssignorGroup, AssignorMember } from './assignor.ts';
-import { Leveller } from './leveller.ts';
+import { MemberLoadBalancer } from './leveller.ts';
 
-const NOBODY = -1;
-const MOST_ROUNDS = 16;
+const NO_INDEX = -1;
+const MAX_BALANCING_ROUNDS = 16;
 
-interface Topic {
+interface TopicAssignmentState {
   readonly topicId: string;
   /** Index of the member that owns each partition. */
-  readonly owners: Int32Array;
+  readonly ownerByPartition: Int32Array;
   /** Indexes of the subscribed members, ascending. */
   readonly subscribers: number[];
 }
 
-export function assignMixed(group: AssignorGroup): ReadonlyMap<string, Assignment> {
+export function assignHeterogeneousGroup(group: AssignorGroup): ReadonlyMap<string, Assignment> {
   const members = [...group.members.values()];
-  const topics = topicsOf(group, members);
+  const topics = collectSubscribedTopics(group, members);
   /** Number of partitions of each member. */
-  const sizes = new Int32Array(members.length);
-  keep(members, topics, sizes);
-  const leveller = new Leveller(sizes);
-  for (const topic of inOrder([...topics.values()].filter(hasFree))) assignFree(topic, sizes, leveller);
-  const shared = [...topics.values()].filter(({ subscribers }) => subscribers.length > 1);
-  if (!shared.every(({ subscribers }) => isLevel(subscribers, sizes))) balance(inOrder(shared), sizes, leveller);
-  return assignmentsOf(group, members, topics, sizes);
+  const partitionCounts = new Int32Array(members.length);
+  retainCurrentAssignments(members, topics, partitionCounts);
+  const balancer = new MemberLoadBalancer(partitionCounts);
+  for (const topic of sortTopicsForAssignment([...topics.values()].filter(hasUnassignedPartitions)))
+    assignUnassignedPartitions(topic, partitionCounts, balancer);
+  const multiSubscriberTopics = [...topics.values()].filter(({ subscribers }) => subscribers.length > 1);
+  if (!multiSubscriberTopics.every(({ subscribers }) => isBalanced(subscribers, partitionCounts)))
+    balanceTopics(sortTopicsForAssignment(multiSubscriberTopics), partitionCounts, balancer);
+  return buildAssignments(group, members, topics, partitionCounts);
 }
 
-function topicsOf(group: AssignorGroup, members: readonly AssignorMember[]): Map<string, Topic> {
-  const topics = new Map<string, Topic>();
-  for (const [index, { topicIds }] of members.entries()) {
+function collectSubscribedTopics(group: AssignorGroup, members: readonly AssignorMember[]): Map<string, TopicAssignmentState> {
+  const topics = new Map<string, TopicAssignmentState>();
+  for (const [memberIndex, { topicIds }] of members.entries()) {
     for (const topicId of topicIds) {
       const topic = topics.get(topicId);
-      if (topic !== undefined) topic.subscribers.push(index);
+      if (topic !== undefined) topic.subscribers.push(memberIndex);
       else {
-        const owners = new Int32Array(group.partitionsOf(topicId)).fill(NOBODY);
-        topics.set(topicId, { topicId, owners, subscribers: [index] });
+        const ownerByPartition = new Int32Array(group.getPartitionCount(topicId)).fill(NO_INDEX);
+        topics.set(topicId, { topicId, ownerByPartition, subscribers: [memberIndex] });
       }
     }
   }
   return topics;
 }
 
-function keep(members: readonly AssignorMember[], topics: ReadonlyMap<string, Topic>, sizes: Int32Array): void {
-  for (const [index, { topicIds, assignment }] of members.entries()) {
-    let size = 0;
+function retainCurrentAssignments(
+  members: readonly AssignorMember[],
+  topics: ReadonlyMap<string, TopicAssignmentState>,
+  partitionCounts: Int32Array,
+): void {
+  for (const [memberIndex, { topicIds, assignment }] of members.entries()) {
+    let partitionCount = 0;
     for (const [topicId, partitions] of assignment) {
-      const owners = topicIds.has(topicId) ? topics.get(topicId)?.owners : undefined;
-      if (owners === undefined) continue;
+      const ownerByPartition = topicIds.has(topicId) ? topics.get(topicId)?.ownerByPartition : undefined;
+      if (ownerByPartition === undefined) continue;
       for (const partition of partitions) {
-        if (owners[partition] !== NOBODY) continue;
-        owners[partition] = index;
-        size++;
+        if (ownerByPartition[partition] !== NO_INDEX) continue;
+        ownerByPartition[partition] = memberIndex;
+        partitionCount++;
       }
     }
-    sizes[index] = size;
+    partitionCounts[memberIndex] = partitionCount;
   }
 }
 
-const hasFree = ({ owners }: Topic): boolean => owners.includes(NOBODY);
+const hasUnassignedPartitions = ({ ownerByPartition }: TopicAssignmentState): boolean => ownerByPartition.includes(NO_INDEX);
 
 /** Topics with the most partitions for each subscriber come first, then those with the fewest subscribers. */
-function inOrder(topics: readonly Topic[]): readonly Topic[] {
+function sortTopicsForAssignment(topics: readonly TopicAssignmentState[]): readonly TopicAssignmentState[] {
   return topics
-    .map((topic) => ({ topic, share: topic.owners.length / topic.subscribers.length, idInOrder: idInOrder(topic.topicId) }))
+    .map((topic) => ({
+      topic,
+      share: topic.ownerByPartition.length / topic.subscribers.length,
+      idInOrder: toSortableTopicId(topic.topicId),
+    }))
     .sort(
       (a, b) =>
         b.share - a.share || a.topic.subscribers.length - b.topic.subscribers.length || (a.idInOrder < b.idInOrder ? -1 : 1),
@@ -76,114 +86,130 @@ function inOrder(topics: readonly Topic[]): readonly Topic[] {
 }
 
 /** A string that sorts like Kafka's topic ids, which are compared as two signed numbers. */
-function idInOrder(topicId: string): string {
+function toSortableTopicId(topicId: string): string {
   const bytes = Buffer.from(topicId, 'base64url');
-  for (const sign of [0, 8]) bytes[sign] = (bytes[sign] ?? 0) ^ 0x80;
+  for (const signBytePosition of [0, 8]) bytes[signBytePosition] = (bytes[signBytePosition] ?? 0) ^ 0x80;
   return bytes.toString('latin1');
 }
 
-function assignFree({ owners, subscribers }: Topic, sizes: Int32Array, leveller: Leveller): void {
-  leveller.begin(subscribers);
-  for (let partition = 0; partition < owners.length; partition++) {
-    if (owners[partition] !== NOBODY) continue;
-    const receiver = leveller.nextLowest();
-    owners[partition] = receiver;
-    sizes[receiver] = (sizes[receiver] ?? 0) + 1;
+function assignUnassignedPartitions(
+  { ownerByPartition, subscribers }: TopicAssignmentState,
+  partitionCounts: Int32Array,
+  balancer: MemberLoadBalancer,
+): void {
+  balancer.initialize(subscribers);
+  for (let partition = 0; partition < ownerByPartition.length; partition++) {
+    if (ownerByPartition[partition] !== NO_INDEX) continue;
+    const leastLoadedMember = balancer.nextLeastLoadedMember();
+    ownerByPartition[partition] = leastLoadedMember;
+    partitionCounts[leastLoadedMember] = (partitionCounts[leastLoadedMember] ?? 0) + 1;
   }
 }
 
 /** Stops when no partition has moved during a whole round. */
-function balance(topics: readonly Topic[], sizes: Int32Array, leveller: Leveller): void {
-  let quietTopics = 0;
-  for (let round = 0; round < MOST_ROUNDS; round++) {
+function balanceTopics(topics: readonly TopicAssignmentState[], partitionCounts: Int32Array, balancer: MemberLoadBalancer): void {
+  let consecutiveBalancedTopics = 0;
+  for (let round = 0; round < MAX_BALANCING_ROUNDS; round++) {
     for (const topic of topics) {
-      quietTopics = balanceTopic(topic, sizes, leveller) ? 1 : quietTopics + 1;
-      if (quietTopics >= topics.length) return;
+      consecutiveBalancedTopics = balanceTopic(topic, partitionCounts, balancer) ? 1 : consecutiveBalancedTopics + 1;
+      if (consecutiveBalancedTopics >= topics.length) return;
     }
   }
 }
 
 /** Moves partitions between the topic's subscribers. Returns whether any partition has moved. */
-function balanceTopic({ owners, subscribers }: Topic, sizes: Int32Array, leveller: Leveller): boolean {
-  if (isLevel(subscribers, sizes)) return false;
+function balanceTopic(
+  { ownerByPartition, subscribers }: TopicAssignmentState,
+  partitionCounts: Int32Array,
+  balancer: MemberLoadBalancer,
+): boolean {
+  if (isBalanced(subscribers, partitionCounts)) return false;
   /**
-   * For each member, `highest` is the highest partition that it can still give away. For each partition, `lower` is the next
+   * For each member, `highest` is the highest partition that it can still give away. For each partition, `nextLowerPartition` is the next
    * lower partition with the same owner.
    */
-  const highest = new Int32Array(sizes.length).fill(NOBODY);
-  const lower = new Int32Array(owners.length);
-  for (let partition = 0; partition < owners.length; partition++) {
-    const owner = owners[partition] ?? 0;
-    lower[partition] = highest[owner] ?? NOBODY;
-    highest[owner] = partition;
+  const highestPartitionByMember = new Int32Array(partitionCounts.length).fill(NO_INDEX);
+  const nextLowerPartition = new Int32Array(ownerByPartition.length);
+  for (let partition = 0; partition < ownerByPartition.length; partition++) {
+    const owner = ownerByPartition[partition] ?? 0;
+    nextLowerPartition[partition] = highestPartitionByMember[owner] ?? NO_INDEX;
+    highestPartitionByMember[owner] = partition;
   }
   let hasMoved = false;
-  leveller.begin(subscribers);
-  while (!leveller.isLevel()) {
-    const giver = leveller.nextHighest();
-    if (giver === undefined) break;
-    const partition = highest[giver] ?? NOBODY;
-    if (partition === NOBODY) {
-      leveller.excludeHighest();
+  balancer.initialize(subscribers);
+  while (!balancer.isBalanced()) {
+    const mostLoadedMember = balancer.nextMostLoadedMember();
+    if (mostLoadedMember === undefined) break;
+    const partition = highestPartitionByMember[mostLoadedMember] ?? NO_INDEX;
+    if (partition === NO_INDEX) {
+      balancer.excludeMostLoadedMember();
       continue;
     }
-    highest[giver] = lower[partition] ?? NOBODY;
-    const receiver = leveller.nextLowest();
-    if (leveller.isLevel()) break;
-    owners[partition] = receiver;
-    sizes[giver] = (sizes[giver] ?? 0) - 1;
-    sizes[receiver] = (sizes[receiver] ?? 0) + 1;
+    highestPartitionByMember[mostLoadedMember] = nextLowerPartition[partition] ?? NO_INDEX;
+    const leastLoadedMember = balancer.nextLeastLoadedMember();
+    if (balancer.isBalanced()) break;
+    ownerByPartition[partition] = leastLoadedMember;
+    partitionCounts[mostLoadedMember] = (partitionCounts[mostLoadedMember] ?? 0) - 1;
+    partitionCounts[leastLoadedMember] = (partitionCounts[leastLoadedMember] ?? 0) + 1;
     hasMoved = true;
   }
   return hasMoved;
 }
 
-function isLevel(members: readonly number[], sizes: Int32Array): boolean {
-  let lowest = Number.POSITIVE_INFINITY;
-  let highest = 0;
+function isBalanced(members: readonly number[], partitionCounts: Int32Array): boolean {
+  let minCount = Number.POSITIVE_INFINITY;
+  let maxCount = 0;
   for (const member of members) {
-    const size = sizes[member] ?? 0;
-    if (size < lowest) lowest = size;
-    if (size > highest) highest = size;
+    const partitionCount = partitionCounts[member] ?? 0;
+    if (partitionCount < minCount) minCount = partitionCount;
+    if (partitionCount > maxCount) maxCount = partitionCount;
   }
-  return highest - lowest <= 1;
+  return maxCount - minCount <= 1;
 }
 
-function assignmentsOf(
+function buildAssignments(
   group: AssignorGroup,
   members: readonly AssignorMember[],
-  topics: ReadonlyMap<string, Topic>,
-  sizes: Int32Array,
+  topics: ReadonlyMap<string, TopicAssignmentState>,
+  partitionCounts: Int32Array,
 ): Map<string, Assignment> {
-  const changed = members.map(({ assignment }, index) =>
-    isSame(assignment, index, sizes[index] ?? 0, topics) ? undefined : new Map<string, Set<number>>(),
+  const changedAssignments = members.map(({ assignment }, memberIndex) =>
+    isAssignmentUnchanged(assignment, memberIndex, partitionCounts[memberIndex] ?? 0, topics)
+      ? undefined
+      : new Map<string, Set<number>>(),
   );
-  if (changed.some((next) => next !== undefined)) {
+  if (changedAssignments.some((newAssignment) => newAssignment !== undefined)) {
     /** Sets with a single partition, which several members share. */
-    const single: Set<number>[] = [];
-    for (const { topicId, owners } of topics.values()) {
-      for (let partition = 0; partition < owners.length; partition++) {
-        const next = changed[owners[partition] ?? NOBODY];
-        if (next === undefined) continue;
-        const partitions = next.get(topicId);
-        if (partitions === undefined) next.set(topicId, (single[partition] ??= new Set([partition])));
-        else if (partitions.size === 1) next.set(topicId, new Set([...partitions, partition]));
+    const singletonSets: Set<number>[] = [];
+    for (const { topicId, ownerByPartition } of topics.values()) {
+      for (let partition = 0; partition < ownerByPartition.length; partition++) {
+        const newAssignment = changedAssignments[ownerByPartition[partition] ?? NO_INDEX];
+        if (newAssignment === undefined) continue;
+        const partitions = newAssignment.get(topicId);
+        if (partitions === undefined) newAssignment.set(topicId, (singletonSets[partition] ??= new Set([partition])));
+        else if (partitions.size === 1) newAssignment.set(topicId, new Set([...partitions, partition]));
         else partitions.add(partition);
       }
     }
   }
   const assignments = new Map<string, Assignment>();
-  let index = 0;
-  for (const [memberId, { assignment }] of group.members) assignments.set(memberId, changed[index++] ?? assignment);
+  let memberIndex = 0;
+  for (const [memberId, { assignment }] of group.members)
+    assignments.set(memberId, changedAssignments[memberIndex++] ?? assignment);
   return assignments;
 }
 
-function isSame(assignment: Assignment, member: number, size: number, topics: ReadonlyMap<string, Topic>): boolean {
+function isAssignmentUnchanged(
+  assignment: Assignment,
+  member: number,
+  partitionCount: number,
+  topics: ReadonlyMap<string, TopicAssignmentState>,
+): boolean {
   let count = 0;
   for (const [topicId, partitions] of assignment) {
-    const owners = topics.get(topicId)?.owners;
-    for (const partition of partitions) if (owners?.[partition] !== member) return false;
+    const ownerByPartition = topics.get(topicId)?.ownerByPartition;
+    for (const partition of partitions) if (ownerByPartition?.[partition] !== member) return false;
     count += partitions.size;
   }
-  return count === size;
+  return count === partitionCount;
 }

@@ -3,133 +3,146 @@
  * share allows, so that as few partitions as possible move.
  */
 import type { Assignment, AssignorGroup, AssignorMember } from './assignor.ts';
-import { assignAll, Ranges } from './ranges.ts';
-import { assignMixed } from './uniform-mixed.ts';
+import { assignAllToSingleMember, PartitionRangeCache } from './ranges.ts';
+import { assignHeterogeneousGroup } from './uniform-mixed.ts';
 
-interface Topic {
+interface NumberedTopic {
   readonly topicId: string;
-  readonly partitions: number;
-  /** The partitions of all topics are numbered consecutively. `base` is the number of this topic's first partition. */
-  readonly base: number;
+  readonly partitionCount: number;
+  /** The partitions of all topics are numbered consecutively. `firstGlobalIndex` is the number of this topic's first partition. */
+  readonly firstGlobalIndex: number;
 }
 
-interface Share {
+interface MemberQuota {
   /** Number of partitions that the member still has to get. */
-  readonly missing: number;
-  readonly keepsAll: boolean;
+  readonly missingPartitionCount: number;
+  readonly keepsAllPartitions: boolean;
 }
 
 export function assignUniformly(group: AssignorGroup): ReadonlyMap<string, Assignment> {
-  if (group.members.size === 1) return assignAll(group);
-  if (!group.isHomogeneous) return assignMixed(group);
-  const topics = new Map<string, Topic>();
-  let total = 0;
+  if (group.members.size === 1) return assignAllToSingleMember(group);
+  if (!group.isHomogeneous) return assignHeterogeneousGroup(group);
+  const topics = new Map<string, NumberedTopic>();
+  let totalPartitionCount = 0;
   const [topicIds = []] = [...group.members.values()].map((member) => member.topicIds);
   for (const topicId of topicIds) {
-    const partitions = group.partitionsOf(topicId);
-    topics.set(topicId, { topicId, partitions, base: total });
-    total += partitions;
+    const partitionCount = group.getPartitionCount(topicId);
+    topics.set(topicId, { topicId, partitionCount, firstGlobalIndex: totalPartitionCount });
+    totalPartitionCount += partitionCount;
   }
   const members = [...group.members];
   /** Position of each partition's member, counted from 1; 0 for a free partition. */
-  const owners = new Int32Array(total);
-  const shares = keepShares(members, topics, owners);
-  const free = new FreePartitions(topics, owners);
+  const ownerByPartition = new Int32Array(totalPartitionCount);
+  const quotas = retainPartitionsUpToQuota(members, topics, ownerByPartition);
+  const unassignedPartitions = new UnassignedPartitions(topics, ownerByPartition);
   return new Map(
     members.map(([memberId, { assignment }], index) => {
-      const { missing, keepsAll } = shares[index] ?? { missing: 0, keepsAll: true };
-      if (keepsAll && missing === 0) return [memberId, assignment];
-      const next = keepsAll ? new Map(assignment) : partOf(assignment, topics, owners, index + 1);
-      free.moveTo(next, missing);
-      return [memberId, next];
+      const { missingPartitionCount, keepsAllPartitions } = quotas[index] ?? {
+        missingPartitionCount: 0,
+        keepsAllPartitions: true,
+      };
+      if (keepsAllPartitions && missingPartitionCount === 0) return [memberId, assignment];
+      const newAssignment = keepsAllPartitions
+        ? new Map(assignment)
+        : buildRetainedAssignment(assignment, topics, ownerByPartition, index + 1);
+      unassignedPartitions.moveTo(newAssignment, missingPartitionCount);
+      return [memberId, newAssignment];
     }),
   );
 }
 
 /** Lets each member keep as many partitions as its share allows. */
-function keepShares(
+function retainPartitionsUpToQuota(
   members: readonly [string, AssignorMember][],
-  topics: ReadonlyMap<string, Topic>,
-  owners: Int32Array,
-): readonly Share[] {
-  const smallerShare = Math.floor(owners.length / members.length);
-  let largerShares = owners.length % members.length;
+  topics: ReadonlyMap<string, NumberedTopic>,
+  ownerByPartition: Int32Array,
+): readonly MemberQuota[] {
+  const minQuota = Math.floor(ownerByPartition.length / members.length);
+  let remainingExtraPartitions = ownerByPartition.length % members.length;
   return members.map(([, { assignment }], index) => {
-    const most = smallerShare + (largerShares > 0 ? 1 : 0);
-    let kept = 0;
-    let keepsAll = true;
+    const maxCount = minQuota + (remainingExtraPartitions > 0 ? 1 : 0);
+    let retainedCount = 0;
+    let keepsAllPartitions = true;
     for (const [topicId, partitions] of assignment) {
       const topic = topics.get(topicId);
       for (const partition of partitions) {
-        if (topic !== undefined && kept < most && partition < topic.partitions && owners[topic.base + partition] === 0) {
-          owners[topic.base + partition] = index + 1;
-          kept++;
-        } else keepsAll = false;
+        if (
+          topic !== undefined &&
+          retainedCount < maxCount &&
+          partition < topic.partitionCount &&
+          ownerByPartition[topic.firstGlobalIndex + partition] === 0
+        ) {
+          ownerByPartition[topic.firstGlobalIndex + partition] = index + 1;
+          retainedCount++;
+        } else keepsAllPartitions = false;
       }
     }
     // A member gets a larger share if it already has as many partitions, or if all remaining members must get a larger share.
-    const isLarger = largerShares > 0 && (kept === most || members.length - index <= largerShares);
-    if (isLarger) largerShares--;
-    return { missing: smallerShare + (isLarger ? 1 : 0) - kept, keepsAll };
+    const getsExtraPartition =
+      remainingExtraPartitions > 0 && (retainedCount === maxCount || members.length - index <= remainingExtraPartitions);
+    if (getsExtraPartition) remainingExtraPartitions--;
+    return { missingPartitionCount: minQuota + (getsExtraPartition ? 1 : 0) - retainedCount, keepsAllPartitions };
   });
 }
 
 /** The part of an assignment that `owner` keeps. */
-function partOf(
+function buildRetainedAssignment(
   assignment: Assignment,
-  topics: ReadonlyMap<string, Topic>,
-  owners: Int32Array,
+  topics: ReadonlyMap<string, NumberedTopic>,
+  ownerByPartition: Int32Array,
   owner: number,
 ): Map<string, ReadonlySet<number>> {
-  const part = new Map<string, ReadonlySet<number>>();
+  const retainedAssignment = new Map<string, ReadonlySet<number>>();
   for (const [topicId, partitions] of assignment) {
-    const base = topics.get(topicId)?.base;
-    if (base === undefined) continue;
-    const kept = [...partitions].filter((partition) => owners[base + partition] === owner);
-    if (kept.length === partitions.size) part.set(topicId, partitions);
-    else if (kept.length > 0) part.set(topicId, new Set(kept));
+    const firstGlobalIndex = topics.get(topicId)?.firstGlobalIndex;
+    if (firstGlobalIndex === undefined) continue;
+    const retainedPartitions = [...partitions].filter((partition) => ownerByPartition[firstGlobalIndex + partition] === owner);
+    if (retainedPartitions.length === partitions.size) retainedAssignment.set(topicId, partitions);
+    else if (retainedPartitions.length > 0) retainedAssignment.set(topicId, new Set(retainedPartitions));
   }
-  return part;
+  return retainedAssignment;
 }
 
 /** The partitions without an owner, in order. */
-class FreePartitions {
-  readonly #owners: Int32Array;
-  readonly #topics: Iterator<Topic, undefined>;
-  readonly #ranges = new Ranges();
-  #topic: Topic | undefined;
-  #next = 0;
+class UnassignedPartitions {
+  readonly #ownerByPartition: Int32Array;
+  readonly #topics: Iterator<NumberedTopic, undefined>;
+  readonly #rangeCache = new PartitionRangeCache();
+  #currentTopic: NumberedTopic | undefined;
+  #nextPartition = 0;
 
-  constructor(topics: ReadonlyMap<string, Topic>, owners: Int32Array) {
-    this.#owners = owners;
+  constructor(topics: ReadonlyMap<string, NumberedTopic>, ownerByPartition: Int32Array) {
+    this.#ownerByPartition = ownerByPartition;
     this.#topics = topics.values();
-    this.#topic = this.#topics.next().value;
+    this.#currentTopic = this.#topics.next().value;
   }
 
   moveTo(assignment: Map<string, ReadonlySet<number>>, count: number): void {
-    while (count > 0 && this.#topic !== undefined) {
-      const { topicId, partitions } = this.#topic;
-      const taken = this.#take(this.#topic, count);
-      count -= taken.length;
-      if (taken.length > 0) assignment.set(topicId, this.#union(assignment.get(topicId), taken));
-      if (this.#next < partitions) continue;
-      this.#topic = this.#topics.next().value;
-      this.#next = 0;
+    while (count > 0 && this.#currentTopic !== undefined) {
+      const { topicId, partitionCount } = this.#currentTopic;
+      const newPartitions = this.#takePartitions(this.#currentTopic, count);
+      count -= newPartitions.length;
+      if (newPartitions.length > 0) assignment.set(topicId, this.#mergePartitions(assignment.get(topicId), newPartitions));
+      if (this.#nextPartition < partitionCount) continue;
+      this.#currentTopic = this.#topics.next().value;
+      this.#nextPartition = 0;
     }
   }
 
-  #take({ base, partitions }: Topic, most: number): readonly number[] {
-    const taken: number[] = [];
-    while (taken.length < most && this.#next < partitions) {
-      if (this.#owners[base + this.#next] === 0) taken.push(this.#next);
-      this.#next++;
+  #takePartitions({ firstGlobalIndex, partitionCount }: NumberedTopic, maxCount: number): readonly number[] {
+    const newPartitions: number[] = [];
+    while (newPartitions.length < maxCount && this.#nextPartition < partitionCount) {
+      if (this.#ownerByPartition[firstGlobalIndex + this.#nextPartition] === 0) newPartitions.push(this.#nextPartition);
+      this.#nextPartition++;
     }
-    return taken;
+    return newPartitions;
   }
 
-  #union(kept: ReadonlySet<number> | undefined, taken: readonly number[]): ReadonlySet<number> {
-    if (kept !== undefined) return new Set([...kept, ...taken]);
-    const [first = 0, last = 0] = [taken[0], taken.at(-1)];
-    return last - first === taken.length - 1 ? this.#ranges.of(first, last + 1) : new Set(taken);
+  #mergePartitions(retainedPartitions: ReadonlySet<number> | undefined, newPartitions: readonly number[]): ReadonlySet<number> {
+    if (retainedPartitions !== undefined) return new Set([...retainedPartitions, ...newPartitions]);
+    const [firstPartition = 0, lastPartition = 0] = [newPartitions[0], newPartitions.at(-1)];
+    return lastPartition - firstPartition === newPartitions.length - 1
+      ? this.#rangeCache.getRange(firstPartition, lastPartition + 1)
+      : new Set(newPartitions);
   }
 }

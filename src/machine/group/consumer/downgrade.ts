@@ -6,82 +6,100 @@ import {
   type ClassicMember,
   EMPTY_ASSIGNMENT,
   addMember,
-  computeSubscribedTopics,
-  metadataOf,
+  updateSubscribedTopics,
+  getProtocolMetadata,
   newClassicGroup,
   selectProtocol,
-  storedGroup,
+  buildClassicGroupRecord,
 } from '../classic-group.ts';
 import { CONSUMER_PROTOCOL_TYPE, encodeAssignment, decodeSubscription } from '../../../wire/consumer-protocol.ts';
 import { NO_PARTITIONS } from '../assignor/assignor.ts';
 import { prepareRebalance } from '../rebalance.ts';
-import { type Turn, endDeadline, endDeadlines, renewSession } from '../turn.ts';
+import { type GroupStepContext, cancelDeadline, cancelMemberDeadlines, renewSession } from '../turn.ts';
 import type { ConsumerGroup } from './consumer-group.ts';
 import type { ConsumerMember } from './member.ts';
-import { groupTombstones } from './records.ts';
+import { buildConsumerGroupTombstones } from './records.ts';
 
-export function becomesClassicWithout(turn: Turn, group: ConsumerGroup, leaving: ReadonlySet<ConsumerMember>): boolean {
-  const left = group.members.size - leaving.size;
-  const leavingClassic = [...leaving].filter((member) => member.classic !== null).length;
-  return group.classicMembers - leavingClassic === left && left > 0 && mayBecomeClassic(turn, left);
+export function shouldDowngradeAfterLeave(
+  context: GroupStepContext,
+  group: ConsumerGroup,
+  leavingMembers: ReadonlySet<ConsumerMember>,
+): boolean {
+  const remainingMemberCount = group.members.size - leavingMembers.size;
+  const leavingClassicMemberCount = [...leavingMembers].filter((member) => member.classic !== null).length;
+  return (
+    group.classicMemberCount - leavingClassicMemberCount === remainingMemberCount &&
+    remainingMemberCount > 0 &&
+    canDowngrade(context, remainingMemberCount)
+  );
 }
 
-export function becomesClassicWithReplaced(turn: Turn, group: ConsumerGroup, replaced: ConsumerMember): boolean {
+export function shouldDowngradeAfterReplacement(
+  context: GroupStepContext,
+  group: ConsumerGroup,
+  replacedMember: ConsumerMember,
+): boolean {
   const { size } = group.members;
-  return replaced.classic === null && group.classicMembers === size - 1 && mayBecomeClassic(turn, size);
+  return replacedMember.classic === null && group.classicMemberCount === size - 1 && canDowngrade(context, size);
 }
 
-function mayBecomeClassic({ config }: Turn, members: number): boolean {
-  return config.consumer.mayDowngrade && members <= config.groupMaxSize;
+function canDowngrade({ config }: GroupStepContext, memberCount: number): boolean {
+  return config.consumer.canDowngrade && memberCount <= config.groupMaxSize;
 }
 
-export interface Downgrade {
-  readonly leaving?: ReadonlySet<ConsumerMember>;
+export interface DowngradeOptions {
+  readonly leavingMembers?: ReadonlySet<ConsumerMember>;
   /** The joining classic member, and the static member that it replaces. */
-  readonly joining?: { readonly member: ConsumerMember; readonly replaced: ConsumerMember };
+  readonly staticReplacement?: { readonly member: ConsumerMember; readonly replacedMember: ConsumerMember };
   /** The members' assignments are out of date. */
-  readonly rebalances: boolean;
+  readonly shouldRebalance: boolean;
 }
 
-export function toClassicGroup(turn: Turn, group: ConsumerGroup, { leaving, joining, rebalances }: Downgrade): void {
+export function downgradeToClassicGroup(
+  context: GroupStepContext,
+  group: ConsumerGroup,
+  { leavingMembers, staticReplacement, shouldRebalance }: DowngradeOptions,
+): void {
   const { groupId } = group;
-  const classic = newClassicGroup(groupId, turn.now.timeMs);
-  classic.phase = { state: 'Stable', pendingSync: new Set() };
-  classic.generation = group.epoch;
-  const targets = new Map(group.targets);
+  const classicGroup = newClassicGroup(groupId, context.now.timeMs);
+  classicGroup.phase = { state: 'Stable', pendingSyncMembers: new Set() };
+  classicGroup.generation = group.epoch;
+  const targetAssignments = new Map(group.targets);
   const memberIds = new Set(group.members.keys());
   for (const member of group.members.values()) {
-    endDeadlines(turn, groupId, member.memberId);
-    if (leaving?.has(member) !== true && member !== joining?.replaced) addMember(classic, classicMemberOf(member));
+    cancelMemberDeadlines(context, groupId, member.memberId);
+    if (leavingMembers?.has(member) !== true && member !== staticReplacement?.replacedMember)
+      addMember(classicGroup, toClassicMember(member));
   }
-  if (joining !== undefined) {
-    const { member, replaced } = joining;
-    addMember(classic, classicMemberOf(member));
-    targets.set(member.memberId, group.targets.get(replaced.memberId) ?? NO_PARTITIONS);
-    memberIds.delete(replaced.memberId);
+  if (staticReplacement !== undefined) {
+    const { member, replacedMember } = staticReplacement;
+    addMember(classicGroup, toClassicMember(member));
+    targetAssignments.set(member.memberId, group.targets.get(replacedMember.memberId) ?? NO_PARTITIONS);
+    memberIds.delete(replacedMember.memberId);
     memberIds.add(member.memberId);
   }
-  classic.protocol = selectProtocol(classic);
-  computeSubscribedTopics(classic);
-  for (const member of classic.members.values()) {
-    const version = decodeSubscription(metadataOf(member, classic.protocol))?.version ?? 0;
-    const topics = [...(targets.get(member.memberId) ?? NO_PARTITIONS)].flatMap(([topicId, partitions]) => {
-      const topic = turn.topics.identified(topicId)?.name;
+  classicGroup.protocol = selectProtocol(classicGroup);
+  updateSubscribedTopics(classicGroup);
+  for (const member of classicGroup.members.values()) {
+    const version = decodeSubscription(getProtocolMetadata(member, classicGroup.protocol))?.version ?? 0;
+    const topics = [...(targetAssignments.get(member.memberId) ?? NO_PARTITIONS)].flatMap(([topicId, partitions]) => {
+      const topic = context.topics.getById(topicId)?.name;
       return topic === undefined ? [] : { topic, partitions: [...partitions] };
     });
     member.assignment = encodeAssignment(topics, version);
   }
-  turn.records.push(
-    ...groupTombstones(group, memberIds),
-    storedGroup(classic, (member) => member.assignment),
+  context.records.push(
+    ...buildConsumerGroupTombstones(group, memberIds),
+    buildClassicGroupRecord(classicGroup, (member) => member.assignment),
   );
-  turn.after.push({ kind: 'downgrade', groupId });
-  turn.volatile.groups.set(groupId, classic);
-  for (const { memberId, sessionTimeoutMs } of classic.members.values()) renewSession(turn, groupId, memberId, sessionTimeoutMs);
-  if (rebalances) prepareRebalance(turn, classic);
+  context.followUps.push({ kind: 'downgrade', groupId });
+  context.volatile.groups.set(groupId, classicGroup);
+  for (const { memberId, sessionTimeoutMs } of classicGroup.members.values())
+    renewSession(context, groupId, memberId, sessionTimeoutMs);
+  if (shouldRebalance) prepareRebalance(context, classicGroup);
 }
 
-function classicMemberOf(member: ConsumerMember): ClassicMember {
+function toClassicMember(member: ConsumerMember): ClassicMember {
   return {
     memberId: member.memberId,
     groupInstanceId: member.instanceId,
@@ -92,14 +110,14 @@ function classicMemberOf(member: ConsumerMember): ClassicMember {
     sessionTimeoutMs: member.classic?.sessionTimeoutMs ?? 0,
     protocols: member.classic?.supportedProtocols ?? [],
     assignment: EMPTY_ASSIGNMENT,
-    awaitingJoin: null,
-    awaitingSync: null,
+    pendingJoinRequestId: null,
+    pendingSyncRequestId: null,
     isNew: false,
   };
 }
 
 /** The classic group could not be stored, so the group stays a consumer group. */
-export function downgradeNotStored(turn: Turn, groupId: string): void {
-  turn.volatile.groups.delete(groupId);
-  endDeadline(turn, 'join', groupId);
+export function revertDowngrade(context: GroupStepContext, groupId: string): void {
+  context.volatile.groups.delete(groupId);
+  cancelDeadline(context, 'join', groupId);
 }

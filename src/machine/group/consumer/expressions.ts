@@ -5,99 +5,113 @@
  */
 import { ErrorCode } from '../../../wire/generated/errors.ts';
 import { findPatternError } from '../../../wire/re2-pattern.ts';
-import { groupOf } from '../epochs/members.ts';
-import { groupEpochRecord } from '../epochs/records.ts';
+import { findGroupOfType } from '../epochs/members.ts';
+import { buildGroupEpochRecord } from '../epochs/records.ts';
 import type { GroupClient } from '../group-client.ts';
 import type { GroupInput } from '../input.ts';
-import { copyOfSubscriptions, count, countMatches } from '../subscriptions.ts';
-import { type Turn, reply } from '../turn.ts';
+import { cloneSubscriptions, adjustCount, adjustRegexMatchCounts } from '../subscriptions.ts';
+import { type GroupStepContext, queueReply } from '../turn.ts';
 import type { ConsumerGroup } from './consumer-group.ts';
 import type { ConsumerMember } from './member.ts';
-import { expressionRecord, expressionTombstone } from './records.ts';
-import type { Refusal } from '../refusal.ts';
-import { metadataHashOf } from '../seen-topics.ts';
+import { buildRegexRecord, buildRegexTombstone } from './records.ts';
+import type { GroupRequestError } from '../refusal.ts';
+import { computeMetadataHash } from '../seen-topics.ts';
 
-/** `resolved`: the topics of the new subscription are known. */
-export type ExpressionChange = 'none' | 'changed' | 'resolved';
+/** `resolvedRegexes`: the topics of the new subscription are known. */
+export type RegexSubscriptionChange = 'none' | 'changed' | 'resolved';
 
 /** Minimum time between two requests for the matching topics of a group's expressions. */
-const SHORTEST_REFRESH_INTERVAL_MS = 10_000;
+const MIN_REFRESH_INTERVAL_MS = 10_000;
 
-export function changeExpression(
-  turn: Turn,
+export function updateRegexSubscription(
+  context: GroupStepContext,
   group: ConsumerGroup,
-  before: ConsumerMember,
-  after: ConsumerMember,
+  oldMember: ConsumerMember,
+  updatedMember: ConsumerMember,
   client: GroupClient,
-): ExpressionChange | Refusal {
+): RegexSubscriptionChange | GroupRequestError {
   const { groupId, subscriptions } = group;
-  const was = before.topicRegex ?? '';
-  const is = after.topicRegex ?? '';
-  let change: ExpressionChange = 'none';
-  let isUnknown = false;
-  if (before.topicRegex !== after.topicRegex) {
+  const oldRegex = oldMember.topicRegex ?? '';
+  const newRegex = updatedMember.topicRegex ?? '';
+  let change: RegexSubscriptionChange = 'none';
+  let isNewRegexUnresolved = false;
+  if (oldMember.topicRegex !== updatedMember.topicRegex) {
     change = 'changed';
-    if (was !== '' && subscriptions.expressions.get(was) === 1) turn.records.push(expressionTombstone(groupId, was));
-    if (is === '') {
-      if (was !== '') change = 'resolved';
-    } else if (!subscriptions.expressions.has(is)) {
-      const reason = client.expression === undefined ? (findPatternError(is) ?? null) : client.expression.error;
-      if (reason !== null) {
-        const message = `SubscribedTopicRegex \`${is}\` is not a valid regular expression: ${reason}.`;
+    if (oldRegex !== '' && subscriptions.memberCountByRegex.get(oldRegex) === 1)
+      context.records.push(buildRegexTombstone(groupId, oldRegex));
+    if (newRegex === '') {
+      if (oldRegex !== '') change = 'resolved';
+    } else if (!subscriptions.memberCountByRegex.has(newRegex)) {
+      const syntaxError =
+        client.regexValidation === undefined ? (findPatternError(newRegex) ?? null) : client.regexValidation.error;
+      if (syntaxError !== null) {
+        const message = `SubscribedTopicRegex \`${newRegex}\` is not a valid regular expression: ${syntaxError}.`;
         return { error: ErrorCode.INVALID_REGULAR_EXPRESSION, message };
       }
-      isUnknown = true;
-    } else if (group.resolved.has(is)) change = 'resolved';
+      isNewRegexUnresolved = true;
+    } else if (group.resolvedRegexes.has(newRegex)) change = 'resolved';
   }
-  if (isUnknown || subscriptions.expressions.size > 0) resolve(turn, group, was, is, isUnknown, client);
+  if (isNewRegexUnresolved || subscriptions.memberCountByRegex.size > 0)
+    maybeRequestRegexResolution(context, group, oldRegex, newRegex, isNewRegexUnresolved, client);
   return change;
 }
 
 /** Requests the matching topics for all expressions of the group if any of them are unknown or outdated. */
-function resolve(turn: Turn, group: ConsumerGroup, was: string, is: string, isUnknown: boolean, client: GroupClient): void {
-  const { groupId, resolved } = group;
-  const { topics } = turn.volatile;
-  if (topics.resolving.has(groupId)) return;
-  const [last] = resolved.values();
-  const { timeMs } = turn.now;
-  if (last !== undefined && timeMs <= last.timestampMs + SHORTEST_REFRESH_INTERVAL_MS) return;
-  const expressions = new Map(group.subscriptions.expressions);
-  if (was !== '') count(expressions, was, -1);
-  if (is !== '') count(expressions, is, 1);
+function maybeRequestRegexResolution(
+  context: GroupStepContext,
+  group: ConsumerGroup,
+  oldRegex: string,
+  newRegex: string,
+  isNewRegexUnresolved: boolean,
+  client: GroupClient,
+): void {
+  const { groupId, resolvedRegexes } = group;
+  const { topics } = context.volatile;
+  if (topics.groupsResolvingRegexes.has(groupId)) return;
+  const [lastResolution] = resolvedRegexes.values();
+  const { timeMs } = context.now;
+  if (lastResolution !== undefined && timeMs <= lastResolution.timestampMs + MIN_REFRESH_INTERVAL_MS) return;
+  const subscriberCountByRegex = new Map(group.subscriptions.memberCountByRegex);
+  if (oldRegex !== '') adjustCount(subscriberCountByRegex, oldRegex, -1);
+  if (newRegex !== '') adjustCount(subscriberCountByRegex, newRegex, 1);
   const isOutdated =
-    isUnknown ||
-    expressions.size !== resolved.size ||
-    (last?.version ?? 0) < topics.lastCreated ||
-    (last !== undefined && timeMs > last.timestampMs + turn.config.consumer.regexRefreshIntervalMs);
-  if (!isOutdated || expressions.size === 0) return;
-  topics.resolving.add(groupId);
-  turn.effects.push({ kind: 'resolveExpressions', groupId, expressions: [...expressions.keys()], client });
-  turn.after.push({ kind: 'expressions', groupId });
+    isNewRegexUnresolved ||
+    subscriberCountByRegex.size !== resolvedRegexes.size ||
+    (lastResolution?.version ?? 0) < topics.lastTopicCreationVersion ||
+    (lastResolution !== undefined && timeMs > lastResolution.timestampMs + context.config.consumer.regexRefreshIntervalMs);
+  if (!isOutdated || subscriberCountByRegex.size === 0) return;
+  topics.groupsResolvingRegexes.add(groupId);
+  context.effects.push({ kind: 'resolveExpressions', groupId, expressions: [...subscriberCountByRegex.keys()], client });
+  context.followUps.push({ kind: 'expressions', groupId });
 }
 
-type Resolved = Extract<GroupInput, { kind: 'expressionsResolved' }>;
+type RegexesResolvedInput = Extract<GroupInput, { kind: 'expressionsResolved' }>;
 
-export function expressionsResolved(turn: Turn, requestId: number, { groupId, resolved }: Resolved): void {
-  turn.volatile.topics.resolving.delete(groupId);
-  reply(turn, requestId, { kind: 'expressionsResolved' });
-  const group = groupOf<ConsumerGroup>(turn, 'consumer', groupId);
+export function handleRegexesResolved(
+  context: GroupStepContext,
+  requestId: number,
+  { groupId, resolvedRegexes }: RegexesResolvedInput,
+): void {
+  context.volatile.topics.groupsResolvingRegexes.delete(groupId);
+  queueReply(context, requestId, { kind: 'expressionsResolved' });
+  const group = findGroupOfType<ConsumerGroup>(context, 'consumer', groupId);
   if (group === undefined) return;
-  const subscriptions = copyOfSubscriptions(group.subscriptions);
-  let rises = false;
-  for (const [expression, after] of resolved) {
-    if (!subscriptions.expressions.has(expression)) continue;
-    const before = group.resolved.get(expression)?.topics ?? NO_TOPICS;
-    if (before.size !== after.topics.size || [...after.topics].some((topic) => !before.has(topic))) {
-      rises = true;
-      countMatches(subscriptions, before, -1);
-      countMatches(subscriptions, after.topics, 1);
+  const subscriptions = cloneSubscriptions(group.subscriptions);
+  let bumpsEpoch = false;
+  for (const [regex, resolvedRegex] of resolvedRegexes) {
+    if (!subscriptions.memberCountByRegex.has(regex)) continue;
+    const oldTopics = group.resolvedRegexes.get(regex)?.topics ?? NO_TOPICS;
+    if (oldTopics.size !== resolvedRegex.topics.size || [...resolvedRegex.topics].some((topic) => !oldTopics.has(topic))) {
+      bumpsEpoch = true;
+      adjustRegexMatchCounts(subscriptions, oldTopics, -1);
+      adjustRegexMatchCounts(subscriptions, resolvedRegex.topics, 1);
     }
-    turn.records.push(expressionRecord(groupId, expression, after));
+    context.records.push(buildRegexRecord(groupId, regex, resolvedRegex));
   }
-  const metadataHash = metadataHashOf(turn, subscriptions);
-  if (!rises && metadataHash === group.metadataHash) return;
-  turn.records.push(groupEpochRecord('consumer', groupId, group.epoch + 1, { metadataHash }));
-  turn.volatile.topics.seenAt.set(groupId, group.epoch + 1);
+  const metadataHash = computeMetadataHash(context, subscriptions);
+  if (!bumpsEpoch && metadataHash === group.metadataHash) return;
+  context.records.push(buildGroupEpochRecord('consumer', groupId, group.epoch + 1, { metadataHash }));
+  context.volatile.topics.refreshEpochByGroupId.set(groupId, group.epoch + 1);
 }
 
 const NO_TOPICS: ReadonlySet<string> = new Set();

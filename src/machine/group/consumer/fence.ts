@@ -1,29 +1,34 @@
 /** Removes members from a consumer group when they leave or miss a deadline. */
 import { removeMembers } from '../epochs/deadlines.ts';
-import { groupEpochRecord } from '../epochs/records.ts';
-import { metadataHashOf } from '../seen-topics.ts';
-import { copyOfSubscriptions, countMatches, countSubscriber } from '../subscriptions.ts';
-import { type Turn, endDeadlines } from '../turn.ts';
+import { buildGroupEpochRecord } from '../epochs/records.ts';
+import { computeMetadataHash } from '../seen-topics.ts';
+import { cloneSubscriptions, adjustRegexMatchCounts, adjustSubscriberCounts } from '../subscriptions.ts';
+import { type GroupStepContext, cancelMemberDeadlines } from '../turn.ts';
 import type { ConsumerGroup } from './consumer-group.ts';
-import { becomesClassicWithout, toClassicGroup } from './downgrade.ts';
+import { shouldDowngradeAfterLeave, downgradeToClassicGroup } from './downgrade.ts';
 import type { ConsumerMember } from './member.ts';
-import { expressionTombstone } from './records.ts';
+import { buildRegexTombstone } from './records.ts';
 
 /** Removes members. If only classic members remain, the group may become a classic group. */
-export function fence(turn: Turn, group: ConsumerGroup, members: ReadonlySet<ConsumerMember>): void {
+export function fenceConsumerMembers(
+  context: GroupStepContext,
+  group: ConsumerGroup,
+  members: ReadonlySet<ConsumerMember>,
+): void {
   if (members.size === 0) return;
   const { groupId } = group;
-  for (const { memberId } of members) endDeadlines(turn, groupId, memberId);
-  if (becomesClassicWithout(turn, group, members)) return toClassicGroup(turn, group, { leaving: members, rebalances: true });
-  removeMembers(turn, group, members, (epoch) => {
-    const subscriptions = copyOfSubscriptions(group.subscriptions);
-    for (const member of members) countSubscriber(subscriptions, member, -1);
-    for (const expression of group.subscriptions.expressions.keys()) {
-      if (subscriptions.expressions.has(expression)) continue;
-      turn.records.push(expressionTombstone(groupId, expression));
-      countMatches(subscriptions, group.resolved.get(expression)?.topics ?? [], -1);
+  for (const { memberId } of members) cancelMemberDeadlines(context, groupId, memberId);
+  if (shouldDowngradeAfterLeave(context, group, members))
+    return downgradeToClassicGroup(context, group, { leavingMembers: members, shouldRebalance: true });
+  removeMembers(context, group, members, (epoch) => {
+    const subscriptions = cloneSubscriptions(group.subscriptions);
+    for (const member of members) adjustSubscriberCounts(subscriptions, member, -1);
+    for (const regex of group.subscriptions.memberCountByRegex.keys()) {
+      if (subscriptions.memberCountByRegex.has(regex)) continue;
+      context.records.push(buildRegexTombstone(groupId, regex));
+      adjustRegexMatchCounts(subscriptions, group.resolvedRegexes.get(regex)?.topics ?? [], -1);
     }
-    const metadataHash = metadataHashOf(turn, subscriptions);
-    turn.records.push(groupEpochRecord('consumer', groupId, epoch, { metadataHash }));
+    const metadataHash = computeMetadataHash(context, subscriptions);
+    context.records.push(buildGroupEpochRecord('consumer', groupId, epoch, { metadataHash }));
   });
 }

@@ -8,28 +8,28 @@ import type { Request, Response } from '../../../wire/message-types.ts';
 import { ErrorCode } from '../../../wire/generated/errors.ts';
 import { withChanges } from '../epoch-group.ts';
 import {
-  admittedMember,
-  existingGroup,
-  existingMember,
-  groupToJoin,
-  refusalOfEpoch,
-  refusalWhenFull,
+  getOrCreateMember,
+  getGroupOrError,
+  getMemberOrError,
+  getOrCreateGroup,
+  validateMemberEpoch,
+  checkGroupCapacity,
 } from '../epochs/members.ts';
-import { NOTHING_OWNED, sinceJoining } from '../epochs/owned.ts';
+import { NO_OWNED_PARTITIONS, resetAssignmentEpochs } from '../epochs/owned.ts';
 import type { GroupInput } from '../input.ts';
-import { type Refusal, isRefusal } from '../refusal.ts';
-import { sharedNames } from '../subscriptions.ts';
-import { setOfNames } from '../topic-names.ts';
-import { type Turn, renewSession, reply } from '../turn.ts';
+import { type GroupRequestError, isGroupRequestError } from '../refusal.ts';
+import { internTopicNames } from '../subscriptions.ts';
+import { toTopicNameSet } from '../topic-names.ts';
+import { type GroupStepContext, renewSession, queueReply } from '../turn.ts';
 import { type ConsumerGroup, newConsumerGroup } from './consumer-group.ts';
-import { fence } from './fence.ts';
+import { fenceConsumerMembers } from './fence.ts';
 import type { ConsumerMember } from './member.ts';
-import { follow, ownsOnlyAssigned } from './reconcile.ts';
-import { CONSUMER_RECORDS, currentAssignmentRecord } from './records.ts';
-import { changeSubscription, refresh } from './subscribe.ts';
-import { currentTarget, preferredAssignor, refusalOfTarget } from './target.ts';
-import { undo } from './undo.ts';
-import { toConsumerGroup } from './upgrade.ts';
+import { reconcileConsumerMember, ownsOnlyAssignedPartitions } from './reconcile.ts';
+import { CONSUMER_RECORD_CODEC, buildCurrentAssignmentRecord } from './records.ts';
+import { updateMemberSubscription, updateSubscriptionMetadata } from './subscribe.ts';
+import { getOrComputeTargetAssignment, selectPreferredAssignor, checkAssignmentStorable } from './target.ts';
+import { rollBackStep } from './undo.ts';
+import { upgradeToConsumerGroup } from './upgrade.ts';
 import {
   JOIN_GROUP_MEMBER_EPOCH,
   LEAVE_GROUP_MEMBER_EPOCH,
@@ -39,94 +39,121 @@ import {
 type HeartbeatInput = Extract<GroupInput, { kind: 'consumerHeartbeat' }>;
 type HeartbeatResponse = Response<'consumerGroupHeartbeat'>;
 
-export function consumerHeartbeat(turn: Turn, requestId: number, input: HeartbeatInput): void {
+export function handleConsumerGroupHeartbeat(context: GroupStepContext, requestId: number, input: HeartbeatInput): void {
   const { request } = input;
-  const leaves = request.memberEpoch === LEAVE_GROUP_MEMBER_EPOCH || request.memberEpoch === LEAVE_GROUP_STATIC_MEMBER_EPOCH;
-  const answer = leaves ? leave(turn, request) : beat(turn, input);
-  const response = isRefusal(answer) ? refused(turn, answer) : answer;
-  reply(turn, requestId, { kind: 'consumerHeartbeat', response });
+  const isLeaving = request.memberEpoch === LEAVE_GROUP_MEMBER_EPOCH || request.memberEpoch === LEAVE_GROUP_STATIC_MEMBER_EPOCH;
+  const result = isLeaving ? processLeave(context, request) : processHeartbeat(context, input);
+  const response = isGroupRequestError(result) ? rollBackAndBuildErrorResponse(context, result) : result;
+  queueReply(context, requestId, { kind: 'consumerHeartbeat', response });
 }
 
-function refused(turn: Turn, { error, message }: Refusal): HeartbeatResponse {
-  undo(turn);
+function rollBackAndBuildErrorResponse(context: GroupStepContext, { error, message }: GroupRequestError): HeartbeatResponse {
+  rollBackStep(context);
   return { throttleTimeMs: 0, errorCode: error, errorMessage: message, memberEpoch: 0, heartbeatIntervalMs: 0 };
 }
 
-function beat(turn: Turn, { request, client, freshUuid }: HeartbeatInput): HeartbeatResponse | Refusal {
+function processHeartbeat(
+  context: GroupStepContext,
+  { request, client, newMemberUuid }: HeartbeatInput,
+): HeartbeatResponse | GroupRequestError {
   const { groupId, instanceId, memberEpoch, topicPartitions } = request;
-  const joins = memberEpoch === JOIN_GROUP_MEMBER_EPOCH;
-  const group = joins
-    ? groupToJoin(turn, 'consumer', groupId, newConsumerGroup, (classic) => toConsumerGroup(turn, classic))
-    : existingGroup<ConsumerGroup>(turn, 'consumer', groupId, 'Consumer group');
-  if (isRefusal(group)) return group;
-  const full = refusalWhenFull(group, request.memberId, instanceId, turn.config.consumer.maxSize);
-  if (full !== undefined) return full;
-  const memberId = request.memberId === '' ? freshUuid : request.memberId;
-  const before = joins
-    ? admittedMember(turn, group, memberId, instanceId, CONSUMER_RECORDS)
-    : existingMember(group, memberId, instanceId);
-  if (isRefusal(before)) return before;
-  const outdated = refusalOfEpoch('consumer', before, memberEpoch, () => ownsOnlyAssigned(before, topicPartitions));
-  if (outdated !== undefined) return outdated;
+  const isJoining = memberEpoch === JOIN_GROUP_MEMBER_EPOCH;
+  const group = isJoining
+    ? getOrCreateGroup(context, 'consumer', groupId, newConsumerGroup, (classicGroup) =>
+        upgradeToConsumerGroup(context, classicGroup),
+      )
+    : getGroupOrError<ConsumerGroup>(context, 'consumer', groupId, 'Consumer group');
+  if (isGroupRequestError(group)) return group;
+  const groupFullError = checkGroupCapacity(group, request.memberId, instanceId, context.config.consumer.maxSize);
+  if (groupFullError !== undefined) return groupFullError;
+  const memberId = request.memberId === '' ? newMemberUuid : request.memberId;
+  const oldMember = isJoining
+    ? getOrCreateMember(context, group, memberId, instanceId, CONSUMER_RECORD_CODEC)
+    : getMemberOrError(group, memberId, instanceId);
+  if (isGroupRequestError(oldMember)) return oldMember;
+  const epochError = validateMemberEpoch('consumer', oldMember, memberEpoch, () =>
+    ownsOnlyAssignedPartitions(oldMember, topicPartitions),
+  );
+  if (epochError !== undefined) return epochError;
 
   const { subscribedTopicNames, rebalanceTimeoutMs } = request;
-  const after = withChanges(before, {
-    instanceId: instanceId ?? before.instanceId,
-    rackId: request.rackId ?? before.rackId,
-    rebalanceTimeoutMs: rebalanceTimeoutMs === -1 ? before.rebalanceTimeoutMs : rebalanceTimeoutMs,
-    assignor: request.serverAssignor ?? before.assignor,
+  const updatedMember = withChanges(oldMember, {
+    instanceId: instanceId ?? oldMember.instanceId,
+    rackId: request.rackId ?? oldMember.rackId,
+    rebalanceTimeoutMs: rebalanceTimeoutMs === -1 ? oldMember.rebalanceTimeoutMs : rebalanceTimeoutMs,
+    assignor: request.serverAssignor ?? oldMember.assignor,
     topicNames:
-      subscribedTopicNames === null ? before.topicNames : sharedNames(group.subscriptions, setOfNames(subscribedTopicNames)),
-    topicRegex: request.subscribedTopicRegex ?? before.topicRegex,
+      subscribedTopicNames === null
+        ? oldMember.topicNames
+        : internTopicNames(group.subscriptions, toTopicNameSet(subscribedTopicNames)),
+    topicRegex: request.subscribedTopicRegex ?? oldMember.topicRegex,
     clientId: client.clientId,
     clientHost: `/${client.host}`,
     classic: null,
   });
-  const change = changeSubscription(turn, group, before, after, client);
-  if (isRefusal(change)) return change;
-  const rises =
-    change.names ||
-    change.expression === 'resolved' ||
-    (before.assignor !== after.assignor && preferredAssignor(turn, group) !== preferredAssignor(turn, group, before, after));
-  const coming = refresh(turn, group, rises, before, after);
-  const unstorable = refusalOfTarget(turn, groupId, coming);
-  if (unstorable !== undefined) return unstorable;
-  const target = currentTarget(turn, group, coming, before, after);
-  const subscriptionChanged = change.names || change.expression !== 'none';
-  const next = follow(turn, group, after, target, subscriptionChanged, topicPartitions);
-  if (isRefusal(next)) return next;
+  const subscriptionChange = updateMemberSubscription(context, group, oldMember, updatedMember, client);
+  if (isGroupRequestError(subscriptionChange)) return subscriptionChange;
+  const bumpsEpoch =
+    subscriptionChange.names ||
+    subscriptionChange.expression === 'resolved' ||
+    (oldMember.assignor !== updatedMember.assignor &&
+      selectPreferredAssignor(context, group) !== selectPreferredAssignor(context, group, oldMember, updatedMember));
+  const pendingGroupState = updateSubscriptionMetadata(context, group, bumpsEpoch, oldMember, updatedMember);
+  const assignmentStorageError = checkAssignmentStorable(context, groupId, pendingGroupState);
+  if (assignmentStorageError !== undefined) return assignmentStorageError;
+  const target = getOrComputeTargetAssignment(context, group, pendingGroupState, oldMember, updatedMember);
+  const hasSubscriptionChanged = subscriptionChange.names || subscriptionChange.expression !== 'none';
+  const reconciledMember = reconcileConsumerMember(
+    context,
+    group,
+    updatedMember,
+    target,
+    hasSubscriptionChanged,
+    topicPartitions,
+  );
+  if (isGroupRequestError(reconciledMember)) return reconciledMember;
 
-  const { sessionTimeoutMs, heartbeatIntervalMs } = turn.config.consumer.settingsOf(groupId);
-  renewSession(turn, groupId, memberId, sessionTimeoutMs);
-  const response = { throttleTimeMs: 0, errorCode: ErrorCode.NONE, memberId, memberEpoch: next.epoch, heartbeatIntervalMs };
-  const isFull = isFullRequest(request);
-  return joins || isFull || !isDeepStrictEqual(before.assigned, next.assigned)
-    ? { ...response, assignment: assignmentFor(next) }
+  const { sessionTimeoutMs, heartbeatIntervalMs } = context.config.consumer.getGroupSettings(groupId);
+  renewSession(context, groupId, memberId, sessionTimeoutMs);
+  const response = {
+    throttleTimeMs: 0,
+    errorCode: ErrorCode.NONE,
+    memberId,
+    memberEpoch: reconciledMember.epoch,
+    heartbeatIntervalMs,
+  };
+  const hasAllFields = isFullRequest(request);
+  return isJoining || hasAllFields || !isDeepStrictEqual(oldMember.assigned, reconciledMember.assigned)
+    ? { ...response, assignment: buildResponseAssignment(reconciledMember) }
     : response;
 }
 
 /** Whether the request contains all fields. Then the response contains the assignment even if it has not changed. */
 function isFullRequest(request: Request<'consumerGroupHeartbeat'>): boolean {
-  const subscribes = request.subscribedTopicNames !== null || request.subscribedTopicRegex !== null;
-  return request.rebalanceTimeoutMs !== -1 && subscribes && request.topicPartitions !== null;
+  const hasSubscription = request.subscribedTopicNames !== null || request.subscribedTopicRegex !== null;
+  return request.rebalanceTimeoutMs !== -1 && hasSubscription && request.topicPartitions !== null;
 }
 
-function assignmentFor({ assigned }: ConsumerMember) {
+function buildResponseAssignment({ assigned }: ConsumerMember) {
   return { topicPartitions: [...assigned].map(([topicId, partitions]) => ({ topicId, partitions: [...partitions.keys()] })) };
 }
 
-function leave(
-  turn: Turn,
+function processLeave(
+  context: GroupStepContext,
   { groupId, memberId, memberEpoch, instanceId }: Request<'consumerGroupHeartbeat'>,
-): HeartbeatResponse | Refusal {
-  const group = existingGroup<ConsumerGroup>(turn, 'consumer', groupId);
-  if (isRefusal(group)) return group;
-  const member = existingMember(group, memberId, instanceId);
-  if (isRefusal(member)) return member;
+): HeartbeatResponse | GroupRequestError {
+  const group = getGroupOrError<ConsumerGroup>(context, 'consumer', groupId);
+  if (isGroupRequestError(group)) return group;
+  const member = getMemberOrError(group, memberId, instanceId);
+  if (isGroupRequestError(member)) return member;
   if (instanceId !== null && memberEpoch === LEAVE_GROUP_STATIC_MEMBER_EPOCH) {
     // The member keeps its partitions until its session expires.
-    const away = { epoch: LEAVE_GROUP_STATIC_MEMBER_EPOCH, revoking: NOTHING_OWNED, assigned: sinceJoining(member.assigned) };
-    turn.records.push(currentAssignmentRecord(groupId, { ...member, ...away }));
-  } else fence(turn, group, new Set([member]));
+    const staticLeaveFields = {
+      epoch: LEAVE_GROUP_STATIC_MEMBER_EPOCH,
+      revoking: NO_OWNED_PARTITIONS,
+      assigned: resetAssignmentEpochs(member.assigned),
+    };
+    context.records.push(buildCurrentAssignmentRecord(groupId, { ...member, ...staticLeaveFields }));
+  } else fenceConsumerMembers(context, group, new Set([member]));
   return { throttleTimeMs: 0, errorCode: ErrorCode.NONE, memberId, memberEpoch, heartbeatIntervalMs: 0 };
 }

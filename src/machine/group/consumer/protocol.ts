@@ -1,25 +1,26 @@
 /** Consumer groups (KIP-848) as a protocol of the group machine. */
-import { overdueMembers, restoreDeadlines } from '../epochs/deadlines.ts';
-import { groupEpochRecord } from '../epochs/records.ts';
-import type { EpochProtocol } from '../protocol.ts';
+import { collectTimedOutMembers, restoreDeadlines } from '../epochs/deadlines.ts';
+import { buildGroupEpochRecord } from '../epochs/records.ts';
+import type { EpochGroupProtocol } from '../protocol.ts';
 import type { ConsumerGroup } from './consumer-group.ts';
-import { ConsumerKind } from './consumer-kind.ts';
-import { fence } from './fence.ts';
+import { ConsumerGroupAdapter } from './consumer-kind.ts';
+import { fenceConsumerMembers } from './fence.ts';
 import type { ConsumerMember } from './member.ts';
-import { CONSUMER_RECORDS } from './records.ts';
+import { CONSUMER_RECORD_CODEC } from './records.ts';
 
-export const CONSUMER_PROTOCOL: EpochProtocol<ConsumerGroup> = {
-  create: CONSUMER_RECORDS.create,
-  apply: CONSUMER_RECORDS.apply,
-  kindOf: (group) => new ConsumerKind(group),
-  epochRecord: ({ groupId, metadataHash }, epoch) => groupEpochRecord('consumer', groupId, epoch, { metadataHash }),
-  restoreDeadlines(turn, group) {
-    restoreDeadlines(turn, group, turn.config.consumer.settingsOf(group.groupId).sessionTimeoutMs);
+export const CONSUMER_PROTOCOL: EpochGroupProtocol<ConsumerGroup> = {
+  create: CONSUMER_RECORD_CODEC.create,
+  apply: CONSUMER_RECORD_CODEC.apply,
+  createAdapter: (group) => new ConsumerGroupAdapter(group),
+  buildEpochRecord: ({ groupId, metadataHash }, epoch) => buildGroupEpochRecord('consumer', groupId, epoch, { metadataHash }),
+  restoreDeadlines(context, group) {
+    restoreDeadlines(context, group, context.config.consumer.getGroupSettings(group.groupId).sessionTimeoutMs);
   },
-  onAlarms(turn, alarms) {
-    for (const [group, members] of overdueMembers<ConsumerGroup, ConsumerMember>(turn, alarms)) fence(turn, group, members);
+  onAlarms(context, alarms) {
+    for (const [group, members] of collectTimedOutMembers<ConsumerGroup, ConsumerMember>(context, alarms))
+      fenceConsumerMembers(context, group, members);
   },
-  forget({ assigning }, groupId) {
-    assigning.delete(groupId);
+  onGroupRemoved({ pendingAssignments }, groupId) {
+    pendingAssignments.delete(groupId);
   },
 };

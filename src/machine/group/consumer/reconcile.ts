@@ -5,53 +5,59 @@
 import { ErrorCode } from '../../../wire/generated/errors.ts';
 import type { Request } from '../../../wire/message-types.ts';
 import { MemberState, isReconciled, withChanges } from '../epoch-group.ts';
-import { followed } from '../epochs/deadlines.ts';
-import { NOTHING_OWNED, type Owned } from '../epochs/owned.ts';
-import { type Refusal, isRefusal } from '../refusal.ts';
-import type { Turn } from '../turn.ts';
+import { recordReconciledMember } from '../epochs/deadlines.ts';
+import { NO_OWNED_PARTITIONS, type OwnedPartitionEpochs } from '../epochs/owned.ts';
+import { type GroupRequestError, isGroupRequestError } from '../refusal.ts';
+import type { GroupStepContext } from '../turn.ts';
 import type { ConsumerGroup } from './consumer-group.ts';
 import type { ConsumerMember } from './member.ts';
-import { currentAssignmentRecord } from './records.ts';
-import { SubscribedTopicIds, type Target } from './target.ts';
+import { buildCurrentAssignmentRecord } from './records.ts';
+import { SubscribedTopicIds, type MemberTargetAssignment } from './target.ts';
 
 /** The partitions that a member says it owns; null if the request does not list them. */
-export type SaidToOwn = Request<'consumerGroupHeartbeat'>['topicPartitions'];
+export type ReportedOwnedPartitions = Request<'consumerGroupHeartbeat'>['topicPartitions'];
 
-interface Reconciliation {
+interface ReconciliationInput {
   readonly group: ConsumerGroup;
-  readonly target: Target;
+  readonly target: MemberTargetAssignment;
   readonly topicIds: SubscribedTopicIds;
-  readonly subscriptionChanged: boolean;
-  readonly saidToOwn: SaidToOwn;
+  readonly hasSubscriptionChanged: boolean;
+  readonly ownedPartitions: ReportedOwnedPartitions;
 }
 
-export function follow(
-  turn: Turn,
+export function reconcileConsumerMember(
+  context: GroupStepContext,
   group: ConsumerGroup,
   member: ConsumerMember,
-  target: Target,
-  subscriptionChanged: boolean,
-  saidToOwn: SaidToOwn,
-): ConsumerMember | Refusal {
-  if (!subscriptionChanged && isReconciled(member, target.epoch)) return member;
-  const topicIds = new SubscribedTopicIds(turn.topics, member, group.resolved);
-  const next = reconciled(member, { group, target, topicIds, subscriptionChanged, saidToOwn });
-  if (isRefusal(next) || next === member) return next;
-  return followed(turn, group.groupId, member, next, currentAssignmentRecord(group.groupId, next));
+  target: MemberTargetAssignment,
+  hasSubscriptionChanged: boolean,
+  ownedPartitions: ReportedOwnedPartitions,
+): ConsumerMember | GroupRequestError {
+  if (!hasSubscriptionChanged && isReconciled(member, target.epoch)) return member;
+  const topicIds = new SubscribedTopicIds(context.topics, member, group.resolvedRegexes);
+  const reconciledMember = computeNextMemberState(member, { group, target, topicIds, hasSubscriptionChanged, ownedPartitions });
+  if (isGroupRequestError(reconciledMember) || reconciledMember === member) return reconciledMember;
+  return recordReconciledMember(
+    context,
+    group.groupId,
+    member,
+    reconciledMember,
+    buildCurrentAssignmentRecord(group.groupId, reconciledMember),
+  );
 }
 
-function reconciled(member: ConsumerMember, by: Reconciliation): ConsumerMember | Refusal {
+function computeNextMemberState(member: ConsumerMember, input: ReconciliationInput): ConsumerMember | GroupRequestError {
   switch (member.state) {
     case MemberState.STABLE:
-      if (member.epoch !== by.target.epoch) return towardsTarget(member, member.epoch, by);
-      return by.subscriptionChanged ? withoutUnsubscribed(member, by) : member;
+      if (member.epoch !== input.target.epoch) return computeNextAssignment(member, member.epoch, input);
+      return input.hasSubscriptionChanged ? revokeUnsubscribedTopics(member, input) : member;
     case MemberState.UNREVOKED:
-      if (!hasAny(by.saidToOwn, member.revoking)) return towardsTarget(member, member.epoch, by);
-      return by.subscriptionChanged ? withoutUnsubscribed(member, by) : member;
+      if (!mayOwnAnyPartition(input.ownedPartitions, member.revoking)) return computeNextAssignment(member, member.epoch, input);
+      return input.hasSubscriptionChanged ? revokeUnsubscribedTopics(member, input) : member;
     case MemberState.UNRELEASED:
-      return towardsTarget(member, member.epoch, by);
+      return computeNextAssignment(member, member.epoch, input);
     case MemberState.UNKNOWN:
-      if (by.saidToOwn?.length === 0) return towardsTarget(member, by.target.epoch, by);
+      if (input.ownedPartitions?.length === 0) return computeNextAssignment(member, input.target.epoch, input);
       return {
         error: ErrorCode.FENCED_MEMBER_EPOCH,
         message: 'The consumer group member is in a unknown state. The member must abandon all its partitions and rejoin.',
@@ -60,68 +66,89 @@ function reconciled(member: ConsumerMember, by: Reconciliation): ConsumerMember 
 }
 
 /** Whether the member may still own any of these partitions. It may own all of them if the request lists none. */
-function hasAny(saidToOwn: SaidToOwn, partitions: Owned): boolean {
-  if (saidToOwn === null) return true;
-  return saidToOwn.some(({ topicId, partitions: indexes }) => {
-    const own = partitions.get(topicId);
-    return own !== undefined && indexes.some((index) => own.has(index));
+function mayOwnAnyPartition(ownedPartitions: ReportedOwnedPartitions, partitions: OwnedPartitionEpochs): boolean {
+  if (ownedPartitions === null) return true;
+  return ownedPartitions.some(({ topicId, partitions: partitionIndexes }) => {
+    const epochByPartition = partitions.get(topicId);
+    return epochByPartition !== undefined && partitionIndexes.some((partition) => epochByPartition.has(partition));
   });
 }
 
-export function ownsOnlyAssigned({ assigned }: ConsumerMember, saidToOwn: SaidToOwn): boolean {
-  if (saidToOwn === null) return false;
-  return saidToOwn.every(({ topicId, partitions }) => {
-    const own = assigned.get(topicId);
-    return own !== undefined && partitions.every((index) => own.has(index));
+export function ownsOnlyAssignedPartitions({ assigned }: ConsumerMember, ownedPartitions: ReportedOwnedPartitions): boolean {
+  if (ownedPartitions === null) return false;
+  return ownedPartitions.every(({ topicId, partitions }) => {
+    const epochByPartition = assigned.get(topicId);
+    return epochByPartition !== undefined && partitions.every((partition) => epochByPartition.has(partition));
   });
 }
 
 /** Revokes topics that the member no longer subscribes to, without waiting for the next assignment. */
-function withoutUnsubscribed(member: ConsumerMember, by: Reconciliation): ConsumerMember {
-  const { topicIds } = by;
-  const gone = [...member.assigned].filter(([topicId]) => !topicIds.has(topicId));
+function revokeUnsubscribedTopics(member: ConsumerMember, input: ReconciliationInput): ConsumerMember {
+  const { topicIds } = input;
+  const unsubscribedTopics = [...member.assigned].filter(([topicId]) => !topicIds.has(topicId));
   const subscribesToNothing = topicIds.size === 0 && member.revoking.size === 0;
-  if (gone.length === 0 && !subscribesToNothing) return member;
-  const assigned = new Map([...member.assigned].filter(([topicId]) => topicIds.has(topicId)));
-  const revoking = new Map(member.revoking);
-  for (const [topicId, partitions] of gone) revoking.set(topicId, new Map([...(revoking.get(topicId) ?? []), ...partitions]));
-  const next = { epoch: member.epoch, previousEpoch: member.epoch, assigned };
-  if (revoking.size === 0 || !hasAny(by.saidToOwn, revoking)) return withChanges(member, next);
-  return withChanges(member, { ...next, state: MemberState.UNREVOKED, revoking });
+  if (unsubscribedTopics.length === 0 && !subscribesToNothing) return member;
+  const assignedPartitions = new Map([...member.assigned].filter(([topicId]) => topicIds.has(topicId)));
+  const partitionsPendingRevocation = new Map(member.revoking);
+  for (const [topicId, partitions] of unsubscribedTopics)
+    partitionsPendingRevocation.set(topicId, new Map([...(partitionsPendingRevocation.get(topicId) ?? []), ...partitions]));
+  const changes = { epoch: member.epoch, previousEpoch: member.epoch, assigned: assignedPartitions };
+  if (partitionsPendingRevocation.size === 0 || !mayOwnAnyPartition(input.ownedPartitions, partitionsPendingRevocation))
+    return withChanges(member, changes);
+  return withChanges(member, { ...changes, state: MemberState.UNREVOKED, revoking: partitionsPendingRevocation });
 }
 
-function towardsTarget(member: ConsumerMember, epoch: number, by: Reconciliation): ConsumerMember {
-  const { topicIds } = by;
-  const kept = new Map<string, Map<number, number>>();
-  const revoking = new Map<string, Map<number, number>>();
+function computeNextAssignment(member: ConsumerMember, epoch: number, input: ReconciliationInput): ConsumerMember {
+  const { topicIds } = input;
+  const assignedPartitions = new Map<string, Map<number, number>>();
+  const partitionsPendingRevocation = new Map<string, Map<number, number>>();
   for (const [topicId, partitions] of member.assigned) {
-    const target = topicIds.has(topicId) ? by.target.assignment.get(topicId) : undefined;
-    for (const [index, since] of partitions) put(target?.has(index) === true ? kept : revoking, topicId, index, since);
+    const targetPartitions = topicIds.has(topicId) ? input.target.assignment.get(topicId) : undefined;
+    for (const [partition, assignmentEpoch] of partitions)
+      setPartitionEpoch(
+        targetPartitions?.has(partition) === true ? assignedPartitions : partitionsPendingRevocation,
+        topicId,
+        partition,
+        assignmentEpoch,
+      );
   }
-  if (hasAny(by.saidToOwn, revoking) && revoking.size > 0) {
+  if (mayOwnAnyPartition(input.ownedPartitions, partitionsPendingRevocation) && partitionsPendingRevocation.size > 0) {
     const state = MemberState.UNREVOKED;
-    return withChanges(member, { state, epoch, previousEpoch: member.epoch, assigned: kept, revoking });
+    return withChanges(member, {
+      state,
+      epoch,
+      previousEpoch: member.epoch,
+      assigned: assignedPartitions,
+      revoking: partitionsPendingRevocation,
+    });
   }
-  let waits = false;
-  for (const [topicId, target] of by.target.assignment) {
+  let hasUnreleasedPartitions = false;
+  for (const [topicId, targetPartitions] of input.target.assignment) {
     if (!topicIds.has(topicId)) continue;
-    const own = member.assigned.get(topicId);
-    for (const index of target) {
-      if (own?.has(index) === true) continue;
-      const isFree = by.group.owners.get(topicId)?.has(index) !== true || member.revoking.get(topicId)?.has(index) === true;
-      if (isFree) put(kept, topicId, index, by.target.epoch);
-      else waits = true;
+    const epochByPartition = member.assigned.get(topicId);
+    for (const partition of targetPartitions) {
+      if (epochByPartition?.has(partition) === true) continue;
+      const isFree =
+        input.group.partitionEpochsByTopicId.get(topicId)?.has(partition) !== true ||
+        member.revoking.get(topicId)?.has(partition) === true;
+      if (isFree) setPartitionEpoch(assignedPartitions, topicId, partition, input.target.epoch);
+      else hasUnreleasedPartitions = true;
     }
   }
   return withChanges(member, {
-    state: waits ? MemberState.UNRELEASED : MemberState.STABLE,
-    epoch: by.target.epoch,
+    state: hasUnreleasedPartitions ? MemberState.UNRELEASED : MemberState.STABLE,
+    epoch: input.target.epoch,
     previousEpoch: member.epoch,
-    assigned: kept,
-    revoking: NOTHING_OWNED,
+    assigned: assignedPartitions,
+    revoking: NO_OWNED_PARTITIONS,
   });
 }
 
-function put(partitions: Map<string, Map<number, number>>, topicId: string, index: number, epoch: number): void {
-  partitions.set(topicId, (partitions.get(topicId) ?? new Map<number, number>()).set(index, epoch));
+function setPartitionEpoch(
+  partitions: Map<string, Map<number, number>>,
+  topicId: string,
+  partition: number,
+  epoch: number,
+): void {
+  partitions.set(topicId, (partitions.get(topicId) ?? new Map<number, number>()).set(partition, epoch));
 }

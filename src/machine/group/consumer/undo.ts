@@ -1,18 +1,18 @@
 /** Reverts what a step has changed in memory, because its records are dropped or could not be stored. */
-import type { GroupAfter } from '../input.ts';
-import type { Turn } from '../turn.ts';
-import { upgradeNotStored } from './upgrade.ts';
+import type { GroupFollowUp } from '../input.ts';
+import type { GroupStepContext } from '../turn.ts';
+import { revertUpgrade } from './upgrade.ts';
 
 /** Drops the records and effects of a step that ends with a refusal. */
-export function undo(turn: Turn): void {
-  turn.records.length = 0;
-  turn.effects.length = 0;
-  for (const after of turn.after.splice(0)) undoOne(turn, after);
+export function rollBackStep(context: GroupStepContext): void {
+  context.records.length = 0;
+  context.effects.length = 0;
+  for (const followUp of context.followUps.splice(0)) rollBackFollowUp(context, followUp);
 }
 
 /** If the step has requested an effect, the next heartbeat requests it again. */
-export function undoOne(turn: Turn, after: GroupAfter): void {
-  if (after.kind === 'upgrade') upgradeNotStored(turn, after.group);
-  else if (after.kind === 'expressions') turn.volatile.topics.resolving.delete(after.groupId);
-  else if (after.kind === 'assigning') turn.volatile.assigning.delete(after.groupId);
+export function rollBackFollowUp(context: GroupStepContext, followUp: GroupFollowUp): void {
+  if (followUp.kind === 'upgrade') revertUpgrade(context, followUp.group);
+  else if (followUp.kind === 'expressions') context.volatile.topics.groupsResolvingRegexes.delete(followUp.groupId);
+  else if (followUp.kind === 'assigning') context.volatile.pendingAssignments.delete(followUp.groupId);
 }

@@ -5,80 +5,98 @@
 import { type EpochGroup, type EpochMember, MemberState } from '../epoch-group.ts';
 import type { MemberAlarm } from '../input.ts';
 import type { GroupRecord } from '../record.ts';
-import { type Turn, endDeadline, endDeadlines, hasDeadline, renewSession, startDeadline } from '../turn.ts';
-import { assignmentEpochRecord, memberTombstones } from './records.ts';
+import {
+  type GroupStepContext,
+  cancelDeadline,
+  cancelMemberDeadlines,
+  hasDeadline,
+  renewSession,
+  scheduleDeadline,
+} from '../turn.ts';
+import { buildAssignmentEpochRecord, buildMemberTombstones } from './records.ts';
 
 /** Gives a member its rebalance timeout to revoke partitions or tasks. */
-function expectRevocation(turn: Turn, groupId: string, { memberId, epoch, rebalanceTimeoutMs }: EpochMember): void {
-  startDeadline(turn, rebalanceTimeoutMs, { kind: 'revocation', groupId, memberId, epoch });
+function scheduleRevocationTimeout(
+  context: GroupStepContext,
+  groupId: string,
+  { memberId, epoch, rebalanceTimeoutMs }: EpochMember,
+): void {
+  scheduleDeadline(context, rebalanceTimeoutMs, { kind: 'revocation', groupId, memberId, epoch });
 }
 
 /**
  * Sets missing deadlines. After loading, all deadlines are missing; otherwise, only those of members whose removal could not be
  * stored.
  */
-export function restoreDeadlines(turn: Turn, { groupId, members }: EpochGroup, sessionTimeoutMs: number): void {
+export function restoreDeadlines(context: GroupStepContext, { groupId, members }: EpochGroup, sessionTimeoutMs: number): void {
   for (const member of members.values()) {
-    const { memberId, state, classic } = member;
-    if (!hasDeadline(turn, 'session', groupId, memberId)) renewSession(turn, groupId, memberId, sessionTimeoutMs);
-    const givesUp = state === MemberState.UNREVOKED && !classic;
-    if (givesUp && !hasDeadline(turn, 'revocation', groupId, memberId)) expectRevocation(turn, groupId, member);
+    const { memberId, state, classic: classicMetadata } = member;
+    if (!hasDeadline(context, 'session', groupId, memberId)) renewSession(context, groupId, memberId, sessionTimeoutMs);
+    const isRevoking = state === MemberState.UNREVOKED && !classicMetadata;
+    if (isRevoking && !hasDeadline(context, 'revocation', groupId, memberId)) scheduleRevocationTimeout(context, groupId, member);
   }
 }
 
 /** Stores the member's next step towards its target. */
-export function followed<Member extends EpochMember>(
-  turn: Turn,
+export function recordReconciledMember<Member extends EpochMember>(
+  context: GroupStepContext,
   groupId: string,
-  before: Member,
-  next: Member,
+  oldMember: Member,
+  reconciledMember: Member,
   record: GroupRecord,
 ) {
-  turn.records.push(record);
-  if (next.classic) return next;
-  if (next.state === MemberState.UNREVOKED) expectRevocation(turn, groupId, next);
-  else if (before.state === MemberState.UNREVOKED) {
-    endDeadline(turn, 'revocation', groupId, next.memberId);
-    turn.after.push({ kind: 'deadlines', groupId });
+  context.records.push(record);
+  if (reconciledMember.classic) return reconciledMember;
+  if (reconciledMember.state === MemberState.UNREVOKED) scheduleRevocationTimeout(context, groupId, reconciledMember);
+  else if (oldMember.state === MemberState.UNREVOKED) {
+    cancelDeadline(context, 'revocation', groupId, reconciledMember.memberId);
+    context.followUps.push({ kind: 'deadlines', groupId });
   }
-  return next;
+  return reconciledMember;
 }
 
-/** Removes members. `raise` writes the next group epoch, whose assignment gives the members' partitions to others. */
+/** Removes members. `writeGroupEpoch` writes the next group epoch, whose assignment gives the members' partitions to others. */
 export function removeMembers<Member extends EpochMember>(
-  turn: Turn,
+  context: GroupStepContext,
   group: EpochGroup<Member>,
   members: ReadonlySet<Member>,
-  raise: (epoch: number) => void,
+  writeGroupEpoch: (epoch: number) => void,
 ): void {
   const { type, groupId } = group;
   for (const { memberId } of members) {
-    endDeadlines(turn, groupId, memberId);
-    turn.records.push(...memberTombstones(type, groupId, memberId));
+    cancelMemberDeadlines(context, groupId, memberId);
+    context.records.push(...buildMemberTombstones(type, groupId, memberId));
   }
-  turn.after.push({ kind: 'deadlines', groupId });
+  context.followUps.push({ kind: 'deadlines', groupId });
   const epoch = group.epoch + 1;
-  raise(epoch);
-  if (members.size === group.members.size) turn.records.push(assignmentEpochRecord(type, groupId, epoch, 0));
+  writeGroupEpoch(epoch);
+  if (members.size === group.members.size) context.records.push(buildAssignmentEpochRecord(type, groupId, epoch, 0));
 }
 
 /** Members that have missed a deadline, by group, so that the members of one group are removed together. */
-export function overdueMembers<Group extends EpochGroup<Member>, Member extends EpochMember>(
-  turn: Turn,
+export function collectTimedOutMembers<Group extends EpochGroup<Member>, Member extends EpochMember>(
+  context: GroupStepContext,
   alarms: readonly MemberAlarm[],
 ): ReadonlyMap<Group, ReadonlySet<Member>> {
-  const overdue = new Map<Group, Set<Member>>();
+  const timedOutMembersByGroup = new Map<Group, Set<Member>>();
   for (const alarm of alarms) {
-    const group = turn.durable.groups.get(alarm.groupId) as Group | undefined;
+    const group = context.durable.groups.get(alarm.groupId) as Group | undefined;
     const member = group?.members.get(alarm.memberId);
     if (group === undefined || member === undefined) continue;
     // The member has revoked its partitions in time. Its next epoch has a new deadline.
     if (alarm.kind === 'revocation' && member.epoch !== alarm.epoch) continue;
-    overdue.set(group, (overdue.get(group) ?? new Set()).add(member));
-    const missed = alarm.kind === 'session' ? 'session' : 'rebalance';
-    const timeoutMs = missed === 'session' ? undefined : member.rebalanceTimeoutMs;
+    timedOutMembersByGroup.set(group, (timedOutMembersByGroup.get(group) ?? new Set()).add(member));
+    const missedDeadline = alarm.kind === 'session' ? 'session' : 'rebalance';
+    const timeoutMs = missedDeadline === 'session' ? undefined : member.rebalanceTimeoutMs;
     const { clientId } = member;
-    turn.effects.push({ kind: 'evicted', groupId: alarm.groupId, clientId, timeMs: turn.now.timeMs, missed, timeoutMs });
+    context.effects.push({
+      kind: 'evicted',
+      groupId: alarm.groupId,
+      clientId,
+      timeMs: context.now.timeMs,
+      missed: missedDeadline,
+      timeoutMs,
+    });
   }
-  return overdue;
+  return timedOutMembersByGroup;
 }

@@ -1,21 +1,25 @@
 /** Groups with epochs, as the rest of the coordinator sees them. Offset requests are checked against the member's epoch. */
 import { ErrorCode } from '../../../wire/generated/errors.ts';
 import type { Request } from '../../../wire/message-types.ts';
-import { OFFSET_COMMIT_NEW_ERRORS, TXN_OFFSET_COMMIT_NEW_ERRORS, isAnonymous } from '../commit-errors.ts';
-import { type EpochGroup, type EpochMember, epochGroupState } from '../epoch-group.ts';
-import type { Committer, Group, RetainedSince } from '../group.ts';
-import type { EpochType, GroupRecord } from '../record.ts';
+import {
+  OFFSET_COMMIT_KIP_848_MIN_VERSION,
+  TXN_OFFSET_COMMIT_KIP_848_MIN_VERSION,
+  isCommitWithoutMember,
+} from '../commit-errors.ts';
+import { type EpochGroup, type EpochMember, computeEpochGroupState } from '../epoch-group.ts';
+import type { CommittingMember, Group, RetentionStartResolver } from '../group.ts';
+import type { EpochGroupType, GroupRecord } from '../record.ts';
 
-export abstract class EpochKind<Own extends EpochGroup<Member>, Member extends EpochMember> implements Group {
-  readonly group: Own;
-  readonly expires: boolean = true;
-  readonly classic = undefined;
+export abstract class EpochGroupAdapter<TGroup extends EpochGroup<Member>, Member extends EpochMember> implements Group {
+  readonly group: TGroup;
+  readonly canExpire: boolean = true;
+  readonly classicGroup = undefined;
 
-  constructor(group: Own) {
+  constructor(group: TGroup) {
     this.group = group;
   }
 
-  get type(): EpochType {
+  get type(): EpochGroupType {
     return this.group.type;
   }
 
@@ -24,7 +28,7 @@ export abstract class EpochKind<Own extends EpochGroup<Member>, Member extends E
   }
 
   get state(): string {
-    return epochGroupState(this.group);
+    return computeEpochGroupState(this.group);
   }
 
   get isEmpty(): boolean {
@@ -38,35 +42,35 @@ export abstract class EpochKind<Own extends EpochGroup<Member>, Member extends E
 
   abstract isSubscribedTo(topic: string): boolean;
   /** The epoch at which the member got the partition; undefined if the member does not own the partition. */
-  protected abstract since(member: Member, topicId: string, index: number, topic: string): number | undefined;
+  protected abstract getAssignmentEpoch(member: Member, topicId: string, partition: number, topic: string): number | undefined;
 
   checkCommit({ memberId, generationIdOrMemberEpoch: epoch }: Request<'offsetCommit'>, apiVersion: number): ErrorCode {
     if (epoch < 0 && this.isEmpty) return ErrorCode.NONE;
     const member = this.group.members.get(memberId);
     if (member === undefined) return ErrorCode.UNKNOWN_MEMBER_ID;
-    if (!member.classic && apiVersion < OFFSET_COMMIT_NEW_ERRORS) return ErrorCode.UNSUPPORTED_VERSION;
-    return epoch > member.epoch ? staleEpoch(member) : ErrorCode.NONE;
+    if (!member.classic && apiVersion < OFFSET_COMMIT_KIP_848_MIN_VERSION) return ErrorCode.UNSUPPORTED_VERSION;
+    return epoch > member.epoch ? getStaleEpochError(member) : ErrorCode.NONE;
   }
 
   checkCommitInTransaction(request: Request<'txnOffsetCommit'>, apiVersion: number): ErrorCode {
-    if ((request.generationIdOrMemberEpoch < 0 && this.isEmpty) || isAnonymous(request)) return ErrorCode.NONE;
+    if ((request.generationIdOrMemberEpoch < 0 && this.isEmpty) || isCommitWithoutMember(request)) return ErrorCode.NONE;
     const member = this.group.members.get(request.memberId);
     if (member === undefined) return ErrorCode.UNKNOWN_MEMBER_ID;
     if (request.generationIdOrMemberEpoch <= member.epoch) return ErrorCode.NONE;
-    return apiVersion >= TXN_OFFSET_COMMIT_NEW_ERRORS ? staleEpoch(member) : ErrorCode.ILLEGAL_GENERATION;
+    return apiVersion >= TXN_OFFSET_COMMIT_KIP_848_MIN_VERSION ? getStaleEpochError(member) : ErrorCode.ILLEGAL_GENERATION;
   }
 
   /** The epoch of a commit must not be lower than the epoch at which the member got the partition (KIP-1251). */
   checkPartition(
-    { memberId, generationIdOrMemberEpoch: epoch }: Committer,
+    { memberId, generationIdOrMemberEpoch: epoch }: CommittingMember,
     topicId: string,
-    index: number,
+    partition: number,
     topic: string,
   ): ErrorCode {
     const member = this.group.members.get(memberId);
     if (member === undefined || epoch === member.epoch) return ErrorCode.NONE;
-    const since = this.since(member, topicId, index, topic);
-    return since === undefined || epoch < since ? staleEpoch(member) : ErrorCode.NONE;
+    const assignmentEpoch = this.getAssignmentEpoch(member, topicId, partition, topic);
+    return assignmentEpoch === undefined || epoch < assignmentEpoch ? getStaleEpochError(member) : ErrorCode.NONE;
   }
 
   /** Group members send their id and epoch; admin tools send neither. */
@@ -74,20 +78,20 @@ export abstract class EpochKind<Own extends EpochGroup<Member>, Member extends E
     if (memberId === null && memberEpoch < 0) return ErrorCode.NONE;
     const member = this.group.members.get(memberId ?? '');
     if (member === undefined) return ErrorCode.UNKNOWN_MEMBER_ID;
-    return member.epoch === memberEpoch ? ErrorCode.NONE : staleEpoch(member);
+    return member.epoch === memberEpoch ? ErrorCode.NONE : getStaleEpochError(member);
   }
 
   checkDeleteOffsets(): ErrorCode {
     return ErrorCode.NONE;
   }
 
-  retainedSince(): RetainedSince | null {
+  getRetentionStartResolver(): RetentionStartResolver | null {
     return (offset) => offset.commitTimestampMs;
   }
 
-  abstract tombstones(): readonly GroupRecord[];
+  abstract buildTombstones(): readonly GroupRecord[];
 }
 
-function staleEpoch({ classic }: EpochMember): ErrorCode {
-  return classic ? ErrorCode.ILLEGAL_GENERATION : ErrorCode.STALE_MEMBER_EPOCH;
+function getStaleEpochError({ classic: classicMetadata }: EpochMember): ErrorCode {
+  return classicMetadata ? ErrorCode.ILLEGAL_GENERATION : ErrorCode.STALE_MEMBER_EPOCH;
 }

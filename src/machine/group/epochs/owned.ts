@@ -2,29 +2,39 @@
 import { JOIN_GROUP_MEMBER_EPOCH } from '../../../wire/special-values.ts';
 
 /** Epochs by topic id or subtopology id, then by partition index. */
-export type Owned = ReadonlyMap<string, ReadonlyMap<number, number>>;
+export type OwnedPartitionEpochs = ReadonlyMap<string, ReadonlyMap<number, number>>;
 
-export const NOTHING_OWNED: Owned = new Map();
+export const NO_OWNED_PARTITIONS: OwnedPartitionEpochs = new Map();
 
-interface Recorded {
+interface RecordedPartitions {
   readonly partitions: readonly number[];
   readonly assignmentEpochs: readonly number[] | null;
 }
 
 /** Records of earlier releases contain no epochs for single partitions, so `memberEpoch` is used for them. */
-export function ownedOf<T extends Recorded>(recorded: readonly T[], idOf: (one: T) => string, memberEpoch: number): Owned {
-  if (recorded.length === 0) return NOTHING_OWNED;
+export function toOwnedPartitionEpochs<T extends RecordedPartitions>(
+  entries: readonly T[],
+  getId: (entry: T) => string,
+  memberEpoch: number,
+): OwnedPartitionEpochs {
+  if (entries.length === 0) return NO_OWNED_PARTITIONS;
   return new Map(
-    recorded.map((one) => {
-      const epochs = one.assignmentEpochs?.length === one.partitions.length ? one.assignmentEpochs : undefined;
-      return [idOf(one), new Map(one.partitions.map((index, at) => [index, epochs?.[at] ?? memberEpoch]))];
+    entries.map((entry) => {
+      const epochs = entry.assignmentEpochs?.length === entry.partitions.length ? entry.assignmentEpochs : undefined;
+      return [
+        getId(entry),
+        new Map(entry.partitions.map((partition, arrayIndex) => [partition, epochs?.[arrayIndex] ?? memberEpoch])),
+      ];
     }),
   );
 }
 
 /** When a static member returns, its epochs start again. The partitions that it still owns accept commits from any epoch. */
-export function sinceJoining(owned: Owned): Owned {
+export function resetAssignmentEpochs(ownedPartitions: OwnedPartitionEpochs): OwnedPartitionEpochs {
   return new Map(
-    [...owned].map(([id, indexes]) => [id, new Map([...indexes.keys()].map((index) => [index, JOIN_GROUP_MEMBER_EPOCH]))]),
+    [...ownedPartitions].map(([id, epochByPartition]) => [
+      id,
+      new Map([...epochByPartition.keys()].map((partition) => [partition, JOIN_GROUP_MEMBER_EPOCH])),
+    ]),
   );
 }

@@ -1,120 +1,162 @@
 /** ShareGroupHeartbeat: a member joins, reports its subscription, receives its assignment, and leaves. */
 import { ErrorCode } from '../../../wire/generated/errors.ts';
 import type { Request, Response } from '../../../wire/message-types.ts';
-import { sameAssignment } from '../assignor/assignor.ts';
+import { isSameAssignment } from '../assignor/assignor.ts';
 import { MemberState, isReconciled, withChanges } from '../epoch-group.ts';
 import { removeMembers } from '../epochs/deadlines.ts';
-import { existingGroup, existingMember, refusalOfEpoch, refusalWhenFull } from '../epochs/members.ts';
-import { groupEpochRecord, listed } from '../epochs/records.ts';
+import { getGroupOrError, getMemberOrError, validateMemberEpoch, checkGroupCapacity } from '../epochs/members.ts';
+import { buildGroupEpochRecord, toTopicPartitionList } from '../epochs/records.ts';
 import type { GroupClient } from '../group-client.ts';
-import { type Refusal, isRefusal } from '../refusal.ts';
-import { isFresh, metadataHashOf } from '../seen-topics.ts';
+import { type GroupRequestError, isGroupRequestError } from '../refusal.ts';
+import { isTopicMetadataFresh, computeMetadataHash } from '../seen-topics.ts';
 import type { ShareGroupConfig, ShareInput } from '../share-input.ts';
-import { copyOfSubscriptions, countSubscriber } from '../subscriptions.ts';
-import { topicIdsOf } from '../topic-names.ts';
-import { type Turn, renewSession, reply } from '../turn.ts';
-import { initializeMissing } from './initialization.ts';
-import { type ShareGroup, type ShareMember, SHARE_RECORDS } from './share-group.ts';
-import { type Target, currentTarget, isAssignmentPending } from './target.ts';
+import { cloneSubscriptions, adjustSubscriberCounts } from '../subscriptions.ts';
+import { resolveTopicIds } from '../topic-names.ts';
+import { type GroupStepContext, renewSession, queueReply } from '../turn.ts';
+import { initializeMissingPartitions } from './initialization.ts';
+import { type ShareGroup, type ShareMember, SHARE_RECORD_CODEC } from './share-group.ts';
+import { type ShareTargetAssignment, getOrComputeShareTarget, isAssignmentPending } from './target.ts';
 import { JOIN_GROUP_MEMBER_EPOCH, LEAVE_GROUP_MEMBER_EPOCH } from '../../../wire/special-values.ts';
 
-type Heartbeat = Extract<ShareInput, { kind: 'heartbeat' }>;
+type HeartbeatInput = Extract<ShareInput, { kind: 'heartbeat' }>;
 type HeartbeatResponse = Response<'shareGroupHeartbeat'>;
 
-export function shareHeartbeat(turn: Turn, requestId: number, { request, client }: Heartbeat, config: ShareGroupConfig): void {
-  const answer = request.memberEpoch === LEAVE_GROUP_MEMBER_EPOCH ? leave(turn, request) : beat(turn, request, client, config);
-  reply(turn, requestId, { kind: 'shareHeartbeat', response: isRefusal(answer) ? refused(answer) : answer });
+export function handleShareGroupHeartbeat(
+  context: GroupStepContext,
+  requestId: number,
+  { request, client }: HeartbeatInput,
+  config: ShareGroupConfig,
+): void {
+  const result =
+    request.memberEpoch === LEAVE_GROUP_MEMBER_EPOCH
+      ? processLeave(context, request)
+      : processHeartbeat(context, request, client, config);
+  queueReply(context, requestId, {
+    kind: 'shareHeartbeat',
+    response: isGroupRequestError(result) ? buildErrorResponse(result) : result,
+  });
 }
 
-function refused({ error, message }: Refusal): HeartbeatResponse {
+function buildErrorResponse({ error, message }: GroupRequestError): HeartbeatResponse {
   return { throttleTimeMs: 0, errorCode: error, errorMessage: message, memberEpoch: 0, heartbeatIntervalMs: 0 };
 }
 
-function leave(turn: Turn, { groupId, memberId, memberEpoch }: Request<'shareGroupHeartbeat'>): HeartbeatResponse | Refusal {
-  const group = existingGroup<ShareGroup>(turn, 'share', groupId);
-  if (isRefusal(group)) return group;
-  const member = existingMember(group, memberId, null);
-  if (isRefusal(member)) return member;
-  fence(turn, group, new Set([member]));
+function processLeave(
+  context: GroupStepContext,
+  { groupId, memberId, memberEpoch }: Request<'shareGroupHeartbeat'>,
+): HeartbeatResponse | GroupRequestError {
+  const group = getGroupOrError<ShareGroup>(context, 'share', groupId);
+  if (isGroupRequestError(group)) return group;
+  const member = getMemberOrError(group, memberId, null);
+  if (isGroupRequestError(member)) return member;
+  fenceShareMembers(context, group, new Set([member]));
   return { throttleTimeMs: 0, errorCode: ErrorCode.NONE, memberId, memberEpoch, heartbeatIntervalMs: 0 };
 }
 
-function beat(
-  turn: Turn,
+function processHeartbeat(
+  context: GroupStepContext,
   request: Request<'shareGroupHeartbeat'>,
   client: GroupClient,
   config: ShareGroupConfig,
-): HeartbeatResponse | Refusal {
+): HeartbeatResponse | GroupRequestError {
   const { groupId, memberId, memberEpoch } = request;
-  const joins = memberEpoch === JOIN_GROUP_MEMBER_EPOCH;
-  const group = joins ? shareGroupToJoin(turn, groupId) : existingGroup<ShareGroup>(turn, 'share', groupId, 'Share group');
-  if (isRefusal(group)) return group;
-  const full = refusalWhenFull(group, memberId, null, config.maxSize);
-  if (full !== undefined) return full;
-  const known = joins ? (group.members.get(memberId) ?? SHARE_RECORDS.newMember(memberId)) : undefined;
-  const before = known ?? existingMember(group, memberId, null);
-  if (isRefusal(before)) return before;
-  const outdated = refusalOfEpoch('share', before, memberEpoch, () => true);
-  if (outdated !== undefined) return outdated;
+  const isJoining = memberEpoch === JOIN_GROUP_MEMBER_EPOCH;
+  const group = isJoining
+    ? getOrCreateShareGroup(context, groupId)
+    : getGroupOrError<ShareGroup>(context, 'share', groupId, 'Share group');
+  if (isGroupRequestError(group)) return group;
+  const groupFullError = checkGroupCapacity(group, memberId, null, config.maxSize);
+  if (groupFullError !== undefined) return groupFullError;
+  const joiningMember = isJoining ? (group.members.get(memberId) ?? SHARE_RECORD_CODEC.newMember(memberId)) : undefined;
+  const oldMember = joiningMember ?? getMemberOrError(group, memberId, null);
+  if (isGroupRequestError(oldMember)) return oldMember;
+  const epochError = validateMemberEpoch('share', oldMember, memberEpoch, () => true);
+  if (epochError !== undefined) return epochError;
 
-  const names = request.subscribedTopicNames;
-  const after = withChanges(before, {
-    rackId: request.rackId ?? before.rackId,
-    topicNames: names === null ? before.topicNames : new Set(names),
+  const topicNames = request.subscribedTopicNames;
+  const updatedMember = withChanges(oldMember, {
+    rackId: request.rackId ?? oldMember.rackId,
+    topicNames: topicNames === null ? oldMember.topicNames : new Set(topicNames),
     clientId: client.clientId,
     clientHost: `/${client.host}`,
   });
-  if (after !== before) turn.records.push(SHARE_RECORDS.subscriptionRecord(groupId, after));
-  const settings = config.settingsOf(groupId);
-  const { epoch, subscriptions, rises } = refreshed(turn, group, before, after);
-  const target = currentTarget(turn, group, after, epoch, subscriptions, settings);
-  const next = reconciled(turn, after, target, rises);
-  if (next !== after) turn.records.push(SHARE_RECORDS.currentAssignmentRecord(groupId, next));
-  renewSession(turn, groupId, memberId, settings.sessionTimeoutMs);
-  initializeMissing(turn, group, epoch, subscriptions, config);
+  if (updatedMember !== oldMember) context.records.push(SHARE_RECORD_CODEC.subscriptionRecord(groupId, updatedMember));
+  const settings = config.getGroupSettings(groupId);
+  const { epoch, subscriptions, rises: bumpsEpoch } = updateSubscriptionMetadata(context, group, oldMember, updatedMember);
+  const target = getOrComputeShareTarget(context, group, updatedMember, epoch, subscriptions, settings);
+  const reconciledMember = reconcileMember(context, updatedMember, target, bumpsEpoch);
+  if (reconciledMember !== updatedMember)
+    context.records.push(SHARE_RECORD_CODEC.currentAssignmentRecord(groupId, reconciledMember));
+  renewSession(context, groupId, memberId, settings.sessionTimeoutMs);
+  initializeMissingPartitions(context, group, epoch, subscriptions, config);
 
   const { heartbeatIntervalMs } = settings;
-  const response = { throttleTimeMs: 0, errorCode: ErrorCode.NONE, memberId, memberEpoch: next.epoch, heartbeatIntervalMs };
-  const isToldAll = joins || names !== null || !sameAssignment(before.assigned, next.assigned);
-  return isToldAll ? { ...response, assignment: { topicPartitions: listed(next.assigned) } } : response;
+  const response = {
+    throttleTimeMs: 0,
+    errorCode: ErrorCode.NONE,
+    memberId,
+    memberEpoch: reconciledMember.epoch,
+    heartbeatIntervalMs,
+  };
+  const shouldSendAssignment =
+    isJoining || topicNames !== null || !isSameAssignment(oldMember.assigned, reconciledMember.assigned);
+  return shouldSendAssignment
+    ? { ...response, assignment: { topicPartitions: toTopicPartitionList(reconciledMember.assigned) } }
+    : response;
 }
 
 /** The group after this heartbeat. Its epoch rises if its subscriptions, topics or initialized partitions have changed. */
-function refreshed(turn: Turn, group: ShareGroup, before: ShareMember, after: ShareMember) {
+function updateSubscriptionMetadata(
+  context: GroupStepContext,
+  group: ShareGroup,
+  oldMember: ShareMember,
+  updatedMember: ShareMember,
+) {
   const { groupId, epoch } = group;
-  const isChanged = before.topicNames !== after.topicNames;
-  const calls = isChanged || (group.assignmentEpoch >= epoch && group.members.size > 0 && isAssignmentPending(group));
-  if (!calls && isFresh(turn, group)) return { epoch, subscriptions: group.subscriptions, rises: false };
-  const subscriptions = isChanged ? copyOfSubscriptions(group.subscriptions) : group.subscriptions;
-  if (isChanged) {
-    countSubscriber(subscriptions, before, -1);
-    countSubscriber(subscriptions, after, 1);
+  const hasSubscriptionChanged = oldMember.topicNames !== updatedMember.topicNames;
+  const needsNewAssignment =
+    hasSubscriptionChanged || (group.assignmentEpoch >= epoch && group.members.size > 0 && isAssignmentPending(group));
+  if (!needsNewAssignment && isTopicMetadataFresh(context, group))
+    return { epoch, subscriptions: group.subscriptions, rises: false };
+  const subscriptions = hasSubscriptionChanged ? cloneSubscriptions(group.subscriptions) : group.subscriptions;
+  if (hasSubscriptionChanged) {
+    adjustSubscriberCounts(subscriptions, oldMember, -1);
+    adjustSubscriberCounts(subscriptions, updatedMember, 1);
   }
-  const metadataHash = metadataHashOf(turn, subscriptions);
-  const rises = calls || metadataHash !== group.metadataHash;
-  const next = rises ? epoch + 1 : epoch;
-  if (rises) turn.records.push(groupEpochRecord('share', groupId, next, { metadataHash }));
-  turn.volatile.topics.seenAt.set(groupId, next);
-  return { epoch: next, subscriptions, rises };
+  const metadataHash = computeMetadataHash(context, subscriptions);
+  const bumpsEpoch = needsNewAssignment || metadataHash !== group.metadataHash;
+  const nextEpoch = bumpsEpoch ? epoch + 1 : epoch;
+  if (bumpsEpoch) context.records.push(buildGroupEpochRecord('share', groupId, nextEpoch, { metadataHash }));
+  context.volatile.topics.refreshEpochByGroupId.set(groupId, nextEpoch);
+  return { epoch: nextEpoch, subscriptions, rises: bumpsEpoch };
 }
 
 /** The member's new assignment. Members share partitions, so no member waits for another. */
-function reconciled(turn: Turn, member: ShareMember, target: Target, groupChanged: boolean): ShareMember {
-  if (!groupChanged && isReconciled(member, target.epoch)) return member;
-  const topicIds = topicIdsOf(turn.topics, member.topicNames);
-  const assigned = new Map([...target.assignment].filter(([topicId]) => topicIds.has(topicId)));
-  if (target.epoch === member.epoch) return withChanges(member, { assigned });
-  return { ...member, state: MemberState.STABLE, epoch: target.epoch, previousEpoch: member.epoch, assigned };
+function reconcileMember(
+  context: GroupStepContext,
+  member: ShareMember,
+  target: ShareTargetAssignment,
+  hasGroupChanged: boolean,
+): ShareMember {
+  if (!hasGroupChanged && isReconciled(member, target.epoch)) return member;
+  const topicIds = resolveTopicIds(context.topics, member.topicNames);
+  const assignedPartitions = new Map([...target.assignment].filter(([topicId]) => topicIds.has(topicId)));
+  if (target.epoch === member.epoch) return withChanges(member, { assigned: assignedPartitions });
+  return { ...member, state: MemberState.STABLE, epoch: target.epoch, previousEpoch: member.epoch, assigned: assignedPartitions };
 }
 
-export function shareGroupToJoin(turn: Turn, groupId: string): ShareGroup | Refusal {
-  return turn.find(groupId) === undefined ? SHARE_RECORDS.create(groupId) : existingGroup<ShareGroup>(turn, 'share', groupId);
+export function getOrCreateShareGroup(context: GroupStepContext, groupId: string): ShareGroup | GroupRequestError {
+  return context.findGroup(groupId) === undefined
+    ? SHARE_RECORD_CODEC.create(groupId)
+    : getGroupOrError<ShareGroup>(context, 'share', groupId);
 }
 
-export function fence(turn: Turn, group: ShareGroup, members: ReadonlySet<ShareMember>): void {
-  removeMembers(turn, group, members, (epoch) => {
-    const subscriptions = copyOfSubscriptions(group.subscriptions);
-    for (const member of members) countSubscriber(subscriptions, member, -1);
-    turn.records.push(groupEpochRecord('share', group.groupId, epoch, { metadataHash: metadataHashOf(turn, subscriptions) }));
+export function fenceShareMembers(context: GroupStepContext, group: ShareGroup, members: ReadonlySet<ShareMember>): void {
+  removeMembers(context, group, members, (epoch) => {
+    const subscriptions = cloneSubscriptions(group.subscriptions);
+    for (const member of members) adjustSubscriberCounts(subscriptions, member, -1);
+    context.records.push(
+      buildGroupEpochRecord('share', group.groupId, epoch, { metadataHash: computeMetadataHash(context, subscriptions) }),
+    );
   });
 }

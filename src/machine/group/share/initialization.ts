@@ -3,76 +3,90 @@
  * partitions that are being initialized. A partition is assigned only after its initialization has succeeded.
  */
 import type { RequestDraft } from '../../../wire/message-types.ts';
-import { groupOf } from '../epochs/members.ts';
-import type { Partitions, ShareGroupConfig, ShareInput } from '../share-input.ts';
-import { type Subscriptions, subscribedTopics } from '../subscriptions.ts';
-import { type Turn, reply } from '../turn.ts';
+import { findGroupOfType } from '../epochs/members.ts';
+import type { PartitionsByTopicId, ShareGroupConfig, ShareInput } from '../share-input.ts';
+import { type Subscriptions, iterateSubscribedTopics } from '../subscriptions.ts';
+import { type GroupStepContext, queueReply } from '../turn.ts';
 import type { ShareGroup } from './share-group.ts';
-import { NO_STATES, changeStates, withInitialized, withInitializing, withoutInitializing } from './states.ts';
+import {
+  EMPTY_PARTITION_STATES,
+  writePartitionStates,
+  withInitializedPartitions,
+  withInitializingPartitions,
+  withoutInitializingPartitions,
+} from './states.ts';
 
 /** The state begins at the offset that the config `share.auto.offset.reset` sets. */
-const AS_CONFIGURED = -1;
+const UNINITIALIZED_START_OFFSET = -1;
 /** Partitions that are added to a topic are read from their beginning. */
-const FROM_BEGINNING = 0;
+const FIRST_OFFSET = 0;
 
 /** `epoch`: the group epoch after this step. */
-export function initializeMissing(
-  turn: Turn,
+export function initializeMissingPartitions(
+  context: GroupStepContext,
   group: ShareGroup,
   epoch: number,
   subscriptions: Subscriptions,
   config: ShareGroupConfig,
 ): void {
-  const { groupId, states = NO_STATES } = group;
-  const missing = missingPartitions(turn, group, subscriptions, config);
-  if (missing.size === 0) return;
-  const topics = [...missing].map(([topicId, partitions]) => {
-    const isKnown = states.initialized.has(topicId) || states.initializing.has(topicId);
-    const startOffset = isKnown ? FROM_BEGINNING : AS_CONFIGURED;
+  const { groupId, states = EMPTY_PARTITION_STATES } = group;
+  const uninitializedPartitions = findUninitializedPartitions(context, group, subscriptions, config);
+  if (uninitializedPartitions.size === 0) return;
+  const topics = [...uninitializedPartitions].map(([topicId, partitions]) => {
+    const isKnownTopic = states.initialized.has(topicId) || states.initializing.has(topicId);
+    const startOffset = isKnownTopic ? FIRST_OFFSET : UNINITIALIZED_START_OFFSET;
     return { topicId, partitions: [...partitions].map((partition) => ({ partition, stateEpoch: epoch, startOffset })) };
   });
   const request: RequestDraft<'initializeShareGroupState'> = { groupId, topics };
-  changeStates(turn, groupId, withInitializing(turn.topics, states, missing));
-  turn.effects.push({ kind: 'share', effect: { kind: 'initialize', request } });
+  writePartitionStates(context, groupId, withInitializingPartitions(context.topics, states, uninitializedPartitions));
+  context.effects.push({ kind: 'share', effect: { kind: 'initialize', request } });
 }
 
-function missingPartitions(
-  { topics, volatile, now }: Turn,
-  { groupId, states = NO_STATES }: ShareGroup,
+function findUninitializedPartitions(
+  { topics, volatile, now }: GroupStepContext,
+  { groupId, states = EMPTY_PARTITION_STATES }: ShareGroup,
   subscriptions: Subscriptions,
   { initializeRetryIntervalMs }: ShareGroupConfig,
-): Partitions {
-  const askedAtMs = volatile.statesChangedAtMs.get(groupId);
-  const isUnderWay = askedAtMs !== undefined && now.monotonicMs - askedAtMs < initializeRetryIntervalMs;
-  const missing = new Map<string, Set<number>>();
-  for (const name of subscribedTopics(subscriptions)) {
-    const topic = topics.named(name);
+): PartitionsByTopicId {
+  const requestedAtMs = volatile.shareStateWriteTimesMs.get(groupId);
+  const isInitializationPending = requestedAtMs !== undefined && now.monotonicMs - requestedAtMs < initializeRetryIntervalMs;
+  const uninitializedPartitions = new Map<string, Set<number>>();
+  for (const name of iterateSubscribedTopics(subscriptions)) {
+    const topic = topics.getByName(name);
     if (topic === undefined) continue;
-    const known = [states.initialized.get(topic.id), isUnderWay ? states.initializing.get(topic.id) : undefined];
-    const indexes = new Set<number>();
+    const knownTopicStates = [
+      states.initialized.get(topic.id),
+      isInitializationPending ? states.initializing.get(topic.id) : undefined,
+    ];
+    const partitionIndexes = new Set<number>();
     for (let index = 0; index < topic.partitions; index++) {
-      if (!known.some((state) => state?.partitions.has(index) === true)) indexes.add(index);
+      if (!knownTopicStates.some((state) => state?.partitions.has(index) === true)) partitionIndexes.add(index);
     }
-    if (indexes.size > 0) missing.set(topic.id, indexes);
+    if (partitionIndexes.size > 0) uninitializedPartitions.set(topic.id, partitionIndexes);
   }
-  return missing;
+  return uninitializedPartitions;
 }
 
-type Initialized = Extract<ShareInput, { kind: 'initialized' }>;
+type StateInitializedInput = Extract<ShareInput, { kind: 'initialized' }>;
 
-export function initialized(turn: Turn, requestId: number, { groupId, partitions, isDone }: Initialized): void {
-  reply(turn, requestId, { kind: 'shareInitialized' });
-  const group = groupOf<ShareGroup>(turn, 'share', groupId);
+export function handleShareStateInitialized(
+  context: GroupStepContext,
+  requestId: number,
+  { groupId, partitions, isDone }: StateInitializedInput,
+): void {
+  queueReply(context, requestId, { kind: 'shareInitialized' });
+  const group = findGroupOfType<ShareGroup>(context, 'share', groupId);
   if (group === undefined) return;
-  const { states = NO_STATES } = group;
-  const awaited = new Map<string, ReadonlySet<number>>();
-  for (const [topicId, indexes] of partitions) {
+  const { states = EMPTY_PARTITION_STATES } = group;
+  const pendingPartitionsByTopicId = new Map<string, ReadonlySet<number>>();
+  for (const [topicId, partitionIndexes] of partitions) {
     // The topic, or the group's state for the topic, may have been deleted meanwhile.
-    const asked = states.initializing.get(topicId)?.partitions;
-    const left = new Set([...indexes].filter((index) => asked?.has(index) === true));
-    if (left.size > 0) awaited.set(topicId, left);
+    const initializingPartitions = states.initializing.get(topicId)?.partitions;
+    const pendingPartitions = new Set([...partitionIndexes].filter((index) => initializingPartitions?.has(index) === true));
+    if (pendingPartitions.size > 0) pendingPartitionsByTopicId.set(topicId, pendingPartitions);
   }
-  if (awaited.size === 0) return;
-  if (isDone) changeStates(turn, groupId, withInitialized(turn.topics, states, awaited));
-  else changeStates(turn, groupId, withoutInitializing(states, awaited));
+  if (pendingPartitionsByTopicId.size === 0) return;
+  if (isDone)
+    writePartitionStates(context, groupId, withInitializedPartitions(context.topics, states, pendingPartitionsByTopicId));
+  else writePartitionStates(context, groupId, withoutInitializingPartitions(states, pendingPartitionsByTopicId));
 }

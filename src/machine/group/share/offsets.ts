@@ -6,98 +6,124 @@ import type { Request, RequestDraft, Response } from '../../../wire/message-type
 import { ErrorCode } from '../../../wire/generated/errors.ts';
 import { RESPONSE_TEXTS } from '../../../wire/generated/response-texts.ts';
 import { ZERO_UUID } from '../../../wire/uuid.ts';
-import { existingGroup, groupOf } from '../epochs/members.ts';
-import { type Refusal, isRefusal } from '../refusal.ts';
-import type { DeletedTopic, Partitions } from '../share-input.ts';
-import { type Turn, reply } from '../turn.ts';
-import { shareGroupToJoin } from './heartbeat.ts';
+import { getGroupOrError, findGroupOfType } from '../epochs/members.ts';
+import { type GroupRequestError, isGroupRequestError } from '../refusal.ts';
+import type { DeleteOffsetsTopicResponse, PartitionsByTopicId } from '../share-input.ts';
+import { type GroupStepContext, queueReply } from '../turn.ts';
+import { getOrCreateShareGroup } from './heartbeat.ts';
 import type { ShareGroup } from './share-group.ts';
-import { NO_STATES, changeStates, partitionsOf, withInitializing } from './states.ts';
+import { EMPTY_PARTITION_STATES, writePartitionStates, toPartitionsByTopicId, withInitializingPartitions } from './states.ts';
 
-const NO_TOPIC = RESPONSE_TEXTS.UNKNOWN_TOPIC_OR_PARTITION;
+const UNKNOWN_TOPIC_MESSAGE = RESPONSE_TEXTS.UNKNOWN_TOPIC_OR_PARTITION;
 
 /** A group that does not exist has no offsets. */
-export function findOffsets(turn: Turn, requestId: number, groupId: string): void {
-  const { initialized } = groupOf<ShareGroup>(turn, 'share', groupId)?.states ?? NO_STATES;
-  reply(turn, requestId, { kind: 'shareOffsets', partitions: partitionsOf(initialized) });
+export function handleFindShareOffsets(context: GroupStepContext, requestId: number, groupId: string): void {
+  const { initialized: initializedTopics } =
+    findGroupOfType<ShareGroup>(context, 'share', groupId)?.states ?? EMPTY_PARTITION_STATES;
+  queueReply(context, requestId, { kind: 'shareOffsets', partitions: toPartitionsByTopicId(initializedTopics) });
 }
 
-function refusalWhenNotEmpty({ members }: ShareGroup): Refusal | undefined {
+function checkGroupIsEmpty({ members }: ShareGroup): GroupRequestError | undefined {
   return members.size === 0 ? undefined : { error: ErrorCode.NON_EMPTY_GROUP, message: RESPONSE_TEXTS.NON_EMPTY_GROUP };
 }
 
-function emptyGroup(
-  turn: Turn,
+function getEmptyGroupOrError(
+  context: GroupStepContext,
   groupId: string,
-  group = existingGroup<ShareGroup>(turn, 'share', groupId),
-): ShareGroup | Refusal {
-  return isRefusal(group) ? group : (refusalWhenNotEmpty(group) ?? group);
+  group = getGroupOrError<ShareGroup>(context, 'share', groupId),
+): ShareGroup | GroupRequestError {
+  return isGroupRequestError(group) ? group : (checkGroupIsEmpty(group) ?? group);
 }
 
-type StateOfTopic = RequestDraft<'initializeShareGroupState'>['topics'][number];
+type TopicStateToInitialize = RequestDraft<'initializeShareGroupState'>['topics'][number];
 
 /** Creates the group if it does not exist. */
-export function alterOffsets(turn: Turn, requestId: number, { groupId, topics }: Request<'alterShareGroupOffsets'>): void {
-  const group = emptyGroup(turn, groupId, shareGroupToJoin(turn, groupId));
-  if (isRefusal(group)) return reply(turn, requestId, { kind: 'alterShareOffsets', outcome: group });
+export function handleAlterShareOffsets(
+  context: GroupStepContext,
+  requestId: number,
+  { groupId, topics }: Request<'alterShareGroupOffsets'>,
+): void {
+  const group = getEmptyGroupOrError(context, groupId, getOrCreateShareGroup(context, groupId));
+  if (isGroupRequestError(group)) return queueReply(context, requestId, { kind: 'alterShareOffsets', outcome: group });
   const responses: Response<'alterShareGroupOffsets'>['responses'][number][] = [];
-  const states: StateOfTopic[] = [];
-  const changed = new Map<string, ReadonlySet<number>>();
+  const states: TopicStateToInitialize[] = [];
+  const alteredPartitions = new Map<string, ReadonlySet<number>>();
   for (const { topicName, partitions } of topics) {
-    const topic = turn.topics.named(topicName);
+    const topic = context.topics.getByName(topicName);
     // Apache Kafka returns an error for each partition of a missing topic, so a missing topic without partitions is not in the
     // response.
     if (topic === undefined && partitions.length === 0) continue;
-    const existing = partitions.filter(({ partitionIndex }) => partitionIndex < (topic?.partitions ?? 0));
+    const existingPartitions = partitions.filter(({ partitionIndex }) => partitionIndex < (topic?.partitions ?? 0));
     responses.push({
       topicName,
       topicId: topic?.id ?? ZERO_UUID,
       partitions: partitions.map((partition) => {
         const { partitionIndex } = partition;
-        if (existing.includes(partition)) return { partitionIndex, errorCode: ErrorCode.NONE };
-        return { partitionIndex, errorCode: ErrorCode.UNKNOWN_TOPIC_OR_PARTITION, errorMessage: NO_TOPIC };
+        if (existingPartitions.includes(partition)) return { partitionIndex, errorCode: ErrorCode.NONE };
+        return { partitionIndex, errorCode: ErrorCode.UNKNOWN_TOPIC_OR_PARTITION, errorMessage: UNKNOWN_TOPIC_MESSAGE };
       }),
     });
     if (topic === undefined) continue;
-    changed.set(topic.id, new Set(existing.map(({ partitionIndex }) => partitionIndex)));
-    const stateOf = ({ partitionIndex, startOffset }: (typeof existing)[number]) => {
+    alteredPartitions.set(topic.id, new Set(existingPartitions.map(({ partitionIndex }) => partitionIndex)));
+    const toPartitionState = ({ partitionIndex, startOffset }: (typeof existingPartitions)[number]) => {
       return { partition: partitionIndex, stateEpoch: group.epoch, startOffset };
     };
-    if (existing.length > 0) states.push({ topicId: topic.id, partitions: existing.map(stateOf) });
+    if (existingPartitions.length > 0) states.push({ topicId: topic.id, partitions: existingPartitions.map(toPartitionState) });
   }
-  if (changed.size > 0) changeStates(turn, groupId, withInitializing(turn.topics, group.states ?? NO_STATES, changed));
+  if (alteredPartitions.size > 0)
+    writePartitionStates(
+      context,
+      groupId,
+      withInitializingPartitions(context.topics, group.states ?? EMPTY_PARTITION_STATES, alteredPartitions),
+    );
   const response = { throttleTimeMs: 0, errorCode: ErrorCode.NONE, responses };
-  reply(turn, requestId, { kind: 'alterShareOffsets', outcome: { response, initialize: { groupId, topics: states } } });
+  queueReply(context, requestId, { kind: 'alterShareOffsets', outcome: { response, initialize: { groupId, topics: states } } });
 }
 
-export function deleteOffsets(turn: Turn, requestId: number, groupId: string, topicNames: readonly string[]): void {
-  const group = emptyGroup(turn, groupId);
-  if (isRefusal(group)) return reply(turn, requestId, { kind: 'deleteShareOffsets', outcome: group });
-  const refused: DeletedTopic[] = [];
-  const deleted = new Map<string, ReadonlySet<number>>();
+export function handleDeleteShareOffsets(
+  context: GroupStepContext,
+  requestId: number,
+  groupId: string,
+  topicNames: readonly string[],
+): void {
+  const group = getEmptyGroupOrError(context, groupId);
+  if (isGroupRequestError(group)) return queueReply(context, requestId, { kind: 'deleteShareOffsets', outcome: group });
+  const failedTopics: DeleteOffsetsTopicResponse[] = [];
+  const partitionsToDelete = new Map<string, ReadonlySet<number>>();
   const { states } = group;
   if (states !== undefined) {
     for (const topicName of topicNames) {
-      const topic = turn.topics.named(topicName);
-      const partitions = topic && (states.initialized.get(topic.id)?.partitions ?? allOf(topic, states.deleting));
-      if (topic !== undefined && partitions !== undefined) deleted.set(topic.id, partitions);
+      const topic = context.topics.getByName(topicName);
+      const partitions =
+        topic && (states.initialized.get(topic.id)?.partitions ?? listPartitionsIfDeleting(topic, states.deleting));
+      if (topic !== undefined && partitions !== undefined) partitionsToDelete.set(topic.id, partitions);
       else {
-        const errorMessage = topic === undefined ? NO_TOPIC : 'There is no offset information to delete.';
-        refused.push({ topicName, topicId: ZERO_UUID, errorCode: ErrorCode.UNKNOWN_TOPIC_OR_PARTITION, errorMessage });
+        const errorMessage = topic === undefined ? UNKNOWN_TOPIC_MESSAGE : 'There is no offset information to delete.';
+        failedTopics.push({ topicName, topicId: ZERO_UUID, errorCode: ErrorCode.UNKNOWN_TOPIC_OR_PARTITION, errorMessage });
       }
     }
-    const initialized = new Map([...states.initialized].filter(([topicId]) => !deleted.has(topicId)));
-    changeStates(turn, groupId, { ...states, initialized, deleting: new Set([...states.deleting, ...deleted.keys()]) });
+    const initializedTopics = new Map([...states.initialized].filter(([topicId]) => !partitionsToDelete.has(topicId)));
+    writePartitionStates(context, groupId, {
+      ...states,
+      initialized: initializedTopics,
+      deleting: new Set([...states.deleting, ...partitionsToDelete.keys()]),
+    });
   }
-  reply(turn, requestId, { kind: 'deleteShareOffsets', outcome: { refused, deletion: deletionOf(groupId, deleted) } });
+  queueReply(context, requestId, {
+    kind: 'deleteShareOffsets',
+    outcome: { refused: failedTopics, deletion: buildDeleteStateRequest(groupId, partitionsToDelete) },
+  });
 }
 
 /** All partitions of a topic whose deletion has begun and has no result yet. */
-function allOf(topic: { readonly id: string; readonly partitions: number }, deleting: ReadonlySet<string>) {
-  return deleting.has(topic.id) ? new Set(Array.from({ length: topic.partitions }, (_, index) => index)) : undefined;
+function listPartitionsIfDeleting(
+  topic: { readonly id: string; readonly partitions: number },
+  deletingTopicIds: ReadonlySet<string>,
+) {
+  return deletingTopicIds.has(topic.id) ? new Set(Array.from({ length: topic.partitions }, (_, index) => index)) : undefined;
 }
 
-function deletionOf(groupId: string, partitions: Partitions): RequestDraft<'deleteShareGroupState'> {
+function buildDeleteStateRequest(groupId: string, partitions: PartitionsByTopicId): RequestDraft<'deleteShareGroupState'> {
   const topics = [...partitions].map(([topicId, indexes]) => ({
     topicId,
     partitions: [...indexes].map((partition) => ({ partition })),
@@ -105,35 +131,40 @@ function deletionOf(groupId: string, partitions: Partitions): RequestDraft<'dele
   return { groupId, topics };
 }
 
-export function offsetsDeleted(turn: Turn, requestId: number, groupId: string, topicIds: readonly string[]): void {
-  const states = groupOf<ShareGroup>(turn, 'share', groupId)?.states;
+export function handleShareOffsetsDeleted(
+  context: GroupStepContext,
+  requestId: number,
+  groupId: string,
+  topicIds: readonly string[],
+): void {
+  const states = findGroupOfType<ShareGroup>(context, 'share', groupId)?.states;
   if (states !== undefined) {
-    const deleting = new Set([...states.deleting].filter((topicId) => !topicIds.includes(topicId)));
-    changeStates(turn, groupId, { ...states, deleting });
+    const deletingTopicIds = new Set([...states.deleting].filter((topicId) => !topicIds.includes(topicId)));
+    writePartitionStates(context, groupId, { ...states, deleting: deletingTopicIds });
   }
-  reply(turn, requestId, { kind: 'shareOffsetsDeleted' });
+  queueReply(context, requestId, { kind: 'shareOffsetsDeleted' });
 }
 
 /** Deletes the state of all partitions of a group before the group itself is deleted. */
-export function deleteStates(turn: Turn, requestId: number, groupIds: readonly string[]): void {
-  const groups = new Map<string, Refusal | RequestDraft<'deleteShareGroupState'>>();
+export function handleDeleteShareStates(context: GroupStepContext, requestId: number, groupIds: readonly string[]): void {
+  const groups = new Map<string, GroupRequestError | RequestDraft<'deleteShareGroupState'>>();
   for (const groupId of groupIds) {
-    const group = groupOf<ShareGroup>(turn, 'share', groupId);
+    const group = findGroupOfType<ShareGroup>(context, 'share', groupId);
     if (group === undefined) continue;
-    const refusal = refusalWhenNotEmpty(group);
-    if (refusal !== undefined) groups.set(groupId, refusal);
-    if (refusal !== undefined || group.states === undefined) continue;
-    const { initializing, initialized, deleting } = group.states;
-    const all = new Map<string, ReadonlySet<number>>();
-    for (const [topicId, { partitions }] of [...initialized, ...initializing]) {
-      all.set(topicId, new Set([...(all.get(topicId) ?? []), ...partitions]));
+    const notEmptyError = checkGroupIsEmpty(group);
+    if (notEmptyError !== undefined) groups.set(groupId, notEmptyError);
+    if (notEmptyError !== undefined || group.states === undefined) continue;
+    const { initializing, initialized: initializedTopics, deleting: deletingTopicIds } = group.states;
+    const partitionsToDelete = new Map<string, ReadonlySet<number>>();
+    for (const [topicId, { partitions }] of [...initializedTopics, ...initializing]) {
+      partitionsToDelete.set(topicId, new Set([...(partitionsToDelete.get(topicId) ?? []), ...partitions]));
     }
-    for (const topicId of deleting) {
-      const topic = turn.topics.identified(topicId);
-      if (topic !== undefined) all.set(topicId, allOf(topic, deleting) ?? new Set());
+    for (const topicId of deletingTopicIds) {
+      const topic = context.topics.getById(topicId);
+      if (topic !== undefined) partitionsToDelete.set(topicId, listPartitionsIfDeleting(topic, deletingTopicIds) ?? new Set());
     }
-    changeStates(turn, groupId, { ...NO_STATES, deleting: new Set(all.keys()) });
-    if (all.size > 0) groups.set(groupId, deletionOf(groupId, all));
+    writePartitionStates(context, groupId, { ...EMPTY_PARTITION_STATES, deleting: new Set(partitionsToDelete.keys()) });
+    if (partitionsToDelete.size > 0) groups.set(groupId, buildDeleteStateRequest(groupId, partitionsToDelete));
   }
-  reply(turn, requestId, { kind: 'deleteShareStates', groups });
+  queueReply(context, requestId, { kind: 'deleteShareStates', groups });
 }

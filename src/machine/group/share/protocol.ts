@@ -1,73 +1,80 @@
 /** The protocol of share groups (KIP-932) for the group machine. SPEC.md contains its rules and invariants. */
 import type { TopicsChange } from '../../machine.ts';
-import { overdueMembers, restoreDeadlines } from '../epochs/deadlines.ts';
-import { groupOf } from '../epochs/members.ts';
-import { groupEpochRecord } from '../epochs/records.ts';
+import { collectTimedOutMembers, restoreDeadlines } from '../epochs/deadlines.ts';
+import { findGroupOfType } from '../epochs/members.ts';
+import { buildGroupEpochRecord } from '../epochs/records.ts';
 import type { GroupProtocol } from '../protocol.ts';
 import type { ShareGroupConfig, ShareInput } from '../share-input.ts';
-import type { Turn } from '../turn.ts';
-import { fence, shareHeartbeat } from './heartbeat.ts';
-import { initialized } from './initialization.ts';
-import { alterOffsets, deleteOffsets, deleteStates, findOffsets, offsetsDeleted } from './offsets.ts';
-import { type ShareGroup, type ShareMember, SHARE_RECORDS } from './share-group.ts';
-import { ShareKind, describeShares } from './share-kind.ts';
-import { changeStates, statesChanged, withoutTopics } from './states.ts';
+import type { GroupStepContext } from '../turn.ts';
+import { fenceShareMembers, handleShareGroupHeartbeat } from './heartbeat.ts';
+import { handleShareStateInitialized } from './initialization.ts';
+import {
+  handleAlterShareOffsets,
+  handleDeleteShareOffsets,
+  handleDeleteShareStates,
+  handleFindShareOffsets,
+  handleShareOffsetsDeleted,
+} from './offsets.ts';
+import { type ShareGroup, type ShareMember, SHARE_RECORD_CODEC } from './share-group.ts';
+import { ShareGroupAdapter, handleShareGroupDescribe } from './share-kind.ts';
+import { writePartitionStates, markPartitionStatesChanged, withoutTopics } from './states.ts';
 
 export type ShareProtocol = GroupProtocol<ShareGroup, ShareInput>;
 
-export function shareProtocol(config: ShareGroupConfig): ShareProtocol {
+export function createShareProtocol(config: ShareGroupConfig): ShareProtocol {
   return {
-    create: SHARE_RECORDS.create,
-    apply: SHARE_RECORDS.apply,
-    kindOf: (group) => new ShareKind(group),
-    loaded(turn, { groupId, states }) {
-      if (states !== undefined) statesChanged(turn, groupId);
+    create: SHARE_RECORD_CODEC.create,
+    apply: SHARE_RECORD_CODEC.apply,
+    createAdapter: (group) => new ShareGroupAdapter(group),
+    onLoaded(context, { groupId, states }) {
+      if (states !== undefined) markPartitionStatesChanged(context, groupId);
     },
-    epochRecord: ({ groupId, metadataHash }, epoch) => groupEpochRecord('share', groupId, epoch, { metadataHash }),
-    restoreDeadlines(turn, group) {
-      restoreDeadlines(turn, group, config.settingsOf(group.groupId).sessionTimeoutMs);
+    buildEpochRecord: ({ groupId, metadataHash }, epoch) => buildGroupEpochRecord('share', groupId, epoch, { metadataHash }),
+    restoreDeadlines(context, group) {
+      restoreDeadlines(context, group, config.getGroupSettings(group.groupId).sessionTimeoutMs);
     },
-    decide(turn, requestId, input) {
-      decide(turn, requestId, input, config);
+    handleInput(context, requestId, input) {
+      dispatchShareInput(context, requestId, input, config);
     },
-    onAlarms(turn, alarms) {
-      for (const [group, members] of overdueMembers<ShareGroup, ShareMember>(turn, alarms)) fence(turn, group, members);
+    onAlarms(context, alarms) {
+      for (const [group, members] of collectTimedOutMembers<ShareGroup, ShareMember>(context, alarms))
+        fenceShareMembers(context, group, members);
     },
-    topicsChanged: forgetTopics,
-    forget({ statesChangedAtMs }, groupId) {
-      statesChangedAtMs.delete(groupId);
+    onTopicsChanged: removeDeletedTopics,
+    onGroupRemoved({ shareStateWriteTimesMs }, groupId) {
+      shareStateWriteTimesMs.delete(groupId);
     },
   };
 }
 
-function decide(turn: Turn, requestId: number, input: ShareInput, config: ShareGroupConfig): void {
+function dispatchShareInput(context: GroupStepContext, requestId: number, input: ShareInput, config: ShareGroupConfig): void {
   switch (input.kind) {
     case 'heartbeat':
-      return shareHeartbeat(turn, requestId, input, config);
+      return handleShareGroupHeartbeat(context, requestId, input, config);
     case 'describe':
-      return describeShares(turn, requestId, input.groupIds);
+      return handleShareGroupDescribe(context, requestId, input.groupIds);
     case 'initialized':
-      return initialized(turn, requestId, input);
+      return handleShareStateInitialized(context, requestId, input);
     case 'findOffsets':
-      return findOffsets(turn, requestId, input.groupId);
+      return handleFindShareOffsets(context, requestId, input.groupId);
     case 'alterOffsets':
-      return alterOffsets(turn, requestId, input.request);
+      return handleAlterShareOffsets(context, requestId, input.request);
     case 'deleteOffsets':
-      return deleteOffsets(turn, requestId, input.groupId, input.topicNames);
+      return handleDeleteShareOffsets(context, requestId, input.groupId, input.topicNames);
     case 'offsetsDeleted':
-      return offsetsDeleted(turn, requestId, input.groupId, input.topicIds);
+      return handleShareOffsetsDeleted(context, requestId, input.groupId, input.topicIds);
     case 'deleteStates':
-      return deleteStates(turn, requestId, input.groupIds);
+      return handleDeleteShareStates(context, requestId, input.groupIds);
   }
 }
 
 /** Removes deleted topics from the groups. The share coordinator deletes the state of these topics by itself. */
-function forgetTopics(turn: Turn, { deleted }: TopicsChange): void {
-  if (deleted.length === 0) return;
-  const topicIds = new Set(deleted.map(({ id }) => id));
-  for (const groupId of turn.durable.groups.keys()) {
-    const before = groupOf<ShareGroup>(turn, 'share', groupId)?.states;
-    const states = before && withoutTopics(before, topicIds);
-    if (states !== undefined && states !== before) changeStates(turn, groupId, states);
+function removeDeletedTopics(context: GroupStepContext, { deletedTopics }: TopicsChange): void {
+  if (deletedTopics.length === 0) return;
+  const topicIds = new Set(deletedTopics.map(({ id }) => id));
+  for (const groupId of context.durable.groups.keys()) {
+    const previousStates = findGroupOfType<ShareGroup>(context, 'share', groupId)?.states;
+    const states = previousStates && withoutTopics(previousStates, topicIds);
+    if (states !== undefined && states !== previousStates) writePartitionStates(context, groupId, states);
   }
 }

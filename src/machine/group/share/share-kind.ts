@@ -1,32 +1,38 @@
 /** Share groups (KIP-932), as the rest of the coordinator sees them. They have no offsets in `__consumer_offsets`. */
 import { ErrorCode } from '../../../wire/generated/errors.ts';
 import type { Request, Response } from '../../../wire/message-types.ts';
-import { TXN_OFFSET_COMMIT_NEW_ERRORS } from '../commit-errors.ts';
-import { listedMembers } from '../epoch-group.ts';
-import { EpochKind } from '../epochs/epoch-kind.ts';
-import { NOT_DESCRIBED, describedGroup, describedGroups, describedMember, named } from '../epochs/members.ts';
+import { TXN_OFFSET_COMMIT_KIP_848_MIN_VERSION } from '../commit-errors.ts';
+import { listMembersInKafkaOrder } from '../epoch-group.ts';
+import { EpochGroupAdapter } from '../epochs/epoch-kind.ts';
+import {
+  EMPTY_GROUP_DESCRIPTION,
+  describeCommonGroupFields,
+  describeGroupsOfType,
+  describeCommonMemberFields,
+  toNamedTopicPartitions,
+} from '../epochs/members.ts';
 import type { GroupRecord } from '../record.ts';
 import { isSubscribed } from '../subscriptions.ts';
-import { type Turn, reply } from '../turn.ts';
+import { type GroupStepContext, queueReply } from '../turn.ts';
 import type { ShareGroup, ShareMember } from './share-group.ts';
-import { SHARE_ASSIGNOR } from './target.ts';
+import { SHARE_ASSIGNOR_NAME } from './target.ts';
 
-export class ShareKind extends EpochKind<ShareGroup, ShareMember> {
-  override readonly expires = false;
+export class ShareGroupAdapter extends EpochGroupAdapter<ShareGroup, ShareMember> {
+  override readonly canExpire = false;
 
   override get admitsClassicMembers(): boolean {
     return false;
   }
 
   override get state(): string {
-    return stateOf(this.group);
+    return getShareGroupState(this.group);
   }
 
   isSubscribedTo(topic: string): boolean {
     return isSubscribed(this.group.subscriptions, topic);
   }
 
-  protected since(): undefined {
+  protected getAssignmentEpoch(): undefined {
     return undefined;
   }
 
@@ -35,7 +41,7 @@ export class ShareKind extends EpochKind<ShareGroup, ShareMember> {
   }
 
   override checkCommitInTransaction(_request: Request<'txnOffsetCommit'>, apiVersion: number): ErrorCode {
-    return apiVersion >= TXN_OFFSET_COMMIT_NEW_ERRORS ? ErrorCode.GROUP_ID_NOT_FOUND : ErrorCode.ILLEGAL_GENERATION;
+    return apiVersion >= TXN_OFFSET_COMMIT_KIP_848_MIN_VERSION ? ErrorCode.GROUP_ID_NOT_FOUND : ErrorCode.ILLEGAL_GENERATION;
   }
 
   /** OffsetFetch succeeds, but returns no offsets. */
@@ -47,11 +53,11 @@ export class ShareKind extends EpochKind<ShareGroup, ShareMember> {
     return ErrorCode.GROUP_ID_NOT_FOUND;
   }
 
-  override retainedSince(): null {
+  override getRetentionStartResolver(): null {
     return null;
   }
 
-  tombstones(): readonly GroupRecord[] {
+  buildTombstones(): readonly GroupRecord[] {
     const key = { groupId: this.group.groupId };
     return [
       { kind: 'ShareGroupTargetAssignmentMetadata', key, value: null },
@@ -61,24 +67,26 @@ export class ShareKind extends EpochKind<ShareGroup, ShareMember> {
   }
 }
 
-function stateOf({ members }: ShareGroup): 'Empty' | 'Stable' {
+function getShareGroupState({ members }: ShareGroup): 'Empty' | 'Stable' {
   return members.size === 0 ? 'Empty' : 'Stable';
 }
 
-export function describeShares(turn: Turn, requestId: number, groupIds: readonly string[]): void {
-  const groups = describedGroups(turn, 'share', groupIds, NOT_DESCRIBED, (group: ShareGroup) => described(turn, group));
-  reply(turn, requestId, { kind: 'describeShares', groups });
+export function handleShareGroupDescribe(context: GroupStepContext, requestId: number, groupIds: readonly string[]): void {
+  const groups = describeGroupsOfType(context, 'share', groupIds, EMPTY_GROUP_DESCRIPTION, (group: ShareGroup) =>
+    describeShareGroup(context, group),
+  );
+  queueReply(context, requestId, { kind: 'describeShares', groups });
 }
 
-function described(turn: Turn, group: ShareGroup): Response<'shareGroupDescribe'>['groups'][number] {
+function describeShareGroup(context: GroupStepContext, group: ShareGroup): Response<'shareGroupDescribe'>['groups'][number] {
   return {
-    ...describedGroup(group),
-    groupState: stateOf(group),
-    assignorName: SHARE_ASSIGNOR,
-    members: listedMembers(group).map((member) => ({
-      ...describedMember(member),
+    ...describeCommonGroupFields(group),
+    groupState: getShareGroupState(group),
+    assignorName: SHARE_ASSIGNOR_NAME,
+    members: listMembersInKafkaOrder(group).map((member) => ({
+      ...describeCommonMemberFields(member),
       subscribedTopicNames: [...member.topicNames],
-      assignment: { topicPartitions: named(turn, member.assigned) },
+      assignment: { topicPartitions: toNamedTopicPartitions(context, member.assigned) },
     })),
   };
 }

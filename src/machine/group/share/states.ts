@@ -3,124 +3,147 @@
  * assigned once its state is initialized.
  */
 import type { ShareGroupStatePartitionMetadataValue } from '../../../wire/generated/records/share-group-state-partition-metadata.ts';
-import type { Topics } from '../../topics.ts';
-import type { Partitions } from '../share-input.ts';
-import type { Turn } from '../turn.ts';
+import type { TopicLookup } from '../../topics.ts';
+import type { PartitionsByTopicId } from '../share-input.ts';
+import type { GroupStepContext } from '../turn.ts';
 
-export interface ShareStates {
+export interface SharePartitionStates {
   /** Partitions whose initialization has been requested from the share coordinator. */
-  readonly initializing: StatesOfTopics;
-  readonly initialized: StatesOfTopics;
+  readonly initializing: TopicStatesById;
+  readonly initialized: TopicStatesById;
   /** Ids of topics whose offsets are being deleted. */
   readonly deleting: ReadonlySet<string>;
 }
 
 /** Partitions with state, by topic id. */
-type StatesOfTopics = ReadonlyMap<string, StatesOfTopic>;
+type TopicStatesById = ReadonlyMap<string, TopicState>;
 
-interface StatesOfTopic {
+interface TopicState {
   readonly name: string;
   readonly partitions: ReadonlySet<number>;
 }
 
-export const NO_STATES: ShareStates = { initializing: new Map(), initialized: new Map(), deleting: new Set() };
+export const EMPTY_PARTITION_STATES: SharePartitionStates = {
+  initializing: new Map(),
+  initialized: new Map(),
+  deleting: new Set(),
+};
 
 /** Stands for the name of a topic that no longer exists. */
-const NO_NAME = '<UNKNOWN>';
+const UNKNOWN_TOPIC_NAME = '<UNKNOWN>';
 
-export function statesOf(value: ShareGroupStatePartitionMetadataValue): ShareStates {
+export function toSharePartitionStates(value: ShareGroupStatePartitionMetadataValue): SharePartitionStates {
   return {
-    initializing: byId(value.initializingTopics),
-    initialized: byId(value.initializedTopics),
+    initializing: indexByTopicId(value.initializingTopics),
+    initialized: indexByTopicId(value.initializedTopics),
     deleting: new Set(value.deletingTopics.map(({ topicId }) => topicId)),
   };
 }
 
-function byId(
+function indexByTopicId(
   topics: readonly { readonly topicId: string; readonly topicName: string; readonly partitions: readonly number[] }[],
-): StatesOfTopics {
+): TopicStatesById {
   return new Map(topics.map(({ topicId, topicName: name, partitions }) => [topicId, { name, partitions: new Set(partitions) }]));
 }
 
-function recordedStates(topics: Topics, states: ShareStates): ShareGroupStatePartitionMetadataValue {
+function toStateMetadataValue(topics: TopicLookup, states: SharePartitionStates): ShareGroupStatePartitionMetadataValue {
   return {
-    initializingTopics: listed(states.initializing),
-    initializedTopics: listed(states.initialized),
-    deletingTopics: [...states.deleting].map((topicId) => ({ topicId, topicName: nameOf(topics, topicId) })),
+    initializingTopics: toTopicList(states.initializing),
+    initializedTopics: toTopicList(states.initialized),
+    deletingTopics: [...states.deleting].map((topicId) => ({ topicId, topicName: getTopicName(topics, topicId) })),
   };
 }
 
 /** Writes the record that lists the partitions with state. */
-export function changeStates(turn: Turn, groupId: string, states: ShareStates): void {
-  const value = recordedStates(turn.topics, states);
-  turn.records.push({ kind: 'ShareGroupStatePartitionMetadata', key: { groupId }, value });
-  statesChanged(turn, groupId);
+export function writePartitionStates(context: GroupStepContext, groupId: string, states: SharePartitionStates): void {
+  const value = toStateMetadataValue(context.topics, states);
+  context.records.push({ kind: 'ShareGroupStatePartitionMetadata', key: { groupId }, value });
+  markPartitionStatesChanged(context, groupId);
 }
 
-export function statesChanged({ volatile, now }: Turn, groupId: string): void {
-  volatile.statesChangedAtMs.set(groupId, now.monotonicMs);
+export function markPartitionStatesChanged({ volatile, now }: GroupStepContext, groupId: string): void {
+  volatile.shareStateWriteTimesMs.set(groupId, now.monotonicMs);
 }
 
-function listed(topics: StatesOfTopics) {
+function toTopicList(topics: TopicStatesById) {
   return [...topics].map(([topicId, { name, partitions }]) => ({ topicId, topicName: name, partitions: [...partitions] }));
 }
 
-function nameOf(topics: Topics, topicId: string): string {
-  return topics.identified(topicId)?.name ?? NO_NAME;
+function getTopicName(topics: TopicLookup, topicId: string): string {
+  return topics.getById(topicId)?.name ?? UNKNOWN_TOPIC_NAME;
 }
 
-export function withInitializing(topics: Topics, states: ShareStates, partitions: Partitions): ShareStates {
-  const initializing = union(topics, states.initializing, partitions);
-  return { ...states, initializing, deleting: new Set([...states.deleting].filter((topicId) => !initializing.has(topicId))) };
+export function withInitializingPartitions(
+  topics: TopicLookup,
+  states: SharePartitionStates,
+  partitions: PartitionsByTopicId,
+): SharePartitionStates {
+  const initializingTopics = addPartitions(topics, states.initializing, partitions);
+  return {
+    ...states,
+    initializing: initializingTopics,
+    deleting: new Set([...states.deleting].filter((topicId) => !initializingTopics.has(topicId))),
+  };
 }
 
-export function withInitialized(topics: Topics, states: ShareStates, partitions: Partitions): ShareStates {
-  const initialized = union(topics, states.initialized, partitions);
-  return { ...states, initialized, initializing: without(states.initializing, partitions) };
+export function withInitializedPartitions(
+  topics: TopicLookup,
+  states: SharePartitionStates,
+  partitions: PartitionsByTopicId,
+): SharePartitionStates {
+  const initializedTopics = addPartitions(topics, states.initialized, partitions);
+  return { ...states, initialized: initializedTopics, initializing: removePartitions(states.initializing, partitions) };
 }
 
 /** The states after the initialization of these partitions has failed. */
-export function withoutInitializing(states: ShareStates, partitions: Partitions): ShareStates {
-  return { ...states, initializing: without(states.initializing, partitions) };
+export function withoutInitializingPartitions(
+  states: SharePartitionStates,
+  partitions: PartitionsByTopicId,
+): SharePartitionStates {
+  return { ...states, initializing: removePartitions(states.initializing, partitions) };
 }
 
-function union(topics: Topics, states: StatesOfTopics, partitions: Partitions): StatesOfTopics {
-  const all = new Map(states);
+function addPartitions(topics: TopicLookup, states: TopicStatesById, partitions: PartitionsByTopicId): TopicStatesById {
+  const mergedStates = new Map(states);
   for (const [topicId, indexes] of partitions) {
-    const known = states.get(topicId);
-    all.set(topicId, { name: nameOf(topics, topicId), partitions: new Set([...(known?.partitions ?? []), ...indexes]) });
+    const existingState = states.get(topicId);
+    mergedStates.set(topicId, {
+      name: getTopicName(topics, topicId),
+      partitions: new Set([...(existingState?.partitions ?? []), ...indexes]),
+    });
   }
-  return all;
+  return mergedStates;
 }
 
-function without(states: StatesOfTopics, partitions: Partitions): StatesOfTopics {
-  const rest = new Map(states);
+function removePartitions(states: TopicStatesById, partitions: PartitionsByTopicId): TopicStatesById {
+  const remainingStates = new Map(states);
   for (const [topicId, indexes] of partitions) {
-    const known = states.get(topicId);
-    if (known === undefined) continue;
-    const left = new Set([...known.partitions].filter((index) => !indexes.has(index)));
-    if (left.size === 0) rest.delete(topicId);
-    else rest.set(topicId, { ...known, partitions: left });
+    const existingState = states.get(topicId);
+    if (existingState === undefined) continue;
+    const remainingPartitions = new Set([...existingState.partitions].filter((index) => !indexes.has(index)));
+    if (remainingPartitions.size === 0) remainingStates.delete(topicId);
+    else remainingStates.set(topicId, { ...existingState, partitions: remainingPartitions });
   }
-  return rest;
+  return remainingStates;
 }
 
 /** The states without deleted topics; the same object if none of these topics has state. */
-export function withoutTopics(states: ShareStates, topicIds: ReadonlySet<string>): ShareStates {
+export function withoutTopics(states: SharePartitionStates, topicIds: ReadonlySet<string>): SharePartitionStates {
   const { initializing, initialized, deleting } = states;
-  const kept = (all: StatesOfTopics): StatesOfTopics => new Map([...all].filter(([topicId]) => !topicIds.has(topicId)));
-  const next = {
-    initializing: kept(initializing),
-    initialized: kept(initialized),
+  const dropDeletedTopics = (topicStates: TopicStatesById): TopicStatesById =>
+    new Map([...topicStates].filter(([topicId]) => !topicIds.has(topicId)));
+  const nextStates = {
+    initializing: dropDeletedTopics(initializing),
+    initialized: dropDeletedTopics(initialized),
     deleting: new Set([...deleting].filter((topicId) => !topicIds.has(topicId))),
   };
-  const isSame =
-    next.initializing.size === initializing.size &&
-    next.initialized.size === initialized.size &&
-    next.deleting.size === deleting.size;
-  return isSame ? states : next;
+  const isUnchanged =
+    nextStates.initializing.size === initializing.size &&
+    nextStates.initialized.size === initialized.size &&
+    nextStates.deleting.size === deleting.size;
+  return isUnchanged ? states : nextStates;
 }
 
-export function partitionsOf(states: StatesOfTopics): Partitions {
+export function toPartitionsByTopicId(states: TopicStatesById): PartitionsByTopicId {
   return new Map([...states].map(([topicId, { partitions }]) => [topicId, partitions]));
 }

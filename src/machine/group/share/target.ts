@@ -3,18 +3,18 @@
  * per assignment interval.
  */
 import { getOrAdd } from '../../../basics/map-entries.ts';
-import { type Assignment, NO_PARTITIONS, sameAssignment } from '../assignor/assignor.ts';
-import { type SharingMember, assignSimply } from '../assignor/simple.ts';
-import { type EpochSettings, mayAssign } from '../epoch-group.ts';
-import { assignmentEpochRecord } from '../epochs/records.ts';
-import { type Subscriptions, areHomogeneous, isSubscribed } from '../subscriptions.ts';
-import { topicIdsOf } from '../topic-names.ts';
-import type { Turn } from '../turn.ts';
-import { type ShareGroup, type ShareMember, SHARE_RECORDS } from './share-group.ts';
+import { type Assignment, NO_PARTITIONS, isSameAssignment } from '../assignor/assignor.ts';
+import { type ShareAssignorMember, assignShareGroupPartitions } from '../assignor/simple.ts';
+import { type EpochGroupSettings, hasAssignmentIntervalElapsed } from '../epoch-group.ts';
+import { buildAssignmentEpochRecord } from '../epochs/records.ts';
+import { type Subscriptions, areSubscriptionsHomogeneous, isSubscribed } from '../subscriptions.ts';
+import { resolveTopicIds } from '../topic-names.ts';
+import type { GroupStepContext } from '../turn.ts';
+import { type ShareGroup, type ShareMember, SHARE_RECORD_CODEC } from './share-group.ts';
 
-export const SHARE_ASSIGNOR = 'simple';
+export const SHARE_ASSIGNOR_NAME = 'simple';
 
-export interface Target {
+export interface ShareTargetAssignment {
   readonly epoch: number;
   readonly assignment: Assignment;
 }
@@ -22,18 +22,18 @@ export interface Target {
 /** Whether partitions have been initialized, or removed, since the last assignment. */
 export function isAssignmentPending({ subscriptions, targets, states }: ShareGroup): boolean {
   if (states === undefined || states.initialized.size === 0) return false;
-  const assigned = new Map<string, Set<number>>();
+  const assignedPartitionsByTopicId = new Map<string, Set<number>>();
   for (const target of targets.values()) {
     for (const [topicId, partitions] of target) {
-      const all = getOrAdd(assigned, topicId, () => new Set());
-      for (const index of partitions) all.add(index);
+      const assignedPartitions = getOrAdd(assignedPartitionsByTopicId, topicId, () => new Set());
+      for (const index of partitions) assignedPartitions.add(index);
     }
   }
   for (const [topicId, { name, partitions }] of states.initialized) {
     if (!isSubscribed(subscriptions, name)) continue;
-    const own = assigned.get(topicId);
-    if (own === undefined || own.size !== partitions.size) return true;
-    for (const index of partitions) if (!own.has(index)) return true;
+    const assignedPartitions = assignedPartitionsByTopicId.get(topicId);
+    if (assignedPartitions === undefined || assignedPartitions.size !== partitions.size) return true;
+    for (const index of partitions) if (!assignedPartitions.has(index)) return true;
   }
   return false;
 }
@@ -42,37 +42,37 @@ export function isAssignmentPending({ subscriptions, targets, states }: ShareGro
  * The target assignment of `member`. `epoch` and `subscriptions` are the group's values once the records of this step are
  * applied.
  */
-export function currentTarget(
-  turn: Turn,
+export function getOrComputeShareTarget(
+  context: GroupStepContext,
   group: ShareGroup,
   member: ShareMember,
   epoch: number,
   subscriptions: Subscriptions,
-  settings: EpochSettings,
-): Target {
+  settings: EpochGroupSettings,
+): ShareTargetAssignment {
   const { groupId } = group;
-  if (group.assignmentEpoch >= epoch || !mayAssign(group, turn.now, settings)) {
+  if (group.assignmentEpoch >= epoch || !hasAssignmentIntervalElapsed(group, context.now, settings)) {
     return { epoch: group.assignmentEpoch, assignment: group.targets.get(member.memberId) ?? NO_PARTITIONS };
   }
-  const members = new Map<string, SharingMember>();
+  const members = new Map<string, ShareAssignorMember>();
   for (const { memberId, topicNames } of new Map(group.members).set(member.memberId, member).values()) {
     const assignment = group.targets.get(memberId) ?? NO_PARTITIONS;
-    members.set(memberId, { topicIds: topicIdsOf(turn.topics, topicNames), assignment });
+    members.set(memberId, { topicIds: resolveTopicIds(context.topics, topicNames), assignment });
   }
-  const assignments = assignSimply({
+  const assignments = assignShareGroupPartitions({
     members,
-    isHomogeneous: areHomogeneous(subscriptions, members.size),
-    partitionsOf: (topicId) => {
-      const existing = turn.topics.identified(topicId)?.partitions ?? 0;
-      return [...(group.states?.initialized.get(topicId)?.partitions ?? [])].filter((index) => index < existing);
+    isHomogeneous: areSubscriptionsHomogeneous(subscriptions, members.size),
+    getPartitionCount: (topicId) => {
+      const partitionCount = context.topics.getById(topicId)?.partitions ?? 0;
+      return [...(group.states?.initialized.get(topicId)?.partitions ?? [])].filter((index) => index < partitionCount);
     },
   });
   for (const memberId of members.keys()) {
-    const before = group.targets.get(memberId);
-    const after = assignments.get(memberId) ?? NO_PARTITIONS;
-    if (before === undefined || !sameAssignment(before, after))
-      turn.records.push(SHARE_RECORDS.targetRecord(groupId, memberId, after));
+    const oldAssignment = group.targets.get(memberId);
+    const newAssignment = assignments.get(memberId) ?? NO_PARTITIONS;
+    if (oldAssignment === undefined || !isSameAssignment(oldAssignment, newAssignment))
+      context.records.push(SHARE_RECORD_CODEC.targetRecord(groupId, memberId, newAssignment));
   }
-  turn.records.push(assignmentEpochRecord('share', groupId, epoch, turn.now.timeMs));
+  context.records.push(buildAssignmentEpochRecord('share', groupId, epoch, context.now.timeMs));
   return { epoch, assignment: assignments.get(member.memberId) ?? NO_PARTITIONS };
 }

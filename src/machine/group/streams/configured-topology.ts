@@ -5,12 +5,12 @@
 import { firstNames } from '../../../basics/shortened.ts';
 import { ErrorCode } from '../../../wire/generated/errors.ts';
 import { sortLikeJavaHashMap } from '../../../wire/java-hash.ts';
-import type { Topics } from '../../topics.ts';
-import { type Refusal, isRefusal } from '../refusal.ts';
+import type { TopicLookup } from '../../topics.ts';
+import { type GroupRequestError, isGroupRequestError } from '../refusal.ts';
 import type { InternalTopic } from '../streams-input.ts';
-import { partitionCounts } from './partition-counts.ts';
-import { type MemberStatus, Status } from './status.ts';
-import { type Subtopology, type Topology, requiredTopics, sourcesOf } from './topology.ts';
+import { computeInternalTopicPartitionCounts } from './partition-counts.ts';
+import { type MemberStatus, StreamsStatusCode } from './status.ts';
+import { type Subtopology, type Topology, collectRequiredTopics, listSourceTopics } from './topology.ts';
 
 export interface ConfiguredSubtopology extends Subtopology {
   readonly tasks: number;
@@ -26,74 +26,89 @@ export interface ConfiguredTopology {
 }
 
 /** The error for topologies that Apache Kafka fails to handle. */
-const UNFORESEEN: Refusal = { error: ErrorCode.UNKNOWN_SERVER_ERROR, message: null };
+const UNHANDLED_TOPOLOGY_ERROR: GroupRequestError = { error: ErrorCode.UNKNOWN_SERVER_ERROR, message: null };
 
-export function configuredTopology(topology: Topology, topics: Topics): ConfiguredTopology | Refusal {
+export function configureTopology(topology: Topology, topics: TopicLookup): ConfiguredTopology | GroupRequestError {
   const { epoch } = topology;
-  const all = [...topology.subtopologies.values()];
-  if (all.some(copartitionsUnknown)) return UNFORESEEN;
-  const without = (problem: MemberStatus): ConfiguredTopology => ({ epoch, subtopologies: undefined, toCreate: [], problem });
-  const missing = new Set(all.flatMap(({ sourceTopics }) => sourceTopics).filter((name) => topics.named(name) === undefined));
-  if (missing.size > 0) {
-    const statusDetail = `Source topics ${summary([...missing].sort())} are missing.`;
-    return without({ statusCode: Status.MISSING_SOURCE_TOPICS, statusDetail });
+  const allSubtopologies = [...topology.subtopologies.values()];
+  if (allSubtopologies.some(hasUnknownCopartitionTopic)) return UNHANDLED_TOPOLOGY_ERROR;
+  const buildNotReadyTopology = (notReadyStatus: MemberStatus): ConfiguredTopology => ({
+    epoch,
+    subtopologies: undefined,
+    toCreate: [],
+    problem: notReadyStatus,
+  });
+  const missingTopics = new Set(
+    allSubtopologies.flatMap(({ sourceTopics }) => sourceTopics).filter((name) => topics.getByName(name) === undefined),
+  );
+  if (missingTopics.size > 0) {
+    const statusDetail = `Source topics ${summarizeTopicNames([...missingTopics].sort())} are missing.`;
+    return buildNotReadyTopology({ statusCode: StreamsStatusCode.MISSING_SOURCE_TOPICS, statusDetail });
   }
-  const counts = partitionCounts(topology, topics);
-  if ('statusCode' in counts) return without(counts);
-  if (isRefusal(counts)) return counts;
-  const internal = (topic: InternalTopic): InternalTopic => ({
+  const partitionCountByTopic = computeInternalTopicPartitionCounts(topology, topics);
+  if ('statusCode' in partitionCountByTopic) return buildNotReadyTopology(partitionCountByTopic);
+  if (isGroupRequestError(partitionCountByTopic)) return partitionCountByTopic;
+  const withPartitionCount = (topic: InternalTopic): InternalTopic => ({
     ...topic,
-    partitions: topic.partitions === 0 ? (counts.get(topic.name) ?? 0) : topic.partitions,
+    partitions: topic.partitions === 0 ? (partitionCountByTopic.get(topic.name) ?? 0) : topic.partitions,
   });
   const subtopologies = new Map<string, ConfiguredSubtopology>();
-  for (const one of all.sort((a, b) => (a.subtopologyId < b.subtopologyId ? -1 : 1))) {
-    subtopologies.set(one.subtopologyId, {
-      ...one,
-      tasks: Math.max(...sourcesOf(one).map((name) => topics.named(name)?.partitions ?? counts.get(name) ?? 0)),
-      repartitionSourceTopics: one.repartitionSourceTopics.map(internal),
-      stateChangelogTopics: one.stateChangelogTopics.map(internal),
+  for (const subtopology of allSubtopologies.sort((a, b) => (a.subtopologyId < b.subtopologyId ? -1 : 1))) {
+    subtopologies.set(subtopology.subtopologyId, {
+      ...subtopology,
+      tasks: Math.max(
+        ...listSourceTopics(subtopology).map(
+          (name) => topics.getByName(name)?.partitions ?? partitionCountByTopic.get(name) ?? 0,
+        ),
+      ),
+      repartitionSourceTopics: subtopology.repartitionSourceTopics.map(withPartitionCount),
+      stateChangelogTopics: subtopology.stateChangelogTopics.map(withPartitionCount),
     });
   }
-  const ofSubtopologies = [...subtopologies.values()].flatMap((one) => [
-    ...one.repartitionSourceTopics,
-    ...one.stateChangelogTopics,
+  const internalTopics = [...subtopologies.values()].flatMap((subtopology) => [
+    ...subtopology.repartitionSourceTopics,
+    ...subtopology.stateChangelogTopics,
   ]);
-  const wanted = new Map(ofSubtopologies.map((topic) => [topic.name, topic]));
-  for (const { partitions } of wanted.values()) if (partitions < 1) return UNFORESEEN;
-  const mismatch = mismatchOf(topology, wanted, topics);
-  if (mismatch !== undefined) return without(mismatch);
-  const toCreate = sortLikeJavaHashMap([...wanted.values()], ({ name }) => name).filter(
-    ({ name }) => topics.named(name) === undefined,
+  const internalTopicsByName = new Map(internalTopics.map((topic) => [topic.name, topic]));
+  for (const { partitions } of internalTopicsByName.values()) if (partitions < 1) return UNHANDLED_TOPOLOGY_ERROR;
+  const mismatch = findPartitionCountMismatch(topology, internalTopicsByName, topics);
+  if (mismatch !== undefined) return buildNotReadyTopology(mismatch);
+  const topicsToCreate = sortLikeJavaHashMap([...internalTopicsByName.values()], ({ name }) => name).filter(
+    ({ name }) => topics.getByName(name) === undefined,
   );
-  const problem: MemberStatus | undefined =
-    toCreate.length === 0
+  const notReadyStatus: MemberStatus | undefined =
+    topicsToCreate.length === 0
       ? undefined
       : {
-          statusCode: Status.MISSING_INTERNAL_TOPICS,
-          statusDetail: `Internal topics are missing: ${summary(toCreate.map(({ name }) => name))}`,
+          statusCode: StreamsStatusCode.MISSING_INTERNAL_TOPICS,
+          statusDetail: `Internal topics are missing: ${summarizeTopicNames(topicsToCreate.map(({ name }) => name))}`,
         };
-  return { epoch, subtopologies, toCreate, problem };
+  return { epoch, subtopologies, toCreate: topicsToCreate, problem: notReadyStatus };
 }
 
-function copartitionsUnknown({ copartitionGroups, sourceTopics, repartitionSourceTopics }: Subtopology): boolean {
+function hasUnknownCopartitionTopic({ copartitionGroups, sourceTopics, repartitionSourceTopics }: Subtopology): boolean {
   return copartitionGroups.some(
     (group) =>
-      group.sourceTopics.some((at) => sourceTopics[at] === undefined) ||
-      group.repartitionSourceTopics.some((at) => repartitionSourceTopics[at] === undefined),
+      group.sourceTopics.some((topicIndex) => sourceTopics[topicIndex] === undefined) ||
+      group.repartitionSourceTopics.some((topicIndex) => repartitionSourceTopics[topicIndex] === undefined),
   );
 }
 
-function mismatchOf(topology: Topology, wanted: ReadonlyMap<string, InternalTopic>, topics: Topics): MemberStatus | undefined {
-  for (const name of sortLikeJavaHashMap([...requiredTopics(topology)], (topic) => topic)) {
-    const expected = wanted.get(name)?.partitions;
-    const found = topics.named(name)?.partitions;
-    if (expected === undefined || found === undefined || expected === found) continue;
-    const statusDetail = `Existing topic ${name} has different number of partitions: expected ${expected}, found ${found}`;
-    return { statusCode: Status.INCORRECTLY_PARTITIONED_TOPICS, statusDetail };
+function findPartitionCountMismatch(
+  topology: Topology,
+  internalTopicsByName: ReadonlyMap<string, InternalTopic>,
+  topics: TopicLookup,
+): MemberStatus | undefined {
+  for (const name of sortLikeJavaHashMap([...collectRequiredTopics(topology)], (topic) => topic)) {
+    const expectedCount = internalTopicsByName.get(name)?.partitions;
+    const actualCount = topics.getByName(name)?.partitions;
+    if (expectedCount === undefined || actualCount === undefined || expectedCount === actualCount) continue;
+    const statusDetail = `Existing topic ${name} has different number of partitions: expected ${expectedCount}, found ${actualCount}`;
+    return { statusCode: StreamsStatusCode.INCORRECTLY_PARTITIONED_TOPICS, statusDetail };
   }
   return undefined;
 }
 
-const MOST_NAMED = 3;
+const MAX_LISTED_TOPICS = 3;
 
-const summary = (names: readonly string[]): string => firstNames(names, MOST_NAMED, 'additional topics');
+const summarizeTopicNames = (names: readonly string[]): string => firstNames(names, MAX_LISTED_TOPICS, 'additional topics');

@@ -3,40 +3,44 @@
  * endpoint.
  */
 import type { Response } from '../../../wire/message-types.ts';
-import type { Topics } from '../../topics.ts';
+import type { TopicLookup } from '../../topics.ts';
 import type { ConfiguredTopology } from './configured-topology.ts';
 import type { StreamsMember } from './member.ts';
-import { sourcesOf } from './topology.ts';
+import { listSourceTopics } from './topology.ts';
 
 type Endpoints = Response<'streamsGroupHeartbeat'>['partitionsByUserEndpoint'] & {};
 type TopicPartitions = Endpoints[number]['activePartitions'];
-type Numbers = ReadonlyMap<string, { keys(): Iterable<number> }>;
+type TaskNumbersBySubtopology = ReadonlyMap<string, { keys(): Iterable<number> }>;
 
-export function partitionsByEndpoint(
+export function listPartitionsByEndpoint(
   members: Iterable<StreamsMember>,
-  configured: ConfiguredTopology,
-  topics: Topics,
+  topology: ConfiguredTopology,
+  topics: TopicLookup,
 ): Endpoints {
   return [...members].flatMap(({ userEndpoint, assigned }) => {
     if (userEndpoint === null) return [];
     const { active, standby, warmup } = assigned;
     return {
       userEndpoint,
-      activePartitions: partitionsOf([active], configured, topics),
-      standbyPartitions: partitionsOf([standby, warmup], configured, topics),
+      activePartitions: listSourcePartitions([active], topology, topics),
+      standbyPartitions: listSourcePartitions([standby, warmup], topology, topics),
     };
   });
 }
 
 /** The partitions that these tasks read. A topic may have fewer partitions than its subtopology has tasks. */
-function partitionsOf(tasks: readonly Numbers[], { subtopologies }: ConfiguredTopology, topics: Topics): TopicPartitions {
-  return [...new Set(tasks.flatMap((set) => [...set.keys()]))].flatMap((id) => {
-    const subtopology = subtopologies?.get(id);
+function listSourcePartitions(
+  tasks: readonly TaskNumbersBySubtopology[],
+  { subtopologies }: ConfiguredTopology,
+  topics: TopicLookup,
+): TopicPartitions {
+  return [...new Set(tasks.flatMap((taskSet) => [...taskSet.keys()]))].flatMap((subtopologyId) => {
+    const subtopology = subtopologies?.get(subtopologyId);
     if (subtopology === undefined) return [];
-    const numbers = new Set(tasks.flatMap((set) => [...(set.get(id)?.keys() ?? [])]));
-    return sourcesOf(subtopology).flatMap((topic) => {
-      const count = topics.named(topic)?.partitions ?? 0;
-      const partitions = [...numbers].filter((number) => number < count).sort((a, b) => a - b);
+    const taskNumbers = new Set(tasks.flatMap((taskSet) => [...(taskSet.get(subtopologyId)?.keys() ?? [])]));
+    return listSourceTopics(subtopology).flatMap((topic) => {
+      const partitionCount = topics.getByName(topic)?.partitions ?? 0;
+      const partitions = [...taskNumbers].filter((taskNumber) => taskNumber < partitionCount).sort((a, b) => a - b);
       return partitions.length === 0 ? [] : { topic, partitions };
     });
   });

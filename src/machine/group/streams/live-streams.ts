@@ -2,19 +2,19 @@
 import { getOrAdd } from '../../../basics/map-entries.ts';
 import { ErrorCode } from '../../../wire/generated/errors.ts';
 import type { Request } from '../../../wire/message-types.ts';
-import type { Refusal } from '../refusal.ts';
-import type { Turn, VolatileState } from '../turn.ts';
+import type { GroupRequestError } from '../refusal.ts';
+import type { GroupStepContext, GroupVolatileState } from '../turn.ts';
 import type { ConfiguredTopology } from './configured-topology.ts';
 import type { StreamsGroup } from './streams-group.ts';
 
-export interface LiveStreams {
+export interface StreamsGroupLiveState {
   /** Undefined before the first heartbeat that finds the group in the log. */
-  configured: ConfiguredTopology | undefined;
+  configuredTopology: ConfiguredTopology | undefined;
   /** The group epoch when the group last checked its topics; undefined if the topics may have changed since then. */
-  seenAt: number | undefined;
-  readonly offsets: Map<string, MemberOffsets>;
+  metadataRefreshEpoch: number | undefined;
+  readonly offsetsByMemberId: Map<string, MemberOffsets>;
   /** The member that has requested a shutdown of the whole application. */
-  shutdownBy: string | undefined;
+  shutdownRequesterId: string | undefined;
   /** Rises when an endpoint changes, or the tasks of a member with an endpoint. */
   endpointEpoch: number;
 }
@@ -24,64 +24,64 @@ export type TaskOffsets = ReadonlyMap<string, ReadonlyMap<number, bigint>>;
 
 /** The offsets that a member has reached in the changelogs of its tasks, and the end offsets of these changelogs. */
 interface MemberOffsets {
-  readonly reached: TaskOffsets;
-  readonly ends: TaskOffsets;
+  readonly currentOffsets: TaskOffsets;
+  readonly endOffsets: TaskOffsets;
 }
 
 /** For each group machine, the live state by group id. */
-const machines = new WeakMap<VolatileState, Map<string, LiveStreams>>();
+const liveStatesByMachine = new WeakMap<GroupVolatileState, Map<string, StreamsGroupLiveState>>();
 
-export function liveStreams(volatile: VolatileState): Map<string, LiveStreams> {
-  return getOrAdd(machines, volatile, () => new Map());
+export function getStreamsLiveStates(volatile: GroupVolatileState): Map<string, StreamsGroupLiveState> {
+  return getOrAdd(liveStatesByMachine, volatile, () => new Map());
 }
 
-const NO_OFFSETS: MemberOffsets = { reached: new Map(), ends: new Map() };
+const NO_OFFSETS: MemberOffsets = { currentOffsets: new Map(), endOffsets: new Map() };
 
 /** The live state of a group. For a group that is not in the log yet, the state is new and is not kept. */
-export function liveStreamsOf({ durable, volatile }: Turn, group: StreamsGroup): LiveStreams {
+export function getOrCreateStreamsLiveState({ durable, volatile }: GroupStepContext, group: StreamsGroup): StreamsGroupLiveState {
   const { groupId } = group;
-  const groups = liveStreams(volatile);
-  const known = groups.get(groupId);
-  if (known !== undefined && durable.groups.get(groupId) === group) return known;
-  const live: LiveStreams = {
-    configured: undefined,
-    seenAt: undefined,
-    offsets: new Map(),
-    shutdownBy: undefined,
+  const liveStatesByGroupId = getStreamsLiveStates(volatile);
+  const existingState = liveStatesByGroupId.get(groupId);
+  if (existingState !== undefined && durable.groups.get(groupId) === group) return existingState;
+  const liveState: StreamsGroupLiveState = {
+    configuredTopology: undefined,
+    metadataRefreshEpoch: undefined,
+    offsetsByMemberId: new Map(),
+    shutdownRequesterId: undefined,
     endpointEpoch: 0,
   };
-  if (durable.groups.get(groupId) === group) groups.set(groupId, live);
-  return live;
+  if (durable.groups.get(groupId) === group) liveStatesByGroupId.set(groupId, liveState);
+  return liveState;
 }
 
-export function offsetsOf(live: LiveStreams | undefined, memberId: string): MemberOffsets {
-  return live?.offsets.get(memberId) ?? NO_OFFSETS;
+export function getMemberTaskOffsets(liveState: StreamsGroupLiveState | undefined, memberId: string): MemberOffsets {
+  return liveState?.offsetsByMemberId.get(memberId) ?? NO_OFFSETS;
 }
 
 /** Stores the offsets that a heartbeat reports. A heartbeat may contain one of the two lists, both or none. */
-export function putOffsets(
-  live: LiveStreams,
+export function storeTaskOffsets(
+  liveState: StreamsGroupLiveState,
   { memberId, taskOffsets, taskEndOffsets }: Request<'streamsGroupHeartbeat'>,
-): Refusal | undefined {
+): GroupRequestError | undefined {
   if (taskOffsets === null && taskEndOffsets === null) return undefined;
-  const before = offsetsOf(live, memberId);
-  const reached = taskOffsets === null ? before.reached : byTask(taskOffsets);
-  if ('error' in reached) return reached;
-  const ends = taskEndOffsets === null ? before.ends : byTask(taskEndOffsets);
-  if ('error' in ends) return ends;
-  live.offsets.set(memberId, { reached, ends });
+  const previousOffsets = getMemberTaskOffsets(liveState, memberId);
+  const currentOffsets = taskOffsets === null ? previousOffsets.currentOffsets : indexOffsetsByTask(taskOffsets);
+  if ('error' in currentOffsets) return currentOffsets;
+  const endOffsets = taskEndOffsets === null ? previousOffsets.endOffsets : indexOffsetsByTask(taskEndOffsets);
+  if ('error' in endOffsets) return endOffsets;
+  liveState.offsetsByMemberId.set(memberId, { currentOffsets, endOffsets });
   return undefined;
 }
 
-function byTask(offsets: Request<'streamsGroupHeartbeat'>['taskOffsets'] & {}): TaskOffsets | Refusal {
-  const tasks = new Map<string, Map<number, bigint>>();
+function indexOffsetsByTask(offsets: Request<'streamsGroupHeartbeat'>['taskOffsets'] & {}): TaskOffsets | GroupRequestError {
+  const offsetsBySubtopology = new Map<string, Map<number, bigint>>();
   for (const { subtopologyId, partition, offset } of offsets) {
-    const numbers = getOrAdd(tasks, subtopologyId, () => new Map());
-    if (numbers.has(partition)) {
+    const offsetByPartition = getOrAdd(offsetsBySubtopology, subtopologyId, () => new Map());
+    if (offsetByPartition.has(partition)) {
       const message = `Task offsets contain a duplicate entry for subtopology ${subtopologyId} and partition ${partition}.`;
       return { error: ErrorCode.INVALID_REQUEST, message };
     }
-    numbers.set(partition, offset);
+    offsetByPartition.set(partition, offset);
   }
-  return tasks;
+  return offsetsBySubtopology;
 }

@@ -1,6 +1,6 @@
 /** A member of a streams group. */
 import { type EpochMember, newEpochMember } from '../epoch-group.ts';
-import { NOTHING_OWNED, type OwnedTasks } from './tasks.ts';
+import { NO_OWNED_TASKS, type OwnedTasks } from './tasks.ts';
 
 /** Where the application answers queries for the state of its tasks. */
 interface UserEndpoint {
@@ -19,7 +19,7 @@ export interface StreamsMember extends EpochMember {
   readonly revoking: OwnedTasks;
 }
 
-export function newMember(memberId: string): StreamsMember {
+export function newStreamsMember(memberId: string): StreamsMember {
   return {
     ...newEpochMember(memberId),
     previousEpoch: 0,
@@ -27,7 +27,7 @@ export function newMember(memberId: string): StreamsMember {
     processId: '',
     userEndpoint: null,
     clientTags: new Map(),
-    assigned: NOTHING_OWNED,
-    revoking: NOTHING_OWNED,
+    assigned: NO_OWNED_TASKS,
+    revoking: NO_OWNED_TASKS,
   };
 }

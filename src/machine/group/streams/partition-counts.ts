@@ -5,98 +5,116 @@
  */
 import { ErrorCode } from '../../../wire/generated/errors.ts';
 import { sortLikeJavaHashMap } from '../../../wire/java-hash.ts';
-import type { Topics } from '../../topics.ts';
-import type { Refusal } from '../refusal.ts';
-import { type MemberStatus, Status } from './status.ts';
-import { type Subtopology, type Topology, sourcesOf } from './topology.ts';
+import type { TopicLookup } from '../../topics.ts';
+import type { GroupRequestError } from '../refusal.ts';
+import { type MemberStatus, StreamsStatusCode } from './status.ts';
+import { type Subtopology, type Topology, listSourceTopics } from './topology.ts';
 
 /**
  * A status means that the group has no tasks until its topics change. A refusal means that this topology can never have tasks.
  */
-export type TopologyFault = MemberStatus | Refusal;
+export type TopologyProblem = MemberStatus | GroupRequestError;
 
-type Counts = Map<string, number>;
-type CountOf = (topic: string) => number;
+type PartitionCountByTopic = Map<string, number>;
+type PartitionCountLookup = (topic: string) => number;
 
-export function partitionCounts({ subtopologies }: Topology, topics: Topics): ReadonlyMap<string, number> | TopologyFault {
-  const all = [...subtopologies.values()];
-  const counts = ofRepartitionTopics(all, topics);
+export function computeInternalTopicPartitionCounts(
+  { subtopologies }: Topology,
+  topics: TopicLookup,
+): ReadonlyMap<string, number> | TopologyProblem {
+  const allSubtopologies = [...subtopologies.values()];
+  const counts = computeRepartitionTopicCounts(allSubtopologies, topics);
   if (!(counts instanceof Map)) return counts;
-  const countOf: CountOf = (topic) => topics.named(topic)?.partitions ?? counts.get(topic) ?? 0;
-  const fault = copartition(all, counts, countOf);
-  if (fault !== undefined) return fault;
+  const getPartitionCount: PartitionCountLookup = (topic) => topics.getByName(topic)?.partitions ?? counts.get(topic) ?? 0;
+  const problem = enforceCopartitioning(allSubtopologies, counts, getPartitionCount);
+  if (problem !== undefined) return problem;
   const changelogs: [string, number][] = [];
-  for (const one of all) {
-    const sources = sourcesOf(one);
-    if (sources.length === 0) return invalidTopology(`No source topics found for subtopology ${one.subtopologyId}`);
-    const most = Math.max(...sources.map(countOf));
-    for (const { name } of one.stateChangelogTopics) changelogs.push([name, most]);
+  for (const subtopology of allSubtopologies) {
+    const sources = listSourceTopics(subtopology);
+    if (sources.length === 0)
+      return buildInvalidTopologyError(`No source topics found for subtopology ${subtopology.subtopologyId}`);
+    const maxPartitionCount = Math.max(...sources.map(getPartitionCount));
+    for (const { name } of subtopology.stateChangelogTopics) changelogs.push([name, maxPartitionCount]);
   }
   for (const [name, count] of changelogs) counts.set(name, count);
   return counts;
 }
 
-const invalidTopology = (message: string): Refusal => ({ error: ErrorCode.STREAMS_INVALID_TOPOLOGY, message });
-const incorrect = (statusDetail: string): MemberStatus => ({
-  statusCode: Status.INCORRECTLY_PARTITIONED_TOPICS,
+const buildInvalidTopologyError = (message: string): GroupRequestError => ({
+  error: ErrorCode.STREAMS_INVALID_TOPOLOGY,
+  message,
+});
+const buildIncorrectPartitioningStatus = (statusDetail: string): MemberStatus => ({
+  statusCode: StreamsStatusCode.INCORRECTLY_PARTITIONED_TOPICS,
   statusDetail,
 });
 
-const NOT_COMPUTED = 'Failed to compute number of partitions for all repartition topics';
+const COMPUTATION_FAILED_MESSAGE = 'Failed to compute number of partitions for all repartition topics';
 
-function ofRepartitionTopics(all: readonly Subtopology[], topics: Topics): Counts | Refusal {
-  const counts: Counts = new Map();
-  for (const { repartitionSourceTopics } of all) {
+function computeRepartitionTopicCounts(
+  allSubtopologies: readonly Subtopology[],
+  topics: TopicLookup,
+): PartitionCountByTopic | GroupRequestError {
+  const counts: PartitionCountByTopic = new Map();
+  for (const { repartitionSourceTopics } of allSubtopologies) {
     for (const { name, partitions } of repartitionSourceTopics) if (partitions !== 0) counts.set(name, partitions);
   }
   // The number of one topic may depend on another number that is not known yet, so this repeats until all are known.
   for (let isDone = false; !isDone; ) {
     isDone = true;
-    let progresses = false;
-    for (const one of all) {
-      for (const sink of one.repartitionSinkTopics) {
+    let hasProgressed = false;
+    for (const subtopology of allSubtopologies) {
+      for (const sink of subtopology.repartitionSinkTopics) {
         if (counts.has(sink)) continue;
-        const known = [
-          ...one.repartitionSourceTopics.map(({ name }) => counts.get(name)),
-          ...one.sourceTopics.map((name) => topics.named(name)?.partitions),
+        const knownCounts = [
+          ...subtopology.repartitionSourceTopics.map(({ name }) => counts.get(name)),
+          ...subtopology.sourceTopics.map((name) => topics.getByName(name)?.partitions),
         ].filter((count) => count !== undefined);
-        if (known.length === 0) isDone = false;
+        if (knownCounts.length === 0) isDone = false;
         else {
-          counts.set(sink, Math.max(...known));
-          progresses = true;
+          counts.set(sink, Math.max(...knownCounts));
+          hasProgressed = true;
         }
       }
     }
-    if (!isDone && !progresses) {
-      return invalidTopology(`${NOT_COMPUTED}. There may be loops in the topology that cannot be resolved.`);
+    if (!isDone && !hasProgressed) {
+      return buildInvalidTopologyError(
+        `${COMPUTATION_FAILED_MESSAGE}. There may be loops in the topology that cannot be resolved.`,
+      );
     }
   }
-  if (all.some(({ repartitionSourceTopics }) => repartitionSourceTopics.some(({ name }) => !counts.has(name)))) {
-    return invalidTopology(`${NOT_COMPUTED}, because a repartition source topic is never used as a sink topic.`);
+  if (allSubtopologies.some(({ repartitionSourceTopics }) => repartitionSourceTopics.some(({ name }) => !counts.has(name)))) {
+    return buildInvalidTopologyError(
+      `${COMPUTATION_FAILED_MESSAGE}, because a repartition source topic is never used as a sink topic.`,
+    );
   }
   return counts;
 }
 
-function copartition(all: readonly Subtopology[], counts: Counts, countOf: CountOf): TopologyFault | undefined {
-  const repartition = all.flatMap(({ repartitionSourceTopics }) => repartitionSourceTopics);
-  const internal = new Set(repartition.map(({ name }) => name));
-  const fixed = new Set(repartition.filter(({ partitions }) => partitions !== 0).map(({ name }) => name));
-  for (const one of all) {
-    for (const names of copartitionGroupsOf(one)) {
+function enforceCopartitioning(
+  allSubtopologies: readonly Subtopology[],
+  counts: PartitionCountByTopic,
+  getPartitionCount: PartitionCountLookup,
+): TopologyProblem | undefined {
+  const repartitionTopics = allSubtopologies.flatMap(({ repartitionSourceTopics }) => repartitionSourceTopics);
+  const internalTopicNames = new Set(repartitionTopics.map(({ name }) => name));
+  const fixedCountTopics = new Set(repartitionTopics.filter(({ partitions }) => partitions !== 0).map(({ name }) => name));
+  for (const subtopology of allSubtopologies) {
+    for (const names of resolveCopartitionGroups(subtopology)) {
       if (names.size === 0) continue;
-      const adjustable = sortLikeJavaHashMap(
-        [...names].filter((name) => internal.has(name)),
+      const adjustableTopics = sortLikeJavaHashMap(
+        [...names].filter((name) => internalTopicNames.has(name)),
         (name) => name,
       );
-      const given = [...names].filter((name) => !internal.has(name));
-      const count = commonCount(given, adjustable, fixed, countOf);
+      const externalTopics = [...names].filter((name) => !internalTopicNames.has(name));
+      const count = computeCommonPartitionCount(externalTopics, adjustableTopics, fixedCountTopics, getPartitionCount);
       if (typeof count !== 'number') return count;
-      const before = new Map(adjustable.map((name) => [name, countOf(name)]));
-      for (const [name, own] of before) {
+      const previousCounts = new Map(adjustableTopics.map((name) => [name, getPartitionCount(name)]));
+      for (const [name, previousCount] of previousCounts) {
         counts.set(name, count);
-        if (fixed.has(name) && own !== count) {
-          const text = `Number of partitions [${own}] of repartition topic [${name}] doesn't match number of partitions`;
-          return incorrect(`${text} [${count}] of the source topic.`);
+        if (fixedCountTopics.has(name) && previousCount !== count) {
+          const text = `Number of partitions [${previousCount}] of repartition topic [${name}] doesn't match number of partitions`;
+          return buildIncorrectPartitioningStatus(`${text} [${count}] of the source topic.`);
         }
       }
     }
@@ -105,11 +123,11 @@ function copartition(all: readonly Subtopology[], counts: Counts, countOf: Count
 }
 
 /** Names of topics that are joined partition by partition. */
-function copartitionGroupsOf(one: Subtopology): ReadonlySet<string>[] {
-  return one.copartitionGroups.map((group) => {
+function resolveCopartitionGroups(subtopology: Subtopology): ReadonlySet<string>[] {
+  return subtopology.copartitionGroups.map((group) => {
     const names = [
-      ...group.sourceTopics.map((at) => one.sourceTopics[at]),
-      ...group.repartitionSourceTopics.map((at) => one.repartitionSourceTopics[at]?.name),
+      ...group.sourceTopics.map((topicIndex) => subtopology.sourceTopics[topicIndex]),
+      ...group.repartitionSourceTopics.map((topicIndex) => subtopology.repartitionSourceTopics[topicIndex]?.name),
     ];
     return new Set(names.filter((name) => name !== undefined));
   });
@@ -119,21 +137,27 @@ function copartitionGroupsOf(one: Subtopology): ReadonlySet<string>[] {
  * The number of partitions that joined topics must have. The application's own topics decide, then repartition topics whose
  * number the application sets, then the largest topic.
  */
-function commonCount(
-  given: readonly string[],
-  adjustable: readonly string[],
-  fixed: ReadonlySet<string>,
-  countOf: CountOf,
-): number | TopologyFault {
-  const deciding = given.length > 0 ? given : [...fixed];
-  const [first] = deciding;
-  if (first !== undefined) {
-    const count = countOf(first);
-    if (deciding.every((name) => countOf(name) === count)) return count;
-    const listed = [...(given.length > 0 ? given : adjustable)].sort().map((name) => `${name}=${countOf(name)}`);
-    return incorrect(`Following topics do not have the same number of partitions: [{${listed.join(', ')}}]`);
+function computeCommonPartitionCount(
+  externalTopics: readonly string[],
+  adjustableTopics: readonly string[],
+  fixedCountTopics: ReadonlySet<string>,
+  getPartitionCount: PartitionCountLookup,
+): number | TopologyProblem {
+  const referenceTopics = externalTopics.length > 0 ? externalTopics : [...fixedCountTopics];
+  const [firstTopic] = referenceTopics;
+  if (firstTopic !== undefined) {
+    const count = getPartitionCount(firstTopic);
+    if (referenceTopics.every((name) => getPartitionCount(name) === count)) return count;
+    const formattedCounts = [...(externalTopics.length > 0 ? externalTopics : adjustableTopics)]
+      .sort()
+      .map((name) => `${name}=${getPartitionCount(name)}`);
+    return buildIncorrectPartitioningStatus(
+      `Following topics do not have the same number of partitions: [{${formattedCounts.join(', ')}}]`,
+    );
   }
-  const most = Math.max(...adjustable.map(countOf));
-  if (most > 0) return most;
-  return invalidTopology(`All topics in the copartition group had undefined partition number: [${adjustable.join(', ')}]`);
+  const maxPartitionCount = Math.max(...adjustableTopics.map(getPartitionCount));
+  if (maxPartitionCount > 0) return maxPartitionCount;
+  return buildInvalidTopologyError(
+    `All topics in the copartition group had undefined partition number: [${adjustableTopics.join(', ')}]`,
+  );
 }

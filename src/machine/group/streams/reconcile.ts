@@ -6,45 +6,57 @@
 import { isDeepStrictEqual } from 'node:util';
 import { ErrorCode } from '../../../wire/generated/errors.ts';
 import { MemberState, isReconciled } from '../epoch-group.ts';
-import { followed } from '../epochs/deadlines.ts';
-import { type Refusal, isRefusal } from '../refusal.ts';
-import type { Turn } from '../turn.ts';
+import { recordReconciledMember } from '../epochs/deadlines.ts';
+import { type GroupRequestError, isGroupRequestError } from '../refusal.ts';
+import type { GroupStepContext } from '../turn.ts';
 import type { StreamsMember } from './member.ts';
-import { currentAssignmentRecord } from './records.ts';
+import { buildCurrentAssignmentRecord } from './records.ts';
 import type { StreamsGroup } from './streams-group.ts';
-import type { Target } from './target.ts';
-import { NOTHING_OWNED, type OwnedTasks, type Tasks, isNothing } from './tasks.ts';
+import type { StreamsTargetAssignment } from './target.ts';
+import { NO_OWNED_TASKS, type OwnedTasks, type TasksByRole, hasNoTasks } from './tasks.ts';
 
-interface Reconciliation {
-  readonly target: Target;
+interface ReconciliationInput {
+  readonly target: StreamsTargetAssignment;
   /** The tasks that the member says it owns; null if the request does not list them. */
-  readonly saidToOwn: Tasks | null;
+  readonly reportedTasks: TasksByRole | null;
   readonly members: readonly StreamsMember[];
 }
 
-export function follow(
-  turn: Turn,
+export function reconcileStreamsMember(
+  context: GroupStepContext,
   group: StreamsGroup,
   member: StreamsMember,
-  target: Target,
-  saidToOwn: Tasks | null,
-): StreamsMember | Refusal {
+  target: StreamsTargetAssignment,
+  reportedTasks: TasksByRole | null,
+): StreamsMember | GroupRequestError {
   if (isReconciled(member, target.epoch)) return member;
-  const next = reconciled(member, { target, saidToOwn, members: [...group.members.values()] });
-  if (isRefusal(next) || isDeepStrictEqual(member, next)) return next;
-  return followed(turn, group.groupId, member, next, currentAssignmentRecord(group.groupId, next));
+  const reconciledMember = computeNextStreamsMemberState(member, { target, reportedTasks, members: [...group.members.values()] });
+  if (isGroupRequestError(reconciledMember) || isDeepStrictEqual(member, reconciledMember)) return reconciledMember;
+  return recordReconciledMember(
+    context,
+    group.groupId,
+    member,
+    reconciledMember,
+    buildCurrentAssignmentRecord(group.groupId, reconciledMember),
+  );
 }
 
-export function reconciled(member: StreamsMember, by: Reconciliation): StreamsMember | Refusal {
+export function computeNextStreamsMemberState(
+  member: StreamsMember,
+  input: ReconciliationInput,
+): StreamsMember | GroupRequestError {
   switch (member.state) {
     case MemberState.STABLE:
-      return member.epoch === by.target.epoch ? member : towardsTarget(member, member.epoch, by);
+      return member.epoch === input.target.epoch ? member : computeNextAssignment(member, member.epoch, input);
     case MemberState.UNREVOKED:
-      return hasAny(by.saidToOwn, member.revoking) ? member : towardsTarget(member, member.epoch + 1, by);
+      return mayOwnAnyTask(input.reportedTasks, member.revoking)
+        ? member
+        : computeNextAssignment(member, member.epoch + 1, input);
     case MemberState.UNRELEASED:
-      return towardsTarget(member, member.epoch, by);
+      return computeNextAssignment(member, member.epoch, input);
     case MemberState.UNKNOWN:
-      if (by.saidToOwn !== null && isNothing(by.saidToOwn)) return towardsTarget(member, by.target.epoch, by);
+      if (input.reportedTasks !== null && hasNoTasks(input.reportedTasks))
+        return computeNextAssignment(member, input.target.epoch, input);
       return {
         error: ErrorCode.FENCED_MEMBER_EPOCH,
         message: 'The streams group member is in a unknown state. The member must abandon all its tasks and rejoin.',
@@ -59,12 +71,12 @@ type Role = (typeof ROLES)[number];
  * Whether the member may still own any of these tasks. If the request omits the owned tasks (null), it may still own all of
  * them.
  */
-function hasAny(saidToOwn: Tasks | null, tasks: OwnedTasks): boolean {
-  if (saidToOwn === null) return true;
+function mayOwnAnyTask(reportedTasks: TasksByRole | null, tasks: OwnedTasks): boolean {
+  if (reportedTasks === null) return true;
   return ROLES.some((role) => {
-    for (const [id, numbers] of saidToOwn[role]) {
-      const own = tasks[role].get(id);
-      if (own !== undefined) for (const number of numbers) if (own.has(number)) return true;
+    for (const [subtopologyId, taskNumbers] of reportedTasks[role]) {
+      const ownedTaskNumbers = tasks[role].get(subtopologyId);
+      if (ownedTaskNumbers !== undefined) for (const taskNumber of taskNumbers) if (ownedTaskNumbers.has(taskNumber)) return true;
     }
     return false;
   });
@@ -75,98 +87,133 @@ function hasAny(saidToOwn: Tasks | null, tasks: OwnedTasks): boolean {
  * same role. A process has only one state directory per task, so the task must not have another role in the process, either,
  * unless the member itself changes the role. An active task never becomes a warm-up task.
  */
-function isFree(member: StreamsMember, { members }: Reconciliation, role: Role, id: string, number: number): boolean {
-  const isHeld = (held: Role, inGroup = false): boolean =>
-    members.some(({ assigned, revoking, processId }) => {
-      if (!inGroup && processId !== member.processId) return false;
-      return assigned[held].get(id)?.has(number) === true || revoking[held].get(id)?.has(number) === true;
+function canTakeTask(
+  member: StreamsMember,
+  { members }: ReconciliationInput,
+  role: Role,
+  subtopologyId: string,
+  taskNumber: number,
+): boolean {
+  const isOwnedInRole = (ownedRole: Role, isGroupWide = false): boolean =>
+    members.some(({ assigned, revoking: tasksPendingRevocation, processId }) => {
+      if (!isGroupWide && processId !== member.processId) return false;
+      return (
+        assigned[ownedRole].get(subtopologyId)?.has(taskNumber) === true ||
+        tasksPendingRevocation[ownedRole].get(subtopologyId)?.has(taskNumber) === true
+      );
     });
-  return ROLES.every((held) => {
-    if (held === role) return !isHeld(held, held === 'active');
-    const changesRole = member.assigned[held].get(id)?.has(number) === true && !(role === 'warmup' && held === 'active');
-    return changesRole || !isHeld(held);
+  return ROLES.every((ownedRole) => {
+    if (ownedRole === role) return !isOwnedInRole(ownedRole, ownedRole === 'active');
+    const changesRole =
+      member.assigned[ownedRole].get(subtopologyId)?.has(taskNumber) === true && !(role === 'warmup' && ownedRole === 'active');
+    return changesRole || !isOwnedInRole(ownedRole);
   });
 }
 
-const nothing = () => ({
+const createEmptyTasks = () => ({
   active: new Map<string, Map<number, number>>(),
   standby: new Map<string, Set<number>>(),
   warmup: new Map<string, Set<number>>(),
 });
 
-function put(tasks: ReturnType<typeof nothing>, { role, id, number }: RoleOfTask, epoch: number): void {
-  if (role === 'active') tasks.active.set(id, (tasks.active.get(id) ?? new Map<number, number>()).set(number, epoch));
-  else tasks[role].set(id, (tasks[role].get(id) ?? new Set<number>()).add(number));
+function addTask(
+  tasks: ReturnType<typeof createEmptyTasks>,
+  { role, subtopologyId, taskNumber }: TaskWithRole,
+  epoch: number,
+): void {
+  if (role === 'active')
+    tasks.active.set(subtopologyId, (tasks.active.get(subtopologyId) ?? new Map<number, number>()).set(taskNumber, epoch));
+  else tasks[role].set(subtopologyId, (tasks[role].get(subtopologyId) ?? new Set<number>()).add(taskNumber));
 }
 
-interface RoleOfTask {
+interface TaskWithRole {
   readonly role: Role;
-  readonly id: string;
-  readonly number: number;
+  readonly subtopologyId: string;
+  readonly taskNumber: number;
 }
 
-function towardsTarget(member: StreamsMember, epoch: number, by: Reconciliation): StreamsMember {
-  const { assigned: own } = member;
-  const { tasks: target, epoch: targetEpoch } = by.target;
-  const next = nothing();
-  const revoking = nothing();
+function computeNextAssignment(member: StreamsMember, epoch: number, input: ReconciliationInput): StreamsMember {
+  const { assigned: currentTasks } = member;
+  const { tasks: target, epoch: targetEpoch } = input.target;
+  const nextTasks = createEmptyTasks();
+  const tasksPendingRevocation = createEmptyTasks();
   /** Standby and warm-up tasks that will become active. */
-  const promoted: RoleOfTask[] = [];
-  for (const [id, numbers] of own.active) {
-    for (const [number, since] of numbers) {
-      put(target.active.get(id)?.has(number) === true ? next : revoking, { role: 'active', id, number }, since);
+  const promotedTasks: TaskWithRole[] = [];
+  for (const [subtopologyId, taskNumbers] of currentTasks.active) {
+    for (const [taskNumber, assignmentEpoch] of taskNumbers) {
+      addTask(
+        target.active.get(subtopologyId)?.has(taskNumber) === true ? nextTasks : tasksPendingRevocation,
+        { role: 'active', subtopologyId, taskNumber },
+        assignmentEpoch,
+      );
     }
   }
-  for (const [role, other] of COPIES) {
-    for (const [id, numbers] of own[role]) {
-      for (const number of numbers) {
-        const task = { role, id, number };
-        if (target[role].get(id)?.has(number) === true) put(next, task, targetEpoch);
-        else if (target.active.get(id)?.has(number) === true) promoted.push(task);
-        else if (target[other].get(id)?.has(number) !== true || !isFree(member, by, other, id, number)) {
-          put(revoking, task, targetEpoch);
+  for (const [role, otherRole] of REPLICA_ROLE_PAIRS) {
+    for (const [subtopologyId, taskNumbers] of currentTasks[role]) {
+      for (const taskNumber of taskNumbers) {
+        const task = { role, subtopologyId, taskNumber };
+        if (target[role].get(subtopologyId)?.has(taskNumber) === true) addTask(nextTasks, task, targetEpoch);
+        else if (target.active.get(subtopologyId)?.has(taskNumber) === true) promotedTasks.push(task);
+        else if (
+          target[otherRole].get(subtopologyId)?.has(taskNumber) !== true ||
+          !canTakeTask(member, input, otherRole, subtopologyId, taskNumber)
+        ) {
+          addTask(tasksPendingRevocation, task, targetEpoch);
         }
       }
     }
   }
 
-  let waits = false;
-  const coming: RoleOfTask[] = [];
+  let hasUnreleasedTasks = false;
+  const newTasks: TaskWithRole[] = [];
   for (const role of ROLES) {
-    for (const [id, numbers] of target[role]) {
-      for (const number of numbers) {
-        if (own[role].get(id)?.has(number) === true) continue;
-        const hasState = STATE_FROM[role].some((from) => own[from].get(id)?.has(number) === true);
-        if (!isFree(member, by, role, id, number)) waits = true;
-        else if (hasState) put(next, { role, id, number }, targetEpoch);
-        else coming.push({ role, id, number });
+    for (const [subtopologyId, taskNumbers] of target[role]) {
+      for (const taskNumber of taskNumbers) {
+        if (currentTasks[role].get(subtopologyId)?.has(taskNumber) === true) continue;
+        const hasState = STATE_SOURCE_ROLES[role].some(
+          (sourceRole) => currentTasks[sourceRole].get(subtopologyId)?.has(taskNumber) === true,
+        );
+        if (!canTakeTask(member, input, role, subtopologyId, taskNumber)) hasUnreleasedTasks = true;
+        else if (hasState) addTask(nextTasks, { role, subtopologyId, taskNumber }, targetEpoch);
+        else newTasks.push({ role, subtopologyId, taskNumber });
       }
     }
   }
 
-  const hasToRevoke = !isNothing(revoking) && hasAny(by.saidToOwn, revoking);
-  for (const task of promoted) {
-    const isGranted = !hasToRevoke && isFree(member, by, 'active', task.id, task.number);
-    if (!isGranted) put(next, task, targetEpoch);
+  const hasToRevoke = !hasNoTasks(tasksPendingRevocation) && mayOwnAnyTask(input.reportedTasks, tasksPendingRevocation);
+  for (const task of promotedTasks) {
+    const isGranted = !hasToRevoke && canTakeTask(member, input, 'active', task.subtopologyId, task.taskNumber);
+    if (!isGranted) addTask(nextTasks, task, targetEpoch);
   }
   if (hasToRevoke) {
-    return { ...member, state: MemberState.UNREVOKED, epoch, previousEpoch: member.epoch, assigned: next, revoking };
+    return {
+      ...member,
+      state: MemberState.UNREVOKED,
+      epoch,
+      previousEpoch: member.epoch,
+      assigned: nextTasks,
+      revoking: tasksPendingRevocation,
+    };
   }
-  for (const task of coming) put(next, task, targetEpoch);
+  for (const task of newTasks) addTask(nextTasks, task, targetEpoch);
   return {
     ...member,
-    state: waits ? MemberState.UNRELEASED : MemberState.STABLE,
+    state: hasUnreleasedTasks ? MemberState.UNRELEASED : MemberState.STABLE,
     epoch: targetEpoch,
     previousEpoch: member.epoch,
-    assigned: next,
-    revoking: NOTHING_OWNED,
+    assigned: nextTasks,
+    revoking: NO_OWNED_TASKS,
   };
 }
 
-const COPIES = [
+const REPLICA_ROLE_PAIRS = [
   ['standby', 'warmup'],
   ['warmup', 'standby'],
 ] as const;
 
 /** The roles in which a member already has the state that it needs for another role, so that it can change the role at once. */
-const STATE_FROM: Readonly<Record<Role, readonly Role[]>> = { active: [], standby: ['active', 'warmup'], warmup: ['standby'] };
+const STATE_SOURCE_ROLES: Readonly<Record<Role, readonly Role[]>> = {
+  active: [],
+  standby: ['active', 'warmup'],
+  warmup: ['standby'],
+};

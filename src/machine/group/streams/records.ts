@@ -2,68 +2,72 @@
 import type { StreamsGroupCurrentMemberAssignmentValue } from '../../../wire/generated/records/streams-group-current-member-assignment.ts';
 import type { StreamsGroupTopologyValue } from '../../../wire/generated/records/streams-group-topology.ts';
 import { MEMBER_STATES, MemberState } from '../epoch-group.ts';
-import { type Owned, ownedOf } from '../epochs/owned.ts';
-import { groupEpochRecord, recordsOf, metadataIn } from '../epochs/records.ts';
+import { type OwnedPartitionEpochs, toOwnedPartitionEpochs } from '../epochs/owned.ts';
+import { buildGroupEpochRecord, createGroupRecordCodec, pickCommonMemberMetadata } from '../epochs/records.ts';
 import type { GroupRecord } from '../record.ts';
-import { newMember } from './member.ts';
+import { newStreamsMember } from './member.ts';
 import { type StreamsGroup, applyToStreamsGroup, newStreamsGroup } from './streams-group.ts';
-import { NOTHING_OWNED, NO_TASKS, type TaskIds, taskIdsOf, taskSetOf, tasksIn, tasksOf } from './tasks.ts';
+import { NO_OWNED_TASKS, NO_TASKS, type TaskIds, toSortedTaskIds, toTaskSet, fromTaskIdLists, toTaskIdLists } from './tasks.ts';
 
-export const STREAMS_RECORDS = recordsOf({
+export const STREAMS_RECORD_CODEC = createGroupRecordCodec({
   type: 'streams',
   create: newStreamsGroup,
-  newMember,
-  nothing: NO_TASKS,
+  newMember: newStreamsMember,
+  emptyTarget: NO_TASKS,
   withMetadata: (member, value) => ({
     ...member,
-    ...metadataIn(value),
+    ...pickCommonMemberMetadata(value),
     topologyEpoch: value.topologyEpoch,
     processId: value.processId,
     userEndpoint: value.userEndpoint,
     clientTags: new Map(value.clientTags.map(({ key, value: tag }) => [key, tag])),
   }),
-  metadataOf: (member) => ({
-    ...metadataIn(member),
+  toMetadataValue: (member) => ({
+    ...pickCommonMemberMetadata(member),
     topologyEpoch: member.topologyEpoch,
     processId: member.processId,
     userEndpoint: member.userEndpoint,
-    clientTags: sortedPairs(member.clientTags),
+    clientTags: toSortedKeyValues(member.clientTags),
   }),
-  withCurrent: (member, value) => ({
+  withCurrentAssignment: (member, value) => ({
     ...member,
-    state: MEMBER_STATES.find((state) => recordedState(state) === value.state) ?? MemberState.UNKNOWN,
+    state: MEMBER_STATES.find((state) => encodeMemberState(state) === value.state) ?? MemberState.UNKNOWN,
     assigned: {
-      active: ownedOf(value.activeTasks, idOf, value.memberEpoch),
-      standby: taskSetOf(value.standbyTasks),
-      warmup: taskSetOf(value.warmupTasks),
+      active: toOwnedPartitionEpochs(value.activeTasks, getSubtopologyId, value.memberEpoch),
+      standby: toTaskSet(value.standbyTasks),
+      warmup: toTaskSet(value.warmupTasks),
     },
     revoking: {
-      active: ownedOf(value.activeTasksPendingRevocation, idOf, value.memberEpoch),
-      standby: taskSetOf(value.standbyTasksPendingRevocation),
-      warmup: taskSetOf(value.warmupTasksPendingRevocation),
+      active: toOwnedPartitionEpochs(value.activeTasksPendingRevocation, getSubtopologyId, value.memberEpoch),
+      standby: toTaskSet(value.standbyTasksPendingRevocation),
+      warmup: toTaskSet(value.warmupTasksPendingRevocation),
     },
   }),
-  withoutCurrent: (member) => ({ ...member, assigned: NOTHING_OWNED, revoking: NOTHING_OWNED }),
-  currentOf: ({ state, assigned, revoking }) => ({
-    state: recordedState(state),
-    activeTasks: withEpochs(assigned.active),
-    standbyTasks: withoutEpochs(assigned.standby),
-    warmupTasks: withoutEpochs(assigned.warmup),
-    activeTasksPendingRevocation: withEpochs(revoking.active),
-    standbyTasksPendingRevocation: withoutEpochs(revoking.standby),
-    warmupTasksPendingRevocation: withoutEpochs(revoking.warmup),
+  withoutCurrentAssignment: (member) => ({ ...member, assigned: NO_OWNED_TASKS, revoking: NO_OWNED_TASKS }),
+  toCurrentAssignmentValue: ({ state, assigned, revoking }) => ({
+    state: encodeMemberState(state),
+    activeTasks: toTaskIdsWithEpochs(assigned.active),
+    standbyTasks: toTaskIdsWithoutEpochs(assigned.standby),
+    warmupTasks: toTaskIdsWithoutEpochs(assigned.warmup),
+    activeTasksPendingRevocation: toTaskIdsWithEpochs(revoking.active),
+    standbyTasksPendingRevocation: toTaskIdsWithoutEpochs(revoking.standby),
+    warmupTasksPendingRevocation: toTaskIdsWithoutEpochs(revoking.warmup),
   }),
-  target: tasksIn,
-  targetOf: tasksOf,
-  applyOther: applyToStreamsGroup,
+  fromTargetValue: fromTaskIdLists,
+  toTargetValue: toTaskIdLists,
+  applyTypeSpecificRecord: applyToStreamsGroup,
 });
 
-export const { subscriptionRecord, targetRecord, currentAssignmentRecord } = STREAMS_RECORDS;
+export const {
+  subscriptionRecord: buildSubscriptionRecord,
+  targetRecord: buildTargetAssignmentRecord,
+  currentAssignmentRecord: buildCurrentAssignmentRecord,
+} = STREAMS_RECORD_CODEC;
 
-const idOf = ({ subtopologyId }: TaskIds): string => subtopologyId;
+const getSubtopologyId = ({ subtopologyId }: TaskIds): string => subtopologyId;
 
 /** Records of streams groups count the states from 1. */
-export function recordedState(state: MemberState): number {
+export function encodeMemberState(state: MemberState): number {
   return state === MemberState.UNKNOWN ? state : state + 1;
 }
 
@@ -73,33 +77,33 @@ type GroupEpochDetails = Pick<
   'metadataHash' | 'validatedTopologyEpoch' | 'assignmentConfigs' | 'descriptionEpochs'
 >;
 
-export function streamsEpochRecord(groupId: string, epoch: number, details: GroupEpochDetails): GroupRecord {
-  return groupEpochRecord('streams', groupId, epoch, {
+export function buildStreamsEpochRecord(groupId: string, epoch: number, details: GroupEpochDetails): GroupRecord {
+  return buildGroupEpochRecord('streams', groupId, epoch, {
     metadataHash: details.metadataHash,
     validatedTopologyEpoch: details.validatedTopologyEpoch,
-    lastAssignmentConfigs: sortedPairs(details.assignmentConfigs),
+    lastAssignmentConfigs: toSortedKeyValues(details.assignmentConfigs),
     storedDescriptionTopologyEpoch: details.descriptionEpochs.stored,
     failedDescriptionTopologyEpoch: details.descriptionEpochs.failed,
   });
 }
 
-function sortedPairs(pairs: ReadonlyMap<string, string>): { readonly key: string; readonly value: string }[] {
+function toSortedKeyValues(pairs: ReadonlyMap<string, string>): { readonly key: string; readonly value: string }[] {
   return [...pairs.keys()].sort().map((key) => ({ key, value: pairs.get(key) ?? '' }));
 }
 
-export function topologyRecord(groupId: string, value: StreamsGroupTopologyValue): GroupRecord {
+export function buildTopologyRecord(groupId: string, value: StreamsGroupTopologyValue): GroupRecord {
   return { kind: 'StreamsGroupTopology', key: { groupId }, value };
 }
 
 type RecordedTasks = StreamsGroupCurrentMemberAssignmentValue['activeTasks'];
 
-function withEpochs(active: Owned): RecordedTasks {
-  return taskIdsOf(active).map(({ subtopologyId, partitions }) => {
-    const epochs = active.get(subtopologyId);
-    return { subtopologyId, partitions, assignmentEpochs: partitions.map((number) => epochs?.get(number) ?? 0) };
+function toTaskIdsWithEpochs(activeTasks: OwnedPartitionEpochs): RecordedTasks {
+  return toSortedTaskIds(activeTasks).map(({ subtopologyId, partitions }) => {
+    const epochs = activeTasks.get(subtopologyId);
+    return { subtopologyId, partitions, assignmentEpochs: partitions.map((taskNumber) => epochs?.get(taskNumber) ?? 0) };
   });
 }
 
-function withoutEpochs(tasks: Parameters<typeof taskIdsOf>[0]): RecordedTasks {
-  return taskIdsOf(tasks).map((ids) => ({ ...ids, assignmentEpochs: null }));
+function toTaskIdsWithoutEpochs(tasks: Parameters<typeof toSortedTaskIds>[0]): RecordedTasks {
+  return toSortedTaskIds(tasks).map((ids) => ({ ...ids, assignmentEpochs: null }));
 }

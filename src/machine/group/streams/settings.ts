@@ -1,13 +1,13 @@
 /** The configs of streams groups that the machine uses, and a step that can access them. */
-import type { EpochSettings } from '../epoch-group.ts';
-import type { Turn } from '../turn.ts';
+import type { EpochGroupSettings } from '../epoch-group.ts';
+import type { GroupStepContext } from '../turn.ts';
 
 export interface StreamsGroupConfig {
   readonly maxSize: number;
-  settingsOf(groupId: string): StreamsGroupSettings;
+  getGroupSettings(groupId: string): StreamsGroupSettings;
 }
 
-export interface StreamsGroupSettings extends EpochSettings {
+export interface StreamsGroupSettings extends EpochGroupSettings {
   readonly initialRebalanceDelayMs: number;
   /** How often members report the offsets of their tasks. */
   readonly taskOffsetIntervalMs: number;
@@ -18,6 +18,6 @@ export interface StreamsGroupSettings extends EpochSettings {
   readonly rackAwareTags: readonly string[];
 }
 
-export interface StreamsTurn extends Turn {
-  readonly streams: StreamsGroupConfig;
+export interface StreamsStepContext extends GroupStepContext {
+  readonly streamsConfig: StreamsGroupConfig;
 }

@@ -1,5 +1,5 @@
 /** Status codes that a heartbeat response may contain. */
-export const Status = {
+export const StreamsStatusCode = {
   STALE_TOPOLOGY: 0,
   MISSING_SOURCE_TOPICS: 1,
   INCORRECTLY_PARTITIONED_TOPICS: 2,
@@ -10,6 +10,6 @@ export const Status = {
 } as const;
 
 export interface MemberStatus {
-  readonly statusCode: (typeof Status)[keyof typeof Status];
+  readonly statusCode: (typeof StreamsStatusCode)[keyof typeof StreamsStatusCode];
   readonly statusDetail: string;
 }

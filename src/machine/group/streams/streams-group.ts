@@ -1,11 +1,11 @@
 /** A streams group (KIP-1071). In addition to the fields of all groups with epochs, it has a topology. */
-import { type EpochGroup, epochGroupState, newEpochGroup } from '../epoch-group.ts';
+import { type EpochGroup, computeEpochGroupState, newEpochGroup } from '../epoch-group.ts';
 import type { GroupRecord } from '../record.ts';
 import type { StreamsMember } from './member.ts';
-import type { Tasks } from './tasks.ts';
-import { type Topology, recordedTopology, topologyOf } from './topology.ts';
+import type { TasksByRole } from './tasks.ts';
+import { type Topology, normalizeTopologyValue, fromTopologyValue } from './topology.ts';
 
-export interface StreamsGroup extends EpochGroup<StreamsMember, Tasks> {
+export interface StreamsGroup extends EpochGroup<StreamsMember, TasksByRole> {
   readonly type: 'streams';
   /** Undefined only until the first topology record is applied. */
   topology: Topology | undefined;
@@ -24,21 +24,22 @@ interface DescriptionEpochs {
   readonly failed: number;
 }
 
-const NONE = -1;
+const NO_EPOCH = -1;
 
 export function newStreamsGroup(groupId: string): StreamsGroup {
   return {
     ...newEpochGroup('streams', groupId),
     topology: undefined,
-    validatedTopologyEpoch: NONE,
-    descriptionEpochs: { stored: NONE, failed: NONE },
+    validatedTopologyEpoch: NO_EPOCH,
+    descriptionEpochs: { stored: NO_EPOCH, failed: NO_EPOCH },
     assignmentConfigs: new Map(),
   };
 }
 
 /** Applies the records and fields that only streams groups have. */
 export function applyToStreamsGroup(group: StreamsGroup, { kind, value }: GroupRecord): void {
-  if (kind === 'StreamsGroupTopology') group.topology = value === null ? undefined : topologyOf(recordedTopology(value));
+  if (kind === 'StreamsGroupTopology')
+    group.topology = value === null ? undefined : fromTopologyValue(normalizeTopologyValue(value));
   if (kind !== 'StreamsGroupMetadata' || value === null) return;
   group.validatedTopologyEpoch = value.validatedTopologyEpoch;
   group.assignmentConfigs = new Map((value.lastAssignmentConfigs ?? []).map(({ key, value: text }) => [key, text]));
@@ -46,9 +47,9 @@ export function applyToStreamsGroup(group: StreamsGroup, { kind, value }: GroupR
 }
 
 /** The state under its name in Apache Kafka. */
-export type StreamsGroupState = 'NotReady' | ReturnType<typeof epochGroupState>;
+export type StreamsGroupState = 'NotReady' | ReturnType<typeof computeEpochGroupState>;
 
-export function streamsGroupState(group: StreamsGroup): StreamsGroupState {
+export function computeStreamsGroupState(group: StreamsGroup): StreamsGroupState {
   const { members, topology, validatedTopologyEpoch } = group;
-  return members.size > 0 && topology?.epoch !== validatedTopologyEpoch ? 'NotReady' : epochGroupState(group);
+  return members.size > 0 && topology?.epoch !== validatedTopologyEpoch ? 'NotReady' : computeEpochGroupState(group);
 }

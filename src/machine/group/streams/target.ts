@@ -1,110 +1,112 @@
 /** The target assignment of a streams group, computed at most once per assignment interval. */
 import { isDeepStrictEqual } from 'node:util';
 import { sortLikeJavaHashMap } from '../../../wire/java-hash.ts';
-import { mayAssign, staticMember } from '../epoch-group.ts';
-import { assignmentEpochRecord } from '../epochs/records.ts';
+import { hasAssignmentIntervalElapsed, findStaticMember } from '../epoch-group.ts';
+import { buildAssignmentEpochRecord } from '../epochs/records.ts';
 import { hasDeadline } from '../turn.ts';
-import { type AssignedTasks, type AssignorMember, sticky } from './assignor/sticky.ts';
+import { type AssignedTasks, type StreamsAssignorMember, assignTasksSticky } from './assignor/sticky.ts';
 import type { ConfiguredTopology } from './configured-topology.ts';
-import { liveStreams, offsetsOf } from './live-streams.ts';
+import { getStreamsLiveStates, getMemberTaskOffsets } from './live-streams.ts';
 import type { StreamsMember } from './member.ts';
-import { targetRecord } from './records.ts';
-import type { StreamsTurn } from './settings.ts';
-import { type MemberStatus, Status } from './status.ts';
+import { buildTargetAssignmentRecord } from './records.ts';
+import type { StreamsStepContext } from './settings.ts';
+import { type MemberStatus, StreamsStatusCode } from './status.ts';
 import type { StreamsGroup } from './streams-group.ts';
-import { NO_TASKS, type Tasks } from './tasks.ts';
+import { NO_TASKS, type TasksByRole } from './tasks.ts';
 
-export interface Target {
+export interface StreamsTargetAssignment {
   readonly epoch: number;
-  readonly tasks: Tasks;
+  readonly tasks: TasksByRole;
   /** Why a newer assignment has to wait. */
-  readonly delay?: MemberStatus;
+  readonly delayStatus?: MemberStatus;
 }
 
-const delayed = (because: string): MemberStatus => ({
-  statusCode: Status.ASSIGNMENT_DELAYED,
-  statusDetail: `Assignment delayed due to the configured ${because}.`,
+const buildDelayStatus = (reason: string): MemberStatus => ({
+  statusCode: StreamsStatusCode.ASSIGNMENT_DELAYED,
+  statusDetail: `Assignment delayed due to the configured ${reason}.`,
 });
 
-/** The target assignment of `after`. `epoch` is the group epoch once the records of this step are applied. */
-export function currentTarget(
-  turn: StreamsTurn,
+/** The target assignment of `updatedMember`. `epoch` is the group epoch once the records of this step are applied. */
+export function getOrComputeStreamsTarget(
+  context: StreamsStepContext,
   group: StreamsGroup,
   epoch: number,
-  after: StreamsMember,
-  configured: ConfiguredTopology,
-): Target {
+  updatedMember: StreamsMember,
+  topology: ConfiguredTopology,
+): StreamsTargetAssignment {
   const { groupId, assignmentEpoch } = group;
-  if (hasDeadline(turn, 'firstAssignment', groupId)) {
-    return { epoch: assignmentEpoch, tasks: NO_TASKS, delay: delayed('initial rebalance delay') };
+  if (hasDeadline(context, 'firstAssignment', groupId)) {
+    return { epoch: assignmentEpoch, tasks: NO_TASKS, delayStatus: buildDelayStatus('initial rebalance delay') };
   }
-  const replaced = staticMember(group, after.instanceId) ?? after;
-  const last = { epoch: assignmentEpoch, tasks: group.targets.get(replaced.memberId) ?? NO_TASKS };
-  if (assignmentEpoch >= epoch) return last;
-  if (!mayAssign(group, turn.now, turn.streams.settingsOf(groupId))) return { ...last, delay: delayed('assignment interval') };
+  const replacedMember = findStaticMember(group, updatedMember.instanceId) ?? updatedMember;
+  const previousTarget = { epoch: assignmentEpoch, tasks: group.targets.get(replacedMember.memberId) ?? NO_TASKS };
+  if (assignmentEpoch >= epoch) return previousTarget;
+  if (!hasAssignmentIntervalElapsed(group, context.now, context.streamsConfig.getGroupSettings(groupId)))
+    return { ...previousTarget, delayStatus: buildDelayStatus('assignment interval') };
   const members = new Map(group.members);
-  const targets = new Map(group.targets);
-  members.set(after.memberId, after);
-  if (replaced.memberId !== after.memberId) {
-    members.delete(replaced.memberId);
-    targets.delete(replaced.memberId);
-    targets.set(after.memberId, last.tasks);
+  const targetAssignments = new Map(group.targets);
+  members.set(updatedMember.memberId, updatedMember);
+  if (replacedMember.memberId !== updatedMember.memberId) {
+    members.delete(replacedMember.memberId);
+    targetAssignments.delete(replacedMember.memberId);
+    targetAssignments.set(updatedMember.memberId, previousTarget.tasks);
   }
-  const assigned = assign(turn, groupId, epoch, members, targets, configured);
-  return { epoch, tasks: assigned.get(after.memberId) ?? NO_TASKS };
+  const tasksByMemberId = computeAndWriteAssignment(context, groupId, epoch, members, targetAssignments, topology);
+  return { epoch, tasks: tasksByMemberId.get(updatedMember.memberId) ?? NO_TASKS };
 }
 
 /** Computes the first assignment after the initial delay, in which more members may have joined. */
-export function assignFirst(turn: StreamsTurn, group: StreamsGroup): void {
-  const { groupId, epoch, members, targets } = group;
-  const configured = liveStreams(turn.volatile).get(groupId)?.configured;
-  if (members.size === 0 || epoch <= group.assignmentEpoch || configured === undefined) return;
-  if (!mayAssign(group, turn.now, turn.streams.settingsOf(groupId))) return;
-  assign(turn, groupId, epoch, members, targets, configured);
+export function computeFirstAssignment(context: StreamsStepContext, group: StreamsGroup): void {
+  const { groupId, epoch, members, targets: targetAssignments } = group;
+  const topology = getStreamsLiveStates(context.volatile).get(groupId)?.configuredTopology;
+  if (members.size === 0 || epoch <= group.assignmentEpoch || topology === undefined) return;
+  if (!hasAssignmentIntervalElapsed(group, context.now, context.streamsConfig.getGroupSettings(groupId))) return;
+  computeAndWriteAssignment(context, groupId, epoch, members, targetAssignments, topology);
 }
 
-function assign(
-  turn: StreamsTurn,
+function computeAndWriteAssignment(
+  context: StreamsStepContext,
   groupId: string,
   epoch: number,
   members: ReadonlyMap<string, StreamsMember>,
-  targets: ReadonlyMap<string, Tasks>,
-  configured: ConfiguredTopology,
-): ReadonlyMap<string, Tasks> {
-  const assigned = tasksOf(turn, groupId, members, configured);
-  const next = new Map<string, Tasks>();
+  targetAssignments: ReadonlyMap<string, TasksByRole>,
+  topology: ConfiguredTopology,
+): ReadonlyMap<string, TasksByRole> {
+  const tasksByMemberId = runAssignor(context, groupId, members, topology);
+  const newTargets = new Map<string, TasksByRole>();
   for (const memberId of sortLikeJavaHashMap([...members.keys()], (id) => id)) {
-    const tasks: Tasks = { ...NO_TASKS, ...assigned.get(memberId) };
-    const before = targets.get(memberId);
-    next.set(memberId, tasks);
-    if (before === undefined || !isDeepStrictEqual(before, tasks)) turn.records.push(targetRecord(groupId, memberId, tasks));
+    const tasks: TasksByRole = { ...NO_TASKS, ...tasksByMemberId.get(memberId) };
+    const previousTasks = targetAssignments.get(memberId);
+    newTargets.set(memberId, tasks);
+    if (previousTasks === undefined || !isDeepStrictEqual(previousTasks, tasks))
+      context.records.push(buildTargetAssignmentRecord(groupId, memberId, tasks));
   }
-  turn.records.push(assignmentEpochRecord('streams', groupId, epoch, turn.now.timeMs));
-  return next;
+  context.records.push(buildAssignmentEpochRecord('streams', groupId, epoch, context.now.timeMs));
+  return newTargets;
 }
 
-function tasksOf(
-  { streams, volatile }: StreamsTurn,
+function runAssignor(
+  { streamsConfig, volatile }: StreamsStepContext,
   groupId: string,
   members: ReadonlyMap<string, StreamsMember>,
   { subtopologies, problem }: ConfiguredTopology,
 ): ReadonlyMap<string, AssignedTasks> {
   if (subtopologies === undefined || problem !== undefined) return new Map();
-  const live = liveStreams(volatile).get(groupId);
-  const specs = new Map<string, AssignorMember>();
+  const liveState = getStreamsLiveStates(volatile).get(groupId);
+  const memberSpecs = new Map<string, StreamsAssignorMember>();
   for (const [memberId, { processId, assigned }] of members) {
-    const active = new Map([...assigned.active].map(([id, numbers]) => [id, new Set(numbers.keys())]));
-    const { reached: offsets } = offsetsOf(live, memberId);
-    specs.set(memberId, { processId, active, standby: assigned.standby, offsets });
+    const activeTasks = new Map([...assigned.active].map(([id, epochByTask]) => [id, new Set(epochByTask.keys())]));
+    const { currentOffsets: offsets } = getMemberTaskOffsets(liveState, memberId);
+    memberSpecs.set(memberId, { processId, active: activeTasks, standby: assigned.standby, offsets });
   }
-  return sticky({
-    members: specs,
+  return assignTasksSticky({
+    members: memberSpecs,
     subtopologies: new Map(
       [...subtopologies].map(([id, { tasks, stateChangelogTopics }]) => [
         id,
         { tasks, isStateful: stateChangelogTopics.length > 0 },
       ]),
     ),
-    standbyReplicas: streams.settingsOf(groupId).standbyReplicas,
+    standbyReplicas: streamsConfig.getGroupSettings(groupId).standbyReplicas,
   });
 }

@@ -4,12 +4,12 @@
  */
 import { isDeepStrictEqual } from 'node:util';
 import type { Assignment } from '../assignor/assignor.ts';
-import type { Owned } from '../epochs/owned.ts';
+import type { OwnedPartitionEpochs } from '../epochs/owned.ts';
 
 /** Numbers of tasks by subtopology id. */
 export type TaskSet = Assignment;
 
-export interface Tasks {
+export interface TasksByRole {
   readonly active: TaskSet;
   readonly standby: TaskSet;
   readonly warmup: TaskSet;
@@ -17,22 +17,25 @@ export interface Tasks {
 
 /** The tasks that a member owns, with the epoch at which it got each active task. */
 export interface OwnedTasks {
-  readonly active: Owned;
+  readonly active: OwnedPartitionEpochs;
   readonly standby: TaskSet;
   readonly warmup: TaskSet;
 }
 
-const NONE: TaskSet = new Map();
-export const NO_TASKS: Tasks = { active: NONE, standby: NONE, warmup: NONE };
-export const NOTHING_OWNED: OwnedTasks = { active: new Map(), standby: NONE, warmup: NONE };
+const EMPTY_TASK_SET: TaskSet = new Map();
+export const NO_TASKS: TasksByRole = { active: EMPTY_TASK_SET, standby: EMPTY_TASK_SET, warmup: EMPTY_TASK_SET };
+export const NO_OWNED_TASKS: OwnedTasks = { active: new Map(), standby: EMPTY_TASK_SET, warmup: EMPTY_TASK_SET };
 
 /** Whether the member owns exactly these tasks, regardless of their epochs. */
-export function areOwned({ active, standby, warmup }: Tasks, owned: OwnedTasks): boolean {
-  const numbers = new Map([...owned.active].map(([id, epochs]) => [id, new Set(epochs.keys())]));
-  return isDeepStrictEqual({ active, standby, warmup }, { active: numbers, standby: owned.standby, warmup: owned.warmup });
+export function matchesOwnedTasks({ active, standby, warmup }: TasksByRole, ownedTasks: OwnedTasks): boolean {
+  const activeTaskSet = new Map([...ownedTasks.active].map(([id, epochs]) => [id, new Set(epochs.keys())]));
+  return isDeepStrictEqual(
+    { active, standby, warmup },
+    { active: activeTaskSet, standby: ownedTasks.standby, warmup: ownedTasks.warmup },
+  );
 }
 
-export function isNothing({ active, standby, warmup }: OwnedTasks | Tasks): boolean {
+export function hasNoTasks({ active, standby, warmup }: OwnedTasks | TasksByRole): boolean {
   return active.size + standby.size + warmup.size === 0;
 }
 
@@ -43,41 +46,49 @@ export interface TaskIds {
 }
 
 /** The tasks, sorted by subtopology id and task number. */
-export function taskIdsOf(tasks: ReadonlyMap<string, { keys(): Iterable<number> }>): TaskIds[] {
+export function toSortedTaskIds(tasks: ReadonlyMap<string, { keys(): Iterable<number> }>): TaskIds[] {
   return [...tasks.keys()].sort().map((subtopologyId) => ({
     subtopologyId,
     partitions: [...(tasks.get(subtopologyId)?.keys() ?? [])].sort((a, b) => a - b),
   }));
 }
 
-export function tasksOf({ active, standby, warmup }: Tasks | OwnedTasks) {
-  return { activeTasks: taskIdsOf(active), standbyTasks: taskIdsOf(standby), warmupTasks: taskIdsOf(warmup) };
+export function toTaskIdLists({ active, standby, warmup }: TasksByRole | OwnedTasks) {
+  return { activeTasks: toSortedTaskIds(active), standbyTasks: toSortedTaskIds(standby), warmupTasks: toSortedTaskIds(warmup) };
 }
 
-export function tasksIn({
+export function fromTaskIdLists({
   activeTasks,
   standbyTasks,
   warmupTasks,
-}: Readonly<Record<keyof ReturnType<typeof tasksOf>, readonly TaskIds[]>>): Tasks {
-  return { active: taskSetOf(activeTasks), standby: taskSetOf(standbyTasks), warmup: taskSetOf(warmupTasks) };
+}: Readonly<Record<keyof ReturnType<typeof toTaskIdLists>, readonly TaskIds[]>>): TasksByRole {
+  return { active: toTaskSet(activeTasks), standby: toTaskSet(standbyTasks), warmup: toTaskSet(warmupTasks) };
 }
 
-export function taskSetOf(ids: readonly TaskIds[]): TaskSet {
-  return ids.length === 0 ? NONE : new Map(ids.map(({ subtopologyId, partitions }) => [subtopologyId, new Set(partitions)]));
+export function toTaskSet(ids: readonly TaskIds[]): TaskSet {
+  return ids.length === 0
+    ? EMPTY_TASK_SET
+    : new Map(ids.map(({ subtopologyId, partitions }) => [subtopologyId, new Set(partitions)]));
 }
 
-type SaidTasks = { readonly [kind in 'activeTasks' | 'standbyTasks' | 'warmupTasks']: readonly TaskIds[] | null };
+type ReportedTasks = { readonly [kind in 'activeTasks' | 'standbyTasks' | 'warmupTasks']: readonly TaskIds[] | null };
 
 /** Whether the member lists its tasks, and all of them are assigned to it. */
-export function areOnlyAssigned({ activeTasks, standbyTasks, warmupTasks }: SaidTasks, assigned: OwnedTasks): boolean {
-  const { active, standby, warmup } = assigned;
-  return areAmong(activeTasks, active) && areAmong(standbyTasks, standby) && areAmong(warmupTasks, warmup);
+export function ownsOnlyAssignedTasks(
+  { activeTasks, standbyTasks, warmupTasks }: ReportedTasks,
+  assignedTasks: OwnedTasks,
+): boolean {
+  const { active, standby, warmup } = assignedTasks;
+  return areAllAssigned(activeTasks, active) && areAllAssigned(standbyTasks, standby) && areAllAssigned(warmupTasks, warmup);
 }
 
-function areAmong(said: readonly TaskIds[] | null, assigned: ReadonlyMap<string, { has(number: number): boolean }>): boolean {
-  if (said === null) return false;
-  return said.every(({ subtopologyId, partitions }) => {
-    const own = assigned.get(subtopologyId);
-    return own !== undefined && partitions.every((number) => own.has(number));
+function areAllAssigned(
+  reportedTasks: readonly TaskIds[] | null,
+  assignedTasks: ReadonlyMap<string, { has(taskNumber: number): boolean }>,
+): boolean {
+  if (reportedTasks === null) return false;
+  return reportedTasks.every(({ subtopologyId, partitions }) => {
+    const assignedTaskNumbers = assignedTasks.get(subtopologyId);
+    return assignedTaskNumbers !== undefined && partitions.every((taskNumber) => assignedTaskNumbers.has(taskNumber));
   });
 }

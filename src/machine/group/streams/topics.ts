@@ -2,16 +2,16 @@
 import { isDeepStrictEqual } from 'node:util';
 import { ErrorCode } from '../../../wire/generated/errors.ts';
 import type { Request } from '../../../wire/message-types.ts';
-import { type Refusal, isRefusal } from '../refusal.ts';
-import { metadataHashOf } from '../seen-topics.ts';
-import { noSubscriptions } from '../subscriptions.ts';
-import type { Turn } from '../turn.ts';
-import { type ConfiguredTopology, configuredTopology } from './configured-topology.ts';
-import type { LiveStreams } from './live-streams.ts';
-import { topologyRecord } from './records.ts';
+import { type GroupRequestError, isGroupRequestError } from '../refusal.ts';
+import { computeMetadataHash } from '../seen-topics.ts';
+import { createEmptySubscriptions } from '../subscriptions.ts';
+import type { GroupStepContext } from '../turn.ts';
+import { type ConfiguredTopology, configureTopology } from './configured-topology.ts';
+import type { StreamsGroupLiveState } from './live-streams.ts';
+import { buildTopologyRecord } from './records.ts';
 import type { StreamsGroup } from './streams-group.ts';
 import type { TaskIds } from './tasks.ts';
-import { type Topology, recordedTopology, requiredTopics, topologyOf } from './topology.ts';
+import { type Topology, normalizeTopologyValue, collectRequiredTopics, fromTopologyValue } from './topology.ts';
 
 type HeartbeatRequest = Request<'streamsGroupHeartbeat'>;
 
@@ -23,63 +23,68 @@ export interface CurrentTopology {
   readonly hasChanged: boolean;
 }
 
-export function currentTopology(
-  turn: Turn,
+export function refreshTopology(
+  context: GroupStepContext,
   group: StreamsGroup,
-  live: LiveStreams,
+  liveState: StreamsGroupLiveState,
   request: HeartbeatRequest,
-): CurrentTopology | Refusal {
-  const topology = topologyFor(turn, group, request);
-  if (isRefusal(topology)) return topology;
+): CurrentTopology | GroupRequestError {
+  const topology = resolveTopology(context, group, request);
+  if (isGroupRequestError(topology)) return topology;
   const { epoch } = topology;
-  const known = group.topology === undefined ? undefined : live.configured;
-  const isFresh = live.seenAt !== undefined && group.epoch >= live.seenAt;
-  if (known !== undefined && isFresh) {
-    return { epoch, configured: known, metadataHash: group.metadataHash, hasChanged: false };
+  const cachedTopology = group.topology === undefined ? undefined : liveState.configuredTopology;
+  const isFresh = liveState.metadataRefreshEpoch !== undefined && group.epoch >= liveState.metadataRefreshEpoch;
+  if (cachedTopology !== undefined && isFresh) {
+    return { epoch, configured: cachedTopology, metadataHash: group.metadataHash, hasChanged: false };
   }
-  const metadataHash = metadataHashOf(turn, noSubscriptions(), requiredTopics(topology));
+  const metadataHash = computeMetadataHash(context, createEmptySubscriptions(), collectRequiredTopics(topology));
   const hasChanged = metadataHash !== group.metadataHash;
-  const configured = known !== undefined && !hasChanged ? known : configuredTopology(topology, turn.topics);
-  if (isRefusal(configured)) return configured;
-  live.configured = configured;
-  return { epoch, configured, metadataHash, hasChanged };
+  const configuredTopology =
+    cachedTopology !== undefined && !hasChanged ? cachedTopology : configureTopology(topology, context.topics);
+  if (isGroupRequestError(configuredTopology)) return configuredTopology;
+  liveState.configuredTopology = configuredTopology;
+  return { epoch, configured: configuredTopology, metadataHash, hasChanged };
 }
 
 /**
  * The first member sets the topology. Members that join later must have the same topology or an older one. The order of the
  * subtopologies does not matter, but the order of the topics within each subtopology does.
  */
-function topologyFor(turn: Turn, group: StreamsGroup, { topology: brought }: HeartbeatRequest): Topology | Refusal {
+function resolveTopology(
+  context: GroupStepContext,
+  group: StreamsGroup,
+  { topology: requestTopology }: HeartbeatRequest,
+): Topology | GroupRequestError {
   const { groupId, topology } = group;
-  if (brought === null) return topology ?? { error: ErrorCode.UNKNOWN_SERVER_ERROR, message: null };
-  const ids = new Set(brought.subtopologies.map(({ subtopologyId }) => subtopologyId));
-  if (ids.size < brought.subtopologies.length || brought.epoch < 0)
+  if (requestTopology === null) return topology ?? { error: ErrorCode.UNKNOWN_SERVER_ERROR, message: null };
+  const ids = new Set(requestTopology.subtopologies.map(({ subtopologyId }) => subtopologyId));
+  if (ids.size < requestTopology.subtopologies.length || requestTopology.epoch < 0)
     return { error: ErrorCode.UNKNOWN_SERVER_ERROR, message: null };
-  const recorded = recordedTopology(brought);
-  const asked = topologyOf(recorded);
+  const topologyValue = normalizeTopologyValue(requestTopology);
+  const requestedTopology = fromTopologyValue(topologyValue);
   if (topology === undefined) {
-    turn.records.push(topologyRecord(groupId, recorded));
-    return asked;
+    context.records.push(buildTopologyRecord(groupId, topologyValue));
+    return requestedTopology;
   }
-  if (topology.epoch > asked.epoch || isDeepStrictEqual(topology, asked)) return topology;
+  if (topology.epoch > requestedTopology.epoch || isDeepStrictEqual(topology, requestedTopology)) return topology;
   return { error: ErrorCode.INVALID_REQUEST, message: 'Topology updates are not supported yet.' };
 }
 
 /** The error if the member reports tasks that the topology does not have. */
-export function refusalOfTasks(
+export function validateReportedTasks(
   { subtopologies, problem }: ConfiguredTopology,
   { activeTasks, standbyTasks, warmupTasks }: HeartbeatRequest,
-): Refusal | undefined {
+): GroupRequestError | undefined {
   if (subtopologies === undefined || problem !== undefined) return undefined;
-  const all: TaskIds[] = [activeTasks, standbyTasks, warmupTasks].flatMap((tasks) => tasks ?? []);
-  for (const { subtopologyId, partitions } of all) {
-    const tasks = subtopologies.get(subtopologyId)?.tasks;
-    if (tasks === undefined) {
+  const reportedTasks: TaskIds[] = [activeTasks, standbyTasks, warmupTasks].flatMap((tasks) => tasks ?? []);
+  for (const { subtopologyId, partitions } of reportedTasks) {
+    const taskCount = subtopologies.get(subtopologyId)?.tasks;
+    if (taskCount === undefined) {
       return { error: ErrorCode.INVALID_REQUEST, message: `Subtopology ${subtopologyId} does not exist in the topology.` };
     }
-    const wrong = partitions.find((number) => number < 0 || number >= tasks);
-    if (wrong === undefined) continue;
-    const message = `Task ${wrong} for subtopology ${subtopologyId} is invalid. Number of tasks for this subtopology: ${tasks}`;
+    const invalidTaskNumber = partitions.find((taskNumber) => taskNumber < 0 || taskNumber >= taskCount);
+    if (invalidTaskNumber === undefined) continue;
+    const message = `Task ${invalidTaskNumber} for subtopology ${subtopologyId} is invalid. Number of tasks for this subtopology: ${taskCount}`;
     return { error: ErrorCode.INVALID_REQUEST, message };
   }
   return undefined;

@@ -18,14 +18,14 @@ export interface Topology {
   readonly subtopologies: ReadonlyMap<string, Subtopology>;
 }
 
-export function topologyOf({ epoch, subtopologies }: StreamsGroupTopologyValue): Topology {
-  const ordered = sortLikeJavaHashMap(subtopologies, ({ subtopologyId }) => subtopologyId);
-  return { epoch, subtopologies: new Map(ordered.map((one) => [one.subtopologyId, one])) };
+export function fromTopologyValue({ epoch, subtopologies }: StreamsGroupTopologyValue): Topology {
+  const orderedSubtopologies = sortLikeJavaHashMap(subtopologies, ({ subtopologyId }) => subtopologyId);
+  return { epoch, subtopologies: new Map(orderedSubtopologies.map((subtopology) => [subtopology.subtopologyId, subtopology])) };
 }
 
 /** The topology as the log stores it, without unknown fields. */
-export function recordedTopology({ epoch, subtopologies }: StreamsGroupTopologyValue): StreamsGroupTopologyValue {
-  const plain = ({ name, partitions, replicationFactor, topicConfigs }: TopicInfo): TopicInfo => ({
+export function normalizeTopologyValue({ epoch, subtopologies }: StreamsGroupTopologyValue): StreamsGroupTopologyValue {
+  const copyKnownFields = ({ name, partitions, replicationFactor, topicConfigs }: TopicInfo): TopicInfo => ({
     name,
     partitions,
     replicationFactor,
@@ -33,14 +33,14 @@ export function recordedTopology({ epoch, subtopologies }: StreamsGroupTopologyV
   });
   return {
     epoch,
-    subtopologies: subtopologies.map((one) => ({
-      subtopologyId: one.subtopologyId,
-      sourceTopics: one.sourceTopics,
-      sourceTopicRegex: one.sourceTopicRegex,
-      stateChangelogTopics: one.stateChangelogTopics.map(plain),
-      repartitionSinkTopics: one.repartitionSinkTopics,
-      repartitionSourceTopics: one.repartitionSourceTopics.map(plain),
-      copartitionGroups: one.copartitionGroups.map(({ sourceTopics, sourceTopicRegex, repartitionSourceTopics }) => ({
+    subtopologies: subtopologies.map((subtopology) => ({
+      subtopologyId: subtopology.subtopologyId,
+      sourceTopics: subtopology.sourceTopics,
+      sourceTopicRegex: subtopology.sourceTopicRegex,
+      stateChangelogTopics: subtopology.stateChangelogTopics.map(copyKnownFields),
+      repartitionSinkTopics: subtopology.repartitionSinkTopics,
+      repartitionSourceTopics: subtopology.repartitionSourceTopics.map(copyKnownFields),
+      copartitionGroups: subtopology.copartitionGroups.map(({ sourceTopics, sourceTopicRegex, repartitionSourceTopics }) => ({
         sourceTopics,
         sourceTopicRegex,
         repartitionSourceTopics,
@@ -49,24 +49,26 @@ export function recordedTopology({ epoch, subtopologies }: StreamsGroupTopologyV
   };
 }
 
-const nameOf = ({ name }: TopicInfo): string => name;
+const getTopicName = ({ name }: TopicInfo): string => name;
 
 /** Topics that the subtopology reads. */
-export function sourcesOf({ sourceTopics, repartitionSourceTopics }: Subtopology): readonly string[] {
-  return [...sourceTopics, ...repartitionSourceTopics.map(nameOf)];
+export function listSourceTopics({ sourceTopics, repartitionSourceTopics }: Subtopology): readonly string[] {
+  return [...sourceTopics, ...repartitionSourceTopics.map(getTopicName)];
 }
 
 /** Topics that have to exist before there are tasks. */
-export function requiredTopics({ subtopologies }: Topology): ReadonlySet<string> {
-  const required = new Set<string>();
-  for (const one of subtopologies.values()) {
-    for (const name of [...sourcesOf(one), ...one.stateChangelogTopics.map(nameOf)]) required.add(name);
+export function collectRequiredTopics({ subtopologies }: Topology): ReadonlySet<string> {
+  const topicNames = new Set<string>();
+  for (const subtopology of subtopologies.values()) {
+    for (const name of [...listSourceTopics(subtopology), ...subtopology.stateChangelogTopics.map(getTopicName)])
+      topicNames.add(name);
   }
-  return required;
+  return topicNames;
 }
 
-export function readerOf({ subtopologies }: Topology, topic: string): Subtopology | undefined {
-  let reader: Subtopology | undefined;
-  for (const one of subtopologies.values()) if (sourcesOf(one).includes(topic)) reader = one;
-  return reader;
+export function findSubtopologyBySourceTopic({ subtopologies }: Topology, topic: string): Subtopology | undefined {
+  let matchingSubtopology: Subtopology | undefined;
+  for (const subtopology of subtopologies.values())
+    if (listSourceTopics(subtopology).includes(topic)) matchingSubtopology = subtopology;
+  return matchingSubtopology;
 }

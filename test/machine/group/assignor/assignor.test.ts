@@ -2,8 +2,8 @@ import { expect } from 'chai';
 import { assignUniformly } from '../../../../src/machine/group/assignor/uniform.ts';
 import { groupOf, plain } from './groups.ts';
 import { isDeepStrictEqual } from 'node:util';
-import { sameAssignment } from '../../../../src/machine/group/assignor/assignor.ts';
-import { assignorOf } from '../../../../src/machine/group/assignor/table.ts';
+import { isSameAssignment } from '../../../../src/machine/group/assignor/assignor.ts';
+import { findAssignor } from '../../../../src/machine/group/assignor/table.ts';
 import { expectKafkaAnswers, setsOf, listsOf, type Lists } from '../kafka-answers.ts';
 
 interface Input {
@@ -21,7 +21,11 @@ function assign({ assignor, isHomogeneous, partitions, members: listed }: Input)
     ]),
   );
 
-  const assignments = assignorOf(assignor)?.({ members, isHomogeneous, partitionsOf: (topicId) => partitions[topicId] ?? 0 });
+  const assignments = findAssignor(assignor)?.({
+    members,
+    isHomogeneous,
+    getPartitionCount: (topicId) => partitions[topicId] ?? 0,
+  });
 
   return listed.map(({ memberId, assignment: before }) => {
     const after = listsOf(assignments?.get(memberId));
@@ -57,7 +61,7 @@ describe('Assignments of consumer groups', () => {
     const different: Lists[] = [{}, { t: [0] }, { t: [1] }, { t: [0, 1] }, { u: [0] }, { t: [0], u: [0] }];
 
     for (const left of different) {
-      expect(different.filter((right) => sameAssignment(setsOf(left), setsOf(right)))).to.deep.equal([left]);
+      expect(different.filter((right) => isSameAssignment(setsOf(left), setsOf(right)))).to.deep.equal([left]);
     }
   });
 

@@ -1,5 +1,5 @@
 import { expect } from 'chai';
-import { changesOf, computed, jobOf } from '../../../../src/machine/group/assignor/job.ts';
+import { decodeChangedAssignments, runAssignmentJob, encodeAssignmentJob } from '../../../../src/machine/group/assignor/job.ts';
 import { TestTopics } from '../groups.ts';
 import { mapOf } from '../kafka-answers.ts';
 
@@ -8,7 +8,10 @@ function encode(topicNames: string[], subscriptions: Record<string, string[]>, i
   for (const name of topicNames) topics.put(name, 2, name);
   const members = mapOf(subscriptions, (names) => ({ topicNames: new Set(names), topicRegex: null, instanceId: null }));
 
-  const work = jobOf({ assignor: 'range', isHomogeneous, members, targets: new Map(), resolved: new Map() }, topics);
+  const work = encodeAssignmentJob(
+    { assignor: 'range', isHomogeneous, members, targetAssignments: new Map(), resolvedRegexes: new Map() },
+    topics,
+  );
   for (let pauses = 0; ; pauses++) {
     const step = work.next();
     if (step.done) return { job: step.value, pauses };
@@ -20,7 +23,7 @@ describe('An assignment job', () => {
     const { job } = encode(['t'], { a: ['t'], b: ['missing'] }, false);
 
     expect(job.topicIds).to.equal('t');
-    expect([...changesOf(job, computed(job))]).to.deep.equal([
+    expect([...decodeChangedAssignments(job, runAssignmentJob(job))]).to.deep.equal([
       { memberId: 'a', instanceId: null, topicPartitions: [{ topicId: 't', partitions: [0, 1] }] },
     ]);
   });
@@ -31,6 +34,8 @@ describe('An assignment job', () => {
     const { job, pauses } = encode(names, { b: names, a: names }, true);
 
     expect(pauses).to.equal(4);
-    expect([...changesOf(job, computed(job))].map(({ topicPartitions }) => topicPartitions.length)).to.deep.equal([250, 250]);
+    expect(
+      [...decodeChangedAssignments(job, runAssignmentJob(job))].map(({ topicPartitions }) => topicPartitions.length),
+    ).to.deep.equal([250, 250]);
   });
 });

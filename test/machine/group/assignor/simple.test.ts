@@ -1,5 +1,5 @@
 import { expect } from 'chai';
-import { assignSimply } from '../../../../src/machine/group/assignor/simple.ts';
+import { assignShareGroupPartitions } from '../../../../src/machine/group/assignor/simple.ts';
 import { randomOf } from '../../../support/property.ts';
 import { groupOf, plain } from './groups.ts';
 
@@ -18,9 +18,9 @@ describe('The assignor of share groups', () => {
         const group = {
           members: new Map(members),
           isHomogeneous: below(2) === 0,
-          partitionsOf: () => [...Array(partitions).keys()],
+          getPartitionCount: () => [...Array(partitions).keys()],
         };
-        assignments = new Map(assignSimply(group));
+        assignments = new Map(assignShareGroupPartitions(group));
         const own = [...assignments.values()].map((assignment) => assignment.get('t') ?? new Set<number>());
         const all = new Set(own.flatMap((indexes) => [...indexes]));
         expect(all.size, `round ${round}`).to.equal(partitions);
@@ -28,7 +28,7 @@ describe('The assignor of share groups', () => {
         expect(Math.max(...sizes) - Math.min(...sizes), `round ${round}: ${sizes.join()}`).to.be.at.most(1);
         expect(
           new Map(
-            assignSimply({
+            assignShareGroupPartitions({
               ...group,
               members: new Map(members.map(([id, member]) => [id, { ...member, assignment: assignments.get(id) ?? new Map() }])),
             }),
@@ -40,7 +40,12 @@ describe('The assignor of share groups', () => {
 
   function assign(...args: Parameters<typeof groupOf>) {
     const group = groupOf(...args);
-    return plain(assignSimply({ ...group, partitionsOf: (topicId) => [...Array(group.partitionsOf(topicId)).keys()] }));
+    return plain(
+      assignShareGroupPartitions({
+        ...group,
+        getPartitionCount: (topicId) => [...Array(group.getPartitionCount(topicId)).keys()],
+      }),
+    );
   }
 
   it('divides all topics together if the members have the same topics, and otherwise each topic', () => {

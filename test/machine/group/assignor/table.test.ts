@@ -1,7 +1,7 @@
 import { expect } from 'chai';
 import * as fc from 'fast-check';
 import type { Assignment } from '../../../../src/machine/group/assignor/assignor.ts';
-import { assignorOf } from '../../../../src/machine/group/assignor/table.ts';
+import { findAssignor } from '../../../../src/machine/group/assignor/table.ts';
 import { checked, randomOf } from '../../../support/property.ts';
 import { RandomGroup } from '../../../support/random-group.ts';
 
@@ -25,13 +25,13 @@ function assigned(group: RandomGroup, assignments: ReadonlyMap<string, Assignmen
 function subscribed(group: RandomGroup): string[] {
   const topicIds = new Set([...group.members.values()].flatMap((member) => [...member.topicIds]));
   const partitionsOf = (topicId: string): string[] =>
-    Array.from({ length: group.partitionsOf(topicId) }, (_, index) => `${topicId}-${index}`);
+    Array.from({ length: group.getPartitionCount(topicId) }, (_, index) => `${topicId}-${index}`);
   return [...topicIds].flatMap(partitionsOf).sort();
 }
 
 describe('server-side assignors', () => {
   it('are uniform and range', () => {
-    expect(['uniform', 'range', 'simple', ''].map((name) => assignorOf(name) !== undefined)).to.deep.equal([
+    expect(['uniform', 'range', 'simple', ''].map((name) => findAssignor(name) !== undefined)).to.deep.equal([
       true,
       true,
       false,
@@ -40,7 +40,7 @@ describe('server-side assignors', () => {
   });
 
   for (const name of ['uniform', 'range']) {
-    const assign = assignorOf(name) ?? expect.fail(`no assignor ${name}`);
+    const assign = findAssignor(name) ?? expect.fail(`no assignor ${name}`);
 
     /** Calls `check` for every assignment of random groups that change several times. */
     const inRandomGroups = (check: (group: RandomGroup, assignments: ReadonlyMap<string, Assignment>) => void): void =>

@@ -51,7 +51,7 @@ describe('A classic member of a consumer group', () => {
   });
 
   it('cannot join if the group is full, or if migration is disabled in both directions', () => {
-    const configs = [{ maxSize: 2 }, { mayUpgrade: false }, { mayDowngrade: false }, { mayUpgrade: false, mayDowngrade: false }];
+    const configs = [{ maxSize: 2 }, { canUpgrade: false }, { canDowngrade: false }, { canUpgrade: false, canDowngrade: false }];
 
     const errors = configs.map((config) => mixedGroup(config)).map((groups) => groups.errorOf(groups.join({ memberId: 'd' })));
 

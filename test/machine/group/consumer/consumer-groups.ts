@@ -2,14 +2,14 @@
 import { expect } from 'chai';
 import type { ConsumerGroup } from '../../../../src/machine/group/consumer/consumer-group.ts';
 import type { ConsumerMember } from '../../../../src/machine/group/consumer/member.ts';
-import type { Owned } from '../../../../src/machine/group/epochs/owned.ts';
+import type { OwnedPartitionEpochs } from '../../../../src/machine/group/epochs/owned.ts';
 import type { GroupClient } from '../../../../src/machine/group/group-client.ts';
 import type { ConsumerGroupConfig, ConsumerGroupSettings, GroupConfig } from '../../../../src/machine/group/input.ts';
 import type { ConsumerGroupHeartbeatRequest } from '../../../../src/wire/generated/consumer-group-heartbeat.ts';
 import { Groups, CONSUMER_CONFIG, CONSUMER_SETTINGS } from '../groups.ts';
 import { MemberState } from '../../../../src/machine/group/epoch-group.ts';
 
-type Heartbeat = Partial<ConsumerGroupHeartbeatRequest> & Pick<GroupClient, 'expression'>;
+type Heartbeat = Partial<ConsumerGroupHeartbeatRequest> & Pick<GroupClient, 'regexValidation'>;
 
 export const idOf = (topic: string): string => topic.padEnd(22, 'A');
 
@@ -17,7 +17,7 @@ export const owning = (partitions: number[], topic = 't') => ({ topicPartitions:
 
 export class ConsumerGroups extends Groups {
   constructor(own: Partial<ConsumerGroupConfig & ConsumerGroupSettings> = {}, config: Partial<GroupConfig> = {}) {
-    super({ ...config, consumer: { ...CONSUMER_CONFIG, ...own, settingsOf: () => ({ ...CONSUMER_SETTINGS, ...own }) } });
+    super({ ...config, consumer: { ...CONSUMER_CONFIG, ...own, getGroupSettings: () => ({ ...CONSUMER_SETTINGS, ...own }) } });
     this.topics.put('t', 2);
     this.topics.put('u', 1);
   }
@@ -35,13 +35,13 @@ export class ConsumerGroups extends Groups {
   show(memberId: string): string {
     const { epoch, state, assigned, revoking } = this.member(memberId);
     const stateName = Object.entries(MemberState).find(([, value]) => value === state)?.[0];
-    const namesOf = (owned: Owned, sign: string) =>
+    const namesOf = (owned: OwnedPartitionEpochs, sign: string) =>
       [...owned].flatMap(([topicId, indexes]) => [...indexes.keys()].map((index) => `${sign}${topicId[0]}${index}`)).sort();
     return [epoch, stateName, ...namesOf(assigned, ''), ...namesOf(revoking, '-')].join(' ');
   }
 
   /** By default, the heartbeat has the member's current epoch, and reports nothing. */
-  beat(memberId: string, { expression, ...fields }: Heartbeat = {}) {
+  beat(memberId: string, { regexValidation, ...fields }: Heartbeat = {}) {
     const request = {
       groupId: 'g',
       memberId,
@@ -55,9 +55,9 @@ export class ConsumerGroups extends Groups {
       topicPartitions: null,
       ...fields,
     };
-    const client = { apiVersion: 1, clientId: 'c', host: '127.0.0.1', expression };
+    const client = { apiVersion: 1, clientId: 'c', host: '127.0.0.1', regexValidation };
 
-    const answer = this.answerOf(this.ask({ kind: 'consumerHeartbeat', request, client, freshUuid: 'generated' }));
+    const answer = this.answerOf(this.ask({ kind: 'consumerHeartbeat', request, client, newMemberUuid: 'generated' }));
     return answer.kind === 'consumerHeartbeat' ? answer.response : undefined;
   }
 

@@ -58,7 +58,7 @@ abstract class Reader {
     let error: ErrorCode = ErrorCode.NONE;
     for (const [partition, position] of this.positions) {
       const [topic, index] = parted(partition);
-      const topicId = this.groups.topics.named(topic)?.id;
+      const topicId = this.groups.topics.getByName(topic)?.id;
       if (topicId === undefined) continue;
       const own = { ...this.ids(), generation: this.epoch };
       const result = this.groups.offset({ ...own, topic, topicId, partition: index, offset: position + 1 }) as ErrorCode;
@@ -135,7 +135,7 @@ export class NewReader extends Reader {
     };
     this.#saidToOwn = owned;
     const client = { apiVersion: 1, clientId: this.name, host: '127.0.0.1' };
-    const asked = this.groups.ask({ kind: 'consumerHeartbeat', request, client, freshUuid: this.groups.freshUuid() });
+    const asked = this.groups.ask({ kind: 'consumerHeartbeat', request, client, newMemberUuid: this.groups.freshUuid() });
     return this.groups.answers.get(asked);
   }
 
@@ -143,7 +143,7 @@ export class NewReader extends Reader {
     const topics = new Map<string, number[]>();
     for (const partition of this.positions.keys()) {
       const [name, index] = parted(partition);
-      const topicId = this.groups.topics.named(name)?.id;
+      const topicId = this.groups.topics.getByName(name)?.id;
       if (topicId !== undefined) topics.set(topicId, [...(topics.get(topicId) ?? []), index]);
     }
     return [...topics].map(([topicId, partitions]) => ({ topicId, partitions }));
@@ -182,7 +182,7 @@ export class NewReader extends Reader {
     const { topics } = this.groups;
     this.assign(
       assignment.topicPartitions.flatMap(({ topicId, partitions }) => {
-        const name = topics.identified(topicId)?.name;
+        const name = topics.getById(topicId)?.name;
         return name === undefined ? [] : partitions.map((index) => `${name}-${index}`);
       }),
     );
@@ -249,7 +249,7 @@ export class ClassicReader extends Reader {
       reason: null,
     };
     const client = { apiVersion: 9, clientId: this.name, host: '127.0.0.1' };
-    const fresh = { freshId: this.groups.freshId(), freshUuid: this.groups.freshUuid() };
+    const fresh = { newMemberIdSuffix: this.groups.freshId(), newMemberUuid: this.groups.freshUuid() };
     this.#joining = this.groups.ask({ kind: 'join', request, client, ...fresh });
     this.#joined();
   }
@@ -277,7 +277,7 @@ export class ClassicReader extends Reader {
 
   #assignments(members: readonly { readonly memberId: string; readonly metadata: unknown }[]) {
     const all = this.topics.flatMap((topic) =>
-      Array.from({ length: this.groups.topics.named(topic)?.partitions ?? 0 }, (_, index) => [topic, index] as const),
+      Array.from({ length: this.groups.topics.getByName(topic)?.partitions ?? 0 }, (_, index) => [topic, index] as const),
     );
     return members.map(({ memberId }, at) => ({
       memberId,

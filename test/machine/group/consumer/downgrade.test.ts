@@ -49,7 +49,7 @@ describe('The downgrade of a consumer group', () => {
       const withAnother = mixedGroup();
       withAnother.add('other');
 
-      for (const groups of [mixedGroup({ mayDowngrade: false }), mixedGroup({}, { groupMaxSize: 0 }), withAnother]) {
+      for (const groups of [mixedGroup({ canDowngrade: false }), mixedGroup({}, { groupMaxSize: 0 }), withAnother]) {
         act(groups);
         expect(groups.stored.members.has('n')).to.equal(false);
       }

@@ -18,7 +18,7 @@ describe('Regular expressions of a consumer group', () => {
       version: groups.topics.version,
       timestampMs: groups.now.timeMs,
     }));
-    return groups.writtenBy(() => groups.ask({ kind: 'expressionsResolved', groupId, resolved }));
+    return groups.writtenBy(() => groups.ask({ kind: 'expressionsResolved', groupId, resolvedRegexes: resolved }));
   }
 
   function requestsAfter(ms: number) {
@@ -130,7 +130,7 @@ describe('Regular expressions of a consumer group', () => {
 
   it('must be valid, which the host may have checked before', () => {
     expect(add('b', '[')?.errorCode).to.equal(ErrorCode.INVALID_REGULAR_EXPRESSION);
-    expect(groups.add('b', { subscribedTopicRegex: 'u', expression: { error: 'too long' } })?.errorMessage).to.contain(
+    expect(groups.add('b', { subscribedTopicRegex: 'u', regexValidation: { error: 'too long' } })?.errorMessage).to.contain(
       'too long',
     );
     expect([...groups.stored.members.keys()]).to.deep.equal(['a']);

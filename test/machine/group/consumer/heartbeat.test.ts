@@ -88,7 +88,7 @@ describe('ConsumerGroupHeartbeat', () => {
     groups.add('a', { subscribedTopicNames: ['t', 'missing'] });
     groups.grow('u', 2);
 
-    groups.topics.named = (name) => expect.fail(`topic ${name} is read`);
+    groups.topics.getByName = (name) => expect.fail(`topic ${name} is read`);
 
     expect(groups.beat('a')?.memberEpoch).to.equal(2);
   });

@@ -3,8 +3,8 @@
  * requests and responses.
  */
 import { expect } from 'chai';
-import type { Assign, ResolveExpressions } from '../../../../src/machine/group/input.ts';
-import { epochGroupState } from '../../../../src/machine/group/epoch-group.ts';
+import type { ComputeAssignmentEffect, ResolveRegexesEffect } from '../../../../src/machine/group/input.ts';
+import { computeEpochGroupState } from '../../../../src/machine/group/epoch-group.ts';
 import { ErrorCode } from '../../../../src/wire/generated/errors.ts';
 import { randomOf } from '../../../support/property.ts';
 import { CONSUMER_CONFIG, CONSUMER_SETTINGS, Groups, assignedElsewhere } from '../groups.ts';
@@ -22,7 +22,7 @@ class History {
   /** The highest offset that was ever committed, by partition. */
   readonly #committed = new Map<string, number>();
   #isCalm = false;
-  readonly #assigning: Assign[] = [];
+  readonly #assigning: ComputeAssignmentEffect[] = [];
 
   constructor(seed: number) {
     this.#random = randomOf(seed);
@@ -30,7 +30,7 @@ class History {
     // With 0, another thread computes every assignment.
     const mostAssignedAtOnce = this.#pick([Number.POSITIVE_INFINITY, 0, 8]);
     const settings = { ...CONSUMER_SETTINGS, assignmentIntervalMs, mostAssignedAtOnce };
-    this.groups = new Groups({ consumer: { ...CONSUMER_CONFIG, settingsOf: () => settings } });
+    this.groups = new Groups({ consumer: { ...CONSUMER_CONFIG, getGroupSettings: () => settings } });
     for (const name of TOPICS) this.#grow(name, 1 + this.#below(5));
     const classic = this.#pick([0, 0, 2, 3]);
     for (let at = 0; at < 5; at++) {
@@ -54,7 +54,10 @@ class History {
 
   #grow(name: string, partitions: number): void {
     const { id } = this.groups.topics.put(name, partitions);
-    this.groups.ask({ kind: 'topicsChanged', change: { deleted: [], grown: [{ name, id, partitions }] } });
+    this.groups.ask({
+      kind: 'topicsChanged',
+      change: { deletedTopics: [], createdOrExpandedTopics: [{ name, id, partitions }] },
+    });
   }
 
   #subscribe(reader: NewReader | ClassicReader): void {
@@ -87,7 +90,7 @@ class History {
         break;
       case 3: {
         const name = this.#pick(TOPICS);
-        this.#grow(name, (this.groups.topics.named(name)?.partitions ?? 0) + 1);
+        this.#grow(name, (this.groups.topics.getByName(name)?.partitions ?? 0) + 1);
         break;
       }
       case 4:
@@ -126,7 +129,7 @@ class History {
     }
   }
 
-  #resolve({ groupId, expressions }: ResolveExpressions): void {
+  #resolve({ groupId, expressions }: ResolveRegexesEffect): void {
     const { version } = this.groups.topics;
     const resolved = new Map(
       expressions.map((expression) => {
@@ -135,22 +138,22 @@ class History {
         return [expression, { topics, version, timestampMs: this.groups.now.timeMs }];
       }),
     );
-    this.groups.ask({ kind: 'expressionsResolved', groupId, resolved });
+    this.groups.ask({ kind: 'expressionsResolved', groupId, resolvedRegexes: resolved });
   }
 
   check(): void {
     const group = this.groups.machine.durable.groups.get('g');
     if (group?.type === 'consumer') {
-      this.seen.add(epochGroupState(group));
+      this.seen.add(computeEpochGroupState(group));
       expect(group.epoch, 'C8').to.be.at.least(this.#epoch);
       this.#epoch = group.epoch;
-      if (group.classicMembers > 0 && group.classicMembers < group.members.size) this.seen.add('mixed');
+      if (group.classicMemberCount > 0 && group.classicMemberCount < group.members.size) this.seen.add('mixed');
     } else {
       this.seen.add(group === undefined ? 'none' : 'classic');
       this.#epoch = 0;
     }
     for (const name of TOPICS) {
-      const { partitions = 0 } = this.groups.topics.named(name) ?? {};
+      const { partitions = 0 } = this.groups.topics.getByName(name) ?? {};
       for (let partition = 0; partition < partitions; partition++) {
         const { offsets } = this.groups.machine.durable;
         const committed = Number(offsets.get('g', name, partition)?.committedOffset ?? -1);
@@ -181,7 +184,7 @@ class History {
       }),
     );
     const all = [...wanted].flatMap((name) =>
-      Array.from({ length: this.groups.topics.named(name)?.partitions ?? 0 }, (_, index) => `${name}-${index}`),
+      Array.from({ length: this.groups.topics.getByName(name)?.partitions ?? 0 }, (_, index) => `${name}-${index}`),
     );
     expect(owned, 'C9').to.deep.equal(all.sort());
   }

@@ -1,9 +1,9 @@
 /** Checks the invariants of the consumer groups' SPEC.md. Tests and simulations call this after every step. */
 import { type ConsumerGroup, newConsumerGroup } from '../../../../src/machine/group/consumer/consumer-group.ts';
-import { CONSUMER_RECORDS, groupRecords } from '../../../../src/machine/group/consumer/records.ts';
+import { CONSUMER_RECORD_CODEC, buildConsumerGroupRecords } from '../../../../src/machine/group/consumer/records.ts';
 import { MemberState } from '../../../../src/machine/group/epoch-group.ts';
 import type { GroupMachine } from '../../../../src/machine/group/group-machine.ts';
-import { deadlineKey } from '../../../../src/machine/group/turn.ts';
+import { buildDeadlineKey } from '../../../../src/machine/group/turn.ts';
 import { LEAVE_GROUP_STATIC_MEMBER_EPOCH } from '../../../../src/wire/special-values.ts';
 
 type Say = (number: number, what: string) => void;
@@ -66,23 +66,29 @@ function checkEpochs({ epoch, assignmentEpoch, members }: ConsumerGroup, say: Sa
 /** Rebuilds the group from its members, and compares the counts and indexes that are derived from them. */
 function checkIndexes(group: ConsumerGroup, say: Say): void {
   const rebuilt = newConsumerGroup(group.groupId);
-  for (const record of groupRecords(group)) CONSUMER_RECORDS.apply(rebuilt, record);
+  for (const record of buildConsumerGroupRecords(group)) CONSUMER_RECORD_CODEC.apply(rebuilt, record);
   const sorted = (counts: ReadonlyMap<string, string | number>): string =>
     [...counts]
       .map(([key, value]) => `${key}=${value}`)
       .toSorted()
       .join();
   const shown = ({
-    owners,
+    partitionEpochsByTopicId,
     subscriptions,
     staticMembers,
-    assignors,
-    classicProtocols,
-    classicMembers,
+    memberCountByAssignor,
+    memberCountByClassicProtocol,
+    classicMemberCount,
   }: ConsumerGroup): string => {
-    const owned = new Map([...owners].map(([topicId, indexes]) => [topicId, [...indexes].sort(([a], [b]) => a - b).join('/')]));
-    const { byName, expressions } = subscriptions;
-    return [owned, byName, expressions, staticMembers, assignors, classicProtocols].map(sorted).join(' ') + classicMembers;
+    const owned = new Map(
+      [...partitionEpochsByTopicId].map(([topicId, indexes]) => [topicId, [...indexes].sort(([a], [b]) => a - b).join('/')]),
+    );
+    const { memberCountByTopic, memberCountByRegex } = subscriptions;
+    return (
+      [owned, memberCountByTopic, memberCountByRegex, staticMembers, memberCountByAssignor, memberCountByClassicProtocol]
+        .map(sorted)
+        .join(' ') + classicMemberCount
+    );
   };
   if (shown(rebuilt) !== shown(group)) say(5, `${shown(group)} is counted, ${shown(rebuilt)} follows from the members`);
   const instances = [...group.members.values()].flatMap(({ instanceId }) => instanceId ?? []);
@@ -91,9 +97,10 @@ function checkIndexes(group: ConsumerGroup, say: Say): void {
 
 function checkDeadlines({ volatile }: GroupMachine, { groupId, members }: ConsumerGroup, say: Say): void {
   for (const { memberId, state, classic } of members.values()) {
-    if (volatile.alarms.at(deadlineKey('session', groupId, memberId)) === undefined) say(6, `no session of ${memberId}`);
+    if (volatile.alarms.getDeadlineMs(buildDeadlineKey('session', groupId, memberId)) === undefined)
+      say(6, `no session of ${memberId}`);
     const givesUp = state === MemberState.UNREVOKED && classic === null;
-    if (givesUp && volatile.alarms.at(deadlineKey('revocation', groupId, memberId)) === undefined)
+    if (givesUp && volatile.alarms.getDeadlineMs(buildDeadlineKey('revocation', groupId, memberId)) === undefined)
       say(6, `no deadline for ${memberId}`);
   }
 }

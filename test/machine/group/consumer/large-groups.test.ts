@@ -1,6 +1,6 @@
 /** Groups whose assignment another thread computes, because the computation would delay all other requests. */
 import { expect } from 'chai';
-import type { Assign } from '../../../../src/machine/group/input.ts';
+import type { ComputeAssignmentEffect } from '../../../../src/machine/group/input.ts';
 import { ErrorCode } from '../../../../src/wire/generated/errors.ts';
 import { CONSUMER_CONFIG, CONSUMER_SETTINGS, Groups, assignedElsewhere } from '../groups.ts';
 import { NewReader } from './consumers.ts';
@@ -10,7 +10,7 @@ describe('A large consumer group', () => {
 
   beforeEach(() => {
     const settingsOf = () => ({ ...CONSUMER_SETTINGS, mostAssignedAtOnce: 10 });
-    groups = new Groups({ consumer: { ...CONSUMER_CONFIG, settingsOf } });
+    groups = new Groups({ consumer: { ...CONSUMER_CONFIG, getGroupSettings: settingsOf } });
     groups.topics.put('t', 12);
   });
 
@@ -21,13 +21,13 @@ describe('A large consumer group', () => {
     return reader;
   }
 
-  function asked(): Assign {
+  function asked(): ComputeAssignmentEffect {
     const effect = groups.effects.shift();
     if (effect?.kind !== 'assign') throw new Error(`no assignment is asked for, but ${effect?.kind}`);
     return effect;
   }
 
-  function answer(effect: Assign): void {
+  function answer(effect: ComputeAssignmentEffect): void {
     groups.ask(assignedElsewhere(effect, groups.topics));
   }
 
@@ -100,7 +100,7 @@ describe('A large consumer group', () => {
     const error = (): number | undefined => {
       const request = { ...QUIET, memberId: 'a', memberEpoch: reader.epoch };
       const client = { apiVersion: 1, clientId: 'a', host: '127.0.0.1' };
-      const reply = groups.answerOf(groups.ask({ kind: 'consumerHeartbeat', request, client, freshUuid: '' }));
+      const reply = groups.answerOf(groups.ask({ kind: 'consumerHeartbeat', request, client, newMemberUuid: '' }));
       return reply.kind === 'consumerHeartbeat' ? reply.response.errorCode : undefined;
     };
     expect(error()).to.equal(ErrorCode.UNKNOWN_SERVER_ERROR);

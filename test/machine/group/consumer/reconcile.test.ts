@@ -1,5 +1,5 @@
 import { expect } from 'chai';
-import { currentAssignmentRecord } from '../../../../src/machine/group/consumer/records.ts';
+import { buildCurrentAssignmentRecord } from '../../../../src/machine/group/consumer/records.ts';
 import { ErrorCode } from '../../../../src/wire/generated/errors.ts';
 import { encodeSubscription } from '../../../../src/wire/consumer-protocol.ts';
 import { MemberState } from '../../../../src/machine/group/epoch-group.ts';
@@ -90,7 +90,7 @@ describe('The partitions of a consumer', () => {
   it("must be given up if a later release has stored the member's state", () => {
     const groups = new ConsumerGroups();
     groups.add('a');
-    groups.append(currentAssignmentRecord('g', { ...groups.member('a'), state: MemberState.UNKNOWN }));
+    groups.append(buildCurrentAssignmentRecord('g', { ...groups.member('a'), state: MemberState.UNKNOWN }));
 
     for (const owned of [{}, owning([0])]) expect(groups.beat('a', owned)?.errorCode).to.equal(ErrorCode.FENCED_MEMBER_EPOCH);
     const metadata = encodeSubscription({ topics: ['t'], ownedPartitions: [{ topic: 't', partitions: [0] }] });

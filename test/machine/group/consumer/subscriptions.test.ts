@@ -20,7 +20,7 @@ describe('A member of a consumer group', () => {
     const beat = (request: object, memberEpoch: number): void => {
       const client = { apiVersion: 1, clientId: 'c', host: '127.0.0.1' };
       const whole = { ...NOTHING_NEW, memberEpoch, ...request };
-      groups.ask({ kind: 'consumerHeartbeat', request: whole, client, freshUuid: groups.freshUuid() });
+      groups.ask({ kind: 'consumerHeartbeat', request: whole, client, newMemberUuid: groups.freshUuid() });
     };
     beat({ rebalanceTimeoutMs: 30_000, subscribedTopicNames: ['absent'], topicPartitions: [] }, 0);
     const before = groups.machine.durable.groups.get('g');

@@ -50,7 +50,7 @@ describe('The upgrade of a classic group', () => {
 
   it('is refused with its reason, and leaves the classic group as it is', () => {
     const cases = [
-      { reason: 'disabled', config: { mayUpgrade: false } },
+      { reason: 'disabled', config: { canUpgrade: false } },
       { reason: 'exceeds', config: { maxSize: 0 } },
       { reason: 'maximum capacity', config: { maxSize: 1 } },
       { reason: 'does not use the consumer', join: { protocolType: 'connect' } },

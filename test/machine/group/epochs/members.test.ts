@@ -78,7 +78,7 @@ describe('A member of a group with epochs', () => {
   });
 
   it('replaces an empty classic group, even if upgrades are disabled', () => {
-    const groups = new ConsumerGroups({ mayUpgrade: false });
+    const groups = new ConsumerGroups({ canUpgrade: false });
     groups.offset();
 
     expect(groups.writtenBy(() => groups.add('a'))[0]).to.equal('-GroupMetadata');

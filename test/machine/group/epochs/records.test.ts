@@ -1,16 +1,16 @@
 import { expect } from 'chai';
-import { currentAssignmentRecord, subscriptionRecord } from '../../../../src/machine/group/consumer/records.ts';
-import { ownedOf } from '../../../../src/machine/group/epochs/owned.ts';
+import { buildCurrentAssignmentRecord, buildSubscriptionRecord } from '../../../../src/machine/group/consumer/records.ts';
+import { toOwnedPartitionEpochs } from '../../../../src/machine/group/epochs/owned.ts';
 import { ConsumerGroups, idOf } from '../consumer/consumer-groups.ts';
-import { memberTombstones } from '../../../../src/machine/group/epochs/records.ts';
+import { buildMemberTombstones } from '../../../../src/machine/group/epochs/records.ts';
 
 describe('The replay of a group with epochs', () => {
   it('ignores tombstones whose records have been compacted', () => {
     const groups = new ConsumerGroups();
     groups.add('a');
 
-    for (const tombstone of memberTombstones('consumer', 'g', 'gone').reverse()) groups.append(tombstone);
-    groups.append(...memberTombstones('consumer', 'gone', 'a'), {
+    for (const tombstone of buildMemberTombstones('consumer', 'g', 'gone').reverse()) groups.append(tombstone);
+    groups.append(...buildMemberTombstones('consumer', 'gone', 'a'), {
       kind: 'ShareGroupMetadata',
       key: { groupId: 'g' },
       value: null,
@@ -24,9 +24,9 @@ describe('The replay of a group with epochs', () => {
     const groups = new ConsumerGroups();
     groups.add('a');
 
-    groups.append(...memberTombstones('consumer', 'g', 'a').slice(0, 1));
+    groups.append(...buildMemberTombstones('consumer', 'g', 'a').slice(0, 1));
 
-    expect([groups.show('a'), groups.stored.owners.size]).to.deep.equal(['-1 STABLE', 0]);
+    expect([groups.show('a'), groups.stored.partitionEpochsByTopicId.size]).to.deep.equal(['-1 STABLE', 0]);
   });
 
   it("keeps the next owner of partitions and of an instance id whose records precede the last owner's tombstones", () => {
@@ -34,16 +34,16 @@ describe('The replay of a group with epochs', () => {
     groups.add('a', { instanceId: 'i' });
     const next = { ...groups.member('a'), memberId: 'b', epoch: 3 };
 
-    groups.append(subscriptionRecord('g', next), currentAssignmentRecord('g', next));
-    groups.append(...memberTombstones('consumer', 'g', 'a').slice(2));
+    groups.append(buildSubscriptionRecord('g', next), buildCurrentAssignmentRecord('g', next));
+    groups.append(...buildMemberTombstones('consumer', 'g', 'a').slice(2));
 
-    expect([...(groups.stored.owners.get(idOf('t'))?.values() ?? [])]).to.deep.equal([3, 3]);
+    expect([...(groups.stored.partitionEpochsByTopicId.get(idOf('t'))?.values() ?? [])]).to.deep.equal([3, 3]);
     expect([...groups.stored.staticMembers]).to.deep.equal([['i', 'b']]);
   });
 
   it('uses the member epoch for partitions unless each of them has its own', () => {
     const epochsOf = (assignmentEpochs: number[] | null) => [
-      ...(ownedOf([{ partitions: [0, 1], assignmentEpochs }], () => 't', 9)
+      ...(toOwnedPartitionEpochs([{ partitions: [0, 1], assignmentEpochs }], () => 't', 9)
         .get('t')
         ?.values() ?? []),
     ];

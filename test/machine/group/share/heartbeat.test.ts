@@ -7,7 +7,7 @@ import { setsOf } from '../kafka-answers.ts';
 import { MemberState } from '../../../../src/machine/group/epoch-group.ts';
 
 const T = idOf('t');
-const WITH_INTERVAL = { settingsOf: () => ({ ...SHARE_CONFIG.settingsOf('s'), assignmentIntervalMs: 1000 }) };
+const WITH_INTERVAL = { getGroupSettings: () => ({ ...SHARE_CONFIG.getGroupSettings('s'), assignmentIntervalMs: 1000 }) };
 
 describe('ShareGroupHeartbeat', () => {
   it('accepts the current and the previous member epoch, and writes nothing for them', () => {

@@ -21,8 +21,8 @@ class History {
   constructor(seed: number) {
     this.#random = randomOf(seed);
     const assignmentIntervalMs = this.#pick([0, 0, 1000]);
-    const settings = { ...SHARE_CONFIG.settingsOf('s'), assignmentIntervalMs };
-    this.groups = shareGroups({ settingsOf: () => settings });
+    const settings = { ...SHARE_CONFIG.getGroupSettings('s'), assignmentIntervalMs };
+    this.groups = shareGroups({ getGroupSettings: () => settings });
     for (const name of TOPICS) this.#grow(name, 1 + this.#below(5));
     const members = 1 + this.#below(7);
     for (let at = 0; at < members; at++) this.sharers.push(new Sharer(this.groups, `member${at}`, this.#topics()));
@@ -42,14 +42,17 @@ class History {
 
   #grow(name: string, partitions: number): void {
     const { id } = this.groups.topics.put(name, partitions);
-    this.groups.ask({ kind: 'topicsChanged', change: { deleted: [], grown: [{ name, id, partitions }] } });
+    this.groups.ask({
+      kind: 'topicsChanged',
+      change: { deletedTopics: [], createdOrExpandedTopics: [{ name, id, partitions }] },
+    });
   }
 
   #remove(name: string): void {
-    const topic = this.groups.topics.named(name);
+    const topic = this.groups.topics.getByName(name);
     if (topic === undefined || this.groups.refusing !== undefined) return;
     this.groups.topics.remove(name);
-    this.groups.ask({ kind: 'topicsChanged', change: { deleted: [{ name, id: topic.id }], grown: [] } });
+    this.groups.ask({ kind: 'topicsChanged', change: { deletedTopics: [{ name, id: topic.id }], createdOrExpandedTopics: [] } });
     this.seen.add('a topic deleted');
   }
 
@@ -68,7 +71,7 @@ class History {
         break;
       case 3: {
         const name = this.#pick(TOPICS);
-        this.#grow(name, (this.groups.topics.named(name)?.partitions ?? 0) + 1);
+        this.#grow(name, (this.groups.topics.getByName(name)?.partitions ?? 0) + 1);
         break;
       }
       case 4:
@@ -131,7 +134,7 @@ class History {
    */
   settle(): void {
     this.groups.refusing = undefined;
-    for (const name of TOPICS) if (this.groups.topics.named(name) === undefined) this.#grow(name, 1 + this.#below(5));
+    for (const name of TOPICS) if (this.groups.topics.getByName(name) === undefined) this.#grow(name, 1 + this.#below(5));
     for (const sharer of this.sharers) sharer.subscribe(TOPICS);
     for (let round = 0; round < 20; round++) {
       for (const sharer of this.sharers) sharer.turn();
@@ -144,7 +147,7 @@ class History {
       for (const partition of own) counts.set(partition, (counts.get(partition) ?? 0) + 1);
       return own.length;
     });
-    const all = TOPICS.map((name) => this.groups.topics.named(name)).flatMap((topic) =>
+    const all = TOPICS.map((name) => this.groups.topics.getByName(name)).flatMap((topic) =>
       Array.from({ length: topic?.partitions ?? 0 }, (_, index) => `${topic?.id}-${index}`),
     );
     expect([...counts.keys()].toSorted(), 'S7 partitions with members').to.deep.equal(all.toSorted());

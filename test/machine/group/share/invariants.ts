@@ -1,8 +1,8 @@
 /** Checks the invariants of the share groups' SPEC.md. Tests and simulations call this after every step. */
 import type { GroupMachine } from '../../../../src/machine/group/group-machine.ts';
-import { countSubscriber, noSubscriptions } from '../../../../src/machine/group/subscriptions.ts';
+import { adjustSubscriberCounts, createEmptySubscriptions } from '../../../../src/machine/group/subscriptions.ts';
 import type { ShareGroup } from '../../../../src/machine/group/share/share-group.ts';
-import { deadlineKey } from '../../../../src/machine/group/turn.ts';
+import { buildDeadlineKey } from '../../../../src/machine/group/turn.ts';
 
 /** One sentence per violated invariant, starting with its number. All records must be applied. */
 export function shareViolations(machine: GroupMachine): string[] {
@@ -12,16 +12,16 @@ export function shareViolations(machine: GroupMachine): string[] {
     const say = (number: number, what: string) => broken.push(`S${number} group ${group.groupId}: ${what}`);
     checkTargets(group, say, machine);
     if (group.assignmentEpoch > group.epoch) say(3, `assignment epoch ${group.assignmentEpoch} is above ${group.epoch}`);
-    const subscriptions = noSubscriptions();
+    const subscriptions = createEmptySubscriptions();
     for (const member of group.members.values()) {
       const { memberId, epoch } = member;
       if (epoch > group.assignmentEpoch) say(3, `${memberId} is at ${epoch}, the assignment at ${group.assignmentEpoch}`);
-      if (machine.volatile.alarms.at(deadlineKey('session', group.groupId, memberId)) === undefined)
+      if (machine.volatile.alarms.getDeadlineMs(buildDeadlineKey('session', group.groupId, memberId)) === undefined)
         say(5, `${memberId} has no deadline`);
-      countSubscriber(subscriptions, member, 1);
+      adjustSubscriberCounts(subscriptions, member, 1);
     }
-    const shown = ({ byName }: typeof subscriptions) =>
-      [...byName]
+    const shown = ({ memberCountByTopic }: typeof subscriptions) =>
+      [...memberCountByTopic]
         .map(([name, count]) => `${name}=${count}`)
         .toSorted()
         .join();
@@ -36,7 +36,7 @@ function checkTargets(group: ShareGroup, say: (number: number, what: string) => 
   for (const [memberId, target] of group.targets) {
     if (!group.members.has(memberId)) say(2, `${memberId} has a target and is no member`);
     for (const [topicId, indexes] of target) {
-      if (topics.identified(topicId) === undefined) continue;
+      if (topics.getById(topicId) === undefined) continue;
       const initialized = group.states?.initialized.get(topicId)?.partitions;
       for (const index of indexes)
         if (initialized?.has(index) !== true) say(1, `${topicId}-${index} is assigned without a state`);

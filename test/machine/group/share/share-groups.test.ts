@@ -23,9 +23,9 @@ describe('A share group', () => {
     const machine = new GroupMachine(groups.config, groups.topics, later);
     for (const [offset, record] of groups.log.entries()) machine.apply(record, { offset, producerId: -1 });
     expect([...machine.missingProtocols]).to.deep.equal(['share']);
-    expect(() => machine.loaded(groups.now)).to.throw('the code of share groups is not loaded');
+    expect(() => machine.onLoaded(groups.now)).to.throw('the code of share groups is not loaded');
     later.share = groups.protocols.share as GroupProtocol;
-    machine.loaded(groups.now);
+    machine.onLoaded(groups.now);
     expect([...machine.missingProtocols]).to.deep.equal([]);
     expect(machine.durable.groups.get('s')).to.deep.equal(groups.machine.durable.groups.get('s'));
   });
@@ -122,7 +122,10 @@ describe('A share group', () => {
     beat(groups, 'a');
     initialize(groups);
     const { id } = groups.topics.put('t', 2);
-    groups.ask({ kind: 'topicsChanged', change: { deleted: [], grown: [{ name: 't', id, partitions: 2 }] } });
+    groups.ask({
+      kind: 'topicsChanged',
+      change: { deletedTopics: [], createdOrExpandedTopics: [{ name: 't', id, partitions: 2 }] },
+    });
     beat(groups, 'a', { epoch: 2 });
     const [asked] = groups.effects;
     expect(asked?.kind === 'share' && asked.effect.request.topics[0]?.partitions).to.deep.equal([

@@ -36,7 +36,7 @@ describe('A share group among other groups', () => {
     for (const [offset, record] of groups.log.entries()) machine.apply(record, { offset, producerId: -1 });
     expect([...machine.missingProtocols]).to.deep.equal(['share']);
     Object.assign(machine.protocols, groups.protocols);
-    machine.loaded(groups.now);
+    machine.onLoaded(groups.now);
 
     const group = machine.durable.groups.get('s');
     expect(group?.type === 'share' && [...group.members.keys()]).to.deep.equal(['a']);

@@ -2,7 +2,7 @@
 import { expect } from 'chai';
 import type { GroupInput } from '../../../../src/machine/group/input.ts';
 import type { ShareGroupConfig, ShareInput } from '../../../../src/machine/group/share-input.ts';
-import { shareProtocol } from '../../../../src/machine/group/share/protocol.ts';
+import { createShareProtocol } from '../../../../src/machine/group/share/protocol.ts';
 import { ErrorCode } from '../../../../src/wire/generated/errors.ts';
 import type { ShareGroupHeartbeatResponseDraft } from '../../../../src/wire/generated/share-group-heartbeat.ts';
 import { Groups } from '../groups.ts';
@@ -10,11 +10,11 @@ import { Groups } from '../groups.ts';
 export const SHARE_CONFIG: ShareGroupConfig = {
   maxSize: 200,
   initializeRetryIntervalMs: 30_000,
-  settingsOf: () => ({ sessionTimeoutMs: 45_000, heartbeatIntervalMs: 5000, assignmentIntervalMs: 0 }),
+  getGroupSettings: () => ({ sessionTimeoutMs: 45_000, heartbeatIntervalMs: 5000, assignmentIntervalMs: 0 }),
 };
 
 export function shareGroups(config: Partial<ShareGroupConfig> = {}): Groups {
-  return new Groups({}, { share: shareProtocol({ ...SHARE_CONFIG, ...config }) });
+  return new Groups({}, { share: createShareProtocol({ ...SHARE_CONFIG, ...config }) });
 }
 
 export function askShare(groups: Groups, input: ShareInput) {

@@ -1,6 +1,6 @@
 /** Members of a streams group that follow its protocol, and that sometimes lose requests and responses. */
 import type { StreamsGroupConfig, StreamsGroupSettings } from '../../../../src/machine/group/streams/settings.ts';
-import { streamsProtocol } from '../../../../src/machine/group/streams/protocol.ts';
+import { createStreamsProtocol } from '../../../../src/machine/group/streams/protocol.ts';
 import type { TaskIds } from '../../../../src/machine/group/streams/tasks.ts';
 import type { GroupConfig } from '../../../../src/machine/group/input.ts';
 import { ErrorCode } from '../../../../src/wire/generated/errors.ts';
@@ -29,8 +29,8 @@ export class Streams extends Groups {
 
   constructor(settings: Partial<StreamsGroupSettings> = {}, config: Partial<GroupConfig> = {}, maxSize = 100) {
     const streams = { settings: { ...STREAMS_SETTINGS, ...settings } };
-    const own: StreamsGroupConfig = { maxSize, settingsOf: () => streams.settings };
-    super(config, { streams: streamsProtocol(own) });
+    const own: StreamsGroupConfig = { maxSize, getGroupSettings: () => streams.settings };
+    super(config, { streams: createStreamsProtocol(own) });
     this.streams = streams;
   }
 

@@ -1,25 +1,28 @@
 import { expect } from 'chai';
-import { type ConfiguredTopology, configuredTopology } from '../../../../src/machine/group/streams/configured-topology.ts';
-import type { Refusal } from '../../../../src/machine/group/refusal.ts';
-import { type Subtopology, topologyOf } from '../../../../src/machine/group/streams/topology.ts';
+import { type ConfiguredTopology, configureTopology } from '../../../../src/machine/group/streams/configured-topology.ts';
+import type { GroupRequestError } from '../../../../src/machine/group/refusal.ts';
+import { type Subtopology, fromTopologyValue } from '../../../../src/machine/group/streams/topology.ts';
 import { ErrorCode } from '../../../../src/wire/generated/errors.ts';
 import { TestTopics } from '../groups.ts';
 import { subtopology } from './applications.ts';
 import { expectKafkaAnswers } from '../kafka-answers.ts';
 
-function configured(topics: Readonly<Record<string, number>>, ...subtopologies: Subtopology[]): ConfiguredTopology | Refusal {
+function configured(
+  topics: Readonly<Record<string, number>>,
+  ...subtopologies: Subtopology[]
+): ConfiguredTopology | GroupRequestError {
   const known = new TestTopics();
   for (const [name, partitions] of Object.entries(topics)) known.put(name, partitions);
-  return configuredTopology(topologyOf({ epoch: 0, subtopologies }), known);
+  return configureTopology(fromTopologyValue({ epoch: 0, subtopologies }), known);
 }
 
-const created = (found: ConfiguredTopology | Refusal): Record<string, number> =>
+const created = (found: ConfiguredTopology | GroupRequestError): Record<string, number> =>
   'toCreate' in found ? Object.fromEntries(found.toCreate.map(({ name, partitions }) => [name, partitions])) : {};
 
-const tasksIn = (found: ConfiguredTopology | Refusal): Record<string, number> =>
+const tasksIn = (found: ConfiguredTopology | GroupRequestError): Record<string, number> =>
   Object.fromEntries([...(('subtopologies' in found && found.subtopologies) || [])].map(([id, { tasks }]) => [id, tasks]));
 
-const detailOf = (found: ConfiguredTopology | Refusal): string | null | undefined =>
+const detailOf = (found: ConfiguredTopology | GroupRequestError): string | null | undefined =>
   'problem' in found ? found.problem?.statusDetail : found.message;
 
 describe('Streams topologies', () => {

@@ -1,5 +1,5 @@
 import { expect } from 'chai';
-import { Status } from '../../../../src/machine/group/streams/status.ts';
+import { StreamsStatusCode } from '../../../../src/machine/group/streams/status.ts';
 import { ErrorCode } from '../../../../src/wire/generated/errors.ts';
 import { JOINS, running, TwoTasks, Streams, StreamsThread, WORD_COUNT, subtopology } from './applications.ts';
 import type { GroupRecord } from '../../../../src/machine/group/record.ts';
@@ -18,11 +18,11 @@ describe('Heartbeats of streams groups', () => {
     const { errorCode, memberEpoch, status } = streams.beat(joining);
     expect({ errorCode, memberEpoch }).to.deep.equal({ errorCode: ErrorCode.NONE, memberEpoch: 2 });
     expect(status).to.deep.equal([
-      { statusCode: Status.MISSING_SOURCE_TOPICS, statusDetail: 'Source topics lines are missing.' },
+      { statusCode: StreamsStatusCode.MISSING_SOURCE_TOPICS, statusDetail: 'Source topics lines are missing.' },
     ]);
     streams.grow('lines', 1);
     expect(streams.beat({ memberEpoch: 2 }).status).to.deep.equal([
-      { statusCode: Status.MISSING_INTERNAL_TOPICS, statusDetail: 'Internal topics are missing: counts, words' },
+      { statusCode: StreamsStatusCode.MISSING_INTERNAL_TOPICS, statusDetail: 'Internal topics are missing: counts, words' },
     ]);
     expect(streams.beat({ memberEpoch: 3 }).activeTasks).to.deep.equal([
       { subtopologyId: '0', partitions: [0] },
@@ -44,7 +44,7 @@ describe('Heartbeats of streams groups', () => {
     const [a, b] = [new StreamsThread(streams, 'a', 'p1'), new StreamsThread(streams, 'b', 'p2')];
     for (const thread of [a, b]) thread.turn();
     const { status } = streams.beat({ memberId: a.memberId, memberEpoch: a.epoch });
-    expect(status?.map(({ statusCode }) => statusCode)).to.deep.equal([Status.ASSIGNMENT_DELAYED]);
+    expect(status?.map(({ statusCode }) => statusCode)).to.deep.equal([StreamsStatusCode.ASSIGNMENT_DELAYED]);
     streams.pass(3000);
     for (const thread of [a, b]) thread.turn();
     expect([a.running.active.size, b.running.active.size]).to.deep.equal([2, 2]);
@@ -72,7 +72,7 @@ describe('Heartbeats of streams groups', () => {
     expect(refused.errorMessage).to.equal('Topology updates are not supported yet.');
     const outdated = streams.beat({ ...joining, memberId: 'n', topology: { ...other, epoch: 2 } });
     expect(outdated.status?.[0]).to.deep.equal({
-      statusCode: Status.STALE_TOPOLOGY,
+      statusCode: StreamsStatusCode.STALE_TOPOLOGY,
       statusDetail: "The member's topology epoch 2 is behind the group's topology epoch 3.",
     });
   });
@@ -83,9 +83,11 @@ describe('Heartbeats of streams groups', () => {
     for (const thread of [a, b]) thread.turn();
     streams.beat({ memberId: a.memberId, memberEpoch: -1, shutdownApplication: true });
     const told = streams.beat({ memberId: b.memberId, memberEpoch: b.epoch }).status ?? [];
-    expect(told.map(({ statusCode }) => statusCode)).to.include(Status.SHUTDOWN_APPLICATION);
+    expect(told.map(({ statusCode }) => statusCode)).to.include(StreamsStatusCode.SHUTDOWN_APPLICATION);
     b.leave();
-    expect(streams.beat(joining).status?.map(({ statusCode }) => statusCode)).to.not.include(Status.SHUTDOWN_APPLICATION);
+    expect(streams.beat(joining).status?.map(({ statusCode }) => statusCode)).to.not.include(
+      StreamsStatusCode.SHUTDOWN_APPLICATION,
+    );
   });
 
   it('report the endpoint where the partitions of each member can be queried', () => {
@@ -250,7 +252,9 @@ describe('A member of a streams application', () => {
     streams.send('b', { memberEpoch: -1 });
     expect(streams.send('a').status).to.deep.equal([]);
 
-    expect(streams.send('a', { shutdownApplication: true }).status?.[0]?.statusCode).to.equal(Status.SHUTDOWN_APPLICATION);
+    expect(streams.send('a', { shutdownApplication: true }).status?.[0]?.statusCode).to.equal(
+      StreamsStatusCode.SHUTDOWN_APPLICATION,
+    );
   });
 
   it('learns from version 1 on that it lacks the tags for racks', () => {
@@ -263,7 +267,7 @@ describe('A member of a streams application', () => {
     streams.change({ rackAwareTags: ['zone'] });
 
     expect(streams.beat({ memberId: 'a', memberEpoch: 2 }, 0)).to.deep.include({ memberEpoch: 3, status: [] });
-    expect(streams.send('a').status?.[0]?.statusCode).to.equal(Status.MISSING_CLIENT_TAGS);
+    expect(streams.send('a').status?.[0]?.statusCode).to.equal(StreamsStatusCode.MISSING_CLIENT_TAGS);
   });
 
   it('reports task offsets and end offsets independently, each task once', () => {

@@ -5,7 +5,7 @@
 import { isDeepStrictEqual } from 'node:util';
 import { expect } from 'chai';
 import { ErrorCode } from '../../../../src/wire/generated/errors.ts';
-import { type StreamsGroup, streamsGroupState } from '../../../../src/machine/group/streams/streams-group.ts';
+import { type StreamsGroup, computeStreamsGroupState } from '../../../../src/machine/group/streams/streams-group.ts';
 import { randomOf } from '../../../support/property.ts';
 import { Streams, StreamsThread } from './applications.ts';
 import { streamsViolations } from './invariants.ts';
@@ -89,7 +89,8 @@ class History {
   }
 
   #replaceTopics(): void {
-    for (const name of ['lines', 'words', 'counts']) if (this.streams.topics.named(name) !== undefined) this.streams.remove(name);
+    for (const name of ['lines', 'words', 'counts'])
+      if (this.streams.topics.getByName(name) !== undefined) this.streams.remove(name);
     for (const thread of this.threads) thread.turn();
     this.streams.grow('lines', 1 + this.#below(5));
   }
@@ -97,7 +98,7 @@ class History {
   check(): void {
     expect(streamsViolations(this.streams.machine).join('\n')).to.equal('');
     const group = this.#group();
-    this.seen.add(group === undefined ? 'none' : streamsGroupState(group));
+    this.seen.add(group === undefined ? 'none' : computeStreamsGroupState(group));
     if (group === undefined) return;
     expect(group.epoch, 'S8').to.be.at.least(this.#epoch);
     this.#epoch = group.epoch;
@@ -121,7 +122,7 @@ class History {
       for (const thread of this.threads) thread.turn();
       this.streams.pass(5000);
     }
-    const tasks = this.streams.topics.named('lines')?.partitions ?? 0;
+    const tasks = this.streams.topics.getByName('lines')?.partitions ?? 0;
     const all = ['0', '1'].flatMap((id) => Array.from({ length: tasks }, (_, number) => `${id}_${number}`));
     const running = this.threads.flatMap((thread) => [...thread.running.active]).sort();
     expect(running, 'S9').to.deep.equal(all.sort());

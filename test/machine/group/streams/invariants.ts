@@ -3,8 +3,8 @@ import type { GroupMachine } from '../../../../src/machine/group/group-machine.t
 import { MemberState } from '../../../../src/machine/group/epoch-group.ts';
 import type { StreamsMember } from '../../../../src/machine/group/streams/member.ts';
 import type { StreamsGroup } from '../../../../src/machine/group/streams/streams-group.ts';
-import { isNothing } from '../../../../src/machine/group/streams/tasks.ts';
-import { deadlineKey } from '../../../../src/machine/group/turn.ts';
+import { hasNoTasks } from '../../../../src/machine/group/streams/tasks.ts';
+import { buildDeadlineKey } from '../../../../src/machine/group/turn.ts';
 import { LEAVE_GROUP_STATIC_MEMBER_EPOCH } from '../../../../src/wire/special-values.ts';
 
 type Say = (number: number, what: string) => void;
@@ -82,9 +82,10 @@ function checkMembers(machine: GroupMachine, { groupId, members, staticMembers }
     const { memberId, instanceId } = member;
     checkState(member, say);
     if (instanceId !== null) instances.set(instanceId, memberId);
-    if (alarms.at(deadlineKey('session', groupId, memberId)) === undefined) say(6, `${memberId} has no session`);
+    if (alarms.getDeadlineMs(buildDeadlineKey('session', groupId, memberId)) === undefined) say(6, `${memberId} has no session`);
     const givesUp = member.state === MemberState.UNREVOKED && member.epoch !== LEAVE_GROUP_STATIC_MEMBER_EPOCH;
-    if (givesUp && alarms.at(deadlineKey('revocation', groupId, memberId)) === undefined) say(6, `${memberId} may take its time`);
+    if (givesUp && alarms.getDeadlineMs(buildDeadlineKey('revocation', groupId, memberId)) === undefined)
+      say(6, `${memberId} may take its time`);
   }
   const known = [...staticMembers].map(([instanceId, memberId]) => `${instanceId} ${memberId}`).sort();
   const found = [...instances].map(([instanceId, memberId]) => `${instanceId} ${memberId}`).sort();
@@ -92,7 +93,7 @@ function checkMembers(machine: GroupMachine, { groupId, members, staticMembers }
 }
 
 function checkState({ memberId, epoch, state, revoking }: StreamsMember, say: Say): void {
-  const hasToGiveUp = !isNothing(revoking);
+  const hasToGiveUp = !hasNoTasks(revoking);
   if (state !== MemberState.UNREVOKED && hasToGiveUp) say(5, `${memberId} has to give up tasks in state ${state}`);
   if (state === MemberState.UNREVOKED && !hasToGiveUp && epoch !== LEAVE_GROUP_STATIC_MEMBER_EPOCH)
     say(5, `${memberId} has nothing to give up`);

@@ -1,9 +1,9 @@
 import { expect } from 'chai';
 import { MEMBER_STATES } from '../../../../src/machine/group/epoch-group.ts';
-import { isRefusal } from '../../../../src/machine/group/refusal.ts';
-import { newMember, type StreamsMember } from '../../../../src/machine/group/streams/member.ts';
-import { reconciled } from '../../../../src/machine/group/streams/reconcile.ts';
-import { recordedState } from '../../../../src/machine/group/streams/records.ts';
+import { isGroupRequestError } from '../../../../src/machine/group/refusal.ts';
+import { newStreamsMember, type StreamsMember } from '../../../../src/machine/group/streams/member.ts';
+import { computeNextStreamsMemberState } from '../../../../src/machine/group/streams/reconcile.ts';
+import { encodeMemberState } from '../../../../src/machine/group/streams/records.ts';
 import type { OwnedTasks } from '../../../../src/machine/group/streams/tasks.ts';
 import { expectKafkaAnswers, setsOf, listsOf, mapOf, type Lists } from '../kafka-answers.ts';
 
@@ -36,9 +36,9 @@ const plainOwned = ({ active, standby, warmup }: OwnedTasks) => ({
 });
 
 const memberOf = (plain: Input['members'][number]): StreamsMember => ({
-  ...newMember(plain.memberId),
+  ...newStreamsMember(plain.memberId),
   ...plain,
-  state: MEMBER_STATES.find((state) => recordedState(state) === plain.state) ?? expect.fail(`unknown state ${plain.state}`),
+  state: MEMBER_STATES.find((state) => encodeMemberState(state) === plain.state) ?? expect.fail(`unknown state ${plain.state}`),
   assigned: ownedOf(plain.assigned),
   revoking: ownedOf(plain.revoking),
 });
@@ -50,12 +50,16 @@ describe('A member of a streams group', () => {
       const target = { epoch: input.targetEpoch, tasks: tasksOf(input.target) };
       const saidToOwn = input.saidToOwn && tasksOf(input.saidToOwn);
 
-      const next = reconciled(members[0] ?? expect.fail('no member'), { target, saidToOwn, members });
+      const next = computeNextStreamsMemberState(members[0] ?? expect.fail('no member'), {
+        target,
+        reportedTasks: saidToOwn,
+        members,
+      });
 
-      if (isRefusal(next)) return next;
+      if (isGroupRequestError(next)) return next;
       const { state, epoch, previousEpoch, assigned, revoking } = next;
       return {
-        state: recordedState(state),
+        state: encodeMemberState(state),
         epoch,
         previousEpoch,
         assigned: plainOwned(assigned),

@@ -96,7 +96,7 @@ describe('A streams group', () => {
     streams.send('a');
     streams.grow('other', 1);
 
-    streams.topics.named = (name) => expect.fail(`topic ${name} is read`);
+    streams.topics.getByName = (name) => expect.fail(`topic ${name} is read`);
 
     expect(streams.send('a').memberEpoch).to.equal(2);
     streams.ask({ kind: 'rebalance', groupId: 'g' });

@@ -1,6 +1,6 @@
 import { expect } from 'chai';
 import { running, subtopology, TwoTasks } from './applications.ts';
-import { Status } from '../../../../src/machine/group/streams/status.ts';
+import { StreamsStatusCode } from '../../../../src/machine/group/streams/status.ts';
 
 describe('The target assignment of a streams group', () => {
   it('is computed when the initial delay ends, which a later first member does not extend', () => {
@@ -44,7 +44,7 @@ describe('The target assignment of a streams group', () => {
     expect(streams.send('a').status).to.deep.equal([]);
 
     streams.pass(999);
-    expect(streams.add('b').status?.[0]?.statusCode).to.equal(Status.ASSIGNMENT_DELAYED);
+    expect(streams.add('b').status?.[0]?.statusCode).to.equal(StreamsStatusCode.ASSIGNMENT_DELAYED);
 
     streams.pass(1);
     expect(streams.send('b')).to.deep.include({ memberEpoch: 3, status: [] });

@@ -2,66 +2,66 @@
 import { sortLikeJavaHashMap } from '../../../../wire/java-hash.ts';
 import { Heap } from '../../../heap.ts';
 
-/** Task `number` of a subtopology. */
-export interface Task {
+/** Task `taskNumber` of a subtopology. */
+export interface StreamsTask {
   readonly key: string;
   readonly subtopologyId: string;
-  readonly number: number;
+  readonly taskNumber: number;
 }
 
 export class MemberLoad {
   readonly memberId: string;
-  readonly home: ProcessLoad;
-  readonly active: Task[] = [];
-  readonly standby: Task[] = [];
+  readonly processLoad: ProcessLoad;
+  readonly activeTasks: StreamsTask[] = [];
+  readonly standbyTasks: StreamsTask[] = [];
 
-  constructor(memberId: string, home: ProcessLoad) {
+  constructor(memberId: string, processLoad: ProcessLoad) {
     this.memberId = memberId;
-    this.home = home;
+    this.processLoad = processLoad;
   }
 
-  get tasks(): number {
-    return this.active.length + this.standby.length;
+  get taskCount(): number {
+    return this.activeTasks.length + this.standbyTasks.length;
   }
 }
 
 export class ProcessLoad {
   readonly members: MemberLoad[] = [];
   /** Keys of the process's tasks. A process never has the same task twice, whether active or standby. */
-  readonly #tasks = new Set<string>();
-  #count = 0;
-  #byLoad: Heap<MemberLoad> | undefined;
+  readonly #taskKeys = new Set<string>();
+  #taskCount = 0;
+  #membersByLoad: Heap<MemberLoad> | undefined;
 
   /** Tasks per member. */
   get load(): number {
-    return this.#count / this.members.length;
+    return this.#taskCount / this.members.length;
   }
 
-  has({ key }: Task): boolean {
-    return this.#tasks.has(key);
+  hasTask({ key }: StreamsTask): boolean {
+    return this.#taskKeys.has(key);
   }
 
-  give(member: MemberLoad, task: Task, isActive: boolean): void {
-    this.#add(member, task, isActive);
-    this.#byLoad = undefined;
+  assignTask(member: MemberLoad, task: StreamsTask, isActive: boolean): void {
+    this.#addTask(member, task, isActive);
+    this.#membersByLoad = undefined;
   }
 
   /** Gives the task to the member with the fewest tasks, and returns this member. */
-  giveToLeastLoaded(task: Task, isActive: boolean): MemberLoad {
-    this.#byLoad ??= new Heap(
-      (a, b) => a.tasks < b.tasks,
+  assignToLeastLoadedMember(task: StreamsTask, isActive: boolean): MemberLoad {
+    this.#membersByLoad ??= new Heap(
+      (a, b) => a.taskCount < b.taskCount,
       sortLikeJavaHashMap(this.members, ({ memberId }) => memberId),
     );
-    const member = this.#byLoad.take();
+    const member = this.#membersByLoad.pop();
     if (member === undefined) throw new Error('a process without members has no tasks');
-    this.#add(member, task, isActive);
-    this.#byLoad.add(member);
+    this.#addTask(member, task, isActive);
+    this.#membersByLoad.add(member);
     return member;
   }
 
-  #add(member: MemberLoad, task: Task, isActive: boolean): void {
-    (isActive ? member.active : member.standby).push(task);
-    this.#tasks.add(task.key);
-    this.#count++;
+  #addTask(member: MemberLoad, task: StreamsTask, isActive: boolean): void {
+    (isActive ? member.activeTasks : member.standbyTasks).push(task);
+    this.#taskKeys.add(task.key);
+    this.#taskCount++;
   }
 }

@@ -6,11 +6,11 @@
 import { compareTexts } from '../../../../basics/compare-texts.ts';
 import { appendTo, getOrAdd } from '../../../../basics/map-entries.ts';
 import { sortLikeJavaHashMap, javaStringHash } from '../../../../wire/java-hash.ts';
-import type { TaskSet, Tasks } from '../tasks.ts';
+import type { TaskSet, TasksByRole } from '../tasks.ts';
 import { Heap } from '../../../heap.ts';
-import { MemberLoad, ProcessLoad, type Task } from './process-load.ts';
+import { MemberLoad, ProcessLoad, type StreamsTask } from './process-load.ts';
 
-export interface AssignorMember {
+export interface StreamsAssignorMember {
   /** Members of one process share its disk and fail together. */
   readonly processId: string;
   readonly active: TaskSet;
@@ -23,103 +23,110 @@ export interface AssignorMember {
 }
 
 export interface AssignorStreamsGroup {
-  readonly members: ReadonlyMap<string, AssignorMember>;
+  readonly members: ReadonlyMap<string, StreamsAssignorMember>;
   /** Subtopologies by id, sorted, with their numbers of tasks. */
   readonly subtopologies: ReadonlyMap<string, { readonly tasks: number; readonly isStateful: boolean }>;
   /** Number of standby copies of each stateful task. */
   readonly standbyReplicas: number;
 }
 
-export type AssignedTasks = Pick<Tasks, 'active' | 'standby'>;
+export type AssignedTasks = Pick<TasksByRole, 'active' | 'standby'>;
 
 /**
  * Limits the number of tasks per member. Once a member has reached the limit, the other members share the remaining tasks
  * equally.
  */
 class Quota {
-  #tasks: number;
-  #members: number;
-  most: number;
+  #remainingTaskCount: number;
+  #remainingMemberCount: number;
+  maxTasksPerMember: number;
 
-  constructor(tasks: number, members: number) {
-    this.#tasks = tasks;
-    this.#members = members;
-    this.most = Math.ceil(tasks / members);
+  constructor(taskCount: number, memberCount: number) {
+    this.#remainingTaskCount = taskCount;
+    this.#remainingMemberCount = memberCount;
+    this.maxTasksPerMember = Math.ceil(taskCount / memberCount);
   }
 
   /** Called after a member has got a task. `tasks` is the member's new number of tasks. */
-  reached(tasks: number): void {
-    if (tasks !== this.most) return;
-    this.#members--;
-    this.#tasks -= tasks;
-    this.most = this.#members === 0 ? 0 : Math.ceil(this.#tasks / this.#members);
+  onTaskAssigned(taskCount: number): void {
+    if (taskCount !== this.maxTasksPerMember) return;
+    this.#remainingMemberCount--;
+    this.#remainingTaskCount -= taskCount;
+    this.maxTasksPerMember =
+      this.#remainingMemberCount === 0 ? 0 : Math.ceil(this.#remainingTaskCount / this.#remainingMemberCount);
   }
 }
 
-interface Before {
+interface PreviousAssignment {
   readonly members: readonly MemberLoad[];
   /** In the iteration order of Apache Kafka's hash table, which decides between processes with equal load. */
   readonly processes: readonly ProcessLoad[];
   /** The member that had the active task, by task key. */
   readonly active: ReadonlyMap<string, MemberLoad>;
   /** The members that have a copy of the task's state, by task key. The best copy comes first. */
-  readonly copies: ReadonlyMap<string, readonly MemberLoad[]>;
+  readonly stateHoldersByTaskKey: ReadonlyMap<string, readonly MemberLoad[]>;
 }
 
 /** Returns the tasks of every member. */
-export function sticky(group: AssignorStreamsGroup): ReadonlyMap<string, AssignedTasks> {
+export function assignTasksSticky(group: AssignorStreamsGroup): ReadonlyMap<string, AssignedTasks> {
   const { subtopologies, standbyReplicas } = group;
-  const before = beforeOf(group);
-  const active: Task[] = [];
-  const stateful: Task[] = [];
-  for (const [subtopologyId, { tasks, isStateful }] of subtopologies) {
-    for (let number = 0; number < tasks; number++) {
-      const task = { key: keyOf(subtopologyId, number), subtopologyId, number };
-      active.push(task);
-      if (isStateful) stateful.push(task);
+  const previousAssignment = buildPreviousAssignment(group);
+  const activeTasks: StreamsTask[] = [];
+  const statefulTasks: StreamsTask[] = [];
+  for (const [subtopologyId, { tasks: taskCount, isStateful }] of subtopologies) {
+    for (let taskNumber = 0; taskNumber < taskCount; taskNumber++) {
+      const task = { key: buildTaskKey(subtopologyId, taskNumber), subtopologyId, taskNumber };
+      activeTasks.push(task);
+      if (isStateful) statefulTasks.push(task);
     }
   }
-  const { length: members } = before.members;
-  const all = new Quota(active.length + stateful.length * standbyReplicas, members);
-  assignActive(active, before, new Quota(active.length, members), all);
-  if (standbyReplicas > 0) assignStandby(stateful, before, standbyReplicas, all);
+  const { length: memberCount } = previousAssignment.members;
+  const totalQuota = new Quota(activeTasks.length + statefulTasks.length * standbyReplicas, memberCount);
+  assignActiveTasks(activeTasks, previousAssignment, new Quota(activeTasks.length, memberCount), totalQuota);
+  if (standbyReplicas > 0) assignStandbyTasks(statefulTasks, previousAssignment, standbyReplicas, totalQuota);
   return new Map(
-    before.members.map((member): [string, AssignedTasks] => [
+    previousAssignment.members.map((member): [string, AssignedTasks] => [
       member.memberId,
-      { active: taskSetFrom(member.active), standby: taskSetFrom(member.standby) },
+      { active: groupBySubtopology(member.activeTasks), standby: groupBySubtopology(member.standbyTasks) },
     ]),
   );
 }
 
-const keyOf = (subtopologyId: string, number: number): string => `${number} ${subtopologyId}`;
+const buildTaskKey = (subtopologyId: string, taskNumber: number): string => `${taskNumber} ${subtopologyId}`;
 
-function taskSetFrom(tasks: readonly Task[]): TaskSet {
-  const set = new Map<string, Set<number>>();
-  for (const { subtopologyId: id, number } of tasks) getOrAdd(set, id, () => new Set()).add(number);
-  return set;
+function groupBySubtopology(tasks: readonly StreamsTask[]): TaskSet {
+  const taskSet = new Map<string, Set<number>>();
+  for (const { subtopologyId: id, taskNumber } of tasks) getOrAdd(taskSet, id, () => new Set()).add(taskNumber);
+  return taskSet;
 }
 
-function beforeOf({ members }: AssignorStreamsGroup): Before {
-  const ordered = sortLikeJavaHashMap([...members], ([memberId]) => memberId);
+function buildPreviousAssignment({ members }: AssignorStreamsGroup): PreviousAssignment {
+  const orderedMembers = sortLikeJavaHashMap([...members], ([memberId]) => memberId);
   const processes = new Map<string, ProcessLoad>();
-  const active = new Map<string, MemberLoad>();
-  const copies = new Map<string, Copy[]>();
-  const loads = ordered.map(([memberId, own]) => {
-    const home = getOrAdd(processes, own.processId, () => new ProcessLoad());
-    const member = new MemberLoad(memberId, home);
-    home.members.push(member);
-    for (const [id, numbers] of own.active) for (const number of numbers) active.set(keyOf(id, number), member);
-    for (const [key, copy] of copiesOf(own, member)) appendTo(copies, key, copy);
+  const activeOwnerByTaskKey = new Map<string, MemberLoad>();
+  const stateCopiesByTaskKey = new Map<string, StateCopy[]>();
+  const loads = orderedMembers.map(([memberId, memberSpec]) => {
+    const processLoad = getOrAdd(processes, memberSpec.processId, () => new ProcessLoad());
+    const member = new MemberLoad(memberId, processLoad);
+    processLoad.members.push(member);
+    for (const [id, taskNumbers] of memberSpec.active)
+      for (const taskNumber of taskNumbers) activeOwnerByTaskKey.set(buildTaskKey(id, taskNumber), member);
+    for (const [key, copy] of listStateCopies(memberSpec, member)) appendTo(stateCopiesByTaskKey, key, copy);
     return member;
   });
   return {
     members: loads,
-    processes: processesInOrder(
-      ordered.map(([, { processId }]) => processId),
+    processes: sortProcessesInJavaOrder(
+      orderedMembers.map(([, { processId }]) => processId),
       processes,
     ),
-    active,
-    copies: new Map([...copies].map(([key, those]) => [key, those.sort(bestFirst).map(({ member }) => member)])),
+    active: activeOwnerByTaskKey,
+    stateHoldersByTaskKey: new Map(
+      [...stateCopiesByTaskKey].map(([key, stateCopies]) => [
+        key,
+        stateCopies.sort(compareStateCopies).map(({ member }) => member),
+      ]),
+    ),
   };
 }
 
@@ -127,124 +134,156 @@ function beforeOf({ members }: AssignorStreamsGroup): Before {
  * The processes in the iteration order of a Java HashMap that `computeIfAbsent` has filled. Such a map grows one entry later than
  * with `put`, and the latest entry of a bucket comes first.
  */
-function processesInOrder(ofMembers: readonly string[], processes: ReadonlyMap<string, ProcessLoad>): readonly ProcessLoad[] {
-  let size = 1;
-  while (size < ofMembers.length) size *= 2;
-  const seen = new Set<string>();
-  for (const processId of ofMembers) {
-    if (seen.size > Math.floor(size * 0.75)) size *= 2;
-    seen.add(processId);
+function sortProcessesInJavaOrder(
+  memberProcessIds: readonly string[],
+  processes: ReadonlyMap<string, ProcessLoad>,
+): readonly ProcessLoad[] {
+  let tableSize = 1;
+  while (tableSize < memberProcessIds.length) tableSize *= 2;
+  const seenProcessIds = new Set<string>();
+  for (const processId of memberProcessIds) {
+    if (seenProcessIds.size > Math.floor(tableSize * 0.75)) tableSize *= 2;
+    seenProcessIds.add(processId);
   }
-  const bucketOf = (processId: string): number => {
+  const computeBucket = (processId: string): number => {
     const hash = javaStringHash(processId);
-    return (hash ^ (hash >>> 16)) & (size - 1);
+    return (hash ^ (hash >>> 16)) & (tableSize - 1);
   };
-  const latestFirst = [...processes].reverse();
-  return latestFirst.sort(([a], [b]) => bucketOf(a) - bucketOf(b)).map(([, home]) => home);
+  const reversedProcesses = [...processes].reverse();
+  return reversedProcesses.sort(([a], [b]) => computeBucket(a) - computeBucket(b)).map(([, processLoad]) => processLoad);
 }
 
-interface Copy {
+interface StateCopy {
   readonly member: MemberLoad;
   readonly isStandby: boolean;
   readonly offset: bigint;
 }
 
-function* copiesOf({ standby, offsets }: AssignorMember, member: MemberLoad): Iterable<[string, Copy]> {
-  for (const [id, numbers] of standby) {
-    for (const number of numbers) {
-      yield [keyOf(id, number), { member, isStandby: true, offset: offsets.get(id)?.get(number) ?? 0n }];
+function* listStateCopies({ standby, offsets }: StreamsAssignorMember, member: MemberLoad): Iterable<[string, StateCopy]> {
+  for (const [id, taskNumbers] of standby) {
+    for (const taskNumber of taskNumbers) {
+      yield [buildTaskKey(id, taskNumber), { member, isStandby: true, offset: offsets.get(id)?.get(taskNumber) ?? 0n }];
     }
   }
-  for (const [id, own] of offsets) {
-    for (const [number, offset] of own) {
-      if (standby.get(id)?.has(number) !== true) yield [keyOf(id, number), { member, isStandby: false, offset }];
+  for (const [id, offsetByTask] of offsets) {
+    for (const [taskNumber, offset] of offsetByTask) {
+      if (standby.get(id)?.has(taskNumber) !== true) yield [buildTaskKey(id, taskNumber), { member, isStandby: false, offset }];
     }
   }
 }
 
-function bestFirst(a: Copy, b: Copy): number {
+function compareStateCopies(a: StateCopy, b: StateCopy): number {
   if (a.isStandby !== b.isStandby) return a.isStandby ? -1 : 1;
   if (a.offset === b.offset) return 0;
   return a.offset > b.offset ? -1 : 1;
 }
 
-function assignActive(tasks: readonly Task[], before: Before, own: Quota, all: Quota): void {
-  const counted = (member: MemberLoad): void => {
-    own.reached(member.tasks);
-    all.reached(member.tasks);
+function assignActiveTasks(
+  tasks: readonly StreamsTask[],
+  previousAssignment: PreviousAssignment,
+  activeQuota: Quota,
+  totalQuota: Quota,
+): void {
+  const updateQuotas = (member: MemberLoad): void => {
+    activeQuota.onTaskAssigned(member.taskCount);
+    totalQuota.onTaskAssigned(member.taskCount);
   };
   /** Returns the tasks that no member got. */
-  const giveTo = (those: readonly Task[], wanted: (task: Task) => MemberLoad | undefined): Task[] =>
-    those.filter((task) => {
-      const member = wanted(task);
-      if (member === undefined || member.tasks >= own.most) return true;
-      member.home.give(member, task, true);
-      counted(member);
+  const tryAssignTasks = (
+    candidateTasks: readonly StreamsTask[],
+    pickMember: (task: StreamsTask) => MemberLoad | undefined,
+  ): StreamsTask[] =>
+    candidateTasks.filter((task) => {
+      const member = pickMember(task);
+      if (member === undefined || member.taskCount >= activeQuota.maxTasksPerMember) return true;
+      member.processLoad.assignTask(member, task, true);
+      updateQuotas(member);
       return false;
     });
-  const moving = giveTo([...tasks].sort(byNumber), ({ key }) => before.active.get(key));
-  const rest = giveTo(moving, ({ key }) => leastLoaded(before.copies.get(key) ?? []));
-  const queue = new Heap((a, b) => a.load < b.load, before.processes);
-  for (const task of rest.sort(bySubtopology)) {
-    const home = queue.take();
-    if (home === undefined) throw new Error('a group without members has no tasks');
-    counted(home.giveToLeastLoaded(task, true));
-    queue.add(home);
+  const tasksToMove = tryAssignTasks([...tasks].sort(compareByTaskNumber), ({ key }) => previousAssignment.active.get(key));
+  const unassignedTasks = tryAssignTasks(tasksToMove, ({ key }) =>
+    findLeastLoadedMember(previousAssignment.stateHoldersByTaskKey.get(key) ?? []),
+  );
+  const queue = new Heap((a, b) => a.load < b.load, previousAssignment.processes);
+  for (const task of unassignedTasks.sort(compareBySubtopology)) {
+    const processLoad = queue.pop();
+    if (processLoad === undefined) throw new Error('a group without members has no tasks');
+    updateQuotas(processLoad.assignToLeastLoadedMember(task, true));
+    queue.add(processLoad);
   }
 }
 
-function assignStandby(tasks: readonly Task[], before: Before, replicas: number, all: Quota): void {
-  const give = (member: MemberLoad, task: Task): void => {
-    member.home.give(member, task, false);
-    all.reached(member.tasks);
+function assignStandbyTasks(
+  tasks: readonly StreamsTask[],
+  previousAssignment: PreviousAssignment,
+  replicas: number,
+  totalQuota: Quota,
+): void {
+  const assignStandbyTask = (member: MemberLoad, task: StreamsTask): void => {
+    member.processLoad.assignTask(member, task, false);
+    totalQuota.onTaskAssigned(member.taskCount);
   };
-  const left: { readonly task: Task; readonly replicas: number }[] = [];
-  for (const task of [...tasks].sort(byNumber).reverse()) {
-    let missing = replicas;
-    for (; missing > 0; missing--) {
-      const ran = before.active.get(task.key);
-      if (ran !== undefined && !ran.home.has(task) && ran.tasks < all.most) give(ran, task);
+  const unassignedStandbys: { readonly task: StreamsTask; readonly replicas: number }[] = [];
+  for (const task of [...tasks].sort(compareByTaskNumber).reverse()) {
+    let missingReplicaCount = replicas;
+    for (; missingReplicaCount > 0; missingReplicaCount--) {
+      const previousActiveOwner = previousAssignment.active.get(task.key);
+      if (
+        previousActiveOwner !== undefined &&
+        !previousActiveOwner.processLoad.hasTask(task) &&
+        previousActiveOwner.taskCount < totalQuota.maxTasksPerMember
+      )
+        assignStandbyTask(previousActiveOwner, task);
       else {
-        const kept = leastLoaded((before.copies.get(task.key) ?? []).filter(({ home }) => !home.has(task)));
-        if (kept === undefined || kept.tasks >= all.most) break;
-        give(kept, task);
+        const stateHolder = findLeastLoadedMember(
+          (previousAssignment.stateHoldersByTaskKey.get(task.key) ?? []).filter(({ processLoad }) => !processLoad.hasTask(task)),
+        );
+        if (stateHolder === undefined || stateHolder.taskCount >= totalQuota.maxTasksPerMember) break;
+        assignStandbyTask(stateHolder, task);
       }
     }
-    if (missing > 0) left.push({ task, replicas: missing });
+    if (missingReplicaCount > 0) unassignedStandbys.push({ task, replicas: missingReplicaCount });
   }
-  const queue = new Heap((a, b) => a.load < b.load, before.processes);
-  for (const { task, replicas: missing } of left.sort((a, b) => bySubtopology(b.task, a.task))) {
-    for (let i = 0; i < missing; i++) {
-      const member = giveToAnotherProcess(queue, task);
+  const queue = new Heap((a, b) => a.load < b.load, previousAssignment.processes);
+  for (const { task, replicas: missingReplicaCount } of unassignedStandbys.sort((a, b) => compareBySubtopology(b.task, a.task))) {
+    for (let i = 0; i < missingReplicaCount; i++) {
+      const member = assignToProcessWithoutTask(queue, task);
       // There are fewer processes than copies.
       if (member === undefined) break;
-      all.reached(member.tasks);
+      totalQuota.onTaskAssigned(member.taskCount);
     }
   }
 }
 
 /** Gives the task to the process with the least load among the processes that do not have the task. */
-function giveToAnotherProcess(queue: Heap<ProcessLoad>, task: Task): MemberLoad | undefined {
-  const passed: ProcessLoad[] = [];
+function assignToProcessWithoutTask(queue: Heap<ProcessLoad>, task: StreamsTask): MemberLoad | undefined {
+  const visitedProcesses: ProcessLoad[] = [];
   let member: MemberLoad | undefined;
-  for (let home = queue.take(); home !== undefined; home = queue.take()) {
-    passed.push(home);
-    if (home.has(task)) continue;
-    member = home.giveToLeastLoaded(task, false);
+  for (let processLoad = queue.pop(); processLoad !== undefined; processLoad = queue.pop()) {
+    visitedProcesses.push(processLoad);
+    if (processLoad.hasTask(task)) continue;
+    member = processLoad.assignToLeastLoadedMember(task, false);
     break;
   }
-  for (const home of passed.reverse()) queue.add(home);
+  for (const processLoad of visitedProcesses.reverse()) queue.add(processLoad);
   return member;
 }
 
 /** The first member, unless another member has fewer tasks and runs in a process with less load. */
-function leastLoaded(members: readonly MemberLoad[]): MemberLoad | undefined {
-  let [least] = members;
+function findLeastLoadedMember(members: readonly MemberLoad[]): MemberLoad | undefined {
+  let [leastLoadedMember] = members;
   for (const member of members) {
-    if (least !== undefined && member.home.load < least.home.load && member.tasks < least.tasks) least = member;
+    if (
+      leastLoadedMember !== undefined &&
+      member.processLoad.load < leastLoadedMember.processLoad.load &&
+      member.taskCount < leastLoadedMember.taskCount
+    )
+      leastLoadedMember = member;
   }
-  return least;
+  return leastLoadedMember;
 }
 
-const byNumber = (a: Task, b: Task): number => a.number - b.number || compareTexts(a.subtopologyId, b.subtopologyId);
-const bySubtopology = (a: Task, b: Task): number => compareTexts(a.subtopologyId, b.subtopologyId) || a.number - b.number;
+const compareByTaskNumber = (a: StreamsTask, b: StreamsTask): number =>
+  a.taskNumber - b.taskNumber || compareTexts(a.subtopologyId, b.subtopologyId);
+const compareBySubtopology = (a: StreamsTask, b: StreamsTask): number =>
+  compareTexts(a.subtopologyId, b.subtopologyId) || a.taskNumber - b.taskNumber;

@@ -1,4 +1,4 @@
-import { sticky } from '../../../../../src/machine/group/streams/assignor/sticky.ts';
+import { assignTasksSticky } from '../../../../../src/machine/group/streams/assignor/sticky.ts';
 import { expectKafkaAnswers, setsOf, listsOf, mapOf, type Lists } from '../../kafka-answers.ts';
 
 interface Input {
@@ -26,7 +26,7 @@ describe('The sticky assignor', () => {
         ] as const;
       });
 
-      const assigned = sticky({
+      const assigned = assignTasksSticky({
         standbyReplicas,
         subtopologies: new Map(Object.entries(subtopologies)),
         members: new Map(entries),
