@@ -6,7 +6,7 @@
  */
 import { cpSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { snapshotName, snapshotsIn } from '../../src/host/metadata/metadata-snapshot.ts';
+import { formatSnapshotName, listSnapshots } from '../../src/host/metadata/metadata-snapshot.ts';
 import { METADATA_DIRECTORY } from '../../src/log/metadata-topic.ts';
 import { parseBatches } from '../../src/wire/record-batch.ts';
 import { NodeFiles } from '../../src/world/node-files.ts';
@@ -61,7 +61,7 @@ const PATIENCE_MS = 20_000;
 const files = new NodeFiles();
 const snapshotPaths = (data: string): string[] => {
   const directory = join(data, METADATA_DIRECTORY);
-  return snapshotsIn(files, directory).map((id) => join(directory, snapshotName(id)));
+  return listSnapshots(files, directory).map((id) => join(directory, formatSnapshotName(id)));
 };
 
 async function load(client: PlainClient, data: string, isAlone: boolean): Promise<void> {

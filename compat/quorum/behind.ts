@@ -3,7 +3,7 @@
  * broker resumes, it must load a snapshot while clients send requests to it.
  */
 import { readMetadataCopy } from '../../src/host/metadata/quorum-export.ts';
-import { snapshotsIn } from '../../src/host/metadata/metadata-snapshot.ts';
+import { listSnapshots } from '../../src/host/metadata/metadata-snapshot.ts';
 import { METADATA_DIRECTORY } from '../../src/log/metadata-topic.ts';
 import { NodeFiles } from '../../src/world/node-files.ts';
 import { PlainClient } from '../../test/support/plain-client.ts';
@@ -23,7 +23,7 @@ export async function behind(checks: Checks, jars: string, folder: string): Prom
   const admin = new Admin(nodes);
   const files = new NodeFiles();
   const metadataOf = (id: number): string => `${nodes.directoryOf(id).dataDirs[0]}/${METADATA_DIRECTORY}`;
-  const snapshotsOf = (id: number): readonly number[] => snapshotsIn(files, metadataOf(id)).map(({ endOffset }) => endOffset);
+  const snapshotsOf = (id: number): readonly number[] => listSnapshots(files, metadataOf(id)).map(({ endOffset }) => endOffset);
   const [controller = 0] = nodes.controllerIds;
   try {
     await admin.create('deleted', [[SLOW, 1, 2]]);
@@ -31,7 +31,7 @@ export async function behind(checks: Checks, jars: string, folder: string): Prom
     await admin.write({ topic: 'deleted', index: 0 }, 'soon gone');
     await admin.allInSync();
     nodes.signal(SLOW, 'SIGSTOP');
-    const { offset } = readMetadataCopy(files, metadataOf(SLOW)).state.committed;
+    const { offset } = readMetadataCopy(files, metadataOf(SLOW)).state.committedImage;
     await admin.delete(['deleted', 'again']);
     await admin.create('again', [[1, SLOW, 2]], { 'cleanup.policy': 'compact' });
     await admin.create('new', [[2, SLOW, 1]]);

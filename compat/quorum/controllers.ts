@@ -3,7 +3,7 @@
  * without registering again. A new broker must load a snapshot if the beginning of the metadata log no longer exists.
  */
 import { readMetadataCopy } from '../../src/host/metadata/quorum-export.ts';
-import { snapshotsIn } from '../../src/host/metadata/metadata-snapshot.ts';
+import { listSnapshots } from '../../src/host/metadata/metadata-snapshot.ts';
 import { METADATA_DIRECTORY } from '../../src/log/metadata-topic.ts';
 import { LOG_SUFFIX, formatOffsetPrefix } from '../../src/log/segment-names.ts';
 import { NodeFiles } from '../../src/world/node-files.ts';
@@ -26,7 +26,7 @@ export async function threeControllers(checks: Checks, jars: string, toolJars: s
   const metadataOf = (id: number): string => `${nodes.directoryOf(id).dataDirs[0]}/${METADATA_DIRECTORY}`;
   const files = new NodeFiles();
   const epochs = (): string => {
-    const { brokers: registered } = readMetadataCopy(files, metadataOf(1)).state.committed;
+    const { brokers: registered } = readMetadataCopy(files, metadataOf(1)).state.committedImage;
     return early.map((id) => `${id}: ${registered.get(id)?.epoch}`).join();
   };
   try {
@@ -54,13 +54,13 @@ export async function threeControllers(checks: Checks, jars: string, toolJars: s
     const isTold = await lastAnswer(() => told.test(nodes.saidBy(1)), Boolean);
     checks.check('Blumfeld says that no controller led, and when one did again', isTold ? undefined : nodes.saidBy(1));
     await until('a snapshot', async () => {
-      const snapshots = snapshotsIn(files, metadataOf(await admin.leaderOfQuorum()));
+      const snapshots = listSnapshots(files, metadataOf(await admin.leaderOfQuorum()));
       return snapshots.some(({ endOffset }) => endOffset > 0);
     });
     await nodes.start(LATE);
     await admin.create('late', [[LATE, 1, 2]]);
     await admin.allInSync();
-    const [first] = snapshotsIn(files, metadataOf(LATE));
+    const [first] = listSnapshots(files, metadataOf(LATE));
     const hasBeginning = files.stat(`${metadataOf(LATE)}/${formatOffsetPrefix(0)}${LOG_SUFFIX}`) !== undefined;
     const isWithout = (first?.endOffset ?? 0) > 0 && !hasBeginning;
     checks.check('a new broker starts from a snapshot', isWithout ? undefined : 'it has the log from its beginning');

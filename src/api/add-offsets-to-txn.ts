@@ -17,7 +17,7 @@ export const addOffsetsToTxn: Handler<'addOffsetsToTxn'> = async (request, conte
   // committed through another broker would then stay pending.
   if (!groups.topic.exists) await groups.topic.coordinatorOf(request.groupId);
   // The controller's reply may precede the topic.
-  if (!groups.topic.exists) await (waitForMetadataCatchUp(context) ?? context.controller.published?.());
+  if (!groups.topic.exists) await (waitForMetadataCatchUp(context) ?? context.controller.waitUntilPublished?.());
   if (!groups.topic.exists) return { throttleTimeMs: 0, errorCode: ErrorCode.COORDINATOR_NOT_AVAILABLE };
   const partitions = new Map([[OFFSETS_TOPIC, new Set([groups.topic.partitionOf(request.groupId)])]]);
   const error = await transactions.addPartitions(toTransactionalProducer(request), partitions, 0);

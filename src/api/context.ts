@@ -11,7 +11,7 @@ import type { GroupCoordinator } from '../host/groups/group-coordinator.ts';
 import type { TransactionCoordinator } from '../host/transactions/transaction-coordinator.ts';
 import type { TransactionMarkers } from '../host/transactions/transaction-markers.ts';
 import type { TransactionVerifier } from '../host/transactions/transaction-verifier.ts';
-import type { Controller, ForwardedBy, Metadata } from '../host/metadata/controller.ts';
+import type { Controller, ForwardedCaller, Metadata } from '../host/metadata/controller.ts';
 import type { QuorumService } from '../host/quorum/quorum-service.ts';
 import type { ShareCoordinator } from '../host/share/share-coordinator.ts';
 import type { SharePersister } from '../host/share/share-persister.ts';
@@ -34,8 +34,8 @@ import type { WorkThread } from '../world/work-thread.ts';
 import type { Requester } from '../wire/requester.ts';
 import type { Authorizer } from './authorizer.ts';
 
-export type { ProducerIdentity, TransactionClaim } from '../host/transactions/transaction-coordinator.ts';
-export type { Verified, VerificationSupport } from '../host/transactions/transaction-verifier.ts';
+export type { ProducerIdentity, TransactionalProducer } from '../host/transactions/transaction-coordinator.ts';
+export type { VerificationResult, VerificationSupport } from '../host/transactions/transaction-verifier.ts';
 export type { QuorumApi, ReplicaProgress } from '../host/quorum/quorum-service.ts';
 export type { TopicPartitions } from '../machine/transaction/transaction.ts';
 export type { AppendResult, ReadBound } from '../log/log-contract.ts';
@@ -175,7 +175,11 @@ export interface BrokerServices {
   /** Answers the voters and observers of the metadata log. Only for a controller listener. */
   readonly quorum?: QuorumService | undefined;
   /** Handles a request from an Envelope. Resolves with the response, or the Envelope's error. Only for a controller listener. */
-  handleForwardedRequest?(requestData: Buffer, forwardedBy: ForwardedBy, connection: ConnectionInfo): Promise<Buffer | ErrorCode>;
+  handleForwardedRequest?(
+    requestData: Buffer,
+    forwardedBy: ForwardedCaller,
+    connection: ConnectionInfo,
+  ): Promise<Buffer | ErrorCode>;
   /** The endpoints of the controllers, as the client of this connection can reach them. This node comes first. */
   getControllerEndpoints(connection: ConnectionInfo): readonly Endpoint[];
   readonly quotas: ClientQuotas;

@@ -18,7 +18,7 @@ const DIRECTORY_IDS_FROM_VERSION = 2;
 export const describeQuorum: Handler<'describeQuorum'> = ({ topics }, context) => {
   const { apiVersion, controller } = context;
   if (!isMetadataLog(topics)) return buildQuorumErrorResponse(topics, ErrorCode.UNKNOWN_TOPIC_OR_PARTITION, apiVersion);
-  const progress = controller.quorumProgress();
+  const progress = controller.getQuorumProgress();
   if (progress === undefined) return buildQuorumErrorResponse(topics, ErrorCode.NOT_LEADER_OR_FOLLOWER, apiVersion);
   const partition = {
     ...progress,

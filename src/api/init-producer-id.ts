@@ -35,7 +35,7 @@ async function initTransactionalProducer(
   const { producerEpoch, transactionTimeoutMs: timeoutMs } = request;
   const isNew = request.producerId === NO_PRODUCER_ID;
   const expectedProducer = isNew ? undefined : { producerId: Number(request.producerId), producerEpoch };
-  const result = await transactions.initProducerId({ transactionalId, timeoutMs, expected: expectedProducer });
+  const result = await transactions.initProducerId({ transactionalId, timeoutMs, expectedProducer });
   return {
     errorCode: adaptFencingErrorToVersion(result.error, apiVersion, FENCED_FROM_VERSION),
     producerId: result.producerId,

@@ -17,7 +17,7 @@ import { ErrorCode } from '../wire/generated/errors.ts';
 import { checkProducedRecords, isIdempotent } from '../wire/produced-records.ts';
 import { ACKS_ALL } from '../wire/special-values.ts';
 import { formatPartitionName } from '../wire/topic-name.ts';
-import type { RequestContext, Handler, Partition, ProducerIdentity, Reply, Request, Verified } from './context.ts';
+import type { RequestContext, Handler, Partition, ProducerIdentity, Reply, Request, VerificationResult } from './context.ts';
 import { LeaderHints } from './shared/leader-hints.ts';
 import { mergeDuplicateTopics } from './shared/merged-topics.ts';
 import {
@@ -49,7 +49,7 @@ type Topic = Request<'produce'>['topicData'][number];
 /** The records for one partition. */
 interface PartitionBatch extends QueuedBatch {
   readonly topic: Topic;
-  verification: Verified | undefined;
+  verification: VerificationResult | undefined;
 }
 
 /** A request on its way through the steps. */
@@ -167,7 +167,7 @@ function verifyTransaction({
     if (partition !== undefined && header !== undefined && header.producerId >= 0)
       partitionsToVerify.push({ batch, partition, baseSequence: header.baseSequence });
   }
-  const storeVerifications = (results: readonly Verified[]): void => {
+  const storeVerifications = (results: readonly VerificationResult[]): void => {
     for (const [index, { batch }] of partitionsToVerify.entries()) batch.verification = results[index];
   };
   const verifications = context.transactionVerifier.verify(

@@ -26,7 +26,9 @@ export const streamsGroupHeartbeat: Handler<'streamsGroupHeartbeat'> = (request,
 async function processHeartbeat(request: HeartbeatRequest, context: RequestContext): Promise<HeartbeatResponse> {
   const groups = await context.groups.streams();
   const { response, toCreate: topicsToCreate } = await groups.heartbeat(request, toGroupClientInfo(context));
-  return topicsToCreate.length === 0 ? response : startInternalTopicCreation(response, topicsToCreate, groups.creations, context);
+  return topicsToCreate.length === 0
+    ? response
+    : startInternalTopicCreation(response, topicsToCreate, groups.topicCreations, context);
 }
 
 interface ValidationProblem {

@@ -8,7 +8,7 @@ import type { RequestContext, Response } from './context.ts';
 import { getDefaultErrorMessage } from './shared/error-text.ts';
 
 type StreamsResponse = Response<'streamsGroupHeartbeat'>;
-type TopicCreations = Awaited<ReturnType<RequestContext['groups']['streams']>>['creations'];
+type TopicCreations = Awaited<ReturnType<RequestContext['groups']['streams']>>['topicCreations'];
 
 const MISSING_INTERNAL_TOPICS_STATUS = 3;
 const MAX_LISTED_FAILURES = 3;
@@ -28,7 +28,7 @@ export function startInternalTopicCreation(
   const failureExpiryMs = nowMs + 2 * response.heartbeatIntervalMs;
   if (startedTopics.length > 0)
     void context.partitions.track(createInternalTopics(startedTopics, creationTracker, failureExpiryMs, context));
-  const failures = [...creationTracker.failures(topics, nowMs)].map(([name, message]) => `${name} (${message})`);
+  const failures = [...creationTracker.getRecentFailures(topics, nowMs)].map(([name, message]) => `${name} (${message})`);
   if (failures.length === 0) return response;
   return appendStatusDetail(response, `Creation failed: ${firstNames(failures, MAX_LISTED_FAILURES)}.`);
 }
@@ -78,11 +78,11 @@ async function createInternalTopics(
     });
     for (const { name = '', errorCode, errorMessage } of results) {
       finishedNames.add(name ?? '');
-      if ((errorCode ?? ErrorCode.NONE) === ErrorCode.NONE) creationTracker.ended(name ?? '');
-      else creationTracker.ended(name ?? '', errorMessage || getDefaultErrorMessage(errorCode), failureExpiryMs);
+      if ((errorCode ?? ErrorCode.NONE) === ErrorCode.NONE) creationTracker.complete(name ?? '');
+      else creationTracker.complete(name ?? '', errorMessage || getDefaultErrorMessage(errorCode), failureExpiryMs);
     }
   } catch (failure) {
     const message = messageOf(failure);
-    for (const { name } of topics) if (!finishedNames.has(name)) creationTracker.ended(name, message, failureExpiryMs);
+    for (const { name } of topics) if (!finishedNames.has(name)) creationTracker.complete(name, message, failureExpiryMs);
   }
 }

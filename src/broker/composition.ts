@@ -8,7 +8,7 @@
 import type { BrokerServices } from '../api/context.ts';
 import { listAdvertisedApis, HANDLERS } from '../api/table.ts';
 import { type Coordinators, type CoordinatorsOptions, startCoordinators, stopCoordinators } from '../host/coordinators.ts';
-import { shareSettingsOf } from '../host/share/share-settings.ts';
+import { readShareSettings } from '../host/share/share-settings.ts';
 import type { TransactionStepName } from '../host/transactions/transaction-steps.ts';
 import { summarizeTopicChanges } from '../machine/metadata/metadata-change.ts';
 import { FetchSessions, computeSessionSlots } from '../partition/fetch-sessions.ts';
@@ -125,7 +125,7 @@ export async function compose(options: CompositionOptions): Promise<RunningBroke
     if (!isMember(settings) && settings.optional('delegation.token.secret.key')) {
       const { removeExpiredTokens } = await import('./security/delegation-tokens.ts');
       const log = loggers.getLogger('kafka.server.BrokerServer');
-      metadata.whileActive(() => removeExpiredTokens({ controller: metadata, settings, clock: world.clock, log }));
+      metadata.runWhileActive(() => removeExpiredTokens({ controller: metadata, settings, clock: world.clock, log }));
     }
     followConfigs(services, options, listeners, securities);
     const logDenial = options.profile && (await import('./security/denial-log.ts')).denialLog(services);
@@ -184,7 +184,7 @@ export async function compose(options: CompositionOptions): Promise<RunningBroke
       profileState,
       keepClients: (ms) => {
         listeners.keepOpen(ms);
-        services.groups.keepMembers(ms, interception.goneMembers(listeners.connections));
+        services.groups.extendMemberSessions(ms, interception.goneMembers(listeners.connections));
       },
       stop,
     };
@@ -317,7 +317,7 @@ async function openServices(options: CompositionOptions, listening: Listening, u
     fetchSessions,
     ...coordinators,
     loadShareCoordinator: shareGroups.coordinator,
-    shareStateTopic: () => shareSettingsOf(settings).topic,
+    shareStateTopic: () => readShareSettings(settings).topic,
     loadSharePersister: shareGroups.state,
     loadSharePartitions: shareGroups.partitions,
     nextProducerId,
@@ -350,9 +350,9 @@ function coordinatorsOver(
     image,
     partitions,
     threads: world.threads,
-    elsewhere,
+    remoteBrokers: elsewhere,
     verifiesTransactions: () => configs.boolean('transaction.partition.verification.enable'),
-    older: olderRelease?.behaviour,
+    olderReleaseBehaviour: olderRelease?.behaviour,
     onRefusedProtocol: refusedProtocols(image, loggers.getLogger(COORDINATORS), olderRelease),
     onFenced: (transactionalId, topic, index, error) => {
       // A former coordinator writes markers until it learns of its successor, which completes the transaction. The producer

@@ -1,6 +1,6 @@
 /** Services for share groups (KIP-932), each loaded on first use. */
 import type { ConfigReader } from '../config/reader.ts';
-import type { Elsewhere } from '../host/coordinators.ts';
+import type { RemoteBrokerClient } from '../host/coordinators.ts';
 import type { Controller, Metadata } from '../host/metadata/controller.ts';
 import type { ShareCoordinator, ShareCoordinatorOptions } from '../host/share/share-coordinator.ts';
 import type { SharePersister } from '../host/share/share-persister.ts';
@@ -19,7 +19,7 @@ export interface SharePartsOptions extends Pick<ShareCoordinatorOptions, 'create
   readonly configs: ConfigReader;
   readonly controller: Controller & Metadata;
   readonly partitions: Partitions;
-  readonly elsewhere: Elsewhere | undefined;
+  readonly elsewhere: RemoteBrokerClient | undefined;
   /** Called when records could not be written to a dead-letter queue. */
   onLost(groupId: string, reason: string): void;
 }
@@ -53,9 +53,15 @@ export class ShareParts {
 
   async #openState(): Promise<SharePersister> {
     const { clock, controller, elsewhere } = this.#o;
-    const [{ ShareStates }, here] = await Promise.all([import('../host/share/share-states.ts'), this.coordinator()]);
+    const [{ ShareStateClient }, here] = await Promise.all([import('../host/share/share-states.ts'), this.coordinator()]);
     const { nodeId, image } = controller;
-    return new ShareStates({ clock, nodeId, image, here, elsewhere: elsewhere?.shareState.bind(elsewhere) });
+    return new ShareStateClient({
+      clock,
+      nodeId,
+      image,
+      localCoordinator: here,
+      getRemotePeer: elsewhere?.getShareStatePeer.bind(elsewhere),
+    });
   }
 
   async #openPartitions(): Promise<SharePartitions> {
@@ -71,8 +77,8 @@ export class ShareParts {
       partitions,
       produce,
       store,
-      end: this.#end.signal,
-      onLost,
+      stopSignal: this.#end.signal,
+      onDeadLetterFailure: onLost,
     });
     controller.onChange((changes) => {
       const isChanged = changes.some((change) => change.kind === 'featureChanged' && change.name === SHARE_VERSION);

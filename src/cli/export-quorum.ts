@@ -4,8 +4,13 @@
  */
 import { dirname, join, resolve } from 'node:path';
 import { knownDirectories, shownPartitions } from '../broker/storage/known-directories.ts';
-import { type MetadataCopy, readMetadataCopy, replaceMetadata, writeController } from '../host/metadata/quorum-export.ts';
-import { onlyVoter } from '../host/metadata/quorum-records.ts';
+import {
+  type MetadataCopy,
+  readMetadataCopy,
+  replaceMetadata,
+  formatControllerDirectory,
+} from '../host/metadata/quorum-export.ts';
+import { createSoleVoterRecord } from '../host/metadata/quorum-records.ts';
 import { type MetaProperties, readMetaProperties } from '../log/meta-properties.ts';
 import { METADATA_DIRECTORY } from '../log/metadata-topic.ts';
 import { hostAndPort } from '../basics/host-and-port.ts';
@@ -88,7 +93,7 @@ async function toControllers(
   listener: string,
 ): Promise<readonly string[]> {
   const { identity, copy } = await opened(files, source);
-  const { brokers } = copy.state.committed;
+  const { brokers } = copy.state.committedImage;
   const taken = controllers.find(({ nodeId }) => brokers.has(nodeId) || nodeId === identity.nodeId);
   if (taken !== undefined) throw new Error(`${taken.nodeId} is the id of a broker; give that controller another`);
   const random = new NodeRandom();
@@ -101,10 +106,10 @@ async function toControllers(
   const inUse = formatted.find(({ path }) => files.stat(path) !== undefined);
   if (inUse !== undefined) throw new Error(`${inUse.path} exists; remove it, or name another folder with --to`);
   const voters = formatted.map(({ nodeId, directoryId, host, port }) =>
-    onlyVoter(nodeId, directoryId, { name: listener, host, port }),
+    createSoleVoterRecord(nodeId, directoryId, { name: listener, host, port }),
   );
   for (const { nodeId, directoryId, path } of formatted) {
-    await writeController(files, path, { clusterId: identity.clusterId, nodeId, directoryId }, copy, voters, nowMs);
+    await formatControllerDirectory(files, path, { clusterId: identity.clusterId, nodeId, directoryId }, copy, voters, nowMs);
   }
   // This is the last step, so that the old controller stays usable if an earlier step fails.
   await replaceMetadata(files, source, copy, voters, nowMs);
@@ -128,12 +133,12 @@ async function toBroker(files: Files, source: string, target: string, listener: 
       `${target} belongs to cluster ${own.clusterId}, and ${source} to ${identity.clusterId}; name directories of one`,
     );
   }
-  if (!copy.state.committed.brokers.has(own.nodeId)) {
+  if (!copy.state.committedImage.brokers.has(own.nodeId)) {
     throw new Error(
       `the metadata in ${source} does not know node ${own.nodeId}, whose data is in ${target}; name a broker's directory`,
     );
   }
-  const known = knownDirectories(copy.state.committed, own.nodeId);
+  const known = knownDirectories(copy.state.committedImage, own.nodeId);
   const others = foldersBeside(
     files,
     target,
@@ -148,7 +153,9 @@ async function toBroker(files: Files, source: string, target: string, listener: 
   // If several folders have the same id, nothing shows which of them is the copy.
   const paths = others.flatMap(({ folders }) => (folders.length === 1 ? folders : []));
   for (const path of paths) await refuseInUse(files, path);
-  const voters = [onlyVoter(own.nodeId, own.directoryId, { name: listener, host: 'localhost', port: DEFAULT_CONTROLLER_PORT })];
+  const voters = [
+    createSoleVoterRecord(own.nodeId, own.directoryId, { name: listener, host: 'localhost', port: DEFAULT_CONTROLLER_PORT }),
+  ];
   await replaceMetadata(files, target, copy, voters, new NodeClock().now());
   // metadata.log.dir may lie outside log.dirs.
   const isOfData = known.size === 0 || known.has(own.directoryId);

@@ -20,36 +20,37 @@ export interface InternalTopic {
   readonly configs: Readonly<Record<string, string>>;
 }
 
-const LAST_CODEC = 4;
+const MAX_CODEC_ID = 4;
 
 /** The codec with this id. An unknown id stands for no compression. */
-export const codecOf = (id: number): CompressionCodec => (id >= 0 && id <= LAST_CODEC ? (id as CompressionCodec) : 0);
+export const toCompressionCodec = (id: number): CompressionCodec =>
+  id >= 0 && id <= MAX_CODEC_ID ? (id as CompressionCodec) : 0;
 
-export interface Hosting {
+export interface ClosableHost {
   readonly state: 'loading' | 'active' | 'closed';
   close(error: ErrorCode): void;
 }
 
-export interface CoordinatedTopicOptions<H extends Hosting> {
+export interface CoordinatedTopicOptions<H extends ClosableHost> {
   readonly image: MetadataImage;
   readonly topic: InternalTopic;
   /** Creates the topic if it does not exist. Resolves once the metadata image contains the topic or the creation has failed. */
   createInternalTopic(topic: InternalTopic): Promise<unknown>;
-  open(partition: Partition): H;
+  openHost(partition: Partition): H;
 }
 
-export class CoordinatedTopic<H extends Hosting> implements LeadershipListener {
+export class CoordinatedTopic<H extends ClosableHost> implements LeadershipListener {
   readonly #options: CoordinatedTopicOptions<H>;
-  readonly #led = new Map<number, Partition>();
-  readonly #hosts = new Map<number, H>();
-  #creating: Promise<unknown> | undefined;
+  readonly #leaderPartitionByIndex = new Map<number, Partition>();
+  readonly #hostByIndex = new Map<number, H>();
+  #pendingCreation: Promise<unknown> | undefined;
   #isStopped = false;
 
   constructor(options: CoordinatedTopicOptions<H>) {
     this.#options = options;
   }
 
-  get asCreated(): InternalTopic {
+  get definition(): InternalTopic {
     return this.#options.topic;
   }
 
@@ -59,21 +60,21 @@ export class CoordinatedTopic<H extends Hosting> implements LeadershipListener {
 
   onLeader(partition: Partition): void {
     if (this.#isStopped) return;
-    if (this.#led.get(partition.index) !== partition) this.#drop(partition.index);
-    this.#led.set(partition.index, partition);
-    if (partition.log.logEndOffset > partition.log.logStartOffset) this.hostOf(partition.index);
+    if (this.#leaderPartitionByIndex.get(partition.index) !== partition) this.#closeHost(partition.index);
+    this.#leaderPartitionByIndex.set(partition.index, partition);
+    if (partition.log.logEndOffset > partition.log.logStartOffset) this.getOrOpenHost(partition.index);
   }
 
   onResigned(partition: Partition): void {
-    if (this.#led.get(partition.index) !== partition) return;
-    this.#drop(partition.index);
-    this.#led.delete(partition.index);
+    if (this.#leaderPartitionByIndex.get(partition.index) !== partition) return;
+    this.#closeHost(partition.index);
+    this.#leaderPartitionByIndex.delete(partition.index);
   }
 
   /** Deletes all records. Only for partitions without followers. */
   async clear(): Promise<void> {
-    for (const partition of [...this.#led.values()]) {
-      if (partition.log.logEndOffset === 0 && !this.#hosts.has(partition.index)) continue;
+    for (const partition of [...this.#leaderPartitionByIndex.values()]) {
+      if (partition.log.logEndOffset === 0 && !this.#hostByIndex.has(partition.index)) continue;
       this.onResigned(partition);
       await partition.clear();
       this.onLeader(partition);
@@ -83,41 +84,41 @@ export class CoordinatedTopic<H extends Hosting> implements LeadershipListener {
   /** Fails pending requests and cancels timers. */
   stop(): void {
     this.#isStopped = true;
-    for (const index of this.#hosts.keys()) this.#drop(index);
-    this.#led.clear();
+    for (const index of this.#hostByIndex.keys()) this.#closeHost(index);
+    this.#leaderPartitionByIndex.clear();
   }
 
-  #drop(index: number): void {
-    this.#hosts.get(index)?.close(ErrorCode.NOT_COORDINATOR);
-    this.#hosts.delete(index);
+  #closeHost(index: number): void {
+    this.#hostByIndex.get(index)?.close(ErrorCode.NOT_COORDINATOR);
+    this.#hostByIndex.delete(index);
   }
 
   hosts(): Iterable<H> {
-    return this.#hosts.values();
+    return this.#hostByIndex.values();
   }
 
   /** Indexes of the partitions that have a host, in the iteration order of Apache Kafka's hash map. */
   indexes(): readonly number[] {
     const { name } = this.#options.topic;
     // Kafka uses a ConcurrentHashMap, which grows as soon as it is three quarters full. A HashMap grows one entry later.
-    const capacity = Math.max(16, Math.floor((this.#led.size * 4) / 3) + 1);
-    return sortLikeJavaHashMap([...this.#hosts.keys()], (index) => hashTopicPartition(name, index), capacity);
+    const capacity = Math.max(16, Math.floor((this.#leaderPartitionByIndex.size * 4) / 3) + 1);
+    return sortLikeJavaHashMap([...this.#hostByIndex.keys()], (index) => hashTopicPartition(name, index), capacity);
   }
 
   /** Undefined if this broker does not lead the partition. */
-  hostOf(index: number): H | undefined {
-    const existing = this.#hosts.get(index);
-    if (existing !== undefined && existing.state !== 'closed') return existing;
-    const partition = this.#led.get(index);
+  getOrOpenHost(index: number): H | undefined {
+    const existingHost = this.#hostByIndex.get(index);
+    if (existingHost !== undefined && existingHost.state !== 'closed') return existingHost;
+    const partition = this.#leaderPartitionByIndex.get(index);
     // The host of a partition that this broker still leads is closed only if it failed to load.
-    if (partition === undefined || existing !== undefined) return existing;
-    const host = this.#options.open(partition);
-    this.#hosts.set(index, host);
+    if (partition === undefined || existingHost !== undefined) return existingHost;
+    const host = this.#options.openHost(partition);
+    this.#hostByIndex.set(index, host);
     return host;
   }
 
   partition(index: number): Partition | undefined {
-    return this.#led.get(index);
+    return this.#leaderPartitionByIndex.get(index);
   }
 
   get exists(): boolean {
@@ -136,10 +137,10 @@ export class CoordinatedTopic<H extends Hosting> implements LeadershipListener {
   async coordinatorOf(key: string): Promise<{ readonly error: ErrorCode; readonly nodeId: number }> {
     const { image, topic } = this.#options;
     if (!this.exists && !this.#isStopped) {
-      this.#creating ??= this.#options.createInternalTopic(topic).finally(() => {
-        this.#creating = undefined;
+      this.#pendingCreation ??= this.#options.createInternalTopic(topic).finally(() => {
+        this.#pendingCreation = undefined;
       });
-      await this.#creating;
+      await this.#pendingCreation;
     }
     const leader = image.partition(topic.name, this.partitionOf(key))?.leader ?? -1;
     return { error: leader < 0 ? ErrorCode.COORDINATOR_NOT_AVAILABLE : ErrorCode.NONE, nodeId: leader };

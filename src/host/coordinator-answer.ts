@@ -1,17 +1,17 @@
 /** The reply of a coordinator's state machine, or an error. */
 import { ErrorCode } from '../wire/generated/errors.ts';
 
-export type CoordinatorAnswer<Reply extends { readonly kind: string }, K extends Reply['kind']> =
+export type CoordinatorResult<Reply extends { readonly kind: string }, K extends Reply['kind']> =
   | { readonly error: typeof ErrorCode.NONE; readonly reply: Extract<Reply, { readonly kind: K }> }
   | { readonly error: Exclude<ErrorCode, typeof ErrorCode.NONE>; readonly reply?: undefined };
 
-export function failed(error: ErrorCode): { readonly error: Exclude<ErrorCode, typeof ErrorCode.NONE> } {
+export function toErrorResult(error: ErrorCode): { readonly error: Exclude<ErrorCode, typeof ErrorCode.NONE> } {
   if (error === ErrorCode.NONE) throw new Error('a failure without an error');
   return { error };
 }
 
 /** Maps errors of the coordinator's partition to errors for its clients. */
-export function coordinatorErrorOf(error: ErrorCode): ErrorCode {
+export function toCoordinatorError(error: ErrorCode): ErrorCode {
   switch (error) {
     // The transaction coordinator did not answer. Older clients do not retry on this error.
     case ErrorCode.NETWORK_EXCEPTION:

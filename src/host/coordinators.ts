@@ -16,13 +16,13 @@ export interface CoordinatorsOptions extends GroupCoordinatorOptions, Omit<Trans
   readonly configs: ConfigReader;
   readonly partitions: Partitions;
   /** Set if transactions and their coordinators may be on other brokers. */
-  readonly elsewhere?: Elsewhere | undefined;
+  readonly remoteBrokers?: RemoteBrokerClient | undefined;
   /** The current value of transaction.partition.verification.enable. */
   verifiesTransactions(): boolean;
 }
 
 /** Requests of the control interface, `explain`, resets and the schema registry to other brokers. */
-export type ElsewhereApi =
+export type RemoteBrokerApi =
   | 'consumerGroupDescribe'
   | 'describeGroups'
   | 'describeProducers'
@@ -34,9 +34,9 @@ export type ElsewhereApi =
   | 'streamsGroupDescribe'
   | 'produce';
 
-export interface Elsewhere {
-  writeMarker(brokerId: number, topic: string, index: number, end: EndTransactionMarker): Promise<ErrorCode>;
-  coordinator(here: TransactionCoordinator): VerificationCoordinator;
+export interface RemoteBrokerClient {
+  writeMarker(brokerId: number, topic: string, partitionIndex: number, marker: EndTransactionMarker): Promise<ErrorCode>;
+  createVerificationCoordinator(localCoordinator: TransactionCoordinator): VerificationCoordinator;
   /** Resolves with undefined if the broker does not respond. */
   listOffsets(
     brokerId: number,
@@ -45,13 +45,13 @@ export interface Elsewhere {
   /** Writes records of this broker, such as dead letters. Resolves with undefined if the broker does not respond. */
   produce(brokerId: number, request: ApiTypes['produce']['requestDraft']): Promise<ApiTypes['produce']['response'] | undefined>;
   /** Sends a request in the given version. Resolves with undefined if the broker does not respond. */
-  request<N extends ElsewhereApi>(
+  request<N extends RemoteBrokerApi>(
     brokerId: number,
     name: N,
     request: ApiTypes[N]['requestDraft'],
     version: number,
   ): Promise<ApiTypes[N]['response'] | undefined>;
-  shareState(brokerId: number): ShareStatePeer;
+  getShareStatePeer(brokerId: number): ShareStatePeer;
 }
 
 export interface Coordinators {
@@ -61,24 +61,24 @@ export interface Coordinators {
   readonly transactionVerifier: TransactionVerifier;
 }
 
-export function startCoordinators(o: CoordinatorsOptions): Coordinators {
-  const { clock, settings, image, partitions } = o;
-  const groups = new GroupCoordinator(o);
+export function startCoordinators(options: CoordinatorsOptions): Coordinators {
+  const { clock, settings, image, partitions } = options;
+  const groups = new GroupCoordinator(options);
   const transactionMarkers = new TransactionMarkers({
     clock,
     image,
     partitions,
-    writeRemotely: o.elsewhere?.writeMarker.bind(o.elsewhere),
-    completeOffsets: (index, end) => groups.completeTransaction(index, end),
+    writeRemotely: options.remoteBrokers?.writeMarker.bind(options.remoteBrokers),
+    completeOffsets: (partitionIndex, marker) => groups.completeTransaction(partitionIndex, marker),
   });
-  const transactions = new TransactionCoordinator({ ...o, markers: transactionMarkers });
+  const transactions = new TransactionCoordinator({ ...options, markers: transactionMarkers });
   partitions.onLeadership(OFFSETS_TOPIC, groups.topic);
   partitions.onLeadership(TRANSACTION_TOPIC, transactions.topic);
   const transactionVerifier = new TransactionVerifier({
     clock,
     settings,
-    coordinator: o.elsewhere?.coordinator(transactions) ?? transactions,
-    isEnabled: () => o.verifiesTransactions(),
+    coordinator: options.remoteBrokers?.createVerificationCoordinator(transactions) ?? transactions,
+    isEnabled: () => options.verifiesTransactions(),
   });
   return { groups, transactions, transactionMarkers, transactionVerifier };
 }

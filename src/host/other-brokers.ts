@@ -2,39 +2,39 @@
 import type { MetadataImage } from '../machine/metadata/image.ts';
 import { Peer, type PeerOptions } from '../client/connections/peer.ts';
 
-export interface OtherBrokersOptions extends Omit<PeerOptions, 'address'> {
+export interface BrokerConnectionPoolOptions extends Omit<PeerOptions, 'address'> {
   readonly image: MetadataImage;
   /** In upper case, like the names of registered listeners. */
   readonly listenerName: string;
 }
 
-export class OtherBrokers {
-  readonly #o: OtherBrokersOptions;
-  readonly #peers = new Map<number, Peer>();
+export class BrokerConnectionPool {
+  readonly #options: BrokerConnectionPoolOptions;
+  readonly #peerByBrokerId = new Map<number, Peer>();
 
-  constructor(o: OtherBrokersOptions) {
-    this.#o = o;
+  constructor(options: BrokerConnectionPoolOptions) {
+    this.#options = options;
   }
 
   /** Returns undefined if the broker is not registered or does not have this listener. */
-  peer(brokerId: number): Peer | undefined {
-    const endpoint = this.#o.image.brokers.get(brokerId)?.endpoints.find(({ name }) => name === this.#o.listenerName);
+  getPeer(brokerId: number): Peer | undefined {
+    const endpoint = this.#options.image.brokers.get(brokerId)?.endpoints.find(({ name }) => name === this.#options.listenerName);
     if (endpoint === undefined) return undefined;
-    const known = this.#peers.get(brokerId);
-    if (known?.address.host === endpoint.host && known.address.port === endpoint.port) return known;
-    known?.close();
-    const peer = new Peer({ ...this.#o, address: { host: endpoint.host, port: endpoint.port } });
-    this.#peers.set(brokerId, peer);
+    const existingPeer = this.#peerByBrokerId.get(brokerId);
+    if (existingPeer?.address.host === endpoint.host && existingPeer.address.port === endpoint.port) return existingPeer;
+    existingPeer?.close();
+    const peer = new Peer({ ...this.#options, address: { host: endpoint.host, port: endpoint.port } });
+    this.#peerByBrokerId.set(brokerId, peer);
     return peer;
   }
 
   /** Returns separate connections to the same brokers, so that a slow request does not delay others. */
-  withSeparateConnections(): OtherBrokers {
-    return new OtherBrokers(this.#o);
+  withSeparateConnections(): BrokerConnectionPool {
+    return new BrokerConnectionPool(this.#options);
   }
 
   stop(): void {
-    for (const peer of this.#peers.values()) peer.close();
-    this.#peers.clear();
+    for (const peer of this.#peerByBrokerId.values()) peer.close();
+    this.#peerByBrokerId.clear();
   }
 }

@@ -15,47 +15,47 @@ export interface RemoteLeaderOptions {
   readonly clock: Clock;
   readonly nodeId: number;
   /** The request versions that the cluster's metadata.version determines. */
-  versions(): { readonly fetchRequest: number; readonly listOffsetRequest: number };
+  getRequestVersions(): { readonly fetchRequest: number; readonly listOffsetRequest: number };
   readonly backoffMs: number;
 }
 
 export class RemoteLeader implements LeaderEndPoint {
-  readonly #o: RemoteLeaderOptions;
+  readonly #options: RemoteLeaderOptions;
   #isInterrupted = false;
   #backoff: Pause | undefined;
 
-  constructor(o: RemoteLeaderOptions) {
-    this.#o = o;
+  constructor(options: RemoteLeaderOptions) {
+    this.#options = options;
   }
 
   fetch(request: ApiTypes['fetch']['requestDraft']): Promise<FetchResponse | undefined> {
-    const version = this.#o.versions().fetchRequest;
-    return this.#requestWithBackoff(() => this.#o.peer.request('fetch', request, { version }));
+    const version = this.#options.getRequestVersions().fetchRequest;
+    return this.#requestWithBackoff(() => this.#options.peer.request('fetch', request, { version }));
   }
 
   interrupt(): void {
     this.#isInterrupted = true;
     this.#backoff?.end();
-    this.#o.peer.hangUp();
+    this.#options.peer.hangUp();
   }
 
   async fetchOffsetRange(
     partition: Partition,
   ): Promise<{ readonly startOffset: number; readonly endOffset: number } | undefined> {
     const [startOffset, endOffset] = [
-      await this.#offset(partition, EARLIEST_LOCAL_TIMESTAMP),
-      await this.#offset(partition, LATEST_TIMESTAMP),
+      await this.#fetchOffset(partition, EARLIEST_LOCAL_TIMESTAMP),
+      await this.#fetchOffset(partition, LATEST_TIMESTAMP),
     ];
     return startOffset === undefined || endOffset === undefined ? undefined : { startOffset, endOffset };
   }
 
-  async #offset(partition: Partition, timestamp: number): Promise<number | undefined> {
-    const version = this.#o.versions().listOffsetRequest;
-    const wanted = { partitionIndex: partition.index, currentLeaderEpoch: partition.leaderEpoch, timestamp };
-    const request = { replicaId: this.#o.nodeId, topics: [{ name: partition.topic, partitions: [wanted] }] };
-    const answer = await this.#requestWithBackoff(() => this.#o.peer.request('listOffsets', request, { version }));
-    const data = answer?.topics[0]?.partitions[0];
-    return data?.errorCode === ErrorCode.NONE ? Number(data.offset) : undefined;
+  async #fetchOffset(partition: Partition, timestamp: number): Promise<number | undefined> {
+    const version = this.#options.getRequestVersions().listOffsetRequest;
+    const requestedPartition = { partitionIndex: partition.index, currentLeaderEpoch: partition.leaderEpoch, timestamp };
+    const request = { replicaId: this.#options.nodeId, topics: [{ name: partition.topic, partitions: [requestedPartition] }] };
+    const response = await this.#requestWithBackoff(() => this.#options.peer.request('listOffsets', request, { version }));
+    const partitionData = response?.topics[0]?.partitions[0];
+    return partitionData?.errorCode === ErrorCode.NONE ? Number(partitionData.offset) : undefined;
   }
 
   async #requestWithBackoff<T>(send: () => Promise<T>): Promise<T | undefined> {
@@ -65,7 +65,7 @@ export class RemoteLeader implements LeaderEndPoint {
     } catch (error) {
       if (!(error instanceof ConnectionFailure)) throw error;
       if (this.#isInterrupted) return undefined;
-      this.#backoff = pause(this.#o.clock, this.#o.backoffMs);
+      this.#backoff = pause(this.#options.clock, this.#options.backoffMs);
       await this.#backoff.over;
       return undefined;
     }

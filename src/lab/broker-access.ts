@@ -1,7 +1,7 @@
 /** The parts of the broker that the laboratory uses. */
 import type { Dispatch, DispatchMiddleware, MutableConnection } from '../api/dispatching.ts';
 import type { InternalTopic } from '../host/coordinated-topic.ts';
-import type { Elsewhere } from '../host/coordinators.ts';
+import type { RemoteBrokerClient } from '../host/coordinators.ts';
 import type { ApiName } from '../wire/generated/apis.ts';
 import type { MetadataRecordDraft } from '../wire/metadata-record.ts';
 import type { Clock } from '../world/clock.ts';
@@ -54,7 +54,7 @@ export interface RunningBroker extends MeasuredParts {
   /** Processes the broker's own requests, without layers and ACLs. */
   ownDispatch(): Dispatch;
   /** Sends requests to other brokers. Absent on a single broker. */
-  readonly elsewhere?: Pick<Elsewhere, 'listOffsets' | 'request'> | undefined;
+  readonly elsewhere?: Pick<RemoteBrokerClient, 'listOffsets' | 'request'> | undefined;
 }
 
 export interface ClientConnection extends MutableConnection {

@@ -1,7 +1,7 @@
 /** Counts the records of this broker that retention and compaction may delete, from the segments of its logs. */
 import type { BrokerServices } from '../api/context.ts';
 import type { ConfigsByResource } from '../config/sources.ts';
-import { logConfigOf } from '../host/metadata/topic-log-config.ts';
+import { resolveTopicLogConfig } from '../host/metadata/topic-log-config.ts';
 import { type Expiry, expiringIn, type LedTopic } from '../inspect/expiring.ts';
 import type { LogConfig } from '../log/log-config.ts';
 import { findSegmentsOverRetentionSize } from '../log/retention.ts';
@@ -12,7 +12,7 @@ import { ledPartitions } from './sources/own-source.ts';
 export function expiringRecords(expiry: Expiry, services: BrokerServices) {
   const { image, nodeId, settings } = services;
   const topics = [...image.topicsByName.keys()].map((topic): LedTopic => {
-    const configIn = (configs: ConfigsByResource): LogConfig => logConfigOf(configs, nodeId, settings, topic);
+    const configIn = (configs: ConfigsByResource): LogConfig => resolveTopicLogConfig(configs, nodeId, settings, topic);
     return {
       topic,
       rulesIn: configIn,

@@ -116,7 +116,7 @@ export class Laboratory {
       failure === undefined ? [] : [`the log directory ${path} is offline: ${failure.message}`],
     );
     if (controller.isClosed) reasons.push('the broker is stopping, or its metadata log has failed');
-    if (controller.outage !== undefined) reasons.push(controller.outage);
+    if (controller.outageReason !== undefined) reasons.push(controller.outageReason);
     if (settings.list('process.roles').includes('broker')) {
       const self = image.brokers.get(nodeId);
       if (self === undefined) reasons.push('the controller has not registered this broker');

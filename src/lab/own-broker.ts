@@ -6,7 +6,7 @@
 import type { BrokerServices } from '../api/context.ts';
 import type { Dispatch, MutableConnection } from '../api/dispatching.ts';
 import { getOrAdd } from '../basics/map-entries.ts';
-import type { Elsewhere, ElsewhereApi } from '../host/coordinators.ts';
+import type { RemoteBrokerClient, RemoteBrokerApi } from '../host/coordinators.ts';
 import { EventLoopBudget } from '../log/loop-work.ts';
 import { type Api, type ApiName, APIS } from '../wire/generated/apis.ts';
 import { ErrorCode } from '../wire/generated/errors.ts';
@@ -27,7 +27,7 @@ export interface OwnBroker {
   /** Processes the broker's own requests, without ACLs. */
   ownDispatch(): Dispatch;
   /** Sends requests to other brokers. Absent on a single broker. */
-  readonly elsewhere?: Pick<Elsewhere, 'listOffsets' | 'request'> | undefined;
+  readonly elsewhere?: Pick<RemoteBrokerClient, 'listOffsets' | 'request'> | undefined;
 }
 
 const CLIENT_ID = 'blumfeld-control';
@@ -104,9 +104,9 @@ const ELSEWHERE = new Set<ApiName>([
   'produce',
   'shareGroupDescribe',
   'streamsGroupDescribe',
-] satisfies ElsewhereApi[]);
+] satisfies RemoteBrokerApi[]);
 
-const isForOthers = <N extends ApiName>(name: N): name is N & ElsewhereApi => ELSEWHERE.has(name);
+const isForOthers = <N extends ApiName>(name: N): name is N & RemoteBrokerApi => ELSEWHERE.has(name);
 
 /** Returns undefined if the broker does not respond, or if this broker does not send such requests to others. */
 function askElsewhere<N extends ApiName>(

@@ -41,7 +41,7 @@ describe('blumfeld export-quorum', function () {
     const directoryIds = paths.map((path) => readMetaProperties(files, path)?.directoryId);
     for (const [at, path] of [...paths, own].entries()) {
       const { state } = readMetadataCopy(files, join(path, METADATA_DIRECTORY));
-      expect(state.committed.topicsByName.get('orders')?.partitions.size).to.equal(3);
+      expect(state.committedImage.topicsByName.get('orders')?.partitions.size).to.equal(3);
       expect(state.kraftVersion).to.equal(1);
       expect(state.voters?.map(({ voterId, voterDirectoryId }) => [voterId, voterDirectoryId])).to.deep.equal(
         [101, 102, 103].map((id, i) => [id, directoryIds[i]]),

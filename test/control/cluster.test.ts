@@ -60,7 +60,7 @@ describe('the control interface of a cluster', function () {
     ] satisfies [Parameters<typeof control.ask>[0], string, unknown, (services: BrokerServices) => boolean][];
     for (const [method, path, body, isKnownTo] of changes) {
       const answered = control.ask(method, path, body).then(() => isKnownTo(slow));
-      await (slow.controller as RemoteController).hold(async () => {
+      await (slow.controller as RemoteController).withMetadataFrozen(async () => {
         await eventually(async () => first, isKnownTo);
         await control.ask('GET', 'broker');
       });

@@ -1,5 +1,5 @@
 import { expect } from 'chai';
-import { Host, type Hosted } from '../../src/host/host.ts';
+import { Host, type HostResult } from '../../src/host/host.ts';
 import type { Machine, MachineStep } from '../../src/machine/machine.ts';
 import { ErrorCode } from '../../src/wire/generated/errors.ts';
 import { SmallBroker } from '../support/small-broker.ts';
@@ -65,7 +65,7 @@ async function hosted(replicas: readonly number[] = [1]) {
     new Host({
       clock: broker.clock,
       partition: broker.partition('sums'),
-      machine: () => new Sums(heard),
+      createMachine: () => new Sums(heard),
       readRecord: (_, value) => Number(value),
       writeRecord: (record) => ({ key: Buffer.from('k'), value: Buffer.from(String(record)) }),
       codec: 0,
@@ -79,7 +79,7 @@ describe('Host', () => {
   it('replies once the records are committed, even to reads that follow them', async () => {
     const { broker, heard, open } = await hosted();
     const host = open();
-    const answers: Hosted<number>[] = [];
+    const answers: HostResult<number>[] = [];
     for (const input of [1, 2, -1]) void host.submit(input).then((answer) => answers.push(answer));
     await Promise.resolve();
     expect(answers).to.deep.equal([]);
@@ -141,7 +141,7 @@ describe('Host', () => {
     first.close(ErrorCode.NOT_COORDINATOR);
     const second = open();
     for (let turn = 0; second.state === 'loading' && turn < 20; turn++) await broker.turn();
-    const answers: Hosted<number>[] = [];
+    const answers: HostResult<number>[] = [];
     void second.submit(-1).then((answer) => answers.push(answer));
     await broker.turn();
     expect(answers).to.deep.equal([]);
@@ -180,7 +180,7 @@ describe('Host', () => {
     broker.partition('sums').fail(ErrorCode.KAFKA_STORAGE_ERROR);
     expect(await answer).to.deep.equal({ ok: false, error: ErrorCode.KAFKA_STORAGE_ERROR });
     expect(host.state).to.equal('closed');
-    expect(host.waiting).to.equal(0);
+    expect(host.pendingRequestCount).to.equal(0);
   });
 
   it('returns REQUEST_TIMED_OUT if records are not committed in time', async () => {
@@ -188,7 +188,7 @@ describe('Host', () => {
     const partition = broker.partition('sums');
     partition.applyLeaderAndIsr({ leader: 1, leaderEpoch: 0, partitionEpoch: 1, replicas: [1, 2], isr: [1, 2] });
     const host = open();
-    let answer: Hosted<number> | undefined;
+    let answer: HostResult<number> | undefined;
     void host.submit(1).then((one) => {
       answer = one;
     });

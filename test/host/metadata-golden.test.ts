@@ -7,7 +7,7 @@ import { execFileSync } from 'node:child_process';
 import { mkdtempSync, readFileSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { readSnapshot, snapshotsIn } from '../../src/host/metadata/metadata-snapshot.ts';
+import { readSnapshot, listSnapshots } from '../../src/host/metadata/metadata-snapshot.ts';
 import { MetadataState } from '../../src/host/metadata/metadata-state.ts';
 import { generateImageRecords } from '../../src/machine/metadata/image-records.ts';
 import type { MetadataImage } from '../../src/machine/metadata/image.ts';
@@ -69,18 +69,18 @@ describe("Apache Kafka's metadata", () => {
       after(() => rmSync(root, { recursive: true, force: true }));
 
       it('results in the same image from the log and from the snapshot', () => {
-        const id = snapshotsIn(files, directory).at(-1);
+        const id = listSnapshots(files, directory).at(-1);
         if (id === undefined || id.endOffset === 0) throw new Error(`${name} has no snapshot`);
         const fromSnapshot = new MetadataState();
         for (const batch of readSnapshot(files, directory, id)) fromSnapshot.load(batch, 0);
         const fromLog = logUpTo(directory, id.endOffset);
-        expect(contents(fromLog.committed)).to.deep.equal(contents(fromSnapshot.committed));
-        expect(contents(fromLog.ahead)).to.deep.equal(contents(fromLog.committed));
+        expect(contents(fromLog.committedImage)).to.deep.equal(contents(fromSnapshot.committedImage));
+        expect(contents(fromLog.latestImage)).to.deep.equal(contents(fromLog.committedImage));
         expect([fromLog.kraftVersion, fromLog.voters]).to.deep.equal([fromSnapshot.kraftVersion, fromSnapshot.voters]);
       });
 
       it("is written to a snapshot with the same records as Apache Kafka's", () => {
-        const id = snapshotsIn(files, directory).at(-1);
+        const id = listSnapshots(files, directory).at(-1);
         if (id === undefined || id.endOffset === 0) throw new Error(`${name} has no snapshot`);
         const state = new MetadataState();
         const kafkas: string[] = [];
@@ -88,7 +88,9 @@ describe("Apache Kafka's metadata", () => {
           state.load(batch, 0);
           if (!batch.isControl) for (const { value } of decodeBatchRecords(batch)) kafkas.push(value?.toString('hex') ?? '');
         }
-        const ours = [...generateImageRecords(state.committed)].map((record) => writeMetadataRecord(record, 0).toString('hex'));
+        const ours = [...generateImageRecords(state.committedImage)].map((record) =>
+          writeMetadataRecord(record, 0).toString('hex'),
+        );
         expect(ours[0]).to.equal(kafkas[0]);
         const readable = (records: string[]): string[] =>
           records.map((hex) => shown(readMetadataRecord(Buffer.from(hex, 'hex')))).sort();
@@ -100,16 +102,16 @@ describe("Apache Kafka's metadata", () => {
         const { view } = JSON.parse(readFileSync(join(FACTS, 'disk', `${name}.json`), 'utf8')) as {
           view: { partitions: Record<string, unknown> };
         };
-        const { committed } = logUpTo(directory, Number.MAX_SAFE_INTEGER);
+        const { committedImage } = logUpTo(directory, Number.MAX_SAFE_INTEGER);
         const seen = Object.keys(view.partitions).filter((partition) => !partition.startsWith('__'));
-        const known = [...committed.topicsByName.values()].flatMap((topic) =>
+        const known = [...committedImage.topicsByName.values()].flatMap((topic) =>
           [...topic.partitions.keys()].map((i) => `${topic.name}-${i}`),
         );
         expect(known).to.include.members(seen);
-        expect(committed.featureLevel('metadata.version')).to.equal(33);
-        expect(committed.acls.size).to.be.above(0);
-        expect(committed.scramCredentials.size).to.be.above(0);
-        expect(committed.clientQuotas.size).to.be.above(0);
+        expect(committedImage.featureLevel('metadata.version')).to.equal(33);
+        expect(committedImage.acls.size).to.be.above(0);
+        expect(committedImage.scramCredentials.size).to.be.above(0);
+        expect(committedImage.clientQuotas.size).to.be.above(0);
       });
     });
   }

@@ -246,7 +246,7 @@ describe('a cluster', () => {
     while (other.services.partitions.find('orders', 0)?.isLeader !== true) await turn();
     await produce(other, 'orders', 0, 'deleted');
     let saved: Promise<void> | undefined;
-    await (other.services.controller as RemoteController).hold(async () => {
+    await (other.services.controller as RemoteController).withMetadataFrozen(async () => {
       await client.call('deleteTopics', { topicNames: ['orders'], timeoutMs: 30_000 }, 5, 'test');
       await createThere();
       saved = cluster.snapshot('again');
@@ -266,7 +266,7 @@ describe('a cluster', () => {
     await produce(other, 'saved', 0, 'kept');
     await cluster.snapshot('twice');
     let restored: Promise<void> | undefined;
-    await (other.services.controller as RemoteController).hold(async () => {
+    await (other.services.controller as RemoteController).withMetadataFrozen(async () => {
       afterStep('replaceTopics', () => Promise.reject(new Error('interrupted')));
       expect(await cluster.restore('twice').catch(String)).to.equal('Error: interrupted');
       restored = cluster.restore('twice');

@@ -5,7 +5,7 @@
  * controller that keeps a lost record skips a number, and one that lacks a committed record repeats one.
  */
 import { ControllerUnavailable } from '../../src/host/metadata/controller.ts';
-import { metadataEntries } from '../../src/host/metadata/metadata-batch.ts';
+import { decodeMetadataBatch } from '../../src/host/metadata/metadata-batch.ts';
 import type { MetadataLog } from '../../src/host/metadata/metadata-log.ts';
 import { RemoteController } from '../../src/host/metadata/remote-controller.ts';
 import type { MetadataImage } from '../../src/machine/metadata/image.ts';
@@ -97,7 +97,7 @@ export class QuorumWorld extends SimulatedWorld {
     for (const batch of batches) {
       // The checker misses records that were committed and deleted while no node was ready.
       let expected = batch.baseOffset === previous.nextOffset ? previous.count + 1 : Number.NaN;
-      for (const { record } of batch.isControl ? [] : metadataEntries(batch)) {
+      for (const { record } of batch.isControl ? [] : decodeMetadataBatch(batch)) {
         if (record.kind !== 'ConfigRecord' || record.value.name !== 'count') continue;
         const [count, writer] = (record.value.value ?? '').split(' ');
         demand(Number.isNaN(expected) || Number(count) === expected, () => `${count} follows ${expected - 1} in the log`);

@@ -1,8 +1,8 @@
 /** Situations of three controllers that random faults would seldom reach. `SEED=n` gives them another course. */
 import { expect } from 'chai';
-import { metadataEntries } from '../../src/host/metadata/metadata-batch.ts';
+import { decodeMetadataBatch } from '../../src/host/metadata/metadata-batch.ts';
 import type { MetadataLog } from '../../src/host/metadata/metadata-log.ts';
-import { snapshotsIn } from '../../src/host/metadata/metadata-snapshot.ts';
+import { listSnapshots } from '../../src/host/metadata/metadata-snapshot.ts';
 import { QuorumNetwork } from '../../src/host/quorum/quorum-network.ts';
 import { endOfTurn } from '../../src/world/slices.ts';
 import { configOf, configRecord, metadataOf, QuorumWorld } from './quorum-simulation.ts';
@@ -32,7 +32,7 @@ function isolate(world: QuorumWorld, node: SimulatedNode, forMs: number): void {
 
 const kindsIn = ({ metadataChecker }: QuorumWorld): string[] =>
   [...metadataChecker.batches.values()].flatMap((batch) =>
-    batch.isControl ? [] : metadataEntries(batch).map(({ record }) => record.kind),
+    batch.isControl ? [] : decodeMetadataBatch(batch).map(({ record }) => record.kind),
   );
 
 describe('three simulated controllers', function () {
@@ -56,7 +56,7 @@ describe('three simulated controllers', function () {
       const node = await world.agree();
       const former = logOf(node);
       const events: string[] = [];
-      former.whileActive(() => {
+      former.runWhileActive(() => {
         events.push('starts');
         return () => void events.push('ends');
       });
@@ -81,7 +81,7 @@ describe('three simulated controllers', function () {
         const leader = logOf(await world.agree());
         const outcomes = Promise.all([world.increment(leader, many), world.increment(leader)]);
         for (let turn = 0; turn < turns; turn++) await endOfTurn(leader.quorum.options.clock);
-        QuorumNetwork.of(leader.quorum).pass({ kind: 'resign', isStopping: false });
+        QuorumNetwork.getOrCreate(leader.quorum).handleInput({ kind: 'resign', isStopping: false });
         expect(await outcomes).to.deep.equal([false, false]);
         expect(await world.increment(logOf(await world.agree()))).to.equal(true);
       }
@@ -125,7 +125,7 @@ describe('three simulated controllers', function () {
   it('reply while the image of the leader is held', () =>
     inWorld({}, async (world) => {
       const leader = logOf(await world.agree());
-      await leader.hold(async () => {
+      await leader.withMetadataFrozen(async () => {
         expect(await world.increment(leader)).to.equal(true);
         expect(configOf(leader.image, 'count')).to.equal(undefined);
       });
@@ -152,7 +152,7 @@ describe('three simulated controllers', function () {
       await world.until(() => leader.log.logStartOffset > logEndOffset);
       await world.agree();
       expect(behind.log.logStartOffset).to.be.greaterThan(logEndOffset);
-      expect(snapshotsIn(behind.quorum.log.files, behind.log.directory).at(-1)?.endOffset).to.be.greaterThan(logEndOffset);
+      expect(listSnapshots(behind.quorum.log.files, behind.log.directory).at(-1)?.endOffset).to.be.greaterThan(logEndOffset);
       node.die('power cut');
       for (let next = await world.agree(); next !== node; next = await world.agree()) await next.stop();
       expect(await world.increment(logOf(node))).to.equal(true);

@@ -116,7 +116,17 @@ export class ShareBroker extends SmallBroker {
     const controller = { submit, upToDate: () => this.upToDate() };
     const onLost = (_groupId: string, reason: string): void => void this.lost.push(reason);
     const { signal: end } = this.end;
-    return openShareDelivery({ clock, configs, image, partitions, controller, store: stored, produce, end, onLost });
+    return openShareDelivery({
+      clock,
+      configs,
+      image,
+      partitions,
+      controller,
+      store: stored,
+      produce,
+      stopSignal: end,
+      onDeadLetterFailure: onLost,
+    });
   }
 
   /** Simulates a restart of the broker, after which only the stored state remains. */

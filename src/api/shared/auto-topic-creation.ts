@@ -24,9 +24,9 @@ async function createTopics(names: readonly string[], context: RequestContext): 
 function buildAutoCreatedTopic(name: string, { groups, transactions, shareStateTopic }: RequestContext): CreatableTopic {
   switch (name) {
     case OFFSETS_TOPIC:
-      return toCreatableTopic(groups.topic.asCreated);
+      return toCreatableTopic(groups.topic.definition);
     case TRANSACTION_TOPIC:
-      return toCreatableTopic(transactions.topic.asCreated);
+      return toCreatableTopic(transactions.topic.definition);
     case SHARE_STATE_TOPIC:
       return toCreatableTopic(shareStateTopic());
     default:
@@ -39,7 +39,7 @@ function toCreatableTopic({
   partitions,
   replicationFactor,
   configs,
-}: RequestContext['groups']['topic']['asCreated']): CreatableTopic {
+}: RequestContext['groups']['topic']['definition']): CreatableTopic {
   return {
     name,
     numPartitions: partitions,

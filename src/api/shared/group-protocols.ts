@@ -4,7 +4,7 @@ import { ErrorCode } from '../../wire/generated/errors.ts';
 import type { RequestContext, Handler } from '../context.ts';
 import { buildErrorResponse } from '../refusals/table.ts';
 
-export type GroupProtocol = Parameters<RequestContext['groups']['refusedProtocol']>[0];
+export type GroupProtocol = Parameters<RequestContext['groups']['reportRefusedProtocol']>[0];
 
 const FEATURE_BY_PROTOCOL = { consumer: 'group.version', share: 'share.version', streams: 'streams.version' } as const;
 
@@ -19,7 +19,7 @@ export function requireGroupProtocol<N extends ApiName>(protocol: GroupProtocol,
   return (request, context) => {
     if (isGroupProtocolEnabled(protocol, context)) return handler(request, context);
     // Only members send heartbeats. Tools also send the other requests, to find out the type of a group.
-    if (name.endsWith('Heartbeat')) context.groups.refusedProtocol(protocol);
+    if (name.endsWith('Heartbeat')) context.groups.reportRefusedProtocol(protocol);
     return buildErrorResponse(name, request, ErrorCode.UNSUPPORTED_VERSION, context.apiVersion);
   };
 }

@@ -1,13 +1,13 @@
 /** The producer of a transactional request, and the error for a fenced producer. */
 import { ErrorCode } from '../../wire/generated/errors.ts';
-import type { TransactionClaim } from '../context.ts';
+import type { TransactionalProducer } from '../context.ts';
 
 /** Converts the producer id to a number, since no broker assigns a producer id beyond 2^53. */
 export function toTransactionalProducer(request: {
   readonly transactionalId: string;
   readonly producerId: bigint;
   readonly producerEpoch: number;
-}): TransactionClaim {
+}): TransactionalProducer {
   const { transactionalId, producerEpoch } = request;
   return { transactionalId, producerId: Number(request.producerId), producerEpoch };
 }

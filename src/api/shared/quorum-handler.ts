@@ -13,6 +13,6 @@ export function createQuorumHandler<N extends QuorumApi>(name: N): Handler<N> {
     const [localEndpoint] = getControllerEndpoints(connection);
     if (quorum === undefined || localEndpoint === undefined) throw new Error(`only a controller listener serves ${name}`);
     const handlers: QuorumHandlers = quorum;
-    return handlers[name](request, { apiVersion, reachedAt: localEndpoint });
+    return handlers[name](request, { apiVersion, localAddress: localEndpoint });
   };
 }

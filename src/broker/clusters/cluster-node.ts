@@ -1,7 +1,7 @@
 /** What storage needs to know about this node's role in its cluster. */
 import type { OlderRelease } from '../../api/context.ts';
 import type { Controller, Metadata } from '../../host/metadata/controller.ts';
-import type { Elsewhere } from '../../host/coordinators.ts';
+import type { RemoteBrokerClient } from '../../host/coordinators.ts';
 import type { WorstCase } from '../../lab/worst-case/worst-case.ts';
 import type { Replication } from '../../partition/replication.ts';
 import type { World } from '../../world/world.ts';
@@ -38,7 +38,7 @@ export interface ClusterNode {
   /** Undefined if every partition has a single replica. */
   readonly replication?: Replication;
   /** Access to coordinators on other brokers; absent on a single broker. */
-  readonly elsewhere?: Elsewhere;
+  readonly elsewhere?: RemoteBrokerClient;
   /** Blocks metadata changes until `run` has finished. */
   hold<T>(run: () => Promise<T>): Promise<T>;
   serve(): Promise<unknown>;

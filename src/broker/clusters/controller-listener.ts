@@ -6,7 +6,7 @@ import { buildErrorResponse } from '../../api/refusals/table.ts';
 import { listAdvertisedApis } from '../../api/table.ts';
 import { unmappedAddress } from '../../basics/java-address.ts';
 import type { MetadataLog } from '../../host/metadata/metadata-log.ts';
-import { quorumService } from '../../host/quorum/quorum-answers.ts';
+import { createQuorumService } from '../../host/quorum/quorum-answers.ts';
 import type { ListenerEndpoint } from '../../machine/metadata/broker-image.ts';
 import { SUPPORTED_FEATURES } from '../../machine/metadata/features.ts';
 import { MetadataImage } from '../../machine/metadata/image.ts';
@@ -120,14 +120,14 @@ export class ControllerListener {
     const here = {
       ...services,
       isControllerListener: true,
-      quorum: quorumService(metadata.quorum),
+      quorum: createQuorumService(metadata.quorum),
       getControllerEndpoints: this.#controllers(metadata, endpoint),
       advertisedApis: () => RANGES,
     } satisfies Partial<BrokerServices> as BrokerServices;
     const guarded =
       services.authorizer === undefined ? CONTROLLER_HANDLERS : wrapHandlersInGuards(CONTROLLER_HANDLERS, CONTROLLER_GUARDS);
     // While this node's broker opens its logs, handlers and guards would see outdated topics, configs and ACLs.
-    const handlers = withDelayedAdministration(guarded, () => metadata.endOfHold());
+    const handlers = withDelayedAdministration(guarded, () => metadata.waitUntilUnfrozen());
     const { olderRelease } = services;
     const older = olderRelease && createDispatch(olderRelease.extendHandlers(handlers), here);
     const dispatch: Dispatch = createDispatch(handlers, {

@@ -9,7 +9,7 @@ export function runControllerTasks({ settings, world: { clock }, loggers }: Stor
   const log = loggers.getLogger('kafka.network.SocketServer');
   logElections(controller, log, () => controller.isActive);
   const every = (intervalMs: number, run: () => Promise<unknown>): void =>
-    controller.whileActive(() => repeat(clock, intervalMs, run));
+    controller.runWhileActive(() => repeat(clock, intervalMs, run));
   // Checks twice per heartbeat interval, so that a broker is fenced soon after its session has expired.
   const intervalMs = Math.max(1, settings.int('broker.heartbeat.interval.ms') / 2);
   every(intervalMs, async () => {

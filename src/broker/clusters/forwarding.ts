@@ -10,7 +10,7 @@ import { buildErrorResponse } from '../../api/refusals/table.ts';
 import { waitForMetadataCatchUp } from '../../api/shared/caught-up.ts';
 import { addressKey } from '../../basics/java-address.ts';
 import type { BrokerConfigs } from '../../config/reader.ts';
-import { ControllerUnavailable, type ForwardedBy, type OwnRequest } from '../../host/metadata/controller.ts';
+import { ControllerUnavailable, type ForwardedCaller, type InternalCaller } from '../../host/metadata/controller.ts';
 import { AclOperation, CLUSTER_RESOURCE_NAME, ResourceType } from '../../wire/acl.ts';
 import { MAY_TAKE_EFFECT_MESSAGE, NO_ACTIVE_CONTROLLER_MESSAGE } from '../../wire/controller-outage.ts';
 import { DecodeError } from '../../wire/decode-error.ts';
@@ -108,16 +108,16 @@ async function noteDenials(
 }
 
 /** The addresses of the voters need the same permission as in DescribeQuorum. */
-function outageFor(requester: Requester, { controller: { outage }, authorizer }: BrokerServices): string | null {
-  if (outage === undefined) return null;
-  if (requester.isInternalRequest === true || authorizer === undefined || authorizer.allowsAll) return outage;
+function outageFor(requester: Requester, { controller: { outageReason }, authorizer }: BrokerServices): string | null {
+  if (outageReason === undefined) return null;
+  if (requester.isInternalRequest === true || authorizer === undefined || authorizer.allowsAll) return outageReason;
   const occasion = { apiName: 'DescribeQuorum', kind: 'filter' } as const;
   const isAllowed =
     authorizer.filterAllowed(requester, AclOperation.DESCRIBE, ResourceType.CLUSTER, [CLUSTER_RESOURCE_NAME], occasion).size > 0;
-  return isAllowed ? outage : `${NO_ACTIVE_CONTROLLER_MESSAGE}: its log says why`;
+  return isAllowed ? outageReason : `${NO_ACTIVE_CONTROLLER_MESSAGE}: its log says why`;
 }
 
-function ownRequest(head: ParsedRequestHeader): OwnRequest {
+function ownRequest(head: ParsedRequestHeader): InternalCaller {
   return {
     isNotController: async (response) => {
       const { responseOf } = await import('../../lab/decoding.ts');
@@ -184,7 +184,7 @@ function refused(head: ParsedRequestHeader, error: ErrorCode, errorMessage: stri
 export async function answerForwarded(
   dispatch: Dispatch,
   requestData: Buffer,
-  { principal, address }: ForwardedBy,
+  { principal, address }: ForwardedCaller,
   apis: ServedApis | undefined,
   connection: MutableConnection,
 ): Promise<Buffer | ErrorCode> {

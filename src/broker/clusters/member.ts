@@ -3,7 +3,7 @@ import { unmappedAddress } from '../../basics/java-address.ts';
 import { BrokerLifecycle } from '../../host/metadata/broker-lifecycle.ts';
 import { ControllerChannel } from '../../host/metadata/controller-channel.ts';
 import type { MetadataLog } from '../../host/metadata/metadata-log.ts';
-import { restoringAfterRefusal } from '../../host/quorum/history.ts';
+import { formatClusterIdMismatchHint } from '../../host/quorum/history.ts';
 import type { ListenerEndpoint } from '../../machine/metadata/broker-image.ts';
 import { supportsCordonedLogDirs } from '../../machine/metadata/record-versions.ts';
 import type { DescribeClusterResponse } from '../../wire/generated/describe-cluster.ts';
@@ -46,12 +46,12 @@ export function lifecycleOf(
     offlineLogDirIds: () => directories.all.filter(({ failure }) => failure !== undefined).map(({ directoryId }) => directoryId),
     cordonedLogDirIds: () => (supportsCordonedLogDirs(metadata.image) ? cordoned(directories) : null),
     isStalled: () => metadata.quorum.state.isStalled,
-    restoring: () => restoringAfterRefusal(metadata.quorum, directories.clusterId),
+    getRestoreHint: () => formatClusterIdMismatchHint(metadata.quorum, directories.clusterId),
     previousBrokerEpoch: directories.previousBrokerEpoch,
     metadataOffset: () => metadata.appliedOffset - 1,
     heartbeatIntervalMs: settings.int('broker.heartbeat.interval.ms'),
     registrationTimeoutMs: settings.int('initial.broker.registration.timeout.ms'),
-    electionMs: namesSeveralControllers(settings) ? electionMsOf(settings) : 0,
+    maxElectionMs: namesSeveralControllers(settings) ? electionMsOf(settings) : 0,
     log: (message) => log.warn(message),
   });
 }
@@ -119,7 +119,7 @@ async function describedCluster(options: StorageOptions): Promise<Described> {
         continue;
       }
       early = described;
-      await channel.refused();
+      await channel.backOff();
     }
   } finally {
     channel.stop();

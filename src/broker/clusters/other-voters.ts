@@ -145,7 +145,7 @@ export function waitForLeader(options: StorageOptions, metadata: MetadataLog): P
     const answers = silent.length === 0 ? 'all of them answer' : `no answer from ${names}`;
     return `waiting for the controllers to elect a leader: ${answers}; check that they are upgraded, have the same cluster id and voters, have different node ids, and have the permission CLUSTER_ACTION`;
   };
-  return withOtherVoters(options, voters, (others) => remindWhile(options, metadata.caughtUp(), () => reminder(others)));
+  return withOtherVoters(options, voters, (others) => remindWhile(options, metadata.waitUntilCaughtUp(), () => reminder(others)));
 }
 
 /** Waits for `work`, which needs an active controller, but only while a majority of the voters runs. */

@@ -3,9 +3,9 @@ import { ConfigsInForce } from '../../config/in-force.ts';
 import { configLayers } from '../../config/sources.ts';
 import { RemoteCoordinator } from '../../host/transactions/remote-coordinator.ts';
 import type { Controller, Metadata } from '../../host/metadata/controller.ts';
-import { OtherBrokers } from '../../host/other-brokers.ts';
+import { BrokerConnectionPool } from '../../host/other-brokers.ts';
 import { RemoteLeader } from '../../host/remote-leader.ts';
-import { RemoteMarkers } from '../../host/transactions/remote-markers.ts';
+import { RemoteMarkerWriter } from '../../host/transactions/remote-markers.ts';
 import { isBrokerActive } from '../../machine/metadata/broker-image.ts';
 import type { MetadataImage } from '../../machine/metadata/image.ts';
 import { getRecordVersions } from '../../machine/metadata/record-versions.ts';
@@ -39,12 +39,12 @@ export async function peersOf(
   const { image, nodeId } = controller;
   const listenerName = interBrokerListener(settings);
   const security = await securityTo(listenerName, 'sasl.mechanism.inter.broker.protocol', options);
-  const brokers = new OtherBrokers({ ...connectionOptions(options), ...security, image, listenerName });
+  const brokers = new BrokerConnectionPool({ ...connectionOptions(options), ...security, image, listenerName });
   const fetching = brokers.withSeparateConnections();
   const shareStates = brokers.withSeparateConnections();
   const letters = brokers.withSeparateConnections();
   const log = loggers.getLogger('kafka.server.BrokerServer');
-  const markers = new RemoteMarkers(clock, brokers, (message) => log.warn(message));
+  const markers = new RemoteMarkerWriter(clock, brokers, (message) => log.warn(message));
   const replication = new Replication({
     clock,
     nodeId,
@@ -62,9 +62,18 @@ export async function peersOf(
     rackOf: settings.optional('replica.selector.class') === RACK_AWARE ? (brokerId) => rackIn(image, brokerId) : undefined,
     throttles: replicationThrottles(settings, image, clock),
     createLeaderEndPoint: (brokerId) => {
-      const peer = image.brokers.get(brokerId)?.fenced === false ? fetching.peer(brokerId) : undefined;
+      const peer = image.brokers.get(brokerId)?.fenced === false ? fetching.getPeer(brokerId) : undefined;
       const versions = () => getRecordVersions(image);
-      return peer && new RemoteLeader({ peer, clock, nodeId, versions, backoffMs: settings.int('replica.fetch.backoff.ms') });
+      return (
+        peer &&
+        new RemoteLeader({
+          peer,
+          clock,
+          nodeId,
+          getRequestVersions: versions,
+          backoffMs: settings.int('replica.fetch.backoff.ms'),
+        })
+      );
     },
     alterPartition,
     log: (message, level) => loggers.getLogger('org.apache.kafka.storage.internals.log.LogManager')[level](message),
@@ -79,12 +88,12 @@ export async function peersOf(
     replication,
     elsewhere: {
       writeMarker: (brokerId, topic, index, end) => markers.write(brokerId, topic, index, end),
-      coordinator: (here) => new RemoteCoordinator({ nodeId, image, here, brokers }),
-      listOffsets: (brokerId, request) => unlessGone(brokers.peer(brokerId)?.request('listOffsets', request)),
-      produce: (brokerId, request) => unlessGone(letters.peer(brokerId)?.request('produce', request)),
-      request: (brokerId, name, request, version) => unlessGone(letters.peer(brokerId)?.request(name, request, { version })),
-      shareState: (brokerId) => ({
-        request: (name, request) => unlessGone(shareStates.peer(brokerId)?.request(name, request)),
+      createVerificationCoordinator: (here) => new RemoteCoordinator({ nodeId, image, localCoordinator: here, brokers }),
+      listOffsets: (brokerId, request) => unlessGone(brokers.getPeer(brokerId)?.request('listOffsets', request)),
+      produce: (brokerId, request) => unlessGone(letters.getPeer(brokerId)?.request('produce', request)),
+      request: (brokerId, name, request, version) => unlessGone(letters.getPeer(brokerId)?.request(name, request, { version })),
+      getShareStatePeer: (brokerId) => ({
+        request: (name, request) => unlessGone(shareStates.getPeer(brokerId)?.request(name, request)),
       }),
     },
     close: () => {

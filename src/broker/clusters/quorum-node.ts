@@ -9,7 +9,7 @@
 import { SettingsError } from '../../config/settings-error.ts';
 import type { BrokerLifecycle } from '../../host/metadata/broker-lifecycle.ts';
 import type { ControllerChannel } from '../../host/metadata/controller-channel.ts';
-import { bootstrapRecords } from '../../host/metadata/metadata-bootstrap.ts';
+import { loadBootstrapRecords } from '../../host/metadata/metadata-bootstrap.ts';
 import type { MetadataLog } from '../../host/metadata/metadata-log.ts';
 import { readMetadataCopy } from '../../host/metadata/quorum-export.ts';
 import { joinQuorum, registerWithLeader } from '../../host/metadata/quorum-member.ts';
@@ -61,21 +61,21 @@ export async function openQuorumNode(
       clock: world.clock,
       brokerEpoch: () => broker?.brokerEpoch ?? -1,
       timeoutMs: settings.int('request.timeout.ms'),
-      outage,
+      outageReason: outage,
       awaitsTopics: (confirmed) => options.worstCase?.awaitsTopics(confirmed) ?? true,
     });
     undo.push(async () => {
       await listening.controller?.stop();
       await controller.stop();
     });
-    const node = { metadata, controller, hold: controller.hold.bind(controller), close: () => undoAll(undo) };
+    const node = { metadata, controller, hold: controller.withMetadataFrozen.bind(controller), close: () => undoAll(undo) };
     if (broker === undefined) return { ...node, serve: () => Promise.resolve() };
     undo.push(() => broker.kill());
     await joinAsBroker(broker, metadata);
     const { close, ...peers } = await peersOf(options, controller, (request) => controller.alterPartition(request));
     undo.push(close);
     const leave = (): Promise<void> => {
-      const leaving = broker.leave(settings.int('broker.session.timeout.ms'));
+      const leaving = broker.runControlledShutdown(settings.int('broker.session.timeout.ms'));
       const voters = votersOf(metadata);
       return voters.length > 1 ? whileMajorityRuns(options, voters, leaving) : leaving;
     };
@@ -91,7 +91,7 @@ export async function openQuorumNode(
 async function joinAsBroker(broker: BrokerLifecycle, { quorum }: MetadataLog): Promise<void> {
   const { conditions } = quorum;
   await Promise.race([broker.join(), conditions.until(() => quorum.isStopped)]);
-  await conditions.until(() => quorum.isStopped || quorum.firstReportedOffset !== undefined);
+  await conditions.until(() => quorum.isStopped || quorum.firstKnownHighWatermark !== undefined);
   if (quorum.failure !== undefined) throw quorum.failure;
 }
 
@@ -164,11 +164,11 @@ async function joinAsController(
 
 /** The metadata in the local log, committed or not; in a new cluster, the records with which the directory was formatted. */
 function storedImage({ world: { files } }: StorageOptions, directories: DataDirectories, { log }: MetadataLog): MetadataImage {
-  const stored = log.logEndOffset === 0 ? undefined : readMetadataCopy(files, log.directory).state.committed;
+  const stored = log.logEndOffset === 0 ? undefined : readMetadataCopy(files, log.directory).state.committedImage;
   if (stored !== undefined && stored.features.size > 0) return stored;
   const image = new MetadataImage();
   const replay = new MetadataReplay(image);
-  for (const draft of bootstrapRecords(files, directories.metadata.path, log.directory, 1))
+  for (const draft of loadBootstrapRecords(files, directories.metadata.path, log.directory, 1))
     replay.replay(readMetadataRecord(writeMetadataRecord(draft, 0)), new MetadataChanges());
   return image;
 }

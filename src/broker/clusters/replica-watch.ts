@@ -5,7 +5,7 @@
 import { counted, plural } from '../../basics/plural.ts';
 import { firstNames } from '../../basics/shortened.ts';
 import type { Metadata } from '../../host/metadata/controller.ts';
-import { logConfigOf } from '../../host/metadata/topic-log-config.ts';
+import { resolveTopicLogConfig } from '../../host/metadata/topic-log-config.ts';
 import { isBrokerActive } from '../../machine/metadata/broker-image.ts';
 import type { PartitionImage, TopicImage } from '../../machine/metadata/topic-image.ts';
 import { INTERNAL_TOPICS, formatPartitionName } from '../../wire/topic-name.ts';
@@ -67,7 +67,7 @@ export function watchReplicas({ clock, metadata, configs, log }: ReplicaWatchOpt
     if (leader === NO_LEADER) return replicas.includes(nodeId) ? { offline: [] } : {};
     if (leader !== nodeId || isr.length >= replicas.length) return {};
     const missing = replicas.filter((id) => !isr.includes(id));
-    const least = Math.min(logConfigOf(image, nodeId, configs, topic).minInsyncReplicas, replicas.length);
+    const least = Math.min(resolveTopicLogConfig(image, nodeId, configs, topic).minInsyncReplicas, replicas.length);
     return isr.length < least ? { underMinIsr: missing, underReplicated: missing } : { underReplicated: missing };
   };
 

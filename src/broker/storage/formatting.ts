@@ -1,6 +1,6 @@
 /** Writes what a new metadata log starts with: bootstrap records, and the voters of a dynamic quorum (KIP-853). */
-import { OLDER_BOOTSTRAP_FILE } from '../../host/metadata/metadata-bootstrap.ts';
-import { snapshotName, writeSnapshot } from '../../host/metadata/metadata-snapshot.ts';
+import { LEGACY_BOOTSTRAP_FILE } from '../../host/metadata/metadata-bootstrap.ts';
+import { formatSnapshotName, writeSnapshot } from '../../host/metadata/metadata-snapshot.ts';
 import type { ListedVoter } from '../../host/quorum/quorum-service.ts';
 import { METADATA_DIRECTORY } from '../../log/metadata-topic.ts';
 import type { MetadataRecordDraft } from '../../wire/metadata-record.ts';
@@ -37,7 +37,7 @@ async function writeFormatting(
     await write(`${path}/${METADATA_DIRECTORY}`, 1, voters);
   } else if (records.length > 0) {
     await write(path, 0, []);
-    files.rename(`${path}/${snapshotName(BOOTSTRAP_ID)}`, `${path}/${OLDER_BOOTSTRAP_FILE}`);
+    files.rename(`${path}/${formatSnapshotName(BOOTSTRAP_ID)}`, `${path}/${LEGACY_BOOTSTRAP_FILE}`);
   }
   await files.syncDirectory(path);
 }

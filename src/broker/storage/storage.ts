@@ -10,7 +10,7 @@ import { configLayers } from '../../config/sources.ts';
 import type { Controller, Metadata } from '../../host/metadata/controller.ts';
 import { MetadataLog } from '../../host/metadata/metadata-log.ts';
 import { ReplicaAssignments } from '../../host/metadata/replica-assignments.ts';
-import { logConfigOf } from '../../host/metadata/topic-log-config.ts';
+import { resolveTopicLogConfig } from '../../host/metadata/topic-log-config.ts';
 import type { LogDirectory } from '../../log/log-directory.ts';
 import type { MetadataImage } from '../../machine/metadata/image.ts';
 import { BatchThread } from '../../log/batch-thread.ts';
@@ -90,7 +90,7 @@ export async function openStorage(options: StorageOptions, listening: Listening,
   const emptied = emptiedReplicas(world.files, directories.all, { image, nodeId, isOnlyVoter: node.metadata.isOnlyVoter });
   const missing = missingLogs(world.files, directories.all, controller, (message) => directoriesLog(options).warn(message));
   for (const lost of [...emptied, ...missing]) void assignments.assign(lost);
-  await assignments.settled();
+  await assignments.waitUntilSent();
   await node.hold(async () => {
     if (!node.metadata.isOnlyVoter) warnOfMissing(options, directories, controller.image);
     await partitions.start(controller.image, controller.log);
@@ -100,7 +100,7 @@ export async function openStorage(options: StorageOptions, listening: Listening,
     await followMetadata(options, affected);
   });
   // Directory assignments are recorded before the broker may lead, as in Kafka.
-  await assignments.settled();
+  await assignments.waitUntilSent();
   await node.serve();
   const leave = settings.boolean('controlled.shutdown.enable') ? node.leave : undefined;
   return { ...node, leave, directories, partitions, configs };
@@ -170,7 +170,7 @@ function partitionsOf(
     directories: all,
     replication,
     worstCaseDelays: worstCase?.steps,
-    logConfigOf: (topic, ahead = image) => logConfigOf(ahead, nodeId, settings, topic),
+    logConfigOf: (topic, ahead = image) => resolveTopicLogConfig(ahead, nodeId, settings, topic),
     assignReplicaToDirectory: (assignment) => assignments.assign(assignment),
     maxConcurrentMoves: Number(settings.optional('num.replica.alter.log.dirs.threads') ?? all.length),
     maxMoveBytesPerSecond: () => configs.long('replica.alter.log.dirs.io.max.bytes.per.second'),
@@ -244,7 +244,7 @@ function openMetadata(
     brokerConfigs: settings,
     lateSteps: options.worstCase?.steps,
     snapshotRules: {
-      maxBytesBetween: settings.long('metadata.log.max.record.bytes.between.snapshots'),
+      maxBytesBetweenSnapshots: settings.long('metadata.log.max.record.bytes.between.snapshots'),
       maxIntervalMs: settings.long('metadata.log.max.snapshot.interval.ms'),
       retentionBytes: settings.long('metadata.max.retention.bytes'),
       retentionMs: settings.long('metadata.max.retention.ms'),
@@ -306,7 +306,7 @@ function directoryFailed(
   const directoryIds = directory === undefined ? [] : [directory.directoryId];
   // Send pending directory assignments first, then report the directory offline.
   const reported = assignments
-    .settled()
+    .waitUntilSent()
     .then(() => controller.submit('directoriesOffline', { brokerId: controller.nodeId, directoryIds }));
   reported.catch((error: unknown) => log.error(`cannot record that data directory ${path} is offline`, { error }));
 }

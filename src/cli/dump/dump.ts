@@ -17,7 +17,7 @@ import { command, plainComplaint } from '../command.ts';
 import { CLUSTER_METADATA_TOPIC } from '../../wire/topic-name.ts';
 import { CLEAN_SHUTDOWN_FILE } from '../../log/clean-shutdown.ts';
 import { CLEANER_CHECKPOINT_FILE, HIGH_WATERMARK_FILE, LOG_START_FILE, RECOVERY_POINT_FILE } from '../../log/checkpoints.ts';
-import { OLDER_BOOTSTRAP_FILE } from '../../host/metadata/metadata-bootstrap.ts';
+import { LEGACY_BOOTSTRAP_FILE } from '../../host/metadata/metadata-bootstrap.ts';
 
 /** Suffixes of files that are being written, replaced or deleted. The suffix does not change the format of the file. */
 const TEMPORARY_SUFFIX = /\.(deleted|cleaned|swap|part|tmp)$/;
@@ -35,7 +35,7 @@ const BY_SUFFIX: { readonly [suffix: string]: Kind } = {
 
 const BY_NAME: { readonly [name: string]: Kind } = {
   // Written by kafka-storage before 4.4.
-  [OLDER_BOOTSTRAP_FILE]: (files, path) => dumpLog(files, path, CLUSTER_METADATA_TOPIC),
+  [LEGACY_BOOTSTRAP_FILE]: (files, path) => dumpLog(files, path, CLUSTER_METADATA_TOPIC),
   'leader-epoch-checkpoint': dumpLeaderEpochs,
   [RECOVERY_POINT_FILE]: dumpOffsetCheckpoint,
   [HIGH_WATERMARK_FILE]: dumpOffsetCheckpoint,

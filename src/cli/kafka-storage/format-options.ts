@@ -4,7 +4,7 @@ import { addressOf, listedVoters, namesSeveralControllers } from '../../broker/r
 import type { Formatting, InitialVoter } from '../../broker/storage/formatting.ts';
 import { listOfText } from '../../config/list.ts';
 import type { BrokerConfigs } from '../../config/reader.ts';
-import { featureRecords } from '../../host/metadata/metadata-bootstrap.ts';
+import { buildFeatureRecords } from '../../host/metadata/metadata-bootstrap.ts';
 import { MIN_SCRAM_METADATA_VERSION } from '../../machine/metadata/record-versions.ts';
 import { randomUuid, decodeUuid, ZERO_UUID } from '../../wire/uuid.ts';
 import { NodeRandom } from '../../world/node-random.ts';
@@ -52,7 +52,7 @@ export function formattingOf(
   const voters = votersOf(options, settings, warn);
   const isDefault = users.length === 0 && voters === undefined && !options.has('release-version') && !options.has('feature');
   const [listenerName = 'CONTROLLER'] = settings.list('controller.listener.names');
-  const records = isDefault ? [] : [...featureRecords(levels), ...users];
+  const records = isDefault ? [] : [...buildFeatureRecords(levels), ...users];
   return { version, records, voters, listenerName: listenerName.toUpperCase() };
 }
 

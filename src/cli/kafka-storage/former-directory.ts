@@ -13,7 +13,7 @@ export function formerDirectoryId(files: Files, path: string, all: readonly stri
   const folders = files.list(path).flatMap(({ name }) => parseDirectoryName(name) ?? []);
   if (folders.length === 0 || !hasRecords(files, log)) return undefined;
   const { state } = readMetadataCopy(files, log);
-  const image = state.committed;
+  const image = state.committedImage;
   const registered = image.brokers.get(nodeId)?.logDirs ?? [];
   const ofReplicas = folders.flatMap((folder) => {
     const partition = folder.state === 'live' ? image.partition(folder.topic, folder.partition) : undefined;

@@ -12,7 +12,7 @@ import type { Findings } from './findings.ts';
 import { verifyMetadata } from './metadata.ts';
 import { type VerifiedPartition, verifyPartition, verifyPartitionMetadata } from './partition.ts';
 import { CLEANER_CHECKPOINT_FILE, HIGH_WATERMARK_FILE, LOG_START_FILE, RECOVERY_POINT_FILE } from '../../log/checkpoints.ts';
-import { OLDER_BOOTSTRAP_FILE } from '../../host/metadata/metadata-bootstrap.ts';
+import { LEGACY_BOOTSTRAP_FILE } from '../../host/metadata/metadata-bootstrap.ts';
 import { CLEAN_SHUTDOWN_FILE } from '../../log/clean-shutdown.ts';
 import { LOCK_FILE } from '../../log/log-directory.ts';
 import { messageOf } from '../../basics/thrown.ts';
@@ -25,7 +25,7 @@ const CHECKPOINTS: Readonly<Record<string, string>> = {
   [LOG_START_FILE]: 'log start',
   [CLEANER_CHECKPOINT_FILE]: 'first dirty offset',
 };
-const KNOWN = new Set([...Object.keys(CHECKPOINTS), META_PROPERTIES_FILE, CLEAN_SHUTDOWN_FILE, LOCK_FILE, OLDER_BOOTSTRAP_FILE]);
+const KNOWN = new Set([...Object.keys(CHECKPOINTS), META_PROPERTIES_FILE, CLEAN_SHUTDOWN_FILE, LOCK_FILE, LEGACY_BOOTSTRAP_FILE]);
 
 export function verifyDirectory(files: Files, path: string, findings: Findings): void {
   const isClean = verifyCleanShutdown(files, path, findings);

@@ -2,7 +2,7 @@
  * Verifies the metadata log and its snapshots. Returns the metadata image, which the caller uses to check the topics of the other
  * directories.
  */
-import { readSnapshot, type SnapshotId, snapshotName, snapshotsIn } from '../../host/metadata/metadata-snapshot.ts';
+import { readSnapshot, type SnapshotId, formatSnapshotName, listSnapshots } from '../../host/metadata/metadata-snapshot.ts';
 import { MetadataState } from '../../host/metadata/metadata-state.ts';
 import { readQuorumState } from '../../host/quorum/quorum-state.ts';
 import { METADATA_TOPIC_ID } from '../../log/metadata-topic.ts';
@@ -41,7 +41,7 @@ export function verifyMetadata(files: Files, directory: string, isClean: boolean
   } catch (error) {
     findings.wrong(`${directory}/quorum-state`, messageOf(error));
   }
-  return problem ? undefined : state.committed;
+  return problem ? undefined : state.committedImage;
 }
 
 /**
@@ -49,7 +49,7 @@ export function verifyMetadata(files: Files, directory: string, isClean: boolean
  * cannot be read.
  */
 function loadSnapshots(files: Files, directory: string, state: MetadataState, findings: Findings): number | undefined {
-  const ids = snapshotsIn(files, directory);
+  const ids = listSnapshots(files, directory);
   const newest = ids.at(-1);
   for (const id of ids) {
     const isLoaded = loadSnapshot(files, directory, id, id === newest ? state : new MetadataState(), findings);
@@ -64,7 +64,7 @@ function loadSnapshot(files: Files, directory: string, id: SnapshotId, state: Me
     for (const batch of readSnapshot(files, directory, id)) if (!isBootstrap || batch.isControl) state.load(batch, 0);
     return true;
   } catch (error) {
-    findings.wrong(`${directory}/${snapshotName(id)}`, messageOf(error));
+    findings.wrong(`${directory}/${formatSnapshotName(id)}`, messageOf(error));
     return false;
   }
 }

@@ -5,9 +5,9 @@ import type { EpochGroupType } from '../../machine/group/record.ts';
 import type { MetadataImage } from '../../machine/metadata/image.ts';
 import { ConfigResourceType } from '../../wire/config-resource.ts';
 
-type OwnConfigs = ReadonlyMap<string, string>;
+type GroupConfigOverrides = ReadonlyMap<string, string>;
 
-const namesOf = <Name extends string>(type: EpochGroupType, name: Name) =>
+const buildConfigNames = <Name extends string>(type: EpochGroupType, name: Name) =>
   ({
     own: `${type}.${name}`,
     broker: `group.${type}.${name}`,
@@ -15,56 +15,68 @@ const namesOf = <Name extends string>(type: EpochGroupType, name: Name) =>
     most: `group.${type}.max.${name}`,
   }) as const;
 
-const timesOf = (type: EpochGroupType) => ({
-  session: namesOf(type, 'session.timeout.ms'),
-  heartbeat: namesOf(type, 'heartbeat.interval.ms'),
-  assignment: namesOf(type, 'assignment.interval.ms'),
+const buildTimingConfigNames = (type: EpochGroupType) => ({
+  session: buildConfigNames(type, 'session.timeout.ms'),
+  heartbeat: buildConfigNames(type, 'heartbeat.interval.ms'),
+  assignment: buildConfigNames(type, 'assignment.interval.ms'),
 });
 
-const TIMES = { consumer: timesOf('consumer'), share: timesOf('share'), streams: timesOf('streams') };
-type Time = (typeof TIMES)[EpochGroupType][keyof ReturnType<typeof timesOf>];
+const TIMING_CONFIG_NAMES = {
+  consumer: buildTimingConfigNames('consumer'),
+  share: buildTimingConfigNames('share'),
+  streams: buildTimingConfigNames('streams'),
+};
+type TimingConfigNames = (typeof TIMING_CONFIG_NAMES)[EpochGroupType][keyof ReturnType<typeof buildTimingConfigNames>];
 
 /** Looks up each config only when it is read, because a heartbeat needs only two of them. */
-export class GroupTimes<Configs extends Pick<ConfigReader, 'int'>> implements EpochGroupSettings {
+export class GroupTimingSettings<Configs extends Pick<ConfigReader, 'int'>> implements EpochGroupSettings {
   protected readonly configs: Configs;
-  protected readonly own: OwnConfigs;
-  readonly #names: ReturnType<typeof timesOf>;
+  protected readonly groupConfigs: GroupConfigOverrides;
+  readonly #configNames: ReturnType<typeof buildTimingConfigNames>;
 
-  constructor(type: EpochGroupType, configs: Configs, own: OwnConfigs) {
-    this.#names = TIMES[type];
+  constructor(type: EpochGroupType, configs: Configs, groupConfigs: GroupConfigOverrides) {
+    this.#configNames = TIMING_CONFIG_NAMES[type];
     this.configs = configs;
-    this.own = own;
+    this.groupConfigs = groupConfigs;
   }
 
   get sessionTimeoutMs(): number {
-    return this.#time(this.#names.session);
+    return this.#readDurationMs(this.#configNames.session);
   }
 
   get heartbeatIntervalMs(): number {
-    return this.#time(this.#names.heartbeat);
+    return this.#readDurationMs(this.#configNames.heartbeat);
   }
 
   get assignmentIntervalMs(): number {
-    return this.#time(this.#names.assignment);
+    return this.#readDurationMs(this.#configNames.assignment);
   }
 
-  #time({ own, broker, least, most }: Time): number {
-    if (!this.own.has(own)) return this.configs.int(broker);
-    return this.bounded(own, 0, this.configs.int(least), this.configs.int(most));
+  #readDurationMs({
+    own: groupConfigName,
+    broker: brokerConfigName,
+    least: minConfigName,
+    most: maxConfigName,
+  }: TimingConfigNames): number {
+    if (!this.groupConfigs.has(groupConfigName)) return this.configs.int(brokerConfigName);
+    return this.readClamped(groupConfigName, 0, this.configs.int(minConfigName), this.configs.int(maxConfigName));
   }
 
   /** Clamps a group's own value to the broker's current minimum and maximum, which may have changed since the value was set. */
-  protected bounded(name: string, otherwise: number, least = 0, most = Number.MAX_SAFE_INTEGER): number {
-    const text = this.own.get(name);
-    return text === undefined ? otherwise : Math.min(Math.max(Number(text), least), most);
+  protected readClamped(name: string, fallback: number, min = 0, max = Number.MAX_SAFE_INTEGER): number {
+    const text = this.groupConfigs.get(name);
+    return text === undefined ? fallback : Math.min(Math.max(Number(text), min), max);
   }
 }
 
 /** The effective settings of a group. Groups without their own configs share one object. */
-export function settingsByGroup<T>(image: MetadataImage, settingsWith: (own: OwnConfigs) => T): (groupId: string) => T {
-  const ofBroker = settingsWith(new Map());
+export function createGroupSettingsLookup<T>(
+  image: MetadataImage,
+  createSettings: (groupConfigs: GroupConfigOverrides) => T,
+): (groupId: string) => T {
+  const brokerDefaults = createSettings(new Map());
   return (groupId) => {
-    const own = image.configsOf(ConfigResourceType.GROUP, groupId);
-    return own.size === 0 ? ofBroker : settingsWith(own);
+    const groupConfigs = image.configsOf(ConfigResourceType.GROUP, groupId);
+    return groupConfigs.size === 0 ? brokerDefaults : createSettings(groupConfigs);
   };
 }

@@ -6,7 +6,7 @@ import type { Clock } from '../../world/clock.ts';
 import { inSlices, Slices } from '../../world/slices.ts';
 import type { GroupThread } from './group-thread.ts';
 
-export async function resolvedExpressions(
+export async function resolveRegexSubscriptions(
   { expressions, client }: ResolveRegexesEffect,
   image: MetadataImage,
   clock: Clock,
@@ -14,34 +14,39 @@ export async function resolvedExpressions(
 ): Promise<ReadonlyMap<string, ResolvedRegex>> {
   const timestampMs = clock.now();
   const version = image.offset;
-  const names = [...image.topicsByName.keys()];
-  const matched = new Map<string, readonly string[]>();
+  const topicNames = [...image.topicsByName.keys()];
+  const topicsByExpression = new Map<string, readonly string[]>();
   for (const expression of expressions) {
     const isLarge = isLargePattern(expression);
-    matched.set(
+    topicsByExpression.set(
       expression,
       await (isLarge
-        ? matchedBy(thread, expression, names)
-        : inSlices(matchedHere(expression, names), new Slices(clock, { areItemsLarge: true }))),
+        ? matchInWorker(thread, expression, topicNames)
+        : inSlices(matchInline(expression, topicNames), new Slices(clock, { areItemsLarge: true }))),
     );
   }
-  const all = [...new Set([...matched.values()].flat())];
-  const allowed = client.filterDescribableTopics?.(all);
-  const seen = (topics: readonly string[]) =>
-    new Set(allowed === undefined ? topics : topics.filter((name) => allowed.has(name)));
-  return new Map([...matched].map(([expression, topics]) => [expression, { topics: seen(topics), version, timestampMs }]));
+  const allMatchedTopics = [...new Set([...topicsByExpression.values()].flat())];
+  const authorizedTopics = client.filterDescribableTopics?.(allMatchedTopics);
+  const filterAuthorized = (topics: readonly string[]) =>
+    new Set(authorizedTopics === undefined ? topics : topics.filter((name) => authorizedTopics.has(name)));
+  return new Map(
+    [...topicsByExpression].map(([expression, topics]) => [
+      expression,
+      { topics: filterAuthorized(topics), version, timestampMs },
+    ]),
+  );
 }
 
-async function matchedBy(thread: GroupThread, expression: string, names: readonly string[]): Promise<readonly string[]> {
-  const topics = await thread.do({ kind: 'match', expression, topics: names.join('\n') });
+async function matchInWorker(thread: GroupThread, expression: string, topicNames: readonly string[]): Promise<readonly string[]> {
+  const topics = await thread.run({ kind: 'match', expression, topics: topicNames.join('\n') });
   return topics === undefined || topics === '' ? [] : topics.split('\n');
 }
 
-function* matchedHere(expression: string, names: readonly string[]): Generator<undefined, readonly string[]> {
+function* matchInline(expression: string, topicNames: readonly string[]): Generator<undefined, readonly string[]> {
   const topics: string[] = [];
   const pattern = compileRe2Pattern(expression);
   if (pattern === undefined) return topics;
-  for (const name of names) {
+  for (const name of topicNames) {
     if (pattern.matches(name)) topics.push(name);
     yield;
   }

@@ -3,12 +3,12 @@ import { type GroupRecord, readGroupRecord, writeGroupRecord } from '../../wire/
 import { getGroupRecordValueVersion } from '../../machine/group/record.ts';
 
 /** Key versions 0 and 1 are offset commits, whose values contain only numbers and strings. */
-const LAST_OFFSET_COMMIT_KIND = 1;
+const MAX_OFFSET_COMMIT_KEY_VERSION = 1;
 
 /** Copies values that contain byte fields, so that they do not keep the whole batch in memory. */
 export function readRecord(key: Buffer, value: Buffer | null): GroupRecord | undefined {
-  const isOffset = key.length >= 2 && key.readInt16BE(0) <= LAST_OFFSET_COMMIT_KIND;
-  return readGroupRecord(key, value === null || isOffset ? value : Buffer.from(value));
+  const isOffsetCommit = key.length >= 2 && key.readInt16BE(0) <= MAX_OFFSET_COMMIT_KEY_VERSION;
+  return readGroupRecord(key, value === null || isOffsetCommit ? value : Buffer.from(value));
 }
 
 export function writeRecord(record: GroupRecord): { readonly key: Buffer; readonly value: Buffer | null } {

@@ -5,7 +5,7 @@ import type { TopicLookup } from '../../machine/topics.ts';
 import { ErrorCode } from '../../wire/generated/errors.ts';
 import type { Clock } from '../../world/clock.ts';
 import type { Random } from '../../world/random.ts';
-import type { CoordinatorAnswer } from '../coordinator-answer.ts';
+import type { CoordinatorResult } from '../coordinator-answer.ts';
 import type { OffsetSources } from './latest-offsets.ts';
 import type { SharePersister } from '../share/share-persister.ts';
 
@@ -15,32 +15,34 @@ export interface GroupServices extends OffsetSources {
   readonly configs: Pick<ConfigReader, 'int' | 'long' | 'string' | 'list' | 'boolean'>;
   readonly topics: TopicLookup;
   shareState(): Promise<SharePersister>;
-  submit<K extends GroupReply['kind']>(kind: K, groupId: string, input: GroupInput): Promise<CoordinatorAnswer<GroupReply, K>>;
-  /** Sends one input to each state machine that holds some of the groups. `inputFor` gets the ids of these groups. */
-  submitEach<K extends GroupReply['kind']>(
+  submit<K extends GroupReply['kind']>(kind: K, groupId: string, input: GroupInput): Promise<CoordinatorResult<GroupReply, K>>;
+  /** Sends one input to each state machine that holds some of the groups. `buildInput` gets the ids of these groups. */
+  submitPerPartition<K extends GroupReply['kind']>(
     kind: K,
     groupIds: readonly string[],
-    inputFor: (groupIds: readonly string[]) => GroupInput,
-  ): Promise<{ readonly groupIds: readonly string[]; readonly answer: CoordinatorAnswer<GroupReply, K> }[]>;
+    buildInput: (groupIds: readonly string[]) => GroupInput,
+  ): Promise<{ readonly groupIds: readonly string[]; readonly result: CoordinatorResult<GroupReply, K> }[]>;
 }
 
-interface Answered<Described> {
+interface PartitionDescribeResult<Description> {
   readonly groupIds: readonly string[];
-  readonly answer: { readonly error: ErrorCode; readonly reply?: { readonly groups: readonly Described[] } | undefined };
+  readonly result: { readonly error: ErrorCode; readonly reply?: { readonly groups: readonly Description[] } | undefined };
 }
 
-/** Describes groups of one type. `none`: the other response fields of a group that cannot be described. */
-export async function describeEach<Described, None extends object>(
+/** Describes groups of one type. `emptyDescription`: the other response fields of a group that cannot be described. */
+export async function describeGroupsOfType<Description, Defaults extends object>(
   groupIds: readonly string[],
-  none: None,
-  submitEach: (groupIds: readonly string[]) => Promise<readonly Answered<Described>[]>,
+  emptyDescription: Defaults,
+  submitPerPartition: (groupIds: readonly string[]) => Promise<readonly PartitionDescribeResult<Description>[]>,
 ) {
-  const refuse = (groupId: string, errorCode: ErrorCode) => ({ ...none, groupId, errorCode });
-  const named = groupIds.filter((groupId) => groupId !== '');
-  const described = (await submitEach(named)).flatMap(
-    ({ groupIds: ids, answer }): readonly (Described | ReturnType<typeof refuse>)[] => {
-      return answer.reply?.groups ?? ids.map((groupId) => refuse(groupId, answer.error));
+  const buildErrorDescription = (groupId: string, errorCode: ErrorCode) => ({ ...emptyDescription, groupId, errorCode });
+  const validGroupIds = groupIds.filter((groupId) => groupId !== '');
+  const descriptions = (await submitPerPartition(validGroupIds)).flatMap(
+    ({ groupIds: ids, result }): readonly (Description | ReturnType<typeof buildErrorDescription>)[] => {
+      return result.reply?.groups ?? ids.map((groupId) => buildErrorDescription(groupId, result.error));
     },
   );
-  return groupIds.length > named.length ? [refuse('', ErrorCode.INVALID_GROUP_ID), ...described] : described;
+  return groupIds.length > validGroupIds.length
+    ? [buildErrorDescription('', ErrorCode.INVALID_GROUP_ID), ...descriptions]
+    : descriptions;
 }

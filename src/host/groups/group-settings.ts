@@ -1,17 +1,17 @@
 /** The broker configs of the group coordinator. Source: Kafka's broker configs of the same names. */
 import type { ConfigReader } from '../../config/reader.ts';
 import type { ConsumerGroupConfig, GroupConfig } from '../../machine/group/input.ts';
-import { codecOf } from '../coordinated-topic.ts';
+import { toCompressionCodec } from '../coordinated-topic.ts';
 import { OFFSETS_TOPIC } from '../../wire/topic-name.ts';
 
-export type GroupSettings = ReturnType<typeof groupSettingsOf>;
+export type GroupSettings = ReturnType<typeof readGroupSettings>;
 
 const MS_PER_MINUTE = 60_000;
 
-export function groupSettingsOf(
+export function readGroupSettings(
   settings: Pick<ConfigReader, 'int' | 'long'>,
-  consumer: ConsumerGroupConfig,
-  older?: GroupConfig['olderReleaseBehaviour'],
+  consumerGroupConfig: ConsumerGroupConfig,
+  olderReleaseBehaviour?: GroupConfig['olderReleaseBehaviour'],
 ) {
   return {
     machine: {
@@ -20,13 +20,13 @@ export function groupSettingsOf(
       offsetMetadataMaxBytes: settings.int('offset.metadata.max.bytes'),
       offsetsRetentionMs: settings.int('offsets.retention.minutes') * MS_PER_MINUTE,
       offsetsRetentionCheckIntervalMs: settings.long('offsets.retention.check.interval.ms'),
-      olderReleaseBehaviour: older,
-      consumer,
+      olderReleaseBehaviour,
+      consumer: consumerGroupConfig,
     },
     groupMinSessionTimeoutMs: settings.int('group.min.session.timeout.ms'),
     groupMaxSessionTimeoutMs: settings.int('group.max.session.timeout.ms'),
     offsetsCommitTimeoutMs: settings.int('offsets.commit.timeout.ms'),
-    offsetsTopicCodec: codecOf(settings.int('offsets.topic.compression.codec')),
+    offsetsTopicCodec: toCompressionCodec(settings.int('offsets.topic.compression.codec')),
     offsetsTopic: {
       name: OFFSETS_TOPIC,
       partitions: settings.int('offsets.topic.num.partitions'),

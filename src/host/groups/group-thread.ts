@@ -12,13 +12,13 @@ export class GroupThread {
   }
 
   /** Resolves with undefined if the thread fails or is ended. */
-  async do<K extends GroupWork['kind']>(work: Extract<GroupWork, { kind: K }>): Promise<GroupWorkResults[K] | undefined> {
+  async run<K extends GroupWork['kind']>(work: Extract<GroupWork, { kind: K }>): Promise<GroupWorkResults[K] | undefined> {
     const result = this.#thread === undefined ? doGroupWork(work) : await this.#thread.do(work);
     return result as GroupWorkResults[K] | undefined;
   }
 
   /** Ends the thread, even during a computation. */
-  end(): void {
+  terminate(): void {
     this.#thread?.end();
   }
 }

@@ -6,14 +6,14 @@ import type { GroupServices } from './group-services.ts';
 import type { ShareGroups } from '../share/share-groups.ts';
 import type { StreamsGroups } from './streams-groups.ts';
 
-type LaterEffect = Extract<GroupEffect, { readonly kind: LazyLoadedGroupType }>;
+type LazyProtocolEffect = Extract<GroupEffect, { readonly kind: LazyLoadedGroupType }>;
 
-export class LaterGroups {
+export class LazyGroupProtocols {
   readonly #services: GroupServices;
   /** Shared by the machines of all partitions. */
   readonly protocols: GroupProtocols = {};
-  #share: Promise<ShareGroups> | undefined;
-  #streams: Promise<StreamsGroups> | undefined;
+  #sharePromise: Promise<ShareGroups> | undefined;
+  #streamsPromise: Promise<StreamsGroups> | undefined;
   /** Set before any state machine can request an effect of share groups. */
   #shareGroups: ShareGroups | undefined;
 
@@ -22,21 +22,21 @@ export class LaterGroups {
   }
 
   share(): Promise<ShareGroups> {
-    this.#share ??= import('../share/share-groups.ts').then((code) => {
-      this.#shareGroups = new code.ShareGroups(this.#services);
-      return this.#loaded('share', this.#shareGroups);
+    this.#sharePromise ??= import('../share/share-groups.ts').then((module) => {
+      this.#shareGroups = new module.ShareGroups(this.#services);
+      return this.#registerProtocol('share', this.#shareGroups);
     });
-    return this.#share;
+    return this.#sharePromise;
   }
 
   streams(): Promise<StreamsGroups> {
-    this.#streams ??= import('./streams-groups.ts').then((code) => {
-      return this.#loaded('streams', new code.StreamsGroups(this.#services));
+    this.#streamsPromise ??= import('./streams-groups.ts').then((module) => {
+      return this.#registerProtocol('streams', new module.StreamsGroups(this.#services));
     });
-    return this.#streams;
+    return this.#streamsPromise;
   }
 
-  #loaded<T extends { readonly protocol: GroupProtocol }>(type: LazyLoadedGroupType, groups: T): T {
+  #registerProtocol<T extends { readonly protocol: GroupProtocol }>(type: LazyLoadedGroupType, groups: T): T {
     this.protocols[type] = groups.protocol;
     return groups;
   }
@@ -45,7 +45,7 @@ export class LaterGroups {
     return types.size === 0 ? undefined : Promise.all([...types].map((type) => this[type]()));
   }
 
-  carryOut({ effect }: LaterEffect, submit: (input: GroupInput) => Promise<unknown>): void {
+  runEffect({ effect }: LazyProtocolEffect, submit: (input: GroupInput) => Promise<unknown>): void {
     this.#shareGroups?.carryOut(effect, submit);
   }
 }

@@ -23,57 +23,64 @@ export interface LatestOffset {
   readonly offset: number;
 }
 
-interface Wanted {
+interface TopicPartitionRef {
   readonly topic: string;
   readonly index: number;
 }
 
 /** The latest offsets by `topic/index`. */
-export async function latestOffsets(
+export async function fetchLatestOffsets(
   sources: OffsetSources,
-  wanted: readonly Wanted[],
+  requestedPartitions: readonly TopicPartitionRef[],
 ): Promise<ReadonlyMap<string, LatestOffset>> {
-  const found = new Map<string, LatestOffset>();
-  const elsewhere = new Map<number, Wanted[]>();
-  for (const one of wanted) {
-    const { topic, index } = one;
+  const offsetByPartition = new Map<string, LatestOffset>();
+  const remotePartitionsByLeader = new Map<number, TopicPartitionRef[]>();
+  for (const topicPartition of requestedPartitions) {
+    const { topic, index } = topicPartition;
     const leader = sources.image.partition(topic, index)?.leader ?? -1;
-    if (leader === sources.partitions.nodeId) found.set(`${topic}/${index}`, await latestHere(sources, one));
-    else if (leader < 0) found.set(`${topic}/${index}`, { errorCode: ErrorCode.LEADER_NOT_AVAILABLE, offset: -1 });
-    else appendTo(elsewhere, leader, one);
+    if (leader === sources.partitions.nodeId)
+      offsetByPartition.set(`${topic}/${index}`, await readLocalLatestOffset(sources, topicPartition));
+    else if (leader < 0) offsetByPartition.set(`${topic}/${index}`, { errorCode: ErrorCode.LEADER_NOT_AVAILABLE, offset: -1 });
+    else appendTo(remotePartitionsByLeader, leader, topicPartition);
   }
-  await Promise.all([...elsewhere].map(([brokerId, those]) => latestThere(sources, brokerId, those, found)));
-  return found;
+  await Promise.all(
+    [...remotePartitionsByLeader].map(([brokerId, leaderPartitions]) =>
+      fetchRemoteLatestOffsets(sources, brokerId, leaderPartitions, offsetByPartition),
+    ),
+  );
+  return offsetByPartition;
 }
 
-async function latestHere({ partitions }: OffsetSources, { topic, index }: Wanted): Promise<LatestOffset> {
+async function readLocalLatestOffset({ partitions }: OffsetSources, { topic, index }: TopicPartitionRef): Promise<LatestOffset> {
   const partition = partitions.find(topic, index);
   if (partition?.isLeader !== true) return { errorCode: ErrorCode.NOT_LEADER_OR_FOLLOWER, offset: -1 };
-  const latest = await partition.lookUpOffset(LATEST_TIMESTAMP, 'highWatermark');
-  return 'error' in latest ? { errorCode: latest.error, offset: -1 } : { errorCode: ErrorCode.NONE, offset: latest.offset };
+  const lookupResult = await partition.lookUpOffset(LATEST_TIMESTAMP, 'highWatermark');
+  return 'error' in lookupResult
+    ? { errorCode: lookupResult.error, offset: -1 }
+    : { errorCode: ErrorCode.NONE, offset: lookupResult.offset };
 }
 
-async function latestThere(
+async function fetchRemoteLatestOffsets(
   sources: OffsetSources,
   brokerId: number,
-  wanted: readonly Wanted[],
-  found: Map<string, LatestOffset>,
+  requestedPartitions: readonly TopicPartitionRef[],
+  offsetByPartition: Map<string, LatestOffset>,
 ): Promise<void> {
-  const topics = [...groupedBy(wanted, ({ topic }) => topic)].map(([name, those]) => ({
+  const topics = [...groupedBy(requestedPartitions, ({ topic }) => topic)].map(([name, topicPartitions]) => ({
     name,
-    partitions: those.map(({ index }) => ({ partitionIndex: index, timestamp: LATEST_TIMESTAMP })),
+    partitions: topicPartitions.map(({ index }) => ({ partitionIndex: index, timestamp: LATEST_TIMESTAMP })),
   }));
-  const answer = await sources.listOffsets?.(brokerId, {
+  const response = await sources.listOffsets?.(brokerId, {
     replicaId: CONSUMER_REPLICA_ID,
     isolationLevel: READ_UNCOMMITTED,
     topics,
   });
-  for (const { topic, index } of wanted) {
-    found.set(`${topic}/${index}`, { errorCode: ErrorCode.REQUEST_TIMED_OUT, offset: -1 });
+  for (const { topic, index } of requestedPartitions) {
+    offsetByPartition.set(`${topic}/${index}`, { errorCode: ErrorCode.REQUEST_TIMED_OUT, offset: -1 });
   }
-  for (const { name, partitions } of answer?.topics ?? []) {
+  for (const { name, partitions } of response?.topics ?? []) {
     for (const { partitionIndex, errorCode, offset } of partitions) {
-      found.set(`${name}/${partitionIndex}`, { errorCode, offset: Number(offset) });
+      offsetByPartition.set(`${name}/${partitionIndex}`, { errorCode, offset: Number(offset) });
     }
   }
 }

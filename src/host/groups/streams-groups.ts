@@ -8,10 +8,10 @@ import type { StreamsGroupConfig, StreamsGroupSettings } from '../../machine/gro
 import type { MetadataImage } from '../../machine/metadata/image.ts';
 import { type StreamsProtocol, createStreamsProtocol } from '../../machine/group/streams/protocol.ts';
 import type { ApiTypes } from '../../wire/generated/apis.ts';
-import { GroupTimes, settingsByGroup } from './epoch-settings.ts';
-import { type GroupServices, describeEach } from './group-services.ts';
+import { GroupTimingSettings, createGroupSettingsLookup } from './epoch-settings.ts';
+import { type GroupServices, describeGroupsOfType } from './group-services.ts';
 
-export interface StreamsHeartbeat {
+export interface StreamsHeartbeatResult {
   readonly response: ApiTypes['streamsGroupHeartbeat']['responseDraft'];
   /** Topics that the application needs but that do not exist yet. */
   readonly toCreate: readonly InternalTopic[];
@@ -19,32 +19,32 @@ export interface StreamsHeartbeat {
 
 export class StreamsGroups {
   readonly protocol: StreamsProtocol;
-  readonly creations: TopicCreations;
+  readonly topicCreations: TopicCreationTracker;
   readonly #services: GroupServices;
 
   constructor(services: GroupServices) {
     this.#services = services;
-    this.creations = new TopicCreations();
-    this.protocol = createStreamsProtocol(streamsGroupSettingsOf(services.configs, services.image));
+    this.topicCreations = new TopicCreationTracker();
+    this.protocol = createStreamsProtocol(readStreamsGroupConfig(services.configs, services.image));
   }
 
   /** The request handler has already validated the request. */
-  async heartbeat(request: ApiTypes['streamsGroupHeartbeat']['request'], client: GroupClient): Promise<StreamsHeartbeat> {
+  async heartbeat(request: ApiTypes['streamsGroupHeartbeat']['request'], client: GroupClient): Promise<StreamsHeartbeatResult> {
     const input: GroupInput = { kind: 'streams', input: { kind: 'heartbeat', request, client } };
-    const answer = await this.#services.submit('streamsHeartbeat', request.groupId, input);
-    return answer.reply ?? { response: { ...UNANSWERED, errorCode: answer.error }, toCreate: [] };
+    const result = await this.#services.submit('streamsHeartbeat', request.groupId, input);
+    return result.reply ?? { response: { ...EMPTY_HEARTBEAT_RESPONSE, errorCode: result.error }, toCreate: [] };
   }
 
   describe(groupIds: readonly string[]): Promise<ApiTypes['streamsGroupDescribe']['responseDraft']['groups'][number][]> {
-    return describeEach(groupIds, EMPTY_STREAMS_GROUP_DESCRIPTION, (named) => {
-      return this.#services.submitEach('describeStreams', named, (ids) => {
+    return describeGroupsOfType(groupIds, EMPTY_STREAMS_GROUP_DESCRIPTION, (validGroupIds) => {
+      return this.#services.submitPerPartition('describeStreams', validGroupIds, (ids) => {
         return { kind: 'streams', input: { kind: 'describe', groupIds: ids } };
       });
     });
   }
 }
 
-const UNANSWERED = {
+const EMPTY_HEARTBEAT_RESPONSE = {
   throttleTimeMs: 0,
   memberId: '',
   memberEpoch: 0,
@@ -55,34 +55,36 @@ const UNANSWERED = {
 };
 
 /** The internal topics that are being created or could not be created. Every heartbeat requests missing topics again. */
-class TopicCreations {
-  readonly #underWay = new Set<string>();
+class TopicCreationTracker {
+  readonly #inFlightTopics = new Set<string>();
   readonly #failures = new Map<string, { readonly message: string; readonly untilMs: number }>();
 
-  /** Skips topics that are being created or have failed recently. The caller must call `ended` for each returned topic. */
+  /** Skips topics that are being created or have failed recently. The caller must call `complete` for each returned topic. */
   begin(topics: readonly InternalTopic[], nowMs: number): readonly InternalTopic[] {
-    const begun = topics.filter(({ name }) => !this.#underWay.has(name) && this.#failureOf(name, nowMs) === undefined);
-    for (const { name } of begun) this.#underWay.add(name);
-    return begun;
+    const startedTopics = topics.filter(
+      ({ name }) => !this.#inFlightTopics.has(name) && this.#getRecentFailure(name, nowMs) === undefined,
+    );
+    for (const { name } of startedTopics) this.#inFlightTopics.add(name);
+    return startedTopics;
   }
 
   /** `message`: why the creation failed; undefined if it succeeded. Members receive the message until `untilMs`. */
-  ended(topic: string, message?: string, untilMs = 0): void {
-    this.#underWay.delete(topic);
+  complete(topic: string, message?: string, untilMs = 0): void {
+    this.#inFlightTopics.delete(topic);
     if (message !== undefined) this.#failures.set(topic, { message, untilMs });
   }
 
-  #failureOf(topic: string, nowMs: number): string | undefined {
+  #getRecentFailure(topic: string, nowMs: number): string | undefined {
     const failure = this.#failures.get(topic);
     if (failure === undefined || failure.untilMs > nowMs) return failure?.message;
     this.#failures.delete(topic);
     return undefined;
   }
 
-  failures(topics: readonly InternalTopic[], nowMs: number): ReadonlyMap<string, string> {
+  getRecentFailures(topics: readonly InternalTopic[], nowMs: number): ReadonlyMap<string, string> {
     const failures = new Map<string, string>();
     for (const { name } of topics) {
-      const message = this.#failureOf(name, nowMs);
+      const message = this.#getRecentFailure(name, nowMs);
       if (message !== undefined) failures.set(name, message);
     }
     return failures;
@@ -91,27 +93,27 @@ class TopicCreations {
 
 type Configs = Pick<ConfigReader, 'int' | 'long' | 'list'>;
 
-class StreamsSettings extends GroupTimes<Configs> implements StreamsGroupSettings {
+class StreamsSettings extends GroupTimingSettings<Configs> implements StreamsGroupSettings {
   get initialRebalanceDelayMs(): number {
-    return this.bounded('streams.initial.rebalance.delay.ms', this.configs.int('group.streams.initial.rebalance.delay.ms'));
+    return this.readClamped('streams.initial.rebalance.delay.ms', this.configs.int('group.streams.initial.rebalance.delay.ms'));
   }
 
   get taskOffsetIntervalMs(): number {
-    const least = this.configs.int('group.streams.min.task.offset.interval.ms');
-    return this.bounded('streams.task.offset.interval.ms', this.configs.int('group.streams.task.offset.interval.ms'), least);
+    const min = this.configs.int('group.streams.min.task.offset.interval.ms');
+    return this.readClamped('streams.task.offset.interval.ms', this.configs.int('group.streams.task.offset.interval.ms'), min);
   }
 
   get acceptableRecoveryLag(): number {
-    return this.bounded('streams.acceptable.recovery.lag', this.configs.long('group.streams.acceptable.recovery.lag'));
+    return this.readClamped('streams.acceptable.recovery.lag', this.configs.long('group.streams.acceptable.recovery.lag'));
   }
 
   get standbyReplicas(): number {
-    const most = this.configs.int('group.streams.max.standby.replicas');
-    return this.bounded('streams.num.standby.replicas', this.configs.int('group.streams.num.standby.replicas'), 0, most);
+    const max = this.configs.int('group.streams.max.standby.replicas');
+    return this.readClamped('streams.num.standby.replicas', this.configs.int('group.streams.num.standby.replicas'), 0, max);
   }
 
   get rackAwareTags(): readonly string[] {
-    const tags = this.own.get('streams.rack.aware.assignment.tags');
+    const tags = this.groupConfigs.get('streams.rack.aware.assignment.tags');
     if (tags === undefined) return this.configs.list('group.streams.rack.aware.assignment.tags');
     return tags
       .split(',')
@@ -120,9 +122,9 @@ class StreamsSettings extends GroupTimes<Configs> implements StreamsGroupSetting
   }
 }
 
-function streamsGroupSettingsOf(configs: Configs, image: MetadataImage): StreamsGroupConfig {
+function readStreamsGroupConfig(configs: Configs, image: MetadataImage): StreamsGroupConfig {
   return {
     maxSize: configs.int('group.streams.max.size'),
-    getGroupSettings: settingsByGroup(image, (own) => new StreamsSettings('streams', configs, own)),
+    getGroupSettings: createGroupSettingsLookup(image, (groupConfigs) => new StreamsSettings('streams', configs, groupConfigs)),
   };
 }

@@ -4,7 +4,7 @@
  *
  * Invariants:
  * - Every decision is based on an image that includes all earlier records. A large operation is decided, encoded and applied to
- *   `ahead` in slices, and later operations wait for it.
+ *   `latestImage` in slices, and later operations wait for it.
  * - Even a decision without records may depend on uncommitted records, so its reply waits for all earlier operations.
  * - Nothing is appended after the end of the epoch.
  */
@@ -22,11 +22,11 @@ import type { Clock, Timer } from '../../world/clock.ts';
 import type { Random } from '../../world/random.ts';
 import type { QuorumDriver } from '../quorum/quorum-driver.ts';
 import { DecisionQueue } from './decision-queue.ts';
-import { type EncodedBatch, encodingBatch, inBatches } from './metadata-batch.ts';
-import type { MetadataPublisher, Settle } from './metadata-publisher.ts';
+import { type EncodedBatch, encodeMetadataBatchStepwise, splitIntoBatches } from './metadata-batch.ts';
+import type { MetadataPublisher, SettleCallback } from './metadata-publisher.ts';
 import type { MetadataState } from './metadata-state.ts';
 
-export type Decide<Reply> = (around: CreateTopicsContext) => PendingControllerResult<Reply>;
+export type DecisionFunction<Reply> = (context: CreateTopicsContext) => PendingControllerResult<Reply>;
 
 export interface ActiveControllerOptions {
   readonly clock: Clock;
@@ -39,111 +39,118 @@ export interface ActiveControllerOptions {
   firstLeaderEpoch(): number;
 }
 
-const ABORT: MetadataRecordDraft = { kind: 'AbortTransactionRecord', value: { reason: 'the leader has changed' }, version: 0 };
-const NO_OP: MetadataRecordDraft = { kind: 'NoOpRecord', value: {}, version: 0 };
+const ABORT_TRANSACTION_RECORD: MetadataRecordDraft = {
+  kind: 'AbortTransactionRecord',
+  value: { reason: 'the leader has changed' },
+  version: 0,
+};
+const NO_OP_RECORD: MetadataRecordDraft = { kind: 'NoOpRecord', value: {}, version: 0 };
 
-const ignored: Settle = () => undefined;
+const ignoreResult: SettleCallback = () => undefined;
 
 export class ActiveController {
   readonly epoch: number;
-  readonly #o: ActiveControllerOptions;
-  readonly #decisions: DecisionQueue;
+  readonly #options: ActiveControllerOptions;
+  readonly #decisionQueue: DecisionQueue;
   readonly #sessions: BrokerSessions;
   #idleTimer: Timer | undefined;
   /** Why no operation is accepted any more. */
-  #ending: Error | undefined;
+  #endReason: Error | undefined;
 
-  constructor(o: ActiveControllerOptions) {
-    this.#o = o;
-    this.epoch = o.quorum.state.epoch;
-    this.#decisions = new DecisionQueue(o.clock);
-    this.#sessions = new BrokerSessions(o.brokerConfigs.int('broker.session.timeout.ms'));
+  constructor(options: ActiveControllerOptions) {
+    this.#options = options;
+    this.epoch = options.quorum.state.epoch;
+    this.#decisionQueue = new DecisionQueue(options.clock);
+    this.#sessions = new BrokerSessions(options.brokerConfigs.int('broker.session.timeout.ms'));
   }
 
-  /** `first` are the first decisions of the epoch. The node stops if one of them throws. */
-  begin(first: readonly Decide<unknown>[]): void {
-    const { quorum } = this.#o;
-    this.#decisions.add(this.#beginning(first), (error) => {
-      if (error !== this.#ending) quorum.fail(error);
+  /** `initialDecisions` are the first decisions of the epoch. The node stops if one of them throws. */
+  begin(initialDecisions: readonly DecisionFunction<unknown>[]): void {
+    const { quorum } = this.#options;
+    this.#decisionQueue.add(this.#runActivation(initialDecisions), (error) => {
+      if (error !== this.#endReason) quorum.fail(error);
     });
-    if (!quorum.isOnlyVoter) this.#writeWhenIdle();
+    if (!quorum.isOnlyVoter) this.#scheduleNoOpRecord();
   }
 
   /** Calls `decide` after all earlier operations are appended, which is usually at once. */
-  perform<Reply>(decide: Decide<Reply>): Promise<Reply> {
+  perform<Reply>(decide: DecisionFunction<Reply>): Promise<Reply> {
     return new Promise((resolve, reject) => {
-      const settleWith = (reply: Reply) => (failure?: Error) => (failure === undefined ? resolve(reply) : reject(failure));
-      this.#decisions.add(this.#performing(decide, settleWith), (error) => reject(this.#ending ?? asError(error)));
+      const createSettleCallback = (reply: Reply) => (failure?: Error) =>
+        failure === undefined ? resolve(reply) : reject(failure);
+      this.#decisionQueue.add(this.#decideAndAppend(decide, createSettleCallback), (error) =>
+        reject(this.#endReason ?? asError(error)),
+      );
     });
   }
 
   /** All operations that are not committed fail with `reason`. */
   end(reason: Error): void {
-    this.#ending = reason;
+    this.#endReason = reason;
     this.#idleTimer?.cancel();
-    this.#o.publisher.dropUncommitted(reason);
+    this.#options.publisher.dropUncommitted(reason);
   }
 
-  *#beginning(first: readonly Decide<unknown>[]): Stepwise {
-    const { state, quorum } = this.#o;
-    if (state.inTransaction) yield* this.#appending({ records: [ABORT], reply: null }, ignored);
-    for (const decide of first) yield* this.#performing(decide, () => ignored);
+  *#runActivation(initialDecisions: readonly DecisionFunction<unknown>[]): Stepwise {
+    const { state, quorum } = this.#options;
+    if (state.inTransaction) yield* this.#appendDecision({ records: [ABORT_TRANSACTION_RECORD], reply: null }, ignoreResult);
+    for (const decide of initialDecisions) yield* this.#decideAndAppend(decide, () => ignoreResult);
     // Brokers that died under an earlier controller are fenced after a full session timeout.
-    this.#sessions.start(state.ahead, quorum.steadyClock.monotonic());
+    this.#sessions.start(state.latestImage, quorum.steadyClock.monotonic());
   }
 
-  *#performing<Reply>(decide: Decide<Reply>, settleWith: (reply: Reply) => Settle): Stepwise {
+  *#decideAndAppend<Reply>(decide: DecisionFunction<Reply>, createSettleCallback: (reply: Reply) => SettleCallback): Stepwise {
     this.#checkActive();
-    const decision = yield* resolveControllerResult(decide(this.#surroundings()));
-    yield* this.#appending(decision, settleWith(decision.reply));
+    const decision = yield* resolveControllerResult(decide(this.#buildContext()));
+    yield* this.#appendDecision(decision, createSettleCallback(decision.reply));
   }
 
-  *#appending({ records: drafts, kraftVersion }: ControllerResult<unknown>, settle: Settle): Stepwise {
-    const { quorum, publisher, state, clock } = this.#o;
+  *#appendDecision({ records: drafts, kraftVersion }: ControllerResult<unknown>, settle: SettleCallback): Stepwise {
+    const { quorum, publisher, state, clock } = this.#options;
     this.#checkActive();
     if (kraftVersion !== undefined) quorum.upgrade();
-    if (drafts.length === 0) return publisher.afterEarlier(settle);
-    const place = { baseOffset: 0, leaderEpoch: this.epoch, nowMs: clock.now() };
+    if (drafts.length === 0) return publisher.settleAfterPending(settle);
+    const batchHeader = { baseOffset: 0, leaderEpoch: this.epoch, nowMs: clock.now() };
     const batches: EncodedBatch[] = [];
-    for (const batchDrafts of inBatches(drafts, supportsMetadataTransactions(state.ahead)))
-      batches.push(yield* encodingBatch(batchDrafts, place));
+    for (const batchDrafts of splitIntoBatches(drafts, supportsMetadataTransactions(state.latestImage)))
+      batches.push(yield* encodeMetadataBatchStepwise(batchDrafts, batchHeader));
     this.#checkActive();
     const { endOffset } = quorum.log;
     try {
       for (const { bytes } of batches) quorum.append(bytes);
       const records = batches.flatMap((batch) => batch.records);
       const sizeInBytes = batches.reduce((sum, { bytes }) => sum + bytes.length, 0);
-      const end = { lastOffset: endOffset + records.length - 1, epoch: this.epoch, timestampMs: place.nowMs };
-      yield* publisher.add({ records, controls: [], sizeInBytes, ...end }, settle);
+      const lastRecordInfo = { lastOffset: endOffset + records.length - 1, epoch: this.epoch, timestampMs: batchHeader.nowMs };
+      yield* publisher.add({ records, controlRecords: [], sizeInBytes, ...lastRecordInfo }, settle);
     } catch (error) {
-      // The log has records that `ahead` lacks.
+      // The log has records that `latestImage` lacks.
       if (quorum.log.endOffset !== endOffset) quorum.fail(error);
       throw error;
     }
   }
 
   #checkActive(): void {
-    const reason = this.#ending ?? this.#o.quorum.failure;
+    const reason = this.#endReason ?? this.#options.quorum.failure;
     if (reason !== undefined) throw reason;
   }
 
   /** Other nodes measure their lag by the time of the last record (KIP-835). */
-  #writeWhenIdle(): void {
-    const { brokerConfigs, quorum } = this.#o;
+  #scheduleNoOpRecord(): void {
+    const { brokerConfigs, quorum } = this.#options;
     const intervalMs = brokerConfigs.int('metadata.max.idle.interval.ms');
-    if (intervalMs <= 0 || this.#ending !== undefined) return;
+    if (intervalMs <= 0 || this.#endReason !== undefined) return;
     this.#idleTimer = quorum.steadyClock.after(intervalMs, () => {
       // This fails only at the end of the epoch.
-      this.perform(() => ({ records: [NO_OP], reply: null })).catch(() => undefined);
-      this.#writeWhenIdle();
+      this.perform(() => ({ records: [NO_OP_RECORD], reply: null })).catch(() => undefined);
+      this.#scheduleNoOpRecord();
     });
   }
 
-  #surroundings(): CreateTopicsContext {
-    const { state, quorum, diskNames, brokerConfigs, clock, random } = this.#o;
+  #buildContext(): CreateTopicsContext {
+    const { state, quorum, diskNames, brokerConfigs, clock, random } = this.#options;
     const nodeId = quorum.options.self.id;
     return {
-      image: state.ahead,
+      image: state.latestImage,
       diskNames,
       brokerConfigs,
       nodeId,
@@ -153,7 +160,7 @@ export class ActiveController {
       nowMs: clock.now(),
       monotonicMs: quorum.steadyClock.monotonic(),
       sessions: this.#sessions,
-      firstLeaderEpoch: this.#o.firstLeaderEpoch(),
+      firstLeaderEpoch: this.#options.firstLeaderEpoch(),
       nextOffset: quorum.log.endOffset,
       generateUuid: () => randomUuid(random),
       randomIntBelow: (bound) => random.below(bound),

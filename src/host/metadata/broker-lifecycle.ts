@@ -29,11 +29,11 @@ export interface BrokerLifecycleOptions {
   /** Whether a sync of this node's metadata log hangs. */
   isStalled?(): boolean;
   /** Further sentences for the message that the controllers have another cluster id. */
-  restoring?(): string;
+  getRestoreHint?(): string;
   readonly heartbeatIntervalMs: number;
   readonly registrationTimeoutMs: number;
   /** How long the controllers may need to replace their leader. Default: 0, for a single controller. */
-  readonly electionMs?: number;
+  readonly maxElectionMs?: number;
   log(message: string): void;
 }
 
@@ -43,32 +43,32 @@ type Phase = 'starting' | 'caughtUp' | 'serving' | 'leaving' | 'gone';
 const TRANSITION_HEARTBEAT_MS = 10;
 
 /** This many heartbeats may fail without a warning. */
-const LATE_HEARTBEATS = 2;
-const NO_CONTROLLER =
+const TOLERATED_FAILED_HEARTBEATS = 2;
+const NO_CONTROLLER_MESSAGE =
   'no controller accepts heartbeats: existing leaders keep serving, but no topic is created and no leader elected, and producers with acks=all wait for lost replicas';
 
 /** Errors that a retry cannot resolve. */
-const FINAL: ReadonlySet<ErrorCode> = new Set([ErrorCode.INCONSISTENT_CLUSTER_ID, ErrorCode.INVALID_REGISTRATION]);
+const FATAL_ERRORS: ReadonlySet<ErrorCode> = new Set([ErrorCode.INCONSISTENT_CLUSTER_ID, ErrorCode.INVALID_REGISTRATION]);
 
 export class BrokerLifecycle {
-  readonly #o: BrokerLifecycleOptions;
+  readonly #options: BrokerLifecycleOptions;
   readonly incarnationId: string;
   #epoch = -1;
   #phase: Phase = 'starting';
   #timer: Timer | undefined;
-  #beating = false;
+  #isHeartbeatInFlight = false;
   /** Whether the last heartbeat has not reached the active controller. */
-  #isUnanswered = false;
+  #isLastHeartbeatUnanswered = false;
   /** Heartbeats since the last change of the phase. */
-  #beats = 0;
-  #changed: (() => void)[] = [];
+  #heartbeatCount = 0;
+  #phaseWaiters: (() => void)[] = [];
   /** Time of the first failed heartbeat, and the message that was logged for it. */
-  #refusedSinceMs: number | undefined;
-  #complaint: string | undefined;
+  #failingSinceMs: number | undefined;
+  #loggedFailure: string | undefined;
 
-  constructor(o: BrokerLifecycleOptions) {
-    this.#o = o;
-    this.incarnationId = randomUuid(o.random);
+  constructor(options: BrokerLifecycleOptions) {
+    this.#options = options;
+    this.incarnationId = randomUuid(options.random);
   }
 
   /** The broker epoch of this process's registration; -1 until it is registered. */
@@ -78,42 +78,43 @@ export class BrokerLifecycle {
 
   /** Resolves once the controller considers this process caught up. Rejects with a message for the operator. */
   async join(): Promise<void> {
-    const { clock, registrationTimeoutMs, heartbeatIntervalMs } = this.#o;
+    const { clock, registrationTimeoutMs, heartbeatIntervalMs } = this.#options;
     const deadline = clock.monotonic() + registrationTimeoutMs;
     let lastError: ErrorCode | undefined;
     while (this.#epoch < 0 && this.#phase !== 'gone') {
       const error = await this.#register();
       if (error === ErrorCode.NONE) break;
-      if (error === ErrorCode.UNSUPPORTED_VERSION) throw new Error((await this.#unsupported()) ?? this.#refusal(error));
-      if (error !== undefined && FINAL.has(error)) throw new Error(this.#refusal(error));
+      if (error === ErrorCode.UNSUPPORTED_VERSION)
+        throw new Error((await this.#fetchUnsupportedFeaturesMessage()) ?? this.#describeRegistrationError(error));
+      if (error !== undefined && FATAL_ERRORS.has(error)) throw new Error(this.#describeRegistrationError(error));
       if (error !== undefined && error !== lastError && error !== ErrorCode.NOT_CONTROLLER)
-        this.#o.log(`${this.#refusal(error)}; trying again`);
+        this.#options.log(`${this.#describeRegistrationError(error)}; trying again`);
       lastError = error;
-      if (clock.monotonic() >= deadline) throw new Error(this.#late(error));
-      await sleep(this.#o.clock, error === undefined ? TRANSITION_HEARTBEAT_MS : Math.min(100, heartbeatIntervalMs));
+      if (clock.monotonic() >= deadline) throw new Error(this.#formatTimeoutMessage(error));
+      await sleep(this.#options.clock, error === undefined ? TRANSITION_HEARTBEAT_MS : Math.min(100, heartbeatIntervalMs));
     }
-    this.#beat();
-    await this.#until(() => this.#phase !== 'starting');
+    this.#runHeartbeatLoop();
+    await this.#waitUntil(() => this.#phase !== 'starting');
   }
 
   /** Resolves once the broker is unfenced. */
   async serve(): Promise<void> {
     if (this.#phase !== 'caughtUp') throw new Error(`a broker that is ${this.#phase} cannot start serving clients`);
     this.#wantsToServe = true;
-    this.#beatSoon();
-    await this.#until(() => this.#phase !== 'caughtUp');
+    this.#triggerHeartbeat();
+    await this.#waitUntil(() => this.#phase !== 'caughtUp');
   }
 
   #wantsToServe = false;
 
   /** Controlled shutdown: resolves when other brokers lead this broker's partitions, or after `timeoutMs`. */
-  async leave(timeoutMs: number): Promise<void> {
+  async runControlledShutdown(timeoutMs: number): Promise<void> {
     if (this.#phase === 'gone') return;
     if (this.#epoch >= 0) {
-      this.#enter('leaving');
-      this.#beatSoon();
-      const timer = this.#o.clock.after(timeoutMs, () => this.#enter('gone'));
-      await this.#until(() => this.#phase === 'gone');
+      this.#transitionTo('leaving');
+      this.#triggerHeartbeat();
+      const timer = this.#options.clock.after(timeoutMs, () => this.#transitionTo('gone'));
+      await this.#waitUntil(() => this.#phase === 'gone');
       timer.cancel();
     }
     this.kill();
@@ -122,165 +123,173 @@ export class BrokerLifecycle {
   /** Stops all requests immediately. */
   kill(): void {
     this.#timer?.cancel();
-    this.#enter('gone');
-    this.#o.channel.stop();
+    this.#transitionTo('gone');
+    this.#options.channel.stop();
   }
 
   async #register(): Promise<ErrorCode | undefined> {
-    const o = this.#o;
+    const options = this.#options;
     const features = [...SUPPORTED_FEATURES].map(([name, { min, max }]) => ({
       name,
       minSupportedVersion: min,
       maxSupportedVersion: max,
     }));
     const request = {
-      brokerId: o.brokerId,
-      clusterId: o.clusterId,
+      brokerId: options.brokerId,
+      clusterId: options.clusterId,
       incarnationId: this.incarnationId,
-      listeners: o.endpoints,
+      listeners: options.endpoints,
       features,
-      rack: o.rack,
-      logDirs: [...o.logDirIds()].sort(),
-      previousBrokerEpoch: o.previousBrokerEpoch,
+      rack: options.rack,
+      logDirs: [...options.logDirIds()].sort(),
+      previousBrokerEpoch: options.previousBrokerEpoch,
     };
-    const answer = await o.channel.requestFromLeader((peer) => peer.request('brokerRegistration', request));
-    if (answer === undefined) return undefined;
-    if (answer.errorCode === ErrorCode.NONE) this.#epoch = Number(answer.brokerEpoch);
-    return answer.errorCode as ErrorCode;
+    const response = await options.channel.requestFromLeader((peer) => peer.request('brokerRegistration', request));
+    if (response === undefined) return undefined;
+    if (response.errorCode === ErrorCode.NONE) this.#epoch = Number(response.brokerEpoch);
+    return response.errorCode as ErrorCode;
   }
 
   /** Finds out which feature levels are unsupported, because the controller does not return them. */
-  async #unsupported(): Promise<string | undefined> {
+  async #fetchUnsupportedFeaturesMessage(): Promise<string | undefined> {
     const client = { clientSoftwareName: 'blumfeld', clientSoftwareVersion: '1' };
-    return this.#o.channel.requestFromLeader(async (peer) => {
+    return this.#options.channel.requestFromLeader(async (peer) => {
       const { finalizedFeatures } = await peer.request('apiVersions', client, { version: 3 });
-      const finalized = finalizedFeatures.map(({ name, maxVersionLevel }) => ({ name, level: maxVersionLevel }));
-      return unsupportedFeatures(finalized, peer.name);
+      const featureLevels = finalizedFeatures.map(({ name, maxVersionLevel }) => ({ name, level: maxVersionLevel }));
+      return describeUnsupportedFeatures(featureLevels, peer.name);
     });
   }
 
-  #refusal(error: ErrorCode): string {
-    const { brokerId, clusterId } = this.#o;
+  #describeRegistrationError(error: ErrorCode): string {
+    const { brokerId, clusterId } = this.#options;
     if (error === ErrorCode.DUPLICATE_BROKER_REGISTRATION) {
       return `another process is registered as broker ${brokerId}, or was until a moment ago: stop it, or give this broker another node.id`;
     }
     if (error === ErrorCode.INCONSISTENT_CLUSTER_ID) {
-      return `the controllers belong to another cluster (this broker's data belongs to ${clusterId}): check controller.quorum.bootstrap.servers and log.dirs${this.#o.restoring?.() ?? ''}`;
+      return `the controllers belong to another cluster (this broker's data belongs to ${clusterId}): check controller.quorum.bootstrap.servers and log.dirs${this.#options.getRestoreHint?.() ?? ''}`;
     }
     return `the controller refuses to register broker ${brokerId}: ${ERROR_NAMES.get(error) ?? error}`;
   }
 
-  #late(error: ErrorCode | undefined): string {
-    const why = error === undefined ? 'no controller answers; check controller.quorum.bootstrap.servers' : this.#refusal(error);
-    return `broker ${this.#o.brokerId} could not register within ${this.#o.registrationTimeoutMs} ms: ${why}`;
+  #formatTimeoutMessage(error: ErrorCode | undefined): string {
+    const reason =
+      error === undefined
+        ? 'no controller answers; check controller.quorum.bootstrap.servers'
+        : this.#describeRegistrationError(error);
+    return `broker ${this.#options.brokerId} could not register within ${this.#options.registrationTimeoutMs} ms: ${reason}`;
   }
 
-  #beatSoon(): void {
+  #triggerHeartbeat(): void {
     this.#timer?.cancel();
-    if (!this.#beating) this.#beat();
+    if (!this.#isHeartbeatInFlight) this.#runHeartbeatLoop();
   }
 
-  #beat(): void {
-    if (this.#phase === 'gone' || this.#beating) return;
-    this.#beating = true;
-    void this.#heartbeat().finally(() => {
-      this.#beating = false;
+  #runHeartbeatLoop(): void {
+    if (this.#phase === 'gone' || this.#isHeartbeatInFlight) return;
+    this.#isHeartbeatInFlight = true;
+    void this.#sendHeartbeat().finally(() => {
+      this.#isHeartbeatInFlight = false;
       if (this.#phase === 'gone') return;
-      this.#timer = this.#o.clock.after(this.#nextPauseMs(), () => this.#beat());
+      this.#timer = this.#options.clock.after(this.#computeNextDelayMs(), () => this.#runHeartbeatLoop());
     });
   }
 
-  #nextPauseMs(): number {
+  #computeNextDelayMs(): number {
     const isWaiting =
       this.#phase === 'starting' || this.#phase === 'leaving' || (this.#phase === 'caughtUp' && this.#wantsToServe);
-    if (isWaiting) return backoffMs(1, this.#beats++, TRANSITION_HEARTBEAT_MS);
+    if (isWaiting) return backoffMs(1, this.#heartbeatCount++, TRANSITION_HEARTBEAT_MS);
 
     // The session is running out, or the broker is fenced already. The channel has waited for its own backoff.
-    return this.#isUnanswered ? 1 : this.#o.heartbeatIntervalMs;
+    return this.#isLastHeartbeatUnanswered ? 1 : this.#options.heartbeatIntervalMs;
   }
 
-  async #heartbeat(): Promise<void> {
-    this.#isUnanswered = false;
+  async #sendHeartbeat(): Promise<void> {
+    this.#isLastHeartbeatUnanswered = false;
     // This broker would not learn of the partitions that it gets, so it lets its session expire.
-    if (this.#phase === 'serving' && this.#o.isStalled?.() === true) return;
-    const { channel, brokerId, heartbeatIntervalMs, electionMs = 0 } = this.#o;
+    if (this.#phase === 'serving' && this.#options.isStalled?.() === true) return;
+    const { channel, brokerId, heartbeatIntervalMs, maxElectionMs = 0 } = this.#options;
     const request = {
       brokerId,
       brokerEpoch: this.#epoch,
-      currentMetadataOffset: this.#o.metadataOffset(),
+      currentMetadataOffset: this.#options.metadataOffset(),
       wantFence: !this.#wantsToServe,
       wantShutDown: this.#phase === 'leaving',
-      offlineLogDirs: this.#o.offlineLogDirIds(),
+      offlineLogDirs: this.#options.offlineLogDirIds(),
       // The broker does not know these until it has read its dynamic configs.
-      cordonedLogDirs: this.#wantsToServe ? this.#o.cordonedLogDirIds() : null,
+      cordonedLogDirs: this.#wantsToServe ? this.#options.cordonedLogDirIds() : null,
     };
-    const answer = await channel.requestFromLeader((peer) =>
+    const response = await channel.requestFromLeader((peer) =>
       peer.request('brokerHeartbeat', request, { timeoutMs: Math.max(1000, heartbeatIntervalMs) }),
     );
-    if (answer === undefined || answer.errorCode === ErrorCode.NOT_CONTROLLER) {
-      this.#isUnanswered = true;
-      this.#refused(NO_CONTROLLER, Math.max(electionMs, LATE_HEARTBEATS * heartbeatIntervalMs));
-      return answer && channel.refused();
+    if (response === undefined || response.errorCode === ErrorCode.NOT_CONTROLLER) {
+      this.#isLastHeartbeatUnanswered = true;
+      this.#recordHeartbeatFailure(
+        NO_CONTROLLER_MESSAGE,
+        Math.max(maxElectionMs, TOLERATED_FAILED_HEARTBEATS * heartbeatIntervalMs),
+      );
+      return response && channel.backOff();
     }
-    if (answer.errorCode !== ErrorCode.NONE) {
+    if (response.errorCode !== ErrorCode.NONE) {
       // The broker keeps running, as in Apache Kafka. If it was unregistered, the operator has to restart it.
-      const error = ERROR_NAMES.get(answer.errorCode) ?? answer.errorCode;
-      this.#refused(`the controller rejects this broker's heartbeats (${error}): restart the broker if this continues`);
+      const error = ERROR_NAMES.get(response.errorCode) ?? response.errorCode;
+      this.#recordHeartbeatFailure(
+        `the controller rejects this broker's heartbeats (${error}): restart the broker if this continues`,
+      );
       return;
     }
-    this.#taken();
-    if (this.#phase === 'starting' && answer.isCaughtUp) this.#enter('caughtUp');
-    else if (this.#phase === 'caughtUp' && this.#wantsToServe && !answer.isFenced) this.#enter('serving');
-    else if (this.#phase === 'leaving' && answer.shouldShutDown) this.#enter('gone');
+    this.#recordHeartbeatSuccess();
+    if (this.#phase === 'starting' && response.isCaughtUp) this.#transitionTo('caughtUp');
+    else if (this.#phase === 'caughtUp' && this.#wantsToServe && !response.isFenced) this.#transitionTo('serving');
+    else if (this.#phase === 'leaving' && response.shouldShutDown) this.#transitionTo('gone');
   }
 
   /** Logs the message once, after heartbeats have failed for `graceMs`. */
-  #refused(why: string, graceMs = 0): void {
-    const nowMs = this.#o.clock.monotonic();
-    this.#refusedSinceMs ??= nowMs;
-    if (why === this.#complaint || nowMs - this.#refusedSinceMs < graceMs || this.#phase === 'gone') return;
-    this.#complaint = why;
-    this.#o.log(why);
+  #recordHeartbeatFailure(reason: string, graceMs = 0): void {
+    const nowMs = this.#options.clock.monotonic();
+    this.#failingSinceMs ??= nowMs;
+    if (reason === this.#loggedFailure || nowMs - this.#failingSinceMs < graceMs || this.#phase === 'gone') return;
+    this.#loggedFailure = reason;
+    this.#options.log(reason);
   }
 
-  #taken(): void {
-    if (this.#complaint !== undefined) {
-      const seconds = (this.#o.clock.monotonic() - (this.#refusedSinceMs ?? 0)) / 1000;
-      this.#o.log(`the controller accepts this broker's heartbeats again, after ${seconds.toFixed(1)} s`);
+  #recordHeartbeatSuccess(): void {
+    if (this.#loggedFailure !== undefined) {
+      const seconds = (this.#options.clock.monotonic() - (this.#failingSinceMs ?? 0)) / 1000;
+      this.#options.log(`the controller accepts this broker's heartbeats again, after ${seconds.toFixed(1)} s`);
     }
-    this.#refusedSinceMs = undefined;
-    this.#complaint = undefined;
+    this.#failingSinceMs = undefined;
+    this.#loggedFailure = undefined;
   }
 
-  #enter(phase: Phase): void {
+  #transitionTo(phase: Phase): void {
     this.#phase = phase;
-    this.#beats = 0;
-    const changed = this.#changed;
-    this.#changed = [];
-    for (const run of changed) run();
+    this.#heartbeatCount = 0;
+    const waiters = this.#phaseWaiters;
+    this.#phaseWaiters = [];
+    for (const resolveWaiter of waiters) resolveWaiter();
   }
 
-  async #until(isReached: () => boolean): Promise<void> {
-    while (!isReached() && this.#phase !== 'gone') await new Promise<void>((resolve) => void this.#changed.push(resolve));
+  async #waitUntil(isReached: () => boolean): Promise<void> {
+    while (!isReached() && this.#phase !== 'gone') await new Promise<void>((resolve) => void this.#phaseWaiters.push(resolve));
   }
 }
 
-const NONE: FeatureRange = { min: 0, max: 0 };
+const UNSUPPORTED_RANGE: FeatureRange = { min: 0, max: 0 };
 
 /** Returns a message for the operator, or undefined if all levels are supported. `controller`: host and port of a controller. */
-function unsupportedFeatures(
-  finalized: readonly { readonly name: string; readonly level: number }[],
+function describeUnsupportedFeatures(
+  featureLevels: readonly { readonly name: string; readonly level: number }[],
   controller: string,
 ): string | undefined {
-  const others = finalized
-    .map(({ name, level }) => ({ name, level, ...(SUPPORTED_FEATURES.get(name) ?? NONE) }))
+  const mismatches = featureLevels
+    .map(({ name, level }) => ({ name, level, ...(SUPPORTED_FEATURES.get(name) ?? UNSUPPORTED_RANGE) }))
     .filter(({ level, min, max }) => level < min || level > max);
-  if (others.length === 0) return undefined;
-  const has = others.map(({ name, level }) => `${name}=${level}`).join(' and ');
-  const supports = others
+  if (mismatches.length === 0) return undefined;
+  const clusterLevelsText = mismatches.map(({ name, level }) => `${name}=${level}`).join(' and ');
+  const supportedRangesText = mismatches
     .map(({ name, min, max }) => `${name} ${min === max ? `${min} only` : `${min} to ${max}`}`)
     .join(' and ');
-  const verb = others.some(({ level, max }) => level > max) ? 'downgrade' : 'upgrade';
-  const levels = others.map(({ name, max }) => `--feature ${name}=${max}`).join(' ');
-  return `the cluster has ${has}, and this broker supports ${supports}: run kafka-features.sh --bootstrap-controller ${controller} ${verb} ${levels}, or format a new cluster with ${levels}`;
+  const verb = mismatches.some(({ level, max }) => level > max) ? 'downgrade' : 'upgrade';
+  const featureFlags = mismatches.map(({ name, max }) => `--feature ${name}=${max}`).join(' ');
+  return `the cluster has ${clusterLevelsText}, and this broker supports ${supportedRangesText}: run kafka-features.sh --bootstrap-controller ${controller} ${verb} ${featureFlags}, or format a new cluster with ${featureFlags}`;
 }

@@ -7,83 +7,87 @@ import { sleep } from '../../basics/sleep.ts';
 import type { Address } from '../../client/connections/broker-connection.ts';
 import { ConnectionFailure } from '../../client/connections/connection-failure.ts';
 import { Peer } from '../../client/connections/peer.ts';
-import type { QuorumConnections } from '../quorum/quorum-network.ts';
+import type { QuorumConnectionOptions } from '../quorum/quorum-network.ts';
 
 /** Shared by all channels of a node. */
-interface Shared {
+interface SharedChannelState {
   leader: Address | undefined;
   readonly channels: Set<ControllerChannel>;
 }
 
 export class ControllerChannel {
-  readonly #o: QuorumConnections;
-  readonly #shared: Shared;
-  readonly #peers = new Map<string, Peer>();
+  readonly #options: QuorumConnectionOptions;
+  readonly #sharedState: SharedChannelState;
+  readonly #peerByAddress = new Map<string, Peer>();
   /** Index of the next bootstrap address to try. */
-  #next = 0;
+  #nextBootstrapIndex = 0;
   #isStopped = false;
 
-  constructor(o: QuorumConnections, shared: Shared = { leader: undefined, channels: new Set() }) {
-    this.#o = o;
-    this.#shared = shared;
-    shared.channels.add(this);
+  constructor(options: QuorumConnectionOptions, sharedState: SharedChannelState = { leader: undefined, channels: new Set() }) {
+    this.#options = options;
+    this.#sharedState = sharedState;
+    sharedState.channels.add(this);
   }
 
   /** Returns a channel with separate connections, so that slow requests on one channel do not delay requests on the other. */
   withSeparateConnections(): ControllerChannel {
-    return new ControllerChannel(this.#o, this.#shared);
+    return new ControllerChannel(this.#options, this.#sharedState);
   }
 
   /** Requests to other controllers fail at once, since a controller that is gone may never respond. */
   setLeader(leader: Address | undefined): void {
-    this.#shared.leader = leader;
+    this.#sharedState.leader = leader;
     if (leader === undefined) return;
-    for (const channel of this.#shared.channels) channel.#turnTo(hostAndPort(leader));
+    for (const channel of this.#sharedState.channels) channel.#closePeersExcept(hostAndPort(leader));
   }
 
   /** Resolves with undefined, usually after a delay, if there is no response. */
   async requestFromLeader<T>(send: (peer: Peer) => Promise<T>): Promise<T | undefined> {
     if (this.#isStopped) return undefined;
-    const { leader } = this.#shared;
-    const address = leader ?? this.#bootstrapAddress();
+    const { leader } = this.#sharedState;
+    const address = leader ?? this.#pickNextBootstrapAddress();
     const { host, port } = address;
-    const peer = getOrAdd(this.#peers, hostAndPort(address), () => new Peer({ ...this.#o, address: { host, port } }));
+    const peer = getOrAdd(
+      this.#peerByAddress,
+      hostAndPort(address),
+      () => new Peer({ ...this.#options, address: { host, port } }),
+    );
     try {
       return await send(peer);
     } catch (error) {
       if (!(error instanceof ConnectionFailure)) throw error;
-      if (this.#isStopped || (this.#shared.leader !== undefined && this.#shared.leader !== leader)) return undefined;
-      await sleep(this.#o.clock, this.#o.backoffMs);
+      if (this.#isStopped || (this.#sharedState.leader !== undefined && this.#sharedState.leader !== leader)) return undefined;
+      await sleep(this.#options.clock, this.#options.backoffMs);
       return undefined;
     }
   }
 
   /** Call this after a response from a controller that is not the active one. Resolves after a delay. */
-  refused(): Promise<void> {
-    return sleep(this.#o.clock, this.#o.backoffMs);
+  backOff(): Promise<void> {
+    return sleep(this.#options.clock, this.#options.backoffMs);
   }
 
   stop(): void {
     this.#isStopped = true;
-    this.#shared.channels.delete(this);
-    for (const peer of this.#peers.values()) peer.close();
+    this.#sharedState.channels.delete(this);
+    for (const peer of this.#peerByAddress.values()) peer.close();
   }
 
   get isStopped(): boolean {
     return this.#isStopped;
   }
 
-  #turnTo(leaderName: string): void {
-    for (const [name, peer] of this.#peers) {
+  #closePeersExcept(leaderName: string): void {
+    for (const [name, peer] of this.#peerByAddress) {
       if (name === leaderName) continue;
-      this.#peers.delete(name);
+      this.#peerByAddress.delete(name);
       peer.close();
     }
   }
 
-  #bootstrapAddress(): Address {
-    const { bootstrap } = this.#o;
-    const address = bootstrap[this.#next++ % bootstrap.length];
+  #pickNextBootstrapAddress(): Address {
+    const { bootstrap } = this.#options;
+    const address = bootstrap[this.#nextBootstrapIndex++ % bootstrap.length];
     if (address === undefined) throw new Error('no controller is configured: set controller.quorum.bootstrap.servers');
     return address;
   }

@@ -31,13 +31,13 @@ export class ControllerUnavailable extends Error {
 }
 
 /** The original client of a forwarded request, in the format of an Envelope request (KIP-590). */
-export interface ForwardedBy {
+export interface ForwardedCaller {
   readonly principal: Buffer;
   readonly address: Buffer;
 }
 
 /** A request of this node itself. It is sent without an Envelope, so only its response shows whether the controller is active. */
-export interface OwnRequest {
+export interface InternalCaller {
   isNotController(response: Buffer): Promise<boolean>;
 }
 
@@ -53,19 +53,19 @@ export interface Controller {
   ): Promise<ControllerOperations[K]['reply']>;
   /**
    * Set only if the controller is another node: forwards a whole request. Requests of this node itself use its own principal.
-   * Rejects with ControllerUnavailable: after request.timeout.ms, or during an outage once `isImpatient` returns true.
+   * Rejects with ControllerUnavailable: after request.timeout.ms, or during an outage once `shouldFailFast` returns true.
    */
-  forward?(requestData: Buffer, by: ForwardedBy | OwnRequest, isImpatient: () => boolean): Promise<Buffer>;
+  forward?(requestData: Buffer, caller: ForwardedCaller | InternalCaller, shouldFailFast: () => boolean): Promise<Buffer>;
   /**
    * Set only if the controller is another node, which may still carry out a request that this node has given up. Resolves when
    * it has handled or dropped all of these. Rejects with ControllerUnavailable.
    */
-  afterAbandoned?(): Promise<void>;
+  waitForAbandonedRequests?(): Promise<void>;
 }
 
 export type MetadataListener = (changes: readonly MetadataChange[]) => void | Promise<void>;
-/** `ahead` is an image that contains the changes, and possibly later ones. */
-export type MetadataPreparation = (changes: readonly MetadataChange[], ahead: MetadataImage) => Promise<void>;
+/** `upcomingImage` is an image that contains the changes, and possibly later ones. */
+export type BeforeChangeHook = (changes: readonly MetadataChange[], upcomingImage: MetadataImage) => Promise<void>;
 
 export interface Metadata {
   /** The committed metadata. It stays the same object while the node runs. */
@@ -86,21 +86,21 @@ export interface Metadata {
   /** Whether this node is the active controller. */
   readonly isActive: boolean;
   /** Why there is no active controller, for the operator. Undefined if there is one, and during an ordinary election. */
-  readonly outage?: string | undefined;
+  readonly outageReason?: string | undefined;
   /** Undefined unless this node leads the quorum. */
-  quorumProgress(): QuorumProgress | undefined;
+  getQuorumProgress(): QuorumProgress | undefined;
   /**
    * Set only if the controller is another node: resolves when the image has every change that was committed before the call. Call
    * this before decisions that cannot be corrected later. Rejects with ControllerUnavailable.
    */
   upToDate?(): Promise<void>;
   /** Set only if `upToDate` is not: resolves when the image has the committed changes that `--worst-case` delays. */
-  published?(): Promise<unknown>;
+  waitUntilPublished?(): Promise<unknown>;
   voters(): readonly VotersRecordVoterDraft[];
   /** `names` limits the result to these topic configs. Default: all. */
   describeConfigs(resource: ConfigResource, names?: ReadonlySet<string>): DescribedConfigs;
   /** `prepare` runs before the image changes, and delays the change until its promise resolves. */
-  beforeChange(prepare: MetadataPreparation): void;
+  beforeChange(prepare: BeforeChangeHook): void;
   /** Runs after the image has changed. Replies that depend on the change wait for the listener's promise. */
   onChange(listener: MetadataListener): void;
   stop(): Promise<void>;

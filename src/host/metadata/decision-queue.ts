@@ -2,7 +2,7 @@
 import type { Stepwise } from '../../basics/stepwise.ts';
 import { inSlices, type SliceClock, Slices } from '../../world/slices.ts';
 
-interface Waiting {
+interface QueuedOperation {
   readonly work: Stepwise;
   readonly onFailure: (error: unknown) => void;
 }
@@ -10,25 +10,25 @@ interface Waiting {
 export class DecisionQueue {
   readonly #clock: SliceClock;
   /** The first one is running. */
-  readonly #waiting: Waiting[] = [];
+  readonly #operations: QueuedOperation[] = [];
 
   constructor(clock: SliceClock) {
     this.#clock = clock;
   }
 
   add(work: Stepwise, onFailure: (error: unknown) => void): void {
-    if (this.#waiting.push({ work, onFailure }) === 1) void inSlices(this.#runAll(), new Slices(this.#clock));
+    if (this.#operations.push({ work, onFailure }) === 1) void inSlices(this.#runAll(), new Slices(this.#clock));
   }
 
   *#runAll(): Stepwise {
-    for (let first = this.#waiting[0]; first !== undefined; first = this.#waiting[0]) {
+    for (let operation = this.#operations[0]; operation !== undefined; operation = this.#operations[0]) {
       try {
-        yield* first.work;
+        yield* operation.work;
       } catch (error) {
-        first.onFailure(error);
+        operation.onFailure(error);
       }
-      this.#waiting.shift();
-      if (this.#waiting.length > 0) yield;
+      this.#operations.shift();
+      if (this.#operations.length > 0) yield;
     }
   }
 }

@@ -3,8 +3,8 @@ import type { MetadataImage } from '../../machine/metadata/image.ts';
 import type { TopicImage } from '../../machine/metadata/topic-image.ts';
 import type { Topic, TopicLookup } from '../../machine/topics.ts';
 
-export function topicsOf(image: MetadataImage): TopicLookup {
-  const seen = ({ id, name, partitions }: TopicImage): Topic => ({
+export function createTopicLookup(image: MetadataImage): TopicLookup {
+  const toTopic = ({ id, name, partitions }: TopicImage): Topic => ({
     id,
     name,
     partitions: partitions.size,
@@ -19,11 +19,11 @@ export function topicsOf(image: MetadataImage): TopicLookup {
     },
     getByName: (name) => {
       const topic = image.topicsByName.get(name);
-      return topic && seen(topic);
+      return topic && toTopic(topic);
     },
     getById: (id) => {
       const topic = image.topicsById.get(id);
-      return topic && seen(topic);
+      return topic && toTopic(topic);
     },
   };
 }

@@ -12,13 +12,13 @@ import { iterateBatchRecords, decodeBatchRecords } from '../../wire/record.ts';
 import { Writer } from '../../wire/writer.ts';
 import { atOnce, type Stepwise } from '../../basics/stepwise.ts';
 
-export interface Entry<R> {
+export interface RecordWithOffset<R> {
   readonly offset: number;
   readonly record: R;
 }
 
 /** Offset, epoch and time of a batch. The quorum's leader assigns them. */
-export interface BatchPlace {
+export interface BatchHeaderInfo {
   readonly baseOffset: number;
   readonly leaderEpoch: number;
   readonly nowMs: number;
@@ -28,7 +28,7 @@ export interface BatchPlace {
 const MAX_RECORDS_PER_BATCH = 10_000;
 
 /** A metadata transaction makes several batches atomic (KIP-868), if the cluster's metadata.version supports it. */
-export function inBatches(drafts: readonly MetadataRecordDraft[], hasTransactions: boolean): MetadataRecordDraft[][] {
+export function splitIntoBatches(drafts: readonly MetadataRecordDraft[], hasTransactions: boolean): MetadataRecordDraft[][] {
   if (drafts.length <= MAX_RECORDS_PER_BATCH) return [[...drafts]];
   const batches: MetadataRecordDraft[][] = [];
   for (let i = 0; i < drafts.length; i += MAX_RECORDS_PER_BATCH) batches.push(drafts.slice(i, i + MAX_RECORDS_PER_BATCH));
@@ -46,22 +46,25 @@ export interface EncodedBatch {
   readonly records: readonly MetadataRecord[];
 }
 
-export function metadataBatch(drafts: readonly MetadataRecordDraft[], place: BatchPlace): EncodedBatch {
-  return atOnce(encodingBatch(drafts, place));
+export function encodeMetadataBatch(drafts: readonly MetadataRecordDraft[], header: BatchHeaderInfo): EncodedBatch {
+  return atOnce(encodeMetadataBatchStepwise(drafts, header));
 }
 
-export function* encodingBatch(drafts: readonly MetadataRecordDraft[], place: BatchPlace): Stepwise<EncodedBatch> {
-  const { baseOffset, leaderEpoch, nowMs } = place;
+export function* encodeMetadataBatchStepwise(
+  drafts: readonly MetadataRecordDraft[],
+  header: BatchHeaderInfo,
+): Stepwise<EncodedBatch> {
+  const { baseOffset, leaderEpoch, nowMs } = header;
   if (drafts.length === 0) throw new Error(`a batch at offset ${baseOffset} needs at least one record`);
-  const w = new Writer();
+  const writer = new Writer();
   const records: MetadataRecord[] = [];
   for (const draft of drafts) {
     const value = writeMetadataRecord(draft, 0);
-    encodeRecord(w, { key: null, value, timestamp: nowMs }, records.length, 0);
+    encodeRecord(writer, { key: null, value, timestamp: nowMs }, records.length, 0);
     records.push(readMetadataRecord(value));
     yield;
   }
-  const bytes = assembleBatch(w.concat(), {
+  const bytes = assembleBatch(writer.concat(), {
     baseOffset,
     partitionLeaderEpoch: leaderEpoch,
     lastOffsetDelta: records.length - 1,
@@ -72,22 +75,22 @@ export function* encodingBatch(drafts: readonly MetadataRecordDraft[], place: Ba
   return { bytes, records };
 }
 
-export function controlBatch(drafts: readonly ControlRecordDraft[], place: BatchPlace): Buffer {
+export function encodeControlBatch(drafts: readonly ControlRecordDraft[], header: BatchHeaderInfo): Buffer {
   return buildBatch({
-    baseOffset: place.baseOffset,
-    partitionLeaderEpoch: place.leaderEpoch,
+    baseOffset: header.baseOffset,
+    partitionLeaderEpoch: header.leaderEpoch,
     control: true,
-    records: drafts.map((draft) => ({ ...writeControlRecord(draft), timestamp: place.nowMs })),
+    records: drafts.map((draft) => ({ ...writeControlRecord(draft), timestamp: header.nowMs })),
   });
 }
 
 /** Throws DecodeError for an unknown record type: the log was written by a newer version. */
-export function metadataEntries(batch: RecordBatch): Entry<MetadataRecord>[] {
-  return atOnce(decodingBatch(batch));
+export function decodeMetadataBatch(batch: RecordBatch): RecordWithOffset<MetadataRecord>[] {
+  return atOnce(decodeMetadataBatchStepwise(batch));
 }
 
-export function* decodingBatch(batch: RecordBatch): Stepwise<Entry<MetadataRecord>[]> {
-  const entries: Entry<MetadataRecord>[] = [];
+export function* decodeMetadataBatchStepwise(batch: RecordBatch): Stepwise<RecordWithOffset<MetadataRecord>[]> {
+  const entries: RecordWithOffset<MetadataRecord>[] = [];
   for (const { offset, value } of iterateBatchRecords(batch)) {
     if (value === null) throw new Error(`the metadata log has a record without a value at offset ${offset}`);
     entries.push({ offset, record: readMetadataRecord(value) });
@@ -97,8 +100,8 @@ export function* decodingBatch(batch: RecordBatch): Stepwise<Entry<MetadataRecor
 }
 
 /** Skips unknown record types. */
-export function controlEntries(batch: RecordBatch): Entry<ControlRecord>[] {
-  const entries: Entry<ControlRecord>[] = [];
+export function decodeControlBatch(batch: RecordBatch): RecordWithOffset<ControlRecord>[] {
+  const entries: RecordWithOffset<ControlRecord>[] = [];
   for (const { offset, key, value } of decodeBatchRecords(batch)) {
     const record = key === null || value === null ? undefined : readControlRecord(key, value);
     if (record !== undefined) entries.push({ offset, record });

@@ -5,43 +5,45 @@ import { ELR_VERSION } from '../../machine/metadata/record-versions.ts';
 import type { MetadataRecordDraft } from '../../wire/metadata-record.ts';
 import { parseBatches } from '../../wire/record-batch.ts';
 import type { Files } from '../../world/files.ts';
-import { metadataEntries } from './metadata-batch.ts';
-import { readSnapshot, snapshotsIn } from './metadata-snapshot.ts';
+import { decodeMetadataBatch } from './metadata-batch.ts';
+import { readSnapshot, listSnapshots } from './metadata-snapshot.ts';
 import { METADATA_VERSION } from '../../wire/special-values.ts';
 
 /** kafka-storage before 4.4 writes the bootstrap records to this file. */
-export const OLDER_BOOTSTRAP_FILE = 'bootstrap.checkpoint';
+export const LEGACY_BOOTSTRAP_FILE = 'bootstrap.checkpoint';
 
 /** The bootstrap records, metadata.version first. */
-export function bootstrapRecords(
+export function loadBootstrapRecords(
   files: Files,
   logDirectory: string,
   metadataDirectory: string,
   minInsyncReplicas: number,
-  initial = INITIAL_FEATURES,
+  initialFeatures = INITIAL_FEATURES,
 ): MetadataRecordDraft[] {
-  const formatted = formattedRecords(files, logDirectory, metadataDirectory);
-  const records = formatted.length > 0 ? formatted : featureRecords(initial);
-  const isOwnMinIsr = records.some((r) => r.kind === 'ConfigRecord' && r.value.name === 'min.insync.replicas');
-  const hasElr = records.some((r) => r.kind === 'FeatureLevelRecord' && r.value.name === ELR_VERSION && r.value.featureLevel > 0);
-  if (hasElr && !isOwnMinIsr) records.push(clusterMinInsyncReplicas(minInsyncReplicas));
+  const checkpointRecords = readBootstrapCheckpoint(files, logDirectory, metadataDirectory);
+  const records = checkpointRecords.length > 0 ? checkpointRecords : buildFeatureRecords(initialFeatures);
+  const hasMinIsrRecord = records.some((record) => record.kind === 'ConfigRecord' && record.value.name === 'min.insync.replicas');
+  const hasElr = records.some(
+    (record) => record.kind === 'FeatureLevelRecord' && record.value.name === ELR_VERSION && record.value.featureLevel > 0,
+  );
+  if (hasElr && !hasMinIsrRecord) records.push(buildMinIsrRecord(minInsyncReplicas));
   return records;
 }
 
-function formattedRecords(files: Files, logDirectory: string, metadataDirectory: string): MetadataRecordDraft[] {
-  const first = snapshotsIn(files, metadataDirectory).find(({ endOffset }) => endOffset === 0);
-  const older = `${logDirectory}/${OLDER_BOOTSTRAP_FILE}`;
+function readBootstrapCheckpoint(files: Files, logDirectory: string, metadataDirectory: string): MetadataRecordDraft[] {
+  const bootstrapSnapshotId = listSnapshots(files, metadataDirectory).find(({ endOffset }) => endOffset === 0);
+  const legacyPath = `${logDirectory}/${LEGACY_BOOTSTRAP_FILE}`;
   const batches =
-    first !== undefined
-      ? readSnapshot(files, metadataDirectory, first)
-      : files.stat(older) !== undefined
-        ? parseBatches(files.readFile(older))
+    bootstrapSnapshotId !== undefined
+      ? readSnapshot(files, metadataDirectory, bootstrapSnapshotId)
+      : files.stat(legacyPath) !== undefined
+        ? parseBatches(files.readFile(legacyPath))
         : [];
-  const records = batches.filter((batch) => !batch.isControl).flatMap(metadataEntries);
+  const records = batches.filter((batch) => !batch.isControl).flatMap(decodeMetadataBatch);
   return records.map(({ record }) => ({ ...record, version: 0 }));
 }
 
-export function featureRecords(levels: ReadonlyMap<string, number>): MetadataRecordDraft[] {
+export function buildFeatureRecords(levels: ReadonlyMap<string, number>): MetadataRecordDraft[] {
   const names = [...levels.keys()].filter((name) => name !== METADATA_VERSION).sort();
   return [METADATA_VERSION, ...names].map((name) => ({
     kind: 'FeatureLevelRecord',
@@ -51,7 +53,7 @@ export function featureRecords(levels: ReadonlyMap<string, number>): MetadataRec
 }
 
 /** Eligible leader replicas (ELR) require a cluster-wide min.insync.replicas (KIP-966). */
-function clusterMinInsyncReplicas(count: number): MetadataRecordDraft {
+function buildMinIsrRecord(count: number): MetadataRecordDraft {
   const value = { resourceType: ConfigResourceType.BROKER, resourceName: '', name: 'min.insync.replicas', value: String(count) };
   return { kind: 'ConfigRecord', value, version: 0 };
 }

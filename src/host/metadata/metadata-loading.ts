@@ -18,13 +18,13 @@ import { ReplicatedLog, type Snapshot } from '../quorum/replicated-log.ts';
 import {
   TruncatedSnapshot,
   readSnapshot,
-  removeLeftovers,
+  removeStaleSnapshotFiles,
   type SnapshotId,
-  snapshotName,
-  snapshotsIn,
+  formatSnapshotName,
+  listSnapshots,
 } from './metadata-snapshot.ts';
 import { loadSnapshot, MetadataState } from './metadata-state.ts';
-import { type ControllerEndpoint, voterOf } from './quorum-records.ts';
+import { type ControllerEndpoint, createVoter } from './quorum-records.ts';
 import { METADATA_VERSION } from '../../wire/special-values.ts';
 
 /** No deletion by time or size, and no compaction: only records before a snapshot may be deleted. */
@@ -35,7 +35,7 @@ const METADATA_LOG_CONFIG: LogConfig = {
   retentionBytes: -1,
 };
 
-export interface LoadingOptions {
+export interface MetadataLoadOptions {
   readonly files: Files;
   /** An opened directory whose logs are not open yet: the first of `log.dirs`, or `metadata.log.dir`. */
   readonly directory: LogDirectory;
@@ -57,7 +57,7 @@ export interface LoadingOptions {
   report?(level: 'info' | 'warn', message: string): void;
 }
 
-type Membership = Pick<QuorumDriverOptions, 'self' | 'isController' | 'listenerName' | 'staticVoters' | 'stored'>;
+type Membership = Pick<QuorumDriverOptions, 'self' | 'isController' | 'listenerName' | 'staticVoters' | 'storedElection'>;
 
 export interface LoadedMetadata {
   readonly log: ReplicatedLog;
@@ -68,10 +68,10 @@ export interface LoadedMetadata {
   readonly membership: Membership;
 }
 
-interface FoundSnapshot {
-  readonly newest?: Snapshot;
+interface SnapshotSearchResult {
+  readonly newestSnapshot?: Snapshot;
   /** Newer, truncated snapshots, which are ignored. */
-  readonly truncated: readonly SnapshotId[];
+  readonly truncatedIds: readonly SnapshotId[];
 }
 
 /**
@@ -79,44 +79,51 @@ interface FoundSnapshot {
  * same records. (Apache Kafka loads a truncated snapshot as if it were complete, and then treats the logs of missing topics as
  * strays.)
  */
-function newestSnapshot(files: Files, log: Log, ids: readonly SnapshotId[]): FoundSnapshot {
+function findNewestSnapshot(files: Files, log: Log, ids: readonly SnapshotId[]): SnapshotSearchResult {
   const id = ids.at(-1);
-  if (id === undefined) return { truncated: [] };
+  if (id === undefined) return { truncatedIds: [] };
   try {
-    return { newest: { id, batches: readSnapshot(files, log.directory, id) }, truncated: [] };
+    return { newestSnapshot: { id, batches: readSnapshot(files, log.directory, id) }, truncatedIds: [] };
   } catch (error) {
-    const older = ids.slice(0, -1);
-    const isInLog = log.logStartOffset <= (older.at(-1)?.endOffset ?? 0) && log.logEndOffset >= id.endOffset;
+    const olderIds = ids.slice(0, -1);
+    const isInLog = log.logStartOffset <= (olderIds.at(-1)?.endOffset ?? 0) && log.logEndOffset >= id.endOffset;
     if (!(error instanceof TruncatedSnapshot) || !isInLog || id.endOffset === 0) throw error;
-    const found = newestSnapshot(files, log, older);
-    return { ...found, truncated: [...found.truncated, id] };
+    const olderResult = findNewestSnapshot(files, log, olderIds);
+    return { ...olderResult, truncatedIds: [...olderResult.truncatedIds, id] };
   }
 }
 
 /** Rejects with a message for the operator. */
-export async function loadMetadata(o: LoadingOptions): Promise<LoadedMetadata> {
-  const { files, directory } = o;
-  const log = await directory.openMetadataLog({ ...METADATA_LOG_CONFIG, ...o.segments });
-  removeLeftovers(files, log.directory, log.logStartOffset);
-  const { newest, truncated } = newestSnapshot(files, log, snapshotsIn(files, log.directory));
+export async function loadMetadata(options: MetadataLoadOptions): Promise<LoadedMetadata> {
+  const { files, directory } = options;
+  const log = await directory.openMetadataLog({ ...METADATA_LOG_CONFIG, ...options.segments });
+  removeStaleSnapshotFiles(files, log.directory, log.logStartOffset);
+  const { newestSnapshot, truncatedIds } = findNewestSnapshot(files, log, listSnapshots(files, log.directory));
   const state = new MetadataState();
-  if (newest !== undefined) loadSnapshot(state, newest.batches, newest.id);
-  await endAtGap(o, log, newest?.id.endOffset ?? 0);
-  await continueSnapshot(o, log, newest?.id ?? { endOffset: 0, epoch: 0 });
-  const replicated = await ReplicatedLog.open(files, log, newest, (batch, error) => unreadable(log, batch, error));
-  const { isOnlyVoter, ...membership } = membershipOf(o, replicated, state, newest === undefined && log.logEndOffset === 0);
-  const bytesSinceSnapshot = isOnlyVoter ? await loadAll(log, state) : 0;
-  if (isOnlyVoter && state.committed.features.size > 0)
-    checkMetadataVersion(state.committed.featureLevel(METADATA_VERSION), directory.path);
+  if (newestSnapshot !== undefined) loadSnapshot(state, newestSnapshot.batches, newestSnapshot.id);
+  await truncateAtGap(options, log, newestSnapshot?.id.endOffset ?? 0);
+  await alignLogWithSnapshot(options, log, newestSnapshot?.id ?? { endOffset: 0, epoch: 0 });
+  const replicatedLog = await ReplicatedLog.open(files, log, newestSnapshot, (batch, error) =>
+    createUnreadableLogError(log, batch, error),
+  );
+  const { isOnlyVoter, ...membership } = resolveMembership(
+    options,
+    replicatedLog,
+    state,
+    newestSnapshot === undefined && log.logEndOffset === 0,
+  );
+  const bytesSinceSnapshot = isOnlyVoter ? await replayLog(log, state) : 0;
+  if (isOnlyVoter && state.committedImage.features.size > 0)
+    checkMetadataVersion(state.committedImage.featureLevel(METADATA_VERSION), directory.path);
   // Truncated snapshots are removed only after everything is read. If they stayed, the log before them could be deleted.
-  for (const id of truncated) files.remove(`${log.directory}/${snapshotName(id)}`);
-  return { log: replicated, state, bytesSinceSnapshot, membership };
+  for (const id of truncatedIds) files.remove(`${log.directory}/${formatSnapshotName(id)}`);
+  return { log: replicatedLog, state, bytesSinceSnapshot, membership };
 }
 
-const hasBootstrapServers = ({ brokerConfigs }: LoadingOptions): boolean =>
+const hasBootstrapServers = ({ brokerConfigs }: MetadataLoadOptions): boolean =>
   brokerConfigs.list('controller.quorum.bootstrap.servers').length > 0;
 
-const namesOthers = ({ isController, joinsQuorum, listedVoters = [], nodeId }: LoadingOptions): boolean =>
+const hasOtherNodesConfigured = ({ isController, joinsQuorum, listedVoters = [], nodeId }: MetadataLoadOptions): boolean =>
   isController === false || joinsQuorum === true || listedVoters.some(({ id }) => id !== nodeId);
 
 /**
@@ -124,52 +131,53 @@ const namesOthers = ({ isController, joinsQuorum, listedVoters = [], nodeId }: L
  * none can be applied or replicated. The snapshot covers gaps before `fromOffset`. A gap with another cause hides acknowledged
  * records, which a node without others cannot fetch again.
  */
-async function endAtGap(o: LoadingOptions, log: Log, fromOffset: number): Promise<void> {
+async function truncateAtGap(options: MetadataLoadOptions, log: Log, fromOffset: number): Promise<void> {
   const segments = log.segmentList();
   for (const [index, segment] of segments.entries()) {
-    const next = segments[index + 1];
-    if (next === undefined || next.baseOffset <= fromOffset) continue;
+    const nextSegment = segments[index + 1];
+    if (nextSegment === undefined || nextSegment.baseOffset <= fromOffset) continue;
     const endOffset = segment.readNextOffset();
-    if (endOffset >= next.baseOffset) continue;
-    const gap = `${log.directory} lacks the offsets from ${endOffset} to ${next.baseOffset - 1}`;
-    const isDamaged = o.directory.cleanShutdown || next !== segments.at(-1);
-    if (isDamaged && !namesOthers(o) && !hasBootstrapServers(o))
-      throw new Error(`${gap}, and no power failure explains that: restore its segments from a copy`);
-    o.report?.('warn', `${gap}, as after a power failure: the records after them are removed`);
+    if (endOffset >= nextSegment.baseOffset) continue;
+    const gapDescription = `${log.directory} lacks the offsets from ${endOffset} to ${nextSegment.baseOffset - 1}`;
+    const isDamaged = options.directory.cleanShutdown || nextSegment !== segments.at(-1);
+    if (isDamaged && !hasOtherNodesConfigured(options) && !hasBootstrapServers(options))
+      throw new Error(`${gapDescription}, and no power failure explains that: restore its segments from a copy`);
+    options.report?.('warn', `${gapDescription}, as after a power failure: the records after them are removed`);
     await log.truncateTo(endOffset);
-    return o.files.syncDirectory(log.directory);
+    return options.files.syncDirectory(log.directory);
   }
 }
 
 /** Throws unless the log goes on where the snapshot ends, or can be fetched again. */
-async function continueSnapshot(o: LoadingOptions, log: Log, { endOffset, epoch }: SnapshotId): Promise<void> {
+async function alignLogWithSnapshot(options: MetadataLoadOptions, log: Log, { endOffset, epoch }: SnapshotId): Promise<void> {
   if (log.logStartOffset > endOffset) {
-    if (o.isController === false) return log.truncateFullyAndStartAt(endOffset);
-    const name = snapshotName({ endOffset: log.logStartOffset, epoch: 0 }).replace(/-.*/, '-*.checkpoint');
+    if (options.isController === false) return log.truncateFullyAndStartAt(endOffset);
+    const name = formatSnapshotName({ endOffset: log.logStartOffset, epoch: 0 }).replace(/-.*/, '-*.checkpoint');
     throw new Error(
       `${log.directory} starts at offset ${log.logStartOffset}, and no snapshot covers the offsets before: restore a ${name} or a newer one`,
     );
   }
-  const isShort = log.logEndOffset < endOffset;
+  const endsBeforeSnapshot = log.logEndOffset < endOffset;
   const loggedEpoch = log.leaderEpochs.findEpochForOffset(endOffset - 1);
-  const isOther = endOffset > log.logStartOffset && loggedEpoch >= 0 && loggedEpoch !== epoch;
+  const hasEpochMismatch = endOffset > log.logStartOffset && loggedEpoch >= 0 && loggedEpoch !== epoch;
   // A follower has stopped between the download of its leader's snapshot and the removal of its own records.
-  if ((isShort || isOther) && (namesOthers(o) || hasBootstrapServers(o))) return log.truncateFullyAndStartAt(endOffset);
-  if (!isShort) return;
+  if ((endsBeforeSnapshot || hasEpochMismatch) && (hasOtherNodesConfigured(options) || hasBootstrapServers(options)))
+    return log.truncateFullyAndStartAt(endOffset);
+  if (!endsBeforeSnapshot) return;
   throw new Error(
     `${log.directory} ends at offset ${log.logEndOffset}, before its snapshot at ${endOffset}: open it in Apache Kafka once`,
   );
 }
 
 /** Returns the number of bytes. */
-async function loadAll(log: Log, state: MetadataState): Promise<number> {
-  const from = state.committed.offset + 1;
+async function replayLog(log: Log, state: MetadataState): Promise<number> {
+  const fromOffset = state.committedImage.offset + 1;
   let bytes = 0;
-  for await (const batch of log.readBatches(from)) {
+  for await (const batch of log.readBatches(fromOffset)) {
     try {
-      state.load(batch, from);
+      state.load(batch, fromOffset);
     } catch (error) {
-      throw unreadable(log, batch, error);
+      throw createUnreadableLogError(log, batch, error);
     }
     bytes += batch.sizeInBytes;
   }
@@ -177,57 +185,65 @@ async function loadAll(log: Log, state: MetadataState): Promise<number> {
 }
 
 /** The record is damaged, or from a newer version. */
-const unreadable = ({ directory }: Log, { baseOffset }: RecordBatch, cause: unknown): Error =>
+const createUnreadableLogError = ({ directory }: Log, { baseOffset }: RecordBatch, cause: unknown): Error =>
   new Error(`${directory} cannot be read at offset ${baseOffset}: ${messageOf(cause)}; restore it from a copy`, { cause });
 
-function membershipOf(
-  o: LoadingOptions,
+function resolveMembership(
+  options: MetadataLoadOptions,
   log: ReplicatedLog,
   { kraftVersion }: MetadataState,
   isNew: boolean,
 ): Membership & { readonly isOnlyVoter: boolean } {
-  const { files, nodeId, directory, controllerEndpoint, isController = true, listedVoters = [] } = o;
+  const { files, nodeId, directory, controllerEndpoint, isController = true, listedVoters = [] } = options;
   const listenerName = controllerEndpoint.name;
-  const stored = isController ? readQuorumState(files, log.log.directory) : undefined;
-  const own = (directoryId: string, endpoints: readonly Endpoint[]): Voter => voterOf(nodeId, directoryId, endpoints);
+  const storedElection = isController ? readQuorumState(files, log.log.directory) : undefined;
+  const createLocalVoter = (directoryId: string, endpoints: readonly Endpoint[]): Voter =>
+    createVoter(nodeId, directoryId, endpoints);
   // A dynamic quorum without voters has been formatted with --no-initial-controllers.
-  const needsOthers = log.voters === undefined ? kraftVersion > 0 : log.voters.voters.length > 1;
-  const isAmongOthers = namesOthers(o) || (needsOthers && hasBootstrapServers(o));
-  let staticVoters = listedVoters.map(({ id, host, port }) => voterOf(id, ZERO_UUID, [{ name: listenerName, host, port }]));
-  if (!isAmongOthers) {
-    checkOnlyVoter(o, log, stored);
-    staticVoters = [own(ZERO_UUID, [controllerEndpoint])];
+  const needsOtherVoters = log.voters === undefined ? kraftVersion > 0 : log.voters.voters.length > 1;
+  const isMultiNode = hasOtherNodesConfigured(options) || (needsOtherVoters && hasBootstrapServers(options));
+  let staticVoters = listedVoters.map(({ id, host, port }) => createVoter(id, ZERO_UUID, [{ name: listenerName, host, port }]));
+  if (!isMultiNode) {
+    checkOnlyVoter(options, log, storedElection);
+    staticVoters = [createLocalVoter(ZERO_UUID, [controllerEndpoint])];
     if (log.voters === undefined && (kraftVersion > 0 || (isNew && listedVoters.length === 0)))
-      log.found([own(directory.directoryId, [controllerEndpoint])]);
+      log.setInitialVoters([createLocalVoter(directory.directoryId, [controllerEndpoint])]);
   }
-  const [first, ...others] = log.voters?.voters ?? staticVoters;
+  const [firstVoter, ...otherVoters] = log.voters?.voters ?? staticVoters;
   const isOnlyVoter =
-    isController && first !== undefined && others.length === 0 && matchesReplica(first, own(directory.directoryId, []));
+    isController &&
+    firstVoter !== undefined &&
+    otherVoters.length === 0 &&
+    matchesReplica(firstVoter, createLocalVoter(directory.directoryId, []));
   // The ports of a single broker often change, and no other voter needs them.
-  const keepsEndpoints = isOnlyVoter || o.isEndpointGuessed === true;
-  const self = own(directory.directoryId, keepsEndpoints ? [] : [controllerEndpoint]);
-  return { self, isController, listenerName, staticVoters, stored, isOnlyVoter };
+  const keepsEndpoints = isOnlyVoter || options.isEndpointGuessed === true;
+  const self = createLocalVoter(directory.directoryId, keepsEndpoints ? [] : [controllerEndpoint]);
+  return { self, isController, listenerName, staticVoters, storedElection, isOnlyVoter };
 }
 
 /** Throws if the directory names voters other than this node. */
-function checkOnlyVoter({ nodeId, directory }: LoadingOptions, log: ReplicatedLog, stored: ElectionState | undefined): void {
-  const staticIds = log.leaderChangeVoterIds.length > 0 ? log.leaderChangeVoterIds : (stored?.voterIds ?? []);
+function checkOnlyVoter(
+  { nodeId, directory }: MetadataLoadOptions,
+  log: ReplicatedLog,
+  storedElection: ElectionState | undefined,
+): void {
+  const staticIds = log.leaderChangeVoterIds.length > 0 ? log.leaderChangeVoterIds : (storedElection?.voterIds ?? []);
   const ids = log.voters?.voters.map(({ id }) => id) ?? staticIds;
-  const others = ids.filter((id) => id !== nodeId);
-  if (others.length > 0 && ids.includes(nodeId)) {
+  const otherVoterIds = ids.filter((id) => id !== nodeId);
+  if (otherVoterIds.length > 0 && ids.includes(nodeId)) {
     throw new Error(
-      `${directory.path} belongs to a quorum with the other voters ${others.join(', ')}: this node must not become the only controller; ` +
+      `${directory.path} belongs to a quorum with the other voters ${otherVoterIds.join(', ')}: this node must not become the only controller; ` +
         'name them in controller.quorum.voters or controller.quorum.bootstrap.servers',
     );
   }
-  if (others.length > 0) {
+  if (otherVoterIds.length > 0) {
     const remedy = 'set node.id to that id, or start this node as a broker, with controller.quorum.bootstrap.servers';
-    throw new Error(`${directory.path} has node ${others.join(', ')} as its voter, not node ${nodeId}: ${remedy}`);
+    throw new Error(`${directory.path} has node ${otherVoterIds.join(', ')} as its voter, not node ${nodeId}: ${remedy}`);
   }
-  const own = log.voters?.voters[0];
-  if (own !== undefined && own.directoryId !== directory.directoryId) {
+  const localVoter = log.voters?.voters[0];
+  if (localVoter !== undefined && localVoter.directoryId !== directory.directoryId) {
     throw new Error(
-      `${directory.path} has the directory id ${directory.directoryId}, but the voter of its metadata log is directory ${own.directoryId}: ` +
+      `${directory.path} has the directory id ${directory.directoryId}, but the voter of its metadata log is directory ${localVoter.directoryId}: ` +
         'put that id into meta.properties. If this directory replaces a lost one of a broker, also make it the metadata.log.dir, ' +
         'and give the node an empty one as log.dirs',
     );

@@ -39,24 +39,24 @@ import { StorageFailure } from '../../world/files.ts';
 import type { Random } from '../../world/random.ts';
 import { QuorumDriver } from '../quorum/quorum-driver.ts';
 import type { QuorumProgress } from '../quorum/quorum-service.ts';
-import { ActiveController, type Decide } from './active-controller.ts';
+import { ActiveController, type DecisionFunction } from './active-controller.ts';
 import {
   type Controller,
   ControllerUnavailable,
   type Metadata,
   type MetadataListener,
-  type MetadataPreparation,
+  type BeforeChangeHook,
   type RequestOrigin,
 } from './controller.ts';
-import { bootstrapRecords } from './metadata-bootstrap.ts';
-import { checkMetadataVersion, type LoadedMetadata, type LoadingOptions, loadMetadata } from './metadata-loading.ts';
+import { loadBootstrapRecords } from './metadata-bootstrap.ts';
+import { checkMetadataVersion, type LoadedMetadata, type MetadataLoadOptions, loadMetadata } from './metadata-loading.ts';
 import { MetadataPublisher } from './metadata-publisher.ts';
 import { DEFAULT_SNAPSHOT_RULES, type SnapshotRules } from './metadata-snapshots.ts';
 import type { MetadataState } from './metadata-state.ts';
-import { recordOfVoter } from './quorum-records.ts';
+import { voterToRecord } from './quorum-records.ts';
 import { METADATA_VERSION } from '../../wire/special-values.ts';
 
-export interface MetadataLogOptions extends LoadingOptions {
+export interface MetadataLogOptions extends MetadataLoadOptions {
   readonly clock: Clock;
   readonly random: Random;
   /** False for a dedicated controller. Otherwise the only voter registers its broker itself. Default: true. */
@@ -90,31 +90,31 @@ export class MetadataLog implements Controller, Metadata {
   readonly quorum: QuorumDriver;
   /** Raised if clients may know an earlier topic of the same name, since they would ignore the new topic's metadata. */
   firstLeaderEpoch = 0;
-  readonly #o: MetadataLogOptions;
+  readonly #options: MetadataLogOptions;
   readonly #state: MetadataState;
   readonly #publisher: MetadataPublisher;
   readonly #tasks: ControllerTask[] = [];
-  #endsOfTasks: (() => void)[] = [];
+  #taskStopCallbacks: (() => void)[] = [];
   #controller: ActiveController | undefined;
   #brokerEpoch = -1;
   #isOpen = false;
-  #stopping: Promise<void> | undefined;
+  #stopPromise: Promise<void> | undefined;
 
-  private constructor(o: MetadataLogOptions, { log, state, bytesSinceSnapshot, membership }: LoadedMetadata) {
-    const { clock, random, brokerConfigs: configs, directory } = o;
-    this.#o = o;
+  private constructor(options: MetadataLogOptions, { log, state, bytesSinceSnapshot, membership }: LoadedMetadata) {
+    const { clock, random, brokerConfigs: configs, directory } = options;
+    this.#options = options;
     this.log = log.log;
     this.#state = state;
     this.quorum = new QuorumDriver(
-      { ...membership, clock, random, configs, clusterId: directory.clusterId, report: (...line) => o.report?.(...line) },
+      { ...membership, clock, random, configs, clusterId: directory.clusterId, report: (...args) => options.report?.(...args) },
       log,
       {
         onChange: () => this.#onChange(),
         onControlBatch: (batch) => {
-          if (this.isOnlyVoter || this.isActive) this.#publisher.addControls(batch);
+          if (this.isOnlyVoter || this.isActive) this.#publisher.addControlBatch(batch);
         },
         onFailure: (error) => {
-          if (!this.isOnlyVoter || (this.#isOpen && !(error instanceof StorageFailure))) o.onFailure?.(error);
+          if (!this.isOnlyVoter || (this.#isOpen && !(error instanceof StorageFailure))) options.onFailure?.(error);
         },
       },
     );
@@ -122,10 +122,10 @@ export class MetadataLog implements Controller, Metadata {
       clock,
       quorum: this.quorum,
       state,
-      rules: o.snapshotRules ?? DEFAULT_SNAPSHOT_RULES,
+      snapshotRules: options.snapshotRules ?? DEFAULT_SNAPSHOT_RULES,
       bytesSinceSnapshot,
-      lateSteps: o.lateSteps,
-      onFollowed: () => this.#onChange(),
+      lateSteps: options.lateSteps,
+      onCommittedRecordsRead: () => this.#onChange(),
     });
   }
 
@@ -133,16 +133,16 @@ export class MetadataLog implements Controller, Metadata {
    * The only voter has synced its first records when the promise resolves. Other nodes have the image of their newest snapshot,
    * and do nothing until `joinQuorum` is called. Rejects with a message for the operator.
    */
-  static async open(o: MetadataLogOptions): Promise<MetadataLog> {
-    const metadata = new MetadataLog(o, await loadMetadata(o));
-    if (metadata.isOnlyVoter) await metadata.#leadAlone();
+  static async open(options: MetadataLogOptions): Promise<MetadataLog> {
+    const metadata = new MetadataLog(options, await loadMetadata(options));
+    if (metadata.isOnlyVoter) await metadata.#startAsSoleVoter();
     metadata.#isOpen = true;
     metadata.#publisher.startSnapshots();
     return metadata;
   }
 
   get image(): MetadataImage {
-    return this.#state.committed;
+    return this.#state.committedImage;
   }
 
   /** Constant while the node runs. */
@@ -163,7 +163,7 @@ export class MetadataLog implements Controller, Metadata {
   }
 
   get nodeId(): number {
-    return this.#o.nodeId;
+    return this.#options.nodeId;
   }
 
   /** Epoch of the registration of the only voter's broker. A clean shutdown stores it in .kafka_cleanshutdown. */
@@ -176,11 +176,11 @@ export class MetadataLog implements Controller, Metadata {
   }
 
   voters(): readonly VotersRecordVoterDraft[] {
-    return votersOf(this.quorum.state).map(recordOfVoter);
+    return votersOf(this.quorum.state).map(voterToRecord);
   }
 
-  quorumProgress(): QuorumProgress | undefined {
-    return this.quorum.progress();
+  getQuorumProgress(): QuorumProgress | undefined {
+    return this.quorum.getProgress();
   }
 
   /** Set once the log or its directory has failed. All later operations are rejected. */
@@ -189,7 +189,7 @@ export class MetadataLog implements Controller, Metadata {
   }
 
   get isClosed(): boolean {
-    return this.#stopping !== undefined || this.failure !== undefined;
+    return this.#stopPromise !== undefined || this.failure !== undefined;
   }
 
   /**
@@ -203,27 +203,27 @@ export class MetadataLog implements Controller, Metadata {
     origin?: RequestOrigin,
   ): Promise<ControllerOperations[K]['reply']> {
     const { isControllerListener, mayChangePartitions = () => true } = origin ?? {};
-    return this.decide((around) =>
-      startControllerOperation(operation, request, { ...around, isControllerListener, mayChangePartitions }),
+    return this.decide((context) =>
+      startControllerOperation(operation, request, { ...context, isControllerListener, mayChangePartitions }),
     );
   }
 
   /** Like `submit`, for decisions that no client requests. */
-  decide<Reply>(decision: Decide<Reply>): Promise<Reply> {
-    if (this.#controller === undefined || this.isClosed) return Promise.reject(this.#refusal());
+  decide<Reply>(decision: DecisionFunction<Reply>): Promise<Reply> {
+    if (this.#controller === undefined || this.isClosed) return Promise.reject(this.#createInactiveError());
     return this.#controller.perform(decision);
   }
 
   describeConfigs(resource: ConfigResource, names?: ReadonlySet<string>): DescribedConfigs {
-    return describeResourceConfigs(resource, this.image, this.#o.nodeId, this.#o.brokerConfigs, names);
+    return describeResourceConfigs(resource, this.image, this.#options.nodeId, this.#options.brokerConfigs, names);
   }
 
   get appliedOffset(): number {
     return this.image.offset + 1;
   }
 
-  beforeChange(prepare: MetadataPreparation): void {
-    this.#publisher.preparations.push(prepare);
+  beforeChange(prepare: BeforeChangeHook): void {
+    this.#publisher.beforeChangeHooks.push(prepare);
   }
 
   onChange(listener: MetadataListener): void {
@@ -231,41 +231,43 @@ export class MetadataLog implements Controller, Metadata {
   }
 
   /** Runs the task whenever this node is the active controller. */
-  whileActive(task: ControllerTask): void {
+  runWhileActive(task: ControllerTask): void {
     this.#tasks.push(task);
-    if (this.isActive) this.#endsOfTasks.push(task());
+    if (this.isActive) this.#taskStopCallbacks.push(task());
   }
 
   /** Delays changes of the image until the promise of `run` has settled. The node goes on fetching, voting and deciding. */
-  hold<T>(run: () => Promise<T>): Promise<T> {
-    return this.#publisher.hold(run);
+  withMetadataFrozen<T>(run: () => Promise<T>): Promise<T> {
+    return this.#publisher.withMetadataFrozen(run);
   }
 
   /** Undefined unless the active controller's image is held. Resolves when the image has the decisions of that time. */
-  endOfHold(): Promise<unknown> | undefined {
+  waitUntilUnfrozen(): Promise<unknown> | undefined {
     const { conditions, state } = this.quorum;
-    if (!this.isActive || !this.#publisher.isHeld) return undefined;
-    return conditions.until(() => !this.isActive || !this.#publisher.isHeld).then(() => this.applied(state.highWatermark));
+    if (!this.isActive || !this.#publisher.isFrozen) return undefined;
+    return conditions
+      .until(() => !this.isActive || !this.#publisher.isFrozen)
+      .then(() => this.waitUntilApplied(state.highWatermark));
   }
 
   /**
    * Resolves with true when the listeners have every record below `offset` or the log is closed, or with false after `timeoutMs`.
    */
-  applied(offset: number, timeoutMs?: number): Promise<boolean> {
+  waitUntilApplied(offset: number, timeoutMs?: number): Promise<boolean> {
     const { quorum } = this;
     return quorum.conditions.until(() => quorum.isStopped || this.#publisher.appliedOffset >= offset, timeoutMs);
   }
 
-  published(): Promise<unknown> {
-    return this.applied(this.quorum.state.highWatermark);
+  waitUntilPublished(): Promise<unknown> {
+    return this.waitUntilApplied(this.quorum.state.highWatermark);
   }
 
   /** Resolves when the image has reached the first high watermark that this node has learned, or the log is closed. */
-  async caughtUp(): Promise<void> {
+  async waitUntilCaughtUp(): Promise<void> {
     const { quorum } = this;
     // A new cluster has no features until the bootstrap records of its first leader are committed.
     const isReached = (): boolean =>
-      this.image.features.size > 0 && this.#publisher.appliedOffset >= (quorum.firstReportedOffset ?? Infinity);
+      this.image.features.size > 0 && this.#publisher.appliedOffset >= (quorum.firstKnownHighWatermark ?? Infinity);
     await quorum.conditions.until(() => quorum.isStopped || isReached());
   }
 
@@ -276,21 +278,21 @@ export class MetadataLog implements Controller, Metadata {
 
   /** Afterwards, stop the directory and pass `brokerEpoch` to it. May be called repeatedly. Rejects with StorageFailure. */
   stop(): Promise<void> {
-    this.#stopping ??= this.#stop();
-    return this.#stopping;
+    this.#stopPromise ??= this.#stop();
+    return this.#stopPromise;
   }
 
   async #stop(): Promise<void> {
     try {
-      if (this.isOnlyVoter && this.failure === undefined) await this.submit('fenceBroker', { brokerId: this.#o.nodeId });
+      if (this.isOnlyVoter && this.failure === undefined) await this.submit('fenceBroker', { brokerId: this.#options.nodeId });
     } finally {
       this.quorum.stop();
-      await this.quorum.settled();
+      await this.quorum.waitUntilIdle();
       await this.log.close({ isClean: this.failure === undefined });
     }
   }
 
-  #refusal(): Error {
+  #createInactiveError(): Error {
     if (this.isOnlyVoter) return this.failure ?? new Error('the metadata log is stopped');
     return new ControllerUnavailable(`node ${this.nodeId} is not the active controller`, ErrorCode.NOT_CONTROLLER);
   }
@@ -298,20 +300,20 @@ export class MetadataLog implements Controller, Metadata {
   /**
    * `quorum-state` and the log are synced in parallel: the log contains the epoch, too, and startup uses the higher of the two.
    */
-  async #leadAlone(): Promise<void> {
+  async #startAsSoleVoter(): Promise<void> {
     const { quorum } = this;
     try {
-      this.#o.onLoaded?.(this.image);
+      this.#options.onLoaded?.(this.image);
       quorum.start();
       await this.decide(() => ({ records: [], reply: null }));
       await quorum.conditions.until(() => quorum.isStopped || quorum.state.activeStateWrite === 'nothing');
       if (this.failure !== undefined) throw this.failure;
     } catch (error) {
       quorum.fail(error);
-      await quorum.settled();
+      await quorum.waitUntilIdle();
       throw error;
     }
-    if (this.#o.isBroker === false) return;
+    if (this.#options.isBroker === false) return;
     this.onChange((changes) => {
       if (changes.some(({ kind }) => kind === 'featureChanged')) this.#amendRegistration();
     });
@@ -320,7 +322,7 @@ export class MetadataLog implements Controller, Metadata {
   #onChange(): void {
     const { quorum } = this;
     if (this.#controller !== undefined && !(quorum.isLeader && this.#controller.epoch === this.leaderEpoch)) this.#deactivate();
-    if (quorum.isStopped) return this.#publisher.stop(this.#refusal());
+    if (quorum.isStopped) return this.#publisher.stop(this.#createInactiveError());
     this.#publisher.settleEarly();
     if (this.#controller !== undefined || !quorum.isLeader) return;
     // All records of the only voter are committed with its first sync, so it need not wait for that sync.
@@ -329,7 +331,7 @@ export class MetadataLog implements Controller, Metadata {
   }
 
   #activate(): void {
-    const { clock, random, brokerConfigs, diskNames, isBroker } = this.#o;
+    const { clock, random, brokerConfigs, diskNames, isBroker } = this.#options;
     const { quorum } = this;
     const controller = new ActiveController({
       clock,
@@ -342,30 +344,30 @@ export class MetadataLog implements Controller, Metadata {
       firstLeaderEpoch: () => this.firstLeaderEpoch,
     });
     this.#controller = controller;
-    quorum.firstReportedOffset ??= quorum.state.highWatermark;
-    const first: Decide<unknown>[] = [(around) => this.#bootstrap(around)];
-    if (quorum.isOnlyVoter && isBroker !== false) first.push((around) => this.#register(around));
-    controller.begin(first);
-    if (this.isActive) this.#endsOfTasks = this.#tasks.map((task) => task());
+    quorum.firstKnownHighWatermark ??= quorum.state.highWatermark;
+    const initialDecisions: DecisionFunction<unknown>[] = [(context) => this.#bootstrap(context)];
+    if (quorum.isOnlyVoter && isBroker !== false) initialDecisions.push((context) => this.#register(context));
+    controller.begin(initialDecisions);
+    if (this.isActive) this.#taskStopCallbacks = this.#tasks.map((task) => task());
     quorum.conditions.check();
   }
 
   #deactivate(): void {
     const controller = this.#controller;
     this.#controller = undefined;
-    controller?.end(this.#refusal());
-    for (const end of this.#endsOfTasks.splice(0)) end();
+    controller?.end(this.#createInactiveError());
+    for (const stopTask of this.#taskStopCallbacks.splice(0)) stopTask();
   }
 
   /** Only the first leader of a cluster finds no features. */
   #bootstrap({ image }: CreateTopicsContext): ControllerResult<null> {
-    const { files, directory, brokerConfigs, initialFeatures } = this.#o;
+    const { files, directory, brokerConfigs, initialFeatures } = this.#options;
     if (image.features.size > 0) {
       checkMetadataVersion(image.featureLevel(METADATA_VERSION), directory.path);
       return { records: [], reply: null };
     }
     const minInsyncReplicas = brokerConfigs.int('min.insync.replicas');
-    const records = bootstrapRecords(files, directory.path, this.log.directory, minInsyncReplicas, initialFeatures);
+    const records = loadBootstrapRecords(files, directory.path, this.log.directory, minInsyncReplicas, initialFeatures);
     const levels = records.flatMap(({ kind, value }) =>
       kind === 'FeatureLevelRecord' && value.name === METADATA_VERSION ? [value.featureLevel] : [],
     );
@@ -373,27 +375,27 @@ export class MetadataLog implements Controller, Metadata {
     return { records, reply: null };
   }
 
-  #register(around: CreateTopicsContext): ControllerResult<unknown> {
-    const registered = runControllerOperation('registerBroker', this.#registration(randomUuid(this.#o.random)), around);
-    this.#brokerEpoch = registered.reply.brokerEpoch;
-    return registered;
+  #register(context: CreateTopicsContext): ControllerResult<unknown> {
+    const decision = runControllerOperation('registerBroker', this.#buildRegistration(randomUuid(this.#options.random)), context);
+    this.#brokerEpoch = decision.reply.brokerEpoch;
+    return decision;
   }
 
-  #registration(incarnationId: string): BrokerRegistration {
-    const { nodeId, endpoints, rack, logDirIds, previousBrokerEpoch } = this.#o;
+  #buildRegistration(incarnationId: string): BrokerRegistration {
+    const { nodeId, endpoints, rack, logDirIds, previousBrokerEpoch } = this.#options;
     const logDirs = [...logDirIds()].sort();
     return { brokerId: nodeId, incarnationId, endpoints, features: SUPPORTED_FEATURES, rack, logDirs, previousBrokerEpoch };
   }
 
   /** Registers this broker again, with its directories, after an upgrade to a metadata.version that supports directory ids. */
   #amendRegistration(): void {
-    const amended = this.decide((around): ControllerResult<unknown> => {
-      const own = around.image.brokers.get(this.#o.nodeId);
-      if (own === undefined || own.logDirs.length > 0 || !supportsDirectoryAssignment(around.image))
+    const amendmentPromise = this.decide((context): ControllerResult<unknown> => {
+      const localBroker = context.image.brokers.get(this.#options.nodeId);
+      if (localBroker === undefined || localBroker.logDirs.length > 0 || !supportsDirectoryAssignment(context.image))
         return { records: [], reply: null };
-      return runControllerOperation('registerBroker', this.#registration(own.incarnationId), around);
+      return runControllerOperation('registerBroker', this.#buildRegistration(localBroker.incarnationId), context);
     });
     // Ignored here, because a failure of the metadata log is reported to all pending operations.
-    amended.catch(() => undefined);
+    amendmentPromise.catch(() => undefined);
   }
 }

@@ -14,14 +14,14 @@ import { RecordBatch } from '../../wire/record-batch.ts';
 import type { Files } from '../../world/files.ts';
 import type { Pace } from '../../world/slices.ts';
 import { removeFileUnlessInUse } from '../../world/files-in-use.ts';
-import { controlBatch, controlEntries, metadataBatch } from './metadata-batch.ts';
+import { encodeControlBatch, decodeControlBatch, encodeMetadataBatch } from './metadata-batch.ts';
 
 export interface SnapshotId {
   readonly endOffset: number;
   readonly epoch: number;
 }
 
-const NAME = /^(\d{20})-(\d{10})\.checkpoint$/;
+const SNAPSHOT_NAME_PATTERN = /^(\d{20})-(\d{10})\.checkpoint$/;
 
 /** Suffixes of a snapshot that is being written, and of one that will be deleted. Neither is loaded. */
 export const PART_SUFFIX = '.part';
@@ -30,19 +30,19 @@ export const DELETED_SUFFIX = '.deleted';
 const RECORDS_PER_BATCH = 1024;
 
 /** Upper bound for the size of the first batch, with any number of voters. */
-const HEADER_BYTES = 64 * 1024;
+const MAX_HEADER_BYTES = 64 * 1024;
 
 /** Complete snapshots in a directory, oldest first. */
-export function snapshotsIn(files: Files, directory: string): readonly SnapshotId[] {
+export function listSnapshots(files: Files, directory: string): readonly SnapshotId[] {
   const ids: SnapshotId[] = [];
   for (const { name } of files.list(directory)) {
-    const match = NAME.exec(name);
+    const match = SNAPSHOT_NAME_PATTERN.exec(name);
     if (match !== null) ids.push({ endOffset: Number(match[1]), epoch: Number(match[2]) });
   }
   return ids.sort((a, b) => a.endOffset - b.endOffset || a.epoch - b.epoch);
 }
 
-export function snapshotName({ endOffset, epoch }: SnapshotId): string {
+export function formatSnapshotName({ endOffset, epoch }: SnapshotId): string {
   return `${String(endOffset).padStart(20, '0')}-${String(epoch).padStart(10, '0')}.checkpoint`;
 }
 
@@ -53,39 +53,40 @@ export class TruncatedSnapshot extends Error {
 
 /** Includes header and footer. Throws if the snapshot is damaged: TruncatedSnapshot if it is only truncated. */
 export function readSnapshot(files: Files, directory: string, id: SnapshotId, suffix = ''): RecordBatch[] {
-  const path = `${directory}/${snapshotName(id)}${suffix}`;
+  const path = `${directory}/${formatSnapshotName(id)}${suffix}`;
   const bytes = files.readFile(path);
-  const batches = soundBatches(bytes);
-  const last = batches.at(-1);
-  const end = last === undefined ? 0 : last.position + last.sizeInBytes;
-  if (!isTruncatedAt(bytes, end)) throw new Error(damaged(path, `there is no valid batch at position ${end}`));
-  const first = batches[0];
-  const begins = first?.isControl === true && controlEntries(first)[0]?.record.kind === 'SnapshotHeader';
-  if (first !== undefined && !begins) throw new Error(damaged(path, 'its header is missing'));
-  const ends = last?.isControl === true && controlEntries(last).at(-1)?.record.kind === 'SnapshotFooter';
-  if (!ends || end < bytes.length) throw new TruncatedSnapshot(damaged(path, 'its end is missing'));
+  const batches = readValidBatches(bytes);
+  const lastBatch = batches.at(-1);
+  const endPosition = lastBatch === undefined ? 0 : lastBatch.position + lastBatch.sizeInBytes;
+  if (!isTruncatedAt(bytes, endPosition))
+    throw new Error(formatCorruptionMessage(path, `there is no valid batch at position ${endPosition}`));
+  const firstBatch = batches[0];
+  const hasHeader = firstBatch?.isControl === true && decodeControlBatch(firstBatch)[0]?.record.kind === 'SnapshotHeader';
+  if (firstBatch !== undefined && !hasHeader) throw new Error(formatCorruptionMessage(path, 'its header is missing'));
+  const hasFooter = lastBatch?.isControl === true && decodeControlBatch(lastBatch).at(-1)?.record.kind === 'SnapshotFooter';
+  if (!hasFooter || endPosition < bytes.length) throw new TruncatedSnapshot(formatCorruptionMessage(path, 'its end is missing'));
   return batches;
 }
 
-const damaged = (path: string, why: string): string =>
-  `${path} is damaged: ${why}; restore it, or remove it if an older snapshot and the log contain the same records`;
+const formatCorruptionMessage = (path: string, reason: string): string =>
+  `${path} is damaged: ${reason}; restore it, or remove it if an older snapshot and the log contain the same records`;
 
-/** Whether `end` is followed by nothing, or only by an incomplete batch. */
-function isTruncatedAt(bytes: Buffer, end: number): boolean {
-  const rest = bytes.length - end;
-  return rest < MIN_BATCH_BYTES || readBatchSize(bytes, end) > rest;
+/** Whether `endPosition` is followed by nothing, or only by an incomplete batch. */
+function isTruncatedAt(bytes: Buffer, endPosition: number): boolean {
+  const remainingBytes = bytes.length - endPosition;
+  return remainingBytes < MIN_BATCH_BYTES || readBatchSize(bytes, endPosition) > remainingBytes;
 }
 
 /** Returns the batches before the first one that is incomplete or fails its checksum. */
-export function soundBatches(bytes: Buffer): RecordBatch[] {
-  const found: RecordBatch[] = [];
-  for (let at = 0; ; ) {
-    const size = bytes.length - at < MIN_BATCH_BYTES ? -1 : readBatchSize(bytes, at);
-    if (size < 0 || size > bytes.length - at) return found;
-    const batch = new RecordBatch(bytes, at);
-    if (batch.magic !== 2 || !batch.isValid) return found;
-    found.push(batch);
-    at += size;
+export function readValidBatches(bytes: Buffer): RecordBatch[] {
+  const batches: RecordBatch[] = [];
+  for (let position = 0; ; ) {
+    const size = bytes.length - position < MIN_BATCH_BYTES ? -1 : readBatchSize(bytes, position);
+    if (size < 0 || size > bytes.length - position) return batches;
+    const batch = new RecordBatch(bytes, position);
+    if (batch.magic !== 2 || !batch.isValid) return batches;
+    batches.push(batch);
+    position += size;
   }
 }
 
@@ -105,18 +106,18 @@ export async function writeSnapshot(
   directory: string,
   contents: SnapshotContents,
   nowMs: number,
-  pace?: Pace,
+  slicer?: Pace,
   onWritten?: () => void,
 ): Promise<void> {
-  const path = `${directory}/${snapshotName(contents.id)}`;
+  const path = `${directory}/${formatSnapshotName(contents.id)}`;
   files.remove(path + PART_SUFFIX);
   const file = files.open(path + PART_SUFFIX, 'create');
   let position = 0;
   try {
-    for (const batch of snapshotBatches(contents, nowMs)) {
+    for (const batch of generateSnapshotBatches(contents, nowMs)) {
       file.write([batch], position);
       position += batch.length;
-      if (pace?.isDue() === true) await pace.rest();
+      if (slicer?.isDue() === true) await slicer.rest();
     }
     onWritten?.();
     await file.sync();
@@ -127,9 +128,9 @@ export async function writeSnapshot(
   await files.syncDirectory(directory);
 }
 
-function* snapshotBatches({ id, lastTimestampMs, kraftVersion, voters, records }: SnapshotContents, nowMs: number) {
+function* generateSnapshotBatches({ id, lastTimestampMs, kraftVersion, voters, records }: SnapshotContents, nowMs: number) {
   let baseOffset = 0;
-  const place = () => ({ baseOffset, leaderEpoch: id.epoch, nowMs });
+  const getBatchHeader = () => ({ baseOffset, leaderEpoch: id.epoch, nowMs });
   const header: ControlRecordDraft[] = [
     { kind: 'SnapshotHeader', value: { version: 0, lastContainedLogTimestamp: lastTimestampMs } },
   ];
@@ -137,42 +138,42 @@ function* snapshotBatches({ id, lastTimestampMs, kraftVersion, voters, records }
     header.push({ kind: 'KRaftVersion', value: { version: 0, kRaftVersion: kraftVersion } });
     if (voters !== undefined) header.push({ kind: 'KRaftVoters', value: { version: 0, voters } });
   }
-  yield controlBatch(header, place());
+  yield encodeControlBatch(header, getBatchHeader());
   baseOffset += header.length;
   let batchDrafts: MetadataRecordDraft[] = [];
   for (const record of records) {
     batchDrafts.push(record);
     if (batchDrafts.length < RECORDS_PER_BATCH) continue;
-    yield metadataBatch(batchDrafts, place()).bytes;
+    yield encodeMetadataBatch(batchDrafts, getBatchHeader()).bytes;
     baseOffset += batchDrafts.length;
     batchDrafts = [];
   }
-  if (batchDrafts.length > 0) yield metadataBatch(batchDrafts, place()).bytes;
+  if (batchDrafts.length > 0) yield encodeMetadataBatch(batchDrafts, getBatchHeader()).bytes;
   baseOffset += batchDrafts.length;
-  yield controlBatch([{ kind: 'SnapshotFooter', value: { version: 0 } }], place());
+  yield encodeControlBatch([{ kind: 'SnapshotFooter', value: { version: 0 } }], getBatchHeader());
 }
 
 /** Timestamp of the last record that the snapshot covers; undefined if it has no valid header. */
-export function snapshotTimestamp(files: Files, directory: string, id: SnapshotId): number | undefined {
-  const file = files.open(`${directory}/${snapshotName(id)}`, 'read');
-  const bytes = Buffer.alloc(HEADER_BYTES);
+export function readSnapshotTimestamp(files: Files, directory: string, id: SnapshotId): number | undefined {
+  const file = files.open(`${directory}/${formatSnapshotName(id)}`, 'read');
+  const bytes = Buffer.alloc(MAX_HEADER_BYTES);
   try {
     file.read(bytes, 0);
   } finally {
     file.close();
   }
   const size = readBatchSize(bytes, 0);
-  const first = size < 0 || size > HEADER_BYTES ? undefined : new RecordBatch(bytes, 0);
-  const header = first?.isValid === true && first.isControl ? controlEntries(first)[0]?.record : undefined;
+  const firstBatch = size < 0 || size > MAX_HEADER_BYTES ? undefined : new RecordBatch(bytes, 0);
+  const header = firstBatch?.isValid === true && firstBatch.isControl ? decodeControlBatch(firstBatch)[0]?.record : undefined;
   return header?.kind === 'SnapshotHeader' ? Number(header.value.lastContainedLogTimestamp) : undefined;
 }
 
 /** Removes files of interrupted snapshots and deletions, and snapshots that end before the log starts. */
-export function removeLeftovers(files: Files, directory: string, logStartOffset: number): void {
+export function removeStaleSnapshotFiles(files: Files, directory: string, logStartOffset: number): void {
   for (const { name } of files.list(directory)) {
     if (/\.checkpoint\.(part|deleted)$/.test(name)) removeFileUnlessInUse(files, `${directory}/${name}`);
   }
-  for (const id of snapshotsIn(files, directory)) {
-    if (id.endOffset < logStartOffset) files.remove(`${directory}/${snapshotName(id)}`);
+  for (const id of listSnapshots(files, directory)) {
+    if (id.endOffset < logStartOffset) files.remove(`${directory}/${formatSnapshotName(id)}`);
   }
 }

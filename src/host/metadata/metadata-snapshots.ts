@@ -17,16 +17,16 @@ import { Slices } from '../../world/slices.ts';
 import {
   DELETED_SUFFIX,
   type SnapshotId,
-  snapshotName,
-  snapshotsIn,
-  snapshotTimestamp,
+  formatSnapshotName,
+  listSnapshots,
+  readSnapshotTimestamp,
   writeSnapshot,
 } from './metadata-snapshot.ts';
 import type { MetadataState } from './metadata-state.ts';
 
 export interface SnapshotRules {
   /** metadata.log.max.record.bytes.between.snapshots */
-  readonly maxBytesBetween: number;
+  readonly maxBytesBetweenSnapshots: number;
   /** metadata.log.max.snapshot.interval.ms; 0 disables snapshots by time. */
   readonly maxIntervalMs: number;
   /** metadata.max.retention.bytes, for the log and its snapshots together; negative means unlimited. */
@@ -36,7 +36,7 @@ export interface SnapshotRules {
 }
 
 export const DEFAULT_SNAPSHOT_RULES: SnapshotRules = {
-  maxBytesBetween: 20 * 1024 * 1024,
+  maxBytesBetweenSnapshots: 20 * 1024 * 1024,
   maxIntervalMs: 3_600_000,
   retentionBytes: 100 * 1024 * 1024,
   retentionMs: 604_800_000,
@@ -55,27 +55,27 @@ export interface MetadataSnapshotsOptions {
 }
 
 export class MetadataSnapshots {
-  readonly #o: MetadataSnapshotsOptions;
+  readonly #options: MetadataSnapshotsOptions;
   readonly #jobs: JobScheduler;
-  #bytesSince: number;
+  #bytesSinceSnapshot: number;
   /** Time of the last snapshot; before the first snapshot, time of startup. */
-  #lastMs: number;
-  #isTaking = false;
+  #lastSnapshotMs: number;
+  #isWritingSnapshot = false;
 
-  /** `bytesSince`: bytes in the log after the newest snapshot. */
-  constructor(o: MetadataSnapshotsOptions, bytesSince = 0) {
-    this.#o = o;
-    this.#bytesSince = bytesSince;
-    this.#lastMs = o.clock.monotonic();
+  /** `bytesSinceSnapshot`: bytes in the log after the newest snapshot. */
+  constructor(options: MetadataSnapshotsOptions, bytesSinceSnapshot = 0) {
+    this.#options = options;
+    this.#bytesSinceSnapshot = bytesSinceSnapshot;
+    this.#lastSnapshotMs = options.clock.monotonic();
     this.#jobs = new JobScheduler({
-      clock: o.clock,
-      isStopped: () => o.log.failure !== undefined,
-      onFailure: (error) => o.onFailure(error),
+      clock: options.clock,
+      isStopped: () => options.log.failure !== undefined,
+      onFailure: (error) => options.onFailure(error),
     });
   }
 
   start(): void {
-    const { rules, onDue } = this.#o;
+    const { rules, onDue } = this.#options;
     this.#jobs.schedulePeriodic(CLEANING_INTERVAL_MS, async () => this.clean());
     if (rules.maxIntervalMs <= 0) return;
     this.#jobs.schedulePeriodic(Math.min(rules.maxIntervalMs, CLEANING_INTERVAL_MS), async () => {
@@ -83,52 +83,53 @@ export class MetadataSnapshots {
     });
   }
 
-  noteAppended(bytes: number): void {
-    this.#bytesSince += bytes;
+  addAppendedBytes(bytes: number): void {
+    this.#bytesSinceSnapshot += bytes;
   }
 
   get isDue(): boolean {
-    const { maxBytesBetween, maxIntervalMs } = this.#o.rules;
+    const { maxBytesBetweenSnapshots, maxIntervalMs } = this.#options.rules;
     // A new cluster has no metadata.version, in which records could be written, until its bootstrap records are committed.
-    if (this.#bytesSince === 0 || this.#isTaking || this.#o.state.committed.features.size === 0) return false;
-    const isOld = maxIntervalMs > 0 && this.#o.clock.monotonic() - this.#lastMs >= maxIntervalMs;
-    return isOld || this.#bytesSince >= maxBytesBetween;
+    if (this.#bytesSinceSnapshot === 0 || this.#isWritingSnapshot || this.#options.state.committedImage.features.size === 0)
+      return false;
+    const isIntervalElapsed = maxIntervalMs > 0 && this.#options.clock.monotonic() - this.#lastSnapshotMs >= maxIntervalMs;
+    return isIntervalElapsed || this.#bytesSinceSnapshot >= maxBytesBetweenSnapshots;
   }
 
   /**
    * Nothing may be committed until `onWritten` is called or the promise resolves. Undefined if no new snapshot is needed. Rejects
    * with StorageFailure.
    */
-  async take(onWritten?: () => void): Promise<SnapshotId | undefined> {
-    const { files, clock, log, state } = this.#o;
-    const { committed, committedTimestampMs, kraftVersion, voters } = state;
-    const id: SnapshotId = { endOffset: committed.offset + 1, epoch: committed.epoch };
-    this.#bytesSince = 0;
-    this.#lastMs = clock.monotonic();
-    const newest = snapshotsIn(files, log.directory).at(-1);
-    if (newest !== undefined && newest.endOffset >= id.endOffset) return undefined;
+  async takeSnapshot(onWritten?: () => void): Promise<SnapshotId | undefined> {
+    const { files, clock, log, state } = this.#options;
+    const { committedImage, committedTimestampMs, kraftVersion, voters } = state;
+    const id: SnapshotId = { endOffset: committedImage.offset + 1, epoch: committedImage.epoch };
+    this.#bytesSinceSnapshot = 0;
+    this.#lastSnapshotMs = clock.monotonic();
+    const newestId = listSnapshots(files, log.directory).at(-1);
+    if (newestId !== undefined && newestId.endOffset >= id.endOffset) return undefined;
     const contents = {
       id,
       lastTimestampMs: committedTimestampMs,
       kraftVersion,
       voters,
-      records: generateImageRecords(committed),
+      records: generateImageRecords(committedImage),
     };
-    this.#isTaking = true;
+    this.#isWritingSnapshot = true;
     await writeSnapshot(files, log.directory, contents, clock.now(), new Slices(clock, { areItemsLarge: true }), onWritten);
-    this.#isTaking = false;
+    this.#isWritingSnapshot = false;
     return id;
   }
 
   /** Deletes old snapshots, and the log before the oldest remaining one. Throws StorageFailure. */
   clean(): void {
-    const { files, clock, log, rules } = this.#o;
+    const { files, clock, log, rules } = this.#options;
     const { directory } = log;
-    const found = snapshotsIn(files, directory);
+    const snapshotIds = listSnapshots(files, directory);
     // The newest snapshot always stays. Followers are offered a new one only after its sync, and need the log until then.
-    if (found.length < 2 || this.#isTaking) return;
+    if (snapshotIds.length < 2 || this.#isWritingSnapshot) return;
     const sizes = new Map<SnapshotId, number>();
-    for (const id of found) sizes.set(id, files.stat(`${directory}/${snapshotName(id)}`)?.size ?? 0);
+    for (const id of snapshotIds) sizes.set(id, files.stat(`${directory}/${formatSnapshotName(id)}`)?.size ?? 0);
     let snapshotBytes = 0;
     for (const size of sizes.values()) snapshotBytes += size;
     this.#deleteWhile([...sizes.keys()], (id) => {
@@ -136,8 +137,8 @@ export class MetadataSnapshots {
       snapshotBytes -= sizes.get(id) ?? 0;
       return true;
     });
-    this.#deleteWhile(snapshotsIn(files, directory), (id) => {
-      const timestamp = rules.retentionMs < 0 ? undefined : snapshotTimestamp(files, directory, id);
+    this.#deleteWhile(listSnapshots(files, directory), (id) => {
+      const timestamp = rules.retentionMs < 0 ? undefined : readSnapshotTimestamp(files, directory, id);
       return timestamp !== undefined && clock.now() - timestamp > rules.retentionMs;
     });
   }
@@ -145,23 +146,23 @@ export class MetadataSnapshots {
   /** Deletes snapshots, oldest first, while `mayDelete` allows it and a newer one exists. */
   #deleteWhile(ids: readonly SnapshotId[], mayDelete: (id: SnapshotId) => boolean): void {
     for (const [index, id] of ids.entries()) {
-      const next = ids[index + 1];
+      const nextId = ids[index + 1];
       // A snapshot that a follower has just fetched replaces the log a moment later.
-      if (next === undefined || next.endOffset > this.#o.log.highWatermark || !mayDelete(id)) return;
-      this.#deleteBefore(next, ids.slice(0, index + 1));
+      if (nextId === undefined || nextId.endOffset > this.#options.log.highWatermark || !mayDelete(id)) return;
+      this.#deleteBefore(nextId, ids.slice(0, index + 1));
     }
   }
 
-  #deleteBefore(id: SnapshotId, older: readonly SnapshotId[]): void {
-    const { files, log } = this.#o;
+  #deleteBefore(id: SnapshotId, olderIds: readonly SnapshotId[]): void {
+    const { files, log } = this.#options;
     // A follower's log may start at the snapshot that it has fetched.
     if (log.logStartOffset < id.endOffset) log.advanceLogStartOffset(id.endOffset);
     log.deleteOldSegments();
-    for (const each of older) {
-      const path = `${log.directory}/${snapshotName(each)}`;
+    for (const olderId of olderIds) {
+      const path = `${log.directory}/${formatSnapshotName(olderId)}`;
       if (files.stat(path) === undefined) continue;
       files.rename(path, path + DELETED_SUFFIX);
-      log.scheduleFileRemoval(snapshotName(each) + DELETED_SUFFIX);
+      log.scheduleFileRemoval(formatSnapshotName(olderId) + DELETED_SUFFIX);
     }
   }
 

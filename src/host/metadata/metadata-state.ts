@@ -1,7 +1,7 @@
 /**
  * State replayed from the metadata log: two images, and the committed control records.
  *
- * `committed` includes only committed records, and handlers read it. `ahead` includes these and later ones: the controller
+ * `committedImage` includes only committed records, and handlers read it. `latestImage` includes these and later ones: the controller
  * decides on it. Both images share the contents of the records.
  */
 import { atOnce, forEach, type Stepwise } from '../../basics/stepwise.ts';
@@ -13,13 +13,13 @@ import type { ControlRecord } from '../../wire/control-record.ts';
 import type { VotersRecordVoter } from '../../wire/generated/records/voters-record.ts';
 import { type MetadataRecord, readMetadataRecord, writeMetadataRecord } from '../../wire/metadata-record.ts';
 import type { RecordBatch } from '../../wire/record-batch.ts';
-import { controlEntries, decodingBatch, type Entry } from './metadata-batch.ts';
+import { decodeControlBatch, decodeMetadataBatchStepwise, type RecordWithOffset } from './metadata-batch.ts';
 import type { SnapshotId } from './metadata-snapshot.ts';
 
 /** Decoded records that change an image together: those of batches or an operation, or those that lead to a snapshot. */
-export interface LogPart {
+export interface DecodedLogChunk {
   readonly records: readonly MetadataRecord[];
-  readonly controls: readonly ControlRecord[];
+  readonly controlRecords: readonly ControlRecord[];
   readonly lastOffset: number;
   readonly epoch: number;
   readonly timestampMs: number;
@@ -28,38 +28,38 @@ export interface LogPart {
   readonly isSnapshot?: boolean;
 }
 
-/** Decodes a batch from offset `from` on. */
-export function* partOf(batch: RecordBatch, from: number): Stepwise<LogPart> {
+/** Decodes a batch from offset `fromOffset` on. */
+export function* decodeLogChunk(batch: RecordBatch, fromOffset: number): Stepwise<DecodedLogChunk> {
   const { lastOffset, partitionLeaderEpoch: epoch, maxTimestamp: timestampMs, sizeInBytes } = batch;
-  const wanted = <R>(entries: readonly Entry<R>[]): R[] =>
-    entries.filter(({ offset }) => offset >= from).map(({ record }) => record);
-  const controls = batch.isControl ? wanted(controlEntries(batch)) : [];
-  const records = batch.isControl ? [] : wanted(yield* decodingBatch(batch));
-  return { records, controls, lastOffset, epoch, timestampMs, sizeInBytes };
+  const selectRecords = <R>(entries: readonly RecordWithOffset<R>[]): R[] =>
+    entries.filter(({ offset }) => offset >= fromOffset).map(({ record }) => record);
+  const controlRecords = batch.isControl ? selectRecords(decodeControlBatch(batch)) : [];
+  const records = batch.isControl ? [] : selectRecords(yield* decodeMetadataBatchStepwise(batch));
+  return { records, controlRecords, lastOffset, epoch, timestampMs, sizeInBytes };
 }
 
 /**
  * Decodes parts, and joins neighbours that only fence or unfence brokers, and change leaders or ISRs. A broker that catches up
  * would otherwise send its clients to each former leader in turn. Apache Kafka publishes one image for all batches of a read.
  */
-export function* joinElections(reads: readonly Stepwise<LogPart>[]): Stepwise<readonly LogPart[]> {
-  const parts: LogPart[] = [];
-  let elections: LogPart[] = [];
-  for (const read of reads) {
-    const part = yield* read;
-    if (part.isSnapshot !== true && part.records.every(belongsToElection)) {
-      elections.push(part);
+export function* mergeElectionChunks(decoders: readonly Stepwise<DecodedLogChunk>[]): Stepwise<readonly DecodedLogChunk[]> {
+  const chunks: DecodedLogChunk[] = [];
+  let electionChunks: DecodedLogChunk[] = [];
+  for (const decoder of decoders) {
+    const chunk = yield* decoder;
+    if (chunk.isSnapshot !== true && chunk.records.every(belongsToElection)) {
+      electionChunks.push(chunk);
     } else {
-      parts.push(...joinParts(elections), part);
-      elections = [];
+      chunks.push(...mergeChunks(electionChunks), chunk);
+      electionChunks = [];
     }
     yield;
   }
 
-  return [...parts, ...joinParts(elections)];
+  return [...chunks, ...mergeChunks(electionChunks)];
 }
 
-const ELECTION_RECORDS: ReadonlySet<MetadataRecord['kind']> = new Set([
+const ELECTION_RECORD_KINDS: ReadonlySet<MetadataRecord['kind']> = new Set([
   'BrokerRegistrationChangeRecord',
   'FenceBrokerRecord',
   'UnfenceBrokerRecord',
@@ -68,112 +68,115 @@ const ELECTION_RECORDS: ReadonlySet<MetadataRecord['kind']> = new Set([
 
 function belongsToElection({ kind, value }: MetadataRecord): boolean {
   if (kind === 'PartitionChangeRecord') return value.replicas === null && value.directories === null;
-  return ELECTION_RECORDS.has(kind);
+  return ELECTION_RECORD_KINDS.has(kind);
 }
 
 /** Returns at most one part. */
-function joinParts(parts: readonly LogPart[]): readonly LogPart[] {
-  const last = parts.at(-1);
-  if (last === undefined) return [];
+function mergeChunks(chunks: readonly DecodedLogChunk[]): readonly DecodedLogChunk[] {
+  const lastChunk = chunks.at(-1);
+  if (lastChunk === undefined) return [];
 
-  const records = parts.flatMap((part) => part.records);
-  const controls = parts.flatMap((part) => part.controls);
-  const sizeInBytes = parts.reduce((sum, part) => sum + part.sizeInBytes, 0);
-  return [{ ...last, records, controls, sizeInBytes }];
+  const records = chunks.flatMap((chunk) => chunk.records);
+  const controlRecords = chunks.flatMap((chunk) => chunk.controlRecords);
+  const sizeInBytes = chunks.reduce((sum, chunk) => sum + chunk.sizeInBytes, 0);
+  return [{ ...lastChunk, records, controlRecords, sizeInBytes }];
 }
 
 export class MetadataState {
-  readonly committed = new MetadataImage();
+  readonly committedImage = new MetadataImage();
   /** 0 until a KRaftVersion record sets it. */
   kraftVersion = 0;
   /** Voters of a dynamic quorum, from the last Voters record. */
   voters: readonly VotersRecordVoter[] | undefined;
   committedTimestampMs = 0;
-  #aheadReplay = new MetadataReplay(new MetadataImage());
-  #committedReplay = new MetadataReplay(this.committed);
+  #latestReplay = new MetadataReplay(new MetadataImage());
+  #committedReplay = new MetadataReplay(this.committedImage);
 
   /** Another object after `rewind`. */
-  get ahead(): MetadataImage {
-    return this.#aheadReplay.image;
+  get latestImage(): MetadataImage {
+    return this.#latestReplay.image;
   }
 
   get inTransaction(): boolean {
-    return this.#aheadReplay.inTransaction;
+    return this.#latestReplay.inTransaction;
   }
 
   get isCommittedInTransaction(): boolean {
     return this.#committedReplay.inTransaction;
   }
 
-  /** Replays a committed batch into both images, from offset `from` on. */
-  load(batch: RecordBatch, from: number): void {
-    const part = atOnce(partOf(batch, from));
-    atOnce(this.append(part));
-    this.commit(part, new MetadataChanges());
+  /** Replays a committed batch into both images, from offset `fromOffset` on. */
+  load(batch: RecordBatch, fromOffset: number): void {
+    const chunk = atOnce(decodeLogChunk(batch, fromOffset));
+    atOnce(this.append(chunk));
+    this.commit(chunk, new MetadataChanges());
   }
 
-  /** Changes `ahead`. */
-  *append({ records, lastOffset, epoch, isSnapshot }: LogPart): Stepwise<readonly MetadataChange[]> {
-    const { ahead } = this;
-    if (isSnapshot === true) this.#aheadReplay = new MetadataReplay(ahead);
-    ahead.offset = lastOffset;
-    ahead.epoch = epoch;
+  /** Changes `latestImage`. */
+  *append({ records, lastOffset, epoch, isSnapshot }: DecodedLogChunk): Stepwise<readonly MetadataChange[]> {
+    const { latestImage } = this;
+    if (isSnapshot === true) this.#latestReplay = new MetadataReplay(latestImage);
+    latestImage.offset = lastOffset;
+    latestImage.epoch = epoch;
     const changes = new MetadataChanges();
-    yield* this.#aheadReplay.replayAll(records, changes);
+    yield* this.#latestReplay.replayAll(records, changes);
     return changes.list;
   }
 
-  /** Changes `committed` in one step, so that handlers never see half a change. */
-  commit({ records, controls, lastOffset, epoch, timestampMs, isSnapshot }: LogPart, changes: MetadataChanges): void {
-    if (isSnapshot === true) this.#committedReplay = new MetadataReplay(this.committed);
-    for (const { kind, value } of controls) {
+  /** Changes `committedImage` in one step, so that handlers never see half a change. */
+  commit(
+    { records, controlRecords, lastOffset, epoch, timestampMs, isSnapshot }: DecodedLogChunk,
+    changes: MetadataChanges,
+  ): void {
+    if (isSnapshot === true) this.#committedReplay = new MetadataReplay(this.committedImage);
+    for (const { kind, value } of controlRecords) {
       if (kind === 'KRaftVersion') this.kraftVersion = value.kRaftVersion;
       else if (kind === 'KRaftVoters') this.voters = value.voters;
     }
     for (const record of records) this.#committedReplay.replay(record, changes);
-    this.committed.offset = lastOffset;
-    this.committed.epoch = epoch;
+    this.committedImage.offset = lastOffset;
+    this.committedImage.epoch = epoch;
     this.committedTimestampMs = timestampMs;
   }
 
-  /** What these parts will make of `committed`, in an image of its own. */
-  *preview(parts: readonly LogPart[]): Stepwise<{ changes: readonly MetadataChange[]; image: MetadataImage }> {
+  /** What these parts will make of `committedImage`, in an image of its own. */
+  *preview(chunks: readonly DecodedLogChunk[]): Stepwise<{ changes: readonly MetadataChange[]; image: MetadataImage }> {
     let replay = this.#committedReplay.copy();
     const changes = new MetadataChanges();
-    for (const { records, isSnapshot } of parts) {
+    for (const { records, isSnapshot } of chunks) {
       if (isSnapshot === true) replay = new MetadataReplay(replay.image);
       yield* replay.replayAll(records, changes);
     }
     return { changes: changes.list, image: replay.image };
   }
 
-  /** Makes `ahead` equal to `committed`. */
+  /** Makes `latestImage` equal to `committedImage`. */
   rewind(): void {
-    this.#aheadReplay = this.#committedReplay.copy();
+    this.#latestReplay = this.#committedReplay.copy();
   }
 
-  /** The records that lead from `ahead` to a snapshot. */
-  *partTo(batches: readonly RecordBatch[], { endOffset, epoch }: SnapshotId): Stepwise<LogPart> {
-    const target = new MetadataReplay(new MetadataImage());
-    const controls: ControlRecord[] = [];
+  /** The records that lead from `latestImage` to a snapshot. */
+  *diffToSnapshot(batches: readonly RecordBatch[], { endOffset, epoch }: SnapshotId): Stepwise<DecodedLogChunk> {
+    const snapshotReplay = new MetadataReplay(new MetadataImage());
+    const controlRecords: ControlRecord[] = [];
     let timestampMs = 0;
     for (const batch of batches) {
-      const part = yield* partOf(batch, 0);
-      yield* target.replayAll(part.records, new MetadataChanges());
-      controls.push(...part.controls);
-      timestampMs = part.timestampMs;
+      const chunk = yield* decodeLogChunk(batch, 0);
+      yield* snapshotReplay.replayAll(chunk.records, new MetadataChanges());
+      controlRecords.push(...chunk.controlRecords);
+      timestampMs = chunk.timestampMs;
     }
     const records: MetadataRecord[] = [];
-    const drafts = diffImages(this.ahead, target.image);
+    const drafts = diffImages(this.latestImage, snapshotReplay.image);
     yield* forEach(drafts, (draft) => records.push(readMetadataRecord(writeMetadataRecord(draft, 0))));
-    return { records, controls, lastOffset: endOffset - 1, epoch, timestampMs, sizeInBytes: 0, isSnapshot: true };
+    return { records, controlRecords, lastOffset: endOffset - 1, epoch, timestampMs, sizeInBytes: 0, isSnapshot: true };
   }
 }
 
 /** Omits the records of a bootstrap checkpoint, because the first leader copies them into the log. */
 export function loadSnapshot(state: MetadataState, batches: readonly RecordBatch[], { endOffset, epoch }: SnapshotId): void {
   for (const batch of batches) if (endOffset > 0 || batch.isControl) state.load(batch, 0);
-  for (const image of [state.ahead, state.committed]) {
+  for (const image of [state.latestImage, state.committedImage]) {
     image.offset = endOffset - 1;
     image.epoch = epoch;
   }

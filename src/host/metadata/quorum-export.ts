@@ -7,7 +7,14 @@ import { generateImageRecords } from '../../machine/metadata/image-records.ts';
 import type { VotersRecordVoter } from '../../wire/generated/records/voters-record.ts';
 import type { MetadataRecordDraft } from '../../wire/metadata-record.ts';
 import type { Files } from '../../world/files.ts';
-import { readSnapshot, type SnapshotId, snapshotName, snapshotsIn, soundBatches, writeSnapshot } from './metadata-snapshot.ts';
+import {
+  readSnapshot,
+  type SnapshotId,
+  formatSnapshotName,
+  listSnapshots,
+  readValidBatches,
+  writeSnapshot,
+} from './metadata-snapshot.ts';
 import { loadSnapshot, MetadataState } from './metadata-state.ts';
 
 export interface MetadataCopy {
@@ -19,27 +26,27 @@ export interface MetadataCopy {
 /** Reads the metadata log in `directory`, up to the first damaged batch. Throws if records are missing. */
 export function readMetadataCopy(files: Files, directory: string): MetadataCopy {
   const state = new MetadataState();
-  const newest = snapshotsIn(files, directory).at(-1);
-  if (newest !== undefined) loadSnapshot(state, readSnapshot(files, directory, newest), newest);
-  let end = newest?.endOffset ?? 0;
+  const newestSnapshotId = listSnapshots(files, directory).at(-1);
+  if (newestSnapshotId !== undefined) loadSnapshot(state, readSnapshot(files, directory, newestSnapshotId), newestSnapshotId);
+  let endOffset = newestSnapshotId?.endOffset ?? 0;
   const segments = files
     .list(directory)
     .filter(({ name }) => name.endsWith(LOG_SUFFIX) && parseOffsetFromFileName(name) !== undefined);
   for (const { name } of segments.sort((a, b) => (a.name < b.name ? -1 : 1))) {
-    for (const batch of soundBatches(files.readFile(`${directory}/${name}`))) {
-      if (batch.lastOffset < end) continue;
-      if (batch.baseOffset > end)
-        throw new Error(`${directory} has no records from offset ${end} to ${batch.baseOffset}; use another copy`);
-      state.load(batch, end);
-      end = batch.lastOffset + 1;
+    for (const batch of readValidBatches(files.readFile(`${directory}/${name}`))) {
+      if (batch.lastOffset < endOffset) continue;
+      if (batch.baseOffset > endOffset)
+        throw new Error(`${directory} has no records from offset ${endOffset} to ${batch.baseOffset}; use another copy`);
+      state.load(batch, endOffset);
+      endOffset = batch.lastOffset + 1;
     }
   }
-  if (end === 0) throw new Error(`${directory} has no metadata; give the directory of a node that has run`);
-  return { state, id: { endOffset: end, epoch: state.committed.epoch } };
+  if (endOffset === 0) throw new Error(`${directory} has no metadata; give the directory of a node that has run`);
+  return { state, id: { endOffset, epoch: state.committedImage.epoch } };
 }
 
 /** Formats a directory for a new controller with this metadata. */
-export async function writeController(
+export async function formatControllerDirectory(
   files: Files,
   path: string,
   identity: MetaProperties,
@@ -67,10 +74,14 @@ export async function replaceMetadata(
 ): Promise<void> {
   const directory = `${path}/${METADATA_DIRECTORY}`;
   files.makeDirectory(directory);
-  const before = files.list(directory).filter((entry) => !entry.directory);
+  const oldFiles = files.list(directory).filter((entry) => !entry.directory);
   await writeMetadata(files, directory, copy, voters, nowMs);
-  const kept = new Set([snapshotName(copy.id), `${formatOffsetPrefix(copy.id.endOffset)}${LOG_SUFFIX}`, 'partition.metadata']);
-  for (const { name } of before) if (!kept.has(name)) files.remove(`${directory}/${name}`);
+  const retainedNames = new Set([
+    formatSnapshotName(copy.id),
+    `${formatOffsetPrefix(copy.id.endOffset)}${LOG_SUFFIX}`,
+    'partition.metadata',
+  ]);
+  for (const { name } of oldFiles) if (!retainedNames.has(name)) files.remove(`${directory}/${name}`);
   await files.syncDirectory(directory);
 }
 
@@ -81,7 +92,7 @@ async function writeMetadata(
   voters: readonly VotersRecordVoter[],
   nowMs: number,
 ): Promise<void> {
-  const records = withoutControllers(generateImageRecords(state.committed));
+  const records = withoutControllers(generateImageRecords(state.committedImage));
   const contents = { id, lastTimestampMs: state.committedTimestampMs, kraftVersion: 1, voters, records };
   await writeSnapshot(files, directory, contents, nowMs);
   // Creates an empty log that starts at the end of the snapshot.

@@ -5,7 +5,7 @@ import { supportsControllerRegistration } from '../../machine/metadata/record-ve
 import { ErrorCode } from '../../wire/generated/errors.ts';
 import { randomUuid } from '../../wire/uuid.ts';
 import type { QuorumDriver } from '../quorum/quorum-driver.ts';
-import { type QuorumConnections, QuorumNetwork } from '../quorum/quorum-network.ts';
+import { type QuorumConnectionOptions, QuorumNetwork } from '../quorum/quorum-network.ts';
 import { ControllerChannel } from './controller-channel.ts';
 import type { MetadataLog } from './metadata-log.ts';
 
@@ -14,20 +14,20 @@ const REGISTRATION_RETRY_MS = 100;
 const REGISTRATION_TIMEOUT_MS = 5000;
 
 /** Starts to fetch and to vote, until the log is stopped. Returns a channel to the leader, which may be this node. */
-export function joinQuorum({ quorum }: MetadataLog, connections: QuorumConnections): ControllerChannel {
+export function joinQuorum({ quorum }: MetadataLog, connections: QuorumConnectionOptions): ControllerChannel {
   const channel = new ControllerChannel(connections);
-  QuorumNetwork.of(quorum).join(connections);
-  void followLeader(quorum, channel);
+  QuorumNetwork.getOrCreate(quorum).join(connections);
+  void trackLeaderAddress(quorum, channel);
   return channel;
 }
 
-async function followLeader(quorum: QuorumDriver, channel: ControllerChannel): Promise<void> {
+async function trackLeaderAddress(quorum: QuorumDriver, channel: ControllerChannel): Promise<void> {
   while (!quorum.isStopped) {
-    const known = quorum.leaderAddress;
-    channel.setLeader(known);
+    const knownAddress = quorum.leaderAddress;
+    channel.setLeader(knownAddress);
     await quorum.conditions.until(() => {
-      const current = quorum.leaderAddress;
-      return quorum.isStopped || current?.host !== known?.host || current?.port !== known?.port;
+      const currentAddress = quorum.leaderAddress;
+      return quorum.isStopped || currentAddress?.host !== knownAddress?.host || currentAddress?.port !== knownAddress?.port;
     });
   }
   channel.stop();
@@ -60,14 +60,17 @@ async function keepRegistered(
     listeners,
     features: toFeatureRangeList(SUPPORTED_FEATURES),
   };
-  const isOver = (): boolean => quorum.isStopped || channel.isStopped;
-  const isMissing = (): boolean =>
+  const isStopped = (): boolean => quorum.isStopped || channel.isStopped;
+  const isUnregistered = (): boolean =>
     supportsControllerRegistration(image) && image.controllers.get(controllerId)?.incarnationId !== incarnationId;
   for (;;) {
-    await quorum.conditions.until(() => isOver() || (isMissing() && quorum.leaderAddress !== undefined));
-    if (isOver()) return;
-    const answer = await channel.requestFromLeader((peer) => peer.request('controllerRegistration', request));
-    const isRetriable = answer === undefined || answer.errorCode === ErrorCode.NOT_CONTROLLER;
-    await quorum.conditions.until(() => isOver() || !isMissing(), isRetriable ? REGISTRATION_RETRY_MS : REGISTRATION_TIMEOUT_MS);
+    await quorum.conditions.until(() => isStopped() || (isUnregistered() && quorum.leaderAddress !== undefined));
+    if (isStopped()) return;
+    const response = await channel.requestFromLeader((peer) => peer.request('controllerRegistration', request));
+    const isRetriable = response === undefined || response.errorCode === ErrorCode.NOT_CONTROLLER;
+    await quorum.conditions.until(
+      () => isStopped() || !isUnregistered(),
+      isRetriable ? REGISTRATION_RETRY_MS : REGISTRATION_TIMEOUT_MS,
+    );
   }
 }

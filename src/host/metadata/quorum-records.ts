@@ -7,15 +7,15 @@ import type { VotersRecordVoter } from '../../wire/generated/records/voters-reco
 export type ControllerEndpoint = Endpoint;
 
 /** A voter with the levels of kraft.version that Blumfeld supports. */
-export function voterOf(id: number, directoryId: string, endpoints: readonly Endpoint[]): Voter {
+export function createVoter(id: number, directoryId: string, endpoints: readonly Endpoint[]): Voter {
   return { id, directoryId, endpoints, minVersion: 0, maxVersion: 1 };
 }
 
-export function onlyVoter(nodeId: number, directoryId: string, endpoint: ControllerEndpoint): VotersRecordVoter {
-  return recordOfVoter(voterOf(nodeId, directoryId, [endpoint]));
+export function createSoleVoterRecord(nodeId: number, directoryId: string, endpoint: ControllerEndpoint): VotersRecordVoter {
+  return voterToRecord(createVoter(nodeId, directoryId, [endpoint]));
 }
 
-export function recordOfVoter({ id, directoryId, endpoints, minVersion, maxVersion }: Voter): VotersRecordVoter {
+export function voterToRecord({ id, directoryId, endpoints, minVersion, maxVersion }: Voter): VotersRecordVoter {
   return {
     voterId: id,
     voterDirectoryId: directoryId,
@@ -24,22 +24,29 @@ export function recordOfVoter({ id, directoryId, endpoints, minVersion, maxVersi
   };
 }
 
-export function voterOfRecord({ voterId, voterDirectoryId, endpoints, kRaftVersionFeature }: VotersRecordVoter): Voter {
+export function voterFromRecord({ voterId, voterDirectoryId, endpoints, kRaftVersionFeature }: VotersRecordVoter): Voter {
   const { minSupportedVersion: minVersion, maxSupportedVersion: maxVersion } = kRaftVersionFeature;
   return { id: voterId, directoryId: voterDirectoryId, endpoints, minVersion, maxVersion };
 }
 
 /** Apache Kafka writes version 0 in dynamic quorums, too. */
-export function leaderChange(leaderId: number, voterIds: readonly number[], grantingIds: readonly number[]): ControlRecordDraft {
-  const listed = (ids: readonly number[]) => ids.toSorted((a, b) => a - b).map((voterId) => ({ voterId }));
-  return { kind: 'LeaderChange', value: { version: 0, leaderId, voters: listed(voterIds), grantingVoters: listed(grantingIds) } };
+export function buildLeaderChangeRecord(
+  leaderId: number,
+  voterIds: readonly number[],
+  grantingIds: readonly number[],
+): ControlRecordDraft {
+  const toSortedVoters = (ids: readonly number[]) => ids.toSorted((a, b) => a - b).map((voterId) => ({ voterId }));
+  return {
+    kind: 'LeaderChange',
+    value: { version: 0, leaderId, voters: toSortedVoters(voterIds), grantingVoters: toSortedVoters(grantingIds) },
+  };
 }
 
-export function votersRecord(voters: readonly Voter[]): ControlRecordDraft {
-  return { kind: 'KRaftVoters', value: { version: 0, voters: voters.map(recordOfVoter) } };
+export function buildVotersRecord(voters: readonly Voter[]): ControlRecordDraft {
+  return { kind: 'KRaftVoters', value: { version: 0, voters: voters.map(voterToRecord) } };
 }
 
 /** Makes the quorum dynamic: its voters are stored in the log. */
-export function dynamicQuorum(voters: readonly Voter[]): readonly ControlRecordDraft[] {
-  return [{ kind: 'KRaftVersion', value: { version: 0, kRaftVersion: 1 } }, votersRecord(voters)];
+export function buildDynamicQuorumRecords(voters: readonly Voter[]): readonly ControlRecordDraft[] {
+  return [{ kind: 'KRaftVersion', value: { version: 0, kRaftVersion: 1 } }, buildVotersRecord(voters)];
 }

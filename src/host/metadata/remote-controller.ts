@@ -20,16 +20,16 @@ import type { MetadataImage } from '../../machine/metadata/image.ts';
 import type { ConfigResource } from '../../machine/metadata/metadata-change.ts';
 import type { VotersRecordVoterDraft } from '../../wire/generated/records/voters-record.ts';
 import type { Clock } from '../../world/clock.ts';
-import { highWatermarkRequest } from '../quorum/quorum-requests.ts';
+import { buildHighWatermarkRequest } from '../quorum/quorum-requests.ts';
 import type { QuorumProgress } from '../quorum/quorum-service.ts';
 import {
   type Controller,
   ControllerUnavailable,
-  type ForwardedBy,
+  type ForwardedCaller,
   type Metadata,
   type MetadataListener,
-  type MetadataPreparation,
-  type OwnRequest,
+  type BeforeChangeHook,
+  type InternalCaller,
 } from './controller.ts';
 import type { ControllerChannel } from './controller-channel.ts';
 import type { MetadataLog } from './metadata-log.ts';
@@ -41,16 +41,16 @@ export interface RemoteControllerOptions {
   readonly clock: Clock;
   brokerEpoch(): number;
   readonly timeoutMs: number;
-  outage(): string | undefined;
+  outageReason(): string | undefined;
   /** Whether the creation of a topic waits until this broker knows the topic. Apache Kafka does not wait. Default: true. */
-  awaitsTopics?(confirmed: readonly string[]): boolean;
+  awaitsTopics?(confirmedTopics: readonly string[]): boolean;
 }
 
 /** Even during an outage a request waits for this time, since the missing controllers may have just started. */
-const LEAST_WAIT_MS = 2000;
-const OUTAGE_CHECK_MS = 100;
+const MIN_WAIT_MS = 2000;
+const OUTAGE_POLL_INTERVAL_MS = 100;
 
-type Requests = {
+type SenderByOperation = {
   readonly [K in ControllerOperation]?: (
     request: ControllerOperations[K]['request'],
   ) => Promise<ControllerOperations[K]['reply']>;
@@ -58,19 +58,19 @@ type Requests = {
 
 export class RemoteController implements Controller, Metadata {
   readonly metadata: MetadataLog;
-  readonly #o: RemoteControllerOptions;
+  readonly #options: RemoteControllerOptions;
   /** AlterPartition uses separate connections, so that slow topic creations do not delay it. */
   readonly #isrChannel: ControllerChannel;
-  readonly #requests: Requests;
+  readonly #senderByOperation: SenderByOperation;
   /** The pending call that all callers share until its request is sent. */
-  #upToDate: Promise<void> | undefined;
-  #hasAbandoned = false;
+  #pendingCatchUp: Promise<void> | undefined;
+  #hasAbandonedRequests = false;
 
-  constructor(o: RemoteControllerOptions) {
-    this.#o = o;
-    this.metadata = o.metadata;
-    this.#isrChannel = o.channel.withSeparateConnections();
-    this.#requests = {
+  constructor(options: RemoteControllerOptions) {
+    this.#options = options;
+    this.metadata = options.metadata;
+    this.#isrChannel = options.channel.withSeparateConnections();
+    this.#senderByOperation = {
       createTopics: (request) => this.#createTopics(request),
       allocateProducerIds: () => this.#allocateProducerIds(),
       assignReplicasToDirs: ({ assignments }) => this.#assignReplicasToDirs(assignments),
@@ -84,7 +84,7 @@ export class RemoteController implements Controller, Metadata {
     operation: K,
     request: ControllerOperations[K]['request'],
   ): Promise<ControllerOperations[K]['reply']> {
-    const send = this.#requests[operation];
+    const send = this.#senderByOperation[operation];
     if (send === undefined)
       return Promise.reject(
         new ControllerUnavailable(`a broker does not send ${operation} to its controller`, ErrorCode.NOT_CONTROLLER),
@@ -94,69 +94,70 @@ export class RemoteController implements Controller, Metadata {
 
   /** Resolves with undefined, after a delay, if no active controller responds. */
   async alterPartition(request: ApiTypes['alterPartition']['requestDraft']): Promise<AlterPartitionResponse | undefined> {
-    const answer = await this.#isrChannel.requestFromLeader((peer) => peer.request('alterPartition', request));
-    if (answer?.errorCode !== ErrorCode.NOT_CONTROLLER) return answer;
-    await this.#isrChannel.refused();
+    const response = await this.#isrChannel.requestFromLeader((peer) => peer.request('alterPartition', request));
+    if (response?.errorCode !== ErrorCode.NOT_CONTROLLER) return response;
+    await this.#isrChannel.backOff();
     return undefined;
   }
 
   /** Returns the controller's response byte for byte, including the header. Rejects with ControllerUnavailable. */
-  async forward(requestData: Buffer, by: ForwardedBy | OwnRequest, isImpatient: () => boolean): Promise<Buffer> {
-    const clock = this.#o.clock.steady;
-    const givingUp = new AbortController();
-    const check = (): void => {
-      if (this.outage !== undefined && isImpatient()) givingUp.abort(new ControllerUnavailable(this.outage));
-      else timer = clock.after(OUTAGE_CHECK_MS, check);
+  async forward(requestData: Buffer, caller: ForwardedCaller | InternalCaller, shouldFailFast: () => boolean): Promise<Buffer> {
+    const clock = this.#options.clock.steady;
+    const abortController = new AbortController();
+    const checkOutage = (): void => {
+      if (this.outageReason !== undefined && shouldFailFast())
+        abortController.abort(new ControllerUnavailable(this.outageReason));
+      else timer = clock.after(OUTAGE_POLL_INTERVAL_MS, checkOutage);
     };
-    let timer = clock.after(LEAST_WAIT_MS, check);
+    let timer = clock.after(MIN_WAIT_MS, checkOutage);
     try {
-      return await this.#forward(requestData, by, givingUp.signal);
+      return await this.#forward(requestData, caller, abortController.signal);
     } finally {
       timer.cancel();
     }
   }
 
-  async #forward(requestData: Buffer, by: ForwardedBy | OwnRequest, signal: AbortSignal): Promise<Buffer> {
-    if ('isNotController' in by) {
-      const errorOf = async (response: Buffer) =>
-        (await by.isNotController(response)) ? ErrorCode.NOT_CONTROLLER : ErrorCode.NONE;
-      return this.#request((peer) => peer.pass(requestData), errorOf, signal);
+  async #forward(requestData: Buffer, caller: ForwardedCaller | InternalCaller, signal: AbortSignal): Promise<Buffer> {
+    if ('isNotController' in caller) {
+      const getErrorCode = async (response: Buffer) =>
+        (await caller.isNotController(response)) ? ErrorCode.NOT_CONTROLLER : ErrorCode.NONE;
+      return this.#request((peer) => peer.pass(requestData), getErrorCode, signal);
     }
-    const draft = { requestData, requestPrincipal: by.principal, clientHostAddress: by.address };
-    const answer = await this.#request((peer) => peer.request('envelope', draft, { signal }), codeOf, signal);
-    if (answer.errorCode !== ErrorCode.NONE || answer.responseData === null) {
-      throw new ControllerUnavailable(`the controller refuses a forwarded request`, answer.errorCode as ErrorCode);
+    const draft = { requestData, requestPrincipal: caller.principal, clientHostAddress: caller.address };
+    const response = await this.#request((peer) => peer.request('envelope', draft, { signal }), getTopLevelErrorCode, signal);
+    if (response.errorCode !== ErrorCode.NONE || response.responseData === null) {
+      throw new ControllerUnavailable(`the controller refuses a forwarded request`, response.errorCode as ErrorCode);
     }
-    return answer.responseData;
+    return response.responseData;
   }
 
   /** The controller answers the requests of a connection in their order, and starts none of a closed connection. */
-  async afterAbandoned(): Promise<void> {
-    if (!this.#hasAbandoned) return;
-    this.#hasAbandoned = false;
+  async waitForAbandonedRequests(): Promise<void> {
+    if (!this.#hasAbandonedRequests) return;
+    this.#hasAbandonedRequests = false;
     await this.upToDate();
   }
 
   upToDate(): Promise<void> {
-    this.#upToDate ??= Promise.resolve().then(() => {
-      this.#upToDate = undefined;
+    this.#pendingCatchUp ??= Promise.resolve().then(() => {
+      this.#pendingCatchUp = undefined;
       return this.#catchUp();
     });
-    return this.#upToDate;
+    return this.#pendingCatchUp;
   }
 
   /** Fetches the high watermark from the quorum's leader, and waits until the image has reached it. */
   async #catchUp(): Promise<void> {
-    const committedIn = ({ responses }: ApiTypes['fetch']['response']): number => {
-      const data = responses[0]?.partitions[0];
-      return data?.errorCode === ErrorCode.NONE ? Number(data.highWatermark) : -1;
+    const readHighWatermark = ({ responses }: ApiTypes['fetch']['response']): number => {
+      const partitionData = responses[0]?.partitions[0];
+      return partitionData?.errorCode === ErrorCode.NONE ? Number(partitionData.highWatermark) : -1;
     };
-    const answer = await this.#request(
-      (peer) => peer.request('fetch', highWatermarkRequest(this.metadata.quorum)),
-      (one) => (committedIn(one) < 0 ? ErrorCode.NOT_CONTROLLER : ErrorCode.NONE),
+    const response = await this.#request(
+      (peer) => peer.request('fetch', buildHighWatermarkRequest(this.metadata.quorum)),
+      (fetchResponse) => (readHighWatermark(fetchResponse) < 0 ? ErrorCode.NOT_CONTROLLER : ErrorCode.NONE),
     );
-    const { timeoutMs } = this.#o;
-    if (!(await this.metadata.applied(committedIn(answer), timeoutMs)))
+    const { timeoutMs } = this.#options;
+    if (!(await this.metadata.waitUntilApplied(readHighWatermark(response), timeoutMs)))
       throw new ControllerUnavailable(`this broker has not received the latest metadata for ${timeoutMs} ms`);
   }
 
@@ -177,7 +178,7 @@ export class RemoteController implements Controller, Metadata {
   }
 
   get brokerEpoch(): number {
-    return this.#o.brokerEpoch();
+    return this.#options.brokerEpoch();
   }
 
   get isClosed(): boolean {
@@ -200,12 +201,12 @@ export class RemoteController implements Controller, Metadata {
     return this.metadata.isActive;
   }
 
-  get outage(): string | undefined {
-    return this.#o.outage();
+  get outageReason(): string | undefined {
+    return this.#options.outageReason();
   }
 
-  quorumProgress(): QuorumProgress | undefined {
-    return this.metadata.quorumProgress();
+  getQuorumProgress(): QuorumProgress | undefined {
+    return this.metadata.getQuorumProgress();
   }
 
   voters(): readonly VotersRecordVoterDraft[] {
@@ -216,7 +217,7 @@ export class RemoteController implements Controller, Metadata {
     return this.metadata.describeConfigs(resource, names);
   }
 
-  beforeChange(prepare: MetadataPreparation): void {
+  beforeChange(prepare: BeforeChangeHook): void {
     this.metadata.beforeChange(prepare);
   }
 
@@ -224,42 +225,42 @@ export class RemoteController implements Controller, Metadata {
     this.metadata.onChange(listener);
   }
 
-  hold<T>(run: () => Promise<T>): Promise<T> {
-    return this.metadata.hold(run);
+  withMetadataFrozen<T>(run: () => Promise<T>): Promise<T> {
+    return this.metadata.withMetadataFrozen(run);
   }
 
   stop(): Promise<void> {
     this.#isrChannel.stop();
-    this.#o.channel.stop();
+    this.#options.channel.stop();
     return this.metadata.stop();
   }
 
-  #monotonic(): number {
-    const { clock } = this.#o;
+  #getMonotonicMs(): number {
+    const { clock } = this.#options;
     return clock.steady.monotonic();
   }
 
   /** Sends the request until the leader of the quorum has responded. */
   async #request<T extends object>(
     send: (peer: Peer) => Promise<T>,
-    errorOf: (answer: T) => number | Promise<number> = codeOf,
+    getErrorCode: (response: T) => number | Promise<number> = getTopLevelErrorCode,
     signal?: AbortSignal,
   ): Promise<T> {
-    const { channel, timeoutMs } = this.#o;
-    const deadline = this.#monotonic() + timeoutMs;
+    const { channel, timeoutMs } = this.#options;
+    const deadline = this.#getMonotonicMs() + timeoutMs;
     try {
       for (;;) {
         signal?.throwIfAborted();
-        const answer = await abortable(channel.requestFromLeader(send), signal);
-        if (answer !== undefined && (await errorOf(answer)) !== ErrorCode.NOT_CONTROLLER) return answer;
+        const response = await abortable(channel.requestFromLeader(send), signal);
+        if (response !== undefined && (await getErrorCode(response)) !== ErrorCode.NOT_CONTROLLER) return response;
         // A stopped channel returns immediately, so further attempts would block the event loop.
         if (channel.isStopped) throw new ControllerUnavailable('this broker is stopping');
-        if (this.#monotonic() >= deadline)
-          throw new ControllerUnavailable(this.outage ?? `no controller has responded for ${timeoutMs} ms`);
-        if (answer !== undefined) await channel.refused();
+        if (this.#getMonotonicMs() >= deadline)
+          throw new ControllerUnavailable(this.outageReason ?? `no controller has responded for ${timeoutMs} ms`);
+        if (response !== undefined) await channel.backOff();
       }
     } catch (error) {
-      this.#hasAbandoned = true;
+      this.#hasAbandonedRequests = true;
       throw error;
     }
   }
@@ -267,34 +268,34 @@ export class RemoteController implements Controller, Metadata {
   async #createTopics(
     request: ControllerOperations['createTopics']['request'],
   ): Promise<ControllerOperations['createTopics']['reply']> {
-    const errorOf = ({ topics }: { readonly topics: readonly { readonly errorCode: number }[] }): number =>
+    const getErrorCode = ({ topics }: { readonly topics: readonly { readonly errorCode: number }[] }): number =>
       topics[0]?.errorCode ?? 0;
-    const { topics } = await this.#request((peer) => peer.request('createTopics', request), errorOf);
-    const isThere = ({ errorCode }: { readonly errorCode: number }): boolean =>
+    const { topics } = await this.#request((peer) => peer.request('createTopics', request), getErrorCode);
+    const topicExists = ({ errorCode }: { readonly errorCode: number }): boolean =>
       errorCode === ErrorCode.NONE || errorCode === ErrorCode.TOPIC_ALREADY_EXISTS;
-    const confirmed = topics.filter(isThere).map(({ name }) => name);
-    if (this.#o.awaitsTopics?.(confirmed) !== false) await this.#known(confirmed);
+    const confirmedTopics = topics.filter(topicExists).map(({ name }) => name);
+    if (this.#options.awaitsTopics?.(confirmedTopics) !== false) await this.#waitForTopics(confirmedTopics);
     return topics;
   }
 
   /** Waits until the image has these topics, but no longer than the timeout. */
-  async #known(names: readonly string[]): Promise<void> {
-    const deadline = this.#monotonic() + this.#o.timeoutMs;
+  async #waitForTopics(names: readonly string[]): Promise<void> {
+    const deadline = this.#getMonotonicMs() + this.#options.timeoutMs;
     const isMissing = (name: string): boolean => !this.image.topicsByName.has(name);
     while (names.some(isMissing) && !this.isClosed) {
-      const leftMs = deadline - this.#monotonic();
-      if (leftMs <= 0 || !(await this.metadata.applied(this.appliedOffset + 1, leftMs))) return;
+      const remainingMs = deadline - this.#getMonotonicMs();
+      if (remainingMs <= 0 || !(await this.metadata.waitUntilApplied(this.appliedOffset + 1, remainingMs))) return;
     }
   }
 
   async #allocateProducerIds() {
     const { nodeId: brokerId, brokerEpoch } = this;
     const draft = { brokerId, brokerEpoch };
-    const answer = await this.#request((peer) => peer.request('allocateProducerIds', draft));
-    if (answer.errorCode !== ErrorCode.NONE) {
-      throw new ControllerUnavailable('the controller does not allocate producer ids', answer.errorCode as ErrorCode);
+    const response = await this.#request((peer) => peer.request('allocateProducerIds', draft));
+    if (response.errorCode !== ErrorCode.NONE) {
+      throw new ControllerUnavailable('the controller does not allocate producer ids', response.errorCode as ErrorCode);
     }
-    return { firstProducerId: Number(answer.producerIdStart), size: answer.producerIdLen };
+    return { firstProducerId: Number(response.producerIdStart), size: response.producerIdLen };
   }
 
   async #assignReplicasToDirs(assignments: ControllerOperations['assignReplicasToDirs']['request']['assignments']) {
@@ -315,14 +316,15 @@ export class RemoteController implements Controller, Metadata {
         })),
       })),
     };
-    const answer = await this.#request((peer) => peer.request('assignReplicasToDirs', draft));
+    const response = await this.#request((peer) => peer.request('assignReplicasToDirs', draft));
     return assignments.map(({ directoryId, topicId, partitionIndex }) => {
-      const directory = answer.directories.find(({ id }) => id === directoryId);
-      const topic = directory?.topics.find((one) => one.topicId === topicId);
-      const partition = topic?.partitions.find((one) => one.partitionIndex === partitionIndex);
-      return (partition?.errorCode ?? answer.errorCode) as ErrorCode;
+      const directory = response.directories.find(({ id }) => id === directoryId);
+      const topic = directory?.topics.find((candidate) => candidate.topicId === topicId);
+      const partition = topic?.partitions.find((candidate) => candidate.partitionIndex === partitionIndex);
+      return (partition?.errorCode ?? response.errorCode) as ErrorCode;
     });
   }
 }
 
-const codeOf = (answer: object): number => ('errorCode' in answer ? Number(answer.errorCode) : ErrorCode.NONE);
+const getTopLevelErrorCode = (response: object): number =>
+  'errorCode' in response ? Number(response.errorCode) : ErrorCode.NONE;

@@ -10,26 +10,26 @@ import { formatPartitionName } from '../../wire/topic-name.ts';
 
 type Callback = (error: ErrorCode | undefined) => void;
 
-type Decider = Controller & Pick<Metadata, 'isClosed' | 'nodeId' | 'image' | 'onChange'>;
+type AssignmentController = Controller & Pick<Metadata, 'isClosed' | 'nodeId' | 'image' | 'onChange'>;
 
 export class ReplicaAssignments {
   readonly #clock: Pick<Clock, 'endOfTurn'>;
-  readonly #controller: Decider;
+  readonly #controller: AssignmentController;
   readonly #warn: (message: string) => void;
-  #waiting = new Map<string, { readonly assignment: ReplicaAssignment; readonly callbacks: Callback[] }>();
+  #queuedByPartition = new Map<string, { readonly assignment: ReplicaAssignment; readonly callbacks: Callback[] }>();
   /** Assignments of replicas that have lost their directory. Apache Kafka's controller would record them too early. */
-  readonly #held = new Map<string, ReplicaAssignment>();
-  #sending: Promise<void> = Promise.resolve();
+  readonly #deferredByPartition = new Map<string, ReplicaAssignment>();
+  #sendPromise: Promise<void> = Promise.resolve();
   #isSending = false;
 
-  constructor(clock: Pick<Clock, 'endOfTurn'>, controller: Decider, warn: (message: string) => void) {
+  constructor(clock: Pick<Clock, 'endOfTurn'>, controller: AssignmentController, warn: (message: string) => void) {
     this.#clock = clock;
     this.#controller = controller;
     this.#warn = warn;
     // A replica is assigned again after each change of its partition, but not after the other replicas have lost their brokers.
     controller.onChange((changes) => {
-      if (this.#held.size === 0 || !changes.some(({ kind }) => kind === 'brokerChanged')) return;
-      for (const assignment of [...this.#held.values()]) void this.assign(assignment);
+      if (this.#deferredByPartition.size === 0 || !changes.some(({ kind }) => kind === 'brokerChanged')) return;
+      for (const assignment of [...this.#deferredByPartition.values()]) void this.assign(assignment);
     });
   }
 
@@ -41,21 +41,21 @@ export class ReplicaAssignments {
     const key = formatPartitionName(assignment.topicId, assignment.partitionIndex);
     const { image, nodeId } = this.#controller;
     const partition = image.topicsById.get(assignment.topicId)?.partitions.get(assignment.partitionIndex);
-    this.#held.delete(key);
+    this.#deferredByPartition.delete(key);
     if (partition !== undefined && mustCatchUpFirst(image, partition, nodeId, assignment.directoryId)) {
-      this.#held.set(key, assignment);
+      this.#deferredByPartition.set(key, assignment);
       return Promise.resolve(ErrorCode.REPLICA_NOT_AVAILABLE);
     }
-    if (!this.#isSending) this.#sending = this.#sendAll();
+    if (!this.#isSending) this.#sendPromise = this.#sendAll();
     return new Promise((resolve) => {
-      const callbacks = this.#waiting.get(key)?.callbacks ?? [];
-      this.#waiting.set(key, { assignment, callbacks: [...callbacks, resolve] });
+      const callbacks = this.#queuedByPartition.get(key)?.callbacks ?? [];
+      this.#queuedByPartition.set(key, { assignment, callbacks: [...callbacks, resolve] });
     });
   }
 
   /** Resolves when all assignments so far are recorded or have failed. */
-  settled(): Promise<void> {
-    return this.#sending;
+  waitUntilSent(): Promise<void> {
+    return this.#sendPromise;
   }
 
   /** Sends one request at a time, so that a repeated assignment does not overtake a later one. */
@@ -63,16 +63,16 @@ export class ReplicaAssignments {
     this.#isSending = true;
     try {
       do await new Promise<void>((resolve) => this.#clock.endOfTurn(() => resolve(this.#send())));
-      while (this.#waiting.size > 0);
+      while (this.#queuedByPartition.size > 0);
     } finally {
       this.#isSending = false;
     }
   }
 
   async #send(): Promise<void> {
-    const sent = [...this.#waiting];
-    this.#waiting = new Map();
-    const assignments = sent.map(([, { assignment }]) => assignment);
+    const sentEntries = [...this.#queuedByPartition];
+    this.#queuedByPartition = new Map();
+    const assignments = sentEntries.map(([, { assignment }]) => assignment);
     let errors: readonly (ErrorCode | undefined)[] = [];
     try {
       errors = await this.#controller.submit('assignReplicasToDirs', { brokerId: this.#controller.nodeId, assignments });
@@ -81,12 +81,13 @@ export class ReplicaAssignments {
       if (this.#controller.isClosed) return;
       if (!(error instanceof ControllerUnavailable)) throw error;
       this.#warn(
-        `the directories of ${counted(sent.length, 'replica')} are not recorded yet, and are sent again: ${error.message}`,
+        `the directories of ${counted(sentEntries.length, 'replica')} are not recorded yet, and are sent again: ${error.message}`,
       );
-      errors = sent.map(() => error.error);
-      for (const [key, { assignment }] of sent) getOrAdd(this.#waiting, key, () => ({ assignment, callbacks: [] }));
+      errors = sentEntries.map(() => error.error);
+      for (const [key, { assignment }] of sentEntries)
+        getOrAdd(this.#queuedByPartition, key, () => ({ assignment, callbacks: [] }));
     } finally {
-      for (const [i, [, { callbacks }]] of sent.entries()) for (const callback of callbacks) callback(errors[i]);
+      for (const [i, [, { callbacks }]] of sentEntries.entries()) for (const callback of callbacks) callback(errors[i]);
     }
   }
 }

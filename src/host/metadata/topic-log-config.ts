@@ -7,43 +7,48 @@ import { ConfigResourceType } from '../../wire/config-resource.ts';
 import { topicConfigValue } from '../../config/topic-configs.ts';
 
 /** The effective log config of a topic. A topic that does not exist gets the broker's defaults. */
-export function logConfigOf(configs: ConfigsByResource, nodeId: number, brokerConfigs: BrokerConfigs, topic: string): LogConfig {
-  return logConfigFrom(configs.configsOf(ConfigResourceType.TOPIC, topic), configLayers(configs, nodeId, brokerConfigs));
+export function resolveTopicLogConfig(
+  configs: ConfigsByResource,
+  nodeId: number,
+  brokerConfigs: BrokerConfigs,
+  topic: string,
+): LogConfig {
+  return buildLogConfig(configs.configsOf(ConfigResourceType.TOPIC, topic), configLayers(configs, nodeId, brokerConfigs));
 }
 
-function logConfigFrom(own: ReadonlyMap<string, string>, layers: ConfigLayers): LogConfig {
-  const text = (name: string): string => topicConfigValue(name, own, layers) ?? '';
-  const number = (name: string): number => safeInteger(Number(text(name)));
-  const internalSegmentBytes = text('internal.segment.bytes');
+function buildLogConfig(topicConfigs: ReadonlyMap<string, string>, layers: ConfigLayers): LogConfig {
+  const getString = (name: string): string => topicConfigValue(name, topicConfigs, layers) ?? '';
+  const getNumber = (name: string): number => safeInteger(Number(getString(name)));
+  const internalSegmentBytes = getString('internal.segment.bytes');
   return {
-    segmentBytes: internalSegmentBytes === '' ? number('segment.bytes') : Number(internalSegmentBytes),
-    segmentMs: number('segment.ms'),
-    segmentJitterMs: number('segment.jitter.ms'),
-    segmentIndexBytes: number('segment.index.bytes'),
-    indexIntervalBytes: number('index.interval.bytes'),
-    retentionMs: number('retention.ms'),
-    retentionBytes: number('retention.bytes'),
-    fileDeleteDelayMs: number('file.delete.delay.ms'),
-    flushMessages: number('flush.messages'),
-    flushMs: number('flush.ms'),
-    maxMessageBytes: number('max.message.bytes'),
-    maxDecompressedMessageBytes: number('max.decompressed.message.bytes'),
-    messageTimestampType: text('message.timestamp.type') as MessageTimestampType,
-    messageTimestampBeforeMaxMs: number('message.timestamp.before.max.ms'),
-    messageTimestampAfterMaxMs: number('message.timestamp.after.max.ms'),
-    cleanupPolicy: text('cleanup.policy')
+    segmentBytes: internalSegmentBytes === '' ? getNumber('segment.bytes') : Number(internalSegmentBytes),
+    segmentMs: getNumber('segment.ms'),
+    segmentJitterMs: getNumber('segment.jitter.ms'),
+    segmentIndexBytes: getNumber('segment.index.bytes'),
+    indexIntervalBytes: getNumber('index.interval.bytes'),
+    retentionMs: getNumber('retention.ms'),
+    retentionBytes: getNumber('retention.bytes'),
+    fileDeleteDelayMs: getNumber('file.delete.delay.ms'),
+    flushMessages: getNumber('flush.messages'),
+    flushMs: getNumber('flush.ms'),
+    maxMessageBytes: getNumber('max.message.bytes'),
+    maxDecompressedMessageBytes: getNumber('max.decompressed.message.bytes'),
+    messageTimestampType: getString('message.timestamp.type') as MessageTimestampType,
+    messageTimestampBeforeMaxMs: getNumber('message.timestamp.before.max.ms'),
+    messageTimestampAfterMaxMs: getNumber('message.timestamp.after.max.ms'),
+    cleanupPolicy: getString('cleanup.policy')
       .split(',')
       .filter((policy) => policy !== '') as CleanupPolicy[],
-    deleteRetentionMs: number('delete.retention.ms'),
-    minCompactionLagMs: number('min.compaction.lag.ms'),
-    maxCompactionLagMs: number('max.compaction.lag.ms'),
-    minCleanableDirtyRatio: number('min.cleanable.dirty.ratio'),
-    compressionType: text('compression.type') as CompressionType,
+    deleteRetentionMs: getNumber('delete.retention.ms'),
+    minCompactionLagMs: getNumber('min.compaction.lag.ms'),
+    maxCompactionLagMs: getNumber('max.compaction.lag.ms'),
+    minCleanableDirtyRatio: getNumber('min.cleanable.dirty.ratio'),
+    compressionType: getString('compression.type') as CompressionType,
     compressionLevels: {
-      gzip: number('compression.gzip.level'),
-      lz4: number('compression.lz4.level'),
-      zstd: number('compression.zstd.level'),
+      gzip: getNumber('compression.gzip.level'),
+      lz4: getNumber('compression.lz4.level'),
+      zstd: getNumber('compression.zstd.level'),
     },
-    minInsyncReplicas: number('min.insync.replicas'),
+    minInsyncReplicas: getNumber('min.insync.replicas'),
   };
 }

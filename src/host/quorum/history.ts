@@ -15,22 +15,22 @@ import { isVoter } from '../../machine/quorum/quorum.ts';
 import { getCheckQuorumTimeoutMs, estimateRoundTripMs } from '../../machine/quorum/roles.ts';
 import { ErrorCode } from '../../wire/generated/errors.ts';
 import { parseBatches, type RecordBatch } from '../../wire/record-batch.ts';
-import { soundBatches } from '../metadata/metadata-snapshot.ts';
+import { readValidBatches } from '../metadata/metadata-snapshot.ts';
 import type { QuorumDriver } from './quorum-driver.ts';
-import type { Received } from './quorum-requests.ts';
+import type { QuorumRequestResult } from './quorum-requests.ts';
 
 /** The node has taken nothing from the leader that the message names. */
 export class OtherHistory extends Error {}
 
 /** Fetches the batch after `logEnd` from the leader of `epoch`. */
-type FetchBatch = (from: Address, epoch: number, logEnd: EpochEnd) => Promise<Received>;
+type FetchBatch = (peerAddress: Address, epoch: number, logEnd: EpochEnd) => Promise<QuorumRequestResult>;
 
 /** `behind`: the leader lacks committed records, as a former leader does until it resigns. */
-type Verdict = 'same' | 'other' | 'behind' | 'unanswered';
+type HistoryComparison = 'same' | 'other' | 'behind' | 'unanswered';
 
 /** A batch of this log. All records before it are committed. */
-interface Sample {
-  readonly before: EpochEnd;
+interface LogSample {
+  readonly precedingEnd: EpochEnd;
   readonly batch: RecordBatch | undefined;
   readonly isCommitted: boolean;
 }
@@ -41,9 +41,12 @@ export class HistoryCheck {
   readonly #driver: QuorumDriver;
   readonly #fetchBatch: FetchBatch;
   /** The leader that has this history. After a failed fetch or a pause, another process may have its address and epoch. */
-  #trusted: { readonly address: string; readonly epoch: number; readonly untilMs: number } | undefined;
+  #trustedLeader: { readonly address: string; readonly epoch: number; readonly untilMs: number } | undefined;
   /** By address. One leader may have several. */
-  readonly #behind = new Map<string, { readonly epoch: number; readonly sinceMs: number; readonly isOverdue: boolean }>();
+  readonly #laggingLeaderByAddress = new Map<
+    string,
+    { readonly epoch: number; readonly sinceMs: number; readonly isOverdue: boolean }
+  >();
 
   constructor(driver: QuorumDriver, fetchBatch: FetchBatch) {
     this.#driver = driver;
@@ -54,165 +57,175 @@ export class HistoryCheck {
    * A voter calls this before its first message, whose epoch would depose the leader of another history. The driver fails if
    * there is such a leader.
    */
-  async beforeVoting(): Promise<void> {
+  async verifyBeforeVoting(): Promise<void> {
     const driver = this.#driver;
     const { state, conditions } = driver;
     const addresses = listOtherVoters(state).flatMap(({ endpoints }) => selectListenerAddress(state, endpoints) ?? []);
-    let withoutLeader = 1;
-    let pending = addresses.length;
-    const isOver = (): boolean =>
-      !driver.isNew || this.#trusted !== undefined || pending === 0 || 2 * withoutLeader > addresses.length + 1;
-    const ask = async (address: Address): Promise<void> => {
-      const received = await this.#fetchBatch(address, 0, LOG_START);
-      const leader = received.kind === 'response' ? received.response.leader : undefined;
-      if (leader === undefined || leader.id < 0 || leader.id === state.options.self.id) withoutLeader++;
+    let leaderlessCount = 1;
+    let pendingCount = addresses.length;
+    const isDone = (): boolean =>
+      !driver.isNew || this.#trustedLeader !== undefined || pendingCount === 0 || 2 * leaderlessCount > addresses.length + 1;
+    const probeVoter = async (address: Address): Promise<void> => {
+      const result = await this.#fetchBatch(address, 0, LOG_START);
+      const leader = result.kind === 'response' ? result.response.leader : undefined;
+      if (leader === undefined || leader.id < 0 || leader.id === state.options.self.id) leaderlessCount++;
       else
-        while (!isOver() && (await this.#judge(address, leader.epoch)) === 'behind')
-          await conditions.until(isOver, estimateRoundTripMs(state));
-      pending--;
+        while (!isDone() && (await this.#verifyLeader(address, leader.epoch)) === 'behind')
+          await conditions.until(isDone, estimateRoundTripMs(state));
+      pendingCount--;
       conditions.check();
     };
-    for (const address of addresses) ask(address).catch((error: unknown) => driver.fail(error));
-    do await conditions.until(isOver, getVoterResponseTimeoutMs(state.options.timeouts));
-    while (!isOver() && this.#behind.size > 0);
+    for (const address of addresses) probeVoter(address).catch((error: unknown) => driver.fail(error));
+    do await conditions.until(isDone, getVoterResponseTimeoutMs(state.options.timeouts));
+    while (!isDone() && this.#laggingLeaderByAddress.size > 0);
   }
 
   /** Whether the machine may see this outcome of a Fetch or FetchSnapshot. Rejects with OtherHistory. */
-  async admits(from: Address, received: Received, sentMs: number): Promise<boolean> {
-    const response = received.kind === 'response' ? received.response : undefined;
-    const address = hostAndPort(from);
-    const trusted = this.#trusted?.address === address ? this.#trusted : undefined;
+  async shouldAcceptResult(peerAddress: Address, result: QuorumRequestResult, sentMs: number): Promise<boolean> {
+    const response = result.kind === 'response' ? result.response : undefined;
+    const address = hostAndPort(peerAddress);
+    const trustedLeader = this.#trustedLeader?.address === address ? this.#trustedLeader : undefined;
     if (response?.errorCode !== ErrorCode.NONE) {
-      if (trusted !== undefined) this.#trusted = undefined;
+      if (trustedLeader !== undefined) this.#trustedLeader = undefined;
       // This node would wait for ever for a leader of its own epoch.
       if (response?.errorCode === ErrorCode.UNKNOWN_LEADER_EPOCH && response.leader.id >= 0)
-        await this.#judge(from, response.leader.epoch);
+        await this.#verifyLeader(peerAddress, response.leader.epoch);
       return true;
     }
     const { epoch } = response.leader;
-    if (trusted?.epoch !== epoch || sentMs > trusted.untilMs) return (await this.#judge(from, epoch)) === 'same';
+    if (trustedLeader?.epoch !== epoch || sentMs > trustedLeader.untilMs)
+      return (await this.#verifyLeader(peerAddress, epoch)) === 'same';
     this.#trust(address, epoch, sentMs);
     return true;
   }
 
   #trust(address: string, epoch: number, sinceMs: number): void {
-    this.#trusted = { address, epoch, untilMs: sinceMs + this.#driver.state.options.timeouts.fetchTimeoutMs / 2 };
-    this.#behind.clear();
+    this.#trustedLeader = { address, epoch, untilMs: sinceMs + this.#driver.state.options.timeouts.fetchTimeoutMs / 2 };
+    this.#laggingLeaderByAddress.clear();
   }
 
-  async #judge(leader: Address, epoch: number): Promise<Verdict> {
+  async #verifyLeader(leader: Address, epoch: number): Promise<HistoryComparison> {
     const address = hostAndPort(leader);
     const sinceMs = this.#driver.steadyClock.monotonic();
-    const verdict = await this.#compare(leader, epoch);
-    if (verdict === 'other' || (verdict === 'behind' && this.#staysBehind(address, epoch)))
-      throw new OtherHistory(explanation(this.#driver, address));
-    if (verdict === 'same') this.#trust(address, epoch, sinceMs);
-    if (verdict === 'unanswered') this.#behind.delete(address);
-    return verdict;
+    const comparison = await this.#compare(leader, epoch);
+    if (comparison === 'other' || (comparison === 'behind' && this.#isPersistentlyBehind(address, epoch)))
+      throw new OtherHistory(formatDivergenceMessage(this.#driver, address));
+    if (comparison === 'same') this.#trust(address, epoch, sinceMs);
+    if (comparison === 'unanswered') this.#laggingLeaderByAddress.delete(address);
+    return comparison;
   }
 
   /** A former leader resigns without a majority. If its process was paused, it answers once more before that. */
-  #staysBehind(address: string, epoch: number): boolean {
+  #isPersistentlyBehind(address: string, epoch: number): boolean {
     const { state, steadyClock } = this.#driver;
     const nowMs = steadyClock.monotonic();
-    const known = this.#behind.get(address);
-    const { sinceMs, isOverdue } = known?.epoch === epoch ? known : { sinceMs: nowMs, isOverdue: false };
-    this.#behind.set(address, { epoch, sinceMs, isOverdue: nowMs - sinceMs > 2 * getCheckQuorumTimeoutMs(state) });
+    const lagState = this.#laggingLeaderByAddress.get(address);
+    const { sinceMs, isOverdue } = lagState?.epoch === epoch ? lagState : { sinceMs: nowMs, isOverdue: false };
+    this.#laggingLeaderByAddress.set(address, {
+      epoch,
+      sinceMs,
+      isOverdue: nowMs - sinceMs > 2 * getCheckQuorumTimeoutMs(state),
+    });
     return isOverdue;
   }
 
-  async #compare(leader: Address, epoch: number): Promise<Verdict> {
-    const newest = await samplesOf(this.#driver, Infinity);
-    const isBehind = newest.some(({ before }) => before.epoch > epoch);
-    const samples = isBehind ? await samplesOf(this.#driver, epoch) : newest;
+  async #compare(leader: Address, epoch: number): Promise<HistoryComparison> {
+    const newestSamples = await collectSamples(this.#driver, Infinity);
+    const isBehind = newestSamples.some(({ precedingEnd }) => precedingEnd.epoch > epoch);
+    const samples = isBehind ? await collectSamples(this.#driver, epoch) : newestSamples;
     // Even without a sample, the answer has to show that this address leads.
-    const asked = isBehind && samples.length === 0 ? [{ before: LOG_START, batch: undefined, isCommitted: false }] : samples;
-    for (const sample of asked) {
-      const verdict = verdictOn(sample, await this.#fetchBatch(leader, epoch, sample.before));
-      if (verdict === 'same') break;
-      if (verdict !== undefined) return verdict;
+    const samplesToCheck =
+      isBehind && samples.length === 0 ? [{ precedingEnd: LOG_START, batch: undefined, isCommitted: false }] : samples;
+    for (const sample of samplesToCheck) {
+      const comparison = compareSample(sample, await this.#fetchBatch(leader, epoch, sample.precedingEnd));
+      if (comparison === 'same') break;
+      if (comparison !== undefined) return comparison;
     }
     return isBehind ? 'behind' : 'same';
   }
 }
 
 /** Undefined if the answer shows nothing, as when the leader names its snapshot. */
-function verdictOn({ before, batch, isCommitted }: Sample, received: Received): Verdict | undefined {
-  if (received.kind === 'failure' || received.response.errorCode !== ErrorCode.NONE) return 'unanswered';
-  const { divergingEpoch: diverging, snapshot, leader } = received.response;
-  if (diverging !== undefined) return isCommitted || leader.epoch === before.epoch ? 'other' : 'behind';
+function compareSample(
+  { precedingEnd, batch, isCommitted }: LogSample,
+  result: QuorumRequestResult,
+): HistoryComparison | undefined {
+  if (result.kind === 'failure' || result.response.errorCode !== ErrorCode.NONE) return 'unanswered';
+  const { divergingEpoch, snapshot, leader } = result.response;
+  if (divergingEpoch !== undefined) return isCommitted || leader.epoch === precedingEnd.epoch ? 'other' : 'behind';
   if (snapshot !== undefined || batch === undefined) return undefined;
-  const [theirs] = soundBatches(received.bytes ?? Buffer.alloc(0));
-  if (theirs === undefined) return isCommitted || leader.epoch === batch.partitionLeaderEpoch ? 'behind' : undefined;
-  if (theirs.bytes.equals(batch.bytes)) return 'same';
-  return isCommitted || theirs.partitionLeaderEpoch === batch.partitionLeaderEpoch ? 'other' : undefined;
+  const [leaderBatch] = readValidBatches(result.bytes ?? Buffer.alloc(0));
+  if (leaderBatch === undefined) return isCommitted || leader.epoch === batch.partitionLeaderEpoch ? 'behind' : undefined;
+  if (leaderBatch.bytes.equals(batch.bytes)) return 'same';
+  return isCommitted || leaderBatch.partitionLeaderEpoch === batch.partitionLeaderEpoch ? 'other' : undefined;
 }
 
 /**
  * The first two batches of the last epoch up to `maxEpoch` that has metadata: a leader with a snapshot does not serve offset 0.
  * Without such an epoch, the batches on both sides of the snapshot's end.
  */
-async function samplesOf(driver: QuorumDriver, maxEpoch: number): Promise<readonly Sample[]> {
+async function collectSamples(driver: QuorumDriver, maxEpoch: number): Promise<readonly LogSample[]> {
   const { log } = driver;
   const { leaderEpochs } = log.log;
-  const batchAt = async (offset: number): Promise<RecordBatch | undefined> =>
+  const readBatchAt = async (offset: number): Promise<RecordBatch | undefined> =>
     driver.isStopped ? undefined : parseBatches(Buffer.concat([await log.read(offset, 1, 'logEnd')].flat()))[0];
   for (const { epoch, startOffset } of leaderEpochs.entries().toReversed()) {
-    const before =
+    const precedingEnd =
       startOffset === 0 ? LOG_START : { epoch: leaderEpochs.findEpochForOffset(startOffset - 1), endOffset: startOffset };
     // The log may begin in the middle of its first epoch.
-    if (epoch > maxEpoch || before.epoch < 0) continue;
-    const first = await batchAt(startOffset);
-    const second = first && (await batchAt(first.lastOffset + 1));
-    let last = second;
-    while (last?.isControl === true && last.partitionLeaderEpoch === epoch) last = await batchAt(last.lastOffset + 1);
-    if (second === undefined || last?.partitionLeaderEpoch !== epoch) continue;
+    if (epoch > maxEpoch || precedingEnd.epoch < 0) continue;
+    const firstBatch = await readBatchAt(startOffset);
+    const secondBatch = firstBatch && (await readBatchAt(firstBatch.lastOffset + 1));
+    let lastBatch = secondBatch;
+    while (lastBatch?.isControl === true && lastBatch.partitionLeaderEpoch === epoch)
+      lastBatch = await readBatchAt(lastBatch.lastOffset + 1);
+    if (secondBatch === undefined || lastBatch?.partitionLeaderEpoch !== epoch) continue;
     return [
-      { before, batch: first, isCommitted: true },
-      { before: { epoch, endOffset: second.baseOffset }, batch: second, isCommitted: false },
+      { precedingEnd, batch: firstBatch, isCommitted: true },
+      { precedingEnd: { epoch, endOffset: secondBatch.baseOffset }, batch: secondBatch, isCommitted: false },
     ];
   }
   const { snapshot } = log;
   if (snapshot === undefined || snapshot.epoch > maxEpoch) return [];
-  const after = { before: snapshot, batch: await batchAt(snapshot.endOffset), isCommitted: false };
-  const batch = await batchAt(snapshot.endOffset - 1);
+  const sampleAfterSnapshot = { precedingEnd: snapshot, batch: await readBatchAt(snapshot.endOffset), isCommitted: false };
+  const batch = await readBatchAt(snapshot.endOffset - 1);
   return batch === undefined
-    ? [after]
-    : [after, { before: { ...snapshot, endOffset: batch.baseOffset }, batch, isCommitted: false }];
+    ? [sampleAfterSnapshot]
+    : [sampleAfterSnapshot, { precedingEnd: { ...snapshot, endOffset: batch.baseOffset }, batch, isCommitted: false }];
 }
 
-function explanation(driver: QuorumDriver, leader: string): string {
+function formatDivergenceMessage(driver: QuorumDriver, leader: string): string {
   const { directory } = driver.log.log;
   return (
     `${directory} has another history, not that of the controller at ${leader}, as when controllers have started without their data; ` +
-    `this node has changed neither its metadata nor its partitions. ${restoring(driver)}. ` +
+    `this node has changed neither its metadata nor its partitions. ${formatRestoreInstructions(driver)}. ` +
     `If the controller has the right history, give up this node's records instead: start it with empty data directories`
   );
 }
 
 /** Continues the message of a broker whose controllers have another cluster id. Empty if it has no metadata to give them. */
-export function restoringAfterRefusal(driver: QuorumDriver, clusterId: string): string {
+export function formatClusterIdMismatchHint(driver: QuorumDriver, clusterId: string): string {
   if (driver.log.endOffset === 0 || isVoter(driver.state)) return '';
-  return `. If the controllers have lost their data, first start them on empty directories with CLUSTER_ID=${clusterId}. ${restoring(driver)}`;
+  return `. If the controllers have lost their data, first start them on empty directories with CLUSTER_ID=${clusterId}. ${formatRestoreInstructions(driver)}`;
 }
 
 /** Tells the operator how to give this node's metadata to controllers that have lost theirs. */
-export function restoring({ state, log }: QuorumDriver): string {
-  const start = "To keep this node's topics: stop all nodes";
-  const logged = log.voters?.voters ?? [];
+export function formatRestoreInstructions({ state, log }: QuorumDriver): string {
+  const introduction = "To keep this node's topics: stop all nodes";
+  const loggedVoters = log.voters?.voters ?? [];
   if (isVoter(state)) {
-    const formatting =
-      logged.length === 0 ? '' : ', format new ones with the cluster id and --initial-controllers of the lost ones';
-    return `${start}, move the data directories of the other controllers away${formatting}, start this node, and then the others`;
+    const formatStep =
+      loggedVoters.length === 0 ? '' : ', format new ones with the cluster id and --initial-controllers of the lost ones';
+    return `${introduction}, move the data directories of the other controllers away${formatStep}, start this node, and then the others`;
   }
   // In log.dirs, the former id would make empty replicas look intact.
-  const ids = logged.map(
+  const directoryIdSteps = loggedVoters.map(
     ({ id, directoryId }) =>
       `, set directory.id=${directoryId} in meta.properties of node ${id} ` +
       '(if it is also a broker, make this directory its metadata.log.dir, and give it an empty one as log.dirs)',
   );
   return (
-    `${start}, replace ${METADATA_DIRECTORY} of each controller with a copy from the node that has the latest metadata ` +
-    `(here: epoch ${log.lastEpoch}, offset ${log.endOffset})${ids.join('')}, and start all nodes`
+    `${introduction}, replace ${METADATA_DIRECTORY} of each controller with a copy from the node that has the latest metadata ` +
+    `(here: epoch ${log.lastEpoch}, offset ${log.endOffset})${directoryIdSteps.join('')}, and start all nodes`
   );
 }

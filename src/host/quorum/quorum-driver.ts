@@ -18,8 +18,8 @@ import { RecordBatch } from '../../wire/record-batch.ts';
 import type { Clock } from '../../world/clock.ts';
 import { StorageFailure } from '../../world/files.ts';
 import type { Random } from '../../world/random.ts';
-import { controlBatch } from '../metadata/metadata-batch.ts';
-import { dynamicQuorum, leaderChange, votersRecord } from '../metadata/quorum-records.ts';
+import { encodeControlBatch } from '../metadata/metadata-batch.ts';
+import { buildDynamicQuorumRecords, buildLeaderChangeRecord, buildVotersRecord } from '../metadata/quorum-records.ts';
 import type { QuorumProgress, ReplicaProgress } from './quorum-service.ts';
 import { writeQuorumState } from './quorum-state.ts';
 import type { ReplicatedLog } from './replicated-log.ts';
@@ -33,7 +33,7 @@ export interface QuorumDriverOptions {
   readonly isController: boolean;
   readonly listenerName: string;
   readonly staticVoters: readonly Voter[];
-  readonly stored: ElectionState | undefined;
+  readonly storedElection: ElectionState | undefined;
   report?(level: 'info' | 'warn', message: string): void;
 }
 
@@ -47,7 +47,7 @@ export interface QuorumListener {
 
 /** The part of the driver that deals with other nodes. */
 export interface QuorumRemote {
-  pass(input: LocalInput): void;
+  handleInput(input: LocalInput): void;
   resign(): Promise<void>;
   stop(): void;
 }
@@ -64,16 +64,16 @@ export class QuorumDriver {
   readonly conditions: Conditions;
   remote: QuorumRemote | undefined;
   /** The first high watermark that a leader has reported to this node, or that it has reached as leader. */
-  firstReportedOffset: number | undefined;
+  firstKnownHighWatermark: number | undefined;
   readonly #listener: QuorumListener;
   readonly #bootstrapServers: Address[] = [];
-  readonly #work = new Set<Promise<void>>();
+  readonly #pendingTasks = new Set<Promise<void>>();
   #phase: 'new' | 'running' | 'stopped' = 'new';
   #failure: Error | undefined;
   #isSyncing = false;
 
-  constructor(o: QuorumDriverOptions, log: ReplicatedLog, listener: QuorumListener) {
-    const { self, isController, listenerName, staticVoters, configs, random, clock } = o;
+  constructor(options: QuorumDriverOptions, log: ReplicatedLog, listener: QuorumListener) {
+    const { self, isController, listenerName, staticVoters, configs, random, clock } = options;
     const timeouts = {
       electionTimeoutMs: configs.int('controller.quorum.election.timeout.ms'),
       electionBackoffMaxMs: configs.int('controller.quorum.election.backoff.max.ms'),
@@ -81,14 +81,14 @@ export class QuorumDriver {
       retryBackoffMs: configs.int('controller.quorum.retry.backoff.ms'),
     };
     const bootstrapServers = this.#bootstrapServers;
-    const below = (bound: number): number => random.below(bound);
-    this.options = o;
+    const randomBelow = (bound: number): number => random.below(bound);
+    this.options = options;
     this.log = log;
     this.#listener = listener;
     this.state = newQuorum(
-      { self, isController, listenerName, staticVoters, bootstrapServers, timeouts, randomIntBelow: below },
+      { self, isController, listenerName, staticVoters, bootstrapServers, timeouts, randomIntBelow: randomBelow },
       log,
-      o.stored,
+      options.storedElection,
     );
     this.isOnlyVoter = isOnlyVoter(this.state);
     this.steadyClock = clock.steady;
@@ -128,12 +128,18 @@ export class QuorumDriver {
   }
 
   /** Undefined unless this node is the leader. */
-  progress(): QuorumProgress | undefined {
+  getProgress(): QuorumProgress | undefined {
     const { leaderId, epoch: leaderEpoch } = this.state;
-    const described = describeQuorum(this.state, this.now);
-    if (described === undefined) return undefined;
-    const { highWatermark, voters, observers } = described;
-    return { leaderId, leaderEpoch, highWatermark, currentVoters: voters.map(progressOf), observers: observers.map(progressOf) };
+    const description = describeQuorum(this.state, this.now);
+    if (description === undefined) return undefined;
+    const { highWatermark, voters, observers } = description;
+    return {
+      leaderId,
+      leaderEpoch,
+      highWatermark,
+      currentVoters: voters.map(toReplicaProgress),
+      observers: observers.map(toReplicaProgress),
+    };
   }
 
   /** The only voter is the leader when the call returns. */
@@ -141,9 +147,9 @@ export class QuorumDriver {
     if (!this.isNew) return;
     this.#bootstrapServers.push(...bootstrapServers);
     this.#phase = 'running';
-    this.#pass({ kind: 'start' });
+    this.#handleInput({ kind: 'start' });
     // A killed process may have left records that are not synced.
-    this.#syncSoon();
+    this.#scheduleSync();
   }
 
   /** Appends a batch of this leader's epoch, and sets its base offset. */
@@ -151,7 +157,7 @@ export class QuorumDriver {
     // The checksum does not cover this field.
     batch.writeBigInt64BE(BigInt(this.log.endOffset));
     this.log.appendAsLeader(batch, this.state.epoch);
-    this.#syncSoon();
+    this.#scheduleSync();
   }
 
   /** Whether every voter is known to support kraft.version 1. */
@@ -162,17 +168,17 @@ export class QuorumDriver {
   /** Raises kraft.version to 1: the log names the voters from now on. */
   upgrade(): void {
     const voters = buildUpgradedVoterSet(this.state);
-    if (voters !== undefined) this.#appendControls(dynamicQuorum(voters));
+    if (voters !== undefined) this.#appendControlRecords(buildDynamicQuorumRecords(voters));
   }
 
-  /** Runs one step. `carryOut` starts the effects that involve other nodes. */
-  run(step: () => readonly QuorumEffect[], carryOut?: (effect: QuorumEffect) => void): void {
+  /** Runs one step. `runRemoteEffect` starts the effects that involve other nodes. */
+  runStep(step: () => readonly QuorumEffect[], runRemoteEffect?: (effect: QuorumEffect) => void): void {
     if (this.#phase !== 'running') return;
     try {
-      for (const effect of step()) if (!this.#carryOut(effect)) carryOut?.(effect);
+      for (const effect of step()) if (!this.#runLocalEffect(effect)) runRemoteEffect?.(effect);
       const { log } = this.log;
       if (this.state.highWatermark > log.highWatermark) log.setHighWatermark(this.state.highWatermark);
-      this.#changed();
+      this.#notifyChange();
     } catch (error) {
       this.fail(error);
     }
@@ -180,14 +186,14 @@ export class QuorumDriver {
 
   /** Lets `settled` wait for the work. Its failure stops the driver. */
   track(work: Promise<void>): void {
-    const tracked = work.catch((error: unknown) => this.fail(error)).finally(() => this.#work.delete(tracked));
-    this.#work.add(tracked);
+    const trackedTask = work.catch((error: unknown) => this.fail(error)).finally(() => this.#pendingTasks.delete(trackedTask));
+    this.#pendingTasks.add(trackedTask);
   }
 
   /** Resolves when no write or read is in progress. */
-  async settled(): Promise<void> {
-    while (this.#work.size > 0) await Promise.all(this.#work);
-    await this.log.settled();
+  async waitUntilIdle(): Promise<void> {
+    while (this.#pendingTasks.size > 0) await Promise.all(this.#pendingTasks);
+    await this.log.waitForReads();
   }
 
   fail(error: unknown): void {
@@ -203,47 +209,47 @@ export class QuorumDriver {
     if (this.isStopped) return;
     this.#phase = 'stopped';
     this.remote?.stop();
-    this.#changed();
+    this.#notifyChange();
   }
 
-  #changed(): void {
+  #notifyChange(): void {
     this.#listener.onChange();
     this.conditions.check();
   }
 
-  #pass(input: LocalInput): void {
-    if (this.remote === undefined) this.run(() => stepAsOnlyVoter(this.state, input));
-    else this.remote.pass(input);
+  #handleInput(input: LocalInput): void {
+    if (this.remote === undefined) this.runStep(() => stepAsOnlyVoter(this.state, input));
+    else this.remote.handleInput(input);
   }
 
   /** Returns false for an effect that involves other nodes. */
-  #carryOut(effect: QuorumEffect): boolean {
+  #runLocalEffect(effect: QuorumEffect): boolean {
     if (effect.kind === 'fail') throw new Error(effect.message);
-    if (effect.kind === 'store') this.track(this.#store(effect.state));
-    else if (effect.kind === 'appendVoters') this.#appendControls([votersRecord(effect.voters)]);
+    if (effect.kind === 'store') this.track(this.#storeElectionState(effect.state));
+    else if (effect.kind === 'appendVoters') this.#appendControlRecords([buildVotersRecord(effect.voters)]);
     else if (effect.kind === 'lead') {
       const { voterIds, grantingVoterIds, voters } = effect;
-      const change = leaderChange(this.options.self.id, voterIds, grantingVoterIds);
-      this.#appendControls([change, ...(voters === undefined ? [] : dynamicQuorum(voters))]);
+      const change = buildLeaderChangeRecord(this.options.self.id, voterIds, grantingVoterIds);
+      this.#appendControlRecords([change, ...(voters === undefined ? [] : buildDynamicQuorumRecords(voters))]);
     } else return false;
     return true;
   }
 
-  async #store(state: ElectionState): Promise<void> {
+  async #storeElectionState(state: ElectionState): Promise<void> {
     // As in Apache Kafka, the file of a leader does not name its vote.
     const votedFor = state.leaderId === this.options.self.id ? undefined : state.votedFor;
     await writeQuorumState(this.log.files, this.log.log.directory, { ...state, votedFor }, this.kraftVersion);
-    this.#pass({ kind: 'stored' });
+    this.#handleInput({ kind: 'stored' });
   }
 
-  #appendControls(records: readonly ControlRecordDraft[]): void {
-    const place = { baseOffset: 0, leaderEpoch: this.state.epoch, nowMs: this.options.clock.now() };
-    const batch = controlBatch(records, place);
+  #appendControlRecords(records: readonly ControlRecordDraft[]): void {
+    const batchHeader = { baseOffset: 0, leaderEpoch: this.state.epoch, nowMs: this.options.clock.now() };
+    const batch = encodeControlBatch(records, batchHeader);
     this.append(batch);
     this.#listener.onControlBatch(new RecordBatch(batch, 0));
   }
 
-  #syncSoon(): void {
+  #scheduleSync(): void {
     if (this.#isSyncing) return;
     this.#isSyncing = true;
     this.options.clock.endOfTurn(() => this.track(this.#sync()));
@@ -253,17 +259,17 @@ export class QuorumDriver {
   async #sync(): Promise<void> {
     const { log } = this;
     while (!this.isStopped && log.syncedOffset < log.endOffset) {
-      const synced = log.sync();
+      const syncPromise = log.sync();
       // The other voters sync the records at the same time. An observer of the only voter gets them with their commit instead.
-      if (!this.isOnlyVoter) this.#pass({ kind: 'logChanged' });
-      await synced;
-      this.#pass({ kind: 'logChanged' });
+      if (!this.isOnlyVoter) this.#handleInput({ kind: 'logChanged' });
+      await syncPromise;
+      this.#handleInput({ kind: 'logChanged' });
     }
     this.#isSyncing = false;
   }
 }
 
-function progressOf({ id, directoryId, logEndOffset, lastFetchMs, lastCaughtUpMs }: ReplicaDescription): ReplicaProgress {
+function toReplicaProgress({ id, directoryId, logEndOffset, lastFetchMs, lastCaughtUpMs }: ReplicaDescription): ReplicaProgress {
   return {
     replicaId: id,
     replicaDirectoryId: directoryId,

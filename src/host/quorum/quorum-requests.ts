@@ -20,12 +20,12 @@ import { CLUSTER_METADATA_TOPIC } from '../../wire/topic-name.ts';
 import { ZERO_UUID } from '../../wire/uuid.ts';
 import type { QuorumDriver, QuorumDriverOptions } from './quorum-driver.ts';
 
-export type Received =
+export type QuorumRequestResult =
   | { readonly kind: 'response'; readonly response: QuorumResponse; readonly bytes?: Buffer }
   /** `errorCode`: the error of the whole response. */
   | { readonly kind: 'failure'; readonly errorCode?: number; readonly lacksPreVote?: boolean };
 
-type Sender = Pick<QuorumDriverOptions, 'clusterId' | 'listenerName' | 'configs'>;
+type SenderOptions = Pick<QuorumDriverOptions, 'clusterId' | 'listenerName' | 'configs'>;
 
 interface NodeEndpoint {
   readonly nodeId: number;
@@ -46,35 +46,39 @@ interface ElectionResponse {
   readonly nodeEndpoints: readonly NodeEndpoint[];
 }
 
-const FIRST_WITH_PRE_VOTE = 2;
+const MIN_VERSION_WITH_PRE_VOTE = 2;
 
 /** Rejects with ConnectionFailure. */
-export function sendRequest(peer: Peer, request: QuorumRequest, sender: Sender): Promise<Received> {
+export function sendRequest(peer: Peer, request: QuorumRequest, sender: SenderOptions): Promise<QuorumRequestResult> {
   switch (request.kind) {
     case 'vote':
-      return vote(peer, request, sender);
+      return sendVote(peer, request, sender);
     case 'beginQuorumEpoch':
-      return beginQuorumEpoch(peer, request, sender);
+      return sendBeginQuorumEpoch(peer, request, sender);
     case 'endQuorumEpoch':
-      return endQuorumEpoch(peer, request, sender);
+      return sendEndQuorumEpoch(peer, request, sender);
     case 'fetch':
-      return fetch(peer, request, sender);
+      return sendFetch(peer, request, sender);
     case 'fetchSnapshot':
-      return fetchSnapshot(peer, request, sender);
+      return sendFetchSnapshot(peer, request, sender);
     case 'updateRaftVoter':
-      return updateRaftVoter(peer, request, sender);
+      return sendUpdateRaftVoter(peer, request, sender);
   }
 }
 
-const topicsWith = <Partition>(partition: Partition) => [
+const wrapInMetadataTopic = <Partition>(partition: Partition) => [
   { topicName: CLUSTER_METADATA_TOPIC, partitions: [{ partitionIndex: 0, ...partition }] },
 ];
 
-async function vote(peer: Peer, { epoch, candidate, voter, logEnd, isPreVote }: VoteRequest, sender: Sender): Promise<Received> {
-  const supported = (await peer.versions()).get(SERVER_APIS.vote.key);
-  if (isPreVote && supported !== undefined && supported.maxVersion < FIRST_WITH_PRE_VOTE)
+async function sendVote(
+  peer: Peer,
+  { epoch, candidate, voter, logEnd, isPreVote }: VoteRequest,
+  sender: SenderOptions,
+): Promise<QuorumRequestResult> {
+  const supportedVersions = (await peer.versions()).get(SERVER_APIS.vote.key);
+  if (isPreVote && supportedVersions !== undefined && supportedVersions.maxVersion < MIN_VERSION_WITH_PRE_VOTE)
     return { kind: 'failure', lacksPreVote: true };
-  const topics = topicsWith({
+  const topics = wrapInMetadataTopic({
     replicaEpoch: epoch,
     replicaId: candidate.id,
     replicaDirectoryId: candidate.directoryId,
@@ -83,47 +87,55 @@ async function vote(peer: Peer, { epoch, candidate, voter, logEnd, isPreVote }: 
     lastOffset: logEnd.endOffset,
     preVote: isPreVote,
   });
-  return ofElection(await peer.request('vote', { clusterId: sender.clusterId, voterId: voter.id, topics }), sender);
+  return toElectionResult(await peer.request('vote', { clusterId: sender.clusterId, voterId: voter.id, topics }), sender);
 }
 
-async function beginQuorumEpoch(peer: Peer, { leader, voter }: BeginQuorumEpochRequest, sender: Sender): Promise<Received> {
-  const topics = topicsWith({ voterDirectoryId: voter.directoryId, leaderId: leader.id, leaderEpoch: leader.epoch });
+async function sendBeginQuorumEpoch(
+  peer: Peer,
+  { leader, voter }: BeginQuorumEpochRequest,
+  sender: SenderOptions,
+): Promise<QuorumRequestResult> {
+  const topics = wrapInMetadataTopic({ voterDirectoryId: voter.directoryId, leaderId: leader.id, leaderEpoch: leader.epoch });
   const request = { clusterId: sender.clusterId, voterId: voter.id, topics, leaderEndpoints: leader.endpoints };
-  return ofElection(await peer.request('beginQuorumEpoch', request), sender);
+  return toElectionResult(await peer.request('beginQuorumEpoch', request), sender);
 }
 
-async function endQuorumEpoch(peer: Peer, { leader, successors }: EndQuorumEpochRequest, sender: Sender): Promise<Received> {
-  const topics = topicsWith({
+async function sendEndQuorumEpoch(
+  peer: Peer,
+  { leader, successors }: EndQuorumEpochRequest,
+  sender: SenderOptions,
+): Promise<QuorumRequestResult> {
+  const topics = wrapInMetadataTopic({
     leaderId: leader.id,
     leaderEpoch: leader.epoch,
     preferredSuccessors: successors.map(({ id }) => id),
     preferredCandidates: successors.map(({ id, directoryId }) => ({ candidateId: id, candidateDirectoryId: directoryId })),
   });
   const request = { clusterId: sender.clusterId, topics, leaderEndpoints: leader.endpoints };
-  return ofElection(await peer.request('endQuorumEpoch', request), sender);
+  return toElectionResult(await peer.request('endQuorumEpoch', request), sender);
 }
 
-function ofElection({ errorCode, topics, nodeEndpoints }: ElectionResponse, sender: Sender): Received {
+function toElectionResult({ errorCode, topics, nodeEndpoints }: ElectionResponse, sender: SenderOptions): QuorumRequestResult {
   const partition = topics[0]?.partitions[0];
   if (errorCode !== ErrorCode.NONE || partition === undefined) return { kind: 'failure', errorCode };
-  const leader = leaderOf(partition, nodeEndpoints, sender);
+  const leader = toLeader(partition, nodeEndpoints, sender);
   const response = { errorCode: partition.errorCode as ErrorCode, leader, isGranted: partition.voteGranted === true };
   return { kind: 'response', response };
 }
 
 /** A fetch of one batch that returns at once. It names no replica, so that the leader does not count it as progress. */
-export function batchRequest(epoch: number, logEnd: EpochEnd): FetchRequest {
+export function buildSingleBatchFetch(epoch: number, logEnd: EpochEnd): FetchRequest {
   return { kind: 'fetch', epoch, replica: { id: -1, directoryId: ZERO_UUID }, logEnd, highWatermark: -1, maxWaitMs: 0 };
 }
 
-export function highWatermarkRequest({ state, log, options }: QuorumDriver): ApiTypes['fetch']['requestDraft'] {
+export function buildHighWatermarkRequest({ state, log, options }: QuorumDriver): ApiTypes['fetch']['requestDraft'] {
   const logEnd = { epoch: log.lastEpoch, endOffset: log.endOffset };
-  return fetchDraft(batchRequest(state.epoch, logEnd), options);
+  return buildFetchRequest(buildSingleBatchFetch(state.epoch, logEnd), options);
 }
 
-function fetchDraft(
+function buildFetchRequest(
   { epoch, replica, logEnd, highWatermark, maxWaitMs }: FetchRequest,
-  { clusterId, configs }: Sender,
+  { clusterId, configs }: SenderOptions,
 ): ApiTypes['fetch']['requestDraft'] {
   const partition = {
     partition: 0,
@@ -145,31 +157,31 @@ function fetchDraft(
   };
 }
 
-async function fetch(peer: Peer, request: FetchRequest, sender: Sender): Promise<Received> {
-  const draft = fetchDraft(request, sender);
+async function sendFetch(peer: Peer, request: FetchRequest, sender: SenderOptions): Promise<QuorumRequestResult> {
+  const draft = buildFetchRequest(request, sender);
   const timeoutMs = request.maxWaitMs + sender.configs.int('controller.quorum.request.timeout.ms');
   const { errorCode, responses, nodeEndpoints } = await peer.request('fetch', draft, { timeoutMs });
-  const data = responses[0]?.partitions[0];
-  if (errorCode !== ErrorCode.NONE || data === undefined) return { kind: 'failure', errorCode };
-  const { currentLeader, divergingEpoch, snapshotId } = data;
+  const partitionData = responses[0]?.partitions[0];
+  if (errorCode !== ErrorCode.NONE || partitionData === undefined) return { kind: 'failure', errorCode };
+  const { currentLeader, divergingEpoch, snapshotId } = partitionData;
   // Only the leader answers without an error, so its address is known even if the response has no endpoints.
-  const responder = data.errorCode === ErrorCode.NONE ? [{ nodeId: currentLeader.leaderId, ...peer.address }] : [];
+  const responder = partitionData.errorCode === ErrorCode.NONE ? [{ nodeId: currentLeader.leaderId, ...peer.address }] : [];
   // The log keeps the bytes, and the memory of the response is used again.
-  const bytes = Buffer.from(data.records ?? []);
+  const bytes = Buffer.from(partitionData.records ?? []);
   const response: QuorumResponse = {
-    errorCode: data.errorCode as ErrorCode,
-    leader: leaderOf(currentLeader, [...nodeEndpoints, ...responder], sender),
-    highWatermark: Number(data.highWatermark),
+    errorCode: partitionData.errorCode as ErrorCode,
+    leader: toLeader(currentLeader, [...nodeEndpoints, ...responder], sender),
+    highWatermark: Number(partitionData.highWatermark),
     hasRecords: bytes.length > 0,
-    ...(divergingEpoch.epoch >= 0 && { divergingEpoch: epochEndOf(divergingEpoch) }),
-    ...(snapshotId.epoch >= 0 && snapshotId.endOffset >= 0n && { snapshot: epochEndOf(snapshotId) }),
+    ...(divergingEpoch.epoch >= 0 && { divergingEpoch: toEpochEnd(divergingEpoch) }),
+    ...(snapshotId.epoch >= 0 && snapshotId.endOffset >= 0n && { snapshot: toEpochEnd(snapshotId) }),
   };
   return { kind: 'response', response, bytes };
 }
 
-async function fetchSnapshot(peer: Peer, request: FetchSnapshotRequest, sender: Sender): Promise<Received> {
+async function sendFetchSnapshot(peer: Peer, request: FetchSnapshotRequest, sender: SenderOptions): Promise<QuorumRequestResult> {
   const { epoch, replica, snapshot, position } = request;
-  const wanted = {
+  const requestedPartition = {
     partition: 0,
     currentLeaderEpoch: epoch,
     snapshotId: snapshot,
@@ -180,20 +192,28 @@ async function fetchSnapshot(peer: Peer, request: FetchSnapshotRequest, sender: 
     clusterId: sender.clusterId,
     replicaId: replica.id,
     maxBytes: sender.configs.int('controller.quorum.fetch.snapshot.max.bytes'),
-    topics: [{ name: CLUSTER_METADATA_TOPIC, partitions: [wanted] }],
+    topics: [{ name: CLUSTER_METADATA_TOPIC, partitions: [requestedPartition] }],
   });
-  const data = topics[0]?.partitions[0];
-  if (errorCode !== ErrorCode.NONE || data === undefined) return { kind: 'failure', errorCode };
-  const bytes = Buffer.from(data.unalignedRecords ?? []);
+  const partitionData = topics[0]?.partitions[0];
+  if (errorCode !== ErrorCode.NONE || partitionData === undefined) return { kind: 'failure', errorCode };
+  const bytes = Buffer.from(partitionData.unalignedRecords ?? []);
   const response: QuorumResponse = {
-    errorCode: data.errorCode as ErrorCode,
-    leader: leaderOf(data.currentLeader, nodeEndpoints, sender),
-    snapshotChunk: { position: Number(data.position), sizeBytes: bytes.length, snapshotBytes: Number(data.size) },
+    errorCode: partitionData.errorCode as ErrorCode,
+    leader: toLeader(partitionData.currentLeader, nodeEndpoints, sender),
+    snapshotChunk: {
+      position: Number(partitionData.position),
+      sizeBytes: bytes.length,
+      snapshotBytes: Number(partitionData.size),
+    },
   };
   return { kind: 'response', response, bytes };
 }
 
-async function updateRaftVoter(peer: Peer, { epoch, voter }: UpdateRaftVoterRequest, sender: Sender): Promise<Received> {
+async function sendUpdateRaftVoter(
+  peer: Peer,
+  { epoch, voter }: UpdateRaftVoterRequest,
+  sender: SenderOptions,
+): Promise<QuorumRequestResult> {
   const { errorCode, currentLeader } = await peer.request('updateRaftVoter', {
     clusterId: sender.clusterId,
     currentLeaderEpoch: epoch,
@@ -205,17 +225,21 @@ async function updateRaftVoter(peer: Peer, { epoch, voter }: UpdateRaftVoterRequ
   // The leader in the response of another cluster is not a leader of this one.
   if (errorCode === ErrorCode.INCONSISTENT_CLUSTER_ID || currentLeader.leaderEpoch < 0) return { kind: 'failure', errorCode };
   const { leaderId: nodeId, host, port } = currentLeader;
-  const leader = leaderOf(currentLeader, host === '' ? [] : [{ nodeId, host, port }], sender);
+  const leader = toLeader(currentLeader, host === '' ? [] : [{ nodeId, host, port }], sender);
   return { kind: 'response', response: { errorCode: errorCode as ErrorCode, leader } };
 }
 
-function leaderOf({ leaderId, leaderEpoch }: LeaderAndEpoch, nodes: readonly NodeEndpoint[], { listenerName }: Sender): Leader {
+function toLeader(
+  { leaderId, leaderEpoch }: LeaderAndEpoch,
+  nodes: readonly NodeEndpoint[],
+  { listenerName }: SenderOptions,
+): Leader {
   const node = leaderId < 0 ? undefined : nodes.find(({ nodeId }) => nodeId === leaderId);
   const endpoints = node === undefined ? [] : [{ name: listenerName, host: node.host, port: node.port }];
   return { id: leaderId, epoch: leaderEpoch, endpoints };
 }
 
-export const epochEndOf = ({ epoch, endOffset }: { readonly epoch: number; readonly endOffset: bigint }): EpochEnd => ({
+export const toEpochEnd = ({ epoch, endOffset }: { readonly epoch: number; readonly endOffset: bigint }): EpochEnd => ({
   epoch,
   endOffset: Number(endOffset),
 });

@@ -3,15 +3,18 @@ import type { ApiTypes } from '../../wire/generated/apis.ts';
 
 export type QuorumApi = 'vote' | 'beginQuorumEpoch' | 'endQuorumEpoch' | 'fetch' | 'fetchSnapshot' | 'updateRaftVoter';
 
-export interface QuorumCall {
+export interface QuorumRequestContext {
   readonly apiVersion: number;
   /** The address at which the caller has reached this node. */
-  readonly reachedAt: { readonly host: string; readonly port: number };
+  readonly localAddress: { readonly host: string; readonly port: number };
 }
 
 /** Answers whole requests, including their validation. A response is ready once the state that it depends on is synced. */
 export type QuorumService = {
-  readonly [N in QuorumApi]: (request: ApiTypes[N]['request'], call: QuorumCall) => Promise<ApiTypes[N]['responseDraft']>;
+  readonly [N in QuorumApi]: (
+    request: ApiTypes[N]['request'],
+    context: QuorumRequestContext,
+  ) => Promise<ApiTypes[N]['responseDraft']>;
 };
 
 /** An entry of `controller.quorum.voters`. */

@@ -4,7 +4,7 @@ import type { ElectionState } from '../../machine/quorum/contract.ts';
 import { ZERO_UUID } from '../../wire/uuid.ts';
 import type { Files } from '../../world/files.ts';
 
-interface Fields {
+interface QuorumStateFields {
   readonly leaderId?: unknown;
   readonly leaderEpoch?: unknown;
   readonly votedId?: unknown;
@@ -12,18 +12,18 @@ interface Fields {
   readonly currentVoters?: unknown;
 }
 
-const FILE = 'quorum-state';
-const SHOWN_LENGTH = 100;
+const QUORUM_STATE_FILE = 'quorum-state';
+const MAX_EXCERPT_LENGTH = 100;
 
 /** Returns undefined if the file does not exist. Throws if its contents are invalid. */
 export function readQuorumState(files: Files, directory: string): ElectionState | undefined {
-  const path = `${directory}/${FILE}`;
+  const path = `${directory}/${QUORUM_STATE_FILE}`;
   if (files.stat(path) === undefined) return undefined;
   const text = files.readFile(path).toString('utf8');
-  const { leaderId, leaderEpoch, votedId, votedDirectoryId, currentVoters }: Fields = structureOf(text) ?? {};
+  const { leaderId, leaderEpoch, votedId, votedDirectoryId, currentVoters }: QuorumStateFields = structureOf(text) ?? {};
   if (typeof leaderEpoch !== 'number' || typeof leaderId !== 'number') {
     throw new Error(
-      `${path} is not a quorum state: ${JSON.stringify(text.slice(0, SHOWN_LENGTH))}. Remove the file: the metadata log has the epoch too. ` +
+      `${path} is not a quorum state: ${JSON.stringify(text.slice(0, MAX_EXCERPT_LENGTH))}. Remove the file: the metadata log has the epoch too. ` +
         'If there are other voters, wait until they have a leader',
     );
   }
@@ -49,5 +49,5 @@ export async function writeQuorumState(
     kraftVersion === 0
       ? { clusterId: '', leaderId, leaderEpoch, votedId, appliedOffset: 0, currentVoters, data_version: 0 }
       : { leaderId, leaderEpoch, votedId, votedDirectoryId: votedFor?.directoryId ?? ZERO_UUID, data_version: 1 };
-  await files.replaceFile(`${directory}/${FILE}`, JSON.stringify(fields));
+  await files.replaceFile(`${directory}/${QUORUM_STATE_FILE}`, JSON.stringify(fields));
 }

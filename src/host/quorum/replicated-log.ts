@@ -10,9 +10,9 @@ import type { LoggedVoters, QuorumLog } from '../../machine/quorum/contract.ts';
 import type { Voter } from '../../machine/quorum/messages.ts';
 import { parseBatches, type RecordBatch } from '../../wire/record-batch.ts';
 import type { Files } from '../../world/files.ts';
-import { controlEntries } from '../metadata/metadata-batch.ts';
-import { type SnapshotId, snapshotsIn, soundBatches } from '../metadata/metadata-snapshot.ts';
-import { voterOfRecord } from '../metadata/quorum-records.ts';
+import { decodeControlBatch } from '../metadata/metadata-batch.ts';
+import { type SnapshotId, listSnapshots, readValidBatches } from '../metadata/metadata-snapshot.ts';
+import { voterFromRecord } from '../metadata/quorum-records.ts';
 
 export interface Snapshot {
   readonly id: SnapshotId;
@@ -24,37 +24,37 @@ export class ReplicatedLog implements QuorumLog {
   readonly log: Log;
   syncedOffset = 0;
   snapshot: SnapshotId | undefined;
-  #voters: LoggedVoters[] = [];
+  #voterHistory: LoggedVoters[] = [];
   #leaderChanges: { readonly offset: number; readonly voterIds: readonly number[] }[] = [];
   /** A sync that began before a truncation says nothing about the records after it. */
-  #truncations = 0;
-  #truncating: Promise<void> | undefined;
-  readonly #reads = new Set<Promise<unknown>>();
+  #truncationCount = 0;
+  #pendingTruncation: Promise<void> | undefined;
+  readonly #pendingReads = new Set<Promise<unknown>>();
 
   private constructor(files: Files, log: Log) {
     this.files = files;
     this.log = log;
   }
 
-  /** `snapshot` is the newest one, or the bootstrap checkpoint. `damaged` explains an error in a batch. */
+  /** `snapshot` is the newest one, or the bootstrap checkpoint. `createCorruptionError` explains an error in a batch. */
   static async open(
     files: Files,
     log: Log,
     snapshot: Snapshot | undefined,
-    damaged: (batch: RecordBatch, error: unknown) => Error,
+    createCorruptionError: (batch: RecordBatch, error: unknown) => Error,
   ): Promise<ReplicatedLog> {
-    const opened = new ReplicatedLog(files, log);
-    if (snapshot !== undefined) opened.#beginWith(snapshot);
-    const from = snapshot?.id.endOffset ?? 0;
-    if (from >= log.logEndOffset) return opened;
-    for await (const batch of log.readBatches(from)) {
+    const replicatedLog = new ReplicatedLog(files, log);
+    if (snapshot !== undefined) replicatedLog.#resetToSnapshot(snapshot);
+    const fromOffset = snapshot?.id.endOffset ?? 0;
+    if (fromOffset >= log.logEndOffset) return replicatedLog;
+    for await (const batch of log.readBatches(fromOffset)) {
       try {
-        opened.#note(batch);
+        replicatedLog.#trackControlRecords(batch);
       } catch (error) {
-        throw damaged(batch, error);
+        throw createCorruptionError(batch, error);
       }
     }
-    return opened;
+    return replicatedLog;
   }
 
   get startOffset(): number {
@@ -70,7 +70,7 @@ export class ReplicatedLog implements QuorumLog {
   }
 
   get voters(): LoggedVoters | undefined {
-    return this.#voters.at(-1);
+    return this.#voterHistory.at(-1);
   }
 
   get leaderChangeVoterIds(): readonly number[] {
@@ -80,28 +80,28 @@ export class ReplicatedLog implements QuorumLog {
   endOffsetForEpoch(epoch: number): ReturnType<Log['endOffsetForEpoch']> {
     const { log, lastEpoch } = this;
     if (epoch >= lastEpoch) return { leaderEpoch: lastEpoch, endOffset: log.logEndOffset };
-    const end = log.endOffsetForEpoch(epoch);
+    const epochEnd = log.endOffsetForEpoch(epoch);
     const { logStartOffset } = log;
-    if (end.endOffset > logStartOffset) return end;
+    if (epochEnd.endOffset > logStartOffset) return epochEnd;
     // Only the snapshot knows the epoch of the record before the log.
-    const before = snapshotsIn(this.files, log.directory).find(({ endOffset }) => endOffset === logStartOffset);
-    return { leaderEpoch: before?.epoch ?? epoch, endOffset: logStartOffset };
+    const precedingSnapshot = listSnapshots(this.files, log.directory).find(({ endOffset }) => endOffset === logStartOffset);
+    return { leaderEpoch: precedingSnapshot?.epoch ?? epoch, endOffset: logStartOffset };
   }
 
   /** Makes these the voters of a new log, as a bootstrap checkpoint does. */
-  found(voters: readonly Voter[]): void {
-    this.#voters = [{ voters, offset: -1 }];
+  setInitialVoters(voters: readonly Voter[]): void {
+    this.#voterHistory = [{ voters, offset: -1 }];
   }
 
   /** Throws StorageFailure, or an Error if the segments are too small. */
   appendAsLeader(batch: Buffer, epoch: number): void {
     const { log } = this;
     const { segmentBytes, maxMessageBytes } = log.config;
-    const appended = log.append(batch, { leaderEpoch: epoch, origin: 'raft' });
-    if (appended.ok) return this.#noteAll(batch);
+    const appendResult = log.append(batch, { leaderEpoch: epoch, origin: 'raft' });
+    if (appendResult.ok) return this.#trackAllControlRecords(batch);
     if (log.failure !== undefined) throw log.failure;
     if (batch.length <= segmentBytes)
-      throw new Error(`the metadata log refused its own batch: error ${appended.error}, ${appended.message}`);
+      throw new Error(`the metadata log refused its own batch: error ${appendResult.error}, ${appendResult.message}`);
     throw new Error(
       `internal.metadata.log.segment.bytes is ${segmentBytes}, and a batch of metadata takes ${batch.length} bytes: ` +
         `remove that setting, or set it to ${maxMessageBytes}`,
@@ -111,100 +111,101 @@ export class ReplicatedLog implements QuorumLog {
   /** Stops before a batch that is incomplete or damaged, or that a later leader than that of `epoch` has written. */
   appendAsFollower(records: Buffer, epoch: number): void {
     const { log } = this;
-    for (const batch of soundBatches(records)) {
+    for (const batch of readValidBatches(records)) {
       if (batch.partitionLeaderEpoch > epoch) return;
       if (batch.baseOffset !== log.logEndOffset)
         throw new Error(
           `the quorum's leader has sent a batch at offset ${batch.baseOffset} for a log that ends at ${log.logEndOffset}`,
         );
       // One batch at a time, since the leader's segments may be larger than those of this log.
-      const appended = log.append(batch.bytes, { leaderEpoch: epoch, origin: 'replication' });
-      if (!appended.ok) throw log.failure ?? new Error(`the metadata log refuses its leader's records: error ${appended.error}`);
-      this.#note(batch);
+      const appendResult = log.append(batch.bytes, { leaderEpoch: epoch, origin: 'replication' });
+      if (!appendResult.ok)
+        throw log.failure ?? new Error(`the metadata log refuses its leader's records: error ${appendResult.error}`);
+      this.#trackControlRecords(batch);
     }
   }
 
   /** Writes the queued batches at once. Rejects with StorageFailure. */
   async sync(): Promise<void> {
     const { endOffset } = this;
-    const truncations = this.#truncations;
+    const truncationCount = this.#truncationCount;
     await this.log.flush();
-    if (truncations === this.#truncations) this.syncedOffset = Math.max(this.syncedOffset, endOffset);
+    if (truncationCount === this.#truncationCount) this.syncedOffset = Math.max(this.syncedOffset, endOffset);
   }
 
   /** Returns whole batches in lent memory, and none if the offset is outside the log. */
-  async read(offset: number, maxBytes: number, upTo: ReadBound): Promise<LogReadResult['records']> {
-    while (this.#truncating !== undefined) await this.#truncating;
+  async read(offset: number, maxBytes: number, readBound: ReadBound): Promise<LogReadResult['records']> {
+    while (this.#pendingTruncation !== undefined) await this.#pendingTruncation;
     if (offset < this.startOffset || offset >= this.endOffset) return [];
-    const reading = this.log.read(offset, { maxBytes, minOneBatch: true, readBound: upTo });
-    if (!(reading instanceof Promise)) return reading.records;
-    this.#reads.add(reading);
-    return (await reading.finally(() => this.#reads.delete(reading))).records;
+    const readResult = this.log.read(offset, { maxBytes, minOneBatch: true, readBound });
+    if (!(readResult instanceof Promise)) return readResult.records;
+    this.#pendingReads.add(readResult);
+    return (await readResult.finally(() => this.#pendingReads.delete(readResult))).records;
   }
 
   truncateTo(offset: number): Promise<void> {
     return this.#truncate(async () => {
       await this.log.truncateTo(offset);
-      this.#voters = this.#voters.filter((one) => one.offset < offset);
-      this.#leaderChanges = this.#leaderChanges.filter((one) => one.offset < offset);
+      this.#voterHistory = this.#voterHistory.filter((entry) => entry.offset < offset);
+      this.#leaderChanges = this.#leaderChanges.filter((entry) => entry.offset < offset);
     });
   }
 
   /** Replaces all records by a snapshot whose file is durable. */
-  async replaceBy(snapshot: Snapshot): Promise<void> {
+  async replaceWithSnapshot(snapshot: Snapshot): Promise<void> {
     // Segments are deleted one by one. A crash must not leave one that starts after the snapshot.
     if (this.endOffset > snapshot.id.endOffset) await this.truncateTo(snapshot.id.endOffset);
     await this.#truncate(async () => {
       await this.log.truncateFullyAndStartAt(snapshot.id.endOffset);
-      this.#beginWith(snapshot);
+      this.#resetToSnapshot(snapshot);
     });
   }
 
   /** Call it when this node has taken a snapshot. */
-  noteSnapshot(id: SnapshotId): void {
+  onSnapshotTaken(id: SnapshotId): void {
     if (id.endOffset <= (this.snapshot?.endOffset ?? 0)) return;
     this.snapshot = id;
-    const isNeeded = (_: unknown, index: number, all: readonly { readonly offset: number }[]): boolean =>
-      (all[index + 1]?.offset ?? Infinity) >= id.endOffset;
-    this.#voters = this.#voters.filter(isNeeded);
+    const isNeeded = (_: unknown, index: number, entries: readonly { readonly offset: number }[]): boolean =>
+      (entries[index + 1]?.offset ?? Infinity) >= id.endOffset;
+    this.#voterHistory = this.#voterHistory.filter(isNeeded);
     this.#leaderChanges = this.#leaderChanges.filter(isNeeded);
   }
 
   /** Resolves when no read is in progress. */
-  async settled(): Promise<void> {
-    await Promise.allSettled(this.#reads);
+  async waitForReads(): Promise<void> {
+    await Promise.allSettled(this.#pendingReads);
   }
 
   async #truncate(remove: () => Promise<void>): Promise<void> {
     const { log, files } = this;
-    const removing = this.settled().then(remove);
-    this.#truncating = removing.catch(() => undefined);
-    await removing.finally(() => (this.#truncating = undefined));
-    this.#truncations++;
+    const removalPromise = this.waitForReads().then(remove);
+    this.#pendingTruncation = removalPromise.catch(() => undefined);
+    await removalPromise.finally(() => (this.#pendingTruncation = undefined));
+    this.#truncationCount++;
     this.syncedOffset = Math.min(this.syncedOffset, log.logEndOffset);
     // Otherwise a power failure could bring back removed records behind those that replace them.
     await Promise.all([log.segmentList().at(-1)?.sync(false), files.syncDirectory(log.directory), this.sync()]);
   }
 
-  #beginWith({ id, batches }: Snapshot): void {
+  #resetToSnapshot({ id, batches }: Snapshot): void {
     this.snapshot = id.endOffset > 0 ? id : undefined;
     this.#leaderChanges = [];
-    this.#voters = [];
-    for (const batch of batches) this.#note(batch, id.endOffset - 1);
+    this.#voterHistory = [];
+    for (const batch of batches) this.#trackControlRecords(batch, id.endOffset - 1);
   }
 
-  #noteAll(records: Buffer): void {
-    for (const batch of parseBatches(records)) this.#note(batch);
+  #trackAllControlRecords(records: Buffer): void {
+    for (const batch of parseBatches(records)) this.#trackControlRecords(batch);
   }
 
   /** The records of a snapshot have offsets of their own, which `logOffset` replaces. */
-  #note(batch: RecordBatch, logOffset?: number): void {
+  #trackControlRecords(batch: RecordBatch, logOffset?: number): void {
     if (!batch.isControl) return;
-    for (const entry of controlEntries(batch)) {
+    for (const entry of decodeControlBatch(batch)) {
       const { kind, value } = entry.record;
       const offset = logOffset ?? entry.offset;
       if (kind === 'KRaftVoters' && value.voters.length > 0)
-        this.#voters.push({ offset, voters: value.voters.map(voterOfRecord) });
+        this.#voterHistory.push({ offset, voters: value.voters.map(voterFromRecord) });
       if (kind === 'LeaderChange') this.#leaderChanges.push({ offset, voterIds: value.voters.map(({ voterId }) => voterId) });
     }
   }

@@ -1,22 +1,22 @@
 /** Moves a snapshot of the metadata log from the leader to a follower, in parts that may end anywhere (KIP-630). */
 import type { WriteEffect } from '../../machine/quorum/contract.ts';
-import { PART_SUFFIX, readSnapshot, type SnapshotId, snapshotName } from '../metadata/metadata-snapshot.ts';
+import { PART_SUFFIX, readSnapshot, type SnapshotId, formatSnapshotName } from '../metadata/metadata-snapshot.ts';
 import type { ReplicatedLog } from './replicated-log.ts';
 
-const MAX_PART_BYTES = 8 * 1024 * 1024;
+const MAX_CHUNK_BYTES = 8 * 1024 * 1024;
 
 /** Returns undefined if the snapshot does not exist. The bootstrap checkpoint is never served. */
-export function readSnapshotPart(
+export function readSnapshotChunk(
   { files, log }: ReplicatedLog,
   id: SnapshotId,
   position: number,
   maxBytes: number,
 ): { readonly size: number; readonly bytes: Buffer } | undefined {
-  const path = `${log.directory}/${snapshotName(id)}`;
+  const path = `${log.directory}/${formatSnapshotName(id)}`;
   const size = files.stat(path)?.size;
   if (size === undefined || id.endOffset === 0) return undefined;
   if (position < 0 || position >= size) return { size, bytes: Buffer.alloc(0) };
-  const bytes = Buffer.alloc(Math.max(0, Math.min(maxBytes, MAX_PART_BYTES, size - position)));
+  const bytes = Buffer.alloc(Math.max(0, Math.min(maxBytes, MAX_CHUNK_BYTES, size - position)));
   const file = files.open(path, 'read');
   try {
     return { size, bytes: bytes.subarray(0, file.read(bytes, position)) };
@@ -27,7 +27,7 @@ export function readSnapshotPart(
 
 export class SnapshotDownload {
   readonly #log: ReplicatedLog;
-  #unfinished: string | undefined;
+  #partialFilePath: string | undefined;
 
   constructor(log: ReplicatedLog) {
     this.#log = log;
@@ -36,9 +36,9 @@ export class SnapshotDownload {
   /** After the last part, the snapshot replaces the log. Rejects with StorageFailure, or if the snapshot is damaged. */
   async write({ snapshot: id, position, isLast }: Extract<WriteEffect, { kind: 'writeSnapshot' }>, bytes: Buffer): Promise<void> {
     const { files, log } = this.#log;
-    const path = `${log.directory}/${snapshotName(id)}`;
-    if (position === 0 && this.#unfinished !== undefined) files.remove(this.#unfinished);
-    this.#unfinished = path + PART_SUFFIX;
+    const path = `${log.directory}/${formatSnapshotName(id)}`;
+    if (position === 0 && this.#partialFilePath !== undefined) files.remove(this.#partialFilePath);
+    this.#partialFilePath = path + PART_SUFFIX;
     const file = files.open(path + PART_SUFFIX, position === 0 ? 'create' : 'write');
     try {
       file.write([bytes], position);
@@ -50,8 +50,8 @@ export class SnapshotDownload {
     // A damaged file must not get the name of a snapshot, or this node would not start again.
     const batches = readSnapshot(files, log.directory, id, PART_SUFFIX);
     files.rename(path + PART_SUFFIX, path);
-    this.#unfinished = undefined;
+    this.#partialFilePath = undefined;
     await files.syncDirectory(log.directory);
-    await this.#log.replaceBy({ id, batches });
+    await this.#log.replaceWithSnapshot({ id, batches });
   }
 }

@@ -25,34 +25,34 @@ import type { Clock } from '../../world/clock.ts';
 import type { Controller, Metadata } from '../metadata/controller.ts';
 import { pause } from '../../world/pause.ts';
 
-export interface DeadLettersOptions {
+export interface DeadLetterWriterOptions {
   readonly clock: Clock;
   readonly configs: Pick<ConfigReader, 'int' | 'string' | 'boolean'>;
   readonly image: MetadataImage;
   readonly partitions: Partitions;
-  readonly controller: Pick<Controller, 'submit'> & Pick<Metadata, 'upToDate' | 'published'>;
+  readonly controller: Pick<Controller, 'submit'> & Pick<Metadata, 'upToDate' | 'waitUntilPublished'>;
   /** Undefined if there are no other brokers. Resolves with undefined if the broker does not respond. */
   readonly produce?: ((brokerId: number, request: ProduceRequestDraft) => Promise<ProduceResponse | undefined>) | undefined;
   /** Aborted when the broker stops. Records that are not written by then are lost. */
-  readonly end?: AbortSignal;
-  onLost?(groupId: string, reason: string): void;
+  readonly stopSignal?: AbortSignal;
+  onDeadLetterFailure?(groupId: string, reason: string): void;
 }
 
-interface Letter {
+interface DeadLetterRange {
   readonly groupId: string;
   /** The partition of the original records. */
   readonly partition: Partition;
   readonly change: RecordStateChange;
 }
 
-const ENABLED = 'errors.deadletterqueue.group.enable';
-const ATTEMPTS = 5;
-const FIRST_PAUSE_MS = 1000;
-const LONGEST_PAUSE_MS = 30_000;
+const DLQ_ENABLE_CONFIG = 'errors.deadletterqueue.group.enable';
+const MAX_ATTEMPTS = 5;
+const INITIAL_BACKOFF_MS = 1000;
+const MAX_BACKOFF_MS = 30_000;
 const TIMEOUT_MS = 30_000;
 
 /** Retriable errors: the leader is changing, does not know the new topic yet, or waits for other replicas. */
-const RETRIABLE: ReadonlySet<number> = new Set([
+const RETRIABLE_ERRORS: ReadonlySet<number> = new Set([
   ErrorCode.NOT_LEADER_OR_FOLLOWER,
   ErrorCode.UNKNOWN_TOPIC_ID,
   ErrorCode.UNKNOWN_TOPIC_OR_PARTITION,
@@ -62,121 +62,129 @@ const RETRIABLE: ReadonlySet<number> = new Set([
   ErrorCode.REQUEST_TIMED_OUT,
 ]);
 
-export class DeadLetters {
-  readonly #o: DeadLettersOptions;
+export class DeadLetterWriter {
+  readonly #options: DeadLetterWriterOptions;
 
-  constructor(options: DeadLettersOptions) {
-    this.#o = options;
+  constructor(options: DeadLetterWriterOptions) {
+    this.#options = options;
   }
 
   /** Resolves when the records are written to the queue or have been dropped. */
   readonly sendToDeadLetterQueue = async (groupId: string, partition: Partition, change: RecordStateChange): Promise<void> => {
     try {
-      const topic = await this.#queueOf(groupId);
+      const topic = await this.#ensureQueueTopic(groupId);
       await this.#write({ groupId, partition, change }, topic);
     } catch (reason) {
       const { firstOffset, lastOffset } = change;
       const records = `records ${firstOffset} to ${lastOffset} of ${partition.name}`;
-      this.#o.onLost?.(groupId, `${records} are not in the dead-letter queue of ${groupId}: ${messageOf(reason)}`);
+      this.#options.onDeadLetterFailure?.(
+        groupId,
+        `${records} are not in the dead-letter queue of ${groupId}: ${messageOf(reason)}`,
+      );
     }
   };
 
-  #configOf(groupId: string, name: string): string {
-    return this.#o.image.configsOf(ConfigResourceType.GROUP, groupId).get(name)?.trim() ?? '';
+  #getGroupConfig(groupId: string, name: string): string {
+    return this.#options.image.configsOf(ConfigResourceType.GROUP, groupId).get(name)?.trim() ?? '';
   }
 
   /** Returns the topic of the group's queue. Creates the topic if that is allowed. Throws if the topic is not a valid queue. */
-  async #queueOf(groupId: string): Promise<string> {
-    const { configs, controller, image } = this.#o;
-    const name = this.#configOf(groupId, 'errors.deadletterqueue.topic.name');
+  async #ensureQueueTopic(groupId: string): Promise<string> {
+    const { configs, controller, image } = this.#options;
+    const name = this.#getGroupConfig(groupId, 'errors.deadletterqueue.topic.name');
     const prefix = configs.string('errors.deadletterqueue.topic.name.prefix');
     const exists = image.topicsByName.has(name);
     // The order of the checks is Apache Kafka's, because only the first failure is logged.
     if (name === '') throw new Error('errors.deadletterqueue.topic.name of the group is not set');
-    if (exists && image.configsOf(ConfigResourceType.TOPIC, name).get(ENABLED)?.trim().toLowerCase() !== 'true') {
-      throw new Error(`topic ${name} needs ${ENABLED}=true`);
+    if (exists && image.configsOf(ConfigResourceType.TOPIC, name).get(DLQ_ENABLE_CONFIG)?.trim().toLowerCase() !== 'true') {
+      throw new Error(`topic ${name} needs ${DLQ_ENABLE_CONFIG}=true`);
     }
     if (!exists && !configs.boolean('errors.deadletterqueue.auto.create.topics.enable')) {
       throw new Error(`there is no topic ${name}, and errors.deadletterqueue.auto.create.topics.enable is false`);
     }
     if (!name.startsWith(prefix)) throw new Error(`the name of topic ${name} has to begin with ${prefix}`);
     if (exists) return name;
-    const asCreated = [
-      { name: ENABLED, value: 'true' },
+    const topicConfigs = [
+      { name: DLQ_ENABLE_CONFIG, value: 'true' },
       { name: 'message.timestamp.type', value: 'CreateTime' },
     ];
-    const topic = { name, numPartitions: -1, replicationFactor: -1, assignments: [], configs: asCreated };
+    const topic = { name, numPartitions: -1, replicationFactor: -1, assignments: [], configs: topicConfigs };
     const [result] = await controller.submit('createTopics', { topics: [topic], timeoutMs: TIMEOUT_MS, validateOnly: false });
     const error = result?.errorCode ?? ErrorCode.UNKNOWN_SERVER_ERROR;
     if (error !== ErrorCode.NONE && error !== ErrorCode.TOPIC_ALREADY_EXISTS)
       throw new Error(`topic ${name} cannot be created: ${result?.errorMessage ?? ERROR_NAMES.get(error)}`);
     // With `--worst-case`, the reply precedes the image.
-    if (!image.topicsByName.has(name)) await (controller.upToDate?.() ?? controller.published?.());
+    if (!image.topicsByName.has(name)) await (controller.upToDate?.() ?? controller.waitUntilPublished?.());
     return name;
   }
 
   /** Omits the key and value of a record that is too large for the topic. */
-  async #write(letter: Letter, topic: string): Promise<void> {
-    const { configs, image } = this.#o;
-    const { groupId, partition, change } = letter;
-    const own = image.configsOf(ConfigResourceType.TOPIC, topic).get('max.message.bytes');
-    const maxBytes = own === undefined ? configs.int('message.max.bytes') : Number(own);
-    const copies = this.#configOf(groupId, 'errors.deadletterqueue.copy.record.enable').toLowerCase() === 'true';
-    for (let next = change.firstOffset; next <= change.lastOffset; ) {
-      const originals = copies ? await originalsFrom(partition, next, change.lastOffset, maxBytes) : undefined;
-      const timestamp = this.#o.clock.now();
+  async #write(range: DeadLetterRange, topic: string): Promise<void> {
+    const { configs, image } = this.#options;
+    const { groupId, partition, change } = range;
+    const topicMaxBytes = image.configsOf(ConfigResourceType.TOPIC, topic).get('max.message.bytes');
+    const maxBytes = topicMaxBytes === undefined ? configs.int('message.max.bytes') : Number(topicMaxBytes);
+    const shouldCopyRecords = this.#getGroupConfig(groupId, 'errors.deadletterqueue.copy.record.enable').toLowerCase() === 'true';
+    for (let nextOffset = change.firstOffset; nextOffset <= change.lastOffset; ) {
+      const originals = shouldCopyRecords
+        ? await readOriginalRecords(partition, nextOffset, change.lastOffset, maxBytes)
+        : undefined;
+      const timestamp = this.#options.clock.now();
       const records: RecordDraft[] = [];
-      let left = maxBytes - RECORDS_POSITION;
-      for (const end = originals?.endOffset ?? change.lastOffset + 1; next < end; next++) {
-        const { key = null, value = null } = originals?.records.get(next) ?? {};
-        const bare = { key: null, value: null, timestamp, headers: headersOf(letter, next) };
-        const copy = { ...bare, key, value };
-        const record = sizeOf(copy, 0) <= maxBytes - RECORDS_POSITION ? copy : bare;
-        const size = sizeOf(record, records.length);
-        if (size > left && records.length > 0) break;
+      let remainingBytes = maxBytes - RECORDS_POSITION;
+      for (const endOffset = originals?.endOffset ?? change.lastOffset + 1; nextOffset < endOffset; nextOffset++) {
+        const { key = null, value = null } = originals?.records.get(nextOffset) ?? {};
+        const headersOnlyRecord = { key: null, value: null, timestamp, headers: buildHeaders(range, nextOffset) };
+        const fullRecord = { ...headersOnlyRecord, key, value };
+        const record = measureRecordBytes(fullRecord, 0) <= maxBytes - RECORDS_POSITION ? fullRecord : headersOnlyRecord;
+        const size = measureRecordBytes(record, records.length);
+        if (size > remainingBytes && records.length > 0) break;
         records.push(record);
-        left -= size;
+        remainingBytes -= size;
       }
       await this.#send(topic, partition.index, buildBatch({ baseOffset: 0, partitionLeaderEpoch: -1, records }));
     }
   }
 
   async #send(topic: string, sourceIndex: number, batch: Buffer): Promise<void> {
-    const { clock, image, end } = this.#o;
+    const { clock, image, stopSignal } = this.#options;
     for (let attempt = 1; ; attempt++) {
       const queue = image.topicsByName.get(topic);
       if (queue === undefined) throw new Error(`topic ${topic} was deleted`);
       const error = await this.#sendOnce(queue, sourceIndex % queue.partitions.size, batch);
       if (error === ErrorCode.NONE) return;
-      if (!RETRIABLE.has(error) || attempt === ATTEMPTS || end?.aborted === true)
+      if (!RETRIABLE_ERRORS.has(error) || attempt === MAX_ATTEMPTS || stopSignal?.aborted === true)
         throw new Error(`${topic} returns ${ERROR_NAMES.get(error) ?? error}`);
-      await pause(clock, backoffMs(FIRST_PAUSE_MS, attempt - 1, LONGEST_PAUSE_MS), end).over;
+      await pause(clock, backoffMs(INITIAL_BACKOFF_MS, attempt - 1, MAX_BACKOFF_MS), stopSignal).over;
     }
   }
 
   async #sendOnce({ id: topicId, name, partitions }: TopicImage, index: number, batch: Buffer): Promise<number> {
-    const here = this.#o.partitions.findById(topicId, index);
-    if (here?.isLeader === true) {
+    const localPartition = this.#options.partitions.findById(topicId, index);
+    if (localPartition?.isLeader === true) {
       // The log modifies the batch, and a retry needs the original.
-      const result = here.append(Buffer.from(batch), { requiredAcks: -1, origin: 'client' });
-      return result.ok ? new Promise((resolve) => here.onCommitted(result.lastOffset + 1, resolve)) : result.error;
+      const result = localPartition.append(Buffer.from(batch), { requiredAcks: -1, origin: 'client' });
+      return result.ok ? new Promise((resolve) => localPartition.onCommitted(result.lastOffset + 1, resolve)) : result.error;
     }
     const leader = partitions.get(index)?.leader ?? -1;
-    if (leader < 0 || this.#o.produce === undefined) return ErrorCode.NOT_LEADER_OR_FOLLOWER;
+    if (leader < 0 || this.#options.produce === undefined) return ErrorCode.NOT_LEADER_OR_FOLLOWER;
     const topicData = [{ name, topicId, partitionData: [{ index, records: batch }] }];
-    const answer = await this.#o.produce(leader, { acks: -1, timeoutMs: TIMEOUT_MS, topicData });
-    return answer?.responses[0]?.partitionResponses[0]?.errorCode ?? ErrorCode.NETWORK_EXCEPTION;
+    const response = await this.#options.produce(leader, { acks: -1, timeoutMs: TIMEOUT_MS, topicData });
+    return response?.responses[0]?.partitionResponses[0]?.errorCode ?? ErrorCode.NETWORK_EXCEPTION;
   }
 }
 
-function sizeOf(record: RecordDraft, offsetDelta: number): number {
-  const w = new Writer();
-  encodeRecord(w, record, offsetDelta, 0);
-  return w.size;
+function measureRecordBytes(record: RecordDraft, offsetDelta: number): number {
+  const writer = new Writer();
+  encodeRecord(writer, record, offsetDelta, 0);
+  return writer.size;
 }
 
-function headersOf({ groupId, partition, change }: Letter, offset: number): readonly { key: string; value: Buffer }[] {
-  const texts: readonly (readonly [string, string | number])[] = [
+function buildHeaders(
+  { groupId, partition, change }: DeadLetterRange,
+  offset: number,
+): readonly { key: string; value: Buffer }[] {
+  const headerValues: readonly (readonly [string, string | number])[] = [
     ['topic', partition.topic],
     ['partition', partition.index],
     ['offset', offset],
@@ -184,27 +192,35 @@ function headersOf({ groupId, partition, change }: Letter, offset: number): read
     ['delivery.count', change.deliveryCount],
     ['message', change.cause ?? ''],
   ];
-  return texts.map(([name, text]) => ({ key: `__dlq.errors.${name}`, value: Buffer.from(String(text)) }));
+  return headerValues.map(([name, text]) => ({ key: `__dlq.errors.${name}`, value: Buffer.from(String(text)) }));
 }
 
-interface Originals {
+interface OriginalRecords {
   readonly records: ReadonlyMap<number, KafkaRecord>;
   /** The end of the range that was read. Some records of the range may no longer be in the log. */
   readonly endOffset: number;
 }
 
 /** Reads up to about `maxBytes`. Returns no records if the log no longer contains them or cannot be read. */
-async function originalsFrom(partition: Partition, offset: number, lastOffset: number, maxBytes: number): Promise<Originals> {
+async function readOriginalRecords(
+  partition: Partition,
+  offset: number,
+  lastOffset: number,
+  maxBytes: number,
+): Promise<OriginalRecords> {
   const records = new Map<number, KafkaRecord>();
   try {
-    const read = await partition.log.read(offset, { maxBytes, minOneBatch: true, readBound: 'highWatermark' });
-    const chunks = Buffer.isBuffer(read.records) ? [read.records] : read.records;
+    const readResult = await partition.log.read(offset, { maxBytes, minOneBatch: true, readBound: 'highWatermark' });
+    const chunks = Buffer.isBuffer(readResult.records) ? [readResult.records] : readResult.records;
     for (const batch of chunks.flatMap(parseBatches)) {
       for (const record of await partition.log.recordsOf(batch)) {
         if (record.offset >= offset && record.offset <= lastOffset) records.set(record.offset, record);
       }
     }
-    return { records, endOffset: read.nextOffset > offset ? Math.min(read.nextOffset, lastOffset + 1) : lastOffset + 1 };
+    return {
+      records,
+      endOffset: readResult.nextOffset > offset ? Math.min(readResult.nextOffset, lastOffset + 1) : lastOffset + 1,
+    };
   } catch {
     // The dead letters are written without copies. Their headers still identify the records.
     return { records: new Map(), endOffset: lastOffset + 1 };

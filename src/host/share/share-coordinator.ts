@@ -15,19 +15,19 @@ import { ErrorCode } from '../../wire/generated/errors.ts';
 import { RESPONSE_TEXTS } from '../../wire/generated/response-texts.ts';
 import type { Clock } from '../../world/clock.ts';
 import { CoordinatedTopic, type InternalTopic } from '../coordinated-topic.ts';
-import { coordinatorErrorOf } from '../coordinator-answer.ts';
+import { toCoordinatorError } from '../coordinator-answer.ts';
 import { Host } from '../host.ts';
-import { topicsOf } from '../metadata/image-topics.ts';
+import { createTopicLookup } from '../metadata/image-topics.ts';
 import {
-  type Answered,
-  type Operation,
-  type PartitionAnswer,
+  type ShareStateResponse,
+  type ShareStateOperation,
+  type PartitionResponse,
   type PartitionRequest,
-  Persister,
-  type Requested,
+  BaseSharePersister,
+  type ShareStateRequest,
 } from './share-operations.ts';
 import { readRecord, writeRecord } from './share-records.ts';
-import { type ShareSettings, shareSettingsOf } from './share-settings.ts';
+import { type ShareSettings, readShareSettings } from './share-settings.ts';
 
 export interface ShareCoordinatorOptions {
   readonly clock: Clock;
@@ -41,14 +41,14 @@ export interface ShareCoordinatorOptions {
 type ShareHost = Host<ShareInput, ShareRecord, ShareReply, never, ShareEffect>;
 
 /** Apache Kafka's messages for coordinator errors. */
-const MESSAGES: ReadonlyMap<ErrorCode, string> = new Map([
+const MESSAGE_BY_ERROR_CODE: ReadonlyMap<ErrorCode, string> = new Map([
   [ErrorCode.COORDINATOR_LOAD_IN_PROGRESS, RESPONSE_TEXTS.COORDINATOR_LOAD_IN_PROGRESS],
   [ErrorCode.COORDINATOR_NOT_AVAILABLE, RESPONSE_TEXTS.COORDINATOR_NOT_AVAILABLE],
   [ErrorCode.NOT_COORDINATOR, RESPONSE_TEXTS.NOT_COORDINATOR],
 ]);
-const OTHER_MESSAGE = RESPONSE_TEXTS.UNKNOWN_SERVER_ERROR;
+const DEFAULT_ERROR_MESSAGE = RESPONSE_TEXTS.UNKNOWN_SERVER_ERROR;
 
-export class ShareCoordinator extends Persister {
+export class ShareCoordinator extends BaseSharePersister {
   readonly #options: ShareCoordinatorOptions;
   readonly #settings: ShareSettings;
   /** `__share_group_state`, keyed by group, topic id and partition. */
@@ -57,27 +57,27 @@ export class ShareCoordinator extends Persister {
   constructor(options: ShareCoordinatorOptions) {
     super();
     this.#options = options;
-    this.#settings = shareSettingsOf(options.settings);
+    this.#settings = readShareSettings(options.settings);
     this.topic = new CoordinatedTopic({
       image: options.image,
       topic: this.#settings.topic,
       createInternalTopic: (topic) => options.createInternalTopic(topic),
-      open: (partition) => this.#open(partition),
+      openHost: (partition) => this.#openHost(partition),
     });
   }
 
-  #open(partition: Partition): ShareHost {
+  #openHost(partition: Partition): ShareHost {
     const { clock, image } = this.#options;
-    const config = { ...this.#settings.machine, topics: topicsOf(image) };
+    const config = { ...this.#settings.machine, topics: createTopicLookup(image) };
     return new Host({
       clock,
       partition,
-      machine: () => new ShareMachine(config),
+      createMachine: () => new ShareMachine(config),
       readRecord,
       writeRecord,
       codec: this.#settings.codec,
       writeTimeoutMs: this.#settings.writeTimeoutMs,
-      carryOut: ({ offset }) => void partition.deleteRecordsBefore(offset),
+      runEffect: ({ offset }) => void partition.deleteRecordsBefore(offset),
       onLoadFailure: (failure) => this.#options.onLoadFailure?.(partition, failure),
     });
   }
@@ -92,37 +92,42 @@ export class ShareCoordinator extends Persister {
   }
 
   /** As in Apache Kafka, there are no results if the request has no group id, or if a topic has no partitions. */
-  protected async answer<P extends PartitionRequest, R extends PartitionAnswer>(
-    operation: Operation<P, R>,
-    { groupId, topics }: Requested<P>,
-  ): Promise<Answered<R>> {
+  protected async execute<P extends PartitionRequest, R extends PartitionResponse>(
+    operation: ShareStateOperation<P, R>,
+    { groupId, topics }: ShareStateRequest<P>,
+  ): Promise<ShareStateResponse<R>> {
     if (groupId === '' || topics.some(({ partitions }) => partitions.length === 0)) return { results: [] };
     const results = topics.map(async ({ topicId, partitions }) => ({
       topicId,
       partitions: await Promise.all(
-        partitions.map((one) => this.perform(operation, { groupId, topicId, partition: one.partition }, one)),
+        partitions.map((partitionRequest) =>
+          this.perform(operation, { groupId, topicId, partition: partitionRequest.partition }, partitionRequest),
+        ),
       ),
     }));
     return { results: await Promise.all(results) };
   }
 
-  async perform<P extends PartitionRequest, R extends PartitionAnswer>(
-    operation: Operation<P, R>,
+  async perform<P extends PartitionRequest, R extends PartitionResponse>(
+    operation: ShareStateOperation<P, R>,
     key: SharePartitionKey,
-    requested: P,
+    partitionRequest: P,
   ): Promise<R> {
     const { partition } = key;
-    const host = this.topic.hostOf(this.topic.partitionOf(formatShareCoordinatorKey(key)));
-    const unavailable = this.topic.isStopped ? ErrorCode.COORDINATOR_NOT_AVAILABLE : ErrorCode.NOT_COORDINATOR;
-    const answer = (await host?.submit(operation.input(key, requested))) ?? { ok: false, error: unavailable };
-    if (!answer.ok) {
-      const error = coordinatorErrorOf(answer.error);
-      const errorMessage = `Unable to ${operation.rpc.replace('state', 'share group state')}: ${MESSAGES.get(error) ?? OTHER_MESSAGE}`;
-      return operation.result({ partition, errorCode: error, errorMessage }, undefined);
+    const host = this.topic.getOrOpenHost(this.topic.partitionOf(formatShareCoordinatorKey(key)));
+    const unavailableError = this.topic.isStopped ? ErrorCode.COORDINATOR_NOT_AVAILABLE : ErrorCode.NOT_COORDINATOR;
+    const hostResult = (await host?.submit(operation.toMachineInput(key, partitionRequest))) ?? {
+      ok: false,
+      error: unavailableError,
+    };
+    if (!hostResult.ok) {
+      const error = toCoordinatorError(hostResult.error);
+      const errorMessage = `Unable to ${operation.rpcName.replace('state', 'share group state')}: ${MESSAGE_BY_ERROR_CODE.get(error) ?? DEFAULT_ERROR_MESSAGE}`;
+      return operation.toPartitionResponse({ partition, errorCode: error, errorMessage }, undefined);
     }
-    const { reply } = answer;
+    const { reply } = hostResult;
     if (reply.kind === 'refused')
-      return operation.result({ partition, errorCode: reply.error, errorMessage: reply.message }, undefined);
-    return operation.result({ partition, errorCode: ErrorCode.NONE, errorMessage: null }, reply);
+      return operation.toPartitionResponse({ partition, errorCode: reply.error, errorMessage: reply.message }, undefined);
+    return operation.toPartitionResponse({ partition, errorCode: ErrorCode.NONE, errorMessage: null }, reply);
   }
 }

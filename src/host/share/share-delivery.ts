@@ -6,14 +6,14 @@ import { SharePartitions } from '../../partition/share/share-partitions.ts';
 import type { StateStore } from '../../partition/share/state-store.ts';
 import { ConfigResourceType } from '../../wire/config-resource.ts';
 import { ControllerUnavailable } from '../metadata/controller.ts';
-import { DeadLetters, type DeadLettersOptions } from './dead-letters.ts';
+import { DeadLetterWriter, type DeadLetterWriterOptions } from './dead-letters.ts';
 
-export interface ShareDeliveryOptions extends DeadLettersOptions {
+export interface ShareDeliveryOptions extends DeadLetterWriterOptions {
   readonly store: StateStore;
 }
 
 /** The share.version that introduced dead-letter queues (KIP-1191). */
-const DEAD_LETTERS_FROM_VERSION = 2;
+const MIN_DEAD_LETTER_SHARE_VERSION = 2;
 
 export function openShareDelivery(options: ShareDeliveryOptions): SharePartitions {
   const { clock, configs, partitions, store } = options;
@@ -21,17 +21,17 @@ export function openShareDelivery(options: ShareDeliveryOptions): SharePartition
     partitions,
     store,
     clock,
-    configs: shareConfigsOf(options),
+    configs: createShareConfigs(options),
     maxSessions: configs.int('group.share.max.share.sessions'),
-    sendToDeadLetterQueue: new DeadLetters(options).sendToDeadLetterQueue,
+    sendToDeadLetterQueue: new DeadLetterWriter(options).sendToDeadLetterQueue,
   });
 }
 
-function shareConfigsOf(options: ShareDeliveryOptions): ShareConfigs {
+function createShareConfigs(options: ShareDeliveryOptions): ShareConfigs {
   const { clock, controller, image } = options;
-  const ownOf = (groupId: string): ReadonlyMap<string, string> => image.configsOf(ConfigResourceType.GROUP, groupId);
+  const getGroupConfigs = (groupId: string): ReadonlyMap<string, string> => image.configsOf(ConfigResourceType.GROUP, groupId);
   return {
-    limitsOf: (groupId) => new GroupLimits(ownOf(groupId), options),
+    limitsOf: (groupId) => new GroupLimits(getGroupConfigs(groupId), options),
     // The start offset of a group is determined only once, and the config may have just been set through another broker.
     loadOffsetReset: async (groupId) => {
       try {
@@ -40,10 +40,11 @@ function shareConfigsOf(options: ShareDeliveryOptions): ShareConfigs {
         if (error instanceof ControllerUnavailable) return undefined;
         throw error;
       }
-      return offsetResetOf(ownOf(groupId).get('share.auto.offset.reset'), clock.now());
+      return parseOffsetReset(getGroupConfigs(groupId).get('share.auto.offset.reset'), clock.now());
     },
     latestOffsetOf: (groupId, partition) => options.partitions.getEndOffsetAtReset?.(groupId, partition),
-    isReadCommitted: (groupId) => ownOf(groupId).get('share.isolation.level')?.trim().toLowerCase() === 'read_committed',
+    isReadCommitted: (groupId) =>
+      getGroupConfigs(groupId).get('share.isolation.level')?.trim().toLowerCase() === 'read_committed',
   };
 }
 
@@ -52,46 +53,46 @@ function shareConfigsOf(options: ShareDeliveryOptions): ShareConfigs {
  * and an object literal with getters would take much longer to create.
  */
 class GroupLimits implements ShareLimits {
-  readonly #own: ReadonlyMap<string, string>;
-  readonly #o: ShareDeliveryOptions;
+  readonly #groupConfigs: ReadonlyMap<string, string>;
+  readonly #options: ShareDeliveryOptions;
 
-  constructor(own: ReadonlyMap<string, string>, o: ShareDeliveryOptions) {
-    this.#own = own;
-    this.#o = o;
+  constructor(groupConfigs: ReadonlyMap<string, string>, options: ShareDeliveryOptions) {
+    this.#groupConfigs = groupConfigs;
+    this.#options = options;
   }
 
   get maxDeliveryCount(): number {
-    return this.#valueOf('delivery.count.limit');
+    return this.#readClamped('delivery.count.limit');
   }
 
   get maxRecordLocks(): number {
-    return this.#valueOf('partition.max.record.locks');
+    return this.#readClamped('partition.max.record.locks');
   }
 
   get lockDurationMs(): number {
-    return this.#valueOf('record.lock.duration.ms');
+    return this.#readClamped('record.lock.duration.ms');
   }
 
   get canRenewLocks(): boolean {
-    return this.#own.get('share.renew.acknowledge.enable')?.trim().toLowerCase() !== 'false';
+    return this.#groupConfigs.get('share.renew.acknowledge.enable')?.trim().toLowerCase() !== 'false';
   }
 
   get hasDeadLetterQueue(): boolean {
-    const isNamed = (this.#own.get('errors.deadletterqueue.topic.name') ?? '') !== '';
-    return isNamed && this.#o.image.featureLevel('share.version') >= DEAD_LETTERS_FROM_VERSION;
+    const hasQueueTopic = (this.#groupConfigs.get('errors.deadletterqueue.topic.name') ?? '') !== '';
+    return hasQueueTopic && this.#options.image.featureLevel('share.version') >= MIN_DEAD_LETTER_SHARE_VERSION;
   }
 
   /** Clamps a group's own value to the broker's current minimum and maximum, which may have changed since the value was set. */
-  #valueOf(name: 'delivery.count.limit' | 'partition.max.record.locks' | 'record.lock.duration.ms'): number {
-    const { configs } = this.#o;
-    const text = this.#own.get(`share.${name}`);
+  #readClamped(name: 'delivery.count.limit' | 'partition.max.record.locks' | 'record.lock.duration.ms'): number {
+    const { configs } = this.#options;
+    const text = this.#groupConfigs.get(`share.${name}`);
     if (text === undefined) return configs.int(`group.share.${name}`);
-    const atLeast = Math.max(Number(text), configs.int(`group.share.min.${name}`));
-    return Math.min(atLeast, configs.int(`group.share.max.${name}`));
+    const lowerBoundedValue = Math.max(Number(text), configs.int(`group.share.min.${name}`));
+    return Math.min(lowerBoundedValue, configs.int(`group.share.max.${name}`));
   }
 }
 
-function offsetResetOf(text: string | undefined, nowMs: number): OffsetReset {
+function parseOffsetReset(text: string | undefined, nowMs: number): OffsetReset {
   const value = text?.trim() ?? 'latest';
   if (value === 'earliest' || value === 'latest') return value;
   return { timestamp: nowMs - isoDurationMs(value.slice(value.indexOf(':') + 1)) };

@@ -9,12 +9,12 @@ import { isGroupRequestError } from '../../machine/group/refusal.ts';
 import type { ApiTypes } from '../../wire/generated/apis.ts';
 import { ErrorCode } from '../../wire/generated/errors.ts';
 import type { MetadataImage } from '../../machine/metadata/image.ts';
-import { GroupTimes, settingsByGroup } from '../groups/epoch-settings.ts';
-import { type GroupServices, describeEach } from '../groups/group-services.ts';
+import { GroupTimingSettings, createGroupSettingsLookup } from '../groups/epoch-settings.ts';
+import { type GroupServices, describeGroupsOfType } from '../groups/group-services.ts';
 import { type DescribedOffsets, type OffsetsToDescribe, describeShareOffsets } from './share-group-offsets.ts';
 
-type Initialization = ApiTypes['initializeShareGroupState']['requestDraft'];
-type Outcome = ApiTypes['initializeShareGroupState' | 'deleteShareGroupState']['response']['results'];
+type InitializeStateRequest = ApiTypes['initializeShareGroupState']['requestDraft'];
+type ShareStateResults = ApiTypes['initializeShareGroupState' | 'deleteShareGroupState']['response']['results'];
 
 export class ShareGroups {
   readonly protocol: ShareProtocol;
@@ -22,21 +22,24 @@ export class ShareGroups {
 
   constructor(services: GroupServices) {
     this.#services = services;
-    this.protocol = createShareProtocol(shareGroupSettingsOf(services.configs, services.image));
+    this.protocol = createShareProtocol(readShareGroupConfig(services.configs, services.image));
   }
 
   carryOut({ request }: ShareEffect, submit: (input: GroupInput) => Promise<unknown>): void {
     void this.#initialize(request, (input) => submit({ kind: 'share', input }));
   }
 
-  async #initialize(request: Initialization, submit: (input: ShareInput) => Promise<unknown>): Promise<Outcome> {
+  async #initialize(
+    request: InitializeStateRequest,
+    submit: (input: ShareInput) => Promise<unknown>,
+  ): Promise<ShareStateResults> {
     const { groupId } = request;
     const { results } = await (await this.#services.shareState()).initialize(request);
     await submit({
       kind: 'initialized',
       groupId,
-      partitions: partitionsOf(request),
-      isDone: firstErrorOf(results) === ErrorCode.NONE,
+      partitions: toPartitionsByTopic(request),
+      isDone: findFirstError(results) === ErrorCode.NONE,
     });
     return results;
   }
@@ -47,14 +50,14 @@ export class ShareGroups {
     client: GroupClient,
   ): Promise<ApiTypes['shareGroupHeartbeat']['responseDraft']> {
     const input: GroupInput = { kind: 'share', input: { kind: 'heartbeat', request, client } };
-    const answer = await this.#services.submit('shareHeartbeat', request.groupId, input);
-    if (answer.reply !== undefined) return answer.reply.response;
-    return { throttleTimeMs: 0, errorCode: answer.error, memberEpoch: 0, heartbeatIntervalMs: 0 };
+    const result = await this.#services.submit('shareHeartbeat', request.groupId, input);
+    if (result.reply !== undefined) return result.reply.response;
+    return { throttleTimeMs: 0, errorCode: result.error, memberEpoch: 0, heartbeatIntervalMs: 0 };
   }
 
   describe(groupIds: readonly string[]): Promise<ApiTypes['shareGroupDescribe']['responseDraft']['groups'][number][]> {
-    return describeEach(groupIds, EMPTY_GROUP_DESCRIPTION, (named) => {
-      return this.#services.submitEach('describeShares', named, (ids) => {
+    return describeGroupsOfType(groupIds, EMPTY_GROUP_DESCRIPTION, (validGroupIds) => {
+      return this.#services.submitPerPartition('describeShares', validGroupIds, (ids) => {
         return { kind: 'share', input: { kind: 'describe', groupIds: ids } };
       });
     });
@@ -64,32 +67,32 @@ export class ShareGroups {
   async describeOffsets({ groupId, topics }: OffsetsToDescribe): Promise<DescribedOffsets> {
     const { image } = this.#services;
     if (topics !== null) return describeShareOffsets(this.#services, { groupId, topics });
-    const answer = await this.#services.submit('shareOffsets', groupId, {
+    const result = await this.#services.submit('shareOffsets', groupId, {
       kind: 'share',
       input: { kind: 'findOffsets', groupId },
     });
-    if (answer.reply === undefined) return { groupId, topics: [], errorCode: answer.error };
-    const found = [...answer.reply.partitions].flatMap(([topicId, partitions]) => {
+    if (result.reply === undefined) return { groupId, topics: [], errorCode: result.error };
+    const topicsWithOffsets = [...result.reply.partitions].flatMap(([topicId, partitions]) => {
       const topic = image.topicsById.get(topicId);
       return topic === undefined ? [] : [{ topicName: topic.name, partitions: [...partitions] }];
     });
-    return describeShareOffsets(this.#services, { groupId, topics: found });
+    return describeShareOffsets(this.#services, { groupId, topics: topicsWithOffsets });
   }
 
   async alterOffsets(
     request: ApiTypes['alterShareGroupOffsets']['request'],
   ): Promise<ApiTypes['alterShareGroupOffsets']['responseDraft']> {
     const { groupId } = request;
-    if (groupId === '') return noOffsets(ErrorCode.INVALID_GROUP_ID);
+    if (groupId === '') return buildEmptyOffsetsResponse(ErrorCode.INVALID_GROUP_ID);
     const submit = (input: ShareInput) => this.#services.submit('shareInitialized', groupId, { kind: 'share', input });
     const input: GroupInput = { kind: 'share', input: { kind: 'alterOffsets', request } };
-    const answer = await this.#services.submit('alterShareOffsets', groupId, input);
-    if (answer.reply === undefined) return noOffsets(answer.error);
-    const { outcome } = answer.reply;
-    if (isGroupRequestError(outcome)) return noOffsets(outcome.error, outcome.message);
-    const { response, initialize } = outcome;
-    if (initialize.topics.length === 0) return response;
-    const errors = errorsOf(await this.#initialize(initialize, submit));
+    const result = await this.#services.submit('alterShareOffsets', groupId, input);
+    if (result.reply === undefined) return buildEmptyOffsetsResponse(result.error);
+    const { outcome } = result.reply;
+    if (isGroupRequestError(outcome)) return buildEmptyOffsetsResponse(outcome.error, outcome.message);
+    const { response, initialize: initializeRequest } = outcome;
+    if (initializeRequest.topics.length === 0) return response;
+    const errors = collectPartitionErrors(await this.#initialize(initializeRequest, submit));
     return {
       ...response,
       responses: response.responses.map((topic) => ({
@@ -103,46 +106,51 @@ export class ShareGroups {
     groupId,
     topics,
   }: ApiTypes['deleteShareGroupOffsets']['request']): Promise<ApiTypes['deleteShareGroupOffsets']['responseDraft']> {
-    if (groupId === '') return noOffsets(ErrorCode.INVALID_GROUP_ID);
+    if (groupId === '') return buildEmptyOffsetsResponse(ErrorCode.INVALID_GROUP_ID);
     const topicNames = topics.map(({ topicName }) => topicName);
     const input: GroupInput = { kind: 'share', input: { kind: 'deleteOffsets', groupId, topicNames } };
-    const answer = await this.#services.submit('deleteShareOffsets', groupId, input);
-    if (answer.reply === undefined) return noOffsets(answer.error);
-    const { outcome } = answer.reply;
-    if (isGroupRequestError(outcome)) return noOffsets(outcome.error, outcome.message);
-    const { refused, deletion } = outcome;
-    if (deletion.topics.length === 0) return { ...noOffsets(ErrorCode.NONE), responses: refused };
+    const result = await this.#services.submit('deleteShareOffsets', groupId, input);
+    if (result.reply === undefined) return buildEmptyOffsetsResponse(result.error);
+    const { outcome } = result.reply;
+    if (isGroupRequestError(outcome)) return buildEmptyOffsetsResponse(outcome.error, outcome.message);
+    const { refused: rejectedTopics, deletion } = outcome;
+    if (deletion.topics.length === 0) return { ...buildEmptyOffsetsResponse(ErrorCode.NONE), responses: rejectedTopics };
     const { results } = await (await this.#services.shareState()).delete(deletion);
     const { image } = this.#services;
-    const answered = results.map(({ topicId, partitions }) => {
-      const failed = partitions.find(({ errorCode }) => errorCode !== ErrorCode.NONE);
+    const topicResults = results.map(({ topicId, partitions }) => {
+      const failedPartition = partitions.find(({ errorCode }) => errorCode !== ErrorCode.NONE);
       const topicName = image.topicsById.get(topicId)?.name ?? '';
-      return { topicId, topicName, errorCode: failed?.errorCode ?? ErrorCode.NONE, errorMessage: failed?.errorMessage ?? null };
+      return {
+        topicId,
+        topicName,
+        errorCode: failedPartition?.errorCode ?? ErrorCode.NONE,
+        errorMessage: failedPartition?.errorMessage ?? null,
+      };
     });
-    const deleted = answered.filter(({ errorCode }) => errorCode === ErrorCode.NONE);
-    const failed = answered.filter(({ errorCode }) => errorCode !== ErrorCode.NONE);
-    if (deleted.length > 0) {
-      const topicIds = deleted.map(({ topicId }) => topicId);
-      const stored = await this.#services.submit('shareOffsetsDeleted', groupId, {
+    const deletedTopics = topicResults.filter(({ errorCode }) => errorCode === ErrorCode.NONE);
+    const failedTopics = topicResults.filter(({ errorCode }) => errorCode !== ErrorCode.NONE);
+    if (deletedTopics.length > 0) {
+      const topicIds = deletedTopics.map(({ topicId }) => topicId);
+      const storeResult = await this.#services.submit('shareOffsetsDeleted', groupId, {
         kind: 'share',
         input: { kind: 'offsetsDeleted', groupId, topicIds },
       });
-      if (stored.reply === undefined) return noOffsets(stored.error);
+      if (storeResult.reply === undefined) return buildEmptyOffsetsResponse(storeResult.error);
     }
-    return { ...noOffsets(ErrorCode.NONE), responses: [...deleted, ...refused, ...failed] };
+    return { ...buildEmptyOffsetsResponse(ErrorCode.NONE), responses: [...deletedTopics, ...rejectedTopics, ...failedTopics] };
   }
 
   /** Must be called before the groups themselves are deleted. Returns the errors of groups that cannot be deleted. */
   async deleteStates(groupIds: readonly string[]): Promise<ReadonlyMap<string, ErrorCode>> {
     const errors = new Map<string, ErrorCode>();
-    const parts = await this.#services.submitEach('deleteShareStates', groupIds, (ids) => {
+    const partitionResults = await this.#services.submitPerPartition('deleteShareStates', groupIds, (ids) => {
       return { kind: 'share', input: { kind: 'deleteStates', groupIds: ids } };
     });
-    for (const { groupIds: ids, answer } of parts) {
-      if (answer.reply === undefined) for (const groupId of ids) errors.set(groupId, answer.error);
+    for (const { groupIds: ids, result } of partitionResults) {
+      if (result.reply === undefined) for (const groupId of ids) errors.set(groupId, result.error);
       else {
-        for (const [groupId, found] of answer.reply.groups) {
-          const error = isGroupRequestError(found) ? found.error : await this.#delete(found);
+        for (const [groupId, deletionOrError] of result.reply.groups) {
+          const error = isGroupRequestError(deletionOrError) ? deletionOrError.error : await this.#delete(deletionOrError);
           if (error !== ErrorCode.NONE) errors.set(groupId, error);
         }
       }
@@ -151,42 +159,42 @@ export class ShareGroups {
   }
 
   async #delete(deletion: ApiTypes['deleteShareGroupState']['requestDraft']): Promise<ErrorCode> {
-    return firstErrorOf((await (await this.#services.shareState()).delete(deletion)).results);
+    return findFirstError((await (await this.#services.shareState()).delete(deletion)).results);
   }
 }
 
-function noOffsets(errorCode: number, errorMessage: string | null = null) {
+function buildEmptyOffsetsResponse(errorCode: number, errorMessage: string | null = null) {
   return { throttleTimeMs: 0, errorCode, errorMessage, responses: [] };
 }
 
-function partitionsOf({ topics }: Initialization): PartitionsByTopicId {
+function toPartitionsByTopic({ topics }: InitializeStateRequest): PartitionsByTopicId {
   return new Map(topics.map(({ topicId, partitions }) => [topicId, new Set(partitions.map(({ partition }) => partition))]));
 }
 
-function firstErrorOf(outcome: Outcome): ErrorCode {
-  for (const { partitions } of outcome) {
+function findFirstError(results: ShareStateResults): ErrorCode {
+  for (const { partitions } of results) {
     for (const { errorCode } of partitions) if (errorCode !== ErrorCode.NONE) return errorCode as ErrorCode;
   }
   return ErrorCode.NONE;
 }
 
 /** The failed partitions, by `topic id/index`. */
-function errorsOf(outcome: Outcome) {
-  const failed = outcome.flatMap(({ topicId, partitions }) => {
+function collectPartitionErrors(results: ShareStateResults) {
+  const failedEntries = results.flatMap(({ topicId, partitions }) => {
     return partitions
       .filter(({ errorCode }) => errorCode !== ErrorCode.NONE)
       .map(({ partition: partitionIndex, errorCode, errorMessage }) => {
         return [`${topicId}/${partitionIndex}`, { partitionIndex, errorCode, errorMessage }] as const;
       });
   });
-  return new Map(failed);
+  return new Map(failedEntries);
 }
 
 /** The group's own configs if they are set, otherwise the broker's. */
-function shareGroupSettingsOf(configs: Pick<ConfigReader, 'int'>, image: MetadataImage): ShareGroupConfig {
+function readShareGroupConfig(configs: Pick<ConfigReader, 'int'>, image: MetadataImage): ShareGroupConfig {
   return {
     maxSize: configs.int('group.share.max.size'),
     initializeRetryIntervalMs: configs.int('group.share.initialize.retry.interval.ms'),
-    getGroupSettings: settingsByGroup(image, (own) => new GroupTimes('share', configs, own)),
+    getGroupSettings: createGroupSettingsLookup(image, (groupConfigs) => new GroupTimingSettings('share', configs, groupConfigs)),
   };
 }

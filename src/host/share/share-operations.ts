@@ -3,7 +3,7 @@ import type { ShareInput, ShareReply } from '../../machine/share/input.ts';
 import { toSafeOffset, type SharePartitionKey } from '../../machine/share/share-state.ts';
 import type { ApiTypes } from '../../wire/generated/apis.ts';
 import type { SharePersister } from './share-persister.ts';
-import { batchesOf } from './share-records.ts';
+import { toStateBatches } from './share-records.ts';
 
 export type ShareStateApi =
   | 'initializeShareGroupState'
@@ -17,16 +17,16 @@ export interface ShareStatePeer {
   request<N extends ShareStateApi>(name: N, request: ApiTypes[N]['requestDraft']): Promise<ApiTypes[N]['response'] | undefined>;
 }
 
-export interface Requested<P> {
+export interface ShareStateRequest<P> {
   readonly groupId: string;
   readonly topics: readonly { readonly topicId: string; readonly partitions: readonly P[] }[];
 }
 
-export interface Answered<R> {
+export interface ShareStateResponse<R> {
   results: { topicId: string; partitions: R[] }[];
 }
 
-export interface PartitionAnswer {
+export interface PartitionResponse {
   partition: number;
   errorCode: number;
   errorMessage: string | null;
@@ -36,31 +36,36 @@ export interface PartitionRequest {
   readonly partition: number;
 }
 
-export interface Operation<P extends PartitionRequest, R extends PartitionAnswer> {
+export interface ShareStateOperation<P extends PartitionRequest, R extends PartitionResponse> {
   /** Apache Kafka's name for the operation, as in the messages of its clients. */
-  readonly rpc: string;
-  input(key: SharePartitionKey, requested: P): ShareInput;
+  readonly rpcName: string;
+  toMachineInput(key: SharePartitionKey, partitionRequest: P): ShareInput;
   /** `reply` is undefined after an error. */
-  result(common: PartitionAnswer, reply: ShareReply | undefined): R;
-  send(peer: ShareStatePeer, request: Requested<P>): Promise<Answered<R> | undefined>;
+  toPartitionResponse(commonFields: PartitionResponse, reply: ShareReply | undefined): R;
+  send(peer: ShareStatePeer, request: ShareStateRequest<P>): Promise<ShareStateResponse<R> | undefined>;
 }
 
 type RequestedPartition<N extends ShareStateApi> = ApiTypes[N]['requestDraft']['topics'][number]['partitions'][number];
 type PartitionResult<N extends ShareStateApi> = ApiTypes[N]['response']['results'][number]['partitions'][number];
-type OperationOf<N extends ShareStateApi> = Operation<RequestedPartition<N>, PartitionResult<N>>;
+type OperationOf<N extends ShareStateApi> = ShareStateOperation<RequestedPartition<N>, PartitionResult<N>>;
 
 const INITIALIZE: OperationOf<'initializeShareGroupState'> = {
-  rpc: 'initialize state',
-  input: (key, { stateEpoch, startOffset }) => ({ kind: 'initialize', key, stateEpoch, startOffset: toSafeOffset(startOffset) }),
-  result: (common) => common,
+  rpcName: 'initialize state',
+  toMachineInput: (key, { stateEpoch, startOffset }) => ({
+    kind: 'initialize',
+    key,
+    stateEpoch,
+    startOffset: toSafeOffset(startOffset),
+  }),
+  toPartitionResponse: (commonFields) => commonFields,
   send: (peer, request) => peer.request('initializeShareGroupState', request),
 };
 
 const READ: OperationOf<'readShareGroupState'> = {
-  rpc: 'read state',
-  input: (key, { leaderEpoch }) => ({ kind: 'read', key, leaderEpoch }),
-  result: (common, reply) => {
-    if (reply?.kind !== 'read') return { ...common, stateEpoch: 0, startOffset: 0n, stateBatches: [] };
+  rpcName: 'read state',
+  toMachineInput: (key, { leaderEpoch }) => ({ kind: 'read', key, leaderEpoch }),
+  toPartitionResponse: (commonFields, reply) => {
+    if (reply?.kind !== 'read') return { ...commonFields, stateEpoch: 0, startOffset: 0n, stateBatches: [] };
     const { stateEpoch, startOffset, stateBatches } = reply.state;
     const batches = stateBatches.map(({ firstOffset, lastOffset, deliveryState, deliveryCount }) => ({
       firstOffset: BigInt(firstOffset),
@@ -68,54 +73,54 @@ const READ: OperationOf<'readShareGroupState'> = {
       deliveryState,
       deliveryCount,
     }));
-    return { ...common, stateEpoch, startOffset: BigInt(startOffset), stateBatches: batches };
+    return { ...commonFields, stateEpoch, startOffset: BigInt(startOffset), stateBatches: batches };
   },
   send: (peer, request) => peer.request('readShareGroupState', request),
 };
 
 const WRITE: OperationOf<'writeShareGroupState'> = {
-  rpc: 'write state',
-  input: (key, { stateEpoch, leaderEpoch, startOffset, deliveryCompleteCount = -1, stateBatches }) => ({
+  rpcName: 'write state',
+  toMachineInput: (key, { stateEpoch, leaderEpoch, startOffset, deliveryCompleteCount = -1, stateBatches }) => ({
     kind: 'write',
     key,
     stateEpoch,
     leaderEpoch,
     startOffset: toSafeOffset(startOffset),
     deliveryCompleteCount,
-    stateBatches: batchesOf(stateBatches),
+    stateBatches: toStateBatches(stateBatches),
   }),
-  result: (common) => common,
+  toPartitionResponse: (commonFields) => commonFields,
   send: (peer, request) => peer.request('writeShareGroupState', request),
 };
 
 const DELETE: OperationOf<'deleteShareGroupState'> = {
-  rpc: 'delete state',
-  input: (key) => ({ kind: 'delete', key }),
-  result: (common) => common,
+  rpcName: 'delete state',
+  toMachineInput: (key) => ({ kind: 'delete', key }),
+  toPartitionResponse: (commonFields) => commonFields,
   send: (peer, request) => peer.request('deleteShareGroupState', request),
 };
 
 const READ_SUMMARY: OperationOf<'readShareGroupStateSummary'> = {
-  rpc: 'read state summary',
-  input: (key) => ({ kind: 'readSummary', key }),
-  result: (common, reply) => {
+  rpcName: 'read state summary',
+  toMachineInput: (key) => ({ kind: 'readSummary', key }),
+  toPartitionResponse: (commonFields, reply) => {
     if (reply?.kind !== 'readSummary')
-      return { ...common, stateEpoch: 0, leaderEpoch: 0, startOffset: 0n, deliveryCompleteCount: -1 };
+      return { ...commonFields, stateEpoch: 0, leaderEpoch: 0, startOffset: 0n, deliveryCompleteCount: -1 };
     const { stateEpoch, leaderEpoch, startOffset, deliveryCompleteCount } = reply.state;
-    return { ...common, stateEpoch, leaderEpoch, startOffset: BigInt(startOffset), deliveryCompleteCount };
+    return { ...commonFields, stateEpoch, leaderEpoch, startOffset: BigInt(startOffset), deliveryCompleteCount };
   },
   send: (peer, request) => peer.request('readShareGroupStateSummary', request),
 };
 
-export abstract class Persister implements SharePersister {
-  readonly initialize: SharePersister['initialize'] = (request) => this.answer(INITIALIZE, request);
-  readonly read: SharePersister['read'] = (request) => this.answer(READ, request);
-  readonly write: SharePersister['write'] = (request) => this.answer(WRITE, request);
-  readonly delete: SharePersister['delete'] = (request) => this.answer(DELETE, request);
-  readonly readSummary: SharePersister['readSummary'] = (request) => this.answer(READ_SUMMARY, request);
+export abstract class BaseSharePersister implements SharePersister {
+  readonly initialize: SharePersister['initialize'] = (request) => this.execute(INITIALIZE, request);
+  readonly read: SharePersister['read'] = (request) => this.execute(READ, request);
+  readonly write: SharePersister['write'] = (request) => this.execute(WRITE, request);
+  readonly delete: SharePersister['delete'] = (request) => this.execute(DELETE, request);
+  readonly readSummary: SharePersister['readSummary'] = (request) => this.execute(READ_SUMMARY, request);
 
-  protected abstract answer<P extends PartitionRequest, R extends PartitionAnswer>(
-    operation: Operation<P, R>,
-    request: Requested<P>,
-  ): Promise<Answered<R>>;
+  protected abstract execute<P extends PartitionRequest, R extends PartitionResponse>(
+    operation: ShareStateOperation<P, R>,
+    request: ShareStateRequest<P>,
+  ): Promise<ShareStateResponse<R>>;
 }

@@ -8,12 +8,12 @@
  */
 import type { ApiTypes } from '../../wire/generated/apis.ts';
 
-type Method<N extends keyof ApiTypes> = (request: ApiTypes[N]['requestDraft']) => Promise<ApiTypes[N]['response']>;
+type ApiMethod<N extends keyof ApiTypes> = (request: ApiTypes[N]['requestDraft']) => Promise<ApiTypes[N]['response']>;
 
 export interface SharePersister {
-  readonly initialize: Method<'initializeShareGroupState'>;
-  readonly read: Method<'readShareGroupState'>;
-  readonly write: Method<'writeShareGroupState'>;
-  readonly delete: Method<'deleteShareGroupState'>;
-  readonly readSummary: Method<'readShareGroupStateSummary'>;
+  readonly initialize: ApiMethod<'initializeShareGroupState'>;
+  readonly read: ApiMethod<'readShareGroupState'>;
+  readonly write: ApiMethod<'writeShareGroupState'>;
+  readonly delete: ApiMethod<'deleteShareGroupState'>;
+  readonly readSummary: ApiMethod<'readShareGroupStateSummary'>;
 }

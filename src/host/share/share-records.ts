@@ -10,21 +10,22 @@ export function readRecord(key: Buffer, value: Buffer | null): ShareRecord | und
   const record = readShareRecord(key, value);
   if (record === undefined) return undefined;
   const { groupId, topicId, partition } = record.key;
-  const about = { groupId, topicId, partition };
-  if (record.kind === 'ShareSnapshot') return { kind: 'snapshot', key: about, state: record.value && stateOf(record.value) };
+  const partitionKey = { groupId, topicId, partition };
+  if (record.kind === 'ShareSnapshot')
+    return { kind: 'snapshot', key: partitionKey, state: record.value && toShareState(record.value) };
   // Kafka never writes ShareUpdate records without a value, and cannot load a partition that contains one.
   if (record.value === null) return undefined;
-  return { kind: 'update', key: about, update: updateOf(record.value) };
+  return { kind: 'update', key: partitionKey, update: toShareUpdate(record.value) };
 }
 
-const stateOf = (stored: ShareSnapshotValue): ShareState => ({
-  ...updateOf(stored),
-  stateEpoch: stored.stateEpoch,
-  createTimestamp: Number(stored.createTimestamp),
-  writeTimestamp: Number(stored.writeTimestamp),
+const toShareState = (snapshotValue: ShareSnapshotValue): ShareState => ({
+  ...toShareUpdate(snapshotValue),
+  stateEpoch: snapshotValue.stateEpoch,
+  createTimestamp: Number(snapshotValue.createTimestamp),
+  writeTimestamp: Number(snapshotValue.writeTimestamp),
 });
 
-const updateOf = ({
+const toShareUpdate = ({
   snapshotEpoch,
   leaderEpoch,
   startOffset,
@@ -35,12 +36,12 @@ const updateOf = ({
   leaderEpoch,
   startOffset: toSafeOffset(startOffset),
   deliveryCompleteCount,
-  stateBatches: batchesOf(stateBatches),
+  stateBatches: toStateBatches(stateBatches),
 });
 
 /** Converts the state batches of requests and records. */
-export const batchesOf = (stored: readonly ShareUpdateValueStateBatchDraft[]): readonly StateBatch[] =>
-  stored.map(({ firstOffset, lastOffset, deliveryState, deliveryCount }) => ({
+export const toStateBatches = (wireBatches: readonly ShareUpdateValueStateBatchDraft[]): readonly StateBatch[] =>
+  wireBatches.map(({ firstOffset, lastOffset, deliveryState, deliveryCount }) => ({
     firstOffset: toSafeOffset(firstOffset),
     lastOffset: toSafeOffset(lastOffset),
     deliveryState,

@@ -1,11 +1,11 @@
 /** The broker configs of the share coordinator. Source: Kafka's broker configs of the same names. */
 import type { ConfigReader } from '../../config/reader.ts';
-import { codecOf } from '../coordinated-topic.ts';
+import { toCompressionCodec } from '../coordinated-topic.ts';
 import { SHARE_STATE_TOPIC } from '../../wire/topic-name.ts';
 
-export type ShareSettings = ReturnType<typeof shareSettingsOf>;
+export type ShareSettings = ReturnType<typeof readShareSettings>;
 
-export function shareSettingsOf(settings: Pick<ConfigReader, 'int'>) {
+export function readShareSettings(settings: Pick<ConfigReader, 'int'>) {
   return {
     machine: {
       updatesPerSnapshot: settings.int('share.coordinator.snapshot.update.records.per.snapshot'),
@@ -13,7 +13,7 @@ export function shareSettingsOf(settings: Pick<ConfigReader, 'int'>) {
       pruneIntervalMs: settings.int('share.coordinator.state.topic.prune.interval.ms'),
     },
     writeTimeoutMs: settings.int('share.coordinator.write.timeout.ms'),
-    codec: codecOf(settings.int('share.coordinator.state.topic.compression.codec')),
+    codec: toCompressionCodec(settings.int('share.coordinator.state.topic.compression.codec')),
     topic: {
       name: SHARE_STATE_TOPIC,
       partitions: settings.int('share.coordinator.state.topic.num.partitions'),

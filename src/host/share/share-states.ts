@@ -10,143 +10,151 @@ import type { Clock } from '../../world/clock.ts';
 import { pause } from '../../world/pause.ts';
 import type { ShareCoordinator } from './share-coordinator.ts';
 import {
-  type Answered,
-  type Operation,
-  type PartitionAnswer,
+  type ShareStateResponse,
+  type ShareStateOperation,
+  type PartitionResponse,
   type PartitionRequest,
-  Persister,
-  type Requested,
+  BaseSharePersister,
+  type ShareStateRequest,
   type ShareStatePeer,
 } from './share-operations.ts';
 
-export interface ShareStatesOptions {
+export interface ShareStateClientOptions {
   readonly clock: Clock;
   readonly nodeId: number;
   readonly image: MetadataImage;
-  readonly here: ShareCoordinator;
+  readonly localCoordinator: ShareCoordinator;
   /** Set if other brokers may lead partitions of `__share_group_state`. */
-  readonly elsewhere?: ((brokerId: number) => ShareStatePeer) | undefined;
+  readonly getRemotePeer?: ((brokerId: number) => ShareStatePeer) | undefined;
 }
 
-interface Item<P> {
+interface KeyedRequest<P> {
   readonly key: SharePartitionKey;
-  readonly requested: P;
+  readonly partitionRequest: P;
 }
 
 /** Backoff while a coordinator moves or loads. Apache Kafka starts with one second, but most are ready much earlier. */
-const FIRST_PAUSE_MS = 50;
-const LONGEST_PAUSE_MS = 1000;
+const INITIAL_BACKOFF_MS = 50;
+const MAX_BACKOFF_MS = 1000;
 const TIMEOUT_MS = 15_000;
 
-const RETRIABLE: ReadonlySet<number> = new Set([
+const RETRIABLE_ERRORS: ReadonlySet<number> = new Set([
   ErrorCode.NETWORK_EXCEPTION,
   ErrorCode.COORDINATOR_LOAD_IN_PROGRESS,
   ErrorCode.COORDINATOR_NOT_AVAILABLE,
   ErrorCode.NOT_COORDINATOR,
 ]);
 
-export class ShareStates extends Persister {
-  readonly #o: ShareStatesOptions;
+export class ShareStateClient extends BaseSharePersister {
+  readonly #options: ShareStateClientOptions;
 
-  constructor(o: ShareStatesOptions) {
+  constructor(options: ShareStateClientOptions) {
     super();
-    this.#o = o;
+    this.#options = options;
   }
 
-  protected async answer<P extends PartitionRequest, R extends PartitionAnswer>(
-    operation: Operation<P, R>,
-    { groupId, topics }: Requested<P>,
-  ): Promise<Answered<R>> {
+  protected async execute<P extends PartitionRequest, R extends PartitionResponse>(
+    operation: ShareStateOperation<P, R>,
+    { groupId, topics }: ShareStateRequest<P>,
+  ): Promise<ShareStateResponse<R>> {
     const items = topics.flatMap(({ topicId, partitions }) =>
-      partitions.map((requested) => ({ key: { groupId, topicId, partition: requested.partition }, requested })),
+      partitions.map((partitionRequest) => ({
+        key: { groupId, topicId, partition: partitionRequest.partition },
+        partitionRequest,
+      })),
     );
-    const answers = await this.#requestWithRetries(operation, items);
-    let next = 0;
+    const responses = await this.#requestWithRetries(operation, items);
+    let nextIndex = 0;
     return {
       results: topics.map(({ topicId, partitions }) => ({
         topicId,
-        partitions: answers.slice(next, (next += partitions.length)),
+        partitions: responses.slice(nextIndex, (nextIndex += partitions.length)),
       })),
     };
   }
 
   /** Retries until all items have a final result. Returns the results in the order of the items. */
-  async #requestWithRetries<P extends PartitionRequest, R extends PartitionAnswer>(
-    operation: Operation<P, R>,
-    items: readonly Item<P>[],
+  async #requestWithRetries<P extends PartitionRequest, R extends PartitionResponse>(
+    operation: ShareStateOperation<P, R>,
+    items: readonly KeyedRequest<P>[],
   ): Promise<readonly R[]> {
-    const { clock, here } = this.#o;
-    const answers = new Map<Item<P>, R>();
-    const untilMs = clock.monotonic() + TIMEOUT_MS;
-    let waiting = items;
+    const { clock, localCoordinator } = this.#options;
+    const responseByItem = new Map<KeyedRequest<P>, R>();
+    const deadlineMs = clock.monotonic() + TIMEOUT_MS;
+    let pendingItems = items;
     for (let retry = 0; ; retry++) {
-      await this.#once(operation, waiting, answers);
-      waiting = waiting.filter((item) => this.#isRetriable(item.key, answers.get(item)?.errorCode));
-      if (waiting.length === 0 || here.topic.isStopped || clock.monotonic() > untilMs) break;
-      await pause(clock, backoffMs(FIRST_PAUSE_MS, retry, LONGEST_PAUSE_MS)).over;
+      await this.#sendOnce(operation, pendingItems, responseByItem);
+      pendingItems = pendingItems.filter((item) => this.#isRetriable(item.key, responseByItem.get(item)?.errorCode));
+      if (pendingItems.length === 0 || localCoordinator.topic.isStopped || clock.monotonic() > deadlineMs) break;
+      await pause(clock, backoffMs(INITIAL_BACKOFF_MS, retry, MAX_BACKOFF_MS)).over;
     }
-    const exhausted = new Set(waiting);
+    const exhaustedItems = new Set(pendingItems);
     return items.flatMap((item) => {
-      const answer = answers.get(item);
-      if (answer === undefined || answer.errorCode === ErrorCode.NONE) return answer ?? [];
-      const why = exhausted.has(item)
-        ? `Exhausted max retries to complete ${operation.rpc} RPC without success.`
-        : answer.errorMessage;
-      return { ...answer, errorMessage: `Error in ${operation.rpc} RPC. ${why}` };
+      const response = responseByItem.get(item);
+      if (response === undefined || response.errorCode === ErrorCode.NONE) return response ?? [];
+      const reason = exhaustedItems.has(item)
+        ? `Exhausted max retries to complete ${operation.rpcName} RPC without success.`
+        : response.errorMessage;
+      return { ...response, errorMessage: `Error in ${operation.rpcName} RPC. ${reason}` };
     });
   }
 
   /** A coordinator may receive the metadata of a new topic later than this broker. */
   #isRetriable({ topicId }: SharePartitionKey, errorCode: number = ErrorCode.NONE): boolean {
-    if (errorCode === ErrorCode.UNKNOWN_TOPIC_OR_PARTITION) return this.#o.image.topicsById.has(topicId);
-    return RETRIABLE.has(errorCode);
+    if (errorCode === ErrorCode.UNKNOWN_TOPIC_OR_PARTITION) return this.#options.image.topicsById.has(topicId);
+    return RETRIABLE_ERRORS.has(errorCode);
   }
 
   /** Sends one request to each coordinator. */
-  async #once<P extends PartitionRequest, R extends PartitionAnswer>(
-    operation: Operation<P, R>,
-    items: readonly Item<P>[],
-    answers: Map<Item<P>, R>,
+  async #sendOnce<P extends PartitionRequest, R extends PartitionResponse>(
+    operation: ShareStateOperation<P, R>,
+    items: readonly KeyedRequest<P>[],
+    responseByItem: Map<KeyedRequest<P>, R>,
   ): Promise<void> {
-    const { here, nodeId, elsewhere } = this.#o;
-    const remote = new Map<number, Item<P>[]>();
-    const performed = items.map(async (item) => {
-      const { error, nodeId: leader } = await here.topic.coordinatorOf(formatShareCoordinatorKey(item.key));
-      if (error !== ErrorCode.NONE) answers.set(item, failure(operation, item, error));
-      else if (leader === nodeId || elsewhere === undefined)
-        answers.set(item, await here.perform(operation, item.key, item.requested));
-      else appendTo(remote, leader, item);
+    const { localCoordinator, nodeId, getRemotePeer } = this.#options;
+    const remoteItemsByLeader = new Map<number, KeyedRequest<P>[]>();
+    const routingTasks = items.map(async (item) => {
+      const { error, nodeId: leader } = await localCoordinator.topic.coordinatorOf(formatShareCoordinatorKey(item.key));
+      if (error !== ErrorCode.NONE) responseByItem.set(item, buildErrorResponse(operation, item, error));
+      else if (leader === nodeId || getRemotePeer === undefined)
+        responseByItem.set(item, await localCoordinator.perform(operation, item.key, item.partitionRequest));
+      else appendTo(remoteItemsByLeader, leader, item);
     });
-    await Promise.all(performed);
-    const sent = [...remote].map(async ([leader, theirs]) => {
-      const answer = await (elsewhere === undefined ? undefined : operation.send(elsewhere(leader), requestOf(theirs)));
+    await Promise.all(routingTasks);
+    const remoteRequests = [...remoteItemsByLeader].map(async ([leader, leaderItems]) => {
+      const response = await (getRemotePeer === undefined
+        ? undefined
+        : operation.send(getRemotePeer(leader), buildRequest(leaderItems)));
       const results = new Map<string, R>();
-      for (const { topicId, partitions } of answer?.results ?? [])
+      for (const { topicId, partitions } of response?.results ?? [])
         for (const result of partitions) results.set(`${topicId}:${result.partition}`, result);
-      for (const item of theirs) {
+      for (const item of leaderItems) {
         const { topicId, partition } = item.key;
-        answers.set(item, results.get(`${topicId}:${partition}`) ?? failure(operation, item, ErrorCode.NETWORK_EXCEPTION));
+        responseByItem.set(
+          item,
+          results.get(`${topicId}:${partition}`) ?? buildErrorResponse(operation, item, ErrorCode.NETWORK_EXCEPTION),
+        );
       }
     });
-    await Promise.all(sent);
+    await Promise.all(remoteRequests);
   }
 }
 
-function failure<P extends PartitionRequest, R extends PartitionAnswer>(
-  operation: Operation<P, R>,
-  { key: { partition } }: Item<P>,
+function buildErrorResponse<P extends PartitionRequest, R extends PartitionResponse>(
+  operation: ShareStateOperation<P, R>,
+  { key: { partition } }: KeyedRequest<P>,
   errorCode: ErrorCode,
 ): R {
-  return operation.result({ partition, errorCode, errorMessage: null }, undefined);
+  return operation.toPartitionResponse({ partition, errorCode, errorMessage: null }, undefined);
 }
 
 /** All items must belong to the same group. */
-function requestOf<P>(items: readonly Item<P>[]): Requested<P> {
-  const [first] = items;
+function buildRequest<P>(items: readonly KeyedRequest<P>[]): ShareStateRequest<P> {
+  const [firstItem] = items;
   return {
-    groupId: first?.key.groupId ?? '',
-    topics: [...groupedBy(items, ({ key }) => key.topicId)].map(([topicId, those]) => {
-      return { topicId, partitions: those.map(({ requested }) => requested) };
+    groupId: firstItem?.key.groupId ?? '',
+    topics: [...groupedBy(items, ({ key }) => key.topicId)].map(([topicId, topicItems]) => {
+      return { topicId, partitions: topicItems.map(({ partitionRequest }) => partitionRequest) };
     }),
   };
 }

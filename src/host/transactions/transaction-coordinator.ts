@@ -27,8 +27,8 @@ import type { TransactionMarkers } from './transaction-markers.ts';
 import { withStepObserver, type TransactionStepName } from './transaction-steps.ts';
 import { readRecord, writeRecord } from './transaction-records.ts';
 import type { ConfigReader } from '../../config/reader.ts';
-import { type TransactionSettings, transactionSettingsOf } from './transaction-settings.ts';
-import { type CoordinatorAnswer, coordinatorErrorOf, failed } from '../coordinator-answer.ts';
+import { type TransactionSettings, readTransactionSettings } from './transaction-settings.ts';
+import { type CoordinatorResult, toCoordinatorError, toErrorResult } from '../coordinator-answer.ts';
 
 export interface TransactionCoordinatorOptions {
   readonly clock: Clock;
@@ -46,24 +46,24 @@ export interface TransactionCoordinatorOptions {
 }
 
 type TransactionHost = Host<TransactionInput, TransactionRecord, TransactionReply, TransactionFollowUp, TransactionEffect>;
-type WriteMarkers = Extract<TransactionEffect, { kind: 'writeMarkers' }>;
+type WriteMarkersEffect = Extract<TransactionEffect, { kind: 'writeMarkers' }>;
 
-export type Answer<K extends TransactionReply['kind']> = CoordinatorAnswer<TransactionReply, K>;
+export type TransactionResult<K extends TransactionReply['kind']> = CoordinatorResult<TransactionReply, K>;
 
 export interface ProducerIdentity {
   readonly producerId: number;
   readonly producerEpoch: number;
 }
 
-type Identified = { readonly error: ErrorCode } & ProducerIdentity;
+type ProducerIdentityResult = { readonly error: ErrorCode } & ProducerIdentity;
 
 export interface InitRequest {
   readonly transactionalId: string;
   readonly timeoutMs: number;
-  readonly expected: ProducerIdentity | undefined;
+  readonly expectedProducer: ProducerIdentity | undefined;
 }
 
-export interface TransactionClaim extends ProducerIdentity {
+export interface TransactionalProducer extends ProducerIdentity {
   readonly transactionalId: string;
 }
 
@@ -73,23 +73,23 @@ const UNCOMPRESSED = 0;
 export class TransactionCoordinator {
   readonly #options: TransactionCoordinatorOptions;
   readonly #settings: TransactionSettings;
-  readonly #completions = new Map<string, Set<() => void>>();
+  readonly #completionListenersById = new Map<string, Set<() => void>>();
   /**
    * Ids whose open transaction has lost records in a reset or a restore. The producer does not know this. It may still write, but
    * its transaction can only end with an abort.
    */
-  readonly #interrupted = new Set<string>();
+  readonly #interruptedIds = new Set<string>();
   /** `__transaction_state`, keyed by transactional id. */
   readonly topic: CoordinatedTopic<TransactionHost>;
 
   constructor(options: TransactionCoordinatorOptions) {
     this.#options = options;
-    this.#settings = transactionSettingsOf(options.settings);
+    this.#settings = readTransactionSettings(options.settings);
     this.topic = new CoordinatedTopic({
       image: options.image,
       topic: this.#settings.topic,
       createInternalTopic: (topic) => options.createInternalTopic(topic),
-      open: (partition) => this.#open(partition),
+      openHost: (partition) => this.#openHost(partition),
     });
   }
 
@@ -98,71 +98,76 @@ export class TransactionCoordinator {
     return this.#options.image.features.get(TRANSACTION_VERSION) ?? 0;
   }
 
-  #open(partition: Partition): TransactionHost {
+  #openHost(partition: Partition): TransactionHost {
     const { clock, onStep } = this.#options;
-    const version = (): number => this.transactionVersion;
+    const getTransactionVersion = (): number => this.transactionVersion;
     const config = {
       ...this.#settings,
       get transactionVersion() {
-        return version();
+        return getTransactionVersion();
       },
     };
-    const cancelMarkers = new Map<string, () => void>();
+    const cancelMarkersById = new Map<string, () => void>();
     const host: TransactionHost = new Host({
       clock,
       partition,
-      machine: () => {
+      createMachine: () => {
         const machine = new TransactionMachine(config);
         return onStep === undefined ? machine : withStepObserver(machine, onStep);
       },
       readRecord,
-      writeRecord: (record) => writeRecord(record, version()),
+      writeRecord: (record) => writeRecord(record, getTransactionVersion()),
       codec: UNCOMPRESSED,
       writeTimeoutMs: this.#settings.requestTimeoutMs,
-      carryOut: (effect) => {
-        if (effect.kind === 'writeMarkers') this.#writeMarkers(host, partition, effect, cancelMarkers);
+      runEffect: (effect) => {
+        if (effect.kind === 'writeMarkers') this.#writeMarkers(host, partition, effect, cancelMarkersById);
         else if (effect.kind === 'completed') {
-          cancelMarkers.delete(effect.transactionalId);
+          cancelMarkersById.delete(effect.transactionalId);
           this.#notifyCompleted(effect.transactionalId);
         } else void this.#abortTimedOut(host, effect.transactionalId);
       },
-      onDropped: () => {
-        for (const cancel of cancelMarkers.values()) cancel();
-        cancelMarkers.clear();
+      onMachineDiscarded: () => {
+        for (const cancel of cancelMarkersById.values()) cancel();
+        cancelMarkersById.clear();
       },
       onLoadFailure: (failure) => this.#options.onLoadFailure?.(partition, failure),
     });
     return host;
   }
 
-  #writeMarkers(host: TransactionHost, partition: Partition, effect: WriteMarkers, cancelMarkers: Map<string, () => void>): void {
+  #writeMarkers(
+    host: TransactionHost,
+    partition: Partition,
+    effect: WriteMarkersEffect,
+    cancelMarkersById: Map<string, () => void>,
+  ): void {
     const { transactionalId, producerId, producerEpoch, committed, partitions, transactionVersion } = effect;
-    cancelMarkers.get(transactionalId)?.();
-    const end = { producerId, producerEpoch, committed, transactionVersion, coordinatorEpoch: partition.leaderEpoch };
+    cancelMarkersById.get(transactionalId)?.();
+    const marker = { producerId, producerEpoch, committed, transactionVersion, coordinatorEpoch: partition.leaderEpoch };
     const cancel = this.#options.markers.writeAll({
-      end,
+      marker,
       partitions,
-      after: partition.worstCaseDelays?.delayTransactionMarkers(transactionalId, partitions)?.whenElapsed,
-      onMarked: (marked) => {
+      startAfter: partition.worstCaseDelays?.delayTransactionMarkers(transactionalId, partitions)?.whenElapsed,
+      onMarkersWritten: (markedPartitions) => {
         this.#options.onStep?.('marked');
-        void host.submit({ kind: 'marked', transactionalId, producerId, producerEpoch, partitions: marked });
+        void host.submit({ kind: 'marked', transactionalId, producerId, producerEpoch, partitions: markedPartitions });
       },
       onFenced: (topic, index, error) => this.#options.onFenced?.(transactionalId, topic, index, error),
     });
-    cancelMarkers.set(transactionalId, cancel);
+    cancelMarkersById.set(transactionalId, cancel);
   }
 
-  /** Calls `run` when a transaction of this id completes. The returned function unsubscribes. */
-  onCompleted(transactionalId: string, run: () => void): () => void {
-    const waiting = getOrAdd(this.#completions, transactionalId, () => new Set()).add(run);
+  /** Calls `listener` when a transaction of this id completes. The returned function unsubscribes. */
+  onCompleted(transactionalId: string, listener: () => void): () => void {
+    const listeners = getOrAdd(this.#completionListenersById, transactionalId, () => new Set()).add(listener);
     return () => {
-      waiting.delete(run);
-      if (waiting.size === 0) this.#completions.delete(transactionalId);
+      listeners.delete(listener);
+      if (listeners.size === 0) this.#completionListenersById.delete(transactionalId);
     };
   }
 
   #notifyCompleted(transactionalId: string): void {
-    for (const run of [...(this.#completions.get(transactionalId) ?? [])]) run();
+    for (const listener of [...(this.#completionListenersById.get(transactionalId) ?? [])]) listener();
   }
 
   async #abortTimedOut(host: TransactionHost, transactionalId: string): Promise<void> {
@@ -181,55 +186,61 @@ export class TransactionCoordinator {
   }
 
   /** Assigns a producer id and epoch to a transactional id, and fences its previous producer. */
-  async initProducerId({ transactionalId, timeoutMs, expected }: InitRequest): Promise<Identified> {
-    if (transactionalId === '') return identified(failed(ErrorCode.INVALID_REQUEST));
+  async initProducerId({ transactionalId, timeoutMs, expectedProducer }: InitRequest): Promise<ProducerIdentityResult> {
+    if (transactionalId === '') return toProducerIdentityResult(toErrorResult(ErrorCode.INVALID_REQUEST));
     const isValid = timeoutMs > 0 && timeoutMs <= this.#settings.maxTimeoutMs;
-    if (!isValid) return identified(failed(ErrorCode.INVALID_TRANSACTION_TIMEOUT));
-    const answer = await this.#submitWithProducerId('init', transactionalId, (freshProducerId) => {
-      return { kind: 'init', transactionalId, timeoutMs, expectedProducer: expected, freshProducerId };
+    if (!isValid) return toProducerIdentityResult(toErrorResult(ErrorCode.INVALID_TRANSACTION_TIMEOUT));
+    const result = await this.#submitWithProducerId('init', transactionalId, (freshProducerId) => {
+      return { kind: 'init', transactionalId, timeoutMs, expectedProducer, freshProducerId };
     });
-    if (answer.error === ErrorCode.NONE) this.#interrupted.delete(transactionalId);
-    return identified(answer);
+    if (result.error === ErrorCode.NONE) this.#interruptedIds.delete(transactionalId);
+    return toProducerIdentityResult(result);
   }
 
   /** `clientVersion`: 2 for clients whose epoch is bumped by every transaction, otherwise 0. */
-  async addPartitions(claim: TransactionClaim, partitions: TopicPartitions, clientVersion: number): Promise<ErrorCode> {
-    const { transactionalId, producerId, producerEpoch } = claim;
+  async addPartitions(producer: TransactionalProducer, partitions: TopicPartitions, clientVersion: number): Promise<ErrorCode> {
+    const { transactionalId, producerId, producerEpoch } = producer;
     if (transactionalId === '') return ErrorCode.INVALID_REQUEST;
     const input = { kind: 'add', transactionalId, producerId, producerEpoch, partitions, clientVersion } as const;
-    const answer = await this.#submit('add', transactionalId, input);
-    return answer.error;
+    const result = await this.#submit('add', transactionalId, input);
+    return result.error;
   }
 
   /** Returns the partitions that are missing from the producer's transaction. */
-  async verifyPartitions(claim: TransactionClaim, partitions: TopicPartitions): Promise<Answer<'verify'>> {
-    if (claim.transactionalId === '') return failed(ErrorCode.INVALID_REQUEST);
-    if (this.#interrupted.has(claim.transactionalId)) await this.addPartitions(claim, partitions, 0);
-    return this.#submit('verify', claim.transactionalId, { kind: 'verify', ...claim, partitions });
+  async verifyPartitions(producer: TransactionalProducer, partitions: TopicPartitions): Promise<TransactionResult<'verify'>> {
+    if (producer.transactionalId === '') return toErrorResult(ErrorCode.INVALID_REQUEST);
+    if (this.#interruptedIds.has(producer.transactionalId)) await this.addPartitions(producer, partitions, 0);
+    return this.#submit('verify', producer.transactionalId, { kind: 'verify', ...producer, partitions });
   }
 
   /** Returns the identity for the next transaction. With transaction.version 2, every transaction bumps the epoch. */
-  async endTransaction(claim: TransactionClaim, committed: boolean, clientVersion: number): Promise<Identified> {
-    const { transactionalId, producerId, producerEpoch } = claim;
-    if (transactionalId === '') return identified(failed(ErrorCode.INVALID_REQUEST));
-    const isInterrupted = this.#interrupted.has(transactionalId);
-    if (isInterrupted) await this.addPartitions(claim, NO_PARTITIONS, clientVersion);
-    const answer = await this.#submitWithProducerId('end', transactionalId, (freshProducerId) => {
-      const commits = committed && !isInterrupted;
-      return { kind: 'end', transactionalId, producerId, producerEpoch, committed: commits, clientVersion, freshProducerId };
+  async endTransaction(
+    producer: TransactionalProducer,
+    isCommit: boolean,
+    clientVersion: number,
+  ): Promise<ProducerIdentityResult> {
+    const { transactionalId, producerId, producerEpoch } = producer;
+    if (transactionalId === '') return toProducerIdentityResult(toErrorResult(ErrorCode.INVALID_REQUEST));
+    const isInterrupted = this.#interruptedIds.has(transactionalId);
+    if (isInterrupted) await this.addPartitions(producer, NO_PARTITIONS, clientVersion);
+    const result = await this.#submitWithProducerId('end', transactionalId, (freshProducerId) => {
+      const shouldCommit = isCommit && !isInterrupted;
+      return { kind: 'end', transactionalId, producerId, producerEpoch, committed: shouldCommit, clientVersion, freshProducerId };
     });
-    if (answer.error !== ErrorCode.NONE || !isInterrupted) return identified(answer);
-    this.#interrupted.delete(transactionalId);
-    if (!committed) return identified(answer);
+    if (result.error !== ErrorCode.NONE || !isInterrupted) return toProducerIdentityResult(result);
+    this.#interruptedIds.delete(transactionalId);
+    if (!isCommit) return toProducerIdentityResult(result);
     // After these errors, a client aborts and continues (KIP-890, KIP-360). Most other errors of EndTxn are fatal.
-    return identified(failed(clientVersion === 0 ? ErrorCode.UNKNOWN_PRODUCER_ID : ErrorCode.TRANSACTION_ABORTABLE));
+    return toProducerIdentityResult(
+      toErrorResult(clientVersion === 0 ? ErrorCode.UNKNOWN_PRODUCER_ID : ErrorCode.TRANSACTION_ABORTABLE),
+    );
   }
 
   async describe(transactionalId: string): Promise<{ readonly error: ErrorCode; readonly description?: TransactionDescription }> {
     if (this.topic.isStopped) return { error: ErrorCode.COORDINATOR_NOT_AVAILABLE };
     if (transactionalId === '') return { error: ErrorCode.INVALID_REQUEST };
-    const answer = await this.#submit('describe', transactionalId, { kind: 'describe', transactionalId });
-    return answer.reply === undefined ? { error: answer.error } : { error: answer.error, description: answer.reply.description };
+    const result = await this.#submit('describe', transactionalId, { kind: 'describe', transactionalId });
+    return result.reply === undefined ? { error: result.error } : { error: result.error, description: result.reply.description };
   }
 
   /** While any partition is loading, the result contains only the error COORDINATOR_LOAD_IN_PROGRESS. */
@@ -239,10 +250,10 @@ export class TransactionCoordinator {
   }> {
     if (this.topic.isStopped) return { error: ErrorCode.COORDINATOR_NOT_AVAILABLE, transactions: [] };
     const hosts = [...this.topic.hosts()];
-    const answers = await Promise.all(hosts.map((host) => this.#submitTo('list', host, { kind: 'list', filter })));
-    if (answers.some(({ error }) => error === ErrorCode.COORDINATOR_LOAD_IN_PROGRESS))
+    const results = await Promise.all(hosts.map((host) => this.#submitTo('list', host, { kind: 'list', filter })));
+    if (results.some(({ error }) => error === ErrorCode.COORDINATOR_LOAD_IN_PROGRESS))
       return { error: ErrorCode.COORDINATOR_LOAD_IN_PROGRESS, transactions: [] };
-    return { error: ErrorCode.NONE, transactions: answers.flatMap(({ reply }) => reply?.transactions ?? []) };
+    return { error: ErrorCode.NONE, transactions: results.flatMap(({ reply }) => reply?.transactions ?? []) };
   }
 
   /** Deletes all transactional ids. Only for partitions without followers. */
@@ -252,13 +263,13 @@ export class TransactionCoordinator {
 
   /** Whether the producer is still in a transaction that has lost records in a reset or a restore. */
   isInterrupted(transactionalId: string): boolean {
-    return this.#interrupted.has(transactionalId);
+    return this.#interruptedIds.has(transactionalId);
   }
 
   /** Lets a producer continue after a reset or a restore. `transaction` is the state that its id had before. */
   async resume(transactionalId: string, transaction: Transaction, isInterrupted: boolean): Promise<ErrorCode> {
-    if (isInterrupted) this.#interrupted.add(transactionalId);
-    else this.#interrupted.delete(transactionalId);
+    if (isInterrupted) this.#interruptedIds.add(transactionalId);
+    else this.#interruptedIds.delete(transactionalId);
     return (await this.#submit('noted', transactionalId, { kind: 'resume', transactionalId, transaction })).error;
   }
 
@@ -266,46 +277,46 @@ export class TransactionCoordinator {
   async #submitWithProducerId<K extends TransactionReply['kind']>(
     kind: K,
     transactionalId: string,
-    inputWith: (freshProducerId: number | undefined) => TransactionInput,
-  ): Promise<Answer<K>> {
-    const host = this.#hostOf(transactionalId);
-    if (typeof host === 'number') return failed(host);
-    const answer = await this.#submitTo(kind, host, inputWith(undefined));
-    if (answer !== NEEDS_PRODUCER_ID) return answer;
-    return this.#submitTo(kind, host, inputWith(await this.#options.nextProducerId()));
+    buildInput: (freshProducerId: number | undefined) => TransactionInput,
+  ): Promise<TransactionResult<K>> {
+    const host = this.#getHostOrError(transactionalId);
+    if (typeof host === 'number') return toErrorResult(host);
+    const result = await this.#submitTo(kind, host, buildInput(undefined));
+    if (result !== NEEDS_PRODUCER_ID) return result;
+    return this.#submitTo(kind, host, buildInput(await this.#options.nextProducerId()));
   }
 
   async #submit<K extends TransactionReply['kind']>(
     kind: K,
     transactionalId: string,
     input: TransactionInput,
-  ): Promise<Answer<K>> {
-    const host = this.#hostOf(transactionalId);
-    return typeof host === 'number' ? failed(host) : this.#submitTo(kind, host, input);
+  ): Promise<TransactionResult<K>> {
+    const host = this.#getHostOrError(transactionalId);
+    return typeof host === 'number' ? toErrorResult(host) : this.#submitTo(kind, host, input);
   }
 
-  #hostOf(transactionalId: string): TransactionHost | ErrorCode {
+  #getHostOrError(transactionalId: string): TransactionHost | ErrorCode {
     if (this.topic.isStopped) return ErrorCode.COORDINATOR_NOT_AVAILABLE;
-    return this.topic.hostOf(this.topic.partitionOf(transactionalId)) ?? ErrorCode.NOT_COORDINATOR;
+    return this.topic.getOrOpenHost(this.topic.partitionOf(transactionalId)) ?? ErrorCode.NOT_COORDINATOR;
   }
 
   async #submitTo<K extends TransactionReply['kind']>(
     kind: K,
     host: TransactionHost,
     input: TransactionInput,
-  ): Promise<Answer<K>> {
-    const answer = await host.submit(input);
-    if (!answer.ok) return failed(coordinatorErrorOf(answer.error));
-    const { reply } = answer;
+  ): Promise<TransactionResult<K>> {
+    const result = await host.submit(input);
+    if (!result.ok) return toErrorResult(toCoordinatorError(result.error));
+    const { reply } = result;
     if (reply.kind === 'needsProducerId') return NEEDS_PRODUCER_ID;
-    if (reply.kind === 'refused') return failed(reply.error);
+    if (reply.kind === 'refused') return toErrorResult(reply.error);
     if (reply.kind !== kind) throw new Error(`the transaction machine answered ${input.kind} with ${reply.kind}`);
     return { error: ErrorCode.NONE, reply: reply as Extract<TransactionReply, { kind: K }> };
   }
 }
 
-function identified({ error, reply }: Answer<'init' | 'end'>): Identified {
+function toProducerIdentityResult({ error, reply }: TransactionResult<'init' | 'end'>): ProducerIdentityResult {
   return { error, producerId: reply?.producerId ?? -1, producerEpoch: reply?.producerEpoch ?? -1 };
 }
 
-const NEEDS_PRODUCER_ID = failed(ErrorCode.UNKNOWN_SERVER_ERROR);
+const NEEDS_PRODUCER_ID = toErrorResult(ErrorCode.UNKNOWN_SERVER_ERROR);

@@ -22,18 +22,18 @@ export interface TransactionMarkersOptions {
   readonly partitions: Partitions;
   /** Writes a marker to a partition that another broker leads. Undefined on a single broker. */
   readonly writeRemotely?:
-    | ((brokerId: number, topic: string, index: number, end: EndTransactionMarker) => Promise<ErrorCode>)
+    | ((brokerId: number, topic: string, index: number, marker: EndTransactionMarker) => Promise<ErrorCode>)
     | undefined;
-  completeOffsets(index: number, end: EndTransactionMarker): Promise<ErrorCode>;
+  completeOffsets(index: number, marker: EndTransactionMarker): Promise<ErrorCode>;
 }
 
 export interface MarkersToWrite {
-  readonly end: EndTransactionMarker;
+  readonly marker: EndTransactionMarker;
   readonly partitions: TopicPartitions;
   /** If set, the first write waits for it. */
-  readonly after?: Promise<void> | undefined;
+  readonly startAfter?: Promise<void> | undefined;
   /** Called, possibly repeatedly, with partitions that have received their marker or are deleted. */
-  onMarked(partitions: TopicPartitions): void;
+  onMarkersWritten(partitions: TopicPartitions): void;
   /** Called when a partition has seen a newer coordinator or producer epoch. The remaining markers are not retried. */
   onFenced(topic: string, index: number, error: ErrorCode): void;
 }
@@ -43,8 +43,8 @@ interface TopicPartition {
   readonly index: number;
 }
 
-const FIRST_RETRY_MS = 20;
-const LAST_RETRY_MS = 1000;
+const INITIAL_BACKOFF_MS = 20;
+const MAX_BACKOFF_MS = 1000;
 
 export class TransactionMarkers {
   readonly #options: TransactionMarkersOptions;
@@ -54,31 +54,31 @@ export class TransactionMarkers {
   }
 
   /** Resolves when the marker is committed, or with UNKNOWN_TOPIC_OR_PARTITION if the partition is not online here. */
-  async write(topic: string, index: number, end: EndTransactionMarker): Promise<ErrorCode> {
+  async write(topic: string, index: number, marker: EndTransactionMarker): Promise<ErrorCode> {
     const { partitions, clock } = this.#options;
     const partition = partitions.find(topic, index);
     if (partition === undefined || partition.failure !== ErrorCode.NONE) return ErrorCode.UNKNOWN_TOPIC_OR_PARTITION;
-    if (topic === OFFSETS_TOPIC) return this.#options.completeOffsets(index, end);
-    const result = appendEndMarker(partition, end, clock.now());
+    if (topic === OFFSETS_TOPIC) return this.#options.completeOffsets(index, marker);
+    const result = appendEndMarker(partition, marker, clock.now());
     if (!result.ok) return result.error;
     return new Promise((resolve) => partition.onCommitted(result.lastOffset + 1, resolve));
   }
 
-  #writeAnywhere(topic: string, index: number, end: EndTransactionMarker): Promise<ErrorCode> {
+  #writeToLeader(topic: string, index: number, marker: EndTransactionMarker): Promise<ErrorCode> {
     const { image, partitions, writeRemotely } = this.#options;
     const leader = image.partition(topic, index)?.leader ?? -1;
-    if (writeRemotely === undefined || leader === partitions.nodeId) return this.write(topic, index, end);
-    return leader < 0 ? Promise.resolve(ErrorCode.LEADER_NOT_AVAILABLE) : writeRemotely(leader, topic, index, end);
+    if (writeRemotely === undefined || leader === partitions.nodeId) return this.write(topic, index, marker);
+    return leader < 0 ? Promise.resolve(ErrorCode.LEADER_NOT_AVAILABLE) : writeRemotely(leader, topic, index, marker);
   }
 
   /** Writes all markers, with retries. The returned function cancels the writes; no callback runs afterwards. */
-  writeAll({ end, partitions, after, onMarked, onFenced }: MarkersToWrite): () => void {
+  writeAll({ marker, partitions, startAfter, onMarkersWritten, onFenced }: MarkersToWrite): () => void {
     const { clock, image } = this.#options;
     /** Number of partitions whose marker is still being written. */
-    let pending = 0;
-    /** Partitions that have their marker but are not reported to `onMarked` yet. */
-    const marked: TopicPartition[] = [];
-    const failed: TopicPartition[] = [];
+    let pendingCount = 0;
+    /** Partitions that have their marker but are not reported to `onMarkersWritten` yet. */
+    const writtenPartitions: TopicPartition[] = [];
+    const failedPartitions: TopicPartition[] = [];
     let isCancelled = false;
     let timer: Timer | undefined;
     let retries = 0;
@@ -86,41 +86,42 @@ export class TransactionMarkers {
       isCancelled = true;
       timer?.cancel();
     };
-    const write = (wanted: readonly TopicPartition[]): void => {
-      pending += wanted.length;
-      for (const partition of wanted) {
+    const write = (targetPartitions: readonly TopicPartition[]): void => {
+      pendingCount += targetPartitions.length;
+      for (const partition of targetPartitions) {
         const { topic, index } = partition;
-        const isGone = image.partition(topic, index) === undefined;
-        const written = isGone ? Promise.resolve(ErrorCode.NONE) : this.#writeAnywhere(topic, index, end);
-        void written.then((error) => take(partition, error));
+        const isDeleted = image.partition(topic, index) === undefined;
+        const writePromise = isDeleted ? Promise.resolve(ErrorCode.NONE) : this.#writeToLeader(topic, index, marker);
+        void writePromise.then((error) => handleWriteResult(partition, error));
       }
     };
-    const take = (partition: TopicPartition, error: ErrorCode): void => {
+    const handleWriteResult = (partition: TopicPartition, error: ErrorCode): void => {
       if (isCancelled) return;
-      pending--;
-      const isFenced = isFencing(error);
-      if (error === ErrorCode.NONE) marked.push(partition);
-      else if (!isFenced) failed.push(partition);
-      if ((pending === 0 || isFenced) && marked.length > 0) onMarked(toTopicPartitions(marked.splice(0)));
+      pendingCount--;
+      const isFenced = isFencingError(error);
+      if (error === ErrorCode.NONE) writtenPartitions.push(partition);
+      else if (!isFenced) failedPartitions.push(partition);
+      if ((pendingCount === 0 || isFenced) && writtenPartitions.length > 0)
+        onMarkersWritten(toTopicPartitions(writtenPartitions.splice(0)));
       if (isFenced) {
         cancel();
         onFenced(partition.topic, partition.index, error);
-      } else if (failed.length > 0 && timer === undefined) {
+      } else if (failedPartitions.length > 0 && timer === undefined) {
         // Retries while other markers are still being written, because a partition may be blocked until its replicas are back.
-        timer = clock.after(backoffMs(FIRST_RETRY_MS, retries++, LAST_RETRY_MS), () => {
+        timer = clock.after(backoffMs(INITIAL_BACKOFF_MS, retries++, MAX_BACKOFF_MS), () => {
           timer = undefined;
-          write(failed.splice(0));
+          write(failedPartitions.splice(0));
         });
       }
     };
-    const all: TopicPartition[] = [];
-    for (const [topic, indexes] of partitions) for (const index of indexes) all.push({ topic, index });
-    if (after === undefined) write(all);
-    else void after.then(() => isCancelled || write(all));
+    const allPartitions: TopicPartition[] = [];
+    for (const [topic, indexes] of partitions) for (const index of indexes) allPartitions.push({ topic, index });
+    if (startAfter === undefined) write(allPartitions);
+    else void startAfter.then(() => isCancelled || write(allPartitions));
     return cancel;
   }
 }
 
-function isFencing(error: ErrorCode): boolean {
+function isFencingError(error: ErrorCode): boolean {
   return error === ErrorCode.INVALID_PRODUCER_EPOCH || error === ErrorCode.TRANSACTION_COORDINATOR_FENCED;
 }

@@ -16,7 +16,7 @@ import { readTransactionRecord, writeTransactionRecord } from '../../wire/coordi
 import type { TransactionLogValue, TransactionLogValueDraft } from '../../wire/generated/records/transaction-log.ts';
 import { NO_PRODUCER_EPOCH } from '../../wire/record-batch.ts';
 
-const STATES: readonly TransactionState[] = [
+const STATE_BY_STATUS_CODE: readonly TransactionState[] = [
   'Empty',
   'Ongoing',
   'PrepareCommit',
@@ -24,20 +24,20 @@ const STATES: readonly TransactionState[] = [
   'CompleteCommit',
   'CompleteAbort',
 ];
-const LAST_VALUE_VERSION = 1;
-const ADDED_IN_VERSION = 1;
+const MAX_VALUE_VERSION = 1;
+const MIN_VERSION_WITH_KIP_890_FIELDS = 1;
 
 /** Returns undefined for records that must be skipped. */
 export function readRecord(key: Buffer, value: Buffer | null): TransactionRecord | undefined {
-  if (value !== null && value.length >= 2 && value.readInt16BE(0) > LAST_VALUE_VERSION) return undefined;
+  if (value !== null && value.length >= 2 && value.readInt16BE(0) > MAX_VALUE_VERSION) return undefined;
   const record = readTransactionRecord(key, value);
   if (record === undefined) return undefined;
   const { transactionalId } = record.key;
-  return { transactionalId, transaction: record.value === null ? null : transactionOf(transactionalId, record.value) };
+  return { transactionalId, transaction: record.value === null ? null : toTransaction(transactionalId, record.value) };
 }
 
-function transactionOf(transactionalId: string, value: TransactionLogValue): Transaction {
-  const state = STATES[value.transactionStatus];
+function toTransaction(transactionalId: string, value: TransactionLogValue): Transaction {
+  const state = STATE_BY_STATUS_CODE[value.transactionStatus];
   if (state === undefined)
     throw new Error(`transactional id ${transactionalId} has the unknown state ${value.transactionStatus}`);
   return {
@@ -48,14 +48,14 @@ function transactionOf(transactionalId: string, value: TransactionLogValue): Tra
     producerEpoch: value.producerEpoch,
     lastProducerEpoch: NO_PRODUCER_EPOCH,
     timeoutMs: value.transactionTimeoutMs,
-    partitions: state === 'Empty' ? NO_PARTITIONS : partitionsOf(value.transactionPartitions ?? []),
+    partitions: state === 'Empty' ? NO_PARTITIONS : toTopicPartitions(value.transactionPartitions ?? []),
     startMs: Number(value.transactionStartTimestampMs),
     lastUpdateMs: Number(value.transactionLastUpdateTimestampMs),
     clientVersion: value.clientTransactionVersion,
   };
 }
 
-function partitionsOf(topics: NonNullable<TransactionLogValue['transactionPartitions']>): TopicPartitions {
+function toTopicPartitions(topics: NonNullable<TransactionLogValue['transactionPartitions']>): TopicPartitions {
   return new Map(topics.map(({ topic, partitionIds }) => [topic, new Set(partitionIds)]));
 }
 
@@ -64,24 +64,24 @@ export function writeRecord(
   transactionVersion: number,
 ): { readonly key: Buffer; readonly value: Buffer | null } {
   const version = transactionVersion >= 1 ? 1 : 0;
-  const value = transaction && valueOf(transaction, version);
+  const value = transaction && toLogValue(transaction, version);
   return writeTransactionRecord({ kind: 'TransactionLog', key: { transactionalId }, value, version });
 }
 
-function valueOf(transaction: Transaction, version: number): TransactionLogValueDraft {
+function toLogValue(transaction: Transaction, version: number): TransactionLogValueDraft {
   const { state, partitions, previousProducerId, nextProducerId, clientVersion } = transaction;
   const topics = [...partitions].map(([topic, indexes]) => ({ topic, partitionIds: [...indexes] }));
-  const hasAddedFields = version >= ADDED_IN_VERSION;
+  const hasKip890Fields = version >= MIN_VERSION_WITH_KIP_890_FIELDS;
   return {
     producerId: transaction.producerId,
     producerEpoch: transaction.producerEpoch,
     transactionTimeoutMs: transaction.timeoutMs,
-    transactionStatus: STATES.indexOf(state),
+    transactionStatus: STATE_BY_STATUS_CODE.indexOf(state),
     transactionPartitions: state === 'Empty' ? null : topics,
     transactionLastUpdateTimestampMs: transaction.lastUpdateMs,
     transactionStartTimestampMs: transaction.startMs,
-    previousProducerId: hasAddedFields ? previousProducerId : NO_PRODUCER_ID,
-    nextProducerId: hasAddedFields ? nextProducerId : NO_PRODUCER_ID,
-    clientTransactionVersion: hasAddedFields ? clientVersion : 0,
+    previousProducerId: hasKip890Fields ? previousProducerId : NO_PRODUCER_ID,
+    nextProducerId: hasKip890Fields ? nextProducerId : NO_PRODUCER_ID,
+    clientTransactionVersion: hasKip890Fields ? clientVersion : 0,
   };
 }

@@ -2,9 +2,9 @@
 import type { ConfigReader } from '../../config/reader.ts';
 import { TRANSACTION_TOPIC } from '../../wire/topic-name.ts';
 
-export type TransactionSettings = ReturnType<typeof transactionSettingsOf>;
+export type TransactionSettings = ReturnType<typeof readTransactionSettings>;
 
-export function transactionSettingsOf(settings: ConfigReader) {
+export function readTransactionSettings(settings: ConfigReader) {
   return {
     transactionalIdExpirationMs: settings.int('transactional.id.expiration.ms'),
     removeExpiredIntervalMs: settings.int('transaction.remove.expired.transaction.cleanup.interval.ms'),

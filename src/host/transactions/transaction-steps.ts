@@ -23,21 +23,21 @@ export const TRANSACTION_STEPS = [
 export type TransactionStepName = (typeof TRANSACTION_STEPS)[number];
 
 export function withStepObserver(machine: TransactionMachine, onStep: (step: TransactionStepName) => void): TransactionMachine {
-  const apply = machine.apply.bind(machine);
-  const stored = machine.onStored.bind(machine);
-  const loaded = machine.onLoaded.bind(machine);
-  let isLive = false;
+  const originalApply = machine.apply.bind(machine);
+  const originalOnStored = machine.onStored.bind(machine);
+  const originalOnLoaded = machine.onLoaded.bind(machine);
+  let isLoaded = false;
   machine.onLoaded = (now) => {
-    isLive = true;
-    return loaded(now);
+    isLoaded = true;
+    return originalOnLoaded(now);
   };
   machine.apply = (record) => {
-    apply(record);
-    if (isLive && record.transaction !== null) onStep(record.transaction.state);
+    originalApply(record);
+    if (isLoaded && record.transaction !== null) onStep(record.transaction.state);
   };
-  machine.onStored = (after, now) => {
-    onStep(after.kind);
-    return stored(after, now);
+  machine.onStored = (commitAction, now) => {
+    onStep(commitAction.kind);
+    return originalOnStored(commitAction, now);
   };
   return machine;
 }

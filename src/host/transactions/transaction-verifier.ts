@@ -11,7 +11,7 @@ import { EPOCH_BUMP_VERSION, toTopicPartitions } from '../../machine/transaction
 import type { Partition } from '../../partition/partition.ts';
 import { ErrorCode } from '../../wire/generated/errors.ts';
 import type { Clock } from '../../world/clock.ts';
-import type { TransactionClaim, TransactionCoordinator } from './transaction-coordinator.ts';
+import type { TransactionalProducer, TransactionCoordinator } from './transaction-coordinator.ts';
 
 /** What the client supports, according to the version of its request. */
 export type VerificationSupport =
@@ -22,13 +22,13 @@ export type VerificationSupport =
   | 'none';
 
 /** The request's first batch for one partition. */
-export interface ToVerify {
+export interface BatchToVerify {
   readonly partition: Partition;
   /** -1 if the batch has no sequence number. */
   readonly baseSequence: number;
 }
 
-export interface Verified {
+export interface VerificationResult {
   /** The coordinator's error. If it is NONE, the batch may be appended with the guard. */
   readonly error: ErrorCode;
   readonly guard: VerificationGuard | undefined;
@@ -47,118 +47,125 @@ export interface TransactionVerifierOptions {
   isEnabled(): boolean;
 }
 
-const ACCEPTED: Verified = { error: ErrorCode.NONE, guard: undefined };
+const ACCEPTED: VerificationResult = { error: ErrorCode.NONE, guard: undefined };
 
 export class TransactionVerifier {
   readonly #options: TransactionVerifierOptions;
-  readonly #retryMs: number;
+  readonly #retryBackoffMs: number;
   readonly #retryMaxMs: number;
   /** The last pending verification of each producer. */
-  readonly #waiting = new Map<number, Promise<readonly Verified[]>>();
+  readonly #pendingByProducerId = new Map<number, Promise<readonly VerificationResult[]>>();
 
   constructor(options: TransactionVerifierOptions) {
     const { settings } = options;
     this.#options = options;
-    this.#retryMs = settings.int('add.partitions.to.txn.retry.backoff.ms');
+    this.#retryBackoffMs = settings.int('add.partitions.to.txn.retry.backoff.ms');
     this.#retryMaxMs = Math.min(settings.int('add.partitions.to.txn.retry.backoff.max.ms'), settings.int('request.timeout.ms'));
   }
 
   /** Returns one result for each item of `wanted`. The result is synchronous if the coordinator is not needed. */
   verify(
-    claim: TransactionClaim,
-    support: VerificationSupport,
-    wanted: readonly ToVerify[],
-  ): readonly Verified[] | Promise<readonly Verified[]> {
-    if (support !== 'adds' && !this.#options.isEnabled()) return wanted.map(() => ACCEPTED);
-    const before = this.#waiting.get(claim.producerId);
-    if (before === undefined) {
-      const started = startAll(claim, support, wanted);
-      if (started.every(({ guard }) => guard === undefined)) return started;
+    producer: TransactionalProducer,
+    clientSupport: VerificationSupport,
+    batches: readonly BatchToVerify[],
+  ): readonly VerificationResult[] | Promise<readonly VerificationResult[]> {
+    if (clientSupport !== 'adds' && !this.#options.isEnabled()) return batches.map(() => ACCEPTED);
+    const previousVerification = this.#pendingByProducerId.get(producer.producerId);
+    if (previousVerification === undefined) {
+      const initialResults = startVerifications(producer, clientSupport, batches);
+      if (initialResults.every(({ guard }) => guard === undefined)) return initialResults;
     }
-    const run = this.#verifyAfter(before, claim, support, wanted).finally(() => {
-      if (this.#waiting.get(claim.producerId) === run) this.#waiting.delete(claim.producerId);
+    const verification = this.#verifyAfter(previousVerification, producer, clientSupport, batches).finally(() => {
+      if (this.#pendingByProducerId.get(producer.producerId) === verification)
+        this.#pendingByProducerId.delete(producer.producerId);
     });
-    this.#waiting.set(claim.producerId, run);
-    return run;
+    this.#pendingByProducerId.set(producer.producerId, verification);
+    return verification;
   }
 
   async #verifyAfter(
-    before: Promise<readonly Verified[]> | undefined,
-    claim: TransactionClaim,
-    support: VerificationSupport,
-    wanted: readonly ToVerify[],
-  ): Promise<readonly Verified[]> {
-    await before?.catch(() => undefined);
+    previousVerification: Promise<readonly VerificationResult[]> | undefined,
+    producer: TransactionalProducer,
+    clientSupport: VerificationSupport,
+    batches: readonly BatchToVerify[],
+  ): Promise<readonly VerificationResult[]> {
+    await previousVerification?.catch(() => undefined);
     const { clock } = this.#options;
     const retryUntilMs = clock.monotonic() + this.#retryMaxMs;
     for (;;) {
-      const verified = await this.#verifyOnce(claim, support, wanted);
-      const mayRetry = support === 'adds' && verified.some(({ error }) => error === ErrorCode.CONCURRENT_TRANSACTIONS);
-      if (!mayRetry || clock.monotonic() >= retryUntilMs) return verified;
-      await this.#retryOrCompletion(claim.transactionalId);
+      const results = await this.#verifyOnce(producer, clientSupport, batches);
+      const mayRetry = clientSupport === 'adds' && results.some(({ error }) => error === ErrorCode.CONCURRENT_TRANSACTIONS);
+      if (!mayRetry || clock.monotonic() >= retryUntilMs) return results;
+      await this.#waitForBackoffOrCompletion(producer.transactionalId);
     }
   }
 
   /** Waits until the previous transaction completes or the retry backoff has elapsed. */
-  async #retryOrCompletion(transactionalId: string): Promise<void> {
+  async #waitForBackoffOrCompletion(transactionalId: string): Promise<void> {
     const { clock, coordinator } = this.#options;
     await new Promise<void>((resolve) => {
-      const timer = clock.after(this.#retryMs, () => done());
-      const forget = coordinator.onCompleted(transactionalId, () => done());
-      const done = (): void => {
+      const timer = clock.after(this.#retryBackoffMs, () => finish());
+      const unsubscribe = coordinator.onCompleted(transactionalId, () => finish());
+      const finish = (): void => {
         timer.cancel();
-        forget();
+        unsubscribe();
         resolve();
       };
     });
   }
 
   async #verifyOnce(
-    claim: TransactionClaim,
-    support: VerificationSupport,
-    wanted: readonly ToVerify[],
-  ): Promise<readonly Verified[]> {
-    const started = startAll(claim, support, wanted);
-    const unverified = wanted.filter((_one, i) => started[i]?.guard !== undefined);
-    if (unverified.length === 0) return started;
-    const errors = await this.#requestVerification(
-      claim,
-      support,
-      unverified.map(({ partition }) => partition),
+    producer: TransactionalProducer,
+    clientSupport: VerificationSupport,
+    batches: readonly BatchToVerify[],
+  ): Promise<readonly VerificationResult[]> {
+    const initialResults = startVerifications(producer, clientSupport, batches);
+    const unverifiedBatches = batches.filter((_batch, i) => initialResults[i]?.guard !== undefined);
+    if (unverifiedBatches.length === 0) return initialResults;
+    const getError = await this.#requestVerification(
+      producer,
+      clientSupport,
+      unverifiedBatches.map(({ partition }) => partition),
     );
-    return started.map((one, i) => {
-      const partition = wanted[i]?.partition;
-      if (one.guard === undefined || partition === undefined) return one;
-      const error = errors(partition.topic, partition.index);
-      return error === ErrorCode.NONE ? one : { error, guard: undefined };
+    return initialResults.map((result, i) => {
+      const partition = batches[i]?.partition;
+      if (result.guard === undefined || partition === undefined) return result;
+      const error = getError(partition.topic, partition.index);
+      return error === ErrorCode.NONE ? result : { error, guard: undefined };
     });
   }
 
   async #requestVerification(
-    claim: TransactionClaim,
-    support: VerificationSupport,
+    producer: TransactionalProducer,
+    clientSupport: VerificationSupport,
     partitions: readonly Partition[],
   ): Promise<(topic: string, index: number) => ErrorCode> {
     const { coordinator } = this.#options;
     if (!coordinator.topic.exists) return () => ErrorCode.COORDINATOR_NOT_AVAILABLE;
-    const wanted = toTopicPartitions(partitions);
-    if (support === 'adds') {
-      const error = asPartitionError(await coordinator.addPartitions(claim, wanted, EPOCH_BUMP_VERSION));
+    const topicPartitions = toTopicPartitions(partitions);
+    if (clientSupport === 'adds') {
+      const error = asPartitionError(await coordinator.addPartitions(producer, topicPartitions, EPOCH_BUMP_VERSION));
       return () => error;
     }
-    const { error, reply } = await coordinator.verifyPartitions(claim, wanted);
+    const { error, reply } = await coordinator.verifyPartitions(producer, topicPartitions);
     if (reply === undefined) return () => asPartitionError(error);
-    const missed = support === 'abortable' ? ErrorCode.TRANSACTION_ABORTABLE : ErrorCode.INVALID_TXN_STATE;
-    return (topic, index) => (reply.missingPartitions.get(topic)?.has(index) === true ? missed : ErrorCode.NONE);
+    const missingPartitionError = clientSupport === 'abortable' ? ErrorCode.TRANSACTION_ABORTABLE : ErrorCode.INVALID_TXN_STATE;
+    return (topic, index) => (reply.missingPartitions.get(topic)?.has(index) === true ? missingPartitionError : ErrorCode.NONE);
   }
 }
 
-function startAll(claim: TransactionClaim, support: VerificationSupport, wanted: readonly ToVerify[]): readonly Verified[] {
-  const { producerId, producerEpoch } = claim;
-  return wanted.map(({ partition, baseSequence }): Verified => {
-    const batch: TransactionFirstBatch = { producerId, producerEpoch, baseSequence, supportsEpochBump: support === 'adds' };
-    const started = partition.startVerification(batch);
-    return 'error' in started ? { error: started.error, guard: undefined } : { error: ErrorCode.NONE, guard: started.guard };
+function startVerifications(
+  producer: TransactionalProducer,
+  clientSupport: VerificationSupport,
+  batches: readonly BatchToVerify[],
+): readonly VerificationResult[] {
+  const { producerId, producerEpoch } = producer;
+  return batches.map(({ partition, baseSequence }): VerificationResult => {
+    const batch: TransactionFirstBatch = { producerId, producerEpoch, baseSequence, supportsEpochBump: clientSupport === 'adds' };
+    const startResult = partition.startVerification(batch);
+    return 'error' in startResult
+      ? { error: startResult.error, guard: undefined }
+      : { error: ErrorCode.NONE, guard: startResult.guard };
   });
 }
 

@@ -95,7 +95,7 @@ function noCoordinator({ groupId }: ClientError, running: RunningBroker): Findin
   const { topic } = groupId === undefined ? running.services.transactions : running.services.groups;
   const setting = groupId === undefined ? 'transaction.state.log.replication.factor' : 'offsets.topic.replication.factor';
   if (topic.exists) return {};
-  const finding = tooManyReplicas(topic.asCreated.name, setting, running, topic.asCreated.replicationFactor);
+  const finding = tooManyReplicas(topic.definition.name, setting, running, topic.definition.replicationFactor);
   if (finding === undefined) return {};
   const effect = groupId === undefined ? 'No transaction can begin' : 'No consumer can join a group or commit';
   const minIsr = groupId === undefined ? '. transaction.state.log.min.isr must not be higher' : '';

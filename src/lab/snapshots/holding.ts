@@ -61,7 +61,7 @@ async function allWritten({ services: { partitions, clock, controller } }: Runni
   }
   // The reply to a decision waits for all earlier ones.
   if (controller instanceof MetadataLog) await controller.decide(() => ({ records: [], reply: null }));
-  else await controller.afterAbandoned?.().catch(refuse);
+  else await controller.waitForAbandonedRequests?.().catch(refuse);
   await Promise.all(Array.from(partitions.listAll(), written));
 }
 

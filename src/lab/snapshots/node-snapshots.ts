@@ -249,7 +249,7 @@ export class NodeSnapshots implements SnapshotNode {
 
   #copying(folders: readonly string[], part: Part): Copying {
     const { partitions, clock, transactions, logDirectories } = this.#services;
-    const ofTransactions = transactions.topic.asCreated.name;
+    const ofTransactions = transactions.topic.definition.name;
     const logsNow = (): readonly PlacedLog[] =>
       logDirectories.flatMap((directory, index) =>
         Array.from(partitions.listInDirectory(directory)).flatMap((partition) => {
@@ -346,9 +346,9 @@ export class NodeSnapshots implements SnapshotNode {
       Array.from(image.topicsByName.get(name)?.partitions.values() ?? []).every(({ replicas }) =>
         replicas.every((id) => id === nodeId),
       );
-    const cleared = internal.filter(({ topic }) => isOnlyHere(topic.asCreated.name));
-    const kept = new Set(cleared.map(({ topic }) => topic.asCreated.name));
-    const others = internal.flatMap(({ topic }) => (kept.has(topic.asCreated.name) ? [] : [topic.asCreated]));
+    const cleared = internal.filter(({ topic }) => isOnlyHere(topic.definition.name));
+    const kept = new Set(cleared.map(({ topic }) => topic.definition.name));
+    const others = internal.flatMap(({ topic }) => (kept.has(topic.definition.name) ? [] : [topic.definition]));
     for (const name of unusedTopics(this.#broker.unchangedTopics?.() ?? [], unused, this.#services)) kept.add(name);
     startLeaderEpochsAbove(controller, controller.image);
     // Submits all changes at once, so that no other change comes between them.

@@ -223,5 +223,5 @@ export interface ConsumerGroupConfig {
 
 export interface ConsumerGroupSettings extends EpochGroupSettings {
   /** Maximum sum of members, subscribed topics and partitions. The assignment of a larger group is computed in another thread. */
-  readonly mostAssignedAtOnce: number;
+  readonly maxInlineAssignmentSize: number;
 }

@@ -81,7 +81,7 @@ describe('A cluster like a release with ZooKeeper', () => {
     /** Holds back the metadata during `write`, and for `LAG_MS` of `read`. */
     const lagging = async <T>(write: () => Promise<unknown>, read: () => Promise<T>): Promise<T> => {
       const controller = cluster.brokers[1]?.services.controller as RemoteController;
-      const { reading } = await controller.hold(async () => {
+      const { reading } = await controller.withMetadataFrozen(async () => {
         await write();
         const begun = read();
         await Promise.race([begun, pause(LAG_MS)]);

@@ -21,7 +21,7 @@ describe('An active controller whose own broker opens its logs', () => {
     await cluster.start(1, 2, 3);
     leader = await cluster.leader();
     const controller = cluster.running.get(leader)?.services.controller as RemoteController;
-    void controller.hold(() => new Promise<void>((resolve) => (release = resolve)));
+    void controller.withMetadataFrozen(() => new Promise<void>((resolve) => (release = resolve)));
   });
   afterEach(() => cluster.end());
 

@@ -18,8 +18,8 @@ describe('GroupThread', () => {
       },
     };
     const thread = new GroupThread(counted, clock);
-    const invalid = thread.do({ kind: 'check', expression: '(' });
-    const matched = thread.do({ kind: 'match', expression: 'a+', topics: 'a\naa\nb' });
+    const invalid = thread.run({ kind: 'check', expression: '(' });
+    const matched = thread.run({ kind: 'match', expression: 'a+', topics: 'a\naa\nb' });
     await clock.advance(1);
     expect(await invalid).to.equal('missing closing )');
     expect(await matched).to.equal('a\naa');
@@ -38,11 +38,11 @@ describe('GroupThread', () => {
       end: () => Promise.resolve(),
     };
     const thread = new GroupThread({ start: () => (started++, dead) }, new VirtualClock());
-    const lost = thread.do({ kind: 'check', expression: 'a' });
+    const lost = thread.run({ kind: 'check', expression: 'a' });
     fail(new Error('out of memory'));
     expect(await lost).to.equal(undefined);
-    const unfinished = thread.do({ kind: 'check', expression: 'a' });
-    thread.end();
+    const unfinished = thread.run({ kind: 'check', expression: 'a' });
+    thread.terminate();
     expect(await unfinished).to.equal(undefined);
     expect(started).to.equal(2);
   });

@@ -16,7 +16,7 @@ describe("a broker's own request", () => {
   it('goes to the next leader if the controller is no longer active', async () => {
     const laboratory = await cluster.running.get(1)?.laboratory;
     const leader = cluster.running.get(await cluster.leader())?.services.controller as RemoteController;
-    QuorumNetwork.of(leader.metadata.quorum).pass({ kind: 'resign', isStopping: false });
+    QuorumNetwork.getOrCreate(leader.metadata.quorum).handleInput({ kind: 'resign', isStopping: false });
     const topics = [{ name: 'orders', numPartitions: 1, replicationFactor: 1, assignments: [], configs: [] }];
     const answer = await laboratory?.ask('createTopics', { topics, timeoutMs: 10_000 });
     expect(answer?.topics[0]?.errorCode).to.equal(ErrorCode.NONE);

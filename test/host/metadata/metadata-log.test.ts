@@ -3,7 +3,7 @@ import { expect } from 'chai';
 import { mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { controlBatch, metadataBatch } from '../../../src/host/metadata/metadata-batch.ts';
+import { encodeControlBatch, encodeMetadataBatch } from '../../../src/host/metadata/metadata-batch.ts';
 import { MetadataLog, type MetadataLogOptions } from '../../../src/host/metadata/metadata-log.ts';
 import { LogDirectory } from '../../../src/log/log-directory.ts';
 import type { MetadataChange } from '../../../src/machine/metadata/metadata-change.ts';
@@ -252,7 +252,7 @@ describe('the metadata log', () => {
     mkdirSync(join(path, '__cluster_metadata-0'));
     const voters = [{ voterId: 1 }];
     const leader = { kind: 'LeaderChange', value: { version: 0, leaderId: 1, voters, grantingVoters: voters } } as const;
-    const batch = controlBatch([leader], { baseOffset: 0, leaderEpoch: 1, nowMs: 0 });
+    const batch = encodeControlBatch([leader], { baseOffset: 0, leaderEpoch: 1, nowMs: 0 });
     writeFileSync(join(path, '__cluster_metadata-0/00000000000000000000.log'), batch);
     const { log, stop } = await open();
     expect(log.kraftVersion).to.equal(0);
@@ -279,7 +279,7 @@ describe('the metadata log', () => {
     const records: MetadataRecordDraft[] = [
       { kind: 'FeatureLevelRecord', value: { name: 'metadata.version', featureLevel: 14 }, version: 0 },
     ];
-    const { bytes } = metadataBatch(records, { baseOffset: 0, leaderEpoch: 1, nowMs: 0 });
+    const { bytes } = encodeMetadataBatch(records, { baseOffset: 0, leaderEpoch: 1, nowMs: 0 });
     writeFileSync(join(path, '__cluster_metadata-0/00000000000000000000.log'), bytes);
     const { log, directory, stop } = await open();
     const before = log.image.brokers.get(1);
@@ -326,7 +326,7 @@ describe('the metadata log', () => {
     }));
     const place = { baseOffset: endOffset, leaderEpoch: 1, nowMs: 0 };
     const file = join(path, '__cluster_metadata-0/00000000000000000000.log');
-    const batch = controlBatch([{ kind: 'KRaftVoters', value: { version: 0, voters } }], place);
+    const batch = encodeControlBatch([{ kind: 'KRaftVoters', value: { version: 0, voters } }], place);
     writeFileSync(file, Buffer.concat([readFileSync(file), batch]));
     expect(await refusal()).to.match(/other voters 2: this node must not become the only controller/);
   });

@@ -4,9 +4,9 @@
 import { mock } from 'node:test';
 import { expect } from 'chai';
 import { MetadataLog, type MetadataLogOptions } from '../../../src/host/metadata/metadata-log.ts';
-import { readSnapshot, snapshotName, snapshotsIn } from '../../../src/host/metadata/metadata-snapshot.ts';
+import { readSnapshot, formatSnapshotName, listSnapshots } from '../../../src/host/metadata/metadata-snapshot.ts';
 import { loadSnapshot, MetadataState } from '../../../src/host/metadata/metadata-state.ts';
-import { controlEntries, metadataEntries } from '../../../src/host/metadata/metadata-batch.ts';
+import { decodeControlBatch, decodeMetadataBatch } from '../../../src/host/metadata/metadata-batch.ts';
 import { LogDirectory } from '../../../src/log/log-directory.ts';
 import { generateImageRecords } from '../../../src/machine/metadata/image-records.ts';
 import { StorageFailure } from '../../../src/world/files.ts';
@@ -18,7 +18,7 @@ import { SeededRandom } from '../../sim/seeded-random.ts';
 const PATH = '/data';
 const DIRECTORY = `${PATH}/__cluster_metadata-0`;
 const HOUR_MS = 3_600_000;
-const RULES = { maxBytesBetween: 1e9, maxIntervalMs: 0, retentionBytes: -1, retentionMs: -1 };
+const RULES = { maxBytesBetweenSnapshots: 1e9, maxIntervalMs: 0, retentionBytes: -1, retentionMs: -1 };
 
 const topic = (name: string, numPartitions = 1) => ({ name, numPartitions, replicationFactor: 1, assignments: [], configs: [] });
 const creation = (...topics: ReturnType<typeof topic>[]) => ({ timeoutMs: 0, validateOnly: false, topics });
@@ -66,13 +66,13 @@ class Node {
   }
 
   snapshots(): number[] {
-    return snapshotsIn(this.files, DIRECTORY).map(({ endOffset }) => endOffset);
+    return listSnapshots(this.files, DIRECTORY).map(({ endOffset }) => endOffset);
   }
 
   pathOfNewest(): string {
-    const newest = snapshotsIn(this.files, DIRECTORY).at(-1);
+    const newest = listSnapshots(this.files, DIRECTORY).at(-1);
     if (newest === undefined) throw new Error('no snapshot');
-    return `${DIRECTORY}/${snapshotName(newest)}`;
+    return `${DIRECTORY}/${formatSnapshotName(newest)}`;
   }
 
   /** Advances the clock and waits for the jobs that become due. */
@@ -94,7 +94,7 @@ describe('snapshots of the metadata log', () => {
 
   it('are taken after enough bytes, contain the image, and are loaded on the next startup', async () => {
     const node = new Node();
-    const log = await node.start({ snapshotRules: { ...RULES, maxBytesBetween: 1500 } });
+    const log = await node.start({ snapshotRules: { ...RULES, maxBytesBetweenSnapshots: 1500 } });
     expect(node.snapshots()).to.deep.equal([]);
     await node.create('a', 'b', 'c', 'd', 'e', 'f', 'g', 'h');
     await node.advance(0);
@@ -111,7 +111,7 @@ describe('snapshots of the metadata log', () => {
 
   it('replace no records while the newest one is still being synced', async () => {
     const node = new Node();
-    const { log } = await node.start({ snapshotRules: { ...RULES, maxBytesBetween: 1, retentionBytes: 1 } });
+    const { log } = await node.start({ snapshotRules: { ...RULES, maxBytesBetweenSnapshots: 1, retentionBytes: 1 } });
     await node.advance(0);
     const offered = node.snapshots().at(-1);
     let endSync = (): void => undefined;
@@ -129,11 +129,11 @@ describe('snapshots of the metadata log', () => {
 
   it('start with a header of version, voters and last timestamp, and end with a footer', async () => {
     const node = new Node();
-    const log = await node.start({ snapshotRules: { ...RULES, maxBytesBetween: 1 } });
+    const log = await node.start({ snapshotRules: { ...RULES, maxBytesBetweenSnapshots: 1 } });
     await node.clock.advance(5000);
     await node.create('a');
     await node.advance(0);
-    const [id] = snapshotsIn(node.files, DIRECTORY).slice(-1);
+    const [id] = listSnapshots(node.files, DIRECTORY).slice(-1);
     if (id === undefined) throw new Error('no snapshot');
     const batches = readSnapshot(node.files, DIRECTORY, id);
     expect(
@@ -145,29 +145,30 @@ describe('snapshots of the metadata log', () => {
     ]);
     const [header, data, footer] = batches;
     if (header === undefined || data === undefined || footer === undefined) throw new Error('a batch is missing');
-    expect(controlEntries(header).map(({ record }) => record.kind)).to.deep.equal([
+    expect(decodeControlBatch(header).map(({ record }) => record.kind)).to.deep.equal([
       'SnapshotHeader',
       'KRaftVersion',
       'KRaftVoters',
     ]);
-    expect(controlEntries(header)[0]?.record.value).to.deep.include({ lastContainedLogTimestamp: 1_700_000_005_000n });
-    expect(controlEntries(footer).map(({ record }) => record.kind)).to.deep.equal(['SnapshotFooter']);
-    expect(metadataEntries(data)[0]?.record.value).to.deep.include({ name: 'metadata.version' });
+    expect(decodeControlBatch(header)[0]?.record.value).to.deep.include({ lastContainedLogTimestamp: 1_700_000_005_000n });
+    expect(decodeControlBatch(footer).map(({ record }) => record.kind)).to.deep.equal(['SnapshotFooter']);
+    expect(decodeMetadataBatch(data)[0]?.record.value).to.deep.include({ name: 'metadata.version' });
     await node.stop();
   });
 
   it('leave the image at the last offset of the log that they contain, as in Apache Kafka', async () => {
     const node = new Node();
-    await node.start({ snapshotRules: { ...RULES, maxBytesBetween: 1 } });
+    await node.start({ snapshotRules: { ...RULES, maxBytesBetweenSnapshots: 1 } });
     await node.create('a');
     await node.advance(0);
     await node.stop();
-    const ids = snapshotsIn(node.files, DIRECTORY);
+    const ids = listSnapshots(node.files, DIRECTORY);
     expect(ids).to.not.have.length(0);
     for (const id of ids) {
       const state = new MetadataState();
       loadSnapshot(state, readSnapshot(node.files, DIRECTORY, id), id);
-      for (const { offset, epoch } of [state.ahead, state.committed]) expect({ endOffset: offset + 1, epoch }).to.deep.equal(id);
+      for (const { offset, epoch } of [state.latestImage, state.committedImage])
+        expect({ endOffset: offset + 1, epoch }).to.deep.equal(id);
     }
   });
 
@@ -189,7 +190,7 @@ describe('snapshots of the metadata log', () => {
   it('replace older records and snapshots that exceed metadata.max.retention.bytes', async () => {
     const node = new Node();
     const options = {
-      snapshotRules: { ...RULES, maxBytesBetween: 1000, retentionBytes: 12_000 },
+      snapshotRules: { ...RULES, maxBytesBetweenSnapshots: 1000, retentionBytes: 12_000 },
       segments: { segmentBytes: 5000, segmentMs: 7 * 24 * HOUR_MS },
     };
     const log = await node.start(options);
@@ -216,7 +217,7 @@ describe('snapshots of the metadata log', () => {
 
   it('expire after metadata.max.retention.ms, except for the newest one', async () => {
     const node = new Node();
-    await node.start({ snapshotRules: { ...RULES, maxBytesBetween: 1, retentionMs: 10 * HOUR_MS } });
+    await node.start({ snapshotRules: { ...RULES, maxBytesBetweenSnapshots: 1, retentionMs: 10 * HOUR_MS } });
     await node.create('a');
     await node.advance(HOUR_MS);
     await node.create('b');
@@ -236,7 +237,7 @@ describe('snapshots of the metadata log', () => {
   ] as const) {
     it(`are ignored if ${what} is missing, and an older snapshot or the log contains the same records`, async () => {
       const node = new Node();
-      await node.start({ snapshotRules: { ...RULES, maxBytesBetween: 500 } });
+      await node.start({ snapshotRules: { ...RULES, maxBytesBetweenSnapshots: 500 } });
       await node.create('a', 'b', 'c', 'd');
       await node.advance(0);
       await node.stop();
@@ -256,7 +257,7 @@ describe('snapshots of the metadata log', () => {
   it('prevent startup if the only snapshot is damaged or truncated, but are not deleted', async () => {
     const node = new Node();
     const segments = { segmentBytes: 1000, segmentMs: 7 * 24 * HOUR_MS };
-    const log = await node.start({ snapshotRules: { ...RULES, maxBytesBetween: 1, retentionMs: HOUR_MS }, segments });
+    const log = await node.start({ snapshotRules: { ...RULES, maxBytesBetweenSnapshots: 1, retentionMs: HOUR_MS }, segments });
     await node.create('a', 'b', 'c', 'd', 'e', 'f');
     await node.advance(2 * HOUR_MS);
     expect(node.snapshots().length).to.equal(1);
@@ -340,7 +341,7 @@ describe('a change with more records than fit in a batch', () => {
     const kinds: string[] = [];
     for await (const batch of again.log.readBatches(before)) {
       if (batch.isControl) continue;
-      const entries = metadataEntries(batch);
+      const entries = decodeMetadataBatch(batch);
       expect(entries.length).to.be.at.most(10_000);
       kinds.push(entries.map(({ record }) => record.kind).at(-1) ?? '');
     }

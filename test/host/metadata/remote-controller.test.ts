@@ -64,7 +64,7 @@ describe('RemoteController', () => {
   });
 
   function controllerOf(o: Pick<RemoteControllerOptions, 'clock' | 'channel' | 'timeoutMs'>): RemoteController {
-    return new RemoteController({ ...o, metadata, outage: () => undefined, brokerEpoch: () => 1 });
+    return new RemoteController({ ...o, metadata, outageReason: () => undefined, brokerEpoch: () => 1 });
   }
 
   it('fails requests immediately while the broker shuts down, so that they do not block the shutdown', async () => {

@@ -45,7 +45,7 @@ describe('directory assignments', () => {
     const results = [assign(0, 'a'), assign(7, 'a'), assign(0, 'b')];
     endTurn();
     expect(await Promise.all(results)).to.deep.equal([0, 7, 0]);
-    await assignments.settled();
+    await assignments.waitUntilSent();
     expect(asked.map((one) => one.assignments.map(({ directoryId }) => directoryId))).to.deep.equal([['b', 'a']]);
   });
 
@@ -55,7 +55,7 @@ describe('directory assignments', () => {
     controller.isClosed = true;
     endTurn();
     expect(await results).to.equal(undefined);
-    await assignments.settled();
+    await assignments.waitUntilSent();
   });
 
   it('are sent again if no controller has responded, unless a later one has replaced them', async () => {
@@ -69,7 +69,7 @@ describe('directory assignments', () => {
     await new Promise(setImmediate);
     endTurn();
     expect(await later).to.equal(ErrorCode.NONE);
-    await assignments.settled();
+    await assignments.waitUntilSent();
     const places = asked.map((one) => one.assignments.map(({ partitionIndex, directoryId }) => partitionIndex + directoryId));
     expect(places).to.deep.equal([
       ['0a', '1a'],
@@ -84,7 +84,7 @@ describe('directory assignments', () => {
     });
     const results = assign(0, 'a');
     endTurn();
-    const failed = assignments.settled().then(
+    const failed = assignments.waitUntilSent().then(
       () => null,
       (error: unknown) => String(error),
     );

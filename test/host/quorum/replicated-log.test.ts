@@ -1,10 +1,10 @@
 /** The log of a voter among others: a follower's writes, and what it finds after a power failure. */
 import { expect } from 'chai';
 import { BrokerProperties } from '../../machine/metadata/cluster.ts';
-import { controlBatch, metadataBatch } from '../../../src/host/metadata/metadata-batch.ts';
+import { encodeControlBatch, encodeMetadataBatch } from '../../../src/host/metadata/metadata-batch.ts';
 import { loadMetadata } from '../../../src/host/metadata/metadata-loading.ts';
-import { snapshotName, writeSnapshot } from '../../../src/host/metadata/metadata-snapshot.ts';
-import { dynamicQuorum, voterOf } from '../../../src/host/metadata/quorum-records.ts';
+import { formatSnapshotName, writeSnapshot } from '../../../src/host/metadata/metadata-snapshot.ts';
+import { buildDynamicQuorumRecords, createVoter } from '../../../src/host/metadata/quorum-records.ts';
 import type { ReplicatedLog } from '../../../src/host/quorum/replicated-log.ts';
 import { SnapshotDownload } from '../../../src/host/quorum/snapshot-transfer.ts';
 import { LogDirectory } from '../../../src/log/log-directory.ts';
@@ -19,11 +19,11 @@ const SNAPSHOT = { endOffset: 3, epoch: 4 };
 const place = (baseOffset: number, leaderEpoch: number) => ({ baseOffset, leaderEpoch, nowMs: 0 });
 
 const noOp = (offset: number, epoch: number): Buffer =>
-  metadataBatch([{ kind: 'NoOpRecord', value: {} }], place(offset, epoch)).bytes;
+  encodeMetadataBatch([{ kind: 'NoOpRecord', value: {} }], place(offset, epoch)).bytes;
 
 /** Takes two offsets. */
 const votersAt = (offset: number, ids: readonly number[]): Buffer =>
-  controlBatch(dynamicQuorum(ids.map((id) => voterOf(id, DIRECTORY_ID, [ENDPOINT]))), place(offset, 1));
+  encodeControlBatch(buildDynamicQuorumRecords(ids.map((id) => createVoter(id, DIRECTORY_ID, [ENDPOINT]))), place(offset, 1));
 
 async function open(files: FakeFiles, segmentBytes = 1e6): Promise<ReplicatedLog> {
   const identity = { clusterId: 'AAAAAAAAAAAAAAAAAAAABQ', nodeId: 1, directoryId: DIRECTORY_ID };
@@ -46,7 +46,7 @@ async function snapshotBytes(): Promise<Buffer> {
   const files = new FakeFiles();
   files.makeDirectory('/leader');
   await writeSnapshot(files, '/leader', { id: SNAPSHOT, lastTimestampMs: 0, kraftVersion: 0, voters: undefined, records: [] }, 0);
-  return files.readFile(`/leader/${snapshotName(SNAPSHOT)}`);
+  return files.readFile(`/leader/${formatSnapshotName(SNAPSHOT)}`);
 }
 
 const download = (log: ReplicatedLog, bytes: Buffer): Promise<void> =>

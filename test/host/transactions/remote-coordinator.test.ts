@@ -22,8 +22,8 @@ async function elsewhere(errors: readonly ErrorCode[] | undefined) {
     resultsByPartition === undefined
       ? Promise.reject(new ConnectionFailure('broker:9092', 'gone'))
       : Promise.resolve({ errorCode: NONE, resultsByTransaction: [{ topicResults: [{ name: 't', resultsByPartition }] }] });
-  const brokers = { peer: () => ({ request }) } as unknown as RemoteCoordinatorOptions['brokers'];
-  return { claim, coordinator: new RemoteCoordinator({ nodeId: 1, image, here: one.transactions, brokers }) };
+  const brokers = { getPeer: () => ({ request }) } as unknown as RemoteCoordinatorOptions['brokers'];
+  return { claim, coordinator: new RemoteCoordinator({ nodeId: 1, image, localCoordinator: one.transactions, brokers }) };
 }
 
 describe('RemoteCoordinator', () => {

@@ -1,5 +1,5 @@
 import { expect } from 'chai';
-import { RemoteMarkers } from '../../../src/host/transactions/remote-markers.ts';
+import { RemoteMarkerWriter } from '../../../src/host/transactions/remote-markers.ts';
 import { ErrorCode } from '../../../src/wire/generated/errors.ts';
 import { VirtualClock } from '../../../src/world/virtual-clock.ts';
 
@@ -7,7 +7,7 @@ describe('Markers for another broker', () => {
   it('cause one warning if the broker has not stored them for ten seconds', async () => {
     const clock = new VirtualClock(0);
     const warnings: string[] = [];
-    const markers = new RemoteMarkers(clock, { peer: () => undefined }, (message) => warnings.push(message));
+    const markers = new RemoteMarkerWriter(clock, { getPeer: () => undefined }, (message) => warnings.push(message));
     const end = { producerId: 1, producerEpoch: 0, coordinatorEpoch: 0, committed: true, transactionVersion: 0 };
     const counts = [];
     for (let attempt = 0; attempt < 4; attempt++) {

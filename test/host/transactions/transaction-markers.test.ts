@@ -151,9 +151,9 @@ describe('TransactionMarkers', () => {
       },
     });
     markers.writeAll({
-      end,
+      marker: end,
       partitions: new Map([['t', new Set([0, 1])]]),
-      onMarked: (partitions) => marked.push(...(partitions.get('t') ?? [])),
+      onMarkersWritten: (partitions) => marked.push(...(partitions.get('t') ?? [])),
       onFenced: () => undefined,
     });
     await small.turn();

@@ -30,7 +30,7 @@ export const CONSUMER_SETTINGS: ConsumerGroupSettings = {
   sessionTimeoutMs: 45_000,
   heartbeatIntervalMs: 5000,
   assignmentIntervalMs: 0,
-  mostAssignedAtOnce: Number.POSITIVE_INFINITY,
+  maxInlineAssignmentSize: Number.POSITIVE_INFINITY,
 };
 
 export const CONSUMER_CONFIG: ConsumerGroupConfig = {

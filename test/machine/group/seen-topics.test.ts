@@ -14,7 +14,7 @@ describe('The hash of a large subscription that was prepared ahead', () => {
 
   for (const [title, change, subscribedTopicNames, existing] of cases) {
     it(`is not used if ${title}`, () => {
-      const groups = new ConsumerGroups({ mostAssignedAtOnce: 0 });
+      const groups = new ConsumerGroups({ maxInlineAssignmentSize: 0 });
       groups.ask({ kind: 'lookAhead', topicNames: ['t'], allTopicNames: toTopicNameSet(names) });
       change(groups);
 
@@ -28,7 +28,7 @@ describe('The hash of a large subscription that was prepared ahead', () => {
   }
 
   it('is used if nothing has changed', () => {
-    const groups = new ConsumerGroups({ mostAssignedAtOnce: 0 });
+    const groups = new ConsumerGroups({ maxInlineAssignmentSize: 0 });
     groups.ask({ kind: 'lookAhead', topicNames: ['t'], allTopicNames: toTopicNameSet(names) });
     groups.ask({ kind: 'lookAhead', topicNames: ['u'] });
     const first = groups.topics.getByName('t');

@@ -104,7 +104,7 @@ function shouldAssignInWorker(
   pendingGroupState: PendingGroupState,
   isHomogeneous: boolean,
 ): boolean {
-  const { mostAssignedAtOnce: maxInlineAssignmentSize } = config.consumer.getGroupSettings(groupId);
+  const { maxInlineAssignmentSize } = config.consumer.getGroupSettings(groupId);
   if (maxInlineAssignmentSize === Number.POSITIVE_INFINITY) return false;
   const { subscriptions, memberCount } = pendingGroupState;
   let size = memberCount;

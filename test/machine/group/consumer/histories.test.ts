@@ -29,7 +29,7 @@ class History {
     const assignmentIntervalMs = this.#pick([0, 0, 1000]);
     // With 0, another thread computes every assignment.
     const mostAssignedAtOnce = this.#pick([Number.POSITIVE_INFINITY, 0, 8]);
-    const settings = { ...CONSUMER_SETTINGS, assignmentIntervalMs, mostAssignedAtOnce };
+    const settings = { ...CONSUMER_SETTINGS, assignmentIntervalMs, maxInlineAssignmentSize: mostAssignedAtOnce };
     this.groups = new Groups({ consumer: { ...CONSUMER_CONFIG, getGroupSettings: () => settings } });
     for (const name of TOPICS) this.#grow(name, 1 + this.#below(5));
     const classic = this.#pick([0, 0, 2, 3]);

@@ -9,7 +9,7 @@ describe('A large consumer group', () => {
   let groups: Groups;
 
   beforeEach(() => {
-    const settingsOf = () => ({ ...CONSUMER_SETTINGS, mostAssignedAtOnce: 10 });
+    const settingsOf = () => ({ ...CONSUMER_SETTINGS, maxInlineAssignmentSize: 10 });
     groups = new Groups({ consumer: { ...CONSUMER_CONFIG, getGroupSettings: settingsOf } });
     groups.topics.put('t', 12);
   });

@@ -39,7 +39,7 @@ describe('The target assignment of a consumer group', () => {
 
   it('is computed in another thread if members, partitions and differing subscriptions exceed the limit', () => {
     const isOffloaded = (mostAssignedAtOnce: number, subscribedTopicNames: string[], instanceId: string | null): boolean => {
-      const groups = new ConsumerGroups({ mostAssignedAtOnce });
+      const groups = new ConsumerGroups({ maxInlineAssignmentSize: mostAssignedAtOnce });
       groups.add('a');
       groups.add('b', { subscribedTopicNames, instanceId });
 
@@ -55,7 +55,7 @@ describe('The target assignment of a consumer group', () => {
   });
 
   it('does not count the successor of a static member as a further member', () => {
-    const groups = new ConsumerGroups({ mostAssignedAtOnce: 3 });
+    const groups = new ConsumerGroups({ maxInlineAssignmentSize: 3 });
     groups.add('a', { instanceId: 'i' });
     groups.beat('a', { instanceId: 'i', memberEpoch: -2 });
 
@@ -68,7 +68,7 @@ describe('The target assignment of a consumer group', () => {
     let groups: ConsumerGroups;
 
     beforeEach(() => {
-      groups = new ConsumerGroups({ mostAssignedAtOnce: 0 });
+      groups = new ConsumerGroups({ maxInlineAssignmentSize: 0 });
       groups.add('a', { instanceId: 'i' });
     });
 
