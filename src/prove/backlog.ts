@@ -6,47 +6,59 @@ import type { Broker } from '../broker/broker.ts';
 import type { Kafka } from '../client/kafka.ts';
 import { topicsOf } from '../client/metadata.ts';
 import { placeOf } from '../client/partition-offsets.ts';
-import { endsOf, type Lag, lagOf, type Reader } from './lag.ts';
+import { fetchEndOffsets, type ConsumerLag, measureLag, type GroupSubscription } from './lag.ts';
 
-export interface Backlog extends Lag {
+export interface Backlog extends ConsumerLag {
   /** Whether a group has committed offsets of the input. */
-  readonly isCommitting: boolean;
+  readonly hasCommittedInput: boolean;
   /** Whether records are left in topics other than the input, such as retry topics. */
-  readonly hasOwnRecords: boolean;
+  readonly hasRecordsInOtherTopics: boolean;
   /** Groups whose members have a topic with records, for which they have not committed any offset. */
-  readonly newReaders: readonly Reader[];
+  readonly uncommittedSubscriptions: readonly GroupSubscription[];
   readonly memberCount: number;
   readonly hasOpenTransaction: boolean;
 }
 
-export async function backlogOf(inputs: readonly string[], broker: Broker, kafka: Kafka): Promise<Backlog> {
+export async function measureBacklog(inputTopics: readonly string[], broker: Broker, kafka: Kafka): Promise<Backlog> {
   const topics = (await topicsOf(kafka)).filter(({ isInternal }) => !isInternal);
   const names = topics.map(({ name }) => name);
-  const lag = await lagOf(names, kafka);
-  const { partitions, ends } = await endsOf(topics, kafka);
-  const endOf = (one: (typeof partitions)[number]): number => ends.get(placeOf(one)) ?? 0;
-  const behind = new Map(lag.behind);
-  const own = partitions.filter((one) => !inputs.includes(one.topic) && (behind.get(placeOf(one)) ?? 0) > 0);
-  for (const one of own) {
+  const lag = await measureLag(names, kafka);
+  const { partitions, ends: endOffsets } = await fetchEndOffsets(topics, kafka);
+  const getEndOffset = (partition: (typeof partitions)[number]): number => endOffsets.get(placeOf(partition)) ?? 0;
+  const lagByPartition = new Map(lag.lagByPartition);
+  const laggingOtherPartitions = partitions.filter(
+    (partition) => !inputTopics.includes(partition.topic) && (lagByPartition.get(placeOf(partition)) ?? 0) > 0,
+  );
+  for (const partition of laggingOtherPartitions) {
     // The markers of transactions have offsets, too, but many clients never commit past them.
-    const from = Math.max(0, endOf(one) - (behind.get(placeOf(one)) ?? 0));
-    behind.set(placeOf(one), (await broker.messages(one.topic, { partition: one.partition, from })).length);
+    const startOffset = Math.max(0, getEndOffset(partition) - (lagByPartition.get(placeOf(partition)) ?? 0));
+    lagByPartition.set(
+      placeOf(partition),
+      (await broker.messages(partition.topic, { partition: partition.partition, from: startOffset })).length,
+    );
   }
   const groups = await describedGroups(await listedGroups(kafka), kafka, kafka.any);
-  const assigned = groups
+  const assignedSubscriptions = groups
     .filter(({ type }) => type !== 'share')
     .flatMap(({ groupId, members }) => members.flatMap(({ assignment }) => assignment.map(({ topic }) => ({ groupId, topic }))));
-  const hasRecords = ({ topic }: Reader): boolean => partitions.some((one) => one.topic === topic && endOf(one) > 0);
+  const hasRecords = ({ topic }: GroupSubscription): boolean =>
+    partitions.some((partition) => partition.topic === topic && getEndOffset(partition) > 0);
   return {
     ...lag,
-    behind,
-    isCommitting: partitions.some((one) => inputs.includes(one.topic) && behind.has(placeOf(one))),
-    hasOwnRecords: own.some((one) => behind.get(placeOf(one)) !== 0),
-    newReaders: assigned.filter((one) => hasRecords(one) && !includesReader(lag.readers, one)),
+    lagByPartition,
+    hasCommittedInput: partitions.some(
+      (partition) => inputTopics.includes(partition.topic) && lagByPartition.has(placeOf(partition)),
+    ),
+    hasRecordsInOtherTopics: laggingOtherPartitions.some((partition) => lagByPartition.get(placeOf(partition)) !== 0),
+    uncommittedSubscriptions: assignedSubscriptions.filter(
+      (subscription) => hasRecords(subscription) && !includesSubscription(lag.subscriptions, subscription),
+    ),
     memberCount: groups.reduce((sum, { members }) => sum + members.length, 0),
     hasOpenTransaction: (await heldPartitions(partitions, kafka)).length > 0,
   };
 }
 
-export const includesReader = (readers: readonly Reader[], { groupId, topic }: Reader): boolean =>
-  readers.some((one) => one.groupId === groupId && one.topic === topic);
+export const includesSubscription = (
+  subscriptions: readonly GroupSubscription[],
+  { groupId, topic }: GroupSubscription,
+): boolean => subscriptions.some((subscription) => subscription.groupId === groupId && subscription.topic === topic);

@@ -8,33 +8,33 @@
 import { topicsOf } from '../client/metadata.ts';
 import type { Fault } from '../lab/faults.ts';
 import type { Clock } from '../world/clock.ts';
-import { endsOf } from './lag.ts';
-import { commitIn } from './requests.ts';
+import { fetchEndOffsets } from './lag.ts';
+import { parseCommitRequest } from './requests.ts';
 import type { InputRecord } from './setup.ts';
 import type { Trial } from './trial.ts';
 
 /** Once to twice this time is enough to fetch records, but not to finish their work. */
-const SHORTEST_LEAD_MS = 40;
+const MIN_LEAD_TIME_MS = 40;
 /** Each is twice the one before, so that the first one that a commit covers cannot reach an earlier batch. */
-const LONGER_LEADS_MS = [200, 400, 800, 1600];
+const LONGER_LEAD_TIMES_MS = [200, 400, 800, 1600];
 /** A round time for a batch divides this one. It runs out in a suspension of this length, and again this long after it. */
-const ROUND_MS = 1000;
-const TICK_MS = 50;
+const SUSPENSION_MS = 1000;
+const POLL_INTERVAL_MS = 50;
 /** The leads of one strike that are tried again, because a busy machine has delayed their records. */
-const MOST_REPEATS = 3;
+const MAX_REPEATS = 3;
 /** A kill that comes this long after its commit says nothing about the work at that commit. */
-const LATE_KILL_MS = 250;
-const TOO_BUSY = 'the machine was too busy. Repeat the event with --only';
-const TOO_SHORT = 'the input was too short. Give it more input';
+const MAX_KILL_DELAY_MS = 250;
+const MACHINE_BUSY_REASON = 'the machine was too busy. Repeat the event with --only';
+const INPUT_TOO_SHORT_REASON = 'the input was too short. Give it more input';
 
 export class CommitTimer {
   readonly #trial: Trial;
   readonly #clock: Clock;
   readonly #intervalMs: number;
   /** The index of the first lead of the next strike: the last one that was too short. */
-  #firstIndex = 0;
+  #firstLeadTimeIndex = 0;
   /** How late the last two ticks were. After a stall, a tick ends before the broker reads the commit that has waited. */
-  #delaysMs: readonly number[] = [];
+  #recentTimerDelaysMs: readonly number[] = [];
 
   constructor(trial: Trial, clock: Clock, intervalMs: number) {
     this.#trial = trial;
@@ -43,72 +43,75 @@ export class CommitTimer {
   }
 
   /** Whether a recent commit of the present process shows when its next one is due. */
-  get isKnown(): boolean {
-    return this.#clock.now() - this.#trial.traffic.committedMs < this.#intervalMs;
+  get canPredictNextCommit(): boolean {
+    return this.#clock.now() - this.#trial.traffic.lastCommitMs < this.#intervalMs;
   }
 
   /**
    * Feeds the portion shortly before a commit. If this commit covers none of it, the fault spares the commit, and the records of
-   * `takeMore` arrive earlier before the next one. Returns why the strike is misplaced, if it is.
+   * `takeNextChunk` arrive earlier before the next one. Returns why the strike is misplaced, if it is.
    */
-  async feed(
-    portion: readonly InputRecord[],
-    takeMore: () => readonly InputRecord[],
+  async produceBeforeCommit(
+    inputChunk: readonly InputRecord[],
+    takeNextChunk: () => readonly InputRecord[],
     fault: Fault,
-    chance: number,
+    randomFraction: number,
   ): Promise<string | undefined> {
     const trial = this.#trial;
-    const longer = LONGER_LEADS_MS.map((leadMs) => leadMs * (1 + chance / 4)).filter((leadMs) => leadMs < this.#intervalMs);
-    const leads = [SHORTEST_LEAD_MS * (1 + chance), ...longer];
-    const firstIndex = Math.min(this.#firstIndex, leads.length - 1);
-    let fedFrom: ReadonlyMap<string, number> = new Map();
+    const longerLeadTimesMs = LONGER_LEAD_TIMES_MS.map((leadTimeMs) => leadTimeMs * (1 + randomFraction / 4)).filter(
+      (leadTimeMs) => leadTimeMs < this.#intervalMs,
+    );
+    const leadTimesMs = [MIN_LEAD_TIME_MS * (1 + randomFraction), ...longerLeadTimesMs];
+    const firstIndex = Math.min(this.#firstLeadTimeIndex, leadTimesMs.length - 1);
+    let chunkStartOffsets: ReadonlyMap<string, number> = new Map();
     trial.broker.faults.narrow(fault, (request) => {
-      const commit = trial.traffic.advancingCommit(request);
-      const offsets = commit === undefined ? [] : [...commitIn(commit).offsets];
-      return offsets.some(([place, offset]) => offset > (fedFrom.get(place) ?? Infinity));
+      const commit = trial.traffic.findAdvancingCommit(request);
+      const offsets = commit === undefined ? [] : [...parseCommitRequest(commit).offsets];
+      return offsets.some(([partitionName, offset]) => offset > (chunkStartOffsets.get(partitionName) ?? Infinity));
     });
-    const isBlind = trial.traffic.committedMs === 0;
-    let repeats = 0;
-    for (let index = firstIndex; index < leads.length; ) {
-      const leadMs = leads[index] ?? 0;
-      const { ends } = await endsOf(await topicsOf(trial.kafka), trial.kafka);
+    const hasNoCommitYet = trial.traffic.lastCommitMs === 0;
+    let repeatCount = 0;
+    for (let index = firstIndex; index < leadTimesMs.length; ) {
+      const leadTimeMs = leadTimesMs[index] ?? 0;
+      const { ends: endOffsets } = await fetchEndOffsets(await topicsOf(trial.kafka), trial.kafka);
       // A batch then begins halfway between the records and the commit.
-      const suspensionLeadMs = 2 * ROUND_MS + leadMs / 2;
-      const suspends = index > 0 && suspensionLeadMs < this.#intervalMs;
-      const neededMs = suspends ? suspensionLeadMs : leadMs;
-      const dueMs = this.#commitDueAfter(neededMs);
+      const suspensionLeadMs = 2 * SUSPENSION_MS + leadTimeMs / 2;
+      const shouldSuspend = index > 0 && suspensionLeadMs < this.#intervalMs;
+      const neededMs = shouldSuspend ? suspensionLeadMs : leadTimeMs;
+      const dueMs = this.#predictCommitTimeMs(neededMs);
       await this.#waitUntil(dueMs - neededMs, fault);
       if (fault.hits.length > 0) break;
-      const records = fedFrom.size === 0 ? portion : takeMore();
-      if (records.length === 0) return TOO_SHORT;
-      const resumeMs = dueMs - suspensionLeadMs + ROUND_MS;
-      if (suspends) await trial.suspendWhile(() => this.#waitUntil(resumeMs, fault));
-      const resumedLateMs = suspends ? this.#clock.now() - resumeMs : 0;
-      await this.#waitUntil(dueMs - leadMs, fault);
-      fedFrom = ends;
-      this.#firstIndex = Math.max(0, index - 1);
-      await trial.feed(records);
-      const isLate = Math.max(resumedLateMs, this.#clock.now() - (dueMs - leadMs)) > Math.max(leadMs / 2, TICK_MS);
+      const records = chunkStartOffsets.size === 0 ? inputChunk : takeNextChunk();
+      if (records.length === 0) return INPUT_TOO_SHORT_REASON;
+      const resumeMs = dueMs - suspensionLeadMs + SUSPENSION_MS;
+      if (shouldSuspend) await trial.suspendWhile(() => this.#waitUntil(resumeMs, fault));
+      const resumedLateMs = shouldSuspend ? this.#clock.now() - resumeMs : 0;
+      await this.#waitUntil(dueMs - leadTimeMs, fault);
+      chunkStartOffsets = endOffsets;
+      this.#firstLeadTimeIndex = Math.max(0, index - 1);
+      await trial.produceInput(records);
+      const isLate =
+        Math.max(resumedLateMs, this.#clock.now() - (dueMs - leadTimeMs)) > Math.max(leadTimeMs / 2, POLL_INTERVAL_MS);
       if (!isLate) index++;
-      else if (++repeats > MOST_REPEATS) return TOO_BUSY;
+      else if (++repeatCount > MAX_REPEATS) return MACHINE_BUSY_REASON;
     }
-    if (isBlind) return TOO_SHORT;
+    if (hasNoCommitYet) return INPUT_TOO_SHORT_REASON;
     await this.#waitUntil(this.#clock.now() + this.#intervalMs, fault);
-    return this.#delaysMs.some((delayMs) => delayMs > LATE_KILL_MS) ? TOO_BUSY : undefined;
+    return this.#recentTimerDelaysMs.some((delayMs) => delayMs > MAX_KILL_DELAY_MS) ? MACHINE_BUSY_REASON : undefined;
   }
 
-  /** The time of the first commit that is more than `ms` away. */
-  #commitDueAfter(ms: number): number {
-    const earliestMs = this.#clock.now() + ms;
-    return earliestMs + this.#intervalMs - ((earliestMs - this.#trial.traffic.committedMs) % this.#intervalMs);
+  /** The time of the first commit that is more than `minDelayMs` away. */
+  #predictCommitTimeMs(minDelayMs: number): number {
+    const earliestMs = this.#clock.now() + minDelayMs;
+    return earliestMs + this.#intervalMs - ((earliestMs - this.#trial.traffic.lastCommitMs) % this.#intervalMs);
   }
 
   /** Ends early if the fault has hit. */
   async #waitUntil(timeMs: number, fault: Fault): Promise<void> {
     for (let nowMs = this.#clock.now(); fault.hits.length === 0 && nowMs < timeMs; nowMs = this.#clock.now()) {
-      const tickMs = Math.min(TICK_MS, timeMs - nowMs);
+      const tickMs = Math.min(POLL_INTERVAL_MS, timeMs - nowMs);
       await this.#trial.pause(tickMs);
-      this.#delaysMs = [...this.#delaysMs.slice(-1), this.#clock.now() - nowMs - tickMs];
+      this.#recentTimerDelaysMs = [...this.#recentTimerDelaysMs.slice(-1), this.#clock.now() - nowMs - tickMs];
     }
   }
 }

@@ -11,62 +11,62 @@ export interface OutputRecord {
   readonly value: string | null;
 }
 
-export interface Changed {
+export interface ChangedRecord {
   /** The record that the run without an event wrote. */
   readonly expected: OutputRecord;
   readonly found: OutputRecord;
 }
 
-export interface Difference {
+export interface RecordDifference {
   readonly lost: readonly OutputRecord[];
   /** One entry for each copy too many. */
   readonly doubled: readonly OutputRecord[];
   /** Lost and new under the same key, such as a sum that counts a record twice. */
-  readonly wrong: readonly Changed[];
+  readonly wrong: readonly ChangedRecord[];
   /** The fewest records to move so that each key has the expected order. */
   readonly misplaced: readonly OutputRecord[];
   /** New records that replace none. */
   readonly added: readonly OutputRecord[];
 }
 
-export function compare(expected: readonly OutputRecord[], found: readonly OutputRecord[]): Difference {
+export function compareRecords(expected: readonly OutputRecord[], actual: readonly OutputRecord[]): RecordDifference {
   const difference = {
     lost: [] as OutputRecord[],
     doubled: [] as OutputRecord[],
-    wrong: [] as Changed[],
+    wrong: [] as ChangedRecord[],
     misplaced: [] as OutputRecord[],
     added: [] as OutputRecord[],
   };
-  const [before, after] = [groupedBy(expected, groupOf), groupedBy(found, groupOf)];
-  for (const group of new Set([...before.keys(), ...after.keys()])) {
-    const [old, now] = [before.get(group) ?? [], after.get(group) ?? []];
-    const lost = without(old, now);
-    const surplus = without(now, old);
-    const known = new Set(old.map(({ value }) => value));
-    const fresh: OutputRecord[] = [];
-    for (const one of surplus) {
-      if (known.has(one.value)) difference.doubled.push(one);
-      else fresh.push(one);
-      known.add(one.value);
+  const [expectedByKey, actualByKey] = [groupedBy(expected, toGroupKey), groupedBy(actual, toGroupKey)];
+  for (const groupKey of new Set([...expectedByKey.keys(), ...actualByKey.keys()])) {
+    const [expectedRecords, actualRecords] = [expectedByKey.get(groupKey) ?? [], actualByKey.get(groupKey) ?? []];
+    const lostRecords = subtractRecords(expectedRecords, actualRecords);
+    const surplusRecords = subtractRecords(actualRecords, expectedRecords);
+    const knownValues = new Set(expectedRecords.map(({ value }) => value));
+    const newRecords: OutputRecord[] = [];
+    for (const record of surplusRecords) {
+      if (knownValues.has(record.value)) difference.doubled.push(record);
+      else newRecords.push(record);
+      knownValues.add(record.value);
     }
     // Records without a key have nothing in common, so that none of them replaces another.
-    const pairs = old[0]?.key === null ? 0 : Math.min(lost.length, fresh.length);
-    for (let index = 0; index < pairs; index++)
-      difference.wrong.push({ expected: lost[index] as OutputRecord, found: fresh[index] as OutputRecord });
-    difference.lost.push(...lost.slice(pairs));
-    difference.added.push(...fresh.slice(pairs));
-    if (old[0]?.key !== null) difference.misplaced.push(...misplacedIn(old, now));
+    const pairCount = expectedRecords[0]?.key === null ? 0 : Math.min(lostRecords.length, newRecords.length);
+    for (let index = 0; index < pairCount; index++)
+      difference.wrong.push({ expected: lostRecords[index] as OutputRecord, found: newRecords[index] as OutputRecord });
+    difference.lost.push(...lostRecords.slice(pairCount));
+    difference.added.push(...newRecords.slice(pairCount));
+    if (expectedRecords[0]?.key !== null) difference.misplaced.push(...findOutOfOrderRecords(expectedRecords, actualRecords));
   }
   return difference;
 }
 
-const groupOf = ({ topic, key }: OutputRecord): string => JSON.stringify([topic, key]);
+const toGroupKey = ({ topic, key }: OutputRecord): string => JSON.stringify([topic, key]);
 
-/** The records of `all` that are left after each record of `others` has removed one with its value. Keeps the first copies. */
-export function without(all: readonly OutputRecord[], others: readonly OutputRecord[]): OutputRecord[] {
+/** The records of `records` that are left after each record of `recordsToRemove` has removed one with its value. Keeps the first copies. */
+export function subtractRecords(records: readonly OutputRecord[], recordsToRemove: readonly OutputRecord[]): OutputRecord[] {
   const counts = new Map<string | null, number>();
-  for (const { value } of others) counts.set(value, (counts.get(value) ?? 0) + 1);
-  return all.filter(({ value }) => {
+  for (const { value } of recordsToRemove) counts.set(value, (counts.get(value) ?? 0) + 1);
+  return records.filter(({ value }) => {
     const count = counts.get(value) ?? 0;
     counts.set(value, count - 1);
     return count <= 0;
@@ -74,31 +74,31 @@ export function without(all: readonly OutputRecord[], others: readonly OutputRec
 }
 
 /** Returns the values outside of the longest sequence that has the expected order. */
-function misplacedIn(expected: readonly OutputRecord[], found: readonly OutputRecord[]): OutputRecord[] {
-  const places = new Map([...new Set(expected.map(({ value }) => value))].map((value, place) => [value, place]));
-  const seen = new Set<string | null>();
-  const order: { readonly place: number; readonly record: OutputRecord }[] = [];
-  for (const record of found) {
-    const place = places.get(record.value);
-    if (place === undefined || seen.has(record.value)) continue;
-    seen.add(record.value);
-    order.push({ place, record });
+function findOutOfOrderRecords(expected: readonly OutputRecord[], actual: readonly OutputRecord[]): OutputRecord[] {
+  const rankByValue = new Map([...new Set(expected.map(({ value }) => value))].map((value, rank) => [value, rank]));
+  const seenValues = new Set<string | null>();
+  const rankedRecords: { readonly rank: number; readonly record: OutputRecord }[] = [];
+  for (const record of actual) {
+    const rank = rankByValue.get(record.value);
+    if (rank === undefined || seenValues.has(record.value)) continue;
+    seenValues.add(record.value);
+    rankedRecords.push({ rank, record });
   }
-  const kept = longestAscent(order.map(({ place }) => place));
-  return order.filter((_unused, index) => !kept.has(index)).map(({ record }) => record);
+  const inOrderIndexes = findLongestIncreasingSubsequence(rankedRecords.map(({ rank }) => rank));
+  return rankedRecords.filter((_entry, index) => !inOrderIndexes.has(index)).map(({ record }) => record);
 }
 
 /** Returns the indexes of a longest ascending subsequence. All places differ. */
-function longestAscent(places: readonly number[]): ReadonlySet<number> {
+function findLongestIncreasingSubsequence(ranks: readonly number[]): ReadonlySet<number> {
   /** For each length, the index of the lowest place that ends a subsequence of this length. */
-  const ends: number[] = [];
-  const previous: (number | undefined)[] = [];
-  for (const [index, place] of places.entries()) {
-    const last = lastAtMost(ends.length, (at) => places[ends[at] as number] as number, place);
-    previous.push(ends[last]);
-    ends[last + 1] = index;
+  const tailIndexes: number[] = [];
+  const predecessorIndexes: (number | undefined)[] = [];
+  for (const [index, rank] of ranks.entries()) {
+    const tailPosition = lastAtMost(tailIndexes.length, (position) => ranks[tailIndexes[position] as number] as number, rank);
+    predecessorIndexes.push(tailIndexes[tailPosition]);
+    tailIndexes[tailPosition + 1] = index;
   }
-  const kept = new Set<number>();
-  for (let index = ends.at(-1); index !== undefined; index = previous[index]) kept.add(index);
-  return kept;
+  const inOrderIndexes = new Set<number>();
+  for (let index = tailIndexes.at(-1); index !== undefined; index = predecessorIndexes[index]) inOrderIndexes.add(index);
+  return inOrderIndexes;
 }

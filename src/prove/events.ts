@@ -2,69 +2,69 @@
 import { addPartitions } from '../admin/topic-changes.ts';
 import { partitionOf } from '../client/partitioner.ts';
 import { topicsOf } from '../client/metadata.ts';
-import { COMMITS, OFFSET_COMMITS } from './requests.ts';
-import type { Quiet, Run } from './run.ts';
-import { secondHasShared, startSecond } from './second-instance.ts';
+import { COMMIT_APIS, OFFSET_COMMIT_APIS } from './requests.ts';
+import type { BaselineStats, RunResult } from './run.ts';
+import { verifySecondInstanceSharedWork, startSecondInstance } from './second-instance.ts';
 import type { InputRecord } from './setup.ts';
-import type { Place } from './strike.ts';
+import type { StrikePoint } from './strike.ts';
 import type { Trial } from './trial.ts';
 
 /** A commit that comes before its write gets through in this time. */
-const EARLY_COMMIT_MS = 700;
+const EARLY_COMMIT_WAIT_MS = 700;
 /** After SIGTERM, an application that does not wait for its write ends in this time, even if it first leaves its group. */
-const UNAWAITED_WRITE_MS = 3000;
+const SIGTERM_WRITE_HOLD_MS = 3000;
 /** The default of `auto.commit.interval.ms`. */
 const AUTO_COMMIT_MS = 5000;
-const SLOW_MS = 1000;
-const RESTART_MS = 500;
-const REFRESH_MS = 60_000;
+const SLOW_WRITE_DELAY_MS = 1000;
+const BROKER_DOWNTIME_MS = 500;
+const METADATA_REFRESH_TIMEOUT_MS = 60_000;
 const WEEK_MS = 7 * 24 * 60 * 60 * 1000;
-const ABORTED_RECORDS = 3;
+const ABORTED_RECORD_COUNT = 3;
 /** No decoder accepts these bytes: no text, no JSON, no schema id, no message of Protobuf. */
-const BAD_VALUE = Buffer.from([0xff, 0xfe, 0x00, 0xff, 0x80, 0xc1, 0x00, 0xff]);
+const UNDECODABLE_VALUE = Buffer.from([0xff, 0xfe, 0x00, 0xff, 0x80, 0xc1, 0x00, 0xff]);
 
-export interface Moment {
+export interface StrikeContext {
   readonly trial: Trial;
-  readonly quiet: Quiet;
-  readonly place: Place;
+  readonly baselineStats: BaselineStats;
+  readonly strikePoint: StrikePoint;
   /** The records that a service got before the strike. */
-  readonly before: readonly InputRecord[];
+  readonly recordsBefore: readonly InputRecord[];
   /** The records that it gets afterwards. */
-  readonly after: readonly InputRecord[];
+  readonly recordsAfter: readonly InputRecord[];
   /** Lets the held request continue. */
   release(): void;
 }
 
-export interface Event {
+export interface ProofEvent {
   readonly name: string;
   /** What happens, for people. */
-  readonly about: string;
+  readonly description: string;
   /** The default number of strikes. 1 for an event that cannot be repeated. */
-  readonly count: number;
+  readonly defaultStrikeCount: number;
   /** Empty for an event that lasts for the whole run. */
-  readonly places: readonly Place[];
+  readonly strikePoints: readonly StrikePoint[];
   /** Returns true if the run shows that the event took place, or else what is missing. Without it, a run has no verdict. */
-  evidence(run: Run): true | string;
+  verifyOccurred(run: RunResult): true | string;
   /** Whether the event only happens to services. */
   readonly needsInput?: true;
   /** The signal with which the event ends the process. Such events do not happen to tests. */
-  readonly stop?: NodeJS.Signals;
+  readonly stopSignal?: NodeJS.Signals;
   /** Whether each written topic has to be struck, because each may have its own producer and its own handling of errors. */
   readonly strikesEachTopic?: true;
   /** Says why the event cannot happen to this application, if it cannot. */
-  obstacle?(quiet: Quiet): string | undefined;
+  findSkipReason?(baselineStats: BaselineStats): string | undefined;
   /** Runs before a service gets its input. */
-  begin?(trial: Trial, quiet: Quiet, input: readonly InputRecord[]): Promise<unknown>;
+  onBeforeInput?(trial: Trial, baselineStats: BaselineStats, input: readonly InputRecord[]): Promise<unknown>;
   /** Runs at each strike. */
-  happen?(moment: Moment): Promise<unknown>;
+  onStrike?(context: StrikeContext): Promise<unknown>;
   /** Runs after a strike, when the application has caught up. Returns the records that follow. */
-  pass?(moment: Moment): Promise<readonly InputRecord[]>;
+  onCaughtUp?(context: StrikeContext): Promise<readonly InputRecord[]>;
   /** Whether the application has to report the event, so that tests may fail. */
-  readonly isVisible?: true;
+  readonly mustBeReported?: true;
   /** Whether each strike adds an input record, which may have results of its own. */
-  readonly hasMoreInput?: true;
+  readonly addsInputRecord?: true;
   /** Whether this record has no readable value, so that its results may be errors or deletions. */
-  readonly isUnreadable?: true;
+  readonly hasUnreadableRecord?: true;
   /** Whether a write that the broker has stored may seem to have failed. */
   readonly hidesSuccess?: true;
   /** Whether the broker runs with `--worst-case`, so that partitions arrive in another order. */
@@ -73,225 +73,274 @@ export interface Event {
   readonly forbidsExit?: true;
 }
 
-const hasHitRequest: Event['evidence'] = ({ struck }) => struck.some(({ hit }) => hit !== undefined) || 'no request was hit';
-const hasExtraRecord: Event['evidence'] = ({ observed }) => observed.extraRecords > 0 || TOO_SHORT;
-const TOO_SHORT = 'no input record was left for the event. Give it more input';
+const verifyRequestHit: ProofEvent['verifyOccurred'] = ({ struck }) =>
+  struck.some(({ hit }) => hit !== undefined) || 'no request was hit';
+const verifyExtraRecord: ProofEvent['verifyOccurred'] = ({ observed }) => observed.extraRecords > 0 || INPUT_TOO_SHORT_REASON;
+const INPUT_TOO_SHORT_REASON = 'no input record was left for the event. Give it more input';
 
-function hasGot(signal: NodeJS.Signals, { observed: { signals } }: Run): true | string {
+function verifySignalReceived(signal: NodeJS.Signals, { observed: { signals } }: RunResult): true | string {
   if (signals.length === 0) return `the process had ended before it could get ${signal}`;
-  const other = signals.find((one) => one !== signal);
-  return other === undefined || `this system has sent ${other} in place of ${signal}. Leave the event out with --without`;
+  const otherSignal = signals.find((receivedSignal) => receivedSignal !== signal);
+  return (
+    otherSignal === undefined || `this system has sent ${otherSignal} in place of ${signal}. Leave the event out with --without`
+  );
 }
 
-const hold: Place['fault'] = (point) => point.hold();
+const holdRequest: StrikePoint['configureFault'] = (point) => point.hold();
 /** An application that writes no records commits offsets while it works. */
-const WORK: readonly Place[] = [{ apis: ['Produce', ...COMMITS], fault: hold }];
-const WRITE: Place = { apis: ['Produce'], about: 'while a write was under way', fault: hold };
-const COMMIT: Place = { apis: COMMITS, about: 'while a commit was under way', fault: hold };
-const BETWEEN: Place = { apis: [], about: 'between requests, while input was not committed', fault: hold };
-const STORED_COMMIT: Place = { ...COMMIT, isStored: true, about: 'right after the broker had stored a commit' };
-const IN_BATCH: Place = { ...BETWEEN, followsFetch: true, about: 'between requests, soon after a fetch had delivered records' };
+const WRITE_OR_COMMIT_POINTS: readonly StrikePoint[] = [{ apis: ['Produce', ...COMMIT_APIS], configureFault: holdRequest }];
+const DURING_WRITE_POINT: StrikePoint = {
+  apis: ['Produce'],
+  description: 'while a write was under way',
+  configureFault: holdRequest,
+};
+const DURING_COMMIT_POINT: StrikePoint = {
+  apis: COMMIT_APIS,
+  description: 'while a commit was under way',
+  configureFault: holdRequest,
+};
+const BETWEEN_REQUESTS_POINT: StrikePoint = {
+  apis: [],
+  description: 'between requests, while input was not committed',
+  configureFault: holdRequest,
+};
+const AFTER_COMMIT_POINT: StrikePoint = {
+  ...DURING_COMMIT_POINT,
+  isAfterProcessing: true,
+  description: 'right after the broker had stored a commit',
+};
+const AFTER_FETCH_POINT: StrikePoint = {
+  ...BETWEEN_REQUESTS_POINT,
+  followsFetch: true,
+  description: 'between requests, soon after a fetch had delivered records',
+};
 /** The writes of a sink cannot be held. Their strikes go to the places at which it is most likely at work. */
-const HELD_WRITE: Place = { ...WRITE, otherwise: IN_BATCH };
-const anywhere = (likeliestInSink: Place): readonly Place[] => [
-  HELD_WRITE,
-  COMMIT,
-  { ...WRITE, isStored: true, about: 'right after the broker had stored a write', otherwise: likeliestInSink },
-  STORED_COMMIT,
-  BETWEEN,
+const HELD_WRITE_POINT: StrikePoint = { ...DURING_WRITE_POINT, fallback: AFTER_FETCH_POINT };
+const listAllStrikePoints = (sinkFallback: StrikePoint): readonly StrikePoint[] => [
+  HELD_WRITE_POINT,
+  DURING_COMMIT_POINT,
+  {
+    ...DURING_WRITE_POINT,
+    isAfterProcessing: true,
+    description: 'right after the broker had stored a write',
+    fallback: sinkFallback,
+  },
+  AFTER_COMMIT_POINT,
+  BETWEEN_REQUESTS_POINT,
 ];
-const onWrite = (fault: Place['fault']): readonly Place[] => [{ apis: ['Produce'], fault }];
+const createWriteStrikePoints = (fault: StrikePoint['configureFault']): readonly StrikePoint[] => [
+  { apis: ['Produce'], configureFault: fault },
+];
 
-export const EVENTS: readonly Event[] = [
+export const PROOF_EVENTS: readonly ProofEvent[] = [
   {
     name: 'killed',
-    about: 'the process ended, and was started again',
-    evidence: (run) => hasGot('SIGKILL', run),
-    count: 8,
-    places: anywhere(STORED_COMMIT),
-    stop: 'SIGKILL',
+    description: 'the process ended, and was started again',
+    verifyOccurred: (run) => verifySignalReceived('SIGKILL', run),
+    defaultStrikeCount: 8,
+    strikePoints: listAllStrikePoints(AFTER_COMMIT_POINT),
+    stopSignal: 'SIGKILL',
     strikesEachTopic: true,
-    happen: (moment) => replace(moment, 'SIGKILL'),
+    onStrike: (context) => restartProcess(context, 'SIGKILL'),
   },
   {
     name: 'deployed',
-    about: 'the process got SIGTERM, and was started again',
-    evidence: (run) => hasGot('SIGTERM', run),
-    count: 5,
-    places: anywhere(IN_BATCH),
-    stop: 'SIGTERM',
-    happen: (moment) => replace(moment, 'SIGTERM'),
+    description: 'the process got SIGTERM, and was started again',
+    verifyOccurred: (run) => verifySignalReceived('SIGTERM', run),
+    defaultStrikeCount: 5,
+    strikePoints: listAllStrikePoints(AFTER_FETCH_POINT),
+    stopSignal: 'SIGTERM',
+    onStrike: (context) => restartProcess(context, 'SIGTERM'),
   },
   {
     name: 'session-ends',
-    about: 'the group removed its members, as after a long pause',
-    evidence: ({ observed }) => observed.expelledMembers > 0 || 'no group had a member to remove',
-    count: 2,
-    places: [WRITE, COMMIT],
+    description: 'the group removed its members, as after a long pause',
+    verifyOccurred: ({ observed }) => observed.expelledMembers > 0 || 'no group had a member to remove',
+    defaultStrikeCount: 2,
+    strikePoints: [DURING_WRITE_POINT, DURING_COMMIT_POINT],
     needsInput: true,
-    obstacle: ({ hasMembers }) => (hasMembers ? undefined : 'no group has members'),
-    happen: ({ trial }) => trial.expelAll(),
+    findSkipReason: ({ hasMembers }) => (hasMembers ? undefined : 'no group has members'),
+    onStrike: ({ trial }) => trial.expelAllMembers(),
   },
   {
     name: 'lost-answer',
-    about: 'a write was stored, but its connection broke before the answer',
-    evidence: hasHitRequest,
+    description: 'a write was stored, but its connection broke before the answer',
+    verifyOccurred: verifyRequestHit,
     hidesSuccess: true,
-    count: 4,
-    places: onWrite((point) => point.after().disconnect()),
+    defaultStrikeCount: 4,
+    strikePoints: createWriteStrikePoints((point) => point.after().disconnect()),
     strikesEachTopic: true,
   },
   {
     name: 'record-twice',
-    about: 'an input record arrived a second time',
-    evidence: hasExtraRecord,
-    count: 3,
-    places: WORK,
+    description: 'an input record arrived a second time',
+    verifyOccurred: verifyExtraRecord,
+    defaultStrikeCount: 3,
+    strikePoints: WRITE_OR_COMMIT_POINTS,
     needsInput: true,
-    hasMoreInput: true,
+    addsInputRecord: true,
     // An older record would also replace the latest value of its key.
-    happen: ({ trial, before }) => trial.feed(before.slice(-1)),
+    onStrike: ({ trial, recordsBefore }) => trial.produceInput(recordsBefore.slice(-1)),
   },
   {
     name: 'aborted-input',
-    about: 'input records arrived in an aborted transaction, and then again',
-    evidence: ({ observed }) => observed.abortedRecords > 0 || TOO_SHORT,
-    count: 2,
-    places: WORK,
+    description: 'input records arrived in an aborted transaction, and then again',
+    verifyOccurred: ({ observed }) => observed.abortedRecords > 0 || INPUT_TOO_SHORT_REASON,
+    defaultStrikeCount: 2,
+    strikePoints: WRITE_OR_COMMIT_POINTS,
     needsInput: true,
-    happen: ({ trial, after }) => trial.feedAborted(after.slice(0, ABORTED_RECORDS)),
+    onStrike: ({ trial, recordsAfter }) => trial.produceAbortedInput(recordsAfter.slice(0, ABORTED_RECORD_COUNT)),
   },
   {
     name: 'bad-record',
-    about: 'an input record arrived that cannot be decoded',
-    evidence: hasExtraRecord,
-    count: 2,
-    places: WORK,
+    description: 'an input record arrived that cannot be decoded',
+    verifyOccurred: verifyExtraRecord,
+    defaultStrikeCount: 2,
+    strikePoints: WRITE_OR_COMMIT_POINTS,
     needsInput: true,
-    hasMoreInput: true,
-    isUnreadable: true,
+    addsInputRecord: true,
+    hasUnreadableRecord: true,
     // Records with this key follow in the same batch, so that a blocked partition or a dropped batch is noticed.
-    pass: ({ after }) => Promise.resolve([...after.slice(0, 1).map((one) => withValue(one, BAD_VALUE)), ...after]),
+    onCaughtUp: ({ recordsAfter }) =>
+      Promise.resolve([...recordsAfter.slice(0, 1).map((record) => withValue(record, UNDECODABLE_VALUE)), ...recordsAfter]),
   },
   {
     name: 'tombstone',
-    about: 'a record without a value arrived in a compacted input topic',
-    evidence: hasExtraRecord,
-    count: 1,
-    places: WORK,
+    description: 'a record without a value arrived in a compacted input topic',
+    verifyOccurred: verifyExtraRecord,
+    defaultStrikeCount: 1,
+    strikePoints: WRITE_OR_COMMIT_POINTS,
     needsInput: true,
-    hasMoreInput: true,
-    isUnreadable: true,
-    obstacle: ({ compactedInputs }) =>
+    addsInputRecord: true,
+    hasUnreadableRecord: true,
+    findSkipReason: ({ compactedInputs }) =>
       compactedInputs.length > 0 ? undefined : 'no input topic is compacted. If one is, pass --topic NAME:PARTITIONS:1:compact',
     // Later on, a tombstone would rightly change the results of its key.
-    begin: (trial, { compactedInputs }, input) =>
-      trial.feed(
-        compactedInputs.flatMap((name) => input.find(({ topic }) => topic === name) ?? []).map((one) => withValue(one, null)),
+    onBeforeInput: (trial, { compactedInputs }, input) =>
+      trial.produceInput(
+        compactedInputs
+          .flatMap((name) => input.find(({ topic }) => topic === name) ?? [])
+          .map((record) => withValue(record, null)),
       ),
   },
   {
     name: 'refused-write',
-    about: 'the broker refused a write with TOPIC_AUTHORIZATION_FAILED',
-    evidence: hasHitRequest,
-    count: 3,
-    places: onWrite((point) => point.error('TOPIC_AUTHORIZATION_FAILED')),
-    isVisible: true,
+    description: 'the broker refused a write with TOPIC_AUTHORIZATION_FAILED',
+    verifyOccurred: verifyRequestHit,
+    defaultStrikeCount: 3,
+    strikePoints: createWriteStrikePoints((point) => point.error('TOPIC_AUTHORIZATION_FAILED')),
+    mustBeReported: true,
     strikesEachTopic: true,
   },
   {
     name: 'more-partitions',
-    about: 'the input topic got one more partition, with records in it',
-    evidence: ({ observed }) => observed.recordsInNewPartitions > 0 || TOO_SHORT,
-    count: 1,
-    places: WORK,
+    description: 'the input topic got one more partition, with records in it',
+    verifyOccurred: ({ observed }) => observed.recordsInNewPartitions > 0 || INPUT_TOO_SHORT_REASON,
+    defaultStrikeCount: 1,
+    strikePoints: WRITE_OR_COMMIT_POINTS,
     needsInput: true,
-    obstacle: ({ hasState }) =>
+    findSkipReason: ({ hasState }) =>
       hasState ? 'the application has internal topics for its partitions, which need a reset after it' : undefined,
-    pass: ({ trial, after }) => widen(trial, after),
+    onCaughtUp: ({ trial, recordsAfter }) => addInputPartitions(trial, recordsAfter),
   },
   {
     name: 'leader-dies',
-    about: 'the leader died after a write, before its followers had the records',
-    evidence: hasHitRequest,
-    count: 4,
-    places: onWrite((point, isAckedByAll) => (isAckedByAll ? point.disconnect() : point.pretend())),
+    description: 'the leader died after a write, before its followers had the records',
+    verifyOccurred: verifyRequestHit,
+    defaultStrikeCount: 4,
+    strikePoints: createWriteStrikePoints((point, isAckedByAll) => (isAckedByAll ? point.disconnect() : point.pretend())),
     strikesEachTopic: true,
   },
   {
     name: 'broker-restarts',
-    about: 'the connection of a write broke, and the broker was away for half a second',
-    evidence: ({ observed }) => observed.brokerRestarts > 0 || 'the broker has not restarted',
-    count: 2,
-    places: [{ apis: ['Produce', ...COMMITS], fault: (point) => point.disconnect() }],
-    happen: ({ trial }) => trial.restartBroker(RESTART_MS),
+    description: 'the connection of a write broke, and the broker was away for half a second',
+    verifyOccurred: ({ observed }) => observed.brokerRestarts > 0 || 'the broker has not restarted',
+    defaultStrikeCount: 2,
+    strikePoints: [{ apis: ['Produce', ...COMMIT_APIS], configureFault: (point) => point.disconnect() }],
+    onStrike: ({ trial }) => trial.restartBroker(BROKER_DOWNTIME_MS),
   },
   {
     name: 'second-instance',
-    about: 'a second process of the application joined while the first one worked',
-    evidence: secondHasShared,
-    count: 1,
-    places: WORK,
+    description: 'a second process of the application joined while the first one worked',
+    verifyOccurred: verifySecondInstanceSharedWork,
+    defaultStrikeCount: 1,
+    strikePoints: WRITE_OR_COMMIT_POINTS,
     needsInput: true,
-    happen: ({ trial, release }) => startSecond(trial, release),
+    onStrike: ({ trial, release }) => startSecondInstance(trial, release),
   },
   {
     name: 'idle-week',
-    about: 'nothing arrived for eight days, so that transactional ids expired',
-    evidence: ({ requests, struck }) =>
-      struck.some(({ timeMs }) => requests.some((one) => one.timeMs > timeMs + WEEK_MS)) ||
+    description: 'nothing arrived for eight days, so that transactional ids expired',
+    verifyOccurred: ({ requests, struck }) =>
+      struck.some(({ timeMs }) => requests.some((request) => request.timeMs > timeMs + WEEK_MS)) ||
       'the application sent no request after the eight days',
-    count: 1,
-    places: WORK,
+    defaultStrikeCount: 1,
+    strikePoints: WRITE_OR_COMMIT_POINTS,
     needsInput: true,
-    async pass({ trial, after }) {
+    async onCaughtUp({ trial, recordsAfter }) {
       await trial.broker.time.advance('8d', { keepMembers: true });
-      return after;
+      return recordsAfter;
     },
   },
   {
     name: 'rough-weather',
-    about: 'leaders and coordinators moved, and answers were late or lost',
-    evidence: hasHitRequest,
-    count: 5,
-    places: [
-      { apis: ['Produce'], about: 'when a leader moved during a write', fault: (point) => point.error('NOT_LEADER_OR_FOLLOWER') },
+    description: 'leaders and coordinators moved, and answers were late or lost',
+    verifyOccurred: verifyRequestHit,
+    defaultStrikeCount: 5,
+    strikePoints: [
       {
-        apis: OFFSET_COMMITS,
-        about: 'when the coordinator moved during a commit',
-        fault: (point) => point.error('NOT_COORDINATOR'),
+        apis: ['Produce'],
+        description: 'when a leader moved during a write',
+        configureFault: (point) => point.error('NOT_LEADER_OR_FOLLOWER'),
       },
-      { apis: ['Produce'], about: 'when a disk failed during a write', fault: (point) => point.error('KAFKA_STORAGE_ERROR') },
-      { apis: COMMITS, about: 'when the answer to a commit was lost', fault: (point) => point.after().disconnect() },
-      { apis: ['Produce'], about: 'when a write took a second', fault: (point) => point.after().delay(SLOW_MS) },
+      {
+        apis: OFFSET_COMMIT_APIS,
+        description: 'when the coordinator moved during a commit',
+        configureFault: (point) => point.error('NOT_COORDINATOR'),
+      },
+      {
+        apis: ['Produce'],
+        description: 'when a disk failed during a write',
+        configureFault: (point) => point.error('KAFKA_STORAGE_ERROR'),
+      },
+      {
+        apis: COMMIT_APIS,
+        description: 'when the answer to a commit was lost',
+        configureFault: (point) => point.after().disconnect(),
+      },
+      {
+        apis: ['Produce'],
+        description: 'when a write took a second',
+        configureFault: (point) => point.after().delay(SLOW_WRITE_DELAY_MS),
+      },
     ],
   },
   {
     name: 'worst-case',
-    about: 'nothing failed, but the broker took each step as late as a healthy cluster may',
-    evidence: ({ observed, requests }) =>
+    description: 'nothing failed, but the broker took each step as late as a healthy cluster may',
+    verifyOccurred: ({ observed, requests }) =>
       (observed.races !== undefined && requests.length > 0) || 'no request has reached a broker with delays',
-    count: 1,
-    places: [],
+    defaultStrikeCount: 1,
+    strikePoints: [],
     isWorstCase: true,
     forbidsExit: true,
   },
 ];
 
-const withValue = (one: InputRecord, value: Buffer | null): InputRecord => ({
-  ...one,
+const withValue = (record: InputRecord, value: Buffer | null): InputRecord => ({
+  ...record,
   value,
-  decoded: { ...one.decoded, value: undefined },
+  decoded: { ...record.decoded, value: undefined },
 });
 
 /**
  * Clients look for new partitions only every few minutes, or after this error. They may ignore the error during a rebalance, and
  * some of them only read the partitions after a rebalance.
  */
-async function showPartitions({ broker }: Trial, topic: string, groups: readonly string[]): Promise<void> {
+async function forceMetadataRefresh({ broker }: Trial, topic: string, groups: readonly string[]): Promise<void> {
   const fault = broker.faults.on('Fetch', { topic }).error('NOT_LEADER_OR_FOLLOWER').everyTime();
   try {
-    await broker.waitFor({ request: 'Metadata', topic }, { timeoutMs: REFRESH_MS });
+    await broker.waitFor({ request: 'Metadata', topic }, { timeoutMs: METADATA_REFRESH_TIMEOUT_MS });
   } finally {
     // Otherwise, an application that does not look for partitions could not read any more.
     fault.remove();
@@ -300,46 +349,56 @@ async function showPartitions({ broker }: Trial, topic: string, groups: readonly
 }
 
 /** Adds a partition to each input topic, and moves the records of some keys there. */
-async function widen(trial: Trial, after: readonly InputRecord[]): Promise<readonly InputRecord[]> {
-  const counts = new Map<string, number>();
-  const { groups } = await trial.lag();
-  for (const { name, partitions } of await topicsOf(trial.kafka, [...new Set(after.map(({ topic }) => topic))])) {
-    counts.set(name, partitions.length);
+async function addInputPartitions(trial: Trial, recordsAfter: readonly InputRecord[]): Promise<readonly InputRecord[]> {
+  const partitionCountByTopic = new Map<string, number>();
+  const { groups } = await trial.measureLag();
+  for (const { name, partitions } of await topicsOf(trial.kafka, [...new Set(recordsAfter.map(({ topic }) => topic))])) {
+    partitionCountByTopic.set(name, partitions.length);
     await addPartitions(name, partitions.length + 1, trial.kafka);
     // Clients that wait for records get the error after the next ones. The run may end before.
-    void showPartitions(trial, name, groups).catch(() => undefined);
+    void forceMetadataRefresh(trial, name, groups).catch(() => undefined);
   }
-  const last = new Map(after.map((one) => [one.topic, one]));
-  return after.map((one) => {
-    const { topic, key, partition } = one;
-    const [count, example] = [counts.get(topic) ?? 1, last.get(topic)];
+  const lastRecordByTopic = new Map(recordsAfter.map((record) => [record.topic, record]));
+  return recordsAfter.map((record) => {
+    const { topic, key, partition } = record;
+    const [count, lastRecord] = [partitionCountByTopic.get(topic) ?? 1, lastRecordByTopic.get(topic)];
     // All records of a key move, as in clients that know the new partition.
-    const moves = key === null ? one === example : partitionOf(key, count + 1) === count || example?.key?.equals(key) === true;
-    if (moves) trial.observed.recordsInNewPartitions++;
-    return { ...one, partition: moves ? count : (partition ?? (key === null ? 0 : partitionOf(key, count))) % count };
+    const shouldMove =
+      key === null ? record === lastRecord : partitionOf(key, count + 1) === count || lastRecord?.key?.equals(key) === true;
+    if (shouldMove) trial.observations.recordsInNewPartitions++;
+    return { ...record, partition: shouldMove ? count : (partition ?? (key === null ? 0 : partitionOf(key, count))) % count };
   });
 }
 
 /** Returns the API whose request is struck; undefined if the application uses none of them. */
-export const apiOf = ({ apis }: Place, counts: Quiet['counts']): string | undefined => apis.find((api) => counts.has(api));
+export const selectStrikeApi = ({ apis }: StrikePoint, counts: BaselineStats['requestCountByApi']): string | undefined =>
+  apis.find((api) => counts.has(api));
 
 /** The places that the application reaches. Only the input of a service shows that work is under way between requests. */
-export function placesOf({ places }: Event, { counts, kind }: Pick<Quiet, 'counts' | 'kind'>): readonly Place[] {
-  const isReached = (place: Place): boolean =>
-    place.apis.length === 0 ? kind === 'service' : apiOf(place, counts) !== undefined;
-  return places.map((place) => (isReached(place) ? place : (place.otherwise ?? place))).filter(isReached);
+export function listReachableStrikePoints(
+  { strikePoints }: ProofEvent,
+  { requestCountByApi, kind }: Pick<BaselineStats, 'requestCountByApi' | 'kind'>,
+): readonly StrikePoint[] {
+  const isReached = (strikePoint: StrikePoint): boolean =>
+    strikePoint.apis.length === 0 ? kind === 'service' : selectStrikeApi(strikePoint, requestCountByApi) !== undefined;
+  return strikePoints
+    .map((strikePoint) => (isReached(strikePoint) ? strikePoint : (strikePoint.fallback ?? strikePoint)))
+    .filter(isReached);
 }
 
 /** Ends the process, and starts another one. */
-async function replace({ trial, quiet, place, release }: Moment, signal: NodeJS.Signals): Promise<void> {
+async function restartProcess(
+  { trial, baselineStats, strikePoint, release }: StrikeContext,
+  signal: NodeJS.Signals,
+): Promise<void> {
   // An early commit on a timer may take a whole interval.
-  if (signal === 'SIGKILL' && place === HELD_WRITE)
-    await trial.pause(EARLY_COMMIT_MS + Math.min(quiet.commitIntervalMs, AUTO_COMMIT_MS));
-  const isEnding = trial.kill(signal);
-  const heldMs = place === HELD_WRITE ? UNAWAITED_WRITE_MS : EARLY_COMMIT_MS;
-  const hasEnded = signal === 'SIGKILL' || (await Promise.race([isEnding.then(() => true), trial.pause(heldMs)])) === true;
+  if (signal === 'SIGKILL' && strikePoint === HELD_WRITE_POINT)
+    await trial.pause(EARLY_COMMIT_WAIT_MS + Math.min(baselineStats.commitIntervalMs, AUTO_COMMIT_MS));
+  const exitPromise = trial.kill(signal);
+  const heldMs = strikePoint === HELD_WRITE_POINT ? SIGTERM_WRITE_HOLD_MS : EARLY_COMMIT_WAIT_MS;
+  const hasEnded = signal === 'SIGKILL' || (await Promise.race([exitPromise.then(() => true), trial.pause(heldMs)])) === true;
   if (!hasEnded) release();
-  await isEnding;
+  await exitPromise;
   // The broker may not have noticed yet that the connection is closed.
   for (const fault of trial.broker.faults.list()) fault.drop();
   await trial.startAgain();

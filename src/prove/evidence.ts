@@ -2,69 +2,81 @@
 import type { RecordedRequest } from '../lab/requests/recorded-request.ts';
 import type { FaultHit } from '../lab/faults/fault.ts';
 import type { Race } from '../lab/worst-case/races.ts';
-import { COMMITS, commitIn } from './requests.ts';
-import type { Run } from './run.ts';
+import { COMMIT_APIS, parseCommitRequest } from './requests.ts';
+import type { RunResult } from './run.ts';
 
-const SHOWN = new Set(['Produce', 'OffsetCommit', 'TxnOffsetCommit', 'EndTxn', 'JoinGroup', 'InitProducerId']);
-const [BEFORE, AFTER] = [2, 6];
-const isCommit = ({ api }: RecordedRequest): boolean => COMMITS.includes(api);
+const REPORTED_APIS = new Set(['Produce', 'OffsetCommit', 'TxnOffsetCommit', 'EndTxn', 'JoinGroup', 'InitProducerId']);
+const [REQUESTS_BEFORE_STRIKE, REQUESTS_AFTER_STRIKE] = [2, 6];
+const isCommit = ({ api }: RecordedRequest): boolean => COMMIT_APIS.includes(api);
 
-const SHOWN_RACES = 3;
+const MAX_REPORTED_RACES = 3;
 
 /** The latest race of each delay, the likeliest cause first. A retried error may still have reached the application. */
-export function suspectsIn({ observed: { races = [] } }: Run): Race[] {
-  const weightOf = ({ outcome: { suspicion }, error }: Race): number =>
+export function findSuspectRaces({ observed: { races = [] } }: RunResult): Race[] {
+  const scoreRace = ({ outcome: { suspicion }, error }: Race): number =>
     ({ likely: 4, possible: 1, unlikely: 0 })[suspicion] + Number(error !== undefined);
   return races
-    .toSorted((a, b) => weightOf(b) - weightOf(a))
-    .filter((race, index, all) => all.findIndex(({ delay }) => delay === race.delay) === index)
-    .slice(0, SHOWN_RACES);
+    .toSorted((a, b) => scoreRace(b) - scoreRace(a))
+    .filter((race, index, sortedRaces) => sortedRaces.findIndex(({ delay }) => delay === race.delay) === index)
+    .slice(0, MAX_REPORTED_RACES);
 }
 
 /** Shows the last strike of a run, or its races if it has no strike. */
-export function evidenceOf(run: Run): string[] {
+export function formatEvidence(run: RunResult): string[] {
   const { requests, struck } = run;
   if (struck.length === 0)
-    return suspectsIn(run).map(({ timeMs, delay, cause }) => `${timeOf(timeMs)}  race "${delay}": ${cause}`);
+    return findSuspectRaces(run).map(({ timeMs, delay, cause }) => `${formatTimeOfDay(timeMs)}  race "${delay}": ${cause}`);
   const { hit, timeMs = 0, strike } = struck.at(-1) ?? {};
-  const shown = requests.filter(({ api }) => SHOWN.has(api));
-  const here = hitIn(shown, hit);
-  const at = here === undefined ? shown.filter((one) => one.timeMs <= timeMs).length : shown.indexOf(here);
-  const from = Math.max(0, at - BEFORE);
+  const reportedRequests = requests.filter(({ api }) => REPORTED_APIS.has(api));
+  const hitRequest = findHitRequest(reportedRequests, hit);
+  const strikeIndex =
+    hitRequest === undefined
+      ? reportedRequests.filter((request) => request.timeMs <= timeMs).length
+      : reportedRequests.indexOf(hitRequest);
+  const startIndex = Math.max(0, strikeIndex - REQUESTS_BEFORE_STRIKE);
   // An offset that was committed long before its write explains a lost record.
-  const lastCommit = shown.slice(from, at).some(isCommit) ? [] : shown.slice(0, from).filter(isCommit).slice(-1);
-  const lineOf = (one: RecordedRequest): string =>
-    `${timeOf(one.timeMs)}  ${described(one, one === here && strike?.place.isStored === true)}${one === here ? '   <- here' : ''}`;
-  const between = here === undefined ? [`${timeOf(timeMs)}  the strike   <- here`] : [];
-  return [...[...lastCommit, ...shown.slice(from, at)].map(lineOf), ...between, ...shown.slice(at, at + AFTER).map(lineOf)];
+  const lastCommit = reportedRequests.slice(startIndex, strikeIndex).some(isCommit)
+    ? []
+    : reportedRequests.slice(0, startIndex).filter(isCommit).slice(-1);
+  const formatLine = (request: RecordedRequest): string =>
+    `${formatTimeOfDay(request.timeMs)}  ${describeRequest(request, request === hitRequest && strike?.place.isAfterProcessing === true)}${request === hitRequest ? '   <- here' : ''}`;
+  const strikeMarkerLines = hitRequest === undefined ? [`${formatTimeOfDay(timeMs)}  the strike   <- here`] : [];
+  return [
+    ...[...lastCommit, ...reportedRequests.slice(startIndex, strikeIndex)].map(formatLine),
+    ...strikeMarkerLines,
+    ...reportedRequests.slice(strikeIndex, strikeIndex + REQUESTS_AFTER_STRIKE).map(formatLine),
+  ];
 }
 
 /** Clients with the same id may use the same correlation id, so the time decides. */
-export function hitIn(requests: readonly RecordedRequest[], hit: FaultHit | undefined): RecordedRequest | undefined {
+export function findHitRequest(requests: readonly RecordedRequest[], hit: FaultHit | undefined): RecordedRequest | undefined {
   if (hit === undefined) return undefined;
-  const distanceOf = ({ timeMs }: RecordedRequest): number => Math.abs(timeMs - hit.timeMs);
+  const getDistanceMs = ({ timeMs }: RecordedRequest): number => Math.abs(timeMs - hit.timeMs);
   return requests
-    .filter((one) => one.api === hit.api && one.correlationId === hit.correlationId && one.clientId === hit.clientId)
+    .filter(
+      (request) => request.api === hit.api && request.correlationId === hit.correlationId && request.clientId === hit.clientId,
+    )
     .reduce<RecordedRequest | undefined>(
-      (best, one) => (best === undefined || distanceOf(one) < distanceOf(best) ? one : best),
+      (closestRequest, request) =>
+        closestRequest === undefined || getDistanceMs(request) < getDistanceMs(closestRequest) ? request : closestRequest,
       undefined,
     );
 }
 
-const timeOf = (timeMs: number): string => new Date(timeMs).toISOString().slice(11, 23);
+const formatTimeOfDay = (timeMs: number): string => new Date(timeMs).toISOString().slice(11, 23);
 
-function answerOf({ durationMs, error }: RecordedRequest, isStored: boolean): string {
+function describeResponse({ durationMs, error }: RecordedRequest, isStored: boolean): string {
   if (durationMs === undefined) return isStored ? 'stored, but never answered' : 'never answered';
   return error === 'NONE' ? '' : (error ?? '');
 }
 
-function described(one: RecordedRequest, isStored: boolean): string {
-  const answer = answerOf(one, isStored);
-  const what = isCommit(one) ? committed(one) : one.topics.join(', ');
-  return [`${one.api} ${what}`.trimEnd(), ...(answer === '' ? [] : [answer])].join(': ');
+function describeRequest(request: RecordedRequest, isStored: boolean): string {
+  const responseText = describeResponse(request, isStored);
+  const details = isCommit(request) ? describeCommit(request) : request.topics.join(', ');
+  return [`${request.api} ${details}`.trimEnd(), ...(responseText === '' ? [] : [responseText])].join(': ');
 }
 
-function committed(one: RecordedRequest): string {
-  const { groupId, offsets } = commitIn(one);
-  return `${groupId} ${[...offsets].map(([place, offset]) => `${place} ${offset}`).join(', ')}`;
+function describeCommit(request: RecordedRequest): string {
+  const { groupId, offsets } = parseCommitRequest(request);
+  return `${groupId} ${[...offsets].map(([partitionName, offset]) => `${partitionName} ${offset}`).join(', ')}`;
 }

@@ -2,179 +2,231 @@
 import { groupedBy } from '../basics/grouped-by.ts';
 import { getOrAdd } from '../basics/map-entries.ts';
 import { counted } from '../basics/plural.ts';
-import { compare, type Difference, type OutputRecord } from './comparison.ts';
-import { distinctIn, incidentalIn } from './incidental.ts';
-import { shareGroupsIn } from './requests.ts';
-import { changedRows, ROWS, withoutWidth } from './rows.ts';
-import type { Run } from './run.ts';
-import type { Setup } from './setup.ts';
-import { type Detours, detoursIn, readBackIn } from './side-topics.ts';
-import { isReported } from './test-output.ts';
-import { type NameOf, stableNames } from './topic-names.ts';
-import { type Comparison, comparedRecords, comparisonsOf } from './topics.ts';
-import { joined, learn, leavesIn, MASK, masked, type Varying, valuesByPath } from './varying.ts';
+import { compareRecords, type RecordDifference, type OutputRecord } from './comparison.ts';
+import { countDistinctRecords, findIncidentalFields } from './incidental.ts';
+import { listShareGroupIds } from './requests.ts';
+import { findChangedRows, CHECK_ROWS_TOPIC, stripColumnCount } from './rows.ts';
+import type { RunResult } from './run.ts';
+import type { ProofSetup } from './setup.ts';
+import { type IntermediateTopics, findIntermediateTopics, findReadBackTopics } from './side-topics.ts';
+import { hasTestResults } from './test-output.ts';
+import { type TopicNameNormalizer, createTopicNameNormalizer } from './topic-names.ts';
+import { type TopicComparison, selectComparedRecords, chooseTopicComparisons } from './topics.ts';
+import {
+  mergeFieldPaths,
+  detectVaryingFields,
+  listRecordLeaves,
+  MASK,
+  maskRecords,
+  type FieldPathsByTopic,
+  collectValuesByPath,
+} from './varying.ts';
 
 /** The name of the rows in `--ignore`. */
-export const CHECK = 'check';
+export const CHECK_ROWS_ALIAS = 'check';
 
-export type Kind = keyof Difference;
+export type DifferenceKind = keyof RecordDifference;
 
-export interface Expected {
+export interface ExpectedResults {
   /** What the run without an event wrote, and its rows, with the varying parts replaced. */
   readonly outputs: readonly OutputRecord[];
   /** The number of input records by topic. */
-  readonly inputs: ReadonlyMap<string, number>;
+  readonly inputCountByTopic: ReadonlyMap<string, number>;
   /** The number of records by topic, also of those that are not compared. */
-  readonly written: ReadonlyMap<string, number>;
-  readonly varying: Varying;
-  readonly nameOf: NameOf;
+  readonly outputCountByTopic: ReadonlyMap<string, number>;
+  readonly varyingFields: FieldPathsByTopic;
+  readonly normalizeTopicName: TopicNameNormalizer;
   /** Topics that differ even between runs without an event, with the kinds of differences. They prove nothing. */
-  readonly unchecked: ReadonlyMap<string, ReadonlySet<Kind>>;
+  readonly uncheckedKindsByTopic: ReadonlyMap<string, ReadonlySet<DifferenceKind>>;
   /** Topics whose values are ignored so far that only the keys and the number of records are left. */
-  readonly onlyCounted: ReadonlySet<string>;
+  readonly countOnlyTopics: ReadonlySet<string>;
   /** The topics of `--ignore-order`, or all topics if a share group reads the input. */
-  readonly unordered: ReadonlySet<string>;
-  readonly detours: Detours;
+  readonly unorderedTopics: ReadonlySet<string>;
+  readonly intermediateTopics: IntermediateTopics;
   /** How each topic is compared. */
-  readonly comparisons: ReadonlyMap<string, Comparison>;
+  readonly comparisons: ReadonlyMap<string, TopicComparison>;
   /** Whether the command prints the results of tests. */
   readonly hasTests: boolean;
   readonly isExactlyOnce: boolean;
 }
 
-type Written = Pick<Run, 'outputs' | 'rows'>;
-export type Choices = Pick<Setup, 'input' | 'ignored' | 'unordered' | 'chosen'>;
+type RunOutputs = Pick<RunResult, 'outputs' | 'rows'>;
+export type ComparisonOptions = Pick<ProofSetup, 'input' | 'ignoredFields' | 'unorderedTopics' | 'comparisonModeByTopic'>;
 
-export const recordsOf = ({ outputs, rows }: Written): OutputRecord[] => [...outputs, ...changedRows(rows)];
+export const collectOutputRecords = ({ outputs, rows }: RunOutputs): OutputRecord[] => [...outputs, ...findChangedRows(rows)];
 
-export function expectedOf(first: Run, second: Run, choices: Choices, isExactlyOnce: boolean | undefined): Expected {
-  const inputs = countedByTopic(choices.input);
-  const nameOf = stableNames(topicsIn(first), topicsIn(second));
-  const detours = detoursIn({ ...first, outputs: [...first.outputs, ...second.outputs] }, inputs);
-  const named = (topics: Iterable<string>): Set<string> => new Set([...topics].map(nameOf));
-  const comparisons = comparisonsOf(resultsOf(first, nameOf), resultsOf(second, nameOf), {
-    compacted: named(first.compacted),
-    readBack: named(readBackIn(first)),
-    retries: detours.retries,
-    inputCount: choices.input.length,
-    chosen: choices.chosen,
-  });
-  const before = comparedRecords(comparisons, resultsOf(first, nameOf));
-  const after = comparedRecords(comparisons, resultsOf(second, nameOf));
-  const learned = learn(before, after, joined(choices.ignored, ignoredInRows(choices.ignored, before))).varying;
-  const varying = joined(learned, incidentalIn(masked(before, learned), masked(after, learned)));
-  const outputs = masked(before, varying);
+export function deriveExpectedResults(
+  firstRun: RunResult,
+  secondRun: RunResult,
+  options: ComparisonOptions,
+  isExactlyOnce: boolean | undefined,
+): ExpectedResults {
+  const inputCountByTopic = countByTopic(options.input);
+  const normalizeTopicName = createTopicNameNormalizer(listOutputTopics(firstRun), listOutputTopics(secondRun));
+  const intermediateTopics = findIntermediateTopics(
+    { ...firstRun, outputs: [...firstRun.outputs, ...secondRun.outputs] },
+    inputCountByTopic,
+  );
+  const normalizeNames = (topics: Iterable<string>): Set<string> => new Set([...topics].map(normalizeTopicName));
+  const comparisons = chooseTopicComparisons(
+    collectNormalizedResults(firstRun, normalizeTopicName),
+    collectNormalizedResults(secondRun, normalizeTopicName),
+    {
+      compactedTopics: normalizeNames(firstRun.compacted),
+      readBackTopics: normalizeNames(findReadBackTopics(firstRun)),
+      retryTopics: intermediateTopics.retryTopics,
+      inputCount: options.input.length,
+      comparisonModeByTopic: options.comparisonModeByTopic,
+    },
+  );
+  const firstRecords = selectComparedRecords(comparisons, collectNormalizedResults(firstRun, normalizeTopicName));
+  const secondRecords = selectComparedRecords(comparisons, collectNormalizedResults(secondRun, normalizeTopicName));
+  const detectedFields = detectVaryingFields(
+    firstRecords,
+    secondRecords,
+    mergeFieldPaths(options.ignoredFields, resolveIgnoredColumns(options.ignoredFields, firstRecords)),
+  ).varyingFields;
+  const varyingFields = mergeFieldPaths(
+    detectedFields,
+    findIncidentalFields(maskRecords(firstRecords, detectedFields), maskRecords(secondRecords, detectedFields)),
+  );
+  const outputs = maskRecords(firstRecords, varyingFields);
   return {
     outputs,
-    inputs,
-    written: new Map([...(first.rows === undefined ? [] : [[ROWS, 0] as const]), ...countedByTopic(resultsOf(first, nameOf))]),
-    varying: new Map([...varying].filter(([topic]) => outputs.some((one) => one.topic === topic) || topic !== CHECK)),
-    nameOf,
-    unchecked: uncheckedIn(compare(outputs, masked(after, varying))),
-    onlyCounted: onlyCountedIn(outputs, varying),
-    unordered: shareGroupsIn(first.requests).length > 0 ? new Set(comparisons.keys()) : choices.unordered,
-    detours,
+    inputCountByTopic,
+    outputCountByTopic: new Map([
+      ...(firstRun.rows === undefined ? [] : [[CHECK_ROWS_TOPIC, 0] as const]),
+      ...countByTopic(collectNormalizedResults(firstRun, normalizeTopicName)),
+    ]),
+    varyingFields: new Map(
+      [...varyingFields].filter(([topic]) => outputs.some((record) => record.topic === topic) || topic !== CHECK_ROWS_ALIAS),
+    ),
+    normalizeTopicName,
+    uncheckedKindsByTopic: collectUncheckedKinds(compareRecords(outputs, maskRecords(secondRecords, varyingFields))),
+    countOnlyTopics: findCountOnlyTopics(outputs, varyingFields),
+    unorderedTopics: listShareGroupIds(firstRun.requests).length > 0 ? new Set(comparisons.keys()) : options.unorderedTopics,
+    intermediateTopics,
     comparisons,
-    hasTests: first.isTest && isReported(first.printed),
-    isExactlyOnce: isExactlyOnce ?? first.requests.some(({ api }) => api === 'EndTxn'),
+    hasTests: firstRun.isTest && hasTestResults(firstRun.printed),
+    isExactlyOnce: isExactlyOnce ?? firstRun.requests.some(({ api }) => api === 'EndTxn'),
   };
 }
 
-export interface Compared {
-  readonly difference: Difference;
+export interface ComparisonResult {
+  readonly difference: RecordDifference;
   /** The fields that are ignored only in this run. */
-  readonly incidental: Varying;
+  readonly incidentalFields: FieldPathsByTopic;
 }
 
-/** `retries`: further topics that are not compared, because only this run has tried records again. */
-export function differenceOf(expected: Expected, run: Written, retries: readonly string[] = []): Compared {
-  const { outputs, varying, nameOf, comparisons } = expected;
-  const found = masked(
-    comparedRecords(
+/** `retryTopics`: further topics that are not compared, because only this run has tried records again. */
+export function compareWithExpected(
+  expected: ExpectedResults,
+  run: RunOutputs,
+  retryTopics: readonly string[] = [],
+): ComparisonResult {
+  const { outputs, varyingFields, normalizeTopicName, comparisons } = expected;
+  const actualRecords = maskRecords(
+    selectComparedRecords(
       comparisons,
-      resultsOf(
+      collectNormalizedResults(
         run,
-        nameOf,
-        retries.filter((topic) => !comparisons.has(topic)),
+        normalizeTopicName,
+        retryTopics.filter((topic) => !comparisons.has(topic)),
       ),
     ),
-    varying,
+    varyingFields,
   );
-  const incidental = incidentalIn(outputs, found);
-  return { difference: compare(masked(outputs, incidental), masked(found, incidental)), incidental };
+  const incidentalFields = findIncidentalFields(outputs, actualRecords);
+  return {
+    difference: compareRecords(maskRecords(outputs, incidentalFields), maskRecords(actualRecords, incidentalFields)),
+    incidentalFields,
+  };
 }
 
-const resultsOf = (run: Written, nameOf: NameOf, retries: readonly string[] = []): OutputRecord[] =>
-  recordsOf(run)
-    .filter(({ topic }) => !retries.includes(topic))
-    .map((one) => ({ ...one, topic: nameOf(one.topic) }));
+const collectNormalizedResults = (
+  run: RunOutputs,
+  normalizeTopicName: TopicNameNormalizer,
+  retryTopics: readonly string[] = [],
+): OutputRecord[] =>
+  collectOutputRecords(run)
+    .filter(({ topic }) => !retryTopics.includes(topic))
+    .map((record) => ({ ...record, topic: normalizeTopicName(record.topic) }));
 
-const topicsIn = ({ outputs }: Run): ReadonlySet<string> => new Set(outputs.map(({ topic }) => topic));
+const listOutputTopics = ({ outputs }: RunResult): ReadonlySet<string> => new Set(outputs.map(({ topic }) => topic));
 
-export const countedByTopic = (records: readonly { readonly topic: string }[]): Map<string, number> =>
-  new Map([...groupedBy(records, ({ topic }) => topic)].map(([topic, some]) => [topic, some.length]));
+export const countByTopic = (records: readonly { readonly topic: string }[]): Map<string, number> =>
+  new Map([...groupedBy(records, ({ topic }) => topic)].map(([topic, topicRecords]) => [topic, topicRecords.length]));
 
-function ignoredInRows(ignored: Varying, records: readonly OutputRecord[]): Varying {
-  const named = ignored.get(CHECK);
-  if (named === undefined) return new Map();
-  const paths = [...valuesByPath(records.filter(({ topic }) => topic === ROWS)).keys()];
-  const isNamed = (path: string): boolean => [...named].some((one) => isWithin(withoutWidth(path), one));
-  return new Map([[ROWS, new Set(paths.filter(isNamed))]]);
+function resolveIgnoredColumns(ignoredFields: FieldPathsByTopic, records: readonly OutputRecord[]): FieldPathsByTopic {
+  const ignoredColumns = ignoredFields.get(CHECK_ROWS_ALIAS);
+  if (ignoredColumns === undefined) return new Map();
+  const paths = [...collectValuesByPath(records.filter(({ topic }) => topic === CHECK_ROWS_TOPIC)).keys()];
+  const isIgnored = (path: string): boolean =>
+    [...ignoredColumns].some((column) => isPathWithinField(stripColumnCount(path), column));
+  return new Map([[CHECK_ROWS_TOPIC, new Set(paths.filter(isIgnored))]]);
 }
 
-export const isWithin = (path: string, field: string): boolean => path === field || path.startsWith(`${field}.`);
+export const isPathWithinField = (path: string, field: string): boolean => path === field || path.startsWith(`${field}.`);
 
-function uncheckedIn({ lost, doubled, wrong, misplaced, added }: Difference): Expected['unchecked'] {
-  const unchecked = new Map<string, Set<Kind>>();
-  const add = (kinds: readonly Kind[], records: readonly OutputRecord[]): void => {
-    for (const { topic } of records) for (const kind of kinds) getOrAdd(unchecked, topic, () => new Set()).add(kind);
+function collectUncheckedKinds({
+  lost: lostRecords,
+  doubled: duplicates,
+  wrong: wrongRecords,
+  misplaced: outOfOrderRecords,
+  added: addedRecords,
+}: RecordDifference): ExpectedResults['uncheckedKindsByTopic'] {
+  const uncheckedKindsByTopic = new Map<string, Set<DifferenceKind>>();
+  const add = (kinds: readonly DifferenceKind[], records: readonly OutputRecord[]): void => {
+    for (const { topic } of records) for (const kind of kinds) getOrAdd(uncheckedKindsByTopic, topic, () => new Set()).add(kind);
   };
   // What one run lacks, another one may have too often.
-  add(['lost', 'added'], [...lost, ...added]);
+  add(['lost', 'added'], [...lostRecords, ...addedRecords]);
   add(
     ['lost', 'added', 'wrong'],
-    wrong.map(({ found }) => found),
+    wrongRecords.map(({ found: actualRecord }) => actualRecord),
   );
-  add(['doubled'], doubled);
-  add(['misplaced'], misplaced);
-  return unchecked;
+  add(['doubled'], duplicates);
+  add(['misplaced'], outOfOrderRecords);
+  return uncheckedKindsByTopic;
 }
 
-function onlyCountedIn(outputs: readonly OutputRecord[], varying: Varying): ReadonlySet<string> {
+function findCountOnlyTopics(outputs: readonly OutputRecord[], varyingFields: FieldPathsByTopic): ReadonlySet<string> {
   const topics = new Set<string>();
-  for (const [topic, records] of groupedBy(outputs, (one) => one.topic)) {
-    if ((varying.get(topic)?.size ?? 0) === 0) continue;
+  for (const [topic, records] of groupedBy(outputs, (record) => record.topic)) {
+    if ((varyingFields.get(topic)?.size ?? 0) === 0) continue;
     const values = records
       .filter(({ value }) => value !== null)
-      .flatMap(leavesIn)
-      .filter(([path]) => isWithin(path, 'value'));
+      .flatMap(listRecordLeaves)
+      .filter(([path]) => isPathWithinField(path, 'value'));
     const isMasked = values.length > 0 && values.every(([, leaf]) => leaf === MASK);
-    if (isMasked || (records.length > 1 && distinctIn(records) === 1)) topics.add(topic);
+    if (isMasked || (records.length > 1 && countDistinctRecords(records) === 1)) topics.add(topic);
   }
   return topics;
 }
 
-export const nameIn = (topic: string): string => (topic === ROWS ? '--check' : topic);
+export const toTopicLabel = (topic: string): string => (topic === CHECK_ROWS_TOPIC ? '--check' : topic);
 
 /** The topics in which a lost record shows. */
-export const checkedTopics = ({ outputs, unchecked }: Expected): [topic: string, count: number][] =>
-  [...countedByTopic(outputs)].filter(([topic]) => unchecked.get(topic)?.has('lost') !== true);
+export const listCheckedTopics = ({ outputs, uncheckedKindsByTopic }: ExpectedResults): [topic: string, count: number][] =>
+  [...countByTopic(outputs)].filter(([topic]) => uncheckedKindsByTopic.get(topic)?.has('lost') !== true);
 
 /** Names all that a verdict rests on. */
-export function comparedIn(expected: Expected): string {
-  const parts = checkedTopics(expected).map(([topic, count]) => {
-    const unit = expected.comparisons.get(topic)?.way === 'last' ? 'last value' : 'record';
-    const what = `${counted(count, topic === ROWS ? 'row' : unit)} of ${nameIn(topic)}`;
-    return expected.onlyCounted.has(topic) ? `${what} (without values)` : what;
+export function describeComparedData(expected: ExpectedResults): string {
+  const parts = listCheckedTopics(expected).map(([topic, count]) => {
+    const unit = expected.comparisons.get(topic)?.mode === 'last' ? 'last value' : 'record';
+    const description = `${counted(count, topic === CHECK_ROWS_TOPIC ? 'row' : unit)} of ${toTopicLabel(topic)}`;
+    return expected.countOnlyTopics.has(topic) ? `${description} (without values)` : description;
   });
   return [...(expected.hasTests ? ['the result of the tests'] : []), ...parts].join(', ');
 }
 
 /** Names fields as `--ignore` takes them. */
-export const fieldsIn = (varying: Varying): string[] => [
+export const listFieldNames = (varyingFields: FieldPathsByTopic): string[] => [
   ...new Set(
-    [...varying].flatMap(([topic, paths]) => [...paths].map((path) => `${topic === ROWS ? CHECK : topic}.${withoutWidth(path)}`)),
+    [...varyingFields].flatMap(([topic, paths]) =>
+      [...paths].map((path) => `${topic === CHECK_ROWS_TOPIC ? CHECK_ROWS_ALIAS : topic}.${stripColumnCount(path)}`),
+    ),
   ),
 ];
 
-export const ignoredIn = (varying: Varying): string => fieldsIn(varying).join(', ');
+export const formatIgnoredFields = (varyingFields: FieldPathsByTopic): string => listFieldNames(varyingFields).join(', ');

@@ -3,70 +3,91 @@
  * offsets and numbers of attempts. They are ignored only where this explains a difference.
  */
 import { groupedBy } from '../basics/grouped-by.ts';
-import { compare, type OutputRecord } from './comparison.ts';
-import { ROWS } from './rows.ts';
-import { leavesIn, masked, type Varying, valuesByPath } from './varying.ts';
+import { compareRecords, type OutputRecord } from './comparison.ts';
+import { CHECK_ROWS_TOPIC } from './rows.ts';
+import { listRecordLeaves, maskRecords, type FieldPathsByTopic, collectValuesByPath } from './varying.ts';
 
-const OF_DELIVERY = /(?:offset|partition|attempts?|retries|retry_?count)$/i;
-const OF_ID = /\.(?:_?id|rowid|seq)$/i;
+const DELIVERY_FIELD_PATTERN = /(?:offset|partition|attempts?|retries|retry_?count)$/i;
+const ID_FIELD_PATTERN = /\.(?:_?id|rowid|seq)$/i;
 /** Times with seconds differ between any two runs. */
-const DATE_OR_MINUTE = /^(?:\d{4}-\d\d-\d\d(?:[T ]\d\d:\d\d)?|\d\d:\d\d)$/;
+const DATE_OR_MINUTE_PATTERN = /^(?:\d{4}-\d\d-\d\d(?:[T ]\d\d:\d\d)?|\d\d:\d\d)$/;
 /** Fewer numbers may well be counts. */
-const FEWEST_SERIALS = 8;
+const MIN_SERIAL_ID_COUNT = 8;
 
-export function incidentalIn(expected: readonly OutputRecord[], found: readonly OutputRecord[]): Varying {
-  const others = groupedBy(found, ({ topic }) => topic);
-  const incidental = new Map<string, ReadonlySet<string>>();
-  for (const [topic, records] of groupedBy(expected, (one) => one.topic)) {
-    const paths = explaining(topic, records, others.get(topic) ?? []);
-    if (paths.length > 0) incidental.set(topic, new Set(paths));
+export function findIncidentalFields(expected: readonly OutputRecord[], actual: readonly OutputRecord[]): FieldPathsByTopic {
+  const actualByTopic = groupedBy(actual, ({ topic }) => topic);
+  const pathsByTopic = new Map<string, ReadonlySet<string>>();
+  for (const [topic, records] of groupedBy(expected, (record) => record.topic)) {
+    const paths = findPathsExplainingDifference(topic, records, actualByTopic.get(topic) ?? []);
+    if (paths.length > 0) pathsByTopic.set(topic, new Set(paths));
   }
-  return incidental;
+  return pathsByTopic;
 }
 
-function explaining(topic: string, expected: readonly OutputRecord[], found: readonly OutputRecord[]): readonly string[] {
-  const without = (records: readonly OutputRecord[], paths: readonly string[]): OutputRecord[] =>
-    masked(records, new Map([[topic, new Set(paths)]]));
-  const costOf = (paths: readonly string[]): number => {
-    const { lost, wrong, added } = compare(without(expected, paths), without(found, paths));
-    return lost.length + 2 * wrong.length + added.length;
+function findPathsExplainingDifference(
+  topic: string,
+  expected: readonly OutputRecord[],
+  actual: readonly OutputRecord[],
+): readonly string[] {
+  const maskPaths = (records: readonly OutputRecord[], paths: readonly string[]): OutputRecord[] =>
+    maskRecords(records, new Map([[topic, new Set(paths)]]));
+  const scoreDifference = (paths: readonly string[]): number => {
+    const {
+      lost: lostRecords,
+      wrong: wrongRecords,
+      added: addedRecords,
+    } = compareRecords(maskPaths(expected, paths), maskPaths(actual, paths));
+    return lostRecords.length + 2 * wrongRecords.length + addedRecords.length;
   };
-  if (costOf([]) === 0) return [];
-  const named = [...valuesByPath(expected).keys()].filter((path) => OF_DELIVERY.test(path));
-  let paths = [...new Set([...named, ...(topic === ROWS ? [...serialsIn(expected, found), ...datesIn(expected)] : [])])];
-  const cost = costOf(paths);
+  if (scoreDifference([]) === 0) return [];
+  const deliveryPaths = [...collectValuesByPath(expected).keys()].filter((path) => DELIVERY_FIELD_PATTERN.test(path));
+  let paths = [
+    ...new Set([
+      ...deliveryPaths,
+      ...(topic === CHECK_ROWS_TOPIC ? [...findSerialIdColumns(expected, actual), ...findDateColumns(expected)] : []),
+    ]),
+  ];
+  const cost = scoreDifference(paths);
   for (const path of paths.toReversed()) {
-    const fewer = paths.filter((one) => one !== path);
-    if (costOf(fewer) <= cost) paths = fewer;
+    const remainingPaths = paths.filter((otherPath) => otherPath !== path);
+    if (scoreDifference(remainingPaths) <= cost) paths = remainingPaths;
   }
   // Records that look alike without these fields would hide a loss.
-  return 2 * distinctIn(without(expected, paths)) >= distinctIn(expected) ? paths : [];
+  return 2 * countDistinctRecords(maskPaths(expected, paths)) >= countDistinctRecords(expected) ? paths : [];
 }
 
-export const distinctIn = (records: readonly OutputRecord[]): number =>
+export const countDistinctRecords = (records: readonly OutputRecord[]): number =>
   new Set(records.map(({ key, value }) => JSON.stringify([key, value]))).size;
 
-const datesIn = (rows: readonly OutputRecord[]): string[] =>
-  [...valuesByPath(rows)].filter(([, all]) => [...all].every((one) => DATE_OR_MINUTE.test(String(one)))).map(([path]) => path);
+const findDateColumns = (rows: readonly OutputRecord[]): string[] =>
+  [...collectValuesByPath(rows)]
+    .filter(([, columnValues]) => [...columnValues].every((value) => DATE_OR_MINUTE_PATTERN.test(String(value))))
+    .map(([path]) => path);
 
 /** Returns the likeliest ones first. A column with a number twice is no serial id, but shows a row that is there twice. */
-function serialsIn(expected: readonly OutputRecord[], found: readonly OutputRecord[]): string[] {
-  const tableOf = (row: OutputRecord): string => [...new Set(leavesIn(row).map(([path]) => path))].join();
-  const others = groupedBy(found, tableOf);
-  const serials = [...groupedBy(expected, tableOf)].flatMap(([table, rows]) => {
-    const now = others.get(table) ?? [];
-    const values = valuesByPath(now);
-    return [...valuesByPath(rows)]
-      .filter(([path, all]) => all.size === rows.length && values.get(path)?.size === now.length && isSerial(path, [...all]))
+function findSerialIdColumns(expected: readonly OutputRecord[], actual: readonly OutputRecord[]): string[] {
+  const toTableKey = (row: OutputRecord): string => [...new Set(listRecordLeaves(row).map(([path]) => path))].join();
+  const actualByTable = groupedBy(actual, toTableKey);
+  const serialColumns = [...groupedBy(expected, toTableKey)].flatMap(([table, rows]) => {
+    const actualRows = actualByTable.get(table) ?? [];
+    const values = collectValuesByPath(actualRows);
+    return [...collectValuesByPath(rows)]
+      .filter(
+        ([path, columnValues]) =>
+          columnValues.size === rows.length && values.get(path)?.size === actualRows.length && isSerial(path, [...columnValues]),
+      )
       .map(([path]) => path);
   });
-  return [...serials.filter((path) => OF_ID.test(path)), ...serials.filter((path) => !OF_ID.test(path))];
+  return [
+    ...serialColumns.filter((path) => ID_FIELD_PATTERN.test(path)),
+    ...serialColumns.filter((path) => !ID_FIELD_PATTERN.test(path)),
+  ];
 }
 
 function isSerial(path: string, values: readonly unknown[]): boolean {
-  if (!values.every((one) => /^\d+$/.test(String(one)))) return false;
+  if (!values.every((value) => /^\d+$/.test(String(value)))) return false;
   const numbers = values.map(Number).sort((a, b) => a - b);
-  const first = numbers[0] ?? 0;
-  const isDense = (numbers.at(-1) ?? 0) - first < 2 * numbers.length;
-  return isDense && (OF_ID.test(path) || (first <= 1 && numbers.length >= FEWEST_SERIALS));
+  const minValue = numbers[0] ?? 0;
+  const isDense = (numbers.at(-1) ?? 0) - minValue < 2 * numbers.length;
+  return isDense && (ID_FIELD_PATTERN.test(path) || (minValue <= 1 && numbers.length >= MIN_SERIAL_ID_COUNT));
 }

@@ -5,59 +5,62 @@ import { topicsOf } from '../client/metadata.ts';
 import { offsetsAt, placeOf } from '../client/partition-offsets.ts';
 import { LATEST_TIMESTAMP } from '../wire/list-offsets-timestamp.ts';
 
-export interface Reader {
+export interface GroupSubscription {
   readonly groupId: string;
   readonly topic: string;
 }
 
-export interface Lag {
+export interface ConsumerLag {
   /** The records of the input topics after the committed offsets, by `topic-partition`. Empty if no group has committed any. */
-  readonly behind: ReadonlyMap<string, number>;
+  readonly lagByPartition: ReadonlyMap<string, number>;
   /** Whether a group is between two generations, so that its members wait. */
   readonly isRebalancing: boolean;
   readonly groups: readonly string[];
   /** The groups that have committed offsets of an input topic. */
-  readonly readers: readonly Reader[];
+  readonly subscriptions: readonly GroupSubscription[];
 }
 
 /** The partitions of these topics, and their end offsets by `topic-partition`. */
-export async function endsOf(topics: Awaited<ReturnType<typeof topicsOf>>, kafka: Kafka) {
-  const partitions = topics.flatMap(({ name, partitions: all }) =>
-    all.map(({ partitionIndex }) => ({ topic: name, partition: partitionIndex })),
+export async function fetchEndOffsets(topics: Awaited<ReturnType<typeof topicsOf>>, kafka: Kafka) {
+  const partitions = topics.flatMap(({ name, partitions: topicPartitions }) =>
+    topicPartitions.map(({ partitionIndex }) => ({ topic: name, partition: partitionIndex })),
   );
   return { partitions, ends: await offsetsAt(kafka, partitions, LATEST_TIMESTAMP) };
 }
 
 /** A partition without a committed offset counts with all its records if the group reads the topic. */
-export async function lagOf(topics: readonly string[], kafka: Kafka): Promise<Lag> {
+export async function measureLag(topics: readonly string[], kafka: Kafka): Promise<ConsumerLag> {
   const groups = await listedGroups(kafka);
-  const known = topics.length === 0 ? [] : await topicsOf(kafka, topics);
-  const { partitions, ends } = await endsOf(known, kafka);
-  const behind = new Map<string, number>();
-  const readers: Reader[] = [];
+  const topicMetadata = topics.length === 0 ? [] : await topicsOf(kafka, topics);
+  const { partitions, ends: endOffsets } = await fetchEndOffsets(topicMetadata, kafka);
+  const lagByPartition = new Map<string, number>();
+  const subscriptions: GroupSubscription[] = [];
   for (const group of groups) {
-    const committed = await offsetsOf(group, kafka);
-    const read = new Set(committed.map(({ topic }) => topic));
+    const commits = await offsetsOf(group, kafka);
+    const consumedTopics = new Set(commits.map(({ topic }) => topic));
     if (group.type !== 'share')
-      readers.push(...topics.filter((topic) => read.has(topic)).map((topic) => ({ groupId: group.groupId, topic })));
-    const known = new Map(committed.map((one) => [placeOf(one), one]));
-    for (const one of partitions.filter(({ topic }) => read.has(topic))) {
-      const place = placeOf(one);
-      const { committedOffset = 0, lag: reported } = known.get(place) ?? {};
+      subscriptions.push(
+        ...topics.filter((topic) => consumedTopics.has(topic)).map((topic) => ({ groupId: group.groupId, topic })),
+      );
+    const commitByPartition = new Map(commits.map((commit) => [placeOf(commit), commit]));
+    for (const partition of partitions.filter(({ topic }) => consumedTopics.has(topic))) {
+      const partitionName = placeOf(partition);
+      const { committedOffset = 0, lag: reportedLag } = commitByPartition.get(partitionName) ?? {};
       // Share groups report their lag, because they also process records after their start offset.
-      const lag = reported ?? Math.max(0, (ends.get(place) ?? 0) - committedOffset);
-      behind.set(place, Math.max(lag, behind.get(place) ?? 0));
+      const lag = reportedLag ?? Math.max(0, (endOffsets.get(partitionName) ?? 0) - committedOffset);
+      lagByPartition.set(partitionName, Math.max(lag, lagByPartition.get(partitionName) ?? 0));
     }
   }
   const isRebalancing = groups.some(({ state }) => /rebalanc|assigning|reconciling/i.test(state));
-  return { behind, isRebalancing, groups: groups.map(({ groupId }) => groupId), readers };
+  return { lagByPartition, isRebalancing, groups: groups.map(({ groupId }) => groupId), subscriptions };
 }
 
-export const totalOf = ({ behind }: Pick<Lag, 'behind'>): number => [...behind.values()].reduce((sum, lag) => sum + lag, 0);
+export const sumLag = ({ lagByPartition }: Pick<ConsumerLag, 'lagByPartition'>): number =>
+  [...lagByPartition.values()].reduce((sum, lag) => sum + lag, 0);
 
 /** Names the partitions with a lag: `3 of orders-0, 1 of orders-2`. */
-export const placesIn = (behind: Lag['behind'] | undefined): string =>
-  [...(behind ?? [])]
+export const formatLaggingPartitions = (lagByPartition: ConsumerLag['lagByPartition'] | undefined): string =>
+  [...(lagByPartition ?? [])]
     .filter(([, lag]) => lag > 0)
-    .map(([place, lag]) => `${lag} of ${place}`)
+    .map(([partitionName, lag]) => `${lag} of ${partitionName}`)
     .join(', ');

@@ -1,46 +1,46 @@
 /** Says why the runs without an event leave nothing to compare. Then no verdict may be "survived". */
 import { counted } from '../basics/plural.ts';
-import { checkedTopics, type Expected, nameIn } from './expected.ts';
-import { changedRows, ROWS, rowsIn } from './rows.ts';
-import type { Run } from './run.ts';
-import { isDeadLetters, mayBeDeadLetters } from './side-topics.ts';
+import { listCheckedTopics, type ExpectedResults, toTopicLabel } from './expected.ts';
+import { findChangedRows, CHECK_ROWS_TOPIC, parseRows } from './rows.ts';
+import type { RunResult } from './run.ts';
+import { isDeadLetterTopic, mayBeDeadLetterTopic } from './side-topics.ts';
 
-const ADVICE = 'If it writes to a database or another service, pass --check COMMAND, which prints that state';
+const CHECK_FLAG_ADVICE = 'If it writes to a database or another service, pass --check COMMAND, which prints that state';
 
 /** Returns undefined if events can show anything. */
-export function reasonNotToJudge(runs: readonly [Run, Run], expected: Expected): string | undefined {
-  const [first] = runs;
-  const ofRows = runs.map(reasonInRows).find((reason) => reason !== undefined);
-  if (ofRows !== undefined) return ofRows;
-  if (expected.unchecked.get(ROWS)?.has('lost') === true)
+export function explainNothingToCompare(runs: readonly [RunResult, RunResult], expected: ExpectedResults): string | undefined {
+  const [firstRun] = runs;
+  const rowsProblem = runs.map(findRowsProblem).find((reason) => reason !== undefined);
+  if (rowsProblem !== undefined) return rowsProblem;
+  if (expected.uncheckedKindsByTopic.get(CHECK_ROWS_TOPIC)?.has('lost') === true)
     return '--check prints other rows after each run without an event. Leave out the columns that vary, or empty the state with --between';
-  if (first.rows !== undefined || expected.hasTests) return undefined;
-  const inputs = [...expected.inputs.values()].reduce((sum, count) => sum + count, 0);
-  const got = inputs === 0 ? '' : ` for its ${counted(inputs, 'input record')}`;
-  const skipped = inputs === 0 ? '' : '. If it skips them, its output may say why: pass --keep DIR';
-  if (first.outputs.length <= first.outputsBefore)
-    return `the application wrote no record${got}, so that nothing can be compared. ${ADVICE}${skipped}`;
-  const topics = [...expected.written.keys()];
-  const results = first.outputs.filter(({ topic }) => !isAside(topic, expected));
-  if (inputs > 0 && results.length <= first.outputsBefore) {
-    const aside = topics.filter((topic) => isAside(topic, expected)).join(', ');
+  if (firstRun.rows !== undefined || expected.hasTests) return undefined;
+  const inputCount = [...expected.inputCountByTopic.values()].reduce((sum, count) => sum + count, 0);
+  const inputCountText = inputCount === 0 ? '' : ` for its ${counted(inputCount, 'input record')}`;
+  const skippedInputHint = inputCount === 0 ? '' : '. If it skips them, its output may say why: pass --keep DIR';
+  if (firstRun.outputs.length <= firstRun.outputsBefore)
+    return `the application wrote no record${inputCountText}, so that nothing can be compared. ${CHECK_FLAG_ADVICE}${skippedInputHint}`;
+  const topics = [...expected.outputCountByTopic.keys()];
+  const results = firstRun.outputs.filter(({ topic }) => !isDeadLetterOrRetryTopic(topic, expected));
+  if (inputCount > 0 && results.length <= firstRun.outputsBefore) {
+    const sideTopicsText = topics.filter((topic) => isDeadLetterOrRetryTopic(topic, expected)).join(', ');
     return (
-      `the application wrote only dead letters or retries${got}, to ${aside}. ` +
-      `If it cannot read them, its output may say why: pass --keep DIR. ${ADVICE}`
+      `the application wrote only dead letters or retries${inputCountText}, to ${sideTopicsText}. ` +
+      `If it cannot read them, its output may say why: pass --keep DIR. ${CHECK_FLAG_ADVICE}`
     );
   }
-  if (resultsIn(expected).length > 0) return undefined;
+  if (listResultTopics(expected).length > 0) return undefined;
   if (expected.outputs.length === 0) return 'no topic is left to compare. Choose one with --compare TOPIC=all';
-  const differing = topics.filter((topic) => !isAside(topic, expected)).join(', ');
+  const differingTopicsText = topics.filter((topic) => !isDeadLetterOrRetryTopic(topic, expected)).join(', ');
   return (
-    `two runs without an event wrote different records to ${differing}. Name the fields that vary with --ignore, or empty the state with --between. ` +
+    `two runs without an event wrote different records to ${differingTopicsText}. Name the fields that vary with --ignore, or empty the state with --between. ` +
     'If a record replaces the earlier ones of its key, pass --compare TOPIC=last'
   );
 }
 
-function reasonInRows({ rows }: Run, index: number): string | undefined {
-  if (rows === undefined || changedRows(rows).length > 0) return undefined;
-  if (rowsIn(rows.after).length === 0)
+function findRowsProblem({ rows }: RunResult, index: number): string | undefined {
+  if (rows === undefined || findChangedRows(rows).length > 0) return undefined;
+  if (parseRows(rows.after).length === 0)
     return '--check printed no row after a run without an event. It has to print what the application has stored or sent';
   const advice =
     index === 0
@@ -50,22 +50,26 @@ function reasonInRows({ rows }: Run, index: number): string | undefined {
 }
 
 /** A topic such as `payment-errors` holds dead letters only if it gets all the input. */
-function isAside(topic: string, { inputs, written, detours }: Expected): boolean {
-  if (inputs.size === 0) return false;
-  if (isDeadLetters(topic) || detours.retries.includes(topic)) return true;
-  return mayBeDeadLetters(topic) && (written.get(topic) ?? 0) >= Math.min(...inputs.values());
+function isDeadLetterOrRetryTopic(
+  topic: string,
+  { inputCountByTopic, outputCountByTopic, intermediateTopics }: ExpectedResults,
+): boolean {
+  if (inputCountByTopic.size === 0) return false;
+  if (isDeadLetterTopic(topic) || intermediateTopics.retryTopics.includes(topic)) return true;
+  return mayBeDeadLetterTopic(topic) && (outputCountByTopic.get(topic) ?? 0) >= Math.min(...inputCountByTopic.values());
 }
 
-const resultsIn = (expected: Expected): string[] =>
-  checkedTopics(expected)
+const listResultTopics = (expected: ExpectedResults): string[] =>
+  listCheckedTopics(expected)
     .map(([topic]) => topic)
-    .filter((topic) => !isAside(topic, expected));
+    .filter((topic) => !isDeadLetterOrRetryTopic(topic, expected));
 
 /** Returns undefined if values are compared. Otherwise, an event can still show a loss, but not that the results are right. */
-export function reasonNotToPass(expected: Expected): string | undefined {
-  const { onlyCounted, hasTests } = expected;
-  const topics = onlyCounted.has(ROWS) ? [ROWS] : resultsIn(expected);
-  if ((hasTests && !onlyCounted.has(ROWS)) || !topics.every((topic) => onlyCounted.has(topic))) return undefined;
-  const left = topics.includes(ROWS) ? 'the number of rows' : 'keys and the number of records';
-  return `the values of ${topics.map(nameIn).join(', ')} are ignored, so that only ${left} could be compared`;
+export function explainUncomparedValues(expected: ExpectedResults): string | undefined {
+  const { countOnlyTopics, hasTests } = expected;
+  const topics = countOnlyTopics.has(CHECK_ROWS_TOPIC) ? [CHECK_ROWS_TOPIC] : listResultTopics(expected);
+  if ((hasTests && !countOnlyTopics.has(CHECK_ROWS_TOPIC)) || !topics.every((topic) => countOnlyTopics.has(topic)))
+    return undefined;
+  const comparedPartsText = topics.includes(CHECK_ROWS_TOPIC) ? 'the number of rows' : 'keys and the number of records';
+  return `the values of ${topics.map(toTopicLabel).join(', ')} are ignored, so that only ${comparedPartsText} could be compared`;
 }

@@ -2,7 +2,7 @@
 import type { Race } from '../lab/worst-case/races.ts';
 
 /** The process that `second-instance` starts. */
-export interface Second {
+export interface SecondInstanceState {
   step: 'started' | 'joined' | 'sharing';
   /** Its exit code, if it has ended by itself. */
   status?: number;
@@ -10,7 +10,7 @@ export interface Second {
   printed?: string;
 }
 
-export interface Observed {
+export interface RunObservations {
   /** The signals that processes have really got from strikes. */
   readonly signals: NodeJS.Signals[];
   expelledMembers: number;
@@ -19,12 +19,12 @@ export interface Observed {
   extraRecords: number;
   abortedRecords: number;
   recordsInNewPartitions: number;
-  second?: Second;
+  second?: SecondInstanceState;
   /** The races up to the application's first exit, the latest first. Undefined if the broker delayed nothing. */
   races?: readonly Race[] | undefined;
 }
 
-export const nothingObserved = (): Observed => ({
+export const createEmptyObservations = (): RunObservations => ({
   signals: [],
   expelledMembers: 0,
   brokerRestarts: 0,

@@ -7,198 +7,233 @@
 import type { FaultHit } from '../lab/faults/fault.ts';
 import { counted } from '../basics/plural.ts';
 import { messageOf } from '../basics/thrown.ts';
-import { type Baseline, runOnce } from './baseline.ts';
-import { controlOf } from './control.ts';
-import { evidenceOf } from './evidence.ts';
-import { type Event, placesOf } from './events.ts';
-import type { Expected } from './expected.ts';
-import { type Plan, planFor, plansOf, writesHitBy } from './plan.ts';
-import { remedyOf } from './remedy.ts';
-import { ROWS } from './rows.ts';
-import type { Run } from './run.ts';
-import { explanationIn } from './test-output.ts';
-import type { Setup } from './setup.ts';
-import { isNamed } from './topic-names.ts';
-import { misplacementIn, type Struck } from './strike.ts';
-import { costsIn, judge, type Judged, MISSED, type Verdict } from './verdict.ts';
+import { type Baseline, runApplicationOnce } from './baseline.ts';
+import { buildControlPlan } from './control.ts';
+import { formatEvidence } from './evidence.ts';
+import { type ProofEvent, listReachableStrikePoints } from './events.ts';
+import type { ExpectedResults } from './expected.ts';
+import { type StrikePlan, buildTopicStrikePlan, buildStrikePlans, countWritesHit } from './plan.ts';
+import { suggestRemedy } from './remedy.ts';
+import { CHECK_ROWS_TOPIC } from './rows.ts';
+import type { RunResult } from './run.ts';
+import { extractFailureLines } from './test-output.ts';
+import type { ProofSetup } from './setup.ts';
+import { matchesNormalizedName } from './topic-names.ts';
+import { explainMistimedStrikes, type StrikeHit } from './strike.ts';
+import { formatDefectCounts, judgeRun, type Judgement, MISSED_JUDGEMENT, type Verdict } from './verdict.ts';
 
-export interface Outcome extends Judged {
+export interface EventOutcome extends Judgement {
   readonly event: string;
   readonly about: string;
   readonly struck: FaultHit | undefined;
   /** The number of strikes that hit a write. A broker sees no other work. */
   readonly writesHit?: number;
   readonly strikes: { readonly tried: number; readonly hit: number };
-  readonly stuck: Run['stuckAt'];
+  readonly stuck: RunResult['stuckAt'];
   readonly exits: readonly number[];
   /** The requests around the event, one on a line. */
   readonly evidence: readonly string[];
   readonly remedy: string | undefined;
   /** What the application printed about its failure. */
-  readonly printed: readonly string[];
+  readonly outputLines: readonly string[];
   readonly durationMs: number;
 }
 
 /** A failure that has to repeat gets this many further runs. */
-const REPEATS = 2;
+const CONFIRMATION_RUNS = 2;
 /** Of several runs, the report shows the one whose verdict comes first here. */
-const WORST_FIRST: readonly Verdict[] = ['failed', 'not-judged', 'twice', 'survived', 'missed'];
+const VERDICTS_BY_SEVERITY: readonly Verdict[] = ['failed', 'not-judged', 'twice', 'survived', 'missed'];
 
-const WITHOUT_RUN = {
-  ...MISSED,
+const NO_RUN_OUTCOME_DEFAULTS = {
+  ...MISSED_JUDGEMENT,
   struck: undefined,
   strikes: { tried: 0, hit: 0 },
   stuck: undefined,
   exits: [],
   evidence: [],
   remedy: undefined,
-  printed: [],
+  outputLines: [],
   durationMs: 0,
 };
 
-type Attempt = readonly [Run, Judged, Plan];
+type Attempt = readonly [RunResult, Judgement, StrikePlan];
 
 /** An interruption or a failure of the proof itself leaves the event not judged. */
-export async function strike(setup: Setup, event: Event, baseline: Baseline): Promise<Outcome> {
-  const { quiet, notJudged } = baseline;
-  const withoutRun = { event: event.name, about: event.about, ...WITHOUT_RUN };
-  if (notJudged !== undefined) return { ...withoutRun, verdict: 'not-judged', note: notJudged };
-  const obstacle = event.obstacle?.(quiet);
-  if (obstacle !== undefined || (event.places.length > 0 && placesOf(event, quiet).length === 0))
-    return { ...withoutRun, note: obstacle };
+export async function proveEvent(setup: ProofSetup, event: ProofEvent, baseline: Baseline): Promise<EventOutcome> {
+  const { stats, inconclusiveReason } = baseline;
+  const defaultOutcome = { event: event.name, about: event.description, ...NO_RUN_OUTCOME_DEFAULTS };
+  if (inconclusiveReason !== undefined) return { ...defaultOutcome, verdict: 'not-judged', note: inconclusiveReason };
+  const skipReason = event.findSkipReason?.(stats);
+  if (skipReason !== undefined || (event.strikePoints.length > 0 && listReachableStrikePoints(event, stats).length === 0))
+    return { ...defaultOutcome, note: skipReason };
   const startedMs = setup.clock.monotonic();
-  const outcome = await strikeAll(setup, event, baseline).catch(
+  const outcome = await runStrikePlans(setup, event, baseline).catch(
     (error: unknown) => ({ verdict: 'not-judged', note: messageOf(setup.signal.reason ?? error) }) as const,
   );
-  return { ...withoutRun, ...outcome, durationMs: setup.clock.monotonic() - startedMs };
+  return { ...defaultOutcome, ...outcome, durationMs: setup.clock.monotonic() - startedMs };
 }
 
-async function strikeAll(setup: Setup, event: Event, baseline: Baseline): Promise<Partial<Outcome>> {
+async function runStrikePlans(setup: ProofSetup, event: ProofEvent, baseline: Baseline): Promise<Partial<EventOutcome>> {
   setup.signal.throwIfAborted();
-  const { quiet, expected } = baseline;
+  const { stats, expected } = baseline;
   const attempts: Attempt[] = [];
-  const attempt = async (plan: Plan): Promise<void> => {
-    if (attempts.every(([, { verdict }]) => verdict !== 'failed')) attempts.push(await judgedRun(setup, plan, baseline));
+  const runAttempt = async (plan: StrikePlan): Promise<void> => {
+    if (attempts.every(([, { verdict }]) => verdict !== 'failed')) attempts.push(await runAndJudge(setup, plan, baseline));
   };
-  for (const plan of plansOf(event, quiet, setup)) await attempt(plan);
-  const total = (countOf: (run: Run) => number): number => attempts.reduce((sum, [run]) => sum + countOf(run), 0);
-  const planned = total(({ tried }) => tried);
-  const isStruck = (name: string): boolean => attempts.some(([run]) => run.struck.some((one) => isWriteTo(name, one)));
-  const topics = event.strikesEachTopic === true || (quiet.kind === 'tests' && planned > 0) ? resultTopicsIn(expected) : [];
-  for (const topic of topics) if (!isStruck(topic)) await attempt(planFor(topic, event));
-  const strikes = { tried: total(({ tried }) => tried), hit: total(({ struck }) => struck.length) };
-  const worst = attempts.reduce((a, b) => (WORST_FIRST.indexOf(b[1].verdict) < WORST_FIRST.indexOf(a[1].verdict) ? b : a));
-  const [run, judged] = worst[1].verdict === 'failed' ? await confirmed(setup, worst, baseline) : worst;
-  const last = run.struck.at(-1);
-  const hasCost = judged.verdict === 'failed' || judged.verdict === 'twice';
-  const place = run.struck.length === 1 ? last?.strike.place.about : undefined;
+  for (const plan of buildStrikePlans(event, stats, setup)) await runAttempt(plan);
+  const sumOverRuns = (getCount: (run: RunResult) => number): number => attempts.reduce((sum, [run]) => sum + getCount(run), 0);
+  const plannedStrikeCount = sumOverRuns(({ tried }) => tried);
+  const wasTopicHit = (name: string): boolean =>
+    attempts.some(([run]) => run.struck.some((strikeHit) => isWriteTo(name, strikeHit)));
+  const topics =
+    event.strikesEachTopic === true || (stats.kind === 'tests' && plannedStrikeCount > 0) ? listTopicsToStrike(expected) : [];
+  for (const topic of topics) if (!wasTopicHit(topic)) await runAttempt(buildTopicStrikePlan(topic, event));
+  const strikes = { tried: sumOverRuns(({ tried }) => tried), hit: sumOverRuns(({ struck }) => struck.length) };
+  const worstAttempt = attempts.reduce((a, b) =>
+    VERDICTS_BY_SEVERITY.indexOf(b[1].verdict) < VERDICTS_BY_SEVERITY.indexOf(a[1].verdict) ? b : a,
+  );
+  const [run, judgement] =
+    worstAttempt[1].verdict === 'failed' ? await confirmFailure(setup, worstAttempt, baseline) : worstAttempt;
+  const lastHit = run.struck.at(-1);
+  const hasDamage = judgement.verdict === 'failed' || judgement.verdict === 'twice';
+  const strikePointText = run.struck.length === 1 ? lastHit?.strike.place.description : undefined;
   const outcome = {
-    ...judged,
-    about: place === undefined ? event.about : `${event.about}; this strike hit ${place}`,
+    ...judgement,
+    about: strikePointText === undefined ? event.description : `${event.description}; this strike hit ${strikePointText}`,
     strikes,
-    writesHit: total(({ struck }) => writesHitBy(event, struck)),
-    struck: last?.hit,
+    writesHit: sumOverRuns(({ struck }) => countWritesHit(event, struck)),
+    struck: lastHit?.hit,
     stuck: run.stuckAt,
     exits: run.exits,
-    evidence: hasCost ? evidenceOf(run) : [],
-    remedy: hasCost ? remedyOf(event, judged, run) : undefined,
-    printed: printedIn(run, event, judged),
+    evidence: hasDamage ? formatEvidence(run) : [],
+    remedy: hasDamage ? suggestRemedy(event, judgement, run) : undefined,
+    outputLines: selectOutputLines(run, event, judgement),
   };
-  if (judged.verdict === 'failed' || judged.verdict === 'not-judged') return outcome;
+  if (judgement.verdict === 'failed' || judgement.verdict === 'not-judged') return outcome;
   // A command without input may do all its work in one request.
-  if (strikes.hit < (quiet.kind === 'service' ? planned / 2 : Math.min(planned, 1))) {
+  if (strikes.hit < (stats.kind === 'service' ? plannedStrikeCount / 2 : Math.min(plannedStrikeCount, 1))) {
     const note = `only ${strikes.hit} of ${counted(strikes.tried, 'strike')} hit. Give it more work, or pass --without`;
     return { ...outcome, verdict: 'not-judged', note };
   }
-  const misplacement = misplacementIn(attempts.flatMap(([{ struck }]) => struck));
-  if (misplacement !== undefined) return { ...outcome, verdict: 'not-judged', note: misplacement };
+  const mistimingReason = explainMistimedStrikes(attempts.flatMap(([{ struck }]) => struck));
+  if (mistimingReason !== undefined) return { ...outcome, verdict: 'not-judged', note: mistimingReason };
   // A topic may be written only at the start.
-  const spared = topics.filter((topic) => !isStruck(topic));
-  if (spared.length === 0) return outcome;
-  return { ...outcome, note: [judged.note ?? [], `it never struck a write to ${spared.join(', ')}`].flat().join('; ') };
+  const missedTopics = topics.filter((topic) => !wasTopicHit(topic));
+  if (missedTopics.length === 0) return outcome;
+  return { ...outcome, note: [judgement.note ?? [], `it never struck a write to ${missedTopics.join(', ')}`].flat().join('; ') };
 }
 
-export function printedIn({ exits, endings, printed }: Run, { forbidsExit }: Event, { halt }: Judged): string[] {
-  if (halt === 'stuck') return explanationIn(printed);
-  return exits.length === 0 ? [] : explanationIn(endings.at(forbidsExit === true ? 0 : -1)?.printed ?? printed);
+export function selectOutputLines(
+  { exits, endings, printed }: RunResult,
+  { forbidsExit }: ProofEvent,
+  { halt: haltReason }: Judgement,
+): string[] {
+  if (haltReason === 'stuck') return extractFailureLines(printed);
+  return exits.length === 0 ? [] : extractFailureLines(endings.at(forbidsExit === true ? 0 : -1)?.printed ?? printed);
 }
 
-const isWriteTo = (name: string, { hit, strike: { place } }: Struck): boolean =>
-  place.isStored !== true && hit?.api === 'Produce' && hit.partitions.some(({ topic }) => isNamed(topic, name));
+const isWriteTo = (name: string, { hit, strike: { place: strikePoint } }: StrikeHit): boolean =>
+  strikePoint.isAfterProcessing !== true &&
+  hit?.api === 'Produce' &&
+  hit.partitions.some(({ topic }) => matchesNormalizedName(topic, name));
 
-const resultTopicsIn = ({ comparisons, detours }: Expected): string[] =>
-  [...comparisons].flatMap(([topic, { way }]) =>
-    topic !== ROWS && (way !== 'none' || detours.retries.includes(topic)) ? [topic] : [],
+const listTopicsToStrike = ({ comparisons, intermediateTopics }: ExpectedResults): string[] =>
+  [...comparisons].flatMap(([topic, { mode }]) =>
+    topic !== CHECK_ROWS_TOPIC && (mode !== 'none' || intermediateTopics.retryTopics.includes(topic)) ? [topic] : [],
   );
 
 /** Keeps a failure only if the event has caused it. */
-async function confirmed(setup: Setup, failure: Attempt, baseline: Baseline): Promise<Attempt> {
-  const [run, judged, plan] = failure;
+async function confirmFailure(setup: ProofSetup, failure: Attempt, baseline: Baseline): Promise<Attempt> {
+  const [run, judgement, plan] = failure;
   const { name } = plan.event;
-  const doubted = (reason: string): Attempt => [run, withoutVerdict(judged, `${costIn(judged)}, but ${reason}`), plan];
-  const fault = await faultInControl(setup, failure, baseline);
-  if (fault !== undefined) return doubted(fault);
-  const alone = run.struck.length > 1 ? await narrowed(setup, failure, baseline) : undefined;
-  if (alone !== undefined) return alone;
+  const markInconclusive = (reason: string): Attempt => [
+    run,
+    withoutVerdict(judgement, `${summarizeDamage(judgement)}, but ${reason}`),
+    plan,
+  ];
+  const controlProblem = await findControlRunProblem(setup, failure, baseline);
+  if (controlProblem !== undefined) return markInconclusive(controlProblem);
+  const singleStrikeAttempt = run.struck.length > 1 ? await isolateFailingStrike(setup, failure, baseline) : undefined;
+  if (singleStrikeAttempt !== undefined) return singleStrikeAttempt;
   // A loss or a copy may need a rare moment. Other faults may come from a time limit, or from what only the run before has left.
-  let isCertain = baseline.quiet.kind !== 'tests' && judged.lost.length + judged.doubled.length > 0;
-  for (let repeat = 0; repeat < REPEATS && !isCertain; repeat++)
-    isCertain = (await judgedRun(setup, plan, baseline, `${name}-again`))[1].verdict === 'failed';
-  if (!isCertain) return doubted(`not in ${REPEATS} more runs with the event at the same request`);
+  let isCertain = baseline.stats.kind !== 'tests' && judgement.lost.length + judgement.doubled.length > 0;
+  for (let repeat = 0; repeat < CONFIRMATION_RUNS && !isCertain; repeat++)
+    isCertain = (await runAndJudge(setup, plan, baseline, `${name}-again`))[1].verdict === 'failed';
+  if (!isCertain) return markInconclusive(`not in ${CONFIRMATION_RUNS} more runs with the event at the same request`);
   if (run.struck.length <= 1) return failure;
   const note = `none of the ${run.struck.length} strikes had this effect when it was repeated alone; the last one is shown`;
-  return [run, { ...judged, note: [judged.note ?? [], note].flat().join('; ') }, plan];
+  return [run, { ...judgement, note: [judgement.note ?? [], note].flat().join('; ') }, plan];
 }
 
 /** Returns undefined if the control is clean. */
-async function faultInControl(
-  setup: Setup,
-  [run, judged, plan]: Attempt,
-  { quiet, expected }: Baseline,
+async function findControlRunProblem(
+  setup: ProofSetup,
+  [run, judgement, plan]: Attempt,
+  { stats, expected }: Baseline,
 ): Promise<string | undefined> {
-  const control = controlOf(plan, run);
+  const controlPlan = buildControlPlan(plan, run);
   // An order that varies by itself explains no other fault.
-  const hasOtherFaults = judged.lost.length + judged.wrong.length > 0;
-  const unordered = hasOtherFaults ? new Set(expected.written.keys()) : expected.unordered;
-  const found = judge(await runOnce(setup, `${plan.event.name}-without`, quiet, control), control.event, {
-    ...expected,
-    unordered,
-  });
-  if (found.verdict !== 'failed') return undefined;
-  if (quiet.kind === 'tests') return 'the tests now also fail without any event';
+  const hasOtherDefects = judgement.lost.length + judgement.wrong.length > 0;
+  const unorderedTopics = hasOtherDefects ? new Set(expected.outputCountByTopic.keys()) : expected.unorderedTopics;
+  const controlJudgement = judgeRun(
+    await runApplicationOnce(setup, `${plan.event.name}-without`, stats, controlPlan),
+    controlPlan.event,
+    {
+      ...expected,
+      unorderedTopics,
+    },
+  );
+  if (controlJudgement.verdict !== 'failed') return undefined;
+  if (stats.kind === 'tests') return 'the tests now also fail without any event';
   return (
-    `the same run without the event fails, too: ${costIn(found)}. Probably state is left from an earlier run: keep files in ` +
+    `the same run without the event fails, too: ${summarizeDamage(controlJudgement)}. Probably state is left from an earlier run: keep files in ` +
     'BLUMFELD_RUN_DIR or BLUMFELD_INSTANCE_DIR, and empty other state with --between. If the results depend on the timing of ' +
     'the input, pass --compare TOPIC=last or --ignore'
   );
 }
 
 /** Repeats the strikes of a failed run one at a time, until one of them fails alone. */
-async function narrowed(setup: Setup, [run, judged, { event }]: Attempt, baseline: Baseline): Promise<Attempt | undefined> {
+async function isolateFailingStrike(
+  setup: ProofSetup,
+  [run, judgement, { event }]: Attempt,
+  baseline: Baseline,
+): Promise<Attempt | undefined> {
   // No further strike hits a service that has stopped, so the last one is the likeliest cause.
-  for (const { strike: one } of judged.halt === undefined ? run.struck : run.struck.toReversed()) {
+  for (const { strike: plannedStrike } of judgement.halt === undefined ? run.struck : run.struck.toReversed()) {
     if (setup.signal.aborted) break;
-    const alone = await judgedRun(setup, { event, strikes: [one] }, baseline, `${event.name}-alone`).catch(() => undefined);
-    if (alone?.[1].verdict === 'failed') return alone;
+    const singleStrikeAttempt = await runAndJudge(
+      setup,
+      { event, strikes: [plannedStrike] },
+      baseline,
+      `${event.name}-alone`,
+    ).catch(() => undefined);
+    if (singleStrikeAttempt?.[1].verdict === 'failed') return singleStrikeAttempt;
   }
   return undefined;
 }
 
-async function judgedRun(setup: Setup, plan: Plan, baseline: Baseline, name = plan.event.name): Promise<Attempt> {
+async function runAndJudge(setup: ProofSetup, plan: StrikePlan, baseline: Baseline, name = plan.event.name): Promise<Attempt> {
   const { event, strikes } = plan;
-  const { expected, quiet } = baseline;
-  const run = await runOnce(setup, name, quiet, plan);
-  const judged = judge(run, event, expected);
+  const { expected, stats } = baseline;
+  const run = await runApplicationOnce(setup, name, stats, plan);
+  const judgement = judgeRun(run, event, expected);
   if (run.struck.length > 0 || strikes.length === 0) {
-    const evidence = event.evidence(run);
-    return [run, evidence === true ? judged : withoutVerdict(judged, evidence), plan];
+    const evidence = event.verifyOccurred(run);
+    return [run, evidence === true ? judgement : withoutVerdict(judgement, evidence), plan];
   }
-  if (judged.verdict === 'failed') return [run, withoutVerdict(judged, `${costIn(judged)}, although no strike has hit`), plan];
-  if (quiet.kind === 'service' || strikes.every(({ from }) => from === 0)) return [run, MISSED, plan];
+  if (judgement.verdict === 'failed')
+    return [run, withoutVerdict(judgement, `${summarizeDamage(judgement)}, although no strike has hit`), plan];
+  if (stats.kind === 'service' || strikes.every(({ from }) => from === 0)) return [run, MISSED_JUDGEMENT, plan];
   // The command sent fewer, larger requests than before. Its first one is certain to come.
-  return judgedRun(setup, { event, strikes: strikes.map((one) => ({ ...one, from: 0, chance: 0 })) }, baseline, name);
+  return runAndJudge(
+    setup,
+    { event, strikes: strikes.map((plannedStrike) => ({ ...plannedStrike, from: 0, chance: 0 })) },
+    baseline,
+    name,
+  );
 }
 
-const withoutVerdict = (judged: Judged, note: string): Judged => ({ ...judged, verdict: 'not-judged', note });
+const withoutVerdict = (judgement: Judgement, note: string): Judgement => ({ ...judgement, verdict: 'not-judged', note });
 
-const costIn = (judged: Judged): string => [judged.halt ?? [], costsIn(judged)].flat().join(', ') || (judged.note ?? 'it failed');
+const summarizeDamage = (judgement: Judgement): string =>
+  [judgement.halt ?? [], formatDefectCounts(judgement)].flat().join(', ') || (judgement.note ?? 'it failed');

@@ -4,155 +4,201 @@ import { counted } from '../basics/plural.ts';
 import { firstNames, shortened } from '../basics/shortened.ts';
 import type { OutputRecord } from './comparison.ts';
 import type { Baseline } from './baseline.ts';
-import { comparedIn, type Expected, ignoredIn } from './expected.ts';
-import { placesIn, totalOf } from './lag.ts';
+import { describeComparedData, type ExpectedResults, formatIgnoredFields } from './expected.ts';
+import { formatLaggingPartitions, sumLag } from './lag.ts';
 import { isAbortMarker } from './outputs.ts';
-import type { Outcome } from './proof.ts';
-import { ROWS } from './rows.ts';
-import { costsIn } from './verdict.ts';
+import type { EventOutcome } from './proof.ts';
+import { CHECK_ROWS_TOPIC } from './rows.ts';
+import { formatDefectCounts } from './verdict.ts';
 
-const SHOWN_TOPICS = 5;
+const MAX_LISTED_TOPICS = 5;
 const NAME_WIDTH = 17;
 const MS_PER_SECOND = 1000;
 
-export interface Proof {
+export interface ProofResult {
   readonly baseline: Baseline;
-  readonly outcomes: readonly Outcome[];
+  readonly outcomes: readonly EventOutcome[];
   readonly totalMs: number;
   readonly seed: number;
   /** Whether the user has accepted this fault. */
-  isKnown(outcome: Outcome): boolean;
+  isKnownFailure(outcome: EventOutcome): boolean;
   /** The command that repeats only this event. */
-  again(event: string): string;
+  formatRerunCommand(event: string): string;
 }
 
-export const EXIT = { survived: 0, failed: 1, unusable: 2 } as const;
+export const PROVE_EXIT_CODES = { survived: 0, failed: 1, unusable: 2 } as const;
 
-export function exitCodeOf({ outcomes, isKnown }: Pick<Proof, 'outcomes' | 'isKnown'>): number {
-  if (outcomes.some((one) => one.verdict === 'failed' && !isKnown(one))) return EXIT.failed;
-  const isOpen =
+export function getProofExitCode({ outcomes, isKnownFailure }: Pick<ProofResult, 'outcomes' | 'isKnownFailure'>): number {
+  if (outcomes.some((outcome) => outcome.verdict === 'failed' && !isKnownFailure(outcome))) return PROVE_EXIT_CODES.failed;
+  const isInconclusive =
     outcomes.some(({ verdict }) => verdict === 'not-judged') || outcomes.every(({ verdict }) => verdict === 'missed');
-  return isOpen ? EXIT.unusable : EXIT.survived;
+  return isInconclusive ? PROVE_EXIT_CODES.unusable : PROVE_EXIT_CODES.survived;
 }
 
-export function reportOf({ baseline, outcomes, totalMs, seed, isKnown, again }: Proof): string {
-  const { expected, notes, notJudged } = baseline;
-  const those = (verdict: Outcome['verdict']): readonly Outcome[] => outcomes.filter((one) => one.verdict === verdict);
-  const namesOf = (some: readonly Outcome[]): string => some.map(({ event }) => event).join('  ');
-  const failed = those('failed').filter((one) => !isKnown(one));
-  const events = notJudged === undefined ? `, ${counted(outcomes.length, 'event')}` : '';
+export function formatProofReport({
+  baseline,
+  outcomes,
+  totalMs,
+  seed,
+  isKnownFailure,
+  formatRerunCommand,
+}: ProofResult): string {
+  const { expected, notes, inconclusiveReason } = baseline;
+  const filterByVerdict = (verdict: EventOutcome['verdict']): readonly EventOutcome[] =>
+    outcomes.filter((outcome) => outcome.verdict === verdict);
+  const formatEventNames = (selectedOutcomes: readonly EventOutcome[]): string =>
+    selectedOutcomes.map(({ event }) => event).join('  ');
+  const newFailures = filterByVerdict('failed').filter((outcome) => !isKnownFailure(outcome));
+  const events = inconclusiveReason === undefined ? `, ${counted(outcomes.length, 'event')}` : '';
   const lines = [
     '',
-    `${writtenIn(expected)}${events}, ${Math.round(totalMs / MS_PER_SECOND)} s`,
+    `${summarizeRecordCounts(expected)}${events}, ${Math.round(totalMs / MS_PER_SECOND)} s`,
     '',
-    ...(notJudged === undefined
-      ? [...row('compared', comparedIn(expected)), ...row('ignored', ignoredIn(expected.varying) || 'no field')]
+    ...(inconclusiveReason === undefined
+      ? [
+          ...formatRow('compared', describeComparedData(expected)),
+          ...formatRow('ignored', formatIgnoredFields(expected.varyingFields) || 'no field'),
+        ]
       : []),
-    ...row('strikes', strikesIn(outcomes, seed)),
-    ...row('survived', namesOf(those('survived'))),
-    ...those('twice').flatMap((one) => row('twice', `${summaryOf(one)}   fine for at-least-once`)),
-    ...row('no effect', namesOf(those('missed')), 'they cannot happen to this application'),
-    ...[...groupedBy(those('not-judged'), ({ note }) => note)].flatMap(([note, some]) =>
-      row('not judged', `${some.length === outcomes.length ? 'all events' : namesOf(some)}: ${note}`),
+    ...formatRow('strikes', summarizeStrikes(outcomes, seed)),
+    ...formatRow('survived', formatEventNames(filterByVerdict('survived'))),
+    ...filterByVerdict('twice').flatMap((outcome) => formatRow('twice', `${summarizeOutcome(outcome)}   fine for at-least-once`)),
+    ...formatRow('no effect', formatEventNames(filterByVerdict('missed')), 'they cannot happen to this application'),
+    ...[...groupedBy(filterByVerdict('not-judged'), ({ note }) => note)].flatMap(([note, selectedOutcomes]) =>
+      formatRow(
+        'not judged',
+        `${selectedOutcomes.length === outcomes.length ? 'all events' : formatEventNames(selectedOutcomes)}: ${note}`,
+      ),
     ),
-    ...those('failed').flatMap((one) => row(isKnown(one) ? 'known' : 'FAILED', summaryOf(one))),
-    ...notes.flatMap((note) => row('note', note)),
-    ...[...those('survived'), ...those('twice'), ...those('missed')].flatMap(({ event, note }) =>
-      note === undefined ? [] : row('note', `${event}: ${note}`),
+    ...filterByVerdict('failed').flatMap((outcome) =>
+      formatRow(isKnownFailure(outcome) ? 'known' : 'FAILED', summarizeOutcome(outcome)),
     ),
-    ...failed.flatMap((one) => ['', ...detailsOf(one), `  Again: ${again(one.event)}`]),
+    ...notes.flatMap((note) => formatRow('note', note)),
+    ...[...filterByVerdict('survived'), ...filterByVerdict('twice'), ...filterByVerdict('missed')].flatMap(({ event, note }) =>
+      note === undefined ? [] : formatRow('note', `${event}: ${note}`),
+    ),
+    ...newFailures.flatMap((outcome) => ['', ...formatOutcomeDetails(outcome), `  Again: ${formatRerunCommand(outcome.event)}`]),
   ];
   return `${lines.join('\n')}\n`;
 }
 
-const row = (name: string, text: string, remark?: string): string[] =>
+const formatRow = (name: string, text: string, remark?: string): string[] =>
   text === '' ? [] : [`  ${name.padEnd(11)}${text}${remark === undefined ? '' : `   ${remark}`}`];
 
 /** Only the strikes of events with a verdict count. */
-function strikesIn(outcomes: readonly Outcome[], seed: number): string {
-  const judged = outcomes.filter(({ verdict }) => verdict !== 'not-judged');
-  const hit = judged.reduce((sum, { strikes }) => sum + strikes.hit, 0);
-  const writes = judged.reduce((sum, { writesHit = 0 }) => sum + writesHit, 0);
-  if (hit === 0) return '';
-  const found = judged.some(({ verdict }) => verdict === 'failed') ? 'faults' : 'no fault';
-  const seen = writes === 0 ? 'the broker could not see whether they hit any work' : `${writes} hit while a write was under way`;
-  return `${found} found in ${counted(hit, 'strike')}, with --seed ${seed}; ${seen}`;
+function summarizeStrikes(outcomes: readonly EventOutcome[], seed: number): string {
+  const judgedOutcomes = outcomes.filter(({ verdict }) => verdict !== 'not-judged');
+  const hitCount = judgedOutcomes.reduce((sum, { strikes }) => sum + strikes.hit, 0);
+  const writeHitCount = judgedOutcomes.reduce((sum, { writesHit = 0 }) => sum + writesHit, 0);
+  if (hitCount === 0) return '';
+  const findingsText = judgedOutcomes.some(({ verdict }) => verdict === 'failed') ? 'faults' : 'no fault';
+  const coverageText =
+    writeHitCount === 0
+      ? 'the broker could not see whether they hit any work'
+      : `${writeHitCount} hit while a write was under way`;
+  return `${findingsText} found in ${counted(hitCount, 'strike')}, with --seed ${seed}; ${coverageText}`;
 }
 
-function writtenIn({ inputs, written }: Expected): string {
-  const topics = [...written].filter(([topic]) => topic !== ROWS);
+function summarizeRecordCounts({ inputCountByTopic, outputCountByTopic }: ExpectedResults): string {
+  const topics = [...outputCountByTopic].filter(([topic]) => topic !== CHECK_ROWS_TOPIC);
   const records = topics.reduce((sum, [, count]) => sum + count, 0);
   const names = topics.map(([topic]) => topic);
-  const read = [...inputs].map(([topic, count]) => `${counted(count, 'record')} from ${topic}`);
-  const rows = written.get(ROWS);
+  const inputTexts = [...inputCountByTopic].map(([topic, count]) => `${counted(count, 'record')} from ${topic}`);
+  const rows = outputCountByTopic.get(CHECK_ROWS_TOPIC);
   return [
-    ...read,
-    records === 0 ? '0 records written' : `${counted(records, 'record')} to ${firstNames(names, SHOWN_TOPICS, 'more topics')}`,
+    ...inputTexts,
+    records === 0
+      ? '0 records written'
+      : `${counted(records, 'record')} to ${firstNames(names, MAX_LISTED_TOPICS, 'more topics')}`,
     ...(rows === undefined ? [] : [`${counted(rows, 'row')} of --check`]),
   ].join(', ');
 }
 
 /** One line while the proof runs. */
-export const lineOf = (one: Outcome): string =>
-  `${(one.durationMs / MS_PER_SECOND).toFixed(1).padStart(5)} s  ${`${one.strikes.hit}/${one.strikes.tried}`.padStart(5)} strikes  ${summaryOf(one)}`;
+export const formatProgressLine = (outcome: EventOutcome): string =>
+  `${(outcome.durationMs / MS_PER_SECOND).toFixed(1).padStart(5)} s  ${`${outcome.strikes.hit}/${outcome.strikes.tried}`.padStart(5)} strikes  ${summarizeOutcome(outcome)}`;
 
 /** The event and what it has cost. */
-const summaryOf = (one: Outcome): string => `${one.event.padEnd(NAME_WIDTH)}${costOf(one)}`;
+const summarizeOutcome = (outcome: EventOutcome): string =>
+  `${outcome.event.padEnd(NAME_WIDTH)}${describeOutcomeImpact(outcome)}`;
 
-export function costOf({ verdict, note, compared, halt, stuck, ...faults }: Outcome): string {
-  if (verdict === 'survived') return compared === undefined ? verdict : `survived, compared: ${compared}`;
+export function describeOutcomeImpact({
+  verdict,
+  note,
+  compared: comparedDataText,
+  halt: haltReason,
+  stuck: remainingLag,
+  ...defects
+}: EventOutcome): string {
+  if (verdict === 'survived') return comparedDataText === undefined ? verdict : `survived, compared: ${comparedDataText}`;
   if (verdict === 'missed') return 'no effect';
   if (verdict === 'not-judged') return 'not judged';
-  const left = totalOf({ behind: stuck ?? new Map() });
-  const uncommitted = left > 0 ? `, ${counted(left, 'input record')} not committed` : '';
-  const costs = [...(halt === undefined ? [] : [`${halt}${uncommitted}`]), ...costsIn(faults)];
-  return costs.length > 0 ? costs.join(', ') : (note ?? 'stuck');
+  const uncommittedCount = sumLag({ lagByPartition: remainingLag ?? new Map() });
+  const uncommittedText = uncommittedCount > 0 ? `, ${counted(uncommittedCount, 'input record')} not committed` : '';
+  const impacts = [...(haltReason === undefined ? [] : [`${haltReason}${uncommittedText}`]), ...formatDefectCounts(defects)];
+  return impacts.length > 0 ? impacts.join(', ') : (note ?? 'stuck');
 }
 
-export function detailsOf(one: Outcome): string[] {
-  const { event, about, note, evidence, lost, wrong, order, doubled, stuck, remedy } = one;
-  const left = placesIn(stuck);
-  const replaced = wrong[0]?.expected;
-  const found = wrong.map((each) => each.found);
+export function formatOutcomeDetails(outcome: EventOutcome): string[] {
+  const {
+    event,
+    about: description,
+    note,
+    evidence,
+    lost: lostRecords,
+    wrong: wrongRecords,
+    order: outOfOrderRecords,
+    doubled: duplicates,
+    stuck: remainingLag,
+    remedy,
+  } = outcome;
+  const remainingLagText = formatLaggingPartitions(remainingLag);
+  const expectedRecord = wrongRecords[0]?.expected;
+  const actualRecords = wrongRecords.map((mismatch) => mismatch.found);
   return [
-    `${event}: ${about}.`,
+    `${event}: ${description}.`,
     ...evidence.map((text) => `  ${text}`),
-    ...sample('missing', lost),
-    ...sample('wrong', found),
-    ...sample('instead of', replaced === undefined ? [] : [replaced]),
-    ...sample('out of order', order),
-    ...sample('twice', doubled),
-    ...(left === '' ? [] : [`  not committed: ${left}`]),
+    ...formatSampleRecord('missing', lostRecords),
+    ...formatSampleRecord('wrong', actualRecords),
+    ...formatSampleRecord('instead of', expectedRecord === undefined ? [] : [expectedRecord]),
+    ...formatSampleRecord('out of order', outOfOrderRecords),
+    ...formatSampleRecord('twice', duplicates),
+    ...(remainingLagText === '' ? [] : [`  not committed: ${remainingLagText}`]),
     ...(note === undefined ? [] : [`  ${note}`]),
-    ...endOf(one),
+    ...formatExitDetails(outcome),
     ...(remedy === undefined ? [] : [`  ${remedy}`]),
   ];
 }
 
-function endOf({ exits, printed, halt }: Outcome): string[] {
-  const heading = halt === 'stuck' ? 'The last lines of the stuck application:' : 'It printed:';
+function formatExitDetails({ exits, outputLines, halt: haltReason }: EventOutcome): string[] {
+  const heading = haltReason === 'stuck' ? 'The last lines of the stuck application:' : 'It printed:';
   const sentences = [
     ...(exits.length === 0 ? [] : [`The application ended with exit code ${exits.join(', then ')}.`]),
-    ...(printed.length === 0 ? [] : [heading]),
+    ...(outputLines.length === 0 ? [] : [heading]),
   ];
-  return sentences.length === 0 ? [] : [`  ${sentences.join(' ')}`, ...printed.map((text) => `    ${short(text)}`)];
+  return sentences.length === 0 ? [] : [`  ${sentences.join(' ')}`, ...outputLines.map((text) => `    ${truncateLine(text)}`)];
 }
 
-function sample(name: string, records: readonly OutputRecord[]): string[] {
-  const [first] = records;
-  if (first === undefined) return [];
-  const more = records.length > 1 ? ` and ${records.length - 1} more` : '';
-  const place = first.topic === ROWS ? 'row' : `${first.topic} ${first.key ?? ''}`;
-  const meaning = isAbortMarker(first) ? ' (the bytes of a marker that aborts a transaction)' : '';
-  return [`  ${name}: ${short(`${place} ${first.value ?? 'null'}`)}${meaning}${more}`];
+function formatSampleRecord(name: string, records: readonly OutputRecord[]): string[] {
+  const [firstRecord] = records;
+  if (firstRecord === undefined) return [];
+  const moreSuffix = records.length > 1 ? ` and ${records.length - 1} more` : '';
+  const location = firstRecord.topic === CHECK_ROWS_TOPIC ? 'row' : `${firstRecord.topic} ${firstRecord.key ?? ''}`;
+  const markerNote = isAbortMarker(firstRecord) ? ' (the bytes of a marker that aborts a transaction)' : '';
+  return [`  ${name}: ${truncateLine(`${location} ${firstRecord.value ?? 'null'}`)}${markerNote}${moreSuffix}`];
 }
 
-const MOST_CHARACTERS = 200;
-const short = (text: string): string => shortened(text, MOST_CHARACTERS, '...');
+const MAX_LINE_LENGTH = 200;
+const truncateLine = (text: string): string => shortened(text, MAX_LINE_LENGTH, '...');
 
 /** `notes`: those of the baseline, so that each value tells everything. */
-export const jsonOf = (
-  { struck, stuck, printed: _printed, writesHit: _writesHit, ...one }: Outcome,
+export const formatOutcomeJson = (
+  { struck: lastHit, stuck: remainingLag, outputLines: _outputLines, writesHit: _writesHit, ...outcome }: EventOutcome,
   notes: readonly string[],
 ): string =>
-  JSON.stringify({ ...one, struck: struck ?? null, stuck: stuck === undefined ? null : Object.fromEntries(stuck), notes });
+  JSON.stringify({
+    ...outcome,
+    struck: lastHit ?? null,
+    stuck: remainingLag === undefined ? null : Object.fromEntries(remainingLag),
+    notes,
+  });

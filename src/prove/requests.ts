@@ -4,11 +4,11 @@ import { placeOf } from '../client/partition-offsets.ts';
 import type { RecordedRequest } from '../lab/requests/recorded-request.ts';
 import { READ_COMMITTED } from '../wire/special-values.ts';
 
-export const OFFSET_COMMITS: readonly string[] = ['OffsetCommit', 'TxnOffsetCommit'];
+export const OFFSET_COMMIT_APIS: readonly string[] = ['OffsetCommit', 'TxnOffsetCommit'];
 /** Members of share groups commit with acknowledgements, which they may also add to a fetch. */
-export const COMMITS: readonly string[] = [...OFFSET_COMMITS, 'ShareAcknowledge', 'ShareFetch'];
+export const COMMIT_APIS: readonly string[] = [...OFFSET_COMMIT_APIS, 'ShareAcknowledge', 'ShareFetch'];
 /** The requests with which group members stay in their groups. */
-export const OF_MEMBERS: readonly string[] = [
+export const GROUP_MEMBERSHIP_APIS: readonly string[] = [
   'JoinGroup',
   'ConsumerGroupHeartbeat',
   'ShareGroupHeartbeat',
@@ -16,9 +16,9 @@ export const OF_MEMBERS: readonly string[] = [
 ];
 
 /** The part of a recorded request that shows what the application does. */
-export type Seen = Pick<RecordedRequest, 'api' | 'clientId' | 'topics' | 'request' | 'error'>;
+export type ObservedRequest = Pick<RecordedRequest, 'api' | 'clientId' | 'topics' | 'request' | 'error'>;
 
-interface Write {
+interface ProduceFields {
   readonly acks?: number;
   /** Not null if the records are part of a transaction. */
   readonly transactionalId?: string | null;
@@ -45,12 +45,13 @@ interface Commit {
   readonly offsets: ReadonlyMap<string, number>;
 }
 
-export const writeIn = ({ request }: Pick<Seen, 'request'>): Write => (request ?? {}) as Write;
+export const getProduceFields = ({ request }: Pick<ObservedRequest, 'request'>): ProduceFields =>
+  (request ?? {}) as ProduceFields;
 
-export const readsCommitted = ({ request }: Pick<Seen, 'request'>): boolean =>
+export const isReadCommitted = ({ request }: Pick<ObservedRequest, 'request'>): boolean =>
   (request as { readonly isolationLevel?: number } | undefined)?.isolationLevel === READ_COMMITTED;
 
-export function commitIn({ request, topics: names }: Pick<Seen, 'request' | 'topics'>): Commit {
+export function parseCommitRequest({ request, topics: names }: Pick<ObservedRequest, 'request' | 'topics'>): Commit {
   const { groupId = '', memberId = '', topics = [] } = (request ?? {}) as CommitRequest;
   const offsets = topics.flatMap(({ name, partitions = [] }, index) =>
     partitions.map(({ partitionIndex: partition, committedOffset, acknowledgementBatches }) => {
@@ -61,37 +62,43 @@ export function commitIn({ request, topics: names }: Pick<Seen, 'request' | 'top
   return { groupId, memberId, offsets: new Map(offsets) };
 }
 
-export const shareGroupsIn = (requests: readonly Seen[]): string[] => [
-  ...new Set(requests.filter(({ api }) => api === 'ShareFetch').map((one) => commitIn(one).groupId)),
+export const listShareGroupIds = (requests: readonly ObservedRequest[]): string[] => [
+  ...new Set(requests.filter(({ api }) => api === 'ShareFetch').map((request) => parseCommitRequest(request).groupId)),
 ];
 
 /**
  * Returns a test for the requests of a run, in their order: whether a request commits a higher offset than all before it. Many
  * clients also commit while they have nothing to do.
  */
-export function advancing(): (one: Seen) => boolean {
-  const highest = new Map<string, number>();
-  return (one) => {
-    if (!COMMITS.includes(one.api)) return false;
-    const { groupId, offsets } = commitIn(one);
+export function createAdvancingCommitFilter(): (request: ObservedRequest) => boolean {
+  const highestOffsetByKey = new Map<string, number>();
+  return (request) => {
+    if (!COMMIT_APIS.includes(request.api)) return false;
+    const { groupId, offsets } = parseCommitRequest(request);
     let isHigher = false;
-    for (const [place, offset] of offsets) {
-      const key = JSON.stringify([groupId, place]);
-      if (offset <= (highest.get(key) ?? 0)) continue;
-      highest.set(key, offset);
+    for (const [partitionName, offset] of offsets) {
+      const key = JSON.stringify([groupId, partitionName]);
+      if (offset <= (highestOffsetByKey.get(key) ?? 0)) continue;
+      highestOffsetByKey.set(key, offset);
       isHigher = true;
     }
     return isHigher;
   };
 }
 
-const FEWEST_REPEATS = 3;
+const MIN_REPEATED_ERRORS = 3;
 
 /** Returns the longest series of like requests with one error, after the last new commit and up to the end. */
-export function stillRefusedIn(requests: readonly Seen[]): readonly Seen[] {
-  const answered = requests.slice(requests.map(advancing()).lastIndexOf(true) + 1).filter(({ error }) => error !== undefined);
-  const [longest = []] = [...groupedBy(answered, ({ api, topics }) => `${api} ${topics.join()}`).values()]
-    .map((like) => like.slice(like.findLastIndex(({ error }) => error === 'NONE' || error !== like.at(-1)?.error) + 1))
+export function findPersistentlyFailingRequests(requests: readonly ObservedRequest[]): readonly ObservedRequest[] {
+  const completedRequests = requests
+    .slice(requests.map(createAdvancingCommitFilter()).lastIndexOf(true) + 1)
+    .filter(({ error }) => error !== undefined);
+  const [longestSeries = []] = [...groupedBy(completedRequests, ({ api, topics }) => `${api} ${topics.join()}`).values()]
+    .map((similarRequests) =>
+      similarRequests.slice(
+        similarRequests.findLastIndex(({ error }) => error === 'NONE' || error !== similarRequests.at(-1)?.error) + 1,
+      ),
+    )
     .sort((a, b) => b.length - a.length);
-  return longest.length < FEWEST_REPEATS ? [] : longest;
+  return longestSeries.length < MIN_REPEATED_ERRORS ? [] : longestSeries;
 }

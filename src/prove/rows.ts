@@ -1,54 +1,55 @@
 /** Turns the lines that `--check` prints into records without a key, so that they are compared field by field. */
 import { structureOf } from '../basics/json.ts';
-import { type OutputRecord, without } from './comparison.ts';
-import type { Rows } from './setup.ts';
+import { type OutputRecord, subtractRecords } from './comparison.ts';
+import type { CheckRows } from './setup.ts';
 
 /** Stands for the topic of rows. No topic can have this name. */
-export const ROWS = '(check)';
+export const CHECK_ROWS_TOPIC = '(check)';
 
 /** Empty lines, and the rules and the count with which `psql` frames a table. */
-const FRAME = /^(?:[-+=|\s]*|\(\d+ rows?\))$/;
+const TABLE_BORDER_PATTERN = /^(?:[-+=|\s]*|\(\d+ rows?\))$/;
 /** Rows with another number of columns belong to another table, so that a column's name contains both numbers. */
-const COLUMN = /^(value\.)?(\d+)\/(\d+)/;
+const COLUMN_NAME_PATTERN = /^(value\.)?(\d+)\/(\d+)/;
 
 /** Returns the rows that are new or have changed during the run. */
-export const changedRows = (printed: Rows | undefined): OutputRecord[] =>
-  printed === undefined ? [] : without(rowsIn(printed.after), rowsIn(printed.before));
+export const findChangedRows = (checkOutput: CheckRows | undefined): OutputRecord[] =>
+  checkOutput === undefined ? [] : subtractRecords(parseRows(checkOutput.after), parseRows(checkOutput.before));
 
-export function rowsIn(lines: readonly string[]): OutputRecord[] {
-  const whole = structureOf(lines.join('\n'));
+export function parseRows(lines: readonly string[]): OutputRecord[] {
+  const jsonDocument = structureOf(lines.join('\n'));
   let rows: readonly unknown[];
-  if (whole === undefined) rows = lines.map((line) => line.trim()).flatMap((line) => (FRAME.test(line) ? [] : [rowOf(line)]));
-  else rows = Array.isArray(whole) ? whole : [whole];
-  return rows.map((row) => ({ topic: ROWS, key: null, value: JSON.stringify(withNames(row)) }));
+  if (jsonDocument === undefined)
+    rows = lines.map((line) => line.trim()).flatMap((line) => (TABLE_BORDER_PATTERN.test(line) ? [] : [parseRow(line)]));
+  else rows = Array.isArray(jsonDocument) ? jsonDocument : [jsonDocument];
+  return rows.map((row) => ({ topic: CHECK_ROWS_TOPIC, key: null, value: JSON.stringify(withColumnNames(row)) }));
 }
 
-const rowOf = (line: string): unknown => structureOf(line) ?? columnsOf(line).map((cell) => structureOf(cell) ?? cell);
+const parseRow = (line: string): unknown => structureOf(line) ?? splitColumns(line).map((cell) => structureOf(cell) ?? cell);
 
-function columnsOf(line: string): string[] {
-  const jsonAt = line.indexOf('{');
-  if (jsonAt > 0 && structureOf(line.slice(jsonAt)) !== undefined)
-    return [...columnsOf(line.slice(0, jsonAt).replace(/[\s|,]+$/, '')), line.slice(jsonAt)];
-  const separator = ['\t', '|'].find((one) => line.includes(one));
+function splitColumns(line: string): string[] {
+  const jsonStartIndex = line.indexOf('{');
+  if (jsonStartIndex > 0 && structureOf(line.slice(jsonStartIndex)) !== undefined)
+    return [...splitColumns(line.slice(0, jsonStartIndex).replace(/[\s|,]+$/, '')), line.slice(jsonStartIndex)];
+  const separator = ['\t', '|'].find((candidate) => line.includes(candidate));
   if (separator !== undefined) return line.split(separator).map((cell) => cell.trim());
   const cells = [...line.matchAll(/(?:^|,)((?:"[^"]*"|[^,])*)/g)].map(([, cell = '']) => cell.trim());
   // A single comma is more likely part of a line of a log than of CSV.
   return cells.length > 2 ? cells : line.split(/[\s,]+/);
 }
 
-function withNames(row: unknown): unknown {
+function withColumnNames(row: unknown): unknown {
   if (typeof row === 'object' && row !== null && !Array.isArray(row)) return row;
   const cells: readonly unknown[] = Array.isArray(row) ? row : [row];
   return Object.fromEntries(cells.map((cell, index) => [`${index + 1}/${cells.length}`, cell]));
 }
 
 /** Writes the columns of a row as people know them. Other records stay as they are. */
-export function readable(record: OutputRecord): OutputRecord {
-  const fields = Object.entries(record.topic === ROWS ? (structureOf(record.value ?? '') ?? {}) : {});
-  if (fields.length === 0 || !fields.every(([name]) => COLUMN.test(name))) return record;
+export function toReadableRecord(record: OutputRecord): OutputRecord {
+  const fields = Object.entries(record.topic === CHECK_ROWS_TOPIC ? (structureOf(record.value ?? '') ?? {}) : {});
+  if (fields.length === 0 || !fields.every(([name]) => COLUMN_NAME_PATTERN.test(name))) return record;
   const cells = fields.sort(([a], [b]) => Number.parseInt(a, 10) - Number.parseInt(b, 10)).map(([, cell]): unknown => cell);
   return { ...record, value: cells.map((cell) => (typeof cell === 'string' ? cell : JSON.stringify(cell))).join(' | ') };
 }
 
 /** The path as `--ignore` takes it: `value.2` for the second column of any table. */
-export const withoutWidth = (path: string): string => path.replace(COLUMN, '$1$2');
+export const stripColumnCount = (path: string): string => path.replace(COLUMN_NAME_PATTERN, '$1$2');

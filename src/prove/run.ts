@@ -1,72 +1,72 @@
 /** The result of one run of the application. */
 import type { RecordedRequest } from '../lab/requests/recorded-request.ts';
 import type { OutputRecord } from './comparison.ts';
-import type { Reader } from './lag.ts';
-import type { Observed } from './observed.ts';
-import { advancing, COMMITS, OF_MEMBERS, writeIn } from './requests.ts';
-import type { Rows } from './setup.ts';
-import { readBackIn } from './side-topics.ts';
-import type { Struck } from './strike.ts';
-import type { Exit, Trial } from './trial.ts';
+import type { GroupSubscription } from './lag.ts';
+import type { RunObservations } from './observed.ts';
+import { createAdvancingCommitFilter, COMMIT_APIS, GROUP_MEMBERSHIP_APIS, getProduceFields } from './requests.ts';
+import type { CheckRows } from './setup.ts';
+import { findReadBackTopics } from './side-topics.ts';
+import type { StrikeHit } from './strike.ts';
+import type { ProcessExit, Trial } from './trial.ts';
 import { ACKS_ALL } from '../wire/special-values.ts';
 
-export const NOT_CONNECTED =
+export const NOT_CONNECTED_MESSAGE =
   'It has sent nothing to the broker of this run: KAFKA_BOOTSTRAP_SERVERS contains the address, and --env NAME sets another variable';
 
 /** A service whose commits are further apart than this, although input has come, probably commits on a timer. */
-const PROMPT_COMMIT_MS = 800;
+const TIMED_COMMIT_THRESHOLD_MS = 800;
 const MS_PER_SECOND = 1000;
 
 /** A `service` gets input. A `job` and a `relay` write without any: a job ends by itself, and a relay runs for ever. */
-export type Kind = 'service' | 'tests' | 'job' | 'relay';
+export type ApplicationKind = 'service' | 'tests' | 'job' | 'relay';
 
 /** What the runs without an event have shown. */
-export interface Quiet {
-  readonly kind: Kind;
+export interface BaselineStats {
+  readonly kind: ApplicationKind;
   /** The number of requests by API. Commits only count if they advance. */
-  readonly counts: ReadonlyMap<string, number>;
-  readonly isAckedByAll: boolean;
+  readonly requestCountByApi: ReadonlyMap<string, number>;
+  readonly usesAcksAll: boolean;
   readonly hasMembers: boolean;
   /** Whether the application keeps state in topics, as Kafka Streams does. */
   readonly hasState: boolean;
   readonly compactedInputs: readonly string[];
   /** Whether `--check` prints rows before the application has worked. */
-  readonly hasRowsBefore: boolean;
+  readonly hasInitialRows: boolean;
   /** The number of records and rows at the end. */
   readonly resultCount: number;
   /** 0 for a service that commits promptly, and without input. */
   readonly commitIntervalMs: number;
   /** The time from input to its commit, for each record. */
-  readonly recordMs: number;
-  readonly readers: readonly Reader[];
+  readonly timePerRecordMs: number;
+  readonly subscriptions: readonly GroupSubscription[];
   readonly longestPauseMs: number;
   readonly durationMs: number;
   /** Whether these outputs contain all that the application should write. */
-  isComplete(outputs: readonly OutputRecord[], rows?: Rows): boolean;
+  isComplete(outputs: readonly OutputRecord[], rows?: CheckRows): boolean;
 }
 
-export interface Run {
+export interface RunResult {
   readonly outputs: readonly OutputRecord[];
   /** The number of outputs that the application wrote before it got any input. */
   readonly outputsBefore: number;
   /** Undefined without `--check`. */
-  readonly rows?: Rows | undefined;
+  readonly rows?: CheckRows | undefined;
   /** For each input topic, the number of partitions that got records. */
   readonly partitions: ReadonlyMap<string, number>;
   readonly requests: readonly RecordedRequest[];
   readonly longestPauseMs: number;
   readonly durationMs: number;
-  readonly readers: readonly Reader[];
+  readonly readers: readonly GroupSubscription[];
   readonly compacted: ReadonlySet<string>;
-  readonly portions: Trial['portions'];
-  readonly struck: readonly Struck[];
-  readonly observed: Observed;
+  readonly portions: Trial['inputChunks'];
+  readonly struck: readonly StrikeHit[];
+  readonly observed: RunObservations;
   /** The number of strikes that were tried. */
   readonly tried: number;
   /** The exit codes of the application when it ended by itself. */
   readonly exits: readonly number[];
   /** When and why it ended, for each of these exit codes. */
-  readonly endings: readonly Exit[];
+  readonly endings: readonly ProcessExit[];
   /** Whether a service has ended so often that it was not started again. */
   readonly hasGivenUp: boolean;
   /** Input records that the application never read, or undefined if it has finished. */
@@ -79,99 +79,105 @@ export interface Run {
   readonly isProducer?: boolean;
 }
 
-export async function runOf(trial: Trial, durationMs: number, stuckAt: Run['stuckAt']): Promise<Run> {
+export async function collectRunResult(trial: Trial, durationMs: number, remainingLag: RunResult['stuckAt']): Promise<RunResult> {
   const { traffic, exits, output } = trial;
-  trial.noteRaces();
-  const outputs = await trial.outputs();
+  trial.captureRaces();
+  const outputs = await trial.readOutputs();
   const requests = traffic.requests;
   return {
     outputs,
-    outputsBefore: trial.outputsBefore,
-    rows: await trial.rows(),
-    partitions: trial.partitions,
+    outputsBefore: trial.initialOutputCount,
+    rows: await trial.readFinalRows(),
+    partitions: trial.inputPartitionCountByTopic,
     requests,
-    readers: (await trial.backlog()).readers,
+    readers: (await trial.measureBacklog()).subscriptions,
     longestPauseMs: traffic.longestPauseMs,
     durationMs,
-    compacted: await trial.compactedTopics(),
-    portions: trial.portions,
-    struck: trial.struck,
-    observed: trial.observed,
-    tried: trial.tried,
+    compacted: await trial.listCompactedTopics(),
+    portions: trial.inputChunks,
+    struck: trial.strikeHits,
+    observed: trial.observations,
+    tried: trial.attemptedStrikeCount,
     exits: exits.map(({ status }) => status),
     endings: [...exits],
-    hasGivenUp: trial.hasGivenUp,
-    stuckAt,
+    hasGivenUp: trial.hasExhaustedRestarts,
+    stuckAt: remainingLag,
     printed: output,
-    isTest: trial.endsByItself,
+    isTest: trial.isExpectedToExit,
   };
 }
 
-export function countsIn(requests: Run['requests']): Quiet['counts'] {
-  const isAdvancing = advancing();
-  return tally(requests.filter((one) => isAdvancing(one) || !COMMITS.includes(one.api)).map(({ api }) => api));
+export function countRequestsByApi(requests: RunResult['requests']): BaselineStats['requestCountByApi'] {
+  const isAdvancing = createAdvancingCommitFilter();
+  return countOccurrences(
+    requests.filter((request) => isAdvancing(request) || !COMMIT_APIS.includes(request.api)).map(({ api }) => api),
+  );
 }
 
-export function quietOf(runs: readonly Run[], isComplete: Quiet['isComplete']): Quiet {
-  const most = (numberOf: (run: Run) => number): number => Math.max(...runs.map(numberOf));
-  const all = runs.flatMap(({ requests }) => requests);
+export function computeBaselineStats(runs: readonly RunResult[], isComplete: BaselineStats['isComplete']): BaselineStats {
+  const maxOverRuns = (getValue: (run: RunResult) => number): number => Math.max(...runs.map(getValue));
+  const allRequests = runs.flatMap(({ requests }) => requests);
   return {
-    kind: kindOf(runs),
-    counts: fewest(runs.map(({ requests }) => countsIn(requests))),
-    isAckedByAll: all.some(isAckedByAll),
-    hasMembers: all.some(({ api }) => OF_MEMBERS.includes(api)),
+    kind: classifyApplication(runs),
+    requestCountByApi: mergeMinCounts(runs.map(({ requests }) => countRequestsByApi(requests))),
+    usesAcksAll: allRequests.some(isAcksAllProduce),
+    hasMembers: allRequests.some(({ api }) => GROUP_MEMBERSHIP_APIS.includes(api)),
     hasState: runs.some((run) =>
-      [...readBackIn(run)].some((topic) => run.compacted.has(topic) || topic.endsWith('-repartition')),
+      [...findReadBackTopics(run)].some((topic) => run.compacted.has(topic) || topic.endsWith('-repartition')),
     ),
     compactedInputs: runs
       .slice(0, 1)
       .flatMap(({ compacted, partitions }) => [...partitions.keys()].filter((topic) => compacted.has(topic))),
-    readers: runs[0]?.readers ?? [],
-    hasRowsBefore: runs.some(({ rows }) => (rows?.before.length ?? 0) > 0),
-    resultCount: most(({ outputs, rows }) => outputs.length + (rows?.after.length ?? 0)),
-    ...paceIn(runs[0]),
-    longestPauseMs: most(({ longestPauseMs }) => longestPauseMs),
-    durationMs: most(({ durationMs }) => durationMs),
+    subscriptions: runs[0]?.readers ?? [],
+    hasInitialRows: runs.some(({ rows }) => (rows?.before.length ?? 0) > 0),
+    resultCount: maxOverRuns(({ outputs, rows }) => outputs.length + (rows?.after.length ?? 0)),
+    ...measureCommitTiming(runs[0]),
+    longestPauseMs: maxOverRuns(({ longestPauseMs }) => longestPauseMs),
+    durationMs: maxOverRuns(({ durationMs }) => durationMs),
     isComplete,
   };
 }
 
-function kindOf(runs: readonly Run[]): Kind {
+function classifyApplication(runs: readonly RunResult[]): ApplicationKind {
   const isTest = runs.some((run) => run.isTest);
   if (runs.every(({ isProducer }) => isProducer === true)) return isTest ? 'job' : 'relay';
   return isTest ? 'tests' : 'service';
 }
 
-function tally(names: readonly string[]): ReadonlyMap<string, number> {
+function countOccurrences(names: readonly string[]): ReadonlyMap<string, number> {
   const counts = new Map<string, number>();
   for (const name of names) counts.set(name, (counts.get(name) ?? 0) + 1);
   return counts;
 }
 
 /** Clients batch differently in each run. An event has to strike at a request that each run sends. */
-function fewest(tallies: readonly ReadonlyMap<string, number>[]): ReadonlyMap<string, number> {
+function mergeMinCounts(countsPerRun: readonly ReadonlyMap<string, number>[]): ReadonlyMap<string, number> {
   const counts = new Map<string, number>();
-  for (const [name, count] of tallies.flatMap((one) => [...one])) counts.set(name, Math.min(count, counts.get(name) ?? count));
+  for (const [name, count] of countsPerRun.flatMap((runCounts) => [...runCounts]))
+    counts.set(name, Math.min(count, counts.get(name) ?? count));
   return counts;
 }
 
 /** The first run gets its second portion right after a commit, when the application is warm. Timers take whole seconds. */
-function paceIn(run: Run | undefined): Pick<Quiet, 'commitIntervalMs' | 'recordMs'> {
-  const [first, portion = first, next] = run?.portions ?? [];
-  if (run === undefined || portion === undefined) return { commitIntervalMs: 0, recordMs: 0 };
-  const delaysOf = (requests: Run['requests']): number[] =>
+function measureCommitTiming(run: RunResult | undefined): Pick<BaselineStats, 'commitIntervalMs' | 'timePerRecordMs'> {
+  const [firstChunk, chunk = firstChunk, nextChunk] = run?.portions ?? [];
+  if (run === undefined || chunk === undefined) return { commitIntervalMs: 0, timePerRecordMs: 0 };
+  const measureDelays = (requests: RunResult['requests']): number[] =>
     requests.flatMap(({ timeMs }) =>
-      timeMs >= portion.timeMs && timeMs < (next?.timeMs ?? Infinity) ? [timeMs - portion.timeMs] : [],
+      timeMs >= chunk.timeMs && timeMs < (nextChunk?.timeMs ?? Infinity) ? [timeMs - chunk.timeMs] : [],
     );
-  const commits = delaysOf(run.requests.filter(advancing()));
-  const [delayMs = 0] = commits;
-  const previousMs = run.requests.filter(advancing()).findLast(({ timeMs }) => timeMs < portion.timeMs)?.timeMs ?? portion.timeMs;
-  const intervalMs = portion.timeMs + delayMs - previousMs;
-  const workMs = commits.at(-1) ?? delaysOf(run.requests.filter(({ api }) => api === 'Produce')).at(-1) ?? 0;
+  const commitDelaysMs = measureDelays(run.requests.filter(createAdvancingCommitFilter()));
+  const [delayMs = 0] = commitDelaysMs;
+  const previousMs =
+    run.requests.filter(createAdvancingCommitFilter()).findLast(({ timeMs }) => timeMs < chunk.timeMs)?.timeMs ?? chunk.timeMs;
+  const intervalMs = chunk.timeMs + delayMs - previousMs;
+  const workMs = commitDelaysMs.at(-1) ?? measureDelays(run.requests.filter(({ api }) => api === 'Produce')).at(-1) ?? 0;
   return {
-    commitIntervalMs: delayMs > 0 && intervalMs > PROMPT_COMMIT_MS ? Math.round(intervalMs / MS_PER_SECOND) * MS_PER_SECOND : 0,
-    recordMs: workMs / portion.count,
+    commitIntervalMs:
+      delayMs > 0 && intervalMs > TIMED_COMMIT_THRESHOLD_MS ? Math.round(intervalMs / MS_PER_SECOND) * MS_PER_SECOND : 0,
+    timePerRecordMs: workMs / chunk.count,
   };
 }
 
-const isAckedByAll = (one: RecordedRequest): boolean => one.api === 'Produce' && writeIn(one).acks === ACKS_ALL;
+const isAcksAllProduce = (request: RecordedRequest): boolean =>
+  request.api === 'Produce' && getProduceFields(request).acks === ACKS_ALL;

@@ -1,73 +1,81 @@
 /** Starts a second process of a service, and sees whether it takes a share of the work. */
 import type { Member } from '../admin/group-kinds.ts';
-import type { Second } from './observed.ts';
-import type { Run } from './run.ts';
-import { explanationIn } from './test-output.ts';
+import type { SecondInstanceState } from './observed.ts';
+import type { RunResult } from './run.ts';
+import { extractFailureLines } from './test-output.ts';
 import type { Trial } from './trial.ts';
 
-const TICK_MS = 100;
+const POLL_INTERVAL_MS = 100;
 /** A write is held for this time while a second process joins its group. Clients would soon send the write again. */
-const HELD_MS = 15_000;
+const MAX_WRITE_HOLD_MS = 15_000;
 /** Some frameworks first join their group, and then fail to open their port. */
-const ALIVE_MS = 1500;
-/** In multiples of `stuckMs`. */
-const MOST = 2;
+const LIVENESS_WAIT_MS = 1500;
+/** In multiples of `stuckTimeoutMs`. */
+const JOIN_TIMEOUT_FACTOR = 2;
 /** A right process may exit because of the rebalance. */
-const MOST_STARTS = 2;
+const MAX_STARTS = 2;
 
-export async function startSecond(trial: Trial, release: () => void): Promise<void> {
-  const before = await trial.members();
-  for (let starts = 0; starts < MOST_STARTS; starts++) {
-    const second = trial.launchSecond();
-    await watch(trial, second, before, release);
+export async function startSecondInstance(trial: Trial, release: () => void): Promise<void> {
+  const initialMembers = await trial.listGroupMembers();
+  for (let starts = 0; starts < MAX_STARTS; starts++) {
+    const secondInstance = trial.launchSecondInstance();
+    await waitForSecondInstance(trial, secondInstance, initialMembers, release);
     release();
-    if (second.status === undefined) break;
+    if (secondInstance.status === undefined) break;
     // The group would wait for the session of a member that has gone.
-    if ((await trial.members()).length > before.length) await trial.expelAll();
+    if ((await trial.listGroupMembers()).length > initialMembers.length) await trial.expelAllMembers();
   }
-  trial.traffic.worked();
+  trial.traffic.markActivity();
 }
 
-async function watch(trial: Trial, second: Second, before: readonly Member[], release: () => void): Promise<void> {
-  const { clock, progress, stuckMs } = trial.setup;
-  const fetchersBefore = fetchersOf(trial);
+async function waitForSecondInstance(
+  trial: Trial,
+  secondInstance: SecondInstanceState,
+  initialMembers: readonly Member[],
+  release: () => void,
+): Promise<void> {
+  const { clock, reportProgress, stuckTimeoutMs } = trial.setup;
+  const fetchersBefore = countFetchingConnections(trial);
   const startedMs = clock.monotonic();
-  progress('waiting until the second process gets partitions');
-  while (second.status === undefined && clock.monotonic() - startedMs < MOST * stuckMs) {
-    await trial.pause(TICK_MS);
-    const members = await trial.members();
-    const hasJoined = before.length === 0 ? fetchersOf(trial) > fetchersBefore : members.length > before.length;
-    if (hasJoined || clock.monotonic() - startedMs > HELD_MS) release();
+  reportProgress('waiting until the second process gets partitions');
+  while (secondInstance.status === undefined && clock.monotonic() - startedMs < JOIN_TIMEOUT_FACTOR * stuckTimeoutMs) {
+    await trial.pause(POLL_INTERVAL_MS);
+    const members = await trial.listGroupMembers();
+    const hasJoined =
+      initialMembers.length === 0 ? countFetchingConnections(trial) > fetchersBefore : members.length > initialMembers.length;
+    if (hasJoined || clock.monotonic() - startedMs > MAX_WRITE_HOLD_MS) release();
     if (!hasJoined) continue;
-    second.step = isShared(before, members) ? 'sharing' : 'joined';
-    if (second.step === 'sharing') return trial.pause(ALIVE_MS);
+    secondInstance.step = isWorkShared(initialMembers, members) ? 'sharing' : 'joined';
+    if (secondInstance.step === 'sharing') return trial.pause(LIVENESS_WAIT_MS);
   }
-  second.printed = trial.secondOutput;
+  secondInstance.printed = trial.secondInstanceOutput;
 }
 
 /** A process without a group shows only by its connection. */
-function fetchersOf(trial: Trial): number {
-  const fetches = trial.traffic.requests.filter(({ api, topics }) => api === 'Fetch' && topics.some((one) => trial.isInput(one)));
+function countFetchingConnections(trial: Trial): number {
+  const fetches = trial.traffic.requests.filter(
+    ({ api, topics }) => api === 'Fetch' && topics.some((topic) => trial.isInput(topic)),
+  );
   return new Set(fetches.map(({ connectionId }) => connectionId)).size;
 }
 
 /** A new member may rightly stay idle if no other one has a partition to spare. */
-function isShared(before: readonly Member[], members: readonly Member[]): boolean {
-  const workersIn = (some: readonly Member[]): number =>
-    some.filter(({ assignment }) => assignment.some(({ partitions }) => partitions.length > 0)).length;
-  const canSpare = ({ assignment }: Member): boolean => assignment.some(({ partitions }) => partitions.length > 1);
-  return workersIn(members) > workersIn(before) || !before.some(canSpare);
+function isWorkShared(initialMembers: readonly Member[], members: readonly Member[]): boolean {
+  const countAssignedMembers = (groupMembers: readonly Member[]): number =>
+    groupMembers.filter(({ assignment }) => assignment.some(({ partitions }) => partitions.length > 0)).length;
+  const canSparePartition = ({ assignment }: Member): boolean => assignment.some(({ partitions }) => partitions.length > 1);
+  return countAssignedMembers(members) > countAssignedMembers(initialMembers) || !initialMembers.some(canSparePartition);
 }
 
-export function secondHasShared({ observed: { second } }: Run): true | string {
-  if (second === undefined) return 'no second process was started';
-  const { step, status, printed = '' } = second;
+export function verifySecondInstanceSharedWork({ observed: { second: secondInstance } }: RunResult): true | string {
+  if (secondInstance === undefined) return 'no second process was started';
+  const { step, status, printed: outputTail = '' } = secondInstance;
   if (step === 'sharing' && status === undefined) return true;
-  const missing = step === 'joined' ? 'has got no partition' : 'has not joined the group';
-  const what = status === undefined ? missing : `ended with exit code ${status}`;
-  const lines = explanationIn(printed);
+  const missingStepText = step === 'joined' ? 'has got no partition' : 'has not joined the group';
+  const problem = status === undefined ? missingStepText : `ended with exit code ${status}`;
+  const lines = extractFailureLines(outputTail);
   const advice =
     'If each process needs its own port or directory, take them from BLUMFELD_INSTANCE_PORT and BLUMFELD_INSTANCE_DIR, ' +
     "as in sh -c 'PORT=$BLUMFELD_INSTANCE_PORT exec COMMAND'";
-  return [`the second process ${what}. ${advice}${lines.length === 0 ? '' : '. It printed:'}`, ...lines].join('\n    ');
+  return [`the second process ${problem}. ${advice}${lines.length === 0 ? '' : '. It printed:'}`, ...lines].join('\n    ');
 }

@@ -1,50 +1,58 @@
 /** Runs a service once. It gets its input in portions, and each strike of the plan belongs to one of them. */
 import type { Fault } from '../lab/faults.ts';
 import { CommitTimer } from './commit-timer.ts';
-import { placesOf } from './events.ts';
-import { type Batch, shareFromStart } from './input.ts';
-import { totalOf } from './lag.ts';
-import { arm, type Plan } from './plan.ts';
-import { COMMITS, shareGroupsIn } from './requests.ts';
-import { NOT_CONNECTED, type Quiet, type Run, runOf } from './run.ts';
-import type { InputRecord, Setup } from './setup.ts';
+import { listReachableStrikePoints } from './events.ts';
+import { type InputBatch, setShareGroupToEarliest } from './input.ts';
+import { sumLag } from './lag.ts';
+import { installStrikeFault, type StrikePlan } from './plan.ts';
+import { COMMIT_APIS, listShareGroupIds } from './requests.ts';
+import { NOT_CONNECTED_MESSAGE, type BaselineStats, type RunResult, collectRunResult } from './run.ts';
+import type { InputRecord, ProofSetup } from './setup.ts';
 import type { Strike } from './strike.ts';
-import { explanationIn } from './test-output.ts';
-import { acceptTimestamps } from './timestamps.ts';
+import { extractFailureLines } from './test-output.ts';
+import { allowAnyTimestamps } from './timestamps.ts';
 import { Trial } from './trial.ts';
-import { catchUp, finish, UNTIL_COMMITTED } from './waiting.ts';
+import { waitUntilCaughtUp, waitUntilFinished, UNTIL_COMMITTED } from './waiting.ts';
 
-const TICK_MS = 50;
-const DELIVERY_TICK_MS = 5;
+const POLL_INTERVAL_MS = 50;
+const DELIVERY_POLL_INTERVAL_MS = 5;
 /** A client hands over its records in this time. The time for a record is far too long in a service that commits rarely. */
-const LATEST_IN_BATCH_MS = 60;
+const MAX_DELAY_AFTER_FETCH_MS = 60;
 /** The time for a service to do something towards its start, such as joining its group, and the time for the whole start. */
-const STARTUP_MS = 90_000;
-const MOST_STARTUP_MS = 300_000;
+const STARTUP_IDLE_TIMEOUT_MS = 90_000;
+const MAX_STARTUP_MS = 300_000;
 /** The same for an application that already reads other partitions of the input. */
-const READS_OTHERS_MS = 30_000;
-/** In multiples of `stuckMs`: after this time, only places that no strike has tried yet get one. */
-const STRIKING = 1 / 4;
+const PARTIAL_READ_IDLE_TIMEOUT_MS = 30_000;
+/** In multiples of `stuckTimeoutMs`: after this time, only places that no strike has tried yet get one. */
+const STRIKE_TIME_BUDGET_FACTOR = 1 / 4;
 /** The share of the input in the first portion. It is odd, so that the portion ends within a window of regular input. */
-const FIRST_SHARE = 0.53;
+const FIRST_CHUNK_FRACTION = 0.53;
 
-export async function runService(setup: Setup, name: string, quiet?: Quiet, plan?: Plan): Promise<Run> {
+export async function runService(
+  setup: ProofSetup,
+  name: string,
+  baselineStats?: BaselineStats,
+  plan?: StrikePlan,
+): Promise<RunResult> {
   const { clock } = setup;
   // Records without a key go to the partitions in turn, however the input is divided.
-  const input = setup.input.map((one, index) => (one.key === null ? { ...one, partition: one.partition ?? index } : one));
+  const input = setup.input.map((record, index) =>
+    record.key === null ? { ...record, partition: record.partition ?? index } : record,
+  );
   const trial = await Trial.open(setup, name);
   try {
-    await acceptTimestamps((topic) => trial.isInput(topic), trial.kafka);
-    if (quiet !== undefined) await trial.commitStart(quiet.readers.filter(({ topic }) => trial.isInput(topic)));
+    await allowAnyTimestamps((topic) => trial.isInput(topic), trial.kafka);
+    if (baselineStats !== undefined)
+      await trial.commitInitialOffsets(baselineStats.subscriptions.filter(({ topic }) => trial.isInput(topic)));
     trial.start();
-    await reads(trial, setup);
-    for (const groupId of shareGroupsIn(trial.traffic.requests)) await shareFromStart(groupId, trial.kafka);
-    await trial.noteStart(quiet?.hasRowsBefore);
+    await waitUntilReadingInput(trial, setup);
+    for (const groupId of listShareGroupIds(trial.traffic.requests)) await setShareGroupToEarliest(groupId, trial.kafka);
+    await trial.captureInitialState(baselineStats?.hasInitialRows);
     const startedMs = clock.monotonic();
-    if (plan === undefined || quiet === undefined) await feedQuietly(trial, setup, quiet, input);
-    else await feedWithStrikes(trial, setup, quiet, plan, input);
-    const stuckAt = await finish(trial, setup, quiet);
-    return await runOf(trial, clock.monotonic() - startedMs, stuckAt);
+    if (plan === undefined || baselineStats === undefined) await produceBaselineInput(trial, setup, baselineStats, input);
+    else await produceInputWithStrikes(trial, setup, baselineStats, plan, input);
+    const remainingLag = await waitUntilFinished(trial, setup, baselineStats);
+    return await collectRunResult(trial, clock.monotonic() - startedMs, remainingLag);
   } finally {
     await trial.close();
   }
@@ -54,155 +62,191 @@ export async function runService(setup: Setup, name: string, quiet?: Quiet, plan
  * The two runs differ in their portions, and in the partitions that come last. So results vary that depend on batches or on
  * the order among partitions. Only the last topic is divided by partition, because it may refer to the others.
  */
-async function feedQuietly(trial: Trial, setup: Setup, quiet: Quiet | undefined, input: readonly InputRecord[]): Promise<void> {
-  const isFirst = quiet === undefined;
-  const isLate = ({ topic, partition }: Batch): boolean => topic === input.at(-1)?.topic && partition % 2 === Number(isFirst);
-  const rest = input.slice(isFirst ? Math.floor(input.length * FIRST_SHARE) : 0);
-  const steps = [
-    () => trial.feed(input.slice(0, input.length - rest.length)),
-    () => trial.feed(rest, (batch) => !isLate(batch)),
-    () => trial.feed(rest, isLate),
-  ];
-  for (const [index, feed] of steps.entries()) {
-    const before = trial.portions.length;
-    await feed();
-    // The first run waits for two commits, to learn their interval.
-    if (trial.portions.length > before && index < 2) await catchUp(trial, setup, quiet, isFirst ? UNTIL_COMMITTED : undefined);
-  }
-}
-
-async function feedWithStrikes(
+async function produceBaselineInput(
   trial: Trial,
-  setup: Setup,
-  quiet: Quiet,
-  { event, strikes }: Plan,
+  setup: ProofSetup,
+  baselineStats: BaselineStats | undefined,
   input: readonly InputRecord[],
 ): Promise<void> {
-  const { clock, stuckMs } = setup;
-  let after = input;
-  const takeUpTo = (share: number, fewest = 0): readonly InputRecord[] => {
-    const taken = after.slice(0, Math.max(fewest, after.length - Math.floor(input.length * (1 - share))));
-    after = after.slice(taken.length);
-    return taken;
-  };
-  const timer = new CommitTimer(trial, clock, quiet.commitIntervalMs);
-  const startedMs = clock.monotonic();
-  for (const [index, strike] of strikes.entries()) {
-    const isLate = setup.strikes === undefined && clock.monotonic() - startedMs > STRIKING * stuckMs;
-    if (isLate && index >= placesOf(event, quiet).length) break;
-    if (event.begin === undefined) await trial.feed(takeUpTo(strike.from));
-    // Without a commit before its end, a process is followed by one that starts from the beginning, and misses nothing in memory.
-    const needsCommit = index === 0 && event.stop !== undefined && quiet.readers.length > 0;
-    if (trial.portions.length > 0 && !(await catchUp(trial, setup, quiet, needsCommit ? UNTIL_COMMITTED : undefined))) break;
-    // A short input, or a strike that took several portions, may leave too few records for the share of this one.
-    const fairCount = (): number =>
-      Math.floor(Math.min(input.length * (strike.to - strike.from), after.length / (strikes.length - index + 1)));
-    const before = takeUpTo(strike.to, Math.max(1, fairCount()));
-    // Each further portion takes a commit interval, and only a kill is sure to end the work at once.
-    const isKill = event.stop === 'SIGKILL';
-    const takeMore = (): readonly InputRecord[] =>
-      takeUpTo(0, isKill && after.length > strikes.length - index ? Math.max(1, fairCount()) : 0);
-    trial.tried++;
-    await event.begin?.(trial, quiet, input);
-    const supply = { portion: before, takeMore, timer };
-    const { isHit, fault, misplaced } = await feedUntilHit(trial, setup, quiet, strike, supply, () =>
-      arm(trial, event, strike, quiet),
-    );
-    const release = (): void => fault?.release();
-    const moment = { trial, quiet, place: strike.place, before, after, release };
-    // A record that stops a service before its first request has struck, too.
-    if (isHit || event.begin !== undefined)
-      trial.struck.push({ strike, timeMs: clock.now(), hit: fault?.hits[0], misplaced: isKill ? misplaced : undefined });
-    if (isHit) await event.happen?.(moment);
-    fault?.remove();
-    if (!isHit || event.pass === undefined) continue;
-    // Records that move to a new partition would overtake those that a slow service has not processed yet.
-    await catchUp(trial, setup, quiet, event.count === 1 ? UNTIL_COMMITTED : undefined);
-    after = await event.pass(moment);
+  const isFirstRun = baselineStats === undefined;
+  const isDeferredBatch = ({ topic, partition }: InputBatch): boolean =>
+    topic === input.at(-1)?.topic && partition % 2 === Number(isFirstRun);
+  const remainingInput = input.slice(isFirstRun ? Math.floor(input.length * FIRST_CHUNK_FRACTION) : 0);
+  const steps = [
+    () => trial.produceInput(input.slice(0, input.length - remainingInput.length)),
+    () => trial.produceInput(remainingInput, (batch) => !isDeferredBatch(batch)),
+    () => trial.produceInput(remainingInput, isDeferredBatch),
+  ];
+  for (const [index, produceChunk] of steps.entries()) {
+    const previousChunkCount = trial.inputChunks.length;
+    await produceChunk();
+    // The first run waits for two commits, to learn their interval.
+    if (trial.inputChunks.length > previousChunkCount && index < 2)
+      await waitUntilCaughtUp(trial, setup, baselineStats, isFirstRun ? UNTIL_COMMITTED : undefined);
   }
-  if (event.pass === undefined) await catchUp(trial, setup, quiet);
-  await trial.feed(after);
 }
 
-interface Supply {
-  readonly portion: readonly InputRecord[];
+async function produceInputWithStrikes(
+  trial: Trial,
+  setup: ProofSetup,
+  baselineStats: BaselineStats,
+  { event, strikes }: StrikePlan,
+  input: readonly InputRecord[],
+): Promise<void> {
+  const { clock, stuckTimeoutMs } = setup;
+  let remainingInput = input;
+  const takeUpTo = (fraction: number, minCount = 0): readonly InputRecord[] => {
+    const chunk = remainingInput.slice(0, Math.max(minCount, remainingInput.length - Math.floor(input.length * (1 - fraction))));
+    remainingInput = remainingInput.slice(chunk.length);
+    return chunk;
+  };
+  const timer = new CommitTimer(trial, clock, baselineStats.commitIntervalMs);
+  const startedMs = clock.monotonic();
+  for (const [index, strike] of strikes.entries()) {
+    const isOverTimeBudget =
+      setup.strikeCount === undefined && clock.monotonic() - startedMs > STRIKE_TIME_BUDGET_FACTOR * stuckTimeoutMs;
+    if (isOverTimeBudget && index >= listReachableStrikePoints(event, baselineStats).length) break;
+    if (event.onBeforeInput === undefined) await trial.produceInput(takeUpTo(strike.from));
+    // Without a commit before its end, a process is followed by one that starts from the beginning, and misses nothing in memory.
+    const needsCommit = index === 0 && event.stopSignal !== undefined && baselineStats.subscriptions.length > 0;
+    if (
+      trial.inputChunks.length > 0 &&
+      !(await waitUntilCaughtUp(trial, setup, baselineStats, needsCommit ? UNTIL_COMMITTED : undefined))
+    )
+      break;
+    // A short input, or a strike that took several portions, may leave too few records for the share of this one.
+    const computeChunkSize = (): number =>
+      Math.floor(Math.min(input.length * (strike.to - strike.from), remainingInput.length / (strikes.length - index + 1)));
+    const recordsBefore = takeUpTo(strike.to, Math.max(1, computeChunkSize()));
+    // Each further portion takes a commit interval, and only a kill is sure to end the work at once.
+    const isKill = event.stopSignal === 'SIGKILL';
+    const takeNextChunk = (): readonly InputRecord[] =>
+      takeUpTo(0, isKill && remainingInput.length > strikes.length - index ? Math.max(1, computeChunkSize()) : 0);
+    trial.attemptedStrikeCount++;
+    await event.onBeforeInput?.(trial, baselineStats, input);
+    const strikeInput = { chunk: recordsBefore, takeNextChunk, timer };
+    const { isHit, fault, mistimingReason } = await produceUntilHit(trial, setup, baselineStats, strike, strikeInput, () =>
+      installStrikeFault(trial, event, strike, baselineStats),
+    );
+    const release = (): void => fault?.release();
+    const strikeContext = {
+      trial,
+      baselineStats,
+      strikePoint: strike.place,
+      recordsBefore,
+      recordsAfter: remainingInput,
+      release,
+    };
+    // A record that stops a service before its first request has struck, too.
+    if (isHit || event.onBeforeInput !== undefined)
+      trial.strikeHits.push({
+        strike,
+        timeMs: clock.now(),
+        hit: fault?.hits[0],
+        misplaced: isKill ? mistimingReason : undefined,
+      });
+    if (isHit) await event.onStrike?.(strikeContext);
+    fault?.remove();
+    if (!isHit || event.onCaughtUp === undefined) continue;
+    // Records that move to a new partition would overtake those that a slow service has not processed yet.
+    await waitUntilCaughtUp(trial, setup, baselineStats, event.defaultStrikeCount === 1 ? UNTIL_COMMITTED : undefined);
+    remainingInput = await event.onCaughtUp(strikeContext);
+  }
+  if (event.onCaughtUp === undefined) await waitUntilCaughtUp(trial, setup, baselineStats);
+  await trial.produceInput(remainingInput);
+}
+
+interface StrikeInput {
+  readonly chunk: readonly InputRecord[];
   /** Takes another portion, which is empty if the later strikes need the rest. */
-  readonly takeMore: () => readonly InputRecord[];
+  readonly takeNextChunk: () => readonly InputRecord[];
   readonly timer: CommitTimer;
 }
 
 /** Feeds the portion of a strike, and waits for its moment. */
-async function feedUntilHit(
+async function produceUntilHit(
   trial: Trial,
-  setup: Setup,
-  quiet: Quiet,
-  { place, chance }: Strike,
-  { portion, takeMore, timer }: Supply,
-  armNow: () => Fault | undefined,
-): Promise<{ readonly isHit: boolean; readonly fault?: Fault | undefined; readonly misplaced?: string | undefined }> {
-  const { commitIntervalMs, recordMs } = quiet;
-  if (place.followsFetch === true) return { isHit: await feedUntilInBatch(trial, setup, quiet, portion, chance) };
-  if (place.apis.length === 0) {
-    await trial.feed(portion);
+  setup: ProofSetup,
+  baselineStats: BaselineStats,
+  { place: strikePoint, chance: randomFraction }: Strike,
+  { chunk, takeNextChunk, timer }: StrikeInput,
+  installFault: () => Fault | undefined,
+): Promise<{ readonly isHit: boolean; readonly fault?: Fault | undefined; readonly mistimingReason?: string | undefined }> {
+  const { commitIntervalMs, timePerRecordMs } = baselineStats;
+  if (strikePoint.followsFetch === true)
+    return { isHit: await produceAndAwaitProcessing(trial, setup, baselineStats, chunk, randomFraction) };
+  if (strikePoint.apis.length === 0) {
+    await trial.produceInput(chunk);
     // Nothing shows when a service that commits rarely has finished its work, so early moments are more likely.
-    await trial.pause(recordMs * portion.length * (0.05 + chance ** 2 / 2));
-    return { isHit: quiet.readers.length === 0 || totalOf(await trial.lag()) > 0 };
+    await trial.pause(timePerRecordMs * chunk.length * (0.05 + randomFraction ** 2 / 2));
+    return { isHit: baselineStats.subscriptions.length === 0 || sumLag(await trial.measureLag()) > 0 };
   }
-  const left = [...portion];
+  const remainingRecords = [...chunk];
   // Rows cannot be held like writes.
-  const isTimed = place.apis === COMMITS && place.isStored === true && setup.check !== undefined && commitIntervalMs > 0;
-  if (isTimed && !timer.isKnown && left.length > 1) {
-    await trial.feed(left.splice(0, 1));
-    await catchUp(trial, setup, quiet, UNTIL_COMMITTED);
+  const isTimed =
+    strikePoint.apis === COMMIT_APIS &&
+    strikePoint.isAfterProcessing === true &&
+    setup.check !== undefined &&
+    commitIntervalMs > 0;
+  if (isTimed && !timer.canPredictNextCommit && remainingRecords.length > 1) {
+    await trial.produceInput(remainingRecords.splice(0, 1));
+    await waitUntilCaughtUp(trial, setup, baselineStats, UNTIL_COMMITTED);
   }
-  const fault = armNow();
+  const fault = installFault();
   const isHit = (): boolean => fault?.hits[0] !== undefined;
-  let misplaced: string | undefined;
-  if (isTimed && fault !== undefined) misplaced = await timer.feed(left, takeMore, fault, chance);
-  else await trial.feed(left);
-  await catchUp(trial, setup, quiet, isHit);
-  return { isHit: isHit(), fault, misplaced };
+  let mistimingReason: string | undefined;
+  if (isTimed && fault !== undefined)
+    mistimingReason = await timer.produceBeforeCommit(remainingRecords, takeNextChunk, fault, randomFraction);
+  else await trial.produceInput(remainingRecords);
+  await waitUntilCaughtUp(trial, setup, baselineStats, isHit);
+  return { isHit: isHit(), fault, mistimingReason };
 }
 
 /** Waits until the service has probably begun its first batch, but not its last record. Returns false if it fetches none. */
-async function feedUntilInBatch(
+async function produceAndAwaitProcessing(
   trial: Trial,
-  { clock, stuckMs }: Setup,
-  { recordMs }: Quiet,
-  portion: readonly InputRecord[],
-  chance: number,
+  { clock, stuckTimeoutMs }: ProofSetup,
+  { timePerRecordMs }: BaselineStats,
+  chunk: readonly InputRecord[],
+  randomFraction: number,
 ): Promise<boolean> {
-  const delivery = trial.traffic.nextDelivery();
-  const [batch] = await trial.feed(portion);
+  const getDeliveryTimeMs = trial.traffic.watchNextDelivery();
+  const [batch] = await trial.produceInput(chunk);
   if (batch === undefined) return false;
-  const deadlineMs = clock.monotonic() + STRIKING * stuckMs;
-  let deliveredMs = delivery();
-  for (; deliveredMs === undefined; deliveredMs = delivery()) {
-    if (trial.hasGivenUp || clock.monotonic() > deadlineMs) return false;
-    await trial.pause(DELIVERY_TICK_MS);
+  const deadlineMs = clock.monotonic() + STRIKE_TIME_BUDGET_FACTOR * stuckTimeoutMs;
+  let deliveredMs = getDeliveryTimeMs();
+  for (; deliveredMs === undefined; deliveredMs = getDeliveryTimeMs()) {
+    if (trial.hasExhaustedRestarts || clock.monotonic() > deadlineMs) return false;
+    await trial.pause(DELIVERY_POLL_INTERVAL_MS);
   }
-  const latestMs = Math.min(LATEST_IN_BATCH_MS, (recordMs * Math.max(1, batch.records.length - 1)) / 2);
-  const delayMs = (latestMs * (1 + chance)) / 2;
+  const maxDelayMs = Math.min(MAX_DELAY_AFTER_FETCH_MS, (timePerRecordMs * Math.max(1, batch.records.length - 1)) / 2);
+  const delayMs = (maxDelayMs * (1 + randomFraction)) / 2;
   await trial.pause(Math.max(0, delayMs - Math.max(0, clock.now() - deliveredMs)));
   return true;
 }
 
 /** Waits until the application reads all partitions, because it may start at their end. */
-async function reads(trial: Trial, { clock, input, progress }: Setup): Promise<void> {
-  const deadlineMs = clock.monotonic() + MOST_STARTUP_MS;
+async function waitUntilReadingInput(trial: Trial, { clock, input, reportProgress }: ProofSetup): Promise<void> {
+  const deadlineMs = clock.monotonic() + MAX_STARTUP_MS;
   for (;;) {
-    const idleMs = trial.traffic.idleMs();
-    const missing = await trial.unread([...new Set(input.map(({ topic }) => topic))]);
-    if (missing.length === 0) return;
-    progress(`waiting until the application ${trial.traffic.isConnected ? `reads ${missing[0]}` : 'connects'}`);
-    const isLate = clock.monotonic() > deadlineMs || idleMs > (trial.readsInput ? READS_OTHERS_MS : STARTUP_MS);
-    if (isLate || trial.hasGivenUp) throw new Error([notRead(trial, missing[0]), ...explanationIn(trial.output)].join('\n'));
-    await trial.pause(TICK_MS);
+    const idleMs = trial.traffic.getIdleMs();
+    const unreadPartitions = await trial.listUnreadPartitions([...new Set(input.map(({ topic }) => topic))]);
+    if (unreadPartitions.length === 0) return;
+    reportProgress(`waiting until the application ${trial.traffic.isConnected ? `reads ${unreadPartitions[0]}` : 'connects'}`);
+    const hasTimedOut =
+      clock.monotonic() > deadlineMs || idleMs > (trial.isReadingInput ? PARTIAL_READ_IDLE_TIMEOUT_MS : STARTUP_IDLE_TIMEOUT_MS);
+    if (hasTimedOut || trial.hasExhaustedRestarts)
+      throw new Error([explainUnreadInput(trial, unreadPartitions[0]), ...extractFailureLines(trial.output)].join('\n'));
+    await trial.pause(POLL_INTERVAL_MS);
   }
 }
 
-function notRead({ hasGivenUp, exits, traffic: { requests, fetched } }: Trial, place = ''): string {
-  const what = hasGivenUp ? `ended with exit code ${exits.at(-1)?.status} before it read` : 'does not read';
-  const read = fetched.size === 0 ? 'It has read no topic' : `It reads only ${[...fetched].join(', ')}`;
-  return `the application ${what} ${place} of --input. ${requests.length === 0 ? NOT_CONNECTED : read}`;
+function explainUnreadInput(
+  { hasExhaustedRestarts, exits, traffic: { requests, fetchedPartitions } }: Trial,
+  partitionName = '',
+): string {
+  const problem = hasExhaustedRestarts ? `ended with exit code ${exits.at(-1)?.status} before it read` : 'does not read';
+  const readPartitionsText =
+    fetchedPartitions.size === 0 ? 'It has read no topic' : `It reads only ${[...fetchedPartitions].join(', ')}`;
+  return `the application ${problem} ${partitionName} of --input. ${requests.length === 0 ? NOT_CONNECTED_MESSAGE : readPartitionsText}`;
 }

@@ -2,7 +2,7 @@
 import type { NewRecord } from '../client/writer/produce-request.ts';
 import type { Broker } from '../broker/broker.ts';
 import type { Clock } from '../world/clock.ts';
-import type { Varying } from './varying.ts';
+import type { FieldPathsByTopic } from './varying.ts';
 
 export interface InputRecord extends NewRecord {
   readonly topic: string;
@@ -19,14 +19,14 @@ export interface InputSchemas {
   /** Copies the schemas, before the application looks for them. */
   register(records: readonly InputRecord[], broker: Broker): Promise<void>;
   /** Returns the records with the ids of this broker's registry. */
-  mapped(records: readonly InputRecord[], broker: Broker): Promise<readonly InputRecord[]>;
+  remapSchemaIds(records: readonly InputRecord[], broker: Broker): Promise<readonly InputRecord[]>;
   /** Which records have kept their ids, and what to do. */
   readonly notes: ReadonlySet<string>;
 }
 
 /** All records, the last value of each key, or nothing. */
-export const WAYS = ['all', 'last', 'none'] as const;
-export type Way = (typeof WAYS)[number];
+export const COMPARISON_MODES = ['all', 'last', 'none'] as const;
+export type ComparisonMode = (typeof COMPARISON_MODES)[number];
 
 /** All records stay, so that they can be compared later, whatever their timestamps and the retention of their topics are. */
 export const BROKER_SETTINGS = {
@@ -35,14 +35,14 @@ export const BROKER_SETTINGS = {
 };
 
 /** What the command of `--check` has printed, one row on each line. */
-export interface Rows {
+export interface CheckRows {
   /** Before the application got any input. Empty if the command failed then, for example because a table was missing. */
   readonly before: readonly string[];
   readonly after: readonly string[];
 }
 
 /** The running application. */
-export interface Launched {
+export interface LaunchedProcess {
   /** The exit code as in a shell. */
   readonly status: Promise<number>;
   /** Returns the signal that the process has really got, if any. */
@@ -50,49 +50,49 @@ export interface Launched {
 }
 
 /** Each instance has its own port, directory and output. A process that replaces another one is the same instance. */
-export const INSTANCES = [1, 2] as const;
-export type Instance = (typeof INSTANCES)[number];
+export const INSTANCE_NUMBERS = [1, 2] as const;
+export type InstanceNumber = (typeof INSTANCE_NUMBERS)[number];
 
-export interface Setup {
+export interface ProofSetup {
   /** The records to feed to a service. Tests and producers have none. */
   readonly input: readonly InputRecord[];
   readonly schemas?: InputSchemas;
   /** Parts of records that never count. */
-  readonly ignored: Varying;
+  readonly ignoredFields: FieldPathsByTopic;
   /** Topics in which the order of records never counts. */
-  readonly unordered: ReadonlySet<string>;
+  readonly unorderedTopics: ReadonlySet<string>;
   /** The topics of `--compare`. */
-  readonly chosen: ReadonlyMap<string, Way>;
+  readonly comparisonModeByTopic: ReadonlyMap<string, ComparisonMode>;
   /** Determines the plan of strikes. */
   readonly seed: number;
   /** The number of strikes of each event that can be repeated. Undefined: that of the event, or fewer if they are slow. */
-  readonly strikes: number | undefined;
+  readonly strikeCount: number | undefined;
   /** The place of a single strike, as a share of the work. */
-  readonly at: number | undefined;
+  readonly strikeAtFraction: number | undefined;
   /** A service without writes and commits for this time is done, if it has read everything. */
-  readonly settledMs: number;
+  readonly settleTimeMs: number;
   /** An application that has input left and commits nothing for this time is stuck. The other limits are multiples of it. */
-  readonly stuckMs: number;
+  readonly stuckTimeoutMs: number;
   /** Whether the command line says that it runs tests, which are never killed. */
-  readonly isNamedAsTests: boolean;
+  readonly isTestCommand: boolean;
   readonly clock: Clock;
   /** Tells the user what the run is waiting for. */
-  progress(text: string): void;
+  reportProgress(text: string): void;
   startBroker(isWorstCase?: boolean): Promise<Broker>;
   /** Makes the folder for the files of a run, and runs the command of `--between`. */
-  prepare(run: string): Promise<string>;
+  prepare(runName: string): Promise<string>;
   /** Starts the application. Its output goes to a file in the folder. */
-  launch(broker: Broker, folder: string, instance?: Instance): Launched;
+  launch(broker: Broker, folder: string, instance?: InstanceNumber): LaunchedProcess;
   /**
    * Runs the command of `--check`, and returns the rows that it prints. Returns an Error if the command fails, and throws one if
    * another try is of no use. Absent without the flag.
    */
   readonly check?: ((broker: Broker, folder: string) => Promise<readonly string[] | Error>) | undefined;
   /** The last lines that the application printed in this folder. */
-  output(folder: string, instance?: Instance): string;
-  printedBytes(folder: string): number;
+  readOutputTail(folder: string, instance?: InstanceNumber): string;
+  getOutputSizeBytes(folder: string): number;
   /** Removes the folder, unless the user keeps it. */
-  clear(folder: string): Promise<void>;
+  removeRunFolder(folder: string): Promise<void>;
   /** Aborted if the user interrupts the command. */
   readonly signal: AbortSignal;
 }

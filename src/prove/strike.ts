@@ -2,23 +2,23 @@
 import type { FaultFrequency, FaultHit, FaultPoint } from '../lab/faults/fault.ts';
 
 /** Where an event strikes, and what happens to the request there. */
-export interface Place {
+export interface StrikePoint {
   /** The first of these APIs that the application uses. Empty for a moment between requests, while input is not committed. */
   readonly apis: readonly string[];
   /** Whether the broker stores the request first. */
-  readonly isStored?: true;
+  readonly isAfterProcessing?: true;
   /** Whether the moment between requests comes early in the batch that a fetch has delivered. */
   readonly followsFetch?: true;
   /** Describes the place, if the event has several. */
-  readonly about?: string;
+  readonly description?: string;
   /** Gets the strikes of this place if the application uses none of its APIs. */
-  readonly otherwise?: Place;
-  /** `isAckedByAll`: whether producers wait until the leader's followers have the record, too. */
-  fault(point: FaultPoint, isAckedByAll: boolean): FaultFrequency;
+  readonly fallback?: StrikePoint;
+  /** `usesAcksAll`: whether producers wait until the leader's followers have the record, too. */
+  configureFault(point: FaultPoint, usesAcksAll: boolean): FaultFrequency;
 }
 
 export interface Strike {
-  readonly place: Place;
+  readonly place: StrikePoint;
   /** Only writes to this topic count. */
   readonly topic?: string | undefined;
   /** The portion of the work in which it strikes, as shares of all work. */
@@ -29,7 +29,7 @@ export interface Strike {
 }
 
 /** A strike that has hit its place. */
-export interface Struck {
+export interface StrikeHit {
   readonly strike: Strike;
   readonly timeMs: number;
   /** Undefined between requests. */
@@ -39,8 +39,11 @@ export interface Struck {
 }
 
 /** Says why these strikes cannot show that an event is survived: all those at one place were misplaced. */
-export function misplacementIn(struck: readonly Struck[]): string | undefined {
-  const covered = new Set(struck.filter(({ misplaced }) => misplaced === undefined).map(({ strike }) => strike.place));
-  const one = struck.find(({ strike }) => !covered.has(strike.place));
-  return one && `no strike came as planned ${one.strike.place.about ?? 'at its place'}, because ${one.misplaced}`;
+export function explainMistimedStrikes(strikeHits: readonly StrikeHit[]): string | undefined {
+  const coveredPoints = new Set(strikeHits.filter(({ misplaced }) => misplaced === undefined).map(({ strike }) => strike.place));
+  const mistimedHit = strikeHits.find(({ strike }) => !coveredPoints.has(strike.place));
+  return (
+    mistimedHit &&
+    `no strike came as planned ${mistimedHit.strike.place.description ?? 'at its place'}, because ${mistimedHit.misplaced}`
+  );
 }

@@ -1,7 +1,7 @@
 /** Reads the output of test runners: which test failed, and why. */
 
 /** TAP, Node.js, pytest, unittest, Go, Jest, Vitest, Mocha, Gradle and Maven. */
-const FAILED_TESTS = [
+const FAILED_TEST_PATTERNS = [
   /^\s*not ok \d+ -? ?(.+)$/m,
   /^\s*✖ (.+?)(?: \([\d.]+ms\))?$/m,
   /^FAILED ([^\s(]\S*)/m,
@@ -13,36 +13,38 @@ const FAILED_TESTS = [
   /^(\S.* > .+) FAILED$/m,
   /^\[ERROR\]\s+(\S+[.:]\S+)/m,
 ];
-const PASSED = /\b[1-9]\d* (?:passing|passed)\b|^(?:#|ℹ) pass [1-9]|^ok\b|BUILD SUCCESS/im;
-const TIMEOUT = /time[d -]?out|deadline exceeded|did not (?:arrive|complete) within/i;
-const SHOWN_LINES = 12;
+const PASSED_PATTERN = /\b[1-9]\d* (?:passing|passed)\b|^(?:#|ℹ) pass [1-9]|^ok\b|BUILD SUCCESS/im;
+const TIMEOUT_PATTERN = /time[d -]?out|deadline exceeded|did not (?:arrive|complete) within/i;
+const MAX_EXCERPT_LINES = 12;
 /** A line of a stack trace in JavaScript or Java. Long traces would displace the error itself. */
-const STACK_FRAME = /^\s+at /;
+const STACK_FRAME_PATTERN = /^\s+at /;
 
 /** Returns the output from the first failed test on. */
-function failureIn(printed: string): { readonly test: string; readonly text: string } | undefined {
-  for (const pattern of FAILED_TESTS) {
-    const found = pattern.exec(printed);
-    if (found !== null) return { test: found[1] as string, text: printed.slice(found.index) };
+function findFirstFailedTest(output: string): { readonly test: string; readonly text: string } | undefined {
+  for (const pattern of FAILED_TEST_PATTERNS) {
+    const match = pattern.exec(output);
+    if (match !== null) return { test: match[1] as string, text: output.slice(match.index) };
   }
   return undefined;
 }
 
 /** Says why the command failed, as far as its output tells. */
-export function reasonIn(printed: string): string {
-  const failure = failureIn(printed);
-  const why = TIMEOUT.test(failure?.text ?? printed) ? 'ran out of time' : 'failed';
-  return failure === undefined ? `the command ${why}` : `the test ${failure.test} ${why}`;
+export function describeCommandFailure(output: string): string {
+  const failure = findFirstFailedTest(output);
+  const failureText = TIMEOUT_PATTERN.test(failure?.text ?? output) ? 'ran out of time' : 'failed';
+  return failure === undefined ? `the command ${failureText}` : `the test ${failure.test} ${failureText}`;
 }
 
 /** The lines that explain a failure: those of the first failed test, or the last ones. */
-export function explanationIn(printed: string): string[] {
-  const failure = failureIn(printed);
-  const lines = (failure?.text ?? printed).split('\n').filter((line) => line.trim() !== '' && !STACK_FRAME.test(line));
-  return failure === undefined ? lines.slice(-SHOWN_LINES) : lines.slice(0, SHOWN_LINES);
+export function extractFailureLines(output: string): string[] {
+  const failure = findFirstFailedTest(output);
+  const lines = (failure?.text ?? output).split('\n').filter((line) => line.trim() !== '' && !STACK_FRAME_PATTERN.test(line));
+  return failure === undefined ? lines.slice(-MAX_EXCERPT_LINES) : lines.slice(0, MAX_EXCERPT_LINES);
 }
 
-export const hasPassed = (printed: string): boolean => PASSED.test(printed) && failureIn(printed) === undefined;
+export const haveTestsPassed = (output: string): boolean =>
+  PASSED_PATTERN.test(output) && findFirstFailedTest(output) === undefined;
 
 /** Whether the test runner has printed results, although its process may not have ended. */
-export const isReported = (printed: string): boolean => PASSED.test(printed) || failureIn(printed) !== undefined;
+export const hasTestResults = (output: string): boolean =>
+  PASSED_PATTERN.test(output) || findFirstFailedTest(output) !== undefined;

@@ -8,38 +8,41 @@ import type { InputRecord } from './setup.ts';
 
 const MS_PER_MINUTE = 60_000;
 const UNLIMITED = String(Number.MAX_SAFE_INTEGER);
-const LIMITS = ['message.timestamp.before.max.ms', 'message.timestamp.after.max.ms'];
+const TIMESTAMP_LIMIT_CONFIGS = ['message.timestamp.before.max.ms', 'message.timestamp.after.max.ms'];
 
 /** Kafka writes -1 for a record without a timestamp. */
-const ownTimestampOf = ({ timestamp = -1 }: InputRecord): number | undefined => (timestamp < 0 ? undefined : timestamp);
+const getExplicitTimestamp = ({ timestamp = -1 }: InputRecord): number | undefined => (timestamp < 0 ? undefined : timestamp);
 
 /**
  * A record without a timestamp follows the one before it by a millisecond. Input without any begins at a whole minute. So it
  * lies in one window, and no order among its partitions makes a record late.
  */
 export function withTimestamps(input: readonly InputRecord[], nowMs: number): InputRecord[] {
-  const given = input.map(ownTimestampOf);
-  const index = given.findIndex((timestamp) => timestamp !== undefined);
-  const firstMs = given[index];
+  const explicitTimestamps = input.map(getExplicitTimestamp);
+  const index = explicitTimestamps.findIndex((timestamp) => timestamp !== undefined);
+  const firstMs = explicitTimestamps[index];
   let nextMs = firstMs === undefined ? nowMs - (nowMs % MS_PER_MINUTE) : Math.max(0, firstMs - index);
-  return input.map((one) => {
-    const timestamp = ownTimestampOf(one) ?? nextMs;
+  return input.map((record) => {
+    const timestamp = getExplicitTimestamp(record) ?? nextMs;
     nextMs = timestamp + 1;
-    return { ...one, timestamp };
+    return { ...record, timestamp };
   });
 }
 
 /** Lets the input keep its timestamps. All topics accept any timestamp, because results often have that of their input. */
-export async function acceptTimestamps(isInput: (topic: string) => boolean, kafka: Kafka): Promise<void> {
-  const alter = async (type: number, name: string, added: readonly (readonly [string, string])[]): Promise<void> => {
-    const { errorCode, errorMessage } = await alterConfigs({ type, name }, { added }, kafka);
+export async function allowAnyTimestamps(isInput: (topic: string) => boolean, kafka: Kafka): Promise<void> {
+  const setConfigs = async (type: number, name: string, configs: readonly (readonly [string, string])[]): Promise<void> => {
+    const { errorCode, errorMessage } = await alterConfigs({ type, name }, { added: configs }, kafka);
     refuse(name === '' ? 'the broker' : `topic ${name}`, 'does not accept the timestamps of the input', errorCode, errorMessage);
   };
-  const limitsWith = (prefix: string) => LIMITS.map((limit) => [`${prefix}${limit}`, UNLIMITED] as const);
-  const ofInput = [...limitsWith(''), ['message.timestamp.type', 'CreateTime'] as const];
+  const buildUnlimitedConfigs = (prefix: string) =>
+    TIMESTAMP_LIMIT_CONFIGS.map((limit) => [`${prefix}${limit}`, UNLIMITED] as const);
+  const inputTopicConfigs = [...buildUnlimitedConfigs(''), ['message.timestamp.type', 'CreateTime'] as const];
   const topics = (await topicsOf(kafka)).filter(({ isInternal }) => !isInternal);
   await Promise.all([
-    alter(ConfigResourceType.BROKER, '', limitsWith('log.')),
-    ...topics.map(({ name }) => alter(ConfigResourceType.TOPIC, name, isInput(name) ? ofInput : limitsWith(''))),
+    setConfigs(ConfigResourceType.BROKER, '', buildUnlimitedConfigs('log.')),
+    ...topics.map(({ name }) =>
+      setConfigs(ConfigResourceType.TOPIC, name, isInput(name) ? inputTopicConfigs : buildUnlimitedConfigs('')),
+    ),
   ]);
 }

@@ -5,126 +5,153 @@
 import { groupedBy } from '../basics/grouped-by.ts';
 import { structureOf } from '../basics/json.ts';
 import { getOrAdd } from '../basics/map-entries.ts';
-import { compare, type Difference, type OutputRecord } from './comparison.ts';
+import { compareRecords, type RecordDifference, type OutputRecord } from './comparison.ts';
 
 /** The varying parts of a topic: paths such as `value.created` or `value.items.*.id`. `key` and `value` stand for all of it. */
-export type Varying = ReadonlyMap<string, ReadonlySet<string>>;
+export type FieldPathsByTopic = ReadonlyMap<string, ReadonlySet<string>>;
 
 export const MASK = '*';
 /** Pairs of records with the same key can reveal further fields each time. */
-const ROUNDS = 4;
+const MAX_DETECTION_ROUNDS = 4;
 
-export interface Learned {
-  readonly varying: Varying;
+export interface VaryingFieldsResult {
+  readonly varyingFields: FieldPathsByTopic;
   /** The difference that remains between the two runs. */
-  readonly rest: Difference;
+  readonly remainingDifference: RecordDifference;
 }
 
-/** `ignored` contains the paths that the user excludes. */
-export function learn(first: readonly OutputRecord[], second: readonly OutputRecord[], ignored: Varying = new Map()): Learned {
-  const [before, after] = [groupedBy(first, ({ topic }) => topic), groupedBy(second, ({ topic }) => topic)];
-  const varying = new Map<string, Set<string>>([...ignored].map(([topic, paths]) => [topic, new Set(paths)]));
+/** `ignoredFields` contains the paths that the user excludes. */
+export function detectVaryingFields(
+  firstRecords: readonly OutputRecord[],
+  secondRecords: readonly OutputRecord[],
+  ignoredFields: FieldPathsByTopic = new Map(),
+): VaryingFieldsResult {
+  const [firstByTopic, secondByTopic] = [
+    groupedBy(firstRecords, ({ topic }) => topic),
+    groupedBy(secondRecords, ({ topic }) => topic),
+  ];
+  const varyingFields = new Map<string, Set<string>>([...ignoredFields].map(([topic, paths]) => [topic, new Set(paths)]));
   const add = (topic: string, path: string): void => {
-    getOrAdd(varying, topic, () => new Set()).add(path);
+    getOrAdd(varyingFields, topic, () => new Set()).add(path);
   };
-  for (const [topic, all] of before) for (const path of varyingIn(all, after.get(topic) ?? [])) add(topic, path);
-  let rest = compare(masked(first, varying), masked(second, varying));
-  for (let round = 0; round < ROUNDS && rest.wrong.length > 0; round++) {
-    for (const { expected, found } of rest.wrong)
-      for (const path of differing(expected.value, found.value)) add(expected.topic, path);
-    rest = compare(masked(first, varying), masked(second, varying));
+  for (const [topic, records] of firstByTopic)
+    for (const path of findVaryingPaths(records, secondByTopic.get(topic) ?? [])) add(topic, path);
+  let remainingDifference = compareRecords(maskRecords(firstRecords, varyingFields), maskRecords(secondRecords, varyingFields));
+  for (let round = 0; round < MAX_DETECTION_ROUNDS && remainingDifference.wrong.length > 0; round++) {
+    for (const { expected, found: actual } of remainingDifference.wrong)
+      for (const path of findDifferingPaths(expected.value, actual.value)) add(expected.topic, path);
+    remainingDifference = compareRecords(maskRecords(firstRecords, varyingFields), maskRecords(secondRecords, varyingFields));
   }
-  for (const topic of new Set(rest.lost.map((one) => one.topic))) {
-    const path = exchangedIn(masked(before.get(topic) ?? [], varying), masked(after.get(topic) ?? [], varying));
+  for (const topic of new Set(remainingDifference.lost.map((record) => record.topic))) {
+    const path = findShuffledField(
+      maskRecords(firstByTopic.get(topic) ?? [], varyingFields),
+      maskRecords(secondByTopic.get(topic) ?? [], varyingFields),
+    );
     if (path !== undefined) add(topic, path);
   }
-  return { varying, rest: compare(masked(first, varying), masked(second, varying)) };
+  return {
+    varyingFields,
+    remainingDifference: compareRecords(maskRecords(firstRecords, varyingFields), maskRecords(secondRecords, varyingFields)),
+  };
 }
 
 /** Finds a field whose values only change places among records that no key pairs, such as the name of a worker. */
-function exchangedIn(first: readonly OutputRecord[], second: readonly OutputRecord[]): string | undefined {
-  if (first.length !== second.length) return undefined;
-  const fewestFirst = [...valuesByPath(first)].sort(([, a], [, b]) => a.size - b.size).map(([path]) => path);
-  return fewestFirst.find((path) => {
-    const varying = new Map([[first[0]?.topic ?? '', new Set([path])]]);
-    const { lost, wrong } = compare(masked(first, varying), masked(second, varying));
-    return path.startsWith('value.') && lost.length + wrong.length === 0;
+function findShuffledField(firstRecords: readonly OutputRecord[], secondRecords: readonly OutputRecord[]): string | undefined {
+  if (firstRecords.length !== secondRecords.length) return undefined;
+  const pathsByCardinality = [...collectValuesByPath(firstRecords)].sort(([, a], [, b]) => a.size - b.size).map(([path]) => path);
+  return pathsByCardinality.find((path) => {
+    const varyingFields = new Map([[firstRecords[0]?.topic ?? '', new Set([path])]]);
+    const { lost: lostRecords, wrong: wrongRecords } = compareRecords(
+      maskRecords(firstRecords, varyingFields),
+      maskRecords(secondRecords, varyingFields),
+    );
+    return path.startsWith('value.') && lostRecords.length + wrongRecords.length === 0;
   });
 }
 
-export function joined(...all: readonly Varying[]): Varying {
-  const varying = new Map<string, ReadonlySet<string>>();
-  for (const [topic, paths] of all.flatMap((one) => [...one]))
-    varying.set(topic, new Set([...(varying.get(topic) ?? []), ...paths]));
-  return varying;
+export function mergeFieldPaths(...fieldMaps: readonly FieldPathsByTopic[]): FieldPathsByTopic {
+  const varyingFields = new Map<string, ReadonlySet<string>>();
+  for (const [topic, paths] of fieldMaps.flatMap((fieldMap) => [...fieldMap]))
+    varyingFields.set(topic, new Set([...(varyingFields.get(topic) ?? []), ...paths]));
+  return varyingFields;
 }
 
 /**
  * Returns the paths that have other values in the second run. This needs no pairs of records, so it also finds random keys. If a
  * run has fewer records, other values alone prove nothing: most of them have to differ.
  */
-function varyingIn(first: readonly OutputRecord[], second: readonly OutputRecord[]): string[] {
-  const [before, after] = [valuesByPath(first), valuesByPath(second)];
-  return [...before].flatMap(([path, values]) => {
-    const others = after.get(path);
-    if (others === undefined) return [];
-    const common = [...values].filter((value) => others.has(value)).length;
-    const isSame = common === values.size && common === others.size;
-    const isMostlySame = first.length !== second.length && common * 2 >= Math.min(values.size, others.size);
+function findVaryingPaths(firstRecords: readonly OutputRecord[], secondRecords: readonly OutputRecord[]): string[] {
+  const [firstValuesByPath, secondValuesByPath] = [collectValuesByPath(firstRecords), collectValuesByPath(secondRecords)];
+  return [...firstValuesByPath].flatMap(([path, values]) => {
+    const secondValues = secondValuesByPath.get(path);
+    if (secondValues === undefined) return [];
+    const commonCount = [...values].filter((value) => secondValues.has(value)).length;
+    const isSame = commonCount === values.size && commonCount === secondValues.size;
+    const isMostlySame =
+      firstRecords.length !== secondRecords.length && commonCount * 2 >= Math.min(values.size, secondValues.size);
     return isSame || isMostlySame ? [] : [path];
   });
 }
 
-export function valuesByPath(records: readonly OutputRecord[]): ReadonlyMap<string, ReadonlySet<unknown>> {
+export function collectValuesByPath(records: readonly OutputRecord[]): ReadonlyMap<string, ReadonlySet<unknown>> {
   const values = new Map<string, Set<unknown>>();
   const add = (path: string, value: unknown): void => {
     getOrAdd(values, path, () => new Set()).add(value);
   };
-  for (const record of records) for (const [path, leaf] of leavesIn(record)) add(path, leaf);
+  for (const record of records) for (const [path, leaf] of listRecordLeaves(record)) add(path, leaf);
   return values;
 }
 
-function differing(expected: string | null, found: string | null): string[] {
-  const [before, after] = [new Map(leavesOf(expected, 'value')), new Map(leavesOf(found, 'value'))];
-  return [...new Set([...before.keys(), ...after.keys()])].filter((path) => before.get(path) !== after.get(path));
+function findDifferingPaths(expected: string | null, actual: string | null): string[] {
+  const [expectedLeaves, actualLeaves] = [new Map(listTextLeaves(expected, 'value')), new Map(listTextLeaves(actual, 'value'))];
+  return [...new Set([...expectedLeaves.keys(), ...actualLeaves.keys()])].filter(
+    (path) => expectedLeaves.get(path) !== actualLeaves.get(path),
+  );
 }
 
 /** Replaces the varying parts, and writes JSON in one form, so that the order of fields does not count. */
-export function masked(records: readonly OutputRecord[], varying: Varying): OutputRecord[] {
+export function maskRecords(records: readonly OutputRecord[], varyingFields: FieldPathsByTopic): OutputRecord[] {
   return records.map(({ topic, key, value }) => {
-    const paths = varying.get(topic) ?? new Set<string>();
-    return { topic, key: maskedText(key, 'key', paths), value: maskedText(value, 'value', paths) };
+    const paths = varyingFields.get(topic) ?? new Set<string>();
+    return { topic, key: maskText(key, 'key', paths), value: maskText(value, 'value', paths) };
   });
 }
 
-function maskedText(text: string | null, name: string, paths: ReadonlySet<string>): string | null {
+function maskText(text: string | null, name: string, paths: ReadonlySet<string>): string | null {
   if (text === null) return null;
   if (paths.has(name)) return MASK;
   const content = structureOf(text);
-  return content === undefined ? text : JSON.stringify(without(content, name, paths));
+  return content === undefined ? text : JSON.stringify(maskJson(content, name, paths));
 }
 
-function without(content: unknown, path: string, paths: ReadonlySet<string>): unknown {
+function maskJson(content: unknown, path: string, paths: ReadonlySet<string>): unknown {
   if (paths.has(path)) return MASK;
-  if (Array.isArray(content)) return (content as unknown[]).map((one) => without(one, `${path}.*`, paths));
+  if (Array.isArray(content)) return (content as unknown[]).map((child) => maskJson(child, `${path}.*`, paths));
   if (typeof content !== 'object' || content === null) return content;
   // Protobuf leaves out a field that has its default value, so that a varying field is missing at times.
-  const ignored = [...paths].filter((one) => one.startsWith(`${path}.`)).map((one) => one.slice(path.length + 1));
-  const missing = Object.fromEntries(ignored.filter((field) => !/[.*/]/.test(field)).map((field) => [field, MASK]));
-  const fields = Object.entries({ ...missing, ...content }).sort(([a], [b]) => (a < b ? -1 : 1));
-  return Object.fromEntries(fields.map(([field, one]) => [field, without(one, `${path}.${field}`, paths)]));
+  const ignoredFields = [...paths]
+    .filter((maskedPath) => maskedPath.startsWith(`${path}.`))
+    .map((maskedPath) => maskedPath.slice(path.length + 1));
+  const placeholderFields = Object.fromEntries(
+    ignoredFields.filter((field) => !/[.*/]/.test(field)).map((field) => [field, MASK]),
+  );
+  const fields = Object.entries({ ...placeholderFields, ...content }).sort(([a], [b]) => (a < b ? -1 : 1));
+  return Object.fromEntries(fields.map(([field, child]) => [field, maskJson(child, `${path}.${field}`, paths)]));
 }
 
 type Leaf = readonly [path: string, value: unknown];
 
-export const leavesIn = ({ key, value }: OutputRecord): Leaf[] => [...leavesOf(key, 'key'), ...leavesOf(value, 'value')];
+export const listRecordLeaves = ({ key, value }: OutputRecord): Leaf[] => [
+  ...listTextLeaves(key, 'key'),
+  ...listTextLeaves(value, 'value'),
+];
 
-function leavesOf(text: string | null, name: string): Leaf[] {
-  return leaves(text === null ? null : (structureOf(text) ?? text), name);
+function listTextLeaves(text: string | null, name: string): Leaf[] {
+  return listJsonLeaves(text === null ? null : (structureOf(text) ?? text), name);
 }
 
-function leaves(content: unknown, path: string): Leaf[] {
-  if (Array.isArray(content)) return (content as unknown[]).flatMap((one) => leaves(one, `${path}.*`));
+function listJsonLeaves(content: unknown, path: string): Leaf[] {
+  if (Array.isArray(content)) return (content as unknown[]).flatMap((child) => listJsonLeaves(child, `${path}.*`));
   if (typeof content !== 'object' || content === null) return [[path, content]];
-  return Object.entries(content).flatMap(([field, one]) => leaves(one, `${path}.${field}`));
+  return Object.entries(content).flatMap(([field, child]) => listJsonLeaves(child, `${path}.${field}`));
 }

@@ -1,17 +1,25 @@
 /** Decides what an event has cost, from the records that the application wrote and the rows of `--check`. */
 import { groupedBy } from '../basics/grouped-by.ts';
 import { counted } from '../basics/plural.ts';
-import type { Difference, OutputRecord } from './comparison.ts';
-import { isCountedMore } from './counts.ts';
-import type { Event } from './events.ts';
-import { comparedIn, countedByTopic, differenceOf, type Expected, fieldsIn, ignoredIn, type Kind } from './expected.ts';
-import { totalOf } from './lag.ts';
-import { reasonNotToPass } from './nothing-compared.ts';
-import { readable, ROWS } from './rows.ts';
-import type { Run } from './run.ts';
-import { detoursIn, mayBeDeadLetters } from './side-topics.ts';
-import { hasPassed, isReported, reasonIn } from './test-output.ts';
-import { joined } from './varying.ts';
+import type { RecordDifference, OutputRecord } from './comparison.ts';
+import { isIncreasedCount } from './counts.ts';
+import type { ProofEvent } from './events.ts';
+import {
+  describeComparedData,
+  countByTopic,
+  compareWithExpected,
+  type ExpectedResults,
+  listFieldNames,
+  formatIgnoredFields,
+  type DifferenceKind,
+} from './expected.ts';
+import { sumLag } from './lag.ts';
+import { explainUncomparedValues } from './nothing-compared.ts';
+import { toReadableRecord, CHECK_ROWS_TOPIC } from './rows.ts';
+import type { RunResult } from './run.ts';
+import { findIntermediateTopics, mayBeDeadLetterTopic } from './side-topics.ts';
+import { haveTestsPassed, hasTestResults, describeCommandFailure } from './test-output.ts';
+import { mergeFieldPaths } from './varying.ts';
 
 /**
  * `twice`: records are there twice, which is fine for at-least-once. `missed`: the event cannot happen. `not-judged`: nothing
@@ -19,20 +27,20 @@ import { joined } from './varying.ts';
  */
 export type Verdict = 'survived' | 'twice' | 'failed' | 'missed' | 'not-judged';
 
-export interface Wrong {
+export interface WrongRecord {
   /** Undefined if the record replaces none, such as one more sum. */
   readonly expected: OutputRecord | undefined;
   readonly found: OutputRecord;
 }
 
-interface Faults {
+interface Defects {
   readonly lost: readonly OutputRecord[];
   readonly doubled: readonly OutputRecord[];
-  readonly wrong: readonly Wrong[];
+  readonly wrong: readonly WrongRecord[];
   readonly order: readonly OutputRecord[];
 }
 
-export interface Judged extends Faults {
+export interface Judgement extends Defects {
   readonly verdict: Verdict;
   /** What else people should know. */
   readonly note: string | undefined;
@@ -45,168 +53,242 @@ export interface Judged extends Faults {
 }
 
 /** The event never struck. */
-export const MISSED: Judged = { verdict: 'missed', note: undefined, lost: [], doubled: [], wrong: [], order: [] };
+export const MISSED_JUDGEMENT: Judgement = { verdict: 'missed', note: undefined, lost: [], doubled: [], wrong: [], order: [] };
 
 /** Compares one run. `proof.ts` keeps its verdict only with the evidence of the event, and a failure only with a control. */
-export function judge(run: Run, event: Event, expected: Expected): Judged {
-  const { retries, slower } = detoursIn(run, expected.inputs);
+export function judgeRun(run: RunResult, event: ProofEvent, expected: ExpectedResults): Judgement {
+  const { retryTopics, reorderingTopics } = findIntermediateTopics(run, expected.inputCountByTopic);
   // A run that loses records writes fewer of them to any topic, so that only its retries count.
-  const isOvertaken =
-    event.isWorstCase === true || expected.detours.slower.length > 0 || slower.some((topic) => retries.includes(topic));
-  const { difference, incidental } = differenceOf(expected, run, retries);
-  const notes = incidental.size === 0 ? [] : [`also ignored, because an event may change them: ${ignoredIn(incidental)}`];
-  const halt = haltOf(run, event);
-  let faults = faultsIn(checked(difference, expected, isOvertaken), event, expected, run.struck.length, notes);
-  if (event.isUnreadable === true) faults = withoutCounted(faults, expected, run.struck.length, notes);
-  if (halt !== undefined) faults = withoutUnprocessed(faults, run, expected, notes);
-  else if (restartsIn(run).length > 0) notes.push(exitsOf(run, event));
-  if (hasStayed(run)) notes.push('the tests passed, but the process stayed: a client is probably still open');
-  const basis = {
-    compared: comparedIn(expected),
-    ignored: fieldsIn(joined(expected.varying, incidental)),
-    halt,
-    ...shown(faults),
+  const mayBeReordered =
+    event.isWorstCase === true ||
+    expected.intermediateTopics.reorderingTopics.length > 0 ||
+    reorderingTopics.some((topic) => retryTopics.includes(topic));
+  const { difference, incidentalFields } = compareWithExpected(expected, run, retryTopics);
+  const notes =
+    incidentalFields.size === 0
+      ? []
+      : [`also ignored, because an event may change them: ${formatIgnoredFields(incidentalFields)}`];
+  const haltReason = getHaltReason(run, event);
+  let defects = findDefects(
+    filterCheckedDifferences(difference, expected, mayBeReordered),
+    event,
+    expected,
+    run.struck.length,
+    notes,
+  );
+  if (event.hasUnreadableRecord === true) defects = withoutIncreasedCounts(defects, expected, run.struck.length, notes);
+  if (haltReason !== undefined) defects = withoutUnprocessed(defects, run, expected, notes);
+  else if (listRestartExitCodes(run).length > 0) notes.push(describeExits(run, event));
+  if (isHangingAfterTestsPassed(run)) notes.push('the tests passed, but the process stayed: a client is probably still open');
+  const commonFields = {
+    compared: describeComparedData(expected),
+    ignored: listFieldNames(mergeFieldPaths(expected.varyingFields, incidentalFields)),
+    halt: haltReason,
+    ...toReadableDefects(defects),
   };
-  const ended = run.isTest && !hasStayed(run) ? judgeEnd(run, event) : undefined;
-  if (ended !== undefined) return { ...basis, ...ended };
-  const hasCrashed = event.forbidsExit === true && restartsIn(run).some((status) => status !== 0);
-  const verdict = halt === undefined && !hasCrashed ? verdictOf(faults, expected) : 'failed';
-  const reason = verdict === 'failed' ? undefined : reasonNotToPass(expected);
-  if (reason !== undefined) return { ...basis, verdict: 'not-judged', note: reason };
-  return { ...basis, verdict, note: notes.length === 0 ? undefined : notes.join('; ') };
+  const exitJudgement = run.isTest && !isHangingAfterTestsPassed(run) ? judgeTestExit(run, event) : undefined;
+  if (exitJudgement !== undefined) return { ...commonFields, ...exitJudgement };
+  const hasCrashed = event.forbidsExit === true && listRestartExitCodes(run).some((status) => status !== 0);
+  const verdict = haltReason === undefined && !hasCrashed ? decideVerdict(defects, expected) : 'failed';
+  const reason = verdict === 'failed' ? undefined : explainUncomparedValues(expected);
+  if (reason !== undefined) return { ...commonFields, verdict: 'not-judged', note: reason };
+  return { ...commonFields, verdict, note: notes.length === 0 ? undefined : notes.join('; ') };
 }
 
-export const costsIn = ({ lost, wrong, order, doubled }: Faults): string[] => [
-  ...(lost.length > 0 ? [`${lost.length} lost`] : []),
-  ...(wrong.length > 0 ? [`${wrong.length} wrong`] : []),
-  ...(order.length > 0 ? [`${order.length} out of order`] : []),
-  ...(doubled.length > 0 ? [`${doubled.length} twice`] : []),
+export const formatDefectCounts = ({
+  lost: lostRecords,
+  wrong: wrongRecords,
+  order: outOfOrderRecords,
+  doubled: duplicates,
+}: Defects): string[] => [
+  ...(lostRecords.length > 0 ? [`${lostRecords.length} lost`] : []),
+  ...(wrongRecords.length > 0 ? [`${wrongRecords.length} wrong`] : []),
+  ...(outOfOrderRecords.length > 0 ? [`${outOfOrderRecords.length} out of order`] : []),
+  ...(duplicates.length > 0 ? [`${duplicates.length} twice`] : []),
 ];
 
-function verdictOf({ lost, doubled, wrong, order }: Faults, { isExactlyOnce }: Expected): Verdict {
-  if (lost.length + order.length + wrong.length > 0) return 'failed';
-  if (doubled.length === 0) return 'survived';
+function decideVerdict(
+  { lost: lostRecords, doubled: duplicates, wrong: wrongRecords, order: outOfOrderRecords }: Defects,
+  { isExactlyOnce }: ExpectedResults,
+): Verdict {
+  if (lostRecords.length + outOfOrderRecords.length + wrongRecords.length > 0) return 'failed';
+  if (duplicates.length === 0) return 'survived';
   return isExactlyOnce ? 'failed' : 'twice';
 }
 
 /** Leaves out the differences that also occur without an event. */
-function checked({ lost, doubled, wrong, misplaced, added }: Difference, expected: Expected, isOvertaken: boolean): Difference {
-  const { unchecked, unordered, inputs } = expected;
-  const isChecked = (kind: Kind, { topic }: OutputRecord): boolean => unchecked.get(topic)?.has(kind) !== true;
-  const isOrdered = ({ topic }: OutputRecord): boolean => !isOvertaken && !unordered.has(topic) && inputs.size <= 1;
+function filterCheckedDifferences(
+  {
+    lost: lostRecords,
+    doubled: duplicates,
+    wrong: wrongRecords,
+    misplaced: outOfOrderRecords,
+    added: addedRecords,
+  }: RecordDifference,
+  expected: ExpectedResults,
+  mayBeReordered: boolean,
+): RecordDifference {
+  const { uncheckedKindsByTopic, unorderedTopics, inputCountByTopic } = expected;
+  const isChecked = (kind: DifferenceKind, { topic }: OutputRecord): boolean =>
+    uncheckedKindsByTopic.get(topic)?.has(kind) !== true;
+  const isOrdered = ({ topic }: OutputRecord): boolean =>
+    !mayBeReordered && !unorderedTopics.has(topic) && inputCountByTopic.size <= 1;
   return {
-    lost: lost.filter((one) => isChecked('lost', one)),
-    doubled: doubled.filter((one) => isChecked('doubled', one)),
-    wrong: wrong.filter(({ found }) => isChecked('wrong', found)),
-    misplaced: misplaced.filter((one) => isChecked('misplaced', one) && isOrdered(one)),
-    added: added.filter((one) => isChecked('added', one)),
+    lost: lostRecords.filter((record) => isChecked('lost', record)),
+    doubled: duplicates.filter((record) => isChecked('doubled', record)),
+    wrong: wrongRecords.filter(({ found: actual }) => isChecked('wrong', actual)),
+    misplaced: outOfOrderRecords.filter((record) => isChecked('misplaced', record) && isOrdered(record)),
+    added: addedRecords.filter((record) => isChecked('added', record)),
   };
 }
 
 /** Leaves out what follows from the event in a right application, and adds a note for it. */
-function faultsIn(difference: Difference, event: Event, expected: Expected, strikes: number, notes: string[]): Faults {
-  const { added, misplaced } = difference;
-  const doubled = event.hasMoreInput === true ? withoutShare(difference.doubled, expected, strikes) : difference.doubled;
-  if (doubled.length < difference.doubled.length && event.isUnreadable !== true)
+function findDefects(
+  difference: RecordDifference,
+  event: ProofEvent,
+  expected: ExpectedResults,
+  strikeCount: number,
+  notes: string[],
+): Defects {
+  const { added: addedRecords, misplaced: outOfOrderRecords } = difference;
+  const duplicates =
+    event.addsInputRecord === true ? dropResultsOfInputs(difference.doubled, expected, strikeCount) : difference.doubled;
+  if (duplicates.length < difference.doubled.length && event.hasUnreadableRecord !== true)
     notes.push('the record that arrived twice has its result twice');
-  const extra = unexplained(added, event, expected, strikes);
-  for (const [topic, count] of countedByTopic(added.filter((one) => !isRow(one) && !extra.includes(one))))
+  const unexplainedRecords = findUnexplainedRecords(addedRecords, event, expected, strikeCount);
+  for (const [topic, count] of countByTopic(
+    addedRecords.filter((record) => !isRow(record) && !unexplainedRecords.includes(record)),
+  ))
     notes.push(`${counted(count, 'more record')} in ${topic} than without the event`);
-  const newRows = extra.filter(isRow);
-  const letters = added.filter(({ topic }) => mayBeDeadLetters(topic));
+  const newRows = unexplainedRecords.filter(isRow);
+  const deadLetters = addedRecords.filter(({ topic }) => mayBeDeadLetterTopic(topic));
   // Rows have no key, so that any new row may replace a missing one.
-  const replaced = difference.lost.filter(isRow).slice(0, newRows.length);
-  let lost = difference.lost.filter((one) => !replaced.includes(one));
-  const isParked = [...countedByTopic(lost).values()].every((count) => count <= letters.length);
-  if (event.isVisible === true && lost.length > 0 && isParked) {
-    notes.push(`the refused write became a dead letter, in place of ${counted(lost.length, 'result')}`);
-    lost = [];
+  const replacedRows = difference.lost.filter(isRow).slice(0, newRows.length);
+  let lostRecords = difference.lost.filter((record) => !replacedRows.includes(record));
+  const isCoveredByDeadLetters = [...countByTopic(lostRecords).values()].every((count) => count <= deadLetters.length);
+  if (event.mustBeReported === true && lostRecords.length > 0 && isCoveredByDeadLetters) {
+    notes.push(`the refused write became a dead letter, in place of ${counted(lostRecords.length, 'result')}`);
+    lostRecords = [];
   }
-  const surplus = [...newRows, ...extra.filter((one) => !isRow(one))];
-  const wrong = [...difference.wrong, ...surplus.map((found, index) => ({ expected: replaced[index], found }))];
-  return { lost, doubled, wrong, order: misplaced };
+  const surplusRecords = [...newRows, ...unexplainedRecords.filter((record) => !isRow(record))];
+  const wrongRecords = [
+    ...difference.wrong,
+    ...surplusRecords.map((actual, index) => ({ expected: replacedRows[index], found: actual })),
+  ];
+  return { lost: lostRecords, doubled: duplicates, wrong: wrongRecords, order: outOfOrderRecords };
 }
 
 /** Each new record is wrong, unless it can come from a record that a strike has added, or from a write that it has failed. */
-function unexplained(added: readonly OutputRecord[], event: Event, expected: Expected, strikes: number): OutputRecord[] {
-  if (event.isUnreadable === true) return withoutShare(added, expected, strikes);
-  const others = added.filter(({ topic }) => !mayBeDeadLetters(topic));
+function findUnexplainedRecords(
+  addedRecords: readonly OutputRecord[],
+  event: ProofEvent,
+  expected: ExpectedResults,
+  strikeCount: number,
+): OutputRecord[] {
+  if (event.hasUnreadableRecord === true) return dropResultsOfInputs(addedRecords, expected, strikeCount);
+  const regularRecords = addedRecords.filter(({ topic }) => !mayBeDeadLetterTopic(topic));
   // One refusal fails a whole batch, and some clients then refuse further records by themselves.
-  if (event.isVisible === true) return others;
-  const letters = added.filter(({ topic }) => mayBeDeadLetters(topic));
+  if (event.mustBeReported === true) return regularRecords;
+  const deadLetters = addedRecords.filter(({ topic }) => mayBeDeadLetterTopic(topic));
   return [
-    ...others,
-    ...withoutShare(letters, expected, event.hasMoreInput === true || event.hidesSuccess === true ? strikes : 0),
+    ...regularRecords,
+    ...dropResultsOfInputs(
+      deadLetters,
+      expected,
+      event.addsInputRecord === true || event.hidesSuccess === true ? strikeCount : 0,
+    ),
   ];
 }
 
-const isRow = ({ topic }: OutputRecord): boolean => topic === ROWS;
+const isRow = ({ topic }: OutputRecord): boolean => topic === CHECK_ROWS_TOPIC;
 
-const shown = ({ lost, doubled, wrong, order }: Faults): Faults => ({
-  lost: lost.map(readable),
-  doubled: doubled.map(readable),
-  wrong: wrong.map(({ expected, found }) => ({ expected: expected && readable(expected), found: readable(found) })),
-  order,
+const toReadableDefects = ({
+  lost: lostRecords,
+  doubled: duplicates,
+  wrong: wrongRecords,
+  order: outOfOrderRecords,
+}: Defects): Defects => ({
+  lost: lostRecords.map(toReadableRecord),
+  doubled: duplicates.map(toReadableRecord),
+  wrong: wrongRecords.map(({ expected, found: actual }) => ({
+    expected: expected && toReadableRecord(expected),
+    found: toReadableRecord(actual),
+  })),
+  order: outOfOrderRecords,
 });
 
-function haltOf({ isTest, stuckAt, hasGivenUp }: Run, { isUnreadable }: Event): Judged['halt'] {
+function getHaltReason({ isTest, stuckAt, hasGivenUp }: RunResult, { hasUnreadableRecord }: ProofEvent): Judgement['halt'] {
   if (isTest || stuckAt === undefined) return undefined;
   if (!hasGivenUp) return 'stuck';
-  return isUnreadable === true ? 'exits at a bad record' : 'exits again and again';
+  return hasUnreadableRecord === true ? 'exits at a bad record' : 'exits again and again';
 }
 
 /**
  * Input that is not committed is read again later. So its results are late, and rows or last values that sum it up are not
  * final. Only the earliest missing results beyond its share are lost.
  */
-function withoutUnprocessed(faults: Faults, { stuckAt = new Map() }: Run, expected: Expected, notes: string[]): Faults {
-  const left = stuckAt.size === 0 ? Infinity : totalOf({ behind: stuckAt });
-  if (left === 0) return faults;
-  const wrong = faults.wrong.filter(({ found }) => !isRow(found) && expected.comparisons.get(found.topic)?.way !== 'last');
-  const lost = withoutShare(faults.lost.toReversed(), expected, left).reverse();
-  const missing = faults.lost.length - lost.length + faults.wrong.length - wrong.length;
-  if (missing > 0) notes.push(`${counted(missing, 'result is', 'results are')} missing, but not known to be lost: input is left`);
-  return { ...faults, lost, wrong };
+function withoutUnprocessed(
+  defects: Defects,
+  { stuckAt = new Map() }: RunResult,
+  expected: ExpectedResults,
+  notes: string[],
+): Defects {
+  const uncommittedCount = stuckAt.size === 0 ? Infinity : sumLag({ lagByPartition: stuckAt });
+  if (uncommittedCount === 0) return defects;
+  const wrongRecords = defects.wrong.filter(
+    ({ found: actual }) => !isRow(actual) && expected.comparisons.get(actual.topic)?.mode !== 'last',
+  );
+  const lostRecords = dropResultsOfInputs(defects.lost.toReversed(), expected, uncommittedCount).reverse();
+  const pendingResultCount = defects.lost.length - lostRecords.length + defects.wrong.length - wrongRecords.length;
+  if (pendingResultCount > 0)
+    notes.push(`${counted(pendingResultCount, 'result is', 'results are')} missing, but not known to be lost: input is left`);
+  return { ...defects, lost: lostRecords, wrong: wrongRecords };
 }
 
 /** Leaves out the last values that count the unreadable records, too. */
-function withoutCounted(faults: Faults, expected: Expected, strikes: number, notes: string[]): Faults {
-  const higher = faults.wrong.flatMap(({ expected: before, found }) => {
-    const isLast = before !== undefined && expected.comparisons.get(found.topic)?.way === 'last';
-    return isLast && isCountedMore({ expected: before, found }, strikes) ? [found] : [];
+function withoutIncreasedCounts(defects: Defects, expected: ExpectedResults, strikeCount: number, notes: string[]): Defects {
+  const increasedCounts = defects.wrong.flatMap(({ expected: expectedRecord, found: actual }) => {
+    const isLastValueMode = expectedRecord !== undefined && expected.comparisons.get(actual.topic)?.mode === 'last';
+    return isLastValueMode && isIncreasedCount({ expected: expectedRecord, found: actual }, strikeCount) ? [actual] : [];
   });
-  if (higher.length === 0 || withoutShare(higher, expected, strikes).length > 0) return faults;
-  notes.push(`${counted(higher.length, 'count includes', 'counts include')} the records of the strikes`);
-  return { ...faults, wrong: faults.wrong.filter(({ found }) => !higher.includes(found)) };
+  if (increasedCounts.length === 0 || dropResultsOfInputs(increasedCounts, expected, strikeCount).length > 0) return defects;
+  notes.push(`${counted(increasedCounts.length, 'count includes', 'counts include')} the records of the strikes`);
+  return { ...defects, wrong: defects.wrong.filter(({ found: actual }) => !increasedCounts.includes(actual)) };
 }
 
 /** The exit codes after which the application was started again. */
-const restartsIn = ({ isTest, exits }: Run): readonly number[] => (isTest ? exits.slice(0, -1) : exits);
+const listRestartExitCodes = ({ isTest, exits }: RunResult): readonly number[] => (isTest ? exits.slice(0, -1) : exits);
 
-const hasStayed = ({ isTest, exits, printed }: Run): boolean => isTest && exits.length === 0 && hasPassed(printed);
+const isHangingAfterTestsPassed = ({ isTest, exits, printed }: RunResult): boolean =>
+  isTest && exits.length === 0 && haveTestsPassed(printed);
 
-function exitsOf(run: Run, { isUnreadable }: Event): string {
-  const where = isUnreadable === true ? ' at the bad record' : '';
-  return `the application exited${where} with exit code ${restartsIn(run).join(', then ')}, and was started again`;
+function describeExits(run: RunResult, { hasUnreadableRecord }: ProofEvent): string {
+  const locationText = hasUnreadableRecord === true ? ' at the bad record' : '';
+  return `the application exited${locationText} with exit code ${listRestartExitCodes(run).join(', then ')}, and was started again`;
 }
 
 /** Judges tests that do not pass or do not end. If they pass, only the records count. */
-function judgeEnd(run: Run, event: Event): Pick<Judged, 'verdict' | 'note' | 'compared'> | undefined {
+function judgeTestExit(run: RunResult, event: ProofEvent): Pick<Judgement, 'verdict' | 'note' | 'compared'> | undefined {
   const { exits, printed, stuckAt, isProducer } = run;
   const status = stuckAt === undefined ? exits.at(-1) : undefined;
   if (status === 0) return undefined;
-  const isHanging = status === undefined && !isReported(printed);
-  const what = isHanging ? 'the command did not end' : reasonIn(printed);
+  const isHanging = status === undefined && !hasTestResults(printed);
+  const problem = isHanging ? 'the command did not end' : describeCommandFailure(printed);
   // A producer has been started again, and should have finished its work then.
-  if (event.isVisible !== true || isProducer === true) return { verdict: 'failed', note: what };
-  if (isHanging) return { verdict: 'not-judged', note: `${what}, so that nothing shows whether it noticed the error` };
-  return { verdict: 'survived', note: `${what}, so the error was noticed`, compared: 'only how the command ended' };
+  if (event.mustBeReported !== true || isProducer === true) return { verdict: 'failed', note: problem };
+  if (isHanging) return { verdict: 'not-judged', note: `${problem}, so that nothing shows whether it noticed the error` };
+  return { verdict: 'survived', note: `${problem}, so the error was noticed`, compared: 'only how the command ended' };
 }
 
 /** Leaves out the results of `count` input records: as many in each topic as the other records have on average. */
-function withoutShare(records: readonly OutputRecord[], { inputs, written }: Expected, count: number): OutputRecord[] {
-  const shareOf = (topic: string): number => Math.ceil((written.get(topic) ?? 1) / Math.min(...inputs.values()));
-  return [...groupedBy(records, ({ topic }) => topic)].flatMap(([topic, some]) =>
-    some.slice(count * Math.max(1, shareOf(topic))),
+function dropResultsOfInputs(
+  records: readonly OutputRecord[],
+  { inputCountByTopic, outputCountByTopic }: ExpectedResults,
+  inputCount: number,
+): OutputRecord[] {
+  const getResultsPerInput = (topic: string): number =>
+    Math.ceil((outputCountByTopic.get(topic) ?? 1) / Math.min(...inputCountByTopic.values()));
+  return [...groupedBy(records, ({ topic }) => topic)].flatMap(([topic, topicRecords]) =>
+    topicRecords.slice(inputCount * Math.max(1, getResultsPerInput(topic))),
   );
 }

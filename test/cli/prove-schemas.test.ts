@@ -3,9 +3,9 @@ import { expect } from 'chai';
 import { Broker } from '../../src/broker/broker.ts';
 import { decodedIn, plainPartsIn, SchemaMapping, WITHOUT_DATA } from '../../src/cli/prove/schemas.ts';
 import { produceBatch } from '../../src/client/writer/produce-request.ts';
-import { outputOf } from '../../src/prove/outputs.ts';
+import { toOutputRecord } from '../../src/prove/outputs.ts';
 import type { InputRecord } from '../../src/prove/setup.ts';
-import { learn } from '../../src/prove/varying.ts';
+import { detectVaryingFields } from '../../src/prove/varying.ts';
 import type { SchemaRegistry } from '../../src/registry/client/schema-registry.ts';
 
 const { signal } = new AbortController();
@@ -26,7 +26,7 @@ describe('The schemas of a proof', () => {
   const register = (subject: string, schema: string, to = registry) =>
     to.register(subject, { schemaType: schema.startsWith('{') ? 'AVRO' : 'PROTOBUF', schema, references: [] }, signal);
   const bytesOf = async (mapping: SchemaMapping, ...records: readonly InputRecord[]): Promise<number[][]> =>
-    (await mapping.mapped(records, broker)).map(({ value }) => [...(value ?? [])]);
+    (await mapping.remapSchemaIds(records, broker)).map(({ value }) => [...(value ?? [])]);
 
   beforeEach(async () => {
     broker = await start();
@@ -92,8 +92,8 @@ describe('The schemas of a proof', () => {
     const values = [[16, 5], []].map((took) => Buffer.from([0, 0, 0, 0, 1, 0, 8, 7, ...took]));
     const records = values.map((value) => ({ key: Buffer.from('a'), value }));
     await produceBatch({ topic: 'invoices', partition: 0, leader: 1 }, records, (await broker.laboratory).kafka);
-    const outputs = (await broker.messages('invoices', { decoded: true })).map((one) => outputOf('invoices', one));
-    const { varying, rest } = learn(outputs.slice(0, 1), outputs.slice(1));
-    expect([[...(varying.get('invoices') ?? [])], rest.wrong]).to.deep.equal([['value.took'], []]);
+    const outputs = (await broker.messages('invoices', { decoded: true })).map((one) => toOutputRecord('invoices', one));
+    const { varyingFields, remainingDifference } = detectVaryingFields(outputs.slice(0, 1), outputs.slice(1));
+    expect([[...(varyingFields.get('invoices') ?? [])], remainingDifference.wrong]).to.deep.equal([['value.took'], []]);
   });
 });

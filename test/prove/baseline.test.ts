@@ -1,17 +1,17 @@
 /** Why a proof stops before the first event. `proof.test.ts` runs applications. */
 import { expect } from 'chai';
-import { reasonToStopTests } from '../../src/prove/baseline.ts';
-import { type Event, EVENTS, placesOf } from '../../src/prove/events.ts';
-import type { Run } from '../../src/prove/run.ts';
+import { findTestRunProblem } from '../../src/prove/baseline.ts';
+import { type ProofEvent, PROOF_EVENTS, listReachableStrikePoints } from '../../src/prove/events.ts';
+import type { RunResult } from '../../src/prove/run.ts';
 
 const COMMIT = { topics: [{ name: 'orders', partitions: [{ partitionIndex: 0, committedOffset: 1 }] }] };
 
 const reasonFor = (status: number | undefined, printed: string, ...apis: readonly string[]): string | undefined =>
-  reasonToStopTests({
+  findTestRunProblem({
     exits: status === undefined ? [] : [status],
     printed,
     requests: apis.map((api) => ({ api, topics: [], request: COMMIT })),
-  } as unknown as Run);
+  } as unknown as RunResult);
 
 describe('A command without any event', () => {
   it('is proved if it succeeds and writes records or commits offsets', () => {
@@ -30,19 +30,21 @@ describe('A command without any event', () => {
 
   it('is struck only by events that can happen to it', () => {
     const namesFor = (...apis: readonly string[]): readonly string[] =>
-      EVENTS.filter((event) => placesOf(event, { kind: 'job', counts: new Map(apis.map((api) => [api, 1])) }).length > 0).map(
-        ({ name }) => name,
-      );
-    expect([...namesFor('Produce', 'OffsetCommit'), 'worst-case']).to.deep.equal(EVENTS.map(({ name }) => name));
+      PROOF_EVENTS.filter(
+        (event) =>
+          listReachableStrikePoints(event, { kind: 'job', requestCountByApi: new Map(apis.map((api) => [api, 1])) }).length > 0,
+      ).map(({ name }) => name);
+    expect([...namesFor('Produce', 'OffsetCommit'), 'worst-case']).to.deep.equal(PROOF_EVENTS.map(({ name }) => name));
     expect(namesFor('OffsetCommit')).to.include('killed').and.not.to.include('lost-answer');
     expect(namesFor('JoinGroup')).to.deep.equal([]);
   });
 
   it('is struck between requests instead of at writes, if it is a service that writes no records', () => {
     const betweenFor = (...apis: readonly string[]): number =>
-      placesOf(EVENTS[0] as Event, { kind: 'service', counts: new Map(apis.map((api) => [api, 1])) }).filter(
-        (place) => place.apis.length === 0,
-      ).length;
+      listReachableStrikePoints(PROOF_EVENTS[0] as ProofEvent, {
+        kind: 'service',
+        requestCountByApi: new Map(apis.map((api) => [api, 1])),
+      }).filter((place) => place.apis.length === 0).length;
     expect([betweenFor('Produce', 'OffsetCommit'), betweenFor('OffsetCommit')]).to.deep.equal([1, 2]);
   });
 

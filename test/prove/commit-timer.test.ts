@@ -4,7 +4,7 @@ import { Broker } from '../../src/broker/broker.ts';
 import { produceBatch } from '../../src/client/writer/produce-request.ts';
 import type { Fault } from '../../src/lab/faults.ts';
 import { CommitTimer } from '../../src/prove/commit-timer.ts';
-import { misplacementIn, type Struck } from '../../src/prove/strike.ts';
+import { explainMistimedStrikes, type StrikeHit } from '../../src/prove/strike.ts';
 import type { Trial } from '../../src/prove/trial.ts';
 import type { Clock } from '../../src/world/clock.ts';
 
@@ -48,10 +48,10 @@ async function struck(
     pause,
     broker: { faults: { narrow: (_fault: Fault, test: typeof matches) => (matches = test) } },
     traffic: {
-      committedMs: -INTERVAL_MS,
-      advancingCommit: () => ({ request: { topics: [{ name: 'orders', partitions: [sink] }] } }),
+      lastCommitMs: -INTERVAL_MS,
+      findAdvancingCommit: () => ({ request: { topics: [{ name: 'orders', partitions: [sink] }] } }),
     },
-    async feed() {
+    async produceInput() {
       await pause(feedingMs);
       sink.endOffset = 1 + (await produceBatch({ topic: 'orders', partition: 0, leader: -1 }, PORTION, kafka));
     },
@@ -62,7 +62,7 @@ async function struck(
     },
   } as unknown as Trial;
   const timer = new CommitTimer(trial, { now: () => sink.nowMs } as Clock, INTERVAL_MS);
-  const misplaced = await timer.feed(PORTION, () => more, { hits } as unknown as Fault, phaseMs / collectMs);
+  const misplaced = await timer.produceBeforeCommit(PORTION, () => more, { hits } as unknown as Fault, phaseMs / collectMs);
   await pause(2 * INTERVAL_MS);
   return { leftMs: hits[0], misplaced };
 }
@@ -92,9 +92,9 @@ describe('A commit on a timer', () => {
   });
 
   it('leaves its event without a verdict only if all its strikes are misplaced', () => {
-    const late = { strike: { place: { about: 'after a commit' } }, misplaced: 'it was late' } as Struck;
-    const elsewhere = { strike: { place: {} } } as Struck;
-    expect(misplacementIn([elsewhere, late])).to.equal('no strike came as planned after a commit, because it was late');
-    expect(misplacementIn([late, { ...late, misplaced: undefined }])).to.equal(undefined);
+    const late = { strike: { place: { description: 'after a commit' } }, misplaced: 'it was late' } as StrikeHit;
+    const elsewhere = { strike: { place: {} } } as StrikeHit;
+    expect(explainMistimedStrikes([elsewhere, late])).to.equal('no strike came as planned after a commit, because it was late');
+    expect(explainMistimedStrikes([late, { ...late, misplaced: undefined }])).to.equal(undefined);
   });
 });

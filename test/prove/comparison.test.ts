@@ -1,10 +1,10 @@
 import { expect } from 'chai';
 import * as fc from 'fast-check';
-import { compare, type Difference, type OutputRecord } from '../../src/prove/comparison.ts';
+import { compareRecords, type RecordDifference, type OutputRecord } from '../../src/prove/comparison.ts';
 import { checked } from '../support/property.ts';
 
 const RUNS = 200;
-const NOTHING: Difference = { lost: [], doubled: [], wrong: [], misplaced: [], added: [] };
+const NOTHING: RecordDifference = { lost: [], doubled: [], wrong: [], misplaced: [], added: [] };
 
 /** Records of a few topics and keys. All values differ, so that each change has only one explanation. */
 const outputs = fc
@@ -29,9 +29,9 @@ describe('Comparing the records of two runs', () => {
   it('finds no difference between equal sets, in any order of the keys', () => {
     checked(
       fc.property(outputs, (all) => {
-        expect(compare(all, all)).to.deep.equal(NOTHING);
+        expect(compareRecords(all, all)).to.deep.equal(NOTHING);
         const byKey = all.toSorted((a, b) => `${a.key}${a.topic}`.localeCompare(`${b.key}${b.topic}`));
-        expect(compare(all, byKey)).to.deep.equal(NOTHING);
+        expect(compareRecords(all, byKey)).to.deep.equal(NOTHING);
       }),
       RUNS,
     );
@@ -40,7 +40,7 @@ describe('Comparing the records of two runs', () => {
   it('finds exactly the removed records', () => {
     checked(
       fc.property(chosen, ([all, removed]) => {
-        const { lost, ...others } = compare(
+        const { lost, ...others } = compareRecords(
           all,
           all.filter((_unused, index) => !removed.has(index)),
         );
@@ -56,7 +56,7 @@ describe('Comparing the records of two runs', () => {
       fc.property(chosen, fc.boolean(), ([all, twice], isLater) => {
         const copies = all.filter((_unused, index) => twice.has(index));
         const found = isLater ? [...all, ...copies] : all.flatMap((one) => (copies.includes(one) ? [one, one] : [one]));
-        const { doubled, ...others } = compare(all, found);
+        const { doubled, ...others } = compareRecords(all, found);
         expect(sorted(doubled)).to.deep.equal(sorted(copies));
         expect({ ...others, doubled: [] }).to.deep.equal(NOTHING);
       }),
@@ -68,7 +68,7 @@ describe('Comparing the records of two runs', () => {
     checked(
       fc.property(chosen, ([all, changed]) => {
         const found = all.map((one, index) => (changed.has(index) ? { ...one, value: `${one.value} twice` } : one));
-        const { wrong, ...others } = compare(all, found);
+        const { wrong, ...others } = compareRecords(all, found);
         expect(wrong.map((one) => `${one.expected.value} twice`)).to.deep.equal(wrong.map((one) => one.found.value));
         expect(sorted(wrong.map((one) => one.expected))).to.deep.equal(
           sorted(all.filter((_unused, index) => changed.has(index))),
@@ -86,7 +86,7 @@ describe('Comparing the records of two runs', () => {
         const moved = ofKey
           .toSpliced(from % ofKey.length, 1)
           .toSpliced(to % ofKey.length, 0, ofKey[from % ofKey.length] as OutputRecord);
-        const { misplaced, ...others } = compare(ofKey, moved);
+        const { misplaced, ...others } = compareRecords(ofKey, moved);
         expect(misplaced.length).to.equal(from % ofKey.length === to % ofKey.length ? 0 : 1);
         expect({ ...others, misplaced: [] }).to.deep.equal(NOTHING);
       }),
@@ -98,10 +98,10 @@ describe('Comparing the records of two runs', () => {
     checked(
       fc.property(outputs, (all) => {
         const keyless = all.map((one) => ({ ...one, key: null }));
-        expect(compare(keyless, keyless.toReversed())).to.deep.equal(NOTHING);
+        expect(compareRecords(keyless, keyless.toReversed())).to.deep.equal(NOTHING);
         const [first, ...rest] = keyless;
         const fresh = { topic: first?.topic ?? '', key: null, value: 'new' };
-        expect(compare(keyless, [...rest, fresh])).to.deep.equal({ ...NOTHING, lost: [first], added: [fresh] });
+        expect(compareRecords(keyless, [...rest, fresh])).to.deep.equal({ ...NOTHING, lost: [first], added: [fresh] });
       }),
       RUNS,
     );
@@ -110,6 +110,10 @@ describe('Comparing the records of two runs', () => {
   it('reports new records, such as dead letters', () => {
     const invoice = { topic: 'invoices', key: 'a', value: '1' };
     const letter = { topic: 'dead-letters', key: 'a', value: '?' };
-    expect(compare([invoice], [letter, invoice, letter])).to.deep.equal({ ...NOTHING, added: [letter], doubled: [letter] });
+    expect(compareRecords([invoice], [letter, invoice, letter])).to.deep.equal({
+      ...NOTHING,
+      added: [letter],
+      doubled: [letter],
+    });
   });
 });

@@ -10,10 +10,10 @@ import { proveOptions } from '../../src/cli/prove/options.ts';
 import { PROVE } from '../../src/cli/prove/prove.ts';
 import { setupOf } from '../../src/cli/prove/setup.ts';
 import type { FaultPoint } from '../../src/lab/faults.ts';
-import { baselineOf } from '../../src/prove/baseline.ts';
-import { type Event, EVENTS } from '../../src/prove/events.ts';
-import { type Outcome, strike } from '../../src/prove/proof.ts';
-import type { Setup } from '../../src/prove/setup.ts';
+import { recordBaseline } from '../../src/prove/baseline.ts';
+import { type ProofEvent, PROOF_EVENTS } from '../../src/prove/events.ts';
+import { type EventOutcome, proveEvent } from '../../src/prove/proof.ts';
+import type { ProofSetup } from '../../src/prove/setup.ts';
 import { Trial } from '../../src/prove/trial.ts';
 import { NodeClock } from '../../src/world/node-clock.ts';
 import { NodeFiles } from '../../src/world/node-files.ts';
@@ -25,39 +25,39 @@ let proofs = 0;
 /** For tests that wait until a time limit has passed, or that depend on a race. */
 const thorough = THOROUGH ? it : it.skip;
 
-function setupWith(...args: string[]): Setup {
+function setupWith(...args: string[]): ProofSetup {
   const files = new NodeFiles();
   const options = proveOptions(argumentsOf('prove', PROVE, args), {}, files);
   const machine = { clock: new NodeClock(), files, interruption: new AbortController(), progress: () => undefined };
   const setup = setupOf(options, machine, (sources) => Broker.startFrom(sources));
   const number = proofs++;
-  return { ...setup, settledMs: 200, prepare: (run) => setup.prepare(`${number}-${run}`) };
+  return { ...setup, settleTimeMs: 200, prepare: (run) => setup.prepare(`${number}-${run}`) };
 }
 
-function sink(mistake: string, check = 'cat "$BLUMFELD_RUN_DIR/rows"'): Setup {
+function sink(mistake: string, check = 'cat "$BLUMFELD_RUN_DIR/rows"'): ProofSetup {
   const command = ['env', `MISTAKE=${mistake}`, process.execPath, 'compat/prove/node/sink.mjs'];
   return { ...setupWith('--topic', 'orders:2', '--check', check, '--', ...command), input: ORDERS };
 }
 
-const producer = (...variables: string[]): Setup =>
+const producer = (...variables: string[]): ProofSetup =>
   setupWith('--topic', 'events', '--', 'env', ...variables, process.execPath, 'compat/prove/node/relay.mjs');
-const relay = (...variables: string[]): Setup => ({ ...producer(...variables), stuckMs: 20_000 });
-const job = (...variables: string[]): Setup => producer('ENDS=1', ...variables);
+const relay = (...variables: string[]): ProofSetup => ({ ...producer(...variables), stuckTimeoutMs: 20_000 });
+const job = (...variables: string[]): ProofSetup => producer('ENDS=1', ...variables);
 
-async function outcomesOf(setup: Setup, ...names: string[]): Promise<Outcome[]> {
-  const baseline = await baselineOf(setup, undefined);
-  return Promise.all(EVENTS.filter(({ name }) => names.includes(name)).map((event) => strike(setup, event, baseline)));
+async function outcomesOf(setup: ProofSetup, ...names: string[]): Promise<EventOutcome[]> {
+  const baseline = await recordBaseline(setup, undefined);
+  return Promise.all(PROOF_EVENTS.filter(({ name }) => names.includes(name)).map((event) => proveEvent(setup, event, baseline)));
 }
 
-const costsOf = (outcomes: readonly Outcome[]): string[] =>
+const costsOf = (outcomes: readonly EventOutcome[]): string[] =>
   outcomes.map(({ verdict, lost, doubled, note }) => {
     if (verdict === 'not-judged') return `not judged: ${note}`;
     if (lost.length > 0) return 'lost';
     return doubled.length > 0 ? 'doubled' : verdict;
   });
 
-const errorOf = (setup: Setup): Promise<string> =>
-  baselineOf(setup, undefined).then(
+const errorOf = (setup: ProofSetup): Promise<string> =>
+  recordBaseline(setup, undefined).then(
     () => 'none',
     (error: Error) => error.message,
   );
@@ -70,7 +70,7 @@ describe('Proving a process', () => {
   thorough(
     'finds a sink that marks an id as seen before it stores the row, and shows the strike between its requests',
     async () => {
-      const [outcome] = await outcomesOf({ ...sink('marks-first'), strikes: 3 }, 'killed');
+      const [outcome] = await outcomesOf({ ...sink('marks-first'), strikeCount: 3 }, 'killed');
       expect([outcome?.verdict, outcome?.lost.length]).to.deep.equal(['failed', 1]);
       expect(outcome?.about).to.include('between requests');
       expect(outcome?.remedy).to.include('marked as seen');
@@ -87,16 +87,16 @@ describe('Proving a process', () => {
   });
 
   thorough('starts a sink again that exits at each fault of an event', async () => {
-    const commit = { apis: ['OffsetCommit'], fault: (point: FaultPoint) => point.error('GROUP_AUTHORIZATION_FAILED') };
-    const event: Event = {
+    const commit = { apis: ['OffsetCommit'], configureFault: (point: FaultPoint) => point.error('GROUP_AUTHORIZATION_FAILED') };
+    const event: ProofEvent = {
       name: 'errors',
-      about: 'four commits failed',
-      count: 4,
-      evidence: ({ struck }) => struck.length === 4 || 'too few',
-      places: [commit],
+      description: 'four commits failed',
+      defaultStrikeCount: 4,
+      verifyOccurred: ({ struck }) => struck.length === 4 || 'too few',
+      strikePoints: [commit],
     };
     const setup = sink('exits-at-errors');
-    const { verdict, exits } = await strike(setup, event, await baselineOf(setup, undefined));
+    const { verdict, exits } = await proveEvent(setup, event, await recordBaseline(setup, undefined));
     expect([verdict, exits.length]).to.deep.equal(['survived', 4]);
   });
 
@@ -109,7 +109,7 @@ describe('Proving a process', () => {
   thorough('reports a sink that exits at a bad record, with what it printed', async () => {
     const [outcome] = await outcomesOf(sink('dies-of-bad-record'), 'bad-record');
     expect(outcome).to.deep.include({ verdict: 'failed', halt: 'exits at a bad record', exits: [3, 3, 3, 3] });
-    expect(outcome?.printed).to.include('cannot read the order');
+    expect(outcome?.outputLines).to.include('cannot read the order');
   });
 
   thorough('judges nothing if the check fails or prints too much', async () => {
@@ -132,20 +132,20 @@ describe('Proving a process', () => {
 
   it('leaves an event not judged if the proof itself fails', async () => {
     const setup = job();
-    const baseline = await baselineOf(setup, undefined);
+    const baseline = await recordBaseline(setup, undefined);
     const broken = { ...setup, prepare: () => Promise.reject(new Error('the disk is full')) };
-    const outcomes = await Promise.all(EVENTS.slice(0, 1).map((event) => strike(broken, event, baseline)));
+    const outcomes = await Promise.all(PROOF_EVENTS.slice(0, 1).map((event) => proveEvent(broken, event, baseline)));
     expect(costsOf(outcomes)).to.deep.equal(['not judged: the disk is full']);
   });
 
   it('tells tests from producers by their command line', () => {
     const commands = ['npm test', 'npm run test:e2e', 'mvn verify', 'python -m pytest', 'node tests/relay.js', 'node latest.js'];
-    const found = commands.map((command) => setupWith('--', ...command.split(' ')).isNamedAsTests);
+    const found = commands.map((command) => setupWith('--', ...command.split(' ')).isTestCommand);
     expect(found).to.deep.equal([true, true, true, true, false, false]);
   });
 });
 
-function program(name: string, ...variables: string[]): Setup {
+function program(name: string, ...variables: string[]): ProofSetup {
   const command = ['env', ...variables, process.execPath, 'test/fixtures/prove/orders.mjs', name];
   const input = ORDERS.map((one, id) => ({ ...one, partition: id % 2, key: Buffer.from(`customer-${id % 2}`) }));
   const flags = ['--strikes', '2', '--override', 'group.initial.rebalance.delay.ms=0'];
@@ -164,7 +164,7 @@ describe('The evidence for a verdict', () => {
 
   it('is missing if the system kills a process in place of SIGTERM', async () => {
     const setup = program('flushes');
-    const launch: Setup['launch'] = (...args) => {
+    const launch: ProofSetup['launch'] = (...args) => {
       const { status, signal } = setup.launch(...args);
       return { status, signal: () => signal('SIGKILL') };
     };

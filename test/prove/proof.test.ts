@@ -3,11 +3,11 @@ import { randomUUID } from 'node:crypto';
 import { expect } from 'chai';
 import { type Consumer, type EachMessagePayload, Kafka, logLevel, type Producer } from 'kafkajs';
 import { Broker } from '../../src/broker/broker.ts';
-import { EVENTS, type Event, type Moment } from '../../src/prove/events.ts';
-import { baselineOf } from '../../src/prove/baseline.ts';
-import { type Outcome, strike } from '../../src/prove/proof.ts';
-import { totalOf } from '../../src/prove/lag.ts';
-import { BROKER_SETTINGS, type Setup } from '../../src/prove/setup.ts';
+import { PROOF_EVENTS, type ProofEvent, type StrikeContext } from '../../src/prove/events.ts';
+import { recordBaseline } from '../../src/prove/baseline.ts';
+import { type EventOutcome, proveEvent } from '../../src/prove/proof.ts';
+import { sumLag } from '../../src/prove/lag.ts';
+import { BROKER_SETTINGS, type ProofSetup } from '../../src/prove/setup.ts';
 import { Trial } from '../../src/prove/trial.ts';
 import { ConfigResourceType } from '../../src/wire/config-resource.ts';
 import { ErrorCode } from '../../src/wire/generated/errors.ts';
@@ -33,27 +33,27 @@ function setupFor(
   options: { readonly idempotent: boolean },
   fromBeginning = true,
   readUncommitted = false,
-): Setup {
+): ProofSetup {
   return {
     input: INPUT,
-    ignored: new Map(),
-    unordered: new Set(),
-    chosen: new Map(),
+    ignoredFields: new Map(),
+    unorderedTopics: new Set(),
+    comparisonModeByTopic: new Map(),
     seed: 1,
-    strikes: undefined,
-    at: 0.5,
-    settledMs: 100,
-    stuckMs: 30_000,
-    isNamedAsTests: false,
-    progress: () => undefined,
+    strikeCount: undefined,
+    strikeAtFraction: 0.5,
+    settleTimeMs: 100,
+    stuckTimeoutMs: 30_000,
+    isTestCommand: false,
+    reportProgress: () => undefined,
     clock: new NodeClock(),
     signal: new AbortController().signal,
     startBroker: (worstCase = false) =>
       Broker.start({ port: 0, worstCase, topics: { orders: 2, invoices: 2 }, settings: BROKER_SETTINGS }),
     prepare: async () => '',
-    clear: async () => undefined,
-    output: () => '',
-    printedBytes: () => 0,
+    removeRunFolder: async () => undefined,
+    readOutputTail: () => '',
+    getOutputSizeBytes: () => 0,
     launch({ bootstrapServers }) {
       const kafka = new Kafka({ brokers: [bootstrapServers], logLevel: logLevel.NOTHING });
       const producer = kafka.producer({ ...options, maxInFlightRequests: 1 });
@@ -73,14 +73,14 @@ async function run(consumer: Consumer, producer: Producer, handle: Handle, fromB
   await consumer.run({ eachMessage: (payload) => handle(payload, producer) });
 }
 
-function eventNamed(name: string): Event {
-  const event = EVENTS.find((one) => one.name === name);
+function eventNamed(name: string): ProofEvent {
+  const event = PROOF_EVENTS.find((one) => one.name === name);
   if (event === undefined) throw new Error(`there is no event ${name}`);
   return event;
 }
 
-async function outcomeOf(name: string, setup: Setup, isExactlyOnce = false): Promise<Outcome> {
-  return strike(setup, eventNamed(name), await baselineOf(setup, isExactlyOnce));
+async function outcomeOf(name: string, setup: ProofSetup, isExactlyOnce = false): Promise<EventOutcome> {
+  return proveEvent(setup, eventNamed(name), await recordBaseline(setup, isExactlyOnce));
 }
 
 describe('Proving an application', () => {
@@ -107,7 +107,12 @@ describe('Proving an application', () => {
       bill(payload, producer).catch(() =>
         Number(payload.message.value) < input.length / 2 ? bill(payload, producer) : undefined,
       );
-    const often = (handle: Handle): Setup => ({ ...setupFor(handle, { idempotent: false }), input, at: undefined, strikes: 3 });
+    const often = (handle: Handle): ProofSetup => ({
+      ...setupFor(handle, { idempotent: false }),
+      input,
+      strikeAtFraction: undefined,
+      strikeCount: 3,
+    });
     const [right, wrong] = await Promise.all([
       outcomeOf('lost-answer', often(bill)),
       outcomeOf('refused-write', often(careless)),
@@ -120,10 +125,10 @@ describe('Proving an application', () => {
   it('does not judge the events that an interruption cuts short', async () => {
     const interruption = new AbortController();
     const setup = { ...setupFor(bill, { idempotent: true }), signal: interruption.signal };
-    const baseline = await baselineOf(setup, false);
-    const running = strike(setup, eventNamed('lost-answer'), baseline);
+    const baseline = await recordBaseline(setup, false);
+    const running = proveEvent(setup, eventNamed('lost-answer'), baseline);
     interruption.abort(new Error('interrupted'));
-    for (const { verdict, note } of [await running, await strike(setup, eventNamed('record-twice'), baseline)])
+    for (const { verdict, note } of [await running, await proveEvent(setup, eventNamed('record-twice'), baseline)])
       expect([verdict, note]).to.deep.equal(['not-judged', 'interrupted']);
   });
 
@@ -133,19 +138,19 @@ describe('Proving an application', () => {
     const admin = kafka.admin();
     const configEntries = [{ name: 'cleanup.policy', value: 'compact' }];
     await admin.createTopics({ topics: [{ topic: 'state', configEntries }, { topic: 'retries' }] });
-    await trial.feed(['state', 'retries'].map((topic) => ({ topic, key: Buffer.from('a'), value: Buffer.from('1') })));
+    await trial.produceInput(['state', 'retries'].map((topic) => ({ topic, key: Buffer.from('a'), value: Buffer.from('1') })));
     const member = await join(kafka, 'billing', { topics: ['state', 'retries'], autoCommit: false });
-    const { newReaders } = await trial.backlog();
+    const { uncommittedSubscriptions } = await trial.measureBacklog();
     await Promise.all([member.stop(), admin.disconnect()]);
     await trial.close();
-    expect(newReaders).to.deep.equal([{ groupId: 'billing', topic: 'retries' }]);
+    expect(uncommittedSubscriptions).to.deep.equal([{ groupId: 'billing', topic: 'retries' }]);
   });
 
   it('does not judge a service if too few strikes hit', async () => {
-    const setup = { ...setupFor(bill, { idempotent: true }), at: undefined, strikes: 1 };
-    const baseline = await baselineOf(setup, false);
-    const quiet = { ...baseline.quiet, counts: new Map([['OffsetCommit', 1_000_000]]) };
-    const { verdict, note } = await strike(setup, eventNamed('record-twice'), { ...baseline, quiet });
+    const setup = { ...setupFor(bill, { idempotent: true }), strikeAtFraction: undefined, strikeCount: 1 };
+    const baseline = await recordBaseline(setup, false);
+    const quiet = { ...baseline.stats, requestCountByApi: new Map([['OffsetCommit', 1_000_000]]) };
+    const { verdict, note } = await proveEvent(setup, eventNamed('record-twice'), { ...baseline, stats: quiet });
     expect([verdict, note]).to.deep.equal(['not-judged', 'only 0 of 1 strike hit. Give it more work, or pass --without']);
   });
 
@@ -168,11 +173,13 @@ describe('Proving an application', () => {
         input: INPUT.map((one, index) => ({ ...one, timestamp: 1000 + index })),
         startBroker: () => Broker.start({ port: 0, topics, settings: BROKER_SETTINGS, ...(like && { like }) }),
       };
-      const baseline = await baselineOf(setup, false);
+      const baseline = await recordBaseline(setup, false);
       expect(baseline.expected.outputs.map(({ value }) => Number(value))).to.have.members(
         setup.input.map((one) => one.timestamp),
       );
-      const outcomes = await Promise.all(['idle-week', 'record-twice'].map((name) => strike(setup, eventNamed(name), baseline)));
+      const outcomes = await Promise.all(
+        ['idle-week', 'record-twice'].map((name) => proveEvent(setup, eventNamed(name), baseline)),
+      );
       expect(outcomes.map(({ verdict }) => verdict)).to.deep.equal(['survived', 'survived']);
     });
 
@@ -185,7 +192,7 @@ describe('Proving an application', () => {
   });
 
   it('finds counts in memory, even if a single commit would cover all input before the kill', async () => {
-    const launch: Setup['launch'] = (broker, folder) => {
+    const launch: ProofSetup['launch'] = (broker, folder) => {
       let count = 0;
       const counting: Handle = async ({ message: { key } }, producer) => {
         await producer.send({ topic: 'invoices', messages: [{ key, value: `invoice ${++count}` }] });
@@ -215,10 +222,10 @@ describe('Proving an application', () => {
 
   it('strikes a right application with events that cost it nothing, or second copies', async () => {
     const setup = setupFor(bill, { idempotent: true });
-    const baseline = await baselineOf(setup, false);
+    const baseline = await recordBaseline(setup, false);
     expect(baseline.notes).to.deep.equal([]);
     const names = ['more-partitions', 'leader-dies', 'broker-restarts', 'idle-week', 'rough-weather'];
-    const outcomes = await Promise.all(names.map((name) => strike(setup, eventNamed(name), baseline)));
+    const outcomes = await Promise.all(names.map((name) => proveEvent(setup, eventNamed(name), baseline)));
     const failed = outcomes.filter(({ verdict, struck }) => struck === undefined || !['survived', 'twice'].includes(verdict));
     expect(failed).to.deep.equal([]);
   });
@@ -226,11 +233,11 @@ describe('Proving an application', () => {
   it('shows a new partition even to clients that ignore an error because they are rebalancing', async () => {
     const trial = await Trial.open(setupFor(bill, { idempotent: true }), 'widened');
     const consumer = new PlainClient(address(trial.broker.bootstrapServers));
-    const input = await eventNamed('more-partitions').pass?.({
+    const input = await eventNamed('more-partitions').onCaughtUp?.({
       trial,
-      before: [],
-      after: INPUT,
-    } as unknown as Moment);
+      recordsBefore: [],
+      recordsAfter: INPUT,
+    } as unknown as StrikeContext);
     expect(input?.some(({ partition }) => partition === 2)).to.equal(true);
     const partitions = [{ partition: 0, fetchOffset: 0n, partitionMaxBytes: 1000 }];
     const fetch = { maxWaitMs: 10, minBytes: 1, topics: [{ topic: 'orders', partitions }] };
@@ -270,15 +277,15 @@ describe('Proving an application', () => {
       const { responses } = await member.call('shareFetch', request, 1, 'member');
       return responses.flatMap(({ partitions }) => partitions.flatMap(({ acquiredRecords }) => acquiredRecords)).length;
     };
-    await trial.feed([{ topic: 'orders', partition: 1, key: null, value: Buffer.from('one') }]);
+    await trial.produceInput([{ topic: 'orders', partition: 1, key: null, value: Buffer.from('one') }]);
     await eventually(share, (count) => count > 0);
     await share(0n);
     await eventually(
-      () => trial.lag(),
-      (lag) => lag.behind.size > 0 && totalOf(lag) === 0,
+      () => trial.measureLag(),
+      (lag) => lag.lagByPartition.size > 0 && sumLag(lag) === 0,
     );
-    trial.traffic.idleMs();
-    expect([...trial.traffic.fetched]).to.deep.equal(['orders-1']);
+    trial.traffic.getIdleMs();
+    expect([...trial.traffic.fetchedPartitions]).to.deep.equal(['orders-1']);
     expect(trial.traffic.commits.map(({ api }) => api)).to.deep.equal(['ShareFetch']);
     member.close();
     await trial.close();
@@ -294,9 +301,9 @@ describe('Proving an application', () => {
       await producer.send({ topic: 'invoices', acks: 1, messages: [{ key: message.key, value: message.value }] });
     };
     const setup = setupFor(hasty, { idempotent: false });
-    const baseline = await baselineOf(setup, false);
+    const baseline = await recordBaseline(setup, false);
     expect(baseline.notes).to.deep.equal(['invoices: written without acks=all. If a leader dies, records may be lost']);
-    const { verdict, lost, remedy } = await strike(setup, eventNamed('leader-dies'), baseline);
+    const { verdict, lost, remedy } = await proveEvent(setup, eventNamed('leader-dies'), baseline);
     expect([verdict, lost.length]).to.deep.equal(['failed', 1]);
     expect(remedy).to.include('acks=all');
   });
@@ -318,7 +325,7 @@ describe('Proving an application', () => {
     const notes = [[3], [3, 4, 5]].map(async (failing) => {
       const setup = setupForTests({ idempotent: true });
       let runs = 0;
-      const launch: Setup['launch'] = (broker, folder) => {
+      const launch: ProofSetup['launch'] = (broker, folder) => {
         const { status, signal } = setup.launch(broker, folder);
         return { signal, status: status.then((code) => (failing.includes(++runs) ? 1 : code)) };
       };
@@ -333,22 +340,22 @@ describe('Proving an application', () => {
 
   it('does not judge an event whose request never comes', async () => {
     const setup = setupForTests({ idempotent: true });
-    const baseline = await baselineOf(setup, false);
+    const baseline = await recordBaseline(setup, false);
     const launch = () => ({ status: Promise.resolve(0), signal: () => undefined });
-    expect((await strike({ ...setup, launch }, eventNamed('lost-answer'), baseline)).verdict).to.equal('not-judged');
+    expect((await proveEvent({ ...setup, launch }, eventNamed('lost-answer'), baseline)).verdict).to.equal('not-judged');
   });
 
   it('names topics with random names in its notes as it compares them', async () => {
-    const { notes } = await baselineOf(setupForTests({ idempotent: false }), false);
+    const { notes } = await recordBaseline(setupForTests({ idempotent: false }), false);
     expect(notes.join()).to.match(/^orders-\*: written without enable\.idempotence/);
   });
 
   it('does not take earlier rows for new ones if the check fails at the start of a run', async () => {
     const setup = setupForTests({ idempotent: true });
-    const baseline = await baselineOf({ ...setup, check: rowsOf }, false);
+    const baseline = await recordBaseline({ ...setup, check: rowsOf }, false);
     let checks = 0;
-    const check: Setup['check'] = async (broker) => (checks++ === 0 ? new Error('the database is locked') : rowsOf(broker));
-    expect((await strike({ ...setup, check }, eventNamed('lost-answer'), baseline)).verdict).to.equal('survived');
+    const check: ProofSetup['check'] = async (broker) => (checks++ === 0 ? new Error('the database is locked') : rowsOf(broker));
+    expect((await proveEvent({ ...setup, check }, eventNamed('lost-answer'), baseline)).verdict).to.equal('survived');
   });
 
   it('runs tests in the worst case', async () => {
@@ -363,7 +370,7 @@ describe('Proving an application', () => {
       await producer.disconnect();
       return errorCode;
     };
-    const launch: Setup['launch'] = (broker) => ({ status: test(broker), signal: () => undefined });
+    const launch: ProofSetup['launch'] = (broker) => ({ status: test(broker), signal: () => undefined });
     const wrong = await outcomeOf('worst-case', { ...setup, launch });
     expect([wrong.verdict, (await outcomeOf('worst-case', setup)).verdict]).to.deep.equal(['failed', 'survived']);
     expect(wrong.evidence[0]).to.include('race "producer-ids": hasty');
@@ -382,7 +389,7 @@ async function rowsOf(broker: Broker): Promise<string[]> {
 }
 
 /** A test that writes four orders to a topic with a random name and counts them. It first writes `others` records elsewhere. */
-function setupForTests(options: { readonly idempotent: boolean }, others = 0): Setup {
+function setupForTests(options: { readonly idempotent: boolean }, others = 0): ProofSetup {
   let printed = '';
   async function test(broker: Broker): Promise<number> {
     printed = '';
@@ -408,8 +415,8 @@ function setupForTests(options: { readonly idempotent: boolean }, others = 0): S
   return {
     ...setupFor(bill, options),
     input: [],
-    isNamedAsTests: true,
-    output: () => printed,
+    isTestCommand: true,
+    readOutputTail: () => printed,
     launch: (broker) => ({ status: test(broker), signal: () => undefined }),
   };
 }

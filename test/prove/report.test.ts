@@ -1,17 +1,17 @@
 /** The forms of the report that other programs read, and the faults that users accept. */
 import { expect } from 'chai';
-import { acceptedIn, isAccepted } from '../../src/prove/accepted.ts';
-import { junitOf } from '../../src/prove/junit.ts';
+import { parseAcceptedFailures, isAcceptedFailure } from '../../src/prove/accepted.ts';
+import { formatJunitReport } from '../../src/prove/junit.ts';
 import type { Baseline } from '../../src/prove/baseline.ts';
-import type { Outcome } from '../../src/prove/proof.ts';
-import { type Event, EVENTS } from '../../src/prove/events.ts';
-import { evidenceOf } from '../../src/prove/evidence.ts';
-import { remedyOf } from '../../src/prove/remedy.ts';
-import { jsonOf } from '../../src/prove/report.ts';
-import type { Run } from '../../src/prove/run.ts';
+import type { EventOutcome } from '../../src/prove/proof.ts';
+import { type ProofEvent, PROOF_EVENTS } from '../../src/prove/events.ts';
+import { formatEvidence } from '../../src/prove/evidence.ts';
+import { suggestRemedy } from '../../src/prove/remedy.ts';
+import { formatOutcomeJson } from '../../src/prove/report.ts';
+import type { RunResult } from '../../src/prove/run.ts';
 
 const INVOICE = { topic: 'invoices', key: 'a', value: '1 < 2' };
-const SURVIVED: Outcome = {
+const SURVIVED: EventOutcome = {
   event: 'killed',
   about: 'the process was killed',
   verdict: 'survived',
@@ -26,33 +26,37 @@ const SURVIVED: Outcome = {
   exits: [],
   evidence: [],
   remedy: undefined,
-  printed: [],
+  outputLines: [],
   durationMs: 1500,
 };
-const LOST: Outcome = { ...SURVIVED, verdict: 'failed', lost: [INVOICE] };
+const LOST: EventOutcome = { ...SURVIVED, verdict: 'failed', lost: [INVOICE] };
 
 /** The advice for an application that loses a record and sends these requests. */
 function adviceFor(event: string, ...apis: readonly string[]): string {
   const requests = apis.map((api, timeMs) => ({ api, timeMs, correlationId: timeMs, durationMs: 0 }));
-  const run = { requests, struck: [], exits: [], isTest: false } as unknown as Run;
-  return remedyOf(EVENTS.find(({ name }) => name === event) as Event, LOST, run);
+  const run = { requests, struck: [], exits: [], isTest: false } as unknown as RunResult;
+  return suggestRemedy(PROOF_EVENTS.find(({ name }) => name === event) as ProofEvent, LOST, run);
 }
 
 describe('The report of a proof', () => {
   it('accepts the kinds of faults that an earlier report contains, and no others', () => {
-    const accepted = acceptedIn(`\uFEFF${jsonOf(LOST, [])}\r\n\r\n${jsonOf({ ...SURVIVED, event: 'bad-record' }, [])}\n`);
-    expect(isAccepted({ ...LOST, lost: [INVOICE, INVOICE] }, accepted)).to.equal(true);
-    expect(isAccepted({ ...LOST, order: [INVOICE] }, accepted)).to.equal(false);
-    expect(isAccepted({ ...SURVIVED, verdict: 'failed', stuck: new Map([['orders-0', 1]]) }, accepted)).to.equal(false);
-    expect(isAccepted({ ...LOST, event: 'bad-record' }, accepted)).to.equal(false);
-    expect(() => acceptedIn(`${jsonOf(LOST, [])}\n{"event":"killed"}`)).to.throw('line 2 is not a line of blumfeld prove --json');
+    const accepted = parseAcceptedFailures(
+      `\uFEFF${formatOutcomeJson(LOST, [])}\r\n\r\n${formatOutcomeJson({ ...SURVIVED, event: 'bad-record' }, [])}\n`,
+    );
+    expect(isAcceptedFailure({ ...LOST, lost: [INVOICE, INVOICE] }, accepted)).to.equal(true);
+    expect(isAcceptedFailure({ ...LOST, order: [INVOICE] }, accepted)).to.equal(false);
+    expect(isAcceptedFailure({ ...SURVIVED, verdict: 'failed', stuck: new Map([['orders-0', 1]]) }, accepted)).to.equal(false);
+    expect(isAcceptedFailure({ ...LOST, event: 'bad-record' }, accepted)).to.equal(false);
+    expect(() => parseAcceptedFailures(`${formatOutcomeJson(LOST, [])}\n{"event":"killed"}`)).to.throw(
+      'line 2 is not a line of blumfeld prove --json',
+    );
   });
 
   it('shows the last commit before the event, and the requests around it', () => {
     const apis = ['OffsetCommit', 'OffsetCommit', 'Heartbeat', 'Produce', 'Produce', 'Produce', 'JoinGroup'];
     const answered = { clientId: 'a', error: 'NONE', durationMs: 1 };
     const requests = apis.map((api, n) => ({ ...answered, api, correlationId: n, timeMs: n, topics: [`t${n}`] }));
-    const lines = evidenceOf({ requests, struck: [{ hit: requests[5], strike: { place: {} } }] } as unknown as Run);
+    const lines = formatEvidence({ requests, struck: [{ hit: requests[5], strike: { place: {} } }] } as unknown as RunResult);
     expect(lines.map((line) => line.slice(line.indexOf('  ')).trim())).to.deep.equal([
       'OffsetCommit',
       'Produce t3',
@@ -75,9 +79,13 @@ describe('The report of a proof', () => {
 
   it('is a JUnit report with text that XML allows', () => {
     const printed = ['\u001b[31mno\u0000'];
-    const outcomes = [SURVIVED, { ...LOST, event: 'lost-answer', printed, exits: [1] }, { ...LOST, event: 'bad-record' }];
-    const isKnown = ({ event }: Outcome): boolean => event === 'bad-record';
-    const report = junitOf('node "a&b".js', { baseline: { notes: [] }, outcomes, isKnown });
+    const outcomes = [
+      SURVIVED,
+      { ...LOST, event: 'lost-answer', outputLines: printed, exits: [1] },
+      { ...LOST, event: 'bad-record' },
+    ];
+    const isKnown = ({ event }: EventOutcome): boolean => event === 'bad-record';
+    const report = formatJunitReport('node "a&b".js', { baseline: { notes: [] }, outcomes, isKnownFailure: isKnown });
     expect(report).to.match(
       /^<\?xml version="1.0" encoding="UTF-8"\?>\n<testsuite .*tests="3" failures="1" skipped="1" time="4.500" errors="0">/,
     );
@@ -92,11 +100,11 @@ describe('The report of a proof', () => {
   it('contains the notes in each form', () => {
     const outcome = { ...SURVIVED, note: 'the process stayed' };
     const baseline = { notes: ['invoices: written without acks=all'] } as unknown as Baseline;
-    const proof = { baseline, outcomes: [outcome], isKnown: () => false };
-    expect(JSON.parse(jsonOf(outcome, baseline.notes)))
+    const proof = { baseline, outcomes: [outcome], isKnownFailure: () => false };
+    expect(JSON.parse(formatOutcomeJson(outcome, baseline.notes)))
       .to.include({ note: outcome.note })
       .and.to.deep.include(baseline);
-    expect(junitOf('npm test', proof))
+    expect(formatJunitReport('npm test', proof))
       .to.include('<system-out>the process stayed</system-out></testcase>')
       .and.to.include('<system-out>invoices: written without acks=all</system-out>\n</testsuite>');
   });

@@ -1,9 +1,9 @@
 /** The risks that the requests of an application show, even if nothing happens to it. */
 import { expect } from 'chai';
-import type { Seen } from '../../src/prove/requests.ts';
-import { risksIn } from '../../src/prove/risks.ts';
+import type { ObservedRequest } from '../../src/prove/requests.ts';
+import { findRisks } from '../../src/prove/risks.ts';
 
-const seen = (api: string, request: Seen['request'], topics: readonly string[] = []): Seen => ({
+const seen = (api: string, request: ObservedRequest['request'], topics: readonly string[] = []): ObservedRequest => ({
   api,
   clientId: 'billing',
   topics,
@@ -11,9 +11,9 @@ const seen = (api: string, request: Seen['request'], topics: readonly string[] =
   error: 'NONE',
 });
 const ID = seen('InitProducerId', {});
-const write = (topic: string, acks = -1, transactionalId: string | null = null): Seen =>
+const write = (topic: string, acks = -1, transactionalId: string | null = null): ObservedRequest =>
   seen('Produce', { acks, transactionalId }, [topic]);
-const commit = (committedOffset: number, memberId = 'billing-1', groupId = 'billing'): Seen =>
+const commit = (committedOffset: number, memberId = 'billing-1', groupId = 'billing'): ObservedRequest =>
   seen('OffsetCommit', {
     groupId,
     memberId,
@@ -21,8 +21,8 @@ const commit = (committedOffset: number, memberId = 'billing-1', groupId = 'bill
   });
 const AFTER_COMMIT = 'invoices: written after the last commit. If the process ends in between, records may be lost';
 
-function expectRisks(requests: readonly Seen[], ...expected: string[]): void {
-  expect(risksIn({ requests, isTest: false })).to.deep.equal(expected);
+function expectRisks(requests: readonly ObservedRequest[], ...expected: string[]): void {
+  expect(findRisks({ requests, isTest: false })).to.deep.equal(expected);
 }
 
 describe('The risks that requests show', () => {
@@ -37,7 +37,7 @@ describe('The risks that requests show', () => {
       'totals: written without enable.idempotence. If an answer is lost, records may be there twice',
     ];
     expectRisks(requests, ...expected);
-    expect(risksIn({ requests: [commit(1, ''), ...requests.slice(0, -1)], isTest: true })).to.deep.equal(expected);
+    expect(findRisks({ requests: [commit(1, ''), ...requests.slice(0, -1)], isTest: true })).to.deep.equal(expected);
   });
 
   it('include writes that follow the commit of their input', () => {

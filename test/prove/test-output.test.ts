@@ -1,6 +1,6 @@
 /** The output of test runners, as their current releases print it. */
 import { expect } from 'chai';
-import { explanationIn, hasPassed, isReported, reasonIn } from '../../src/prove/test-output.ts';
+import { extractFailureLines, haveTestsPassed, hasTestResults, describeCommandFailure } from '../../src/prove/test-output.ts';
 
 const FAILURES: Readonly<Record<string, readonly [printed: string, reason: string]>> = {
   TAP: ['ok 1 - connects\nnot ok 2 - reads an order\n  ---\n  error: 3 is not 4\n', 'the test reads an order failed'],
@@ -30,8 +30,8 @@ const FAILURES: Readonly<Record<string, readonly [printed: string, reason: strin
 describe('The output of test runners', () => {
   for (const [runner, [printed, reason]] of Object.entries(FAILURES))
     it(`names the failed test of ${runner}`, () => {
-      expect(reasonIn(printed)).to.equal(reason);
-      expect([hasPassed(printed), isReported(printed)]).to.deep.equal([false, true]);
+      expect(describeCommandFailure(printed)).to.equal(reason);
+      expect([haveTestsPassed(printed), hasTestResults(printed)]).to.deep.equal([false, true]);
     });
 
   it('shows tests that have passed', () => {
@@ -43,14 +43,16 @@ describe('The output of test runners', () => {
       'ok  \tshop\t0.1s',
       '[INFO] BUILD SUCCESS',
     ])
-      expect(hasPassed(printed), printed).to.equal(true);
-    expect(isReported('Starting the tests. 0 passed')).to.equal(false);
+      expect(haveTestsPassed(printed), printed).to.equal(true);
+    expect(hasTestResults('Starting the tests. 0 passed')).to.equal(false);
   });
 
   it('is explained by the lines from the failed test on, or by the last lines', () => {
-    expect(explanationIn('ok 1 - a\nnot ok 2 - b\n\n  error: 3')).to.deep.equal(['not ok 2 - b', '  error: 3']);
-    expect(explanationIn(`${'trying\n'.repeat(50)}no config`).at(-1)).to.equal('no config');
-    expect(explanationIn(`Error: no config\n${'    at start (main.js:1)\n'.repeat(50)}`)).to.deep.equal(['Error: no config']);
-    expect(reasonIn('no config')).to.equal('the command failed');
+    expect(extractFailureLines('ok 1 - a\nnot ok 2 - b\n\n  error: 3')).to.deep.equal(['not ok 2 - b', '  error: 3']);
+    expect(extractFailureLines(`${'trying\n'.repeat(50)}no config`).at(-1)).to.equal('no config');
+    expect(extractFailureLines(`Error: no config\n${'    at start (main.js:1)\n'.repeat(50)}`)).to.deep.equal([
+      'Error: no config',
+    ]);
+    expect(describeCommandFailure('no config')).to.equal('the command failed');
   });
 });

@@ -1,8 +1,8 @@
 import { expect } from 'chai';
-import { stableNames } from '../../src/prove/topic-names.ts';
+import { createTopicNameNormalizer } from '../../src/prove/topic-names.ts';
 
 const named = (first: readonly string[], second: readonly string[], third: readonly string[]): readonly string[] =>
-  third.map(stableNames(new Set(first), new Set(second)));
+  third.map(createTopicNameNormalizer(new Set(first), new Set(second)));
 
 describe('Names of topics in several runs', () => {
   it('replace the random part', () => {

@@ -1,6 +1,6 @@
 import { expect } from 'chai';
 import type { RequestRecorder } from '../../src/lab/requests/request-recorder.ts';
-import { Traffic } from '../../src/prove/traffic.ts';
+import { TrafficMonitor } from '../../src/prove/traffic.ts';
 import { NodeClock } from '../../src/world/node-clock.ts';
 
 describe('The traffic of an application', () => {
@@ -12,11 +12,11 @@ describe('The traffic of an application', () => {
       request: { topics: [{ name: 'orders', partitions: [{ partitionIndex: 0, committedOffset: id }] }] },
     });
     const requests = [commitOf(1)];
-    const traffic = new Traffic({ list: () => requests } as unknown as RequestRecorder, new NodeClock(), () => undefined);
-    traffic.restarted();
-    expect(traffic.advancingCommit(head)).to.equal(undefined);
+    const traffic = new TrafficMonitor({ list: () => requests } as unknown as RequestRecorder, new NodeClock(), () => undefined);
+    traffic.onRestart();
+    expect(traffic.findAdvancingCommit(head)).to.equal(undefined);
     requests.push(commitOf(2));
-    expect(traffic.advancingCommit(head)?.id).to.equal(2);
+    expect(traffic.findAdvancingCommit(head)?.id).to.equal(2);
   });
 
   it('shows when a waiting fetch delivers records, and skips earlier and empty responses', () => {
@@ -26,8 +26,8 @@ describe('The traffic of an application', () => {
     });
     const [earlier, empty, waiting] = [100, 200, 300].map((timeMs) => ({ api: 'Fetch', timeMs, responseBytes: 0 }));
     const requests = [{ ...earlier, ...answerWith(90) }, { ...empty }, { ...waiting }] as const;
-    const traffic = new Traffic({ list: () => requests } as unknown as RequestRecorder, new NodeClock(), () => undefined);
-    const delivery = traffic.nextDelivery();
+    const traffic = new TrafficMonitor({ list: () => requests } as unknown as RequestRecorder, new NodeClock(), () => undefined);
+    const delivery = traffic.watchNextDelivery();
     Object.assign(requests[1], answerWith(0));
     expect(delivery()).to.equal(undefined);
     Object.assign(requests[2], answerWith(90));

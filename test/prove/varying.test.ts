@@ -1,10 +1,10 @@
 import { expect } from 'chai';
 import * as fc from 'fast-check';
-import { compare, type Difference, type OutputRecord } from '../../src/prove/comparison.ts';
-import { learn, masked } from '../../src/prove/varying.ts';
+import { compareRecords, type RecordDifference, type OutputRecord } from '../../src/prove/comparison.ts';
+import { detectVaryingFields, maskRecords } from '../../src/prove/varying.ts';
 import { checked } from '../support/property.ts';
 
-const NOTHING: Difference = { lost: [], doubled: [], wrong: [], misplaced: [], added: [] };
+const NOTHING: RecordDifference = { lost: [], doubled: [], wrong: [], misplaced: [], added: [] };
 
 const invoice = (key: string | null, value: object | string): OutputRecord => ({
   topic: 'invoices',
@@ -13,18 +13,20 @@ const invoice = (key: string | null, value: object | string): OutputRecord => ({
 });
 
 const pathsOf = (first: readonly OutputRecord[], second: readonly OutputRecord[]): string[] =>
-  [...(learn(first, second).varying.get('invoices') ?? [])].sort();
+  [...(detectVaryingFields(first, second).varyingFields.get('invoices') ?? [])].sort();
 
 describe('Learning what varies between two runs', () => {
   it('finds times and random ids at any depth, and keeps the other fields', () => {
     const run = (seed: number): OutputRecord[] =>
       [1, 2, 3].map((n) => invoice(`k${n}`, { sum: n, at: seed + n, lines: [{ id: `${seed}-${n}`, price: n }] }));
-    const { varying, rest } = learn(run(1000), run(2000));
-    expect([...(varying.get('invoices') ?? [])]).to.have.members(['value.at', 'value.lines.*.id']);
-    expect(rest).to.deep.equal(NOTHING);
+    const { varyingFields, remainingDifference } = detectVaryingFields(run(1000), run(2000));
+    expect([...(varyingFields.get('invoices') ?? [])]).to.have.members(['value.at', 'value.lines.*.id']);
+    expect(remainingDifference).to.deep.equal(NOTHING);
     const [changed] = run(3000);
     const wrong = { ...invoice('k1', { sum: 7, at: 1, lines: [{ id: 'x', price: 1 }] }) };
-    expect(compare(masked([changed as OutputRecord], varying), masked([wrong], varying)).wrong).to.have.length(1);
+    expect(
+      compareRecords(maskRecords([changed as OutputRecord], varyingFields), maskRecords([wrong], varyingFields)).wrong,
+    ).to.have.length(1);
   });
 
   it('finds random keys', () => {
@@ -43,9 +45,9 @@ describe('Learning what varies between two runs', () => {
 
   it('does not mistake a lost record for varying fields', () => {
     const all = [1, 2, 3, 4].map((n) => invoice(`k${n}`, { n }));
-    const { varying, rest } = learn(all, all.slice(1));
-    expect([...(varying.get('invoices') ?? [])]).to.deep.equal([]);
-    expect(rest.lost).to.deep.equal(masked(all.slice(0, 1), varying));
+    const { varyingFields, remainingDifference } = detectVaryingFields(all, all.slice(1));
+    expect([...(varyingFields.get('invoices') ?? [])]).to.deep.equal([]);
+    expect(remainingDifference.lost).to.deep.equal(maskRecords(all.slice(0, 1), varyingFields));
   });
 
   it('learns nothing from two equal runs, whatever they contain', () => {
@@ -58,9 +60,9 @@ describe('Learning what varies between two runs', () => {
     );
     checked(
       fc.property(outputs, (all) => {
-        const { varying, rest } = learn(all, all);
-        expect([...varying.values()].flatMap((paths) => [...paths])).to.deep.equal([]);
-        expect(rest).to.deep.equal(NOTHING);
+        const { varyingFields, remainingDifference } = detectVaryingFields(all, all);
+        expect([...varyingFields.values()].flatMap((paths) => [...paths])).to.deep.equal([]);
+        expect(remainingDifference).to.deep.equal(NOTHING);
       }),
       100,
     );

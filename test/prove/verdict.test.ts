@@ -1,28 +1,28 @@
 /** Judges made-up runs. `proof.test.ts` runs applications. */
 import { expect } from 'chai';
-import { reasonToStop } from '../../src/prove/baseline.ts';
+import { findServiceRunProblem } from '../../src/prove/baseline.ts';
 import type { OutputRecord } from '../../src/prove/comparison.ts';
-import { type Event, EVENTS } from '../../src/prove/events.ts';
-import { type Choices, expectedOf } from '../../src/prove/expected.ts';
-import { notesOn } from '../../src/prove/notes.ts';
-import { reasonNotToJudge } from '../../src/prove/nothing-compared.ts';
-import { nothingObserved } from '../../src/prove/observed.ts';
-import { type Outcome, printedIn } from '../../src/prove/proof.ts';
-import { remedyOf } from '../../src/prove/remedy.ts';
-import { costOf, exitCodeOf, reportOf } from '../../src/prove/report.ts';
-import { quietOf, type Run } from '../../src/prove/run.ts';
-import { judge } from '../../src/prove/verdict.ts';
+import { type ProofEvent, PROOF_EVENTS } from '../../src/prove/events.ts';
+import { type ComparisonOptions, deriveExpectedResults } from '../../src/prove/expected.ts';
+import { buildComparisonNotes } from '../../src/prove/notes.ts';
+import { explainNothingToCompare } from '../../src/prove/nothing-compared.ts';
+import { createEmptyObservations } from '../../src/prove/observed.ts';
+import { type EventOutcome, selectOutputLines } from '../../src/prove/proof.ts';
+import { suggestRemedy } from '../../src/prove/remedy.ts';
+import { describeOutcomeImpact, getProofExitCode, formatProofReport } from '../../src/prove/report.ts';
+import { computeBaselineStats, type RunResult } from '../../src/prove/run.ts';
+import { judgeRun } from '../../src/prove/verdict.ts';
 
 const ORDERS = Array.from({ length: 12 }, (_unused, index) => index + 1);
 const keyOf = (order: number): string => `customer-${order % 3}`;
-const CHOICES: Choices = {
+const CHOICES: ComparisonOptions = {
   input: ORDERS.map((order) => ({ topic: 'orders', key: Buffer.from(keyOf(order)), value: Buffer.from(String(order)) })),
-  ignored: new Map(),
-  unordered: new Set(),
-  chosen: new Map(),
+  ignoredFields: new Map(),
+  unorderedTopics: new Set(),
+  comparisonModeByTopic: new Map(),
 };
 
-const runOf = (parts: Partial<Run>): Run =>
+const runOf = (parts: Partial<RunResult>): RunResult =>
   ({
     outputs: [],
     outputsBefore: 0,
@@ -37,30 +37,31 @@ const runOf = (parts: Partial<Run>): Run =>
     printed: '',
     isTest: false,
     ...parts,
-  }) as Run;
+  }) as RunResult;
 
 const records = (orders: readonly number[], topic = 'invoices', more: object = {}): OutputRecord[] =>
   orders.map((order) => ({ topic, key: keyOf(order), value: JSON.stringify({ order, ...more }) }));
-const written = (...outputs: readonly OutputRecord[][]): Partial<Run> => ({ outputs: outputs.flat() });
-const printed = (after: readonly string[], before: readonly string[] = []): Partial<Run> => ({ rows: { before, after } });
-const reading = (...topics: readonly string[]): Partial<Run> => ({ requests: [{ api: 'Fetch', topics }] }) as unknown as Run;
+const written = (...outputs: readonly OutputRecord[][]): Partial<RunResult> => ({ outputs: outputs.flat() });
+const printed = (after: readonly string[], before: readonly string[] = []): Partial<RunResult> => ({ rows: { before, after } });
+const reading = (...topics: readonly string[]): Partial<RunResult> =>
+  ({ requests: [{ api: 'Fetch', topics }] }) as unknown as RunResult;
 const except = (...left: readonly number[]): number[] => ORDERS.filter((order) => !left.includes(order));
 
-function proofOf(first: Partial<Run>, second = first, choices: Partial<Choices> = {}) {
+function proofOf(first: Partial<RunResult>, second = first, choices: Partial<ComparisonOptions> = {}) {
   const runs = [runOf(first), runOf(second)] as const;
   const all = { ...CHOICES, ...choices };
-  const expected = expectedOf(...runs, all, undefined);
+  const expected = deriveExpectedResults(...runs, all, undefined);
   const baseline = {
     expected,
-    notes: notesOn(expected, runs[0], all),
-    quiet: quietOf([], () => false),
-    notJudged: reasonNotToJudge(runs, expected),
+    notes: buildComparisonNotes(expected, runs[0], all),
+    stats: computeBaselineStats([], () => false),
+    inconclusiveReason: explainNothingToCompare(runs, expected),
   };
-  const after = (name: string, parts: Partial<Run>): Outcome => {
-    const event = EVENTS.find((one) => one.name === name) as Event;
+  const after = (name: string, parts: Partial<RunResult>): EventOutcome => {
+    const event = PROOF_EVENTS.find((one) => one.name === name) as ProofEvent;
     const run = runOf(parts);
-    const judged = judge(run, event, expected);
-    const remedy = remedyOf(event, judged, run);
+    const judged = judgeRun(run, event, expected);
+    const remedy = suggestRemedy(event, judged, run);
     return {
       ...judged,
       event: name,
@@ -68,42 +69,44 @@ function proofOf(first: Partial<Run>, second = first, choices: Partial<Choices> 
       exits: run.exits,
       strikes: { tried: 1, hit: 1 },
       evidence: [],
-      printed: printedIn(run, event, judged),
+      outputLines: selectOutputLines(run, event, judged),
       remedy,
-    } as unknown as Outcome;
+    } as unknown as EventOutcome;
   };
-  const report = (...outcomes: readonly Outcome[]): string =>
-    reportOf({ baseline, outcomes, totalMs: 0, seed: 1, isKnown: () => false, again: () => '' });
+  const report = (...outcomes: readonly EventOutcome[]): string =>
+    formatProofReport({ baseline, outcomes, totalMs: 0, seed: 1, isKnownFailure: () => false, formatRerunCommand: () => '' });
   return { ...baseline, after, report };
 }
 
 describe('An application with nothing to compare', () => {
   it('is not judged if it writes nothing, or only what it writes at its start', () => {
-    expect(proofOf({}).notJudged).to.match(/^the application wrote no record for its 12 input records.*--check COMMAND/);
-    expect(proofOf({ ...written(records([1], 'status')), outputsBefore: 1 }).notJudged).to.include('wrote no record');
-    expect(proofOf(written(records([1], 'status'))).notJudged).to.equal(undefined);
+    expect(proofOf({}).inconclusiveReason).to.match(/^the application wrote no record for its 12 input records.*--check COMMAND/);
+    expect(proofOf({ ...written(records([1], 'status')), outputsBefore: 1 }).inconclusiveReason).to.include('wrote no record');
+    expect(proofOf(written(records([1], 'status'))).inconclusiveReason).to.equal(undefined);
   });
 
   it('is not judged if all its input becomes dead letters', () => {
     for (const topic of ['orders.DLT', 'orders-dlq', 'ordersDeadLetter', 'order_errors'])
-      expect(proofOf(written(records(ORDERS, topic))).notJudged).to.include(
+      expect(proofOf(written(records(ORDERS, topic))).inconclusiveReason).to.include(
         `only dead letters or retries for its 12 input records, to ${topic}`,
       );
-    expect(proofOf(written(records([3, 4], 'payment-errors'))).notJudged).to.equal(undefined);
-    expect(proofOf(written(records(ORDERS, 'deadlines'))).notJudged).to.equal(undefined);
+    expect(proofOf(written(records([3, 4], 'payment-errors'))).inconclusiveReason).to.equal(undefined);
+    expect(proofOf(written(records(ORDERS, 'deadlines'))).inconclusiveReason).to.equal(undefined);
   });
 
   it('is not judged if --check shows no change, even if it writes records', () => {
     const outputs = written(records(ORDERS));
-    expect(proofOf({ ...outputs, ...printed(['', '(0 rows)']) }).notJudged).to.match(
+    expect(proofOf({ ...outputs, ...printed(['', '(0 rows)']) }).inconclusiveReason).to.match(
       /^--check printed no row after a run without/,
     );
-    expect(proofOf(printed(['0'], ['0'])).notJudged).to.include('had not printed before');
-    expect(proofOf(printed(['a']), printed(['a'], ['a'])).notJudged).to.match(/rows of the first run are left.*--between/);
+    expect(proofOf(printed(['0'], ['0'])).inconclusiveReason).to.include('had not printed before');
+    expect(proofOf(printed(['a']), printed(['a'], ['a'])).inconclusiveReason).to.match(
+      /rows of the first run are left.*--between/,
+    );
   });
 
   it('is not judged if its runs without an event differ', () => {
-    expect(proofOf(written(records(ORDERS)), written(records(except(4)))).notJudged).to.include(
+    expect(proofOf(written(records(ORDERS)), written(records(except(4)))).inconclusiveReason).to.include(
       'wrote different records to invoices',
     );
   });
@@ -115,13 +118,13 @@ describe('An application with nothing to compare', () => {
     expect(notes.join()).to.include('invoices: the values vary between runs, and are binary data');
     const outcomes = [after('killed', run('c'))];
     expect(outcomes[0]?.verdict).to.equal('not-judged');
-    expect(exitCodeOf({ outcomes, isKnown: () => false })).to.equal(2);
-    expect(costOf(after('killed', run('c', except(5))))).to.equal('1 lost');
+    expect(getProofExitCode({ outcomes, isKnownFailure: () => false })).to.equal(2);
+    expect(describeOutcomeImpact(after('killed', run('c', except(5))))).to.equal('1 lost');
   });
 
   it('is judged by its tests, if it has any', () => {
-    expect(proofOf({ isTest: true, printed: '3 passing' }, undefined, { input: [] }).notJudged).to.equal(undefined);
-    expect(proofOf({ isTest: true, printed: 'done' }, undefined, { input: [] }).notJudged).to.include('wrote no record');
+    expect(proofOf({ isTest: true, printed: '3 passing' }, undefined, { input: [] }).inconclusiveReason).to.equal(undefined);
+    expect(proofOf({ isTest: true, printed: 'done' }, undefined, { input: [] }).inconclusiveReason).to.include('wrote no record');
   });
 });
 
@@ -138,9 +141,9 @@ describe('The rows of --check', () => {
       const run = (minute: number, orders: readonly number[]) =>
         printed(orders.map((order, index) => rowOf(index + 1, order, `2026-01-01 10:0${minute}:${10 + index}`)));
       for (const second of [ORDERS, ORDERS.toReversed()]) {
-        const { after, notJudged } = proofOf(run(1, ORDERS), run(2, second));
-        const cost = (orders: readonly number[]): string => costOf(after('killed', run(3, orders)));
-        expect(notJudged).to.equal(undefined);
+        const { after, inconclusiveReason } = proofOf(run(1, ORDERS), run(2, second));
+        const cost = (orders: readonly number[]): string => describeOutcomeImpact(after('killed', run(3, orders)));
+        expect(inconclusiveReason).to.equal(undefined);
         expect(cost([...ORDERS.slice(5), ...ORDERS.slice(0, 5)])).to.equal('survived, compared: 12 rows of --check');
         expect(cost(except(2, 7))).to.equal('2 lost');
         expect(cost([3, ...ORDERS])).to.equal('1 twice');
@@ -156,12 +159,12 @@ describe('The rows of --check', () => {
 
   it('count only if they are new, so that a log may grow', () => {
     const { after } = proofOf(printed(['a', 'b']), printed(['a', 'b', 'a', 'b'], ['a', 'b']));
-    expect(costOf(after('killed', printed(['a', 'b', 'a', 'b', 'a'], ['a', 'b', 'a', 'b'])))).to.equal('1 lost');
+    expect(describeOutcomeImpact(after('killed', printed(['a', 'b', 'a', 'b', 'a'], ['a', 'b', 'a', 'b'])))).to.equal('1 lost');
   });
 
   it('may have another date, and columns that the user ignores', () => {
     const run = (day: number, host: string) => printed(ORDERS.map((order) => `o${order}|2026-01-0${day}|${host}`));
-    const { after } = proofOf(run(1, 'a'), undefined, { ignored: new Map([['check', new Set(['value.3'])]]) });
+    const { after } = proofOf(run(1, 'a'), undefined, { ignoredFields: new Map([['check', new Set(['value.3'])]]) });
     expect(after('killed', run(2, 'b'))).to.deep.include({ verdict: 'survived', ignored: ['check.value.3', 'check.value.2'] });
   });
 
@@ -176,9 +179,9 @@ describe('The order of records', () => {
 
   it('counts within a key, unless it varies without an event or the user ignores it', () => {
     const quiet = written(records(ORDERS));
-    expect(costOf(proofOf(quiet).after('killed', written(late)))).to.equal('1 out of order');
+    expect(describeOutcomeImpact(proofOf(quiet).after('killed', written(late)))).to.equal('1 out of order');
     expect(proofOf(quiet, written(records([...except(2), 2]))).after('killed', written(late)).verdict).to.equal('survived');
-    expect(proofOf(quiet, quiet, { unordered: new Set(['invoices']) }).after('killed', written(late)).verdict).to.equal(
+    expect(proofOf(quiet, quiet, { unorderedTopics: new Set(['invoices']) }).after('killed', written(late)).verdict).to.equal(
       'survived',
     );
   });
@@ -187,7 +190,7 @@ describe('The order of records', () => {
     const loop = reading('orders', 'orders-retry');
     const { after } = proofOf({ ...loop, ...written(records(ORDERS), records([1], 'orders-retry')) });
     expect(after('killed', { ...loop, ...written(late, records([1, 1, 5], 'orders-retry')) }).verdict).to.equal('survived');
-    expect(costOf(after('killed', { ...loop, ...written(records(except(1))) }))).to.equal('1 lost');
+    expect(describeOutcomeImpact(after('killed', { ...loop, ...written(records(except(1))) }))).to.equal('1 lost');
     const onlyAfterErrors = proofOf({ ...loop, ...written(records(ORDERS)) });
     expect(onlyAfterErrors.after('refused-write', { ...loop, ...written(late, records([1], 'orders-retry')) }).verdict).to.equal(
       'survived',
@@ -207,7 +210,9 @@ describe('A command that ends by itself', () => {
 
   it('is judged by its records if its tests pass, but the process stays', () => {
     expect(after('lost-answer', staying).verdict).to.equal('survived');
-    expect(costOf(after('lost-answer', { ...staying, ...written(records(except(4), 'signups-c3')) }))).to.equal('1 lost');
+    expect(describeOutcomeImpact(after('lost-answer', { ...staying, ...written(records(except(4), 'signups-c3')) }))).to.equal(
+      '1 lost',
+    );
   });
 
   it('is not judged if it hangs after a refused write', () => {
@@ -215,7 +220,7 @@ describe('A command that ends by itself', () => {
   });
 
   it('is advised to use idempotence if a write to a topic with a random name is there twice', () => {
-    const requests = [{ api: 'Produce', topics: ['signups-c3'] }] as unknown as Run['requests'];
+    const requests = [{ api: 'Produce', topics: ['signups-c3'] }] as unknown as RunResult['requests'];
     const failed = { ...written(records([1, ...ORDERS], 'signups-c3')), isTest: true, exits: [1], requests };
     expect(after('lost-answer', failed).remedy).to.include('enable.idempotence');
   });
@@ -240,13 +245,13 @@ describe('A verdict', () => {
   it('calls a consumer with uncommitted records stuck, and advises by that', () => {
     for (const event of ['refused-write', 'record-twice', 'killed']) {
       const outcome = after(event, stopped);
-      expect([costOf(outcome), outcome.lost]).to.deep.equal(['stuck, 9 input records not committed', []]);
+      expect([describeOutcomeImpact(outcome), outcome.lost]).to.deep.equal(['stuck, 9 input records not committed', []]);
       expect(outcome.remedy).to.match(/^The process runs, but no longer works/);
     }
   });
 
-  const sent = (...requests: readonly object[]): Partial<Run> =>
-    ({ requests: requests.map((one) => ({ topics: [], error: 'NONE', durationMs: 1, ...one })) }) as unknown as Run;
+  const sent = (...requests: readonly object[]): Partial<RunResult> =>
+    ({ requests: requests.map((one) => ({ topics: [], error: 'NONE', durationMs: 1, ...one })) }) as unknown as RunResult;
   const write = { api: 'Produce', topics: ['invoices'] };
 
   it('names the error that a stuck service still gets, but none that has passed', () => {
@@ -257,7 +262,7 @@ describe('A verdict', () => {
     expect(adviceFor(write, commit, ...refused, commit))
       .to.include(named)
       .and.to.include('End it if');
-    expect(reasonToStop(runOf({ ...stopped, ...sent(...refused) }))).to.include(named);
+    expect(findServiceRunProblem(runOf({ ...stopped, ...sent(...refused) }))).to.include(named);
     for (const passed of [[...refused, write], [...refused, commit], refused.slice(0, 1)])
       expect(adviceFor(...passed)).to.match(/^The process runs/);
   });
@@ -278,7 +283,7 @@ describe('A verdict', () => {
 
   it('hints at offset + 1 only if each partition with input stays one record behind', () => {
     const reasonFor = (...lags: readonly number[]) =>
-      reasonToStop(runOf({ stuckAt: new Map(lags.map((lag, index) => [`orders-${index}`, lag])) }));
+      findServiceRunProblem(runOf({ stuckAt: new Map(lags.map((lag, index) => [`orders-${index}`, lag])) }));
     expect(reasonFor(1, 1, 1, 0))
       .to.include('has not committed all records')
       .and.to.include('offset + 1');
@@ -315,7 +320,7 @@ describe('A verdict', () => {
 
   it('says that an application exits at a bad record', () => {
     const ended = { ...stopped, exits: [1, 1, 1, 1], hasGivenUp: true };
-    expect(costOf(after('bad-record', ended))).to.equal('exits at a bad record, 9 input records not committed');
+    expect(describeOutcomeImpact(after('bad-record', ended))).to.equal('exits at a bad record, 9 input records not committed');
     expect(after('bad-record', { ...written(some(ORDERS)), exits: [1] }).note).to.include(
       'exited at the bad record with exit code 1',
     );
@@ -324,12 +329,12 @@ describe('A verdict', () => {
   it('accepts a dead letter in place of a refused write, and of nothing else', () => {
     const parked = written(some(except(4)), records([4], 'orders-dlq'));
     expect(after('refused-write', parked).verdict).to.equal('survived');
-    expect(costOf(after('bad-record', parked))).to.equal('1 lost');
+    expect(describeOutcomeImpact(after('bad-record', parked))).to.equal('1 lost');
   });
 
   it('calls a new record wrong, whatever its topic and key, unless a strike explains it', () => {
     const cost = (event: string, topic: string, ...orders: number[]): string =>
-      costOf(after(event, written(some(ORDERS), records(orders, topic)))).replace(/, compared.*/, '');
+      describeOutcomeImpact(after(event, written(some(ORDERS), records(orders, topic)))).replace(/, compared.*/, '');
     for (const topic of ['cancelled', 'orders-dlq']) {
       expect(cost('killed', topic, 4, 5)).to.equal('2 wrong');
       expect([cost('bad-record', topic, 4), cost('bad-record', topic, 4, 5)]).to.deep.equal(['survived', '1 wrong']);
@@ -340,8 +345,8 @@ describe('A verdict', () => {
   });
 
   it('has no evidence for any event in a run that shows nothing', () => {
-    const run = runOf({ struck: [], observed: nothingObserved() });
-    expect(EVENTS.filter((event) => event.evidence(run) === true)).to.deep.equal([]);
+    const run = runOf({ struck: [], observed: createEmptyObservations() });
+    expect(PROOF_EVENTS.filter((event) => event.verifyOccurred(run) === true)).to.deep.equal([]);
   });
 
   it('rests on the last values if updates are combined', () => {
@@ -352,10 +357,10 @@ describe('A verdict', () => {
     for (const proof of [
       proofOf(compacted),
       proofOf(counts(8, 12), counts(3, 8, 12)),
-      proofOf(counts(8, 12), undefined, { chosen }),
+      proofOf(counts(8, 12), undefined, { comparisonModeByTopic: chosen }),
     ]) {
       expect(proof.after('killed', counts(5, 12)).verdict).to.equal('survived');
-      expect(costOf(proof.after('killed', counts(8, 14)))).to.equal('1 wrong');
+      expect(describeOutcomeImpact(proof.after('killed', counts(8, 14)))).to.equal('1 wrong');
     }
     expect(proofOf(counts(8, 12)).after('killed', counts(12)).verdict).to.equal('failed');
   });
@@ -367,12 +372,12 @@ describe('A verdict', () => {
     const run = (...all: readonly number[]) => ({ ...state, ...written(counts(...all), records([1], 'state')) });
     const proof = proofOf(run(2, 3, 5), run(4, 5));
     expect(proof.after('killed', run(1, 5))).to.include({ verdict: 'survived', compared: '12 last values of counts' });
-    expect(costOf(proof.after('killed', run(1, 6)))).to.equal('12 wrong');
-    expect(proofOf(written(counts(2, 3, 5)), written(counts(3, 5))).notJudged).to.include('--compare TOPIC=last');
+    expect(describeOutcomeImpact(proof.after('killed', run(1, 6)))).to.equal('12 wrong');
+    expect(proofOf(written(counts(2, 3, 5)), written(counts(3, 5))).inconclusiveReason).to.include('--compare TOPIC=last');
   });
 
   it('leaves out a topic whose records the application reads back and deletes', () => {
-    const requests = ['Produce', 'Fetch'].map((api) => ({ api, topics: ['by-word'] })) as unknown as Run['requests'];
+    const requests = ['Produce', 'Fetch'].map((api) => ({ api, topics: ['by-word'] })) as unknown as RunResult['requests'];
     const proof = proofOf({ requests, ...written(records(ORDERS)) });
     const outcome = proof.after('killed', { requests, ...written(records(ORDERS), records([4], 'by-word')) });
     expect(outcome).to.include({ verdict: 'survived', note: undefined });
@@ -383,16 +388,18 @@ describe('A verdict', () => {
       written(all.map((count, index) => ({ topic: 'counts', key: keyOf(index), value: String(count) })));
     const proof = proofOf({ ...counts(6, 6), compacted: new Set(['counts']) });
     expect(proof.after('bad-record', counts(7, 6)).verdict).to.equal('survived');
-    expect(costOf(proof.after('bad-record', counts(7, 7)))).to.equal('2 wrong');
-    expect(costOf(proof.after('bad-record', counts(7, 5)))).to.equal('1 wrong');
-    expect(costOf(proof.after('killed', counts(7, 6)))).to.equal('1 wrong');
+    expect(describeOutcomeImpact(proof.after('bad-record', counts(7, 7)))).to.equal('2 wrong');
+    expect(describeOutcomeImpact(proof.after('bad-record', counts(7, 5)))).to.equal('1 wrong');
+    expect(describeOutcomeImpact(proof.after('killed', counts(7, 6)))).to.equal('1 wrong');
   });
 
   it('expects no order of a share group, but all of its results', () => {
-    const requests = [{ api: 'ShareFetch', topics: ['orders'], request: { groupId: 'billing' } }] as unknown as Run['requests'];
+    const requests = [
+      { api: 'ShareFetch', topics: ['orders'], request: { groupId: 'billing' } },
+    ] as unknown as RunResult['requests'];
     const proof = proofOf({ requests, ...written(records(ORDERS)) });
     expect(proof.after('killed', written(records(ORDERS.toReversed()))).verdict).to.equal('survived');
-    expect(costOf(proof.after('killed', written(records(except(4)))))).to.equal('1 lost');
+    expect(describeOutcomeImpact(proof.after('killed', written(records(except(4)))))).to.equal('1 lost');
     expect(proof.notes).to.include('billing: order is not checked, because a share group promises none');
   });
 
@@ -412,21 +419,24 @@ describe('A verdict', () => {
       compared: '1 last value of totals',
       ignored: ['totals.value.at'],
     });
-    expect(costOf(proof.after('killed', totals(3, 2, 3, 7)))).to.equal('1 wrong');
+    expect(describeOutcomeImpact(proof.after('killed', totals(3, 2, 3, 7)))).to.equal('1 wrong');
   });
 
   it('leaves out a topic that the application reads back, whatever its name, unless it is the only result', () => {
-    const state = { compacted: new Set(['state']), requests: [{ api: 'ListOffsets', topics: ['state'] }] } as unknown as Run;
+    const state = {
+      compacted: new Set(['state']),
+      requests: [{ api: 'ListOffsets', topics: ['state'] }],
+    } as unknown as RunResult;
     const proof = proofOf({ ...state, ...written(records(ORDERS), records([1, 2], 'state')) });
     expect(proof.after('killed', written(records(ORDERS), records([4], 'state'))).verdict).to.equal('survived');
     expect(proof.notes.join()).to.include('state: not compared, because the application reads it back');
     const alone = proofOf({ ...state, ...written(records([1, 2], 'state')) });
-    expect(costOf(alone.after('killed', written(records([4, 2], 'state'))))).to.equal('1 wrong');
+    expect(describeOutcomeImpact(alone.after('killed', written(records([4, 2], 'state'))))).to.equal('1 wrong');
   });
 
   it('calls committed input without a result lost, even if the application is also stuck', () => {
     const outcome = after('refused-write', { ...stopped, ...written(some([2, 3])) });
-    expect(costOf(outcome)).to.equal('stuck, 9 input records not committed, 1 lost');
+    expect(describeOutcomeImpact(outcome)).to.equal('stuck, 9 input records not committed, 1 lost');
     expect(outcome.lost[0]?.value).to.include('"order":1}');
   });
 
@@ -434,7 +444,7 @@ describe('A verdict', () => {
     const run = (orders: readonly number[]) => printed(orders.flatMap((order) => [`head o${order}`, `line o${order}`]));
     const proof = proofOf(run(ORDERS));
     expect(proof.after('record-twice', run([1, ...ORDERS])).verdict).to.equal('survived');
-    expect(costOf(proof.after('record-twice', run([1, 2, ...ORDERS])))).to.equal('2 twice');
+    expect(describeOutcomeImpact(proof.after('record-twice', run([1, 2, ...ORDERS])))).to.equal('2 twice');
   });
 
   it('ignores an offset that the event has moved', () => {
@@ -447,7 +457,7 @@ describe('A verdict', () => {
 
   it('comes with a note if the input has one partition, or if --ignore names no field', () => {
     const run = { ...written(records(ORDERS)), partitions: new Map([['orders', 1]]) };
-    const { notes } = proofOf(run, run, { ignored: new Map([['invoices', new Set(['value.odrer'])]]) });
+    const { notes } = proofOf(run, run, { ignoredFields: new Map([['invoices', new Set(['value.odrer'])]]) });
     expect(notes.join('\n'))
       .to.match(/^orders: all input is in one partition\. This weakens second-instance/m)
       .and.to.include('invoices.value.odrer: --ignore names it');

@@ -1,10 +1,10 @@
 /** Parses the arguments of `blumfeld prove`. */
 import type { Environment } from '../../basics/environment.ts';
-import { type Accepted, acceptedIn } from '../../prove/accepted.ts';
-import { EVENTS, type Event } from '../../prove/events.ts';
-import { type InputRecord, type InputSchemas, WAYS, type Way } from '../../prove/setup.ts';
+import { type AcceptedFailures, parseAcceptedFailures } from '../../prove/accepted.ts';
+import { PROOF_EVENTS, type ProofEvent } from '../../prove/events.ts';
+import { type InputRecord, type InputSchemas, COMPARISON_MODES, type ComparisonMode } from '../../prove/setup.ts';
 import { withTimestamps } from '../../prove/timestamps.ts';
-import type { Varying } from '../../prove/varying.ts';
+import type { FieldPathsByTopic } from '../../prove/varying.ts';
 import type { TopicToCreate } from '../../broker/settings/environment.ts';
 import { fileText } from '../../basics/file-text.ts';
 import { nearestName } from '../../basics/nearest-name.ts';
@@ -72,7 +72,7 @@ const PROMISES = ['exactly-once', 'at-least-once'];
 export interface ProveOptions extends RunOptions {
   readonly input: readonly InputRecord[];
   readonly schemas: InputSchemas;
-  readonly events: readonly Event[];
+  readonly events: readonly ProofEvent[];
   /** Whether `--only` names the events. */
   readonly isChosen: boolean;
   readonly between: string | undefined;
@@ -82,13 +82,13 @@ export interface ProveOptions extends RunOptions {
   readonly at: number | undefined;
   readonly strikes: number | undefined;
   readonly seed: number;
-  readonly chosen: ReadonlyMap<string, Way>;
-  readonly ignored: Varying;
+  readonly chosen: ReadonlyMap<string, ComparisonMode>;
+  readonly ignored: FieldPathsByTopic;
   readonly unordered: ReadonlySet<string>;
   readonly json: boolean;
   /** The file for a JUnit report. */
   readonly junit: string | undefined;
-  readonly accepted: Accepted;
+  readonly accepted: AcceptedFailures;
   /** The command line that repeats only this event. */
   again(event: string): string;
   readonly keep: string | undefined;
@@ -144,8 +144,8 @@ export function proveOptions(
   };
 }
 
-function eventsOf(only: readonly string[], without: readonly string[]): readonly Event[] {
-  const names = EVENTS.map(({ name }) => name);
+function eventsOf(only: readonly string[], without: readonly string[]): readonly ProofEvent[] {
+  const names = PROOF_EVENTS.map(({ name }) => name);
   const listed = (texts: readonly string[], flag: string): readonly string[] =>
     texts
       .flatMap((text) => text.split(','))
@@ -157,11 +157,11 @@ function eventsOf(only: readonly string[], without: readonly string[]): readonly
         );
       });
   const [wanted, unwanted] = [listed(only.length > 0 ? only : names, '--only'), listed(without, '--without')];
-  return EVENTS.filter(({ name }) => wanted.includes(name) && !unwanted.includes(name));
+  return PROOF_EVENTS.filter(({ name }) => wanted.includes(name) && !unwanted.includes(name));
 }
 
 /** Leaves out the events that need the input of a service. */
-function withoutInput(events: readonly Event[], isChosen: boolean): readonly Event[] {
+function withoutInput(events: readonly ProofEvent[], isChosen: boolean): readonly ProofEvent[] {
   const missing = events.find(({ needsInput }) => needsInput === true);
   if (isChosen && missing !== undefined) throw new Error(`--only ${missing.name} needs a service with --input TOPIC=FILE`);
   return events.filter(({ needsInput }) => needsInput !== true);
@@ -213,7 +213,7 @@ function missingTopics(input: readonly InputRecord[], named: readonly TopicToCre
 }
 
 /** Reads `TOPIC.FIELD`. A topic's name may contain dots, so the field begins at `key` or `value`, or after the last dot. */
-function ignoredOf(texts: readonly string[]): Varying {
+function ignoredOf(texts: readonly string[]): FieldPathsByTopic {
   const ignored = new Map<string, Set<string>>();
   for (const text of texts) {
     const [, topic, field] = /^(.+?)\.((?:key|value)(?:\..+)?)$/.exec(text) ?? /^(.+)\.([^.]+)$/.exec(text) ?? [];
@@ -224,17 +224,17 @@ function ignoredOf(texts: readonly string[]): Varying {
   return ignored;
 }
 
-function choiceOf(text: string): readonly [string, Way] {
-  const way = WAYS.find((one) => text.endsWith(`=${one}`));
+function choiceOf(text: string): readonly [string, ComparisonMode] {
+  const way = COMPARISON_MODES.find((one) => text.endsWith(`=${one}`));
   if (way === undefined) throw new Error(`--compare ${text} must have the form TOPIC=all, TOPIC=last or TOPIC=none`);
   return [text.slice(0, -way.length - 1), way];
 }
 
-function acceptedOf(path: string, files: Files): Accepted {
+function acceptedOf(path: string, files: Files): AcceptedFailures {
   if (files.stat(path) === undefined)
     throw new Error(`--accept ${path}: there is no such file; write blumfeld prove --json ... > ${path}`);
   try {
-    return acceptedIn(fileText(files.readFile(path)));
+    return parseAcceptedFailures(fileText(files.readFile(path)));
   } catch (error) {
     throw new Error(`--accept ${path}: ${(error as Error).message}`, { cause: error });
   }

@@ -1,7 +1,7 @@
 /** Tells the user what a proof is doing, so that it is never silent for long. */
 import { shownLines } from '../../basics/control-characters.ts';
 import type { Clock } from '../../world/clock.ts';
-import { secondsOf } from '../../prove/waiting.ts';
+import { formatWholeSeconds } from '../../prove/waiting.ts';
 
 /** Half of the ten seconds that the manual promises, because timers are late on a busy machine. */
 const EVERY_MS = 5000;
@@ -38,7 +38,7 @@ export class Progress {
   #wait(): void {
     this.#timer?.cancel();
     this.#timer = this.#clock.after(EVERY_MS, () =>
-      this.show(`    ...  ${this.#step}, ${secondsOf(this.#clock.monotonic() - this.#startedMs)}: ${this.state}`),
+      this.show(`    ...  ${this.#step}, ${formatWholeSeconds(this.#clock.monotonic() - this.#startedMs)}: ${this.state}`),
     );
   }
 }

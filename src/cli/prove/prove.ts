@@ -5,13 +5,19 @@
 import { dirname } from 'node:path';
 import { shownJson, shownLines } from '../../basics/control-characters.ts';
 import { Broker } from '../../broker/broker.ts';
-import { isAccepted } from '../../prove/accepted.ts';
-import { junitOf } from '../../prove/junit.ts';
-import { baselineOf } from '../../prove/baseline.ts';
-import { type Outcome, strike } from '../../prove/proof.ts';
-import { type Event, EVENTS } from '../../prove/events.ts';
-import { EXIT, exitCodeOf, jsonOf, lineOf, reportOf } from '../../prove/report.ts';
-import type { Setup } from '../../prove/setup.ts';
+import { isAcceptedFailure } from '../../prove/accepted.ts';
+import { formatJunitReport } from '../../prove/junit.ts';
+import { recordBaseline } from '../../prove/baseline.ts';
+import { type EventOutcome, proveEvent } from '../../prove/proof.ts';
+import { type ProofEvent, PROOF_EVENTS } from '../../prove/events.ts';
+import {
+  PROVE_EXIT_CODES,
+  getProofExitCode,
+  formatOutcomeJson,
+  formatProgressLine,
+  formatProofReport,
+} from '../../prove/report.ts';
+import type { ProofSetup } from '../../prove/setup.ts';
 import { messageOf } from '../../basics/thrown.ts';
 import { NodeClock } from '../../world/node-clock.ts';
 import { NodeFiles } from '../../world/node-files.ts';
@@ -30,11 +36,11 @@ export const PROVE = command({
     'runs an application again and again, each time with one event of production, and reports what was lost, doubled or wrong',
   flags: PROVE_FLAGS,
   split: splitAtCommand,
-  complaint: (error) => ({ line: `blumfeld: ${messageOf(error)}`, exitCode: EXIT.unusable }),
+  complaint: (error) => ({ line: `blumfeld: ${messageOf(error)}`, exitCode: PROVE_EXIT_CODES.unusable }),
   async run(args) {
     if (args.values.list) {
-      process.stdout.write(EVENTS.map(({ name, about }) => `${name.padEnd(17)}${about}\n`).join(''));
-      return EXIT.survived;
+      process.stdout.write(PROOF_EVENTS.map(({ name, description }) => `${name.padEnd(17)}${description}\n`).join(''));
+      return PROVE_EXIT_CODES.survived;
     }
     const files = new NodeFiles();
     const given = proveOptions(args, process.env, files);
@@ -43,10 +49,10 @@ export const PROVE = command({
     // Node.js would end with exit code 1, which says that the application has failed.
     onSignals(
       () => interruption.abort(new Error('interrupted')),
-      () => process.exit(EXIT.unusable),
+      () => process.exit(PROVE_EXIT_CODES.unusable),
     );
     process.on('uncaughtException', (error) => {
-      process.exitCode = EXIT.unusable;
+      process.exitCode = PROVE_EXIT_CODES.unusable;
       interruption.abort(new Error(`not judged, because prove itself has failed: ${messageOf(error)}`));
     });
     const clock = new NodeClock();
@@ -65,34 +71,34 @@ export const PROVE = command({
   },
 });
 
-async function proveAll(options: ProveOptions, setup: Setup, files: Files, progress: Progress): Promise<number> {
+async function proveAll(options: ProveOptions, setup: ProofSetup, files: Files, progress: Progress): Promise<number> {
   const { json, junit, accepted, command, again } = options;
   if (junit !== undefined) files.makeDirectory(dirname(junit));
   const startedMs = setup.clock.monotonic();
   progress.begin('without an event');
   if (!json) progress.show('Two runs without an event');
-  const baseline = await baselineOf(setup, options.isExactlyOnce);
-  const outcomes: Outcome[] = [];
-  for (const event of baseline.quiet.kind === 'tests' ? eventsForTests(options) : options.events) {
+  const baseline = await recordBaseline(setup, options.isExactlyOnce);
+  const outcomes: EventOutcome[] = [];
+  for (const event of baseline.stats.kind === 'tests' ? eventsForTests(options) : options.events) {
     progress.begin(event.name);
-    const outcome = await strike(setup, event, baseline);
+    const outcome = await proveEvent(setup, event, baseline);
     outcomes.push(outcome);
-    if (json) process.stdout.write(`${shownJson(jsonOf(outcome, baseline.notes))}\n`);
-    else progress.show(lineOf(outcome));
+    if (json) process.stdout.write(`${shownJson(formatOutcomeJson(outcome, baseline.notes))}\n`);
+    else progress.show(formatProgressLine(outcome));
   }
   const totalMs = setup.clock.monotonic() - startedMs;
-  const isKnown = (outcome: Outcome): boolean => isAccepted(outcome, accepted);
-  const proof = { baseline, outcomes, totalMs, seed: setup.seed, isKnown, again };
-  if (!json) process.stdout.write(shownLines(reportOf(proof)));
-  if (junit !== undefined) files.writeFile(junit, junitOf(command.join(' '), proof));
+  const isKnown = (outcome: EventOutcome): boolean => isAcceptedFailure(outcome, accepted);
+  const proof = { baseline, outcomes, totalMs, seed: setup.seed, isKnownFailure: isKnown, formatRerunCommand: again };
+  if (!json) process.stdout.write(shownLines(formatProofReport(proof)));
+  if (junit !== undefined) files.writeFile(junit, formatJunitReport(command.join(' '), proof));
   setup.signal.throwIfAborted();
-  return exitCodeOf(proof);
+  return getProofExitCode(proof);
 }
 
 /** Leaves out the events that end the process, because tests cannot continue where they were. */
-function eventsForTests({ events, isChosen }: ProveOptions): readonly Event[] {
-  const stopping = events.find(({ stop }) => stop !== undefined);
+function eventsForTests({ events, isChosen }: ProveOptions): readonly ProofEvent[] {
+  const stopping = events.find(({ stopSignal }) => stopSignal !== undefined);
   if (isChosen && stopping !== undefined)
     throw new Error(`--only ${stopping.name} needs a producer, or a service with --input TOPIC=FILE; this command runs tests`);
-  return events.filter(({ stop }) => stop === undefined);
+  return events.filter(({ stopSignal }) => stopSignal === undefined);
 }

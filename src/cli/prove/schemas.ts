@@ -76,7 +76,7 @@ export class SchemaMapping implements InputSchemas {
       }
   }
 
-  async mapped(records: readonly InputRecord[], broker: Broker): Promise<readonly InputRecord[]> {
+  async remapSchemaIds(records: readonly InputRecord[], broker: Broker): Promise<readonly InputRecord[]> {
     if (!records.some((one) => PARTS.some((part) => namedIn(one, part) ?? isWrittenAsJson(one, part)))) return records;
     const registry = await broker.ownRegistry();
     if (registry === undefined) return records;

@@ -2,7 +2,7 @@
 import { basename, join, resolve } from 'node:path';
 import type { Broker, BrokerSources } from '../../broker/broker.ts';
 import { freePorts } from '../../broker/clusters/cluster-ports.ts';
-import { BROKER_SETTINGS, type Instance, INSTANCES, type Setup } from '../../prove/setup.ts';
+import { BROKER_SETTINGS, type InstanceNumber, INSTANCE_NUMBERS, type ProofSetup } from '../../prove/setup.ts';
 import type { Clock } from '../../world/clock.ts';
 import type { Files } from '../../world/files.ts';
 import { NodeNetwork } from '../../world/node-network.ts';
@@ -22,12 +22,12 @@ const OF_TESTS =
 const DEFAULTS = { origin: 'default', values: new Map(Object.entries(BROKER_SETTINGS)) };
 
 /** Hidden, because `--check` may list the folder of the run. */
-const directoryOf = (folder: string, instance: Instance): string => resolve(folder, `.instance-${instance}`);
+const directoryOf = (folder: string, instance: InstanceNumber): string => resolve(folder, `.instance-${instance}`);
 
 interface Machine {
   readonly clock: Clock;
   readonly files: Files;
-  readonly progress: Setup['progress'];
+  readonly progress: ProofSetup['reportProgress'];
   /** Stops the proof for a reason. */
   readonly interruption: AbortController;
 }
@@ -36,11 +36,11 @@ export function setupOf(
   options: ProveOptions,
   { clock, files, interruption, progress }: Machine,
   startBroker: (sources: BrokerSources) => Promise<Broker>,
-): Setup {
+): ProofSetup {
   const { command, input, ignored, unordered, chosen, seed, strikes, at, keep, between, check } = options;
   const machine = { clock, files, signal: interruption.signal };
   const portsByFolder = new Map<string, readonly number[]>();
-  const variables = (folder: string, instance: Instance = 1) => ({
+  const variables = (folder: string, instance: InstanceNumber = 1) => ({
     ...process.env,
     BLUMFELD_RUN_DIR: folder,
     BLUMFELD_INSTANCE_DIR: directoryOf(folder, instance),
@@ -49,17 +49,17 @@ export function setupOf(
   return {
     input,
     schemas: options.schemas,
-    ignored,
-    unordered,
-    chosen,
+    ignoredFields: ignored,
+    unorderedTopics: unordered,
+    comparisonModeByTopic: chosen,
     seed,
-    strikes,
-    at,
-    settledMs: SETTLED_MS,
-    stuckMs: STUCK_MS,
-    isNamedAsTests: command.some((word) => OF_TESTS.test(basename(word))),
+    strikeCount: strikes,
+    strikeAtFraction: at,
+    settleTimeMs: SETTLED_MS,
+    stuckTimeoutMs: STUCK_MS,
+    isTestCommand: command.some((word) => OF_TESTS.test(basename(word))),
     clock,
-    progress,
+    reportProgress: progress,
     signal: interruption.signal,
     async startBroker(worstCase = false) {
       const broker = await startBroker({
@@ -79,8 +79,8 @@ export function setupOf(
     async prepare(run) {
       const folder = keep === undefined ? temporaryPath(`blumfeld-prove-${process.pid}-${run}`) : join(keep, run);
       await files.removeLater(folder);
-      for (const instance of INSTANCES) files.makeDirectory(directoryOf(folder, instance));
-      portsByFolder.set(folder, await freePorts(new NodeNetwork(), '127.0.0.1', INSTANCES.length));
+      for (const instance of INSTANCE_NUMBERS) files.makeDirectory(directoryOf(folder, instance));
+      portsByFolder.set(folder, await freePorts(new NodeNetwork(), '127.0.0.1', INSTANCE_NUMBERS.length));
       if (between !== undefined) await runBetween(between, variables(folder), folder, machine);
       return folder;
     },
@@ -92,9 +92,9 @@ export function setupOf(
       check === undefined
         ? undefined
         : (broker, folder) => rowsOf(check, environmentFor(broker, options, variables(folder)), folder, machine),
-    output: (folder, instance = 1) => lastLines(files, join(folder, OUTPUT[instance])),
-    printedBytes: (folder) => files.stat(join(folder, OUTPUT[1]))?.size ?? 0,
-    async clear(folder) {
+    readOutputTail: (folder, instance = 1) => lastLines(files, join(folder, OUTPUT[instance])),
+    getOutputSizeBytes: (folder) => files.stat(join(folder, OUTPUT[1]))?.size ?? 0,
+    async removeRunFolder(folder) {
       if (keep === undefined) await removeTemporary(files, folder);
     },
   };
