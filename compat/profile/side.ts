@@ -1,6 +1,6 @@
 /** The connections of all users to one of the compared clusters. Repeats requests after errors that pass by themselves. */
 import { getOrAdd } from '../../src/basics/map-entries.ts';
-import { errorsIn } from '../../src/lab/client-errors.ts';
+import { extractResponseErrors } from '../../src/lab/client-errors.ts';
 import { type ApiName, APIS, type ApiTypes } from '../../src/wire/generated/apis.ts';
 import { ERROR_NAMES, ErrorCode } from '../../src/wire/generated/errors.ts';
 import { address } from '../../test/support/plain-client.ts';
@@ -30,7 +30,7 @@ const PASSING = /^(?:COORDINATOR_|NOT_COORDINATOR|NOT_LEADER|NOT_CONTROLLER|CONC
 const PATIENCE_MS = 60_000;
 
 export const errorsOf = (answer: object): string[] =>
-  errorsIn({ ...answer }, {}).map(({ errorCode = ErrorCode.NONE }) => ERROR_NAMES.get(errorCode) ?? `${errorCode}`);
+  extractResponseErrors({ ...answer }, {}).map(({ errorCode = ErrorCode.NONE }) => ERROR_NAMES.get(errorCode) ?? `${errorCode}`);
 
 export class Side {
   /** The address of each broker. */

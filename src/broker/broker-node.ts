@@ -266,7 +266,7 @@ export class BrokerNode implements BrokerTarget, OwnTarget {
   }
 
   async source() {
-    return (await this.laboratory).source;
+    return (await this.laboratory).inspectionSource;
   }
 
   coordinatorOf(): Promise<Laboratory> {
@@ -283,7 +283,7 @@ export class BrokerNode implements BrokerTarget, OwnTarget {
 
   async *followRequests(filter?: RequestFilter): AsyncGenerator<RecordedRequest> {
     const recorder = await (await this.laboratory).requests();
-    for await (const { requests } of recorder.follow(filter, (await this.laboratory).ending)) yield* requests;
+    for await (const { requests } of recorder.follow(filter, (await this.laboratory).shutdownSignal)) yield* requests;
   }
 
   async reset(): Promise<void> {
@@ -299,7 +299,7 @@ export class BrokerNode implements BrokerTarget, OwnTarget {
   }
 
   async report(options?: ReportOptions) {
-    return (await import('../lab/report.ts')).reportOfBrokers(this.isRunning ? [this.laboratory] : [], options);
+    return (await import('../lab/report.ts')).buildBrokersReport(this.isRunning ? [this.laboratory] : [], options);
   }
 
   get faults(): Faults {
@@ -321,22 +321,22 @@ export class BrokerNode implements BrokerTarget, OwnTarget {
     for (const path of this.dataDirs) if (isTemporary(path)) temporaryPath(`${basename(path)}${SNAPSHOTS}`);
     let examiner: Promise<Examiner> | undefined;
     const laboratory = new Loaded({
-      running: () => this.running,
+      getRunningBroker: () => this.running,
       ...this.#machine,
       faults: this.faults,
-      time: () => this.time,
+      getVirtualClock: () => this.time,
       vitals: async () => (await (examiner ??= examinerOfProcess())).vitals(),
       bootstrapServers: this.addresses.bootstrapServers,
       version: async () => (await import('./version.ts')).version(),
       machineClock: new NodeClock(),
-      administered: this.#administered,
-      administeredOffset: this.#administeredOffset,
+      startupAdminRecords: this.#administered,
+      startupMetadataOffset: this.#administeredOffset,
       fork: async () => {
         const fork = await this.fork({}, { ...this.#options.control, port: 0, token: this.addresses.controlToken });
         return { ...fork.addresses, stop: () => fork.stop() };
       },
       restart: (options) => this.restart(options),
-      unchangedTopics: this.running.profileState && (() => this.running.profileState?.unchangedTopics() ?? []),
+      listUnchangedTopics: this.running.profileState && (() => this.running.profileState?.unchangedTopics() ?? []),
       writeSchemas: this.#options.imitation?.schemas?.write,
       createTopics: (others) => createTopics(this.running.services.controller, [...topicsOf(this.#options), ...others]),
     });

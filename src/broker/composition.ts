@@ -130,12 +130,12 @@ export async function compose(options: CompositionOptions): Promise<RunningBroke
     followConfigs(services, options, listeners, securities);
     const logDenial = options.profile && (await import('./security/denial-log.ts')).denialLog(services);
     services.authorizer?.onDenial?.((denial) => {
-      interception.clientErrors.denied(denial);
+      interception.clientErrors.recordDenial(denial);
       logDenial?.(denial);
     });
     const parts = { services, listeners, securities, interception, turnMeter, hasPeers, undo };
     const { clientDispatch, ownDispatch } = await layeredDispatches(options, parts);
-    followSchemaValidation({ services, ownDispatch, elsewhere });
+    followSchemaValidation({ services, getInternalDispatch: ownDispatch, remoteBrokers: elsewhere });
     await listeners.reopen();
     const serve = (): void => listeners.serve(clientDispatch(), services.quotas);
     // Followers have to fetch the schemas of a profile. Without them, no client sees the broker before it has the whole profile.
@@ -143,7 +143,10 @@ export async function compose(options: CompositionOptions): Promise<RunningBroke
     if (hasFollowers) serve();
     const { profile } = options;
     const profileState =
-      profile && (await (await import('./like/profile-start.ts')).startProfile(profile, { services, ownDispatch, elsewhere }));
+      profile &&
+      (await (
+        await import('./like/profile-start.ts')
+      ).startProfile(profile, { services, getInternalDispatch: ownDispatch, remoteBrokers: elsewhere }));
     if (!hasFollowers) serve();
     let isStopped = false;
     if ((!metadata.isOnlyVoter || !isBroker(settings)) && options.topics.length > 0) {
@@ -176,15 +179,15 @@ export async function compose(options: CompositionOptions): Promise<RunningBroke
       intercept: interception.add.bind(interception),
       services,
       telemetry,
-      ownDispatch,
-      elsewhere,
+      getInternalDispatch: ownDispatch,
+      remoteBrokers: elsewhere,
       securities,
       worstCase,
       profile: profile?.imitation.profile,
       profileState,
       keepClients: (ms) => {
         listeners.keepOpen(ms);
-        services.groups.extendMemberSessions(ms, interception.goneMembers(listeners.connections));
+        services.groups.extendMemberSessions(ms, interception.getDisconnectedMemberIds(listeners.connections));
       },
       stop,
     };

@@ -66,7 +66,7 @@ export async function layeredDispatches(options: StorageOptions, parts: Parts): 
     // Runs what tests add: faults, the recording of requests, and the wait for a reset.
     { aroundDispatch: (next) => interception.wrapDispatch(next) },
     { aroundDispatch: (next) => loggers.logRequests(next, world.clock) },
-    worstCase && { aroundDecoding: (next) => (given) => worstCase.forClients(given, next) },
+    worstCase && { aroundDecoding: (next) => (given) => worstCase.createClientDispatch(given, next) },
     // Here `createDispatch` forwards the request to the controller, or decodes it and applies the quotas.
     acls && { aroundHandlers: acls.wrapHandlersInGuards },
     // Notes what the client has asked, for explanations.
@@ -84,7 +84,7 @@ export async function layeredDispatches(options: StorageOptions, parts: Parts): 
       if (acls === undefined && olderRelease === undefined && worstCase === undefined) return dispatch;
       const own = { ...services, olderRelease: undefined, authorizer: services.authorizer && ALLOWS_ALL };
       const plain = innerDispatch([keyStores], own, forward);
-      return worstCase?.forOwnRequests(services, plain) ?? plain;
+      return worstCase?.createInternalDispatch(services, plain) ?? plain;
     },
   };
 }

@@ -9,7 +9,7 @@ import type { RecordedRequest } from '../lab/requests/recorded-request.ts';
 import type { RequestFilter } from '../lab/requests/request-recorder.ts';
 import type { SnapshotStore } from '../lab/snapshots/restorable.ts';
 import type { SnapshotInfo } from '../lab/snapshots/snapshot-folder.ts';
-import type { Source } from '../lab/sources/source.ts';
+import type { InspectionSource } from '../lab/sources/source.ts';
 import type { Condition, Met, WaitOptions } from '../lab/waiting/condition.ts';
 import { withEarlyRequests } from '../lab/waiting/early-requests.ts';
 import type { VirtualClock } from '../world/virtual-clock.ts';
@@ -19,7 +19,7 @@ import type { ReportOptions } from '../lab/report.ts';
 export interface Target extends Pick<TestKafka, 'faults' | 'time' | 'reset' | 'clear' | 'explain' | 'stop'> {
   /** Waits until the brokers show all that their clients have been told is done. */
   settle(topic?: string): Promise<unknown>;
-  source(): Promise<Source>;
+  source(): Promise<InspectionSource>;
   report(options?: ReportOptions): Promise<{ readonly text: string }>;
   /** The running brokers in this process. */
   brokers(): readonly RunningBroker[];
@@ -40,7 +40,7 @@ export function warn(warning: string | undefined): void {
 }
 
 const warnOfOptions = async (called: 'messages' | 'tail', options: unknown) =>
-  (await import('../lab/waiting/unknown-properties.ts')).wrongOptions(called, options).forEach(warn);
+  (await import('../lab/waiting/unknown-properties.ts')).findOptionWarnings(called, options).forEach(warn);
 
 /** The functions that `Broker` and `Cluster` share. */
 export abstract class TestKafka {
@@ -85,14 +85,14 @@ export abstract class TestKafka {
     await check('messages', topic);
     await warnOfOptions('messages', options);
     await this.#target.settle(topic);
-    return (await import('../lab/messages.ts')).messagesOf(await this.#target.source(), topic, options);
+    return (await import('../lab/messages.ts')).readTopicMessages(await this.#target.source(), topic, options);
   }
 
   /** Yields each message of the topic as soon as consumers can read it, until the loop breaks, the signal aborts, or `stop`. */
   async *tail(topic: string, options?: TailOptions): AsyncGenerator<Message> {
     await Promise.all([check('tail', topic), warnOfOptions('tail', options)]);
-    const { tailOf } = await import('../lab/messages.ts');
-    yield* tailOf(await this.#target.source(), topic, () => this.#target.settle(topic), options);
+    const { tailTopic } = await import('../lab/messages.ts');
+    yield* tailTopic(await this.#target.source(), topic, () => this.#target.settle(topic), options);
   }
 
   /**
@@ -101,10 +101,12 @@ export abstract class TestKafka {
    */
   async waitFor<C extends Condition>(condition: C, options?: WaitOptions): Promise<Met<C>> {
     return withEarlyRequests(this.#target.brokers(), condition, async (takeEarlyRequests) => {
-      const { readsState, unknownProperties, wrongOptions } = await import('../lab/waiting/unknown-properties.ts');
-      unknownProperties(condition).forEach(warn);
-      wrongOptions('waitFor', options).forEach(warn);
-      if (readsState(condition)) await this.#target.settle();
+      const { isStateCondition, findUnknownPropertyWarnings, findOptionWarnings } = await import(
+        '../lab/waiting/unknown-properties.ts'
+      );
+      findUnknownPropertyWarnings(condition).forEach(warn);
+      findOptionWarnings('waitFor', options).forEach(warn);
+      if (isStateCondition(condition)) await this.#target.settle();
       const { waitFor } = await import('../lab/waiting.ts');
       return waitFor(await this.#target.source(), condition, { ...options, takeEarlyRequests });
     });

@@ -1,7 +1,7 @@
 /** Runs an operation on one broker, or on all brokers of a cluster, and merges their responses. */
 import { CATCH_UP_TIMEOUT_MS } from '../api/shared/caught-up.ts';
 import type { Laboratory } from '../lab/laboratory.ts';
-import { SETTLING_MS, type SettlingScope, settleAll, warningOf } from '../lab/settling.ts';
+import { SETTLE_TIMEOUT_MS, type SettlingScope, settleAllNodes, formatPendingWorkWarning } from '../lab/settling.ts';
 import { Failure, type FailureCode, failureOf } from './failure.ts';
 import { withSilenceTimeout } from './silent-brokers.ts';
 import type { Checked, Operation } from './operation.ts';
@@ -44,7 +44,7 @@ export function actorWith(
 
 function runOnBroker(operation: Operation, laboratory: Laboratory, input: Checked): unknown {
   if (operation.runsOn === 'registry') throw new Error(`${operation.path} needs the schema registry, not a broker`);
-  if (operation.runsOn === 'source') return operation.run(laboratory.source, input);
+  if (operation.runsOn === 'source') return operation.run(laboratory.inspectionSource, input);
   if (operation.runsOn !== 'kafka') return operation.run(laboratory, input);
   return operation.run(withSilenceTimeout(laboratory.kafka, laboratory, input.timeout), input);
 }
@@ -126,10 +126,10 @@ export async function settle(
   const silence = ({ broker, error }: Acted): readonly string[] =>
     error?.code === 'unavailable' ? [] : [`broker ${broker} does not respond`];
   const finish = async (actor: Actor, scope: SettlingScope): Promise<readonly string[]> => {
-    const acted = await ask(actor, FINISH_WORK, scope, SETTLING_MS + CATCH_UP_TIMEOUT_MS);
+    const acted = await ask(actor, FINISH_WORK, scope, SETTLE_TIMEOUT_MS + CATCH_UP_TIMEOUT_MS);
     return (acted.answer as { readonly unfinished?: readonly string[] } | undefined)?.unfinished ?? silence(acted);
   };
-  if (!isWhole) return warningOf((await Promise.all(actors.map((actor) => finish(actor, { topic })))).flat());
+  if (!isWhole) return formatPendingWorkWarning((await Promise.all(actors.map((actor) => finish(actor, { topic })))).flat());
   const nodes = actors.map(async (actor) => {
     const acted = await ask(actor, METADATA_OFFSET, {}, CATCH_UP_TIMEOUT_MS);
     if (acted.error?.code === 'unavailable') return [];
@@ -137,7 +137,7 @@ export async function settle(
     const settleOne = async (scope: SettlingScope) => (acted.error === undefined ? finish(actor, scope) : silence(acted));
     return [{ id: actor.id, metadataOffset: () => metadataOffset, settle: settleOne }];
   });
-  return settleAll((await Promise.all(nodes)).flat(), topic);
+  return settleAllNodes((await Promise.all(nodes)).flat(), topic);
 }
 
 /** Runs the operation on the first available broker. */

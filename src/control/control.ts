@@ -5,7 +5,7 @@ import { hasLongTexts, jsonPieces } from '../basics/json-pieces.ts';
 import { parsedJson } from '../basics/json.ts';
 import type { Router } from '../basics/router.ts';
 import { isError } from '../basics/thrown.ts';
-import { warningOf } from '../lab/settling.ts';
+import { formatPendingWorkWarning } from '../lab/settling.ts';
 import type { Restorable } from '../lab/snapshots/restorable.ts';
 import type { HttpAnswer, HttpHandler, HttpRequest } from '../world/http.ts';
 import { type Actor, actorsOf, actTogether, catchUp, settle } from './acting.ts';
@@ -188,7 +188,7 @@ function settledFor(operation: Operation, { parameters, timeout }: Checked, name
   const { topic } = parameters as { readonly topic?: string };
   const settling = settle(actors, options.isCluster && named === undefined, topic, timeout);
   if (timeout === undefined) return settling;
-  return withinShare('settling', timeout, settling, warningOf(['the brokers are still working on them']));
+  return withinShare('settling', timeout, settling, formatPendingWorkWarning(['the brokers are still working on them']));
 }
 
 /** `named`: the only broker that performs the operation. */

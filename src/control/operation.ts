@@ -23,7 +23,7 @@ import type { Laboratory } from '../lab/laboratory.ts';
 import { Failure } from './failure.ts';
 import type { SilenceTimeout } from './silence-timeout.ts';
 import type { SchemaRegistry } from '../registry/client/schema-registry.ts';
-import type { Source } from '../lab/sources/source.ts';
+import type { InspectionSource } from '../lab/sources/source.ts';
 
 interface Described<P extends TProperties, B extends TSchema> {
   readonly method: 'GET' | 'POST' | 'PUT' | 'DELETE';
@@ -105,7 +105,7 @@ export type Sent<T> = T extends readonly (infer E)[]
 export type Act<G = object> = (parameters: G, signal: AbortSignal) => Promise<unknown>;
 
 /** Returns all brokers of a cluster as one source, for one request. */
-export type SourceOf = (input: Checked) => Promise<Source>;
+export type SourceOf = (input: Checked) => Promise<InspectionSource>;
 
 interface Answered<P extends TProperties, B extends TSchema, A extends TSchema> extends Described<P, B> {
   readonly answer: A;
@@ -158,7 +158,7 @@ type Runner =
       runOnKafka(kafka: Kafka, input: Checked): unknown;
     }
   /** The partitions and groups of a broker, a whole cluster or any Kafka. */
-  | { readonly runsOn: 'source'; run(source: Source, input: Checked): unknown }
+  | { readonly runsOn: 'source'; run(source: InspectionSource, input: Checked): unknown }
   /** A single broker or a whole cluster, but not one broker of a cluster. */
   | { readonly runsOn: 'restorable'; run(target: Restorable, input: Checked): unknown }
   /** The schema registry, without a broker. */
@@ -234,14 +234,16 @@ export function stream<A extends TSchema, P extends TProperties = TProperties, B
   return { ...one, ...AS_LINES, runsOn: 'broker' };
 }
 
-export const streamOfSource = <A extends TSchema, P extends TProperties>(one: Streaming<P, TSchema, A, Source>): Operation => ({
+export const streamOfSource = <A extends TSchema, P extends TProperties>(
+  one: Streaming<P, TSchema, A, InspectionSource>,
+): Operation => ({
   ...one,
   ...AS_LINES,
   runsOn: 'source',
 });
 
 export const operationOfSource = <A extends TSchema, P extends TProperties>(
-  one: Answered<P, TSchema, A> & { run(source: Source, input: Input<P, TSchema>): Promise<Sent<Static<A>>> },
+  one: Answered<P, TSchema, A> & { run(source: InspectionSource, input: Input<P, TSchema>): Promise<Sent<Static<A>>> },
 ): Operation => ({ ...one, ...AS_JSON, runsOn: 'source' });
 
 export const worksWithAnyKafka = ({ runsOn }: Operation): boolean => ['kafka', 'broker or kafka', 'source'].includes(runsOn);

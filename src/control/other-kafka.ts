@@ -1,5 +1,5 @@
 /** The control interface of a fixture that uses another Kafka, for the libraries for Java and Python. */
-import { reportOfKafka } from '../lab/report.ts';
+import { buildExternalClusterReport } from '../lab/report.ts';
 import type { SchemaRegistry } from '../registry/client/schema-registry.ts';
 import { NeedsBlumfeld } from '../other-kafka/needs-blumfeld.ts';
 import type { OtherKafka } from '../other-kafka/other-kafka.ts';
@@ -33,7 +33,7 @@ const ownOperations = (cluster: OtherKafka): Readonly<Record<string, (input: Che
   'DELETE faults': () => ({ removed: 0 }),
   'POST time/reset': () => ({ now: cluster.kafka.clock.now() }),
   'GET explain': ({ parameters }) => cluster.explain(parameters),
-  'GET report': ({ parameters }) => reportOfKafka(cluster, parameters),
+  'GET report': ({ parameters }) => buildExternalClusterReport(cluster, parameters),
   'GET explain/reset': () => ({ text: cluster.disturbance, causes: [], recoveries: [] }),
 });
 

@@ -12,7 +12,7 @@ import { withSilenceTimeout } from './silent-brokers.ts';
 import { type Operation, operationOfKafka } from './operation.ts';
 import type { AnyKafka } from './pages.ts';
 import { OPERATIONS } from './table.ts';
-import { sourceOfKafka } from '../lab/sources/kafka-source.ts';
+import { createRemoteClusterSource } from '../lab/sources/kafka-source.ts';
 
 export interface ReadCluster {
   readonly clusterId: string;
@@ -125,7 +125,7 @@ export function actorOfKafka(kafka: Kafka, byteRate: number): Actor {
       if (operation.changes) forget();
       const cluster = operation.changes ? kafka : withSilenceTimeout(careful, kafka, input.timeout);
       if (operation.runsOn === 'source')
-        return operation.run(sourceOfKafka(cluster, { pollMs: POLL_MS, signal: input.signal }), input);
+        return operation.run(createRemoteClusterSource(cluster, { pollIntervalMs: POLL_MS, signal: input.signal }), input);
       if (operation.runsOn === 'kafka') return operation.run(cluster, input);
       if (operation.runsOn === 'broker or kafka') return operation.runOnKafka(cluster, input);
       throw new Failure('missing', `only brokers of Blumfeld have ${operation.path}`);

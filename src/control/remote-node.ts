@@ -2,7 +2,7 @@
 import { basename } from 'node:path';
 import type { PartitionEnd } from '../lab/clearing/clearing.ts';
 import type { OpenWrite } from '../lab/snapshots/former-producers.ts';
-import type { Former, Places, SnapshotNode, StartState } from '../lab/snapshots/node-snapshots.ts';
+import type { PreResetClientState, DirectoryIdsByReplica, SnapshotNode, StartState } from '../lab/snapshots/node-snapshots.ts';
 import type { Actor } from './acting.ts';
 import { NODE_OPERATIONS } from './operations/nodes.ts';
 import { operationRouter } from './routing.ts';
@@ -21,13 +21,13 @@ export function nodeElsewhere(actor: Actor, signal?: AbortSignal): SnapshotNode 
   return {
     id: actor.id,
     hold: (isReplaced) => ask('hold', { isReplaced }),
-    former: () => ask<Former>('former'),
+    former: () => ask<PreResetClientState>('former'),
     openWrites: async () => (await ask<{ readonly writes: readonly OpenWrite[] }>('open-writes')).writes,
     resume: (former) => ask('resume', former),
     release: () => ask('release'),
     copy: (folders, part) => ask('copy', { ...nameOf(folders), part }),
     finish: (folders) => ask('finish', nameOf(folders)),
-    receive: (folders) => ask<Places>('receive', nameOf(folders)),
+    receive: (folders) => ask<DirectoryIdsByReplica>('receive', nameOf(folders)),
     replaceTopics: (folders, places) => ask('replace-topics', { ...nameOf(folders), places }),
     raiseFirstLeaderEpoch: async (epoch) => (await ask<{ readonly epoch: number }>('first-leader-epoch', { epoch })).epoch,
     startState: () => ask<StartState>('start-state'),

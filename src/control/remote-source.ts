@@ -1,9 +1,9 @@
 /** The brokers of other processes as a source. Requests go through their control interfaces, past faults, ACLs and quotas. */
 import { type Ask, type Kafka, versionOf } from '../client/kafka.ts';
-import { askBy } from '../lab/own-broker.ts';
-import { kafkaOfBrokers, type OneBroker, unavailable } from '../lab/sources/brokers-kafka.ts';
-import { sourceOfKafka } from '../lab/sources/kafka-source.ts';
-import type { Source } from '../lab/sources/source.ts';
+import { createRequestSender } from '../lab/own-broker.ts';
+import { createMultiBrokerClient, type SingleBrokerClient, createUnavailableError } from '../lab/sources/brokers-kafka.ts';
+import { createRemoteClusterSource } from '../lab/sources/kafka-source.ts';
+import type { InspectionSource } from '../lab/sources/source.ts';
 import { Refusal } from '../wire/refusal.ts';
 import type { Clock } from '../world/clock.ts';
 import { type Actor, reported } from './acting.ts';
@@ -13,7 +13,11 @@ import { LATEST_RESET, type LatestReset, OWN_REQUEST } from './operations/nodes.
 
 const POLL_MS = 50;
 
-export function sourceElsewhere(actors: readonly Actor[], input: Checked, world: Pick<Kafka, 'clock' | 'random'>): Source {
+export function sourceElsewhere(
+  actors: readonly Actor[],
+  input: Checked,
+  world: Pick<Kafka, 'clock' | 'random'>,
+): InspectionSource {
   const { clock: machine, random } = world;
   // Tests move the clocks of the brokers, which determine the age of a transaction.
   let aheadMs = 0;
@@ -25,29 +29,29 @@ export function sourceElsewhere(actors: readonly Actor[], input: Checked, world:
     steady: machine.steady,
   };
   const askOf = (actor: Actor, groupId?: string): Ask =>
-    askBy(versionOf, async (request) => {
+    createRequestSender(versionOf, async (request) => {
       const body = { request: request.toString('base64'), groupId };
       const { response, nowMs } = (await actor.act(OWN_REQUEST, { ...input, parameters: {}, body }).catch((error: unknown) => {
         const { code, message } = failureOf(error);
         if (code === 'missing') throw new Refusal(code, message);
-        throw code === 'unavailable' ? unavailable(`broker ${actor.id}`, message) : error;
+        throw code === 'unavailable' ? createUnavailableError(`broker ${actor.id}`, message) : error;
       })) as { readonly response: string; readonly nowMs: number };
       aheadMs = nowMs - machine.now();
       return Buffer.from(response, 'base64');
     });
-  const brokers = new Map<number, OneBroker>();
+  const brokers = new Map<number, SingleBrokerClient>();
   for (const actor of actors)
     brokers.set(actor.id, { any: askOf(actor), coordinator: (groupId, name, request) => askOf(actor, groupId)(name, request) });
-  const kafka = kafkaOfBrokers(() => brokers, { clock, random });
-  const source = sourceOfKafka(kafka, { pollMs: POLL_MS, signal: input.signal });
-  const topicWithResets: Source['topic'] = async (name, indexes) => {
+  const kafka = createMultiBrokerClient(() => brokers, { clock, random });
+  const source = createRemoteClusterSource(kafka, { pollIntervalMs: POLL_MS, signal: input.signal });
+  const topicWithResets: InspectionSource['getTopic'] = async (name, indexes) => {
     const before = await resetOf(name, actors, input);
-    const topic = await source.topic(name, indexes);
+    const topic = await source.getTopic(name, indexes);
     const after = await resetOf(name, actors, input);
     const isBeingReplaced = before.isBeingReplaced || after.isBeingReplaced || before.resetNumber !== after.resetNumber;
     return topic && { ...topic, ...after, isBeingReplaced };
   };
-  return { ...source, topicWithResets };
+  return { ...source, getTopicWithResetInfo: topicWithResets };
 }
 
 /** Processes share no counter of resets, but a replaced topic starts above all earlier leader epochs. */
@@ -59,6 +63,6 @@ async function resetOf(topic: string, actors: readonly Actor[], input: Checked) 
   return {
     isBeingReplaced: resets.some(({ isUnderWay }) => isUnderWay),
     resetNumber: replicas.reduce((most, { leaderEpoch }) => Math.max(most, leaderEpoch + 1), 0),
-    resetOffsetOf: (index: number) => replicas.find((one) => one.index === index)?.endOffset,
+    getEndOffsetAtReset: (index: number) => replicas.find((one) => one.index === index)?.endOffset,
   };
 }

@@ -1,10 +1,10 @@
 /** Checks the arguments of test functions. JavaScript has no compiler that reports a missing one. */
 import { Refusal } from '../wire/refusal.ts';
 
-type Kind = 'string' | 'number' | 'object';
+type ArgumentType = 'string' | 'number' | 'object';
 
 /** For each function: its example arguments, and the name and type of each required one. */
-const NEEDED = {
+const SIGNATURES_BY_FUNCTION = {
   messages: ["'orders'", ['a topic', 'string']],
   tail: ["'orders'", ['a topic', 'string']],
   snapshot: ["'seeded'", ['a name', 'string']],
@@ -16,22 +16,25 @@ const NEEDED = {
   partition: ["'orders', 0", ['a topic', 'string'], ['a partition', 'number']],
   moveLeader: ["'orders', 0, 2", ['a topic', 'string'], ['a partition', 'number'], ['a broker id', 'number']],
   moveCoordinator: ["{ group: 'billing' }, 2", ['a group or a transactionalId', 'object'], ['a broker id', 'number']],
-} as const satisfies Record<string, readonly [string, ...(readonly [string, Kind])[]]>;
+} as const satisfies Record<string, readonly [string, ...(readonly [string, ArgumentType])[]]>;
 
-export function checkArguments(name: keyof typeof NEEDED, ...given: readonly unknown[]): void {
-  const [example, ...needed] = NEEDED[name];
-  for (const [index, [what, kind]] of needed.entries()) {
-    const value = given[index];
-    if (typeof value === kind && value !== null) continue;
-    const instead = value === undefined ? '' : `, not ${shownArgument(value)}`;
-    throw new Refusal('invalid', `${name} needs ${what}${instead}; for example, ${name}(${example})`);
+export function checkArguments(functionName: keyof typeof SIGNATURES_BY_FUNCTION, ...args: readonly unknown[]): void {
+  const [example, ...requiredArguments] = SIGNATURES_BY_FUNCTION[functionName];
+  for (const [index, [description, expectedType]] of requiredArguments.entries()) {
+    const value = args[index];
+    if (typeof value === expectedType && value !== null) continue;
+    const actualValueSuffix = value === undefined ? '' : `, not ${formatArgument(value)}`;
+    throw new Refusal(
+      'invalid',
+      `${functionName} needs ${description}${actualValueSuffix}; for example, ${functionName}(${example})`,
+    );
   }
 }
 
-export function shownArgument(value: unknown): string {
+export function formatArgument(value: unknown): string {
   if (value instanceof Date) return 'a Date';
   if (typeof value === 'number') return String(value);
-  return typeof value === 'function' ? 'a function' : JSON.stringify(value, withBigInts);
+  return typeof value === 'function' ? 'a function' : JSON.stringify(value, replaceBigInts);
 }
 
-const withBigInts = (_key: string, value: unknown): unknown => (typeof value === 'bigint' ? `${value}n` : value);
+const replaceBigInts = (_key: string, value: unknown): unknown => (typeof value === 'bigint' ? `${value}n` : value);

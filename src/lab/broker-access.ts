@@ -16,23 +16,23 @@ import type { Profile } from '../profile/profile.ts';
 
 export interface BrokerAccess extends Measured {
   /** The broker's services. Call this function each time, because a restart replaces the services. */
-  running(): RunningBroker;
+  getRunningBroker(): RunningBroker;
   readonly faults: Faults;
   /** The machine's real time, for timeouts. Tests cannot advance it. */
   readonly machineClock: Clock;
   /** The clock that tests can advance. Throws if the program has passed its own clock. */
-  time(): VirtualClock;
+  getVirtualClock(): VirtualClock;
   readonly files: Files;
   /** The configs, quotas, ACLs and users that existed after startup, without topic configs. */
-  readonly administered: readonly MetadataRecordDraft[];
-  /** The end of the metadata from which `administered` was taken. */
-  readonly administeredOffset: number;
-  /** Creates `others` and the topics that the broker was started with. The metadata log contains them when the call returns. */
-  createTopics(others: readonly InternalTopic[]): Promise<void>;
+  readonly startupAdminRecords: readonly MetadataRecordDraft[];
+  /** The end of the metadata from which `startupAdminRecords` was taken. */
+  readonly startupMetadataOffset: number;
+  /** Creates `internalTopics` and the topics that the broker was started with. The metadata log contains them when the call returns. */
+  createTopics(internalTopics: readonly InternalTopic[]): Promise<void>;
   /** Writes the schemas of the broker's profile. Undefined if there are none. */
   readonly writeSchemas?: ((broker: RunningBroker) => Promise<unknown>) | undefined;
   /** With a profile: the topics of `createTopics` that exist with their counts and configs. */
-  readonly unchangedTopics?: (() => readonly string[]) | undefined;
+  readonly listUnchangedTopics?: (() => readonly string[]) | undefined;
   /** Stops this broker, and starts it again after `pauseMs`. */
   restart(options: { readonly pauseMs?: number | undefined }): Promise<void>;
   /** Starts a copy of this broker, with its own control interface. */
@@ -52,14 +52,14 @@ export interface RunningBroker extends MeasuredParts {
   /** Set only with `--worst-case`. */
   readonly worstCase?: WorstCase | undefined;
   /** Processes the broker's own requests, without layers and ACLs. */
-  ownDispatch(): Dispatch;
+  getInternalDispatch(): Dispatch;
   /** Sends requests to other brokers. Absent on a single broker. */
-  readonly elsewhere?: Pick<RemoteBrokerClient, 'listOffsets' | 'request'> | undefined;
+  readonly remoteBrokers?: Pick<RemoteBrokerClient, 'listOffsets' | 'request'> | undefined;
 }
 
 export interface ClientConnection extends MutableConnection {
   /** Whether the client has closed the connection, which stays only for its Produce requests. */
-  readonly hasLeft: boolean;
+  readonly isClosedByClient: boolean;
   /** Whether a Fetch request waits for records. */
   readonly isFetching: boolean;
   /** The client id of the latest request. */

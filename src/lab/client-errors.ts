@@ -15,28 +15,28 @@ import { ErrorCode } from '../wire/generated/errors.ts';
 import type { ParsedRequestHeader } from '../wire/header.ts';
 import type { Requester } from '../wire/requester.ts';
 import type { Clock } from '../world/clock.ts';
-import { notesOf } from './client-notes.ts';
+import { getConnectionActivity } from './client-notes.ts';
 import type { Struct } from './decoding.ts';
-import { isOfBroker } from './faults/fetches.ts';
+import { isInterBrokerRequest } from './faults/fetches.ts';
 import { GROUP_KEY_TYPE, TRANSACTION_KEY_TYPE } from '../wire/special-values.ts';
 
 /** The limit for each of groups, transactional ids, topics and the rest, so that one kind cannot displace the others. */
-const MOST_ENTRIES = 200;
-const MOST_OF_RESPONSE = 20;
-const MOST_CHARACTERS = 300;
+const MAX_ENTRIES = 200;
+const MAX_ERRORS_PER_RESPONSE = 20;
+const MAX_TEXT_LENGTH = 300;
 /** After such a pause, the count of an error begins again. */
-const PAUSE_MS = 60_000;
+const COUNT_RESET_AFTER_MS = 60_000;
 
 /** Healthy clients get these errors in normal operation. */
-const ROUTINE: ReadonlySet<unknown> = new Set([
+const ROUTINE_ERROR_CODES: ReadonlySet<unknown> = new Set([
   ErrorCode.MEMBER_ID_REQUIRED,
   ErrorCode.CONCURRENT_TRANSACTIONS,
   ErrorCode.TOPIC_ALREADY_EXISTS,
 ]);
 /** Errors of other APIs matter only if they belong to a group, a topic or a transactional id. */
-const WITHOUT_SUBJECT: ReadonlySet<ApiName> = new Set(['initProducerId', 'saslHandshake']);
+const APIS_TRACKED_WITHOUT_RESOURCE: ReadonlySet<ApiName> = new Set(['initProducerId', 'saslHandshake']);
 
-export interface Client {
+export interface ClientDescription {
   readonly clientId: string;
   readonly software: string | undefined;
   readonly host: string;
@@ -44,11 +44,11 @@ export interface Client {
   readonly connectionId: number | undefined;
   readonly requester: Requester | undefined;
   /** The group and the topic that the client has last asked for on this connection. */
-  readonly askedGroup: string | undefined;
-  readonly askedTopic: string | undefined;
+  readonly lastRequestedGroup: string | undefined;
+  readonly lastRequestedTopic: string | undefined;
 }
 
-interface Place {
+interface ErrorLocation {
   readonly groupId?: string | undefined;
   readonly transactionalId?: string | undefined;
   readonly topic?: string | undefined;
@@ -56,23 +56,23 @@ interface Place {
   readonly partition?: number | undefined;
 }
 
-interface Facts extends Place {
+interface ErrorDetails extends ErrorLocation {
   readonly api?: ApiName | undefined;
   readonly errorCode?: number;
-  readonly refusal?: ConnectionCloseReason;
+  readonly closeReason?: ConnectionCloseReason;
   /** The broker's message, or its reason if the response has no place for it. */
   readonly reason?: string | undefined;
   /** The producer has acks=0, so the broker closed the connection instead of sending the error. */
-  readonly isUnanswered?: boolean;
+  readonly isResponseSuppressed?: boolean;
   /** The values of the request that may have caused the error. */
-  readonly asked?: ReturnType<typeof askedIn>;
+  readonly requestValues?: ReturnType<typeof extractRequestValues>;
 }
 
 /** Times are those of the monotonic clock. Of several partitions with the same error, an entry names one. */
-export interface ClientError extends Facts, Client {
+export interface ClientError extends ErrorDetails, ClientDescription {
   readonly count: number;
   readonly firstMs: number;
-  readonly lastMs: number;
+  readonly lastSeenMs: number;
 }
 
 interface TimedDenial extends AuthorizationDenial {
@@ -81,26 +81,27 @@ interface TimedDenial extends AuthorizationDenial {
 }
 
 /** The latest closed connection from a host to a listener. */
-export interface Visit extends Client, Pick<ConnectionInfo, 'localHost' | 'localPort'> {
-  readonly lastMs: number;
+export interface ClosedConnection extends ClientDescription, Pick<ConnectionInfo, 'localHost' | 'localPort'> {
+  readonly lastSeenMs: number;
   /** Whether any connection from the host has sent a request that clients send only to advertised addresses. */
-  readonly hasArrived: boolean;
+  readonly hasUsedAdvertisedAddress: boolean;
 }
 
 /** A slice of a string keeps the whole string in memory, so the slice is copied. */
-export const keptText = (text: string): string =>
-  text.length > MOST_CHARACTERS ? Buffer.from(text.slice(0, MOST_CHARACTERS)).toString() : text;
+export const truncateForStorage = (text: string): string =>
+  text.length > MAX_TEXT_LENGTH ? Buffer.from(text.slice(0, MAX_TEXT_LENGTH)).toString() : text;
 
-const textOf = (value: unknown): string | undefined => (typeof value === 'string' && value !== '' ? keptText(value) : undefined);
-const numberOf = (value: unknown): number | undefined => (value === undefined ? undefined : Number(value));
-const structsIn = (value: unknown): readonly Struct[] =>
+const toOptionalText = (value: unknown): string | undefined =>
+  typeof value === 'string' && value !== '' ? truncateForStorage(value) : undefined;
+const toOptionalNumber = (value: unknown): number | undefined => (value === undefined ? undefined : Number(value));
+const toStructArray = (value: unknown): readonly Struct[] =>
   Array.isArray(value) && typeof value[0] === 'object' ? (value as Struct[]) : [];
 
 export class ClientErrors {
   readonly #clock: Clock;
   /** By kind of subject, the latest last. */
-  readonly #errors = new Map<string, Map<string, ClientError>>();
-  readonly #visits = new Map<string, Visit>();
+  readonly #errorsByResourceKind = new Map<string, Map<string, ClientError>>();
+  readonly #closedConnections = new Map<string, ClosedConnection>();
   readonly #denials = new Map<string, TimedDenial>();
 
   constructor(clock: Clock) {
@@ -108,12 +109,14 @@ export class ClientErrors {
   }
 
   /** The latest first. */
-  get all(): readonly ClientError[] {
-    return [...this.#errors.values()].flatMap((kind) => [...kind.values()].reverse()).sort((a, b) => b.lastMs - a.lastMs);
+  get recentErrors(): readonly ClientError[] {
+    return [...this.#errorsByResourceKind.values()]
+      .flatMap((errorsByKey) => [...errorsByKey.values()].reverse())
+      .sort((a, b) => b.lastSeenMs - a.lastSeenMs);
   }
 
-  get visits(): readonly Visit[] {
-    return [...this.#visits.values()];
+  get closedConnections(): readonly ClosedConnection[] {
+    return [...this.#closedConnections.values()];
   }
 
   /** The latest first. */
@@ -123,134 +126,168 @@ export class ClientErrors {
 
   clear(): void {
     this.#denials.clear();
-    this.#errors.clear();
-    for (const [key, { hasArrived }] of this.#visits) if (!hasArrived) this.#visits.delete(key);
+    this.#errorsByResourceKind.clear();
+    for (const [key, { hasUsedAdvertisedAddress }] of this.#closedConnections)
+      if (!hasUsedAdvertisedAddress) this.#closedConnections.delete(key);
   }
 
   /** `head` has to be positioned before the body of the request. */
-  answered(head: ParsedRequestHeader, peer: Peer, response: Struct, isUnanswered = false): void {
+  recordResponse(head: ParsedRequestHeader, peer: Peer, response: Struct, isResponseSuppressed = false): void {
     const { name: api } = head.servedApi;
-    if (api === 'apiVersions' || ROUTINE.has(response['errorCode'])) return;
+    if (api === 'apiVersions' || ROUTINE_ERROR_CODES.has(response['errorCode'])) return;
     if (api === 'heartbeat' && response['errorCode'] === ErrorCode.REBALANCE_IN_PROGRESS) return;
     const request = head.servedApi.api.readRequest(head.body, head.apiVersion) as unknown as Struct;
-    if (isOfBroker(head, request)) return;
-    const found = new Map<string, Facts>();
-    collect(response, placeIn(request, {}, request), request, (facts) => {
-      if (!ROUTINE.has(facts.errorCode)) found.set(keyOf(facts), facts);
-      return found.size < MOST_OF_RESPONSE;
+    if (isInterBrokerRequest(head, request)) return;
+    const errorsByKey = new Map<string, ErrorDetails>();
+    visitErrors(response, resolveErrorLocation(request, {}, request), request, (details) => {
+      if (!ROUTINE_ERROR_CODES.has(details.errorCode)) errorsByKey.set(buildErrorKey(details), details);
+      return errorsByKey.size < MAX_ERRORS_PER_RESPONSE;
     });
-    const client = clientOf(peer, head.clientId);
-    for (const facts of found.values()) {
-      if (kindOf(facts) === 'other' && !WITHOUT_SUBJECT.has(api)) continue;
-      this.#add({ ...facts, api, isUnanswered, asked: askedIn(request, facts) }, client);
+    const client = describeClient(peer, head.clientId);
+    for (const details of errorsByKey.values()) {
+      if (getResourceKind(details) === 'other' && !APIS_TRACKED_WITHOUT_RESOURCE.has(api)) continue;
+      this.#add({ ...details, api, isResponseSuppressed, requestValues: extractRequestValues(request, details) }, client);
     }
   }
 
-  denied(denial: AuthorizationDenial): void {
+  recordDenial(denial: AuthorizationDenial): void {
     const { requester, operation, resourceType } = denial;
-    const name = denial.name && keptText(denial.name);
+    const name = denial.name && truncateForStorage(denial.name);
     const key = JSON.stringify([requester.principal.name, requester.host, operation, resourceType, name, denial.apiName]);
-    keepLatest(this.#denials, key, { ...denial, name, timeMs: this.#clock.now() });
+    setAndEvictOldest(this.#denials, key, { ...denial, name, timeMs: this.#clock.now() });
   }
 
-  refused(peer: Peer, clientId: string, refusal: ConnectionCloseReason, reason: string): void {
-    this.#add({ refusal, reason: keptText(reason) }, clientOf(peer, clientId));
+  recordRefusedConnection(peer: Peer, clientId: string, closeReason: ConnectionCloseReason, reason: string): void {
+    this.#add({ closeReason, reason: truncateForStorage(reason) }, describeClient(peer, clientId));
   }
 
-  closed(peer: ConnectionInfo, clientId: string): void {
-    const { hasArrived, askedTopic, askedGroup } = notesOf(peer);
-    if (!hasArrived && (askedTopic ?? askedGroup) === undefined) return;
+  recordClosedConnection(peer: ConnectionInfo, clientId: string): void {
+    const { hasUsedAdvertisedAddress, lastRequestedTopic, lastRequestedGroup } = getConnectionActivity(peer);
+    if (!hasUsedAdvertisedAddress && (lastRequestedTopic ?? lastRequestedGroup) === undefined) return;
     const key = `${peer.listenerName} ${peer.remoteHost}`;
-    if (this.#visits.get(key)?.hasArrived === true) return;
+    if (this.#closedConnections.get(key)?.hasUsedAdvertisedAddress === true) return;
     const { localHost, localPort, remoteHost, listenerName } = peer;
     // The visit of a host that has arrived stays for ever, so it keeps no names.
-    const client = hasArrived ? clientOf({ remoteHost, listenerName }, '') : clientOf(peer, clientId);
-    const visit = { ...client, localHost, localPort, hasArrived, lastMs: this.#clock.monotonic() };
-    keepLatest(this.#visits, key, visit);
+    const client = hasUsedAdvertisedAddress ? describeClient({ remoteHost, listenerName }, '') : describeClient(peer, clientId);
+    const closedConnection = { ...client, localHost, localPort, hasUsedAdvertisedAddress, lastSeenMs: this.#clock.monotonic() };
+    setAndEvictOldest(this.#closedConnections, key, closedConnection);
   }
 
-  #add(facts: Facts, client: Client): void {
-    const kind = kindOf(facts);
-    const entries = this.#errors.get(kind) ?? new Map<string, ClientError>();
-    this.#errors.set(kind, entries);
-    const { clientId, host, listenerName, requester, askedGroup } = client;
-    const who = [clientId, host, listenerName, requester?.principal.name, askedGroup];
-    const key = JSON.stringify([keyOf(facts), facts.api, facts.refusal, ...who]);
+  #add(details: ErrorDetails, client: ClientDescription): void {
+    const resourceKind = getResourceKind(details);
+    const entries = this.#errorsByResourceKind.get(resourceKind) ?? new Map<string, ClientError>();
+    this.#errorsByResourceKind.set(resourceKind, entries);
+    const { clientId, host, listenerName, requester, lastRequestedGroup } = client;
+    const clientKeyParts = [clientId, host, listenerName, requester?.principal.name, lastRequestedGroup];
+    const key = JSON.stringify([buildErrorKey(details), details.api, details.closeReason, ...clientKeyParts]);
     const nowMs = this.#clock.monotonic();
-    const before = entries.get(key);
-    const { count, firstMs } = before !== undefined && nowMs - before.lastMs < PAUSE_MS ? before : { count: 0, firstMs: nowMs };
-    keepLatest(entries, key, { ...facts, ...client, count: count + 1, firstMs, lastMs: nowMs });
+    const previousEntry = entries.get(key);
+    const { count, firstMs } =
+      previousEntry !== undefined && nowMs - previousEntry.lastSeenMs < COUNT_RESET_AFTER_MS
+        ? previousEntry
+        : { count: 0, firstMs: nowMs };
+    setAndEvictOldest(entries, key, { ...details, ...client, count: count + 1, firstMs, lastSeenMs: nowMs });
   }
 }
 
-export function keepLatest<T>(entries: Map<string, T>, key: string, entry: T): void {
+export function setAndEvictOldest<T>(entries: Map<string, T>, key: string, entry: T): void {
   entries.delete(key);
   entries.set(key, entry);
-  const [oldest = key] = entries.keys();
-  if (entries.size > MOST_ENTRIES) entries.delete(oldest);
+  const [oldestKey = key] = entries.keys();
+  if (entries.size > MAX_ENTRIES) entries.delete(oldestKey);
 }
 
-export function clientOf(peer: Peer, clientId: string): Client {
+export function describeClient(peer: Peer, clientId: string): ClientDescription {
   const { id, remoteHost, listenerName, requester } = peer;
-  const { askedGroup, askedTopic } = notesOf(peer);
-  const asked = { askedGroup: textOf(askedGroup), askedTopic: textOf(askedTopic) };
-  const software = textOf(peer.clientSoftwareName);
-  return { clientId: keptText(clientId), software, host: remoteHost, listenerName, connectionId: id, requester, ...asked };
+  const { lastRequestedGroup, lastRequestedTopic } = getConnectionActivity(peer);
+  const requestedNames = {
+    lastRequestedGroup: toOptionalText(lastRequestedGroup),
+    lastRequestedTopic: toOptionalText(lastRequestedTopic),
+  };
+  const software = toOptionalText(peer.clientSoftwareName);
+  return {
+    clientId: truncateForStorage(clientId),
+    software,
+    host: remoteHost,
+    listenerName,
+    connectionId: id,
+    requester,
+    ...requestedNames,
+  };
 }
 
-function kindOf({ groupId, transactionalId, topic, topicId }: Place): string {
+function getResourceKind({ groupId, transactionalId, topic, topicId }: ErrorLocation): string {
   if (groupId !== undefined) return 'group';
   if (transactionalId !== undefined) return 'transaction';
   return (topic ?? topicId) === undefined ? 'other' : 'topic';
 }
 
-const keyOf = ({ errorCode, groupId, transactionalId, topic, topicId }: Facts): string =>
+const buildErrorKey = ({ errorCode, groupId, transactionalId, topic, topicId }: ErrorDetails): string =>
   JSON.stringify([errorCode, groupId, transactionalId, topic ?? topicId]);
 
 /** The first errors in a response, each with its partition, topic, group or transactional id. */
-export function errorsIn(response: Struct, request: Struct): readonly Facts[] {
-  const found: Facts[] = [];
-  collect(response, placeIn(request, {}, request), request, (facts) => found.push(facts) < MOST_ENTRIES);
-  return found;
+export function extractResponseErrors(response: Struct, request: Struct): readonly ErrorDetails[] {
+  const errors: ErrorDetails[] = [];
+  visitErrors(response, resolveErrorLocation(request, {}, request), request, (details) => errors.push(details) < MAX_ENTRIES);
+  return errors;
 }
 
 /**
  * Goes by the names of fields, because the generated table of places is too large to load for the errors of healthy clients.
- * Ends when `take` returns false.
+ * Ends when `onError` returns false.
  */
-function collect(struct: Struct, outer: Place, request: Struct, take: (facts: Facts) => boolean): boolean {
-  const place = placeIn(struct, outer, request);
+function visitErrors(
+  struct: Struct,
+  parentLocation: ErrorLocation,
+  request: Struct,
+  onError: (details: ErrorDetails) => boolean,
+): boolean {
+  const location = resolveErrorLocation(struct, parentLocation, request);
   const errorCode = Number(struct['errorCode'] || struct['partitionErrorCode'] || struct['acknowledgeErrorCode'] || 0);
   if (errorCode !== ErrorCode.NONE) {
-    const ofRecord = structsIn(struct['recordErrors'])[0]?.['batchIndexErrorMessage'];
-    if (!take({ ...place, errorCode, reason: textOf(ofRecord ?? struct['reason'] ?? struct['errorMessage']) })) return false;
+    const recordErrorMessage = toStructArray(struct['recordErrors'])[0]?.['batchIndexErrorMessage'];
+    if (
+      !onError({
+        ...location,
+        errorCode,
+        reason: toOptionalText(recordErrorMessage ?? struct['reason'] ?? struct['errorMessage']),
+      })
+    )
+      return false;
   }
-  return Object.values(struct).every((value) => structsIn(value).every((inner) => collect(inner, place, request, take)));
+  return Object.values(struct).every((value) =>
+    toStructArray(value).every((child) => visitErrors(child, location, request, onError)),
+  );
 }
 
-function placeIn(struct: Struct, outer: Place, { keyType }: Struct): Place {
+function resolveErrorLocation(struct: Struct, parentLocation: ErrorLocation, { keyType }: Struct): ErrorLocation {
   const resource = struct['resourceType'] === ConfigResourceType.TOPIC ? struct['resourceName'] : undefined;
   return {
-    groupId: textOf(keyType === GROUP_KEY_TYPE ? struct['key'] : struct['groupId']) ?? outer.groupId,
+    groupId: toOptionalText(keyType === GROUP_KEY_TYPE ? struct['key'] : struct['groupId']) ?? parentLocation.groupId,
     transactionalId:
-      textOf(keyType === TRANSACTION_KEY_TYPE ? struct['key'] : struct['transactionalId']) ?? outer.transactionalId,
-    topic: textOf(struct['topic'] ?? struct['topicName'] ?? struct['name'] ?? resource) ?? outer.topic,
-    topicId: textOf(struct['topicId']) ?? outer.topicId,
-    partition: numberOf(struct['partitionIndex'] ?? struct['partition'] ?? struct['index']) ?? outer.partition,
+      toOptionalText(keyType === TRANSACTION_KEY_TYPE ? struct['key'] : struct['transactionalId']) ??
+      parentLocation.transactionalId,
+    topic: toOptionalText(struct['topic'] ?? struct['topicName'] ?? struct['name'] ?? resource) ?? parentLocation.topic,
+    topicId: toOptionalText(struct['topicId']) ?? parentLocation.topicId,
+    partition: toOptionalNumber(struct['partitionIndex'] ?? struct['partition'] ?? struct['index']) ?? parentLocation.partition,
   };
 }
 
-function askedIn(request: Struct, { topic, topicId, partition }: Place) {
-  const fetched = structsIn(request['topics']).find((one) =>
-    topic === undefined ? one['topicId'] === topicId : one['topic'] === topic,
+function extractRequestValues(request: Struct, { topic, topicId, partition }: ErrorLocation) {
+  const fetchTopic = toStructArray(request['topics']).find((requestTopic) =>
+    topic === undefined ? requestTopic['topicId'] === topicId : requestTopic['topic'] === topic,
   );
-  const assignors = structsIn(request['protocols']).map(({ name }) => name);
+  const assignors = toStructArray(request['protocols']).map(({ name }) => name);
   return {
-    generation: numberOf(request['generationIdOrMemberEpoch'] ?? request['generationId']),
-    timeoutMs: numberOf(request['sessionTimeoutMs'] ?? request['transactionTimeoutMs']),
-    instanceId: textOf(request['groupInstanceId'] ?? request['instanceId']),
-    protocolType: textOf(request['protocolType']),
-    assignors: textOf(request['serverAssignor'] ?? assignors.join(', ')),
-    offset: numberOf(structsIn(fetched?.['partitions']).find((one) => one['partition'] === partition)?.['fetchOffset']),
+    generation: toOptionalNumber(request['generationIdOrMemberEpoch'] ?? request['generationId']),
+    timeoutMs: toOptionalNumber(request['sessionTimeoutMs'] ?? request['transactionTimeoutMs']),
+    instanceId: toOptionalText(request['groupInstanceId'] ?? request['instanceId']),
+    protocolType: toOptionalText(request['protocolType']),
+    assignors: toOptionalText(request['serverAssignor'] ?? assignors.join(', ')),
+    offset: toOptionalNumber(
+      toStructArray(fetchTopic?.['partitions']).find((requestPartition) => requestPartition['partition'] === partition)?.[
+        'fetchOffset'
+      ],
+    ),
   };
 }

@@ -6,18 +6,18 @@ import { ErrorCode } from '../wire/generated/errors.ts';
 import { GROUP_KEY_TYPE } from '../wire/special-values.ts';
 import { ZERO_UUID } from '../wire/uuid.ts';
 
-interface Notes {
+interface ConnectionActivity {
   /** Whether the client has sent a request that clients send only to advertised addresses. */
-  hasArrived: boolean;
+  hasUsedAdvertisedAddress: boolean;
   /** The timestamp of the ListOffsets requests, which shows where a consumer has begun. NaN if they differ. */
-  lookedUp?: number | undefined;
+  listOffsetsTimestamp?: number | undefined;
   /** The group members whose heartbeats have arrived here. */
   memberIds?: Set<string> | undefined;
   /** The latest topic that the client requested and that did not exist. */
   missingTopic?: string | undefined;
   /** The latest group whose coordinator the client looked for, and a topic of its latest request for metadata. */
-  askedGroup?: string | undefined;
-  askedTopic?: string | undefined;
+  lastRequestedGroup?: string | undefined;
+  lastRequestedTopic?: string | undefined;
 }
 
 /** Clients send these requests to their bootstrap servers, and most others only to advertised addresses. */
@@ -34,11 +34,11 @@ const BOOTSTRAP_APIS: ReadonlySet<ApiName> = new Set([
 ]);
 
 /** Clients can invent member ids, which must not fill the memory. */
-const MOST_MEMBERS = 100;
-const MOST_CHARACTERS = 500;
+const MAX_MEMBERS = 100;
+const MAX_MEMBER_ID_LENGTH = 500;
 
 /** A handler returns these errors at once, for a request that does not reach the coordinator. */
-const INVALID: ReadonlySet<unknown> = new Set([
+const INVALID_REQUEST_ERROR_CODES: ReadonlySet<unknown> = new Set([
   ErrorCode.INVALID_REQUEST,
   ErrorCode.UNSUPPORTED_VERSION,
   ErrorCode.UNSUPPORTED_ASSIGNOR,
@@ -48,63 +48,64 @@ const INVALID: ReadonlySet<unknown> = new Set([
 
 type MemberApi = 'heartbeat' | 'syncGroup' | 'consumerGroupHeartbeat' | 'shareGroupHeartbeat' | 'streamsGroupHeartbeat';
 
-const byConnection = new WeakMap<object, Notes>();
-const noNotes = (): Notes => ({ hasArrived: false });
+const activityByConnection = new WeakMap<object, ConnectionActivity>();
+const createEmptyActivity = (): ConnectionActivity => ({ hasUsedAdvertisedAddress: false });
 
-export const notesOf = (connection: object): Notes => getOrAdd(byConnection, connection, noNotes);
+export const getConnectionActivity = (connection: object): ConnectionActivity =>
+  getOrAdd(activityByConnection, connection, createEmptyActivity);
 
-export function noteArrival(connection: object, api: ApiName): void {
-  notesOf(connection).hasArrived ||= !BOOTSTRAP_APIS.has(api);
+export function trackAdvertisedAddressUse(connection: object, api: ApiName): void {
+  getConnectionActivity(connection).hasUsedAdvertisedAddress ||= !BOOTSTRAP_APIS.has(api);
 }
 
-export function takingNotes(handlers: HandlerTable): HandlerTable {
+export function withActivityTracking(handlers: HandlerTable): HandlerTable {
   const { findCoordinator, listOffsets, metadata } = handlers;
   return {
     ...handlers,
-    findCoordinator: noting<'findCoordinator'>(findCoordinator, (notes, { keyType, key, coordinatorKeys }) => {
-      if (keyType === GROUP_KEY_TYPE) notes.askedGroup = coordinatorKeys.at(-1) ?? key;
+    findCoordinator: withRequestTracking<'findCoordinator'>(findCoordinator, (activity, { keyType, key, coordinatorKeys }) => {
+      if (keyType === GROUP_KEY_TYPE) activity.lastRequestedGroup = coordinatorKeys.at(-1) ?? key;
     }),
-    listOffsets: noting<'listOffsets'>(listOffsets, (notes, { topics }) => {
-      const wanted = topics.at(-1)?.partitions.at(-1);
-      if (wanted === undefined) return;
-      const timestamp = Number(wanted.timestamp);
-      notes.lookedUp = (notes.lookedUp ?? timestamp) === timestamp ? timestamp : NaN;
+    listOffsets: withRequestTracking<'listOffsets'>(listOffsets, (activity, { topics }) => {
+      const lastPartition = topics.at(-1)?.partitions.at(-1);
+      if (lastPartition === undefined) return;
+      const timestamp = Number(lastPartition.timestamp);
+      activity.listOffsetsTimestamp = (activity.listOffsetsTimestamp ?? timestamp) === timestamp ? timestamp : NaN;
     }),
-    metadata: noting<'metadata'>(metadata, (notes, { topics }, { image }) => {
+    metadata: withRequestTracking<'metadata'>(metadata, (activity, { topics }, { image }) => {
       if (topics === null || topics.some(({ topicId }) => topicId !== ZERO_UUID)) return;
-      notes.askedTopic = topics[0]?.name ?? notes.askedTopic;
-      notes.missingTopic = topics.find(({ name }) => !image.topicsByName.has(name ?? ''))?.name ?? notes.missingTopic;
+      activity.lastRequestedTopic = topics[0]?.name ?? activity.lastRequestedTopic;
+      activity.missingTopic = topics.find(({ name }) => !image.topicsByName.has(name ?? ''))?.name ?? activity.missingTopic;
     }),
-    heartbeat: notingMember<'heartbeat'>(handlers.heartbeat),
-    syncGroup: notingMember<'syncGroup'>(handlers.syncGroup),
-    consumerGroupHeartbeat: notingMember<'consumerGroupHeartbeat'>(handlers.consumerGroupHeartbeat),
-    shareGroupHeartbeat: notingMember<'shareGroupHeartbeat'>(handlers.shareGroupHeartbeat),
-    streamsGroupHeartbeat: notingMember<'streamsGroupHeartbeat'>(handlers.streamsGroupHeartbeat),
+    heartbeat: withMemberTracking<'heartbeat'>(handlers.heartbeat),
+    syncGroup: withMemberTracking<'syncGroup'>(handlers.syncGroup),
+    consumerGroupHeartbeat: withMemberTracking<'consumerGroupHeartbeat'>(handlers.consumerGroupHeartbeat),
+    shareGroupHeartbeat: withMemberTracking<'shareGroupHeartbeat'>(handlers.shareGroupHeartbeat),
+    streamsGroupHeartbeat: withMemberTracking<'streamsGroupHeartbeat'>(handlers.streamsGroupHeartbeat),
   };
 }
 
-function noting<N extends ApiName>(
+function withRequestTracking<N extends ApiName>(
   handler: Handler<N> | null,
-  note: (notes: Notes, request: Request<N>, context: RequestContext) => void,
+  trackRequest: (activity: ConnectionActivity, request: Request<N>, context: RequestContext) => void,
 ): Handler<N> | null {
   if (handler === null) return null;
   return (request, context) => {
-    note(notesOf(context.connection), request, context);
+    trackRequest(getConnectionActivity(context.connection), request, context);
     return handler(request, context);
   };
 }
 
-function notingMember<N extends MemberApi>(handler: Handler<N> | null): Handler<N> | null {
+function withMemberTracking<N extends MemberApi>(handler: Handler<N> | null): Handler<N> | null {
   if (handler === null) return null;
   return (request, context) => {
     const reply = handler(request, context);
-    if (reply instanceof Promise || !INVALID.has((reply as Response<MemberApi>).errorCode))
-      noteMember(context.connection, request.memberId);
+    if (reply instanceof Promise || !INVALID_REQUEST_ERROR_CODES.has((reply as Response<MemberApi>).errorCode))
+      trackMemberId(context.connection, request.memberId);
     return reply;
   };
 }
 
-export function noteMember(connection: object, memberId: string): void {
-  const noted = (notesOf(connection).memberIds ??= new Set());
-  if (noted.size < MOST_MEMBERS && memberId.length <= MOST_CHARACTERS) noted.add(memberId);
+export function trackMemberId(connection: object, memberId: string): void {
+  const memberIds = (getConnectionActivity(connection).memberIds ??= new Set());
+  if (memberIds.size < MAX_MEMBERS && memberId.length <= MAX_MEMBER_ID_LENGTH) memberIds.add(memberId);
 }

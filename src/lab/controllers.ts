@@ -21,34 +21,40 @@ export interface ControllerReport extends Controller {
 }
 
 const POLL_INTERVAL_MS = 5;
-const TIMEOUT_MS = 30_000;
+const ELECTION_TIMEOUT_MS = 30_000;
 
-export const majorityRuns = (controllers: readonly Pick<Controller, 'isRunning'>[]): boolean =>
+export const isMajorityRunning = (controllers: readonly Pick<Controller, 'isRunning'>[]): boolean =>
   2 * controllers.filter(({ isRunning }) => isRunning).length > controllers.length;
 
 /** A leader needs a moment to notice that it has lost its majority, or that it has a successor. */
-export function statesOf(reports: readonly ControllerReport[]): readonly ControllerState[] {
-  const epoch = majorityRuns(reports) ? Math.max(0, ...reports.map(({ activeEpoch }) => activeEpoch)) : undefined;
+export function toControllerStates(reports: readonly ControllerReport[]): readonly ControllerState[] {
+  const epoch = isMajorityRunning(reports) ? Math.max(0, ...reports.map(({ activeEpoch }) => activeEpoch)) : undefined;
   return reports.map(({ activeEpoch, ...controller }) => ({ ...controller, isActive: activeEpoch === epoch }));
 }
 
 /** Waits for an election that is in progress. Refuses at once if no majority runs. `clock`: the machine's real time. */
-export async function activeAmong(states: () => Promise<readonly ControllerState[]>, clock: Clock): Promise<ControllerState> {
-  const deadline = clock.monotonic() + TIMEOUT_MS;
+export async function waitForActiveController(
+  fetchStates: () => Promise<readonly ControllerState[]>,
+  clock: Clock,
+): Promise<ControllerState> {
+  const deadline = clock.monotonic() + ELECTION_TIMEOUT_MS;
   for (;;) {
-    const all = await states();
-    const active = all.find(({ isActive }) => isActive);
-    if (active !== undefined) return active;
-    if (!majorityRuns(all)) throw new Refusal('conflict', missingMajority(all));
+    const controllers = await fetchStates();
+    const activeController = controllers.find(({ isActive }) => isActive);
+    if (activeController !== undefined) return activeController;
+    if (!isMajorityRunning(controllers)) throw new Refusal('conflict', explainMissingMajority(controllers));
     if (clock.monotonic() > deadline)
-      throw new Refusal('conflict', `the controllers have elected no leader within ${TIMEOUT_MS} ms; their logs say why`);
+      throw new Refusal(
+        'conflict',
+        `the controllers have elected no leader within ${ELECTION_TIMEOUT_MS} ms; their logs say why`,
+      );
     await sleep(clock, POLL_INTERVAL_MS);
   }
 }
 
-function missingMajority(all: readonly ControllerState[]): string {
-  if (all.length === 1) return 'the controller is not running; restart it first';
-  const down = all.flatMap(({ nodeId, isRunning }) => (isRunning ? [] : [nodeId]));
-  const needed = Math.floor(all.length / 2) + 1 - (all.length - down.length);
-  return `no majority of the ${all.length} controllers runs, so none is active; restart ${needed} of the controllers ${down.join(', ')} first`;
+function explainMissingMajority(controllers: readonly ControllerState[]): string {
+  if (controllers.length === 1) return 'the controller is not running; restart it first';
+  const stoppedNodeIds = controllers.flatMap(({ nodeId, isRunning }) => (isRunning ? [] : [nodeId]));
+  const requiredRestartCount = Math.floor(controllers.length / 2) + 1 - (controllers.length - stoppedNodeIds.length);
+  return `no majority of the ${controllers.length} controllers runs, so none is active; restart ${requiredRestartCount} of the controllers ${stoppedNodeIds.join(', ')} first`;
 }

@@ -1,5 +1,5 @@
 /** Decodes requests and responses by their schemas, for code that inspects or changes messages of any API. */
-import { bytesOf } from './own-broker.ts';
+import { readChunkBytes } from './own-broker.ts';
 import { APIS, type Api } from '../wire/generated/apis.ts';
 import { API_VERSIONS_KEY, type ParsedRequestHeader } from '../wire/header.ts';
 import { Reader } from '../wire/reader.ts';
@@ -9,30 +9,31 @@ import type { Chunk } from '../world/files.ts';
 export type Struct = Readonly<Record<string, unknown>>;
 
 /** A broker that imitates an older release has its own codecs, for both sides. */
-const apiOf = ({ servedApi: { name, api } }: ParsedRequestHeader): Api => ('readResponse' in api ? (api as Api) : APIS[name]);
+const getApiCodec = ({ servedApi: { name, api } }: ParsedRequestHeader): Api =>
+  'readResponse' in api ? (api as Api) : APIS[name];
 
 /** Decodes the request without moving the reader of `head`. Byte fields are views of the request's memory. */
-export function requestOf(head: ParsedRequestHeader): Struct {
+export function decodeRequestBody(head: ParsedRequestHeader): Struct {
   const { buffer, position, end } = head.body;
-  return apiOf(head).readRequest(new Reader(buffer, position, end), head.apiVersion) as unknown as Struct;
+  return getApiCodec(head).readRequest(new Reader(buffer, position, end), head.apiVersion) as unknown as Struct;
 }
 
 /** Returns the same head with another request, in newly allocated memory. */
 export function withRequest(head: ParsedRequestHeader, request: Struct): ParsedRequestHeader {
   const { buffer, position } = head.body;
-  const w = new Writer();
-  apiOf(head).writeRequest(w, request, head.apiVersion);
-  return { ...head, body: new Reader(Buffer.concat([buffer.subarray(0, position), w.concat()]), position) };
+  const writer = new Writer();
+  getApiCodec(head).writeRequest(writer, request, head.apiVersion);
+  return { ...head, body: new Reader(Buffer.concat([buffer.subarray(0, position), writer.concat()]), position) };
 }
 
-export async function responseOf(head: ParsedRequestHeader, answer: readonly Chunk[]): Promise<Struct> {
-  const r = new Reader(Buffer.concat(await Promise.all(answer.map(bytesOf))));
-  r.position = bodyPosition(head.servedApi.api, head.apiVersion);
-  return apiOf(head).readResponse(r, head.apiVersion) as unknown as Struct;
+export async function decodeResponseBody(head: ParsedRequestHeader, responseChunks: readonly Chunk[]): Promise<Struct> {
+  const reader = new Reader(Buffer.concat(await Promise.all(responseChunks.map(readChunkBytes))));
+  reader.position = getResponseBodyPosition(head.servedApi.api, head.apiVersion);
+  return getApiCodec(head).readResponse(reader, head.apiVersion) as unknown as Struct;
 }
 
 /** It follows the size, the correlation id, and in flexible headers the tagged fields, which are always empty. */
-export const bodyPosition = (
+export const getResponseBodyPosition = (
   { key, flexibleFrom }: { readonly key: number; readonly flexibleFrom: number },
   version: number,
 ): number => (version >= flexibleFrom && key !== API_VERSIONS_KEY ? 9 : 8);

@@ -6,14 +6,14 @@
  */
 import type { Dispatch } from '../api/dispatching.ts';
 import {
-  checkedApi,
-  spelledApi,
-  checkedCount,
-  checkedDelay,
-  checkedError,
-  checkedProbability,
-  checkPretence,
-  checkScope,
+  parseApiName,
+  getCanonicalApiName,
+  validateCallCount,
+  validateDelayMs,
+  parseFaultError,
+  validateProbability,
+  validatePretendEffect,
+  validateFaultScope,
 } from './faults/checks.ts';
 import {
   type ActiveFault,
@@ -24,22 +24,22 @@ import {
   type FaultPoint,
   type FaultScope,
   type FaultyBroker,
-  PLAIN_EFFECTS,
-  type SharedCount,
+  ARGUMENTLESS_EFFECTS,
+  type SharedCallCounter,
 } from './faults/fault.ts';
 import type { FaultyDispatch } from './faults/faulty-dispatch.ts';
 
 export type { Fault, FaultFrequency, FaultPoint, FaultScope } from './faults/fault.ts';
 
-interface Installation {
+interface FaultLayerState {
   remove?: () => void;
-  loading?: Promise<FaultyDispatch>;
-  loaded?: FaultyDispatch;
+  dispatcherPromise?: Promise<FaultyDispatch>;
+  dispatcher?: FaultyDispatch;
 }
 
 export class Faults {
-  readonly #all = new Set<ActiveFault>();
-  readonly #installations = new Map<FaultyBroker, Installation>();
+  readonly #faults = new Set<ActiveFault>();
+  readonly #layerStateByBroker = new Map<FaultyBroker, FaultLayerState>();
   #nextId = 1;
 
   /** `api` is Kafka's name of the API, such as `Produce`. */
@@ -47,66 +47,73 @@ export class Faults {
     return this.onEach(undefined, api, scope);
   }
 
-  /** @internal Sets a part of a fault that several brokers have. `count`: they count their requests together. */
-  onEach(count: SharedCount | undefined, api: string, scope: FaultScope = {}): FaultPoint {
-    const name = checkedApi(api);
-    checkScope(name, scope);
-    const pointOf = (isAfter: boolean): FaultPoint => {
-      const often = (effect: FaultEffect): FaultFrequency => {
-        if (effect.kind === 'pretend') checkPretence(name, isAfter);
-        const set = (first: number, last: number, probability = 1, seed = 1): Fault =>
+  /** @internal Sets a part of a fault that several brokers have. `sharedCounter`: they count their requests together. */
+  onEach(sharedCounter: SharedCallCounter | undefined, api: string, scope: FaultScope = {}): FaultPoint {
+    const name = parseApiName(api);
+    validateFaultScope(name, scope);
+    const createFaultPoint = (isAfter: boolean): FaultPoint => {
+      const createFrequencySelector = (effect: FaultEffect): FaultFrequency => {
+        if (effect.kind === 'pretend') validatePretendEffect(name, isAfter);
+        const addFault = (firstCall: number, lastCall: number, probability = 1, seed = 1): Fault =>
           this.#add(
-            { api: spelledApi(api), name, scope: { ...scope }, isAfter, effect, frequency: { first, last, probability, seed } },
-            count,
+            {
+              api: getCanonicalApiName(api),
+              name,
+              scope: { ...scope },
+              isAfter,
+              effect,
+              frequency: { first: firstCall, last: lastCall, probability, seed },
+            },
+            sharedCounter,
           );
         return {
-          once: () => set(1, 1),
-          onCall: (n) => set(checkedCount(n), n),
-          times: (n) => set(1, checkedCount(n)),
-          everyTime: () => set(1, Number.POSITIVE_INFINITY),
-          withProbability: (p, seed) => set(1, Number.POSITIVE_INFINITY, checkedProbability(p), seed),
+          once: () => addFault(1, 1),
+          onCall: (callNumber) => addFault(validateCallCount(callNumber), callNumber),
+          times: (callCount) => addFault(1, validateCallCount(callCount)),
+          everyTime: () => addFault(1, Number.POSITIVE_INFINITY),
+          withProbability: (probability, seed) => addFault(1, Number.POSITIVE_INFINITY, validateProbability(probability), seed),
         };
       };
-      const plain = PLAIN_EFFECTS.map((kind) => [kind, () => often({ kind })]);
+      const argumentlessEffectMethods = ARGUMENTLESS_EFFECTS.map((kind) => [kind, () => createFrequencySelector({ kind })]);
       return {
-        before: () => pointOf(false),
-        after: () => pointOf(true),
-        error: (error) => often(checkedError(name, scope, error)),
-        delay: (ms) => often({ kind: 'delay', ms: checkedDelay(ms) }),
-        ...(Object.fromEntries(plain) as Record<(typeof PLAIN_EFFECTS)[number], () => FaultFrequency>),
+        before: () => createFaultPoint(false),
+        after: () => createFaultPoint(true),
+        error: (error) => createFrequencySelector(parseFaultError(name, scope, error)),
+        delay: (ms) => createFrequencySelector({ kind: 'delay', ms: validateDelayMs(ms) }),
+        ...(Object.fromEntries(argumentlessEffectMethods) as Record<(typeof ARGUMENTLESS_EFFECTS)[number], () => FaultFrequency>),
       };
     };
-    return pointOf(false);
+    return createFaultPoint(false);
   }
 
   /** @internal Limits a fault to the requests for which `matches` returns true. */
-  narrow(fault: Fault, matches: NonNullable<ActiveFault['matches']>): void {
-    for (const one of this.#all) if (one === fault) one.matches = matches;
+  setRequestFilter(fault: Fault, matches: NonNullable<ActiveFault['matches']>): void {
+    for (const activeFault of this.#faults) if (activeFault === fault) activeFault.matches = matches;
   }
 
   /** In the order in which they were set. Finished faults stay with their hits until they are removed. */
   list(): readonly Fault[] {
-    return [...this.#all];
+    return [...this.#faults];
   }
 
   clear(): void {
-    for (const fault of this.#all) fault.remove();
+    for (const fault of this.#faults) fault.remove();
   }
 
   /** @internal Also applies the faults to this broker, until the returned function is called. */
   holdIn(broker: FaultyBroker): () => void {
-    this.#installations.set(broker, {});
-    this.#arrange();
+    this.#layerStateByBroker.set(broker, {});
+    this.#reconcileLayers();
     return () => {
-      this.#installations.get(broker)?.remove?.();
-      this.#installations.delete(broker);
+      this.#layerStateByBroker.get(broker)?.remove?.();
+      this.#layerStateByBroker.delete(broker);
     };
   }
 
-  #add(plan: FaultPlan, shared: SharedCount | undefined): Fault {
-    const all = this.#all;
-    const { last } = plan.frequency;
-    const count = Number.isFinite(last) ? shared : undefined;
+  #add(plan: FaultPlan, clusterCounter: SharedCallCounter | undefined): Fault {
+    const faults = this.#faults;
+    const { last: lastCall } = plan.frequency;
+    const sharedCounter = Number.isFinite(lastCall) ? clusterCounter : undefined;
     const heldRequests: ActiveFault['heldRequests'] = new Set();
     const listeners: ActiveFault['listeners'] = new Set();
     const fault: ActiveFault = {
@@ -115,53 +122,53 @@ export class Faults {
       hits: [],
       heldRequests,
       listeners,
-      calls: 0,
-      count,
+      callCount: 0,
+      sharedCounter,
       get isOver() {
-        return this.calls >= last || count?.isTaken(last) === true || !all.has(this);
+        return this.callCount >= lastCall || sharedCounter?.isClaimed(lastCall) === true || !faults.has(this);
       },
       get held() {
         return heldRequests.size;
       },
       release: () => [...heldRequests].forEach((request) => request.release()),
       drop: () => [...heldRequests].forEach((request) => request.drop()),
-      onHit: (run) => {
-        listeners.add(run);
-        return () => void listeners.delete(run);
+      onHit: (listener) => {
+        listeners.add(listener);
+        return () => void listeners.delete(listener);
       },
       remove: () => {
-        all.delete(fault);
+        faults.delete(fault);
         if (plan.effect.kind === 'hold') fault.release();
-        this.#arrange();
+        this.#reconcileLayers();
       },
     };
-    all.add(fault);
-    this.#arrange();
+    faults.add(fault);
+    this.#reconcileLayers();
     return fault;
   }
 
   /** Installs the layers while a fault can still hit a request, and removes them afterwards. */
-  #arrange(): void {
-    const isNeeded = [...this.#all].some(({ isOver }) => !isOver);
-    for (const [broker, installed] of this.#installations) {
-      if (isNeeded && installed.remove === undefined)
-        installed.remove = broker.intercept((onward) => this.#layer(broker, installed, onward));
-      if (isNeeded || installed.remove === undefined) continue;
-      installed.remove();
-      delete installed.remove;
+  #reconcileLayers(): void {
+    const isNeeded = [...this.#faults].some(({ isOver }) => !isOver);
+    for (const [broker, layerState] of this.#layerStateByBroker) {
+      if (isNeeded && layerState.remove === undefined)
+        layerState.remove = broker.intercept((next) => this.#createFaultDispatch(broker, layerState, next));
+      if (isNeeded || layerState.remove === undefined) continue;
+      layerState.remove();
+      delete layerState.remove;
     }
   }
 
-  #layer(broker: FaultyBroker, installed: Installation, onward: Dispatch): Dispatch {
-    installed.loading ??= import('./faults/faulty-dispatch.ts').then(({ FaultyDispatch: Loaded }) => {
-      return new Loaded(broker.services, { all: this.#all, onHit: () => this.#arrange() });
+  #createFaultDispatch(broker: FaultyBroker, layerState: FaultLayerState, next: Dispatch): Dispatch {
+    layerState.dispatcherPromise ??= import('./faults/faulty-dispatch.ts').then(({ FaultyDispatch: FaultyDispatchClass }) => {
+      return new FaultyDispatchClass(broker.services, { faults: this.#faults, onHit: () => this.#reconcileLayers() });
     });
-    const { loading } = installed;
-    // Registered first, so that `loaded` is set before the requests that wait for it continue.
-    void loading.then((loaded) => void (installed.loaded = loaded));
+    const { dispatcherPromise } = layerState;
+    // Registered first, so that `dispatcher` is set before the requests that wait for it continue.
+    void dispatcherPromise.then((dispatcher) => void (layerState.dispatcher = dispatcher));
     return (head, connection, isLate) => {
-      if (installed.loaded !== undefined) return installed.loaded.dispatch(onward, head, connection, isLate);
-      return loading.then((loaded) => loaded.dispatch(onward, head, connection, isLate));
+      if (layerState.dispatcher !== undefined) return layerState.dispatcher.dispatch(next, head, connection, isLate);
+      return dispatcherPromise.then((dispatcher) => dispatcher.dispatch(next, head, connection, isLate));
     };
   }
 }

@@ -5,18 +5,18 @@ import type { ConnectionCloseReason, Interceptor, Peer } from '../server/interce
 import type { ParsedRequestHeader } from '../wire/header.ts';
 import type { Clock } from '../world/clock.ts';
 import { ClientErrors } from './client-errors.ts';
-import { noteArrival, notesOf, takingNotes } from './client-notes.ts';
+import { trackAdvertisedAddressUse, getConnectionActivity, withActivityTracking } from './client-notes.ts';
 import type { Struct } from './decoding.ts';
 
-const MOST_LEFT_MEMBERS = 1000;
+const MAX_DISCONNECTED_MEMBERS = 1000;
 
 export class Interception implements Interceptor {
   readonly clientErrors: ClientErrors;
   readonly #layers = new Set<{ readonly layer: DispatchMiddleware; readonly isOutermost: boolean }>();
   /** Applies a change of the layers. */
-  #wrap = (): void => undefined;
+  #rebuildDispatchChain = (): void => undefined;
   /** The members whose clients have closed their connection, the latest last. */
-  readonly #leftMembers = new Set<string>();
+  readonly #disconnectedMemberIds = new Set<string>();
 
   constructor(clock: Clock) {
     this.clientErrors = new ClientErrors(clock);
@@ -26,53 +26,54 @@ export class Interception implements Interceptor {
   add(layer: DispatchMiddleware, isOutermost = false): () => void {
     const entry = { layer, isOutermost };
     this.#layers.add(entry);
-    this.#wrap();
+    this.#rebuildDispatchChain();
     return () => {
       this.#layers.delete(entry);
-      this.#wrap();
+      this.#rebuildDispatchChain();
     };
   }
 
   wrapDispatch(dispatch: Dispatch): Dispatch {
-    let outermost = dispatch;
-    this.#wrap = () => {
-      outermost = [...this.#layers]
+    let outermostDispatch = dispatch;
+    this.#rebuildDispatchChain = () => {
+      outermostDispatch = [...this.#layers]
         .sort((a, b) => Number(a.isOutermost) - Number(b.isOutermost))
         .reduce((next, { layer }) => layer(next), dispatch);
     };
     return (head, connection, isLate) => {
-      noteArrival(connection, head.servedApi.name);
-      return outermost(head, connection, isLate);
+      trackAdvertisedAddressUse(connection, head.servedApi.name);
+      return outermostDispatch(head, connection, isLate);
     };
   }
 
   wrapHandlers(handlers: HandlerTable): HandlerTable {
-    return takingNotes(handlers);
+    return withActivityTracking(handlers);
   }
 
-  onErrorResponse(head: ParsedRequestHeader, connection: ConnectionInfo, response: object, isUnanswered: boolean): void {
-    this.clientErrors.answered(head, connection, response as Struct, isUnanswered);
+  onErrorResponse(head: ParsedRequestHeader, connection: ConnectionInfo, response: object, isResponseSuppressed: boolean): void {
+    this.clientErrors.recordResponse(head, connection, response as Struct, isResponseSuppressed);
   }
 
-  onConnectionRejected(peer: Peer, clientId: string, refusal: ConnectionCloseReason, reason: string): void {
-    this.clientErrors.refused(peer, clientId, refusal, reason);
+  onConnectionRejected(peer: Peer, clientId: string, closeReason: ConnectionCloseReason, reason: string): void {
+    this.clientErrors.recordRefusedConnection(peer, clientId, closeReason, reason);
   }
 
-  onConnectionClosed(connection: ConnectionInfo, clientId: string, hasLeft: boolean): void {
-    this.clientErrors.closed(connection, clientId);
-    if (!hasLeft) return;
-    for (const memberId of notesOf(connection).memberIds ?? []) {
-      this.#leftMembers.delete(memberId);
-      this.#leftMembers.add(memberId);
-      const [oldest = ''] = this.#leftMembers;
-      if (this.#leftMembers.size > MOST_LEFT_MEMBERS) this.#leftMembers.delete(oldest);
+  onConnectionClosed(connection: ConnectionInfo, clientId: string, isClosedByClient: boolean): void {
+    this.clientErrors.recordClosedConnection(connection, clientId);
+    if (!isClosedByClient) return;
+    for (const memberId of getConnectionActivity(connection).memberIds ?? []) {
+      this.#disconnectedMemberIds.delete(memberId);
+      this.#disconnectedMemberIds.add(memberId);
+      const [oldestMemberId = ''] = this.#disconnectedMemberIds;
+      if (this.#disconnectedMemberIds.size > MAX_DISCONNECTED_MEMBERS) this.#disconnectedMemberIds.delete(oldestMemberId);
     }
   }
 
   /** Returns the group members whose clients have closed their connection and have sent no heartbeat on another one since. */
-  goneMembers(open: Iterable<ConnectionInfo>): ReadonlySet<string> {
-    const gone = new Set(this.#leftMembers);
-    for (const connection of open) for (const memberId of notesOf(connection).memberIds ?? []) gone.delete(memberId);
-    return gone;
+  getDisconnectedMemberIds(openConnections: Iterable<ConnectionInfo>): ReadonlySet<string> {
+    const disconnectedMemberIds = new Set(this.#disconnectedMemberIds);
+    for (const connection of openConnections)
+      for (const memberId of getConnectionActivity(connection).memberIds ?? []) disconnectedMemberIds.delete(memberId);
+    return disconnectedMemberIds;
   }
 }

@@ -1,28 +1,28 @@
 /** The functions with which a test controls and inspects a broker. Each feature is loaded when it is first used. */
 import type { BrokerServices } from '../api/context.ts';
 import type { Ask, Kafka } from '../client/kafka.ts';
-import { askOf, kafkaOf, kafkaOfAny } from './own-broker.ts';
+import { createInProcessSender, createInProcessClient, createDelegatingClient } from './own-broker.ts';
 import type { Explanation, Question } from './explain.ts';
 import type { Faults } from './faults.ts';
-import type { SharedCount } from './faults/fault.ts';
+import type { SharedCallCounter } from './faults/fault.ts';
 import type { RecordDecoder } from '../registry/records/record-decoder.ts';
 import type { Scrape } from '../metrics/exposition.ts';
 import type { Metrics } from '../metrics/metrics.ts';
 import type { RequestRecorder } from './requests/request-recorder.ts';
 import type { Forks } from './snapshots/forks.ts';
-import type { Restart } from './snapshots/restorable.ts';
+import type { NodeRestartOptions } from './snapshots/restorable.ts';
 import type { NodeSnapshots } from './snapshots/node-snapshots.ts';
 import type { Snapshots } from './snapshots/snapshots.ts';
 import type { Message, MessagesOptions, TailOptions } from './messages.ts';
 import type { RunningBroker, BrokerAccess } from './broker-access.ts';
 import type { Condition, Met, WaitOptions } from './waiting/condition.ts';
-import { Settling, settleAll, warningOf } from './settling.ts';
+import { PendingWorkWaiter, settleAllNodes, formatPendingWorkWarning } from './settling.ts';
 import { Refusal } from '../wire/refusal.ts';
 import type { VirtualClock } from '../world/virtual-clock.ts';
-import { sourceOfBrokers } from './sources/own-source.ts';
-import { decoderOf, type Source } from './sources/source.ts';
+import { createLocalBrokersSource } from './sources/own-source.ts';
+import { getRecordDecoder, type InspectionSource } from './sources/source.ts';
 
-export interface Identity {
+export interface BrokerIdentity {
   readonly nodeId: number;
   readonly clusterId: string;
   /** `host:port` of each listener, separated by commas. */
@@ -30,7 +30,7 @@ export interface Identity {
   readonly version: string;
 }
 
-export interface Health {
+export interface BrokerHealth {
   readonly isReady: boolean;
   /** Why the broker is not ready, one sentence for each reason. */
   readonly reasons: readonly string[];
@@ -40,13 +40,13 @@ export class Laboratory {
   readonly #broker: BrokerAccess;
   readonly faults: Faults;
   /** The configs, quotas, ACLs and users that existed after startup. */
-  readonly administered: BrokerAccess['administered'];
-  readonly settling: Settling;
-  readonly source: Source;
-  readonly #undoes = new Set<() => Promise<void> | void>();
-  readonly #ending = new AbortController();
+  readonly administered: BrokerAccess['startupAdminRecords'];
+  readonly pendingWorkWaiter: PendingWorkWaiter;
+  readonly inspectionSource: InspectionSource;
+  readonly #resetHooks = new Set<() => Promise<void> | void>();
+  readonly #shutdownController = new AbortController();
   #metrics: Promise<Metrics> | undefined;
-  #requests: Promise<RequestRecorder> | undefined;
+  #requestRecorder: Promise<RequestRecorder> | undefined;
   #snapshotStore: Promise<Snapshots> | undefined;
   #nodeSnapshots: Promise<NodeSnapshots> | undefined;
   #forks: Promise<Forks> | undefined;
@@ -54,23 +54,23 @@ export class Laboratory {
   constructor(broker: BrokerAccess) {
     this.#broker = broker;
     this.faults = broker.faults;
-    this.administered = broker.administered;
-    this.settling = new Settling(
+    this.administered = broker.startupAdminRecords;
+    this.pendingWorkWaiter = new PendingWorkWaiter(
       () => this.services,
       broker.machineClock,
       () => this.running.worstCase,
     );
-    const kafka = kafkaOfAny(() => this.running);
-    this.source = {
-      ...sourceOfBrokers(() => [this.running], kafka, broker.machineClock),
+    const kafka = createDelegatingClient(() => this.running);
+    this.inspectionSource = {
+      ...createLocalBrokersSource(() => [this.running], kafka, broker.machineClock),
       faults: this.faults,
-      ending: this.ending,
+      shutdownSignal: this.shutdownSignal,
     };
     this.onReset(() => this.faults.clear());
   }
 
   get running(): RunningBroker {
-    return this.#broker.running();
+    return this.#broker.getRunningBroker();
   }
 
   /** For reading. */
@@ -83,34 +83,34 @@ export class Laboratory {
   }
 
   /**
-   * Waits until this broker and the `others` of its cluster show all that clients have been told is done. Resolves with a warning
+   * Waits until this broker and the `otherLaboratories` of its cluster show all that clients have been told is done. Resolves with a warning
    * if they do not. `topic`: the only topic that the caller reads.
    */
-  async settle(topic?: string, others?: readonly Laboratory[]): Promise<string | undefined> {
-    if (others === undefined) return warningOf(await this.settling.settle({ topic }));
-    return settleAll(
-      [this, ...others].map(({ settling }) => settling),
+  async settle(topic?: string, otherLaboratories?: readonly Laboratory[]): Promise<string | undefined> {
+    if (otherLaboratories === undefined) return formatPendingWorkWarning(await this.pendingWorkWaiter.settle({ topic }));
+    return settleAllNodes(
+      [this, ...otherLaboratories].map(({ pendingWorkWaiter }) => pendingWorkWaiter),
       topic,
     );
   }
 
-  async identity(): Promise<Identity> {
+  async identity(): Promise<BrokerIdentity> {
     const { nodeId, clusterId } = this.services;
     return { nodeId, clusterId, bootstrapServers: this.#broker.bootstrapServers, version: await this.#broker.version() };
   }
 
   /** The requests of clients. Recording begins with the first call. */
   requests(): Promise<RequestRecorder> {
-    this.#requests ??= import('./requests/request-recorder.ts').then(({ RequestRecorder: Loaded }) => {
-      const recorder = new Loaded();
+    this.#requestRecorder ??= import('./requests/request-recorder.ts').then(({ RequestRecorder: RequestRecorderClass }) => {
+      const recorder = new RequestRecorderClass();
       recorder.record(this.running);
       this.onReset(() => recorder.clear());
       return recorder;
     });
-    return this.#requests;
+    return this.#requestRecorder;
   }
 
-  health(): Health {
+  health(): BrokerHealth {
     const { controller, image, nodeId, settings, logDirectories } = this.services;
     const reasons = logDirectories.flatMap(({ path, failure }) =>
       failure === undefined ? [] : [`the log directory ${path} is offline: ${failure.message}`],
@@ -118,29 +118,29 @@ export class Laboratory {
     if (controller.isClosed) reasons.push('the broker is stopping, or its metadata log has failed');
     if (controller.outageReason !== undefined) reasons.push(controller.outageReason);
     if (settings.list('process.roles').includes('broker')) {
-      const self = image.brokers.get(nodeId);
-      if (self === undefined) reasons.push('the controller has not registered this broker');
-      else if (self.inControlledShutdown) reasons.push('the broker is in controlled shutdown');
-      else if (self.fenced)
+      const registration = image.brokers.get(nodeId);
+      if (registration === undefined) reasons.push('the controller has not registered this broker');
+      else if (registration.inControlledShutdown) reasons.push('the broker is in controlled shutdown');
+      else if (registration.fenced)
         reasons.push('the controller has fenced this broker: no heartbeats arrive, or the broker has only just started');
     }
     return { isReady: reasons.length === 0, reasons };
   }
 
   /** `undo` runs on each reset, after the broker has been emptied and before clients are served again. */
-  onReset(undo: () => Promise<void> | void): void {
-    this.#undoes.add(undo);
+  onReset(resetHook: () => Promise<void> | void): void {
+    this.#resetHooks.add(resetHook);
   }
 
   /** For a fault that all brokers of the cluster have. Brokers with the same name of the count have the same one. */
-  async sharedCount(name: string): Promise<SharedCount> {
-    const { sharedCount } = await import('./faults/shared-count.ts');
-    return sharedCount(this.#broker.files, this.services.logDirectories[0]?.path ?? '', name);
+  async sharedCount(name: string): Promise<SharedCallCounter> {
+    const { createSharedCallCounter } = await import('./faults/shared-count.ts');
+    return createSharedCallCounter(this.#broker.files, this.services.logDirectories[0]?.path ?? '', name);
   }
 
   /** Removes faults and recorded requests, and resets the clock. Every reset of the broker includes this step. */
   async undo(): Promise<void> {
-    for (const undo of this.#undoes) await undo();
+    for (const resetHook of this.#resetHooks) await resetHook();
   }
 
   /** Restores the state after startup: only the topics that the broker was started with, without records. */
@@ -154,8 +154,8 @@ export class Laboratory {
   }
 
   stopNode(): Promise<never> {
-    const instead = 'restart it with a pause, or end its process';
-    throw new Refusal('conflict', `a single broker stops together with its control interface; ${instead}`);
+    const alternatives = 'restart it with a pause, or end its process';
+    throw new Refusal('conflict', `a single broker stops together with its control interface; ${alternatives}`);
   }
 
   controllers(): Promise<readonly never[]> {
@@ -169,7 +169,7 @@ export class Laboratory {
     );
   }
 
-  async restart(nodeId: number, { pauseMs, kill = false }: Restart): Promise<void> {
+  async restart(nodeId: number, { pauseMs, kill = false }: NodeRestartOptions): Promise<void> {
     if (nodeId !== this.nodeId) throw new Refusal('missing', `there is no broker ${nodeId}; this is broker ${this.nodeId}`);
     if (kill) throw new Refusal('conflict', 'this broker can only stop cleanly; to kill it, kill its process');
     await this.#broker.restart({ pauseMs });
@@ -177,17 +177,17 @@ export class Laboratory {
 
   /** Call this function after a restart of the broker. */
   async restarted(): Promise<void> {
-    (await this.#requests)?.record(this.running);
+    (await this.#requestRecorder)?.record(this.running);
   }
 
   get snapshotStore(): Promise<Snapshots> {
-    this.#snapshotStore ??= import('./snapshots/snapshots.ts').then(({ Snapshots: Loaded }) => {
+    this.#snapshotStore ??= import('./snapshots/snapshots.ts').then(({ Snapshots: SnapshotsClass }) => {
       const dataDirs = this.services.logDirectories.map(({ path }) => path);
-      const nodes = async () => {
+      const getNodes = async () => {
         const node = await this.nodeSnapshots;
         return { controller: node, brokers: [node] };
       };
-      return new Loaded(this.#broker.files, dataDirs, nodes, this.services.clock);
+      return new SnapshotsClass(this.#broker.files, dataDirs, getNodes, this.services.clock);
     });
     return this.#snapshotStore;
   }
@@ -195,15 +195,15 @@ export class Laboratory {
   /** The steps that this node performs when its cluster is reset, saved or restored. */
   get nodeSnapshots(): Promise<NodeSnapshots> {
     this.#nodeSnapshots ??= import('./snapshots/node-snapshots.ts').then(
-      ({ NodeSnapshots: Loaded }) => new Loaded(this.#broker, () => this.undo()),
+      ({ NodeSnapshots: NodeSnapshotsClass }) => new NodeSnapshotsClass(this.#broker, () => this.undo()),
     );
     return this.#nodeSnapshots;
   }
 
   /** Forks that were started over HTTP. */
   get forks(): Promise<Forks> {
-    this.#forks ??= import('./snapshots/forks.ts').then(({ Forks: Loaded }) => {
-      const forks = new Loaded(() => this.#broker.fork());
+    this.#forks ??= import('./snapshots/forks.ts').then(({ Forks: ForksClass }) => {
+      const forks = new ForksClass(() => this.#broker.fork());
       this.onReset(() => forks.stopAll());
       return forks;
     });
@@ -211,19 +211,19 @@ export class Laboratory {
   }
 
   /** Aborted when the broker stops. */
-  get ending(): AbortSignal {
-    return this.#ending.signal;
+  get shutdownSignal(): AbortSignal {
+    return this.#shutdownController.signal;
   }
 
   /** Call this function before the broker stops. */
   async close(): Promise<void> {
-    this.#ending.abort();
+    this.#shutdownController.abort();
     await (await this.#nodeSnapshots)?.release();
     await (await this.#forks)?.close();
   }
 
   get time(): VirtualClock {
-    return this.#broker.time();
+    return this.#broker.getVirtualClock();
   }
 
   get machineClock(): BrokerAccess['machineClock'] {
@@ -235,48 +235,48 @@ export class Laboratory {
 
   /** Only released programs use this member and the next three. */
   get decoder(): Promise<RecordDecoder> {
-    return decoderOf(this.source);
+    return getRecordDecoder(this.inspectionSource);
   }
 
   async messages(topic: string, options?: MessagesOptions): Promise<readonly Message[]> {
-    return (await import('./messages.ts')).messagesOf(this.source, topic, options);
+    return (await import('./messages.ts')).readTopicMessages(this.inspectionSource, topic, options);
   }
 
   async *tail(topic: string, options?: TailOptions): AsyncGenerator<Message> {
-    yield* (await import('./messages.ts')).tailOf(this.source, topic, () => this.settle(topic), options);
+    yield* (await import('./messages.ts')).tailTopic(this.inspectionSource, topic, () => this.settle(topic), options);
   }
 
   async waitFor<C extends Condition>(condition: C, options?: WaitOptions): Promise<Met<C>> {
-    return (await import('./waiting.ts')).waitFor(this.source, condition, options);
+    return (await import('./waiting.ts')).waitFor(this.inspectionSource, condition, options);
   }
 
   /** Works as if the sessions of the members had expired. `member`: a member id, group instance id or client id; default: all. */
   async expel(groupId: string, member?: string): Promise<readonly string[]> {
-    return (await import('./members.ts')).expel(this.running, groupId, member);
+    return (await import('./members.ts')).expelMembers(this.running, groupId, member);
   }
 
   async rebalance(groupId: string): Promise<number> {
-    return (await import('./members.ts')).rebalance(this.running, groupId);
+    return (await import('./members.ts')).triggerRebalance(this.running, groupId);
   }
 
   async explain(question: Question): Promise<Explanation> {
     const { explain } = await import('./explain.ts');
-    return explain(question, this.running, this.pause, (await this.#requests)?.list() ?? []);
+    return explain(question, this.running, this.pause, (await this.#requestRecorder)?.list() ?? []);
   }
 
   /** Sends requests of Kafka's protocol to this broker, without a connection. */
   get kafka(): Kafka {
-    return kafkaOf(this.running);
+    return createInProcessClient(this.running);
   }
 
   /** Like `kafka`, but with the latest version of each API. */
   get ask(): Ask {
-    return askOf(this.running);
+    return createInProcessSender(this.running);
   }
 
   /** The metrics for Prometheus, in the format that the client's Accept header selects. */
   async scrape(accept?: string): Promise<Scrape> {
-    this.#metrics ??= import('../metrics/metrics.ts').then(({ Metrics: Loaded }) => new Loaded(this.#broker));
+    this.#metrics ??= import('../metrics/metrics.ts').then(({ Metrics: MetricsClass }) => new MetricsClass(this.#broker));
     return (await this.#metrics).scrape(accept);
   }
 }

@@ -2,7 +2,7 @@
 import { describedGroups, type Group, type Member } from '../admin/group-kinds.ts';
 import { findGroup, listedGroups, missingGroup } from '../admin/groups.ts';
 import type { Ask } from '../client/kafka.ts';
-import { kafkaOf } from './own-broker.ts';
+import { createInProcessClient } from './own-broker.ts';
 import { refuse } from '../client/refused.ts';
 import { Refusal } from '../wire/refusal.ts';
 import { endOfTurn } from '../world/slices.ts';
@@ -10,30 +10,35 @@ import type { RunningBroker } from './broker-access.ts';
 import { LEAVE_GROUP_MEMBER_EPOCH } from '../wire/special-values.ts';
 
 /**
- * The members then find out with their next request that the group has removed them, as after an expired session. `named` is a
+ * The members then find out with their next request that the group has removed them, as after an expired session. `memberSelector` is a
  * member id, a group instance id or a client id; without it, all members are expelled. Returns their member ids.
  */
-export async function expel(running: RunningBroker, groupId: string, named?: string): Promise<readonly string[]> {
-  const group = await existingGroup(running, groupId);
-  const isNamed = (one: Member): boolean => [one.memberId, one.groupInstanceId, one.clientId].includes(named ?? one.memberId);
-  const members = group.members.filter(isNamed);
-  if (members.length === 0 && named !== undefined) {
-    const known = group.members.map(({ clientId, memberId }) => `${clientId} (${memberId})`).join(', ');
-    throw new Refusal('missing', `group ${groupId} has no member ${named}; it has ${known || 'no members'}`);
+export async function expelMembers(
+  runningBroker: RunningBroker,
+  groupId: string,
+  memberSelector?: string,
+): Promise<readonly string[]> {
+  const group = await getGroupOrThrow(runningBroker, groupId);
+  const matchesSelector = (member: Member): boolean =>
+    [member.memberId, member.groupInstanceId, member.clientId].includes(memberSelector ?? member.memberId);
+  const members = group.members.filter(matchesSelector);
+  if (members.length === 0 && memberSelector !== undefined) {
+    const memberListText = group.members.map(({ clientId, memberId }) => `${clientId} (${memberId})`).join(', ');
+    throw new Refusal('missing', `group ${groupId} has no member ${memberSelector}; it has ${memberListText || 'no members'}`);
   }
-  await remove(group, members, kafkaOf(running).any);
+  await sendLeaveRequests(group, members, createInProcessClient(runningBroker).any);
   return members.map(({ memberId }) => memberId);
 }
 
 /** No member leaves. A rebalance that is under way continues. Returns the number of members. */
-export async function rebalance(running: RunningBroker, groupId: string): Promise<number> {
-  const { members } = await existingGroup(running, groupId);
-  refuse(`group ${groupId}`, 'cannot rebalance', await running.services.groups.rebalance(groupId));
+export async function triggerRebalance(runningBroker: RunningBroker, groupId: string): Promise<number> {
+  const { members } = await getGroupOrThrow(runningBroker, groupId);
+  refuse(`group ${groupId}`, 'cannot rebalance', await runningBroker.services.groups.rebalance(groupId));
   return members.length;
 }
 
-async function existingGroup(running: RunningBroker, groupId: string): Promise<Group> {
-  const group = await findGroup(groupId, kafkaOf(running));
+async function getGroupOrThrow(runningBroker: RunningBroker, groupId: string): Promise<Group> {
+  const group = await findGroup(groupId, createInProcessClient(runningBroker));
   if (group === undefined) throw missingGroup(groupId);
   return group;
 }
@@ -42,28 +47,29 @@ async function existingGroup(running: RunningBroker, groupId: string): Promise<G
  * Removes restored members, whose clients no longer exist: the groups would wait for them. Resolves when all groups are loaded
  * and empty. The groups keep their committed offsets.
  */
-export async function removeMembers(running: RunningBroker): Promise<void> {
-  await coordinatorsLoaded(running);
-  if (!running.services.groups.topic.exists) return;
-  const kafka = kafkaOf(running);
+export async function removeAllGroupMembers(runningBroker: RunningBroker): Promise<void> {
+  await waitForCoordinatorsToLoad(runningBroker);
+  if (!runningBroker.services.groups.topic.exists) return;
+  const kafka = createInProcessClient(runningBroker);
   for (const group of await describedGroups(await listedGroups(kafka), kafka, kafka.any))
-    await remove(group, group.members, kafka.any);
+    await sendLeaveRequests(group, group.members, kafka.any);
 }
 
-export async function coordinatorsLoaded({ services: { clock, groups, transactions } }: RunningBroker): Promise<void> {
+export async function waitForCoordinatorsToLoad({ services: { clock, groups, transactions } }: RunningBroker): Promise<void> {
   const isLoading = (): boolean =>
     [...groups.topic.hosts(), ...transactions.topic.hosts()].some(({ state }) => state === 'loading');
   while (isLoading()) await endOfTurn(clock);
 }
 
-async function remove({ groupId, type }: Group, members: readonly Member[], ask: Ask): Promise<void> {
-  const classic = members.filter(({ isClassic = type === 'classic' }) => isClassic);
-  if (classic.length > 0) await ask('leaveGroup', { groupId, members: classic });
+async function sendLeaveRequests({ groupId, type }: Group, members: readonly Member[], sendRequest: Ask): Promise<void> {
+  const classicMembers = members.filter(({ isClassic = type === 'classic' }) => isClassic);
+  if (classicMembers.length > 0) await sendRequest('leaveGroup', { groupId, members: classicMembers });
   for (const { memberId, groupInstanceId: instanceId, isClassic = type === 'classic' } of members) {
-    const leaving = { groupId, memberId, memberEpoch: LEAVE_GROUP_MEMBER_EPOCH };
+    const leaveRequest = { groupId, memberId, memberEpoch: LEAVE_GROUP_MEMBER_EPOCH };
     if (isClassic) continue;
-    if (type === 'share') await ask('shareGroupHeartbeat', leaving);
-    else if (type === 'streams') await ask('streamsGroupHeartbeat', { ...leaving, instanceId, endpointInformationEpoch: -1 });
-    else await ask('consumerGroupHeartbeat', { ...leaving, instanceId });
+    if (type === 'share') await sendRequest('shareGroupHeartbeat', leaveRequest);
+    else if (type === 'streams')
+      await sendRequest('streamsGroupHeartbeat', { ...leaveRequest, instanceId, endpointInformationEpoch: -1 });
+    else await sendRequest('consumerGroupHeartbeat', { ...leaveRequest, instanceId });
   }
 }

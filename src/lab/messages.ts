@@ -1,6 +1,6 @@
 /** Reads the messages of a topic and follows new ones, for assertions without a client. */
 import { ListMemory, memoryOf } from '../inspect/messages/answer-memory.ts';
-import { type Message, messageOf } from './messages/message.ts';
+import { type Message, toMessage } from './messages/message.ts';
 import {
   type Found,
   type Isolation,
@@ -11,8 +11,8 @@ import {
 } from '../inspect/messages/records.ts';
 import { Refusal } from '../wire/refusal.ts';
 import { Slices } from '../world/slices.ts';
-import { foundLater } from './messages/following.ts';
-import { decoderOf, existingTopic, listOfIndexes, type Source } from './sources/source.ts';
+import { tailRecords } from './messages/following.ts';
+import { getRecordDecoder, getReadableTopicOrThrow, toPartitionIndexList, type InspectionSource } from './sources/source.ts';
 
 export type { Message } from './messages/message.ts';
 
@@ -38,9 +38,9 @@ export interface TailOptions extends Pick<MessagesOptions, 'partition' | 'isolat
 }
 
 /** A message with its estimated memory, and the time by which it is sorted. */
-interface Listed {
+interface MessageEntry {
   readonly message: Message;
-  readonly bytes: number;
+  readonly memoryBytes: number;
   timeMs: number;
 }
 
@@ -48,14 +48,18 @@ interface Listed {
  * Returns messages sorted by timestamp, newest last. Messages of one partition stay in the order of their offsets. Throws a
  * Refusal if they need too much memory.
  */
-export async function messagesOf(source: Source, topic: string, options: MessagesOptions = {}): Promise<readonly Message[]> {
-  checkOptions(options);
-  const { partitions, refusal } = await existingTopic(source, topic, options.partition);
+export async function readTopicMessages(
+  source: InspectionSource,
+  topic: string,
+  options: MessagesOptions = {},
+): Promise<readonly Message[]> {
+  validateMessagesOptions(options);
+  const { partitions, refusal } = await getReadableTopicOrThrow(source, topic, options.partition);
   if (refusal !== undefined) throw refusal;
-  return messagesIn(partitions, source, topic, options);
+  return readPartitionMessages(partitions, source, topic, options);
 }
 
-export function checkOptions({ limit = 0, isolation = 'read_committed', from }: MessagesOptions): void {
+export function validateMessagesOptions({ limit = 0, isolation = 'read_committed', from }: MessagesOptions): void {
   if (!(limit >= 0)) throw new Refusal('invalid', `limit takes a number of messages, not ${String(limit)}`);
   if (isolation !== 'read_committed' && isolation !== 'read_uncommitted')
     throw new Refusal('invalid', `isolation is read_committed or read_uncommitted, not ${String(isolation)}`);
@@ -63,74 +67,88 @@ export function checkOptions({ limit = 0, isolation = 'read_committed', from }: 
     throw new Refusal('invalid', `from is an offset or a Date, not ${String(from)}`);
 }
 
-export async function messagesIn(
+export async function readPartitionMessages(
   partitions: readonly ReadablePartition[],
-  source: Source,
+  source: InspectionSource,
   topic: string,
   options: MessagesOptions,
 ) {
-  const { limit = Number.POSITIVE_INFINITY, isolation = 'read_committed', from, to = Number.POSITIVE_INFINITY } = options;
-  const pace = new Slices(source.clock, { areItemsLarge: true });
+  const {
+    limit = Number.POSITIVE_INFINITY,
+    isolation = 'read_committed',
+    from,
+    to: endOffset = Number.POSITIVE_INFINITY,
+  } = options;
+  const timeSlicer = new Slices(source.clock, { areItemsLarge: true });
   const memory = new ListMemory(topic);
-  const listed = (found: Found): Listed => {
-    const bytes = memoryOf(found.record, options.decoded);
+  const toEntry = (locatedRecord: Found): MessageEntry => {
+    const bytes = memoryOf(locatedRecord.record, options.decoded);
     memory.add(bytes);
-    return { message: messageOf(found), bytes, timeMs: found.record.timestamp };
+    return { message: toMessage(locatedRecord), memoryBytes: bytes, timeMs: locatedRecord.record.timestamp };
   };
-  const listOf = async (partition: ReadablePartition): Promise<readonly Listed[]> => {
+  const readEntries = async (partition: ReadablePartition): Promise<readonly MessageEntry[]> => {
     if (limit === 0) return [];
     if (from === undefined && limit !== Number.POSITIVE_INFINITY)
-      return newestIn(partition, { to, limit }, isolation, pace, listed);
-    const list: Listed[] = [];
-    const range = { from: await offsetOf(partition, from), to };
-    for await (const one of recordsIn(partition, range, isolation, pace)) if (list.push(listed(one)) >= limit) break;
-    return list;
+      return newestIn(partition, { to: endOffset, limit }, isolation, timeSlicer, toEntry);
+    const partitionEntries: MessageEntry[] = [];
+    const range = { from: await resolveStartOffset(partition, from), to: endOffset };
+    for await (const locatedRecord of recordsIn(partition, range, isolation, timeSlicer))
+      if (partitionEntries.push(toEntry(locatedRecord)) >= limit) break;
+    return partitionEntries;
   };
-  let all: Listed[] = [];
+  let entries: MessageEntry[] = [];
   const sortAndLimit = (): void => {
-    all.sort((a, b) => a.timeMs - b.timeMs);
-    all = from === undefined ? all.slice(Math.max(0, all.length - limit)) : all.slice(0, limit);
-    memory.shrinkTo(all.reduce((sum, { bytes }) => sum + bytes, 0));
+    entries.sort((a, b) => a.timeMs - b.timeMs);
+    entries = from === undefined ? entries.slice(Math.max(0, entries.length - limit)) : entries.slice(0, limit);
+    memory.shrinkTo(entries.reduce((sum, { memoryBytes }) => sum + memoryBytes, 0));
   };
   try {
     // Reads one partition at a time, so that the memory depends on `limit` and not on the number of partitions.
     for (const partition of partitions) {
-      const list = await listOf(partition);
-      keepOffsetOrder(list);
-      for (const one of list) all.push(one);
-      if (all.length > limit) sortAndLimit();
+      const partitionEntries = await readEntries(partition);
+      keepOffsetOrder(partitionEntries);
+      for (const entry of partitionEntries) entries.push(entry);
+      if (entries.length > limit) sortAndLimit();
     }
     sortAndLimit();
-    const messages = all.map(({ message }) => message);
-    if (options.decoded === true) await decode(messages, topic, source);
+    const messages = entries.map(({ message }) => message);
+    if (options.decoded === true) await decodeMessages(messages, topic, source);
     return messages;
   } finally {
     memory.shrinkTo(0);
   }
 }
 
-async function offsetOf({ log }: ReadablePartition, from: number | Date | undefined): Promise<number> {
+async function resolveStartOffset({ log }: ReadablePartition, from: number | Date | undefined): Promise<number> {
   if (!(from instanceof Date)) return from ?? 0;
   return (await log.offsetForTimestamp(from.getTime()))?.offset ?? Number.POSITIVE_INFINITY;
 }
 
-async function decode(messages: readonly Message[], topic: string, source: Source): Promise<void> {
+async function decodeMessages(messages: readonly Message[], topic: string, source: InspectionSource): Promise<void> {
   const records = messages.map(({ keyBytes: key, valueBytes: value, headerBytes: headers }) => ({ key, value, headers }));
-  for (const [index, decoded] of (await (await decoderOf(source)).decoded(records, topic)).entries())
-    if (decoded !== undefined) Object.assign(messages[index] ?? {}, { decoded });
+  for (const [index, decodedRecord] of (await (await getRecordDecoder(source)).decoded(records, topic)).entries())
+    if (decodedRecord !== undefined) Object.assign(messages[index] ?? {}, { decoded: decodedRecord });
 }
 
-/** `settle` waits for the records that clients have completed, which are not new. Those that arrive meanwhile are new. */
-export async function* tailOf(source: Source, topic: string, settle: () => Promise<unknown>, options: TailOptions = {}) {
-  const { partitions = [], partitionCount = 0 } = (await source.topic(topic, listOfIndexes(options.partition))) ?? {};
-  const ends = new Map(partitions.map(({ index, log }) => [index, log.logEndOffset]));
-  const latestStartOf = (index: number): number => ends.get(index) ?? (index < partitionCount ? Number.POSITIVE_INFINITY : 0);
-  const signal = AbortSignal.any([options.signal, source.ending].filter((one) => one !== undefined));
-  if (!signal.aborted) await settle();
+/** `waitForPendingWrites` waits for the records that clients have completed, which are not new. Those that arrive meanwhile are new. */
+export async function* tailTopic(
+  source: InspectionSource,
+  topic: string,
+  waitForPendingWrites: () => Promise<unknown>,
+  options: TailOptions = {},
+) {
+  const { partitions = [], partitionCount = 0 } = (await source.getTopic(topic, toPartitionIndexList(options.partition))) ?? {};
+  const endOffsetByPartition = new Map(partitions.map(({ index, log }) => [index, log.logEndOffset]));
+  const getMaxStartOffset = (index: number): number =>
+    endOffsetByPartition.get(index) ?? (index < partitionCount ? Number.POSITIVE_INFINITY : 0);
+  const signal = AbortSignal.any(
+    [options.signal, source.shutdownSignal].filter((optionalSignal) => optionalSignal !== undefined),
+  );
+  if (!signal.aborted) await waitForPendingWrites();
   if (signal.aborted) return;
-  for await (const { found } of foundLater(source, topic, { ...options, latestStartOf, signal })) {
-    const messages = found.map(messageOf);
-    if (options.decoded === true) await decode(messages, topic, source);
+  for await (const { records } of tailRecords(source, topic, { ...options, getMaxStartOffset, signal })) {
+    const messages = records.map(toMessage);
+    if (options.decoded === true) await decodeMessages(messages, topic, source);
     yield* messages;
   }
 }

@@ -1,7 +1,7 @@
 /**
  * Sends requests to the broker of this process without a connection. The broker processes them like client requests, with the
  * same validation, limits, errors and defaults, and forwards them to the controller if necessary. Only ListOffsets requests and
- * those in `ELSEWHERE` are sent to other brokers.
+ * those in `FORWARDABLE_APIS` are sent to other brokers.
  */
 import type { BrokerServices } from '../api/context.ts';
 import type { Dispatch, MutableConnection } from '../api/dispatching.ts';
@@ -22,12 +22,12 @@ import type { Chunk } from '../world/files.ts';
 import { type Answer, type Ask, type Draft, type Kafka, versionOf } from '../client/kafka.ts';
 import { missing } from '../client/refused.ts';
 
-export interface OwnBroker {
+export interface LocalBroker {
   readonly services: BrokerServices;
   /** Processes the broker's own requests, without ACLs. */
-  ownDispatch(): Dispatch;
+  getInternalDispatch(): Dispatch;
   /** Sends requests to other brokers. Absent on a single broker. */
-  readonly elsewhere?: Pick<RemoteBrokerClient, 'listOffsets' | 'request'> | undefined;
+  readonly remoteBrokers?: Pick<RemoteBrokerClient, 'listOffsets' | 'request'> | undefined;
 }
 
 const CLIENT_ID = 'blumfeld-control';
@@ -35,65 +35,66 @@ const HOST = '127.0.0.1';
 /** Length of the size and the correlation id at the beginning of a response. */
 const HEADER_BYTES = 8;
 
-export function kafkaOf(own: OwnBroker): Kafka {
-  const { services, elsewhere } = own;
+export function createInProcessClient(localBroker: LocalBroker): Kafka {
+  const { services, remoteBrokers } = localBroker;
   const { clock, random, nodeId, image } = services;
-  const ask = askOf(own, versionOf);
+  const sendRequest = createInProcessSender(localBroker, versionOf);
   return {
     clock,
     random,
-    any: ask,
-    controller: ask,
+    any: sendRequest,
+    controller: sendRequest,
     async broker<N extends ApiName>(id: number, name: N, request: Draft<N>) {
       // For an unknown broker id, this broker returns the protocol error.
-      if (id === nodeId || !image.brokers.has(id)) return ask(name, request);
-      const answer = await askElsewhere(elsewhere, id, name, request);
-      if (answer !== undefined) return answer;
+      if (id === nodeId || !image.brokers.has(id)) return sendRequest(name, request);
+      const response = await sendToRemoteBroker(remoteBrokers, id, name, request);
+      if (response !== undefined) return response;
       const error = { what: `broker ${id}`, errorCode: ErrorCode.NETWORK_EXCEPTION };
-      throw referralTo(id, `only broker ${id} can answer this`, error);
+      throw createRedirectError(id, `only broker ${id} can answer this`, error);
     },
     async coordinator(groupId, name, request) {
-      checkCoordinator(groupId, services);
-      return ask(name, request);
+      assertIsGroupCoordinator(groupId, services);
+      return sendRequest(name, request);
     },
     brokerIds: () => Promise.resolve([nodeId]),
-    takes: takesOwn,
+    takes: isApiVersionServedLocally,
   };
 }
 
-export const takesOwn: Kafka['takes'] = async (name, version = 0) => (getServedApi(APIS[name].key)?.maxVersion ?? -1) >= version;
+export const isApiVersionServedLocally: Kafka['takes'] = async (name, version = 0) =>
+  (getServedApi(APIS[name].key)?.maxVersion ?? -1) >= version;
 
-const referralTo = (brokerId: number, reason: string, error?: ProtocolError): Refusal =>
+const createRedirectError = (brokerId: number, reason: string, error?: ProtocolError): Refusal =>
   new Refusal('unavailable', `${reason}; send the request to it`, error, { referral: { brokerId, reason } });
 
 /** Throws if there are no groups, or if another broker coordinates this one. */
-export function checkCoordinator(groupId: string, { groups: { topic }, image, nodeId }: BrokerServices): void {
+export function assertIsGroupCoordinator(groupId: string, { groups: { topic }, image, nodeId }: BrokerServices): void {
   if (!topic.exists) throw missing(`group ${groupId}`, 'groups', ErrorCode.GROUP_ID_NOT_FOUND);
   const id = image.partition(OFFSETS_TOPIC, topic.partitionOf(groupId))?.leader ?? -1;
-  if (id !== nodeId && id >= 0) throw referralTo(id, `broker ${id} coordinates group ${groupId}`);
+  if (id !== nodeId && id >= 0) throw createRedirectError(id, `broker ${id} coordinates group ${groupId}`);
 }
 
-/** Works like `kafkaOf`, but sends each request to the broker that `find` returns at that time, by way of `through`. */
-export function kafkaOfAny(find: () => OwnBroker, through = (broker: OwnBroker) => broker): Kafka {
-  const known = new WeakMap<OwnBroker, Kafka>();
-  const now = (): Kafka => {
-    const broker = find();
-    return getOrAdd(known, broker, () => kafkaOf(through(broker)));
+/** Works like `createInProcessClient`, but sends each request to the broker that `findBroker` returns at that time, by way of `wrapBroker`. */
+export function createDelegatingClient(findBroker: () => LocalBroker, wrapBroker = (broker: LocalBroker) => broker): Kafka {
+  const clientsByBroker = new WeakMap<LocalBroker, Kafka>();
+  const getCurrentClient = (): Kafka => {
+    const broker = findBroker();
+    return getOrAdd(clientsByBroker, broker, () => createInProcessClient(wrapBroker(broker)));
   };
-  const { clock, random } = now();
+  const { clock, random } = getCurrentClient();
   return {
     clock,
     random,
-    any: (name, request) => now().any(name, request),
-    controller: (name, request) => now().controller(name, request),
-    broker: (id, name, request) => now().broker(id, name, request),
-    coordinator: (groupId, name, request) => now().coordinator(groupId, name, request),
-    brokerIds: () => now().brokerIds(),
-    takes: (name, version) => now().takes(name, version),
+    any: (name, request) => getCurrentClient().any(name, request),
+    controller: (name, request) => getCurrentClient().controller(name, request),
+    broker: (id, name, request) => getCurrentClient().broker(id, name, request),
+    coordinator: (groupId, name, request) => getCurrentClient().coordinator(groupId, name, request),
+    brokerIds: () => getCurrentClient().brokerIds(),
+    takes: (name, version) => getCurrentClient().takes(name, version),
   };
 }
 
-const ELSEWHERE = new Set<ApiName>([
+const FORWARDABLE_APIS = new Set<ApiName>([
   'consumerGroupDescribe',
   'describeGroups',
   'describeProducers',
@@ -106,64 +107,68 @@ const ELSEWHERE = new Set<ApiName>([
   'streamsGroupDescribe',
 ] satisfies RemoteBrokerApi[]);
 
-const isForOthers = <N extends ApiName>(name: N): name is N & RemoteBrokerApi => ELSEWHERE.has(name);
+const isForwardableApi = <N extends ApiName>(name: N): name is N & RemoteBrokerApi => FORWARDABLE_APIS.has(name);
 
 /** Returns undefined if the broker does not respond, or if this broker does not send such requests to others. */
-function askElsewhere<N extends ApiName>(
-  elsewhere: OwnBroker['elsewhere'],
+function sendToRemoteBroker<N extends ApiName>(
+  remoteBrokers: LocalBroker['remoteBrokers'],
   id: number,
   name: N,
   request: Draft<N>,
 ): Promise<Answer<N> | undefined> | undefined {
-  if (name === 'listOffsets') return elsewhere?.listOffsets(id, request as Draft<'listOffsets'>);
-  if (!isForOthers(name)) return undefined;
-  return elsewhere?.request(id, name, request as never, versionOf(name, APIS[name].maxVersion));
+  if (name === 'listOffsets') return remoteBrokers?.listOffsets(id, request as Draft<'listOffsets'>);
+  if (!isForwardableApi(name)) return undefined;
+  return remoteBrokers?.request(id, name, request as never, versionOf(name, APIS[name].maxVersion));
 }
 
 /** Sends requests in the latest version, unless `version` selects another one. */
-export const askOf = (own: OwnBroker, version: typeof versionOf = (_name, newest) => newest): Ask =>
-  askBy(version, senderOf(own));
+export const createInProcessSender = (
+  localBroker: LocalBroker,
+  selectVersion: typeof versionOf = (_name, maxVersion) => maxVersion,
+): Ask => createRequestSender(selectVersion, createFrameSender(localBroker));
 
 /** Takes a request without its size, and returns the frame of the response. */
-type Send = (request: Buffer) => Promise<Buffer>;
+type SendFrame = (request: Buffer) => Promise<Buffer>;
 
-export function senderOf({ services, ownDispatch }: OwnBroker): Send {
-  const [dispatch, connection] = [ownDispatch(), connectionOf(services)];
+export function createFrameSender({ services, getInternalDispatch }: LocalBroker): SendFrame {
+  const [dispatch, connection] = [getInternalDispatch(), createInternalConnection(services)];
   return async (request) => {
     const head = parseRequestHeader(request);
     const chunks = await dispatch(head, connection);
     if (chunks === undefined) throw new Error(`${head.servedApi.name} has no answer`);
-    return Buffer.concat(chunks.every((chunk) => Buffer.isBuffer(chunk)) ? chunks : await Promise.all(chunks.map(bytesOf)));
+    return Buffer.concat(
+      chunks.every((chunk) => Buffer.isBuffer(chunk)) ? chunks : await Promise.all(chunks.map(readChunkBytes)),
+    );
   };
 }
 
-export function askBy(version: typeof versionOf, send: Send): Ask {
+export function createRequestSender(selectVersion: typeof versionOf, sendFrame: SendFrame): Ask {
   return async (name, request) => {
     const api: Api<typeof name> = APIS[name];
-    const served = getServedApi(api.key);
-    if (served === undefined) throw new Error(`${name} is not served`);
-    const apiVersion = version(name, served.maxVersion);
+    const apiEntry = getServedApi(api.key);
+    if (apiEntry === undefined) throw new Error(`${name} is not served`);
+    const apiVersion = selectVersion(name, apiEntry.maxVersion);
     const isFlexible = apiVersion >= api.flexibleFrom;
-    const w = new Writer();
+    const writer = new Writer();
     const header = { requestApiKey: api.key, requestApiVersion: apiVersion, correlationId: 0, clientId: CLIENT_ID };
-    writeRequestHeader(w, header, isFlexible ? 2 : 1);
-    api.writeRequest(w, request, apiVersion);
-    const r = new Reader((await send(w.concat())).subarray(HEADER_BYTES));
-    if (isFlexible) r.uvarint();
-    return api.readResponse(r, apiVersion);
+    writeRequestHeader(writer, header, isFlexible ? 2 : 1);
+    api.writeRequest(writer, request, apiVersion);
+    const reader = new Reader((await sendFrame(writer.concat())).subarray(HEADER_BYTES));
+    if (isFlexible) reader.uvarint();
+    return api.readResponse(reader, apiVersion);
   };
 }
 
 /** Fetch responses contain file ranges for large amounts of records. */
-export async function bytesOf(chunk: Chunk): Promise<Buffer> {
+export async function readChunkBytes(chunk: Chunk): Promise<Buffer> {
   if (Buffer.isBuffer(chunk)) return chunk;
-  const { file, giveBack } = chunk.hold();
+  const { file, giveBack: releaseFile } = chunk.hold();
   try {
     const bytes = Buffer.allocUnsafe(chunk.length);
     await file.readLater(bytes, chunk.position);
     return bytes;
   } finally {
-    giveBack();
+    releaseFile();
   }
 }
 
@@ -171,7 +176,7 @@ export async function bytesOf(chunk: Chunk): Promise<Buffer> {
  * The connection to which the broker's own requests belong. Quotas do not mute this connection. Its address is the broker's
  * registered address.
  */
-function connectionOf({ image, nodeId }: BrokerServices): MutableConnection {
+function createInternalConnection({ image, nodeId }: BrokerServices): MutableConnection {
   const [endpoint] = image.brokers.get(nodeId)?.endpoints ?? [];
   const { name: listenerName, host: localHost, port: localPort } = endpoint ?? { name: 'PLAINTEXT', host: HOST, port: 0 };
   const securityProtocol = SecurityProtocol.PLAINTEXT;

@@ -37,158 +37,173 @@ export interface SettlingNode {
   readonly id: number;
   metadataOffset(): number | Promise<number>;
   /** Resolves with one sentence for each piece of work that has not ended in time. */
-  settle(awaited: SettlingScope): Promise<readonly string[]>;
+  settle(scope: SettlingScope): Promise<readonly string[]>;
 }
 
-export const SETTLING_MS = 5000;
+export const SETTLE_TIMEOUT_MS = 5000;
 /** For work that has outlasted an earlier wait. The console stays usable during an outage. */
-const OVERDUE_MS = 200;
+const OVERDUE_WORK_TIMEOUT_MS = 200;
 const POLL_INTERVAL_MS = 1;
-const MOST_NAMED = 3;
+const MAX_LISTED_WORK_ITEMS = 3;
 
-const ENDING = { producerIds: new Set<number>(), states: new Set(['PrepareCommit', 'PrepareAbort']), durationMs: -1 };
+const COMPLETING_TRANSACTIONS_FILTER = {
+  producerIds: new Set<number>(),
+  states: new Set(['PrepareCommit', 'PrepareAbort']),
+  durationMs: -1,
+};
 
 /** Resolves with a warning if work is unfinished. The caller then reads what a client would get, and passes the warning on. */
-export async function settleAll(nodes: readonly SettlingNode[], topic?: string): Promise<string | undefined> {
+export async function settleAllNodes(nodes: readonly SettlingNode[], topic?: string): Promise<string | undefined> {
   // Brokers learn that a change is committed when its client does, so the controller need not run.
   const metadataOffset = Math.max(0, ...(await Promise.all(nodes.map(async (node) => node.metadataOffset()))));
-  const awaited = { metadataOffset, brokerIds: nodes.map(({ id }) => id), topic };
-  return warningOf((await Promise.all(nodes.map((node) => node.settle(awaited)))).flat());
+  const scope = { metadataOffset, brokerIds: nodes.map(({ id }) => id), topic };
+  return formatPendingWorkWarning((await Promise.all(nodes.map((node) => node.settle(scope)))).flat());
 }
 
-export function warningOf(unfinished: readonly string[]): string | undefined {
-  if (unfinished.length === 0) return undefined;
-  return `the result may lack changes that clients have completed: ${firstNames([...new Set(unfinished)], MOST_NAMED)}`;
+export function formatPendingWorkWarning(unfinishedWork: readonly string[]): string | undefined {
+  if (unfinishedWork.length === 0) return undefined;
+  return `the result may lack changes that clients have completed: ${firstNames([...new Set(unfinishedWork)], MAX_LISTED_WORK_ITEMS)}`;
 }
 
 /** Returns the unfinished work. */
-type Check = () => readonly string[] | Promise<readonly string[]>;
+type PendingWorkCheck = () => readonly string[] | Promise<readonly string[]>;
 
-export class Settling implements SettlingNode {
-  readonly #services: () => BrokerServices;
+export class PendingWorkWaiter implements SettlingNode {
+  readonly #getServices: () => BrokerServices;
   readonly #clock: Clock;
-  readonly #worstCase: () => WorstCase | undefined;
-  #overdue: ReadonlySet<string> = new Set();
+  readonly #getWorstCase: () => WorstCase | undefined;
+  #overdueWork: ReadonlySet<string> = new Set();
 
   /** `clock`: the machine's real time. */
-  constructor(services: () => BrokerServices, clock: Clock, worstCase: () => WorstCase | undefined = () => undefined) {
-    this.#worstCase = worstCase;
-    this.#services = services;
+  constructor(getServices: () => BrokerServices, clock: Clock, getWorstCase: () => WorstCase | undefined = () => undefined) {
+    this.#getWorstCase = getWorstCase;
+    this.#getServices = getServices;
     this.#clock = clock;
   }
 
   get id(): number {
-    return this.#services().nodeId;
+    return this.#getServices().nodeId;
   }
 
   metadataOffset(): number {
-    return committedOffsetOf(this.#services());
+    return getCommittedMetadataOffset(this.#getServices());
   }
 
   /** Call it after a test function has changed the metadata. Resolves with false if the broker lacks the change. */
   async catchUp(): Promise<boolean> {
-    const ask = () => waitForMetadataCatchUp(this.#services());
-    return (await (this.#worstCase()?.withoutMetadataDelays(ask) ?? ask())) !== false;
+    const waitForMetadata = () => waitForMetadataCatchUp(this.#getServices());
+    return (await (this.#getWorstCase()?.withoutMetadataDelays(waitForMetadata) ?? waitForMetadata())) !== false;
   }
 
-  async settle(awaited: SettlingScope): Promise<readonly string[]> {
-    const services = this.#services();
+  async settle(scope: SettlingScope): Promise<readonly string[]> {
+    const services = this.#getServices();
     const startMs = this.#clock.monotonic();
-    const unfinished: string[] = [];
-    const stuck = new Set<string>();
+    const unfinishedWork: string[] = [];
+    const stuckWork = new Set<string>();
     // Each step may reveal work of the next one.
-    for (const step of [metadata, leaders, coordinators, transactions, deadLetters, replication])
-      unfinished.push(...(await this.#until(step(services, awaited, stuck), startMs)));
-    this.#overdue = new Set(unfinished);
-    return [...unfinished, ...stuck];
+    for (const createCheck of [
+      createMetadataCheck,
+      createLeaderCheck,
+      createCoordinatorCheck,
+      createTransactionCheck,
+      createDeadLetterCheck,
+      createReplicationCheck,
+    ])
+      unfinishedWork.push(...(await this.#pollUntilDone(createCheck(services, scope, stuckWork), startMs)));
+    this.#overdueWork = new Set(unfinishedWork);
+    return [...unfinishedWork, ...stuckWork];
   }
 
-  async #until(check: Check, startMs: number): Promise<readonly string[]> {
+  async #pollUntilDone(check: PendingWorkCheck, startMs: number): Promise<readonly string[]> {
     // A coordinator responds only when its log is replicated.
-    const silence = [`a coordinator on broker ${this.id} does not respond`];
-    const leftMs = (work: readonly string[]): number =>
-      startMs + (work.every((one) => this.#overdue.has(one)) ? OVERDUE_MS : SETTLING_MS) - this.#clock.monotonic();
-    const patienceMs = (): number => Math.max(leftMs(silence), OVERDUE_MS);
+    const timeoutResult = [`a coordinator on broker ${this.id} does not respond`];
+    const getRemainingMs = (pendingWork: readonly string[]): number =>
+      startMs +
+      (pendingWork.every((workItem) => this.#overdueWork.has(workItem)) ? OVERDUE_WORK_TIMEOUT_MS : SETTLE_TIMEOUT_MS) -
+      this.#clock.monotonic();
+    const getCheckTimeoutMs = (): number => Math.max(getRemainingMs(timeoutResult), OVERDUE_WORK_TIMEOUT_MS);
     for (;;) {
-      const checked = check();
-      const work = checked instanceof Promise ? await within(this.#clock, patienceMs(), checked, silence) : checked;
-      if (work.length === 0 || leftMs(work) <= 0) return work;
-      this.#worstCase()?.meetAwaited();
+      const checkResult = check();
+      const pendingWork =
+        checkResult instanceof Promise ? await within(this.#clock, getCheckTimeoutMs(), checkResult, timeoutResult) : checkResult;
+      if (pendingWork.length === 0 || getRemainingMs(pendingWork) <= 0) return pendingWork;
+      this.#getWorstCase()?.startAwaitedCountdowns();
       await sleep(this.#clock, POLL_INTERVAL_MS);
     }
   }
 }
 
-/** `stuck` gets the work for which no wait helps. */
-type Step = (services: BrokerServices, awaited: SettlingScope, stuck: Set<string>) => Check;
+/** `stuckWork` gets the work for which no wait helps. */
+type CheckFactory = (services: BrokerServices, scope: SettlingScope, stuckWork: Set<string>) => PendingWorkCheck;
 
-const isAwaited = (name: string, { topic = name }: SettlingScope): boolean => name === topic || INTERNAL_TOPICS.has(name);
+const isTopicInScope = (name: string, { topic = name }: SettlingScope): boolean => name === topic || INTERNAL_TOPICS.has(name);
 
-const committedOffsetOf = ({ controller }: BrokerServices): number =>
+const getCommittedMetadataOffset = ({ controller }: BrokerServices): number =>
   controller.isClosed ? controller.appliedOffset : controller.log.highWatermark;
 
-const metadata: Step = (services, { metadataOffset = 0 }) => {
+const createMetadataCheck: CheckFactory = (services, { metadataOffset = 0 }) => {
   const { controller, nodeId } = services;
-  const offset = Math.max(metadataOffset, committedOffsetOf(services));
+  const offset = Math.max(metadataOffset, getCommittedMetadataOffset(services));
   return () => (controller.appliedOffset < offset ? [`broker ${nodeId} has not received the latest metadata`] : []);
 };
 
-const leaders: Step =
-  ({ image }, awaited, stuck) =>
+const createLeaderCheck: CheckFactory =
+  ({ image }, scope, stuckWork) =>
   () => {
-    const runs = (id: number): boolean => awaited.brokerIds?.includes(id) ?? id >= 0;
-    const electing: string[] = [];
+    const isRunning = (id: number): boolean => scope.brokerIds?.includes(id) ?? id >= 0;
+    const pendingElections: string[] = [];
     for (const { name, partitions } of image.topicsById.values()) {
-      if (!isAwaited(name, awaited)) continue;
+      if (!isTopicInScope(name, scope)) continue;
       for (const { index, leader, isr } of partitions.values()) {
-        if (runs(leader)) continue;
-        const sentence = `${formatPartitionName(name, index)} has no running leader`;
-        if (leader >= 0 && isr.some(runs)) electing.push(sentence);
-        else stuck.add(sentence);
+        if (isRunning(leader)) continue;
+        const message = `${formatPartitionName(name, index)} has no running leader`;
+        if (leader >= 0 && isr.some(isRunning)) pendingElections.push(message);
+        else stuckWork.add(message);
       }
     }
-    return electing;
+    return pendingElections;
   };
 
-const coordinators: Step = (services) => () => {
+const createCoordinatorCheck: CheckFactory = (services) => () => {
   const hosts = [...services.groups.topic.hosts(), ...services.transactions.topic.hosts()];
   return hosts.some(({ state }) => state === 'loading') ? [`a coordinator on broker ${services.nodeId} is loading`] : [];
 };
 
-const transactions: Step = (services) => {
-  let ending: ReadonlySet<string> | undefined;
-  const matches = (id: string): boolean => ending?.has(id) ?? true;
+const createTransactionCheck: CheckFactory = (services) => {
+  let completingIds: ReadonlySet<string> | undefined;
+  const matches = (id: string): boolean => completingIds?.has(id) ?? true;
   return async () => {
-    const listed = await services.transactions.list({ ...ENDING, matches });
-    if (listed.error === ErrorCode.COORDINATOR_LOAD_IN_PROGRESS) return [`a coordinator on broker ${services.nodeId} is loading`];
-    ending = new Set(listed.transactions.map(({ transactionalId }) => transactionalId));
-    return Array.from(ending, (id) => `the transaction of ${id} has ended, but some partitions lack its marker`);
+    const listing = await services.transactions.list({ ...COMPLETING_TRANSACTIONS_FILTER, matches });
+    if (listing.error === ErrorCode.COORDINATOR_LOAD_IN_PROGRESS)
+      return [`a coordinator on broker ${services.nodeId} is loading`];
+    completingIds = new Set(listing.transactions.map(({ transactionalId }) => transactionalId));
+    return Array.from(completingIds, (id) => `the transaction of ${id} has ended, but some partitions lack its marker`);
   };
 };
 
-const deadLetters: Step = (services) => {
-  let begun: readonly Promise<unknown>[] | undefined;
+const createDeadLetterCheck: CheckFactory = (services) => {
+  let pendingWrites: readonly Promise<unknown>[] | undefined;
   return async () => {
     if (!services.image.topicsByName.has(SHARE_STATE_TOPIC)) return [];
-    const { pendingDeadLetterWrites: archiving } = await services.loadSharePartitions();
-    begun = (begun ?? [...archiving]).filter((one) => archiving.has(one));
-    return begun.length === 0
+    const { pendingDeadLetterWrites: activeWrites } = await services.loadSharePartitions();
+    pendingWrites = (pendingWrites ?? [...activeWrites]).filter((write) => activeWrites.has(write));
+    return pendingWrites.length === 0
       ? []
-      : [`broker ${services.nodeId} still has ${counted(begun.length, 'write')} to dead-letter queues`];
+      : [`broker ${services.nodeId} still has ${counted(pendingWrites.length, 'write')} to dead-letter queues`];
   };
 };
 
-const replication: Step = ({ partitions }, awaited, stuck) => {
+const createReplicationCheck: CheckFactory = ({ partitions }, scope, stuckWork) => {
   const isBehind = ([partition, endOffset]: readonly [Partition, number]): boolean =>
     partition.isLeader && partition.highWatermark < Math.min(endOffset, partition.log.logEndOffset);
-  const sentenceOf = ({ name }: Partition): string => `the newest records of ${name} are not on enough replicas`;
-  let ends = Array.from(partitions.listAll())
-    .filter(({ isLeader, topic }) => isLeader && isAwaited(topic, awaited))
+  const formatReplicationMessage = ({ name }: Partition): string => `the newest records of ${name} are not on enough replicas`;
+  let targetOffsets = Array.from(partitions.listAll())
+    .filter(({ isLeader, topic }) => isLeader && isTopicInScope(topic, scope))
     .map((partition) => [partition, partition.log.logEndOffset] as const);
   return () => {
-    ends = ends.filter(isBehind);
+    targetOffsets = targetOffsets.filter(isBehind);
     const canAdvance = ({ isr, effectiveMinIsr }: Partition): boolean => isr.length >= effectiveMinIsr;
-    for (const [partition] of ends) if (!canAdvance(partition)) stuck.add(sentenceOf(partition));
-    return ends.flatMap(([partition]) => (canAdvance(partition) ? [sentenceOf(partition)] : []));
+    for (const [partition] of targetOffsets) if (!canAdvance(partition)) stuckWork.add(formatReplicationMessage(partition));
+    return targetOffsets.flatMap(([partition]) => (canAdvance(partition) ? [formatReplicationMessage(partition)] : []));
   };
 };

@@ -2,15 +2,19 @@
 import type { AdvanceOptions, Advanced, VirtualClock } from '../world/virtual-clock.ts';
 import { Refusal } from '../wire/refusal.ts';
 
-export const advance = (time: VirtualClock, by: string | number, options?: AdvanceOptions): Promise<Advanced> =>
-  refusing(() => time.advance(String(by), options));
+export const advanceVirtualClock = (
+  clock: VirtualClock,
+  duration: string | number,
+  options?: AdvanceOptions,
+): Promise<Advanced> => rethrowRangeErrorAsRefusal(() => clock.advance(String(duration), options));
 
 /** Returns the time that the clock will show after this duration. */
-export const timeAfter = (time: VirtualClock, by: string): Promise<number> => refusing(() => time.timeAfter(by));
+export const computeTimeAfter = (clock: VirtualClock, duration: string): Promise<number> =>
+  rethrowRangeErrorAsRefusal(() => clock.timeAfter(duration));
 
-async function refusing<T>(use: () => T | Promise<T>): Promise<T> {
+async function rethrowRangeErrorAsRefusal<T>(operation: () => T | Promise<T>): Promise<T> {
   try {
-    return await use();
+    return await operation();
   } catch (error) {
     if (error instanceof RangeError) throw new Refusal('invalid', error.message);
     throw error;

@@ -12,114 +12,125 @@ import {
   type Met,
   DEFAULT_TIMEOUT_MS,
   type WaitOptions,
-  type Watched,
+  type ConditionWatcher,
 } from './waiting/condition.ts';
-import { explainReset, resetsTogether } from './explain/reset.ts';
+import { explainReset, mergeResetExplanations } from './explain/reset.ts';
 import type { TakeEarlyRequests } from './waiting/early-requests.ts';
-import { faultCondition } from './waiting/faults.ts';
-import { groupCondition } from './waiting/groups.ts';
-import { messagesCondition } from './waiting/messages.ts';
-import { requestCondition } from './waiting/requests.ts';
+import { createFaultWatcher } from './waiting/faults.ts';
+import { createGroupWatcher } from './waiting/groups.ts';
+import { createMessagesWatcher } from './waiting/messages.ts';
+import { createRequestWatcher } from './waiting/requests.ts';
 import { INTERNAL_TOPICS } from '../wire/topic-name.ts';
 import { within } from '../world/pause.ts';
-import { attempt, type Source } from './sources/source.ts';
+import { tryReadSource, type InspectionSource } from './sources/source.ts';
 
 /** Functions are polled, because no event reports when their result changes. */
 const POLL_INTERVAL_MS = 10;
 
 export async function waitFor<C extends Condition>(
-  source: Source,
+  source: InspectionSource,
   condition: C,
   { timeoutMs = DEFAULT_TIMEOUT_MS, signal, takeEarlyRequests }: WaitOptions = {},
 ): Promise<Met<C>> {
-  const watched = watchedOf(source, condition, takeEarlyRequests);
-  const changes = new ChangeSignal();
-  let isLate = false;
-  const end = (): void => {
-    isLate = true;
-    changes.wake();
+  const watcher = createConditionWatcher(source, condition, takeEarlyRequests);
+  const changeSignal = new ChangeSignal();
+  let hasTimedOut = false;
+  const endWait = (): void => {
+    hasTimedOut = true;
+    changeSignal.wake();
   };
-  const timer = source.clock.after(timeoutMs, end);
-  if (signal?.aborted === true) isLate = true;
-  signal?.addEventListener('abort', end);
-  const check = async (isLast: boolean): Promise<CheckResult> => {
+  const timer = source.clock.after(timeoutMs, endWait);
+  if (signal?.aborted === true) hasTimedOut = true;
+  signal?.addEventListener('abort', endWait);
+  const check = async (isLastCheck: boolean): Promise<CheckResult> => {
     // A function of the test may stop a broker, and must not run twice at the same time.
-    if (typeof condition === 'function') return watched.check(isLast);
-    const result = await attempt(source, async () => watched.check(isLast));
-    return result instanceof Refusal ? { instead: result.message } : result;
+    if (typeof condition === 'function') return watcher.check(isLastCheck);
+    const result = await tryReadSource(source, async () => watcher.check(isLastCheck));
+    return result instanceof Refusal ? { actualState: result.message } : result;
   };
   let unwatch: (() => void) | undefined;
   try {
     for (;;) {
-      changes.reset();
+      changeSignal.reset();
       unwatch?.();
-      unwatch = watched.watch?.(changes);
-      const isLast = isLate;
-      const result = await check(isLast);
-      if ('met' in result) return result.met as Met<C>;
-      if (isLast) {
-        const held = await heldBack(source, watched).catch(() => '');
-        const waited = `waited ${timeoutMs} ms for ${watched.wanted}; ${result.instead}`;
-        const lines = [await afterReset(source.brokers()), held === '' ? waited : `${waited}. ${held}`];
+      unwatch = watcher.watch?.(changeSignal);
+      const isLastCheck = hasTimedOut;
+      const result = await check(isLastCheck);
+      if ('value' in result) return result.value as Met<C>;
+      if (isLastCheck) {
+        const openTransactionsText = await explainBlockingTransactions(source, watcher).catch(() => '');
+        const timeoutMessage = `waited ${timeoutMs} ms for ${watcher.description}; ${result.actualState}`;
+        const lines = [
+          await describeResetEffects(source.getBrokers()),
+          openTransactionsText === '' ? timeoutMessage : `${timeoutMessage}. ${openTransactionsText}`,
+        ];
         throw new Refusal('timeout', shownLines(lines.filter((line) => line !== '').join('\n')), undefined, {
           sawNothing: result.sawNothing,
         });
       }
-      await within(source.clock, watched.pollMs ?? source.pollMs, changes.changed(), undefined);
+      await within(source.clock, watcher.pollIntervalMs ?? source.pollIntervalMs, changeSignal.changed(), undefined);
     }
   } finally {
     timer.cancel();
-    signal?.removeEventListener('abort', end);
+    signal?.removeEventListener('abort', endWait);
     unwatch?.();
-    watched.end?.();
+    watcher.dispose?.();
   }
 }
 
 /** Names the open transactions in the topics on which the condition depends. */
-async function heldBack(source: Source, watched: Watched): Promise<string> {
-  const names = (await source.topicNames()).filter((name) => !INTERNAL_TOPICS.has(name) && watched.dependsOn?.(name) === true);
-  const heldIn = async (topic: string) =>
-    ((await source.topic(topic))?.partitions ?? [])
+async function explainBlockingTransactions(source: InspectionSource, watcher: ConditionWatcher): Promise<string> {
+  const names = (await source.listTopicNames()).filter(
+    (name) => !INTERNAL_TOPICS.has(name) && watcher.dependsOn?.(name) === true,
+  );
+  const findBlockedPartitions = async (topic: string) =>
+    ((await source.getTopic(topic))?.partitions ?? [])
       .map(({ index, log }) => ({ topic, partition: index, stableOffset: log.lastStableOffset, endOffset: log.highWatermark }))
       .filter(({ stableOffset, endOffset }) => stableOffset < endOffset);
-  return explained(await openTransactions((await Promise.all(names.map(heldIn))).flat(), source.kafka)).text;
+  return explained(await openTransactions((await Promise.all(names.map(findBlockedPartitions))).flat(), source.kafka)).text;
 }
 
-async function afterReset(brokers: readonly RunningBroker[]): Promise<string> {
-  const found = await Promise.allSettled(brokers.map((running) => explainReset(running)));
-  return resetsTogether(found.flatMap((one) => (one.status === 'fulfilled' ? [one.value] : []))).text;
+async function describeResetEffects(brokers: readonly RunningBroker[]): Promise<string> {
+  const results = await Promise.allSettled(brokers.map((broker) => explainReset(broker)));
+  return mergeResetExplanations(results.flatMap((result) => (result.status === 'fulfilled' ? [result.value] : []))).text;
 }
 
-function watchedOf(source: Source, condition: Condition, take?: TakeEarlyRequests): Watched {
-  if (typeof condition === 'function') return functionCondition(condition);
-  if (typeof condition !== 'object' || condition === null) throw unknownCondition();
-  if ('messages' in condition && typeof condition.topic === 'string') return messagesCondition(source, condition);
-  if ('group' in condition && typeof condition.group === 'string') return groupCondition(source, condition);
-  if (!('request' in condition) && !('fault' in condition)) throw unknownCondition();
-  source.checkEvent?.('request' in condition ? 'request' : 'fault');
-  return 'request' in condition ? requestCondition(source.brokers(), condition, take) : faultCondition(condition);
+function createConditionWatcher(
+  source: InspectionSource,
+  condition: Condition,
+  takeEarlyRequests?: TakeEarlyRequests,
+): ConditionWatcher {
+  if (typeof condition === 'function') return createFunctionWatcher(condition);
+  if (typeof condition !== 'object' || condition === null) throw createUnknownConditionError();
+  if ('messages' in condition && typeof condition.topic === 'string') return createMessagesWatcher(source, condition);
+  if ('group' in condition && typeof condition.group === 'string') return createGroupWatcher(source, condition);
+  if (!('request' in condition) && !('fault' in condition)) throw createUnknownConditionError();
+  source.assertEventSupported?.('request' in condition ? 'request' : 'fault');
+  return 'request' in condition
+    ? createRequestWatcher(source.getBrokers(), condition, takeEarlyRequests)
+    : createFaultWatcher(condition);
 }
 
-function unknownCondition(): Refusal {
+function createUnknownConditionError(): Refusal {
   return new Refusal(
     'invalid',
     "waitFor takes { topic: 'orders', messages: 3 }, { group: 'billing', lag: 0 }, { request: 'Produce' }, { fault } or a function",
   );
 }
 
-function functionCondition(condition: () => unknown): Watched {
+function createFunctionWatcher(condition: () => unknown): ConditionWatcher {
   return {
-    wanted: 'a function to return a true value',
+    description: 'a function to return a true value',
     check: async () => {
       try {
-        const given = await condition();
-        return given ? { met: given } : { instead: `it returned ${given === '' ? '""' : String(given)}` };
+        const result = await condition();
+        return result ? { value: result } : { actualState: `it returned ${result === '' ? '""' : String(result)}` };
       } catch (error) {
         if (isError(error) && error.name === 'NeedsBlumfeld') throw error;
-        return { instead: `it threw: ${messageOf(error)}` };
+        return { actualState: `it threw: ${messageOf(error)}` };
       }
     },
     dependsOn: () => true,
-    pollMs: POLL_INTERVAL_MS,
+    pollIntervalMs: POLL_INTERVAL_MS,
   };
 }

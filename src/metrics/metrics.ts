@@ -21,7 +21,7 @@ import { Traffic } from './traffic.ts';
 /** The parts of a broker and its process that metrics are read from. */
 export interface Measured {
   /** The parts of the running broker. Call this function each time, because a restart replaces them. */
-  running(): MeasuredParts;
+  getRunningBroker(): MeasuredParts;
   readonly clock: Clock;
   /** Measurements of the process, which may contain more than this broker. */
   vitals(): Promise<Vitals>;
@@ -59,7 +59,7 @@ export class Metrics {
   /** `accept`: the client's Accept header, which selects the text format 0.0.4 or OpenMetrics. */
   async scrape(accept?: string): Promise<Scrape> {
     const { clock } = this.#measured;
-    const running = this.#measured.running();
+    const running = this.#measured.getRunningBroker();
     if (this.#watched !== running) this.#watch(running);
     const { services } = running;
     running.telemetry.collect();

@@ -64,7 +64,7 @@ export class CommitTimer {
     const leadTimesMs = [MIN_LEAD_TIME_MS * (1 + randomFraction), ...longerLeadTimesMs];
     const firstIndex = Math.min(this.#firstLeadTimeIndex, leadTimesMs.length - 1);
     let chunkStartOffsets: ReadonlyMap<string, number> = new Map();
-    trial.broker.faults.narrow(fault, (request) => {
+    trial.broker.faults.setRequestFilter(fault, (request) => {
       const commit = trial.traffic.findAdvancingCommit(request);
       const offsets = commit === undefined ? [] : [...parseCommitRequest(commit).offsets];
       return offsets.some(([partitionName, offset]) => offset > (chunkStartOffsets.get(partitionName) ?? Infinity));

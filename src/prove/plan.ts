@@ -110,7 +110,8 @@ export function installStrikeFault(
   const fault = strikePoint
     .configureFault(strikePoint.isAfterProcessing === true ? point.after() : point, baselineStats.usesAcksAll)
     .onCall(callNumber);
-  if (COMMIT_APIS.includes(api)) broker.faults.narrow(fault, (request) => traffic.findAdvancingCommit(request) !== undefined);
+  if (COMMIT_APIS.includes(api))
+    broker.faults.setRequestFilter(fault, (request) => traffic.findAdvancingCommit(request) !== undefined);
   // Work that a commit has overtaken may be done a few milliseconds later.
   if (stopSignal !== undefined && strikePoint.isAfterProcessing === true) fault.onHit(() => void trial.kill(stopSignal));
   return fault;

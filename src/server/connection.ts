@@ -202,7 +202,7 @@ export class ClientConnection implements SessionClient {
   }
 
   /** Whether the client has closed the connection, and not the broker. */
-  get hasLeft(): boolean {
+  get isClosedByClient(): boolean {
     return this.#clientCloseState !== undefined;
   }
 
@@ -343,7 +343,7 @@ export class ClientConnection implements SessionClient {
     this.#muteTimer = clock.after(durationMs, () => {
       this.#muteTimer = undefined;
       // Without responses, nothing else shows that the requests of a client that has left make progress.
-      if (this.hasLeft) this.lastActiveMs = clock.monotonic();
+      if (this.isClosedByClient) this.lastActiveMs = clock.monotonic();
       this.#processRequests();
     });
   }
@@ -453,7 +453,7 @@ export class ClientConnection implements SessionClient {
     this.#inFlightBytes = 0;
     this.#nextRequest = undefined;
     this.#outgoingChunks = NO_CHUNKS;
-    this.#options.interceptor?.onConnectionClosed(this, this.clientId, this.hasLeft);
+    this.#options.interceptor?.onConnectionClosed(this, this.clientId, this.isClosedByClient);
     for (const listener of this.#closeListeners) listener();
     this.#closeListeners.clear();
   }

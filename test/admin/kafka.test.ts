@@ -6,7 +6,7 @@ import { produce } from '../../src/admin/producing.ts';
 import { Broker } from '../../src/broker/broker.ts';
 import { clientConfig, clientOf } from '../../src/cli/client/client-config.ts';
 import { OPERATIONS } from '../../src/control/table.ts';
-import { sourceOfKafka } from '../../src/lab/sources/kafka-source.ts';
+import { createRemoteClusterSource } from '../../src/lab/sources/kafka-source.ts';
 
 const ADMINISTRATION = OPERATIONS.filter(
   (one) => one.runsOn === 'kafka' || one.runsOn === 'broker or kafka' || one.runsOn === 'source',
@@ -16,7 +16,7 @@ const CHANGES = ADMINISTRATION.filter(({ changes, path }) => changes && path !==
 function run(kafka: Kafka, operation: (typeof ADMINISTRATION)[number]): unknown {
   const { parameters = {}, body } = operation.example ?? {};
   const input = { parameters, body, signal: new AbortController().signal, accept: undefined };
-  if (operation.runsOn === 'source') return operation.run(sourceOfKafka(kafka, { pollMs: 1000 }), input);
+  if (operation.runsOn === 'source') return operation.run(createRemoteClusterSource(kafka, { pollIntervalMs: 1000 }), input);
   return operation.runsOn === 'kafka' ? operation.run(kafka, input) : operation.runOnKafka(kafka, input);
 }
 

@@ -6,7 +6,7 @@ import { join } from 'node:path';
 import { expect } from 'chai';
 import { Broker } from '../../src/broker/broker.ts';
 import type { MessageList } from '../../src/control/operations/messages.ts';
-import { foundLater } from '../../src/lab/messages/following.ts';
+import { tailRecords } from '../../src/lab/messages/following.ts';
 import type { CompressionCodec } from '../../src/wire/compression/codec.ts';
 import { ErrorCode } from '../../src/wire/generated/errors.ts';
 import { buildBatch } from '../../src/wire/record-batch-builder.ts';
@@ -133,9 +133,9 @@ describe('answers that grow with the data', function () {
     try {
       await produce(broker.bootstrapServers, 'large', batchOf(3, Buffer.alloc(MIB)), 4);
       const offsets: number[] = [];
-      for await (const { found } of foundLater((await broker.laboratory).source, 'large', { from: 0 })) {
-        expect(found.length).to.be.below(6);
-        if (offsets.push(...found.map(({ record }) => record.offset)) >= 12) break;
+      for await (const { records } of tailRecords((await broker.laboratory).inspectionSource, 'large', { from: 0 })) {
+        expect(records.length).to.be.below(6);
+        if (offsets.push(...records.map(({ record }) => record.offset)) >= 12) break;
       }
       expect(offsets).to.deep.equal([...Array.from({ length: 12 }).keys()]);
     } finally {

@@ -6,7 +6,7 @@ import { Failure } from '../../src/control/failure.ts';
 import { CATCH_UP } from '../../src/control/operations/nodes.ts';
 import type { Laboratory } from '../../src/lab/laboratory.ts';
 import { VirtualClock } from '../../src/world/virtual-clock.ts';
-import { Settling } from '../../src/lab/settling.ts';
+import { PendingWorkWaiter } from '../../src/lab/settling.ts';
 
 describe('the log of the control interface', () => {
   const BUG = new Error('a bug');
@@ -73,7 +73,7 @@ describe('the log of the control interface', () => {
     const catchingUp = (id: number, upToDate: () => Promise<void>): Actor => {
       const services = { clock, controller: { upToDate } } as unknown as Laboratory['services'];
       const laboratory = {
-        settling: new Settling(
+        pendingWorkWaiter: new PendingWorkWaiter(
           () => services,
           clock,
           () => undefined,

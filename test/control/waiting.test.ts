@@ -4,7 +4,7 @@ import { Broker } from '../../src/broker/broker.ts';
 import { Cluster } from '../../src/broker/cluster.ts';
 import { controlOf } from '../support/control.ts';
 import { client, join } from '../support/kafkajs.ts';
-import type { Source } from '../../src/lab/sources/source.ts';
+import type { InspectionSource } from '../../src/lab/sources/source.ts';
 import { waitFor } from '../../src/lab/waiting.ts';
 import { errorOf } from '../support/other-kafka.ts';
 
@@ -72,14 +72,14 @@ for (const [what, start] of started)
 
 it('waiting for messages times out, even if messages keep arriving', async () => {
   await using broker = await Broker.start({ port: 0, control: true, topics: { orders: 1 } });
-  const { source } = await broker.laboratory;
+  const { inspectionSource } = await broker.laboratory;
   // Adds a message each time the wait asks for the topic.
-  const topic: Source['topic'] = async (name) => {
+  const topic: InspectionSource['getTopic'] = async (name) => {
     await controlOf(() => broker).ask('POST', 'topics/orders/messages', { value: 'more' });
-    return source.topic(name);
+    return inspectionSource.getTopic(name);
   };
   const { message: refusal } = await errorOf(
-    waitFor({ ...source, topic }, { topic: 'orders', messages: 1e9 }, { timeoutMs: 20 }),
+    waitFor({ ...inspectionSource, getTopic: topic }, { topic: 'orders', messages: 1e9 }, { timeoutMs: 20 }),
   );
   expect(refusal).to.match(/^waited 20 ms for 1000000000 messages in orders; there /);
 });

@@ -5,8 +5,8 @@ import { Cluster } from '../../src/broker/cluster.ts';
 import type { BrokerOptions } from '../../src/broker/options.ts';
 import { adviceOn } from '../../src/inspect/explain/errors.ts';
 import type { Question } from '../../src/lab/explain.ts';
-import { toldCauses } from '../../src/lab/explain/clients.ts';
-import { kafkaOf } from '../../src/lab/own-broker.ts';
+import { findClientErrorCauses } from '../../src/lab/explain/clients.ts';
+import { createInProcessClient } from '../../src/lab/own-broker.ts';
 import { ERROR_NAMES } from '../../src/wire/generated/errors.ts';
 import { eventually } from '../support/kafkajs.ts';
 import { address, NoAnswer, PlainClient } from '../support/plain-client.ts';
@@ -37,7 +37,7 @@ describe('the errors of clients', () => {
 
   const told = async (question: Question): Promise<readonly string[]> => {
     const { running } = await broker.laboratory;
-    const causes = await toldCauses(question, running, kafkaOf(running));
+    const causes = await findClientErrorCauses(question, running, createInProcessClient(running));
     return causes.map(({ basis, cause, evidence, remedy }) => `${basis} | ${cause} | ${evidence} | ${remedy}`);
   };
   const first = async (question: Question): Promise<string | undefined> => (await told(question))[0];
@@ -218,7 +218,7 @@ describe('the errors of clients', () => {
     await other.call('saslHandshake', { mechanism: 'PLAIN' }, 1, 'typo');
     await other.call('saslAuthenticate', { authBytes: Buffer.from('\0alice\0wrong-secret') }, 1, 'typo');
     expect(await first({ group: 'billing' })).to.match(/fails to log in.*client typo/);
-    expect(JSON.stringify((await broker.laboratory).running.clientErrors.all)).not.to.include('secret');
+    expect(JSON.stringify((await broker.laboratory).running.clientErrors.recentErrors)).not.to.include('secret');
   });
 
   it('include plain text on a TLS listener', async () => {
@@ -235,9 +235,9 @@ describe('the errors of clients', () => {
       const topics = Array.from({ length: 50 }, (_unused, index) => ({ name: `${round}-${index}-${'x'.repeat(5000)}` }));
       await other.call('metadata', { topics, allowAutoTopicCreation: false }, 9, 'y'.repeat(30_000));
     }
-    const { all } = (await broker.laboratory).running.clientErrors;
-    expect(all).to.have.length(201);
-    expect(JSON.stringify(all).length).to.be.below(201 * 1500);
+    const { recentErrors } = (await broker.laboratory).running.clientErrors;
+    expect(recentErrors).to.have.length(201);
+    expect(JSON.stringify(recentErrors).length).to.be.below(201 * 1500);
     expect(await first({ group: 'alerts' })).to.include('INVALID_SESSION_TIMEOUT');
   });
 

@@ -6,10 +6,10 @@ import { expect } from 'chai';
 import type { BrokerServices } from '../../src/api/context.ts';
 import type { ResponseChunks } from '../../src/api/dispatching.ts';
 import { buildErrorResponse } from '../../src/api/refusals/table.ts';
-import { requestOf, responseOf } from '../../src/lab/decoding.ts';
-import { answerWithError } from '../../src/lab/faults/error-answers.ts';
+import { decodeRequestBody, decodeResponseBody } from '../../src/lab/decoding.ts';
+import { respondWithError } from '../../src/lab/faults/error-answers.ts';
 import type { Fault, FaultScope } from '../../src/lab/faults/fault.ts';
-import { isWithin, type Part, sift } from '../../src/lab/faults/parts.ts';
+import { isWithinScope, type MessageResource, filterMessageResources } from '../../src/lab/faults/parts.ts';
 import { BROKER_APIS } from '../../src/wire/generated/release.ts';
 import { ErrorCode } from '../../src/wire/generated/errors.ts';
 import { PLACES } from '../../src/wire/generated/places.ts';
@@ -42,7 +42,7 @@ const services = { image, fetchSessions: { partitionsOf: () => [] } } as unknown
 /** A broker that accepts every request. */
 const succeed = (head: ParsedRequestHeader): ResponseChunks => {
   const { name, api } = head.servedApi;
-  const request = requestOf(head) as never;
+  const request = decodeRequestBody(head) as never;
   if (name === 'produce' && (request as { readonly acks: number }).acks === 0) return undefined;
   return encodeResponseFrame(
     api,
@@ -52,12 +52,20 @@ const succeed = (head: ParsedRequestHeader): ResponseChunks => {
   );
 };
 
-function scopesOf(head: ParsedRequestHeader): { readonly scopes: readonly FaultScope[]; readonly parts: readonly Part[] } {
-  const parts: Part[] = [];
-  sift(requestOf(head), PLACES[head.servedApi.name].request, { version: head.apiVersion, names: image }, (part) => {
-    parts.push(part);
-    return true;
-  });
+function scopesOf(head: ParsedRequestHeader): {
+  readonly scopes: readonly FaultScope[];
+  readonly parts: readonly MessageResource[];
+} {
+  const parts: MessageResource[] = [];
+  filterMessageResources(
+    decodeRequestBody(head),
+    PLACES[head.servedApi.name].request,
+    { version: head.apiVersion, topicLookup: image },
+    (part) => {
+      parts.push(part);
+      return true;
+    },
+  );
   const { topic, partition, groupId, transactionalId } = parts[0] ?? {};
   const scopes: FaultScope[] = [{}, { topic }, { topic, partition }, { groupId }, { transactionalId }];
   return { scopes: scopes.filter((scope) => Object.values(scope).every((value) => value !== undefined)), parts };
@@ -82,22 +90,22 @@ describe('injected errors', () => {
       for (const { bytes, version: apiVersion, variant } of requests) {
         const body = new Reader(Buffer.from(bytes, 'hex'));
         const head: ParsedRequestHeader = { servedApi: api, apiVersion, correlationId: 1, clientId: 'test', body };
-        const request = requestOf(head);
+        const request = decodeRequestBody(head);
         const { scopes, parts } = scopesOf(head);
         for (const scope of scopes) {
           for (const isAfter of [false, true]) {
             const what = `version ${apiVersion}, ${variant}, ${JSON.stringify(scope)}, ${isAfter ? 'after' : 'before'}`;
-            const hit = parts.filter((part) => isWithin(scope, part));
+            const hit = parts.filter((part) => isWithinScope(scope, part));
             const fault = { scope, isAfter } as Fault;
             const answer = await Promise.resolve()
-              .then(() => answerWithError({ head, request, hit, go: succeed }, fault, ERROR, services))
+              .then(() => respondWithError({ head, request, matchedResources: hit, forward: succeed }, fault, ERROR, services))
               .catch((error: unknown) => error);
             if (request['acks'] === 0) {
               expect(answer, what).to.be.instanceOf(ProtocolViolation);
               continue;
             }
             if (!Array.isArray(answer)) throw new Error(what, { cause: answer });
-            const response = await responseOf(head, answer as Buffer[]);
+            const response = await decodeResponseBody(head, answer as Buffer[]);
             const hasPlace = parts.length > 0 && Object.keys(parts[0] ?? {}).length > 0;
             if (hasPlace) expect(errorsIn(response), what).to.be.greaterThan(0);
           }

@@ -2,9 +2,9 @@
 import { readFileSync } from 'node:fs';
 import { expect } from 'chai';
 import { Broker } from '../../src/broker/broker.ts';
-import { reportOfBrokers } from '../../src/lab/report.ts';
+import { buildBrokersReport } from '../../src/lab/report.ts';
 import { DELAYS } from '../../src/lab/worst-case/delays.ts';
-import { untilRetry } from '../../src/lab/worst-case/race-outcomes.ts';
+import { createAwaitingRetryOutcome } from '../../src/lab/worst-case/race-outcomes.ts';
 import { ErrorCode } from '../../src/wire/generated/errors.ts';
 import { VirtualClock } from '../../src/world/virtual-clock.ts';
 import { FEW_PARTITIONS } from '../support/one-transaction.ts';
@@ -36,7 +36,7 @@ describe('A race in the worst case', () => {
     await broker.stop();
   });
 
-  const report = () => reportOfBrokers([broker.laboratory], { explainMs: 0 });
+  const report = () => buildBrokersReport([broker.laboratory], { explainMs: 0 });
   const racesOf = async (wanted: string) =>
     (await report()).races.filter(({ delay }) => delay === wanted).map(({ suspicion, cause }) => `${suspicion}: ${cause}`);
   const create = (...names: string[]) => {
@@ -77,7 +77,7 @@ describe('A race in the worst case', () => {
 
   it('is in the report, the explanation and the request, and loses its rank when the client retries', async () => {
     await create('new');
-    await clock.advance(DELAYS.topics.boundMs + 12);
+    await clock.advance(DELAYS.topics.maxWaitMs + 12);
     await offsetOf('new');
     const cause = `billing asked for the offsets of new-0 12 ms after the partition appeared in the metadata, which failed with NOT_LEADER_OR_FOLLOWER`;
     const { advice } = DELAYS.leader;
@@ -111,7 +111,7 @@ describe('A race in the worst case', () => {
       await clock.advance(ALL_OVER_MS);
       return explain(question);
     };
-    const { races, causes } = await reportOfBrokers([laboratory], { explainMs: 60_000 });
+    const { races, causes } = await buildBrokersReport([laboratory], { explainMs: 60_000 });
     expect(races.map(({ delay, suspicion, evidence }) => [delay, suspicion, evidence])).to.deep.equal([
       ['high-watermark', 'likely', 'It has not asked again since the delay'],
       ['topics', 'likely', 'It got past the delay only while this report was written'],
@@ -266,9 +266,10 @@ describe('A race in the worst case', () => {
 
 describe('A race in a cluster', () => {
   it('is over when the client uses the topic whose metadata it has missed', () => {
-    const attempt = { api: 'metadata', topic: 'new', hasFailed: true, isOfCoordinator: false, isInCluster: true } as const;
-    const { suspicion, after } = untilRetry(attempt, {}, new Set());
-    const afterWrite = (topic: string) => after?.([{ api: 'produce', topic, partition: 0, request: {}, clientId: CLIENT }]);
+    const attempt = { api: 'metadata', topic: 'new', hasFailed: true, isCoordinatorRequest: false, isInCluster: true } as const;
+    const { suspicion, getNextOutcome } = createAwaitingRetryOutcome(attempt, {}, new Set());
+    const afterWrite = (topic: string) =>
+      getNextOutcome?.([{ api: 'produce', topic, partition: 0, request: {}, clientId: CLIENT }]);
     expect([suspicion, afterWrite('orders'), afterWrite('new')?.suspicion]).to.deep.equal(['possible', undefined, 'unlikely']);
   });
 });
@@ -279,7 +280,7 @@ describe('The reference of the worst case', () => {
       /^\| `([a-z-]+)` .*?\| (\d+) ms \|(?: (\d+) ms)?/gm,
     );
     expect(Array.from(rows, (row) => row.slice(1).join(' ').trim())).to.have.members(
-      Object.entries(DELAYS).map(([name, { lengthMs, boundMs }]) => [name, lengthMs ?? [], boundMs].flat().join(' ')),
+      Object.entries(DELAYS).map(([name, { durationMs, maxWaitMs }]) => [name, durationMs ?? [], maxWaitMs].flat().join(' ')),
     );
   });
 });

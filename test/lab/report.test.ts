@@ -2,7 +2,7 @@
 import { expect } from 'chai';
 import { Broker } from '../../src/broker/broker.ts';
 import { Cluster } from '../../src/broker/cluster.ts';
-import { type Report, reportOf } from '../../src/lab/report/text.ts';
+import { type TestFailureReport, mergeReportParts } from '../../src/lab/report/text.ts';
 import { ErrorCode } from '../../src/wire/generated/errors.ts';
 import { controlOf } from '../support/control.ts';
 import { FEW_PARTITIONS } from '../support/one-transaction.ts';
@@ -33,7 +33,7 @@ for (const [kind, start] of Object.entries(KINDS))
 
     async function report(): Promise<string> {
       const text = await kafka.report({ explainMs: 0 });
-      expect((await control.ask<Report>('GET', 'report?explainMs=0')).text).to.equal(text);
+      expect((await control.ask<TestFailureReport>('GET', 'report?explainMs=0')).text).to.equal(text);
       return text;
     }
 
@@ -124,7 +124,7 @@ for (const [kind, start] of Object.entries(KINDS))
         }
         const explained = async () =>
           way === 'HTTP'
-            ? (await control.ask<Report>('GET', 'report?explainMs=60000')).text
+            ? (await control.ask<TestFailureReport>('GET', 'report?explainMs=60000')).text
             : kafka.report({ explainMs: 60_000 });
         expect(await explained()).to.include('An open transaction');
         await accepted((one) => one.call('endTxn', { ...ids, committed: true }, 5, 'app'));
@@ -156,7 +156,7 @@ describe('The text of a report', () => {
   it('escapes the control characters of a client id', () => {
     const clientId = 'a\x1b\nb';
     const race = { timeMs: 0, delay: 'join', clientId, cause: clientId, remedy: '', evidence: '', suspicion: 'likely' } as const;
-    const { text } = reportOf([{ races: [race], errors: [{ timeMs: 0, text: clientId }], reset: clientId }]);
+    const { text } = mergeReportParts([{ races: [race], errors: [{ timeMs: 0, text: clientId }], reset: clientId }]);
     expect(text).to.not.include('\x1b');
     expect(text.split('a\\x1b\\nb')).to.have.length(3);
   });

@@ -1,6 +1,6 @@
 import { expect } from 'chai';
 import { Broker } from '../../src/broker/broker.ts';
-import { RequestWatch } from '../../src/lab/requests/request-watch.ts';
+import { RequestSampler } from '../../src/lab/requests/request-watch.ts';
 import { PlainClient } from '../support/plain-client.ts';
 
 describe('sampled requests', () => {
@@ -21,7 +21,7 @@ describe('sampled requests', () => {
 
   it('contain a few consecutive requests, and the number of all others', async () => {
     const { running } = await broker.laboratory;
-    const watch = new RequestWatch(() => running);
+    const watch = new RequestSampler(() => running);
     const ended = new AbortController();
     const seen = watch.follow(ended.signal);
     const first = seen.next();
@@ -31,7 +31,7 @@ describe('sampled requests', () => {
       const told = await next;
       if (told.done === true) break;
       requests += told.value.requests.length;
-      counted += told.value.counted.reduce((sum, one) => sum + one.requests, 0);
+      counted += told.value.unsampledCounts.reduce((sum, one) => sum + one.requests, 0);
       if (requests + counted < 50) next = seen.next();
     }
     expect(requests + counted).to.equal(50);

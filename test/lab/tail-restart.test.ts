@@ -2,7 +2,7 @@
 import { expect } from 'chai';
 import { Broker } from '../../src/broker/broker.ts';
 import { Cluster } from '../../src/broker/cluster.ts';
-import { foundLater } from '../../src/lab/messages/following.ts';
+import { tailRecords } from '../../src/lab/messages/following.ts';
 import { controlOf } from '../support/control.ts';
 
 const LONG = { timeoutMs: 60_000 };
@@ -71,8 +71,10 @@ describe('tail while brokers change', function () {
     await using broker = await Broker.start({ port: 0, control: true, topics: { orders: 1 } });
     const send = (value: string) => controlOf(() => broker).ask('POST', 'topics/orders/messages', { value });
     const values: string[] = [];
-    for await (const { found } of foundLater((await broker.laboratory).source, 'orders', { isOfEachBroker: true })) {
-      if (values.push(...found.map(({ record }) => String(record.value))) > 0) break;
+    for await (const { records } of tailRecords((await broker.laboratory).inspectionSource, 'orders', {
+      isTailedPerBroker: true,
+    })) {
+      if (values.push(...records.map(({ record }) => String(record.value))) > 0) break;
       await send('unread');
       await broker.truncate('orders', 0, 1);
       await send('later');

@@ -194,16 +194,16 @@ describe('In the worst case', () => {
 
   it('a steady stream of new connections prolongs a delay only up to its bound', async () => {
     await create('new');
-    await clock.advance(DELAYS.topics.boundMs);
-    const { boundMs, lengthMs = 0 } = DELAYS.leader;
-    const stepMs = lengthMs - 1;
+    await clock.advance(DELAYS.topics.maxWaitMs);
+    const { maxWaitMs, durationMs = 0 } = DELAYS.leader;
+    const stepMs = durationMs - 1;
     let waitedMs = 0;
-    for (; (await endOf('new')) !== 0n && waitedMs < 2 * boundMs; waitedMs += stepMs) {
+    for (; (await endOf('new')) !== 0n && waitedMs < 2 * maxWaitMs; waitedMs += stepMs) {
       client.close();
       client = new PlainClient(address(broker.bootstrapServers));
       await clock.advance(stepMs);
     }
-    expect(waitedMs).to.be.within(lengthMs, boundMs + 2 * lengthMs);
+    expect(waitedMs).to.be.within(durationMs, maxWaitMs + 2 * durationMs);
   });
 
   it('a topic that is created again gets neither the records nor the delays of its predecessor', async () => {

@@ -46,7 +46,7 @@ async function struck(
   const trial = {
     kafka,
     pause,
-    broker: { faults: { narrow: (_fault: Fault, test: typeof matches) => (matches = test) } },
+    broker: { faults: { setRequestFilter: (_fault: Fault, test: typeof matches) => (matches = test) } },
     traffic: {
       lastCommitMs: -INTERVAL_MS,
       findAdvancingCommit: () => ({ request: { topics: [{ name: 'orders', partitions: [sink] }] } }),

@@ -1,6 +1,6 @@
 /** Requests that are too large or malformed get an error in the form of Confluent's registry. */
 import { expect } from 'chai';
-import { kafkaOf } from '../../src/lab/own-broker.ts';
+import { createInProcessClient } from '../../src/lab/own-broker.ts';
 import { Registry } from '../../src/registry/registry.ts';
 import { type SmallRegistry, smallRegistry } from '../support/small-registry.ts';
 
@@ -64,7 +64,7 @@ describe('the limits of the schema registry', () => {
   });
 
   it('end the wait for a broker that has been killed', async () => {
-    const kafka = kafkaOf(registry.broker.registryHost);
+    const kafka = createInProcessClient(registry.broker.registryHost);
     const { clock } = kafka;
     let isKilled = true;
     const answers = {

@@ -1,7 +1,7 @@
 /** After a restart between any two requests, and after compaction, the registry has the same schemas and gives no id twice. */
 import { expect } from 'chai';
 import fc from 'fast-check';
-import { kafkaOf } from '../../src/lab/own-broker.ts';
+import { createInProcessClient } from '../../src/lab/own-broker.ts';
 import { produce } from '../../src/admin/producing.ts';
 import { RegistryState, type StoredRecord } from '../../src/registry/state/registry-state.ts';
 import { SEED, THOROUGH } from '../support/property.ts';
@@ -101,7 +101,7 @@ describe('a restarted schema registry', () => {
   it('decides a change again if the topic changes in the meantime, as while large schemas are compared', async () => {
     const { broker, registry } = small;
     const record = { key: Buffer.from('{}'), value: null };
-    const interruptions = [() => broker.reset(), () => produce('_schemas', record, kafkaOf(broker.registryHost))];
+    const interruptions = [() => broker.reset(), () => produce('_schemas', record, createInProcessClient(broker.registryHost))];
     for (const interrupt of interruptions) {
       let attempts = 0;
       const attempt = await registry.change(async () => {

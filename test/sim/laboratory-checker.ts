@@ -8,7 +8,7 @@ import { crc32c } from '../../src/wire/crc32c.ts';
 import type { DispatchMiddleware } from '../../src/api/dispatching.ts';
 import type { BrokerServices } from '../../src/api/context.ts';
 import type { TopicToCreate } from '../../src/broker/settings/environment.ts';
-import { requestOf } from '../../src/lab/decoding.ts';
+import { decodeRequestBody } from '../../src/lab/decoding.ts';
 import type { MetadataImage } from '../../src/machine/metadata/image.ts';
 import type { Partition } from '../../src/partition/partition.ts';
 import type { OffsetCommitRequest } from '../../src/wire/generated/offset-commit.ts';
@@ -102,11 +102,11 @@ export class LaboratoryChecker implements Checker {
 
   private readonly noteRequests: DispatchMiddleware = (next) => (head, connection, isLate) => {
     if (head.servedApi.name === 'produce')
-      for (const { partitionData } of (requestOf(head) as unknown as ProduceRequest).topicData)
+      for (const { partitionData } of (decodeRequestBody(head) as unknown as ProduceRequest).topicData)
         for (const batch of partitionData.flatMap(({ records }) => parseBatches(records as Buffer)))
           this.begun.add(nameOfBatch(batch));
     if (head.servedApi.name === 'offsetCommit')
-      for (const { partitions } of (requestOf(head) as unknown as OffsetCommitRequest).topics)
+      for (const { partitions } of (decodeRequestBody(head) as unknown as OffsetCommitRequest).topics)
         for (const { committedOffset } of partitions) this.begun.add(nameOfCommit(committedOffset));
     return next(head, connection, isLate);
   };

@@ -4,7 +4,7 @@ import { Broker } from '../../src/broker/broker.ts';
 import type { ProfileState } from '../../src/broker/like/profile-start.ts';
 import { createTopics } from '../../src/broker/topics.ts';
 import type { BrokerAccess, RunningBroker } from '../../src/lab/broker-access.ts';
-import { Settling, settleAll } from '../../src/lab/settling.ts';
+import { PendingWorkWaiter, settleAllNodes } from '../../src/lab/settling.ts';
 import { NodeSnapshots, type SnapshotNode } from '../../src/lab/snapshots/node-snapshots.ts';
 import { Snapshots } from '../../src/lab/snapshots/snapshots.ts';
 import type { Partition } from '../../src/partition/partition.ts';
@@ -135,12 +135,12 @@ async function settle(lab: Lab): Promise<void> {
     const ends = new Map(led().map((one) => [one, { epoch: one.leaderEpoch, offset: one.log.logEndOffset }]));
     const clock = new SimulatedClock(world.scheduler, world.random);
     const settlingOf = ({ services, worstCase }: RunningBroker) =>
-      new Settling(
+      new PendingWorkWaiter(
         () => services,
         clock,
         () => worstCase,
       );
-    const warning = await settleAll(brokers.map(settlingOf));
+    const warning = await settleAllNodes(brokers.map(settlingOf));
     if (warning !== undefined) return world.note(`laboratory: ${warning}`);
     for (const partition of led()) {
       const { epoch, offset = 0 } = ends.get(partition) ?? {};
@@ -298,7 +298,15 @@ async function stepsOf({ world, checker }: Lab, node: SimulatedNode, broker: Bro
     createTopics(running.services.controller, [...topicsOf(world), ...others]);
   const { profileState } = running as RunningBroker & { readonly profileState?: ProfileState };
   const unchangedTopics = profileState && (() => profileState.unchangedTopics());
-  const access = { running: () => running, clock, machineClock, files, administered, unchangedTopics, createTopics: create };
+  const access = {
+    getRunningBroker: () => running,
+    clock,
+    machineClock,
+    files,
+    startupAdminRecords: administered,
+    listUnchangedTopics: unchangedTopics,
+    createTopics: create,
+  };
   const undo = () => Promise.resolve(void (world.scheduler.skewMs = 0));
   return new Proxy<SnapshotNode>(new NodeSnapshots(access as Partial<BrokerAccess> as BrokerAccess, undo), {
     get(steps, step: string) {

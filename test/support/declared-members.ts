@@ -1,6 +1,6 @@
 /** Writes the parts of docs/ and clients/ that follow from the options of `Broker.start` and from the effects of faults. */
 import { readFileSync } from 'node:fs';
-import { PLAIN_EFFECTS } from '../../src/lab/faults/fault.ts';
+import { ARGUMENTLESS_EFFECTS } from '../../src/lab/faults/fault.ts';
 import { withPart } from './generated-part.ts';
 
 /** The comment of each member of an interface, on one line. */
@@ -30,7 +30,9 @@ const withEffects =
     const from = text.indexOf('\n', start + 1) + 1;
     const to = text.indexOf(`\n${before}`, start) + 1;
     if (start < 0 || to === 0) throw new Error(`the file has no line ${after} before ${before}`);
-    return text.slice(0, from) + PLAIN_EFFECTS.map((kind) => textOf(kind, comments.get(kind) ?? '')).join('') + text.slice(to);
+    return (
+      text.slice(0, from) + ARGUMENTLESS_EFFECTS.map((kind) => textOf(kind, comments.get(kind) ?? '')).join('') + text.slice(to)
+    );
   };
 
 const firstSentenceOf = (about: string): string => about.replace(/\. .*/, '.');

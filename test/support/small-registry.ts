@@ -1,5 +1,5 @@
 /** A schema registry over a broker in this process, with a simple schema format, for tests of everything but the formats. */
-import { kafkaOf } from '../../src/lab/own-broker.ts';
+import { createInProcessClient } from '../../src/lab/own-broker.ts';
 import { Broker } from '../../src/broker/broker.ts';
 import { endOf } from '../../src/broker/registry/topic-end.ts';
 import type { RegistryHost } from '../../src/broker/registry/registry-access.ts';
@@ -83,7 +83,7 @@ export async function smallRegistry(options: Parameters<typeof Broker.start>[0] 
 /** A registry of its own, as after a restart. */
 export function registryOver(running: RegistryHost, formats = FORMATS): Pick<SmallRegistry, 'registry' | 'ask'> {
   const end = (topic: string) => endOf(running.services.partitions.find(topic, 0));
-  const registry = new Registry({ kafka: kafkaOf(running), formats, topic: '_schemas', end });
+  const registry = new Registry({ kafka: createInProcessClient(running), formats, topic: '_schemas', end });
   const log = (sentence: string, { error }: { readonly error: unknown }): never => {
     throw new Error(sentence, { cause: error });
   };

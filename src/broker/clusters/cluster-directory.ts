@@ -1,6 +1,6 @@
 /** The directory of a cluster: a data directory for each node, such as `controller`, `controller-101` and `broker-1`. */
 import { readQuorumState } from '../../host/quorum/quorum-state.ts';
-import { COUNTS_FOLDER } from '../../lab/faults/shared-count.ts';
+import { FAULT_COUNTERS_FOLDER } from '../../lab/faults/shared-count.ts';
 import { isDirectoryLocked } from '../../log/directory-lock.ts';
 import { LOCK_FILE } from '../../log/log-directory.ts';
 import { META_PROPERTIES_FILE, readMetaProperties } from '../../log/meta-properties.ts';
@@ -20,7 +20,7 @@ export async function clusterIn(files: Files, path: string, counts: NodeCounts):
   if (!stat.directory) throw new SettingsError(`${path} is not a directory; name another one for the cluster`);
   if (files.stat(`${path}/${META_PROPERTIES_FILE}`) !== undefined)
     throw new SettingsError(`${path} holds the data of a single broker, not of a cluster; name another directory`);
-  const folders = files.list(path).filter(({ directory, name }) => directory && name !== COUNTS_FOLDER);
+  const folders = files.list(path).filter(({ directory, name }) => directory && name !== FAULT_COUNTERS_FOLDER);
   const foreign = folders.find(({ name }) => !/^(?:controller|controller-10[1-9]|broker-[1-9]\d?)$/.test(name));
   if (foreign !== undefined)
     throw new SettingsError(`${path} contains ${foreign.name}, which is not a node of a cluster; name an empty directory`);
@@ -43,7 +43,7 @@ export async function clusterIn(files: Files, path: string, counts: NodeCounts):
     throw new SettingsError(`${path} holds brokers without ${what}; restore ${lost.join(', ')}, or name another directory`);
   }
   if (first === undefined) return undefined;
-  await files.removeLater(`${path}/${COUNTS_FOLDER}`);
+  await files.removeLater(`${path}/${FAULT_COUNTERS_FOLDER}`);
   return readMetaProperties(files, `${path}/${folderOf(first)}`)?.clusterId;
 }
 

@@ -1,5 +1,11 @@
 /** Queries of a whole cluster: coordinators and partition leaders return explanations. */
-import { explainErrors, type Explanation, isKnownElsewhere, type Question, together } from '../../lab/explain.ts';
+import {
+  explainErrors,
+  type Explanation,
+  isCoordinatedByOtherBroker,
+  type Question,
+  mergeExplanations,
+} from '../../lab/explain.ts';
 import type { Laboratory } from '../../lab/laboratory.ts';
 import { Refusal } from '../../wire/refusal.ts';
 import type { ClusterBroker } from './cluster-broker.ts';
@@ -12,7 +18,9 @@ export async function laboratoriesOf(brokers: readonly ClusterBroker[]): Promise
 
 /** Returns the coordinator of a group or transaction, or all leaders of a topic. */
 async function knowing(brokers: readonly ClusterBroker[], question: Question): Promise<readonly [Laboratory, ...Laboratory[]]> {
-  const [first, ...others] = (await laboratoriesOf(brokers)).filter(({ services }) => !isKnownElsewhere(question, services));
+  const [first, ...others] = (await laboratoriesOf(brokers)).filter(
+    ({ services }) => !isCoordinatedByOtherBroker(question, services),
+  );
   if (first === undefined) throw new Refusal('conflict', 'the broker that coordinates it does not run; call its restart()');
   return [first, ...others];
 }
@@ -25,5 +33,5 @@ export async function explainCluster(brokers: readonly ClusterBroker[], question
   const asked = question.topic === undefined ? all.slice(0, 1) : all;
   const others = (await laboratoriesOf(brokers)).filter((one) => !asked.includes(one));
   const answers = await Promise.all(asked.map((one) => one.explain(question)));
-  return together([...(await Promise.all(others.map(({ running }) => explainErrors(question, running)))), ...answers]);
+  return mergeExplanations([...(await Promise.all(others.map(({ running }) => explainErrors(question, running)))), ...answers]);
 }

@@ -6,10 +6,10 @@ import { sleep } from '../../basics/sleep.ts';
 import type { Kafka } from '../../client/kafka.ts';
 import { Refusal } from '../../wire/refusal.ts';
 import { randomUuid } from '../../wire/uuid.ts';
-import { activeAmong, type ControllerState, majorityRuns, statesOf } from '../../lab/controllers.ts';
+import { waitForActiveController, type ControllerState, isMajorityRunning, toControllerStates } from '../../lab/controllers.ts';
 import { Faults } from '../../lab/faults.ts';
 import type { Forks } from '../../lab/snapshots/forks.ts';
-import type { Restart, Restorable, SnapshotStore } from '../../lab/snapshots/restorable.ts';
+import type { NodeRestartOptions, Restorable, SnapshotStore } from '../../lab/snapshots/restorable.ts';
 import type { Snapshots } from '../../lab/snapshots/snapshots.ts';
 import type { StoredCertificates } from '../../security/auto/stored-certificates.ts';
 import type { Clock } from '../../world/clock.ts';
@@ -50,7 +50,7 @@ import { workerThreads } from '../storage/worker-threads.ts';
 import type { SettingsSource } from '../settings/settings.ts';
 import { timeOfCluster } from '../laboratory/time.ts';
 import { createTopics } from '../topics.ts';
-import type { Source } from '../../lab/sources/source.ts';
+import type { InspectionSource } from '../../lab/sources/source.ts';
 import type { Target } from '../test-kafka.ts';
 import { targetOf } from './cluster-target.ts';
 import { withProfile } from '../like/like-option.ts';
@@ -147,7 +147,7 @@ async function startFrom(sources: ClusterSources): Promise<RunningCluster> {
       world,
       wires,
       address: `${HOST}:${isVoter ? voterPorts[id - CONTROLLER_ID] : 0}`,
-      majorityRuns: isVoter ? () => majorityRuns(controllers) : undefined,
+      majorityRuns: isVoter ? () => isMajorityRunning(controllers) : undefined,
       faults,
       time,
       sourcesAt,
@@ -232,7 +232,7 @@ export class RunningCluster implements Restorable {
   /** Nodes that are restarted wait for these. */
   readonly #pauses = new Set<Pause>();
   readonly #ending = new AbortController();
-  #source: Source | undefined;
+  #source: InspectionSource | undefined;
   #snapshotStore: Promise<Snapshots> | undefined;
   #forks: Promise<Forks> | undefined;
 
@@ -241,14 +241,14 @@ export class RunningCluster implements Restorable {
     this.target = targetOf(this);
   }
 
-  async source(): Promise<Source> {
-    const { sourceOfCluster } = await import('../../lab/sources/own-source.ts');
-    this.#source ??= sourceOfCluster(
+  async source(): Promise<InspectionSource> {
+    const { createLocalClusterSource } = await import('../../lab/sources/own-source.ts');
+    this.#source ??= createLocalClusterSource(
       () => this.target.brokers(),
       { clock: this.parts.clock, random: new NodeRandom() },
       this.#machine,
     );
-    return { ...this.#source, ending: this.#ending.signal };
+    return { ...this.#source, shutdownSignal: this.#ending.signal };
   }
 
   within<T>(work: Promise<T>): Promise<T> {
@@ -276,12 +276,12 @@ export class RunningCluster implements Restorable {
     await (await this.#forks)?.stopAll();
   }
 
-  async stopNode(nodeId: number, { kill = false }: Pick<Restart, 'kill'>): Promise<void> {
+  async stopNode(nodeId: number, { kill = false }: Pick<NodeRestartOptions, 'kill'>): Promise<void> {
     const node = this.nodeWith(nodeId);
     await (kill ? node.kill() : node.stop());
   }
 
-  async restart(nodeId: number, { pauseMs = 0, kill = false }: Restart): Promise<void> {
+  async restart(nodeId: number, { pauseMs = 0, kill = false }: NodeRestartOptions): Promise<void> {
     const node = this.nodeWith(nodeId);
     if (node.isRunning) {
       await this.stopNode(nodeId, { kill });
@@ -316,13 +316,13 @@ export class RunningCluster implements Restorable {
       const activeEpoch = metadata?.isActive === true ? metadata.leaderEpoch : -1;
       return { nodeId: node.id, address: node.bootstrapServers, isRunning: node.isRunning, activeEpoch };
     });
-    return Promise.resolve(statesOf(reports));
+    return Promise.resolve(toControllerStates(reports));
   }
 
   async activeController(): Promise<ControllerState> {
     // A virtual clock advances only if there is an election to wait for.
     const active = (await this.controllers()).find(({ isActive }) => isActive);
-    return active ?? this.within(activeAmong(() => this.controllers(), this.#machine));
+    return active ?? this.within(waitForActiveController(() => this.controllers(), this.#machine));
   }
 
   get snapshotStore(): Promise<SnapshotStore> {
@@ -427,7 +427,7 @@ export class RunningCluster implements Restorable {
 
   #isKnown(name: string): boolean {
     const { controllers, brokers } = this.parts;
-    if (!majorityRuns(controllers)) return true;
+    if (!isMajorityRunning(controllers)) return true;
     const decided = this.services.image.topicsByName.get(name);
     if (decided === undefined) return true;
     return brokers.every((broker) => {

@@ -31,7 +31,7 @@ export function targetOf(cluster: Whole): Target {
     brokers: () => brokers.flatMap(({ timed }) => timed ?? []),
     source: async () => (await queries()).laboratoriesOf(brokers).then(() => cluster.source()),
     explain: (question) => settle(question.topic).then(async () => (await queries()).explainCluster(brokers, question)),
-    report: async (options) => (await import('../../lab/report.ts')).reportOfBrokers(laboratories(), options, faults.list()),
+    report: async (options) => (await import('../../lab/report.ts')).buildBrokersReport(laboratories(), options, faults.list()),
     reset: () => cluster.reset(),
     clear: () => settle().then(() => cluster.clear()),
     stop: () => (stopped ??= cluster.stop()),

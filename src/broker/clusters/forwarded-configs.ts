@@ -4,7 +4,7 @@ import type { BrokerConfigs } from '../../config/reader.ts';
 import { alterConfigs, incrementalAlterConfigs } from '../../machine/metadata/config-operations.ts';
 import { AclOperation, CLUSTER_RESOURCE_NAME, ResourceType } from '../../wire/acl.ts';
 import { ConfigOperation, ConfigResourceType } from '../../wire/config-resource.ts';
-import { requestOf, responseOf, type Struct, withRequest } from '../../lab/decoding.ts';
+import { decodeRequestBody, decodeResponseBody, type Struct, withRequest } from '../../lab/decoding.ts';
 import type { AlterConfigsRequest, AlterConfigsResponse } from '../../wire/generated/alter-configs.ts';
 import { ErrorCode } from '../../wire/generated/errors.ts';
 import type { IncrementalAlterConfigsRequest } from '../../wire/generated/incremental-alter-configs.ts';
@@ -46,7 +46,7 @@ export async function forwardConfigs(
       .size > 0;
   const around = { image: services.image, nodeId: services.nodeId, brokerConfigs: settings };
   if (head.servedApi.name === 'incrementalAlterConfigs') {
-    const request = requestOf(head) as unknown as IncrementalAlterConfigsRequest;
+    const request = decodeRequestBody(head) as unknown as IncrementalAlterConfigsRequest;
     return changed(head, request, forward, {
       isAllowed,
       check: (resources) => incrementalAlterConfigs({ ...request, resources, validateOnly: true }, around).reply,
@@ -56,7 +56,7 @@ export async function forwardConfigs(
       },
     });
   }
-  const request = requestOf(head) as unknown as AlterConfigsRequest;
+  const request = decodeRequestBody(head) as unknown as AlterConfigsRequest;
   return changed(head, request, forward, {
     isAllowed,
     check: (resources) => alterConfigs({ ...request, resources, validateOnly: true }, around).reply,
@@ -110,7 +110,7 @@ async function changed<R extends Resource>(
   if (settled.size === 0) return undefined;
   const left = resources.filter((resource) => !settled.has(resource));
   const askAbout = async (some: readonly R[]): Promise<Struct> =>
-    responseOf(head, [NO_SIZE, await forward(withRequest(head, { ...request, resources: some }).body.buffer)]);
+    decodeResponseBody(head, [NO_SIZE, await forward(withRequest(head, { ...request, resources: some }).body.buffer)]);
   const answer = left.length === 0 ? {} : await askAbout(left);
   const { throttleTimeMs = 0, responses: rest = [] } = answer as Partial<AlterConfigsResponse>;
   const others = rest.values();

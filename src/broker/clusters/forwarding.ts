@@ -98,13 +98,13 @@ async function noteDenials(
   const { authorizer } = services;
   const { requester } = connection;
   if (authorizer === undefined || requester.isInternalRequest === true || answer === undefined) return;
-  const { requestOf, responseOf } = await import('../../lab/decoding.ts');
-  const response = await responseOf(head, answer);
+  const { decodeRequestBody, decodeResponseBody } = await import('../../lab/decoding.ts');
+  const response = await decodeResponseBody(head, answer);
   if (!DENIALS.some((error) => hasError(response, error))) return;
   const { repeatAuthorizationChecks } = await import('../../api/access/table.ts');
   const { servedApi, apiVersion, correlationId, clientId } = head;
   const context = { ...services, apiVersion, correlationId, clientId, connection, requester, principal: requester.principal };
-  repeatAuthorizationChecks(servedApi.name, requestOf(head) as never, context, authorizer);
+  repeatAuthorizationChecks(servedApi.name, decodeRequestBody(head) as never, context, authorizer);
 }
 
 /** The addresses of the voters need the same permission as in DescribeQuorum. */
@@ -120,8 +120,8 @@ function outageFor(requester: Requester, { controller: { outageReason }, authori
 function ownRequest(head: ParsedRequestHeader): InternalCaller {
   return {
     isNotController: async (response) => {
-      const { responseOf } = await import('../../lab/decoding.ts');
-      return hasError(await responseOf(head, [Buffer.alloc(4), response]), ErrorCode.NOT_CONTROLLER);
+      const { decodeResponseBody } = await import('../../lab/decoding.ts');
+      return hasError(await decodeResponseBody(head, [Buffer.alloc(4), response]), ErrorCode.NOT_CONTROLLER);
     },
   };
 }
@@ -162,8 +162,8 @@ async function forwarded(
   if (!NOT_THROTTLED_FIRST.has(name)) connection.mute(answer.readInt32BE(head.apiVersion >= api.flexibleFrom ? 5 : 4));
   if (!FOR_TOPICS.has(name)) return [size, answer];
   // The connection remembers the errors of topics for `explain`.
-  const { responseOf } = await import('../../lab/decoding.ts');
-  return attachFailedResponse([size, answer], await responseOf(head, [size, answer]));
+  const { decodeResponseBody } = await import('../../lab/decoding.ts');
+  return attachFailedResponse([size, answer], await decodeResponseBody(head, [size, answer]));
 }
 
 /** Returns the response for the case that no controller has answered. */

@@ -62,7 +62,7 @@ export async function openQuorumNode(
       brokerEpoch: () => broker?.brokerEpoch ?? -1,
       timeoutMs: settings.int('request.timeout.ms'),
       outageReason: outage,
-      awaitsTopics: (confirmed) => options.worstCase?.awaitsTopics(confirmed) ?? true,
+      awaitsTopics: (confirmed) => options.worstCase?.shouldAwaitTopics(confirmed) ?? true,
     });
     undo.push(async () => {
       await listening.controller?.stop();

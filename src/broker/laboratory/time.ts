@@ -1,5 +1,5 @@
 /** Moves the clock of brokers for tests. The clock waits for their disks, and client requests wait while it moves. */
-import { gate } from '../../lab/gate.ts';
+import { createRequestGate } from '../../lab/gate.ts';
 import type { Partitions } from '../../partition/partitions.ts';
 import { ErrorCode } from '../../wire/generated/errors.ts';
 import type { Clock } from '../../world/clock.ts';
@@ -32,7 +32,7 @@ function movable(clock: Clock, brokers: () => readonly Timed[], passing: Readonl
   return new MachineTime(clock, {
     isBusy: () => brokers().some(({ services }) => isDiskBusy(services.partitions)),
     hold: () => {
-      const { layer, open } = gate(({ servedApi }) => passing.has(servedApi.name));
+      const { layer, open } = createRequestGate(({ servedApi }) => passing.has(servedApi.name));
       const removals = brokers().map((broker) => broker.intercept(layer));
       return () => {
         for (const remove of removals) remove();

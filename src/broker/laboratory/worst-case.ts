@@ -1,6 +1,6 @@
 /** Turns the option `worstCase` into the settings and the delays of a broker. */
 import type { OlderRelease } from '../../api/context.ts';
-import { WorstCase, worstCaseSettings } from '../../lab/worst-case/worst-case.ts';
+import { WorstCase, buildWorstCaseSettings } from '../../lab/worst-case/worst-case.ts';
 import type { Clock } from '../../world/clock.ts';
 import { SharedTime } from '../../world/shared-time.ts';
 import { VirtualClock } from '../../world/virtual-clock.ts';
@@ -21,7 +21,7 @@ export function worstCaseOf(options: BrokerSources, clock: Clock, olderRelease: 
   const standsStill = isVirtual(options.clock) || options.clock instanceof VirtualClock || options.time instanceof SharedTime;
   const hasZooKeeper = olderRelease?.hasZooKeeper === true;
   return {
-    defaults: { origin: '--worst-case', values: standsStill ? new Map() : worstCaseSettings(scale) },
+    defaults: { origin: '--worst-case', values: standsStill ? new Map() : buildWorstCaseSettings(scale) },
     create: () => new WorstCase({ clock: standsStill ? withRealTime(clock) : clock, scale, hasZooKeeper }),
   };
 }

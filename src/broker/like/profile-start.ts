@@ -8,7 +8,7 @@ import { firstNames } from '../../basics/shortened.ts';
 import { inPortions } from '../../basics/portions.ts';
 import { formerConfigs } from '../../config/small-segments.ts';
 import { ControllerUnavailable } from '../../host/metadata/controller.ts';
-import { kafkaOf, type OwnBroker } from '../../lab/own-broker.ts';
+import { createInProcessClient, type LocalBroker } from '../../lab/own-broker.ts';
 import { KRAFT_VERSION } from '../../machine/metadata/features.ts';
 import { buildQuotaKey } from '../../machine/metadata/image.ts';
 import { MAX_RECORDS_PER_OPERATION } from '../../machine/metadata/operation-errors.ts';
@@ -51,7 +51,7 @@ export interface ProfileState {
 }
 
 /** Rejects with SettingsError. */
-export async function startProfile(start: ProfileStart, own: OwnBroker): Promise<ProfileState> {
+export async function startProfile(start: ProfileStart, own: LocalBroker): Promise<ProfileState> {
   const { imitation, topics, brokersOfCluster } = start;
   const { services } = own;
   await throughOutages(services, 'ACLs and quotas', () => createAclsAndQuotas(imitation, own));
@@ -104,10 +104,10 @@ function* alteredConfigs({ profile, release }: Imitation): Iterable<readonly [st
     }
 }
 
-async function createAclsAndQuotas({ profile, errorAt }: Imitation, own: OwnBroker): Promise<void> {
+async function createAclsAndQuotas({ profile, errorAt }: Imitation, own: LocalBroker): Promise<void> {
   const { services } = own;
   const { image } = services;
-  const kafka = kafkaOf(own);
+  const kafka = createInProcessClient(own);
   // A setting may have turned the authorizer off.
   const acls = () => (services.authorizer === undefined ? [] : missingAcls(profile, image));
   for (const creations of inPortions(acls(), MAX_RECORDS_PER_OPERATION, () => 1)) {

@@ -3,8 +3,8 @@
  * their own, so that a reset only has to write records.
  */
 import { messageOf } from '../../basics/thrown.ts';
-import { kafkaOf, type OwnBroker } from '../../lab/own-broker.ts';
-import { batchesOf } from '../../lab/snapshots/former-schemas.ts';
+import { createInProcessClient, type LocalBroker } from '../../lab/own-broker.ts';
+import { splitIntoSchemaBatches } from '../../lab/snapshots/former-schemas.ts';
 import type { ProfileSchemas, ProfileVersion } from '../../profile/profile.ts';
 import type { ProfileFile } from '../../profile/profile-file.ts';
 import { type Content, MAX_REFERENCES, type SchemaVersion } from '../../registry/entities.ts';
@@ -26,7 +26,7 @@ export interface SchemaImport {
   /** One sentence for each schema that cannot be parsed. Another registry may have accepted it, so it is stored as it is. */
   readonly warnings: readonly string[];
   /** Writes what the registry lacks. Resolves with what it has in another form. */
-  readonly write: (broker: OwnBroker) => Promise<readonly string[]>;
+  readonly write: (broker: LocalBroker) => Promise<readonly string[]>;
 }
 
 /** Rejects with SettingsError. */
@@ -68,9 +68,13 @@ export async function schemaImportOf(schemas: ProfileSchemas, { errorAt }: Profi
   return { warnings, write: (broker) => write(schemas, versions, broker) };
 }
 
-async function write(schemas: ProfileSchemas, versions: readonly SchemaVersion[], broker: OwnBroker): Promise<readonly string[]> {
+async function write(
+  schemas: ProfileSchemas,
+  versions: readonly SchemaVersion[],
+  broker: LocalBroker,
+): Promise<readonly string[]> {
   const { clock } = broker.services;
-  const kafka = { ...kafkaOf(broker), clock: clock instanceof VirtualClock ? withRealTime(clock) : clock };
+  const kafka = { ...createInProcessClient(broker), clock: clock instanceof VirtualClock ? withRealTime(clock) : clock };
   const registry = new Registry({ kafka, formats: [], topic: SCHEMAS_TOPIC });
   const state = await registry.current();
   const missing: NewRecord[] = [];
@@ -96,6 +100,6 @@ async function write(schemas: ProfileSchemas, versions: readonly SchemaVersion[]
         `${subject ?? 'the registry'} has the compatibility level ${config.compatibilityLevel ?? 'of all subjects'}, not ${compatibility}`,
       );
   }
-  for (const records of batchesOf(missing)) await registry.change(() => ({ records, answer: undefined }));
+  for (const records of splitIntoSchemaBatches(missing)) await registry.change(() => ({ records, answer: undefined }));
   return differences;
 }

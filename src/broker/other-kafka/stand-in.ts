@@ -10,7 +10,7 @@ import { VirtualClock } from '../../world/virtual-clock.ts';
 import type { BrokerSources } from '../options.ts';
 import { type Fixture, openFixture } from './fixture.ts';
 import type { BrokerTarget } from '../broker-node.ts';
-import { reportOfBrokers, reportOfKafka } from '../../lab/report.ts';
+import { buildBrokersReport, buildExternalClusterReport } from '../../lab/report.ts';
 
 /** Each thread loads this file once. */
 const THREAD = new NodeRandom().bytes(8).toString('hex');
@@ -56,12 +56,12 @@ export async function standInFor(variable: string, options: BrokerSources): Prom
     },
     own: needsBlumfeld,
     brokers: () => [],
-    source: async () => ({ ...sourceOfOtherKafka(cluster().reader), ending: ending.signal }),
+    source: async () => ({ ...sourceOfOtherKafka(cluster().reader), shutdownSignal: ending.signal }),
     settle: () => cluster().settle(),
     reset: () => cluster().reset(),
     clear: () => cluster().clear(),
     explain: (question) => cluster().explain(question),
-    report: (given) => (stopped === undefined ? reportOfKafka(cluster(), given) : reportOfBrokers([])),
+    report: (given) => (stopped === undefined ? buildExternalClusterReport(cluster(), given) : buildBrokersReport([])),
     stop: () => {
       ending.abort();
       return (stopped ??= fixture.stop());

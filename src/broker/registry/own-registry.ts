@@ -80,7 +80,7 @@ export async function openOwnRegistry(
     const registerSchemas = async (): Promise<void> => {
       if (register === undefined) return;
       // This is the last step of a reset, so the registry must not wait for its end.
-      (await import('../../lab/snapshots/replacing.ts')).endReplacing((await around.running)());
+      (await import('../../lab/snapshots/replacing.ts')).endTopicReplacement((await around.running)());
       await register(await client());
     };
     return { url, close, client, registerSchemas };
@@ -96,7 +96,14 @@ async function loadFor(
   { running, log, clock, threads }: Around,
   token: string | undefined,
 ): Promise<OpenRegistry> {
-  const [{ openRegistry }, { kafkaOfAny }, { heldLikeClients }, { registryAccess }, { withRealTime }, host] = await Promise.all([
+  const [
+    { openRegistry },
+    { createDelegatingClient },
+    { withRequestsHeldDuringReset },
+    { registryAccess },
+    { withRealTime },
+    host,
+  ] = await Promise.all([
     import('../../registry/open-registry.ts'),
     import('../../lab/own-broker.ts'),
     import('../../lab/snapshots/replacing.ts'),
@@ -106,7 +113,10 @@ async function loadFor(
   ]);
   const given = clock ?? host().services.clock;
   return openRegistry({
-    kafka: { ...kafkaOfAny(host, heldLikeClients), clock: given instanceof VirtualClock ? withRealTime(given) : given },
+    kafka: {
+      ...createDelegatingClient(host, withRequestsHeldDuringReset),
+      clock: given instanceof VirtualClock ? withRealTime(given) : given,
+    },
     access: registryAccess(listener, host, token),
     threads,
     end: (topic) => endOf(host().services.partitions.find(topic, 0)),

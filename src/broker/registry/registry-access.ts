@@ -17,7 +17,7 @@ import type { Listener } from '../../server/listener-config.ts';
 import { PasswordLogin } from './password-login.ts';
 
 /** The parts of a running broker that its registry uses. */
-export type RegistryHost = Pick<RunningBroker, 'services' | 'securities' | 'ownDispatch' | 'elsewhere'>;
+export type RegistryHost = Pick<RunningBroker, 'services' | 'securities' | 'getInternalDispatch' | 'remoteBrokers'>;
 
 /** The operation that a client needs on the topic of a subject. */
 const OPERATIONS: Readonly<Record<Permission, AclOperation>> = {

@@ -3,7 +3,7 @@
  * broker reads the schemas from the topic `_schemas`, whichever registry writes them. The code of the registry is loaded with the
  * first record for such a topic.
  */
-import type { OwnBroker } from '../../lab/own-broker.ts';
+import type { LocalBroker } from '../../lab/own-broker.ts';
 import type { SchemaValidation } from '../../api/context.ts';
 import type { CheckedTopic, RegistrySchemas } from '../../registry/records/registry-schemas.ts';
 import { ConfigResourceType } from '../../wire/config-resource.ts';
@@ -14,7 +14,7 @@ const PARTS = ['key', 'value'] as const;
 const DEFAULT_STRATEGY = 'TopicNameStrategy';
 
 /** Sets `services.schemas.validation` while there are such topics, so that other brokers do not check anything. */
-export function followSchemaValidation(broker: OwnBroker): void {
+export function followSchemaValidation(broker: LocalBroker): void {
   const { controller, image, schemas } = broker.services;
   const topics = new Map<string, CheckedTopic>();
   const validation = new Validation(broker, topics);
@@ -38,12 +38,12 @@ export function followSchemaValidation(broker: OwnBroker): void {
 }
 
 class Validation implements SchemaValidation {
-  readonly #broker: OwnBroker;
+  readonly #broker: LocalBroker;
   readonly #topics: ReadonlyMap<string, CheckedTopic>;
   #loading: Promise<RegistrySchemas> | undefined;
   #schemas: RegistrySchemas | undefined;
 
-  constructor(broker: OwnBroker, topics: ReadonlyMap<string, CheckedTopic>) {
+  constructor(broker: LocalBroker, topics: ReadonlyMap<string, CheckedTopic>) {
     this.#broker = broker;
     this.#topics = topics;
   }
@@ -65,13 +65,13 @@ class Validation implements SchemaValidation {
   }
 
   async #open(): Promise<RegistrySchemas> {
-    const [{ RegistrySchemas: Loaded }, { kafkaOf }, { endOfInSync }] = await Promise.all([
+    const [{ RegistrySchemas: Loaded }, { createInProcessClient }, { endOfInSync }] = await Promise.all([
       import('../../registry/records/registry-schemas.ts'),
       import('../../lab/own-broker.ts'),
       import('./topic-end.ts'),
     ]);
     const { partitions, nodeId } = this.#broker.services;
-    this.#schemas = new Loaded(kafkaOf(this.#broker), (topic) => endOfInSync(partitions.find(topic, 0), nodeId));
+    this.#schemas = new Loaded(createInProcessClient(this.#broker), (topic) => endOfInSync(partitions.find(topic, 0), nodeId));
     return this.#schemas;
   }
 }

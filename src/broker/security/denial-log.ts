@@ -1,7 +1,7 @@
 /** With a profile, warns once of each refusal by the ACLs, because tests under `run` and `prove` print no report. */
 import type { BrokerServices } from '../../api/context.ts';
-import { keptText } from '../../lab/client-errors.ts';
-import { denialInWords } from '../../lab/explain/denials.ts';
+import { truncateForStorage } from '../../lab/client-errors.ts';
+import { formatDenial } from '../../lab/explain/denials.ts';
 import type { AuthorizationDenial } from '../../wire/acl.ts';
 
 const MOST_WARNINGS = 20;
@@ -11,9 +11,9 @@ export function denialLog(services: BrokerServices): (denial: AuthorizationDenia
   const logged = new Set<string>();
   return (denial) => {
     if (logged.size >= MOST_WARNINGS) return;
-    const name = denial.name && keptText(denial.name);
+    const name = denial.name && truncateForStorage(denial.name);
     const key = JSON.stringify([denial.requester.principal.name, denial.operation, denial.resourceType, name]);
-    const sentence = logged.has(key) ? undefined : denialInWords({ ...denial, name }, services);
+    const sentence = logged.has(key) ? undefined : formatDenial({ ...denial, name }, services);
     if (sentence === undefined) return;
     logged.add(key);
     log.warn(sentence);

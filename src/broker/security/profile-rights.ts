@@ -4,7 +4,7 @@ import { counted } from '../../basics/plural.ts';
 import { firstNames } from '../../basics/shortened.ts';
 import type { BrokerConfigs } from '../../config/reader.ts';
 import type { Profile } from '../../profile/profile.ts';
-import { uncheckedRights } from '../../lab/report/unchecked-rights.ts';
+import { getUncheckedAclWarnings } from '../../lab/report/unchecked-rights.ts';
 import { authorizerSettings } from '../../security/authorizer.ts';
 import { jaasModuleOf } from '../../security/jaas.ts';
 import { usersIn } from '../../security/login-modules.ts';
@@ -17,7 +17,7 @@ const MOST_NAMES = 5;
 
 export function* rightsWarnings(profile: Profile, settings: BrokerConfigs): Iterable<string> {
   const hasAuthorizer = settings.string('authorizer.class.name') !== '';
-  yield* uncheckedRights(profile, hasAuthorizer);
+  yield* getUncheckedAclWarnings(profile, hasAuthorizer);
   const { acls } = profile;
   if (acls === undefined || !hasAuthorizer) return;
   const { superUsers } = authorizerSettings(settings, true);

@@ -10,7 +10,7 @@ import type { Registration } from '../../broker/registry/start-schemas.ts';
 import { brokerIdsOf, CONTROLLER_ID, controllerIdsOf, folderOf } from '../../broker/clusters/cluster-settings.ts';
 import type { Actor } from '../../control/acting.ts';
 import type { SchemaRegistry } from '../../registry/client/schema-registry.ts';
-import { activeAmong, type ControllerState, statesOf } from '../../lab/controllers.ts';
+import { waitForActiveController, type ControllerState, toControllerStates } from '../../lab/controllers.ts';
 import type { Fork, Forks } from '../../lab/snapshots/forks.ts';
 import type { Restorable } from '../../lab/snapshots/restorable.ts';
 import type { Snapshots } from '../../lab/snapshots/snapshots.ts';
@@ -22,7 +22,7 @@ import type { ClusterCommand } from './options.ts';
 import { controlAddress } from '../start/control-options.ts';
 import { readNodeControl, writeNodeControl } from './node-control.ts';
 import type { Checked } from '../../control/operation.ts';
-import type { Source } from '../../lab/sources/source.ts';
+import type { InspectionSource } from '../../lab/sources/source.ts';
 
 /** The end of a broker's ready line. */
 const CONTROL_URL = /; control at (\S+)\/$/;
@@ -113,7 +113,7 @@ export class ClusterControl implements Restorable {
     });
   }
 
-  async source(input: Checked, actors: readonly Actor[]): Promise<Source> {
+  async source(input: Checked, actors: readonly Actor[]): Promise<InspectionSource> {
     const { sourceElsewhere } = await import('../../control/remote-source.ts');
     return sourceElsewhere(actors, input, { clock: new NodeClock(), random: new NodeRandom() });
   }
@@ -162,11 +162,11 @@ export class ClusterControl implements Restorable {
       // A controller that was restarted manually is known only by its response.
       return { nodeId: actor.id, address, isRunning: isAlive || epoch !== undefined, activeEpoch: epoch ?? -1 };
     });
-    return statesOf(await Promise.all(reports));
+    return toControllerStates(await Promise.all(reports));
   }
 
   activeController(): Promise<ControllerState> {
-    return activeAmong(() => this.controllers(), new NodeClock());
+    return waitForActiveController(() => this.controllers(), new NodeClock());
   }
 
   get forks(): Promise<Forks> {

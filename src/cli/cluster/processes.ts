@@ -16,9 +16,9 @@ import { formatProperties } from '../../broker/settings/properties.ts';
 import { shellCommand } from '../../basics/shell-command.ts';
 import { sleep } from '../../basics/sleep.ts';
 import { messageOf } from '../../basics/thrown.ts';
-import { majorityRuns } from '../../lab/controllers.ts';
+import { isMajorityRunning } from '../../lab/controllers.ts';
 import type { Fork } from '../../lab/snapshots/forks.ts';
-import type { Restart } from '../../lab/snapshots/restorable.ts';
+import type { NodeRestartOptions } from '../../lab/snapshots/restorable.ts';
 import type { Snapshots } from '../../lab/snapshots/snapshots.ts';
 import { Refusal } from '../../wire/refusal.ts';
 import { randomUuid } from '../../wire/uuid.ts';
@@ -108,7 +108,7 @@ export class ClusterProcesses {
   }
 
   /** Ends the process of a node, and starts another one with the same data. Resolves when the node is ready. */
-  async restart(nodeId: number, how: Restart): Promise<void> {
+  async restart(nodeId: number, how: NodeRestartOptions): Promise<void> {
     const node = this.#nodeWith(nodeId);
     node.endPause?.();
     await this.#replace(node, how);
@@ -129,13 +129,13 @@ export class ClusterProcesses {
     const clock = new NodeClock();
     do {
       if (await Promise.race([over, sleep(clock, POLL_INTERVAL_MS).then(() => false)])) return ready;
-    } while (majorityRuns(await this.control.controllers()));
+    } while (isMajorityRunning(await this.control.controllers()));
     ready.catch((error: unknown) => {
       if (!this.#isStopping && node.restarting === undefined) process.stderr.write(`${messageOf(error)}\n`);
     });
   }
 
-  async stopNode(nodeId: number, { kill }: Pick<Restart, 'kill'>): Promise<void> {
+  async stopNode(nodeId: number, { kill }: Pick<NodeRestartOptions, 'kill'>): Promise<void> {
     const node = this.#nodeWith(nodeId);
     const { ended } = node.child;
     void this.#replace(node, { kill, pauseMs: Number.POSITIVE_INFINITY });
@@ -148,7 +148,7 @@ export class ClusterProcesses {
     return node;
   }
 
-  #replace(node: Node, { pauseMs = 0, kill = false }: Restart): Promise<void> {
+  #replace(node: Node, { pauseMs = 0, kill = false }: NodeRestartOptions): Promise<void> {
     const replace = async (): Promise<void> => {
       if (kill) node.child.kill();
       else node.child.stop();

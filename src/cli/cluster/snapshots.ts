@@ -4,7 +4,7 @@ import type { Actor } from '../../control/acting.ts';
 import { failureOf } from '../../control/failure.ts';
 import { nodeElsewhere } from '../../control/remote-node.ts';
 import type { SnapshotNode } from '../../lab/snapshots/node-snapshots.ts';
-import { foldersOf } from '../../lab/snapshots/snapshot-folder.ts';
+import { resolveSnapshotFolders } from '../../lab/snapshots/snapshot-folder.ts';
 import { Snapshots } from '../../lab/snapshots/snapshots.ts';
 import type { Files } from '../../world/files.ts';
 
@@ -45,7 +45,7 @@ export class ProcessSnapshots extends Snapshots {
 
   /** The nodes write snapshots only next to their cluster, so a snapshot for another place is moved there. */
   override async snapshotTo([folder = '']: readonly string[]): Promise<void> {
-    const [own = ''] = foldersOf([this.#dataDir], basename(folder));
+    const [own = ''] = resolveSnapshotFolders([this.#dataDir], basename(folder));
     await super.snapshotTo([own]);
     if (own === folder) return;
     this.#files.makeDirectory(dirname(folder));

@@ -1,7 +1,7 @@
 /** Finds the topics to copy, and the first and the last record to copy in each partition. */
 import type { KafkaClient } from '../../client/kafka-client.ts';
 import { type Topic, topicOf, topicsOf } from '../../client/metadata.ts';
-import { matches } from '../../lab/faults/pattern.ts';
+import { matchesWildcard } from '../../lab/faults/pattern.ts';
 import { EXIT, Failure } from '../client/failure.ts';
 import type { TopicRecord } from '../client/record-format.ts';
 import { offsetsOf, type StartPosition } from '../client/start-position.ts';
@@ -57,7 +57,7 @@ async function partitionsOf(source: KafkaClient, wanted: readonly TopicPartition
 
 /** As in a shell, where `*` does not select hidden files: names that begin with `_` belong to Kafka and its tools. */
 const isSelected = ({ name, isInternal }: Topic, pattern: string): boolean =>
-  !isInternal && (!name.startsWith('_') || pattern.startsWith('_')) && matches(pattern, name);
+  !isInternal && (!name.startsWith('_') || pattern.startsWith('_')) && matchesWildcard(pattern, name);
 
 function partitionsIn({ name, partitions }: Topic, given: readonly number[] | undefined): readonly number[] {
   const all = partitions.map(({ partitionIndex }) => partitionIndex);

@@ -1,9 +1,9 @@
 /** Counts the records that may be deleted after a change of the clock or of a setting. */
 import { Type } from 'typebox';
 import type { ConfigChange } from '../../inspect/expiring.ts';
-import { expiringRecords } from '../../lab/expiring.ts';
+import { countExpiringRecords } from '../../lab/expiring.ts';
 import { expiringInCluster } from '../../inspect/remote-expiring.ts';
-import { timeAfter } from '../../lab/time.ts';
+import { computeTimeAfter } from '../../lab/time.ts';
 import { ConfigResourceType } from '../../wire/config-resource.ts';
 import { Failure } from '../failure.ts';
 import { operation } from '../operation.ts';
@@ -44,8 +44,8 @@ export const EXPIRING_OPERATIONS = [
     example: { parameters: { name: 'orders', setting: 'cleanup.policy', value: 'compact' } },
     answer: Type.Object({ topics: Type.Array(Type.Object({ topic: Type.String(), records: Count })) }),
     run: async ({ services, time }, { parameters }) => {
-      const atMs = parameters.after === undefined ? services.clock.now() : await timeAfter(time, parameters.after);
-      return { topics: await expiringRecords({ atMs, change: changeIn(parameters) }, services) };
+      const atMs = parameters.after === undefined ? services.clock.now() : await computeTimeAfter(time, parameters.after);
+      return { topics: await countExpiringRecords({ atMs, change: changeIn(parameters) }, services) };
     },
     runOnKafka: async (kafka, { parameters }) => {
       if (parameters.after !== undefined) throw new Failure('invalid', 'only brokers of Blumfeld have a clock for after');

@@ -1,11 +1,11 @@
 /** Explains why a consumer gets no records, a group keeps rebalancing, or a transaction stays open. */
 import { Type } from 'typebox';
-import { explainErrors, isKnownElsewhere, together } from '../../lab/explain.ts';
-import { explainReset, resetsTogether } from '../../lab/explain/reset.ts';
+import { explainErrors, isCoordinatedByOtherBroker, mergeExplanations } from '../../lab/explain.ts';
+import { explainReset, mergeResetExplanations } from '../../lab/explain/reset.ts';
 import { explainWithKafka } from '../../inspect/explain/with-kafka.ts';
-import { reportOfBrokers, type ReportOptions } from '../../lab/report.ts';
+import { buildBrokersReport, type ReportOptions } from '../../lab/report.ts';
 import { DEFAULT_EXPLAIN_MS } from '../../lab/report/likely-cause.ts';
-import { reportOf } from '../../lab/report/text.ts';
+import { mergeReportParts } from '../../lab/report/text.ts';
 import { Failure } from '../failure.ts';
 import { operation } from '../operation.ts';
 
@@ -89,14 +89,14 @@ export const EXPLAIN_OPERATIONS = [
     }),
     run: (laboratory, { parameters }) => {
       checkOne(parameters);
-      if (isKnownElsewhere(parameters, laboratory.services)) return explainErrors(parameters, laboratory.running);
+      if (isCoordinatedByOtherBroker(parameters, laboratory.services)) return explainErrors(parameters, laboratory.running);
       return laboratory.explain(parameters);
     },
     runOnKafka: (kafka, { parameters }) => {
       checkOne(parameters);
       return explainWithKafka(parameters, kafka);
     },
-    merge: (answers) => together(answers.filter((answer) => answer.text !== '')),
+    merge: (answers) => mergeExplanations(answers.filter((answer) => answer.text !== '')),
   }),
   operation({
     method: 'GET',
@@ -112,7 +112,7 @@ export const EXPLAIN_OPERATIONS = [
       }),
     }),
     run: async (laboratory) => explainReset(laboratory.running, (await laboratory.requests()).list()),
-    merge: resetsTogether,
+    merge: mergeResetExplanations,
   }),
   operation({
     method: 'GET',
@@ -134,7 +134,7 @@ export const EXPLAIN_OPERATIONS = [
     },
     example: { parameters: { explainMs: 0 } },
     answer: Report,
-    run: (laboratory, { parameters }) => reportOfBrokers([laboratory], parameters),
-    merge: reportOf,
+    run: (laboratory, { parameters }) => buildBrokersReport([laboratory], parameters),
+    merge: mergeReportParts,
   }),
 ];

@@ -1,7 +1,7 @@
 /** Injects faults into requests. */
 import { type Static, Type } from 'typebox';
 import type { Fault, FaultFrequency, FaultPoint } from '../../lab/faults.ts';
-import { type FaultHit as Hit, PLAIN_EFFECTS } from '../../lab/faults/fault.ts';
+import { type FaultHit as Hit, ARGUMENTLESS_EFFECTS } from '../../lab/faults/fault.ts';
 import { Refusal } from '../../wire/refusal.ts';
 import { ERROR_NAMES } from '../../wire/generated/errors.ts';
 import { operation } from '../operation.ts';
@@ -23,7 +23,7 @@ const Scope = Type.Object(
   },
 );
 
-const EFFECTS = ['error', 'delay', ...PLAIN_EFFECTS].map((kind) => Type.Literal(kind));
+const EFFECTS = ['error', 'delay', ...ARGUMENTLESS_EFFECTS].map((kind) => Type.Literal(kind));
 const PLAN = {
   api: Type.String({ description: "Kafka's name of the API, for example `Produce`" }),
   effect: Type.Unsafe<Fault['effect']['kind']>(

@@ -2,9 +2,9 @@
 import { isUtf8 } from 'node:buffer';
 import { type Static, Type } from 'typebox';
 import { sleep } from '../../basics/sleep.ts';
-import { besideClients } from '../../lab/messages/beside-clients.ts';
-import { type FoundPart, foundLater } from '../../lab/messages/following.ts';
-import { decoderOf, existingTopic, type Source } from '../../lab/sources/source.ts';
+import { runAtLowPriority } from '../../lab/messages/beside-clients.ts';
+import { type TailBatchPart, tailRecords } from '../../lab/messages/following.ts';
+import { getRecordDecoder, getReadableTopicOrThrow, type InspectionSource } from '../../lab/sources/source.ts';
 import { pageOf } from '../../inspect/messages/pages.ts';
 import type { Found } from '../../inspect/messages/records.ts';
 import { shown } from '../../inspect/shown.ts';
@@ -165,7 +165,7 @@ export const MESSAGE_OPERATIONS = [
     },
     example: { parameters: { topic: 'orders' } },
     answer: MessageList,
-    run: (source, { parameters }) => besideClients(source, (pace) => listOf(source, parameters, pace)),
+    run: (source, { parameters }) => runAtLowPriority(source, (pace) => listOf(source, parameters, pace)),
   }),
   streamOfSource({
     method: 'GET',
@@ -187,17 +187,22 @@ export const MESSAGE_OPERATIONS = [
       const source = await sourceOf({ ...input, timeout });
       // A stream that has begun cannot report a wrong filter or topic.
       chooserOf(source, parameters);
-      await existingTopic(source, parameters.topic, partitionsIn(parameters.partition));
-      return liveLines({ ...source, pollMs: 1000 / LINES_PER_SECOND }, parameters, signal, await source.kafka.brokerIds());
+      await getReadableTopicOrThrow(source, parameters.topic, partitionsIn(parameters.partition));
+      return liveLines(
+        { ...source, pollIntervalMs: 1000 / LINES_PER_SECOND },
+        parameters,
+        signal,
+        await source.kafka.brokerIds(),
+      );
     },
   }),
 ];
 
 /** Only a broker has clients that a filter could delay. */
-const chooserOf = (source: Source, choice: Choice) =>
-  chosenBy(choice, source.brokers()[0]?.services.getWorkerThread(FILTER_WORK));
+const chooserOf = (source: InspectionSource, choice: Choice) =>
+  chosenBy(choice, source.getBrokers()[0]?.services.getWorkerThread(FILTER_WORK));
 
-async function listOf(source: Source, parameters: PageParameters & Form, pace: Pace) {
+async function listOf(source: InspectionSource, parameters: PageParameters & Form, pace: Pace) {
   const { from, fromTimeMs } = parameters;
   const isForward = fromTimeMs !== undefined || (from !== undefined && from !== 'newest');
   const { found, next, searched, missingFields } = await pageFor(source, parameters, isForward, pace);
@@ -213,7 +218,7 @@ async function listOf(source: Source, parameters: PageParameters & Form, pace: P
 
 /** `brokerIds`: the brokers of a whole cluster, whose lines name them. */
 async function* liveLines(
-  source: Source,
+  source: InspectionSource,
   parameters: Choice & Form & { readonly partition?: string | undefined },
   signal: AbortSignal,
   brokerIds?: readonly number[],
@@ -222,8 +227,8 @@ async function* liveLines(
   const partition = partitionsIn(parameters.partition);
   const most = chooserOf(source, parameters) === undefined ? MOST_OF_LINE : MOST_FILTERED;
   const isByLeader = brokerIds !== undefined;
-  const isOfEachBroker = !isByLeader && source.brokers()[0]?.elsewhere !== undefined;
-  const lineOf = async ({ found, skipped, leaderId }: FoundPart) => {
+  const isOfEachBroker = !isByLeader && source.getBrokers()[0]?.remoteBrokers !== undefined;
+  const lineOf = async ({ records: found, skippedCount: skipped, leaderId }: TailBatchPart) => {
     // The thread of a filter ends with its broker, which the stream outlasts.
     const matches = chooserOf(source, parameters)?.matches;
     const matching: Found[] = [];
@@ -240,8 +245,14 @@ async function* liveLines(
     const unsearched = matches === undefined ? 0 : skipped + undecided.length;
     return { messages, skipped: left, ...(unsearched > 0 ? { unsearched } : {}), broker: leaderId };
   };
-  const options = { partition, signal, most, isByLeader, isOfEachBroker };
-  for await (const { parts, workMs } of foundLater(source, parameters.topic, options)) {
+  const options = {
+    partition,
+    signal,
+    maxRecordsPerPart: most,
+    shouldGroupByLeader: isByLeader,
+    isTailedPerBroker: isOfEachBroker,
+  };
+  for await (const { parts, workMs } of tailRecords(source, parameters.topic, options)) {
     if (parts.length === 0) {
       for (const broker of brokerIds ?? [undefined]) yield { messages: [], skipped: 0, broker };
       continue;
@@ -266,9 +277,9 @@ type PageParameters = Choice & {
   readonly isolation?: 'read_committed' | 'read_uncommitted' | undefined;
 };
 
-async function pageFor(source: Source, parameters: PageParameters, isForward: boolean, pace: Pace) {
+async function pageFor(source: InspectionSource, parameters: PageParameters, isForward: boolean, pace: Pace) {
   const { topic, partition, from, fromTimeMs, next, limit = LIMIT, maxBytes, isolation = 'read_committed' } = parameters;
-  const { partitions } = await existingTopic(source, topic, partitionsIn(partition));
+  const { partitions } = await getReadableTopicOrThrow(source, topic, partitionsIn(partition));
   const chooser = chooserOf(source, parameters);
   const page = await pageOf({
     partitions,
@@ -291,10 +302,10 @@ async function pageFor(source: Source, parameters: PageParameters, isForward: bo
 async function decodedIn(
   found: readonly Found[],
   { decoded, topic }: Form & { readonly topic: string },
-  source: Source,
+  source: InspectionSource,
 ): Promise<readonly (DecodedRecord | undefined)[]> {
   return decoded === true
-    ? (await decoderOf(source)).decoded(
+    ? (await getRecordDecoder(source)).decoded(
         found.map(({ record }) => record),
         topic,
       )

@@ -5,12 +5,12 @@
 import { dirname } from 'node:path';
 import { type Static, type TSchema, Type } from 'typebox';
 import type { Laboratory } from '../../lab/laboratory.ts';
-import type { Former, SnapshotNode, StartState } from '../../lab/snapshots/node-snapshots.ts';
-import { replacementIn, replicaAtReset } from '../../lab/snapshots/replacing.ts';
-import { foldersOf } from '../../lab/snapshots/snapshot-folder.ts';
+import type { PreResetClientState, SnapshotNode, StartState } from '../../lab/snapshots/node-snapshots.ts';
+import { getPendingTopicReplacement, getReplicaStateAtReset } from '../../lab/snapshots/replacing.ts';
+import { resolveSnapshotFolders } from '../../lab/snapshots/snapshot-folder.ts';
 import { Failure } from '../failure.ts';
 import { type Operation, operation } from '../operation.ts';
-import { checkCoordinator, senderOf } from '../../lab/own-broker.ts';
+import { assertIsGroupCoordinator, createFrameSender } from '../../lab/own-broker.ts';
 
 function step<B extends TSchema, A extends TSchema>(
   path: string,
@@ -32,7 +32,7 @@ function step<B extends TSchema, A extends TSchema>(
 
 /** The steps get the name of a snapshot, and not its path, so that they write to no other folder. */
 const foldersFor = ({ services }: Laboratory, { snapshot }: { readonly snapshot: string }): readonly string[] =>
-  foldersOf([dirname(services.logDirectories[0]?.path ?? '')], snapshot);
+  resolveSnapshotFolders([dirname(services.logDirectories[0]?.path ?? '')], snapshot);
 
 const Nothing = Type.Object({});
 const Snapshot = Type.Object({ snapshot: Type.String() });
@@ -40,7 +40,7 @@ const Part = Type.Union([Type.Literal('transactions'), Type.Literal('others')]);
 const Places = Type.Record(Type.String(), Type.String());
 const PARTITION = { topic: Type.String(), partition: Type.Integer() };
 const Unused = Type.Optional(Type.Array(Type.String()));
-const FormerState = Type.Unsafe<Former>(
+const FormerState = Type.Unsafe<PreResetClientState>(
   Type.Object({
     groups: Type.Array(Type.Unknown()),
     producers: Type.Array(Type.Unknown()),
@@ -62,8 +62,8 @@ export const CATCH_UP = operation({
   summary: 'Wait until the broker has all committed metadata',
   changes: true,
   answer: Nothing,
-  run: async ({ settling }) => {
-    if (!(await settling.catchUp())) throw new Failure('timeout', 'the broker has not received the latest metadata');
+  run: async ({ pendingWorkWaiter }) => {
+    if (!(await pendingWorkWaiter.catchUp())) throw new Failure('timeout', 'the broker has not received the latest metadata');
     return {};
   },
 });
@@ -75,7 +75,7 @@ export const METADATA_OFFSET = operation({
   changes: true,
   body: Nothing,
   answer: Metadata,
-  run: ({ settling }) => ({ metadataOffset: settling.metadataOffset() }),
+  run: ({ pendingWorkWaiter }) => ({ metadataOffset: pendingWorkWaiter.metadataOffset() }),
 });
 
 export const FINISH_WORK = operation({
@@ -89,7 +89,7 @@ export const FINISH_WORK = operation({
     topic: Type.Optional(Type.String()),
   }),
   answer: Type.Object({ unfinished: Type.Array(Type.String()) }),
-  run: async ({ settling }, { body }) => ({ unfinished: await settling.settle(body) }),
+  run: async ({ pendingWorkWaiter }, { body }) => ({ unfinished: await pendingWorkWaiter.settle(body) }),
 });
 
 export const OWN_REQUEST = operation({
@@ -101,8 +101,8 @@ export const OWN_REQUEST = operation({
   maxBodyBytes: MAX_STATE_BYTES,
   answer: Type.Object({ response: Type.String(), nowMs: Type.Number() }),
   run: async ({ running, services }, { body: { request, groupId } }) => {
-    if (groupId !== undefined) checkCoordinator(groupId, services);
-    const response = await senderOf(running)(Buffer.from(request, 'base64'));
+    if (groupId !== undefined) assertIsGroupCoordinator(groupId, services);
+    const response = await createFrameSender(running)(Buffer.from(request, 'base64'));
     return { response: response.toString('base64'), nowMs: services.clock.now() };
   },
 });
@@ -122,8 +122,8 @@ export const LATEST_RESET = operation({
   answer: LatestReset,
   run: ({ services }, { body: { topic } }) => {
     const indexes = [...(services.image.topicsByName.get(topic)?.partitions.keys() ?? [])];
-    const replicas = indexes.flatMap((index) => replicaAtReset(services, topic, index) ?? []);
-    return { isUnderWay: replacementIn(services) !== undefined, replicas };
+    const replicas = indexes.flatMap((index) => getReplicaStateAtReset(services, topic, index) ?? []);
+    return { isUnderWay: getPendingTopicReplacement(services) !== undefined, replicas };
   },
 });
 

@@ -4,7 +4,7 @@ import { getOrAdd } from '../../basics/map-entries.ts';
 import { Refusal } from '../../wire/refusal.ts';
 import type { Laboratory } from '../../lab/laboratory.ts';
 import type { RecordedRequest } from '../../lab/requests/recorded-request.ts';
-import { RequestWatch } from '../../lab/requests/request-watch.ts';
+import { RequestSampler } from '../../lab/requests/request-watch.ts';
 import { operation, type Sent, stream } from '../operation.ts';
 
 const DEFAULT_LIMIT = 1000;
@@ -117,7 +117,7 @@ export const REQUEST_OPERATIONS = [
     changes: false,
     answer: RequestsSeen,
     run: async function* (laboratory, { signal }) {
-      for await (const { requests, counted } of watchOf(laboratory).follow(signal)) {
+      for await (const { requests, unsampledCounts: counted } of watchOf(laboratory).follow(signal)) {
         yield { requests: requests.map(seen), counted };
         await laboratory.pause(1000 / SAMPLES_PER_SECOND);
       }
@@ -151,10 +151,10 @@ export const REQUEST_OPERATIONS = [
   }),
 ];
 
-const watches = new WeakMap<Laboratory, RequestWatch>();
+const watches = new WeakMap<Laboratory, RequestSampler>();
 
-function watchOf(laboratory: Laboratory): RequestWatch {
-  return getOrAdd(watches, laboratory, () => new RequestWatch(() => laboratory.running));
+function watchOf(laboratory: Laboratory): RequestSampler {
+  return getOrAdd(watches, laboratory, () => new RequestSampler(() => laboratory.running));
 }
 
 function detailsOf(found: RecordedRequest | undefined, id: number): Sent<RequestDetails> {

@@ -1,6 +1,6 @@
 /** Reads and advances the broker's clock. */
 import { Type } from 'typebox';
-import { advance } from '../../lab/time.ts';
+import { advanceVirtualClock } from '../../lab/time.ts';
 import { operation } from '../operation.ts';
 
 const now = Type.Integer({ description: "Time of the broker's clock, in milliseconds since the Unix epoch" });
@@ -40,7 +40,7 @@ export const TIME_OPERATIONS = [
       advancedMs: Type.Number(),
       note: Type.String({ description: 'The effect on clients, whose clocks have not advanced' }),
     }),
-    run: ({ time }, { body: { by, ...options } }) => advance(time, by, options),
+    run: ({ time }, { body: { by, ...options } }) => advanceVirtualClock(time, by, options),
   }),
   operation({
     method: 'POST',

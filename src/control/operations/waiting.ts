@@ -1,7 +1,7 @@
 /** Waits for a condition, so that tests need no sleep. */
 import { type Static, Type } from 'typebox';
 import { type Condition, DEFAULT_TIMEOUT_MS } from '../../lab/waiting/condition.ts';
-import { readsState } from '../../lab/waiting/unknown-properties.ts';
+import { isStateCondition } from '../../lab/waiting/unknown-properties.ts';
 import { checkJsonLength } from '../../inspect/messages/answer-memory.ts';
 import { Failure, failureOf } from '../failure.ts';
 import type { Fault } from '../../lab/faults.ts';
@@ -9,7 +9,7 @@ import type { FaultHit as Hit } from '../../lab/faults/fault.ts';
 import { type Act, type Input, operationOfSource } from '../operation.ts';
 import { Decoded, DECODED_PARAMETER } from './messages.ts';
 import { FaultHit, shownHit } from './faults.ts';
-import type { Source } from '../../lab/sources/source.ts';
+import type { InspectionSource } from '../../lab/sources/source.ts';
 import { waitFor } from '../../lab/waiting.ts';
 
 const Count = Type.Integer({ minimum: 0 });
@@ -117,7 +117,7 @@ export const WAITING_OPERATIONS = [
       'Also responds with 409 if the messages are too large for the heap of the broker: read such a topic page by page.',
     changes: false,
     isForTests: true,
-    settles: readsState,
+    settles: isStateCondition,
     parameters: PARAMETERS,
     example: { parameters: { topic: 'orders', messages: 1 } },
     answer: Met,
@@ -132,7 +132,7 @@ export const WAITING_OPERATIONS = [
   }),
 ];
 
-async function waitIn(source: Source, given: Given, signal: AbortSignal): Promise<Static<typeof Met>> {
+async function waitIn(source: InspectionSource, given: Given, signal: AbortSignal): Promise<Static<typeof Met>> {
   const condition = faultCondition(given, source.faults?.list() ?? []) ?? conditionOf(given);
   const met = await waitFor(source, condition, { timeoutMs: given.timeoutMs, signal });
   if ('fault' in condition) return { fault: shownHit(met as Hit) };

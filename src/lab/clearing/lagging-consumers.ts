@@ -12,143 +12,155 @@ import type { ParsedRequestHeader } from '../../wire/header.ts';
 import { EARLIEST_TIMESTAMP, LATEST_TIMESTAMP } from '../../wire/list-offsets-timestamp.ts';
 import type { Request } from '../../wire/message-types.ts';
 import type { RunningBroker } from '../broker-access.ts';
-import { requestOf, withRequest } from '../decoding.ts';
-import { isOfBroker } from '../faults/fetches.ts';
-import { noteErrorSource } from '../requests/request-notes.ts';
+import { decodeRequestBody, withRequest } from '../decoding.ts';
+import { isInterBrokerRequest } from '../faults/fetches.ts';
+import { annotateErrorSource } from '../requests/request-notes.ts';
 import { NO_EPOCH } from '../../wire/special-values.ts';
 
 /** By `placeOf`. */
-type Ends = ReadonlyMap<string, { readonly topicId: string; readonly offset: number }>;
+type EndOffsetsByPartition = ReadonlyMap<string, { readonly topicId: string; readonly offset: number }>;
 
 /** A fetch below the cleared offset, after which its client has not yet fetched from a new offset. */
-interface OutOfRange {
+interface OutOfRangeFetch {
   readonly clientId: string;
   readonly connection: MutableConnection;
   /** When the client first asked for a new offset. */
-  askedAtMs?: number;
+  firstListOffsetsAtMs?: number;
 }
 
 /** kafkajs asks again for each broker that has refused a fetch. A client that has not fetched after this time has stopped. */
-const ASKING_MS = 5000;
+const OFFSET_RESET_WINDOW_MS = 5000;
 
-const installed = new WeakMap<RunningBroker['services'], LaggingConsumers>();
+const laggingConsumersByBroker = new WeakMap<RunningBroker['services'], LaggingConsumers>();
 
-export function guideLaggingConsumers(running: RunningBroker, ends: Ends): void {
-  const consumers = getOrAdd(installed, running.services, () => new LaggingConsumers(running));
-  consumers.cleared(ends);
+export function redirectLaggingConsumers(runningBroker: RunningBroker, endOffsets: EndOffsetsByPartition): void {
+  const consumers = getOrAdd(laggingConsumersByBroker, runningBroker.services, () => new LaggingConsumers(runningBroker));
+  consumers.onCleared(endOffsets);
 }
 
 /** The sum of the offsets at which the partitions of a topic were last cleared. */
-export function clearedOffsetsOf({ services }: RunningBroker, topic: string): number {
+export function sumClearedOffsets({ services }: RunningBroker, topic: string): number {
   const partitions = Array.from(services.image.topicsByName.get(topic)?.partitions.keys() ?? []);
-  return partitions.reduce((sum, partition) => sum + (installed.get(services)?.clearedOffset(topic, partition) ?? 0), 0);
+  return partitions.reduce(
+    (sum, partition) => sum + (laggingConsumersByBroker.get(services)?.getClearedOffset(topic, partition) ?? 0),
+    0,
+  );
 }
 
 /** Returns 0 if the broker was never cleared. */
-export const lastClearMs = ({ services }: RunningBroker): number => installed.get(services)?.clearedAtMs ?? 0;
+export const getLastClearTimeMs = ({ services }: RunningBroker): number =>
+  laggingConsumersByBroker.get(services)?.clearedAtMs ?? 0;
 
 class LaggingConsumers {
   clearedAtMs = 0;
-  readonly #running: RunningBroker;
+  readonly #runningBroker: RunningBroker;
   /** By `placeOf`. */
-  readonly #outOfRange = new Map<string, readonly OutOfRange[]>();
-  #ends: Ends = new Map();
+  readonly #outOfRangeFetchesByPartition = new Map<string, readonly OutOfRangeFetch[]>();
+  #endOffsets: EndOffsetsByPartition = new Map();
   /** Clients that were connected. A client has several connections, and may open some of them later. */
   #clientIds: ReadonlySet<string> = new Set();
 
-  constructor(running: RunningBroker) {
-    this.#running = running;
-    running.intercept(
+  constructor(runningBroker: RunningBroker) {
+    this.#runningBroker = runningBroker;
+    runningBroker.intercept(
       (next): Dispatch =>
         (head, connection, isLate) =>
-          next(this.#guided(head, connection), connection, isLate),
+          next(this.#rewriteRequest(head, connection), connection, isLate),
     );
   }
 
-  cleared(ends: Ends): void {
-    this.#ends = ends;
-    this.clearedAtMs = this.#running.services.clock.now();
-    this.#clientIds = new Set(Array.from(this.#running.connections(), ({ clientId }) => clientId));
+  onCleared(endOffsets: EndOffsetsByPartition): void {
+    this.#endOffsets = endOffsets;
+    this.clearedAtMs = this.#runningBroker.services.clock.now();
+    this.#clientIds = new Set(Array.from(this.#runningBroker.connections(), ({ clientId }) => clientId));
   }
 
-  #guided(head: ParsedRequestHeader, connection: MutableConnection): ParsedRequestHeader {
+  #rewriteRequest(head: ParsedRequestHeader, connection: MutableConnection): ParsedRequestHeader {
     const client = { clientId: head.clientId ?? '', connection };
     if (!this.#clientIds.has(client.clientId)) return head;
     const { name } = head.servedApi;
-    if (name === 'fetch') this.#noteFetch(head, client);
-    if (name === 'listOffsets') return this.#withClearedEnds(head, client);
-    return name === 'offsetCommit' || name === 'txnOffsetCommit' ? this.#withRaisedOffsets(head) : head;
+    if (name === 'fetch') this.#trackFetch(head, client);
+    if (name === 'listOffsets') return this.#rewriteListOffsets(head, client);
+    return name === 'offsetCommit' || name === 'txnOffsetCommit' ? this.#raiseCommittedOffsets(head) : head;
   }
 
   /** Returns 0 for a partition that was not cleared, and for a new topic with the name of a cleared one. */
-  clearedOffset(topic: string, partition: number): number {
-    const end = this.#ends.get(placeOf({ topic, partition }));
-    return end !== undefined && end.topicId === this.#running.services.image.topicsByName.get(topic)?.id ? end.offset : 0;
+  getClearedOffset(topic: string, partition: number): number {
+    const end = this.#endOffsets.get(placeOf({ topic, partition }));
+    return end !== undefined && end.topicId === this.#runningBroker.services.image.topicsByName.get(topic)?.id ? end.offset : 0;
   }
 
-  #nameOf(name: string, topicId: string): string {
-    return name || (this.#running.services.image.topicsById.get(topicId)?.name ?? '');
+  #resolveTopicName(name: string, topicId: string): string {
+    return name || (this.#runningBroker.services.image.topicsById.get(topicId)?.name ?? '');
   }
 
-  #noteFetch(head: ParsedRequestHeader, client: OutOfRange): void {
-    const fields = requestOf(head);
-    if (isOfBroker(head, fields)) return;
+  #trackFetch(head: ParsedRequestHeader, client: OutOfRangeFetch): void {
+    const fields = decodeRequestBody(head);
+    if (isInterBrokerRequest(head, fields)) return;
     const { sessionId, topics } = fields as unknown as Request<'fetch'>;
-    const note = (topic: string, partition: number, fetchOffset: number): void => {
-      const place = placeOf({ topic, partition });
-      const others = (this.#outOfRange.get(place) ?? []).filter(
+    const trackPartition = (topic: string, partition: number, fetchOffset: number): void => {
+      const key = placeOf({ topic, partition });
+      const outOfRangeFetches = (this.#outOfRangeFetchesByPartition.get(key) ?? []).filter(
         ({ connection }) => connection !== client.connection && !connection.closed,
       );
-      if (fetchOffset < this.clearedOffset(topic, partition)) others.push({ ...client });
-      if (others.length > 0) this.#outOfRange.set(place, others);
-      else this.#outOfRange.delete(place);
+      if (fetchOffset < this.getClearedOffset(topic, partition)) outOfRangeFetches.push({ ...client });
+      if (outOfRangeFetches.length > 0) this.#outOfRangeFetchesByPartition.set(key, outOfRangeFetches);
+      else this.#outOfRangeFetchesByPartition.delete(key);
     };
     // A request in a fetch session names only the partitions whose offsets have changed.
-    for (const one of this.#running.services.fetchSessions.partitionsOf(sessionId))
-      note(one.topic ?? '', one.index, one.fetchOffset);
+    for (const sessionPartition of this.#runningBroker.services.fetchSessions.partitionsOf(sessionId))
+      trackPartition(sessionPartition.topic ?? '', sessionPartition.index, sessionPartition.fetchOffset);
     for (const { topic, topicId, partitions } of topics)
-      for (const { partition, fetchOffset } of partitions) note(this.#nameOf(topic, topicId), partition, Number(fetchOffset));
-    if (Array.from(this.#outOfRange.values()).some((all) => all.some(({ connection }) => connection === client.connection)))
-      noteErrorSource(client.connection, head, 'clear');
+      for (const { partition, fetchOffset } of partitions)
+        trackPartition(this.#resolveTopicName(topic, topicId), partition, Number(fetchOffset));
+    if (
+      Array.from(this.#outOfRangeFetchesByPartition.values()).some((outOfRangeFetches) =>
+        outOfRangeFetches.some(({ connection }) => connection === client.connection),
+      )
+    )
+      annotateErrorSource(client.connection, head, 'clear');
   }
 
   /** Returns whether the client is out of range. Some clients fetch on one connection, and ask for offsets on another. */
-  #isRecovering(place: string, { clientId, connection }: OutOfRange): boolean {
-    const { clock } = this.#running.services;
+  #isRecovering(key: string, { clientId, connection }: OutOfRangeFetch): boolean {
+    const { clock } = this.#runningBroker.services;
     const nowMs = clock.steady.monotonic();
-    const all = (this.#outOfRange.get(place) ?? []).filter(
-      (one) => !one.connection.closed && nowMs - (one.askedAtMs ?? nowMs) < ASKING_MS,
+    const outOfRangeFetches = (this.#outOfRangeFetchesByPartition.get(key) ?? []).filter(
+      (outOfRangeFetch) =>
+        !outOfRangeFetch.connection.closed && nowMs - (outOfRangeFetch.firstListOffsetsAtMs ?? nowMs) < OFFSET_RESET_WINDOW_MS,
     );
-    const own = all.find((one) => one.connection === connection) ?? all.find((one) => one.clientId === clientId);
-    if (own !== undefined) own.askedAtMs ??= nowMs;
-    return own !== undefined;
+    const clientFetch =
+      outOfRangeFetches.find((outOfRangeFetch) => outOfRangeFetch.connection === connection) ??
+      outOfRangeFetches.find((outOfRangeFetch) => outOfRangeFetch.clientId === clientId);
+    if (clientFetch !== undefined) clientFetch.firstListOffsetsAtMs ??= nowMs;
+    return clientFetch !== undefined;
   }
 
-  #withClearedEnds(head: ParsedRequestHeader, client: OutOfRange): ParsedRequestHeader {
-    if (this.#outOfRange.size === 0) return head;
-    const request = requestOf(head) as unknown as Request<'listOffsets'>;
+  #rewriteListOffsets(head: ParsedRequestHeader, client: OutOfRangeFetch): ParsedRequestHeader {
+    if (this.#outOfRangeFetchesByPartition.size === 0) return head;
+    const request = decodeRequestBody(head) as unknown as Request<'listOffsets'>;
     const topics = request.topics.map(({ name, partitions }) => ({
       name,
-      partitions: partitions.map((wanted) => {
-        const wasOutOfRange = this.#isRecovering(placeOf({ topic: name, partition: wanted.partitionIndex }), client);
-        return wasOutOfRange && Number(wanted.timestamp) === LATEST_TIMESTAMP
-          ? { ...wanted, timestamp: EARLIEST_TIMESTAMP }
-          : wanted;
+      partitions: partitions.map((requestedPartition) => {
+        const wasOutOfRange = this.#isRecovering(placeOf({ topic: name, partition: requestedPartition.partitionIndex }), client);
+        return wasOutOfRange && Number(requestedPartition.timestamp) === LATEST_TIMESTAMP
+          ? { ...requestedPartition, timestamp: EARLIEST_TIMESTAMP }
+          : requestedPartition;
       }),
     }));
     return withRequest(head, { ...request, topics });
   }
 
-  #withRaisedOffsets(head: ParsedRequestHeader): ParsedRequestHeader {
-    const request = requestOf(head) as unknown as Request<'offsetCommit'>;
+  #raiseCommittedOffsets(head: ParsedRequestHeader): ParsedRequestHeader {
+    const request = decodeRequestBody(head) as unknown as Request<'offsetCommit'>;
     let isRaised = false;
     const topics = request.topics.map((topic) => ({
       ...topic,
       partitions: topic.partitions.map((commit) => {
-        const cleared = this.clearedOffset(this.#nameOf(topic.name, topic.topicId), commit.partitionIndex);
-        if (commit.committedOffset < 0 || commit.committedOffset >= cleared) return commit;
+        const clearedOffset = this.getClearedOffset(this.#resolveTopicName(topic.name, topic.topicId), commit.partitionIndex);
+        if (commit.committedOffset < 0 || commit.committedOffset >= clearedOffset) return commit;
         isRaised = true;
-        return { ...commit, committedOffset: BigInt(cleared), committedLeaderEpoch: NO_EPOCH };
+        return { ...commit, committedOffset: BigInt(clearedOffset), committedLeaderEpoch: NO_EPOCH };
       }),
     }));
     return isRaised ? withRequest(head, { ...request, topics }) : head;

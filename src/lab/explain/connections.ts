@@ -4,21 +4,24 @@ import { hostAndPort } from '../../basics/host-and-port.ts';
 import { unmappedAddress } from '../../basics/java-address.ts';
 import type { Cause } from '../../inspect/explain/cause.ts';
 import type { RunningBroker } from '../broker-access.ts';
-import { type Client, type ClientError, clientOf } from '../client-errors.ts';
+import { type ClientDescription, type ClientError, describeClient } from '../client-errors.ts';
 import type { ConnectionCloseReason } from '../../server/interceptor.ts';
-import { notesOf } from '../client-notes.ts';
+import { getConnectionActivity } from '../client-notes.ts';
 
 type Advice = Pick<Cause, 'cause' | 'remedy'>;
 
-const SAME_PROTOCOL = "Set the client's security.protocol to that of the listener, or connect to another listener";
+const PROTOCOL_MISMATCH_REMEDY = "Set the client's security.protocol to that of the listener, or connect to another listener";
 
-const REFUSALS: { readonly [R in ConnectionCloseReason]: Advice } = {
+const ADVICE_BY_CLOSE_REASON: { readonly [R in ConnectionCloseReason]: Advice } = {
   login: { cause: 'A client fails to log in', remedy: 'Check its user name, password, sasl.mechanism and security.protocol' },
   tls: {
     cause: 'The TLS handshake of a client fails',
-    remedy: `${SAME_PROTOCOL}. Check that the client trusts the broker's certificate, that it names the host, and the client's own certificate`,
+    remedy: `${PROTOCOL_MISMATCH_REMEDY}. Check that the client trusts the broker's certificate, that it names the host, and the client's own certificate`,
   },
-  protocol: { cause: 'A client speaks TLS or another protocol to a listener that expects plain text', remedy: SAME_PROTOCOL },
+  protocol: {
+    cause: 'A client speaks TLS or another protocol to a listener that expects plain text',
+    remedy: PROTOCOL_MISMATCH_REMEDY,
+  },
   size: {
     cause: 'A client sends requests that are larger than socket.request.max.bytes',
     remedy: 'Lower max.request.size in the producer, or raise socket.request.max.bytes of the broker',
@@ -33,8 +36,11 @@ const REFUSALS: { readonly [R in ConnectionCloseReason]: Advice } = {
   },
 };
 
-export function adviceOnRefusal(refusal: ConnectionCloseReason, { reason = '', listenerName }: ClientError): Advice {
-  if (!reason.includes('before SaslHandshake')) return REFUSALS[refusal];
+export function getRefusedConnectionAdvice(
+  closeReason: ConnectionCloseReason,
+  { reason = '', listenerName }: ClientError,
+): Advice {
+  if (!reason.includes('before SaslHandshake')) return ADVICE_BY_CLOSE_REASON[closeReason];
   return {
     cause: `A client does not log in, although the listener ${listenerName} requires SASL`,
     remedy:
@@ -43,28 +49,47 @@ export function adviceOnRefusal(refusal: ConnectionCloseReason, { reason = '', l
 }
 
 /** Whether the client has connected again since the error, and has got further. */
-export function hasReturned({ clientId, host, lastMs }: ClientError, { connections }: RunningBroker): boolean {
+export function hasReconnected({ clientId, host, lastSeenMs }: ClientError, { connections }: RunningBroker): boolean {
   return [...connections()].some(
-    (one) => notesOf(one).hasArrived && one.openedAtMs > lastMs && one.remoteHost === host && one.clientId === clientId,
+    (connection) =>
+      getConnectionActivity(connection).hasUsedAdvertisedAddress &&
+      connection.openedAtMs > lastSeenMs &&
+      connection.remoteHost === host &&
+      connection.clientId === clientId,
   );
 }
 
 /** Finds clients that were given an address that they do not know, and have sent nothing but requests for metadata. */
-export function strandedClients(
+export function findUnreachableAddressCauses(
   { services, connections, clientErrors }: RunningBroker,
   sinceMs: number,
-  concerns: (client: Client) => boolean,
+  isRelevantClient: (client: ClientDescription) => boolean,
 ): readonly Cause[] {
-  const open = [...connections()]
+  const connectedClients = [...connections()]
     .filter(({ api }) => api !== undefined)
-    .map((one) => ({ ...clientOf(one, one.clientId), ...endsOf(one), hasArrived: notesOf(one).hasArrived }));
-  const all = [...open, ...clientErrors.visits.filter(({ hasArrived, lastMs }) => hasArrived || lastMs >= sinceMs)];
-  return all.flatMap((client) => {
+    .map((connection) => ({
+      ...describeClient(connection, connection.clientId),
+      ...toLocalAddress(connection),
+      hasUsedAdvertisedAddress: getConnectionActivity(connection).hasUsedAdvertisedAddress,
+    }));
+  const clients = [
+    ...connectedClients,
+    ...clientErrors.closedConnections.filter(
+      ({ hasUsedAdvertisedAddress, lastSeenMs }) => hasUsedAdvertisedAddress || lastSeenMs >= sinceMs,
+    ),
+  ];
+  return clients.flatMap((client) => {
     const { host, listenerName, clientId, localHost, localPort } = client;
-    if (!concerns(client)) return [];
-    if (all.some((one) => one.hasArrived && one.host === host && one.listenerName === listenerName)) return [];
+    if (!isRelevantClient(client)) return [];
+    if (
+      clients.some(
+        (otherClient) =>
+          otherClient.hasUsedAdvertisedAddress && otherClient.host === host && otherClient.listenerName === listenerName,
+      )
+    )
+      return [];
     const endpoint = services.endpointOf(services.nodeId, { listenerName, localHost, localPort } as ConnectionInfo);
-    if (endpoint === undefined || all.some((one) => isAt(endpoint, one))) return [];
+    if (endpoint === undefined || clients.some((otherClient) => matchesLocalAddress(endpoint, otherClient))) return [];
     const address = hostAndPort({ host: unmappedAddress(localHost), port: localPort });
     return {
       basis: 'guess',
@@ -76,12 +101,12 @@ export function strandedClients(
   });
 }
 
-type Ends = Pick<ConnectionInfo, 'localHost' | 'localPort'>;
+type LocalAddress = Pick<ConnectionInfo, 'localHost' | 'localPort'>;
 
-const endsOf = ({ localHost, localPort }: Ends): Ends => ({ localHost, localPort });
+const toLocalAddress = ({ localHost, localPort }: LocalAddress): LocalAddress => ({ localHost, localPort });
 
 /** In a container, the advertised localhost is not the address at which connections arrive. */
-function isAt({ host, port }: Endpoint, { localHost, localPort }: Ends): boolean {
+function matchesLocalAddress({ host, port }: Endpoint, { localHost, localPort }: LocalAddress): boolean {
   const address = unmappedAddress(localHost);
   return port === localPort && (host === address || (host === 'localhost' && /^(?:127\.|::1$)/.test(address)));
 }

@@ -19,53 +19,77 @@ import { ANONYMOUS_PRINCIPAL, formatPrincipal } from '../../wire/principal.ts';
 import type { RunningBroker } from '../broker-access.ts';
 
 const { READ, WRITE, DESCRIBE } = AclOperation;
-const WITHOUT_ACL = 'allow.everyone.if.no.acl.found';
+const ALLOW_IF_NO_ACL_SETTING = 'allow.everyone.if.no.acl.found';
 
-type Explained = Pick<Cause, 'cause' | 'evidence' | 'remedy' | 'action'>;
+type DenialExplanation = Pick<Cause, 'cause' | 'evidence' | 'remedy' | 'action'>;
 
 /** The lines of the report, the latest first. */
-export function denialsSince(sinceMs: number, { clientErrors, services }: RunningBroker): readonly string[] {
-  return clientErrors.denials.flatMap((denial) => (denial.timeMs < sinceMs ? [] : (denialInWords(denial, services) ?? [])));
+export function formatDenialsSince(sinceMs: number, { clientErrors, services }: RunningBroker): readonly string[] {
+  return clientErrors.denials.flatMap((denial) => (denial.timeMs < sinceMs ? [] : (formatDenial(denial, services) ?? [])));
 }
 
 /** Returns undefined if the client may not have noticed the denial. */
-export function denialInWords(denial: AuthorizationDenial, services: BrokerServices): string | undefined {
+export function formatDenial(denial: AuthorizationDenial, services: BrokerServices): string | undefined {
   const { apiName, operation, resourceType } = denial;
   // The registry also asks this for subjects that it only leaves out of a list.
   if (apiName === 'SchemaRegistry' && operation === DESCRIBE) return undefined;
-  const ofCoordinator = resourceType === ResourceType.GROUP ? READ : WRITE;
-  const { cause, evidence, remedy } = causeOfDenial(denial, services, apiName === 'FindCoordinator' ? ofCoordinator : undefined);
+  const coordinatorOperation = resourceType === ResourceType.GROUP ? READ : WRITE;
+  const { cause, evidence, remedy } = explainDenial(
+    denial,
+    services,
+    apiName === 'FindCoordinator' ? coordinatorOperation : undefined,
+  );
   return `${cause}. ${evidence}. ${remedy}`;
 }
 
-/** `next`: the operation that the client will need after DESCRIBE, and that includes it. */
-export function causeOfDenial(denial: AuthorizationDenial, services: BrokerServices, next?: AclOperation): Explained {
-  const { requester, operation, resourceType, name, matchedDenyAcl: deny } = denial;
-  const needed = findEnumName(AclOperation, operation === DESCRIBE && deny === undefined ? (next ?? operation) : operation);
+/** `nextOperation`: the operation that the client will need after DESCRIBE, and that includes it. */
+export function explainDenial(
+  denial: AuthorizationDenial,
+  services: BrokerServices,
+  nextOperation?: AclOperation,
+): DenialExplanation {
+  const { requester, operation, resourceType, name, matchedDenyAcl: denyingAcl } = denial;
+  const requiredOperation = findEnumName(
+    AclOperation,
+    operation === DESCRIBE && denyingAcl === undefined ? (nextOperation ?? operation) : operation,
+  );
   const principal = formatPrincipal(requester.principal);
-  const what = findEnumName(ResourceType, resourceType).toLowerCase().replace('_', ' ');
-  const resource = name === undefined ? `any ${what}` : `the ${what}`;
-  const cause = `${principal} may not ${verbOf(needed)} ${resource}${name === undefined || what === 'cluster' ? '' : ` ${name}`}`;
-  if (deny !== undefined)
-    return { cause, evidence: denyInWords(deny, what), remedy: 'Remove that ACL, since a DENY overrides every ALLOW' };
-  const evidence = [`The ACLs do not allow it ${needed} on ${resource}`, ...hintsOn(denial, services)].join('. ');
-  if (!isResource(what)) return { cause, evidence, remedy: 'Add that ACL with kafka-acls' };
-  const command = commandAllowing(principal, what, name ?? 'NAME', needed);
-  if (needed === 'DESCRIBE' && what === 'topic')
+  const resourceTypeName = findEnumName(ResourceType, resourceType).toLowerCase().replace('_', ' ');
+  const resource = name === undefined ? `any ${resourceTypeName}` : `the ${resourceTypeName}`;
+  const cause = `${principal} may not ${verbOf(requiredOperation)} ${resource}${name === undefined || resourceTypeName === 'cluster' ? '' : ` ${name}`}`;
+  if (denyingAcl !== undefined)
+    return {
+      cause,
+      evidence: formatDenyAcl(denyingAcl, resourceTypeName),
+      remedy: 'Remove that ACL, since a DENY overrides every ALLOW',
+    };
+  const evidence = [
+    `The ACLs do not allow it ${requiredOperation} on ${resource}`,
+    ...generateDenialHints(denial, services),
+  ].join('. ');
+  if (!isKnownResourceType(resourceTypeName)) return { cause, evidence, remedy: 'Add that ACL with kafka-acls' };
+  const command = commandAllowing(principal, resourceTypeName, name ?? 'NAME', requiredOperation);
+  if (requiredOperation === 'DESCRIBE' && resourceTypeName === 'topic')
     return { cause, evidence, remedy: `A producer needs Write, and a consumer Read. For other clients: ${command}` };
-  return { cause, evidence, remedy: command, ...(name !== undefined && { action: allowing(principal, what, name, needed) }) };
+  return {
+    cause,
+    evidence,
+    remedy: command,
+    ...(name !== undefined && { action: allowing(principal, resourceTypeName, name, requiredOperation) }),
+  };
 }
 
-const isResource = (what: string): what is keyof typeof RESOURCES => Object.hasOwn(RESOURCES, what);
+const isKnownResourceType = (resourceTypeName: string): resourceTypeName is keyof typeof RESOURCES =>
+  Object.hasOwn(RESOURCES, resourceTypeName);
 
-function denyInWords({ principal, operation, patternType, resourceName, host }: Acl, what: string): string {
-  const denied = operation === ALL_OPERATIONS ? 'ALL' : findEnumName(AclOperation, operation);
-  const pattern = patternType === PatternType.PREFIXED ? `every ${what} with the prefix` : `the ${what}`;
-  return `An ACL denies ${principal} ${denied} on ${pattern} ${resourceName}${host === WILDCARD ? '' : ` from ${host}`}`;
+function formatDenyAcl({ principal, operation, patternType, resourceName, host }: Acl, resourceTypeName: string): string {
+  const deniedOperation = operation === ALL_OPERATIONS ? 'ALL' : findEnumName(AclOperation, operation);
+  const pattern = patternType === PatternType.PREFIXED ? `every ${resourceTypeName} with the prefix` : `the ${resourceTypeName}`;
+  return `An ACL denies ${principal} ${deniedOperation} on ${pattern} ${resourceName}${host === WILDCARD ? '' : ` from ${host}`}`;
 }
 
 /** The reasons why a client that works with another cluster is refused here. */
-function* hintsOn(
+function* generateDenialHints(
   { requester, operation, resourceType, name, apiName }: AuthorizationDenial,
   { image, settings }: BrokerServices,
 ): Iterable<string> {
@@ -80,12 +104,13 @@ function* hintsOn(
     permissionType: ACL_FILTER_ANY,
   };
   const acls = [...image.acls.values()].filter((acl) => matchesFilter(acl, filter));
-  const sufficient: readonly number[] = [operation, ALL_OPERATIONS, ...(operation === DESCRIBE ? [READ, WRITE] : [])];
+  const sufficientOperations: readonly number[] = [operation, ALL_OPERATIONS, ...(operation === DESCRIBE ? [READ, WRITE] : [])];
   const hosts = acls
-    .filter((acl) => [principal, 'User:*'].includes(acl.principal) && sufficient.includes(acl.operation))
+    .filter((acl) => [principal, 'User:*'].includes(acl.principal) && sufficientOperations.includes(acl.operation))
     .flatMap(({ host, permissionType }) => (permissionType === PermissionType.ALLOW && host !== WILDCARD ? host : []));
   if (hosts.length > 0) yield `They allow it only from ${some([...new Set(hosts)])}, and the client is at ${requester.host}`;
-  if (acls.length === 0 && !settings.explicit().has(WITHOUT_ACL)) yield `No ACL covers it, and ${WITHOUT_ACL} is not set`;
+  if (acls.length === 0 && !settings.explicit().has(ALLOW_IF_NO_ACL_SETTING))
+    yield `No ACL covers it, and ${ALLOW_IF_NO_ACL_SETTING} is not set`;
   if (requester.principal.name === ANONYMOUS_PRINCIPAL.name) yield 'The client has not logged in';
   if (apiName === 'SchemaRegistry') yield 'The schema registry applies the ACLs of a topic to its subjects';
 }

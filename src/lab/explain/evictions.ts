@@ -3,14 +3,14 @@ import { type Cause, clientsOf, times } from '../../inspect/explain/cause.ts';
 import { SILENT_REMEDY } from '../../inspect/explain/membership.ts';
 import type { MemberEvictedEffect } from '../../machine/group/input.ts';
 
-const RECENT_MS = 600_000;
-const SLOW_REMEDY = 'Raise max.poll.interval.ms, or lower max.poll.records';
+const MAX_EVICTION_AGE_MS = 600_000;
+const SLOW_CONSUMER_REMEDY = 'Raise max.poll.interval.ms, or lower max.poll.records';
 
-const DEADLINES = {
+const ADVICE_BY_DEADLINE = {
   poll: {
     cause: 'A consumer takes longer between two polls than max.poll.interval.ms, and leaves the group',
     setting: 'max.poll.interval.ms',
-    remedy: SLOW_REMEDY,
+    remedy: SLOW_CONSUMER_REMEDY,
   },
   session: {
     cause: 'A member sent no heartbeat within its session timeout, and lost its partitions',
@@ -20,18 +20,25 @@ const DEADLINES = {
   rebalance: {
     cause: 'A member did not take part in a rebalance in time, and lost its partitions',
     setting: 'max.poll.interval.ms',
-    remedy: SLOW_REMEDY,
+    remedy: SLOW_CONSUMER_REMEDY,
   },
 };
 
-export function evictionsIn(all: readonly MemberEvictedEffect[], nowMs: number): readonly Cause[] {
-  return Object.entries(DEADLINES).flatMap(([deadline, { cause, setting, remedy }]) => {
-    const evicted = all.filter(({ missed, timeMs }) => missed === deadline && nowMs - timeMs <= RECENT_MS);
-    const last = evicted.at(-1);
-    if (last === undefined) return [];
-    const what = deadline === 'poll' ? `${clientsOf(evicted)} left with this reason` : `The broker removed ${clientsOf(evicted)}`;
-    const after = last.timeoutMs === undefined ? '' : ` after ${setting}=${last.timeoutMs}`;
-    const lastAt = `${evicted.length > 1 ? 'last ' : ''}at ${new Date(last.timeMs).toISOString()}`;
-    return [{ basis: 'seen', cause, evidence: `${what} ${times(evicted.length)}${after}, ${lastAt}`, remedy }];
+export function explainEvictions(evictions: readonly MemberEvictedEffect[], nowMs: number): readonly Cause[] {
+  return Object.entries(ADVICE_BY_DEADLINE).flatMap(([deadline, { cause, setting, remedy }]) => {
+    const recentEvictions = evictions.filter(
+      ({ missed: missedDeadline, timeMs }) => missedDeadline === deadline && nowMs - timeMs <= MAX_EVICTION_AGE_MS,
+    );
+    const lastEviction = recentEvictions.at(-1);
+    if (lastEviction === undefined) return [];
+    const summary =
+      deadline === 'poll'
+        ? `${clientsOf(recentEvictions)} left with this reason`
+        : `The broker removed ${clientsOf(recentEvictions)}`;
+    const timeoutText = lastEviction.timeoutMs === undefined ? '' : ` after ${setting}=${lastEviction.timeoutMs}`;
+    const lastTimeText = `${recentEvictions.length > 1 ? 'last ' : ''}at ${new Date(lastEviction.timeMs).toISOString()}`;
+    return [
+      { basis: 'seen', cause, evidence: `${summary} ${times(recentEvictions.length)}${timeoutText}, ${lastTimeText}`, remedy },
+    ];
   });
 }

@@ -7,22 +7,22 @@ import type { ApiName } from '../../wire/generated/apis.ts';
 import { ErrorCode } from '../../wire/generated/errors.ts';
 import { SERVER_APIS } from '../../wire/generated/server-apis.ts';
 import { INTERNAL_TOPICS } from '../../wire/topic-name.ts';
-import { causeOfDenial } from './denials.ts';
-import { deletedTopic } from './reset.ts';
+import { explainDenial } from './denials.ts';
+import { explainTopicDeletedByReset } from './reset.ts';
 import type { RunningBroker } from '../broker-access.ts';
-import { clearedOffsetsOf } from '../clearing/lagging-consumers.ts';
+import { sumClearedOffsets } from '../clearing/lagging-consumers.ts';
 import type { ClientError } from '../client-errors.ts';
 
 /** Replaces parts of the general advice on an error. */
-export interface Finding extends Partial<Pick<Cause, 'cause' | 'evidence' | 'remedy' | 'action'>> {
+export interface ErrorDiagnosis extends Partial<Pick<Cause, 'cause' | 'evidence' | 'remedy' | 'action'>> {
   /** Whether the same request would fail again. Undefined if the broker's state does not tell. */
-  readonly holds?: boolean | undefined;
+  readonly wouldFailAgain?: boolean | undefined;
 }
 
 /** What the client of an error wants to do, if its request or the question tells. */
-export type Role = 'consumer' | 'producer' | undefined;
+export type ClientRole = 'consumer' | 'producer' | undefined;
 
-export const JOINS: ReadonlySet<ApiName | undefined> = new Set([
+export const GROUP_JOIN_APIS: ReadonlySet<ApiName | undefined> = new Set([
   'joinGroup',
   'consumerGroupHeartbeat',
   'shareGroupHeartbeat',
@@ -31,162 +31,174 @@ export const JOINS: ReadonlySet<ApiName | undefined> = new Set([
 
 type IntSetting = Parameters<RunningBroker['services']['configs']['int']>[0];
 
-const OVERCOME: Finding = { holds: false };
+const RESOLVED_DIAGNOSIS: ErrorDiagnosis = { wouldFailAgain: false };
 
-export function findingOn(error: ClientError, role: Role, running: RunningBroker): Finding {
+export function diagnoseClientError(error: ClientError, role: ClientRole, runningBroker: RunningBroker): ErrorDiagnosis {
   switch (error.errorCode) {
     case ErrorCode.UNKNOWN_TOPIC_OR_PARTITION:
-      return unknownTopic(error, running);
+      return diagnoseUnknownTopic(error, runningBroker);
     case ErrorCode.LEADER_NOT_AVAILABLE:
-      return leaderless(error, running);
+      return diagnoseMissingLeader(error, runningBroker);
     case ErrorCode.COORDINATOR_NOT_AVAILABLE:
-      return noCoordinator(error, running);
+      return diagnoseMissingCoordinator(error, runningBroker);
     case ErrorCode.TOPIC_AUTHORIZATION_FAILED:
-      return denied(error, ResourceType.TOPIC, error.topic, role, running);
+      return diagnoseAuthorizationFailure(error, ResourceType.TOPIC, error.topic, role, runningBroker);
     case ErrorCode.GROUP_AUTHORIZATION_FAILED:
-      return denied(error, ResourceType.GROUP, error.groupId, 'consumer', running);
+      return diagnoseAuthorizationFailure(error, ResourceType.GROUP, error.groupId, 'consumer', runningBroker);
     case ErrorCode.TRANSACTIONAL_ID_AUTHORIZATION_FAILED:
-      return denied(error, ResourceType.TRANSACTIONAL_ID, error.transactionalId, 'producer', running);
+      return diagnoseAuthorizationFailure(error, ResourceType.TRANSACTIONAL_ID, error.transactionalId, 'producer', runningBroker);
     case ErrorCode.MESSAGE_TOO_LARGE:
-      return tooLarge(error, running);
+      return diagnoseMessageTooLarge(error, runningBroker);
     case ErrorCode.INVALID_RECORD:
     case ErrorCode.CORRUPT_MESSAGE:
-      return withoutKey(error, running);
+      return diagnoseMissingKey(error, runningBroker);
     case ErrorCode.NOT_ENOUGH_REPLICAS:
-      return tooFewInSync(error, running);
+      return diagnoseNotEnoughReplicas(error, runningBroker);
     case ErrorCode.OFFSET_OUT_OF_RANGE:
-      return outOfRange(error, running);
+      return diagnoseOffsetOutOfRange(error, runningBroker);
     case ErrorCode.UNKNOWN_MEMBER_ID:
-      return isOfOutsider(error) ? commitOfOutsider(error) : {};
+      return isNonMemberCommitError(error) ? diagnoseNonMemberCommit(error) : {};
     default:
-      return settingsOf(error, running);
+      return diagnoseSettingMismatch(error, runningBroker);
   }
 }
 
-function unknownTopic({ topic: name, partition }: ClientError, running: RunningBroker): Finding {
+function diagnoseUnknownTopic({ topic: name, partition }: ClientError, runningBroker: RunningBroker): ErrorDiagnosis {
   if (name === undefined) return {};
-  const { image, configs } = running.services;
+  const { image, configs } = runningBroker.services;
   const topic = image.topicsByName.get(name);
   if (topic !== undefined) {
-    if (partition === undefined || topic.partitions.has(partition)) return OVERCOME;
+    if (partition === undefined || topic.partitions.has(partition)) return RESOLVED_DIAGNOSIS;
     return {
-      holds: true,
+      wouldFailAgain: true,
       cause: `A client uses partition ${partition} of ${name}, which does not exist`,
       evidence: `The topic has ${counted(topic.partitions.size, 'partition')}, and the first is partition 0`,
       remedy: 'Correct the partition in the client, or add partitions to the topic',
     };
   }
-  const isCreated = configs.boolean('auto.create.topics.enable');
-  const tooMany = isCreated ? tooManyReplicas(name, 'default.replication.factor', running) : undefined;
-  const topics = Array.from(image.topicsByName.keys(), (one) => ({ name: one, isInternal: INTERNAL_TOPICS.has(one) }));
-  const missing = deletedTopic(name, running) ?? missingTopic(name, topics);
-  const evidence = isCreated ? missing.evidence : `${missing.evidence}, and auto.create.topics.enable is false`;
-  return tooMany ?? { ...missing, evidence, holds: true };
+  const isAutoCreateEnabled = configs.boolean('auto.create.topics.enable');
+  const replicationDiagnosis = isAutoCreateEnabled
+    ? diagnoseReplicationFactor(name, 'default.replication.factor', runningBroker)
+    : undefined;
+  const topics = Array.from(image.topicsByName.keys(), (topicName) => ({
+    name: topicName,
+    isInternal: INTERNAL_TOPICS.has(topicName),
+  }));
+  const missingTopicCause = explainTopicDeletedByReset(name, runningBroker) ?? missingTopic(name, topics);
+  const evidence = isAutoCreateEnabled
+    ? missingTopicCause.evidence
+    : `${missingTopicCause.evidence}, and auto.create.topics.enable is false`;
+  return replicationDiagnosis ?? { ...missingTopicCause, evidence, wouldFailAgain: true };
 }
 
 /** Older releases also report a topic without a leader while they create it. */
-function leaderless(error: ClientError, running: RunningBroker): Finding {
+function diagnoseMissingLeader(error: ClientError, runningBroker: RunningBroker): ErrorDiagnosis {
   const { topic = '', partition } = error;
-  if (partition === undefined) return unknownTopic(error, running);
-  return (running.services.image.partition(topic, partition)?.leader ?? -1) >= 0 ? OVERCOME : {};
+  if (partition === undefined) return diagnoseUnknownTopic(error, runningBroker);
+  return (runningBroker.services.image.partition(topic, partition)?.leader ?? -1) >= 0 ? RESOLVED_DIAGNOSIS : {};
 }
 
-function noCoordinator({ groupId }: ClientError, running: RunningBroker): Finding {
-  const { topic } = groupId === undefined ? running.services.transactions : running.services.groups;
+function diagnoseMissingCoordinator({ groupId }: ClientError, runningBroker: RunningBroker): ErrorDiagnosis {
+  const { topic } = groupId === undefined ? runningBroker.services.transactions : runningBroker.services.groups;
   const setting = groupId === undefined ? 'transaction.state.log.replication.factor' : 'offsets.topic.replication.factor';
   if (topic.exists) return {};
-  const finding = tooManyReplicas(topic.definition.name, setting, running, topic.definition.replicationFactor);
-  if (finding === undefined) return {};
+  const diagnosis = diagnoseReplicationFactor(topic.definition.name, setting, runningBroker, topic.definition.replicationFactor);
+  if (diagnosis === undefined) return {};
   const effect = groupId === undefined ? 'No transaction can begin' : 'No consumer can join a group or commit';
-  const minIsr = groupId === undefined ? '. transaction.state.log.min.isr must not be higher' : '';
-  return { ...finding, evidence: `${effect} without this topic`, remedy: `${finding.remedy}${minIsr}` };
+  const minIsrNote = groupId === undefined ? '. transaction.state.log.min.isr must not be higher' : '';
+  return { ...diagnosis, evidence: `${effect} without this topic`, remedy: `${diagnosis.remedy}${minIsrNote}` };
 }
 
-function tooManyReplicas(
+function diagnoseReplicationFactor(
   topic: string,
   setting: IntSetting,
   { services: { image, configs, settings } }: RunningBroker,
-  replicas = configs.int(setting),
-): Finding | undefined {
-  const brokers = [...image.brokers.values()].filter(({ fenced }) => !fenced).length;
-  if (replicas <= Math.max(brokers, settings.imitatedBrokers?.count ?? 0)) return undefined;
+  replicationFactor = configs.int(setting),
+): ErrorDiagnosis | undefined {
+  const brokerCount = [...image.brokers.values()].filter(({ fenced }) => !fenced).length;
+  if (replicationFactor <= Math.max(brokerCount, settings.imitatedBrokers?.count ?? 0)) return undefined;
   return {
-    holds: true,
-    cause: `${topic} cannot be created, because ${setting} is ${replicas} and the cluster has ${counted(brokers, 'running broker')}`,
-    remedy: `Set ${setting}=${brokers} and restart the broker, or start more brokers`,
+    wouldFailAgain: true,
+    cause: `${topic} cannot be created, because ${setting} is ${replicationFactor} and the cluster has ${counted(brokerCount, 'running broker')}`,
+    remedy: `Set ${setting}=${brokerCount} and restart the broker, or start more brokers`,
   };
 }
 
-function denied(
+function diagnoseAuthorizationFailure(
   { requester, api }: ClientError,
   type: ResourceType,
   name: string | undefined,
-  role: Role,
-  running: RunningBroker,
-): Finding {
-  const { authorizer } = running.services;
+  role: ClientRole,
+  runningBroker: RunningBroker,
+): ErrorDiagnosis {
+  const { authorizer } = runningBroker.services;
   if (authorizer === undefined || requester === undefined || name === undefined || api === undefined) return {};
-  const denial = running.clientErrors.denials.find(
-    ({ apiName = SERVER_APIS[api].name, ...one }) =>
-      one.resourceType === type &&
-      one.name === name &&
+  const denial = runningBroker.clientErrors.denials.find(
+    ({ apiName = SERVER_APIS[api].name, ...candidate }) =>
+      candidate.resourceType === type &&
+      candidate.name === name &&
       apiName === SERVER_APIS[api].name &&
-      one.requester.host === requester.host &&
-      one.requester.principal.name === requester.principal.name,
+      candidate.requester.host === requester.host &&
+      candidate.requester.principal.name === requester.principal.name,
   );
   if (denial === undefined) return {};
   const isAllowed =
     authorizer.filterAllowed(requester, denial.operation, type, [name], { apiName: 'explain', kind: 'question' }).size > 0;
-  return isAllowed ? OVERCOME : { holds: true, ...causeOfDenial(denial, running.services, role && NEEDED[role]) };
+  return isAllowed
+    ? RESOLVED_DIAGNOSIS
+    : { wouldFailAgain: true, ...explainDenial(denial, runningBroker.services, role && REQUIRED_OPERATION_BY_ROLE[role]) };
 }
 
-const NEEDED = { consumer: AclOperation.READ, producer: AclOperation.WRITE } as const;
+const REQUIRED_OPERATION_BY_ROLE = { consumer: AclOperation.READ, producer: AclOperation.WRITE } as const;
 
-const partitionOf = ({ topic = '', partition = 0 }: ClientError, { services }: RunningBroker) =>
+const findErrorPartition = ({ topic = '', partition = 0 }: ClientError, { services }: RunningBroker) =>
   services.partitions.find(topic, partition);
 
-function tooLarge(error: ClientError, running: RunningBroker): Finding {
+function diagnoseMessageTooLarge(error: ClientError, runningBroker: RunningBroker): ErrorDiagnosis {
   const bytes = Number(/ is (\d+) bytes/.exec(error.reason ?? '')?.[1]);
-  const limit = partitionOf(error, running)?.log.config.maxMessageBytes;
+  const limit = findErrorPartition(error, runningBroker)?.log.config.maxMessageBytes;
   if (limit === undefined || Number.isNaN(bytes)) return {};
-  if (bytes <= limit) return OVERCOME;
+  if (bytes <= limit) return RESOLVED_DIAGNOSIS;
   return { cause: `${error.topic} refuses a batch of ${bytes} bytes, because its max.message.bytes is ${limit}` };
 }
 
-function withoutKey(error: ClientError, running: RunningBroker): Finding {
+function diagnoseMissingKey(error: ClientError, runningBroker: RunningBroker): ErrorDiagnosis {
   if (error.reason?.includes('without key') !== true) return {};
-  if (partitionOf(error, running)?.log.config.cleanupPolicy.includes('compact') === false) return OVERCOME;
+  if (findErrorPartition(error, runningBroker)?.log.config.cleanupPolicy.includes('compact') === false) return RESOLVED_DIAGNOSIS;
   return {
     cause: `${error.topic} is compacted, and refuses records without a key`,
     remedy: 'Give each record a key, or set cleanup.policy=delete for the topic',
   };
 }
 
-function tooFewInSync(error: ClientError, running: RunningBroker): Finding {
-  const partition = partitionOf(error, running);
+function diagnoseNotEnoughReplicas(error: ClientError, runningBroker: RunningBroker): ErrorDiagnosis {
+  const partition = findErrorPartition(error, runningBroker);
   if (partition === undefined || partition.isr.length >= partition.effectiveMinIsr) return {};
-  const inSync = counted(partition.isr.length, 'replica');
-  return { holds: true, evidence: `It has ${inSync} in sync, and min.insync.replicas requires ${partition.effectiveMinIsr}` };
+  const isrSizeText = counted(partition.isr.length, 'replica');
+  return {
+    wouldFailAgain: true,
+    evidence: `It has ${isrSizeText} in sync, and min.insync.replicas requires ${partition.effectiveMinIsr}`,
+  };
 }
 
-function outOfRange(error: ClientError, running: RunningBroker): Finding {
-  const { topic = '', asked } = error;
+function diagnoseOffsetOutOfRange(error: ClientError, runningBroker: RunningBroker): ErrorDiagnosis {
+  const { topic = '', requestValues } = error;
   // Consumers recover from `clear` without losing a record.
-  if (clearedOffsetsOf(running, topic) > 0) return OVERCOME;
-  const partition = partitionOf(error, running);
-  if (partition === undefined || asked?.offset === undefined) return {};
+  if (sumClearedOffsets(runningBroker, topic) > 0) return RESOLVED_DIAGNOSIS;
+  const partition = findErrorPartition(error, runningBroker);
+  if (partition === undefined || requestValues?.offset === undefined) return {};
   const { logStartOffset, logEndOffset } = partition.log;
-  const why = asked.offset < logStartOffset ? 'whose record was already deleted' : 'which was beyond its end';
+  const reason = requestValues.offset < logStartOffset ? 'whose record was already deleted' : 'which was beyond its end';
   return {
-    cause: `A consumer asked for offset ${asked.offset} of ${partition.name}, ${why}`,
+    cause: `A consumer asked for offset ${requestValues.offset} of ${partition.name}, ${reason}`,
     evidence: `The partition now begins at offset ${logStartOffset} and ends at ${logEndOffset}`,
   };
 }
 
-export const isOfOutsider = ({ errorCode, api, asked }: ClientError): boolean =>
-  errorCode === ErrorCode.UNKNOWN_MEMBER_ID && api === 'offsetCommit' && (asked?.generation ?? 0) < 0;
+export const isNonMemberCommitError = ({ errorCode, api, requestValues }: ClientError): boolean =>
+  errorCode === ErrorCode.UNKNOWN_MEMBER_ID && api === 'offsetCommit' && (requestValues?.generation ?? 0) < 0;
 
-function commitOfOutsider({ groupId }: ClientError): Finding {
+function diagnoseNonMemberCommit({ groupId }: ClientError): ErrorDiagnosis {
   return {
     cause: `A client that is not a member commits for the group ${groupId}, which refuses this while it has members`,
     evidence: 'The commit has no generation, like that of a consumer with assign() or of a tool that resets offsets',
@@ -196,25 +208,28 @@ function commitOfOutsider({ groupId }: ClientError): Finding {
 }
 
 /** Puts the value of the request beside the setting that it has to match. */
-function settingsOf({ errorCode, api, asked }: ClientError, { services: { configs } }: RunningBroker): Finding {
-  const setting = (name: IntSetting): string => `${name} is ${configs.int(name)}`;
+function diagnoseSettingMismatch(
+  { errorCode, api, requestValues }: ClientError,
+  { services: { configs } }: RunningBroker,
+): ErrorDiagnosis {
+  const formatSetting = (name: IntSetting): string => `${name} is ${configs.int(name)}`;
   switch (errorCode) {
     case ErrorCode.INVALID_SESSION_TIMEOUT: {
-      const range = `${setting('group.min.session.timeout.ms')}, and ${setting('group.max.session.timeout.ms')}`;
-      return { evidence: `It asked for ${asked?.timeoutMs} ms; ${range}` };
+      const range = `${formatSetting('group.min.session.timeout.ms')}, and ${formatSetting('group.max.session.timeout.ms')}`;
+      return { evidence: `It asked for ${requestValues?.timeoutMs} ms; ${range}` };
     }
     case ErrorCode.INVALID_TRANSACTION_TIMEOUT:
-      return { evidence: `It asked for ${asked?.timeoutMs} ms; ${setting('transaction.max.timeout.ms')}` };
+      return { evidence: `It asked for ${requestValues?.timeoutMs} ms; ${formatSetting('transaction.max.timeout.ms')}` };
     case ErrorCode.INCONSISTENT_GROUP_PROTOCOL:
       if (api !== 'joinGroup') return {};
       return {
-        evidence: `It offers the assignors ${asked?.assignors ?? '(none)'}, with the protocol type ${asked?.protocolType}`,
+        evidence: `It offers the assignors ${requestValues?.assignors ?? '(none)'}, with the protocol type ${requestValues?.protocolType}`,
       };
     case ErrorCode.UNSUPPORTED_ASSIGNOR:
-      return { evidence: `It asked for ${asked?.assignors}` };
+      return { evidence: `It asked for ${requestValues?.assignors}` };
     case ErrorCode.FENCED_INSTANCE_ID:
     case ErrorCode.UNRELEASED_INSTANCE_ID:
-      return asked?.instanceId === undefined ? {} : { evidence: `Its group.instance.id is ${asked.instanceId}` };
+      return requestValues?.instanceId === undefined ? {} : { evidence: `Its group.instance.id is ${requestValues.instanceId}` };
     default:
       return {};
   }

@@ -23,7 +23,7 @@ interface ListOffsetsRequest {
   }[];
 }
 
-interface Reader {
+interface ConsumerPosition {
   readonly partition: number;
   readonly fetchOffset: number;
   readonly clientId: string;
@@ -34,41 +34,48 @@ interface Reader {
  * record. Without the first condition, it may have continued after a committed offset, or its first fetches may no longer be
  * recorded.
  */
-export async function lateReaders(topic: string, requests: readonly RecordedRequest[], kafka: Kafka): Promise<readonly Cause[]> {
+export async function explainConsumersStartedAtEnd(
+  topic: string,
+  requests: readonly RecordedRequest[],
+  kafka: Kafka,
+): Promise<readonly Cause[]> {
   const topicId = (await topicsOf(kafka)).find(({ name }) => name === topic)?.topicId;
-  const earliest = new Map<number, Reader>();
-  const reset = new Set<string>();
+  const earliestFetchByPartition = new Map<number, ConsumerPosition>();
+  const latestOffsetLookups = new Set<string>();
   for (const { api, topics, request, clientId } of requests) {
     if (!topics.includes(topic)) continue;
     if (api === 'ListOffsets')
       for (const { name, partitions } of (request as ListOffsetsRequest | undefined)?.topics ?? [])
         for (const { partitionIndex, timestamp } of name === topic ? partitions : [])
-          if (Number(timestamp) === LATEST_TIMESTAMP) reset.add(`${partitionIndex} ${clientId}`);
+          if (Number(timestamp) === LATEST_TIMESTAMP) latestOffsetLookups.add(`${partitionIndex} ${clientId}`);
     if (api !== 'Fetch') continue;
-    for (const one of (request as FetchRequest | undefined)?.topics ?? [])
-      for (const { partition, fetchOffset } of one.topic === topic || one.topicId === topicId ? one.partitions : [])
-        if (fetchOffset < (earliest.get(partition)?.fetchOffset ?? Infinity))
-          earliest.set(partition, { partition, fetchOffset, clientId });
+    for (const fetchTopic of (request as FetchRequest | undefined)?.topics ?? [])
+      for (const { partition, fetchOffset } of fetchTopic.topic === topic || fetchTopic.topicId === topicId
+        ? fetchTopic.partitions
+        : [])
+        if (fetchOffset < (earliestFetchByPartition.get(partition)?.fetchOffset ?? Infinity))
+          earliestFetchByPartition.set(partition, { partition, fetchOffset, clientId });
   }
-  const partitions = [...earliest.keys()].map((partition) => ({ topic, partition }));
-  const [starts, ends] = await Promise.all([
+  const partitions = [...earliestFetchByPartition.keys()].map((partition) => ({ topic, partition }));
+  const [startOffsets, endOffsets] = await Promise.all([
     offsetsAt(kafka, partitions, EARLIEST_TIMESTAMP),
     offsetsAt(kafka, partitions, LATEST_TIMESTAMP),
   ]);
-  const startOf = ({ partition }: Reader): number => starts.get(placeOf({ topic, partition })) ?? Infinity;
-  const late = [...earliest.values()].filter(
-    (one) =>
-      reset.has(`${one.partition} ${one.clientId}`) &&
-      one.fetchOffset === ends.get(placeOf({ topic, partition: one.partition })) &&
-      one.fetchOffset > startOf(one),
+  const getLogStartOffset = ({ partition }: ConsumerPosition): number =>
+    startOffsets.get(placeOf({ topic, partition })) ?? Infinity;
+  const positionsAtEnd = [...earliestFetchByPartition.values()].filter(
+    (position) =>
+      latestOffsetLookups.has(`${position.partition} ${position.clientId}`) &&
+      position.fetchOffset === endOffsets.get(placeOf({ topic, partition: position.partition })) &&
+      position.fetchOffset > getLogStartOffset(position),
   );
-  const [first] = late;
-  if (first === undefined) return [];
+  const [firstPosition] = positionsAtEnd;
+  if (firstPosition === undefined) return [];
   return [
     {
       basis: 'seen',
-      cause: AT_END.cause(some(late.map(({ partition }) => placeOf({ topic, partition })))),
-      evidence: `${first.clientId} read from offset ${first.fetchOffset} on; the partition already had ${counted(first.fetchOffset - startOf(first), 'record')}`,
+      cause: AT_END.cause(some(positionsAtEnd.map(({ partition }) => placeOf({ topic, partition })))),
+      evidence: `${firstPosition.clientId} read from offset ${firstPosition.fetchOffset} on; the partition already had ${counted(firstPosition.fetchOffset - getLogStartOffset(firstPosition), 'record')}`,
       remedy: AT_END.remedy,
     },
   ];

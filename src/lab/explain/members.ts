@@ -4,12 +4,12 @@ import type { Kafka } from '../../client/kafka.ts';
 import { topicsOf } from '../../client/metadata.ts';
 import { offsetsAt, placeOf, type TopicPartition } from '../../client/partition-offsets.ts';
 import { EARLIEST_TIMESTAMP, LATEST_TIMESTAMP } from '../../wire/list-offsets-timestamp.ts';
-import { requestOf, type Struct } from '../decoding.ts';
-import { isOfBroker } from '../faults/fetches.ts';
+import { decodeRequestBody, type Struct } from '../decoding.ts';
+import { isInterBrokerRequest } from '../faults/fetches.ts';
 import type { RunningBroker } from '../broker-access.ts';
 import { type Cause, some } from '../../inspect/explain/cause.ts';
 import type { Position, Seen } from '../../inspect/explain/inquiry.ts';
-import { notesOf } from '../client-notes.ts';
+import { getConnectionActivity } from '../client-notes.ts';
 
 interface FetchRequest {
   readonly sessionId: number;
@@ -21,11 +21,11 @@ interface FetchRequest {
 }
 
 /** Apache Kafka's consumers fetch at least every 500 ms, and send heartbeats every 3 s. */
-const LOOK_MS = 1000;
-const LOOKS = 4;
+const POLL_INTERVAL_MS = 1000;
+const MAX_POLLS = 4;
 
 /** Returns the member's address without the slash that Kafka writes before it. */
-export const hostOf = ({ clientHost }: Member): string => clientHost.replace('/', '');
+export const getMemberHost = ({ clientHost }: Member): string => clientHost.replace('/', '');
 
 /**
  * Takes a second, or longer if some partitions are not fetched. Omits the positions of partitions that several consumers read if
@@ -35,102 +35,140 @@ export async function watchMembers(
   { members, type }: Group,
   { services, intercept, connections }: RunningBroker,
   kafka: Kafka,
-  pause: (ms: number) => Promise<void>,
-  leastMs: number,
+  sleep: (ms: number) => Promise<void>,
+  minDurationMs: number,
 ): Promise<Seen> {
-  const found = new Map<string, Position & { readonly connection: number }>();
-  const doubtful = new Set<string>();
-  const heard = new Set<string>();
-  const fetchers = new Set<number>();
+  const positionsByPartition = new Map<string, Position & { readonly connectionId: number }>();
+  const ambiguousPartitions = new Set<string>();
+  const heartbeatingMemberIds = new Set<string>();
+  const fetchingConnectionIds = new Set<number>();
   const isMember = (clientId: string, host: string): boolean =>
-    members.some((member) => member.clientId === clientId && hostOf(member) === host);
+    members.some((member) => member.clientId === clientId && getMemberHost(member) === host);
   // Members of share groups do not send Fetch requests.
-  const assigned = type === 'share' ? [] : members.flatMap(partitionsOf);
+  const assignedPartitions = type === 'share' ? [] : members.flatMap(listAssignedPartitions);
   const [topics, stableOffsets] = await Promise.all([
     topicsOf(kafka),
-    offsetsAt(kafka, assigned, LATEST_TIMESTAMP, 'read_committed'),
+    offsetsAt(kafka, assignedPartitions, LATEST_TIMESTAMP, 'read_committed'),
   ]);
-  const names = new Map(topics.map(({ topicId, name }) => [topicId, name]));
-  const leaders = new Map(
+  const topicNamesById = new Map(topics.map(({ topicId, name }) => [topicId, name]));
+  const leaderByPartition = new Map(
     topics.flatMap(({ name, partitions }) =>
       partitions.map(({ partitionIndex, leaderId }) => [placeOf({ topic: name, partition: partitionIndex }), leaderId]),
     ),
   );
-  const led = assigned.map(placeOf).filter((place) => leaders.get(place) === services.nodeId);
-  const remove = intercept((next) => (head, connection, isLate) => {
-    if (/heartbeat$/i.test(head.servedApi.name)) heard.add(String((requestOf(head) as { readonly memberId?: string }).memberId));
+  const leaderPartitionKeys = assignedPartitions.map(placeOf).filter((key) => leaderByPartition.get(key) === services.nodeId);
+  const removeInterceptor = intercept((next) => (head, connection, isLate) => {
+    if (/heartbeat$/i.test(head.servedApi.name))
+      heartbeatingMemberIds.add(String((decodeRequestBody(head) as { readonly memberId?: string }).memberId));
     if (head.servedApi.name === 'fetch' && isMember(head.clientId, connection.remoteHost)) {
-      const request = requestOf(head);
-      fetchers.add(connection.id);
-      if (!isOfBroker(head, request)) note(head.clientId, connection.id, request);
+      const request = decodeRequestBody(head);
+      fetchingConnectionIds.add(connection.id);
+      if (!isInterBrokerRequest(head, request)) trackFetch(head.clientId, connection.id, request);
     }
     return next(head, connection, isLate);
   });
-  const unfetched = (): readonly string[] => led.filter((place) => !found.has(place));
-  const isOpen = (connection: number): boolean => [...connections()].some(({ id }) => id === connection);
+  const listUnfetchedPartitions = (): readonly string[] => leaderPartitionKeys.filter((key) => !positionsByPartition.has(key));
+  const isOpen = (connectionId: number): boolean => [...connections()].some(({ id }) => id === connectionId);
   const isConnected = (member: Member): boolean =>
-    [...connections()].some(({ clientId, remoteHost }) => clientId === member.clientId && remoteHost === hostOf(member));
+    [...connections()].some(({ clientId, remoteHost }) => clientId === member.clientId && remoteHost === getMemberHost(member));
   try {
-    await pause(Math.max(LOOK_MS, leastMs));
-    for (let look = 1; look < LOOKS && unfetched().length > 0 && members.every(isConnected); look++) await pause(LOOK_MS);
+    await sleep(Math.max(POLL_INTERVAL_MS, minDurationMs));
+    for (
+      let pollCount = 1;
+      pollCount < MAX_POLLS && listUnfetchedPartitions().length > 0 && members.every(isConnected);
+      pollCount++
+    )
+      await sleep(POLL_INTERVAL_MS);
   } finally {
-    remove();
+    removeInterceptor();
   }
-  const missed = new Set(unfetched());
-  const connected = new Set([...heard, ...[...connections()].flatMap((one) => [...(notesOf(one).memberIds ?? [])])]);
-  const isGone = (member: Member): boolean =>
+  const unfetchedPartitions = new Set(listUnfetchedPartitions());
+  const connectedMemberIds = new Set([
+    ...heartbeatingMemberIds,
+    ...[...connections()].flatMap((connection) => [...(getConnectionActivity(connection).memberIds ?? [])]),
+  ]);
+  const hasDisconnected = (member: Member): boolean =>
     !isConnected(member) ||
-    (!connected.has(member.memberId) && missed.size > 0 && placesOf(member).every((place) => missed.has(place)));
-  const gone = members.filter((member) => placesOf(member).length > 0 && isGone(member));
-  for (const place of [...doubtful, ...gone.flatMap(placesOf)]) found.delete(place);
-  const own = [...connections()].filter((one) => notesOf(one).lookedUp !== undefined && isMember(one.clientId, one.remoteHost));
-  const fetching = own.filter(({ id }) => [...found.values()].some(({ connection }) => connection === id));
-  // Some clients fetch on one connection, and ask for offsets on another.
-  const lookedUp = commonEnd((fetching.length > 0 ? fetching : own).map((one) => notesOf(one).lookedUp));
-  const isWaiting = [...connections()].some(
-    (one) => one.isFetching && !fetchers.has(one.id) && isMember(one.clientId, one.remoteHost),
+    (!connectedMemberIds.has(member.memberId) &&
+      unfetchedPartitions.size > 0 &&
+      listAssignedPartitionKeys(member).every((key) => unfetchedPartitions.has(key)));
+  const disconnectedMembers = members.filter((member) => listAssignedPartitionKeys(member).length > 0 && hasDisconnected(member));
+  for (const key of [...ambiguousPartitions, ...disconnectedMembers.flatMap(listAssignedPartitionKeys)])
+    positionsByPartition.delete(key);
+  const listOffsetsConnections = [...connections()].filter(
+    (connection) =>
+      getConnectionActivity(connection).listOffsetsTimestamp !== undefined &&
+      isMember(connection.clientId, connection.remoteHost),
   );
-  return { positions: found, unfetched: missed, lookedUp, connected, isWaiting, causes: causeOfGone(gone) };
+  const fetchingConnections = listOffsetsConnections.filter(({ id }) =>
+    [...positionsByPartition.values()].some(({ connectionId }) => connectionId === id),
+  );
+  // Some clients fetch on one connection, and ask for offsets on another.
+  const offsetResetStrategy = inferOffsetResetStrategy(
+    (fetchingConnections.length > 0 ? fetchingConnections : listOffsetsConnections).map(
+      (connection) => getConnectionActivity(connection).listOffsetsTimestamp,
+    ),
+  );
+  const isWaiting = [...connections()].some(
+    (connection) =>
+      connection.isFetching && !fetchingConnectionIds.has(connection.id) && isMember(connection.clientId, connection.remoteHost),
+  );
+  return {
+    positions: positionsByPartition,
+    unfetched: unfetchedPartitions,
+    lookedUp: offsetResetStrategy,
+    connected: connectedMemberIds,
+    isWaiting,
+    causes: explainDisconnectedMembers(disconnectedMembers),
+  };
 
-  function note(clientId: string, connection: number, request: Struct): void {
+  function trackFetch(clientId: string, connectionId: number, request: Struct): void {
     const { sessionId, topics } = request as unknown as FetchRequest;
-    const nameOf = (topic: string, topicId: string): string => topic || (names.get(topicId) ?? '');
+    const resolveTopicName = (topic: string, topicId: string): string => topic || (topicNamesById.get(topicId) ?? '');
     for (const { topic = '', topicId, index, fetchOffset } of services.fetchSessions.partitionsOf(sessionId)) {
-      const place = placeOf({ topic: nameOf(topic, topicId), partition: index });
-      if (!found.has(place)) found.set(place, { clientId, fetchOffset, isRepeated: false, connection });
+      const key = placeOf({ topic: resolveTopicName(topic, topicId), partition: index });
+      if (!positionsByPartition.has(key))
+        positionsByPartition.set(key, { clientId, fetchOffset, isRepeated: false, connectionId });
     }
     for (const { topic, topicId, partitions } of topics)
       for (const { partition, fetchOffset } of partitions) {
-        const place = placeOf({ topic: nameOf(topic, topicId), partition });
-        const known = found.get(place);
+        const key = placeOf({ topic: resolveTopicName(topic, topicId), partition });
+        const previousPosition = positionsByPartition.get(key);
         // Some consumers close their connection to cancel a fetch, and continue with another one.
-        if (known !== undefined && known.connection !== connection && isOpen(known.connection)) doubtful.add(place);
+        if (
+          previousPosition !== undefined &&
+          previousPosition.connectionId !== connectionId &&
+          isOpen(previousPosition.connectionId)
+        )
+          ambiguousPartitions.add(key);
         const offset = Number(fetchOffset);
         // At the end of a partition, consumers repeat the same fetch offset until a record arrives.
-        const hasRecords = offset < (stableOffsets.get(place) ?? 0);
-        const isRepeated = known?.isRepeated === true || (known !== undefined && offset <= known.fetchOffset && hasRecords);
-        found.set(place, { clientId, fetchOffset: offset, isRepeated, connection });
+        const hasRecords = offset < (stableOffsets.get(key) ?? 0);
+        const isRepeated =
+          previousPosition?.isRepeated === true ||
+          (previousPosition !== undefined && offset <= previousPosition.fetchOffset && hasRecords);
+        positionsByPartition.set(key, { clientId, fetchOffset: offset, isRepeated, connectionId });
       }
   }
 }
 
-function commonEnd(timestamps: readonly (number | undefined)[]): Seen['lookedUp'] {
+function inferOffsetResetStrategy(timestamps: readonly (number | undefined)[]): Seen['lookedUp'] {
   if (new Set(timestamps).size !== 1) return undefined;
   if (timestamps[0] === EARLIEST_TIMESTAMP) return 'earliest';
   return timestamps[0] === LATEST_TIMESTAMP ? 'latest' : undefined;
 }
 
-const partitionsOf = ({ assignment }: Member): readonly TopicPartition[] =>
+const listAssignedPartitions = ({ assignment }: Member): readonly TopicPartition[] =>
   assignment.flatMap(({ topic, partitions }) => partitions.map((partition) => ({ topic, partition })));
 
-const placesOf = (member: Member): readonly string[] => partitionsOf(member).map(placeOf);
+const listAssignedPartitionKeys = (member: Member): readonly string[] => listAssignedPartitions(member).map(placeOf);
 
-function causeOfGone(gone: readonly Member[]): readonly Cause[] {
-  if (gone.length === 0) return [];
+function explainDisconnectedMembers(disconnectedMembers: readonly Member[]): readonly Cause[] {
+  if (disconnectedMembers.length === 0) return [];
   return [
     {
       basis: 'seen',
-      cause: `${some(gone.map(({ clientId }) => clientId))} disappeared without leaving the group, and no member reads ${some(gone.flatMap(placesOf))}`,
+      cause: `${some(disconnectedMembers.map(({ clientId }) => clientId))} disappeared without leaving the group, and no member reads ${some(disconnectedMembers.flatMap(listAssignedPartitionKeys))}`,
       evidence: 'Its connection has ended, and it keeps its partitions until its session expires',
       remedy: 'Wait for session.timeout.ms, or lower it. A consumer that calls close() leaves the group at once',
     },

@@ -5,32 +5,40 @@ import type { RunningBroker } from '../broker-access.ts';
 import type { Race } from '../worst-case/races.ts';
 
 /** For this long, a race counts as a cause. */
-const RECENT_MS = 5 * 60_000;
+const MAX_RACE_AGE_MS = 5 * 60_000;
 
 /** A likely race comes first. A possible one is a guess, if no cause is certain. */
-export function withRaces(explanation: Explanation, question: Question, { worstCase, services }: RunningBroker): Explanation {
-  const sinceMs = services.clock.now() - RECENT_MS;
-  const races = (worstCase?.races.list() ?? []).filter((race) => race.timeMs >= sinceMs && isAbout(race, question));
-  const { causes, doubt, checked, unseen } = explanation;
-  const certain = causes.filter(({ basis }) => basis !== 'guess');
-  const likely = races.find(({ outcome }) => outcome.suspicion === 'likely');
-  if (likely !== undefined) {
-    const basis = likely.error === undefined || likely.isUnanswered ? 'seen' : 'told';
-    return explained([causeOf(likely, basis), ...certain], {}, openingOf(explanation));
+export function withRaceCauses(
+  explanation: Explanation,
+  question: Question,
+  { worstCase, services }: RunningBroker,
+): Explanation {
+  const sinceMs = services.clock.now() - MAX_RACE_AGE_MS;
+  const races = (worstCase?.races.list() ?? []).filter((race) => race.timeMs >= sinceMs && matchesQuestion(race, question));
+  const { causes, doubt: uncertaintyNote, checked: completedChecks, unseen: skippedChecks } = explanation;
+  const certainCauses = causes.filter(({ basis }) => basis !== 'guess');
+  const likelyRace = races.find(({ outcome }) => outcome.suspicion === 'likely');
+  if (likelyRace !== undefined) {
+    const basis = likelyRace.error === undefined || likelyRace.isUnanswered ? 'seen' : 'told';
+    return explained([toRaceCause(likelyRace, basis), ...certainCauses], {}, openingOf(explanation));
   }
-  const possible = races.find(({ outcome }) => outcome.suspicion === 'possible');
-  if (possible === undefined || doubt === undefined) return explanation;
+  const possibleRace = races.find(({ outcome }) => outcome.suspicion === 'possible');
+  if (possibleRace === undefined || uncertaintyNote === undefined) return explanation;
   // The other guesses about a topic fit many topics that work.
-  const others = question.topic === undefined ? causes : certain;
-  return explained([...others, causeOf(possible, 'guess')], { doubt, checked, unseen }, openingOf(explanation));
+  const otherCauses = question.topic === undefined ? causes : certainCauses;
+  return explained(
+    [...otherCauses, toRaceCause(possibleRace, 'guess')],
+    { doubt: uncertaintyNote, checked: completedChecks, unseen: skippedChecks },
+    openingOf(explanation),
+  );
 }
 
-function isAbout(race: Race, { group, topic, transactionalId }: Question): boolean {
+function matchesQuestion(race: Race, { group, topic, transactionalId }: Question): boolean {
   if (group !== undefined) return race.groupId === group;
   return topic === undefined ? race.transactionalId === transactionalId : race.topic === topic;
 }
 
-function causeOf({ cause, outcome, remedy, error, delay }: Race, basis: Cause['basis']): Cause {
+function toRaceCause({ cause, outcome, remedy, error, delay }: Race, basis: Cause['basis']): Cause {
   return {
     basis,
     cause,

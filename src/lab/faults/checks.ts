@@ -7,91 +7,99 @@ import { SERVER_APIS } from '../../wire/generated/server-apis.ts';
 import { Refusal } from '../../wire/refusal.ts';
 import type { FaultError, FaultScope } from './fault.ts';
 
-const NAMES: Readonly<Record<string, string>> = {
+const PLURAL_NOUN_BY_FILTER: Readonly<Record<string, string>> = {
   topic: 'topics',
   partition: 'partitions',
   groupId: 'groups',
   transactionalId: 'transactions',
 };
-const KNOWN = [...Object.keys(NAMES), 'clientId', 'notClientId', 'apiVersion'];
+const FILTER_NAMES = [...Object.keys(PLURAL_NOUN_BY_FILTER), 'clientId', 'notClientId', 'apiVersion'];
 
-const invalid = (message: string): Refusal => new Refusal('invalid', message);
+const createInvalidArgumentError = (message: string): Refusal => new Refusal('invalid', message);
 
 /** Accepts any letter case. */
-export function checkedApi(api: string): ApiName {
-  if (typeof api !== 'string') throw invalid(`name an API, such as 'Produce', not ${String(api)}`);
-  const found = Object.entries(SERVER_APIS).find(
+export function parseApiName(api: string): ApiName {
+  if (typeof api !== 'string') throw createInvalidArgumentError(`name an API, such as 'Produce', not ${String(api)}`);
+  const apiEntry = Object.entries(SERVER_APIS).find(
     ([, { name, listeners }]) => name.toLowerCase() === api.toLowerCase() && listeners.includes('broker'),
   );
-  if (found !== undefined) return found[0] as ApiName;
+  if (apiEntry !== undefined) return apiEntry[0] as ApiName;
   const names = Object.values(SERVER_APIS).flatMap(({ name, listeners }) => (listeners.includes('broker') ? [name] : []));
-  const nearest = nearestName(api, names);
-  throw invalid(`brokers serve no API ${api}${nearest === undefined ? '' : `; did you mean ${nearest}?`}`);
+  const suggestion = nearestName(api, names);
+  throw createInvalidArgumentError(
+    `brokers serve no API ${api}${suggestion === undefined ? '' : `; did you mean ${suggestion}?`}`,
+  );
 }
 
 /** Returns the name as Kafka spells it. */
-export const spelledApi = (api: string): string => SERVER_APIS[checkedApi(api)].name;
+export const getCanonicalApiName = (api: string): string => SERVER_APIS[parseApiName(api)].name;
 
-export function checkScope(name: ApiName, scope: FaultScope): void {
+export function validateFaultScope(name: ApiName, scope: FaultScope): void {
   const { name: api, minVersion, maxVersion } = SERVER_APIS[name];
   for (const [key, value] of Object.entries(scope)) {
     if (value === undefined) continue;
-    if (!KNOWN.includes(key)) throw invalid(`unknown filter ${key}; requests can be filtered by ${KNOWN.join(', ')}`);
+    if (!FILTER_NAMES.includes(key))
+      throw createInvalidArgumentError(`unknown filter ${key}; requests can be filtered by ${FILTER_NAMES.join(', ')}`);
     const isNumber = key === 'partition' || key === 'apiVersion';
     if (typeof value !== (isNumber ? 'number' : 'string'))
-      throw invalid(`${key} takes a ${isNumber ? 'number' : 'string'}, not ${String(value)}`);
-    if (NAMES[key] !== undefined && !SCOPES[name][0].split(' ').includes(key))
-      throw invalid(`${api} requests name no ${NAMES[key]}; leave ${key} out`);
+      throw createInvalidArgumentError(`${key} takes a ${isNumber ? 'number' : 'string'}, not ${String(value)}`);
+    if (PLURAL_NOUN_BY_FILTER[key] !== undefined && !SCOPES[name][0].split(' ').includes(key))
+      throw createInvalidArgumentError(`${api} requests name no ${PLURAL_NOUN_BY_FILTER[key]}; leave ${key} out`);
   }
   const { apiVersion: version = maxVersion } = scope;
   if (version < minVersion || version > maxVersion)
-    throw invalid(`the broker supports ${api} versions ${minVersion} to ${maxVersion}, not ${version}`);
+    throw createInvalidArgumentError(`the broker supports ${api} versions ${minVersion} to ${maxVersion}, not ${version}`);
 }
 
 /** Returns the error's code, and the first version of the API that can return it. */
-export function checkedError(name: ApiName, { apiVersion }: FaultScope, error: string | number): FaultError {
+export function parseFaultError(name: ApiName, { apiVersion }: FaultScope, error: string | number): FaultError {
   const code = typeof error === 'number' ? error : (ErrorCode as Readonly<Record<string, number>>)[error];
-  const known = code === undefined ? undefined : ERROR_NAMES.get(code);
-  if (code === undefined || known === undefined) {
+  const errorName = code === undefined ? undefined : ERROR_NAMES.get(code);
+  if (code === undefined || errorName === undefined) {
     const names = Object.keys(ErrorCode);
-    const nearest = nearestName(String(error), names) ?? names.find((one) => one.startsWith(`${error}_`));
-    throw invalid(`Kafka has no error ${error}${nearest === undefined ? '' : `; did you mean ${nearest}?`}`);
+    const suggestion = nearestName(String(error), names) ?? names.find((candidate) => candidate.startsWith(`${error}_`));
+    throw createInvalidArgumentError(
+      `Kafka has no error ${error}${suggestion === undefined ? '' : `; did you mean ${suggestion}?`}`,
+    );
   }
-  if (code === ErrorCode.NONE) throw invalid('NONE means success; name an error');
+  if (code === ErrorCode.NONE) throw createInvalidArgumentError('NONE means success; name an error');
   const { name: api } = SERVER_APIS[name];
-  const { since = {}, isElsewhere = true } = LATER_ERRORS.get(code) ?? {};
-  if (since[name] === undefined && !isElsewhere) {
-    const others = Object.keys(since).map((other) => SERVER_APIS[other as ApiName].name);
-    throw invalid(`${api} never returns ${known}; only ${others.join(' and ')} can`);
+  const { since: minVersionByApi = {}, isElsewhere: isReturnedByOtherApis = true } = LATER_ERRORS.get(code) ?? {};
+  if (minVersionByApi[name] === undefined && !isReturnedByOtherApis) {
+    const supportingApis = Object.keys(minVersionByApi).map((apiName) => SERVER_APIS[apiName as ApiName].name);
+    throw createInvalidArgumentError(`${api} never returns ${errorName}; only ${supportingApis.join(' and ')} can`);
   }
-  const fromVersion = Math.max(SCOPES[name][1], since[name] ?? 0);
+  const fromVersion = Math.max(SCOPES[name][1], minVersionByApi[name] ?? 0);
   if (apiVersion !== undefined && apiVersion < fromVersion)
-    throw invalid(
-      `${api} returns ${known} from version ${fromVersion} on; clients that use version ${apiVersion} do not know it`,
+    throw createInvalidArgumentError(
+      `${api} returns ${errorName} from version ${fromVersion} on; clients that use version ${apiVersion} do not know it`,
     );
   return { kind: 'error', code, fromVersion };
 }
 
-const CAN_PRETEND: readonly ApiName[] = ['produce', 'offsetCommit', 'txnOffsetCommit'];
+const APIS_SUPPORTING_PRETEND: readonly ApiName[] = ['produce', 'offsetCommit', 'txnOffsetCommit'];
 
 /** `isAfter`: the broker would process the request first. */
-export function checkPretence(name: ApiName, isAfter: boolean): void {
-  const apis = CAN_PRETEND.map((one) => SERVER_APIS[one].name).join(', ');
-  if (!CAN_PRETEND.includes(name)) throw invalid(`pretend() is only for ${apis}, and not for ${SERVER_APIS[name].name}`);
-  if (isAfter) throw invalid('after() means that the broker stores the request; leave it out with pretend()');
+export function validatePretendEffect(name: ApiName, isAfter: boolean): void {
+  const apis = APIS_SUPPORTING_PRETEND.map((apiName) => SERVER_APIS[apiName].name).join(', ');
+  if (!APIS_SUPPORTING_PRETEND.includes(name))
+    throw createInvalidArgumentError(`pretend() is only for ${apis}, and not for ${SERVER_APIS[name].name}`);
+  if (isAfter) throw createInvalidArgumentError('after() means that the broker stores the request; leave it out with pretend()');
 }
 
-export function checkedCount(n: number): number {
-  if (!Number.isSafeInteger(n) || n < 1) throw invalid(`the number of a request is at least 1, not ${n}`);
-  return n;
+export function validateCallCount(count: number): number {
+  if (!Number.isSafeInteger(count) || count < 1)
+    throw createInvalidArgumentError(`the number of a request is at least 1, not ${count}`);
+  return count;
 }
 
-export function checkedDelay(ms: number): number {
-  if (!Number.isFinite(ms) || ms < 0) throw invalid(`a delay is a number of milliseconds, not ${ms}`);
+export function validateDelayMs(ms: number): number {
+  if (!Number.isFinite(ms) || ms < 0) throw createInvalidArgumentError(`a delay is a number of milliseconds, not ${ms}`);
   return ms;
 }
 
-export function checkedProbability(probability: number): number {
-  if (!(probability >= 0 && probability <= 1)) throw invalid(`a probability is between 0 and 1, not ${probability}`);
+export function validateProbability(probability: number): number {
+  if (!(probability >= 0 && probability <= 1))
+    throw createInvalidArgumentError(`a probability is between 0 and 1, not ${probability}`);
   return probability;
 }

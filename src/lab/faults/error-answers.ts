@@ -12,15 +12,23 @@ import type { ApiName } from '../../wire/generated/apis.ts';
 import { ErrorCode } from '../../wire/generated/errors.ts';
 import { type Place, PLACES } from '../../wire/generated/places.ts';
 import { type ParsedRequestHeader, encodeResponseFrame } from '../../wire/header.ts';
-import { responseOf, type Struct, withRequest } from '../decoding.ts';
+import { decodeResponseBody, type Struct, withRequest } from '../decoding.ts';
 import type { Fault, FaultScope } from './fault.ts';
-import { asksForAll, type Call, isWithin, type Messages, type Part, sift, withError } from './parts.ts';
+import {
+  isAllTopicsRequest,
+  type InterceptedCall,
+  isWithinScope,
+  type MessageContext,
+  type MessageResource,
+  filterMessageResources,
+  withResourceError,
+} from './parts.ts';
 
 /** For these APIs, errors apply only to single topics and partitions in the response, because clients react to these errors. */
-const ALWAYS_BY_PART: ReadonlySet<ApiName> = new Set(['fetch', 'metadata']);
+const APIS_WITH_PER_RESOURCE_ERRORS: ReadonlySet<ApiName> = new Set(['fetch', 'metadata']);
 
 /** Errors that apply to a Fetch or Metadata response as a whole. */
-const OF_ALL: ReadonlySet<number> = new Set([
+const TOP_LEVEL_ERROR_CODES: ReadonlySet<number> = new Set([
   ErrorCode.FETCH_SESSION_ID_NOT_FOUND,
   ErrorCode.INVALID_FETCH_SESSION_EPOCH,
   ErrorCode.FETCH_SESSION_TOPIC_ID_ERROR,
@@ -28,132 +36,180 @@ const OF_ALL: ReadonlySet<number> = new Set([
 ]);
 
 /** Returns a variant of the request without side effects or waiting, if there is one. */
-function harmless(name: ApiName, request: Struct, version: number): Struct | undefined {
+function toSideEffectFreeRequest(name: ApiName, request: Struct, version: number): Struct | undefined {
   if (name === 'fetch') return { ...request, maxWaitMs: 0 };
-  if (name === 'metadata' && version >= CREATES_BY_CHOICE_FROM_VERSION) return { ...request, allowAutoTopicCreation: false };
-  return name === 'metadata' || asksForAll(request) ? request : undefined;
+  if (name === 'metadata' && version >= MIN_VERSION_WITH_AUTO_CREATE_FLAG) return { ...request, allowAutoTopicCreation: false };
+  return name === 'metadata' || isAllTopicsRequest(request) ? request : undefined;
 }
 
-const CREATES_BY_CHOICE_FROM_VERSION = 4;
+const MIN_VERSION_WITH_AUTO_CREATE_FLAG = 4;
 
-export function answerWithError(
-  call: Call,
+export function respondWithError(
+  call: InterceptedCall,
   fault: Fault,
   errorCode: number,
   services: BrokerServices,
 ): ResponseChunks | Promise<ResponseChunks> {
   const { head, request } = call;
-  const at = { version: head.apiVersion, names: services.image };
-  const parts = partsWithError(call, fault, errorCode, at);
-  if (parts === undefined) {
-    if (!fault.isAfter) return refused(head, request, errorCode);
-    return Promise.resolve(call.go(head)).then(() => refused(head, request, errorCode));
+  const messageContext = { version: head.apiVersion, topicLookup: services.image };
+  const resources = selectResourcesToFail(call, fault, errorCode, messageContext);
+  if (resources === undefined) {
+    if (!fault.isAfter) return encodeErrorResponse(head, request, errorCode);
+    return Promise.resolve(call.forward(head)).then(() => encodeErrorResponse(head, request, errorCode));
   }
-  return answerByPart(call, fault, { errorCode, parts, at }, services);
+  return respondWithPartialError(call, fault, { errorCode, resources, messageContext }, services);
 }
 
 /** Returns a successful response for the parts that were hit, and processes only the others. */
-export async function pretend({ head, request, hit, go }: Call, services: BrokerServices): Promise<ResponseChunks> {
+export async function respondWithFakeSuccess(
+  { head, request, matchedResources, forward }: InterceptedCall,
+  services: BrokerServices,
+): Promise<ResponseChunks> {
   const { name, api } = head.servedApi;
-  const at = { version: head.apiVersion, names: services.image };
-  const rest = without(hit, request, name, at);
-  const answer = rest === undefined ? undefined : await go(withRequest(head, rest));
+  const messageContext = { version: head.apiVersion, topicLookup: services.image };
+  const remainingRequest = removeResources(matchedResources, request, name, messageContext);
+  const encodedResponse = remainingRequest === undefined ? undefined : await forward(withRequest(head, remainingRequest));
   if (request['acks'] === 0) return undefined;
-  const processed = answer === undefined ? refusal(head, request, ErrorCode.NONE) : await responseOf(head, answer);
-  const response = hit.reduce((changed, part) => {
-    const found = withError(changed, PLACES[name].response, at.version, part, ErrorCode.NONE) ?? changed;
-    return name === 'produce' ? withOffsets(found, part, services) : found;
-  }, processed);
-  return encodeResponseFrame(api, at.version, head.correlationId, response as never);
+  const baseResponse =
+    encodedResponse === undefined
+      ? buildErrorResponseBody(head, request, ErrorCode.NONE)
+      : await decodeResponseBody(head, encodedResponse);
+  const response = matchedResources.reduce((updatedResponse, resource) => {
+    const successResponse =
+      withResourceError(updatedResponse, PLACES[name].response, messageContext.version, resource, ErrorCode.NONE) ??
+      updatedResponse;
+    return name === 'produce' ? withOffsets(successResponse, resource, services) : successResponse;
+  }, baseResponse);
+  return encodeResponseFrame(api, messageContext.version, head.correlationId, response as never);
 }
 
 /** Adds the offset that the records would have got. */
-function withOffsets(response: Struct, { topic, topicId, partition }: Part, { partitions }: BrokerServices): Struct {
+function withOffsets(response: Struct, { topic, topicId, partition }: MessageResource, { partitions }: BrokerServices): Struct {
   const log = partitions.find(topic ?? '', partition ?? -1)?.log;
   const offsets = log && { baseOffset: log.logEndOffset, logStartOffset: log.logStartOffset };
-  const responses = (response['responses'] as readonly Struct[]).map((one) => {
-    if (one['name'] !== topic && one['topicId'] !== topicId) return one;
-    const answered = one['partitionResponses'] as readonly Struct[];
-    return { ...one, partitionResponses: answered.map((each) => (each['index'] === partition ? { ...each, ...offsets } : each)) };
+  const responses = (response['responses'] as readonly Struct[]).map((topicResponse) => {
+    if (topicResponse['name'] !== topic && topicResponse['topicId'] !== topicId) return topicResponse;
+    const partitionResponses = topicResponse['partitionResponses'] as readonly Struct[];
+    return {
+      ...topicResponse,
+      partitionResponses: partitionResponses.map((partitionResponse) =>
+        partitionResponse['index'] === partition ? { ...partitionResponse, ...offsets } : partitionResponse,
+      ),
+    };
   });
   return { ...response, responses };
 }
 
 interface PartialError {
   readonly errorCode: number;
-  readonly parts: readonly Part[];
-  readonly at: Messages;
+  readonly resources: readonly MessageResource[];
+  readonly messageContext: MessageContext;
 }
 
 /** Returns undefined if the whole request fails, or if the response has only one error code. */
-function partsWithError(
-  { head, request, hit }: Call,
+function selectResourcesToFail(
+  { head, request, matchedResources }: InterceptedCall,
   { scope }: Fault,
   errorCode: number,
-  at: Messages,
-): readonly Part[] | undefined {
+  messageContext: MessageContext,
+): readonly MessageResource[] | undefined {
   const { name } = head.servedApi;
-  const isOfTopics = scope.topic !== undefined || scope.partition !== undefined;
-  const isByPart = ALWAYS_BY_PART.has(name) && !OF_ALL.has(errorCode);
-  if (!isOfTopics && !isByPart && without(hit, request, name, at) === undefined) return undefined;
-  const parts = isOfTopics || isByPart ? hit : hit.map(withoutTopic);
-  const [first = {}] = parts;
-  const isAll = first.topic === undefined && asksForAll(request);
-  return isAll || withError({}, PLACES[name].response, at.version, first, errorCode) !== undefined ? parts : undefined;
+  const isTopicScoped = scope.topic !== undefined || scope.partition !== undefined;
+  const isPerResourceError = APIS_WITH_PER_RESOURCE_ERRORS.has(name) && !TOP_LEVEL_ERROR_CODES.has(errorCode);
+  if (!isTopicScoped && !isPerResourceError && removeResources(matchedResources, request, name, messageContext) === undefined)
+    return undefined;
+  const resources = isTopicScoped || isPerResourceError ? matchedResources : matchedResources.map(withoutTopic);
+  const [firstResource = {}] = resources;
+  const isForAllTopics = firstResource.topic === undefined && isAllTopicsRequest(request);
+  return isForAllTopics ||
+    withResourceError({}, PLACES[name].response, messageContext.version, firstResource, errorCode) !== undefined
+    ? resources
+    : undefined;
 }
 
-async function answerByPart(
-  { head, request, hit, go }: Call,
+async function respondWithPartialError(
+  { head, request, matchedResources, forward }: InterceptedCall,
   { isAfter, scope }: Fault,
-  { errorCode, parts, at }: PartialError,
+  { errorCode, resources, messageContext }: PartialError,
   { fetchSessions }: BrokerServices,
 ): Promise<ResponseChunks> {
   const { name, api } = head.servedApi;
-  const isAll = asksForAll(request);
-  const rest = isAfter ? request : (harmless(name, request, at.version) ?? without(hit, request, name, at));
-  const answer = rest === undefined ? undefined : await go(rest === request ? head : withRequest(head, rest));
-  if (request['acks'] === 0) return refused(head, request, errorCode);
-  const served = answer === undefined ? refusal(head, request, ErrorCode.NONE) : await responseOf(head, answer);
-  const found = isAll ? partsIn(served, PLACES[name].response, at, scope) : parts;
-  const response = found
-    .map((part) => (name === 'metadata' ? { ...part, partition: undefined } : part))
-    .reduce((changed, part) => withError(changed, PLACES[name].response, at.version, part, errorCode) ?? changed, served);
+  const isForAllTopics = isAllTopicsRequest(request);
+  const remainingRequest = isAfter
+    ? request
+    : (toSideEffectFreeRequest(name, request, messageContext.version) ??
+      removeResources(matchedResources, request, name, messageContext));
+  const encodedResponse =
+    remainingRequest === undefined
+      ? undefined
+      : await forward(remainingRequest === request ? head : withRequest(head, remainingRequest));
+  if (request['acks'] === 0) return encodeErrorResponse(head, request, errorCode);
+  const baseResponse =
+    encodedResponse === undefined
+      ? buildErrorResponseBody(head, request, ErrorCode.NONE)
+      : await decodeResponseBody(head, encodedResponse);
+  const failedResources = isForAllTopics
+    ? collectResourcesInScope(baseResponse, PLACES[name].response, messageContext, scope)
+    : resources;
+  const response = failedResources
+    .map((resource) => (name === 'metadata' ? { ...resource, partition: undefined } : resource))
+    .reduce(
+      (updatedResponse, resource) =>
+        withResourceError(updatedResponse, PLACES[name].response, messageContext.version, resource, errorCode) ?? updatedResponse,
+      baseResponse,
+    );
   if (name === 'fetch') {
-    const isHit = new Set(found.map(keyOf));
+    const matchedKeys = new Set(failedResources.map(buildResourceKey));
     // Makes the next response of the fetch session include the partition again.
-    for (const fetched of fetchSessions.partitionsOf(Number(served['sessionId']))) {
-      if (isHit.has(keyOf({ topic: fetched.topic, partition: fetched.index }))) fetched.returnedHighWatermark = -1;
+    for (const sessionPartition of fetchSessions.partitionsOf(Number(baseResponse['sessionId']))) {
+      if (matchedKeys.has(buildResourceKey({ topic: sessionPartition.topic, partition: sessionPartition.index })))
+        sessionPartition.returnedHighWatermark = -1;
     }
   }
-  return encodeResponseFrame(api, at.version, head.correlationId, response as never);
+  return encodeResponseFrame(api, messageContext.version, head.correlationId, response as never);
 }
 
-const withoutTopic = ({ groupId, transactionalId }: Part): Part => ({ groupId, transactionalId });
+const withoutTopic = ({ groupId, transactionalId }: MessageResource): MessageResource => ({ groupId, transactionalId });
 
-const keyOf = ({ topic, partition, groupId, transactionalId }: Part): string =>
+const buildResourceKey = ({ topic, partition, groupId, transactionalId }: MessageResource): string =>
   JSON.stringify([topic, partition, groupId, transactionalId]);
 
 /** Returns the request without the parts that were hit, or undefined if no other parts remain. */
-function without(hit: readonly Part[], request: Struct, name: ApiName, at: Messages): Struct | undefined {
-  const isHit = new Set(hit.map(keyOf));
-  return sift(request, PLACES[name].request, at, (part) => !isHit.has(keyOf(part)));
+function removeResources(
+  matchedResources: readonly MessageResource[],
+  request: Struct,
+  name: ApiName,
+  messageContext: MessageContext,
+): Struct | undefined {
+  const matchedKeys = new Set(matchedResources.map(buildResourceKey));
+  return filterMessageResources(
+    request,
+    PLACES[name].request,
+    messageContext,
+    (resource) => !matchedKeys.has(buildResourceKey(resource)),
+  );
 }
 
-function partsIn(message: Struct, places: readonly Place[], at: Messages, scope: FaultScope): readonly Part[] {
-  const parts: Part[] = [];
-  sift(message, places, at, (part) => {
-    if (isWithin(scope, part)) parts.push(part);
+function collectResourcesInScope(
+  message: Struct,
+  fieldDescriptors: readonly Place[],
+  messageContext: MessageContext,
+  scope: FaultScope,
+): readonly MessageResource[] {
+  const resources: MessageResource[] = [];
+  filterMessageResources(message, fieldDescriptors, messageContext, (resource) => {
+    if (isWithinScope(scope, resource)) resources.push(resource);
     return true;
   });
-  return parts;
+  return resources;
 }
 
-const refusal = ({ servedApi, apiVersion }: ParsedRequestHeader, request: Struct, errorCode: number): Struct =>
+const buildErrorResponseBody = ({ servedApi, apiVersion }: ParsedRequestHeader, request: Struct, errorCode: number): Struct =>
   buildErrorResponse(servedApi.name, request as never, errorCode, apiVersion) as unknown as Struct;
 
 /** Throws for a Produce request with acks=0, which has no response, so that the connection is closed instead. */
-function refused(head: ParsedRequestHeader, request: Struct, errorCode: number): ResponseChunks {
+function encodeErrorResponse(head: ParsedRequestHeader, request: Struct, errorCode: number): ResponseChunks {
   const { servedApi, apiVersion, correlationId } = head;
   if (servedApi.name === 'apiVersions' && errorCode === ErrorCode.UNSUPPORTED_VERSION) return respondToUnsupportedVersion(head);
-  return encodeResponseFrame(servedApi.api, apiVersion, correlationId, refusal(head, request, errorCode) as never);
+  return encodeResponseFrame(servedApi.api, apiVersion, correlationId, buildErrorResponseBody(head, request, errorCode) as never);
 }

@@ -24,12 +24,12 @@ export interface FaultError {
 }
 
 /** The effects without an argument. Each is a method of `FaultPoint`, whose comment the manual and the libraries repeat. */
-export const PLAIN_EFFECTS = ['hold', 'pretend', 'disconnect', 'silence'] as const;
+export const ARGUMENTLESS_EFFECTS = ['hold', 'pretend', 'disconnect', 'silence'] as const;
 
 export type FaultEffect =
   | FaultError
   | { readonly kind: 'delay'; readonly ms: number }
-  | { [Kind in (typeof PLAIN_EFFECTS)[number]]: { readonly kind: Kind } }[(typeof PLAIN_EFFECTS)[number]];
+  | { [Kind in (typeof ARGUMENTLESS_EFFECTS)[number]]: { readonly kind: Kind } }[(typeof ARGUMENTLESS_EFFECTS)[number]];
 
 /** Selects which of the matching requests are hit. `first` and `last` count the matching requests from 1. */
 export interface Frequency {
@@ -77,8 +77,8 @@ export interface Fault extends FaultPlan {
   release(): void;
   /** Closes the connections of these requests. The broker has processed only requests of a fault with `after()`. */
   drop(): void;
-  /** Calls `run` at each hit, until the returned function is called. `waitFor({ fault })` waits for a hit. */
-  onHit(run: (hit: FaultHit) => void): () => void;
+  /** Calls `listener` at each hit, until the returned function is called. `waitFor({ fault })` waits for a hit. */
+  onHit(listener: (hit: FaultHit) => void): () => void;
   /** Requests that the fault holds continue. */
   remove(): void;
 }
@@ -87,9 +87,9 @@ export interface Fault extends FaultPlan {
 export interface FaultFrequency {
   once(): Fault;
   /** Only the nth request. */
-  onCall(n: number): Fault;
+  onCall(callNumber: number): Fault;
   /** The first n requests. */
-  times(n: number): Fault;
+  times(callCount: number): Fault;
   everyTime(): Fault;
   /** The same seed hits the same requests. */
   withProbability(probability: number, seed?: number): Fault;
@@ -124,10 +124,10 @@ export interface HeldRequest {
 }
 
 /** Numbers the requests to all brokers of a cluster. */
-export interface SharedCount {
+export interface SharedCallCounter {
   /** Returns false if another broker has taken this number. */
-  take(number: number): boolean;
-  isTaken(number: number): boolean;
+  tryClaim(callNumber: number): boolean;
+  isClaimed(callNumber: number): boolean;
 }
 
 export interface ActiveFault extends Fault {
@@ -135,9 +135,9 @@ export interface ActiveFault extends Fault {
   readonly heldRequests: Set<HeldRequest>;
   readonly listeners: Set<(hit: FaultHit) => void>;
   /** Number of matching requests so far. */
-  calls: number;
+  callCount: number;
   /** Absent if the fault counts only the requests to this broker. */
-  readonly count?: SharedCount | undefined;
+  readonly sharedCounter?: SharedCallCounter | undefined;
   /** Requests for which this function returns false do not count. */
   matches?: (request: Pick<FaultHit, 'clientId' | 'correlationId'>) => boolean;
 }

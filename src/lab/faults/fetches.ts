@@ -3,11 +3,14 @@ import type { BrokerServices } from '../../api/context.ts';
 import type { ParsedRequestHeader } from '../../wire/header.ts';
 import type { Struct } from '../decoding.ts';
 
-const TRANSACTIONS_OF_BROKERS_FROM_VERSION = 4;
+const MIN_INTER_BROKER_ADD_PARTITIONS_VERSION = 4;
 
 /** Followers and transaction coordinators can send their requests to the same listeners as clients. */
-export function isOfBroker({ servedApi, apiVersion }: ParsedRequestHeader, { replicaId, replicaState }: Struct): boolean {
-  if (servedApi.name === 'addPartitionsToTxn') return apiVersion >= TRANSACTIONS_OF_BROKERS_FROM_VERSION;
+export function isInterBrokerRequest(
+  { servedApi, apiVersion }: ParsedRequestHeader,
+  { replicaId, replicaState }: Struct,
+): boolean {
+  if (servedApi.name === 'addPartitionsToTxn') return apiVersion >= MIN_INTER_BROKER_ADD_PARTITIONS_VERSION;
   const id = Number((replicaState as Struct | undefined)?.['replicaId'] ?? -1);
   return id >= 0 || (typeof replicaId === 'number' && replicaId >= 0);
 }
@@ -19,11 +22,11 @@ export function isOtherBroker(clientId: string, { nodeId, image }: BrokerService
 }
 
 /** Adds the unchanged partitions of the fetch session, which a Fetch request does not list (KIP-227). */
-export function fetchedBy(request: Struct, { fetchSessions, image }: BrokerServices): Struct {
+export function expandIncrementalFetch(request: Struct, { fetchSessions, image }: BrokerServices): Struct {
   const { sessionId, sessionEpoch, topics, forgottenTopicsData } = request as {
     readonly sessionId: number;
     readonly sessionEpoch: number;
-    readonly topics: readonly Fetched[];
+    readonly topics: readonly FetchTopic[];
     readonly forgottenTopicsData: readonly {
       readonly topic: string;
       readonly topicId: string;
@@ -31,20 +34,26 @@ export function fetchedBy(request: Struct, { fetchSessions, image }: BrokerServi
     }[];
   };
   if (sessionEpoch <= 0) return request;
-  const keyOf = (topic: string, topicId: string, index: number): string =>
+  const buildPartitionKey = (topic: string, topicId: string, index: number): string =>
     `${topic === '' ? (image.topicsById.get(topicId)?.name ?? '') : topic}/${index}`;
-  const gone = new Set(forgottenTopicsData.flatMap((one) => one.partitions.map((index) => keyOf(one.topic, one.topicId, index))));
-  const listed = new Set(
-    topics.flatMap((one) => one.partitions.map(({ partition }) => keyOf(one.topic, one.topicId, partition))),
+  const forgottenKeys = new Set(
+    forgottenTopicsData.flatMap((forgottenTopic) =>
+      forgottenTopic.partitions.map((index) => buildPartitionKey(forgottenTopic.topic, forgottenTopic.topicId, index)),
+    ),
   );
-  const remembered = fetchSessions.partitionsOf(sessionId).flatMap(({ topic = '', topicId, index }) => {
-    const key = keyOf(topic, topicId, index);
-    return gone.has(key) || listed.has(key) ? [] : [{ topic, topicId, partitions: [{ partition: index }] }];
+  const listedKeys = new Set(
+    topics.flatMap((fetchTopic) =>
+      fetchTopic.partitions.map(({ partition }) => buildPartitionKey(fetchTopic.topic, fetchTopic.topicId, partition)),
+    ),
+  );
+  const sessionTopics = fetchSessions.partitionsOf(sessionId).flatMap(({ topic = '', topicId, index }) => {
+    const key = buildPartitionKey(topic, topicId, index);
+    return forgottenKeys.has(key) || listedKeys.has(key) ? [] : [{ topic, topicId, partitions: [{ partition: index }] }];
   });
-  return { ...request, topics: [...topics, ...remembered] };
+  return { ...request, topics: [...topics, ...sessionTopics] };
 }
 
-interface Fetched {
+interface FetchTopic {
   readonly topic: string;
   readonly topicId: string;
   readonly partitions: readonly { readonly partition: number }[];

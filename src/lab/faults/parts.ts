@@ -5,10 +5,10 @@ import type { ParsedRequestHeader } from '../../wire/header.ts';
 import { ZERO_UUID } from '../../wire/uuid.ts';
 import type { Struct } from '../decoding.ts';
 import type { FaultScope } from './fault.ts';
-import { matches } from './pattern.ts';
+import { matchesWildcard } from './pattern.ts';
 import { GROUP_KEY_TYPE } from '../../wire/special-values.ts';
 
-export interface Part {
+export interface MessageResource {
   readonly topic?: string | undefined;
   readonly topicId?: string | undefined;
   readonly partition?: number | undefined;
@@ -17,129 +17,165 @@ export interface Part {
 }
 
 /** A request that a fault has hit. */
-export interface Call {
+export interface InterceptedCall {
   readonly head: ParsedRequestHeader;
   readonly request: Struct;
   /** The parts of the request that the fault applies to. */
-  readonly hit: readonly Part[];
+  readonly matchedResources: readonly MessageResource[];
   /** Passes the request to the next fault, or to the broker. */
-  go(head: ParsedRequestHeader): ResponseChunks | Promise<ResponseChunks>;
+  forward(head: ParsedRequestHeader): ResponseChunks | Promise<ResponseChunks>;
 }
 
-export interface TopicNames {
+export interface TopicLookup {
   readonly topicsById: ReadonlyMap<string, { readonly name: string }>;
   readonly topicsByName: ReadonlyMap<string, { readonly id: string }>;
 }
 
-export interface Messages {
+export interface MessageContext {
   readonly version: number;
-  readonly names: TopicNames;
+  readonly topicLookup: TopicLookup;
 }
 
-/** Keeps the parts for which `keeps` is true; undefined if none remain. A topic without partitions is a part, too. */
-export function sift(
+/** Keeps the parts for which `shouldKeep` is true; undefined if none remain. A topic without partitions is a part, too. */
+export function filterMessageResources(
   message: Struct,
-  places: readonly Place[],
-  at: Messages,
-  keeps: (part: Part) => boolean,
-  outer: Part = {},
+  descriptors: readonly Place[],
+  messageContext: MessageContext,
+  shouldKeep: (resource: MessageResource) => boolean,
+  parentResource: MessageResource = {},
 ): Struct | undefined {
-  const present = places.filter(({ from, to }) => at.version >= from && at.version <= to);
-  const part = present.reduce((known, { name, role }) => partWith(known, role, message[name], message), outer);
-  const here = named(part, at.names);
-  const changed: Record<string, unknown> = {};
-  let parts = 0;
-  let kept = 0;
-  for (const { name, role, fields } of present) {
+  const fieldsInVersion = descriptors.filter(
+    ({ from: minVersion, to: maxVersion }) => messageContext.version >= minVersion && messageContext.version <= maxVersion,
+  );
+  const resource = fieldsInVersion.reduce(
+    (partialResource, { name, role }) => withFieldValue(partialResource, role, message[name], message),
+    parentResource,
+  );
+  const resolvedResource = resolveTopicNameAndId(resource, messageContext.topicLookup);
+  const filteredLists: Record<string, unknown> = {};
+  let entryCount = 0;
+  let keptCount = 0;
+  for (const { name, role, fields } of fieldsInVersion) {
     const list = message[name];
     if (!Array.isArray(list)) continue;
-    const left: unknown[] = [];
+    const keptEntries: unknown[] = [];
     for (const entry of list as unknown[]) {
-      parts++;
-      const inner = fields === undefined ? undefined : sift(entry as Struct, fields, at, keeps, here);
-      if (fields === undefined ? keeps(named(partWith(here, role, entry, message), at.names)) : inner !== undefined) {
-        left.push(inner ?? entry);
+      entryCount++;
+      const filteredEntry =
+        fields === undefined
+          ? undefined
+          : filterMessageResources(entry as Struct, fields, messageContext, shouldKeep, resolvedResource);
+      if (
+        fields === undefined
+          ? shouldKeep(resolveTopicNameAndId(withFieldValue(resolvedResource, role, entry, message), messageContext.topicLookup))
+          : filteredEntry !== undefined
+      ) {
+        keptEntries.push(filteredEntry ?? entry);
       }
     }
-    kept += left.length;
-    changed[name] = left;
+    keptCount += keptEntries.length;
+    filteredLists[name] = keptEntries;
   }
-  if (parts === 0) return keeps(here) ? message : undefined;
-  return kept === 0 ? undefined : { ...message, ...changed };
+  if (entryCount === 0) return shouldKeep(resolvedResource) ? message : undefined;
+  return keptCount === 0 ? undefined : { ...message, ...filteredLists };
 }
 
-function partWith(part: Part, role: Place['role'], value: unknown, { keyType }: Struct): Part {
-  if (role === undefined || role === 'error' || value === null || value === '' || value === ZERO_UUID) return part;
-  if (Array.isArray(value)) return part;
-  return { ...part, [role === 'coordinator' ? (keyType === GROUP_KEY_TYPE ? 'groupId' : 'transactionalId') : role]: value };
+function withFieldValue(resource: MessageResource, role: Place['role'], value: unknown, { keyType }: Struct): MessageResource {
+  if (role === undefined || role === 'error' || value === null || value === '' || value === ZERO_UUID) return resource;
+  if (Array.isArray(value)) return resource;
+  return { ...resource, [role === 'coordinator' ? (keyType === GROUP_KEY_TYPE ? 'groupId' : 'transactionalId') : role]: value };
 }
 
-function named(part: Part, { topicsById, topicsByName }: TopicNames): Part {
-  const { topic = topicsById.get(part.topicId ?? '')?.name, topicId = topicsByName.get(part.topic ?? '')?.id } = part;
-  return { ...part, ...(topic === undefined ? {} : { topic }), ...(topicId === undefined ? {} : { topicId }) };
+function resolveTopicNameAndId(resource: MessageResource, { topicsById, topicsByName }: TopicLookup): MessageResource {
+  const { topic = topicsById.get(resource.topicId ?? '')?.name, topicId = topicsByName.get(resource.topic ?? '')?.id } = resource;
+  return { ...resource, ...(topic === undefined ? {} : { topic }), ...(topicId === undefined ? {} : { topicId }) };
 }
 
 /** Sets the error in the innermost struct with an error field; undefined if there is none. */
-export function withError(
+export function withResourceError(
   response: Struct,
-  places: readonly Place[],
+  descriptors: readonly Place[],
   version: number,
-  part: Part,
+  resource: MessageResource,
   errorCode: number,
 ): Struct | undefined {
-  for (const { name, fields, from, to } of places) {
-    if (fields === undefined || version < from || version > to) continue;
-    const present = fields.filter((field) => version >= field.from && version <= field.to);
-    const identity = identityOf(present, part);
+  for (const { name, fields, from: minVersion, to: maxVersion } of descriptors) {
+    if (fields === undefined || version < minVersion || version > maxVersion) continue;
+    const fieldsInVersion = fields.filter((field) => version >= field.from && version <= field.to);
+    const identity = buildIdentityFields(fieldsInVersion, resource);
     if (identity === undefined) continue;
     const entries = (response[name] ?? []) as readonly Struct[];
-    const index = entries.findIndex((entry) => isOf(entry, present, part));
-    const blank: Struct = Object.fromEntries(present.flatMap((field) => ('blank' in field ? [[field.name, field.blank]] : [])));
-    const fresh: Struct = { ...blank, ...identity };
-    const inner = withError(entries[index] ?? { ...fresh, ...lists(present) }, present, version, part, errorCode);
-    const error = present.find(({ role }) => role === 'error');
-    if (inner === undefined && error === undefined) continue;
-    const entry = inner ?? { ...fresh, ...lists(present), [error?.name ?? '']: errorCode };
-    return { ...response, [name]: index < 0 ? [...entries, entry] : entries.map((old, i) => (i === index ? entry : old)) };
+    const index = entries.findIndex((entry) => isEntryOfResource(entry, fieldsInVersion, resource));
+    const defaultFields: Struct = Object.fromEntries(
+      fieldsInVersion.flatMap((field) => ('blank' in field ? [[field.name, field.blank]] : [])),
+    );
+    const newEntry: Struct = { ...defaultFields, ...identity };
+    const entryWithNestedError = withResourceError(
+      entries[index] ?? { ...newEntry, ...createEmptyLists(fieldsInVersion) },
+      fieldsInVersion,
+      version,
+      resource,
+      errorCode,
+    );
+    const errorField = fieldsInVersion.find(({ role }) => role === 'error');
+    if (entryWithNestedError === undefined && errorField === undefined) continue;
+    const entry = entryWithNestedError ?? {
+      ...newEntry,
+      ...createEmptyLists(fieldsInVersion),
+      [errorField?.name ?? '']: errorCode,
+    };
+    return {
+      ...response,
+      [name]:
+        index < 0
+          ? [...entries, entry]
+          : entries.map((existingEntry, entryIndex) => (entryIndex === index ? entry : existingEntry)),
+    };
   }
   return undefined;
 }
 
-const lists = (places: readonly Place[]): Struct =>
-  Object.fromEntries(places.flatMap(({ name, fields }) => (fields === undefined ? [] : [[name, []]])));
+const createEmptyLists = (descriptors: readonly Place[]): Struct =>
+  Object.fromEntries(descriptors.flatMap(({ name, fields }) => (fields === undefined ? [] : [[name, []]])));
 
 /** The fields that identify the entry of this part; undefined if the part lacks one of them, or if there are none. */
-function identityOf(places: readonly Place[], part: Part): Struct | undefined {
-  const roles = places.filter(({ role }) => role !== undefined && role !== 'error');
-  const known = roles.flatMap(({ name, role }) => {
-    const value = valueOf(part, role);
+function buildIdentityFields(descriptors: readonly Place[], resource: MessageResource): Struct | undefined {
+  const identityFields = descriptors.filter(({ role }) => role !== undefined && role !== 'error');
+  const identityEntries = identityFields.flatMap(({ name, role }) => {
+    const value = getValueByRole(resource, role);
     return value === undefined ? [] : [[name, value] as const];
   });
   // A topic is identified by its name or its id.
-  const isKnown = known.length > 0 && roles.every(({ role }) => isTopic(role) || valueOf(part, role) !== undefined);
-  return isKnown ? Object.fromEntries(known) : undefined;
+  const isIdentified =
+    identityEntries.length > 0 &&
+    identityFields.every(({ role }) => isTopicRole(role) || getValueByRole(resource, role) !== undefined);
+  return isIdentified ? Object.fromEntries(identityEntries) : undefined;
 }
 
-const isTopic = (role: Place['role']): boolean => role === 'topic' || role === 'topicId';
+const isTopicRole = (role: Place['role']): boolean => role === 'topic' || role === 'topicId';
 
-function isOf(entry: Struct, places: readonly Place[], part: Part): boolean {
-  const roles = places.filter(({ role }) => role !== undefined && role !== 'error');
-  const same = ({ name, role }: Place): boolean => entry[name] !== undefined && entry[name] === valueOf(part, role);
-  const topics = roles.filter(({ role }) => isTopic(role));
-  return (topics.length === 0 || topics.some(same)) && roles.filter((place) => !topics.includes(place)).every(same);
+function isEntryOfResource(entry: Struct, descriptors: readonly Place[], resource: MessageResource): boolean {
+  const identityFields = descriptors.filter(({ role }) => role !== undefined && role !== 'error');
+  const hasSameValue = ({ name, role }: Place): boolean =>
+    entry[name] !== undefined && entry[name] === getValueByRole(resource, role);
+  const topicFields = identityFields.filter(({ role }) => isTopicRole(role));
+  return (
+    (topicFields.length === 0 || topicFields.some(hasSameValue)) &&
+    identityFields.filter((descriptor) => !topicFields.includes(descriptor)).every(hasSameValue)
+  );
 }
 
-function valueOf(part: Part, role: Place['role']): string | number | undefined {
+function getValueByRole(resource: MessageResource, role: Place['role']): string | number | undefined {
   if (role === undefined || role === 'error') return undefined;
-  return role === 'coordinator' ? (part.groupId ?? part.transactionalId) : part[role];
+  return role === 'coordinator' ? (resource.groupId ?? resource.transactionalId) : resource[role];
 }
 
 /** A null list of topics means all topics. */
-export const asksForAll = ({ topics, groups }: Struct): boolean =>
+export const isAllTopicsRequest = ({ topics, groups }: Struct): boolean =>
   topics === null || (Array.isArray(groups) && groups.some((group) => (group as Struct)['topics'] === null));
 
-export const isWithin = ({ topic, partition, groupId, transactionalId }: FaultScope, part: Part): boolean =>
-  matches(topic, part.topic) &&
-  (partition ?? part.partition) === part.partition &&
-  matches(groupId, part.groupId) &&
-  matches(transactionalId, part.transactionalId);
+export const isWithinScope = ({ topic, partition, groupId, transactionalId }: FaultScope, resource: MessageResource): boolean =>
+  matchesWildcard(topic, resource.topic) &&
+  (partition ?? resource.partition) === resource.partition &&
+  matchesWildcard(groupId, resource.groupId) &&
+  matchesWildcard(transactionalId, resource.transactionalId);

@@ -1,19 +1,19 @@
 /** Compares names with the patterns in the scope of a fault. */
 
 /** In a pattern, `*` stands for any text, or none. Without a pattern, every value matches. */
-export function matches(pattern: string | undefined, value: string | undefined): boolean {
+export function matchesWildcard(pattern: string | undefined, value: string | undefined): boolean {
   if (pattern === undefined || pattern === value) return true;
   if (value === undefined || !pattern.includes('*')) return false;
-  const [start = '', ...middle] = pattern.split('*');
-  const end = middle.pop() ?? '';
-  if (!value.startsWith(start) || !value.endsWith(end)) return false;
-  let position = start.length;
-  for (const part of middle) {
-    const found = value.indexOf(part, position);
-    if (found < 0) return false;
-    position = found + part.length;
+  const [prefix = '', ...middleParts] = pattern.split('*');
+  const suffix = middleParts.pop() ?? '';
+  if (!value.startsWith(prefix) || !value.endsWith(suffix)) return false;
+  let position = prefix.length;
+  for (const part of middleParts) {
+    const matchIndex = value.indexOf(part, position);
+    if (matchIndex < 0) return false;
+    position = matchIndex + part.length;
   }
-  return position + end.length <= value.length;
+  return position + suffix.length <= value.length;
 }
 
 interface ClientScope {
@@ -21,5 +21,5 @@ interface ClientScope {
   readonly notClientId?: string | undefined;
 }
 
-export const isOfClient = ({ clientId, notClientId }: ClientScope, sender: string): boolean =>
-  matches(clientId, sender) && (notClientId === undefined || !matches(notClientId, sender));
+export const matchesClientScope = ({ clientId, notClientId }: ClientScope, senderClientId: string): boolean =>
+  matchesWildcard(clientId, senderClientId) && (notClientId === undefined || !matchesWildcard(notClientId, senderClientId));

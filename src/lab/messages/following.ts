@@ -6,53 +6,59 @@ import { endOf, type Found, type Isolation, type ReadablePartition, recordsIn } 
 import { Refusal } from '../../wire/refusal.ts';
 import { within } from '../../world/pause.ts';
 import { Slices } from '../../world/slices.ts';
-import { attempt, existingTopic, listOfIndexes, type ReadableTopic, type Source } from '../sources/source.ts';
+import {
+  tryReadSource,
+  getReadableTopicOrThrow,
+  toPartitionIndexList,
+  type ReadableTopic,
+  type InspectionSource,
+} from '../sources/source.ts';
 
 /** Grants amounts below an equal share in full, and shares the rest equally. */
-export function sharesOf(wanted: readonly number[], most: number): readonly number[] {
-  const shares = wanted.map(() => 0);
-  let left = most;
-  let others = wanted.length;
-  for (const [index, amount] of [...wanted.entries()].sort(([, a], [, b]) => a - b)) {
-    const share = Math.min(amount, Math.floor(left / others--));
+export function allocateFairShares(requestedAmounts: readonly number[], maxTotal: number): readonly number[] {
+  const shares = requestedAmounts.map(() => 0);
+  let remainingAmount = maxTotal;
+  let remainingRequesters = requestedAmounts.length;
+  for (const [index, amount] of [...requestedAmounts.entries()].sort(([, a], [, b]) => a - b)) {
+    const share = Math.min(amount, Math.floor(remainingAmount / remainingRequesters--));
     shares[index] = share;
-    left -= share;
+    remainingAmount -= share;
   }
   return shares;
 }
 
-/** A batch of `foundLater` ends when its records need this much memory. */
-const MAX_FOUND_BYTES = 8 * 1024 * 1024;
+/** A batch of `tailRecords` ends when its records need this much memory. */
+const MAX_BATCH_BYTES = 8 * 1024 * 1024;
 
-export interface FoundPart {
-  /** Only with `isByLeader`. */
+export interface TailBatchPart {
+  /** Only with `shouldGroupByLeader`. */
   readonly leaderId: number | undefined;
-  readonly found: Found[];
-  skipped: number;
+  readonly records: Found[];
+  skippedCount: number;
 }
 
-export interface FoundBatch {
+export interface TailBatch {
   /** The records of all parts. */
-  readonly found: readonly Found[];
-  readonly parts: readonly FoundPart[];
+  readonly records: readonly Found[];
+  readonly parts: readonly TailBatchPart[];
   readonly workMs: number;
 }
 
-const NOTHING: FoundBatch = { found: [], parts: [], workMs: 0 };
+const EMPTY_BATCH: TailBatch = { records: [], parts: [], workMs: 0 };
 
-export interface FollowOptions {
+export interface TailRecordsOptions {
   readonly partition?: number | readonly number[] | undefined;
   /** The first offset in each partition that exists at the start. Default: only new records. */
   readonly from?: number | undefined;
   /** Without `from`, the records from this offset of a partition on count as new, even if they are already readable. */
-  readonly latestStartOf?: (index: number) => number;
+  readonly getMaxStartOffset?: (index: number) => number;
   readonly isolation?: Isolation | undefined;
   /** The maximum number of records in a part. If there are more new records, the part contains the newest ones. */
-  readonly most?: number | undefined;
+  readonly maxRecordsPerPart?: number | undefined;
   /** True: a batch has a part for each leader. Default: one part. */
-  readonly isByLeader?: boolean;
+  readonly shouldGroupByLeader?: boolean;
   /** True if each broker of a cluster is followed by itself: the records that other leaders have taken are left to them. */
-  readonly isOfEachBroker?: boolean;
+  readonly isTailedPerBroker?: boolean;
   readonly signal?: AbortSignal | undefined;
 }
 
@@ -60,40 +66,55 @@ export interface FollowOptions {
  * Yields new records. The first batch is empty, and shows that all records written from now on will follow. Records that
  * exceed the memory of a batch follow in the next one.
  */
-export async function* foundLater(source: Source, topic: string, options: FollowOptions): AsyncGenerator<FoundBatch> {
-  const { partition, isolation = 'read_committed', signal, from, latestStartOf = () => Number.POSITIVE_INFINITY } = options;
-  const followed = { ...source, topic: source.topicWithResets ?? source.topic };
-  const first = await existingTopic(followed, topic, partition);
-  const starts = first.partitions.map((one) => {
-    const offset = from ?? Math.min(endOf(one, isolation), latestStartOf(one.index));
-    return [one.index, { offset, leaderEpoch: one.leaderEpoch, leastOffset: from ?? 0 }] as const;
+export async function* tailRecords(
+  source: InspectionSource,
+  topic: string,
+  options: TailRecordsOptions,
+): AsyncGenerator<TailBatch> {
+  const {
+    partition,
+    isolation = 'read_committed',
+    signal,
+    from: fromOffset,
+    getMaxStartOffset = () => Number.POSITIVE_INFINITY,
+  } = options;
+  const resetAwareSource = { ...source, getTopic: source.getTopicWithResetInfo ?? source.getTopic };
+  const initialTopic = await getReadableTopicOrThrow(resetAwareSource, topic, partition);
+  const startPositions = initialTopic.partitions.map((topicPartition) => {
+    const offset = fromOffset ?? Math.min(endOf(topicPartition, isolation), getMaxStartOffset(topicPartition.index));
+    return [topicPartition.index, { offset, leaderEpoch: topicPartition.leaderEpoch, leastOffset: fromOffset ?? 0 }] as const;
   });
-  let cursor: Cursor = { topic: first, first, resetNumber: first.resetNumber ?? 0, places: new Map(starts) };
+  let cursor: Cursor = {
+    topic: initialTopic,
+    initialTopic,
+    resetNumber: initialTopic.resetNumber ?? 0,
+    positionsByPartition: new Map(startPositions),
+  };
   const changes = new ChangeSignal(signal);
-  yield NOTHING;
+  yield EMPTY_BATCH;
   while (signal?.aborted !== true) {
     changes.reset();
     const unwatch = source.watch?.({ topic }, changes);
-    let batch = NOTHING;
+    let batch = EMPTY_BATCH;
     try {
-      const read = await attempt(source, async () => {
-        const current = await followed.topic(topic, listOfIndexes(partition));
-        if (current === undefined || current.isBeingReplaced === true) return { cursor, batch };
-        const moved = await cursorIn(current, cursor, options);
-        return { cursor: moved, batch: await readOn(moved, source, options) };
+      const readResult = await tryReadSource(source, async () => {
+        const currentTopic = await resetAwareSource.getTopic(topic, toPartitionIndexList(partition));
+        if (currentTopic === undefined || currentTopic.isBeingReplaced === true) return { cursor, batch };
+        const updatedCursor = await refreshCursor(currentTopic, cursor, options);
+        return { cursor: updatedCursor, batch: await readNextBatch(updatedCursor, source, options) };
       });
-      if (!(read instanceof Refusal)) ({ cursor, batch } = read);
-      if (batch === NOTHING) await within(source.clock, source.pollMs, changes.changed(), undefined);
+      if (!(readResult instanceof Refusal)) ({ cursor, batch } = readResult);
+      if (batch === EMPTY_BATCH) await within(source.clock, source.pollIntervalMs, changes.changed(), undefined);
     } catch (error) {
       if (options.signal?.aborted !== true) throw error;
     } finally {
       unwatch?.();
     }
-    if (batch !== NOTHING) yield batch;
+    if (batch !== EMPTY_BATCH) yield batch;
   }
 }
 
-interface Place {
+interface ReadPosition {
   readonly offset: number;
   /** The latest epoch whose log is known to have the records that were read. */
   readonly leaderEpoch: number;
@@ -103,110 +124,136 @@ interface Place {
 interface Cursor {
   readonly topic: ReadableTopic;
   /** The topic at the start, until it is replaced. */
-  readonly first: ReadableTopic | undefined;
+  readonly initialTopic: ReadableTopic | undefined;
   /** The highest so far, because a source forgets a reset while the brokers that know of it are unavailable. */
   readonly resetNumber: number;
   /** The next record by partition, in the order in which they are read. */
-  readonly places: Map<number, Place>;
+  readonly positionsByPartition: Map<number, ReadPosition>;
 }
 
 /** Returns a copy, so that a read that fails loses no records. */
-async function cursorIn(topic: ReadableTopic, before: Cursor, options: FollowOptions): Promise<Cursor> {
-  const resetNumber = Math.max(topic.resetNumber ?? 0, before.resetNumber);
-  const isReplaced = topic.id !== before.topic.id || resetNumber > before.resetNumber;
+async function refreshCursor(topic: ReadableTopic, previousCursor: Cursor, options: TailRecordsOptions): Promise<Cursor> {
+  const resetNumber = Math.max(topic.resetNumber ?? 0, previousCursor.resetNumber);
+  const isReplaced = topic.id !== previousCursor.topic.id || resetNumber > previousCursor.resetNumber;
   const cursor = {
     topic,
     resetNumber,
-    first: isReplaced ? undefined : before.first,
-    places: new Map(isReplaced ? [] : before.places),
+    initialTopic: isReplaced ? undefined : previousCursor.initialTopic,
+    positionsByPartition: new Map(isReplaced ? [] : previousCursor.positionsByPartition),
   };
-  for (const one of topic.partitions) {
-    const known = cursor.places.get(one.index);
-    const place = await (known === undefined ? firstPlaceIn(one, cursor, options) : validated(known, one, one.leaderEpoch));
-    const mayFollowOtherLeader = known === undefined || one.leaderEpoch > known.leaderEpoch + 1;
-    const ownOffset = options.isOfEachBroker === true && mayFollowOtherLeader ? (one.epochStartOffset ?? 0) : 0;
-    cursor.places.set(one.index, { ...place, offset: Math.max(place.offset, ownOffset) });
+  for (const partition of topic.partitions) {
+    const previousPosition = cursor.positionsByPartition.get(partition.index);
+    const position = await (previousPosition === undefined
+      ? resolveInitialPosition(partition, cursor, options)
+      : validatePosition(previousPosition, partition, partition.leaderEpoch));
+    const mayFollowOtherLeader = previousPosition === undefined || partition.leaderEpoch > previousPosition.leaderEpoch + 1;
+    const leadershipStartOffset =
+      options.isTailedPerBroker === true && mayFollowOtherLeader ? (partition.epochStartOffset ?? 0) : 0;
+    cursor.positionsByPartition.set(partition.index, { ...position, offset: Math.max(position.offset, leadershipStartOffset) });
   }
   return cursor;
 }
 
 /** For a partition that is new, or had no leader at the start. */
-async function firstPlaceIn(partition: ReadablePartition, { topic, first }: Cursor, options: FollowOptions): Promise<Place> {
+async function resolveInitialPosition(
+  partition: ReadablePartition,
+  { topic, initialTopic }: Cursor,
+  options: TailRecordsOptions,
+): Promise<ReadPosition> {
   const { index, leaderEpoch, epochStartOffset } = partition;
-  const { from, isolation = 'read_committed' } = options;
-  if (first === undefined || index >= first.partitionCount)
-    return { offset: topic.resetOffsetOf?.(index) ?? 0, leaderEpoch, leastOffset: 0 };
-  const offset = from ?? epochStartOffset ?? endOf(partition, isolation);
-  const place = { offset, leaderEpoch: first.leaderEpochs?.[index] ?? leaderEpoch, leastOffset: from ?? 0 };
-  return validated(place, partition, leaderEpoch);
+  const { from: fromOffset, isolation = 'read_committed' } = options;
+  if (initialTopic === undefined || index >= initialTopic.partitionCount)
+    return { offset: topic.getEndOffsetAtReset?.(index) ?? 0, leaderEpoch, leastOffset: 0 };
+  const offset = fromOffset ?? epochStartOffset ?? endOf(partition, isolation);
+  const position = { offset, leaderEpoch: initialTopic.leaderEpochs?.[index] ?? leaderEpoch, leastOffset: fromOffset ?? 0 };
+  return validatePosition(position, partition, leaderEpoch);
 }
 
 /** Moves back to the offset at which the log was truncated, as a consumer does in a new leader epoch (KIP-320). */
-async function validated(place: Place, partition: ReadablePartition, leaderEpoch: number): Promise<Place> {
-  if (!isBefore(place, leaderEpoch)) return place;
-  const end = await partition.endOfEpoch(place.leaderEpoch);
-  return { ...place, leaderEpoch, offset: end < 0 ? place.offset : Math.min(place.offset, Math.max(end, place.leastOffset)) };
+async function validatePosition(
+  position: ReadPosition,
+  partition: ReadablePartition,
+  leaderEpoch: number,
+): Promise<ReadPosition> {
+  if (!isFromEarlierEpoch(position, leaderEpoch)) return position;
+  const epochEndOffset = await partition.endOfEpoch(position.leaderEpoch);
+  return {
+    ...position,
+    leaderEpoch,
+    offset: epochEndOffset < 0 ? position.offset : Math.min(position.offset, Math.max(epochEndOffset, position.leastOffset)),
+  };
 }
 
-const isBefore = (place: Place, leaderEpoch: number): boolean => place.leaderEpoch >= 0 && place.leaderEpoch < leaderEpoch;
+const isFromEarlierEpoch = (position: ReadPosition, leaderEpoch: number): boolean =>
+  position.leaderEpoch >= 0 && position.leaderEpoch < leaderEpoch;
 
-interface Unread {
+interface UnreadRange {
   readonly partition: ReadablePartition;
-  readonly place: Place;
-  readonly to: number;
+  readonly position: ReadPosition;
+  readonly endOffset: number;
 }
 
-function unreadAt({ topic, places }: Cursor, isolation: Isolation): readonly Unread[] {
-  const led = new Map(topic.partitions.map((one) => [one.index, one]));
-  return [...places].flatMap(([index, place]) => {
-    const partition = led.get(index);
-    const to = partition?.isLeader === true ? endOf(partition, isolation) : place.offset;
-    return partition !== undefined && to > place.offset ? [{ partition, place, to }] : [];
+function findUnreadRanges({ topic, positionsByPartition }: Cursor, isolation: Isolation): readonly UnreadRange[] {
+  const partitionsByIndex = new Map(topic.partitions.map((partition) => [partition.index, partition]));
+  return [...positionsByPartition].flatMap(([index, position]) => {
+    const partition = partitionsByIndex.get(index);
+    const endOffset = partition?.isLeader === true ? endOf(partition, isolation) : position.offset;
+    return partition !== undefined && endOffset > position.offset ? [{ partition, position, endOffset }] : [];
   });
 }
 
-async function readOn(cursor: Cursor, { clock }: Source, options: FollowOptions): Promise<FoundBatch> {
-  const { isolation = 'read_committed', most = Number.POSITIVE_INFINITY, isByLeader = false } = options;
-  const pace = new Slices(clock, { areItemsLarge: true });
+async function readNextBatch(cursor: Cursor, { clock }: InspectionSource, options: TailRecordsOptions): Promise<TailBatch> {
+  const { isolation = 'read_committed', maxRecordsPerPart = Number.POSITIVE_INFINITY, shouldGroupByLeader = false } = options;
+  const timeSlicer = new Slices(clock, { areItemsLarge: true });
   const startedMs = clock.monotonic();
   let bytes = 0;
-  const read = async ({ partition, place, to }: Unread, share: number, part: FoundPart): Promise<Place> => {
-    let offset = to - share;
-    part.skipped += offset - place.offset;
-    for await (const one of whileLed(partition, recordsIn(partition, { from: offset, to }, isolation, pace))) {
+  const readRange = async (
+    { partition, position, endOffset }: UnreadRange,
+    share: number,
+    part: TailBatchPart,
+  ): Promise<ReadPosition> => {
+    let offset = endOffset - share;
+    part.skippedCount += offset - position.offset;
+    for await (const locatedRecord of readWhileLeader(
+      partition,
+      recordsIn(partition, { from: offset, to: endOffset }, isolation, timeSlicer),
+    )) {
       // The log may be ahead of the metadata.
-      const { partitionLeaderEpoch } = one.batch;
-      if (isBefore(place, partitionLeaderEpoch)) return validated({ ...place, offset }, partition, partitionLeaderEpoch);
-      part.found.push(one);
-      offset = one.record.offset + 1;
-      bytes += memoryOf(one.record);
-      if (bytes >= MAX_FOUND_BYTES) return { ...place, offset };
+      const { partitionLeaderEpoch } = locatedRecord.batch;
+      if (isFromEarlierEpoch(position, partitionLeaderEpoch))
+        return validatePosition({ ...position, offset }, partition, partitionLeaderEpoch);
+      part.records.push(locatedRecord);
+      offset = locatedRecord.record.offset + 1;
+      bytes += memoryOf(locatedRecord.record);
+      if (bytes >= MAX_BATCH_BYTES) return { ...position, offset };
     }
-    return { ...place, offset: partition.isLeader ? to : offset };
+    return { ...position, offset: partition.isLeader ? endOffset : offset };
   };
-  const parts: FoundPart[] = [];
-  const groups = groupedBy(unreadAt(cursor, isolation), ({ partition }) => (isByLeader ? partition.leaderId : undefined));
-  for (const [leaderId, unread] of groups) {
-    const part: FoundPart = { leaderId, found: [], skipped: 0 };
-    const shares = sharesOf(
-      unread.map(({ place, to }) => to - place.offset),
-      most,
+  const parts: TailBatchPart[] = [];
+  const rangesByLeader = groupedBy(findUnreadRanges(cursor, isolation), ({ partition }) =>
+    shouldGroupByLeader ? partition.leaderId : undefined,
+  );
+  for (const [leaderId, unreadRanges] of rangesByLeader) {
+    const part: TailBatchPart = { leaderId, records: [], skippedCount: 0 };
+    const shares = allocateFairShares(
+      unreadRanges.map(({ position, endOffset }) => endOffset - position.offset),
+      maxRecordsPerPart,
     );
-    for (const [index, one] of unread.entries()) {
-      if (bytes >= MAX_FOUND_BYTES) break;
-      const place = await read(one, shares[index] ?? 0, part);
+    for (const [index, range] of unreadRanges.entries()) {
+      if (bytes >= MAX_BATCH_BYTES) break;
+      const position = await readRange(range, shares[index] ?? 0, part);
       // Moves the partition to the end, so that it does not starve the others.
-      if (bytes >= MAX_FOUND_BYTES) cursor.places.delete(one.partition.index);
-      cursor.places.set(one.partition.index, place);
+      if (bytes >= MAX_BATCH_BYTES) cursor.positionsByPartition.delete(range.partition.index);
+      cursor.positionsByPartition.set(range.partition.index, position);
     }
-    if (part.found.length > 0 || part.skipped > 0) parts.push(part);
+    if (part.records.length > 0 || part.skippedCount > 0) parts.push(part);
   }
-  if (parts.length === 0) return NOTHING;
-  return { found: parts.flatMap(({ found }) => found), parts, workMs: clock.monotonic() - startedMs };
+  if (parts.length === 0) return EMPTY_BATCH;
+  return { records: parts.flatMap(({ records }) => records), parts, workMs: clock.monotonic() - startedMs };
 }
 
 /** A reset may delete the partition while it is being read. */
-async function* whileLed(partition: ReadablePartition, records: AsyncIterable<Found>): AsyncGenerator<Found> {
+async function* readWhileLeader(partition: ReadablePartition, records: AsyncIterable<Found>): AsyncGenerator<Found> {
   try {
     yield* records;
   } catch (error) {

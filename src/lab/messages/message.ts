@@ -21,29 +21,29 @@ export interface Message {
   readonly headerBytes: readonly RecordHeader[];
 }
 
-const textOf = (bytes: Buffer | null): string | null => bytes && bytes.toString();
+const toNullableString = (bytes: Buffer | null): string | null => bytes && bytes.toString();
 /** Copies the bytes, because a view would keep the whole buffer of the read in memory. */
-const copied = (bytes: Buffer | null): Buffer | null => bytes && Buffer.from(bytes);
+const copyBytes = (bytes: Buffer | null): Buffer | null => bytes && Buffer.from(bytes);
 
-export function messageOf({ partition, record }: Found): Message {
+export function toMessage({ partition, record }: Found): Message {
   const { offset, timestamp } = record;
-  const shown = {
+  const enumerableFields = {
     partition,
     offset,
     timestamp,
-    key: textOf(record.key),
-    value: textOf(record.value),
-    headers: headersOf(record.headers),
+    key: toNullableString(record.key),
+    value: toNullableString(record.value),
+    headers: decodeHeaders(record.headers),
   };
-  return Object.defineProperties(shown, {
-    keyBytes: { value: copied(record.key) },
-    valueBytes: { value: copied(record.value) },
-    headerBytes: { value: record.headers.map(({ key, value }) => ({ key, value: copied(value) })) },
+  return Object.defineProperties(enumerableFields, {
+    keyBytes: { value: copyBytes(record.key) },
+    valueBytes: { value: copyBytes(record.value) },
+    headerBytes: { value: record.headers.map(({ key, value }) => ({ key, value: copyBytes(value) })) },
   }) as Message;
 }
 
-function headersOf(headers: readonly RecordHeader[]): Message['headers'] {
-  const byKey = new Map<string, (string | null)[]>();
-  for (const { key, value } of headers) appendTo(byKey, key, textOf(value));
-  return Object.fromEntries([...byKey].map(([key, values]) => [key, values.length === 1 ? (values[0] ?? null) : values]));
+function decodeHeaders(headers: readonly RecordHeader[]): Message['headers'] {
+  const valuesByKey = new Map<string, (string | null)[]>();
+  for (const { key, value } of headers) appendTo(valuesByKey, key, toNullableString(value));
+  return Object.fromEntries([...valuesByKey].map(([key, values]) => [key, values.length === 1 ? (values[0] ?? null) : values]));
 }

@@ -7,7 +7,7 @@ import type { Cause, Explanation } from '../../inspect/explain/cause.ts';
 import type { Question } from '../../inspect/explain/question.ts';
 import type { Clock } from '../../world/clock.ts';
 import { within } from '../../world/pause.ts';
-import { RANKS, type ReportParts } from './text.ts';
+import { CAUSE_RANKS, type ReportParts } from './text.ts';
 
 export interface Explainer {
   readonly kafka: Kafka;
@@ -17,69 +17,70 @@ export interface Explainer {
   /** Whether another part of the report has this sentence. */
   isReported(cause: string): boolean;
   /** Whether a request of the test has named the topic. */
-  isUsed(topic: string): boolean;
+  isTopicUsed(topic: string): boolean;
 }
 
 export const DEFAULT_EXPLAIN_MS = 2000;
 /** The time for the last explanation, which may wait for a broker that does not respond. */
 const GRACE_MS = 15_000;
-const MOST_TOPICS = 20;
+const MAX_TOPICS = 20;
 
 /** Never rejects. */
-export function likelyCause(explainer: Explainer, explainMs = DEFAULT_EXPLAIN_MS): Promise<Partial<ReportParts>> {
+export function findLikelyCause(explainer: Explainer, explainMs = DEFAULT_EXPLAIN_MS): Promise<Partial<ReportParts>> {
   if (explainMs <= 0) return Promise.resolve({});
-  const search = bestCause(explainer, explainMs).then((causes) => ({ causes }), gapOf);
-  return within(explainer.clock, explainMs + GRACE_MS, search, gapOf('the explanation takes too long'));
+  const search = searchBestCause(explainer, explainMs).then((causes) => ({ causes }), toReportGap);
+  return within(explainer.clock, explainMs + GRACE_MS, search, toReportGap('the explanation takes too long'));
 }
 
-export const gapOf = (error: unknown): Partial<ReportParts> => ({ gaps: [messageOf(error)] });
+export const toReportGap = (error: unknown): Partial<ReportParts> => ({ gaps: [messageOf(error)] });
 
-async function bestCause(explainer: Explainer, explainMs: number): Promise<ReportParts['causes']> {
+async function searchBestCause(explainer: Explainer, explainMs: number): Promise<ReportParts['causes']> {
   const { clock } = explainer;
-  const rounds = await questionsOf(explainer);
-  const endMs = clock.monotonic() + explainMs;
-  let best: ReportParts['causes'] = [];
+  const rounds = await buildQuestionRounds(explainer);
+  const deadlineMs = clock.monotonic() + explainMs;
+  let bestCauses: ReportParts['causes'] = [];
   for (const [round, questions] of rounds.entries()) {
     for (const question of questions) {
-      if (clock.monotonic() > endMs) return best;
+      if (clock.monotonic() > deadlineMs) return bestCauses;
       const { group, topic } = question;
       const explanation = await explainer.explain(question);
-      const [first] = explanation.causes;
+      const [firstCause] = explanation.causes;
       // Guesses about a topic fit many topics that work.
-      if (first === undefined || (first.basis === 'guess' && topic !== undefined)) continue;
-      if (explainer.isReported(first.cause)) return [];
-      const rank = rankOf(first, explanation, topic === undefined || explainer.isUsed(topic)) + round;
+      if (firstCause === undefined || (firstCause.basis === 'guess' && topic !== undefined)) continue;
+      if (explainer.isReported(firstCause.cause)) return [];
+      const rank = rankCause(firstCause, explanation, topic === undefined || explainer.isTopicUsed(topic)) + round;
       const subject = topic === undefined ? `Group ${group}` : `Topic ${topic}`;
-      if (best.every((one) => rank < one.rank)) best = [{ rank, text: `${subject}: ${sentencesOf(first)}` }];
+      if (bestCauses.every((rankedCause) => rank < rankedCause.rank))
+        bestCauses = [{ rank, text: `${subject}: ${formatCause(firstCause)}` }];
       // A further group would take seconds.
-      if (rank < RANKS.symptom || topic === undefined) return best;
+      if (rank < CAUSE_RANKS.symptom || topic === undefined) return bestCauses;
     }
-    if (best.some(({ rank }) => rank < RANKS.unused)) break;
+    if (bestCauses.some(({ rank }) => rank < CAUSE_RANKS.unused)) break;
   }
-  return best;
+  return bestCauses;
 }
 
-function rankOf({ basis, cause }: Cause, { doubt, text }: Explanation, isUsed: boolean): number {
+function rankCause({ basis, cause }: Cause, { doubt, text }: Explanation, isTopicUsed: boolean): number {
   const isHealthy = text === `${cause}.`;
-  if (basis !== 'seen' || (doubt === undefined && !isHealthy)) return RANKS[basis];
-  return isUsed ? RANKS.symptom : RANKS.unused;
+  if (basis !== 'seen' || (doubt === undefined && !isHealthy)) return CAUSE_RANKS[basis];
+  return isTopicUsed ? CAUSE_RANKS.symptom : CAUSE_RANKS.unused;
 }
 
 /** Groups without members come last, because most tests have closed their consumers when they fail. */
-async function questionsOf(explainer: Explainer): Promise<readonly (readonly Question[])[]> {
+async function buildQuestionRounds(explainer: Explainer): Promise<readonly (readonly Question[])[]> {
   const { kafka } = explainer;
   const { groups } = await groupSummaries(kafka);
   const topics = (await topicsOf(kafka))
     .filter(({ isInternal }) => !isInternal)
-    .sort((a, b) => Number(explainer.isUsed(b.name)) - Number(explainer.isUsed(a.name)));
+    .sort((a, b) => Number(explainer.isTopicUsed(b.name)) - Number(explainer.isTopicUsed(a.name)));
   return [
     groups.filter(({ members }) => members > 0).map(({ groupId }) => ({ group: groupId })),
-    topics.slice(0, MOST_TOPICS).map(({ name }) => ({ topic: name })),
+    topics.slice(0, MAX_TOPICS).map(({ name }) => ({ topic: name })),
     groups.filter(({ members, lag }) => members === 0 && (lag ?? 0) > 0).map(({ groupId }) => ({ group: groupId })),
   ];
 }
 
-function sentencesOf({ basis, cause, evidence, possibilities = [], remedy }: Cause): string {
-  const first = basis === 'guess' ? `A guess: ${cause}` : cause;
-  return `${[first, evidence, ...possibilities.map((one) => `Possibly: ${one}`), remedy].join('. ')}.`;
+function formatCause({ basis, cause, evidence, possibilities = [], remedy }: Cause): string {
+  const headline = basis === 'guess' ? `A guess: ${cause}` : cause;
+  return `${[headline, evidence, ...possibilities.map((possibility) => `Possibly: ${possibility}`), remedy].join('. ')}.`;
 }

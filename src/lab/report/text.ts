@@ -3,9 +3,9 @@ import { shownLines, shownText } from '../../basics/control-characters.ts';
 import { groupedBy } from '../../basics/grouped-by.ts';
 import { counted } from '../../basics/plural.ts';
 import { some } from '../../inspect/explain/cause.ts';
-import type { Outcome } from '../worst-case/races.ts';
+import type { RaceOutcome } from '../worst-case/races.ts';
 
-interface ReportedRace extends Pick<Outcome, 'suspicion' | 'evidence'> {
+interface ReportedRace extends Pick<RaceOutcome, 'suspicion' | 'evidence'> {
   readonly timeMs: number;
   readonly delay: string;
   readonly clientId: string;
@@ -27,91 +27,98 @@ export interface ReportParts {
   readonly gaps: readonly string[];
 }
 
-export interface Report extends ReportParts {
+export interface TestFailureReport extends ReportParts {
   readonly text: string;
 }
 
-export const SUSPICIONS: readonly Outcome['suspicion'][] = ['likely', 'possible', 'unlikely'];
+export const SUSPICION_LEVELS: readonly RaceOutcome['suspicion'][] = ['likely', 'possible', 'unlikely'];
 
 /** The lowest rank of each kind of cause. A `symptom` has no certain reason. `unused`: no request has named its topic. */
-export const RANKS = { told: 0, seen: 10, symptom: 20, guess: 30, unused: 40 } as const;
+export const CAUSE_RANKS = { told: 0, seen: 10, symptom: 20, guess: 30, unused: 40 } as const;
 
-export const MOST_ERRORS = 5;
-const MOST_RACES = 4;
-const MOST_FAULTS = 10;
-const MOST_DENIALS = 5;
+export const MAX_REPORTED_ERRORS = 5;
+const MAX_RACES = 4;
+const MAX_FAULTS = 10;
+const MAX_DENIALS = 5;
 
-export function reportOf(all: readonly Partial<ReportParts>[]): Report {
-  const faults = groupedBy(
-    all.flatMap((one) => one.faults ?? []),
+export function mergeReportParts(partialReports: readonly Partial<ReportParts>[]): TestFailureReport {
+  const faultsByText = groupedBy(
+    partialReports.flatMap((partialReport) => partialReport.faults ?? []),
     ({ text }) => text,
   );
   const parts: ReportParts = {
     // The coordinator of a group knows the most.
-    reset: all.map(({ reset = '' }) => reset).sort((a, b) => b.length - a.length)[0] ?? '',
-    faults: Array.from(faults, ([text, same]) => ({ text, hits: same.reduce((sum, { hits }) => sum + hits, 0) })),
-    races: all.flatMap(({ races = [] }) => races).sort((a, b) => b.timeMs - a.timeMs),
-    errors: all
+    reset: partialReports.map(({ reset = '' }) => reset).sort((a, b) => b.length - a.length)[0] ?? '',
+    faults: Array.from(faultsByText, ([text, equalFaults]) => ({
+      text,
+      hits: equalFaults.reduce((sum, { hits }) => sum + hits, 0),
+    })),
+    races: partialReports.flatMap(({ races = [] }) => races).sort((a, b) => b.timeMs - a.timeMs),
+    errors: partialReports
       .flatMap(({ errors = [] }) => errors)
       .sort((a, b) => a.timeMs - b.timeMs)
-      .slice(-MOST_ERRORS),
-    denials: [...new Set(all.flatMap(({ denials = [] }) => denials))],
-    causes: all.flatMap(({ causes = [] }) => causes).sort((a, b) => a.rank - b.rank),
-    gaps: [...new Set(all.flatMap(({ gaps = [] }) => gaps))],
+      .slice(-MAX_REPORTED_ERRORS),
+    denials: [...new Set(partialReports.flatMap(({ denials = [] }) => denials))],
+    causes: partialReports.flatMap(({ causes = [] }) => causes).sort((a, b) => a.rank - b.rank),
+    gaps: [...new Set(partialReports.flatMap(({ gaps = [] }) => gaps))],
   };
-  const shown = { ...parts, causes: parts.causes.filter(({ rank }) => rank < rankLimitOf(parts)) };
-  return { text: textOf(shown), ...shown };
+  const visibleParts = { ...parts, causes: parts.causes.filter(({ rank }) => rank < computeRankLimit(parts)) };
+  return { text: formatReport(visibleParts), ...visibleParts };
 }
 
 /** From this rank on, the other parts explain the failure better than a cause does. */
-function rankLimitOf({ reset, faults, races, errors, denials }: ReportParts): number {
-  const hasRace = (wanted: Outcome['suspicion']): boolean => races.some(({ suspicion }) => suspicion === wanted);
-  if (hasRace('likely')) return RANKS.symptom;
+function computeRankLimit({ reset, faults, races, errors, denials }: ReportParts): number {
+  const hasRace = (level: RaceOutcome['suspicion']): boolean => races.some(({ suspicion }) => suspicion === level);
+  if (hasRace('likely')) return CAUSE_RANKS.symptom;
   return hasRace('possible') || reset !== '' || errors.length + denials.length > 0 || faults.some(({ hits }) => hits > 0)
-    ? RANKS.unused
+    ? CAUSE_RANKS.unused
     : Infinity;
 }
 
-function textOf({ reset, faults, races, errors, denials, causes, gaps }: ReportParts): string {
+function formatReport({ reset, faults, races, errors, denials, causes, gaps }: ReportParts): string {
   const faultLines = faults.map(({ text, hits }) => `${text}; it hit ${hits === 0 ? 'no request' : counted(hits, 'request')}`);
   const paragraphs = [
     reset,
-    list('The faults that were injected:', atMost(MOST_FAULTS, faultLines)),
-    list('The delays of the worst case that clients met:', raceLines(races).map(shownText)),
-    list(
+    formatList('The faults that were injected:', truncateLines(MAX_FAULTS, faultLines)),
+    formatList('The delays of the worst case that clients met:', formatRaceLines(races).map(shownText)),
+    formatList(
       'The last errors that clients received:',
       errors.map(({ text }) => shownText(text)),
     ),
-    list('The ACLs have refused clients:', atMost(MOST_DENIALS, denials)),
+    formatList('The ACLs have refused clients:', truncateLines(MAX_DENIALS, denials)),
     causes[0]?.text ?? '',
-    list('This report may be incomplete:', gaps),
+    formatList('This report may be incomplete:', gaps),
   ];
-  return shownLines(paragraphs.filter((one) => one !== '').join('\n\n'));
+  return shownLines(paragraphs.filter((paragraph) => paragraph !== '').join('\n\n'));
 }
 
-const atMost = (most: number, lines: readonly string[]): readonly string[] =>
-  lines.length > most ? [...lines.slice(0, most), `and ${lines.length - most} more`] : lines;
+const truncateLines = (maxLines: number, lines: readonly string[]): readonly string[] =>
+  lines.length > maxLines ? [...lines.slice(0, maxLines), `and ${lines.length - maxLines} more`] : lines;
 
-const list = (title: string, lines: readonly string[]): string => (lines.length === 0 ? '' : [title, ...lines].join('\n  '));
+const formatList = (title: string, lines: readonly string[]): string =>
+  lines.length === 0 ? '' : [title, ...lines].join('\n  ');
 
 /** Nearly every client meets some delays, so only the suspicious races get sentences: one race for each client and delay. */
-function raceLines(races: readonly ReportedRace[]): readonly string[] {
-  const ordered = SUSPICIONS.flatMap((wanted) => races.filter(({ suspicion }) => suspicion === wanted));
-  const distinct = [...groupedBy(ordered, ({ delay, clientId }) => `${delay} ${clientId}`).values()].flatMap(
-    ([first]) => first ?? [],
+function formatRaceLines(races: readonly ReportedRace[]): readonly string[] {
+  const sortedRaces = SUSPICION_LEVELS.flatMap((level) => races.filter(({ suspicion }) => suspicion === level));
+  const distinctRaces = [...groupedBy(sortedRaces, ({ delay, clientId }) => `${delay} ${clientId}`).values()].flatMap(
+    ([firstRace]) => firstRace ?? [],
   );
-  const suspicious = distinct.filter(({ suspicion }) => suspicion !== 'unlikely');
+  const suspiciousRaces = distinctRaces.filter(({ suspicion }) => suspicion !== 'unlikely');
   return [
-    ...suspicious
-      .slice(0, MOST_RACES)
+    ...suspiciousRaces
+      .slice(0, MAX_RACES)
       .flatMap(({ delay, cause, evidence, remedy }) => [`${delay}: ${cause}. ${evidence}.`, `  ${remedy}.`]),
-    ...summary('Further delays', suspicious.slice(MOST_RACES)),
-    ...summary('Clients went on after these delays', distinct.slice(suspicious.length)),
+    ...summarizeRaces('Further delays', suspiciousRaces.slice(MAX_RACES)),
+    ...summarizeRaces('Clients went on after these delays', distinctRaces.slice(suspiciousRaces.length)),
   ];
 }
 
-function summary(title: string, races: readonly ReportedRace[]): readonly string[] {
-  const clients = groupedBy(races.toReversed(), ({ clientId }) => clientId || 'a client without client.id');
-  const names = Array.from(clients, ([clientId, own]) => `${clientId} (${own.map(({ delay }) => delay).join(', ')})`);
+function summarizeRaces(title: string, races: readonly ReportedRace[]): readonly string[] {
+  const racesByClient = groupedBy(races.toReversed(), ({ clientId }) => clientId || 'a client without client.id');
+  const names = Array.from(
+    racesByClient,
+    ([clientId, clientRaces]) => `${clientId} (${clientRaces.map(({ delay }) => delay).join(', ')})`,
+  );
   return names.length === 0 ? [] : [`${title}: ${some(names)}.`];
 }

@@ -6,21 +6,21 @@ import type { ParsedRequestHeader } from '../../wire/header.ts';
 import { DecodeError } from '../../wire/decode-error.ts';
 import { Reader } from '../../wire/reader.ts';
 import type { Chunk } from '../../world/files.ts';
-import { bodyPosition, type Struct } from '../decoding.ts';
+import { getResponseBodyPosition, type Struct } from '../decoding.ts';
 import { hasSecrets, type Shown, shown } from '../../inspect/shown.ts';
-import { openNotes, type RequestNotes } from './request-notes.ts';
+import { createRequestAnnotations, type RequestAnnotations } from './request-notes.ts';
 
 /** The contents of larger messages are not kept. */
-const MOST_BYTES = 64 * 1024;
-const SIZE_BYTES = 4;
+const MAX_STORED_MESSAGE_BYTES = 64 * 1024;
+const SIZE_PREFIX_BYTES = 4;
 /** Approximate memory of the object without its messages. */
-const OWN_BYTES = 500;
+const OBJECT_OVERHEAD_BYTES = 500;
 /** Positions of the length and the magic byte of a record batch, the bytes up to the end of the length, and the magic. */
-const [BATCH_LENGTH_AT, MAGIC_AT, BEFORE_LENGTH_BYTES, MAGIC] = [8, 16, 12, 2];
+const [BATCH_LENGTH_POSITION, MAGIC_POSITION, LOG_OVERHEAD_BYTES, MAGIC] = [8, 16, 12, 2];
 const LARGE_RECORDS_BYTES = 2048;
 
 /** A message: either its bytes, with the size of each record set in place of its contents, or the decoded message. */
-type Kept = readonly (Buffer | number)[] | { readonly message: Shown } | undefined;
+type StoredMessage = readonly (Buffer | number)[] | { readonly message: Shown } | undefined;
 
 export class RecordedRequest {
   readonly id: number;
@@ -45,10 +45,10 @@ export class RecordedRequest {
   durationMs: number | undefined = undefined;
   /** Approximate size in memory. */
   keptBytes: number;
-  readonly #name: ApiName;
-  readonly #request: Kept;
-  readonly #notes: RequestNotes;
-  #response: Kept;
+  readonly #apiName: ApiName;
+  readonly #request: StoredMessage;
+  readonly #annotations: RequestAnnotations;
+  #response: StoredMessage;
   #error: string | undefined;
 
   /** @internal */
@@ -74,72 +74,73 @@ export class RecordedRequest {
     this.apiVersion = head.apiVersion;
     this.correlationId = head.correlationId;
     this.topics = identity.topics;
-    this.requestBytes = SIZE_BYTES + body.end;
-    this.#name = servedApi.name;
-    this.#notes = openNotes(connection, head.correlationId);
+    this.requestBytes = SIZE_PREFIX_BYTES + body.end;
+    this.#apiName = servedApi.name;
+    this.#annotations = createRequestAnnotations(connection, head.correlationId);
     // The frames of requests with records are too large to keep.
     if (servedApi.name === 'produce' || hasSecrets(servedApi.name)) this.#request = { message: shown(servedApi.name, request) };
-    else if (body.remaining <= MOST_BYTES) this.#request = [Buffer.from(body.buffer.subarray(body.position, body.end))];
-    this.keptBytes = OWN_BYTES + bytesOf(this.#request);
+    else if (body.remaining <= MAX_STORED_MESSAGE_BYTES)
+      this.#request = [Buffer.from(body.buffer.subarray(body.position, body.end))];
+    this.keptBytes = OBJECT_OVERHEAD_BYTES + measureStoredBytes(this.#request);
   }
 
   /** The decoded request; undefined if it was too large to keep. */
   get request(): Shown | undefined {
-    return this.#shown(this.#request, 0, (r) => APIS[this.#name].readRequest(r, this.apiVersion));
+    return this.#decodeMessage(this.#request, 0, (reader) => APIS[this.#apiName].readRequest(reader, this.apiVersion));
   }
 
   /** The decoded response; undefined if there is none, or if it was too large to keep. */
   get response(): Shown | undefined {
-    const position = bodyPosition(APIS[this.#name], this.apiVersion);
-    return this.#shown(this.#response, position, (r) => APIS[this.#name].readResponse(r, this.apiVersion));
+    const position = getResponseBodyPosition(APIS[this.#apiName], this.apiVersion);
+    return this.#decodeMessage(this.#response, position, (reader) => APIS[this.#apiName].readResponse(reader, this.apiVersion));
   }
 
   /** The top-level error of the response, or else the first other one, or `NONE`. Undefined until the request is answered. */
   get error(): string | undefined {
     if (this.#error === undefined && this.durationMs !== undefined) {
       const message = this.response;
-      this.#error = message === undefined ? 'NONE' : errorIn(message);
+      this.#error = message === undefined ? 'NONE' : findFirstErrorName(message);
     }
     return this.#error;
   }
 
   /** With `worstCase`: the name of the delay that the request has met, such as `leader`. */
   get delay(): string | undefined {
-    return this.#notes.race?.delay;
+    return this.#annotations.race?.delay;
   }
 
   /** With `worstCase`: what the delay did to the request, and the remedy. */
   get race(): string | undefined {
-    return this.#notes.race?.text;
+    return this.#annotations.race?.text;
   }
 
   /** @internal */
-  get notes(): RequestNotes {
-    return this.#notes;
+  get annotations(): RequestAnnotations {
+    return this.#annotations;
   }
 
   /** @internal Called once, with the response that the client gets. */
-  answered(answer: ResponseChunks, durationMs: number): void {
+  answered(response: ResponseChunks, durationMs: number): void {
     this.durationMs = durationMs;
-    this.responseBytes = answer?.reduce((sum, { length }) => sum + length, 0) ?? 0;
-    this.#response = answer?.map(keptOf);
-    if (hasSecrets(this.#name)) {
+    this.responseBytes = response?.reduce((sum, { length }) => sum + length, 0) ?? 0;
+    this.#response = response?.map(toStoredChunk);
+    if (hasSecrets(this.#apiName)) {
       const message = this.response;
       this.#response = message === undefined ? undefined : { message };
-    } else if (bytesOf(this.#response) > MOST_BYTES) {
+    } else if (measureStoredBytes(this.#response) > MAX_STORED_MESSAGE_BYTES) {
       this.#error = this.error;
       this.#response = undefined;
     }
-    this.keptBytes += bytesOf(this.#response);
+    this.keptBytes += measureStoredBytes(this.#response);
   }
 
-  #shown(kept: Kept, position: number, read: (r: Reader) => object): Shown | undefined {
-    if (kept === undefined || 'message' in kept) return kept?.message;
-    const whole = Buffer.concat(kept.map((part) => (typeof part === 'number' ? Buffer.alloc(part) : part)));
+  #decodeMessage(storedMessage: StoredMessage, position: number, read: (reader: Reader) => object): Shown | undefined {
+    if (storedMessage === undefined || 'message' in storedMessage) return storedMessage?.message;
+    const messageBytes = Buffer.concat(storedMessage.map((part) => (typeof part === 'number' ? Buffer.alloc(part) : part)));
     try {
-      return shown(this.#name, read(new Reader(whole, position)));
+      return shown(this.#apiName, read(new Reader(messageBytes, position)));
     } catch (error) {
-      // `isRecords` mistook other data for a record batch.
+      // `isLargeRecordBatch` mistook other data for a record batch.
       if (error instanceof DecodeError) return undefined;
       throw error;
     }
@@ -147,32 +148,32 @@ export class RecordedRequest {
 }
 
 /** Copies the bytes, because the memory of messages is reused. */
-function keptOf(chunk: Chunk): Buffer | number {
-  return Buffer.isBuffer(chunk) && !isRecords(chunk) ? Buffer.from(chunk) : chunk.length;
+function toStoredChunk(chunk: Chunk): Buffer | number {
+  return Buffer.isBuffer(chunk) && !isLargeRecordBatch(chunk) ? Buffer.from(chunk) : chunk.length;
 }
 
-const isRecords = (bytes: Buffer): boolean =>
+const isLargeRecordBatch = (bytes: Buffer): boolean =>
   bytes.length >= LARGE_RECORDS_BYTES &&
-  bytes[MAGIC_AT] === MAGIC &&
-  bytes.readInt32BE(BATCH_LENGTH_AT) > 0 &&
-  bytes.readInt32BE(BATCH_LENGTH_AT) <= bytes.length - BEFORE_LENGTH_BYTES;
+  bytes[MAGIC_POSITION] === MAGIC &&
+  bytes.readInt32BE(BATCH_LENGTH_POSITION) > 0 &&
+  bytes.readInt32BE(BATCH_LENGTH_POSITION) <= bytes.length - LOG_OVERHEAD_BYTES;
 
-function bytesOf(kept: Kept): number {
-  if (kept === undefined) return 0;
-  if ('message' in kept) return JSON.stringify(kept.message).length;
-  return kept.reduce<number>((sum, part) => sum + (typeof part === 'number' ? 0 : part.length), 0);
+function measureStoredBytes(storedMessage: StoredMessage): number {
+  if (storedMessage === undefined) return 0;
+  if ('message' in storedMessage) return JSON.stringify(storedMessage.message).length;
+  return storedMessage.reduce<number>((sum, part) => sum + (typeof part === 'number' ? 0 : part.length), 0);
 }
 
-function errorIn(message: Shown): string {
-  const codes = codesIn(message);
-  const code = codes.find((one) => one !== 0) ?? 0;
+function findFirstErrorName(message: Shown): string {
+  const codes = collectErrorCodes(message);
+  const code = codes.find((errorCode) => errorCode !== 0) ?? 0;
   return ERROR_NAMES.get(code) ?? String(code);
 }
 
 /** Returns all error codes in a message, starting with the top-level ones. */
-function codesIn(message: Shown): readonly number[] {
+function collectErrorCodes(message: Shown): readonly number[] {
   if (typeof message !== 'object' || message === null) return [];
-  const inner = Object.values(message).flatMap(codesIn);
-  const own = Object.entries(message).flatMap(([field, value]) => (/errorCode$/i.test(field) ? [Number(value)] : []));
-  return [...own, ...inner];
+  const nestedCodes = Object.values(message).flatMap(collectErrorCodes);
+  const topLevelCodes = Object.entries(message).flatMap(([field, value]) => (/errorCode$/i.test(field) ? [Number(value)] : []));
+  return [...topLevelCodes, ...nestedCodes];
 }

@@ -3,81 +3,90 @@ import type { BrokerServices } from '../../api/context.ts';
 import type { ResponseChunks, MutableConnection } from '../../api/dispatching.ts';
 import { PLACES } from '../../wire/generated/places.ts';
 import type { ParsedRequestHeader } from '../../wire/header.ts';
-import { requestOf, type Struct } from '../decoding.ts';
-import { fetchedBy, isOfBroker } from '../faults/fetches.ts';
-import { sift } from '../faults/parts.ts';
+import { decodeRequestBody, type Struct } from '../decoding.ts';
+import { expandIncrementalFetch, isInterBrokerRequest } from '../faults/fetches.ts';
+import { filterMessageResources } from '../faults/parts.ts';
 import { RecordedRequest } from './recorded-request.ts';
 
 /** Returns undefined for requests between brokers, and for unsupported versions. */
-export function recordedRequest(
+export function createRecordedRequest(
   head: ParsedRequestHeader,
   connection: MutableConnection,
   services: BrokerServices,
-  newId: () => number,
+  allocateId: () => number,
 ): RecordedRequest | undefined {
   const { servedApi, apiVersion } = head;
   if (apiVersion < servedApi.minVersion || apiVersion > servedApi.maxVersion || servedApi.name === 'writeTxnMarkers')
     return undefined;
-  const request = requestOf(head);
-  if (isOfBroker(head, request)) return undefined;
+  const request = decodeRequestBody(head);
+  if (isInterBrokerRequest(head, request)) return undefined;
   const { clock, nodeId } = services;
-  const topics = topicsOf(request, head, services);
-  return new RecordedRequest({ id: newId(), timeMs: clock.now(), nodeId, topics }, head, connection, request);
+  const topics = extractTopics(request, head, services);
+  return new RecordedRequest({ id: allocateId(), timeMs: clock.now(), nodeId, topics }, head, connection, request);
 }
 
-/** Calls `onAnswer` before the client gets the answer. */
-export function whenAnswered(
-  answer: ResponseChunks | Promise<ResponseChunks>,
-  onAnswer: (answer: ResponseChunks) => void,
+/** Calls `onResponse` before the client gets the answer. */
+export function tapResponse(
+  response: ResponseChunks | Promise<ResponseChunks>,
+  onResponse: (response: ResponseChunks) => void,
 ): ResponseChunks | Promise<ResponseChunks> {
-  const report = (one: ResponseChunks): ResponseChunks => {
-    onAnswer(one);
-    return one;
+  const notifyListener = (resolvedResponse: ResponseChunks): ResponseChunks => {
+    onResponse(resolvedResponse);
+    return resolvedResponse;
   };
-  return answer instanceof Promise ? answer.then(report) : report(answer);
+  return response instanceof Promise ? response.then(notifyListener) : notifyListener(response);
 }
 
-function topicsOf(request: Struct, { servedApi, apiVersion }: ParsedRequestHeader, services: BrokerServices): readonly string[] {
+function extractTopics(
+  request: Struct,
+  { servedApi, apiVersion }: ParsedRequestHeader,
+  services: BrokerServices,
+): readonly string[] {
   const topics = new Set<string>();
-  const complete = servedApi.name === 'fetch' ? fetchedBy(request, services) : request;
-  sift(complete, PLACES[servedApi.name].request, { version: apiVersion, names: services.image }, ({ topic }) => {
-    if (topic !== undefined) topics.add(topic);
-    return true;
-  });
+  const fullRequest = servedApi.name === 'fetch' ? expandIncrementalFetch(request, services) : request;
+  filterMessageResources(
+    fullRequest,
+    PLACES[servedApi.name].request,
+    { version: apiVersion, topicLookup: services.image },
+    ({ topic }) => {
+      if (topic !== undefined) topics.add(topic);
+      return true;
+    },
+  );
   return [...topics];
 }
 
 /** Keeps the latest requests. Limits their number and their memory. */
-export class KeptRequests {
-  readonly #most: number;
-  readonly #mostBytes: number;
-  #all: RecordedRequest[] = [];
-  #bytes = 0;
+export class RecentRequestBuffer {
+  readonly #maxCount: number;
+  readonly #maxBytes: number;
+  #requests: RecordedRequest[] = [];
+  #totalBytes = 0;
 
-  constructor(most: number, mostBytes: number) {
-    this.#most = most;
-    this.#mostBytes = mostBytes;
+  constructor(maxCount: number, maxBytes: number) {
+    this.#maxCount = maxCount;
+    this.#maxBytes = maxBytes;
   }
 
   /** The kept requests, newest last. */
-  get all(): readonly RecordedRequest[] {
-    return this.#all;
+  get requests(): readonly RecordedRequest[] {
+    return this.#requests;
   }
 
-  add(one: RecordedRequest): void {
-    this.#all.push(one);
-    this.grow(one.keptBytes);
+  add(request: RecordedRequest): void {
+    this.#requests.push(request);
+    this.addBytesAndEvict(request.keptBytes);
   }
 
   /** Call this function when a kept request takes more memory, because its response was added. */
-  grow(bytes: number): void {
-    this.#bytes += bytes;
-    while (this.#all.length > this.#most || (this.#bytes > this.#mostBytes && this.#all.length > 1))
-      this.#bytes -= this.#all.shift()?.keptBytes ?? 0;
+  addBytesAndEvict(bytes: number): void {
+    this.#totalBytes += bytes;
+    while (this.#requests.length > this.#maxCount || (this.#totalBytes > this.#maxBytes && this.#requests.length > 1))
+      this.#totalBytes -= this.#requests.shift()?.keptBytes ?? 0;
   }
 
   clear(): void {
-    this.#all = [];
-    this.#bytes = 0;
+    this.#requests = [];
+    this.#totalBytes = 0;
   }
 }

@@ -6,7 +6,7 @@ import type { Fault } from '../faults/fault.ts';
 
 type ErrorSource = 'fault' | 'clear' | 'race';
 
-export interface RequestNotes {
+export interface RequestAnnotations {
   errorSource?: ErrorSource;
   /** The faults that have hit the request. */
   faults?: readonly Fault[];
@@ -15,24 +15,26 @@ export interface RequestNotes {
 }
 
 /** Those of the unanswered requests. By correlation id, because layers replace the head of a request. */
-const notes = new WeakMap<MutableConnection, Map<number, RequestNotes>>();
+const annotationsByConnection = new WeakMap<MutableConnection, Map<number, RequestAnnotations>>();
 
-/** Call `closeNotes` when the request is answered. */
-export function openNotes(connection: MutableConnection, correlationId: number): RequestNotes {
-  const own = getOrAdd(notes, connection, () => new Map());
-  return getOrAdd(own, correlationId, () => ({}));
+/** Call `deleteRequestAnnotations` when the request is answered. */
+export function createRequestAnnotations(connection: MutableConnection, correlationId: number): RequestAnnotations {
+  const annotationsByCorrelationId = getOrAdd(annotationsByConnection, connection, () => new Map());
+  return getOrAdd(annotationsByCorrelationId, correlationId, () => ({}));
 }
 
-export function closeNotes(connection: MutableConnection, correlationId: number): void {
-  notes.get(connection)?.delete(correlationId);
+export function deleteRequestAnnotations(connection: MutableConnection, correlationId: number): void {
+  annotationsByConnection.get(connection)?.delete(correlationId);
 }
 
 /** The notes on a request that is not recorded are dropped. */
-export const notesOn = (connection: MutableConnection, { correlationId }: ParsedRequestHeader): RequestNotes =>
-  notes.get(connection)?.get(correlationId) ?? {};
+export const getRequestAnnotations = (
+  connection: MutableConnection,
+  { correlationId }: ParsedRequestHeader,
+): RequestAnnotations => annotationsByConnection.get(connection)?.get(correlationId) ?? {};
 
 /** A fault takes precedence, whichever layer sees the request first. */
-export function noteErrorSource(connection: MutableConnection, head: ParsedRequestHeader, source: ErrorSource): void {
-  const own = notesOn(connection, head);
-  if (own.errorSource !== 'fault') own.errorSource = source;
+export function annotateErrorSource(connection: MutableConnection, head: ParsedRequestHeader, source: ErrorSource): void {
+  const annotations = getRequestAnnotations(connection, head);
+  if (annotations.errorSource !== 'fault') annotations.errorSource = source;
 }

@@ -4,15 +4,15 @@ import type { Dispatch, MutableConnection } from '../../api/dispatching.ts';
 import type { ParsedRequestHeader } from '../../wire/header.ts';
 import { Refusal } from '../../wire/refusal.ts';
 import type { RunningBroker } from '../broker-access.ts';
-import { spelledApi } from '../faults/checks.ts';
-import { closeNotes } from './request-notes.ts';
+import { getCanonicalApiName } from '../faults/checks.ts';
+import { deleteRequestAnnotations } from './request-notes.ts';
 import type { RecordedRequest } from './recorded-request.ts';
-import { KeptRequests, recordedRequest, whenAnswered } from './recording.ts';
+import { RecentRequestBuffer, createRecordedRequest, tapResponse } from './recording.ts';
 
-const MOST_REQUESTS = 10_000;
-const MOST_BYTES = 16 * 1024 * 1024;
+const MAX_REQUESTS = 10_000;
+const MAX_BYTES = 16 * 1024 * 1024;
 /** Maximum number of requests that wait for a caller of `follow`. A caller that is too slow misses the other requests. */
-const MOST_WAITING = 10_000;
+const MAX_QUEUED_REQUESTS = 10_000;
 
 /** Selects requests that match all given values. */
 export interface RequestFilter {
@@ -30,17 +30,17 @@ export interface RequestBatch {
   readonly skipped: number;
 }
 
-interface Follower {
+interface Subscriber {
   readonly filter: RequestFilter;
-  waiting: RecordedRequest[];
+  queuedRequests: RecordedRequest[];
   skipped: number;
   wake(): void;
 }
 
 export class RequestRecorder {
-  readonly #kept = new KeptRequests(MOST_REQUESTS, MOST_BYTES);
+  readonly #recentRequests = new RecentRequestBuffer(MAX_REQUESTS, MAX_BYTES);
   #nextId = 1;
-  readonly #followers = new Set<Follower>();
+  readonly #subscribers = new Set<Subscriber>();
 
   /** Records the requests of this broker, in addition to those already recorded. */
   record({ services, intercept }: RunningBroker): void {
@@ -51,74 +51,74 @@ export class RequestRecorder {
   }
 
   /** Returns the recorded requests, newest last. */
-  list(given: RequestFilter = {}): readonly RecordedRequest[] {
-    const filter = checkedFilter(given);
-    return this.#kept.all.filter((one) => fits(one, filter));
+  list(rawFilter: RequestFilter = {}): readonly RecordedRequest[] {
+    const filter = normalizeFilter(rawFilter);
+    return this.#recentRequests.requests.filter((request) => matchesFilter(request, filter));
   }
 
   /** Removes all requests. The next one has id 1 again. */
   clear(): void {
-    this.#kept.clear();
+    this.#recentRequests.clear();
     this.#nextId = 1;
   }
 
   /** Yields requests as they are answered, until `signal` is aborted. */
-  async *follow(given: RequestFilter = {}, signal?: AbortSignal): AsyncGenerator<RequestBatch> {
-    const filter = checkedFilter(given);
-    const follower: Follower = { filter, waiting: [], skipped: 0, wake: () => undefined };
-    const stop = (): void => follower.wake();
-    this.#followers.add(follower);
-    signal?.addEventListener('abort', stop);
+  async *follow(rawFilter: RequestFilter = {}, signal?: AbortSignal): AsyncGenerator<RequestBatch> {
+    const filter = normalizeFilter(rawFilter);
+    const subscriber: Subscriber = { filter, queuedRequests: [], skipped: 0, wake: () => undefined };
+    const onAbort = (): void => subscriber.wake();
+    this.#subscribers.add(subscriber);
+    signal?.addEventListener('abort', onAbort);
     try {
       while (signal?.aborted !== true) {
-        if (follower.waiting.length === 0) await new Promise<void>((resolve) => (follower.wake = resolve));
-        if (follower.waiting.length === 0) continue;
-        const { waiting: requests, skipped } = follower;
-        follower.waiting = [];
-        follower.skipped = 0;
-        yield { requests, skipped };
+        if (subscriber.queuedRequests.length === 0) await new Promise<void>((resolve) => (subscriber.wake = resolve));
+        if (subscriber.queuedRequests.length === 0) continue;
+        const { queuedRequests: requests, skipped: skippedCount } = subscriber;
+        subscriber.queuedRequests = [];
+        subscriber.skipped = 0;
+        yield { requests, skipped: skippedCount };
       }
     } finally {
-      this.#followers.delete(follower);
-      signal?.removeEventListener('abort', stop);
+      this.#subscribers.delete(subscriber);
+      signal?.removeEventListener('abort', onAbort);
     }
   }
 
   #record(
     services: BrokerServices,
-    go: () => ReturnType<Dispatch>,
+    forward: () => ReturnType<Dispatch>,
     head: ParsedRequestHeader,
     connection: MutableConnection,
   ): ReturnType<Dispatch> {
-    const one = recordedRequest(head, connection, services, () => this.#nextId++);
-    if (one === undefined) return go();
-    this.#kept.add(one);
+    const request = createRecordedRequest(head, connection, services, () => this.#nextId++);
+    if (request === undefined) return forward();
+    this.#recentRequests.add(request);
     const startedMs = services.clock.monotonic();
-    return whenAnswered(go(), (answer) => {
-      const before = one.keptBytes;
-      one.answered(answer, services.clock.monotonic() - startedMs);
-      closeNotes(connection, one.correlationId);
-      this.#kept.grow(one.keptBytes - before);
-      for (const follower of this.#followers) deliver(follower, one);
+    return tapResponse(forward(), (response) => {
+      const previousSizeBytes = request.keptBytes;
+      request.answered(response, services.clock.monotonic() - startedMs);
+      deleteRequestAnnotations(connection, request.correlationId);
+      this.#recentRequests.addBytesAndEvict(request.keptBytes - previousSizeBytes);
+      for (const subscriber of this.#subscribers) deliver(subscriber, request);
     });
   }
 }
 
-function checkedFilter(filter: RequestFilter): RequestFilter {
+function normalizeFilter(filter: RequestFilter): RequestFilter {
   if (typeof filter !== 'object' || filter === null)
     throw new Refusal('invalid', `requests takes a filter, such as { api: 'Produce' }, not ${String(filter)}`);
-  return filter.api === undefined ? filter : { ...filter, api: spelledApi(filter.api) };
+  return filter.api === undefined ? filter : { ...filter, api: getCanonicalApiName(filter.api) };
 }
 
-function deliver(follower: Follower, one: RecordedRequest): void {
-  if (!fits(one, follower.filter)) return;
-  if (follower.waiting.length < MOST_WAITING) follower.waiting.push(one);
-  else follower.skipped++;
-  follower.wake();
+function deliver(subscriber: Subscriber, request: RecordedRequest): void {
+  if (!matchesFilter(request, subscriber.filter)) return;
+  if (subscriber.queuedRequests.length < MAX_QUEUED_REQUESTS) subscriber.queuedRequests.push(request);
+  else subscriber.skipped++;
+  subscriber.wake();
 }
 
-const fits = (one: RecordedRequest, { api, clientId, connectionId, topic }: RequestFilter): boolean =>
-  (api ?? one.api) === one.api &&
-  (clientId ?? one.clientId) === one.clientId &&
-  (connectionId ?? one.connectionId) === one.connectionId &&
-  (topic === undefined || one.topics.includes(topic));
+const matchesFilter = (request: RecordedRequest, { api, clientId, connectionId, topic }: RequestFilter): boolean =>
+  (api ?? request.api) === request.api &&
+  (clientId ?? request.clientId) === request.clientId &&
+  (connectionId ?? request.connectionId) === request.connectionId &&
+  (topic === undefined || request.topics.includes(topic));

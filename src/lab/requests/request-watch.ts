@@ -4,123 +4,128 @@ import type { ParsedRequestHeader } from '../../wire/header.ts';
 import { ChangeSignal } from '../../inspect/change-signal.ts';
 import type { RunningBroker } from '../broker-access.ts';
 import type { RecordedRequest } from './recorded-request.ts';
-import { KeptRequests, recordedRequest, whenAnswered } from './recording.ts';
-import { closeNotes } from './request-notes.ts';
+import { RecentRequestBuffer, createRecordedRequest, tapResponse } from './recording.ts';
+import { deleteRequestAnnotations } from './request-notes.ts';
 
 /** Maximum number of requests to record between two batches. 20 consecutive requests show the pattern of a client. */
-const MOST_OF_API = 20;
-const MOST = 100;
+const MAX_SAMPLES_PER_API = 20;
+const MAX_SAMPLES_PER_BATCH = 100;
 /** Limits for the requests whose details can still be opened. */
-const [MOST_KEPT, MOST_KEPT_BYTES] = [5000, 8 * 1024 * 1024];
+const [MAX_STORED_REQUESTS, MAX_STORED_BYTES] = [5000, 8 * 1024 * 1024];
 
 /** The number of requests that were not recorded. */
-export interface Counted {
+export interface UnsampledRequestCount {
   readonly nodeId: number;
   readonly connectionId: number;
   readonly api: string;
   requests: number;
 }
 
-export interface Watched {
+export interface SampledRequestBatch {
   readonly requests: readonly RecordedRequest[];
-  readonly counted: readonly Counted[];
+  readonly unsampledCounts: readonly UnsampledRequestCount[];
 }
 
 interface Watcher {
   readonly changes: ChangeSignal;
   requests: RecordedRequest[];
-  counted: Map<string, Counted>;
+  unsampledCounts: Map<string, UnsampledRequestCount>;
 }
 
-export class RequestWatch {
-  readonly #running: () => RunningBroker;
+export class RequestSampler {
+  readonly #getBroker: () => RunningBroker;
   readonly #watchers = new Set<Watcher>();
   /** Number of requests recorded since the last batch, by connection and API. */
-  readonly #taken = new Map<string, number>();
-  #takenOfAll = 0;
+  readonly #sampleCountByKey = new Map<string, number>();
+  #totalSampleCount = 0;
   /** Cleared when the first watcher starts. */
-  readonly #kept = new KeptRequests(MOST_KEPT, MOST_KEPT_BYTES);
+  readonly #recentRequests = new RecentRequestBuffer(MAX_STORED_REQUESTS, MAX_STORED_BYTES);
   #nextId = 1;
-  #stop: (() => void) | undefined;
+  #removeInterceptor: (() => void) | undefined;
 
-  constructor(running: () => RunningBroker) {
-    this.#running = running;
+  constructor(getBroker: () => RunningBroker) {
+    this.#getBroker = getBroker;
   }
 
   /** Returns undefined if the request was only counted, or is no longer kept. */
   find(id: number): RecordedRequest | undefined {
-    return this.#kept.all.find((one) => one.id === id);
+    return this.#recentRequests.requests.find((request) => request.id === id);
   }
 
   /** Yields the requests since the previous batch, until `signal` is aborted. */
-  async *follow(signal: AbortSignal): AsyncGenerator<Watched> {
-    const watcher: Watcher = { changes: new ChangeSignal(signal), requests: [], counted: new Map() };
-    if (this.#watchers.size === 0) this.#begin();
+  async *follow(signal: AbortSignal): AsyncGenerator<SampledRequestBatch> {
+    const watcher: Watcher = { changes: new ChangeSignal(signal), requests: [], unsampledCounts: new Map() };
+    if (this.#watchers.size === 0) this.#startSampling();
     this.#watchers.add(watcher);
     try {
       while (!signal.aborted) {
         watcher.changes.reset();
-        this.#taken.clear();
-        this.#takenOfAll = 0;
-        const { requests, counted } = watcher;
-        if (requests.length === 0 && counted.size === 0) {
+        this.#sampleCountByKey.clear();
+        this.#totalSampleCount = 0;
+        const { requests, unsampledCounts } = watcher;
+        if (requests.length === 0 && unsampledCounts.size === 0) {
           await watcher.changes.changed();
           continue;
         }
         watcher.requests = [];
-        watcher.counted = new Map();
-        yield { requests, counted: [...counted.values()] };
+        watcher.unsampledCounts = new Map();
+        yield { requests, unsampledCounts: [...unsampledCounts.values()] };
       }
     } finally {
       this.#watchers.delete(watcher);
-      if (this.#watchers.size === 0) this.#stop?.();
+      if (this.#watchers.size === 0) this.#removeInterceptor?.();
     }
   }
 
-  #begin(): void {
-    this.#kept.clear();
-    this.#stop = this.#running().intercept(
-      (next) => (head, connection, isLate) => this.#see(next, head, connection, isLate),
+  #startSampling(): void {
+    this.#recentRequests.clear();
+    this.#removeInterceptor = this.#getBroker().intercept(
+      (next) => (head, connection, isLate) => this.#sampleRequest(next, head, connection, isLate),
       true,
     );
   }
 
-  #see(
+  #sampleRequest(
     next: Dispatch,
     head: ParsedRequestHeader,
     connection: MutableConnection,
     isLate?: boolean,
   ): ResponseChunks | Promise<ResponseChunks> {
     const key = `${connection.id} ${head.servedApi.name}`;
-    const taken = this.#taken.get(key) ?? 0;
-    if (taken >= MOST_OF_API || this.#takenOfAll >= MOST) {
-      this.#count(key, head, connection);
+    const sampleCount = this.#sampleCountByKey.get(key) ?? 0;
+    if (sampleCount >= MAX_SAMPLES_PER_API || this.#totalSampleCount >= MAX_SAMPLES_PER_BATCH) {
+      this.#countUnsampledRequest(key, head, connection);
       return next(head, connection, isLate);
     }
-    const { services } = this.#running();
-    const one = recordedRequest(head, connection, services, () => this.#nextId++);
-    if (one === undefined) return next(head, connection, isLate);
-    this.#taken.set(key, taken + 1);
-    this.#takenOfAll++;
+    const { services } = this.#getBroker();
+    const request = createRecordedRequest(head, connection, services, () => this.#nextId++);
+    if (request === undefined) return next(head, connection, isLate);
+    this.#sampleCountByKey.set(key, sampleCount + 1);
+    this.#totalSampleCount++;
     const startedMs = services.clock.monotonic();
-    return whenAnswered(next(head, connection, isLate), (answer) => {
-      one.answered(answer, services.clock.monotonic() - startedMs);
-      closeNotes(connection, one.correlationId);
-      this.#kept.add(one);
+    return tapResponse(next(head, connection, isLate), (response) => {
+      request.answered(response, services.clock.monotonic() - startedMs);
+      deleteRequestAnnotations(connection, request.correlationId);
+      this.#recentRequests.add(request);
       for (const { requests, changes } of this.#watchers) {
         // Other watchers go on while one of them does not read its stream.
-        if (requests.push(one) > MOST_KEPT) requests.shift();
+        if (requests.push(request) > MAX_STORED_REQUESTS) requests.shift();
         changes.wake();
       }
     });
   }
 
-  #count(key: string, { servedApi }: ParsedRequestHeader, { id: connectionId }: MutableConnection): void {
-    for (const { counted, changes } of this.#watchers) {
-      const known = counted.get(key);
-      if (known !== undefined) known.requests++;
+  #countUnsampledRequest(key: string, { servedApi }: ParsedRequestHeader, { id: connectionId }: MutableConnection): void {
+    for (const { unsampledCounts, changes } of this.#watchers) {
+      const existingCount = unsampledCounts.get(key);
+      if (existingCount !== undefined) existingCount.requests++;
       else {
-        counted.set(key, { nodeId: this.#running().services.nodeId, connectionId, api: servedApi.api.name, requests: 1 });
+        unsampledCounts.set(key, {
+          nodeId: this.#getBroker().services.nodeId,
+          connectionId,
+          api: servedApi.api.name,
+          requests: 1,
+        });
         changes.wake();
       }
     }

@@ -5,38 +5,41 @@ import type { Ask } from '../../client/kafka.ts';
 import { Refusal } from '../../wire/refusal.ts';
 import { OFFSETS_TOPIC } from '../../wire/topic-name.ts';
 import type { RunningBroker } from '../broker-access.ts';
-import { kafkaOf } from '../own-broker.ts';
+import { createInProcessClient } from '../own-broker.ts';
 
 /** Returns the groups with members that this broker coordinates. */
-export function ownGroups(running: RunningBroker): Promise<readonly Group[]> {
-  const kafka = kafkaOf(running);
-  return unlessRefused(async () => {
-    const listed = (await listedGroups(kafka)).filter(({ state }) => state !== 'Empty');
-    return describedGroups(listed, kafka, kafka.any);
+export function describeLocalGroups(runningBroker: RunningBroker): Promise<readonly Group[]> {
+  const kafka = createInProcessClient(runningBroker);
+  return fallBackToEmptyOnRefusal(async () => {
+    const nonEmptyGroups = (await listedGroups(kafka)).filter(({ state }) => state !== 'Empty');
+    return describedGroups(nonEmptyGroups, kafka, kafka.any);
   });
 }
 
-export async function currentGroup(running: RunningBroker, groupId: string): Promise<Group | undefined> {
-  const ask = coordinatorOf(running, groupId);
-  return ask && (await unlessRefused(() => describedGroups([{ groupId }], kafkaOf(running), ask)))[0];
+export async function describeGroupOnCoordinator(runningBroker: RunningBroker, groupId: string): Promise<Group | undefined> {
+  const sendRequest = createCoordinatorSender(runningBroker, groupId);
+  return (
+    sendRequest &&
+    (await fallBackToEmptyOnRefusal(() => describedGroups([{ groupId }], createInProcessClient(runningBroker), sendRequest)))[0]
+  );
 }
 
-export async function offsetsOf(running: RunningBroker, groupId: string) {
-  const ask = coordinatorOf(running, groupId);
-  return ask ? unlessRefused(() => committedOffsets(groupId, 'classic', ask, () => undefined)) : [];
+export async function fetchOffsetsFromCoordinator(runningBroker: RunningBroker, groupId: string) {
+  const sendRequest = createCoordinatorSender(runningBroker, groupId);
+  return sendRequest ? fallBackToEmptyOnRefusal(() => committedOffsets(groupId, 'classic', sendRequest, () => undefined)) : [];
 }
 
-function coordinatorOf(running: RunningBroker, groupId: string): Ask | undefined {
-  const { image, groups } = running.services;
+function createCoordinatorSender(runningBroker: RunningBroker, groupId: string): Ask | undefined {
+  const { image, groups } = runningBroker.services;
   if (!groups.topic.exists) return undefined;
   const nodeId = image.partition(OFFSETS_TOPIC, groups.topic.partitionOf(groupId))?.leader ?? -1;
-  const kafka = kafkaOf(running);
+  const kafka = createInProcessClient(runningBroker);
   return (name, request) => kafka.broker(nodeId, name, request);
 }
 
-async function unlessRefused<T>(ask: () => Promise<readonly T[]>): Promise<readonly T[]> {
+async function fallBackToEmptyOnRefusal<T>(sendRequest: () => Promise<readonly T[]>): Promise<readonly T[]> {
   try {
-    return await ask();
+    return await sendRequest();
   } catch (error) {
     if (error instanceof Refusal) return [];
     throw error;

@@ -14,46 +14,46 @@ export interface StartedFork extends Omit<Fork, 'stop'> {
 }
 
 export class Forks {
-  readonly #start: () => Promise<Fork>;
-  readonly #running = new Map<number, Fork>();
-  readonly #starting = new Set<Promise<unknown>>();
+  readonly #startFork: () => Promise<Fork>;
+  readonly #runningForksById = new Map<number, Fork>();
+  readonly #pendingStarts = new Set<Promise<unknown>>();
   #lastId = 0;
 
-  constructor(start: () => Promise<Fork>) {
-    this.#start = start;
+  constructor(startFork: () => Promise<Fork>) {
+    this.#startFork = startFork;
   }
 
   async start(): Promise<StartedFork> {
     const id = ++this.#lastId;
-    const started = this.#start().then((fork) => {
-      this.#running.set(id, fork);
+    const startPromise = this.#startFork().then((fork) => {
+      this.#runningForksById.set(id, fork);
       return fork;
     });
-    this.#starting.add(started);
+    this.#pendingStarts.add(startPromise);
     try {
-      const { bootstrapServers, controlUrl, schemaRegistryUrl, caFile } = await started;
+      const { bootstrapServers, controlUrl, schemaRegistryUrl, caFile } = await startPromise;
       return { id, bootstrapServers, controlUrl, schemaRegistryUrl, caFile };
     } finally {
-      this.#starting.delete(started);
+      this.#pendingStarts.delete(startPromise);
     }
   }
 
   /** Returns false for an unknown id. */
   async stop(id: number): Promise<boolean> {
-    const fork = this.#running.get(id);
-    this.#running.delete(id);
+    const fork = this.#runningForksById.get(id);
+    this.#runningForksById.delete(id);
     await fork?.stop();
     return fork !== undefined;
   }
 
   /** Leaves forks that are still starting, because they may wait for the reset that calls this function. */
   async stopAll(): Promise<void> {
-    await Promise.all([...this.#running.keys()].map((id) => this.stop(id)));
+    await Promise.all([...this.#runningForksById.keys()].map((id) => this.stop(id)));
   }
 
   /** Also stops forks that are still starting. */
   async close(): Promise<void> {
-    await Promise.allSettled(this.#starting);
+    await Promise.allSettled(this.#pendingStarts);
     await this.stopAll();
   }
 }

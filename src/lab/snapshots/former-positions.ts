@@ -20,341 +20,397 @@ import type { ParsedRequestHeader } from '../../wire/header.ts';
 import { LATEST_TIMESTAMP } from '../../wire/list-offsets-timestamp.ts';
 import type { OffsetFetchRequest } from '../../wire/generated/offset-fetch.ts';
 import type { OffsetForLeaderEpochRequest } from '../../wire/generated/offset-for-leader-epoch.ts';
-import { requestOf, responseOf } from '../decoding.ts';
-import { isOfBroker } from '../faults/fetches.ts';
-import { currentGroup, offsetsOf } from './cluster-groups.ts';
-import { answerWith } from './former-members.ts';
-import { FRANZ_GO } from './former-topic-ids.ts';
-import { isMemberOf, type Membership, type Survivor, survivorAt, type Survivors } from './survivors.ts';
+import { decodeRequestBody, decodeResponseBody } from '../decoding.ts';
+import { isInterBrokerRequest } from '../faults/fetches.ts';
+import { describeGroupOnCoordinator, fetchOffsetsFromCoordinator } from './cluster-groups.ts';
+import { encodeResponseToRequest } from './former-members.ts';
+import { FRANZ_GO_SOFTWARE_NAME } from './former-topic-ids.ts';
+import {
+  isMemberOfClient,
+  type Membership,
+  type SurvivingClient,
+  findSurvivingClient,
+  type SurvivingClients,
+} from './survivors.ts';
 import { NO_EPOCH } from '../../wire/special-values.ts';
 import { formatPartitionName } from '../../wire/topic-name.ts';
 
 /** Clients that send topic ids also check their positions by leader epochs. */
 const TOPIC_IDS_FROM_VERSION = 13;
-const JAVA = 'apache-kafka-java';
+const JAVA_CLIENT_SOFTWARE_NAME = 'apache-kafka-java';
 /** How long an empty response is delayed, so that the consumer does not spin. */
-const PAUSE_MS = 25;
+const EMPTY_RESPONSE_DELAY_MS = 25;
 /** A member that has not joined within the default session timeout has stopped. */
-const FIRST_MEMBER_MS = 45_000;
+const FIRST_MEMBER_REJOIN_TIMEOUT_MS = 45_000;
 /** Members with the same client id find out within a heartbeat interval of each other. */
-const OTHER_MEMBERS_MS = 10_000;
+const OTHER_MEMBERS_REJOIN_TIMEOUT_MS = 10_000;
 const NO_RECORDS = Buffer.alloc(0);
 
-interface Place {
+interface TopicPartition {
   readonly topic: string;
   readonly partition: number;
 }
 
-interface Position extends Place {
+interface FetchPosition extends TopicPartition {
   readonly offset: number;
 }
 
 /** What a connection has done since the reset. The sets contain names of partitions. */
-interface Progress {
+interface ConnectionProgress {
   /** Partitions in which the position belongs to the new log. */
-  readonly fetched: Set<string>;
+  readonly fetchedPartitions: Set<string>;
   /** Those of them that were fetched only once, by a request that the join may have overtaken. */
-  readonly doubtful: Set<string>;
-  readonly lookedUp: Set<string>;
-  readonly outOfRange: Set<string>;
+  readonly unconfirmedPartitions: Set<string>;
+  readonly listOffsetsPartitions: Set<string>;
+  readonly outOfRangePartitions: Set<string>;
   /** The state of the members at the time when the connection got the end of a partition as of the reset. */
-  readonly toldEnd: Map<string, string>;
+  readonly memberStateAtEndLookup: Map<string, string>;
   hasSession: boolean;
-  isToldOfDeletion: boolean;
+  isNotifiedOfDeletion: boolean;
 }
 
 /** A request of a survivor. */
-interface Call {
+interface InterceptedCall {
   readonly head: ParsedRequestHeader;
   readonly connection: MutableConnection;
-  readonly survivor: Survivor;
-  readonly progress: Progress;
-  readonly pass: () => ReturnType<Dispatch>;
+  readonly survivor: SurvivingClient;
+  readonly progress: ConnectionProgress;
+  readonly forward: () => ReturnType<Dispatch>;
 }
 
-const nameOf = ({ topic, partition }: Place): string => formatPartitionName(topic, partition);
+const toPartitionName = ({ topic, partition }: TopicPartition): string => formatPartitionName(topic, partition);
 
-export function formerPositions(survivors: Survivors): DispatchMiddleware {
+export function createFormerPositionsLayer(survivors: SurvivingClients): DispatchMiddleware {
   const positions = new FormerPositions(survivors);
-  return (next) => (head, connection, isLate) => positions.answer(head, connection, () => next(head, connection, isLate));
+  return (next) => (head, connection, isLate) => positions.handleRequest(head, connection, () => next(head, connection, isLate));
 }
 
 class FormerPositions {
-  readonly #survivors: Survivors;
+  readonly #survivors: SurvivingClients;
   /** The ends of the partitions at the reset. Partitions that were created later began at 0. */
-  readonly #ends = new Map<string, number>();
-  readonly #progress = new WeakMap<MutableConnection, Progress>();
+  readonly #endOffsetsAtReset = new Map<string, number>();
+  readonly #progressByConnection = new WeakMap<MutableConnection, ConnectionProgress>();
   /** For each client and partition, the number of connections on which members have begun to read. */
-  readonly #readers = new Map<Survivor, Map<string, number>>();
+  readonly #readerCountsByClient = new Map<SurvivingClient, Map<string, number>>();
   /** The number of OffsetFetch requests since a member has joined again. */
-  readonly #offsetFetches = new Map<Membership, number>();
+  readonly #offsetFetchCounts = new Map<Membership, number>();
 
-  constructor(survivors: Survivors) {
+  constructor(survivors: SurvivingClients) {
     this.#survivors = survivors;
-    for (const { topic, index, failure, log } of survivors.running.services.partitions.listAll())
+    for (const { topic, index, failure, log } of survivors.runningBroker.services.partitions.listAll())
       if (failure === ErrorCode.NONE && log.logEndOffset > 0)
-        this.#ends.set(nameOf({ topic, partition: index }), log.logEndOffset);
+        this.#endOffsetsAtReset.set(toPartitionName({ topic, partition: index }), log.logEndOffset);
   }
 
-  answer(head: ParsedRequestHeader, connection: MutableConnection, pass: Call['pass']): ReturnType<Dispatch> {
+  handleRequest(
+    head: ParsedRequestHeader,
+    connection: MutableConnection,
+    forward: InterceptedCall['forward'],
+  ): ReturnType<Dispatch> {
     const { name } = head.servedApi;
-    const survivor = survivorAt(this.#survivors, head.clientId, connection);
+    const survivor = findSurvivingClient(this.#survivors, head.clientId, connection);
     if (survivor !== undefined && name === 'offsetFetch')
-      return this.#countOffsetFetch(survivor, requestOf(head) as unknown as OffsetFetchRequest).then(pass);
-    const isValidation = name === 'offsetForLeaderEpoch' && connection.clientSoftwareName === FRANZ_GO;
-    if (survivor === undefined || (name !== 'fetch' && name !== 'listOffsets' && !isValidation)) return pass();
-    if (survivor.memberships.length === 0 && survivor.connections.get(connection.id)?.wasFetching !== true) return pass();
-    const request = requestOf(head);
-    if (isOfBroker(head, request)) return pass();
-    const call = { head, connection, survivor, progress: this.#progressOf(connection), pass };
-    if (isValidation) return this.#validate(call, request as unknown as OffsetForLeaderEpochRequest);
+      return this.#countOffsetFetch(survivor, decodeRequestBody(head) as unknown as OffsetFetchRequest).then(forward);
+    const isValidation = name === 'offsetForLeaderEpoch' && connection.clientSoftwareName === FRANZ_GO_SOFTWARE_NAME;
+    if (survivor === undefined || (name !== 'fetch' && name !== 'listOffsets' && !isValidation)) return forward();
+    if (survivor.memberships.length === 0 && survivor.connections.get(connection.id)?.wasFetching !== true) return forward();
+    const request = decodeRequestBody(head);
+    if (isInterBrokerRequest(head, request)) return forward();
+    const call = { head, connection, survivor, progress: this.#getOrCreateProgress(connection), forward };
+    if (isValidation) return this.#handleOffsetForLeaderEpoch(call, request as unknown as OffsetForLeaderEpochRequest);
     return name === 'fetch'
-      ? this.#fetch(call, request as unknown as FetchRequest)
-      : this.#lookUp(call, request as unknown as ListOffsetsRequest);
+      ? this.#handleFetch(call, request as unknown as FetchRequest)
+      : this.#handleListOffsets(call, request as unknown as ListOffsetsRequest);
   }
 
-  #progressOf(connection: MutableConnection): Progress {
-    const progress = this.#progress.get(connection) ?? {
-      fetched: new Set(),
-      doubtful: new Set(),
-      lookedUp: new Set(),
-      outOfRange: new Set(),
-      toldEnd: new Map(),
+  #getOrCreateProgress(connection: MutableConnection): ConnectionProgress {
+    const progress = this.#progressByConnection.get(connection) ?? {
+      fetchedPartitions: new Set(),
+      unconfirmedPartitions: new Set(),
+      listOffsetsPartitions: new Set(),
+      outOfRangePartitions: new Set(),
+      memberStateAtEndLookup: new Map(),
       hasSession: false,
-      isToldOfDeletion: false,
+      isNotifiedOfDeletion: false,
     };
-    this.#progress.set(connection, progress);
+    this.#progressByConnection.set(connection, progress);
     return progress;
   }
 
-  async #countOffsetFetch(survivor: Survivor, request: OffsetFetchRequest): Promise<void> {
+  async #countOffsetFetch(survivor: SurvivingClient, request: OffsetFetchRequest): Promise<void> {
     const groupIds = [request, ...request.groups].map(({ groupId }) => groupId);
     for (const membership of survivor.memberships) {
       if (!groupIds.includes(membership.groupId) || this.#hasReadOffsets(membership)) continue;
-      if (membersOf(survivor, await currentGroup(this.#survivors.running, membership.groupId)).length > 0)
-        this.#offsetFetches.set(membership, (this.#offsetFetches.get(membership) ?? 0) + 1);
+      if (
+        findClientMembers(survivor, await describeGroupOnCoordinator(this.#survivors.runningBroker, membership.groupId)).length >
+        0
+      )
+        this.#offsetFetchCounts.set(membership, (this.#offsetFetchCounts.get(membership) ?? 0) + 1);
     }
   }
 
   #hasReadOffsets(membership: Membership): boolean {
-    return (this.#offsetFetches.get(membership) ?? 0) >= membership.memberIds.length;
+    return (this.#offsetFetchCounts.get(membership) ?? 0) >= membership.memberIds.length;
   }
 
-  #countReader(survivor: Survivor, name: string): void {
-    const readers = this.#readers.get(survivor) ?? new Map<string, number>();
-    this.#readers.set(survivor, readers.set(name, (readers.get(name) ?? 0) + 1));
+  #countReader(survivor: SurvivingClient, name: string): void {
+    const readerCounts = this.#readerCountsByClient.get(survivor) ?? new Map<string, number>();
+    this.#readerCountsByClient.set(survivor, readerCounts.set(name, (readerCounts.get(name) ?? 0) + 1));
   }
 
-  #endOf(place: Place): number {
-    return this.#ends.get(nameOf(place)) ?? 0;
+  #getEndOffsetAtReset(topicPartition: TopicPartition): number {
+    return this.#endOffsetsAtReset.get(toPartitionName(topicPartition)) ?? 0;
   }
 
   /** Returns undefined for a topic that does not exist. */
-  #topicOf({ apiVersion }: ParsedRequestHeader, { topic, topicId }: FetchRequest['topics'][number]): string | undefined {
-    const { topicsById, topicsByName } = this.#survivors.running.services.image;
+  #resolveTopicName({ apiVersion }: ParsedRequestHeader, { topic, topicId }: FetchRequest['topics'][number]): string | undefined {
+    const { topicsById, topicsByName } = this.#survivors.runningBroker.services.image;
     return (apiVersion >= TOPIC_IDS_FROM_VERSION ? topicsById.get(topicId) : topicsByName.get(topic))?.name;
   }
 
-  #fetch(call: Call, request: FetchRequest): ReturnType<Dispatch> {
+  #handleFetch(call: InterceptedCall, request: FetchRequest): ReturnType<Dispatch> {
     const { head, survivor, connection, progress } = call;
     // A request in a session does not show all positions.
     if (request.sessionEpoch > 0 && !progress.hasSession && survivor.connections.has(connection.id))
-      return answerWith(head, { errorCode: ErrorCode.FETCH_SESSION_ID_NOT_FOUND, sessionId: 0, responses: [] });
-    const positions = request.topics.flatMap((wanted) => {
-      const topic = this.#topicOf(head, wanted);
+      return encodeResponseToRequest(head, { errorCode: ErrorCode.FETCH_SESSION_ID_NOT_FOUND, sessionId: 0, responses: [] });
+    const positions = request.topics.flatMap((fetchTopic) => {
+      const topic = this.#resolveTopicName(head, fetchTopic);
       if (topic === undefined) return [];
-      return wanted.partitions.map(({ partition, fetchOffset }) => ({ topic, partition, offset: Number(fetchOffset) }));
+      return fetchTopic.partitions.map(({ partition, fetchOffset }) => ({ topic, partition, offset: Number(fetchOffset) }));
     });
-    for (const name of request.sessionEpoch > 0 ? progress.doubtful : positions.map(nameOf))
-      if (progress.doubtful.delete(name)) this.#countReader(survivor, name);
-    const unchecked = positions.filter((position) => !progress.fetched.has(nameOf(position)));
-    progress.hasSession = unchecked.length === 0;
-    return unchecked.length === 0 ? call.pass() : this.#firstFetch(call, request, unchecked);
+    for (const name of request.sessionEpoch > 0 ? progress.unconfirmedPartitions : positions.map(toPartitionName))
+      if (progress.unconfirmedPartitions.delete(name)) this.#countReader(survivor, name);
+    const uncheckedPositions = positions.filter((position) => !progress.fetchedPartitions.has(toPartitionName(position)));
+    progress.hasSession = uncheckedPositions.length === 0;
+    return uncheckedPositions.length === 0 ? call.forward() : this.#handleFirstFetch(call, request, uncheckedPositions);
   }
 
-  async #firstFetch(call: Call, request: FetchRequest, positions: readonly Position[]): Promise<ResponseChunks> {
+  async #handleFirstFetch(
+    call: InterceptedCall,
+    request: FetchRequest,
+    positions: readonly FetchPosition[],
+  ): Promise<ResponseChunks> {
     const { survivor, connection, progress } = call;
-    const memberships = survivor.memberships.filter((one) => positions.some(({ topic }) => reads(one, topic)));
-    const isAfterJoin = memberships.every((one) => this.#hasReadOffsets(one));
-    const isBack = await this.#areBack(survivor, memberships);
-    const former = survivor.connections.get(connection.id);
-    if (!isBack && former !== undefined) former.wasFetching = true;
-    if (!isBack && (former !== undefined || isReconnected(call))) return this.#withoutRecords(call, request, memberships);
-    const outdated = await this.#outdated(call, memberships, positions);
+    const memberships = survivor.memberships.filter((membership) =>
+      positions.some(({ topic }) => isConsumingTopic(membership, topic)),
+    );
+    const isAfterJoin = memberships.every((membership) => this.#hasReadOffsets(membership));
+    const hasRejoined = await this.#haveAllRejoined(survivor, memberships);
+    const formerConnection = survivor.connections.get(connection.id);
+    if (!hasRejoined && formerConnection !== undefined) formerConnection.wasFetching = true;
+    if (!hasRejoined && (formerConnection !== undefined || isReconnected(call)))
+      return this.#respondWhileAwaitingRejoin(call, request, memberships);
+    const stalePartitions = await this.#findStalePartitions(call, memberships, positions);
     // The request may have waited for a coordinator until the next reset.
-    if (this.#survivors.isOver) return this.#empty(call, request, () => ErrorCode.NONE);
-    if (outdated.size > 0) {
-      for (const name of outdated) progress.outOfRange.add(name);
-      return this.#empty(call, request, (place) =>
-        outdated.has(nameOf(place)) ? ErrorCode.OFFSET_OUT_OF_RANGE : ErrorCode.NONE,
+    if (this.#survivors.isSuperseded) return this.#buildEmptyFetchResponse(call, request, () => ErrorCode.NONE);
+    if (stalePartitions.size > 0) {
+      for (const name of stalePartitions) progress.outOfRangePartitions.add(name);
+      return this.#buildEmptyFetchResponse(call, request, (topicPartition) =>
+        stalePartitions.has(toPartitionName(topicPartition)) ? ErrorCode.OFFSET_OUT_OF_RANGE : ErrorCode.NONE,
       );
     }
-    for (const name of positions.map(nameOf)) {
-      progress.fetched.add(name);
-      if (!isBack) continue;
+    for (const name of positions.map(toPartitionName)) {
+      progress.fetchedPartitions.add(name);
+      if (!hasRejoined) continue;
       if (isAfterJoin) this.#countReader(survivor, name);
-      else progress.doubtful.add(name);
+      else progress.unconfirmedPartitions.add(name);
     }
     progress.hasSession = true;
-    if (former !== undefined) former.hasFetched = true;
-    return call.pass();
+    if (formerConnection !== undefined) formerConnection.hasFetched = true;
+    return call.forward();
   }
 
-  async #validate({ head, survivor, pass }: Call, request: OffsetForLeaderEpochRequest): Promise<ResponseChunks> {
-    const memberships = survivor.memberships.filter((one) => request.topics.some(({ topic }) => reads(one, topic)));
-    if (await this.#areBack(survivor, memberships)) return pass();
-    return answerWith(
+  async #handleOffsetForLeaderEpoch(
+    { head, survivor, forward }: InterceptedCall,
+    request: OffsetForLeaderEpochRequest,
+  ): Promise<ResponseChunks> {
+    const memberships = survivor.memberships.filter((membership) =>
+      request.topics.some(({ topic }) => isConsumingTopic(membership, topic)),
+    );
+    if (await this.#haveAllRejoined(survivor, memberships)) return forward();
+    return encodeResponseToRequest(
       head,
       buildErrorResponse('offsetForLeaderEpoch', request, ErrorCode.NOT_LEADER_OR_FOLLOWER, head.apiVersion),
     );
   }
 
-  async #areBack(survivor: Survivor, memberships: readonly Membership[]): Promise<boolean> {
-    return (await Promise.all(memberships.map((one) => this.#isBack(survivor, one)))).every(Boolean);
+  async #haveAllRejoined(survivor: SurvivingClient, memberships: readonly Membership[]): Promise<boolean> {
+    return (await Promise.all(memberships.map((membership) => this.#hasRejoined(survivor, membership)))).every(Boolean);
   }
 
-  async #isBack(survivor: Survivor, membership: Membership): Promise<boolean> {
-    if (membership.isBack) return true;
-    const { running, clock } = this.#survivors;
-    const group = await currentGroup(running, membership.groupId);
-    const { length } = membersOf(survivor, group);
+  async #hasRejoined(survivor: SurvivingClient, membership: Membership): Promise<boolean> {
+    if (membership.hasRejoined) return true;
+    const { runningBroker, clock } = this.#survivors;
+    const group = await describeGroupOnCoordinator(runningBroker, membership.groupId);
+    const { length: memberCount } = findClientMembers(survivor, group);
     // aiokafka fetches from its former positions until it has its new assignment.
-    if (length > 0 && isRebalancing(group)) return false;
-    membership.awaitedSinceMs ??= clock.monotonic();
-    const isOverdue = clock.monotonic() - membership.awaitedSinceMs > (length === 0 ? FIRST_MEMBER_MS : OTHER_MEMBERS_MS);
-    membership.isBack = length >= membership.memberIds.length || isOverdue;
-    return membership.isBack;
+    if (memberCount > 0 && isRebalancing(group)) return false;
+    membership.waitingSinceMs ??= clock.monotonic();
+    const isOverdue =
+      clock.monotonic() - membership.waitingSinceMs >
+      (memberCount === 0 ? FIRST_MEMBER_REJOIN_TIMEOUT_MS : OTHER_MEMBERS_REJOIN_TIMEOUT_MS);
+    membership.hasRejoined = memberCount >= membership.memberIds.length || isOverdue;
+    return membership.hasRejoined;
   }
 
   /** kafkajs joins its group immediately when it hears that a topic was deleted. */
-  async #withoutRecords(call: Call, request: FetchRequest, memberships: readonly Membership[]): Promise<ResponseChunks> {
+  async #respondWhileAwaitingRejoin(
+    call: InterceptedCall,
+    request: FetchRequest,
+    memberships: readonly Membership[],
+  ): Promise<ResponseChunks> {
     const { survivor, connection, progress } = call;
-    const hasEpochs = request.topics.every(({ partitions }) => partitions.every((one) => one.currentLeaderEpoch !== NO_EPOCH));
-    if (!progress.isToldOfDeletion && !hasEpochs && survivor.connections.has(connection.id)) {
-      progress.isToldOfDeletion = true;
-      return this.#empty(call, request, () => ErrorCode.UNKNOWN_TOPIC_OR_PARTITION);
+    const hasEpochs = request.topics.every(({ partitions }) =>
+      partitions.every((fetchPartition) => fetchPartition.currentLeaderEpoch !== NO_EPOCH),
+    );
+    if (!progress.isNotifiedOfDeletion && !hasEpochs && survivor.connections.has(connection.id)) {
+      progress.isNotifiedOfDeletion = true;
+      return this.#buildEmptyFetchResponse(call, request, () => ErrorCode.UNKNOWN_TOPIC_OR_PARTITION);
     }
     const { clock } = this.#survivors;
     // The Java consumer can throw if it handles a response while its other thread gives up the partitions.
-    const endMs = clock.monotonic() + (connection.clientSoftwareName === JAVA ? request.maxWaitMs : 0);
-    const isPending = (): boolean => clock.monotonic() < endMs && !this.#survivors.isOver && !connection.closed;
-    do await sleep(clock, Math.min(PAUSE_MS, request.maxWaitMs));
-    while (isPending() && !(await this.#areBack(survivor, memberships)));
-    return this.#empty(call, request, () => ErrorCode.NONE);
+    const deadlineMs = clock.monotonic() + (connection.clientSoftwareName === JAVA_CLIENT_SOFTWARE_NAME ? request.maxWaitMs : 0);
+    const isPending = (): boolean => clock.monotonic() < deadlineMs && !this.#survivors.isSuperseded && !connection.closed;
+    do await sleep(clock, Math.min(EMPTY_RESPONSE_DELAY_MS, request.maxWaitMs));
+    while (isPending() && !(await this.#haveAllRejoined(survivor, memberships)));
+    return this.#buildEmptyFetchResponse(call, request, () => ErrorCode.NONE);
   }
 
   /** Ends the fetch session, so that the next request shows all positions again. */
-  #empty({ head }: Call, request: FetchRequest, errorOf: (place: Place) => ErrorCode): ResponseChunks {
+  #buildEmptyFetchResponse(
+    { head }: InterceptedCall,
+    request: FetchRequest,
+    getErrorCode: (topicPartition: TopicPartition) => ErrorCode,
+  ): ResponseChunks {
     if (request.sessionEpoch > 0)
-      return answerWith(head, { errorCode: ErrorCode.FETCH_SESSION_ID_NOT_FOUND, sessionId: 0, responses: [] });
-    const missing = head.apiVersion >= TOPIC_IDS_FROM_VERSION ? ErrorCode.UNKNOWN_TOPIC_ID : ErrorCode.UNKNOWN_TOPIC_OR_PARTITION;
-    const responses = request.topics.map((wanted) => {
-      const topic = this.#topicOf(head, wanted);
-      const partitions = wanted.partitions.map(({ partition, fetchOffset }) => {
-        const errorCode = topic === undefined ? missing : errorOf({ topic, partition });
+      return encodeResponseToRequest(head, { errorCode: ErrorCode.FETCH_SESSION_ID_NOT_FOUND, sessionId: 0, responses: [] });
+    const unknownTopicError =
+      head.apiVersion >= TOPIC_IDS_FROM_VERSION ? ErrorCode.UNKNOWN_TOPIC_ID : ErrorCode.UNKNOWN_TOPIC_OR_PARTITION;
+    const responses = request.topics.map((fetchTopic) => {
+      const topic = this.#resolveTopicName(head, fetchTopic);
+      const partitions = fetchTopic.partitions.map(({ partition, fetchOffset }) => {
+        const errorCode = topic === undefined ? unknownTopicError : getErrorCode({ topic, partition });
         const highWatermark = errorCode === ErrorCode.NONE ? fetchOffset : -1;
         return { partitionIndex: partition, errorCode, highWatermark, lastStableOffset: highWatermark, records: NO_RECORDS };
       });
-      return { topic: wanted.topic, topicId: wanted.topicId, partitions };
+      return { topic: fetchTopic.topic, topicId: fetchTopic.topicId, partitions };
     });
-    return answerWith(head, { errorCode: ErrorCode.NONE, sessionId: 0, responses });
+    return encodeResponseToRequest(head, { errorCode: ErrorCode.NONE, sessionId: 0, responses });
   }
 
   /** Returns the partitions in which the consumer still has its position in the former log. */
-  async #outdated(call: Call, memberships: readonly Membership[], positions: readonly Position[]): Promise<ReadonlySet<string>> {
+  async #findStalePartitions(
+    call: InterceptedCall,
+    memberships: readonly Membership[],
+    positions: readonly FetchPosition[],
+  ): Promise<ReadonlySet<string>> {
     const { head, survivor, connection, progress } = call;
-    const { running } = this.#survivors;
-    const former = survivor.connections.get(connection.id);
-    if (former === undefined || (!former.wasFetching && memberships.length === 0)) return new Set();
-    const isOutside = ({ topic, partition, offset }: Position): boolean =>
-      offset > (running.services.partitions.find(topic, partition)?.log.logEndOffset ?? offset);
-    const behindEnd = positions.filter(
-      (one) =>
-        one.offset > this.#endOf(one) &&
-        !progress.lookedUp.has(nameOf(one)) &&
-        (head.apiVersion < TOPIC_IDS_FROM_VERSION || isOutside(one)),
+    const { runningBroker } = this.#survivors;
+    const formerConnection = survivor.connections.get(connection.id);
+    if (formerConnection === undefined || (!formerConnection.wasFetching && memberships.length === 0)) return new Set();
+    const isBeyondLogEnd = ({ topic, partition, offset }: FetchPosition): boolean =>
+      offset > (runningBroker.services.partitions.find(topic, partition)?.log.logEndOffset ?? offset);
+    const positionsBeyondResetEnd = positions.filter(
+      (position) =>
+        position.offset > this.#getEndOffsetAtReset(position) &&
+        !progress.listOffsetsPartitions.has(toPartitionName(position)) &&
+        (head.apiVersion < TOPIC_IDS_FROM_VERSION || isBeyondLogEnd(position)),
     );
-    if (behindEnd.length === 0) return new Set();
-    const committed = (await Promise.all(memberships.map(({ groupId }) => offsetsOf(running, groupId)))).flat();
-    const isCommitted = (position: Position): boolean =>
-      committed.some((one) => nameOf(one) === nameOf(position) && one.committedOffset === position.offset);
-    return new Set(behindEnd.filter((position) => !isCommitted(position)).map(nameOf));
+    if (positionsBeyondResetEnd.length === 0) return new Set();
+    const committedOffsets = (
+      await Promise.all(memberships.map(({ groupId }) => fetchOffsetsFromCoordinator(runningBroker, groupId)))
+    ).flat();
+    const isCommitted = (position: FetchPosition): boolean =>
+      committedOffsets.some(
+        (commit) => toPartitionName(commit) === toPartitionName(position) && commit.committedOffset === position.offset,
+      );
+    return new Set(positionsBeyondResetEnd.filter((position) => !isCommitted(position)).map(toPartitionName));
   }
 
-  async #lookUp(call: Call, request: ListOffsetsRequest): Promise<ResponseChunks> {
+  async #handleListOffsets(call: InterceptedCall, request: ListOffsetsRequest): Promise<ResponseChunks> {
     const { head, progress } = call;
-    const asOfReset = new Set<string>();
+    const partitionsNeedingResetEnd = new Set<string>();
     for (const { name: topic, partitions } of request.topics)
       for (const { partitionIndex: partition, timestamp } of partitions) {
-        const place = { topic, partition };
-        progress.lookedUp.add(nameOf(place));
-        if (Number(timestamp) === LATEST_TIMESTAMP && (await this.#needsPosition(call, place))) asOfReset.add(nameOf(place));
+        const topicPartition = { topic, partition };
+        progress.listOffsetsPartitions.add(toPartitionName(topicPartition));
+        if (Number(timestamp) === LATEST_TIMESTAMP && (await this.#needsPosition(call, topicPartition)))
+          partitionsNeedingResetEnd.add(toPartitionName(topicPartition));
       }
-    const answer = await call.pass();
-    if (answer === undefined || asOfReset.size === 0) return answer;
-    const response = (await responseOf(head, answer)) as unknown as ListOffsetsResponse;
+    const encodedResponse = await call.forward();
+    if (encodedResponse === undefined || partitionsNeedingResetEnd.size === 0) return encodedResponse;
+    const response = (await decodeResponseBody(head, encodedResponse)) as unknown as ListOffsetsResponse;
     const topics = response.topics.map(({ name: topic, partitions }) => ({
       name: topic,
-      partitions: partitions.map((found) => {
-        const place = { topic, partition: found.partitionIndex };
-        if (!asOfReset.has(nameOf(place))) return found;
-        if (found.errorCode !== ErrorCode.NONE) {
-          progress.toldEnd.delete(nameOf(place));
-          return found;
+      partitions: partitions.map((partitionResponse) => {
+        const topicPartition = { topic, partition: partitionResponse.partitionIndex };
+        if (!partitionsNeedingResetEnd.has(toPartitionName(topicPartition))) return partitionResponse;
+        if (partitionResponse.errorCode !== ErrorCode.NONE) {
+          progress.memberStateAtEndLookup.delete(toPartitionName(topicPartition));
+          return partitionResponse;
         }
-        const start = this.#survivors.running.services.partitions.find(topic, place.partition)?.log.logStartOffset ?? 0;
-        return { ...found, offset: Math.min(Number(found.offset), Math.max(start, this.#endOf(place))) };
+        const logStartOffset =
+          this.#survivors.runningBroker.services.partitions.find(topic, topicPartition.partition)?.log.logStartOffset ?? 0;
+        return {
+          ...partitionResponse,
+          offset: Math.min(Number(partitionResponse.offset), Math.max(logStartOffset, this.#getEndOffsetAtReset(topicPartition))),
+        };
       }),
     }));
-    return answerWith(head, { ...response, topics });
+    return encodeResponseToRequest(head, { ...response, topics });
   }
 
   /**
    * True from the moment when a consumer has lost its position, or has got the partition again, until it fetches. Other requests
    * for the end, such as those for the lag, get the current end.
    */
-  async #needsPosition({ survivor, progress }: Call, place: Place): Promise<boolean> {
-    const name = nameOf(place);
-    if (progress.fetched.has(name) && !progress.doubtful.has(name)) return false;
-    const memberships = survivor.memberships.filter((one) => reads(one, place.topic));
-    const readers = this.#readers.get(survivor)?.get(name) ?? 0;
-    const offsetFetches = memberships.map((one) => this.#offsetFetches.get(one));
-    const awaited = readers < memberships.length ? memberships : [];
-    const groups = await Promise.all(awaited.map(({ groupId }) => currentGroup(this.#survivors.running, groupId)));
-    const owning = groups.filter((group) => owns(survivor, group, place));
-    if (owning.length <= readers && !progress.outOfRange.has(name)) return false;
+  async #needsPosition({ survivor, progress }: InterceptedCall, topicPartition: TopicPartition): Promise<boolean> {
+    const name = toPartitionName(topicPartition);
+    if (progress.fetchedPartitions.has(name) && !progress.unconfirmedPartitions.has(name)) return false;
+    const memberships = survivor.memberships.filter((membership) => isConsumingTopic(membership, topicPartition.topic));
+    const readerCount = this.#readerCountsByClient.get(survivor)?.get(name) ?? 0;
+    const offsetFetches = memberships.map((membership) => this.#offsetFetchCounts.get(membership));
+    const pendingMemberships = readerCount < memberships.length ? memberships : [];
+    const groups = await Promise.all(
+      pendingMemberships.map(({ groupId }) => describeGroupOnCoordinator(this.#survivors.runningBroker, groupId)),
+    );
+    const owningGroups = groups.filter((group) => isPartitionOwner(survivor, group, topicPartition));
+    if (owningGroups.length <= readerCount && !progress.outOfRangePartitions.has(name)) return false;
     // After another rebalance, the consumer needs a position again.
-    const members = owning.flatMap((group) => group?.members.map(({ memberId, memberEpoch }) => [memberId, memberEpoch]));
+    const members = owningGroups.flatMap((group) => group?.members.map(({ memberId, memberEpoch }) => [memberId, memberEpoch]));
     const state = JSON.stringify([members, offsetFetches]);
-    if (progress.toldEnd.get(name) === state) return false;
-    if (!owning.some(isRebalancing)) progress.toldEnd.set(name, state);
+    if (progress.memberStateAtEndLookup.get(name) === state) return false;
+    if (!owningGroups.some(isRebalancing)) progress.memberStateAtEndLookup.set(name, state);
     return true;
   }
 }
 
-const reads = ({ type, topics }: Membership, topic: string): boolean =>
+const isConsumingTopic = ({ type, topics }: Membership, topic: string): boolean =>
   type !== 'share' && (topics.size === 0 || topics.has(topic));
 
-const membersOf = (survivor: Survivor, group: Group | undefined) =>
-  group?.members.filter((one) => isMemberOf(survivor, one)) ?? [];
+const findClientMembers = (survivor: SurvivingClient, group: Group | undefined) =>
+  group?.members.filter((member) => isMemberOfClient(survivor, member)) ?? [];
 
 const isRebalancing = (group: Group | undefined): boolean => group?.type === 'classic' && group.state !== 'Stable';
 
 /** A classic group does not show its assignment while it rebalances. */
-const owns = (survivor: Survivor, group: Group | undefined, { topic, partition }: Place): boolean =>
-  membersOf(survivor, group).some(
+const isPartitionOwner = (survivor: SurvivingClient, group: Group | undefined, { topic, partition }: TopicPartition): boolean =>
+  findClientMembers(survivor, group).some(
     ({ assignment }) =>
-      isRebalancing(group) || assignment.some((one) => one.topic === topic && one.partitions.includes(partition)),
+      isRebalancing(group) ||
+      assignment.some((topicAssignment) => topicAssignment.topic === topic && topicAssignment.partitions.includes(partition)),
   );
 
 /**
  * kafka-go, which does not send the name of its software, replaces its connection after an error. franz-go does so when it
  * cancels a Fetch request, and may have had none during the reset. Both keep their positions.
  */
-function isReconnected({ survivor, connection: { clientSoftwareName } }: Call): boolean {
-  const all = [...survivor.connections.values()];
-  if (clientSoftwareName === FRANZ_GO && all.some(({ connection }) => !connection.closed)) return true;
+function isReconnected({ survivor, connection: { clientSoftwareName } }: InterceptedCall): boolean {
+  const formerConnections = [...survivor.connections.values()];
+  if (clientSoftwareName === FRANZ_GO_SOFTWARE_NAME && formerConnections.some(({ connection }) => !connection.closed))
+    return true;
   return (
-    ['unknown', FRANZ_GO].includes(clientSoftwareName) && all.some((former) => former.wasFetching && former.connection.closed)
+    ['unknown', FRANZ_GO_SOFTWARE_NAME].includes(clientSoftwareName) &&
+    formerConnections.some((formerConnection) => formerConnection.wasFetching && formerConnection.connection.closed)
   );
 }

@@ -21,36 +21,41 @@ export interface OpenWrite {
 }
 
 /** Resolves when `isDone` returns true. */
-export type Until = (what: string, isDone: () => boolean | Promise<boolean>) => Promise<void>;
+export type WaitUntil = (description: string, isDone: () => boolean | Promise<boolean>) => Promise<void>;
 
-const ALL = { producerIds: new Set<number>(), states: undefined, durationMs: -1, matches: () => true };
-const NOT_LOADED: readonly ErrorCode[] = [ErrorCode.COORDINATOR_LOAD_IN_PROGRESS, ErrorCode.NOT_COORDINATOR];
+const ALL_TRANSACTIONS_FILTER = { producerIds: new Set<number>(), states: undefined, durationMs: -1, matches: () => true };
+const COORDINATOR_NOT_READY_ERRORS: readonly ErrorCode[] = [ErrorCode.COORDINATOR_LOAD_IN_PROGRESS, ErrorCode.NOT_COORDINATOR];
 
 /** The transactional ids that this broker coordinates. */
-export async function formerProducers({ transactions }: BrokerServices, until: Until): Promise<readonly FormerProducer[]> {
-  let ids: readonly string[] = [];
-  await until('loaded its transactions', async () => {
-    const listed = await transactions.list(ALL);
-    ids = listed.transactions.map(({ transactionalId }) => transactionalId);
-    return listed.error !== ErrorCode.COORDINATOR_LOAD_IN_PROGRESS;
+export async function captureTransactionalProducers(
+  { transactions }: BrokerServices,
+  waitUntil: WaitUntil,
+): Promise<readonly FormerProducer[]> {
+  let transactionalIds: readonly string[] = [];
+  await waitUntil('loaded its transactions', async () => {
+    const listing = await transactions.list(ALL_TRANSACTIONS_FILTER);
+    transactionalIds = listing.transactions.map(({ transactionalId }) => transactionalId);
+    return listing.error !== ErrorCode.COORDINATOR_LOAD_IN_PROGRESS;
   });
-  const described = ids.map(async (transactionalId) => {
+  const producerPromises = transactionalIds.map(async (transactionalId) => {
     const { description } = await transactions.describe(transactionalId);
     if (description === undefined) return [];
-    const { partitions: _deleted, ...stored } = description.transaction;
+    const { partitions: _partitions, ...storedState } = description.transaction;
     const isInterrupted = transactions.isInterrupted(transactionalId);
-    const isStillOpen = stored.state === 'CompleteAbort' && isInterrupted;
-    return [{ transactionalId, ...stored, state: isStillOpen ? 'Ongoing' : stored.state, isInterrupted }];
+    const isStillOpen = storedState.state === 'CompleteAbort' && isInterrupted;
+    return [{ transactionalId, ...storedState, state: isStillOpen ? 'Ongoing' : storedState.state, isInterrupted }];
   });
-  return (await Promise.all(described)).flat();
+  return (await Promise.all(producerPromises)).flat();
 }
 
 /** The writes in the partitions that this broker leads. */
-export function openWrites({ partitions }: BrokerServices): readonly OpenWrite[] {
+export function listOpenTransactionWrites({ partitions }: BrokerServices): readonly OpenWrite[] {
   return Array.from(partitions.listAll()).flatMap((partition) => {
     if (!partition.isLeader) return [];
-    const open = Array.from(partition.log.producerState.entries()).filter((one) => one.currentTxnFirstOffset >= 0);
-    return open.map(({ producerId, currentTxnFirstOffset, lastBatch, lastTimestamp }) => ({
+    const openProducers = Array.from(partition.log.producerState.entries()).filter(
+      (producerEntry) => producerEntry.currentTxnFirstOffset >= 0,
+    );
+    return openProducers.map(({ producerId, currentTxnFirstOffset, lastBatch, lastTimestamp }) => ({
       producerId,
       mark: [producerId, partition.name, currentTxnFirstOffset, lastBatch?.lastSequence, lastTimestamp].join(' '),
     }));
@@ -58,38 +63,46 @@ export function openWrites({ partitions }: BrokerServices): readonly OpenWrite[]
 }
 
 /** An open transaction stays whole only if the restored snapshot has exactly its writes. */
-export function withLosses(
+export function markInterruptedTransactions(
   producers: readonly FormerProducer[],
-  before: readonly OpenWrite[],
-  after: readonly OpenWrite[],
+  writesBefore: readonly OpenWrite[],
+  writesAfter: readonly OpenWrite[],
 ): readonly FormerProducer[] {
-  const marksOf = (writes: readonly OpenWrite[], producerId: number): string =>
+  const computeWritesFingerprint = (writes: readonly OpenWrite[], producerId: number): string =>
     writes
-      .flatMap((one) => (one.producerId === producerId ? [one.mark] : []))
+      .flatMap((write) => (write.producerId === producerId ? [write.mark] : []))
       .sort()
       .join();
   return producers.map((producer) => {
     if (producer.state !== 'Ongoing') return producer;
-    const marks = marksOf(before, producer.producerId);
-    return marks !== '' && marks === marksOf(after, producer.producerId) ? producer : { ...producer, isInterrupted: true };
+    const fingerprint = computeWritesFingerprint(writesBefore, producer.producerId);
+    return fingerprint !== '' && fingerprint === computeWritesFingerprint(writesAfter, producer.producerId)
+      ? producer
+      : { ...producer, isInterrupted: true };
   });
 }
 
-/** `former`: those of all brokers, because the coordinator of an id may be another broker now. */
-export async function resumeProducers(services: BrokerServices, former: readonly FormerProducer[], until: Until): Promise<void> {
+/** `formerProducers`: those of all brokers, because the coordinator of an id may be another broker now. */
+export async function resumeProducers(
+  services: BrokerServices,
+  formerProducers: readonly FormerProducer[],
+  waitUntil: WaitUntil,
+): Promise<void> {
   const { transactions, partitions, nodeId } = services;
   // With transaction version 2, sequence numbers start at 0 in each transaction.
-  const continuing = former.filter(({ state, clientVersion }) => state === 'Ongoing' || clientVersion < EPOCH_BUMP_VERSION);
-  const epochs = new Map(continuing.map(({ producerId, producerEpoch }) => [producerId, producerEpoch]));
+  const continuingProducers = formerProducers.filter(
+    ({ state, clientVersion }) => state === 'Ongoing' || clientVersion < EPOCH_BUMP_VERSION,
+  );
+  const epochByProducerId = new Map(continuingProducers.map(({ producerId, producerEpoch }) => [producerId, producerEpoch]));
   for (const partition of partitions.listAll())
-    if (partition.failure === ErrorCode.NONE) partition.log.producerState.allowSequenceGap(epochs);
+    if (partition.failure === ErrorCode.NONE) partition.log.producerState.allowSequenceGap(epochByProducerId);
   await Promise.all(
-    former.map(({ transactionalId, isInterrupted, ...state }) =>
-      until(`loaded transactional id ${transactionalId}`, async () => {
+    formerProducers.map(({ transactionalId, isInterrupted, ...state }) =>
+      waitUntil(`loaded transactional id ${transactionalId}`, async () => {
         const coordinator = await transactions.topic.coordinatorOf(transactionalId);
         if (coordinator.nodeId !== nodeId) return true;
         const transaction = { ...state, partitions: NO_PARTITIONS };
-        return !NOT_LOADED.includes(await transactions.resume(transactionalId, transaction, isInterrupted));
+        return !COORDINATOR_NOT_READY_ERRORS.includes(await transactions.resume(transactionalId, transaction, isInterrupted));
       }),
     ),
   );

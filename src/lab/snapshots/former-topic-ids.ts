@@ -6,16 +6,16 @@ import type { Dispatch, DispatchMiddleware } from '../../api/dispatching.ts';
 import type { ApiName } from '../../wire/generated/apis.ts';
 import { type Place, PLACES } from '../../wire/generated/places.ts';
 import type { RunningBroker } from '../broker-access.ts';
-import { requestOf, responseOf, type Struct, withRequest } from '../decoding.ts';
-import { answerWith } from './former-members.ts';
-import { replacementIn } from './replacing.ts';
+import { decodeRequestBody, decodeResponseBody, type Struct, withRequest } from '../decoding.ts';
+import { encodeResponseToRequest } from './former-members.ts';
+import { getPendingTopicReplacement } from './replacing.ts';
 
-export const FRANZ_GO = 'kgo';
+export const FRANZ_GO_SOFTWARE_NAME = 'kgo';
 const NO_SESSION = { sessionId: 0, sessionEpoch: -1 };
 /** The number of former topic ids that a broker remembers. Clients refresh their metadata after five minutes at the latest. */
-const REMEMBERED_IDS = 1000;
+const MAX_FORMER_TOPIC_IDS = 1000;
 
-const UNTRANSLATED: ReadonlySet<ApiName> = new Set<ApiName>([
+const UNTRANSLATED_APIS: ReadonlySet<ApiName> = new Set<ApiName>([
   // Clients learn the new ids from these responses.
   'metadata',
   'consumerGroupHeartbeat',
@@ -32,72 +32,75 @@ const UNTRANSLATED: ReadonlySet<ApiName> = new Set<ApiName>([
 ]);
 
 /** For each broker: the ids of the topics that were created again, by their former ids. */
-const translations = new WeakMap<RunningBroker['services'], ReadonlyMap<string, string>>();
+const idMappingsByBroker = new WeakMap<RunningBroker['services'], ReadonlyMap<string, string>>();
 
 /** Returns a function that finds the new topics with the same names, and maps the former ids to their ids. */
-export function rememberIds({ services }: RunningBroker): () => void {
+export function captureTopicIds({ services }: RunningBroker): () => void {
   const { image } = services;
-  const current = Array.from(image.topicsById.keys(), (id): [string, string] => [id, id]);
-  const names = [...(translations.get(services) ?? []), ...current]
-    .slice(-REMEMBERED_IDS)
-    .map(([former, id]) => ({ former, name: image.topicsById.get(id)?.name }));
+  const currentIdPairs = Array.from(image.topicsById.keys(), (id): [string, string] => [id, id]);
+  const formerTopics = [...(idMappingsByBroker.get(services) ?? []), ...currentIdPairs]
+    .slice(-MAX_FORMER_TOPIC_IDS)
+    .map(([formerId, id]) => ({ former: formerId, name: image.topicsById.get(id)?.name }));
   return () => {
-    const pairs = names.flatMap(({ former, name }) => {
+    const pairs = formerTopics.flatMap(({ former: formerId, name }) => {
       const id = services.image.topicsByName.get(name ?? '')?.id;
-      return id === undefined ? [] : [[former, id] as const];
+      return id === undefined ? [] : [[formerId, id] as const];
     });
-    translations.set(services, new Map(pairs));
+    idMappingsByBroker.set(services, new Map(pairs));
   };
 }
 
-const hasIds = (places: readonly Place[], version: number): boolean =>
-  places.some(
-    ({ role, from, to, fields = [] }) => version >= from && version <= to && (role === 'topicId' || hasIds(fields, version)),
+const hasTopicIdFields = (descriptors: readonly Place[], version: number): boolean =>
+  descriptors.some(
+    ({ role, from: minVersion, to: maxVersion, fields = [] }) =>
+      version >= minVersion && version <= maxVersion && (role === 'topicId' || hasTopicIdFields(fields, version)),
   );
 
-function withIds(message: Struct, places: readonly Place[], idOf: (topicId: string) => string): Struct {
-  const changed = { ...message };
-  for (const { name, role, fields } of places) {
+function mapTopicIds(message: Struct, descriptors: readonly Place[], mapId: (topicId: string) => string): Struct {
+  const mappedMessage = { ...message };
+  for (const { name, role, fields } of descriptors) {
     const value = message[name];
-    if (role === 'topicId' && typeof value === 'string') changed[name] = idOf(value);
-    if (fields !== undefined && Array.isArray(value)) changed[name] = value.map((entry: Struct) => withIds(entry, fields, idOf));
+    if (role === 'topicId' && typeof value === 'string') mappedMessage[name] = mapId(value);
+    if (fields !== undefined && Array.isArray(value))
+      mappedMessage[name] = value.map((entry: Struct) => mapTopicIds(entry, fields, mapId));
   }
-  return changed;
+  return mappedMessage;
 }
 
 /** Install it as an outermost layer, so that faults also find the topics of these requests. */
-export const formerTopicIds =
+export const createTopicIdTranslationLayer =
   ({ services }: RunningBroker): DispatchMiddleware =>
   (next) => {
-    const translated: Dispatch = (head, connection, isLate) => {
+    const dispatchTranslated: Dispatch = (head, connection, isLate) => {
       const { name } = head.servedApi;
       const formerIds = new Map<string, string>();
-      const request = withIds(requestOf(head), PLACES[name].request, (topicId) => {
+      const request = mapTopicIds(decodeRequestBody(head), PLACES[name].request, (topicId) => {
         const isKnown = services.image.topicsById.has(topicId);
-        const newId = isKnown ? undefined : translations.get(services)?.get(topicId);
+        const newId = isKnown ? undefined : idMappingsByBroker.get(services)?.get(topicId);
         if (newId !== undefined) formerIds.set(newId, topicId);
         return newId ?? topicId;
       });
       const isFetch = name === 'fetch';
       if (formerIds.size === 0 || (isFetch && Number(request['sessionEpoch']) > 0)) return next(head, connection, isLate);
       // Responses in a session contain topics that the request does not name.
-      const answered = next(withRequest(head, isFetch ? { ...request, ...NO_SESSION } : request), connection, isLate);
-      return Promise.resolve(answered).then(async (answer) => {
-        if (answer === undefined) return answer;
-        const response = await responseOf(head, answer);
-        return answerWith(
+      const pendingResponse = next(withRequest(head, isFetch ? { ...request, ...NO_SESSION } : request), connection, isLate);
+      return Promise.resolve(pendingResponse).then(async (encodedResponse) => {
+        if (encodedResponse === undefined) return encodedResponse;
+        const response = await decodeResponseBody(head, encodedResponse);
+        return encodeResponseToRequest(
           head,
-          withIds(response, PLACES[name].response, (topicId) => formerIds.get(topicId) ?? topicId),
+          mapTopicIds(response, PLACES[name].response, (topicId) => formerIds.get(topicId) ?? topicId),
         );
       });
     };
     return (head, connection, isLate) => {
       const { name } = head.servedApi;
       // franz-go never changes the id that it knows for a topic name.
-      const isWanted = !UNTRANSLATED.has(name) || (name === 'fetch' && connection.clientSoftwareName === FRANZ_GO);
-      if (!isWanted || !hasIds(PLACES[name].request, head.apiVersion)) return next(head, connection, isLate);
-      const replacement = replacementIn(services);
-      if (replacement === undefined) return translated(head, connection, isLate);
-      return replacement.then(() => translated(head, connection, isLate));
+      const shouldTranslate =
+        !UNTRANSLATED_APIS.has(name) || (name === 'fetch' && connection.clientSoftwareName === FRANZ_GO_SOFTWARE_NAME);
+      if (!shouldTranslate || !hasTopicIdFields(PLACES[name].request, head.apiVersion)) return next(head, connection, isLate);
+      const pendingReplacement = getPendingTopicReplacement(services);
+      if (pendingReplacement === undefined) return dispatchTranslated(head, connection, isLate);
+      return pendingReplacement.then(() => dispatchTranslated(head, connection, isLate));
     };
   };

@@ -20,49 +20,57 @@ import { inLanes, inSlices, Slices } from '../../world/slices.ts';
 import { removeFileUnlessInUse, removeUnlessInUse } from '../../world/files-in-use.ts';
 import type { BrokerAccess } from '../broker-access.ts';
 import type { PartitionEnd } from '../clearing/clearing.ts';
-import { removeMembers } from '../members.ts';
+import { removeAllGroupMembers } from '../members.ts';
 import type { Truncation } from './restorable.ts';
 import {
   type FormerProducer,
-  formerProducers,
+  captureTransactionalProducers,
   type OpenWrite,
-  openWrites,
+  listOpenTransactionWrites,
   resumeProducers,
-  type Until,
+  type WaitUntil,
 } from './former-producers.ts';
-import { startReplacing } from './replacing.ts';
-import { ownGroups } from './cluster-groups.ts';
+import { beginTopicReplacement } from './replacing.ts';
+import { describeLocalGroups } from './cluster-groups.ts';
 import { prepareRecovery } from './recovery.ts';
 import { holdRequests } from './holding.ts';
 import {
   hasAllReplicas,
-  imageOf,
-  receiveLog,
-  remainingReplicas,
-  removalsOf,
+  buildSnapshotImage,
+  copyLogFromSnapshot,
+  getRemainingReplicas,
+  buildResetRecords,
   replaceTopics,
   startLeaderEpochsAbove,
 } from './restore.ts';
-import { noticeClosedConnections, rememberReset } from './last-reset.ts';
-import { checkOnline, copyEarly, type Copying, copyLogs, type EarlyCopies, type PlacedLog, recordsOf } from './snapshot.ts';
+import { waitForSocketCloseEvents, beginRecordingReset } from './last-reset.ts';
+import {
+  assertPartitionOnline,
+  copyLogsEarly,
+  type LogCopyContext,
+  copyLogs,
+  type EarlyCopies,
+  type LogToCopy,
+  collectClusterMetadataRecords,
+} from './snapshot.ts';
 import {
   type CopiedPartition,
-  putInPlace,
-  readContents,
+  commitSnapshotFolders,
+  readSnapshotContents,
   type SnapshotContents,
-  textOf,
-  unfinishedOf,
-  writeContents,
+  serializeSnapshotContents,
+  toUnfinishedFolder,
+  writeSnapshotContents,
 } from './snapshot-folder.ts';
-import { unusedPartitions, unusedTopics } from './unused-topics.ts';
+import { findUnusedPartitions, findUnusedTopics } from './unused-topics.ts';
 
 /** A part of the snapshot: the partitions of `__transaction_state`, or all other partitions. */
-export type Part = 'transactions' | 'others';
+export type SnapshotPart = 'transactions' | 'others';
 /** Directory ids by broker, topic and partition index. */
-export type Places = Record<string, string>;
+export type DirectoryIdsByReplica = Record<string, string>;
 
 /** What clients keep using after their topics were replaced. It is plain JSON. */
-export interface Former {
+export interface PreResetClientState {
   readonly groups: readonly Group[];
   readonly producers: readonly FormerProducer[];
   readonly schemas: readonly NewRecord[];
@@ -82,45 +90,45 @@ export interface StartState {
 /** `folders`: the folders of a snapshot, one for each data directory, or one for the whole cluster. */
 export interface SnapshotNode {
   readonly id: number;
-  /** Holds requests until `release`. Resolves when accepted records are on disk. `isReplaced`: topics will be replaced. */
-  hold(isReplaced: boolean): Promise<void>;
+  /** Holds requests until `release`. Resolves when accepted records are on disk. `willReplaceTopics`: topics will be replaced. */
+  hold(willReplaceTopics: boolean): Promise<void>;
   /** The groups and producers that this broker coordinates, and the schemas if it leads their topic. */
-  former(): Promise<Former>;
+  former(): Promise<PreResetClientState>;
   /** The latest writes of open transactions in the partitions that this broker leads. */
   openWrites(): Promise<readonly OpenWrite[]>;
   /** Lets clients continue with the producer ids and schema ids that they had on any broker before the topics were replaced. */
-  resume(former: Former): Promise<void>;
+  resume(clientState: PreResetClientState): Promise<void>;
   /** Releases the held client requests. Removes received logs that were not used. */
   release(): Promise<void>;
   /** Copies partitions before `hold`, so that `copy` has to copy only those that change. For a broker without others. */
   copyEarly?(folders: readonly string[]): Promise<void>;
   /** Copies the partitions that this broker leads into an unfinished snapshot. */
-  copy(folders: readonly string[], part: Part): Promise<void>;
+  copy(folders: readonly string[], part: SnapshotPart): Promise<void>;
   /** Completes a snapshot from the copies of all brokers and the metadata as of the call. Only the controller can do this. */
   finish(folders: readonly string[]): Promise<void>;
   /** Copies the logs of a snapshot for the partitions that this broker will host. */
-  receive(folders: readonly string[]): Promise<Places>;
+  receive(folders: readonly string[]): Promise<DirectoryIdsByReplica>;
   /** Replaces all topics with the topics of a snapshot, with higher leader epochs. Only the controller can do this. */
-  replaceTopics(folders: readonly string[], places: Readonly<Places>): Promise<void>;
+  replaceTopics(folders: readonly string[], directoryIds: Readonly<DirectoryIdsByReplica>): Promise<void>;
   /** Makes a controller start new partitions with at least this leader epoch. Returns the epoch with which they start. */
   raiseFirstLeaderEpoch(epoch: number): Promise<number>;
   startState(): Promise<StartState>;
   /**
-   * Replaces all topics with those that the node was started with, and returns to `start`, by default the node's own start state.
+   * Replaces all topics with those that the node was started with, and returns to `startState`, by default the node's own start state.
    * An unchanged topic stays if all its partitions are in `unused`. Only the controller can do this.
    */
-  empty(start?: StartState, unused?: readonly string[]): Promise<void>;
+  empty(startState?: StartState, unusedPartitionNames?: readonly string[]): Promise<void>;
   /**
    * Removes the newest records from this broker's replica. Returns the end of its log, or -1 if there is no replica. With
    * `validateOnly`, the leader only checks the offset.
    */
-  truncate(place: Truncation, validateOnly: boolean): Promise<number>;
+  truncate(truncation: Truncation, validateOnly: boolean): Promise<number>;
   /** Elects the same leader again. Only the controller can do this. */
-  raiseLeaderEpoch(place: Omit<Truncation, 'offset'>): Promise<void>;
+  raiseLeaderEpoch(topicPartition: Omit<Truncation, 'offset'>): Promise<void>;
   /** The ends of the partitions that this broker leads, except those that `clear` keeps. `brokerIds`: the running brokers. */
   ends(brokerIds: readonly number[]): Promise<readonly PartitionEnd[]>;
   /** Deletes this broker's records below the ends of all brokers, and moves its groups there. */
-  clear(ends: readonly PartitionEnd[]): Promise<void>;
+  clear(endOffsets: readonly PartitionEnd[]): Promise<void>;
   /** Removes faults and recorded requests, and resets the clock. */
   undo(): Promise<void>;
   /** The epoch in which this node is the active controller; -1 if it is not. */
@@ -137,10 +145,10 @@ export interface SnapshotNode {
 const POLL_INTERVAL_MS = 5;
 const TIMEOUT_MS = 30_000;
 /** Maximum time to hold client requests. It releases clients if the process that requested the hold has died. */
-const LONGEST_HOLD_MS = 600_000;
-const PART_FILE = /^\d+-(?:transactions|others)\.json$/;
+const MAX_HOLD_MS = 600_000;
+const PART_FILE_PATTERN = /^\d+-(?:transactions|others)\.json$/;
 
-const flushed = async (partition: Partition): Promise<void> => {
+const flushPartition = async (partition: Partition): Promise<void> => {
   if (partition.failure !== ErrorCode.NONE) return;
   const { log } = partition;
   await log.flush().catch((error: unknown) => {
@@ -150,17 +158,17 @@ const flushed = async (partition: Partition): Promise<void> => {
 };
 
 /** Returns the first offset of the batch that contains `offset`. */
-async function startOfBatch({ log }: Partition, offset: number): Promise<number> {
+async function findBatchBaseOffset({ log }: Partition, offset: number): Promise<number> {
   for await (const { baseOffset } of log.readBatches(offset)) return Math.min(offset, baseOffset);
   return offset;
 }
 
 export class NodeSnapshots implements SnapshotNode {
   readonly #broker: BrokerAccess;
-  #endRemembering: (() => void) | undefined;
+  #finishRecordingReset: (() => void) | undefined;
   readonly undo: () => Promise<void>;
-  #letGo: () => void = () => undefined;
-  #isReplaced = false;
+  #releaseHold: () => void = () => undefined;
+  #willReplaceTopics = false;
   #formerGroups: readonly Group[] = [];
   #earlyCopies: EarlyCopies = new Map();
 
@@ -170,24 +178,24 @@ export class NodeSnapshots implements SnapshotNode {
   }
 
   get #services() {
-    return this.#broker.running().services;
+    return this.#broker.getRunningBroker().services;
   }
 
   get id(): number {
     return this.#services.nodeId;
   }
 
-  async hold(isReplaced: boolean): Promise<void> {
-    this.#letGo();
-    this.#isReplaced = isReplaced;
+  async hold(willReplaceTopics: boolean): Promise<void> {
+    this.#releaseHold();
+    this.#willReplaceTopics = willReplaceTopics;
     // Most records are then on disk before clients have to wait.
-    if (!isReplaced) await inLanes([...this.#services.partitions.listAll()], this.#services.clock, flushed);
-    const recover = isReplaced ? prepareRecovery(this.#broker.running(), this.#broker.machineClock) : undefined;
-    const { ready, release } = holdRequests(this.#broker.running(), isReplaced);
-    const endReplacing = isReplaced ? startReplacing(this.#broker.running()) : undefined;
-    const timer = this.#broker.machineClock.after(LONGEST_HOLD_MS, () => this.#letGo());
-    this.#letGo = () => {
-      this.#letGo = () => undefined;
+    if (!willReplaceTopics) await inLanes([...this.#services.partitions.listAll()], this.#services.clock, flushPartition);
+    const recover = willReplaceTopics ? prepareRecovery(this.#broker.getRunningBroker(), this.#broker.machineClock) : undefined;
+    const { ready, release } = holdRequests(this.#broker.getRunningBroker(), willReplaceTopics);
+    const endReplacing = willReplaceTopics ? beginTopicReplacement(this.#broker.getRunningBroker()) : undefined;
+    const timer = this.#broker.machineClock.after(MAX_HOLD_MS, () => this.#releaseHold());
+    this.#releaseHold = () => {
+      this.#releaseHold = () => undefined;
       timer.cancel();
       recover?.(this.#formerGroups);
       this.#formerGroups = [];
@@ -197,127 +205,140 @@ export class NodeSnapshots implements SnapshotNode {
     await ready;
   }
 
-  async former(): Promise<Former> {
-    await noticeClosedConnections(this.#broker.running());
+  async former(): Promise<PreResetClientState> {
+    await waitForSocketCloseEvents(this.#broker.getRunningBroker());
     const { partitions, image } = this.#services;
-    const groups = await ownGroups(this.#broker.running());
-    this.#endRemembering = rememberReset(this.#broker.running(), groups);
-    const producers = await formerProducers(this.#services, this.#until);
-    const leadsSchemas =
+    const groups = await describeLocalGroups(this.#broker.getRunningBroker());
+    this.#finishRecordingReset = beginRecordingReset(this.#broker.getRunningBroker(), groups);
+    const producers = await captureTransactionalProducers(this.#services, this.#waitUntil);
+    const isSchemasLeader =
       partitions.find(SCHEMAS_TOPIC, 0)?.isLeader === true && image.topicsByName.get(SCHEMAS_TOPIC)?.partitions.size === 1;
-    const unused = this.#broker.unchangedTopics === undefined ? [] : unusedPartitions(this.#services);
-    if (!leadsSchemas) return { groups, producers, unused, schemas: [] };
-    const { formerSchemas } = await import('./former-schemas.ts');
-    return { groups, producers, unused, schemas: await formerSchemas(this.#broker.running()) };
+    const unusedPartitionNames = this.#broker.listUnchangedTopics === undefined ? [] : findUnusedPartitions(this.#services);
+    if (!isSchemasLeader) return { groups, producers, unused: unusedPartitionNames, schemas: [] };
+    const { captureSchemaRecords } = await import('./former-schemas.ts');
+    return {
+      groups,
+      producers,
+      unused: unusedPartitionNames,
+      schemas: await captureSchemaRecords(this.#broker.getRunningBroker()),
+    };
   }
 
   openWrites(): Promise<readonly OpenWrite[]> {
-    return Promise.resolve(openWrites(this.#services));
+    return Promise.resolve(listOpenTransactionWrites(this.#services));
   }
 
-  async resume({ groups, producers, schemas, isReset }: Former): Promise<void> {
+  async resume({ groups, producers, schemas, isReset }: PreResetClientState): Promise<void> {
     this.#formerGroups = groups;
-    await resumeProducers(this.#services, producers, this.#until);
+    await resumeProducers(this.#services, producers, this.#waitUntil);
     const writeSchemas = isReset === true ? this.#broker.writeSchemas : undefined;
     if (schemas.length === 0 && writeSchemas === undefined) return;
-    const { keepSchemas } = await import('./former-schemas.ts');
-    await keepSchemas(this.#broker.running(), schemas, this.#until, () => writeSchemas?.(this.#broker.running()));
+    const { restoreSchemaRecords } = await import('./former-schemas.ts');
+    await restoreSchemaRecords(this.#broker.getRunningBroker(), schemas, this.#waitUntil, () =>
+      writeSchemas?.(this.#broker.getRunningBroker()),
+    );
   }
 
   async release(): Promise<void> {
-    this.#endRemembering?.();
-    this.#endRemembering = undefined;
+    this.#finishRecordingReset?.();
+    this.#finishRecordingReset = undefined;
     this.#earlyCopies = new Map();
-    this.#isReplaced = false;
-    this.#letGo();
-    const { restoredLogsByTopicId: received } = this.#services.partitions;
-    const unused = [...received.values()].flatMap((logs) => [...logs.values()]);
-    received.clear();
-    for (const { folder } of unused) await removeUnlessInUse(this.#broker.files, folder);
+    this.#willReplaceTopics = false;
+    this.#releaseHold();
+    const { restoredLogsByTopicId: receivedLogs } = this.#services.partitions;
+    const unusedLogs = [...receivedLogs.values()].flatMap((logs) => [...logs.values()]);
+    receivedLogs.clear();
+    for (const { folder } of unusedLogs) await removeUnlessInUse(this.#broker.files, folder);
   }
 
   async copyEarly(folders: readonly string[]): Promise<void> {
-    this.#earlyCopies = await copyEarly(this.#copying(folders, 'others'));
+    this.#earlyCopies = await copyLogsEarly(this.#createCopyContext(folders, 'others'));
   }
 
-  async copy(folders: readonly string[], part: Part): Promise<void> {
-    const copying = this.#copying(folders, part);
-    const copied = await copyLogs(copying, part === 'others' ? this.#earlyCopies : new Map());
+  async copy(folders: readonly string[], part: SnapshotPart): Promise<void> {
+    const copyContext = this.#createCopyContext(folders, part);
+    const copiedPartitions = await copyLogs(copyContext, part === 'others' ? this.#earlyCopies : new Map());
     // The file need not be synced: `finish` reads and removes it.
-    copying.files.writeFile(`${copying.folders[0]}/${this.id}-${part}.json`, JSON.stringify(copied));
+    copyContext.files.writeFile(`${copyContext.folders[0]}/${this.id}-${part}.json`, JSON.stringify(copiedPartitions));
   }
 
-  #copying(folders: readonly string[], part: Part): Copying {
+  #createCopyContext(folders: readonly string[], part: SnapshotPart): LogCopyContext {
     const { partitions, clock, transactions, logDirectories } = this.#services;
-    const ofTransactions = transactions.topic.definition.name;
-    const logsNow = (): readonly PlacedLog[] =>
+    const transactionTopicName = transactions.topic.definition.name;
+    const listLogs = (): readonly LogToCopy[] =>
       logDirectories.flatMap((directory, index) =>
         Array.from(partitions.listInDirectory(directory)).flatMap((partition) => {
           const { topic, isLeader } = partition;
-          if ((topic === ofTransactions) !== (part === 'transactions')) return [];
-          checkOnline(partition);
-          return isLeader ? [{ topic, index: partition.index, log: partition.log, place: folders.length > 1 ? index : 0 }] : [];
+          if ((topic === transactionTopicName) !== (part === 'transactions')) return [];
+          assertPartitionOnline(partition);
+          return isLeader
+            ? [{ topic, index: partition.index, log: partition.log, folderIndex: folders.length > 1 ? index : 0 }]
+            : [];
         }),
       );
-    for (const partition of partitions.listAll()) checkOnline(partition);
-    return { logsNow, files: this.#broker.files, clock, folders: folders.map(unfinishedOf) };
+    for (const partition of partitions.listAll()) assertPartitionOnline(partition);
+    return { listLogs, files: this.#broker.files, clock, folders: folders.map(toUnfinishedFolder) };
   }
 
   async finish(folders: readonly string[]): Promise<void> {
     const { files, clock } = this.#broker;
     const { image } = this.#controller;
-    const folder = unfinishedOf(folders[0] ?? '');
-    const parts = files.list(folder).flatMap((file) => (PART_FILE.test(file.name) ? [file.name] : []));
-    const copying = new Set(parts.map((file) => Number.parseInt(file, 10)));
+    const folder = toUnfinishedFolder(folders[0] ?? '');
+    const partFiles = files.list(folder).flatMap((file) => (PART_FILE_PATTERN.test(file.name) ? [file.name] : []));
+    const copiedBrokerIds = new Set(partFiles.map((file) => Number.parseInt(file, 10)));
     for (const { name: topic, partitions } of image.topicsById.values())
       for (const { index, leader } of partitions.values())
-        if (!copying.has(leader))
+        if (!copiedBrokerIds.has(leader))
           throw new Refusal(
             'conflict',
             `${formatPartitionName(topic, index)} has no running leader; a snapshot needs a leader for each partition`,
           );
-    const partitions = parts.flatMap((file) => JSON.parse(files.readFile(`${folder}/${file}`).toString()) as CopiedPartition[]);
-    for (const file of parts) removeFileUnlessInUse(files, `${folder}/${file}`);
-    const contents = { createdMs: clock.now(), records: recordsOf(image), partitions };
-    await writeContents(files, folder, await this.#inSlices(textOf(contents)));
-    await putInPlace(files, folders);
+    const partitions = partFiles.flatMap(
+      (file) => JSON.parse(files.readFile(`${folder}/${file}`).toString()) as CopiedPartition[],
+    );
+    for (const file of partFiles) removeFileUnlessInUse(files, `${folder}/${file}`);
+    const contents = { createdMs: clock.now(), records: collectClusterMetadataRecords(image), partitions };
+    await writeSnapshotContents(files, folder, await this.#runTimeSliced(serializeSnapshotContents(contents)));
+    await commitSnapshotFolders(files, folders);
   }
 
-  async receive(folders: readonly string[]): Promise<Places> {
-    const contents = await this.#inSlices(this.#contents(folders));
-    const needed = 1 + Math.max(0, ...contents.partitions.map(({ place }) => place));
-    if (needed > folders.length)
+  async receive(folders: readonly string[]): Promise<DirectoryIdsByReplica> {
+    const contents = await this.#runTimeSliced(this.#readContentsOrThrow(folders));
+    const requiredDirectoryCount = 1 + Math.max(0, ...contents.partitions.map(({ place: folderIndex }) => folderIndex));
+    if (requiredDirectoryCount > folders.length)
       throw new Refusal(
         'conflict',
-        `the snapshot needs ${needed} data directories, and this broker has ${folders.length}; start it with ${needed} directories`,
+        `the snapshot needs ${requiredDirectoryCount} data directories, and this broker has ${folders.length}; start it with ${requiredDirectoryCount} directories`,
       );
-    const then = await this.#inSlices(imageOf(contents));
-    const places: Places = {};
-    await inLanes(contents.partitions, this.#services.clock, async (copied) => {
-      const topic = then.topicsByName.get(copied.topic);
-      const partition = topic?.partitions.get(copied.index);
-      if (topic === undefined || partition === undefined || !this.#replicasOf(partition).includes(this.id)) return;
-      places[`${this.id}/${formatDirectoryName(copied.topic, copied.index)}`] = await receiveLog(
+    const snapshotImage = await this.#runTimeSliced(buildSnapshotImage(contents));
+    const directoryIds: DirectoryIdsByReplica = {};
+    await inLanes(contents.partitions, this.#services.clock, async (copiedPartition) => {
+      const topic = snapshotImage.topicsByName.get(copiedPartition.topic);
+      const partition = topic?.partitions.get(copiedPartition.index);
+      if (topic === undefined || partition === undefined || !this.#selectReplicas(partition).includes(this.id)) return;
+      directoryIds[`${this.id}/${formatDirectoryName(copiedPartition.topic, copiedPartition.index)}`] = await copyLogFromSnapshot(
         this.#broker.files,
         this.#services,
         folders,
-        copied,
+        copiedPartition,
         topic.id,
       );
     });
-    return places;
+    return directoryIds;
   }
 
-  async replaceTopics(folders: readonly string[], places: Readonly<Places>): Promise<void> {
-    const contents = await this.#inSlices(this.#contents(folders));
-    const then = await this.#inSlices(imageOf(contents));
-    return this.#decided(replaceTopics(this.#controller, then, (partition) => this.#replicasOf(partition), places));
+  async replaceTopics(folders: readonly string[], directoryIds: Readonly<DirectoryIdsByReplica>): Promise<void> {
+    const contents = await this.#runTimeSliced(this.#readContentsOrThrow(folders));
+    const snapshotImage = await this.#runTimeSliced(buildSnapshotImage(contents));
+    return this.#awaitMetadataChange(
+      replaceTopics(this.#controller, snapshotImage, (partition) => this.#selectReplicas(partition), directoryIds),
+    );
   }
 
   /** A broker that is its own controller hosts all partitions, since the snapshot may come from another broker. */
-  #replicasOf(partition: PartitionImage): readonly number[] {
+  #selectReplicas(partition: PartitionImage): readonly number[] {
     const { controller, image, nodeId } = this.#services;
-    return controller instanceof MetadataLog && image.brokers.has(nodeId) ? [nodeId] : remainingReplicas(partition);
+    return controller instanceof MetadataLog && image.brokers.has(nodeId) ? [nodeId] : getRemainingReplicas(partition);
   }
 
   raiseFirstLeaderEpoch(epoch: number): Promise<number> {
@@ -327,8 +348,8 @@ export class NodeSnapshots implements SnapshotNode {
   }
 
   startState(): Promise<StartState> {
-    const { administered, administeredOffset: metadataOffset } = this.#broker;
-    const records = administered.map((record) => writeMetadataRecord(record, 0).toString('base64'));
+    const { startupAdminRecords: adminRecords, startupMetadataOffset: metadataOffset } = this.#broker;
+    const records = adminRecords.map((record) => writeMetadataRecord(record, 0).toString('base64'));
     return Promise.resolve({ metadataOffset, records });
   }
 
@@ -336,54 +357,60 @@ export class NodeSnapshots implements SnapshotNode {
    * Deletes topics through the metadata log, as in any deletion. Internal topics have many partitions with few records. If they
    * have no followers, the topics are kept, and only their records are deleted.
    */
-  async empty(start?: StartState, unused: readonly string[] = []): Promise<void> {
+  async empty(startState?: StartState, unusedPartitionNames: readonly string[] = []): Promise<void> {
     const controller = this.#controller;
-    const administered =
-      start?.records.map((record) => readMetadataRecord(Buffer.from(record, 'base64'))) ?? this.#broker.administered;
+    const adminRecords =
+      startState?.records.map((record) => readMetadataRecord(Buffer.from(record, 'base64'))) ?? this.#broker.startupAdminRecords;
     const { groups, transactions, image, nodeId } = this.#services;
-    const internal = [transactions, groups].filter(({ topic }) => topic.exists);
-    const isOnlyHere = (name: string): boolean =>
+    const coordinators = [transactions, groups].filter(({ topic }) => topic.exists);
+    const hasOnlyLocalReplicas = (name: string): boolean =>
       Array.from(image.topicsByName.get(name)?.partitions.values() ?? []).every(({ replicas }) =>
         replicas.every((id) => id === nodeId),
       );
-    const cleared = internal.filter(({ topic }) => isOnlyHere(topic.definition.name));
-    const kept = new Set(cleared.map(({ topic }) => topic.definition.name));
-    const others = internal.flatMap(({ topic }) => (kept.has(topic.definition.name) ? [] : [topic.definition]));
-    for (const name of unusedTopics(this.#broker.unchangedTopics?.() ?? [], unused, this.#services)) kept.add(name);
+    const coordinatorsToClear = coordinators.filter(({ topic }) => hasOnlyLocalReplicas(topic.definition.name));
+    const keptTopics = new Set(coordinatorsToClear.map(({ topic }) => topic.definition.name));
+    const topicsToRecreate = coordinators.flatMap(({ topic }) =>
+      keptTopics.has(topic.definition.name) ? [] : [topic.definition],
+    );
+    for (const name of findUnusedTopics(this.#broker.listUnchangedTopics?.() ?? [], unusedPartitionNames, this.#services))
+      keptTopics.add(name);
     startLeaderEpochsAbove(controller, controller.image);
     // Submits all changes at once, so that no other change comes between them.
-    const removed = controller.decide((around) => ({ records: removalsOf(around.image, kept, administered), reply: null }));
-    await this.#decided(Promise.all([removed, this.#broker.createTopics(others)]));
-    for (const coordinator of cleared) await coordinator.clear();
+    const removal = controller.decide((context) => ({
+      records: buildResetRecords(context.image, keptTopics, adminRecords),
+      reply: null,
+    }));
+    await this.#awaitMetadataChange(Promise.all([removal, this.#broker.createTopics(topicsToRecreate)]));
+    for (const coordinator of coordinatorsToClear) await coordinator.clear();
   }
 
   async truncate({ topic, partition: index, offset }: Truncation, validateOnly: boolean): Promise<number> {
     const partition = this.#services.partitions.find(topic, index);
     if (partition === undefined) return -1;
-    checkOnline(partition);
+    assertPartitionOnline(partition);
     const { logStartOffset, logEndOffset } = partition.log;
-    const isOutside = offset < logStartOffset || offset > logEndOffset;
-    if (!Number.isSafeInteger(offset) || (partition.isLeader && isOutside))
+    const isOutOfRange = offset < logStartOffset || offset > logEndOffset;
+    if (!Number.isSafeInteger(offset) || (partition.isLeader && isOutOfRange))
       throw new Refusal('invalid', `${partition.name} has offsets ${logStartOffset} to ${logEndOffset}, and not ${offset}`);
     if (validateOnly || offset >= logEndOffset) return logEndOffset;
-    await partition.truncate(await startOfBatch(partition, offset));
+    await partition.truncate(await findBatchBaseOffset(partition, offset));
     return partition.log.logEndOffset;
   }
 
   async raiseLeaderEpoch({ topic, partition: index }: Omit<Truncation, 'offset'>): Promise<void> {
-    const raised = this.#controller.decide(({ image }) => {
-      const found = image.topicsByName.get(topic);
-      const partition = found?.partitions.get(index);
-      if (found === undefined || partition === undefined)
+    const epochBump = this.#controller.decide(({ image }) => {
+      const topicImage = image.topicsByName.get(topic);
+      const partition = topicImage?.partitions.get(index);
+      if (topicImage === undefined || partition === undefined)
         throw new Refusal('missing', `there is no partition ${formatPartitionName(topic, index)}`);
-      const value = { topicId: found.id, partitionId: index, leader: partition.leader };
+      const value = { topicId: topicImage.id, partitionId: index, leader: partition.leader };
       const version = getRecordVersions(image).partitionChangeRecord;
       return { records: [{ kind: 'PartitionChangeRecord', value, version }], reply: null };
     });
-    await this.#decided(raised);
+    await this.#awaitMetadataChange(epochBump);
   }
 
-  async #decided(change: Promise<unknown>): Promise<void> {
+  async #awaitMetadataChange(change: Promise<unknown>): Promise<void> {
     try {
       await change;
     } catch (error) {
@@ -396,11 +423,11 @@ export class NodeSnapshots implements SnapshotNode {
   }
 
   async ends(brokerIds: readonly number[]): Promise<readonly PartitionEnd[]> {
-    return (await import('../clearing/clearing.ts')).endsOf(this.#broker, brokerIds);
+    return (await import('../clearing/clearing.ts')).collectEndOffsets(this.#broker, brokerIds);
   }
 
-  async clear(ends: readonly PartitionEnd[]): Promise<void> {
-    await (await import('../clearing/clearing.ts')).clearUpTo(this.#broker, ends);
+  async clear(endOffsets: readonly PartitionEnd[]): Promise<void> {
+    await (await import('../clearing/clearing.ts')).clearUpToOffsets(this.#broker, endOffsets);
   }
 
   activeEpoch(): Promise<number> {
@@ -413,20 +440,20 @@ export class NodeSnapshots implements SnapshotNode {
   }
 
   async settle(metadataOffset: number): Promise<void> {
-    const running = this.#broker.running();
-    await this.#until(
+    const runningBroker = this.#broker.getRunningBroker();
+    await this.#waitUntil(
       'applied the latest metadata',
-      () => running.services.controller.appliedOffset >= metadataOffset && hasAllReplicas(running),
+      () => runningBroker.services.controller.appliedOffset >= metadataOffset && hasAllReplicas(runningBroker),
     );
-    if (this.#isReplaced) await removeMembers(running);
+    if (this.#willReplaceTopics) await removeAllGroupMembers(runningBroker);
   }
 
-  readonly #until: Until = async (what, isDone) => {
+  readonly #waitUntil: WaitUntil = async (description, isDone) => {
     const { machineClock } = this.#broker;
     const deadline = machineClock.monotonic() + TIMEOUT_MS;
     while (!(await isDone())) {
       if (machineClock.monotonic() > deadline)
-        throw new Refusal('conflict', `node ${this.id} has not ${what} within ${TIMEOUT_MS} ms`);
+        throw new Refusal('conflict', `node ${this.id} has not ${description} within ${TIMEOUT_MS} ms`);
       await sleep(machineClock, POLL_INTERVAL_MS);
     }
   };
@@ -443,12 +470,12 @@ export class NodeSnapshots implements SnapshotNode {
     );
   }
 
-  #inSlices<T>(work: Stepwise<T>): T | Promise<T> {
+  #runTimeSliced<T>(work: Stepwise<T>): T | Promise<T> {
     return inSlices(work, new Slices(this.#services.clock));
   }
 
-  *#contents(folders: readonly string[]): Stepwise<SnapshotContents> {
-    const contents = yield* readContents(this.#broker.files, folders);
+  *#readContentsOrThrow(folders: readonly string[]): Stepwise<SnapshotContents> {
+    const contents = yield* readSnapshotContents(this.#broker.files, folders);
     if (contents === undefined) throw new Refusal('missing', `there is no snapshot in ${folders[0]}`);
     return contents;
   }

@@ -10,78 +10,95 @@ import type { Group } from '../../admin/group-kinds.ts';
 import type { DispatchMiddleware } from '../../api/dispatching.ts';
 import type { Clock } from '../../world/clock.ts';
 import type { ClientConnection, RunningBroker } from '../broker-access.ts';
-import { formerMembers } from './former-members.ts';
-import { formerPositions } from './former-positions.ts';
-import { formerTopicIds } from './former-topic-ids.ts';
-import { endsAtReset } from './replacing.ts';
-import { awaitingRecords, keyOf, membershipsOf, type Survivor, survivorAt, type Survivors } from './survivors.ts';
+import { createFormerMembersLayer } from './former-members.ts';
+import { createFormerPositionsLayer } from './former-positions.ts';
+import { createTopicIdTranslationLayer } from './former-topic-ids.ts';
+import { getEndOffsetsAtReset } from './replacing.ts';
+import {
+  findConnectionsAwaitingRecords,
+  buildClientKey,
+  collectMemberships,
+  type SurvivingClient,
+  findSurvivingClient,
+  type SurvivingClients,
+} from './survivors.ts';
 
 interface Recovery {
-  survivors: Survivors;
+  survivors: SurvivingClients;
   layers: readonly DispatchMiddleware[];
 }
 
-const recoveries = new WeakMap<RunningBroker['services'], Recovery>();
+const recoveryByBroker = new WeakMap<RunningBroker['services'], Recovery>();
 
 /**
  * Call this function before requests are held, so that the recovery also applies to held requests. Call the function that it
  * returns when the new topics exist, with the groups that existed before.
  */
-export function prepareRecovery(running: RunningBroker, clock: Clock): (groups: readonly Group[]) => void {
-  const recovery = recoveries.get(running.services) ?? startRecovery(running, clock);
-  recovery.survivors.isOver = true;
+export function prepareRecovery(runningBroker: RunningBroker, clock: Clock): (groups: readonly Group[]) => void {
+  const recovery = recoveryByBroker.get(runningBroker.services) ?? startRecovery(runningBroker, clock);
+  recovery.survivors.isSuperseded = true;
   // The deletion of the topics completes these requests.
-  const fetching = new Set(Array.from(running.connections()).filter(isFetching));
+  const fetchingConnections = new Set(Array.from(runningBroker.connections()).filter(isFetching));
   return (groups) => {
-    const byClient = new Map<string, Survivor>();
-    for (const connection of running.connections()) {
+    const clientsByKey = new Map<string, SurvivingClient>();
+    for (const connection of runningBroker.connections()) {
       const { clientId, id, requester } = connection;
       if (connection.api === undefined) continue;
-      const before = survivorAt(recovery.survivors, clientId, connection);
+      const previousSurvivor = findSurvivingClient(recovery.survivors, clientId, connection);
       const client = { clientId, host: requester.host };
-      const key = keyOf(clientId, client.host);
-      const survivor = byClient.get(key) ?? {
+      const key = buildClientKey(clientId, client.host);
+      const survivor = clientsByKey.get(key) ?? {
         ...client,
-        memberships: membershipsOf(client, groups, before),
+        memberships: collectMemberships(client, groups, previousSurvivor),
         connections: new Map(),
       };
-      byClient.set(key, survivor);
-      const former = before?.connections.get(id);
+      clientsByKey.set(key, survivor);
+      const formerConnection = previousSurvivor?.connections.get(id);
       const wasFetching =
-        fetching.has(connection) || isFetching(connection) || (former?.wasFetching === true && !former.hasFetched);
+        fetchingConnections.has(connection) ||
+        isFetching(connection) ||
+        (formerConnection?.wasFetching === true && !formerConnection.hasFetched);
       survivor.connections.set(id, { connection, wasFetching, hasFetched: false });
     }
     // kafka-go closes a connection after an error, and may not have opened the next one yet.
-    for (const connection of [...fetching, ...Array.from(recovery.survivors.byClient.values()).flatMap(awaitingRecords)]) {
+    for (const connection of [
+      ...fetchingConnections,
+      ...Array.from(recovery.survivors.clientsByKey.values()).flatMap(findConnectionsAwaitingRecords),
+    ]) {
       if (!connection.closed) continue;
-      const survivor = byClient.get(keyOf(connection.clientId, connection.requester.host));
+      const survivor = clientsByKey.get(buildClientKey(connection.clientId, connection.requester.host));
       survivor?.connections.set(connection.id, { connection, wasFetching: true, hasFetched: false });
     }
-    recovery.survivors = { running, clock, byClient, isOver: false };
-    recovery.layers = [formerMembers(recovery.survivors), formerPositions(recovery.survivors)];
+    recovery.survivors = { runningBroker, clock, clientsByKey, isSuperseded: false };
+    recovery.layers = [createFormerMembersLayer(recovery.survivors), createFormerPositionsLayer(recovery.survivors)];
     startShareGroupsAtReset(recovery.survivors, groups);
   };
 }
 
 /** A share group has its position in the broker, and gets it when a member first fetches. */
-function startShareGroupsAtReset({ running: { services }, byClient }: Survivors, groups: readonly Group[]): void {
-  const awaited = Array.from(byClient.values()).flatMap(({ memberships }) => memberships);
-  const outliving = [...groups.filter(({ members }) => members.length > 0), ...awaited];
-  const groupIds = new Set(outliving.filter(({ type }) => type === 'share').map(({ groupId }) => groupId));
+function startShareGroupsAtReset(
+  { runningBroker: { services }, clientsByKey }: SurvivingClients,
+  groups: readonly Group[],
+): void {
+  const pendingMemberships = Array.from(clientsByKey.values()).flatMap(({ memberships }) => memberships);
+  const survivingGroups = [...groups.filter(({ members }) => members.length > 0), ...pendingMemberships];
+  const groupIds = new Set(survivingGroups.filter(({ type }) => type === 'share').map(({ groupId }) => groupId));
   services.partitions.getEndOffsetAtReset = (groupId, partition) =>
-    groupIds.has(groupId) ? Math.max(partition.log.logStartOffset, endsAtReset(services)?.get(partition) ?? 0) : undefined;
+    groupIds.has(groupId)
+      ? Math.max(partition.log.logStartOffset, getEndOffsetsAtReset(services)?.get(partition) ?? 0)
+      : undefined;
 }
 
 const isFetching = (connection: ClientConnection): boolean => connection.isFetching || connection.api === 'fetch';
 
 /** A broker gets these layers only once, however often it is reset. */
-function startRecovery(running: RunningBroker, clock: Clock): Recovery {
-  const recovery: Recovery = { survivors: { running, clock, byClient: new Map(), isOver: false }, layers: [] };
-  recoveries.set(running.services, recovery);
-  running.intercept((next) => (head, connection, isLate) => {
-    if (survivorAt(recovery.survivors, head.clientId, connection) === undefined) return next(head, connection, isLate);
-    return recovery.layers.reduce((inner, layer) => layer(inner), next)(head, connection, isLate);
+function startRecovery(runningBroker: RunningBroker, clock: Clock): Recovery {
+  const recovery: Recovery = { survivors: { runningBroker, clock, clientsByKey: new Map(), isSuperseded: false }, layers: [] };
+  recoveryByBroker.set(runningBroker.services, recovery);
+  runningBroker.intercept((next) => (head, connection, isLate) => {
+    if (findSurvivingClient(recovery.survivors, head.clientId, connection) === undefined) return next(head, connection, isLate);
+    return recovery.layers.reduce((innerDispatch, layer) => layer(innerDispatch), next)(head, connection, isLate);
   });
-  running.intercept(formerTopicIds(running), true);
+  runningBroker.intercept(createTopicIdTranslationLayer(runningBroker), true);
   return recovery;
 }

@@ -2,60 +2,65 @@
 import type { Dispatch } from '../../api/dispatching.ts';
 import type { Partition } from '../../partition/partition.ts';
 import { ErrorCode } from '../../wire/generated/errors.ts';
-import type { OwnBroker } from '../own-broker.ts';
+import type { LocalBroker } from '../own-broker.ts';
 
-const replacements = new WeakMap<OwnBroker['services'], { readonly ended: Promise<void>; readonly end: () => void }>();
-const latestEnds = new WeakMap<OwnBroker['services'], WeakMap<Partition, number>>();
-const latestEpochs = new WeakMap<Partition, number>();
-const resetNumbers = new WeakMap<OwnBroker['services'], number>();
+const replacementByBroker = new WeakMap<
+  LocalBroker['services'],
+  { readonly completion: Promise<void>; readonly complete: () => void }
+>();
+const resetEndOffsetsByBroker = new WeakMap<LocalBroker['services'], WeakMap<Partition, number>>();
+const resetEpochByPartition = new WeakMap<Partition, number>();
+const resetNumbers = new WeakMap<LocalBroker['services'], number>();
 let resetCount = 0;
 
 /** Returns a function that ends the wait. Call it before clients write again. */
-export function startReplacing({ services }: OwnBroker): () => void {
-  let end = (): void => undefined;
-  const ended = new Promise<void>((resolve) => (end = resolve));
-  replacements.set(services, { ended, end });
+export function beginTopicReplacement({ services }: LocalBroker): () => void {
+  let complete = (): void => undefined;
+  const completion = new Promise<void>((resolve) => (complete = resolve));
+  replacementByBroker.set(services, { completion, complete });
   return () => {
-    const ends = new WeakMap<Partition, number>();
-    latestEnds.set(services, ends);
+    const endOffsets = new WeakMap<Partition, number>();
+    resetEndOffsetsByBroker.set(services, endOffsets);
     resetNumbers.set(services, ++resetCount);
     for (const partition of services.partitions.listAll()) {
-      if (partition.failure === ErrorCode.NONE) ends.set(partition, partition.log.logEndOffset);
-      latestEpochs.set(partition, partition.leaderEpoch);
+      if (partition.failure === ErrorCode.NONE) endOffsets.set(partition, partition.log.logEndOffset);
+      resetEpochByPartition.set(partition, partition.leaderEpoch);
     }
-    replacements.delete(services);
-    end();
+    replacementByBroker.delete(services);
+    complete();
   };
 }
 
 /** Returns undefined unless topics are being replaced. */
-export const replacementIn = (services: OwnBroker['services']): Promise<void> | undefined => replacements.get(services)?.ended;
+export const getPendingTopicReplacement = (services: LocalBroker['services']): Promise<void> | undefined =>
+  replacementByBroker.get(services)?.completion;
 
 /** The ends that the partitions had after the latest reset or restore. */
-export const endsAtReset = (services: OwnBroker['services']): WeakMap<Partition, number> | undefined => latestEnds.get(services);
+export const getEndOffsetsAtReset = (services: LocalBroker['services']): WeakMap<Partition, number> | undefined =>
+  resetEndOffsetsByBroker.get(services);
 
 /** Undefined unless the broker has had this replica since its latest reset or restore. */
-export function replicaAtReset(services: OwnBroker['services'], topic: string, index: number) {
+export function getReplicaStateAtReset(services: LocalBroker['services'], topic: string, index: number) {
   const partition = services.partitions.find(topic, index);
   if (partition === undefined) return undefined;
-  const endOffset = endsAtReset(services)?.get(partition);
-  return endOffset === undefined ? undefined : { index, endOffset, leaderEpoch: latestEpochs.get(partition) ?? 0 };
+  const endOffset = getEndOffsetsAtReset(services)?.get(partition);
+  return endOffset === undefined ? undefined : { index, endOffset, leaderEpoch: resetEpochByPartition.get(partition) ?? 0 };
 }
 
 /** A later reset or restore has a higher number, also in another broker of this process. */
-export const resetNumberOf = (services: OwnBroker['services']): number => resetNumbers.get(services) ?? 0;
+export const getResetNumber = (services: LocalBroker['services']): number => resetNumbers.get(services) ?? 0;
 
-export const endReplacing = ({ services }: OwnBroker): void => replacements.get(services)?.end();
+export const endTopicReplacement = ({ services }: LocalBroker): void => replacementByBroker.get(services)?.complete();
 
 /** The same broker, whose own requests wait like those of clients. */
-export function heldLikeClients(broker: OwnBroker): OwnBroker {
-  const { services, elsewhere } = broker;
-  const ownDispatch = (): Dispatch => {
-    const dispatch = broker.ownDispatch();
+export function withRequestsHeldDuringReset(broker: LocalBroker): LocalBroker {
+  const { services, remoteBrokers } = broker;
+  const getInternalDispatch = (): Dispatch => {
+    const dispatch = broker.getInternalDispatch();
     return async (...request) => {
-      await replacements.get(services)?.ended;
+      await replacementByBroker.get(services)?.completion;
       return dispatch(...request);
     };
   };
-  return { services, elsewhere, ownDispatch };
+  return { services, remoteBrokers, getInternalDispatch };
 }

@@ -9,7 +9,7 @@ export interface SnapshotStore {
   restore(name: string): Promise<void>;
   /** Returns the snapshots, oldest first. */
   snapshots(): Promise<readonly SnapshotInfo[]>;
-  truncate(place: Truncation): Promise<number>;
+  truncate(truncation: Truncation): Promise<number>;
 }
 
 export interface Truncation {
@@ -19,7 +19,7 @@ export interface Truncation {
   readonly offset: number;
 }
 
-export interface Restart {
+export interface NodeRestartOptions {
   /** How long the broker stays stopped, in real time. Default: 0. */
   readonly pauseMs?: number | undefined;
   /** Stops the broker as `kill -9` does. Default: a clean shutdown. */
@@ -30,9 +30,9 @@ export interface Restorable {
   reset(): Promise<void>;
   clear(): Promise<void>;
   /** Stops a node of a cluster until `restart`, which then does not wait for its pause. */
-  stopNode(nodeId: number, how: Pick<Restart, 'kill'>): Promise<void>;
+  stopNode(nodeId: number, options: Pick<NodeRestartOptions, 'kill'>): Promise<void>;
   /** Stops a broker, and starts it again on the same port. Resolves when it serves clients. */
-  restart(nodeId: number, how: Restart): Promise<void>;
+  restart(nodeId: number, options: NodeRestartOptions): Promise<void>;
   /** Empty unless this is a whole cluster. */
   controllers(): Promise<readonly ControllerState[]>;
   /** Waits for an election that is in progress. */

@@ -24,77 +24,82 @@ import type { RunningBroker, BrokerAccess } from '../broker-access.ts';
 import type { CopiedPartition, SnapshotContents } from './snapshot-folder.ts';
 import { formatPartitionName } from '../../wire/topic-name.ts';
 
-export function* imageOf({ records }: SnapshotContents): Stepwise<MetadataImage> {
-  const then = new MetadataImage();
-  yield* forEach(records, (record) => then.apply(record, new MetadataChanges()));
-  return then;
+export function* buildSnapshotImage({ records }: SnapshotContents): Stepwise<MetadataImage> {
+  const snapshotImage = new MetadataImage();
+  yield* forEach(records, (record) => snapshotImage.apply(record, new MetadataChanges()));
+  return snapshotImage;
 }
 
 /** Copies a log for the creation of the topic with this id. Resolves with the id of its log directory. */
-export async function receiveLog(
+export async function copyLogFromSnapshot(
   files: BrokerAccess['files'],
   { logDirectories, partitions, random }: BrokerServices,
   folders: readonly string[],
-  { topic, index, place, ...offsets }: CopiedPartition,
+  { topic, index, place: folderIndex, ...offsets }: CopiedPartition,
   topicId: string,
 ): Promise<string> {
-  const source = `${folders[place]}/${formatDirectoryName(topic, index)}`;
+  const source = `${folders[folderIndex]}/${formatDirectoryName(topic, index)}`;
   const storedId = readPartitionMetadata(files, source) ?? topicId;
   if (storedId !== topicId)
     throw new Refusal('conflict', `${source} belongs to topic id ${storedId}, not ${topicId}; take the snapshot again`);
-  const home = logDirectories[Math.min(place, logDirectories.length - 1)] as BrokerServices['logDirectories'][number];
+  const logDirectory = logDirectories[
+    Math.min(folderIndex, logDirectories.length - 1)
+  ] as BrokerServices['logDirectories'][number];
   // After a crash, the next startup removes a folder with this name.
-  const folder = `${home.path}/${generateDeletedOrStrayName(topic, index, 'delete', random)}`;
-  getOrAdd(partitions.restoredLogsByTopicId, topicId, () => new Map()).set(index, { ...offsets, folder, logDirectory: home });
+  const folder = `${logDirectory.path}/${generateDeletedOrStrayName(topic, index, 'delete', random)}`;
+  getOrAdd(partitions.restoredLogsByTopicId, topicId, () => new Map()).set(index, { ...offsets, folder, logDirectory });
   await cloneLogCopy(files, source, folder);
-  return home.directoryId;
+  return logDirectory.directoryId;
 }
 
-type ReplicasOf = (partition: PartitionImage) => readonly number[];
+type ReplicaSelector = (partition: PartitionImage) => readonly number[];
 
 /**
- * `replicasOf` returns the brokers that will host a partition, leader first. `places` contains directory ids by broker, topic and
+ * `selectReplicas` returns the brokers that will host a partition, leader first. `directoryIds` contains directory ids by broker, topic and
  * partition index. Submits all changes at once, so that no other change comes between them.
  */
 export async function replaceTopics(
   controller: MetadataLog,
-  then: MetadataImage,
-  replicasOf: ReplicasOf,
-  places: Readonly<Record<string, string>>,
+  snapshotImage: MetadataImage,
+  selectReplicas: ReplicaSelector,
+  directoryIds: Readonly<Record<string, string>>,
 ): Promise<void> {
   // Logs of the snapshot may have higher leader epochs than the current metadata.
-  for (const image of [controller.image, then]) startLeaderEpochsAbove(controller, image);
+  for (const image of [controller.image, snapshotImage]) startLeaderEpochsAbove(controller, image);
   await Promise.all([
     controller.decide(({ image }) => ({
-      records: removalsOf(image, new Set(), collectConfigAndAccessRecords(then)),
+      records: buildResetRecords(image, new Set(), collectConfigAndAccessRecords(snapshotImage)),
       reply: null,
     })),
-    controller.decide((around) => ({
-      records: [...topicsOf(then, replicasOf, places, around), ...producerIdsOf(then, controller.brokerEpoch, around)],
+    controller.decide((context) => ({
+      records: [
+        ...generateTopicRecords(snapshotImage, selectReplicas, directoryIds, context),
+        ...buildProducerIdsRecords(snapshotImage, controller.brokerEpoch, context),
+      ],
       reply: null,
     })),
   ]);
 }
 
-function* topicsOf(
-  then: MetadataImage,
-  replicasOf: ReplicasOf,
-  places: Readonly<Record<string, string>>,
-  around: ControllerContext,
+function* generateTopicRecords(
+  snapshotImage: MetadataImage,
+  selectReplicas: ReplicaSelector,
+  directoryIds: Readonly<Record<string, string>>,
+  context: ControllerContext,
 ): Generator<MetadataRecordDraft> {
-  const version = getRecordVersions(around.image).partitionRecord;
-  for (const { name, id, partitions } of then.topicsById.values()) {
+  const version = getRecordVersions(context.image).partitionRecord;
+  for (const { name, id, partitions } of snapshotImage.topicsById.values()) {
     yield { kind: 'TopicRecord', value: { name, topicId: id }, version: 0 };
-    for (const [config, value] of then.configsOf(ConfigResourceType.TOPIC, name))
+    for (const [config, value] of snapshotImage.configsOf(ConfigResourceType.TOPIC, name))
       yield { kind: 'ConfigRecord', value: { resourceType: ConfigResourceType.TOPIC, resourceName: name, name: config, value } };
     for (const image of partitions.values()) {
       const { index, partitionEpoch } = image;
-      const replicas = replicasOf(image);
-      const partition = newPartition(index, replicas, around);
+      const replicas = selectReplicas(image);
+      const partition = newPartition(index, replicas, context);
       if (partition === undefined)
         throw new Error(`all replicas of ${formatPartitionName(name, index)} are fenced: ${replicas.join(', ')}`);
       const directories = replicas.map(
-        (broker) => places[`${broker}/${formatDirectoryName(name, index)}`] ?? chooseDefaultDirectory(broker, around),
+        (broker) => directoryIds[`${broker}/${formatDirectoryName(name, index)}`] ?? chooseDefaultDirectory(broker, context),
       );
       yield buildPartitionRecord(id, { ...partition, directories, partitionEpoch: partitionEpoch + 1 }, version);
     }
@@ -109,24 +114,28 @@ export function startLeaderEpochsAbove(controller: MetadataLog, image: MetadataI
 }
 
 /** The records may come from another broker, with producer ids that this cluster has not assigned yet. */
-function producerIdsOf({ nextProducerId }: MetadataImage, brokerEpoch: number, around: ControllerContext): MetadataRecordDraft[] {
-  if (nextProducerId <= around.image.nextProducerId) return [];
-  return [{ kind: 'ProducerIdsRecord', value: { brokerId: around.nodeId, brokerEpoch, nextProducerId } }];
+function buildProducerIdsRecords(
+  { nextProducerId }: MetadataImage,
+  brokerEpoch: number,
+  context: ControllerContext,
+): MetadataRecordDraft[] {
+  if (nextProducerId <= context.image.nextProducerId) return [];
+  return [{ kind: 'ProducerIdsRecord', value: { brokerId: context.nodeId, brokerEpoch, nextProducerId } }];
 }
 
-/** Removes all topics except `kept`, and changes configs, quotas, ACLs and users to `administered`. */
-export function removalsOf(
+/** Removes all topics except `keptTopics`, and changes configs, quotas, ACLs and users to `targetAdminRecords`. */
+export function buildResetRecords(
   image: MetadataImage,
-  kept: ReadonlySet<string>,
-  administered: readonly MetadataRecordDraft[],
+  keptTopics: ReadonlySet<string>,
+  targetAdminRecords: readonly MetadataRecordDraft[],
 ): readonly MetadataRecordDraft[] {
-  const deleted = Array.from(image.topicsById.values()).filter(({ name }) => !kept.has(name));
-  const removals = deleted.map(({ id }): MetadataRecordDraft => ({ kind: 'RemoveTopicRecord', value: { topicId: id } }));
-  return [...removals, ...diffMetadataRecords(collectConfigAndAccessRecords(image), administered)];
+  const deletedTopics = Array.from(image.topicsById.values()).filter(({ name }) => !keptTopics.has(name));
+  const removals = deletedTopics.map(({ id }): MetadataRecordDraft => ({ kind: 'RemoveTopicRecord', value: { topicId: id } }));
+  return [...removals, ...diffMetadataRecords(collectConfigAndAccessRecords(image), targetAdminRecords)];
 }
 
 /** Returns the replicas of a partition, without those that a reassignment is removing. */
-export const remainingReplicas = ({ replicas, removingReplicas }: PartitionImage): readonly number[] =>
+export const getRemainingReplicas = ({ replicas, removingReplicas }: PartitionImage): readonly number[] =>
   replicas.filter((id) => !removingReplicas.includes(id));
 
 /** Whether the broker has created its replicas, and knows their leaders. */

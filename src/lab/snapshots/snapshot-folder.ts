@@ -36,123 +36,129 @@ export interface SnapshotInfo {
 }
 
 const CONTENTS_FILE = 'snapshot.json';
-const FORMAT = 1;
+const FORMAT_VERSION = 1;
 
-const snapshotsOf = (dataDir: string): string => `${dataDir}.snapshots`;
+const getSnapshotsRoot = (dataDir: string): string => `${dataDir}.snapshots`;
 
 /** Returns a folder for each data directory. Throws a Refusal for a name that some operating system does not allow. */
-export function foldersOf(dataDirs: readonly string[], name: string): readonly string[] {
+export function resolveSnapshotFolders(dataDirs: readonly string[], name: string): readonly string[] {
   if (!/^[\w][\w.-]{0,99}$/.test(name) || name.endsWith('.'))
     throw new Refusal(
       'invalid',
       `${JSON.stringify(name)} is not a valid snapshot name; use up to 100 letters, digits, _, - and .`,
     );
-  return dataDirs.map((dataDir) => `${snapshotsOf(dataDir)}/${name}`);
+  return dataDirs.map((dataDir) => `${getSnapshotsRoot(dataDir)}/${name}`);
 }
 
 /** The folder of a snapshot until it is complete. Names of snapshots cannot contain `~`. */
-export const unfinishedOf = (folder: string): string => `${folder}~new`;
-const outdatedOf = (folder: string): string => `${folder}~old`;
+export const toUnfinishedFolder = (folder: string): string => `${folder}~new`;
+const toOutdatedFolder = (folder: string): string => `${folder}~old`;
 
 /** Removes files of failed attempts and crashed processes. Keeps a snapshot that was being replaced. */
-export async function clearUnfinished(files: Files, folders: readonly string[]): Promise<void> {
-  takeBack(files, folders);
-  // Removes the first folder last, because `takeBack` uses it to recognize an unfinished replacement.
-  for (const folder of folders.toReversed()) await files.removeLater(unfinishedOf(folder));
-  for (const folder of folders) await files.removeLater(outdatedOf(folder));
+export async function removeUnfinishedSnapshot(files: Files, folders: readonly string[]): Promise<void> {
+  rollBackCommit(files, folders);
+  // Removes the first folder last, because `rollBackCommit` uses it to recognize an unfinished replacement.
+  for (const folder of folders.toReversed()) await files.removeLater(toUnfinishedFolder(folder));
+  for (const folder of folders) await files.removeLater(toOutdatedFolder(folder));
 }
 
-/** Calls `clearUnfinished` for all snapshots. If a file cannot be removed, the next snapshot with the same name removes it. */
-export async function clearAllUnfinished(files: Files, dataDirs: readonly string[]): Promise<void> {
-  const found = dataDirs.map(snapshotsOf).flatMap((folder) => (files.stat(folder) === undefined ? [] : files.list(folder)));
-  const names = new Set(found.flatMap(({ name }) => /^(.+)~(?:new|old)$/.exec(name)?.[1] ?? []));
-  for (const name of names) await clearUnfinished(files, foldersOf(dataDirs, name)).catch(() => undefined);
+/** Calls `removeUnfinishedSnapshot` for all snapshots. If a file cannot be removed, the next snapshot with the same name removes it. */
+export async function removeAllUnfinishedSnapshots(files: Files, dataDirs: readonly string[]): Promise<void> {
+  const entries = dataDirs
+    .map(getSnapshotsRoot)
+    .flatMap((folder) => (files.stat(folder) === undefined ? [] : files.list(folder)));
+  const names = new Set(entries.flatMap(({ name }) => /^(.+)~(?:new|old)$/.exec(name)?.[1] ?? []));
+  for (const name of names) await removeUnfinishedSnapshot(files, resolveSnapshotFolders(dataDirs, name)).catch(() => undefined);
 }
 
 /** Replaces a snapshot of the same name. If this fails, the old snapshot stays. */
-export async function putInPlace(files: Files, folders: readonly string[]): Promise<void> {
+export async function commitSnapshotFolders(files: Files, folders: readonly string[]): Promise<void> {
   try {
     for (const folder of folders) {
-      if (files.stat(folder) !== undefined) files.rename(folder, outdatedOf(folder));
-      files.rename(unfinishedOf(folder), folder);
+      if (files.stat(folder) !== undefined) files.rename(folder, toOutdatedFolder(folder));
+      files.rename(toUnfinishedFolder(folder), folder);
     }
   } catch (error) {
-    takeBack(files, folders);
+    rollBackCommit(files, folders);
     throw error;
   }
   // If the old snapshot cannot be removed, the next snapshot of this name removes it.
-  for (const folder of folders) await files.removeLater(outdatedOf(folder)).catch(() => undefined);
+  for (const folder of folders) await files.removeLater(toOutdatedFolder(folder)).catch(() => undefined);
 }
 
-/** Rolls back an interrupted `putInPlace`. */
-function takeBack(files: Files, folders: readonly string[]): void {
-  const isThere = (path: string): boolean => files.stat(path) !== undefined;
-  const [first = ''] = folders;
-  const hasBegun = !isThere(unfinishedOf(first)) || isThere(outdatedOf(first));
-  if (!hasBegun || !folders.map(unfinishedOf).some(isThere)) return;
+/** Rolls back an interrupted `commitSnapshotFolders`. */
+function rollBackCommit(files: Files, folders: readonly string[]): void {
+  const pathExists = (path: string): boolean => files.stat(path) !== undefined;
+  const [firstFolder = ''] = folders;
+  const hasBegun = !pathExists(toUnfinishedFolder(firstFolder)) || pathExists(toOutdatedFolder(firstFolder));
+  if (!hasBegun || !folders.map(toUnfinishedFolder).some(pathExists)) return;
   for (const folder of folders.toReversed()) {
-    if (!isThere(unfinishedOf(folder))) files.rename(folder, unfinishedOf(folder));
-    if (isThere(outdatedOf(folder))) files.rename(outdatedOf(folder), folder);
+    if (!pathExists(toUnfinishedFolder(folder))) files.rename(folder, toUnfinishedFolder(folder));
+    if (pathExists(toOutdatedFolder(folder))) files.rename(toOutdatedFolder(folder), folder);
   }
 }
 
 /** The text of the contents file. */
-export function* textOf({
+export function* serializeSnapshotContents({
   createdMs,
   records,
   partitions,
 }: Omit<SnapshotContents, 'records'> & { readonly records: readonly MetadataRecordDraft[] }): Stepwise<string> {
-  const encoded = yield* mapped(records, (record) => writeMetadataRecord(record, 0).toString('base64'));
-  return JSON.stringify({ format: FORMAT, createdMs, partitions, records: encoded });
+  const encodedRecords = yield* mapped(records, (record) => writeMetadataRecord(record, 0).toString('base64'));
+  return JSON.stringify({ format: FORMAT_VERSION, createdMs, partitions, records: encodedRecords });
 }
 
 /** Writes the contents file. This is the last step, because a folder without this file does not count as a snapshot. */
-export const writeContents = (files: Files, folder: string, text: string): Promise<void> =>
+export const writeSnapshotContents = (files: Files, folder: string, text: string): Promise<void> =>
   files.replaceFile(`${folder}/${CONTENTS_FILE}`, text);
 
 /** Returns undefined for an unknown snapshot. */
-export function* readContents(files: Files, folders: readonly string[]): Stepwise<SnapshotContents | undefined> {
+export function* readSnapshotContents(files: Files, folders: readonly string[]): Stepwise<SnapshotContents | undefined> {
   // An earlier rollback may have failed on a disk error.
-  takeBack(files, folders);
-  const stored = storedIn(files, folders[0] as string);
-  if (stored === undefined) return undefined;
-  return { ...stored, records: yield* mapped(stored.records, (record) => readMetadataRecord(Buffer.from(record, 'base64'))) };
+  rollBackCommit(files, folders);
+  const storedContents = readContentsFile(files, folders[0] as string);
+  if (storedContents === undefined) return undefined;
+  return {
+    ...storedContents,
+    records: yield* mapped(storedContents.records, (record) => readMetadataRecord(Buffer.from(record, 'base64'))),
+  };
 }
 
-function storedIn(files: Files, folder: string) {
+function readContentsFile(files: Files, folder: string) {
   const path = `${folder}/${CONTENTS_FILE}`;
   if (files.stat(path) === undefined) return undefined;
-  const stored = JSON.parse(files.readFile(path).toString('utf8')) as {
+  const storedContents = JSON.parse(files.readFile(path).toString('utf8')) as {
     readonly format: number;
     readonly createdMs: number;
     readonly partitions: readonly CopiedPartition[];
     readonly records: readonly string[];
   };
-  if (stored.format !== FORMAT)
+  if (storedContents.format !== FORMAT_VERSION)
     throw new Refusal('conflict', `${path} was written by another release of Blumfeld; take the snapshot again`);
-  return stored;
+  return storedContents;
 }
 
 export function* listSnapshots(files: Files, dataDirs: readonly string[]): Stepwise<readonly SnapshotInfo[]> {
-  const [first = ''] = dataDirs;
-  if (files.stat(snapshotsOf(first)) === undefined) return [];
-  const found: SnapshotInfo[] = [];
-  for (const { name } of files.list(snapshotsOf(first))) {
-    const stored = name.includes('~') ? undefined : storedIn(files, `${snapshotsOf(first)}/${name}`);
-    if (stored === undefined) continue;
+  const [firstDataDir = ''] = dataDirs;
+  if (files.stat(getSnapshotsRoot(firstDataDir)) === undefined) return [];
+  const snapshots: SnapshotInfo[] = [];
+  for (const { name } of files.list(getSnapshotsRoot(firstDataDir))) {
+    const storedContents = name.includes('~') ? undefined : readContentsFile(files, `${getSnapshotsRoot(firstDataDir)}/${name}`);
+    if (storedContents === undefined) continue;
     let sizeBytes = 0;
-    for (const dataDir of dataDirs) sizeBytes += yield* sizeOf(files, `${snapshotsOf(dataDir)}/${name}`);
-    found.push({ name, createdMs: stored.createdMs, sizeBytes });
+    for (const dataDir of dataDirs) sizeBytes += yield* measureLogBytes(files, `${getSnapshotsRoot(dataDir)}/${name}`);
+    snapshots.push({ name, createdMs: storedContents.createdMs, sizeBytes });
   }
-  return found.sort((a, b) => a.createdMs - b.createdMs);
+  return snapshots.sort((a, b) => a.createdMs - b.createdMs);
 }
 
-export function missingSnapshot(name: string, known: readonly SnapshotInfo[]): Refusal {
-  const existing = known.length === 0 ? 'none exists yet' : `existing snapshots: ${known.map((one) => one.name).join(', ')}`;
-  return new Refusal('missing', `there is no snapshot ${JSON.stringify(name)}; ${existing}`);
+export function createMissingSnapshotError(name: string, snapshots: readonly SnapshotInfo[]): Refusal {
+  const hint =
+    snapshots.length === 0 ? 'none exists yet' : `existing snapshots: ${snapshots.map((snapshot) => snapshot.name).join(', ')}`;
+  return new Refusal('missing', `there is no snapshot ${JSON.stringify(name)}; ${hint}`);
 }
 
-function* sizeOf(files: Files, folder: string): Stepwise<number> {
+function* measureLogBytes(files: Files, folder: string): Stepwise<number> {
   let size = 0;
   for (const { name } of files.list(folder)) {
     if (parseDirectoryName(name) === undefined) continue;

@@ -13,118 +13,125 @@ import type { CopiedPartition } from './snapshot-folder.ts';
 import { formatPartitionName } from '../../wire/topic-name.ts';
 
 /** A larger active segment is rolled first, because closed segments are shared and not copied. */
-const COPIED_BYTES = 1024 * 1024;
+const MAX_COPIED_SEGMENT_BYTES = 1024 * 1024;
 /** Records that describe this node, and not the state of the cluster. */
-const OF_BROKERS: ReadonlySet<string> = new Set(['FeatureLevelRecord', 'RegisterBrokerRecord', 'RegisterControllerRecord']);
+const NODE_RECORD_KINDS: ReadonlySet<string> = new Set([
+  'FeatureLevelRecord',
+  'RegisterBrokerRecord',
+  'RegisterControllerRecord',
+]);
 
-export interface PlacedLog {
+export interface LogToCopy {
   readonly topic: string;
   readonly index: number;
   readonly log: Log;
   /** Index of the snapshot folder to which the log is copied. */
-  readonly place: number;
+  readonly folderIndex: number;
 }
 
-export function checkOnline({ failure, name }: Partition): void {
+export function assertPartitionOnline({ failure, name }: Partition): void {
   if (failure !== ErrorCode.NONE)
     throw new Refusal('conflict', `the log directory of ${name} is offline; a snapshot needs all log directories`);
 }
 
 /** Copies that were made before clients were held, by their folders. A copy that has failed is undefined. */
-export type EarlyCopies = Map<string, Copy | undefined>;
+export type EarlyCopies = Map<string, LogCopy | undefined>;
 
-interface Copy {
+interface LogCopy {
   readonly log: Log;
-  readonly state: string;
-  readonly copied: CopiedPartition;
+  readonly fingerprint: string;
+  readonly copiedPartition: CopiedPartition;
 }
 
-export interface Copying {
-  readonly logsNow: () => readonly PlacedLog[];
+export interface LogCopyContext {
+  readonly listLogs: () => readonly LogToCopy[];
   readonly files: Files;
   readonly clock: SliceClock;
   readonly folders: readonly string[];
 }
 
-const folderOf = ({ topic, index, place }: PlacedLog, { folders }: Copying): string =>
-  `${folders[place]}/${formatDirectoryName(topic, index)}`;
+const getTargetFolder = ({ topic, index, folderIndex }: LogToCopy, { folders }: LogCopyContext): string =>
+  `${folders[folderIndex]}/${formatDirectoryName(topic, index)}`;
 
 /** A truncation raises the leader epoch, so equal states mean equal records. */
-const stateOf = (log: Log): string => `${log.logStartOffset} ${log.logEndOffset} ${log.leaderEpochs.latestEpoch}`;
+const computeLogFingerprint = (log: Log): string => `${log.logStartOffset} ${log.logEndOffset} ${log.leaderEpochs.latestEpoch}`;
 
 /** Copies the logs while clients go on. `copyLogs` repeats the copies that fail, and reports their errors. */
-export async function copyEarly(copying: Copying): Promise<EarlyCopies> {
-  const early: EarlyCopies = new Map();
-  await eachFlushed(copying, async (placed) => {
-    const folder = folderOf(placed, copying);
-    early.set(folder, undefined);
-    early.set(folder, await copyOne(placed, folder).catch(() => undefined));
+export async function copyLogsEarly(context: LogCopyContext): Promise<EarlyCopies> {
+  const earlyCopies: EarlyCopies = new Map();
+  await forEachFlushedLog(context, async (logToCopy) => {
+    const folder = getTargetFolder(logToCopy, context);
+    earlyCopies.set(folder, undefined);
+    earlyCopies.set(folder, await copyLog(logToCopy, folder).catch(() => undefined));
   }).catch(() => undefined);
-  return early;
+  return earlyCopies;
 }
 
 /**
  * Copies the logs in slices, except those that have not changed since their early copy. Clients are held meanwhile, and what
  * coordinators still write is as harmless as between the copies of the brokers of a cluster.
  */
-export async function copyLogs(copying: Copying, early: EarlyCopies): Promise<CopiedPartition[]> {
-  const copied: CopiedPartition[] = [];
-  const unchanged = new Set<Log>();
-  const outdated = new Set(early.keys());
-  for (const placed of copying.logsNow()) {
-    const folder = folderOf(placed, copying);
-    const copy = early.get(folder);
-    if (copy?.log !== placed.log || copy.state !== stateOf(placed.log)) continue;
-    copied.push(copy.copied);
-    unchanged.add(placed.log);
-    outdated.delete(folder);
+export async function copyLogs(context: LogCopyContext, earlyCopies: EarlyCopies): Promise<CopiedPartition[]> {
+  const copiedPartitions: CopiedPartition[] = [];
+  const unchangedLogs = new Set<Log>();
+  const outdatedFolders = new Set(earlyCopies.keys());
+  for (const logToCopy of context.listLogs()) {
+    const folder = getTargetFolder(logToCopy, context);
+    const copy = earlyCopies.get(folder);
+    if (copy?.log !== logToCopy.log || copy.fingerprint !== computeLogFingerprint(logToCopy.log)) continue;
+    copiedPartitions.push(copy.copiedPartition);
+    unchangedLogs.add(logToCopy.log);
+    outdatedFolders.delete(folder);
   }
-  await inLanes([...outdated], copying.clock, (folder) => copying.files.removeLater(folder));
-  const logsNow = (): readonly PlacedLog[] => copying.logsNow().filter(({ log }) => !unchanged.has(log));
-  await eachFlushed({ ...copying, logsNow }, async (placed) => {
-    copied.push((await copyOne(placed, folderOf(placed, copying))).copied);
+  await inLanes([...outdatedFolders], context.clock, (folder) => context.files.removeLater(folder));
+  const listLogs = (): readonly LogToCopy[] => context.listLogs().filter(({ log }) => !unchangedLogs.has(log));
+  await forEachFlushedLog({ ...context, listLogs }, async (logToCopy) => {
+    copiedPartitions.push((await copyLog(logToCopy, getTargetFolder(logToCopy, context))).copiedPartition);
   });
-  return copied;
+  return copiedPartitions;
 }
 
 /** Calls `run` for each log that has records, once its closed segments are on disk and can be shared. */
-function eachFlushed({ logsNow, files, clock, folders }: Copying, run: (placed: PlacedLog) => Promise<void>): Promise<void> {
-  const logs = logsNow().map(({ log }) => log);
-  return whileUncompacted(logs, async () => {
+function forEachFlushedLog(
+  { listLogs, files, clock, folders }: LogCopyContext,
+  run: (logToCopy: LogToCopy) => Promise<void>,
+): Promise<void> {
+  const logs = listLogs().map(({ log }) => log);
+  return withCompactionPaused(logs, async () => {
     await inLanes(logs, clock, async (log) => {
       if (log.isClosed) return;
-      if ((log.segmentList().at(-1)?.size ?? 0) > COPIED_BYTES) log.roll();
+      if ((log.segmentList().at(-1)?.size ?? 0) > MAX_COPIED_SEGMENT_BYTES) log.roll();
       await log.flush();
     });
     for (const folder of folders) files.makeDirectory(folder);
-    await inLanes(logsNow(), clock, async (placed) => {
-      if (placed.log.isClosed || placed.log.logEndOffset > 0) await run(placed);
+    await inLanes(listLogs(), clock, async (logToCopy) => {
+      if (logToCopy.log.isClosed || logToCopy.log.logEndOffset > 0) await run(logToCopy);
     });
   });
 }
 
-async function copyOne({ topic, index, place, log }: PlacedLog, folder: string): Promise<Copy> {
+async function copyLog({ topic, index, folderIndex, log }: LogToCopy, folder: string): Promise<LogCopy> {
   if (log.isClosed)
     throw new Refusal('conflict', `${formatPartitionName(topic, index)} was deleted or moved during the snapshot; try again`);
-  const { completion: shared, ...offsets } = log.copyTo(folder);
-  const state = stateOf(log);
-  await shared;
-  return { log, state, copied: { topic, index, place, ...offsets } };
+  const { completion: segmentSharingPromise, ...offsets } = log.copyTo(folder);
+  const fingerprint = computeLogFingerprint(log);
+  await segmentSharingPromise;
+  return { log, fingerprint, copiedPartition: { topic, index, place: folderIndex, ...offsets } };
 }
 
-export const recordsOf = (image: MetadataImage): readonly MetadataRecordDraft[] =>
-  Array.from(generateImageRecords(image)).filter(({ kind }) => !OF_BROKERS.has(kind));
+export const collectClusterMetadataRecords = (image: MetadataImage): readonly MetadataRecordDraft[] =>
+  Array.from(generateImageRecords(image)).filter(({ kind }) => !NODE_RECORD_KINDS.has(kind));
 
 /** Pauses the log cleaner, which would replace segments during the copy. */
-async function whileUncompacted<T>(logs: readonly Log[], run: () => Promise<T>): Promise<T> {
-  const paused: Log[] = [];
+async function withCompactionPaused<T>(logs: readonly Log[], run: () => Promise<T>): Promise<T> {
+  const pausedLogs: Log[] = [];
   try {
     for (const log of logs) {
-      paused.push(log);
+      pausedLogs.push(log);
       await log.compactionGate.pause();
     }
     return await run();
   } finally {
-    for (const log of paused) log.compactionGate.resume();
+    for (const log of pausedLogs) log.compactionGate.resume();
   }
 }

@@ -18,12 +18,12 @@ export interface Membership {
   /** Empty if the group was rebalancing, and did not show the topics. */
   readonly topics: ReadonlySet<string>;
   /** True once the members have joined again, or are no longer expected. */
-  isBack: boolean;
+  hasRejoined: boolean;
   /** When the first Fetch request had to wait for the members. */
-  awaitedSinceMs?: number;
+  waitingSinceMs?: number;
 }
 
-export interface Survivor {
+export interface SurvivingClient {
   readonly clientId: string;
   readonly host: string;
   readonly memberships: readonly Membership[];
@@ -40,51 +40,60 @@ export interface FormerConnection {
 }
 
 /** What a broker knows from one reset to the next. */
-export interface Survivors {
-  readonly running: RunningBroker;
+export interface SurvivingClients {
+  readonly runningBroker: RunningBroker;
   /** The machine's time, in which clients live. */
   readonly clock: Clock;
-  readonly byClient: ReadonlyMap<string, Survivor>;
+  readonly clientsByKey: ReadonlyMap<string, SurvivingClient>;
   /** True once the next reset has begun. */
-  isOver: boolean;
+  isSuperseded: boolean;
 }
 
-export const keyOf = (clientId: string, host: string): string => `${host} ${clientId}`;
+export const buildClientKey = (clientId: string, host: string): string => `${host} ${clientId}`;
 
-export const survivorAt = (
-  { byClient }: Survivors,
+export const findSurvivingClient = (
+  { clientsByKey }: SurvivingClients,
   clientId: string,
   { requester }: Pick<ClientConnection, 'requester'>,
-): Survivor | undefined => byClient.get(keyOf(clientId, requester.host));
+): SurvivingClient | undefined => clientsByKey.get(buildClientKey(clientId, requester.host));
 
-export const isMemberOf = ({ clientId, host }: Pick<Survivor, 'clientId' | 'host'>, member: Member): boolean =>
+export const isMemberOfClient = ({ clientId, host }: Pick<SurvivingClient, 'clientId' | 'host'>, member: Member): boolean =>
   member.clientId === clientId && member.clientHost === `/${host}`;
 
 /** The connections, also closed ones, that have waited for the members of a client that is still connected. */
-export function awaitingRecords({ connections, memberships }: Survivor): readonly ClientConnection[] {
-  const all = [...connections.values()];
-  if (memberships.every(({ isBack }) => isBack) || all.every(({ connection }) => connection.closed)) return [];
-  return all.filter(({ wasFetching, hasFetched }) => wasFetching && !hasFetched).map(({ connection }) => connection);
+export function findConnectionsAwaitingRecords({ connections, memberships }: SurvivingClient): readonly ClientConnection[] {
+  const formerConnections = [...connections.values()];
+  if (memberships.every(({ hasRejoined }) => hasRejoined) || formerConnections.every(({ connection }) => connection.closed))
+    return [];
+  return formerConnections
+    .filter(({ wasFetching, hasFetched }) => wasFetching && !hasFetched)
+    .map(({ connection }) => connection);
 }
 
 /** Includes the groups that the client has not joined again since the previous reset. */
-export function membershipsOf(
-  client: Pick<Survivor, 'clientId' | 'host'>,
+export function collectMemberships(
+  client: Pick<SurvivingClient, 'clientId' | 'host'>,
   groups: readonly Group[],
-  before: Survivor | undefined,
+  previousState: SurvivingClient | undefined,
 ): readonly Membership[] {
-  const found = new Map<string, Membership>();
-  const isWaiting = before !== undefined && awaitingRecords(before).length > 0;
-  for (const { groupId, type, memberIds, topics, isBack } of before?.memberships ?? [])
-    if (!isBack && (isWaiting || (type === 'share' && memberIds.length > 0)))
-      found.set(groupId, { groupId, type, memberIds, topics, isBack });
+  const membershipsByGroup = new Map<string, Membership>();
+  const isWaiting = previousState !== undefined && findConnectionsAwaitingRecords(previousState).length > 0;
+  for (const { groupId, type, memberIds, topics, hasRejoined } of previousState?.memberships ?? [])
+    if (!hasRejoined && (isWaiting || (type === 'share' && memberIds.length > 0)))
+      membershipsByGroup.set(groupId, { groupId, type, memberIds, topics, hasRejoined });
   for (const { groupId, type, protocolType, members } of groups) {
-    const own = members.filter((member) => isMemberOf(client, member));
-    if (own.length === 0 || (type === 'classic' && protocolType !== 'consumer')) continue;
-    const topics = new Set(own.flatMap(({ subscribed, assignment }) => [...subscribed, ...assignment.map(({ topic }) => topic)]));
-    const awaited = found.get(groupId)?.memberIds ?? [];
-    const memberIds = awaited.length > own.length ? awaited : own.map(({ memberId }) => memberId);
-    found.set(groupId, { groupId, type, memberIds, topics, isBack: false });
+    const clientMembers = members.filter((member) => isMemberOfClient(client, member));
+    if (clientMembers.length === 0 || (type === 'classic' && protocolType !== 'consumer')) continue;
+    const topics = new Set(
+      clientMembers.flatMap(({ subscribed: subscribedTopics, assignment }) => [
+        ...subscribedTopics,
+        ...assignment.map(({ topic }) => topic),
+      ]),
+    );
+    const pendingMemberIds = membershipsByGroup.get(groupId)?.memberIds ?? [];
+    const memberIds =
+      pendingMemberIds.length > clientMembers.length ? pendingMemberIds : clientMembers.map(({ memberId }) => memberId);
+    membershipsByGroup.set(groupId, { groupId, type, memberIds, topics, hasRejoined: false });
   }
-  return [...found.values()];
+  return [...membershipsByGroup.values()];
 }

@@ -4,21 +4,31 @@ import { ErrorCode } from '../../wire/generated/errors.ts';
 import { formatPartitionName } from '../../wire/topic-name.ts';
 
 /** The names of the partitions that this broker leads, and that have neither had a record nor have a waiting consumer. */
-export function unusedPartitions({ partitions }: BrokerServices): readonly string[] {
+export function findUnusedPartitions({ partitions }: BrokerServices): readonly string[] {
   return Array.from(partitions.listAll())
-    .filter((one) => one.failure === ErrorCode.NONE && one.isLeader && one.log.logEndOffset === 0 && !one.hasWaitingConsumer)
+    .filter(
+      (partition) =>
+        partition.failure === ErrorCode.NONE &&
+        partition.isLeader &&
+        partition.log.logEndOffset === 0 &&
+        !partition.hasWaitingConsumer,
+    )
     .map(({ name }) => name);
 }
 
-/** `unused`: the unused partitions of all brokers. One with a later epoch may have lost records, or have other replicas. */
-export function unusedTopics(names: readonly string[], unused: readonly string[], services: BrokerServices): readonly string[] {
+/** `unusedPartitionNames`: the unused partitions of all brokers. One with a later epoch may have lost records, or have other replicas. */
+export function findUnusedTopics(
+  topicNames: readonly string[],
+  unusedPartitionNames: readonly string[],
+  services: BrokerServices,
+): readonly string[] {
   const { topicsByName } = services.image;
   // Only the deletion of a topic removes its share partitions.
   if (topicsByName.has(services.shareStateTopic().name)) return [];
-  const all = new Set(unused);
-  return names.filter((name) =>
+  const unusedPartitionSet = new Set(unusedPartitionNames);
+  return topicNames.filter((name) =>
     Array.from(topicsByName.get(name)?.partitions.values() ?? []).every(
-      ({ index, partitionEpoch }) => partitionEpoch === 0 && all.has(formatPartitionName(name, index)),
+      ({ index, partitionEpoch }) => partitionEpoch === 0 && unusedPartitionSet.has(formatPartitionName(name, index)),
     ),
   );
 }

@@ -2,33 +2,38 @@
 import type { Ask, Kafka } from '../../client/kafka.ts';
 import { ErrorCode } from '../../wire/generated/errors.ts';
 import { Refusal } from '../../wire/refusal.ts';
-import { takesOwn } from '../own-broker.ts';
+import { isApiVersionServedLocally } from '../own-broker.ts';
 
-export type OneBroker = Pick<Kafka, 'any' | 'coordinator'>;
+export type SingleBrokerClient = Pick<Kafka, 'any' | 'coordinator'>;
 
-export const unavailable = (what: string, message = `${what} does not run`): Refusal =>
-  new Refusal('unavailable', message, { what, errorCode: ErrorCode.NETWORK_EXCEPTION });
+export const createUnavailableError = (target: string, message = `${target} does not run`): Refusal =>
+  new Refusal('unavailable', message, { what: target, errorCode: ErrorCode.NETWORK_EXCEPTION });
 
-/** `brokers` returns them by id, in the order in which they are asked. */
-export function kafkaOfBrokers(brokers: () => ReadonlyMap<number, OneBroker>, world: Pick<Kafka, 'clock' | 'random'>): Kafka {
-  const firstAnswer = async <T>(what: string, ask: (broker: OneBroker) => Promise<T>): Promise<T> => {
-    for (const broker of brokers().values()) {
+/** `getBrokersById` returns them by id, in the order in which they are asked. */
+export function createMultiBrokerClient(
+  getBrokersById: () => ReadonlyMap<number, SingleBrokerClient>,
+  world: Pick<Kafka, 'clock' | 'random'>,
+): Kafka {
+  const sendToFirstAvailable = async <T>(target: string, sendRequest: (broker: SingleBrokerClient) => Promise<T>): Promise<T> => {
+    for (const broker of getBrokersById().values()) {
       try {
-        return await ask(broker);
+        return await sendRequest(broker);
       } catch (error) {
         if (!(error instanceof Refusal) || error.kind !== 'unavailable') throw error;
       }
     }
-    throw unavailable(what);
+    throw createUnavailableError(target);
   };
-  const any: Ask = (name, request) => firstAnswer('the cluster', (one) => one.any(name, request));
+  const sendToAnyBroker: Ask = (name, request) => sendToFirstAvailable('the cluster', (broker) => broker.any(name, request));
   return {
     ...world,
-    any,
-    controller: any,
-    broker: (id, name, request) => brokers().get(id)?.any(name, request) ?? Promise.reject(unavailable(`broker ${id}`)),
-    coordinator: (groupId, name, request) => firstAnswer('its coordinator', (one) => one.coordinator(groupId, name, request)),
-    brokerIds: async () => [...brokers().keys()],
-    takes: takesOwn,
+    any: sendToAnyBroker,
+    controller: sendToAnyBroker,
+    broker: (id, name, request) =>
+      getBrokersById().get(id)?.any(name, request) ?? Promise.reject(createUnavailableError(`broker ${id}`)),
+    coordinator: (groupId, name, request) =>
+      sendToFirstAvailable('its coordinator', (broker) => broker.coordinator(groupId, name, request)),
+    brokerIds: async () => [...getBrokersById().keys()],
+    takes: isApiVersionServedLocally,
   };
 }

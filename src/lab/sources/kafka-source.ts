@@ -5,34 +5,37 @@ import { Retries } from '../../client/retries.ts';
 import { partitionsOfLeaders } from '../../inspect/messages/remote-partitions.ts';
 import { ErrorCode } from '../../wire/generated/errors.ts';
 import { errorCodeOf, Refusal } from '../../wire/refusal.ts';
-import type { Source } from './source.ts';
+import type { InspectionSource } from './source.ts';
 
-interface KafkaSourceOptions extends Pick<Source, 'pollMs' | 'checkEvent'> {
+interface KafkaSourceOptions extends Pick<InspectionSource, 'pollIntervalMs' | 'assertEventSupported'> {
   readonly signal?: AbortSignal;
   /** If set, a partition that has no leader for this long is an error. Otherwise it is left out. */
   readonly leaderTimeoutMs?: number;
 }
 
-const MISSING: readonly number[] = [ErrorCode.UNKNOWN_TOPIC_OR_PARTITION, ErrorCode.INVALID_TOPIC_EXCEPTION];
+const MISSING_TOPIC_ERRORS: readonly number[] = [ErrorCode.UNKNOWN_TOPIC_OR_PARTITION, ErrorCode.INVALID_TOPIC_EXCEPTION];
 
-export function sourceOfKafka(kafka: Kafka, options: KafkaSourceOptions): Source {
-  const { signal = new AbortController().signal, leaderTimeoutMs, ...given } = options;
+export function createRemoteClusterSource(kafka: Kafka, options: KafkaSourceOptions): InspectionSource {
+  const { signal = new AbortController().signal, leaderTimeoutMs, ...sourceOptions } = options;
   return {
-    ...given,
+    ...sourceOptions,
     kafka,
     clock: kafka.clock,
-    outlastsOutage: leaderTimeoutMs === undefined,
-    brokers: () => [],
-    topicNames: async () => (await topicsOf(kafka)).map(({ name }) => name),
-    topic: async (name, indexes) => {
-      for (const retries = new Retries(kafka, leaderTimeoutMs ?? 0, given.pollMs); ; await retries.pause()) {
+    shouldRetryDuringOutage: leaderTimeoutMs === undefined,
+    getBrokers: () => [],
+    listTopicNames: async () => (await topicsOf(kafka)).map(({ name }) => name),
+    getTopic: async (name, indexes) => {
+      for (const retries = new Retries(kafka, leaderTimeoutMs ?? 0, sourceOptions.pollIntervalMs); ; await retries.pause()) {
         const topic = await topicOf(kafka, name).catch((error: unknown) => {
-          if (!MISSING.includes(errorCodeOf(error))) throw error;
+          if (!MISSING_TOPIC_ERRORS.includes(errorCodeOf(error))) throw error;
         });
         if (topic === undefined) return undefined;
-        const { isComplete, ...led } = await partitionsOfLeaders(kafka, topic, indexes, { signal, rate: kafka.readRate });
+        const { isComplete, ...leaderPartitions } = await partitionsOfLeaders(kafka, topic, indexes, {
+          signal,
+          rate: kafka.readRate,
+        });
         if (isComplete || leaderTimeoutMs === undefined)
-          return { id: topic.topicId, partitionCount: topic.partitions.length, ...led };
+          return { id: topic.topicId, partitionCount: topic.partitions.length, ...leaderPartitions };
         if (retries.isOver) throw new Refusal('unavailable', `a partition of ${name} has no leader; check that all brokers run`);
       }
     },

@@ -3,7 +3,7 @@ import type { Partition } from '../../partition/partition.ts';
 import type { RecordBatch } from '../../wire/record-batch.ts';
 import type { Found, ReadablePartition } from '../../inspect/messages/records.ts';
 
-export const readable = (partition: Partition): ReadablePartition => ({
+export const toReadablePartition = (partition: Partition): ReadablePartition => ({
   index: partition.index,
   leaderId: partition.leaderId,
   leaderEpoch: partition.leaderEpoch,
@@ -15,20 +15,24 @@ export const readable = (partition: Partition): ReadablePartition => ({
     return partition.log;
   },
   endOfEpoch: async (leaderEpoch) => (partition.isLeader ? partition.log.endOffsetForEpoch(leaderEpoch).endOffset : -1),
-  transactionsIn: (from, to) => transactionsIn(partition, from, to),
+  transactionsIn: (startOffset, endOffset) => createTransactionStateLookup(partition, startOffset, endOffset),
 });
 
-function transactionsIn({ log }: Partition, from: number, to: number): (batch: RecordBatch) => Found['transaction'] {
-  const aborted = log.abortedTransactions(from, to);
-  const open = new Map<number, number>();
-  if (to > log.lastStableOffset)
+function createTransactionStateLookup(
+  { log }: Partition,
+  startOffset: number,
+  endOffset: number,
+): (batch: RecordBatch) => Found['transaction'] {
+  const abortedTransactions = log.abortedTransactions(startOffset, endOffset);
+  const openTxnOffsetByProducer = new Map<number, number>();
+  if (endOffset > log.lastStableOffset)
     for (const { producerId, currentTxnFirstOffset } of log.producerState.entries())
-      if (currentTxnFirstOffset >= 0) open.set(producerId, currentTxnFirstOffset);
+      if (currentTxnFirstOffset >= 0) openTxnOffsetByProducer.set(producerId, currentTxnFirstOffset);
   return ({ isTransactional, producerId, baseOffset }) => {
     if (!isTransactional) return undefined;
-    if (baseOffset >= (open.get(producerId) ?? Number.POSITIVE_INFINITY)) return 'open';
-    const isIn = (one: (typeof aborted)[number]): boolean =>
-      one.producerId === producerId && one.firstOffset <= baseOffset && baseOffset < one.lastOffset;
-    return aborted.some(isIn) ? 'aborted' : undefined;
+    if (baseOffset >= (openTxnOffsetByProducer.get(producerId) ?? Number.POSITIVE_INFINITY)) return 'open';
+    const containsBatch = (transaction: (typeof abortedTransactions)[number]): boolean =>
+      transaction.producerId === producerId && transaction.firstOffset <= baseOffset && baseOffset < transaction.lastOffset;
+    return abortedTransactions.some(containsBatch) ? 'aborted' : undefined;
   };
 }

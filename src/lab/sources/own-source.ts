@@ -8,81 +8,111 @@ import { Refusal } from '../../wire/refusal.ts';
 import { formatPartitionName } from '../../wire/topic-name.ts';
 import type { Clock } from '../../world/clock.ts';
 import type { RunningBroker } from '../broker-access.ts';
-import { kafkaOf } from '../own-broker.ts';
-import { replicaAtReset, replacementIn, resetNumberOf } from '../snapshots/replacing.ts';
-import { kafkaOfBrokers } from './brokers-kafka.ts';
-import { readable } from './own-partition.ts';
-import type { ReadableTopic, Source } from './source.ts';
+import { createInProcessClient } from '../own-broker.ts';
+import { getReplicaStateAtReset, getPendingTopicReplacement, getResetNumber } from '../snapshots/replacing.ts';
+import { createMultiBrokerClient } from './brokers-kafka.ts';
+import { toReadablePartition } from './own-partition.ts';
+import type { ReadableTopic, InspectionSource } from './source.ts';
 
 /** No event reports that a broker has started again. */
-const POLL_MS = 250;
+const POLL_INTERVAL_MS = 250;
 
 /** The first of `brokers` provides the metadata. */
-export const sourceOfBrokers = (brokers: Source['brokers'], kafka: Kafka, clock: Clock): Source => ({
+export const createLocalBrokersSource = (
+  getBrokers: InspectionSource['getBrokers'],
+  kafka: Kafka,
+  clock: Clock,
+): InspectionSource => ({
   kafka,
   clock,
-  brokers,
-  pollMs: POLL_MS,
-  outlastsOutage: false,
-  topicNames: async () => [...(brokers()[0]?.services.image.topicsByName.keys() ?? [])],
-  topic: async (name, indexes) => topicIn(brokers(), name, indexes),
-  watch: (subject, changes) => {
-    const signals = brokers().map(({ services }) => signalsOf(services).add(changes));
-    const partitions = brokers().flatMap(({ services }) => {
-      if ('topic' in subject) return ledPartitions(services, subject.topic);
+  getBrokers,
+  pollIntervalMs: POLL_INTERVAL_MS,
+  shouldRetryDuringOutage: false,
+  listTopicNames: async () => [...(getBrokers()[0]?.services.image.topicsByName.keys() ?? [])],
+  getTopic: async (name, indexes) => findReadableTopic(getBrokers(), name, indexes),
+  watch: (subject, changeSignal) => {
+    const signalSets = getBrokers().map(({ services }) => getMetadataSignals(services).add(changeSignal));
+    const partitions = getBrokers().flatMap(({ services }) => {
+      if ('topic' in subject) return listLeaderPartitions(services, subject.topic);
       // Each change of a group or its offsets appends a record to __consumer_offsets.
       const { topic } = services.groups;
       return topic.exists ? (topic.partition(topic.partitionOf(subject.group)) ?? []) : [];
     });
-    for (const partition of partitions) partition.addWaitingFetch(changes);
+    for (const partition of partitions) partition.addWaitingFetch(changeSignal);
     return () => {
-      for (const all of signals) all.delete(changes);
-      for (const partition of partitions) partition.removeWaitingFetch(changes);
+      for (const signalSet of signalSets) signalSet.delete(changeSignal);
+      for (const partition of partitions) partition.removeWaitingFetch(changeSignal);
     };
   },
 });
 
 /** `world` is that of the brokers, and `clock` is the machine's. */
-export function sourceOfCluster(running: Source['brokers'], world: Pick<Kafka, 'clock' | 'random'>, clock: Clock): Source {
+export function createLocalClusterSource(
+  getRunningBrokers: InspectionSource['getBrokers'],
+  world: Pick<Kafka, 'clock' | 'random'>,
+  clock: Clock,
+): InspectionSource {
   // A broker that is cut off has old metadata, and may still take itself for a leader.
-  const brokers = () => running().toSorted((a, b) => b.services.controller.appliedOffset - a.services.controller.appliedOffset);
-  const known = new WeakMap<RunningBroker, Kafka>();
-  const each = () => new Map(brokers().map((one) => [one.services.nodeId, getOrAdd(known, one, () => kafkaOf(one))]));
-  return { ...sourceOfBrokers(brokers, kafkaOfBrokers(each, world), clock), outlastsOutage: true };
+  const getBrokers = () =>
+    getRunningBrokers().toSorted((a, b) => b.services.controller.appliedOffset - a.services.controller.appliedOffset);
+  const clientsByBroker = new WeakMap<RunningBroker, Kafka>();
+  const getClientsByNodeId = () =>
+    new Map(
+      getBrokers().map((broker) => [
+        broker.services.nodeId,
+        getOrAdd(clientsByBroker, broker, () => createInProcessClient(broker)),
+      ]),
+    );
+  return {
+    ...createLocalBrokersSource(getBrokers, createMultiBrokerClient(getClientsByNodeId, world), clock),
+    shouldRetryDuringOutage: true,
+  };
 }
 
-export const ledPartitions = ({ image, partitions }: BrokerServices, topic: string): readonly Partition[] =>
+export const listLeaderPartitions = ({ image, partitions }: BrokerServices, topic: string): readonly Partition[] =>
   [...(image.topicsByName.get(topic)?.partitions.keys() ?? [])]
     .flatMap((index) => partitions.find(topic, index) ?? [])
     .filter(({ isLeader }) => isLeader);
 
-function topicIn(brokers: readonly RunningBroker[], name: string, indexes?: readonly number[]): ReadableTopic | undefined {
-  const all = brokers.map(({ services }) => services);
-  if (all[0] === undefined) throw new Refusal('unavailable', 'no broker of the cluster runs');
-  const { image, nodeId } = all[0];
+function findReadableTopic(
+  brokers: readonly RunningBroker[],
+  name: string,
+  indexes?: readonly number[],
+): ReadableTopic | undefined {
+  const brokerServices = brokers.map(({ services }) => services);
+  if (brokerServices[0] === undefined) throw new Refusal('unavailable', 'no broker of the cluster runs');
+  const { image, nodeId } = brokerServices[0];
   const topic = image.topicsByName.get(name);
   if (topic === undefined) return undefined;
-  const wanted = [...new Set(indexes ?? topic.partitions.keys())].sort((a, b) => a - b);
-  const partitions = wanted.flatMap((index) => {
-    for (const services of all) {
+  const requestedIndexes = [...new Set(indexes ?? topic.partitions.keys())].sort((a, b) => a - b);
+  const partitions = requestedIndexes.flatMap((index) => {
+    for (const services of brokerServices) {
       const partition = services.partitions.findById(topic.id, index);
-      if (partition?.isLeader === true) return [readable(partition)];
+      if (partition?.isLeader === true) return [toReadablePartition(partition)];
     }
     return [];
   });
-  const unled = indexes?.length === 1 && partitions.length === 0 ? topic.partitions.get(indexes[0] ?? 0) : undefined;
+  const partitionWithoutLocalLeader =
+    indexes?.length === 1 && partitions.length === 0 ? topic.partitions.get(indexes[0] ?? 0) : undefined;
   return {
     id: topic.id,
     partitionCount: topic.partitions.size,
     partitions,
-    refusal: unled && notLed(formatPartitionName(name, unled.index), unled.leader, nodeId),
-    resetNumber: Math.max(...all.map(resetNumberOf)),
-    resetOffsetOf: (index) => all.map((services) => replicaAtReset(services, name, index)).find(Boolean)?.endOffset,
-    isBeingReplaced: all.some((services) => replacementIn(services) !== undefined),
+    refusal:
+      partitionWithoutLocalLeader &&
+      createNotLeaderError(
+        formatPartitionName(name, partitionWithoutLocalLeader.index),
+        partitionWithoutLocalLeader.leader,
+        nodeId,
+      ),
+    resetNumber: Math.max(...brokerServices.map(getResetNumber)),
+    getEndOffsetAtReset: (index) =>
+      brokerServices.map((services) => getReplicaStateAtReset(services, name, index)).find(Boolean)?.endOffset,
+    isBeingReplaced: brokerServices.some((services) => getPendingTopicReplacement(services) !== undefined),
   };
 }
 
-function notLed(name: string, brokerId: number, nodeId: number): Refusal {
+function createNotLeaderError(name: string, brokerId: number, nodeId: number): Refusal {
   if (brokerId < 0 || brokerId === nodeId) return new Refusal('conflict', `${name} has no leader; check that all brokers run`);
   const reason = `broker ${nodeId} does not lead ${name}`;
   return new Refusal('conflict', `${reason}; send the request to broker ${brokerId}`, undefined, {
@@ -93,9 +123,9 @@ function notLed(name: string, brokerId: number, nodeId: number): Refusal {
 /** Listeners of a controller cannot be removed, so one listener serves all signals. */
 const metadataSignals = new WeakMap<BrokerServices['controller'], Set<ChangeSignal>>();
 
-const signalsOf = ({ controller }: BrokerServices): Set<ChangeSignal> =>
+const getMetadataSignals = ({ controller }: BrokerServices): Set<ChangeSignal> =>
   getOrAdd(metadataSignals, controller, () => {
-    const all = new Set<ChangeSignal>();
-    controller.onChange(() => all.forEach((changes) => changes.wake()));
-    return all;
+    const signalSet = new Set<ChangeSignal>();
+    controller.onChange(() => signalSet.forEach((changeSignal) => changeSignal.wake()));
+    return signalSet;
   });

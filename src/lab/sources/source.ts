@@ -12,33 +12,33 @@ import { ErrorCode } from '../../wire/generated/errors.ts';
 import { errorCodeOf, Refusal } from '../../wire/refusal.ts';
 import type { Clock } from '../../world/clock.ts';
 import { within } from '../../world/pause.ts';
-import { shownArgument } from '../arguments.ts';
+import { formatArgument } from '../arguments.ts';
 import type { RunningBroker } from '../broker-access.ts';
 import type { Faults } from '../faults.ts';
 
-export interface Source {
+export interface InspectionSource {
   /** For groups, transactions and schemas. */
   readonly kafka: Kafka;
   /** The machine's real time. */
   readonly clock: Clock;
   /** The pause between two reads, unless `watch` reports a change. */
-  readonly pollMs: number;
+  readonly pollIntervalMs: number;
   /** True if a wait continues while a broker is unavailable. */
-  readonly outlastsOutage: boolean;
+  readonly shouldRetryDuringOutage: boolean;
   readonly faults?: Faults;
   /** Aborted when the brokers stop for good. */
-  readonly ending?: AbortSignal;
+  readonly shutdownSignal?: AbortSignal;
   /** The running brokers in this process. */
-  brokers(): readonly RunningBroker[];
-  topicNames(): Promise<readonly string[]>;
+  getBrokers(): readonly RunningBroker[];
+  listTopicNames(): Promise<readonly string[]>;
   /** Undefined for a missing topic. `indexes`: the wanted partitions; default: all. */
-  readonly topic: (name: string, indexes?: readonly number[]) => Promise<ReadableTopic | undefined>;
+  readonly getTopic: (name: string, indexes?: readonly number[]) => Promise<ReadableTopic | undefined>;
   /** Like `topic`, in a source that needs more requests to learn of resets. */
-  readonly topicWithResets?: Source['topic'];
+  readonly getTopicWithResetInfo?: InspectionSource['getTopic'];
   /** Reports the changes of the metadata and of the subject's current partitions, until the returned function is called. */
-  watch?(subject: { readonly topic: string } | { readonly group: string }, changes: ChangeSignal): () => void;
+  watch?(subject: { readonly topic: string } | { readonly group: string }, changeSignal: ChangeSignal): () => void;
   /** Throws if such a condition can never be met. */
-  checkEvent?(kind: 'request' | 'fault'): void;
+  assertEventSupported?(kind: 'request' | 'fault'): void;
 }
 
 export interface ReadableTopic {
@@ -54,60 +54,74 @@ export interface ReadableTopic {
   readonly resetNumber?: number;
   readonly isBeingReplaced?: boolean;
   /** The end of a partition after the latest reset or restore, if it is known. */
-  resetOffsetOf?(index: number): number | undefined;
+  getEndOffsetAtReset?(index: number): number | undefined;
 }
 
-const SHOWN_TOPICS = 10;
+const MAX_LISTED_TOPICS = 10;
 
-type Indexes = number | readonly number[] | undefined;
+type PartitionIndexes = number | readonly number[] | undefined;
 
-export const listOfIndexes = (indexes: Indexes) => (indexes === undefined ? undefined : [indexes].flat());
+export const toPartitionIndexList = (indexes: PartitionIndexes) => (indexes === undefined ? undefined : [indexes].flat());
 
 /** Undefined for a missing topic. Throws for a missing partition. */
-export async function findTopic(source: Source, name: string, indexes: Indexes): Promise<ReadableTopic | undefined> {
-  const topic = await source.topic(name, listOfIndexes(indexes));
+export async function findTopic(
+  source: InspectionSource,
+  name: string,
+  indexes: PartitionIndexes,
+): Promise<ReadableTopic | undefined> {
+  const topic = await source.getTopic(name, toPartitionIndexList(indexes));
   if (topic === undefined) return undefined;
-  const unknown = listOfIndexes(indexes)?.find((index) => !Number.isInteger(index) || index < 0 || index >= topic.partitionCount);
-  if (unknown === undefined) return topic;
-  if (typeof unknown !== 'number') throw new Refusal('invalid', `partition takes a number, not ${shownArgument(unknown)}`);
-  throw new Refusal('missing', `${name} has no partition ${unknown}; it has ${topic.partitionCount}, from 0 on`);
+  const invalidIndex = toPartitionIndexList(indexes)?.find(
+    (index) => !Number.isInteger(index) || index < 0 || index >= topic.partitionCount,
+  );
+  if (invalidIndex === undefined) return topic;
+  if (typeof invalidIndex !== 'number')
+    throw new Refusal('invalid', `partition takes a number, not ${formatArgument(invalidIndex)}`);
+  throw new Refusal('missing', `${name} has no partition ${invalidIndex}; it has ${topic.partitionCount}, from 0 on`);
 }
 
-export async function existingTopic(source: Source, name: string, indexes: Indexes): Promise<ReadableTopic> {
+export async function getReadableTopicOrThrow(
+  source: InspectionSource,
+  name: string,
+  indexes: PartitionIndexes,
+): Promise<ReadableTopic> {
   const topic = await findTopic(source, name, indexes);
   if (topic !== undefined) return topic;
-  const names = (await source.topicNames()).filter((one) => !one.startsWith('__')).sort();
-  const there = names.length === 0 ? 'there is none' : `there are ${names.slice(0, SHOWN_TOPICS).join(', ')}`;
-  throw new Refusal('missing', `there is no topic ${name}; ${there}`);
+  const names = (await source.listTopicNames()).filter((topicName) => !topicName.startsWith('__')).sort();
+  const existingTopicsHint = names.length === 0 ? 'there is none' : `there are ${names.slice(0, MAX_LISTED_TOPICS).join(', ')}`;
+  throw new Refusal('missing', `there is no topic ${name}; ${existingTopicsHint}`);
 }
 
 /** Returns a Refusal if a later attempt may succeed. */
-export async function attempt<T extends object>(source: Source, read: () => Promise<T>): Promise<T | Refusal> {
-  const before = source.brokers();
-  const ifStopped = (): Refusal | undefined => {
-    const stopped = before.find((one) => one.services.controller.isClosed || !source.brokers().includes(one));
-    return stopped && new Refusal('unavailable', `broker ${stopped.services.nodeId} has stopped`);
+export async function tryReadSource<T extends object>(source: InspectionSource, read: () => Promise<T>): Promise<T | Refusal> {
+  const initialBrokers = source.getBrokers();
+  const findStoppedBrokerError = (): Refusal | undefined => {
+    const stoppedBroker = initialBrokers.find(
+      (broker) => broker.services.controller.isClosed || !source.getBrokers().includes(broker),
+    );
+    return stoppedBroker && new Refusal('unavailable', `broker ${stoppedBroker.services.nodeId} has stopped`);
   };
   try {
     // The reads of a killed broker never end.
-    for (const reading = read(); ; ) {
-      const result = (await within<T | undefined>(source.clock, source.pollMs, reading, undefined)) ?? ifStopped();
+    for (const pendingRead = read(); ; ) {
+      const result =
+        (await within<T | undefined>(source.clock, source.pollIntervalMs, pendingRead, undefined)) ?? findStoppedBrokerError();
       if (result !== undefined) return result;
     }
   } catch (error) {
-    const refusal = error instanceof Refusal && isPassing(error, source) ? error : ifStopped();
+    const refusal = error instanceof Refusal && isRetriable(error, source) ? error : findStoppedBrokerError();
     if (refusal === undefined) throw error;
     return refusal;
   }
 }
 
-const isPassing = (error: Refusal, { outlastsOutage }: Source): boolean =>
-  error.kind === 'unavailable' ? outlastsOutage : isTransient(error) && errorCodeOf(error) !== ErrorCode.CORRUPT_MESSAGE;
+const isRetriable = (error: Refusal, { shouldRetryDuringOutage }: InspectionSource): boolean =>
+  error.kind === 'unavailable' ? shouldRetryDuringOutage : isTransient(error) && errorCodeOf(error) !== ErrorCode.CORRUPT_MESSAGE;
 
 /** A decoder remembers the schemas that it has read. */
 const decoders = new WeakMap<Kafka, RecordDecoder>();
 
-export async function decoderOf({ kafka }: Source): Promise<RecordDecoder> {
-  const { RecordDecoder: Loaded } = await import('../../registry/records/record-decoder.ts');
-  return getOrAdd(decoders, kafka, () => new Loaded(kafka));
+export async function getRecordDecoder({ kafka }: InspectionSource): Promise<RecordDecoder> {
+  const { RecordDecoder: RecordDecoderClass } = await import('../../registry/records/record-decoder.ts');
+  return getOrAdd(decoders, kafka, () => new RecordDecoderClass(kafka));
 }

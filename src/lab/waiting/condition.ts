@@ -92,19 +92,19 @@ export type Met<C> = C extends MessagesCondition
           ? NonNullable<Awaited<T>>
           : never;
 
-/** `instead`: the current state. `sawNothing`: no request of the awaited API has arrived. */
-export type CheckResult = { readonly met: unknown } | { readonly instead: string; readonly sawNothing?: boolean };
+/** `actualState`: the current state. `sawNothing`: no request of the awaited API has arrived. */
+export type CheckResult = { readonly value: unknown } | { readonly actualState: string; readonly sawNothing?: boolean };
 
-export interface Watched {
+export interface ConditionWatcher {
   /** The condition in words, for the error message. */
-  readonly wanted: string;
-  /** `isLast`: this is the last check, so an unmet condition needs a description of the current state. */
-  check(isLast: boolean): CheckResult | Promise<CheckResult>;
+  readonly description: string;
+  /** `isLastCheck`: this is the last check, so an unmet condition needs a description of the current state. */
+  check(isLastCheck: boolean): CheckResult | Promise<CheckResult>;
   /** Whether an open transaction in this topic can be the reason for a timeout. Default: no. */
   dependsOn?(topic: string): boolean;
   /** Replaces that of the source. */
-  readonly pollMs?: number;
+  readonly pollIntervalMs?: number;
   /** Called before each check. Reports what may affect the condition, until the returned function is called. */
-  watch?(changes: ChangeSignal): (() => void) | undefined;
-  end?(): void;
+  watch?(changeSignal: ChangeSignal): (() => void) | undefined;
+  dispose?(): void;
 }

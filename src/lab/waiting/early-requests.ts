@@ -7,7 +7,7 @@ import type { FaultyBroker } from '../faults/fault.ts';
 
 export interface EarlyRequest {
   readonly head: ParsedRequestHeader;
-  readonly answer: ReturnType<Dispatch>;
+  readonly response: ReturnType<Dispatch>;
 }
 
 /** Ends the keeping in one broker, and returns its requests. */
@@ -16,29 +16,31 @@ export type TakeEarlyRequests = (services: BrokerServices) => readonly EarlyRequ
 export async function withEarlyRequests<T>(
   brokers: readonly FaultyBroker[],
   condition: unknown,
-  wait: (take: TakeEarlyRequests) => Promise<T>,
+  wait: (takeRequests: TakeEarlyRequests) => Promise<T>,
 ): Promise<T> {
-  const isOfRequest = typeof condition === 'object' && condition !== null && 'request' in condition;
-  const takers = new Map((isOfRequest ? brokers : []).map((broker) => [broker.services, keepRequests(broker)]));
+  const isRequestCondition = typeof condition === 'object' && condition !== null && 'request' in condition;
+  const takeRequestsByBroker = new Map(
+    (isRequestCondition ? brokers : []).map((broker) => [broker.services, startBufferingRequests(broker)]),
+  );
   try {
-    return await wait((services) => takers.get(services)?.() ?? []);
+    return await wait((services) => takeRequestsByBroker.get(services)?.() ?? []);
   } finally {
-    for (const take of takers.values()) take();
+    for (const takeRequests of takeRequestsByBroker.values()) takeRequests();
   }
 }
 
-function keepRequests(broker: FaultyBroker): () => readonly EarlyRequest[] {
+function startBufferingRequests(broker: FaultyBroker): () => readonly EarlyRequest[] {
   const requests: EarlyRequest[] = [];
-  const remove = broker.intercept((next) => (head, connection, isLate) => {
+  const removeInterceptor = broker.intercept((next) => (head, connection, isLate) => {
     // The handler moves the reader, and the memory of a request is reused.
     const { buffer, position, end } = head.body;
     const body = new Reader(Buffer.from(buffer.subarray(position, end)));
-    const answer = next(head, connection, isLate);
-    requests.push({ head: { ...head, body }, answer });
-    return answer;
+    const response = next(head, connection, isLate);
+    requests.push({ head: { ...head, body }, response });
+    return response;
   });
   return () => {
-    remove();
+    removeInterceptor();
     return requests.splice(0);
   };
 }

@@ -1,17 +1,19 @@
 /** Waits until a fault has hit a request. */
 import { counted } from '../../basics/plural.ts';
 import { Refusal } from '../../wire/refusal.ts';
-import type { FaultCondition, Watched } from './condition.ts';
+import type { FaultCondition, ConditionWatcher } from './condition.ts';
 
-export function faultCondition({ fault, hits = 1 }: FaultCondition): Watched {
+export function createFaultWatcher({ fault, hits = 1 }: FaultCondition): ConditionWatcher {
   if (typeof fault?.onHit !== 'function')
     throw new Refusal('invalid', 'waitFor takes the fault that once() and similar functions return, as in { fault: held }');
   return {
-    wanted: `the fault in ${fault.api} to hit ${counted(hits, 'request')}`,
+    description: `the fault in ${fault.api} to hit ${counted(hits, 'request')}`,
     check: () => {
-      const met = fault.hits[hits - 1];
-      return met === undefined ? { instead: `it has hit ${counted(fault.hits.length, 'request')}` } : { met };
+      const awaitedHit = fault.hits[hits - 1];
+      return awaitedHit === undefined
+        ? { actualState: `it has hit ${counted(fault.hits.length, 'request')}` }
+        : { value: awaitedHit };
     },
-    watch: (changes) => fault.onHit(changes.wake),
+    watch: (changeSignal) => fault.onHit(changeSignal.wake),
   };
 }

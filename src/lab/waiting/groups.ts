@@ -4,63 +4,63 @@ import { findGroup, lagIn, type Progress, progressOf } from '../../admin/groups.
 import { counted } from '../../basics/plural.ts';
 import { placeOf } from '../../client/partition-offsets.ts';
 import { unreadBy } from '../../inspect/messages/unread.ts';
-import type { CheckResult, GroupCondition, GroupView, Watched } from './condition.ts';
-import type { Source } from '../sources/source.ts';
+import type { CheckResult, GroupCondition, GroupView, ConditionWatcher } from './condition.ts';
+import type { InspectionSource } from '../sources/source.ts';
 
-export function groupCondition(source: Source, condition: GroupCondition): Watched {
+export function createGroupWatcher(source: InspectionSource, condition: GroupCondition): ConditionWatcher {
   const { kafka } = source;
   const { group: groupId, members, lag } = condition;
   const state = condition.state ?? (lag === undefined ? 'Stable' : undefined);
   let topics: readonly string[] = [];
-  const wanted = [
+  const expectations = [
     ...(state === undefined ? [] : [`to be ${state}`]),
     ...(members === undefined ? [] : [`to have ${members} members`]),
     ...(lag === undefined ? [] : [`to have a lag of at most ${lag}`]),
   ];
   const check = async (): Promise<CheckResult> => {
     const group = await findGroup(groupId, kafka);
-    if (group === undefined) return { instead: 'there is no such group' };
+    if (group === undefined) return { actualState: 'there is no such group' };
     const progress = await progressOf(group, kafka, 'read_committed');
     topics = progress.map(({ topic }) => topic);
     const offsets = progress.filter(hasOffset);
-    const relevant = condition.autoOffsetReset === 'latest' ? offsets : progress;
-    const counted = lag === undefined ? relevant : await unreadBy(group, relevant, kafka);
-    const total = lagIn(counted);
+    const relevantProgress = condition.autoOffsetReset === 'latest' ? offsets : progress;
+    const adjustedProgress = lag === undefined ? relevantProgress : await unreadBy(group, relevantProgress, kafka);
+    const totalLag = lagIn(adjustedProgress);
     const isMet =
       (state === undefined || group.state.toLowerCase() === state.toLowerCase()) &&
       (members === undefined || group.members.length === members) &&
       // A group without a committed offset may not have started to read.
-      (lag === undefined || (offsets.length > 0 && total !== null && total <= lag));
-    return isMet ? { met: viewOf(group, offsets) } : { instead: `it is ${described(group, counted)}` };
+      (lag === undefined || (offsets.length > 0 && totalLag !== null && totalLag <= lag));
+    return isMet ? { value: toGroupView(group, offsets) } : { actualState: `it is ${formatGroupState(group, adjustedProgress)}` };
   };
   return {
-    wanted: `group ${groupId} ${wanted.join(' and ')}`,
+    description: `group ${groupId} ${expectations.join(' and ')}`,
     check,
     dependsOn: (topic) => lag !== undefined && topics.includes(topic),
-    watch: (changes) => source.watch?.({ group: groupId }, changes),
+    watch: (changeSignal) => source.watch?.({ group: groupId }, changeSignal),
   };
 }
 
 const hasOffset = ({ committedOffset }: Progress): boolean => committedOffset >= 0;
 
-function viewOf({ groupId, type, state, members }: Group, offsets: readonly Progress[]): GroupView {
-  const shown = members.map(({ memberId, groupInstanceId, clientId, clientHost, subscribed, assignment }) => {
+function toGroupView({ groupId, type, state, members }: Group, offsets: readonly Progress[]): GroupView {
+  const memberViews = members.map(({ memberId, groupInstanceId, clientId, clientHost, subscribed, assignment }) => {
     return { memberId, groupInstanceId, clientId, clientHost, subscribed, assigned: assignment };
   });
-  return { groupId, type, state, members: shown, offsets };
+  return { groupId, type, state, members: memberViews, offsets };
 }
 
-function described({ state, members }: Group, progress: readonly Progress[]): string {
-  const count = counted(members.length, 'member');
-  if (!progress.some(hasOffset)) return `${state} with ${count}, and has committed nothing`;
+function formatGroupState({ state, members }: Group, progress: readonly Progress[]): string {
+  const memberCountText = counted(members.length, 'member');
+  if (!progress.some(hasOffset)) return `${state} with ${memberCountText}, and has committed nothing`;
   const lag = lagIn(progress);
   if (lag === null) {
-    const unknown = progress.filter((one) => one.lag === null).map(placeOf);
-    return `${state} with ${count}, and its lag is unknown, because the leader of ${unknown.join(', ')} does not respond`;
+    const unknownLagPartitions = progress.filter((partition) => partition.lag === null).map(placeOf);
+    return `${state} with ${memberCountText}, and its lag is unknown, because the leader of ${unknownLagPartitions.join(', ')} does not respond`;
   }
-  const summary = `${state} with ${count}, and its lag is ${lag}`;
-  const uncommitted = lagIn(progress.filter((one) => !hasOffset(one))) ?? 0;
-  if (uncommitted === 0) return summary;
-  const share = uncommitted === lag ? 'of' : `including ${uncommitted} of`;
-  return `${summary}, ${share} partitions without a committed offset (autoOffsetReset: 'latest' in the condition leaves them out)`;
+  const summary = `${state} with ${memberCountText}, and its lag is ${lag}`;
+  const uncommittedLag = lagIn(progress.filter((partition) => !hasOffset(partition))) ?? 0;
+  if (uncommittedLag === 0) return summary;
+  const portionText = uncommittedLag === lag ? 'of' : `including ${uncommittedLag} of`;
+  return `${summary}, ${portionText} partitions without a committed offset (autoOffsetReset: 'latest' in the condition leaves them out)`;
 }

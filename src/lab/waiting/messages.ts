@@ -1,45 +1,58 @@
 /** Waits for a number of messages in a topic. */
 import { counted } from '../../basics/plural.ts';
-import { checkOptions, type Message, messagesIn, type MessagesOptions } from '../messages.ts';
+import { validateMessagesOptions, type Message, readPartitionMessages, type MessagesOptions } from '../messages.ts';
 import { endOf, recordsIn } from '../../inspect/messages/records.ts';
 import { Slices } from '../../world/slices.ts';
-import type { MessagesCondition, Watched } from './condition.ts';
-import { findTopic, type Source } from '../sources/source.ts';
+import type { MessagesCondition, ConditionWatcher } from './condition.ts';
+import { findTopic, type InspectionSource } from '../sources/source.ts';
 
-const SHOWN = 5;
-const SHOWN_LENGTH = 80;
+const MAX_PREVIEW_MESSAGES = 5;
+const MAX_PREVIEW_LENGTH = 80;
 
-export function messagesCondition(source: Source, condition: MessagesCondition): Watched {
+export function createMessagesWatcher(source: InspectionSource, condition: MessagesCondition): ConditionWatcher {
   const { topic, messages: count, partition, isolation = 'read_committed', decoded } = condition;
-  checkOptions({ isolation });
+  validateMessagesOptions({ isolation });
   return {
-    wanted: `${counted(count, 'message')} in ${topic}${partition === undefined ? '' : `-${partition}`}`,
-    check: async (isLast) => {
+    description: `${counted(count, 'message')} in ${topic}${partition === undefined ? '' : `-${partition}`}`,
+    check: async (isLastCheck) => {
       const { partitions, refusal } = (await findTopic(source, topic, partition)) ?? {};
-      if (partitions === undefined) return { instead: 'there is no such topic' };
-      if (refusal?.fields?.referral !== undefined && !source.outlastsOutage) throw refusal;
-      const read = (options: MessagesOptions) => messagesIn(partitions, source, topic, { isolation, ...options });
+      if (partitions === undefined) return { actualState: 'there is no such topic' };
+      if (refusal?.fields?.referral !== undefined && !source.shouldRetryDuringOutage) throw refusal;
+      const read = (options: MessagesOptions) => readPartitionMessages(partitions, source, topic, { isolation, ...options });
       // The offsets show whether there can be enough messages. If not, the messages are counted only for the last check's error
       // message.
-      const most = partitions.reduce((sum, each) => sum + endOf(each, isolation) - each.log.logStartOffset, 0);
-      if (most >= count) {
-        const found = await read({ decoded });
-        return found.length >= count ? { met: found } : { instead: `there ${amount(found.length, found)}` };
+      const maxMessageCount = partitions.reduce(
+        (sum, readablePartition) => sum + endOf(readablePartition, isolation) - readablePartition.log.logStartOffset,
+        0,
+      );
+      if (maxMessageCount >= count) {
+        const messages = await read({ decoded });
+        return messages.length >= count
+          ? { value: messages }
+          : { actualState: `there ${formatMessageCount(messages.length, messages)}` };
       }
-      if (!isLast) return { instead: '' };
+      if (!isLastCheck) return { actualState: '' };
       let total = 0;
-      const pace = new Slices(source.clock, { areItemsLarge: true });
-      for (const each of partitions)
-        for await (const _ of recordsIn(each, { from: 0, to: Number.POSITIVE_INFINITY }, isolation, pace)) total++;
-      return { instead: `there ${amount(total, await read({ limit: SHOWN }))}` };
+      const timeSlicer = new Slices(source.clock, { areItemsLarge: true });
+      for (const readablePartition of partitions)
+        for await (const _record of recordsIn(
+          readablePartition,
+          { from: 0, to: Number.POSITIVE_INFINITY },
+          isolation,
+          timeSlicer,
+        ))
+          total++;
+      return { actualState: `there ${formatMessageCount(total, await read({ limit: MAX_PREVIEW_MESSAGES }))}` };
     },
     dependsOn: (name) => name === topic && isolation === 'read_committed',
-    watch: (changes) => source.watch?.({ topic }, changes),
+    watch: (changeSignal) => source.watch?.({ topic }, changeSignal),
   };
 }
 
-function amount(total: number, newest: readonly Message[]): string {
+function formatMessageCount(total: number, newestMessages: readonly Message[]): string {
   if (total === 0) return 'is none';
-  const values = newest.slice(-SHOWN).map(({ value }) => JSON.stringify(value?.slice(0, SHOWN_LENGTH) ?? null));
+  const values = newestMessages
+    .slice(-MAX_PREVIEW_MESSAGES)
+    .map(({ value }) => JSON.stringify(value?.slice(0, MAX_PREVIEW_LENGTH) ?? null));
   return `${total === 1 ? 'is 1' : `are ${total}`}, the newest: ${values.join(', ')}`;
 }

@@ -1,67 +1,77 @@
 /** Waits until the next matching request is answered. */
 import { PLACES } from '../../wire/generated/places.ts';
 import type { ParsedRequestHeader } from '../../wire/header.ts';
-import { requestOf } from '../decoding.ts';
-import { checkedApi, checkScope, spelledApi } from '../faults/checks.ts';
-import { isWithin, sift } from '../faults/parts.ts';
-import { isOfClient } from '../faults/pattern.ts';
+import { decodeRequestBody } from '../decoding.ts';
+import { parseApiName, validateFaultScope, getCanonicalApiName } from '../faults/checks.ts';
+import { isWithinScope, filterMessageResources } from '../faults/parts.ts';
+import { matchesClientScope } from '../faults/pattern.ts';
 import type { ChangeSignal } from '../../inspect/change-signal.ts';
 import type { RunningBroker } from '../broker-access.ts';
-import type { RequestCondition, SeenRequest, Watched } from './condition.ts';
+import type { RequestCondition, SeenRequest, ConditionWatcher } from './condition.ts';
 import type { EarlyRequest, TakeEarlyRequests } from './early-requests.ts';
 
-export function requestCondition(
+export function createRequestWatcher(
   brokers: readonly RunningBroker[],
   condition: RequestCondition,
-  take?: TakeEarlyRequests,
-): Watched {
+  takeEarlyRequests?: TakeEarlyRequests,
+): ConditionWatcher {
   const { request, ...scope } = condition;
-  const api = spelledApi(request);
-  const name = checkedApi(api);
-  checkScope(name, scope);
-  const isWanted = (head: ParsedRequestHeader, { services }: RunningBroker): boolean => {
-    if (head.servedApi.name !== name || !isOfClient(scope, head.clientId)) return false;
+  const api = getCanonicalApiName(request);
+  const name = parseApiName(api);
+  validateFaultScope(name, scope);
+  const matchesCondition = (head: ParsedRequestHeader, { services }: RunningBroker): boolean => {
+    if (head.servedApi.name !== name || !matchesClientScope(scope, head.clientId)) return false;
     if ((scope.apiVersion ?? head.apiVersion) !== head.apiVersion) return false;
     let isFound = false;
-    sift(requestOf(head), PLACES[name].request, { version: head.apiVersion, names: services.image }, (part) => {
-      isFound ||= isWithin(scope, part);
-      return true;
-    });
+    filterMessageResources(
+      decodeRequestBody(head),
+      PLACES[name].request,
+      { version: head.apiVersion, topicLookup: services.image },
+      (resource) => {
+        isFound ||= isWithinScope(scope, resource);
+        return true;
+      },
+    );
     return isFound;
   };
-  let seen: SeenRequest | undefined;
-  let told: ChangeSignal | undefined;
-  let others = 0;
-  const watch = (
+  let matchedRequest: SeenRequest | undefined;
+  let activeSignal: ChangeSignal | undefined;
+  let apiRequestCount = 0;
+  const observeRequest = (
     head: ParsedRequestHeader,
-    running: RunningBroker,
-    pass: () => EarlyRequest['answer'],
-  ): EarlyRequest['answer'] => {
-    if (head.servedApi.name === name) others++;
-    if (seen !== undefined || !isWanted(head, running)) return pass();
+    broker: RunningBroker,
+    forward: () => EarlyRequest['response'],
+  ): EarlyRequest['response'] => {
+    if (head.servedApi.name === name) apiRequestCount++;
+    if (matchedRequest !== undefined || !matchesCondition(head, broker)) return forward();
     const { apiVersion, clientId } = head;
-    const answer = pass();
-    void Promise.resolve(answer).then(
+    const response = forward();
+    void Promise.resolve(response).then(
       () => {
-        seen ??= { api, apiVersion, clientId };
-        told?.wake();
+        matchedRequest ??= { api, apiVersion, clientId };
+        activeSignal?.wake();
       },
       () => undefined,
     );
-    return answer;
+    return response;
   };
-  const removals = brokers.map((running) => {
-    for (const { head, answer } of take?.(running.services) ?? []) void watch(head, running, () => answer);
-    return running.intercept((next) => (head, connection, isLate) => watch(head, running, () => next(head, connection, isLate)));
+  const interceptorRemovers = brokers.map((broker) => {
+    for (const { head, response } of takeEarlyRequests?.(broker.services) ?? [])
+      void observeRequest(head, broker, () => response);
+    return broker.intercept(
+      (next) => (head, connection, isLate) => observeRequest(head, broker, () => next(head, connection, isLate)),
+    );
   });
-  const of = Object.entries(scope).flatMap(([key, value]) => (value === undefined ? [] : [`${key} ${value}`]));
+  const filterTexts = Object.entries(scope).flatMap(([key, value]) => (value === undefined ? [] : [`${key} ${value}`]));
   return {
-    wanted: `a request of ${api}${of.length === 0 ? '' : ` with ${of.join(', ')}`}`,
+    description: `a request of ${api}${filterTexts.length === 0 ? '' : ` with ${filterTexts.join(', ')}`}`,
     check: () => {
-      if (seen !== undefined) return { met: seen };
-      return others === 0 ? { instead: 'none came', sawNothing: true } : { instead: `${others} other ${api} requests arrived` };
+      if (matchedRequest !== undefined) return { value: matchedRequest };
+      return apiRequestCount === 0
+        ? { actualState: 'none came', sawNothing: true }
+        : { actualState: `${apiRequestCount} other ${api} requests arrived` };
     },
-    watch: (changes) => void (told = changes),
-    end: () => removals.forEach((remove) => remove()),
+    watch: (changeSignal) => void (activeSignal = changeSignal),
+    dispose: () => interceptorRemovers.forEach((remove) => remove()),
   };
 }

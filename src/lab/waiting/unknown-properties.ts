@@ -1,70 +1,96 @@
 /** Looks at the properties of conditions and options. JavaScript has no compiler that reports unknown ones. */
-import { shownArgument } from '../arguments.ts';
+import { formatArgument } from '../arguments.ts';
 import type { MessagesOptions, TailOptions } from '../messages.ts';
 import type { Condition, FaultCondition, GroupCondition, MessagesCondition, WaitOptions } from './condition.ts';
 
-type Names<T> = Readonly<Record<keyof T, true>>;
+type PropertySet<T> = Readonly<Record<keyof T, true>>;
 
-const MESSAGES: Names<MessagesCondition> = { topic: true, messages: true, partition: true, isolation: true, decoded: true };
-const GROUP: Names<GroupCondition> = { group: true, state: true, members: true, lag: true, autoOffsetReset: true };
-const FAULT: Names<FaultCondition> = { fault: true, hits: true };
+const MESSAGES_CONDITION_PROPERTIES: PropertySet<MessagesCondition> = {
+  topic: true,
+  messages: true,
+  partition: true,
+  isolation: true,
+  decoded: true,
+};
+const GROUP_CONDITION_PROPERTIES: PropertySet<GroupCondition> = {
+  group: true,
+  state: true,
+  members: true,
+  lag: true,
+  autoOffsetReset: true,
+};
+const FAULT_CONDITION_PROPERTIES: PropertySet<FaultCondition> = { fault: true, hits: true };
 /** In the order in which `waitFor` recognizes the kinds. A request condition refuses unknown properties itself. */
-const KINDS = { messages: MESSAGES, group: GROUP, request: undefined, fault: FAULT };
+const PROPERTIES_BY_CONDITION_KIND = {
+  messages: MESSAGES_CONDITION_PROPERTIES,
+  group: GROUP_CONDITION_PROPERTIES,
+  request: undefined,
+  fault: FAULT_CONDITION_PROPERTIES,
+};
 
 /** The values that an option takes, if its function would misread others without an error. */
-type Values = readonly [inWords: string, includes: (value: unknown) => boolean];
-type Options<T> = Readonly<Record<keyof T, true | Values>>;
+type ValueRule = readonly [inWords: string, includes: (value: unknown) => boolean];
+type OptionRules<T> = Readonly<Record<keyof T, true | ValueRule>>;
 
-const OFFSET: Values = ['an offset', (value) => typeof value === 'number' && value >= 0];
-const BOOLEAN: Values = ['true or false', (value) => typeof value === 'boolean'];
-const ISOLATION: Values = [
+const OFFSET_RULE: ValueRule = ['an offset', (value) => typeof value === 'number' && value >= 0];
+const BOOLEAN_RULE: ValueRule = ['true or false', (value) => typeof value === 'boolean'];
+const ISOLATION_RULE: ValueRule = [
   'read_committed or read_uncommitted',
   (value) => value === 'read_committed' || value === 'read_uncommitted',
 ];
-const OPTIONS = {
+const OPTION_RULES_BY_FUNCTION = {
   messages: {
     partition: true,
     from: true,
-    to: OFFSET,
+    to: OFFSET_RULE,
     limit: true,
     isolation: true,
-    decoded: BOOLEAN,
-  } satisfies Options<MessagesOptions>,
-  tail: { partition: true, from: OFFSET, isolation: ISOLATION, decoded: BOOLEAN, signal: true } satisfies Options<TailOptions>,
-  waitFor: { timeoutMs: true, signal: true } satisfies Options<Omit<WaitOptions, 'takeEarlyRequests'>>,
+    decoded: BOOLEAN_RULE,
+  } satisfies OptionRules<MessagesOptions>,
+  tail: {
+    partition: true,
+    from: OFFSET_RULE,
+    isolation: ISOLATION_RULE,
+    decoded: BOOLEAN_RULE,
+    signal: true,
+  } satisfies OptionRules<TailOptions>,
+  waitFor: { timeoutMs: true, signal: true } satisfies OptionRules<Omit<WaitOptions, 'takeEarlyRequests'>>,
 };
 
-const unknownIn = (given: object, known: object): readonly string[] =>
-  Object.entries(given).flatMap(([name, value]) => (value === undefined || Object.hasOwn(known, name) ? [] : [name]));
+const findUnknownKeys = (input: object, knownProperties: object): readonly string[] =>
+  Object.entries(input).flatMap(([name, value]) => (value === undefined || Object.hasOwn(knownProperties, name) ? [] : [name]));
 
 /** Returns one sentence for each option that the function ignores or misreads. */
-export function wrongOptions(called: keyof typeof OPTIONS, options: unknown): readonly string[] {
+export function findOptionWarnings(functionName: keyof typeof OPTION_RULES_BY_FUNCTION, options: unknown): readonly string[] {
   if (options === undefined || options === null) return [];
-  const known = OPTIONS[called];
-  const names = Object.keys(known).join(', ');
+  const knownProperties = OPTION_RULES_BY_FUNCTION[functionName];
+  const names = Object.keys(knownProperties).join(', ');
   if (typeof options !== 'object')
-    return [`${called} ignores ${shownArgument(options)}. Its second argument is an object with the options ${names}`];
-  const misread = Object.entries<true | Values>(known).flatMap(([name, values]) => {
+    return [`${functionName} ignores ${formatArgument(options)}. Its second argument is an object with the options ${names}`];
+  const invalidValueWarnings = Object.entries<true | ValueRule>(knownProperties).flatMap(([name, rule]) => {
     const value: unknown = Reflect.get(options, name);
-    if (values === true || value === undefined) return [];
-    const [inWords, includes] = values;
-    return includes(value) ? [] : [`The option ${name} of ${called} takes ${inWords}, not ${shownArgument(value)}`];
+    if (rule === true || value === undefined) return [];
+    const [description, isValid] = rule;
+    return isValid(value) ? [] : [`The option ${name} of ${functionName} takes ${description}, not ${formatArgument(value)}`];
   });
-  return [...unknownIn(options, known).map((name) => `${called} ignores ${name}. Its options are ${names}`), ...misread];
+  return [
+    ...findUnknownKeys(options, knownProperties).map((name) => `${functionName} ignores ${name}. Its options are ${names}`),
+    ...invalidValueWarnings,
+  ];
 }
 
 /** Returns one sentence for each ignored property. */
-export function unknownProperties(condition: Condition): readonly string[] {
+export function findUnknownPropertyWarnings(condition: Condition): readonly string[] {
   if (typeof condition !== 'object' || condition === null) return [];
-  const known = Object.entries(KINDS).find(([kind]) => kind in condition)?.[1];
-  if (known === undefined) return [];
-  return unknownIn(condition, known).map((name) =>
+  const knownProperties = Object.entries(PROPERTIES_BY_CONDITION_KIND).find(([kind]) => kind in condition)?.[1];
+  if (knownProperties === undefined) return [];
+  return findUnknownKeys(condition, knownProperties).map((name) =>
     name === 'timeoutMs' || name === 'signal'
       ? `waitFor ignores ${name} in a condition. Write waitFor(condition, { ${name} })`
-      : `waitFor ignores ${name}. This condition takes ${Object.keys(known).join(', ')}`,
+      : `waitFor ignores ${name}. This condition takes ${Object.keys(knownProperties).join(', ')}`,
   );
 }
 
 /** Other conditions wait for an event, which must not pass while the broker settles. */
-export const readsState = (condition: unknown): boolean =>
+export const isStateCondition = (condition: unknown): boolean =>
   typeof condition === 'object' && condition !== null && ('messages' in condition || 'group' in condition);

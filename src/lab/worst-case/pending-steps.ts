@@ -2,7 +2,7 @@
 import { getOrAdd } from '../../basics/map-entries.ts';
 import type { StepDelay } from '../../partition/late-steps.ts';
 import type { Clock } from '../../world/clock.ts';
-import { type Asked, DELAYS, type DelayEvent, type DelayName, timingOf } from './delays.ts';
+import { type RequestedResource, DELAYS, type DelayEvent, type DelayName, getDelayTiming } from './delays.ts';
 
 export interface PendingStep extends StepDelay {
   readonly delay: DelayName;
@@ -10,86 +10,86 @@ export interface PendingStep extends StepDelay {
   readonly event: DelayEvent;
   readonly beganAtMs: number;
   /** Starts the countdown. It starts again for each connection, so that the requests that one has in flight fare alike. */
-  meet(connection: object): void;
+  startCountdown(connection: object): void;
   /** Whether a fixed length has passed, although its timer has not run yet. */
   isOverdue(): boolean;
 }
 
 export class PendingSteps {
   readonly #clock: Clock;
-  readonly #scale: number;
-  readonly #all = new Set<PendingStep>();
+  readonly #timeScale: number;
+  readonly #activeSteps = new Set<PendingStep>();
   /** The latest step of each delay and subject. */
-  readonly #bySubject = new Map<DelayName, Map<string, PendingStep>>();
-  #suspensions = 0;
+  readonly #stepsByDelayAndSubject = new Map<DelayName, Map<string, PendingStep>>();
+  #suspensionCount = 0;
 
-  constructor(clock: Clock, scale: number) {
+  constructor(clock: Clock, timeScale: number) {
     this.#clock = clock;
-    this.#scale = scale;
+    this.#timeScale = timeScale;
   }
 
-  get all(): ReadonlySet<PendingStep> {
-    return this.#all;
+  get activeSteps(): ReadonlySet<PendingStep> {
+    return this.#activeSteps;
   }
 
   /** No delay begins until the returned function is called, once. */
   suspend(): () => void {
-    this.#suspensions++;
-    return () => void this.#suspensions--;
+    this.#suspensionCount++;
+    return () => void this.#suspensionCount--;
   }
 
   /** Returns undefined while delays are suspended. `onEnd` runs in the turn in which the delay ends. */
   begin(delay: DelayName, event: DelayEvent, subjects: readonly string[], onEnd?: () => void): PendingStep | undefined {
-    if (this.#suspensions > 0) return undefined;
+    if (this.#suspensionCount > 0) return undefined;
     const clock = this.#clock;
-    const timing = timingOf(delay, event);
-    const { lengthMs } = timing;
-    const boundMs = timing.boundMs * this.#scale;
-    const steps = getOrAdd(this.#bySubject, delay, () => new Map<string, PendingStep>());
+    const timing = getDelayTiming(delay, event);
+    const { durationMs } = timing;
+    const maxWaitMs = timing.maxWaitMs * this.#timeScale;
+    const steps = getOrAdd(this.#stepsByDelayAndSubject, delay, () => new Map<string, PendingStep>());
     const connections = new WeakSet<object>();
-    let resolveOver = (): void => undefined;
+    let resolveCompletion = (): void => undefined;
     const step: PendingStep = {
       delay,
       event,
       beganAtMs: clock.monotonic(),
-      whenElapsed: new Promise((resolve) => (resolveOver = resolve)),
-      hasElapsed: () => !this.#all.has(step),
-      meet: (connection) => {
-        if (lengthMs === undefined || connections.has(connection) || clock.monotonic() - step.beganAtMs >= boundMs) return;
+      whenElapsed: new Promise((resolve) => (resolveCompletion = resolve)),
+      hasElapsed: () => !this.#activeSteps.has(step),
+      startCountdown: (connection) => {
+        if (durationMs === undefined || connections.has(connection) || clock.monotonic() - step.beganAtMs >= maxWaitMs) return;
         connections.add(connection);
         timer.cancel();
-        timer = clock.after(lengthMs * this.#scale, step.end);
+        timer = clock.after(durationMs * this.#timeScale, step.end);
       },
-      isOverdue: () => lengthMs === undefined && clock.monotonic() - step.beganAtMs >= boundMs,
+      isOverdue: () => durationMs === undefined && clock.monotonic() - step.beganAtMs >= maxWaitMs,
       end: () => {
-        if (!this.#all.delete(step)) return;
+        if (!this.#activeSteps.delete(step)) return;
         timer.cancel();
         for (const subject of subjects) if (steps.get(subject) === step) steps.delete(subject);
         onEnd?.();
-        resolveOver();
+        resolveCompletion();
       },
     };
-    let timer = clock.after(boundMs, step.end);
-    this.#all.add(step);
+    let timer = clock.after(maxWaitMs, step.end);
+    this.#activeSteps.add(step);
     for (const subject of subjects) steps.set(subject, step);
     return step;
   }
 
   find(delay: DelayName, subject: string): PendingStep | undefined {
-    return this.#bySubject.get(delay)?.get(subject);
+    return this.#stepsByDelayAndSubject.get(delay)?.get(subject);
   }
 
   /** The steps that a request meets, each with the first part of the request that meets it. */
-  metBy(parts: readonly Asked[]): ReadonlyMap<PendingStep, Asked> {
-    const met = new Map<PendingStep, Asked>();
-    for (const [delay, steps] of this.#bySubject) {
+  findAffectingSteps(resources: readonly RequestedResource[]): ReadonlyMap<PendingStep, RequestedResource> {
+    const resourceByStep = new Map<PendingStep, RequestedResource>();
+    for (const [delay, steps] of this.#stepsByDelayAndSubject) {
       if (steps.size === 0) continue;
-      for (const part of parts) {
-        const subject = DELAYS[delay].subjectOf(part);
+      for (const resource of resources) {
+        const subject = DELAYS[delay].getSubject(resource);
         const step = subject === undefined ? undefined : steps.get(subject);
-        if (step !== undefined && !met.has(step)) met.set(step, part);
+        if (step !== undefined && !resourceByStep.has(step)) resourceByStep.set(step, resource);
       }
     }
-    return met;
+    return resourceByStep;
   }
 }

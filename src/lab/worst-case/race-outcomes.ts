@@ -5,87 +5,100 @@
 import type { ApiName } from '../../wire/generated/apis.ts';
 import { LATEST_TIMESTAMP } from '../../wire/list-offsets-timestamp.ts';
 import { formatPartitionName } from '../../wire/topic-name.ts';
-import type { Part } from '../faults/parts.ts';
-import type { Asked } from './delays.ts';
-import { timestampOf } from './race-signs.ts';
-import type { Outcome } from './races.ts';
+import type { MessageResource } from '../faults/parts.ts';
+import type { RequestedResource } from './delays.ts';
+import { getListOffsetsTimestamp } from './race-signs.ts';
+import type { RaceOutcome } from './races.ts';
 
 /** The APIs that meet a delay at one broker, and may be retried at another. */
-const OF_ANY_BROKER = /^(?:metadata|findCoordinator|apiVersions|describe(?!Groups|Transactions|Producers).*)$/;
+const ANY_BROKER_API_PATTERN = /^(?:metadata|findCoordinator|apiVersions|describe(?!Groups|Transactions|Producers).*)$/;
 
-export const LOST: Outcome = { suspicion: 'likely', evidence: 'With acks=0, it got no error, and the records are lost' };
-export const SEPARATED: Outcome = { suspicion: 'possible', evidence: 'Both partitions had records at that time' };
-const FETCHING: Outcome = { suspicion: 'unlikely', evidence: 'It has begun to fetch' };
+export const RECORDS_LOST_OUTCOME: RaceOutcome = {
+  suspicion: 'likely',
+  evidence: 'With acks=0, it got no error, and the records are lost',
+};
+export const SPLIT_FETCH_OUTCOME: RaceOutcome = { suspicion: 'possible', evidence: 'Both partitions had records at that time' };
+const FETCH_STARTED_OUTCOME: RaceOutcome = { suspicion: 'unlikely', evidence: 'It has begun to fetch' };
 
-interface Attempt extends Part {
+interface Attempt extends MessageResource {
   readonly api: ApiName;
   readonly hasFailed: boolean;
   /** Whether any request to the coordinator counts as a retry. */
-  readonly isOfCoordinator: boolean;
+  readonly isCoordinatorRequest: boolean;
   readonly isInCluster: boolean;
 }
 
-/** A request has failed, or has seen the former state. `pending` contains `step` until the delay is over. */
-export function untilRetry(attempt: Attempt, step: object, pending: ReadonlySet<object>): Outcome {
+/** A request has failed, or has seen the former state. `pendingSteps` contains `step` until the delay is over. */
+export function createAwaitingRetryOutcome(attempt: Attempt, step: object, pendingSteps: ReadonlySet<object>): RaceOutcome {
   const { api, topic, partition, groupId, transactionalId, hasFailed } = attempt;
   if (api === 'produce' && !hasFailed)
     return { suspicion: 'possible', evidence: 'The broker handled the records as before the change' };
-  const isRetry = (later: Asked): boolean => {
-    if (later.groupId !== groupId || later.transactionalId !== transactionalId) return false;
-    if (attempt.isOfCoordinator) return later.api !== 'findCoordinator';
-    return later.api === api && (later.topic === undefined || (later.topic === topic && later.partition === partition));
+  const isRetry = (laterRequest: RequestedResource): boolean => {
+    if (laterRequest.groupId !== groupId || laterRequest.transactionalId !== transactionalId) return false;
+    if (attempt.isCoordinatorRequest) return laterRequest.api !== 'findCoordinator';
+    return (
+      laterRequest.api === api &&
+      (laterRequest.topic === undefined || (laterRequest.topic === topic && laterRequest.partition === partition))
+    );
   };
   /** Whether a request shows that another broker has answered the retry. */
-  const hasAnswer = (later: Asked): boolean => {
-    if (api === 'initProducerId') return later.api === 'produce';
-    if (api === 'findCoordinator') return later.groupId === groupId && later.transactionalId === transactionalId;
-    return later.topic === topic && later.partition !== undefined;
+  const provesRetrySucceeded = (laterRequest: RequestedResource): boolean => {
+    if (api === 'initProducerId') return laterRequest.api === 'produce';
+    if (api === 'findCoordinator') return laterRequest.groupId === groupId && laterRequest.transactionalId === transactionalId;
+    return laterRequest.topic === topic && laterRequest.partition !== undefined;
   };
   // An application may have used the former state before it asked again.
-  const retried: Outcome = {
+  const retriedOutcome: RaceOutcome = {
     suspicion: hasFailed || api === 'fetch' ? 'unlikely' : 'possible',
     evidence: 'It asked again after the delay',
   };
-  const after = (parts: readonly Asked[]) => (!pending.has(step) && parts.some(isRetry) ? retried : undefined);
-  if (attempt.isInCluster && (OF_ANY_BROKER.test(api) || (api === 'initProducerId' && transactionalId === undefined)))
+  const getNextOutcome = (resources: readonly RequestedResource[]) =>
+    !pendingSteps.has(step) && resources.some(isRetry) ? retriedOutcome : undefined;
+  if (attempt.isInCluster && (ANY_BROKER_API_PATTERN.test(api) || (api === 'initProducerId' && transactionalId === undefined)))
     return {
       suspicion: 'possible',
       evidence: 'It may have asked another broker since',
-      after: (parts) => after(parts) ?? (hasFailed && !pending.has(step) && parts.some(hasAnswer) ? retried : undefined),
+      getNextOutcome: (resources) =>
+        getNextOutcome(resources) ??
+        (hasFailed && !pendingSteps.has(step) && resources.some(provesRetrySucceeded) ? retriedOutcome : undefined),
     };
   // Clients also send these requests when their application has not asked for anything.
   const isRoutine = !hasFailed && (api === 'metadata' || api === 'apiVersions' || api === 'fetch');
-  return { suspicion: isRoutine ? 'possible' : 'likely', evidence: 'It has not asked again since the delay', after };
+  return { suspicion: isRoutine ? 'possible' : 'likely', evidence: 'It has not asked again since the delay', getNextOutcome };
 }
 
-export function untilAssignment(groupId: string | undefined): Outcome {
-  const assigned: Outcome = {
+export function createAwaitingAssignmentOutcome(groupId: string | undefined): RaceOutcome {
+  const assignedOutcome: RaceOutcome = {
     suspicion: 'possible',
     evidence: 'It got its partitions only after this wait',
-    after: ([later]) => (later?.api === 'fetch' ? FETCHING : undefined),
+    getNextOutcome: ([laterRequest]) => (laterRequest?.api === 'fetch' ? FETCH_STARTED_OUTCOME : undefined),
   };
   return {
     suspicion: 'likely',
     evidence: 'It has not got its partitions',
-    after: ([later]) => (later?.api === 'syncGroup' && later.groupId === groupId ? assigned : undefined),
+    getNextOutcome: ([laterRequest]) =>
+      laterRequest?.api === 'syncGroup' && laterRequest.groupId === groupId ? assignedOutcome : undefined,
   };
 }
 
-/** `writes`: the time of the latest write to each partition of this broker. */
-export function untilFirstFetch(
+/** `lastWriteMsByPartition`: the time of the latest write to each partition of this broker. */
+export function createAwaitingFetchOutcome(
   member: { readonly topics: ReadonlySet<string | undefined>; readonly startedAtMs: number },
-  writes: ReadonlyMap<string, number>,
+  lastWriteMsByPartition: ReadonlyMap<string, number>,
   step: object,
-  pending: ReadonlySet<object>,
-): Outcome {
-  const after = (parts: readonly Asked[]): Outcome | undefined => {
-    if (pending.has(step)) return undefined;
-    for (const later of parts) {
-      const { api, topic = '', partition = 0 } = later;
+  pendingSteps: ReadonlySet<object>,
+): RaceOutcome {
+  const getNextOutcome = (resources: readonly RequestedResource[]): RaceOutcome | undefined => {
+    if (pendingSteps.has(step)) return undefined;
+    for (const laterRequest of resources) {
+      const { api, topic = '', partition = 0 } = laterRequest;
       if (!member.topics.has(topic)) continue;
-      if (api === 'fetch') return FETCHING;
+      if (api === 'fetch') return FETCH_STARTED_OUTCOME;
       const name = formatPartitionName(topic, partition);
-      if ((writes.get(name) ?? -Infinity) >= member.startedAtMs && timestampOf(later) === LATEST_TIMESTAMP)
+      if (
+        (lastWriteMsByPartition.get(name) ?? -Infinity) >= member.startedAtMs &&
+        getListOffsetsTimestamp(laterRequest) === LATEST_TIMESTAMP
+      )
         return {
           suspicion: 'likely',
           evidence: `Records were written to ${name} during its start, and it then asked for the end of this partition`,
@@ -93,5 +106,5 @@ export function untilFirstFetch(
     }
     return undefined;
   };
-  return { suspicion: 'possible', evidence: 'It has not fetched from this broker since', after };
+  return { suspicion: 'possible', evidence: 'It has not fetched from this broker since', getNextOutcome };
 }

@@ -8,40 +8,46 @@ import { failedResponseOf, type ParsedRequestHeader } from '../../wire/header.ts
 import { UnreportedError } from '../../wire/protocol-violation.ts';
 import { formatPartitionName } from '../../wire/topic-name.ts';
 import type { Clock } from '../../world/clock.ts';
-import { errorsIn, keepLatest, keptText } from '../client-errors.ts';
+import { extractResponseErrors, setAndEvictOldest, truncateForStorage } from '../client-errors.ts';
 import type { Struct } from '../decoding.ts';
-import type { Part } from '../faults/parts.ts';
-import { noteErrorSource, notesOn } from '../requests/request-notes.ts';
-import { type Asked, DELAYS, type DelayName, ofMember, ofTransaction } from './delays.ts';
+import type { MessageResource } from '../faults/parts.ts';
+import { annotateErrorSource, getRequestAnnotations } from '../requests/request-notes.ts';
+import { type RequestedResource, DELAYS, type DelayName, toMemberSubject, toTransactionSubject } from './delays.ts';
 import type { PendingStep, PendingSteps } from './pending-steps.ts';
-import { LOST, SEPARATED, untilAssignment, untilFirstFetch, untilRetry } from './race-outcomes.ts';
-import { DENIALS, eventOf, showsFormerState, SIGNS } from './race-signs.ts';
-import type { Outcome, Races } from './races.ts';
+import {
+  RECORDS_LOST_OUTCOME,
+  SPLIT_FETCH_OUTCOME,
+  createAwaitingAssignmentOutcome,
+  createAwaitingFetchOutcome,
+  createAwaitingRetryOutcome,
+} from './race-outcomes.ts';
+import { AUTHORIZATION_ERRORS, describeRacedEvent, isStaleRead, SYMPTOMS_BY_DELAY } from './race-signs.ts';
+import type { RaceOutcome, Races } from './races.ts';
 
 export interface ClientRequest {
   readonly head: ParsedRequestHeader;
   readonly connection: MutableConnection;
-  readonly parts: readonly Asked[];
+  readonly resources: readonly RequestedResource[];
 }
 
-interface Finding {
+interface DetectedRace {
   readonly delay: DelayName;
-  readonly part: Part;
+  readonly resource: MessageResource;
   /** A sentence without its subject, which is the client. */
-  readonly deed: string;
-  readonly outcome: Outcome;
+  readonly actionText: string;
+  readonly outcome: RaceOutcome;
   readonly error?: string | undefined;
 }
 
-interface Meeting {
+interface DelayHit {
   readonly step: Pick<PendingStep, 'delay' | 'beganAtMs'>;
-  readonly asked: Asked;
+  readonly resource: RequestedResource;
   readonly event: string;
   /** The errors that the step may cause. */
   readonly errors: readonly number[];
 }
 
-const VERBS: Partial<Record<ApiName, string>> = {
+const VERB_BY_API: Partial<Record<ApiName, string>> = {
   produce: 'wrote to',
   fetch: 'fetched from',
   listOffsets: 'asked for the offsets of',
@@ -49,220 +55,272 @@ const VERBS: Partial<Record<ApiName, string>> = {
   findCoordinator: 'asked for the coordinator of',
   offsetFetch: 'asked for the committed offsets of',
 };
-const MOST_TOPICS = 100;
+const MAX_TOPICS = 100;
 
-export class RaceWatch {
+export class RaceDetector {
   readonly #services: BrokerServices;
   readonly #clock: Clock;
-  readonly #pending: PendingSteps;
+  readonly #pendingSteps: PendingSteps;
   readonly #races: Races;
 
   /** `clock` measures the delays. */
-  constructor(services: BrokerServices, clock: Clock, pending: PendingSteps, races: Races) {
+  constructor(services: BrokerServices, clock: Clock, pendingSteps: PendingSteps, races: Races) {
     this.#services = services;
     this.#clock = clock;
-    this.#pending = pending;
+    this.#pendingSteps = pendingSteps;
     this.#races = races;
   }
 
-  /** `go` processes the request. */
-  around(request: ClientRequest, go: () => ResponseChunks | Promise<ResponseChunks>): ResponseChunks | Promise<ResponseChunks> {
-    const { head, parts } = request;
+  /** `forward` processes the request. */
+  observeRequest(
+    request: ClientRequest,
+    forward: () => ResponseChunks | Promise<ResponseChunks>,
+  ): ResponseChunks | Promise<ResponseChunks> {
+    const { head, resources } = request;
     // The controller has all changes.
-    if (FORWARDABLE.has(head.servedApi.api.key)) return go();
-    this.#races.follow(keptText(head.clientId), parts);
+    if (FORWARDABLE.has(head.servedApi.api.key)) return forward();
+    this.#races.updateOutcomes(truncateForStorage(head.clientId), resources);
     const arrivedAtMs = this.#clock.monotonic();
-    this.#rememberStart(parts, arrivedAtMs);
-    const met = this.#meetingsOf(parts);
-    const held = met.find(({ step }) => step.delay === 'offsets');
-    if (held !== undefined) this.#noteOffsets(request, held);
-    const answered = (answer: ResponseChunks): ResponseChunks => {
-      const failed = answer && failedResponseOf(answer);
-      if (failed === undefined) this.#rememberWrites(parts, arrivedAtMs);
-      this.#judge(request, met, failed, arrivedAtMs);
-      return answer;
+    this.#recordMemberStart(resources, arrivedAtMs);
+    const hitsOnArrival = this.#findDelayHits(resources);
+    const offsetsHit = hitsOnArrival.find(({ step }) => step.delay === 'offsets');
+    if (offsetsHit !== undefined) this.#recordOffsetsRace(request, offsetsHit);
+    const onResponse = (response: ResponseChunks): ResponseChunks => {
+      const errorResponse = response && failedResponseOf(response);
+      if (errorResponse === undefined) this.#recordWrites(resources, arrivedAtMs);
+      this.#detectRaces(request, hitsOnArrival, errorResponse, arrivedAtMs);
+      return response;
     };
-    const thrown = (error: unknown): never => {
-      if (error instanceof UnreportedError) this.#judge(request, met, error.response, arrivedAtMs);
+    const onError = (error: unknown): never => {
+      if (error instanceof UnreportedError) this.#detectRaces(request, hitsOnArrival, error.response, arrivedAtMs);
       throw error;
     };
     try {
-      const answer = head.servedApi.name === 'joinGroup' ? this.#join(request, go) : go();
-      return answer instanceof Promise ? answer.then(answered, thrown) : answered(answer);
+      const response = head.servedApi.name === 'joinGroup' ? this.#observeJoinGroup(request, forward) : forward();
+      return response instanceof Promise ? response.then(onResponse, onError) : onResponse(response);
     } catch (error) {
-      return thrown(error);
+      return onError(error);
     }
   }
 
-  /** A response to a Fetch request has the records of `sent`, and leaves those of `left` out. */
-  separated(request: ClientRequest, sent: Part, left: Part): void {
-    const deed = `received records of ${subjectOf(sent)} without those of ${subjectOf(left)}`;
-    this.#note(request, { delay: 'partitions', part: left, deed, outcome: SEPARATED });
+  /** A response to a Fetch request has the records of `sentPartition`, and leaves those of `postponedPartition` out. */
+  recordSplitFetch(request: ClientRequest, sentPartition: MessageResource, postponedPartition: MessageResource): void {
+    const actionText = `received records of ${formatResource(sentPartition)} without those of ${formatResource(postponedPartition)}`;
+    this.#recordRace(request, { delay: 'partitions', resource: postponedPartition, actionText, outcome: SPLIT_FETCH_OUTCOME });
   }
 
   /** A consumer may wait for its coordinator and for other members before it waits for its offsets. */
-  #rememberStart([asked]: readonly Asked[], arrivedAtMs: number): void {
-    if (asked?.groupId === undefined || (asked.api !== 'findCoordinator' && asked.api !== 'joinGroup')) return;
-    const member = keptText(ofMember(asked));
-    if (!this.#races.starts.has(member)) keepLatest(this.#races.starts, member, arrivedAtMs);
+  #recordMemberStart([resource]: readonly RequestedResource[], arrivedAtMs: number): void {
+    if (resource?.groupId === undefined || (resource.api !== 'findCoordinator' && resource.api !== 'joinGroup')) return;
+    const memberKey = truncateForStorage(toMemberSubject(resource));
+    if (!this.#races.startMsByMember.has(memberKey)) setAndEvictOldest(this.#races.startMsByMember, memberKey, arrivedAtMs);
   }
 
-  #rememberWrites(parts: readonly Asked[], arrivedAtMs: number): void {
-    for (const { api, topic = '', partition = 0, groupId = '', transactionalId = '' } of parts) {
-      if (api === 'produce') keepLatest(this.#races.writes, formatPartitionName(topic, partition), arrivedAtMs);
-      if (api === 'txnOffsetCommit') keepLatest(this.#races.committers, keptText(groupId), keptText(transactionalId));
+  #recordWrites(resources: readonly RequestedResource[], arrivedAtMs: number): void {
+    for (const { api, topic = '', partition = 0, groupId = '', transactionalId = '' } of resources) {
+      if (api === 'produce')
+        setAndEvictOldest(this.#races.lastWriteMsByPartition, formatPartitionName(topic, partition), arrivedAtMs);
+      if (api === 'txnOffsetCommit')
+        setAndEvictOldest(this.#races.transactionalIdByGroup, truncateForStorage(groupId), truncateForStorage(transactionalId));
     }
   }
 
-  #meetingsOf(parts: readonly Asked[]): readonly Meeting[] {
-    if (this.#pending.all.size === 0) return [];
-    return parts.flatMap((asked) =>
-      [...this.#pending.metBy([asked]).keys()]
-        .flatMap((met) => this.#stepFor(met, asked) ?? [])
+  #findDelayHits(resources: readonly RequestedResource[]): readonly DelayHit[] {
+    if (this.#pendingSteps.activeSteps.size === 0) return [];
+    return resources.flatMap((resource) =>
+      [...this.#pendingSteps.findAffectingSteps([resource]).keys()]
+        .flatMap((matchedStep) => this.#resolveRelevantStep(matchedStep, resource) ?? [])
         .flatMap((step) => {
-          const event = eventOf(step, asked);
-          return event === undefined ? [] : { step, asked, event, errors: SIGNS[step.delay].errors };
+          const event = describeRacedEvent(step, resource);
+          return event === undefined ? [] : { step, resource, event, errors: SYMPTOMS_BY_DELAY[step.delay].errors };
         }),
     );
   }
 
   /** OffsetFetch meets the markers of any transaction, but only those with offsets of its group change the response. */
-  #stepFor(met: PendingStep, { api, groupId = '' }: Asked): PendingStep | undefined {
-    if (met.delay !== 'markers' || api !== 'offsetFetch') return met;
-    return this.#pending.find('markers', ofTransaction(this.#races.committers.get(groupId) ?? ''));
+  #resolveRelevantStep(matchedStep: PendingStep, { api, groupId = '' }: RequestedResource): PendingStep | undefined {
+    if (matchedStep.delay !== 'markers' || api !== 'offsetFetch') return matchedStep;
+    return this.#pendingSteps.find('markers', toTransactionSubject(this.#races.transactionalIdByGroup.get(groupId) ?? ''));
   }
 
   /** The request may itself have created its topic. A late ACL affects all APIs. */
-  #meetingsAfterError(parts: readonly Asked[], arrivedAtMs: number): readonly Meeting[] {
-    const step = this.#pending.find('configs', 'aclChanged');
-    const denied =
-      step === undefined ? [] : parts.map((asked) => ({ step, asked, event: 'an ACL was changed', errors: DENIALS }));
-    return [...this.#meetingsOf(parts), ...parts.flatMap((asked) => this.#creationBy(asked, arrivedAtMs) ?? []), ...denied];
+  #findDelayHitsAfterError(resources: readonly RequestedResource[], arrivedAtMs: number): readonly DelayHit[] {
+    const step = this.#pendingSteps.find('configs', 'aclChanged');
+    const aclHits =
+      step === undefined
+        ? []
+        : resources.map((resource) => ({ step, resource, event: 'an ACL was changed', errors: AUTHORIZATION_ERRORS }));
+    return [
+      ...this.#findDelayHits(resources),
+      ...resources.flatMap((resource) => this.#findTopicCreationHit(resource, arrivedAtMs) ?? []),
+      ...aclHits,
+    ];
   }
 
   /** In a cluster, the response may precede the metadata records with which the delay of this broker begins. */
-  #creationBy(asked: Asked, arrivedAtMs: number): Meeting | undefined {
-    const topic = DELAYS.topics.subjectOf(asked) ?? '';
-    const beganAtMs = this.#races.creations.get(keptText(topic)) ?? -Infinity;
+  #findTopicCreationHit(resource: RequestedResource, arrivedAtMs: number): DelayHit | undefined {
+    const topic = DELAYS.topics.getSubject(resource) ?? '';
+    const beganAtMs = this.#races.creationMsByTopic.get(truncateForStorage(topic)) ?? -Infinity;
     if (beganAtMs < arrivedAtMs) return undefined;
-    return { step: { delay: 'topics', beganAtMs }, asked, event: `${topic} was created`, errors: SIGNS.topics.errors };
+    return {
+      step: { delay: 'topics', beganAtMs },
+      resource,
+      event: `${topic} was created`,
+      errors: SYMPTOMS_BY_DELAY.topics.errors,
+    };
   }
 
-  /** `failed`: the response, if it has an error. A request gets at most one race for each delay. */
-  #judge(request: ClientRequest, met: readonly Meeting[], failed: object | undefined, arrivedAtMs: number): void {
-    const { parts } = request;
-    const meetings = failed === undefined ? met : [...met, ...this.#meetingsAfterError(parts, arrivedAtMs)];
-    if (meetings.length === 0) return;
-    const errors = failed === undefined ? [] : errorsIn(failed as Struct, parts[0]?.request ?? {});
-    const pending: ReadonlySet<object> = this.#pending.all;
-    const noted = new Set<DelayName>();
-    for (const meeting of meetings) {
-      const { step, asked } = meeting;
-      if (noted.has(step.delay)) continue;
-      const codes = errors.flatMap((error) => (isErrorOf(error, asked) ? (error.errorCode ?? []) : []));
-      const code = codes.find((one) => meeting.errors.includes(one));
+  /** `errorResponse`: the response, if it has an error. A request gets at most one race for each delay. */
+  #detectRaces(
+    request: ClientRequest,
+    hitsOnArrival: readonly DelayHit[],
+    errorResponse: object | undefined,
+    arrivedAtMs: number,
+  ): void {
+    const { resources } = request;
+    const hits =
+      errorResponse === undefined ? hitsOnArrival : [...hitsOnArrival, ...this.#findDelayHitsAfterError(resources, arrivedAtMs)];
+    if (hits.length === 0) return;
+    const errors = errorResponse === undefined ? [] : extractResponseErrors(errorResponse as Struct, resources[0]?.request ?? {});
+    const pendingSteps: ReadonlySet<object> = this.#pendingSteps.activeSteps;
+    const recordedDelays = new Set<DelayName>();
+    for (const hit of hits) {
+      const { step, resource } = hit;
+      if (recordedDelays.has(step.delay)) continue;
+      const codes = errors.flatMap((error) => (isErrorOfResource(error, resource) ? (error.errorCode ?? []) : []));
+      const code = codes.find((errorCode) => hit.errors.includes(errorCode));
       // A request that has outlasted the delay has seen the new state.
-      const isStale = codes.length === 0 && met.includes(meeting) && pending.has(step) && showsFormerState(step.delay, asked);
+      const isStale =
+        codes.length === 0 && hitsOnArrival.includes(hit) && pendingSteps.has(step) && isStaleRead(step.delay, resource);
       if (code === undefined && !isStale) continue;
-      noted.add(step.delay);
-      this.#noteResponse(request, meeting, code === undefined ? undefined : ERROR_NAMES.get(code), arrivedAtMs);
+      recordedDelays.add(step.delay);
+      this.#recordResponseRace(request, hit, code === undefined ? undefined : ERROR_NAMES.get(code), arrivedAtMs);
     }
   }
 
-  #noteResponse(request: ClientRequest, { step, asked, event }: Meeting, error: string | undefined, arrivedAtMs: number): void {
+  #recordResponseRace(
+    request: ClientRequest,
+    { step, resource, event }: DelayHit,
+    error: string | undefined,
+    arrivedAtMs: number,
+  ): void {
     const { delay, beganAtMs } = step;
-    const { api } = asked;
+    const { api } = resource;
     const hasFailed = error !== undefined;
-    const isOfCoordinator = delay === 'election' || delay === 'loading';
-    const attempt = { ...keptPart(asked), api, hasFailed, isOfCoordinator, isInCluster: this.#services.image.brokers.size > 1 };
-    const outcome = hasFailed && asked.request['acks'] === 0 ? LOST : untilRetry(attempt, step, this.#pending.all);
-    const when = arrivedAtMs < beganAtMs ? 'while' : `${Math.round(arrivedAtMs - beganAtMs)} ms after`;
+    const isCoordinatorRequest = delay === 'election' || delay === 'loading';
+    const attempt = {
+      ...truncateResourceNames(resource),
+      api,
+      hasFailed,
+      isCoordinatorRequest,
+      isInCluster: this.#services.image.brokers.size > 1,
+    };
+    const outcome =
+      hasFailed && resource.request['acks'] === 0
+        ? RECORDS_LOST_OUTCOME
+        : createAwaitingRetryOutcome(attempt, step, this.#pendingSteps.activeSteps);
+    const timingText = arrivedAtMs < beganAtMs ? 'while' : `${Math.round(arrivedAtMs - beganAtMs)} ms after`;
     const result = hasFailed ? `which failed with ${error}` : 'and met the former state';
-    const deed = `${deedOf(request.head, asked)} ${when} ${keptText(event)}, ${result}`;
-    if (hasFailed) noteErrorSource(request.connection, request.head, 'race');
-    this.#note(request, { delay, part: asked, deed, outcome, error });
+    const actionText = `${describeAction(request.head, resource)} ${timingText} ${truncateForStorage(event)}, ${result}`;
+    if (hasFailed) annotateErrorSource(request.connection, request.head, 'race');
+    this.#recordRace(request, { delay, resource, actionText, outcome, error });
   }
 
-  #noteOffsets(request: ClientRequest, { step, asked }: Meeting): void {
-    const topics = new Set([...new Set(request.parts.map((part) => keptPart(part).topic))].slice(0, MOST_TOPICS));
-    const member = keptText(ofMember(asked));
-    const startedAtMs = this.#races.starts.get(member) ?? step.beganAtMs;
-    this.#races.starts.delete(member);
-    const outcome = untilFirstFetch({ topics, startedAtMs }, this.#races.writes, step, this.#pending.all);
-    this.#note(request, {
+  #recordOffsetsRace(request: ClientRequest, { step, resource }: DelayHit): void {
+    const topics = new Set(
+      [...new Set(request.resources.map((resource) => truncateResourceNames(resource).topic))].slice(0, MAX_TOPICS),
+    );
+    const memberKey = truncateForStorage(toMemberSubject(resource));
+    const startedAtMs = this.#races.startMsByMember.get(memberKey) ?? step.beganAtMs;
+    this.#races.startMsByMember.delete(memberKey);
+    const outcome = createAwaitingFetchOutcome(
+      { topics, startedAtMs },
+      this.#races.lastWriteMsByPartition,
+      step,
+      this.#pendingSteps.activeSteps,
+    );
+    this.#recordRace(request, {
       delay: 'offsets',
-      part: asked,
-      deed: `joined ${subjectOf(asked)}, and had to wait for its offsets`,
+      resource,
+      actionText: `joined ${formatResource(resource)}, and had to wait for its offsets`,
       outcome,
     });
   }
 
   /** The coordinator measures the delay `rebalance`. It begins when a join takes a group from empty to rebalancing. */
-  #join(request: ClientRequest, go: () => ResponseChunks | Promise<ResponseChunks>): ResponseChunks | Promise<ResponseChunks> {
-    const { head, connection, parts } = request;
+  #observeJoinGroup(
+    request: ClientRequest,
+    forward: () => ResponseChunks | Promise<ResponseChunks>,
+  ): ResponseChunks | Promise<ResponseChunks> {
+    const { head, connection, resources } = request;
     const { groups, settings } = this.#services;
     const delayMs = settings.int('group.initial.rebalance.delay.ms');
-    const groupId = parts[0]?.groupId;
-    if (delayMs === 0 || groupId === undefined) return go();
+    const groupId = resources[0]?.groupId;
+    if (delayMs === 0 || groupId === undefined) return forward();
     const client = { clientId: head.clientId, apiVersion: 0, host: connection.remoteHost };
-    const described = () => groups.describeGroups([groupId], client);
-    const before = described();
-    const answer = go();
-    const noting = Promise.all([before, described()]).then(([[former], [group]]) => {
-      if (former?.members.length !== 0 || group?.groupState !== 'PreparingRebalance') return;
-      const deed = `joined the empty group ${keptText(groupId)}, which waits ${delayMs} ms for more members`;
-      this.#note(request, { delay: 'rebalance', part: { groupId }, deed, outcome: untilAssignment(keptText(groupId)) });
+    const describeGroup = () => groups.describeGroups([groupId], client);
+    const descriptionBeforeJoin = describeGroup();
+    const response = forward();
+    const raceCheck = Promise.all([descriptionBeforeJoin, describeGroup()]).then(([[groupBeforeJoin], [group]]) => {
+      if (groupBeforeJoin?.members.length !== 0 || group?.groupState !== 'PreparingRebalance') return;
+      const actionText = `joined the empty group ${truncateForStorage(groupId)}, which waits ${delayMs} ms for more members`;
+      this.#recordRace(request, {
+        delay: 'rebalance',
+        resource: { groupId },
+        actionText,
+        outcome: createAwaitingAssignmentOutcome(truncateForStorage(groupId)),
+      });
     });
-    return Promise.all([answer, noting]).then(([given]) => given);
+    return Promise.all([response, raceCheck]).then(([joinResponse]) => joinResponse);
   }
 
-  #note({ head, connection }: ClientRequest, { delay, part, deed, outcome, error }: Finding): void {
-    const clientId = keptText(head.clientId);
-    const cause = `${clientId || 'A client without client.id'} ${deed}`;
-    const remedy = outcome === LOST ? LOST_REMEDY : DELAYS[delay].advice;
+  #recordRace({ head, connection }: ClientRequest, { delay, resource, actionText, outcome, error }: DetectedRace): void {
+    const clientId = truncateForStorage(head.clientId);
+    const cause = `${clientId || 'A client without client.id'} ${actionText}`;
+    const remedy = outcome === RECORDS_LOST_OUTCOME ? RECORDS_LOST_REMEDY : DELAYS[delay].advice;
     const timeMs = this.#services.clock.now();
     const api = head.servedApi.api.name;
     this.#races.add({
-      ...keptPart(part),
+      ...truncateResourceNames(resource),
       timeMs,
       delay,
       clientId,
       api,
       error,
-      isUnanswered: outcome === LOST,
+      isUnanswered: outcome === RECORDS_LOST_OUTCOME,
       cause,
       remedy,
       outcome,
     });
-    notesOn(connection, head).race ??= { delay, text: `${cause}. ${remedy}.` };
+    getRequestAnnotations(connection, head).race ??= { delay, text: `${cause}. ${remedy}.` };
   }
 }
 
 /** A producer with acks=0 cannot follow the advice to retry. */
-const LOST_REMEDY =
+const RECORDS_LOST_REMEDY =
   "Kafka's brokers apply a change after the controller has confirmed it: write with acks=1 or acks=all, so that the producer can retry";
 
-const keptPart = ({ topic, partition, groupId, transactionalId }: Part): Part => ({
-  topic: topic && keptText(topic),
+const truncateResourceNames = ({ topic, partition, groupId, transactionalId }: MessageResource): MessageResource => ({
+  topic: topic && truncateForStorage(topic),
   partition,
-  groupId: groupId && keptText(groupId),
-  transactionalId: transactionalId && keptText(transactionalId),
+  groupId: groupId && truncateForStorage(groupId),
+  transactionalId: transactionalId && truncateForStorage(transactionalId),
 });
 
-function isErrorOf(error: Part, asked: Part): boolean {
+function isErrorOfResource(error: MessageResource, resource: MessageResource): boolean {
   const names = [error.topic === undefined ? 'topicId' : 'topic', 'partition', 'groupId', 'transactionalId'] as const;
-  return names.every((name) => error[name] === undefined || asked[name] === undefined || error[name] === asked[name]);
+  return names.every((name) => error[name] === undefined || resource[name] === undefined || error[name] === resource[name]);
 }
 
-function subjectOf(part: Part): string | undefined {
-  const { topic, partition, groupId, transactionalId } = keptPart(part);
+function formatResource(resource: MessageResource): string | undefined {
+  const { topic, partition, groupId, transactionalId } = truncateResourceNames(resource);
   if (groupId !== undefined) return `the group ${groupId}`;
   if (topic !== undefined) return partition === undefined ? topic : formatPartitionName(topic, partition);
   return transactionalId && `the transactional id ${transactionalId}`;
 }
 
-function deedOf({ servedApi }: ParsedRequestHeader, part: Part): string {
-  const subject = subjectOf(part);
+function describeAction({ servedApi }: ParsedRequestHeader, resource: MessageResource): string {
+  const subject = formatResource(resource);
   if (subject === undefined) return servedApi.name === 'metadata' ? 'listed the topics' : `sent ${servedApi.api.name}`;
-  return `${VERBS[servedApi.name] ?? `sent ${servedApi.api.name} for`} ${subject}`;
+  return `${VERB_BY_API[servedApi.name] ?? `sent ${servedApi.api.name} for`} ${subject}`;
 }

@@ -1,19 +1,19 @@
 /** Remembers which clients have met a delay, and what they did next. */
 import { getOrAdd } from '../../basics/map-entries.ts';
-import type { Part } from '../faults/parts.ts';
-import type { Asked, DelayName } from './delays.ts';
+import type { MessageResource } from '../faults/parts.ts';
+import type { RequestedResource, DelayName } from './delays.ts';
 
-export interface Outcome {
+export interface RaceOutcome {
   /** Whether the race is a cause of a failed test. `unlikely`: the client has got past the delay. */
   readonly suspicion: 'likely' | 'possible' | 'unlikely';
   /** What the client did next. */
   readonly evidence: string;
   /** Sees the later requests with the same client id. Returns undefined if a request does not change the outcome. */
-  readonly after?: (parts: readonly Asked[]) => Outcome | undefined;
+  readonly getNextOutcome?: (resources: readonly RequestedResource[]) => RaceOutcome | undefined;
 }
 
 /** Its texts are sentences without a full stop. */
-export interface Race extends Pick<Part, 'topic' | 'groupId' | 'transactionalId'> {
+export interface Race extends Pick<MessageResource, 'topic' | 'groupId' | 'transactionalId'> {
   readonly timeMs: number;
   readonly delay: DelayName;
   readonly clientId: string;
@@ -24,51 +24,58 @@ export interface Race extends Pick<Part, 'topic' | 'groupId' | 'transactionalId'
   readonly isUnanswered: boolean;
   readonly cause: string;
   readonly remedy: string;
-  outcome: Outcome;
+  outcome: RaceOutcome;
 }
 
 /** For each delay, so that frequent ones do not displace the others. */
-const MOST_RACES = 50;
+const MAX_RACES = 50;
 
 export class Races {
   /** The time of the latest write, by partition. */
-  readonly writes = new Map<string, number>();
+  readonly lastWriteMsByPartition = new Map<string, number>();
   /** The time of the first request for its group, by member that has not asked for its offsets yet. */
-  readonly starts = new Map<string, number>();
+  readonly startMsByMember = new Map<string, number>();
   /** The transactional id that has last committed offsets, by group. */
-  readonly committers = new Map<string, string>();
+  readonly transactionalIdByGroup = new Map<string, string>();
   /** When the controller confirmed a topic for which this broker has not waited, by topic. */
-  readonly creations = new Map<string, number>();
-  readonly #byDelay = new Map<DelayName, Map<string, Race>>();
+  readonly creationMsByTopic = new Map<string, number>();
+  readonly #racesByDelay = new Map<DelayName, Map<string, Race>>();
 
-  keyOf({ delay, clientId, api, topic, groupId, transactionalId, isUnanswered }: Race): string {
+  buildKey({ delay, clientId, api, topic, groupId, transactionalId, isUnanswered }: Race): string {
     return JSON.stringify([delay, clientId, api, topic, groupId, transactionalId, isUnanswered]);
   }
 
   /** Replaces an earlier race of the same client with the same request. */
   add(race: Race): void {
-    const races = getOrAdd(this.#byDelay, race.delay, () => new Map());
-    const key = this.keyOf(race);
+    const races = getOrAdd(this.#racesByDelay, race.delay, () => new Map());
+    const key = this.buildKey(race);
     races.delete(key);
     races.set(key, race);
-    if (races.size <= MOST_RACES) return;
-    const [oldest = key] = races.keys();
-    races.delete([...races].find(([, { outcome }]) => outcome.suspicion === 'unlikely')?.[0] ?? oldest);
+    if (races.size <= MAX_RACES) return;
+    const [oldestKey = key] = races.keys();
+    races.delete([...races].find(([, { outcome }]) => outcome.suspicion === 'unlikely')?.[0] ?? oldestKey);
   }
 
   /** Call this function for each request, before the broker processes it. */
-  follow(clientId: string, parts: readonly Asked[]): void {
-    for (const races of this.#byDelay.values())
+  updateOutcomes(clientId: string, resources: readonly RequestedResource[]): void {
+    for (const races of this.#racesByDelay.values())
       for (const race of races.values())
-        if (race.clientId === clientId) race.outcome = race.outcome.after?.(parts) ?? race.outcome;
+        if (race.clientId === clientId) race.outcome = race.outcome.getNextOutcome?.(resources) ?? race.outcome;
   }
 
   clear(): void {
-    for (const map of [this.#byDelay, this.writes, this.starts, this.committers, this.creations]) map.clear();
+    for (const map of [
+      this.#racesByDelay,
+      this.lastWriteMsByPartition,
+      this.startMsByMember,
+      this.transactionalIdByGroup,
+      this.creationMsByTopic,
+    ])
+      map.clear();
   }
 
   /** The latest first. */
   list(): readonly Race[] {
-    return [...this.#byDelay.values()].flatMap((races) => [...races.values()].reverse()).sort((a, b) => b.timeMs - a.timeMs);
+    return [...this.#racesByDelay.values()].flatMap((races) => [...races.values()].reverse()).sort((a, b) => b.timeMs - a.timeMs);
   }
 }

@@ -5,29 +5,32 @@
 import type { FetchedData } from '../../partition/fetch-sessions.ts';
 import { formatPartitionName } from '../../wire/topic-name.ts';
 
-const LEADERS = 3;
+const SIMULATED_LEADER_COUNT = 3;
 const NO_RECORDS = Buffer.alloc(0);
 
-export interface Separated {
+export interface SplitFetchResults {
   readonly results: readonly FetchedData[];
   /** The partitions whose records were left out, in the order in which they are due. */
-  readonly postponed: readonly string[];
+  readonly postponedPartitions: readonly string[];
 }
 
-const nameOf = ({ partition }: FetchedData): string => formatPartitionName(partition.topic ?? '', partition.index);
+const toPartitionName = ({ partition }: FetchedData): string => formatPartitionName(partition.topic ?? '', partition.index);
 
-export function separated(
+export function splitFetchResults(
   results: readonly FetchedData[],
-  postponed: readonly string[],
-  latestWriteOf: (result: FetchedData) => number,
-): Separated {
-  const places = new Map(postponed.map((name, index) => [name, index]));
-  const placeOf = (result: FetchedData): number => places.get(nameOf(result)) ?? places.size;
-  const due = results
+  postponedPartitions: readonly string[],
+  getLatestWriteSequence: (result: FetchedData) => number,
+): SplitFetchResults {
+  const rankByPartition = new Map(postponedPartitions.map((name, index) => [name, index]));
+  const getRank = (result: FetchedData): number => rankByPartition.get(toPartitionName(result)) ?? rankByPartition.size;
+  const orderedResults = results
     .filter(({ sizeInBytes }) => sizeInBytes > 0)
-    .sort((a, b) => placeOf(a) - placeOf(b) || latestWriteOf(b) - latestWriteOf(a));
-  const later = new Set(due.slice(Math.ceil(due.length / LEADERS)));
-  return { results: results.map((one) => (later.has(one) ? withoutRecords(one) : one)), postponed: Array.from(later, nameOf) };
+    .sort((a, b) => getRank(a) - getRank(b) || getLatestWriteSequence(b) - getLatestWriteSequence(a));
+  const postponedResults = new Set(orderedResults.slice(Math.ceil(orderedResults.length / SIMULATED_LEADER_COUNT)));
+  return {
+    results: results.map((result) => (postponedResults.has(result) ? withoutRecords(result) : result)),
+    postponedPartitions: Array.from(postponedResults, toPartitionName),
+  };
 }
 
 function withoutRecords({ partition, data }: FetchedData): FetchedData {

@@ -9,11 +9,11 @@ import type { BrokerServices } from '../../api/context.ts';
 import type { Dispatch } from '../../api/dispatching.ts';
 import { FORWARDABLE } from '../../wire/generated/release.ts';
 import type { Clock } from '../../world/clock.ts';
-import { keepLatest, keptText } from '../client-errors.ts';
-import { requestOf } from '../decoding.ts';
-import { isOfBroker, isOtherBroker } from '../faults/fetches.ts';
-import type { Part } from '../faults/parts.ts';
-import { ClientRequests, partsOf } from './client-requests.ts';
+import { setAndEvictOldest, truncateForStorage } from '../client-errors.ts';
+import { decodeRequestBody } from '../decoding.ts';
+import { isInterBrokerRequest, isOtherBroker } from '../faults/fetches.ts';
+import type { MessageResource } from '../faults/parts.ts';
+import { ClientRequests, extractRequestedResources } from './client-requests.ts';
 import { DelayedSteps } from './delayed-steps.ts';
 import { DELAYS, type DelayName } from './delays.ts';
 import { type PendingStep, PendingSteps } from './pending-steps.ts';
@@ -28,15 +28,15 @@ export interface WorstCaseOptions {
 }
 
 /** The delays that also affect the broker's own requests. These wait instead of failing. */
-const OF_WHOLE_BROKER: ReadonlySet<DelayName> = new Set(['topics', 'configs', 'election', 'loading']);
+const BROKER_WIDE_DELAYS: ReadonlySet<DelayName> = new Set(['topics', 'configs', 'election', 'loading']);
 /** The delays of the work for which `lab/settling.ts` waits. */
-const AWAITED: ReadonlySet<DelayName> = new Set(['topics', 'configs', 'loading', 'markers', 'high-watermark']);
-const OF_METADATA: ReadonlySet<DelayName> = new Set(['topics', 'configs', 'leader']);
+const DELAYS_AWAITED_BY_TESTS: ReadonlySet<DelayName> = new Set(['topics', 'configs', 'loading', 'markers', 'high-watermark']);
+const METADATA_DELAYS: ReadonlySet<DelayName> = new Set(['topics', 'configs', 'leader']);
 
 /** The settings that the mode changes, unless the user has set them. */
-export function worstCaseSettings(scale: number): ReadonlyMap<string, string> {
+export function buildWorstCaseSettings(scale: number): ReadonlyMap<string, string> {
   const names = ['group.initial.rebalance.delay.ms', 'group.streams.initial.rebalance.delay.ms'];
-  return new Map(names.map((name) => [name, String(Math.round(DELAYS.rebalance.boundMs * scale))]));
+  return new Map(names.map((name) => [name, String(Math.round(DELAYS.rebalance.maxWaitMs * scale))]));
 }
 
 export class WorstCase {
@@ -45,37 +45,38 @@ export class WorstCase {
   /** Call it once, when the broker has started. Nothing is delayed before. */
   readonly start: () => void;
   readonly #clock: Clock;
-  readonly #pending: PendingSteps;
-  readonly #clients: ClientRequests;
-  #suspensions = 0;
+  readonly #pendingSteps: PendingSteps;
+  readonly #clientRequestDelayer: ClientRequests;
+  #suspensionCount = 0;
 
   constructor({ clock, scale, hasZooKeeper }: WorstCaseOptions) {
     this.#clock = clock;
-    this.#pending = new PendingSteps(clock, scale);
-    this.steps = new DelayedSteps(this.#pending, hasZooKeeper);
-    this.#clients = new ClientRequests(clock, this.#pending, this.steps, this.races);
+    this.#pendingSteps = new PendingSteps(clock, scale);
+    this.steps = new DelayedSteps(this.#pendingSteps, hasZooKeeper);
+    this.#clientRequestDelayer = new ClientRequests(clock, this.#pendingSteps, this.steps, this.races);
     this.start = this.#suspendNewDelays();
   }
 
   /** Ends all delays. No further one begins until the returned function is called. */
   suspend(): () => void {
     const resume = this.#suspendNewDelays();
-    for (const step of this.#pending.all) step.end();
+    for (const step of this.#pendingSteps.activeSteps) step.end();
     return resume;
   }
 
   /** Whether a broker of a cluster waits until it knows the topics that it has created. If not, this is noted for the races. */
-  awaitsTopics(confirmed: readonly string[]): boolean {
-    if (this.#suspensions > 0) return true;
-    for (const topic of confirmed) keepLatest(this.races.creations, keptText(topic), this.#clock.monotonic());
+  shouldAwaitTopics(createdTopics: readonly string[]): boolean {
+    if (this.#suspensionCount > 0) return true;
+    for (const topic of createdTopics)
+      setAndEvictOldest(this.races.creationMsByTopic, truncateForStorage(topic), this.#clock.monotonic());
     return false;
   }
 
   #suspendNewDelays(): () => void {
-    const resume = this.#pending.suspend();
-    this.#suspensions++;
+    const resume = this.#pendingSteps.suspend();
+    this.#suspensionCount++;
     return () => {
-      this.#suspensions--;
+      this.#suspensionCount--;
       resume();
     };
   }
@@ -83,7 +84,7 @@ export class WorstCase {
   /** Ends the delays of the metadata, and begins none until `work` has ended. Test functions leave no race behind. */
   async withoutMetadataDelays<T>(work: () => Promise<T> | undefined): Promise<T | undefined> {
     const resume = this.#suspendNewDelays();
-    for (const step of this.#pending.all) if (OF_METADATA.has(step.delay)) step.end();
+    for (const step of this.#pendingSteps.activeSteps) if (METADATA_DELAYS.has(step.delay)) step.end();
     try {
       return await work();
     } finally {
@@ -92,44 +93,50 @@ export class WorstCase {
   }
 
   /** Starts the countdown of the delays for which test functions wait. They keep their length, so a wait hides no race. */
-  meetAwaited(): void {
-    for (const step of this.#pending.all) if (AWAITED.has(step.delay)) step.meet(this);
+  startAwaitedCountdowns(): void {
+    for (const step of this.#pendingSteps.activeSteps) if (DELAYS_AWAITED_BY_TESTS.has(step.delay)) step.startCountdown(this);
   }
 
-  async #waitFor(steps: readonly PendingStep[]): Promise<void> {
+  async #waitForSteps(steps: readonly PendingStep[]): Promise<void> {
     if (steps.length === 0) return;
-    for (const step of steps) step.meet(this);
-    await Promise.all(steps.map(({ whenElapsed: over }) => over));
+    for (const step of steps) step.startCountdown(this);
+    await Promise.all(steps.map(({ whenElapsed: completion }) => completion));
     // The broker takes the steps in this turn.
     await new Promise<void>((resolve) => this.#clock.endOfTurn(resolve));
   }
 
   /** The dispatch for the listeners. */
-  forClients(services: BrokerServices, dispatchWith: (services: BrokerServices) => Dispatch): Dispatch {
-    const late = this.#clients.dispatch(services, dispatchWith);
-    const plain = dispatchWith(services);
-    const own = this.forOwnRequests(services, plain);
+  createClientDispatch(services: BrokerServices, buildDispatch: (services: BrokerServices) => Dispatch): Dispatch {
+    const delayedDispatch = this.#clientRequestDelayer.createDispatch(services, buildDispatch);
+    const plainDispatch = buildDispatch(services);
+    const internalDispatch = this.createInternalDispatch(services, plainDispatch);
     return (head, connection, isLate) => {
-      if (!isOtherBroker(head.clientId, services)) return late(head, connection, isLate);
-      if (head.servedApi.name !== 'fetch' || !isOfBroker(head, requestOf(head))) return own(head, connection, isLate);
+      if (!isOtherBroker(head.clientId, services)) return delayedDispatch(head, connection, isLate);
+      if (head.servedApi.name !== 'fetch' || !isInterBrokerRequest(head, decodeRequestBody(head)))
+        return internalDispatch(head, connection, isLate);
       // A follower that knows a partition before its leader would back off, which never ends on a virtual clock.
-      const steps = [...this.#pending.all].filter(({ delay }) => delay === 'topics');
-      const isUnknown = ({ topic = '', partition }: Part): boolean =>
+      const steps = [...this.#pendingSteps.activeSteps].filter(({ delay }) => delay === 'topics');
+      const isUnknown = ({ topic = '', partition }: MessageResource): boolean =>
         partition !== undefined && services.image.partition(topic, partition) === undefined;
-      const go = () => plain(head, connection, isLate);
-      return steps.length > 0 && partsOf(head, services).some(isUnknown) ? this.#waitFor(steps).then(go) : go();
+      const forward = () => plainDispatch(head, connection, isLate);
+      return steps.length > 0 && extractRequestedResources(head, services).some(isUnknown)
+        ? this.#waitForSteps(steps).then(forward)
+        : forward();
     };
   }
 
   /** The broker's own requests wait for the delays that they meet, and their changes take effect at once. */
-  forOwnRequests(services: BrokerServices, dispatch: Dispatch): Dispatch {
+  createInternalDispatch(services: BrokerServices, dispatch: Dispatch): Dispatch {
     return async (head, connection, isLate) => {
       const { api, name } = head.servedApi;
-      const parts = this.#pending.all.size === 0 ? [] : partsOf(head, services);
+      const resources = this.#pendingSteps.activeSteps.size === 0 ? [] : extractRequestedResources(head, services);
       // The end of one delay may begin the next one.
-      for (const delay of OF_WHOLE_BROKER) {
-        const met = name === 'listGroups' || name === 'listTransactions' ? this.#pending.all : this.#pending.metBy(parts).keys();
-        await this.#waitFor([...met].filter((step) => step.delay === delay));
+      for (const delay of BROKER_WIDE_DELAYS) {
+        const affectingSteps =
+          name === 'listGroups' || name === 'listTransactions'
+            ? this.#pendingSteps.activeSteps
+            : this.#pendingSteps.findAffectingSteps(resources).keys();
+        await this.#waitForSteps([...affectingSteps].filter((step) => step.delay === delay));
       }
       const isChange = (FORWARDABLE.has(api.key) && !/^(?:describe|list)/.test(name)) || name === 'findCoordinator';
       const resume = isChange ? this.#suspendNewDelays() : undefined;

@@ -1,5 +1,5 @@
 import { expect } from 'chai';
-import { kafkaOf } from '../../../src/lab/own-broker.ts';
+import { createInProcessClient } from '../../../src/lab/own-broker.ts';
 import { produce } from '../../../src/admin/producing.ts';
 import { Broker } from '../../../src/broker/broker.ts';
 import { PartitionReader } from '../../../src/client/reader/partition-reader.ts';
@@ -7,7 +7,7 @@ import { PartitionReader } from '../../../src/client/reader/partition-reader.ts'
 describe('the reader of partitions inside a broker', () => {
   it('follows several topics without a socket', async () => {
     await using broker = await Broker.start({ port: 0, topics: { orders: 1, refunds: 1 } });
-    const kafka = kafkaOf(broker.registryHost);
+    const kafka = createInProcessClient(broker.registryHost);
     const reader = new PartitionReader(kafka, { autoOffsetReset: 'earliest' });
     const write = (topic: string, value: string) => produce(topic, { key: null, value: Buffer.from(value) }, kafka);
     for (const topic of ['orders', 'refunds']) reader.assign({ topic, partition: 0 });
