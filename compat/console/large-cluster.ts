@@ -4,7 +4,7 @@
  * `node build/compat/console/large-cluster.js JARS`. Without JARS, the broker is Blumfeld.
  */
 import type { Browser } from 'playwright-core';
-import { moveOffsets } from '../../src/admin/group-changes.ts';
+import { alterGroupOffsets } from '../../src/admin/group-changes.ts';
 import type { KafkaClient } from '../../src/client/kafka-client.ts';
 import { createTopics } from '../../src/admin/topic-changes.ts';
 import { clientConfig, clientOf } from '../../src/cli/client/client-config.ts';
@@ -39,7 +39,7 @@ async function fill(kafka: KafkaClient): Promise<void> {
   }
   for (let i = 0; i < GROUPS; i++) {
     const offset = { topic: topicName(i), partition: 0, committedOffset: -1, newOffset: 0 };
-    await moveOffsets({ groupId: `group-${String(i).padStart(3, '0')}` }, [offset], kafka);
+    await alterGroupOffsets({ groupId: `group-${String(i).padStart(3, '0')}` }, [offset], kafka);
   }
 }
 

@@ -16,23 +16,23 @@ import { refuse } from '../client/refused.ts';
 import { Refusal } from '../wire/refusal.ts';
 
 const OPERATIONS = { ALL: ALL_OPERATIONS, ...AclOperation };
-const PATTERNS = { LITERAL: PatternType.LITERAL, PREFIXED: PatternType.PREFIXED };
-const FIRST_WITH_PATTERNS = 1;
+const PATTERN_TYPES = { LITERAL: PatternType.LITERAL, PREFIXED: PatternType.PREFIXED };
+const FIRST_VERSION_WITH_PATTERNS = 1;
 
-const namesOf = <T extends object>(ids: T): (keyof T & string)[] => Object.keys(ids) as (keyof T & string)[];
+const listNames = <T extends object>(idByName: T): (keyof T & string)[] => Object.keys(idByName) as (keyof T & string)[];
 
 /** The valid names for each part of an ACL. */
 export const ACL_NAMES = {
-  resourceType: namesOf(ResourceType),
-  patternType: namesOf(PATTERNS),
-  operation: namesOf(OPERATIONS),
-  permissionType: namesOf(PermissionType),
+  resourceType: listNames(ResourceType),
+  patternType: listNames(PATTERN_TYPES),
+  operation: listNames(OPERATIONS),
+  permissionType: listNames(PermissionType),
 };
 
 export interface NamedAcl {
   readonly resourceType: keyof typeof ResourceType;
   readonly resourceName: string;
-  readonly patternType: keyof typeof PATTERNS;
+  readonly patternType: keyof typeof PATTERN_TYPES;
   readonly principal: string;
   readonly host: string;
   readonly operation: keyof typeof OPERATIONS;
@@ -40,16 +40,16 @@ export interface NamedAcl {
 }
 
 /** Returns undefined if the cluster has no authorizer. */
-export async function aclsOf(kafka: Kafka) {
-  const patternType = (await kafka.takes('describeAcls', FIRST_WITH_PATTERNS)) ? ACL_FILTER_ANY : PatternType.LITERAL;
-  const { errorCode, errorMessage, resources } = await kafka.any('describeAcls', filterOf({ patternType }));
+export async function listAcls(kafka: Kafka) {
+  const patternType = (await kafka.takes('describeAcls', FIRST_VERSION_WITH_PATTERNS)) ? ACL_FILTER_ANY : PatternType.LITERAL;
+  const { errorCode, errorMessage, resources } = await kafka.any('describeAcls', toRequestFilter({ patternType }));
   if (errorCode === ErrorCode.SECURITY_DISABLED) return undefined;
   refuse('ACLs', 'cannot be listed', errorCode, errorMessage);
-  const all = resources.flatMap(({ acls, ...resource }) => acls.map((acl): Acl => ({ ...resource, ...acl })));
-  return all.sort(compareAcls).map((acl) => ({
+  const allAcls = resources.flatMap(({ acls, ...resource }) => acls.map((acl): Acl => ({ ...resource, ...acl })));
+  return allAcls.sort(compareAcls).map((acl) => ({
     resourceType: findEnumName(ResourceType, acl.resourceType),
     resourceName: acl.resourceName,
-    patternType: findEnumName(PATTERNS, acl.patternType),
+    patternType: findEnumName(PATTERN_TYPES, acl.patternType),
     principal: acl.principal,
     host: acl.host,
     operation: findEnumName(OPERATIONS, acl.operation),
@@ -57,26 +57,26 @@ export async function aclsOf(kafka: Kafka) {
   }));
 }
 
-export const numberedAcl = ({ resourceType, patternType, operation, permissionType, ...names }: NamedAcl): Acl => ({
+export const toNumericAcl = ({ resourceType, patternType, operation, permissionType, ...names }: NamedAcl): Acl => ({
   ...names,
   resourceType: ResourceType[resourceType],
-  patternType: PATTERNS[patternType],
+  patternType: PATTERN_TYPES[patternType],
   operation: OPERATIONS[operation],
   permissionType: PermissionType[permissionType],
 });
 
-export const createAcl = (acl: NamedAcl, kafka: Kafka): Promise<void> => createAcls([numberedAcl(acl)], kafka);
+export const createAcl = (acl: NamedAcl, kafka: Kafka): Promise<void> => createAcls([toNumericAcl(acl)], kafka);
 
 export async function deleteAcl(acl: NamedAcl, kafka: Kafka): Promise<void> {
-  const [what, undone] = [`the ACL for ${acl.principal}`, 'was not deleted'];
-  if ((await deleteAclsLike([numberedAcl(acl)], kafka, what, undone)) === 0)
-    throw new Refusal('missing', `${what} ${undone}: it does not exist; the list of ACLs has all`);
+  const [subject, failureText] = [`the ACL for ${acl.principal}`, 'was not deleted'];
+  if ((await deleteMatchingAcls([toNumericAcl(acl)], kafka, subject, failureText)) === 0)
+    throw new Refusal('missing', `${subject} ${failureText}: it does not exist; the list of ACLs has all`);
 }
 
 /** Omitted parts match everything. */
 export type AclFilter = Partial<Acl>;
 
-const filterOf = ({ resourceType, resourceName, patternType, principal, host, operation, permissionType }: AclFilter) => ({
+const toRequestFilter = ({ resourceType, resourceName, patternType, principal, host, operation, permissionType }: AclFilter) => ({
   resourceTypeFilter: resourceType ?? ACL_FILTER_ANY,
   resourceNameFilter: resourceName ?? null,
   patternTypeFilter: patternType ?? ACL_FILTER_ANY,
@@ -86,8 +86,8 @@ const filterOf = ({ resourceType, resourceName, patternType, principal, host, op
   permissionType: permissionType ?? ACL_FILTER_ANY,
 });
 
-export async function aclsLike(filter: AclFilter, kafka: Pick<Kafka, 'any'>): Promise<readonly Acl[]> {
-  const { errorCode, errorMessage, resources } = await kafka.any('describeAcls', filterOf(filter));
+export async function listMatchingAcls(filter: AclFilter, kafka: Pick<Kafka, 'any'>): Promise<readonly Acl[]> {
+  const { errorCode, errorMessage, resources } = await kafka.any('describeAcls', toRequestFilter(filter));
   refuse('ACLs', 'cannot be listed', errorCode, errorMessage);
   return resources.flatMap(({ acls, ...resource }) => acls.map((acl): Acl => ({ ...resource, ...acl }))).sort(compareAcls);
 }
@@ -100,19 +100,20 @@ export async function createAcls(acls: readonly Acl[], kafka: Kafka): Promise<vo
 }
 
 /** Returns the number of deleted ACLs. */
-export async function deleteAclsLike(
+export async function deleteMatchingAcls(
   filters: readonly AclFilter[],
   kafka: Kafka,
-  what = 'ACLs',
-  undone = 'were not deleted',
+  subject = 'ACLs',
+  failureText = 'were not deleted',
 ): Promise<number> {
-  const { filterResults } = await kafka.controller('deleteAcls', { filters: filters.map(filterOf) });
+  const { filterResults } = await kafka.controller('deleteAcls', { filters: filters.map(toRequestFilter) });
   for (const { errorCode, errorMessage, matchingAcls } of filterResults)
-    for (const one of [{ errorCode, errorMessage }, ...matchingAcls]) refuse(what, undone, one.errorCode, one.errorMessage);
+    for (const result of [{ errorCode, errorMessage }, ...matchingAcls])
+      refuse(subject, failureText, result.errorCode, result.errorMessage);
   return filterResults.flatMap(({ matchingAcls }) => matchingAcls).length;
 }
 
-const OF_RESOURCES: Readonly<Record<number, readonly (keyof typeof AclOperation)[]>> = {
+const OPERATIONS_BY_RESOURCE_TYPE: Readonly<Record<number, readonly (keyof typeof AclOperation)[]>> = {
   [ResourceType.TOPIC]: ['READ', 'WRITE', 'CREATE', 'DESCRIBE', 'DELETE', 'ALTER', 'DESCRIBE_CONFIGS', 'ALTER_CONFIGS'],
   [ResourceType.GROUP]: ['READ', 'DESCRIBE', 'DELETE', 'DESCRIBE_CONFIGS', 'ALTER_CONFIGS'],
   [ResourceType.CLUSTER]: [
@@ -124,5 +125,5 @@ const OF_RESOURCES: Readonly<Record<number, readonly (keyof typeof AclOperation)
 };
 
 /** The operations that ACLs for a resource type support. */
-export const operationsOn = (resourceType: number): readonly number[] =>
-  (OF_RESOURCES[resourceType] ?? []).map((name) => AclOperation[name]);
+export const getSupportedOperations = (resourceType: number): readonly number[] =>
+  (OPERATIONS_BY_RESOURCE_TYPE[resourceType] ?? []).map((name) => AclOperation[name]);

@@ -6,12 +6,12 @@ import { ErrorCode } from '../wire/generated/errors.ts';
 import { errorCodeOf, Refusal } from '../wire/refusal.ts';
 import { NO_LEADER } from '../wire/special-values.ts';
 import { OFFSETS_TOPIC } from '../wire/topic-name.ts';
-import { describedCluster, describedQuorum } from './cluster.ts';
+import { describeCluster, describeQuorum } from './cluster.ts';
 
 export const NODE_STATES = ['running', 'fenced', 'down', 'unknown'] as const;
 type NodeState = (typeof NODE_STATES)[number];
 
-interface Node {
+interface ClusterNode {
   readonly nodeId: number;
   readonly roles: readonly ('broker' | 'controller')[];
   readonly state: NodeState;
@@ -22,23 +22,23 @@ interface Node {
 }
 
 /** The first version of DescribeCluster that lists fenced brokers. */
-const WITH_FENCED_BROKERS = 2;
+const FIRST_VERSION_WITH_FENCED_BROKERS = 2;
 /** A voter fetches twice a second. */
-const SILENT_VOTER_MS = 3000;
-const MOST_TOPICS = 20;
+const VOTER_FETCH_TIMEOUT_MS = 3000;
+const MAX_LISTED_TOPICS = 20;
 
 /**
  * ListOffsets needs no rights if it names no topic, and Blumfeld's brokers can send it to each other. With the id of a replica,
  * it counts as a request between brokers, so it triggers no fault of a test and is not recorded.
  */
-export const askForSignOfLife = (nodeId: number, kafka: Kafka): Promise<boolean> =>
+export const pingBroker = (nodeId: number, kafka: Kafka): Promise<boolean> =>
   kafka.broker(nodeId, 'listOffsets', { replicaId: nodeId, isolationLevel: 0, topics: [] }, { lane: 'sign of life' }).then(
     () => true,
     () => false,
   );
 
-export async function clusterState(kafka: Kafka) {
-  const [{ metadata, brokers }, quorum] = await Promise.all([brokersOf(kafka), quorumOf(kafka)]);
+export async function fetchClusterState(kafka: Kafka) {
+  const [{ metadata, brokers }, quorum] = await Promise.all([probeBrokers(kafka), fetchQuorumState(kafka)]);
   // With ZooKeeper, one of the brokers is the controller.
   const controllerId = quorum === undefined ? metadata.controllerId : quorum.leaderId;
   const nodes = new Map(brokers.map((broker) => [broker.nodeId, broker]));
@@ -48,7 +48,9 @@ export async function clusterState(kafka: Kafka) {
     const broker = nodes.get(nodeId);
     nodes.set(
       nodeId,
-      broker ? { ...broker, roles: ['broker', 'controller'] } : { ...nodeWith(nodeId), roles: ['controller'], state, address },
+      broker
+        ? { ...broker, roles: ['broker', 'controller'] }
+        : { ...createPlaceholderNode(nodeId), roles: ['controller'], state, address },
     );
   }
   return {
@@ -57,12 +59,12 @@ export async function clusterState(kafka: Kafka) {
     controllerProblem: quorum?.problem,
     nodes: [...nodes.values()].sort((a, b) => a.nodeId - b.nodeId),
     voters: voters.map(({ nodeId, endOffset, lag }) => ({ nodeId, endOffset, lag })),
-    ...partitionsOf(metadata, new Set(brokers.flatMap(({ nodeId, state }) => (state === 'running' ? [nodeId] : [])))),
+    ...summarizePartitionHealth(metadata, new Set(brokers.flatMap(({ nodeId, state }) => (state === 'running' ? [nodeId] : [])))),
   };
 }
 
 /** A broker of which only the id is known. */
-export const nodeWith = (nodeId: number): Node => ({
+export const createPlaceholderNode = (nodeId: number): ClusterNode => ({
   nodeId,
   roles: ['broker'],
   state: 'down',
@@ -73,72 +75,93 @@ export const nodeWith = (nodeId: number): Node => ({
 });
 
 /** The metadata still lists a dead broker until a controller fences it, so each broker is asked. */
-async function brokersOf(kafka: Kafka) {
+async function probeBrokers(kafka: Kafka) {
   const metadata = await kafka.any('metadata', { topics: null, allowAutoTopicCreation: false });
-  const [fenced, signs] = await Promise.all([
-    fencedBrokers(kafka),
-    Promise.all(metadata.brokers.map(({ nodeId }) => askForSignOfLife(nodeId, kafka))),
+  const [fencedBrokers, pingResults] = await Promise.all([
+    listFencedBrokers(kafka),
+    Promise.all(metadata.brokers.map(({ nodeId }) => pingBroker(nodeId, kafka))),
   ]);
-  const brokers = new Map<number, Node>();
-  for (const one of fenced)
-    brokers.set(one.brokerId, { ...nodeWith(one.brokerId), state: 'fenced', address: hostAndPort(one), rack: one.rack });
-  for (const [index, one] of metadata.brokers.entries()) {
-    const state = signs[index] === true ? 'running' : 'down';
-    brokers.set(one.nodeId, { ...nodeWith(one.nodeId), state, address: hostAndPort(one), rack: one.rack });
+  const brokers = new Map<number, ClusterNode>();
+  for (const broker of fencedBrokers)
+    brokers.set(broker.brokerId, {
+      ...createPlaceholderNode(broker.brokerId),
+      state: 'fenced',
+      address: hostAndPort(broker),
+      rack: broker.rack,
+    });
+  for (const [index, broker] of metadata.brokers.entries()) {
+    const state = pingResults[index] === true ? 'running' : 'down';
+    brokers.set(broker.nodeId, {
+      ...createPlaceholderNode(broker.nodeId),
+      state,
+      address: hostAndPort(broker),
+      rack: broker.rack,
+    });
   }
-  const [leaders, replicas] = [new Map<number, number>(), new Map<number, number>()];
+  const [leaderCounts, replicaCounts] = [new Map<number, number>(), new Map<number, number>()];
   for (const { leaderId, replicaNodes } of metadata.topics.flatMap(({ partitions }) => partitions)) {
-    leaders.set(leaderId, (leaders.get(leaderId) ?? 0) + 1);
-    for (const id of replicaNodes) replicas.set(id, (replicas.get(id) ?? 0) + 1);
+    leaderCounts.set(leaderId, (leaderCounts.get(leaderId) ?? 0) + 1);
+    for (const id of replicaNodes) replicaCounts.set(id, (replicaCounts.get(id) ?? 0) + 1);
   }
   // Releases before 4.0 name a missing broker only as a replica.
-  const all = [...new Set([...brokers.keys(), ...replicas.keys()])].map(
-    (id): Node => ({ ...(brokers.get(id) ?? nodeWith(id)), leaders: leaders.get(id) ?? 0, replicas: replicas.get(id) ?? 0 }),
+  const allBrokers = [...new Set([...brokers.keys(), ...replicaCounts.keys()])].map(
+    (id): ClusterNode => ({
+      ...(brokers.get(id) ?? createPlaceholderNode(id)),
+      leaders: leaderCounts.get(id) ?? 0,
+      replicas: replicaCounts.get(id) ?? 0,
+    }),
   );
-  return { metadata, brokers: all };
+  return { metadata, brokers: allBrokers };
 }
 
-async function fencedBrokers(kafka: Kafka) {
-  if (!(await kafka.takes('describeCluster', WITH_FENCED_BROKERS))) return [];
-  return (await describedCluster(kafka, true)).brokers.filter(({ isFenced }) => isFenced);
+async function listFencedBrokers(kafka: Kafka) {
+  if (!(await kafka.takes('describeCluster', FIRST_VERSION_WITH_FENCED_BROKERS))) return [];
+  return (await describeCluster(kafka, true)).brokers.filter(({ isFenced }) => isFenced);
 }
 
-interface Quorum {
+interface QuorumState {
   /** Null if it is unknown whether there is a leader. */
   readonly leaderId: number | null;
-  readonly voters: readonly (Pick<Node, 'nodeId' | 'state' | 'address'> & { endOffset: number | null; lag: number | null })[];
+  readonly voters: readonly (Pick<ClusterNode, 'nodeId' | 'state' | 'address'> & {
+    endOffset: number | null;
+    lag: number | null;
+  })[];
   readonly problem?: string;
 }
 
-const WITHOUT_LEADER: ReadonlyMap<number, string> = new Map([
+const NO_LEADER_MESSAGE_BY_ERROR_CODE: ReadonlyMap<number, string> = new Map([
   [ErrorCode.REQUEST_TIMED_OUT, 'no leader of the controllers responds; check that a majority of them runs'],
   [ErrorCode.NOT_LEADER_OR_FOLLOWER, 'the controllers have lost their leader; check that a majority of them runs'],
 ]);
 
 /** Undefined for a cluster with ZooKeeper. */
-async function quorumOf(kafka: Kafka): Promise<Quorum | undefined> {
+async function fetchQuorumState(kafka: Kafka): Promise<QuorumState | undefined> {
   if (!(await kafka.takes('describeQuorum'))) return undefined;
   try {
-    return votersIn(await describedQuorum(kafka));
+    return toQuorumState(await describeQuorum(kafka));
   } catch (error) {
     if (!(error instanceof Refusal)) throw error;
-    const problem = WITHOUT_LEADER.get(errorCodeOf(error));
+    const problem = NO_LEADER_MESSAGE_BY_ERROR_CODE.get(errorCodeOf(error));
     if (problem === undefined) return { leaderId: null, voters: [], problem: error.message };
     // Blumfeld names the missing controllers.
-    const said = error.error?.errorMessage;
-    return { leaderId: NO_LEADER, voters: [], problem: said?.startsWith(NO_ACTIVE_CONTROLLER_MESSAGE) === true ? said : problem };
+    const brokerMessage = error.error?.errorMessage;
+    return {
+      leaderId: NO_LEADER,
+      voters: [],
+      problem: brokerMessage?.startsWith(NO_ACTIVE_CONTROLLER_MESSAGE) === true ? brokerMessage : problem,
+    };
   }
 }
 
-function votersIn({ leaderId, currentVoters, nodes }: Awaited<ReturnType<typeof describedQuorum>>): Quorum {
+function toQuorumState({ leaderId, currentVoters, nodes }: Awaited<ReturnType<typeof describeQuorum>>): QuorumState {
   const leader = currentVoters.find(({ replicaId }) => replicaId === leaderId);
   // The leader's own time is the present by its clock. Version 0 has no times.
   const nowMs = Number(leader?.lastCaughtUpTimestamp ?? -1);
   const voters = currentVoters.map(({ replicaId: nodeId, logEndOffset, lastFetchTimestamp }) => {
     const [listener] = nodes.find((node) => node.nodeId === nodeId)?.listeners ?? [];
-    const fetches = nowMs - Number(lastFetchTimestamp) < SILENT_VOTER_MS;
-    const silentState: NodeState = nowMs < 0 ? 'unknown' : 'down';
-    const state: NodeState = nodeId === leaderId || (nowMs >= 0 && fetches) ? 'running' : silentState;
+    const hasFetchedRecently = nowMs - Number(lastFetchTimestamp) < VOTER_FETCH_TIMEOUT_MS;
+    const stateIfNotFetching: NodeState = nowMs < 0 ? 'unknown' : 'down';
+    const state: NodeState = nodeId === leaderId || (nowMs >= 0 && hasFetchedRecently) ? 'running' : stateIfNotFetching;
     const endOffset = logEndOffset < 0 ? null : Number(logEndOffset);
     const lag = endOffset === null || leader === undefined ? null : Math.max(0, Number(leader.logEndOffset) - endOffset);
     return { nodeId, state, address: listener === undefined ? null : hostAndPort(listener), endOffset, lag };
@@ -147,13 +170,17 @@ function votersIn({ leaderId, currentVoters, nodes }: Awaited<ReturnType<typeof 
 }
 
 /** Without an active controller, a dead broker stays a leader and stays in the ISR. So only running brokers count. */
-function partitionsOf(metadata: Answer<'metadata'>, runningIds: ReadonlySet<number>) {
+function summarizePartitionHealth(metadata: Answer<'metadata'>, runningIds: ReadonlySet<number>) {
   const topics = metadata.topics.map(({ name, partitions }) => {
-    const led = partitions.filter(({ leaderId }) => runningIds.has(leaderId));
-    const short = led.filter(
+    const partitionsWithLeader = partitions.filter(({ leaderId }) => runningIds.has(leaderId));
+    const underReplicatedPartitions = partitionsWithLeader.filter(
       ({ isrNodes, replicaNodes }) => isrNodes.filter((id) => runningIds.has(id)).length < replicaNodes.length,
     );
-    return { name: name ?? '', leaderless: partitions.length - led.length, underReplicated: short.length };
+    return {
+      name: name ?? '',
+      leaderless: partitions.length - partitionsWithLeader.length,
+      underReplicated: underReplicatedPartitions.length,
+    };
   });
   return {
     partitions: metadata.topics.reduce((sum, { partitions }) => sum + partitions.length, 0),
@@ -162,6 +189,6 @@ function partitionsOf(metadata: Answer<'metadata'>, runningIds: ReadonlySet<numb
     affectedTopics: topics
       .filter(({ leaderless, underReplicated }) => leaderless + underReplicated > 0)
       .sort((a, b) => b.leaderless - a.leaderless || (a.name < b.name ? -1 : 1))
-      .filter(({ name }, index) => index < MOST_TOPICS || name === OFFSETS_TOPIC),
+      .filter(({ name }, index) => index < MAX_LISTED_TOPICS || name === OFFSETS_TOPIC),
   };
 }

@@ -9,12 +9,12 @@ import { byTopic, type TopicPartition } from '../client/partition-offsets.ts';
 import { refuse } from '../client/refused.ts';
 
 const TIMEOUT_MS = 30_000;
-export const ELECTIONS = { PREFERRED: 0, UNCLEAN: 1 } as const;
+export const ELECTION_TYPES = { PREFERRED: 0, UNCLEAN: 1 } as const;
 
-export async function describedCluster(kafka: Kafka, includeFencedBrokers = false) {
-  const answer = await kafka.any('describeCluster', { includeClusterAuthorizedOperations: false, includeFencedBrokers });
-  refuse('the cluster', 'cannot be described', answer.errorCode, answer.errorMessage);
-  return answer;
+export async function describeCluster(kafka: Kafka, includeFencedBrokers = false) {
+  const response = await kafka.any('describeCluster', { includeClusterAuthorizedOperations: false, includeFencedBrokers });
+  refuse('the cluster', 'cannot be described', response.errorCode, response.errorMessage);
+  return response;
 }
 
 export async function unregisterBroker(brokerId: number, kafka: Kafka): Promise<void> {
@@ -33,17 +33,17 @@ export async function unregisterController(controllerId: number, kafka: Kafka): 
 }
 
 /** Returns the leader, the voters and the observers of the metadata quorum. */
-export async function describedQuorum(kafka: Kafka) {
+export async function describeQuorum(kafka: Kafka) {
   const topics = [{ topicName: CLUSTER_METADATA_TOPIC, partitions: [{ partitionIndex: 0 }] }];
-  const { errorCode, errorMessage, topics: found, nodes } = await kafka.any('describeQuorum', { topics });
+  const { errorCode, errorMessage, topics: topicResponses, nodes } = await kafka.any('describeQuorum', { topics });
   refuse('the quorum', 'cannot be described', errorCode, errorMessage);
-  const [quorum] = found[0]?.partitions ?? [];
+  const [quorum] = topicResponses[0]?.partitions ?? [];
   if (quorum === undefined) throw new Refusal('unavailable', 'the broker did not describe the quorum');
   refuse('the quorum', 'cannot be described', quorum.errorCode, quorum.errorMessage);
   return { ...quorum, nodes };
 }
 
-export interface Elected extends TopicPartition {
+export interface LeaderElectionResult extends TopicPartition {
   /** ELECTION_NOT_NEEDED if the partition already has the right leader. */
   readonly errorCode: number;
   readonly errorMessage: string | null;
@@ -54,12 +54,16 @@ export async function electLeaders(
   electionType: number,
   partitions: readonly TopicPartition[] | undefined,
   kafka: Kafka,
-): Promise<readonly Elected[]> {
-  const wanted = partitions === undefined ? undefined : byTopic(partitions);
-  const topicPartitions = wanted?.map(([topic, of]) => ({ topic, partitions: of.map(({ partition }) => partition) })) ?? null;
-  const answer = await kafka.controller('electLeaders', { electionType, topicPartitions, timeoutMs: TIMEOUT_MS });
-  if (answer.errorCode !== ErrorCode.NONE) refuse('leaders', 'were not elected', answer.errorCode);
-  return answer.replicaElectionResults.flatMap(({ topic, partitionResult }) =>
+): Promise<readonly LeaderElectionResult[]> {
+  const partitionsByTopic = partitions === undefined ? undefined : byTopic(partitions);
+  const topicPartitions =
+    partitionsByTopic?.map(([topic, requestedPartitions]) => ({
+      topic,
+      partitions: requestedPartitions.map(({ partition }) => partition),
+    })) ?? null;
+  const response = await kafka.controller('electLeaders', { electionType, topicPartitions, timeoutMs: TIMEOUT_MS });
+  if (response.errorCode !== ErrorCode.NONE) refuse('leaders', 'were not elected', response.errorCode);
+  return response.replicaElectionResults.flatMap(({ topic, partitionResult }) =>
     partitionResult.map(({ partitionId, errorCode, errorMessage }) => ({
       topic,
       partition: partitionId,
@@ -90,27 +94,30 @@ export async function moveCoordinator({ group, transactionalId }: Coordinated, b
 
 /** Makes the broker the preferred leader of the partition, and elects it. */
 export async function moveLeader({ topic, partition }: TopicPartition, brokerId: number, kafka: Kafka): Promise<void> {
-  const place = formatPartitionName(topic, partition);
+  const partitionLabel = formatPartitionName(topic, partition);
   const { topics } = await kafka.any('metadata', { topics: [{ name: topic }], allowAutoTopicCreation: false });
-  const found = topics[0]?.partitions.find(({ partitionIndex }) => partitionIndex === partition);
-  if (found === undefined) throw new Refusal('missing', `there is no partition ${place}`);
-  const { replicaNodes, isrNodes } = found;
+  const partitionMetadata = topics[0]?.partitions.find(({ partitionIndex }) => partitionIndex === partition);
+  if (partitionMetadata === undefined) throw new Refusal('missing', `there is no partition ${partitionLabel}`);
+  const { replicaNodes, isrNodes } = partitionMetadata;
   if (!replicaNodes.includes(brokerId))
-    throw new Refusal('invalid', `broker ${brokerId} has no replica of ${place}; brokers ${replicaNodes.join(', ')} have one`);
-  const assign = (replicas: readonly number[]) =>
+    throw new Refusal(
+      'invalid',
+      `broker ${brokerId} has no replica of ${partitionLabel}; brokers ${replicaNodes.join(', ')} have one`,
+    );
+  const reassignReplicas = (replicas: readonly number[]) =>
     kafka.controller('alterPartitionReassignments', {
       timeoutMs: TIMEOUT_MS,
       allowReplicationFactorChange: false,
       topics: [{ name: topic, partitions: [{ partitionIndex: partition, replicas }] }],
     });
-  const { responses } = await assign([brokerId, ...replicaNodes.filter((id) => id !== brokerId)]);
-  const elected = await electLeaders(ELECTIONS.PREFERRED, [{ topic, partition }], kafka);
-  const refused = [...(responses[0]?.partitions ?? []), ...elected].find(
+  const { responses } = await reassignReplicas([brokerId, ...replicaNodes.filter((id) => id !== brokerId)]);
+  const electionResults = await electLeaders(ELECTION_TYPES.PREFERRED, [{ topic, partition }], kafka);
+  const failedResult = [...(responses[0]?.partitions ?? []), ...electionResults].find(
     ({ errorCode }) => errorCode !== ErrorCode.NONE && errorCode !== ErrorCode.ELECTION_NOT_NEEDED,
   );
-  if (refused === undefined) return;
+  if (failedResult === undefined) return;
   // Otherwise, the broker would become the leader at some later time.
-  await assign(replicaNodes);
-  const why = `broker ${brokerId} cannot lead ${place}: ${refused.errorMessage} In sync: ${isrNodes.join(', ')}`;
-  throw new Refusal('conflict', why, { what: place, ...refused });
+  await reassignReplicas(replicaNodes);
+  const message = `broker ${brokerId} cannot lead ${partitionLabel}: ${failedResult.errorMessage} In sync: ${isrNodes.join(', ')}`;
+  throw new Refusal('conflict', message, { what: partitionLabel, ...failedResult });
 }

@@ -15,7 +15,7 @@ export interface Assigned {
   readonly partitions: readonly number[];
 }
 
-export interface Member {
+export interface GroupMemberDescription {
   readonly memberId: string;
   readonly groupInstanceId: string | null;
   readonly clientId: string;
@@ -34,7 +34,7 @@ export interface Member {
   readonly warmup?: readonly Assigned[];
 }
 
-export interface Group {
+export interface GroupDescription {
   readonly groupId: string;
   readonly type: GroupType;
   /** Kafka's name of the state: Stable, Empty, PreparingRebalance and so on. */
@@ -45,7 +45,7 @@ export interface Group {
   readonly groupEpoch?: number;
   /** The group epoch of the target assignment. */
   readonly assignmentEpoch?: number;
-  readonly members: readonly Member[];
+  readonly members: readonly GroupMemberDescription[];
 }
 
 /** The offset at which a group continues in a partition. */
@@ -60,77 +60,78 @@ export interface Committed extends TopicPartition {
 }
 
 /** The fields that the descriptions of all group types have in common. */
-interface Described {
+interface DescribedGroupBase {
   readonly groupId: string;
   readonly errorCode: number;
   readonly errorMessage: string | null;
   readonly groupState: string;
 }
 
-interface Kind {
+interface GroupDescriber {
   readonly type: GroupType;
   /** The API that describes groups of this type. A broker that does not support the API has no such groups. */
   readonly api: ApiName;
-  /** Describes the groups of this type, and omits all others. Calls `refused` for other errors. */
-  describe(groupIds: readonly string[], ask: Ask, refused: Refused): Promise<readonly Group[]>;
+  /** Describes the groups of this type, and omits all others. Calls `onGroupError` for other errors. */
+  describe(groupIds: readonly string[], sendRequest: Ask, onGroupError: GroupErrorHandler): Promise<readonly GroupDescription[]>;
 }
 
-/** The fields that `kind` sets for all types of groups. */
-type Common = 'groupId' | 'type' | 'state';
+/** The fields that `createGroupDescriber` sets for all types of groups. */
+type CommonGroupField = 'groupId' | 'type' | 'state';
 
-type Refused = (groupId: string, errorCode: number, errorMessage: string | null) => void;
+type GroupErrorHandler = (groupId: string, errorCode: number, errorMessage: string | null) => void;
 
 /** Errors for a missing group, or a group of another type. */
-const ABSENT: readonly number[] = [ErrorCode.GROUP_ID_NOT_FOUND, ErrorCode.UNSUPPORTED_VERSION];
+const GROUP_ABSENT_ERROR_CODES: readonly number[] = [ErrorCode.GROUP_ID_NOT_FOUND, ErrorCode.UNSUPPORTED_VERSION];
 
-const isFailure = (errorCode: number): boolean => errorCode !== ErrorCode.NONE && !ABSENT.includes(errorCode);
+const isFailure = (errorCode: number): boolean => errorCode !== ErrorCode.NONE && !GROUP_ABSENT_ERROR_CODES.includes(errorCode);
 
-function kind<D extends Described>(
+function createGroupDescriber<D extends DescribedGroupBase>(
   type: GroupType,
   api: ApiName,
-  describe: (groupIds: readonly string[], ask: Ask) => Promise<{ readonly groups: readonly D[] }>,
-  own: (described: D) => Omit<Group, Common>,
-): Kind {
+  describe: (groupIds: readonly string[], sendRequest: Ask) => Promise<{ readonly groups: readonly D[] }>,
+  extractTypeSpecificFields: (describedGroup: D) => Omit<GroupDescription, CommonGroupField>,
+): GroupDescriber {
   return {
     type,
     api,
-    async describe(groupIds, ask, refused) {
-      const { groups } = await describe(groupIds, ask);
-      return groups.flatMap((one) => {
-        const { groupId, errorCode, errorMessage, groupState: state } = one;
-        if (errorCode === ErrorCode.NONE && state !== 'Dead') return [{ groupId, type, state, ...own(one) }];
-        if (isFailure(errorCode)) refused(groupId, errorCode, errorMessage);
+    async describe(groupIds, sendRequest, onGroupError) {
+      const { groups } = await describe(groupIds, sendRequest);
+      return groups.flatMap((describedGroup) => {
+        const { groupId, errorCode, errorMessage, groupState: state } = describedGroup;
+        if (errorCode === ErrorCode.NONE && state !== 'Dead')
+          return [{ groupId, type, state, ...extractTypeSpecificFields(describedGroup) }];
+        if (isFailure(errorCode)) onGroupError(groupId, errorCode, errorMessage);
         return [];
       });
     },
   };
 }
 
-const assigned = (assignment: {
+const toAssignedPartitions = (assignment: {
   readonly topicPartitions: readonly { readonly topicName: string; readonly partitions: readonly number[] }[];
 }): readonly Assigned[] => assignment.topicPartitions.map(({ topicName, partitions }) => ({ topic: topicName, partitions }));
 
-const CLASSIC_MEMBER = 0;
+const CLASSIC_MEMBER_TYPE = 0;
 
-const KINDS: readonly Kind[] = [
-  kind(
+const GROUP_DESCRIBERS: readonly GroupDescriber[] = [
+  createGroupDescriber(
     'classic',
     'describeGroups',
-    (groups, ask) => ask('describeGroups', { groups }),
+    (groups, sendRequest) => sendRequest('describeGroups', { groups }),
     ({ protocolType, protocolData, members }) => ({
       protocolType,
       protocol: protocolData,
       members: members.map(({ memberId, groupInstanceId, clientId, clientHost, memberMetadata, memberAssignment }) => {
         // Members choose the format of these bytes, so they may be invalid.
         const isConsumer = protocolType === 'consumer';
-        const subscribed = (isConsumer && decodeSubscribedTopics(memberMetadata)) || [];
+        const subscribedTopics = (isConsumer && decodeSubscribedTopics(memberMetadata)) || [];
         const assignment = (isConsumer && decodeAssignment(memberAssignment)?.assignedPartitions) || [];
         return {
           memberId,
           groupInstanceId,
           clientId,
           clientHost,
-          subscribed,
+          subscribed: subscribedTopics,
           assignment: assignment.map(({ topic, partitions }) => ({
             topic,
             partitions,
@@ -139,10 +140,10 @@ const KINDS: readonly Kind[] = [
       }),
     }),
   ),
-  kind(
+  createGroupDescriber(
     'consumer',
     'consumerGroupDescribe',
-    (groupIds, ask) => ask('consumerGroupDescribe', { groupIds, includeAuthorizedOperations: false }),
+    (groupIds, sendRequest) => sendRequest('consumerGroupDescribe', { groupIds, includeAuthorizedOperations: false }),
     ({ assignorName, groupEpoch, assignmentEpoch, members }) => ({
       protocolType: 'consumer',
       protocol: assignorName,
@@ -166,17 +167,17 @@ const KINDS: readonly Kind[] = [
           clientHost,
           memberEpoch,
           subscribed: subscribedTopicNames,
-          assignment: assigned(assignment),
-          targetAssignment: assigned(targetAssignment),
-          ...(memberType < 0 ? {} : { isClassic: memberType === CLASSIC_MEMBER }),
+          assignment: toAssignedPartitions(assignment),
+          targetAssignment: toAssignedPartitions(targetAssignment),
+          ...(memberType < 0 ? {} : { isClassic: memberType === CLASSIC_MEMBER_TYPE }),
         }),
       ),
     }),
   ),
-  kind(
+  createGroupDescriber(
     'share',
     'shareGroupDescribe',
-    (groupIds, ask) => ask('shareGroupDescribe', { groupIds, includeAuthorizedOperations: false }),
+    (groupIds, sendRequest) => sendRequest('shareGroupDescribe', { groupIds, includeAuthorizedOperations: false }),
     ({ assignorName, groupEpoch, assignmentEpoch, members }) => ({
       protocolType: 'share',
       protocol: assignorName,
@@ -189,14 +190,14 @@ const KINDS: readonly Kind[] = [
         clientHost,
         memberEpoch,
         subscribed: subscribedTopicNames,
-        assignment: assigned(assignment),
+        assignment: toAssignedPartitions(assignment),
       })),
     }),
   ),
-  kind(
+  createGroupDescriber(
     'streams',
     'streamsGroupDescribe',
-    (groupIds, ask) => ask('streamsGroupDescribe', { groupIds, includeAuthorizedOperations: false }),
+    (groupIds, sendRequest) => sendRequest('streamsGroupDescribe', { groupIds, includeAuthorizedOperations: false }),
     ({ assignorName, groupEpoch, members, topology }) => ({
       protocolType: 'streams',
       protocol: assignorName ?? '',
@@ -208,47 +209,54 @@ const KINDS: readonly Kind[] = [
         clientHost,
         memberEpoch,
         subscribed: [],
-        assignment: partitionsOf(assignment.activeTasks, topology),
-        standby: partitionsOf(assignment.standbyTasks, topology),
-        warmup: partitionsOf(assignment.warmupTasks, topology),
+        assignment: convertTasksToPartitions(assignment.activeTasks, topology),
+        standby: convertTasksToPartitions(assignment.standbyTasks, topology),
+        warmup: convertTasksToPartitions(assignment.warmupTasks, topology),
       })),
     }),
   ),
 ];
 
 /** Converts tasks to partitions. A task reads the same partition of all source topics of its subtopology. */
-function partitionsOf(
+function convertTasksToPartitions(
   tasks: readonly { readonly subtopologyId: string; readonly partitions: readonly number[] }[],
   topology: StreamsGroupDescribeResponseTopology | null,
 ): readonly Assigned[] {
   return tasks.flatMap(({ subtopologyId, partitions }) => {
-    const subtopology = topology?.subtopologies?.find((one) => one.subtopologyId === subtopologyId);
-    const repartitioned = (subtopology?.repartitionSourceTopics ?? []).map(({ name }) => name);
-    return [...(subtopology?.sourceTopics ?? []), ...repartitioned].map((topic) => ({ topic, partitions }));
+    const subtopology = topology?.subtopologies?.find((candidate) => candidate.subtopologyId === subtopologyId);
+    const repartitionTopics = (subtopology?.repartitionSourceTopics ?? []).map(({ name }) => name);
+    return [...(subtopology?.sourceTopics ?? []), ...repartitionTopics].map((topic) => ({ topic, partitions }));
   });
 }
 
 /** Describes groups, and omits missing ones. If the `type` of a group is not given, tries all types. */
-export async function describedGroups(
-  wanted: readonly { readonly groupId: string; readonly type?: string }[],
+export async function describeGroups(
+  requestedGroups: readonly { readonly groupId: string; readonly type?: string }[],
   kafka: Pick<Kafka, 'takes'>,
-  ask: Ask,
-  refused: Refused = () => undefined,
-): Promise<readonly Group[]> {
-  const found = new Map<string, Group>();
-  for (const { type, api, describe } of KINDS) {
-    const left = wanted.filter((one) => !found.has(one.groupId) && (one.type || type) === type).map(({ groupId }) => groupId);
-    if (left.length === 0 || !(await kafka.takes(api))) continue;
-    for (const group of await describe(left, ask, refused)) found.set(group.groupId, group);
+  sendRequest: Ask,
+  onGroupError: GroupErrorHandler = () => undefined,
+): Promise<readonly GroupDescription[]> {
+  const groupsById = new Map<string, GroupDescription>();
+  for (const { type, api, describe } of GROUP_DESCRIBERS) {
+    const remainingGroupIds = requestedGroups
+      .filter((group) => !groupsById.has(group.groupId) && (group.type || type) === type)
+      .map(({ groupId }) => groupId);
+    if (remainingGroupIds.length === 0 || !(await kafka.takes(api))) continue;
+    for (const group of await describe(remainingGroupIds, sendRequest, onGroupError)) groupsById.set(group.groupId, group);
   }
-  return [...found.values()];
+  return [...groupsById.values()];
 }
 
 /** Returns the committed offsets of a group, or the start offsets of a share group. */
-export async function committedOffsets(groupId: string, type: string, ask: Ask, refused: Refused): Promise<readonly Committed[]> {
+export async function fetchCommittedOffsets(
+  groupId: string,
+  type: string,
+  sendRequest: Ask,
+  onGroupError: GroupErrorHandler,
+): Promise<readonly Committed[]> {
   if (type === 'share') {
-    const { groups } = await ask('describeShareGroupOffsets', { groups: [{ groupId, topics: null }] });
-    for (const { errorCode, errorMessage } of groups) if (isFailure(errorCode)) refused(groupId, errorCode, errorMessage);
+    const { groups } = await sendRequest('describeShareGroupOffsets', { groups: [{ groupId, topics: null }] });
+    for (const { errorCode, errorMessage } of groups) if (isFailure(errorCode)) onGroupError(groupId, errorCode, errorMessage);
     return groups.flatMap(({ topics }) =>
       topics.flatMap(({ topicName, partitions }) =>
         partitions
@@ -264,8 +272,8 @@ export async function committedOffsets(groupId: string, type: string, ask: Ask, 
       ),
     );
   }
-  const { errorCode, topics } = await ask('offsetFetch', { groupId, topics: null });
-  if (isFailure(errorCode)) refused(groupId, errorCode, null);
+  const { errorCode, topics } = await sendRequest('offsetFetch', { groupId, topics: null });
+  if (isFailure(errorCode)) onGroupError(groupId, errorCode, null);
   return topics.flatMap(({ name, partitions }) =>
     partitions
       .filter(({ committedOffset }) => committedOffset >= 0n)

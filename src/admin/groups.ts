@@ -3,7 +3,7 @@ import { counted } from '../basics/plural.ts';
 import { ErrorCode } from '../wire/generated/errors.ts';
 import { EARLIEST_TIMESTAMP, LATEST_TIMESTAMP } from '../wire/list-offsets-timestamp.ts';
 import { getBrokerResponseError, Refusal } from '../wire/refusal.ts';
-import { type Committed, committedOffsets, describedGroups, type Group } from './group-kinds.ts';
+import { type Committed, fetchCommittedOffsets, describeGroups, type GroupDescription } from './group-kinds.ts';
 import type { Ask, Kafka } from '../client/kafka.ts';
 import { byPlace, type End, offsetsOfLeaders, placeOf, type TopicPartition } from '../client/partition-offsets.ts';
 import { askEachBroker, missing, refusalFor, refuse } from '../client/refused.ts';
@@ -19,19 +19,19 @@ export interface ListedGroup {
 }
 
 /** Number of groups that are described in one turn of the event loop. */
-const GROUPS_AT_ONCE = 50;
+const GROUP_BATCH_SIZE = 50;
 
-export const missingGroup = (groupId: string) => missing(`group ${groupId}`, 'groups', ErrorCode.GROUP_ID_NOT_FOUND);
+export const createMissingGroupError = (groupId: string) => missing(`group ${groupId}`, 'groups', ErrorCode.GROUP_ID_NOT_FOUND);
 
-const unread = (groupId: string, errorCode: number, errorMessage: string | null): void =>
+const throwOnOffsetFetchError = (groupId: string, errorCode: number, errorMessage: string | null): void =>
   refuse(`offsets of group ${groupId}`, 'cannot be read', errorCode, errorMessage);
 
-const undescribed = (groupId: string, errorCode: number, errorMessage: string | null): void =>
+const throwOnDescribeError = (groupId: string, errorCode: number, errorMessage: string | null): void =>
   refuse(`group ${groupId}`, 'cannot be described', errorCode, errorMessage);
 
-const byId = (a: ListedGroup, b: ListedGroup): number => (a.groupId < b.groupId ? -1 : 1);
+const compareByGroupId = (a: ListedGroup, b: ListedGroup): number => (a.groupId < b.groupId ? -1 : 1);
 
-async function groupsOf(nodeId: number, kafka: Kafka): Promise<readonly ListedGroup[]> {
+async function listGroupsOnBroker(nodeId: number, kafka: Kafka): Promise<readonly ListedGroup[]> {
   const { errorCode, groups } = await kafka.broker(nodeId, 'listGroups', {});
   refuse(`groups of broker ${nodeId}`, 'cannot be listed', errorCode);
   return groups.map(({ groupId, groupType, groupState: state, protocolType }) => {
@@ -40,9 +40,9 @@ async function groupsOf(nodeId: number, kafka: Kafka): Promise<readonly ListedGr
 }
 
 /** Combines the lists of all brokers, because each broker lists only the groups that it coordinates. */
-export async function listedGroups(kafka: Kafka): Promise<readonly ListedGroup[]> {
-  const lists = await Promise.all((await kafka.brokerIds()).map((nodeId) => groupsOf(nodeId, kafka)));
-  return lists.flat().sort(byId);
+export async function listGroups(kafka: Kafka): Promise<readonly ListedGroup[]> {
+  const lists = await Promise.all((await kafka.brokerIds()).map((nodeId) => listGroupsOnBroker(nodeId, kafka)));
+  return lists.flat().sort(compareByGroupId);
 }
 
 /**
@@ -50,79 +50,90 @@ export async function listedGroups(kafka: Kafka): Promise<readonly ListedGroup[]
  * this creates no topic.
  */
 export async function hasGroups(kafka: Kafka): Promise<boolean> {
-  const { answers, refusals } = await askEachBroker(await kafka.brokerIds(), (nodeId) => groupsOf(nodeId, kafka));
+  const { answers, refusals } = await askEachBroker(await kafka.brokerIds(), (nodeId) => listGroupsOnBroker(nodeId, kafka));
   if (answers.some((groups) => groups.length > 0)) return true;
   const [refusal] = refusals.values();
   if (refusal !== undefined) throw refusal;
   return false;
 }
 
-/** With `topic`, returns only the groups that read this topic, with their lag in it. `omitted` names what the list lacks. */
-export async function groupSummaries(kafka: Kafka, topic?: string) {
+/** With `topic`, returns only the groups that read this topic, with their lag in it. `omissionNotes` names what the list lacks. */
+export async function listGroupSummaries(kafka: Kafka, topic?: string) {
   // The right to describe the cluster is enough to list all groups, but not to describe them.
-  const denied = new Set<string>();
+  const deniedGroupIds = new Set<string>();
   const { answers, refusals } = await askEachBroker(await kafka.brokerIds(), async (nodeId) => {
-    const ask: Ask = (name, request) => kafka.broker(nodeId, name, request);
-    const listed = await groupsOf(nodeId, kafka);
-    const found: Awaited<ReturnType<typeof summariesOf>> = [];
-    for (let at = 0; at < listed.length; at += GROUPS_AT_ONCE) {
-      found.push(...(await summariesOf(listed.slice(at, at + GROUPS_AT_ONCE), kafka, ask, topic, denied)));
+    const sendRequest: Ask = (name, request) => kafka.broker(nodeId, name, request);
+    const listedGroups = await listGroupsOnBroker(nodeId, kafka);
+    const summaries: Awaited<ReturnType<typeof summarizeGroups>> = [];
+    for (let batchStart = 0; batchStart < listedGroups.length; batchStart += GROUP_BATCH_SIZE) {
+      summaries.push(
+        ...(await summarizeGroups(
+          listedGroups.slice(batchStart, batchStart + GROUP_BATCH_SIZE),
+          kafka,
+          sendRequest,
+          topic,
+          deniedGroupIds,
+        )),
+      );
       await giveWay(kafka.clock);
     }
-    return found;
+    return summaries;
   });
-  const [first] = refusals.values();
-  if (answers.length === 0 && first !== undefined) throw first;
-  const omitted = [...refusals]
+  const [firstRefusal] = refusals.values();
+  if (answers.length === 0 && firstRefusal !== undefined) throw firstRefusal;
+  const omissionNotes = [...refusals]
     .sort(([a], [b]) => a - b)
     .map(([nodeId, refusal]) => {
-      const what = `The groups of broker ${nodeId}`;
+      const subject = `The groups of broker ${nodeId}`;
       const error = getBrokerResponseError(refusal);
-      return error === undefined ? `${what}: ${refusal.message}` : refusalFor(what, error).message;
+      return error === undefined ? `${subject}: ${refusal.message}` : refusalFor(subject, error).message;
     });
-  const { size } = denied;
-  if (size > 0) omitted.push(`${counted(size, 'group')} that the user of this connection may not describe`);
-  return { groups: answers.flat().sort(byId), ...(omitted.length === 0 ? {} : { omitted }) };
+  const { size } = deniedGroupIds;
+  if (size > 0) omissionNotes.push(`${counted(size, 'group')} that the user of this connection may not describe`);
+  return { groups: answers.flat().sort(compareByGroupId), ...(omissionNotes.length === 0 ? {} : { omitted: omissionNotes }) };
 }
 
-/** Adds the groups that the user may not describe to `denied`, and omits them. */
-async function summariesOf(
-  listed: readonly ListedGroup[],
+/** Adds the groups that the user may not describe to `deniedGroupIds`, and omits them. */
+async function summarizeGroups(
+  listedGroups: readonly ListedGroup[],
   kafka: Kafka,
-  ask: Ask,
+  sendRequest: Ask,
   topic: string | undefined,
-  denied: Set<string>,
+  deniedGroupIds: Set<string>,
 ) {
-  const found = await describedGroups(listed, kafka, ask, (groupId, errorCode) => {
-    if (errorCode === ErrorCode.GROUP_AUTHORIZATION_FAILED) denied.add(groupId);
+  const descriptions = await describeGroups(listedGroups, kafka, sendRequest, (groupId, errorCode) => {
+    if (errorCode === ErrorCode.GROUP_AUTHORIZATION_FAILED) deniedGroupIds.add(groupId);
   });
-  const described = new Map(found.map((group) => [group.groupId, group]));
-  const allowed = listed.filter(({ groupId }) => !denied.has(groupId));
-  const read = await Promise.all(
-    allowed.map(async (group) => {
-      const { type = '', state = '', members = [] } = described.get(group.groupId) ?? {};
+  const descriptionsById = new Map(descriptions.map((group) => [group.groupId, group]));
+  const allowedGroups = listedGroups.filter(({ groupId }) => !deniedGroupIds.has(groupId));
+  const groupsWithOffsets = await Promise.all(
+    allowedGroups.map(async (group) => {
+      const { type = '', state = '', members = [] } = descriptionsById.get(group.groupId) ?? {};
       return {
         // Older releases list groups without their type and state.
         group: { ...group, type: group.type || type, state: group.state || state, members },
-        committed: await committedOffsets(group.groupId, group.type, ask, unread),
+        committedOffsets: await fetchCommittedOffsets(group.groupId, group.type, sendRequest, throwOnOffsetFetchError),
       };
     }),
   );
-  const progress = await progressIn(read, kafka);
-  return read.flatMap(({ group }, index) => {
-    const all = progress[index] ?? [];
-    const own = topic === undefined ? all : all.filter((one) => one.topic === topic);
-    if (topic !== undefined && own.length === 0) return [];
-    const topics = [...new Set(all.map((one) => one.topic))];
-    return [{ ...group, members: group.members.length, topics, lag: own.length === 0 ? null : lagIn(own) }];
+  const progress = await fetchProgressOfGroups(groupsWithOffsets, kafka);
+  return groupsWithOffsets.flatMap(({ group }, index) => {
+    const groupProgress = progress[index] ?? [];
+    const selectedProgress =
+      topic === undefined ? groupProgress : groupProgress.filter((partitionProgress) => partitionProgress.topic === topic);
+    if (topic !== undefined && selectedProgress.length === 0) return [];
+    const topics = [...new Set(groupProgress.map((partitionProgress) => partitionProgress.topic))];
+    return [
+      { ...group, members: group.members.length, topics, lag: selectedProgress.length === 0 ? null : sumLag(selectedProgress) },
+    ];
   });
 }
 
 /** Returns undefined for a missing group. */
-export async function findGroup(groupId: string, kafka: Kafka): Promise<Group | undefined> {
-  const ask: Ask = (name, request) => kafka.coordinator(groupId, name, request);
+export async function findGroup(groupId: string, kafka: Kafka): Promise<GroupDescription | undefined> {
+  const sendRequest: Ask = (name, request) => kafka.coordinator(groupId, name, request);
   try {
-    return (await describedGroups([{ groupId }], kafka, ask, undescribed))[0];
+    return (await describeGroups([{ groupId }], kafka, sendRequest, throwOnDescribeError))[0];
   } catch (error) {
     if (error instanceof Refusal && error.kind === 'missing') return undefined;
     throw error;
@@ -133,18 +144,23 @@ export async function findGroup(groupId: string, kafka: Kafka): Promise<Group | 
  * Returns the start offsets of a share group, or the committed offsets of any other group. If `type` is missing, reads committed
  * offsets.
  */
-export function offsetsOf(
+export function fetchGroupOffsets(
   { groupId, type = '' }: { readonly groupId: string; readonly type?: string | undefined },
   kafka: Kafka,
 ): Promise<readonly Committed[]> {
-  return committedOffsets(groupId, type, (name, request) => kafka.coordinator(groupId, name, request), unread);
+  return fetchCommittedOffsets(
+    groupId,
+    type,
+    (name, request) => kafka.coordinator(groupId, name, request),
+    throwOnOffsetFetchError,
+  );
 }
 
-export async function groupDescription(groupId: string, kafka: Kafka) {
+export async function describeGroupWithOffsets(groupId: string, kafka: Kafka) {
   const group = await findGroup(groupId, kafka);
-  if (group === undefined) throw missingGroup(groupId);
+  if (group === undefined) throw createMissingGroupError(groupId);
   const { nodeId: coordinator } = await kafka.any('findCoordinator', { key: groupId, keyType: GROUP_KEY_TYPE });
-  return { ...group, coordinator, offsets: await progressOf(group, kafka) };
+  return { ...group, coordinator, offsets: await fetchGroupProgress(group, kafka) };
 }
 
 /** The progress of a group in a partition. */
@@ -157,55 +173,77 @@ export interface Progress extends Omit<Committed, 'lag'> {
   readonly memberId: string | null;
 }
 
-interface Reading {
-  readonly group: Pick<Group, 'protocolType' | 'members'> & { readonly type: string };
-  readonly committed: readonly Committed[];
+interface GroupWithOffsets {
+  readonly group: Pick<GroupDescription, 'protocolType' | 'members'> & { readonly type: string };
+  readonly committedOffsets: readonly Committed[];
 }
 
-export async function progressOf(group: Group, kafka: Kafka, end?: End): Promise<readonly Progress[]> {
-  const [progress = []] = await progressIn([{ group, committed: await offsetsOf(group, kafka) }], kafka, end);
+export async function fetchGroupProgress(
+  group: GroupDescription,
+  kafka: Kafka,
+  endOffsetKind?: End,
+): Promise<readonly Progress[]> {
+  const [progress = []] = await fetchProgressOfGroups(
+    [{ group, committedOffsets: await fetchGroupOffsets(group, kafka) }],
+    kafka,
+    endOffsetKind,
+  );
   return progress;
 }
 
 /** Returns the total lag, or null if the lag of a partition is unknown. */
-export const lagIn = (progress: readonly Progress[]): number | null =>
+export const sumLag = (progress: readonly Progress[]): number | null =>
   progress.reduce<number | null>((sum, { lag }) => (sum === null || lag === null ? null : sum + lag), 0);
 
 /**
  * Returns all partitions of the topics that each group reads or has read. The broker does not know auto.offset.reset, so the lag
  * of a partition without a committed offset includes all its records. This may be too high, but never hides an unread record.
  */
-async function progressIn(groups: readonly Reading[], kafka: Kafka, end?: End): Promise<readonly (readonly Progress[])[]> {
-  const names = new Set(groups.flatMap(topicsRead));
-  if (names.size === 0) return groups.map(() => []);
-  const wanted = [...names].map((name) => ({ name }));
-  const { topics } = await kafka.any('metadata', { topics: wanted, allowAutoTopicCreation: false });
-  const known = new Map(topics.map(({ name, partitions }) => [name, partitions]));
-  const read = groups.map((one) => partitionsRead(one, (topic) => known.get(topic)?.map(({ partitionIndex }) => partitionIndex)));
-  const leaders = new Map(
+async function fetchProgressOfGroups(
+  groups: readonly GroupWithOffsets[],
+  kafka: Kafka,
+  endOffsetKind?: End,
+): Promise<readonly (readonly Progress[])[]> {
+  const topicNames = new Set(groups.flatMap(listConsumedTopics));
+  if (topicNames.size === 0) return groups.map(() => []);
+  const requestedTopics = [...topicNames].map((name) => ({ name }));
+  const { topics } = await kafka.any('metadata', { topics: requestedTopics, allowAutoTopicCreation: false });
+  const partitionsByTopic = new Map(topics.map(({ name, partitions }) => [name, partitions]));
+  const partitionsPerGroup = groups.map((groupWithOffsets) =>
+    listConsumedPartitions(groupWithOffsets, (topic) =>
+      partitionsByTopic.get(topic)?.map(({ partitionIndex }) => partitionIndex),
+    ),
+  );
+  const leaderByPartition = new Map(
     topics.flatMap(({ name, partitions }) =>
       partitions.map(({ partitionIndex, leaderId }) => [placeOf({ topic: name ?? '', partition: partitionIndex }), leaderId]),
     ),
   );
-  const leaderOf = (one: TopicPartition): number => leaders.get(placeOf(one)) ?? -1;
-  const all = read.flat();
-  const [starts, ends] = await Promise.all([
-    offsetsOfLeaders(kafka, all, leaderOf, EARLIEST_TIMESTAMP, 'read_uncommitted'),
-    offsetsOfLeaders(kafka, all, leaderOf, LATEST_TIMESTAMP, end ?? 'read_uncommitted'),
+  const leaderOf = (topicPartition: TopicPartition): number => leaderByPartition.get(placeOf(topicPartition)) ?? -1;
+  const allPartitions = partitionsPerGroup.flat();
+  const [startOffsets, endOffsets] = await Promise.all([
+    offsetsOfLeaders(kafka, allPartitions, leaderOf, EARLIEST_TIMESTAMP, 'read_uncommitted'),
+    offsetsOfLeaders(kafka, allPartitions, leaderOf, LATEST_TIMESTAMP, endOffsetKind ?? 'read_uncommitted'),
   ]);
-  return read.map((partitions) =>
-    partitions.map((one) => {
-      const [startOffset = null, endOffset = null] = [starts.get(placeOf(one)), ends.get(placeOf(one))];
-      const next = one.committedOffset < 0 ? startOffset : one.committedOffset;
-      const lag = endOffset === null || next === null ? null : Math.max(0, endOffset - next);
-      return { ...one, startOffset, endOffset, lag: one.lag ?? lag };
+  return partitionsPerGroup.map((partitions) =>
+    partitions.map((partitionOffset) => {
+      const [startOffset = null, endOffset = null] = [
+        startOffsets.get(placeOf(partitionOffset)),
+        endOffsets.get(placeOf(partitionOffset)),
+      ];
+      const nextOffset = partitionOffset.committedOffset < 0 ? startOffset : partitionOffset.committedOffset;
+      const lag = endOffset === null || nextOffset === null ? null : Math.max(0, endOffset - nextOffset);
+      return { ...partitionOffset, startOffset, endOffset, lag: partitionOffset.lag ?? lag };
     }),
   );
 }
 
-const topicsRead = ({ group, committed }: Reading): readonly string[] => {
-  const assigned = group.members.flatMap(({ assignment }) => assignment);
-  return [...[...committed, ...assigned].map(({ topic }) => topic), ...group.members.flatMap(({ subscribed }) => subscribed)];
+const listConsumedTopics = ({ group, committedOffsets }: GroupWithOffsets): readonly string[] => {
+  const assignments = group.members.flatMap(({ assignment }) => assignment);
+  return [
+    ...[...committedOffsets, ...assignments].map(({ topic }) => topic),
+    ...group.members.flatMap(({ subscribed }) => subscribed),
+  ];
 };
 
 /**
@@ -213,22 +251,28 @@ const topicsRead = ({ group, committed }: Reading): readonly string[] => {
  * only partitions with an offset: groups without a protocol type assign partitions manually, and share groups have an offset for
  * every partition.
  */
-function partitionsRead(reading: Reading, partitionsOf: (topic: string) => readonly number[] | undefined) {
-  const { group, committed } = reading;
-  const all = new Map<string, Committed>();
+function listConsumedPartitions(
+  groupWithOffsets: GroupWithOffsets,
+  partitionsOf: (topic: string) => readonly number[] | undefined,
+) {
+  const { group, committedOffsets } = groupWithOffsets;
+  const offsetsByPartition = new Map<string, Committed>();
   const isSubscribed = group.protocolType !== '' && group.type !== 'share';
-  for (const topic of isSubscribed ? new Set(topicsRead(reading)) : [])
+  for (const topic of isSubscribed ? new Set(listConsumedTopics(groupWithOffsets)) : [])
     for (const partition of partitionsOf(topic) ?? [])
-      all.set(placeOf({ topic, partition }), { topic, partition, committedOffset: -1, metadata: '' });
-  for (const one of committed) all.set(placeOf(one), one);
-  const readers = new Map<string, string>();
+      offsetsByPartition.set(placeOf({ topic, partition }), { topic, partition, committedOffset: -1, metadata: '' });
+  for (const partitionOffset of committedOffsets) offsetsByPartition.set(placeOf(partitionOffset), partitionOffset);
+  const memberIdByPartition = new Map<string, string>();
   for (const { memberId, assignment } of group.members)
     for (const { topic, partitions } of assignment)
       for (const partition of partitions) {
-        const place = placeOf({ topic, partition });
-        readers.set(place, memberId);
+        const key = placeOf({ topic, partition });
+        memberIdByPartition.set(key, memberId);
         // By default, share groups start at the end (share.auto.offset.reset).
-        if (!all.has(place)) all.set(place, { topic, partition, committedOffset: -1, metadata: '', lag: 0 });
+        if (!offsetsByPartition.has(key))
+          offsetsByPartition.set(key, { topic, partition, committedOffset: -1, metadata: '', lag: 0 });
       }
-  return [...all.values()].sort(byPlace).map((one) => ({ ...one, memberId: readers.get(placeOf(one)) ?? null }));
+  return [...offsetsByPartition.values()]
+    .sort(byPlace)
+    .map((partitionOffset) => ({ ...partitionOffset, memberId: memberIdByPartition.get(placeOf(partitionOffset)) ?? null }));
 }

@@ -4,7 +4,7 @@ import { missingPartition, topicOf } from '../client/metadata.ts';
 import { partitionOf } from '../client/partitioner.ts';
 import { type NewRecord, produceBatch } from '../client/writer/produce-request.ts';
 
-export interface Written {
+export interface ProducedRecordMetadata {
   readonly partition: number;
   readonly offset: number;
 }
@@ -14,14 +14,14 @@ export interface Written {
  * go to partition 0.
  */
 export async function produce(
-  name: string,
+  topicName: string,
   { partition, ...record }: NewRecord & { readonly partition?: number | undefined },
   kafka: Kafka,
-): Promise<Written> {
-  const { partitions } = await topicOf(kafka, name);
-  const index = partition ?? partitionOf(record.key, partitions.length);
-  const leader = partitions.find(({ partitionIndex }) => partitionIndex === index)?.leaderId;
-  if (leader === undefined) throw missingPartition(name, index, partitions.length);
-  const target = { topic: name, partition: index, leader, awaitsLeader: true };
-  return { partition: index, offset: await produceBatch(target, [record], kafka) };
+): Promise<ProducedRecordMetadata> {
+  const { partitions } = await topicOf(kafka, topicName);
+  const targetPartition = partition ?? partitionOf(record.key, partitions.length);
+  const leader = partitions.find(({ partitionIndex }) => partitionIndex === targetPartition)?.leaderId;
+  if (leader === undefined) throw missingPartition(topicName, targetPartition, partitions.length);
+  const target = { topic: topicName, partition: targetPartition, leader, awaitsLeader: true };
+  return { partition: targetPartition, offset: await produceBatch(target, [record], kafka) };
 }

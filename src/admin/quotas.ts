@@ -9,36 +9,37 @@ export interface QuotaEntity {
   readonly ip?: string | null | undefined;
 }
 
-const TYPES = { user: 'user', clientId: 'client-id', ip: 'ip' } as const;
-const PARTS = ['user', 'clientId', 'ip'] as const;
+const ENTITY_TYPE_BY_FIELD = { user: 'user', clientId: 'client-id', ip: 'ip' } as const;
+const ENTITY_FIELDS = ['user', 'clientId', 'ip'] as const;
 
-export const QUOTA_MATCH = { exactly: 0, default: 1, any: 2 } as const;
+export const QUOTA_MATCH_TYPE = { exactly: 0, default: 1, any: 2 } as const;
 
-export const quotasOf = (kafka: Kafka) => quotas([], false, kafka);
+export const listQuotas = (kafka: Kafka) => describeQuotas([], false, kafka);
 
 /**
  * Returns the quotas of entities that consist of the same parts, such as a user and a client id. If a part is present but
  * undefined, any name matches.
  */
-export const quotasLike = (entity: QuotaEntity, kafka: Kafka) =>
-  quotas(
-    PARTS.filter((part) => part in entity).map((part) => {
-      const name = entity[part];
-      const matchType = name === undefined ? QUOTA_MATCH.any : name === null ? QUOTA_MATCH.default : QUOTA_MATCH.exactly;
-      return { entityType: TYPES[part], matchType, match: name ?? null };
+export const listMatchingQuotas = (entity: QuotaEntity, kafka: Kafka) =>
+  describeQuotas(
+    ENTITY_FIELDS.filter((field) => field in entity).map((field) => {
+      const name = entity[field];
+      const matchType =
+        name === undefined ? QUOTA_MATCH_TYPE.any : name === null ? QUOTA_MATCH_TYPE.default : QUOTA_MATCH_TYPE.exactly;
+      return { entityType: ENTITY_TYPE_BY_FIELD[field], matchType, match: name ?? null };
     }),
     true,
     kafka,
   );
 
-async function quotas(components: Draft<'describeClientQuotas'>['components'], strict: boolean, kafka: Kafka) {
+async function describeQuotas(components: Draft<'describeClientQuotas'>['components'], strict: boolean, kafka: Kafka) {
   const { errorCode, errorMessage, entries } = await kafka.any('describeClientQuotas', { components, strict });
   refuse('quotas', 'cannot be listed', errorCode, errorMessage);
   return (entries ?? []).map(({ entity, values }) => ({
     entity: Object.fromEntries(
-      PARTS.flatMap((part) => {
-        const found = entity.find(({ entityType }) => entityType === TYPES[part]);
-        return found === undefined ? [] : [[part, found.entityName]];
+      ENTITY_FIELDS.flatMap((field) => {
+        const component = entity.find(({ entityType }) => entityType === ENTITY_TYPE_BY_FIELD[field]);
+        return component === undefined ? [] : [[field, component.entityName]];
       }),
     ) as QuotaEntity,
     values: Object.fromEntries(values.map(({ key, value }) => [key, value])),
@@ -52,19 +53,23 @@ export interface QuotaChange {
 }
 
 /** The entity as requests and metadata records have it. */
-export const quotaParts = (entity: QuotaEntity) =>
-  PARTS.flatMap((part) => {
-    const entityName = entity[part];
-    return entityName === undefined ? [] : [{ entityType: TYPES[part], entityName }];
+export const toQuotaEntityComponents = (entity: QuotaEntity) =>
+  ENTITY_FIELDS.flatMap((field) => {
+    const entityName = entity[field];
+    return entityName === undefined ? [] : [{ entityType: ENTITY_TYPE_BY_FIELD[field], entityName }];
   });
 
 export async function changeQuota({ entity, set = {}, remove = [] }: QuotaChange, kafka: Kafka): Promise<void> {
-  const named = quotaParts(entity);
+  const components = toQuotaEntityComponents(entity);
   const ops = [
     ...Object.entries(set).map(([key, value]) => ({ key, value, remove: false })),
     ...remove.map((key) => ({ key, value: 0, remove: true })),
   ];
-  const { entries } = await kafka.controller('alterClientQuotas', { entries: [{ entity: named, ops }], validateOnly: false });
-  const who = named.map(({ entityType, entityName }) => `${entityType} ${entityName ?? '(default)'}`).join(', ');
-  for (const { errorCode, errorMessage } of entries) refuse(`the quota of ${who}`, 'was not changed', errorCode, errorMessage);
+  const { entries } = await kafka.controller('alterClientQuotas', {
+    entries: [{ entity: components, ops }],
+    validateOnly: false,
+  });
+  const entityLabel = components.map(({ entityType, entityName }) => `${entityType} ${entityName ?? '(default)'}`).join(', ');
+  for (const { errorCode, errorMessage } of entries)
+    refuse(`the quota of ${entityLabel}`, 'was not changed', errorCode, errorMessage);
 }

@@ -8,22 +8,22 @@ import { askEachBroker } from '../client/refused.ts';
  * Returns the size of each replica of the topics in bytes: a map by broker id, then by `placeOf`. Omits brokers that do not
  * respond, or whose ACLs do not allow it. Default: all topics.
  */
-export async function replicaSizes(
+export async function fetchReplicaSizes(
   kafka: Kafka,
-  wanted?: readonly Pick<Topic, 'name' | 'partitions'>[],
+  requestedTopics?: readonly Pick<Topic, 'name' | 'partitions'>[],
 ): Promise<ReadonlyMap<number, ReadonlyMap<string, number>>> {
   const topics =
-    wanted?.map(({ name, partitions }) => ({
+    requestedTopics?.map(({ name, partitions }) => ({
       topic: name,
       partitions: partitions.map(({ partitionIndex }) => partitionIndex),
     })) ?? null;
-  const sizes = new Map<number, ReadonlyMap<string, number>>();
+  const sizesByBroker = new Map<number, ReadonlyMap<string, number>>();
   await askEachBroker(await kafka.brokerIds(), async (nodeId) => {
     const { results } = await kafka.broker(nodeId, 'describeLogDirs', { topics });
     // Before version 3, a refused request has no error code, and only no log directories.
     if (results.length === 0) return;
-    const replicas = results.flatMap(({ topics: found }) =>
-      found.flatMap(({ name, partitions }) =>
+    const sizeEntries = results.flatMap(({ topics: logDirTopics }) =>
+      logDirTopics.flatMap(({ name, partitions }) =>
         partitions
           .filter(({ isFutureKey }) => !isFutureKey)
           .map(({ partitionIndex, partitionSize }): [string, number] => [
@@ -32,7 +32,7 @@ export async function replicaSizes(
           ]),
       ),
     );
-    sizes.set(nodeId, new Map(replicas));
+    sizesByBroker.set(nodeId, new Map(sizeEntries));
   });
-  return sizes;
+  return sizesByBroker;
 }

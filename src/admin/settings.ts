@@ -5,35 +5,36 @@ import { TOPIC_CONFIG_FACTS } from '../config/topic-configs.ts';
 import { findEnumName } from '../wire/acl.ts';
 import { ConfigResourceType, ConfigSource, ConfigType } from '../wire/config-resource.ts';
 import { CLIENT_METRICS_CONFIGS, type ConfigFact, GROUP_CONFIGS } from '../wire/generated/configs.ts';
-import { alterConfigs, describedConfigs } from './configs.ts';
+import { alterConfigs, describeConfigs } from './configs.ts';
 import type { Kafka } from '../client/kafka.ts';
 import { refuse } from '../client/refused.ts';
 
 export const SETTINGS_KINDS = ['topics', 'brokers', 'groups', 'client-metrics', 'loggers'] as const;
 export type SettingsKind = (typeof SETTINGS_KINDS)[number];
 
-interface Kind {
+interface ConfigResourceKind {
   readonly type: number;
-  readonly facts: ReadonlyMap<string, ConfigFact>;
+  readonly definitions: ReadonlyMap<string, ConfigFact>;
 }
 
-const byName = (facts: readonly ConfigFact[]): ReadonlyMap<string, ConfigFact> => new Map(facts.map((fact) => [fact.name, fact]));
+const indexByName = (definitions: readonly ConfigFact[]): ReadonlyMap<string, ConfigFact> =>
+  new Map(definitions.map((definition) => [definition.name, definition]));
 
-const KINDS: Readonly<Record<SettingsKind, Kind>> = {
-  topics: { type: ConfigResourceType.TOPIC, facts: TOPIC_CONFIG_FACTS },
-  brokers: { type: ConfigResourceType.BROKER, facts: BROKER_CONFIG_FACTS },
-  groups: { type: ConfigResourceType.GROUP, facts: byName(GROUP_CONFIGS) },
-  'client-metrics': { type: ConfigResourceType.CLIENT_METRICS, facts: byName(CLIENT_METRICS_CONFIGS) },
-  loggers: { type: ConfigResourceType.BROKER_LOGGER, facts: new Map() },
+const RESOURCE_KINDS: Readonly<Record<SettingsKind, ConfigResourceKind>> = {
+  topics: { type: ConfigResourceType.TOPIC, definitions: TOPIC_CONFIG_FACTS },
+  brokers: { type: ConfigResourceType.BROKER, definitions: BROKER_CONFIG_FACTS },
+  groups: { type: ConfigResourceType.GROUP, definitions: indexByName(GROUP_CONFIGS) },
+  'client-metrics': { type: ConfigResourceType.CLIENT_METRICS, definitions: indexByName(CLIENT_METRICS_CONFIGS) },
+  loggers: { type: ConfigResourceType.BROKER_LOGGER, definitions: new Map() },
 };
 
-export async function settingsOf(kind: SettingsKind, name: string, kafka: Kafka) {
-  const { type, facts } = KINDS[kind];
-  const { errorCode, errorMessage, configs } = await describedConfigs({ type, name }, kafka);
-  refuse(`the settings of ${shownName(kind, name)}`, 'cannot be read', errorCode, errorMessage);
-  const sorted = configs.toSorted((a, b) => (a.name < b.name ? -1 : 1));
-  return sorted.map((config) => {
-    const fact = facts.get(config.name);
+export async function listSettings(kind: SettingsKind, name: string, kafka: Kafka) {
+  const { type, definitions } = RESOURCE_KINDS[kind];
+  const { errorCode, errorMessage, configs } = await describeConfigs({ type, name }, kafka);
+  refuse(`the settings of ${formatResourceName(kind, name)}`, 'cannot be read', errorCode, errorMessage);
+  const sortedConfigs = configs.toSorted((a, b) => (a.name < b.name ? -1 : 1));
+  return sortedConfigs.map((config) => {
+    const definition = definitions.get(config.name);
     return {
       name: config.name,
       value: config.isSensitive ? null : config.value,
@@ -41,13 +42,13 @@ export async function settingsOf(kind: SettingsKind, name: string, kafka: Kafka)
       isReadOnly: config.readOnly,
       isSensitive: config.isSensitive,
       type: findEnumName(ConfigType, config.configType),
-      defaultValue: config.isSensitive ? null : (fact?.default ?? null),
-      validValues: fact?.valid,
+      defaultValue: config.isSensitive ? null : (definition?.default ?? null),
+      validValues: definition?.valid,
       documentation: textOfHtml(config.documentation ?? ''),
-      synonyms: config.synonyms.map((one) => ({
-        name: one.name,
-        value: config.isSensitive ? null : one.value,
-        source: findEnumName(ConfigSource, one.source),
+      synonyms: config.synonyms.map((synonym) => ({
+        name: synonym.name,
+        value: config.isSensitive ? null : synonym.value,
+        source: findEnumName(ConfigSource, synonym.source),
       })),
     };
   });
@@ -67,18 +68,18 @@ export async function changeSettings(
   kafka: Kafka,
 ): Promise<void> {
   const changes = { added: Object.entries(set), deleted: remove };
-  const { errorCode, errorMessage } = await alterConfigs({ type: KINDS[kind].type, name }, changes, kafka, validateOnly);
-  refuse(`the settings of ${shownName(kind, name)}`, 'were not changed', errorCode, errorMessage);
+  const { errorCode, errorMessage } = await alterConfigs({ type: RESOURCE_KINDS[kind].type, name }, changes, kafka, validateOnly);
+  refuse(`the settings of ${formatResourceName(kind, name)}`, 'were not changed', errorCode, errorMessage);
 }
 
-function shownName(kind: SettingsKind, name: string): string {
+function formatResourceName(kind: SettingsKind, name: string): string {
   if (kind === 'brokers' && name === '') return 'all brokers';
-  const of = {
+  const labelByKind = {
     topics: 'topic',
     brokers: 'broker',
     groups: 'group',
     'client-metrics': 'subscription',
     loggers: 'the loggers of broker',
   };
-  return `${of[kind]} ${name}`;
+  return `${labelByKind[kind]} ${name}`;
 }

@@ -14,136 +14,152 @@ import type { ApiName } from '../wire/generated/apis.ts';
 import { ErrorCode } from '../wire/generated/errors.ts';
 import { EARLIEST_TIMESTAMP } from '../wire/list-offsets-timestamp.ts';
 import { within } from '../world/pause.ts';
-import { type AclFilter, aclsLike } from './acls.ts';
-import { sourceOf } from './configs.ts';
-import { QUOTA_MATCH } from './quotas.ts';
+import { type AclFilter, listMatchingAcls } from './acls.ts';
+import { getDynamicConfigSource } from './configs.ts';
+import { QUOTA_MATCH_TYPE } from './quotas.ts';
 
 const TIMEOUT_MS = 3000;
-const FIRST_PAUSE_MS = 10;
+const INITIAL_BACKOFF_MS = 10;
 
 /** Whether one broker shows the change. */
-type Check = (ask: Ask, nodeId: number, kafka: Kafka) => Promise<boolean>;
+type PropagationCheck = (sendRequest: Ask, nodeId: number, kafka: Kafka) => Promise<boolean>;
 
-const isDone = (result: { readonly errorCode: number } | undefined): boolean => result?.errorCode === ErrorCode.NONE;
+const isSuccess = (result: { readonly errorCode: number } | undefined): boolean => result?.errorCode === ErrorCode.NONE;
 
-const CHECKS: { readonly [N in ApiName]?: (request: Draft<N>, answer: Answer<N>) => readonly Check[] } = {
-  createTopics: (_request, { topics }) => ofTopics(topics, () => 1),
-  deleteTopics: (_request, { responses }) => ofTopics(responses, () => 0),
+const CHECK_FACTORIES_BY_API: {
+  readonly [N in ApiName]?: (request: Draft<N>, response: Answer<N>) => readonly PropagationCheck[];
+} = {
+  createTopics: (_request, { topics }) => createTopicChecks(topics, () => 1),
+  deleteTopics: (_request, { responses }) => createTopicChecks(responses, () => 0),
   createPartitions: ({ topics }, { results }) =>
-    ofTopics(results, (topic) => topics.find(({ name }) => name === topic)?.count ?? 1),
-  incrementalAlterConfigs: ({ resources }, { responses }) => (responses.every(isDone) ? resources.map(ofConfigs) : []),
+    createTopicChecks(results, (topic) => topics.find(({ name }) => name === topic)?.count ?? 1),
+  incrementalAlterConfigs: ({ resources }, { responses }) =>
+    responses.every(isSuccess) ? resources.map(createConfigsCheck) : [],
   // Brokers apply the changes of a request in their order.
   createAcls: ({ creations }, { results }) =>
     creations
-      .filter((_acl, index) => isDone(results[index]))
+      .filter((_acl, index) => isSuccess(results[index]))
       .slice(-1)
-      .map(({ resourcePatternType: patternType = PatternType.LITERAL, ...acl }) => ofAcl({ ...acl, patternType }, true)),
+      .map(({ resourcePatternType: patternType = PatternType.LITERAL, ...acl }) => createAclCheck({ ...acl, patternType }, true)),
   deleteAcls: (_request, { filterResults }) =>
     filterResults
-      .flatMap(({ matchingAcls }) => matchingAcls.filter(isDone))
+      .flatMap(({ matchingAcls }) => matchingAcls.filter(isSuccess))
       .slice(-1)
-      .map((acl) => ofAcl(acl, false)),
-  alterClientQuotas: ({ entries }, answer) => (answer.entries.every(isDone) ? entries.map(ofQuota) : []),
+      .map((acl) => createAclCheck(acl, false)),
+  alterClientQuotas: ({ entries }, response) => (response.entries.every(isSuccess) ? entries.map(createQuotaCheck) : []),
   alterUserScramCredentials: ({ deletions, upsertions }, { results }) =>
-    results.every(isDone) ? [...deletions, ...upsertions].map(ofPassword) : [],
-  updateFeatures: ({ featureUpdates }, answer) =>
-    [answer, ...answer.results].every(isDone) ? featureUpdates.map(ofFeature) : [],
+    results.every(isSuccess) ? [...deletions, ...upsertions].map(createCredentialCheck) : [],
+  updateFeatures: ({ featureUpdates }, response) =>
+    [response, ...response.results].every(isSuccess) ? featureUpdates.map(createFeatureCheck) : [],
 };
 
-export const untilShown: AfterAnswer = async (kafka, name, request, answer) => {
-  const checks = 'validateOnly' in request && request.validateOnly ? [] : (CHECKS[name]?.(request, answer) ?? []);
+export const waitForPropagation: AfterAnswer = async (kafka, name, request, response) => {
+  const checks =
+    'validateOnly' in request && request.validateOnly ? [] : (CHECK_FACTORIES_BY_API[name]?.(request, response) ?? []);
   if (checks.length === 0) return;
-  const onBroker = async (nodeId: number): Promise<void> => {
-    const retries = new Retries(kafka, TIMEOUT_MS, FIRST_PAUSE_MS);
-    const ask: Ask = (api, draft) => kafka.broker(nodeId, api, draft);
-    for (const shows of checks) while (!(await shows(ask, nodeId, kafka)) && !retries.isOver) await retries.pause();
+  const waitForBroker = async (nodeId: number): Promise<void> => {
+    const retries = new Retries(kafka, TIMEOUT_MS, INITIAL_BACKOFF_MS);
+    const sendRequest: Ask = (api, checkRequest) => kafka.broker(nodeId, api, checkRequest);
+    for (const isChangeVisible of checks)
+      while (!(await isChangeVisible(sendRequest, nodeId, kafka)) && !retries.isOver) await retries.pause();
   };
-  const shown = kafka.brokerIds().then(
-    (nodeIds) => askEachBroker(nodeIds, onBroker),
+  const propagation = kafka.brokerIds().then(
+    (nodeIds) => askEachBroker(nodeIds, waitForBroker),
     () => undefined,
   );
-  await within(kafka.clock, TIMEOUT_MS, shown, undefined);
+  await within(kafka.clock, TIMEOUT_MS, propagation, undefined);
 };
 
-/** `countOf`: the least number of partitions, or 0 for a deleted topic. */
-function ofTopics(
+/** `getExpectedPartitionCount`: the least number of partitions, or 0 for a deleted topic. */
+function createTopicChecks(
   results: readonly { readonly name: string | null; readonly errorCode: number }[],
-  countOf: (topic: string | null) => number,
-): readonly Check[] {
-  const names = results.filter(isDone).map(({ name }) => ({ name }));
-  const isShown = ({ name, errorCode, partitions }: Answer<'metadata'>['topics'][number]): boolean =>
-    countOf(name) === 0
+  getExpectedPartitionCount: (topic: string | null) => number,
+): readonly PropagationCheck[] {
+  const names = results.filter(isSuccess).map(({ name }) => ({ name }));
+  const isTopicUpToDate = ({ name, errorCode, partitions }: Answer<'metadata'>['topics'][number]): boolean =>
+    getExpectedPartitionCount(name) === 0
       ? partitions.length === 0
-      : partitions.length >= countOf(name) || errorCode === ErrorCode.TOPIC_AUTHORIZATION_FAILED;
-  const check: Check = async (ask, nodeId, kafka) => {
-    const { topics } = await ask('metadata', { topics: names, allowAutoTopicCreation: false });
-    if (!topics.every(isShown)) return false;
-    const led = topics.flatMap(({ name, partitions }) =>
-      partitions.flatMap((one) => (one.leaderId === nodeId ? [{ topic: name ?? '', partition: one.partitionIndex }] : [])),
+      : partitions.length >= getExpectedPartitionCount(name) || errorCode === ErrorCode.TOPIC_AUTHORIZATION_FAILED;
+  const check: PropagationCheck = async (sendRequest, nodeId, kafka) => {
+    const { topics } = await sendRequest('metadata', { topics: names, allowAutoTopicCreation: false });
+    if (!topics.every(isTopicUpToDate)) return false;
+    const leaderPartitions = topics.flatMap(({ name, partitions }) =>
+      partitions.flatMap((partition) =>
+        partition.leaderId === nodeId ? [{ topic: name ?? '', partition: partition.partitionIndex }] : [],
+      ),
     );
     // This request waits until the broker has taken over its partitions.
-    await offsetsOfLeaders(kafka, led, () => nodeId, EARLIEST_TIMESTAMP, 'read_uncommitted');
+    await offsetsOfLeaders(kafka, leaderPartitions, () => nodeId, EARLIEST_TIMESTAMP, 'read_uncommitted');
     return true;
   };
   return names.length === 0 ? [] : [check];
 }
 
-type Item<List> = NonNullable<List> extends readonly (infer T)[] ? T : never;
+type ElementOf<List> = NonNullable<List> extends readonly (infer T)[] ? T : never;
 
-const ofConfigs =
-  ({ resourceType, resourceName, configs }: Item<Draft<'incrementalAlterConfigs'>['resources']>): Check =>
-  async (ask, nodeId) => {
-    const isOfOther = resourceType === ConfigResourceType.BROKER && !['', String(nodeId)].includes(resourceName);
-    if (isOfOther || resourceType === ConfigResourceType.BROKER_LOGGER) return true;
+const createConfigsCheck =
+  ({ resourceType, resourceName, configs }: ElementOf<Draft<'incrementalAlterConfigs'>['resources']>): PropagationCheck =>
+  async (sendRequest, nodeId) => {
+    const isForOtherBroker = resourceType === ConfigResourceType.BROKER && !['', String(nodeId)].includes(resourceName);
+    if (isForOtherBroker || resourceType === ConfigResourceType.BROKER_LOGGER) return true;
     const resources = [{ resourceType, resourceName, configurationKeys: configs.map(({ name }) => name) }];
-    const [found] = (await ask('describeConfigs', { resources })).results;
-    if (found?.errorCode !== ErrorCode.NONE) return true;
-    const source = sourceOf({ type: resourceType, name: resourceName });
+    const [result] = (await sendRequest('describeConfigs', { resources })).results;
+    if (result?.errorCode !== ErrorCode.NONE) return true;
+    const source = getDynamicConfigSource({ type: resourceType, name: resourceName });
     return configs.every(({ name, value, configOperation }) => {
-      const shown = found.configs.find((one) => one.name === name);
-      if (configOperation === ConfigOperation.DELETE) return shown?.configSource !== source;
+      const describedConfig = result.configs.find((config) => config.name === name);
+      if (configOperation === ConfigOperation.DELETE) return describedConfig?.configSource !== source;
       // Brokers describe no internal configs, and of the defaults for all brokers only those that are set.
-      if (shown === undefined) return resourceName !== '';
-      return shown.configSource === source && (shown.value === null || plainValue(shown.value) === plainValue(value ?? ''));
+      if (describedConfig === undefined) return resourceName !== '';
+      return (
+        describedConfig.configSource === source &&
+        (describedConfig.value === null || normalizeConfigValue(describedConfig.value) === normalizeConfigValue(value ?? ''))
+      );
     });
   };
 
 /** Brokers describe the parsed value: `0.50` as `0.5`, and `compact, delete` without the blank. */
-function plainValue(text: string): string | number {
-  const plain = text.replaceAll(/\s/g, '').toLowerCase();
-  return Number.isNaN(Number(plain)) ? plain : Number(plain);
+function normalizeConfigValue(text: string): string | number {
+  const normalizedText = text.replaceAll(/\s/g, '').toLowerCase();
+  return Number.isNaN(Number(normalizedText)) ? normalizedText : Number(normalizedText);
 }
 
-const ofAcl =
-  (acl: AclFilter, exists: boolean): Check =>
-  async (any) =>
-    (await aclsLike(acl, { any })).length > 0 === exists;
+const createAclCheck =
+  (acl: AclFilter, shouldExist: boolean): PropagationCheck =>
+  async (sendRequest) =>
+    (await listMatchingAcls(acl, { any: sendRequest })).length > 0 === shouldExist;
 
-const ofQuota =
-  ({ entity, ops }: Item<Draft<'alterClientQuotas'>['entries']>): Check =>
-  async (ask) => {
+const createQuotaCheck =
+  ({ entity, ops }: ElementOf<Draft<'alterClientQuotas'>['entries']>): PropagationCheck =>
+  async (sendRequest) => {
     const components = entity.map(({ entityType, entityName: match }) => ({
       entityType,
       match,
-      matchType: match === null ? QUOTA_MATCH.default : QUOTA_MATCH.exactly,
+      matchType: match === null ? QUOTA_MATCH_TYPE.default : QUOTA_MATCH_TYPE.exactly,
     }));
-    const answer = await ask('describeClientQuotas', { components, strict: true });
-    const shown = new Map(answer.entries?.[0]?.values.map(({ key, value }) => [key, value]));
-    return !isDone(answer) || ops.every(({ key, value, remove }) => shown.get(key) === (remove ? undefined : value));
+    const response = await sendRequest('describeClientQuotas', { components, strict: true });
+    const quotaValueByKey = new Map(response.entries?.[0]?.values.map(({ key, value }) => [key, value]));
+    return (
+      !isSuccess(response) || ops.every(({ key, value, remove }) => quotaValueByKey.get(key) === (remove ? undefined : value))
+    );
   };
 
 /** A deletion has no iterations. Brokers do not show which of two passwords with the same iterations they have. */
-const ofPassword =
-  ({ name = '', mechanism, iterations }: Partial<Item<Draft<'alterUserScramCredentials'>['upsertions']>>): Check =>
-  async (ask) => {
-    const answer = await ask('describeUserScramCredentials', { users: [{ name }] });
-    const shown = answer.results[0]?.credentialInfos.find((one) => one.mechanism === mechanism);
-    return !isDone(answer) || shown?.iterations === iterations;
+const createCredentialCheck =
+  ({
+    name = '',
+    mechanism,
+    iterations,
+  }: Partial<ElementOf<Draft<'alterUserScramCredentials'>['upsertions']>>): PropagationCheck =>
+  async (sendRequest) => {
+    const response = await sendRequest('describeUserScramCredentials', { users: [{ name }] });
+    const credential = response.results[0]?.credentialInfos.find((candidate) => candidate.mechanism === mechanism);
+    return !isSuccess(response) || credential?.iterations === iterations;
   };
 
-const ofFeature =
-  ({ feature, maxVersionLevel }: Item<Draft<'updateFeatures'>['featureUpdates']>): Check =>
-  async (ask) => {
-    const { finalizedFeatures } = await ask('apiVersions', CLIENT_SOFTWARE);
+const createFeatureCheck =
+  ({ feature, maxVersionLevel }: ElementOf<Draft<'updateFeatures'>['featureUpdates']>): PropagationCheck =>
+  async (sendRequest) => {
+    const { finalizedFeatures } = await sendRequest('apiVersions', CLIENT_SOFTWARE);
     return (finalizedFeatures.find(({ name }) => name === feature)?.maxVersionLevel ?? 0) === maxVersionLevel;
   };

@@ -1,18 +1,18 @@
 /** Creates and deletes topics, adds partitions and deletes records. */
 import { ConfigResourceType } from '../wire/config-resource.ts';
 import { Refusal } from '../wire/refusal.ts';
-import { describedConfigs } from './configs.ts';
+import { describeConfigs } from './configs.ts';
 import type { Kafka } from '../client/kafka.ts';
 import { missingPartition, topicOf } from '../client/metadata.ts';
 import { refuse } from '../client/refused.ts';
 import { formatPartitionName } from '../wire/topic-name.ts';
 
 const TIMEOUT_MS = 30_000;
-const DEFAULT = -1;
+const USE_BROKER_DEFAULT = -1;
 /** Release 2.4 added defaults to the request, and the numbers of partitions and replicas to the response. */
-const FIRST_WITH_DEFAULTS = 5;
+const FIRST_VERSION_WITH_DEFAULTS = 5;
 /** The codecs of DescribeConfigs begin with the version of release 1.1. */
-const FIRST_READABLE_CONFIGS = 1;
+const MIN_DESCRIBE_CONFIGS_VERSION = 1;
 
 export interface NewTopic {
   readonly name: string;
@@ -20,66 +20,72 @@ export interface NewTopic {
   readonly partitions?: number | undefined;
   readonly replicationFactor?: number | undefined;
   readonly configs?: Readonly<Record<string, string>> | undefined;
-  readonly assignments?: readonly Assignment[] | undefined;
+  readonly assignments?: readonly ReplicaAssignment[] | undefined;
 }
 
 /** The brokers of a partition, the preferred leader first. */
-interface Assignment {
+interface ReplicaAssignment {
   readonly partitionIndex: number;
   readonly brokerIds: readonly number[];
 }
 
 /** Creates all topics with one request. The response contains an error code for each topic. */
-export async function createTopics(wanted: readonly NewTopic[], kafka: Kafka) {
-  if (await kafka.takes('createTopics', FIRST_WITH_DEFAULTS)) return requestTopics(wanted, kafka);
-  const complete = await withDefaults(wanted, kafka);
-  const byName = new Map(complete.map((topic) => [topic.name, topic]));
-  return (await requestTopics(complete, kafka)).map((made) => {
-    const { assignments = [], partitions = assignments.length, replicationFactor } = byName.get(made.name) ?? {};
-    return { ...made, numPartitions: partitions, replicationFactor: replicationFactor ?? assignments[0]?.brokerIds.length ?? 0 };
+export async function createTopics(newTopics: readonly NewTopic[], kafka: Kafka) {
+  if (await kafka.takes('createTopics', FIRST_VERSION_WITH_DEFAULTS)) return sendCreateTopics(newTopics, kafka);
+  const topicsWithDefaults = await withDefaults(newTopics, kafka);
+  const topicsByName = new Map(topicsWithDefaults.map((topic) => [topic.name, topic]));
+  return (await sendCreateTopics(topicsWithDefaults, kafka)).map((result) => {
+    const { assignments = [], partitions = assignments.length, replicationFactor } = topicsByName.get(result.name) ?? {};
+    return {
+      ...result,
+      numPartitions: partitions,
+      replicationFactor: replicationFactor ?? assignments[0]?.brokerIds.length ?? 0,
+    };
   });
 }
 
 /** Adds the defaults of a broker to the topics that need them. */
-async function withDefaults(wanted: readonly NewTopic[], kafka: Kafka): Promise<readonly NewTopic[]> {
+async function withDefaults(newTopics: readonly NewTopic[], kafka: Kafka): Promise<readonly NewTopic[]> {
   const isComplete = ({ partitions, replicationFactor, assignments = [] }: NewTopic): boolean =>
     assignments.length > 0 || (partitions !== undefined && replicationFactor !== undefined);
-  if (wanted.every(isComplete)) return wanted;
-  if (!(await kafka.takes('describeConfigs', FIRST_READABLE_CONFIGS)))
+  if (newTopics.every(isComplete)) return newTopics;
+  if (!(await kafka.takes('describeConfigs', MIN_DESCRIBE_CONFIGS_VERSION)))
     throw new Refusal(
       'invalid',
       'This release of Kafka has no defaults for new topics; give the numbers of partitions and replicas',
     );
   const names = ['num.partitions', 'default.replication.factor'];
   const [nodeId] = await kafka.brokerIds();
-  const { errorCode, configs } = await describedConfigs({ type: ConfigResourceType.BROKER, name: String(nodeId) }, kafka, names);
+  const { errorCode, configs } = await describeConfigs({ type: ConfigResourceType.BROKER, name: String(nodeId) }, kafka, names);
   refuse('this release needs the numbers of partitions and replicas, and their defaults', 'cannot be read', errorCode);
-  const [partitions, replicas] = names.map((name) => Number(configs.find((one) => one.name === name)?.value ?? 1));
-  return wanted.map((topic) =>
+  const [partitions, replicas] = names.map((name) => Number(configs.find((config) => config.name === name)?.value ?? 1));
+  return newTopics.map((topic) =>
     isComplete(topic)
       ? topic
       : { ...topic, partitions: topic.partitions ?? partitions, replicationFactor: topic.replicationFactor ?? replicas },
   );
 }
 
-async function requestTopics(wanted: readonly NewTopic[], kafka: Kafka) {
-  const topics = wanted.map(({ name, partitions, replicationFactor = DEFAULT, configs = {}, assignments = [] }) => ({
-    name,
-    numPartitions: partitions ?? DEFAULT,
-    replicationFactor,
-    assignments,
-    configs: Object.entries(configs).map(([config, value]) => ({
-      name: config,
-      value,
-    })),
-  }));
+async function sendCreateTopics(newTopics: readonly NewTopic[], kafka: Kafka) {
+  const topics = newTopics.map(
+    ({ name, partitions, replicationFactor = USE_BROKER_DEFAULT, configs = {}, assignments = [] }) => ({
+      name,
+      numPartitions: partitions ?? USE_BROKER_DEFAULT,
+      replicationFactor,
+      assignments,
+      configs: Object.entries(configs).map(([config, value]) => ({
+        name: config,
+        value,
+      })),
+    }),
+  );
   return (await kafka.controller('createTopics', { topics, timeoutMs: TIMEOUT_MS, validateOnly: false })).topics;
 }
 
 export async function createTopic(topic: NewTopic, kafka: Kafka) {
-  const [made] = await createTopics([topic], kafka);
-  if (made === undefined) throw new Error(`the broker did not answer for topic ${topic.name}`);
-  const { name, topicId, errorCode, errorMessage, numPartitions: partitions, replicationFactor } = made;
+  const [result] = await createTopics([topic], kafka);
+  if (result === undefined) throw new Error(`the broker did not answer for topic ${topic.name}`);
+  const { name, topicId, errorCode, errorMessage, numPartitions: partitions, replicationFactor } = result;
   refuse(`topic ${name}`, 'was not created', errorCode, errorMessage);
   return { name, topicId, partitions, replicationFactor };
 }
@@ -98,38 +104,38 @@ export async function deleteTopic(name: string, kafka: Kafka): Promise<void> {
  * Adds partitions to topics. `count` is the new total number of partitions, not the number to add. The response contains an error
  * code for each topic.
  */
-export async function growTopics(
+export async function createPartitions(
   names: readonly string[],
   count: number,
   kafka: Kafka,
-  assignments: readonly Pick<Assignment, 'brokerIds'>[] = [],
+  assignments: readonly Pick<ReplicaAssignment, 'brokerIds'>[] = [],
 ) {
   const topics = names.map((name) => ({ name, count, assignments: assignments.length > 0 ? assignments : null }));
   return (await kafka.controller('createPartitions', { topics, timeoutMs: TIMEOUT_MS, validateOnly: false })).results;
 }
 
 export async function addPartitions(name: string, count: number, kafka: Kafka): Promise<void> {
-  for (const { errorCode, errorMessage } of await growTopics([name], count, kafka))
+  for (const { errorCode, errorMessage } of await createPartitions([name], count, kafka))
     refuse(`topic ${name}`, 'got no partitions', errorCode, errorMessage);
 }
 
-export interface RecordsBefore {
+export interface RecordsToDelete {
   readonly partition: number;
   /** -1 deletes all records. */
   readonly offset: number;
 }
 
 /** Deletes records in the partitions whose leaders are available. */
-export async function deleteRecords(name: string, offsets: readonly RecordsBefore[], kafka: Kafka) {
+export async function deleteRecords(name: string, offsets: readonly RecordsToDelete[], kafka: Kafka) {
   const { partitions } = await topicOf(kafka, name);
-  const leaders = new Map(partitions.map(({ partitionIndex, leaderId }) => [partitionIndex, leaderId]));
-  const missing = offsets.find(({ partition }) => !leaders.has(partition));
-  if (missing !== undefined) throw missingPartition(name, missing.partition, leaders.size);
-  const deleted = (await kafka.brokerIds()).map(async (leader) => {
-    const led = offsets.filter(({ partition }) => leaders.get(partition) === leader);
-    if (led.length === 0) return [];
-    const wanted = led.map(({ partition, offset }) => ({ partitionIndex: partition, offset }));
-    const request = { topics: [{ name, partitions: wanted }], timeoutMs: TIMEOUT_MS };
+  const leaderByPartition = new Map(partitions.map(({ partitionIndex, leaderId }) => [partitionIndex, leaderId]));
+  const unknownPartition = offsets.find(({ partition }) => !leaderByPartition.has(partition));
+  if (unknownPartition !== undefined) throw missingPartition(name, unknownPartition.partition, leaderByPartition.size);
+  const deletions = (await kafka.brokerIds()).map(async (leader) => {
+    const offsetsOnLeader = offsets.filter(({ partition }) => leaderByPartition.get(partition) === leader);
+    if (offsetsOnLeader.length === 0) return [];
+    const partitionRequests = offsetsOnLeader.map(({ partition, offset }) => ({ partitionIndex: partition, offset }));
+    const request = { topics: [{ name, partitions: partitionRequests }], timeoutMs: TIMEOUT_MS };
     const { topics } = await kafka.broker(leader, 'deleteRecords', request, { awaitsLeader: true });
     return topics.flatMap((topic) =>
       topic.partitions.map(({ partitionIndex: partition, errorCode, lowWatermark }) => {
@@ -138,5 +144,5 @@ export async function deleteRecords(name: string, offsets: readonly RecordsBefor
       }),
     );
   });
-  return (await Promise.all(deleted)).flat();
+  return (await Promise.all(deletions)).flat();
 }

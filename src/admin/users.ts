@@ -5,11 +5,11 @@ import { ErrorCode } from '../wire/generated/errors.ts';
 import type { Kafka } from '../client/kafka.ts';
 import { refuse } from '../client/refused.ts';
 
-export const MECHANISMS = ['SCRAM-SHA-256', 'SCRAM-SHA-512'] as const;
-type Mechanism = (typeof MECHANISMS)[number];
+export const SCRAM_MECHANISM_NAMES = ['SCRAM-SHA-256', 'SCRAM-SHA-512'] as const;
+type Mechanism = (typeof SCRAM_MECHANISM_NAMES)[number];
 
 /** `id` is Kafka's id of the mechanism. */
-export const SCRAM = {
+export const SCRAM_PARAMETERS_BY_MECHANISM = {
   'SCRAM-SHA-256': { id: 1, hash: 'sha256', bytes: 32 },
   'SCRAM-SHA-512': { id: 2, hash: 'sha512', bytes: 64 },
 } as const;
@@ -17,18 +17,18 @@ export const SALT_BYTES = 26;
 export const DEFAULT_ITERATIONS = 4096;
 export const DEFAULT_MECHANISM: Mechanism = 'SCRAM-SHA-256';
 
-const derive = promisify(pbkdf2);
+const deriveKey = promisify(pbkdf2);
 
 /** Returns the given users, or all users if `names` is undefined. Omits users without a password. */
-export async function usersOf(kafka: Kafka, names?: readonly string[]) {
-  const wanted = names?.map((name) => ({ name })) ?? null;
-  const { errorCode, errorMessage, results } = await kafka.any('describeUserScramCredentials', { users: wanted });
+export async function listScramUsers(kafka: Kafka, names?: readonly string[]) {
+  const requestedUsers = names?.map((name) => ({ name })) ?? null;
+  const { errorCode, errorMessage, results } = await kafka.any('describeUserScramCredentials', { users: requestedUsers });
   refuse('users', 'cannot be listed', errorCode, errorMessage);
-  const found = results.filter((one) => one.errorCode !== ErrorCode.RESOURCE_NOT_FOUND);
-  const users = found.map(({ user, credentialInfos }) => ({
+  const existingUsers = results.filter((result) => result.errorCode !== ErrorCode.RESOURCE_NOT_FOUND);
+  const users = existingUsers.map(({ user, credentialInfos }) => ({
     name: user,
     mechanisms: credentialInfos.flatMap(({ mechanism: id, iterations }) => {
-      const mechanism = MECHANISMS.find((one) => SCRAM[one].id === id);
+      const mechanism = SCRAM_MECHANISM_NAMES.find((mechanismName) => SCRAM_PARAMETERS_BY_MECHANISM[mechanismName].id === id);
       return mechanism === undefined ? [] : [{ mechanism, iterations }];
     }),
   }));
@@ -42,32 +42,32 @@ interface NewPassword {
 }
 
 interface PasswordChanges {
-  readonly deleted?: readonly Mechanism[];
+  readonly deletedMechanisms?: readonly Mechanism[];
   readonly passwords?: readonly NewPassword[];
 }
 
 /** Deletes and sets passwords of a user in one request, so that an error leaves the user with the old ones. */
 export async function alterPasswords(
   name: string,
-  { deleted = [], passwords = [] }: PasswordChanges,
+  { deletedMechanisms = [], passwords = [] }: PasswordChanges,
   kafka: Kafka,
-  undone = 'keeps the old passwords',
+  failureText = 'keeps the old passwords',
 ): Promise<void> {
-  const deletions = deleted.map((mechanism) => ({ name, mechanism: SCRAM[mechanism].id }));
+  const deletions = deletedMechanisms.map((mechanism) => ({ name, mechanism: SCRAM_PARAMETERS_BY_MECHANISM[mechanism].id }));
   const upsertions = await Promise.all(
     passwords.map(async ({ password, mechanism = DEFAULT_MECHANISM, iterations = DEFAULT_ITERATIONS }) => {
-      const { id, hash, bytes } = SCRAM[mechanism];
+      const { id, hash, bytes } = SCRAM_PARAMETERS_BY_MECHANISM[mechanism];
       const salt = kafka.random.bytes(SALT_BYTES);
-      const saltedPassword = await derive(password, salt, iterations, bytes, hash);
+      const saltedPassword = await deriveKey(password, salt, iterations, bytes, hash);
       return { name, mechanism: id, iterations, salt, saltedPassword };
     }),
   );
   const { results } = await kafka.controller('alterUserScramCredentials', { deletions, upsertions });
-  for (const { errorCode, errorMessage } of results) refuse(`user ${name}`, undone, errorCode, errorMessage);
+  for (const { errorCode, errorMessage } of results) refuse(`user ${name}`, failureText, errorCode, errorMessage);
 }
 
 export const setPassword = ({ name, ...password }: NewPassword & { readonly name: string }, kafka: Kafka): Promise<void> =>
   alterPasswords(name, { passwords: [password] }, kafka, 'did not get the password');
 
 export const deletePassword = (name: string, mechanism: Mechanism, kafka: Kafka): Promise<void> =>
-  alterPasswords(name, { deleted: [mechanism] }, kafka, `still has the password for ${mechanism}`);
+  alterPasswords(name, { deletedMechanisms: [mechanism] }, kafka, `still has the password for ${mechanism}`);

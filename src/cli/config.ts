@@ -1,5 +1,5 @@
 /** `blumfeld config`: shows and changes configs of topics, brokers and groups in any Kafka cluster. */
-import { alterConfigs, type ConfigChanges, describedConfigs } from '../admin/configs.ts';
+import { alterConfigs, type ConfigChanges, describeConfigs } from '../admin/configs.ts';
 import type { Kafka } from '../client/kafka.ts';
 import { refuse } from '../client/refused.ts';
 import { ConfigResourceType, ConfigSource } from '../wire/config-resource.ts';
@@ -59,7 +59,7 @@ async function describe(
   isAll: boolean,
 ): Promise<void> {
   const owner = { type: resource.resourceType, name: resource.name };
-  const found = await describedConfigs(owner, client, names.length > 0 ? names : null);
+  const found = await describeConfigs(owner, client, names.length > 0 ? names : null);
   refuse(titleOf(resource), 'was not described', found.errorCode, found.errorMessage);
   const rows = found.configs
     .filter(({ configSource }) => isAll || names.length > 0 || configSource !== ConfigSource.DEFAULT_CONFIG)

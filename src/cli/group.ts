@@ -1,7 +1,7 @@
 /** `blumfeld group`: lists, describes and deletes groups in any Kafka cluster, and resets their offsets. */
 import { counted } from '../basics/plural.ts';
-import { committedIn, deleteGroup, moveOffsets, newOffsets } from '../admin/group-changes.ts';
-import { findGroup, groupDescription, listedGroups, offsetsOf } from '../admin/groups.ts';
+import { selectCommittedOffsets, deleteGroup, alterGroupOffsets, computeResetOffsets } from '../admin/group-changes.ts';
+import { findGroup, describeGroupWithOffsets, listGroups, fetchGroupOffsets } from '../admin/groups.ts';
 import { ErrorCode } from '../wire/generated/errors.ts';
 import { Refusal } from '../wire/refusal.ts';
 import { NodeClock } from '../world/node-clock.ts';
@@ -35,7 +35,7 @@ export const GROUP = clientCommand({
 });
 
 async function list({ client, out, isJson }: Session): Promise<void> {
-  const groups = await listedGroups(client);
+  const groups = await listGroups(client);
   if (isJson)
     for (const { groupId: group, type, state, protocolType: protocol } of groups)
       await out.json({ group, type, state, protocol });
@@ -48,7 +48,7 @@ async function list({ client, out, isJson }: Session): Promise<void> {
 
 async function describe({ client, out, isJson }: Session, names: readonly string[]): Promise<void> {
   for (const name of names) {
-    const { groupId: group, type, state, protocol: assignor, members, offsets } = await groupDescription(name, client);
+    const { groupId: group, type, state, protocol: assignor, members, offsets } = await describeGroupWithOffsets(name, client);
     const partitions = offsets.map(({ topic, partition, committedOffset, endOffset: end, lag, memberId }) => {
       const { clientId = null, clientHost: host = null } = members.find((one) => one.memberId === memberId) ?? {};
       return { topic, partition, offset: committedOffset < 0 ? null : committedOffset, end, lag, clientId, host };
@@ -78,11 +78,11 @@ function reset(values: Values<typeof FLAGS>, names: readonly string[]): Action {
   const topics = values.topic.map(partitionsIn);
   return async ({ client, out, isJson }) => {
     const found = { groupId: group, type: (await findGroup(group, client))?.type };
-    const committed = await offsetsOf(found, client);
-    const wanted = topics.length === 0 ? committed : await committedIn(topics, committed, client);
-    const offsets = await newOffsets(wanted, position, client);
+    const committed = await fetchGroupOffsets(found, client);
+    const wanted = topics.length === 0 ? committed : await selectCommittedOffsets(topics, committed, client);
+    const offsets = await computeResetOffsets(wanted, position, client);
     if (offsets.length === 0) throw new Failure(`Group ${group} has no offsets; name a topic with --topic`, EXIT.missing);
-    if (!values['dry-run']) await whileEmpty(group, 'its offsets are moved', moveOffsets(found, offsets, client));
+    if (!values['dry-run']) await whileEmpty(group, 'its offsets are moved', alterGroupOffsets(found, offsets, client));
     if (isJson)
       for (const { topic, partition, newOffset: offset } of offsets) await out.json({ group, topic, partition, offset });
     else

@@ -1,5 +1,5 @@
 /** `blumfeld topic`: lists, creates, describes and deletes topics in any Kafka cluster. */
-import { describedConfigs } from '../admin/configs.ts';
+import { describeConfigs } from '../admin/configs.ts';
 import { findLostReplicas } from '../admin/lost-replicas.ts';
 import { type Topic, topicsOf } from '../client/metadata.ts';
 import { offsetsAt, placeOf } from '../client/partition-offsets.ts';
@@ -140,7 +140,7 @@ async function partitionRows({ client }: Session, { name: topic, partitions }: T
 
 /** Configs that were set for the topic itself. */
 async function ownConfigs({ client }: Session, name: string): Promise<Record<string, string | null>> {
-  const { configs } = await describedConfigs({ type: ConfigResourceType.TOPIC, name }, client);
+  const { configs } = await describeConfigs({ type: ConfigResourceType.TOPIC, name }, client);
   const own = configs.filter(({ configSource }) => configSource === ConfigSource.DYNAMIC_TOPIC_CONFIG);
   return Object.fromEntries(own.map((config) => [config.name, config.value]));
 }

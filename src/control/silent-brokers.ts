@@ -1,5 +1,5 @@
 /** Sends requests to a cluster, and gives up on brokers and controllers that stay silent. */
-import { askForSignOfLife } from '../admin/cluster-state.ts';
+import { pingBroker } from '../admin/cluster-state.ts';
 import { getOrAdd } from '../basics/map-entries.ts';
 import type { Answer, Draft, Kafka, RequestOptions } from '../client/kafka.ts';
 import type { ApiName } from '../wire/generated/apis.ts';
@@ -29,7 +29,7 @@ const silence = (what: string, verb = 'does'): Refusal =>
 export function withSilenceTimeout(kafka: Kafka, owner: object, timeout: SilenceTimeout | undefined): Kafka {
   if (timeout === undefined) return kafka;
   const shared = getOrAdd(sharedByOwner, owner, (): Shared => ({ signs: new Questions(), quorum: new Questions() }));
-  const signOf = (nodeId: number) => shared.signs.ask(nodeId, timeout, () => askForSignOfLife(nodeId, kafka));
+  const signOf = (nodeId: number) => shared.signs.ask(nodeId, timeout, () => pingBroker(nodeId, kafka));
   const isSilent = async (nodeId: number): Promise<boolean> => (await signOf(nodeId)) === undefined;
 
   const respondingId = async (): Promise<number> => {

@@ -1,5 +1,5 @@
 /** Looks at a cluster without changing it, and with few expensive requests. */
-import { hasGroups, missingGroup } from '../admin/groups.ts';
+import { hasGroups, createMissingGroupError } from '../admin/groups.ts';
 import type { Answer, Ask, Draft, Kafka, ReadRate } from '../client/kafka.ts';
 import type { ApiName } from '../wire/generated/apis.ts';
 import { OFFSETS_TOPIC } from '../wire/topic-name.ts';
@@ -43,7 +43,7 @@ export function carefully(kafka: Kafka, readRate: ReadRate): { readonly careful:
     broker: (nodeId, name, request, options) => kafka.broker(nodeId, name, request, options),
     coordinator: async (groupId, name, request, options) => {
       hasCoordinators ||= (await hasGroups(kafka)) || (await hasOffsetsTopic(kafka));
-      if (!hasCoordinators) throw missingGroup(groupId);
+      if (!hasCoordinators) throw createMissingGroupError(groupId);
       return kafka.coordinator(groupId, name, request, options);
     },
     brokerIds: () => kafka.brokerIds(),

@@ -7,7 +7,7 @@ import type { Kafka } from '../client/kafka.ts';
 import { type Topic, topicsOf } from '../client/metadata.ts';
 import { offsetsOfLeaders, placeOf, type TopicPartition } from '../client/partition-offsets.ts';
 import { refuse } from '../client/refused.ts';
-import { replicaSizes } from '../admin/replica-sizes.ts';
+import { fetchReplicaSizes } from '../admin/replica-sizes.ts';
 import { type ConfigLayers, configLayers, type ConfigsByResource } from '../config/sources.ts';
 import { topicConfigValue } from '../config/topic-configs.ts';
 import { ConfigResourceType, ConfigSource } from '../wire/config-resource.ts';
@@ -82,9 +82,9 @@ function replicasOf(led: readonly Led[], topics: readonly Topic[], kafka: Kafka)
       offsetsOfLeaders(kafka, led, ({ leader }) => leader, timestamp, 'read_uncommitted'),
     );
   };
-  let sizes: ReturnType<typeof replicaSizes> | undefined;
+  let sizes: ReturnType<typeof fetchReplicaSizes> | undefined;
   const sizeOf = async (one: Led): Promise<number> => {
-    sizes ??= replicaSizes(kafka, topics);
+    sizes ??= fetchReplicaSizes(kafka, topics);
     return (await sizes).get(one.leader)?.get(placeOf(one)) ?? unreported(one, 'size');
   };
   return { offsetsAt, sizeOf };

@@ -1,6 +1,6 @@
 /** Expels members of groups and starts rebalances. */
-import { describedGroups, type Group, type Member } from '../admin/group-kinds.ts';
-import { findGroup, listedGroups, missingGroup } from '../admin/groups.ts';
+import { describeGroups, type GroupDescription, type GroupMemberDescription } from '../admin/group-kinds.ts';
+import { findGroup, listGroups, createMissingGroupError } from '../admin/groups.ts';
 import type { Ask } from '../client/kafka.ts';
 import { createInProcessClient } from './own-broker.ts';
 import { refuse } from '../client/refused.ts';
@@ -19,7 +19,7 @@ export async function expelMembers(
   memberSelector?: string,
 ): Promise<readonly string[]> {
   const group = await getGroupOrThrow(runningBroker, groupId);
-  const matchesSelector = (member: Member): boolean =>
+  const matchesSelector = (member: GroupMemberDescription): boolean =>
     [member.memberId, member.groupInstanceId, member.clientId].includes(memberSelector ?? member.memberId);
   const members = group.members.filter(matchesSelector);
   if (members.length === 0 && memberSelector !== undefined) {
@@ -37,9 +37,9 @@ export async function triggerRebalance(runningBroker: RunningBroker, groupId: st
   return members.length;
 }
 
-async function getGroupOrThrow(runningBroker: RunningBroker, groupId: string): Promise<Group> {
+async function getGroupOrThrow(runningBroker: RunningBroker, groupId: string): Promise<GroupDescription> {
   const group = await findGroup(groupId, createInProcessClient(runningBroker));
-  if (group === undefined) throw missingGroup(groupId);
+  if (group === undefined) throw createMissingGroupError(groupId);
   return group;
 }
 
@@ -51,7 +51,7 @@ export async function removeAllGroupMembers(runningBroker: RunningBroker): Promi
   await waitForCoordinatorsToLoad(runningBroker);
   if (!runningBroker.services.groups.topic.exists) return;
   const kafka = createInProcessClient(runningBroker);
-  for (const group of await describedGroups(await listedGroups(kafka), kafka, kafka.any))
+  for (const group of await describeGroups(await listGroups(kafka), kafka, kafka.any))
     await sendLeaveRequests(group, group.members, kafka.any);
 }
 
@@ -61,7 +61,11 @@ export async function waitForCoordinatorsToLoad({ services: { clock, groups, tra
   while (isLoading()) await endOfTurn(clock);
 }
 
-async function sendLeaveRequests({ groupId, type }: Group, members: readonly Member[], sendRequest: Ask): Promise<void> {
+async function sendLeaveRequests(
+  { groupId, type }: GroupDescription,
+  members: readonly GroupMemberDescription[],
+  sendRequest: Ask,
+): Promise<void> {
   const classicMembers = members.filter(({ isClassic = type === 'classic' }) => isClassic);
   if (classicMembers.length > 0) await sendRequest('leaveGroup', { groupId, members: classicMembers });
   for (const { memberId, groupInstanceId: instanceId, isClassic = type === 'classic' } of members) {

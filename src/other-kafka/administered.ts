@@ -1,8 +1,8 @@
 /** Undoes what tests have done to the quotas, ACLs, users and dynamic configs of another Kafka. */
-import { aclsLike, aclsOf, createAcls, deleteAclsLike } from '../admin/acls.ts';
-import { alterConfigs, type ConfigChanges, type ConfigOwner, describedConfigs } from '../admin/configs.ts';
-import { changeQuota, quotasOf } from '../admin/quotas.ts';
-import { deletePassword, usersOf } from '../admin/users.ts';
+import { listMatchingAcls, listAcls, createAcls, deleteMatchingAcls } from '../admin/acls.ts';
+import { alterConfigs, type ConfigChanges, type ConfigResource, describeConfigs } from '../admin/configs.ts';
+import { changeQuota, listQuotas } from '../admin/quotas.ts';
+import { deletePassword, listScramUsers } from '../admin/users.ts';
 import type { Kafka } from '../client/kafka.ts';
 import { refuse } from '../client/refused.ts';
 import { ConfigResourceType, ConfigSource } from '../wire/config-resource.ts';
@@ -32,7 +32,7 @@ export async function restoreAdministered(before: Administered, kafka: Kafka): P
 }
 
 async function quotaItems(kafka: Kafka): Promise<readonly Item[]> {
-  const quotas = (await quotasOf(kafka)).filter(({ entity }) => entity.clientId?.startsWith(NOTE_PREFIX) !== true);
+  const quotas = (await listQuotas(kafka)).filter(({ entity }) => entity.clientId?.startsWith(NOTE_PREFIX) !== true);
   return quotas.flatMap(({ entity, values }) =>
     Object.entries(values).map(([name, value]) => ({
       key: JSON.stringify(['quota', entity, name]),
@@ -44,17 +44,17 @@ async function quotaItems(kafka: Kafka): Promise<readonly Item[]> {
 }
 
 async function aclItems(kafka: Kafka): Promise<readonly Item[]> {
-  if ((await aclsOf(kafka)) === undefined) return [];
-  return (await aclsLike({}, kafka)).map((acl) => ({
+  if ((await listAcls(kafka)) === undefined) return [];
+  return (await listMatchingAcls({}, kafka)).map((acl) => ({
     key: JSON.stringify(['acl', acl]),
-    remove: async () => void (await deleteAclsLike([acl], kafka)),
+    remove: async () => void (await deleteMatchingAcls([acl], kafka)),
     restore: () => createAcls([acl], kafka),
   }));
 }
 
 async function userItems(kafka: Kafka): Promise<readonly Item[]> {
   if (!(await kafka.takes('describeUserScramCredentials'))) return [];
-  return (await usersOf(kafka)).flatMap(({ name, mechanisms }) =>
+  return (await listScramUsers(kafka)).flatMap(({ name, mechanisms }) =>
     mechanisms.map(({ mechanism }) => ({
       key: JSON.stringify(['user', name, mechanism]),
       remove: () => deletePassword(name, mechanism, kafka),
@@ -76,13 +76,13 @@ async function configItems(kafka: Kafka): Promise<readonly Item[]> {
   return lists.flat();
 }
 
-async function configsOf(owner: ConfigOwner, source: number, kafka: Kafka): Promise<readonly Item[]> {
+async function configsOf(owner: ConfigResource, source: number, kafka: Kafka): Promise<readonly Item[]> {
   const what = `configs of ${owner.name === '' ? 'the brokers' : owner.name}`;
   const alter = async (changes: ConfigChanges): Promise<void> => {
     const { errorCode, errorMessage } = await alterConfigs(owner, changes, kafka);
     refuse(what, 'were not reset', errorCode, errorMessage);
   };
-  const { errorCode, errorMessage, configs } = await describedConfigs(owner, kafka);
+  const { errorCode, errorMessage, configs } = await describeConfigs(owner, kafka);
   refuse(what, 'cannot be read', errorCode, errorMessage);
   return configs
     .filter(({ configSource }) => configSource === source)

@@ -1,7 +1,7 @@
 /** `clear` for another Kafka. It deletes nothing if Kafka would refuse a part of the work. */
-import { describedConfigs } from '../admin/configs.ts';
-import { moveOffsets } from '../admin/group-changes.ts';
-import { findGroup, lagIn, listedGroups, progressOf } from '../admin/groups.ts';
+import { describeConfigs } from '../admin/configs.ts';
+import { alterGroupOffsets } from '../admin/group-changes.ts';
+import { findGroup, sumLag, listGroups, fetchGroupProgress } from '../admin/groups.ts';
 import { deleteRecords } from '../admin/topic-changes.ts';
 import type { Kafka } from '../client/kafka.ts';
 import { byTopic, placeOf, type TopicPartition } from '../client/partition-offsets.ts';
@@ -24,7 +24,7 @@ const COMMIT_MS = 7000;
 
 /** Returns the sum of the new start offsets of each topic. */
 export async function clearIn(kafka: Kafka): Promise<ReadonlyMap<string, number>> {
-  const groupIds = (await listedGroups(kafka)).map(({ groupId }) => groupId);
+  const groupIds = (await listGroups(kafka)).map(({ groupId }) => groupId);
   const cleared = new Set((await endsIn(kafka)).map(placeOf));
   await Promise.all(groupIds.map((groupId) => caughtUp(groupId, cleared, kafka)));
   // The consumers may have written records meanwhile.
@@ -38,7 +38,7 @@ export async function clearIn(kafka: Kafka): Promise<ReadonlyMap<string, number>
 
 async function endsIn(kafka: Kafka): Promise<readonly End[]> {
   const lists = (await topicsOfTests(kafka)).map(async ({ name: topic }): Promise<readonly End[]> => {
-    const { errorCode, configs } = await describedConfigs({ type: ConfigResourceType.TOPIC, name: topic }, kafka, [
+    const { errorCode, configs } = await describeConfigs({ type: ConfigResourceType.TOPIC, name: topic }, kafka, [
       'cleanup.policy',
     ]);
     refuse(`configs of topic ${topic}`, 'cannot be read', errorCode);
@@ -63,8 +63,8 @@ async function caughtUp(groupId: string, cleared: ReadonlySet<string>, kafka: Ka
   for (const retries = new Retries(kafka, COMMIT_MS, POLL_MS); ; await retries.pause()) {
     const group = await findGroup(groupId, kafka);
     if (group === undefined || group.members.length === 0) return;
-    const progress = (await progressOf(group, kafka, 'read_committed')).filter((one) => cleared.has(placeOf(one)));
-    if (lagIn(await unreadBy(group, progress, kafka)) === 0) return;
+    const progress = (await fetchGroupProgress(group, kafka, 'read_committed')).filter((one) => cleared.has(placeOf(one)));
+    if (sumLag(await unreadBy(group, progress, kafka)) === 0) return;
     if (retries.isOver)
       throw new NeedsBlumfeld(
         `clearing records that the group ${groupId} has not committed`,
@@ -77,9 +77,9 @@ async function caughtUp(groupId: string, cleared: ReadonlySet<string>, kafka: Ka
 async function moveEmptyGroup(groupId: string, ends: ReadonlyMap<string, number>, kafka: Kafka): Promise<void> {
   const group = await findGroup(groupId, kafka);
   if (group === undefined || group.members.length > 0) return;
-  const behind = (await progressOf(group, kafka)).flatMap((one) => {
+  const behind = (await fetchGroupProgress(group, kafka)).flatMap((one) => {
     const newOffset = ends.get(placeOf(one));
     return newOffset !== undefined && one.committedOffset < newOffset ? [{ ...one, newOffset }] : [];
   });
-  await moveOffsets(group, behind, kafka);
+  await alterGroupOffsets(group, behind, kafka);
 }

@@ -1,6 +1,6 @@
 /** Lists the topics and groups of another Kafka, with facts that change whenever a client writes to them. */
-import { describedConfigs } from '../admin/configs.ts';
-import { listedGroups, offsetsOf } from '../admin/groups.ts';
+import { describeConfigs } from '../admin/configs.ts';
+import { listGroups, fetchGroupOffsets } from '../admin/groups.ts';
 import { counted } from '../basics/plural.ts';
 import type { Kafka } from '../client/kafka.ts';
 import type { Topic } from '../client/metadata.ts';
@@ -58,7 +58,7 @@ async function topicsIn(kafka: Kafka): Promise<readonly Content[]> {
 
 async function hasDefaultPartitions({ partitions }: Topic, kafka: Kafka): Promise<boolean> {
   const leader = { type: ConfigResourceType.BROKER, name: String(partitions[0]?.leaderId) };
-  const { configs } = await describedConfigs(leader, kafka, ['num.partitions']);
+  const { configs } = await describeConfigs(leader, kafka, ['num.partitions']);
   return configs[0]?.value === String(partitions.length);
 }
 
@@ -84,9 +84,9 @@ async function ownConfigsOfAll(names: readonly string[], kafka: Kafka) {
 }
 
 async function groupsIn(kafka: Kafka): Promise<readonly Content[]> {
-  const groups = (await listedGroups(kafka)).map(async (group): Promise<Content> => {
+  const groups = (await listGroups(kafka)).map(async (group): Promise<Content> => {
     const name = `group ${group.groupId}`;
-    const offsets = (await offsetsOf(group, kafka)).filter(({ committedOffset }) => committedOffset >= 0);
+    const offsets = (await fetchGroupOffsets(group, kafka)).filter(({ committedOffset }) => committedOffset >= 0);
     return {
       name,
       inWords: offsets.length === 0 ? `the ${name} (no offsets)` : `the offsets of the ${name}`,

@@ -1,7 +1,7 @@
 /** Removes the transactions, topics and groups of another Kafka, while clients may still be using them. */
 import { deleteGroup } from '../admin/group-changes.ts';
-import type { Group, GroupType, Member } from '../admin/group-kinds.ts';
-import { findGroup, listedGroups } from '../admin/groups.ts';
+import type { GroupDescription, GroupType, GroupMemberDescription } from '../admin/group-kinds.ts';
+import { findGroup, listGroups } from '../admin/groups.ts';
 import { createTopics, deleteTopics, type NewTopic } from '../admin/topic-changes.ts';
 import { abortTransaction } from '../admin/transactions.ts';
 import { sleep } from '../basics/sleep.ts';
@@ -88,7 +88,7 @@ async function removeTopics(names: readonly string[], kafka: Kafka): Promise<voi
 
 /** Returns the groups that had members. Those that still run create their group anew. Default: groups of all types. */
 async function removeGroups(kafka: Kafka, type?: GroupType): Promise<readonly string[]> {
-  const listed = await new Retries(kafka, TIMEOUT_MS).run(() => listedGroups(kafka));
+  const listed = await new Retries(kafka, TIMEOUT_MS).run(() => listGroups(kafka));
   const groupIds = listed.filter((group) => type === undefined || group.type === type).map(({ groupId }) => groupId);
   const hadMembers = await Promise.all(groupIds.map((groupId) => removeGroup(groupId, kafka)));
   return groupIds.filter((_, index) => hadMembers[index]);
@@ -114,8 +114,8 @@ async function removeGroup(groupId: string, kafka: Kafka): Promise<boolean> {
 
 /** Leaves in the name of the member. The deletion of the group shows whether this has worked. */
 function removeMember(
-  { groupId, type }: Group,
-  { memberId, groupInstanceId, isClassic }: Member,
+  { groupId, type }: GroupDescription,
+  { memberId, groupInstanceId, isClassic }: GroupMemberDescription,
   kafka: Kafka,
 ): Promise<unknown> {
   const leaving = { groupId, memberId, memberEpoch: LEAVE_GROUP_MEMBER_EPOCH };

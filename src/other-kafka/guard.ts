@@ -4,7 +4,7 @@
  * test, so `inventory.ts` examines them once the fixture has the lock.
  */
 import { shownText } from '../basics/control-characters.ts';
-import { aclsOf } from '../admin/acls.ts';
+import { listAcls } from '../admin/acls.ts';
 import { hostAndPort } from '../basics/host-and-port.ts';
 import { counted } from '../basics/plural.ts';
 import { messageOf } from '../basics/thrown.ts';
@@ -93,7 +93,7 @@ async function seenAt(address: Address, connect: Connect): Promise<Seen> {
       refuse(`groups of ${hostAndPort(address)}`, 'cannot be listed', answer.errorCode);
       return answer.groups.map(({ groupId }) => groupId);
     });
-    const acls = (await aclsOf(kafka)) ?? [];
+    const acls = (await listAcls(kafka)) ?? [];
     // Read last, because another fixture may mark the cluster and then create topics.
     const notes = await notesOf(kafka);
     const isMarked = notes.has(markOf(clusterId ?? '')) || notes.has(oldMarkOf(clusterId ?? ''));

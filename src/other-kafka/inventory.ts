@@ -8,7 +8,7 @@
  * A note that is late or missing leads to a refusal, and never to a deletion.
  */
 import { createHash } from 'node:crypto';
-import { aclsOf } from '../admin/acls.ts';
+import { listAcls } from '../admin/acls.ts';
 import type { Kafka } from '../client/kafka.ts';
 import { Retries } from '../client/retries.ts';
 import { SettingsError } from '../config/settings-error.ts';
@@ -59,7 +59,7 @@ export class Inventory {
     const contents = await new Retries(kafka, TIMEOUT_MS).run(() => contentsOf(kafka));
     const foreign = await inventory.#foreignAmong(contents);
     const reasons = foreign.length === 0 ? [] : [`${listed(foreign)}, which the fixtures cannot attribute to a test`];
-    if (((await aclsOf(kafka)) ?? []).length > 0) reasons.push(HIDING_ACLS);
+    if (((await listAcls(kafka)) ?? []).length > 0) reasons.push(HIDING_ACLS);
     if (reasons.length > 0)
       throw new SettingsError(
         `BLUMFELD_KAFKA leads to ${address}, which is not a throwaway cluster: it has ${reasons.join(', and ')}. ` +

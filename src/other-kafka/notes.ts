@@ -2,7 +2,7 @@
  * Notes that fixtures leave for each other in a cluster. A note is the quota of a client id that no client has. Tests do not see
  * it as a topic or group, and each broker applies the changes of all notes in the same order.
  */
-import { changeQuota, quotasLike } from '../admin/quotas.ts';
+import { changeQuota, listMatchingQuotas } from '../admin/quotas.ts';
 import type { Answer, Ask, Kafka } from '../client/kafka.ts';
 
 /** Whole numbers above 0. */
@@ -20,7 +20,7 @@ const HEARTBEAT_QUOTA = 'consumer_byte_rate';
 /** Without `nodeId`, asks any broker. */
 export async function notesOf(kafka: Kafka, nodeId?: number): Promise<Notes> {
   const asked: Kafka = nodeId === undefined ? kafka : sendingTo(kafka, nodeId);
-  const quotas = await quotasLike({ clientId: undefined }, asked);
+  const quotas = await listMatchingQuotas({ clientId: undefined }, asked);
   return new Map(
     quotas.flatMap(({ entity: { clientId }, values }) =>
       clientId?.startsWith(NOTE_PREFIX) === true

@@ -2,8 +2,8 @@
  * The data with which each test of a JUnit class begins, such as that of its `@BeforeAll` methods. Blumfeld takes a snapshot of
  * it. Another Kafka gets the topics, records and committed offsets again after a reset.
  */
-import { moveOffsets, type NewOffset } from '../admin/group-changes.ts';
-import { listedGroups, offsetsOf } from '../admin/groups.ts';
+import { alterGroupOffsets, type NewOffset } from '../admin/group-changes.ts';
+import { listGroups, fetchGroupOffsets } from '../admin/groups.ts';
 import type { NewTopic } from '../admin/topic-changes.ts';
 import type { Kafka } from '../client/kafka.ts';
 import { topicOf } from '../client/metadata.ts';
@@ -52,8 +52,8 @@ export async function seedIn(kafka: Kafka): Promise<Seed> {
       if (count < to && name !== SCHEMAS_TOPIC) obstacle = `${name} had transactions or deleted records before the first test`;
     }
   }
-  const groups = (await listedGroups(kafka)).map(async (group) => {
-    const committed = (await offsetsOf(group, kafka)).filter(({ committedOffset }) => committedOffset >= 0);
+  const groups = (await listGroups(kafka)).map(async (group) => {
+    const committed = (await fetchGroupOffsets(group, kafka)).filter(({ committedOffset }) => committedOffset >= 0);
     return { ...group, offsets: committed.map((one) => ({ ...one, newOffset: one.committedOffset })) };
   });
   return { topics, batches, groups: await Promise.all(groups), obstacle };
@@ -69,7 +69,7 @@ export async function writeSeed({ batches, groups }: Seed, kafka: Kafka): Promis
     await produceBatch({ topic, partition, leader }, records, kafka);
   }
   for (const group of groups)
-    await moveOffsets(group, group.offsets, kafka).catch((error: unknown) => {
+    await alterGroupOffsets(group, group.offsets, kafka).catch((error: unknown) => {
       const hasMembers = [ErrorCode.UNKNOWN_MEMBER_ID, ErrorCode.NON_EMPTY_GROUP].some((code) => code === errorCodeOf(error));
       throw hasMembers ? seedNeedsBlumfeld(`Kafka does not move the group ${group.groupId}, which has members`) : error;
     });

@@ -1,5 +1,5 @@
 /** Gives another Kafka the settings of a fixture, as far as Kafka can change them while it runs. */
-import { alterConfigs, type ConfigChanges, describedConfigs } from '../admin/configs.ts';
+import { alterConfigs, type ConfigChanges, describeConfigs } from '../admin/configs.ts';
 import type { Kafka } from '../client/kafka.ts';
 import { refuse } from '../client/refused.ts';
 import { ConfigResourceType, ConfigSource } from '../wire/config-resource.ts';
@@ -65,7 +65,7 @@ export async function applySettings(settings: ReadonlyMap<string, string>, kafka
   const fixed = new Map<string, Difference>();
   for (const nodeId of await kafka.brokerIds()) {
     const owner = { type: ConfigResourceType.BROKER, name: String(nodeId) };
-    const { errorCode, errorMessage, configs } = await describedConfigs(owner, kafka, [...wanted.keys()]);
+    const { errorCode, errorMessage, configs } = await describeConfigs(owner, kafka, [...wanted.keys()]);
     refuse(`settings of broker ${nodeId}`, 'cannot be read', errorCode, errorMessage);
     for (const [name, value] of wanted) {
       const now = configs.find((one) => one.name === name);
@@ -100,7 +100,7 @@ export async function removeSettings(kafka: Kafka): Promise<void> {
 export async function removeLeftSettings(kafka: Kafka): Promise<readonly string[]> {
   const noted = await notedSettings(kafka);
   if (noted.size === 0) return [];
-  const { errorCode, errorMessage, configs } = await describedConfigs(ALL_BROKERS, kafka, [...noted.keys()]);
+  const { errorCode, errorMessage, configs } = await describeConfigs(ALL_BROKERS, kafka, [...noted.keys()]);
   refuse('settings of the brokers', 'cannot be read', errorCode, errorMessage);
   const unchanged = configs.filter(({ name, value }) => [ANY_VALUE, checksumOf(value)].includes(noted.get(name)?.value ?? 0));
   const names = unchanged.map(({ name }) => name);

@@ -1,7 +1,7 @@
 /** What the broker sees of the work that a service has left, also in topics that the service writes and reads itself. */
-import { describedGroups } from '../admin/group-kinds.ts';
-import { listedGroups } from '../admin/groups.ts';
-import { heldPartitions } from '../admin/transactions.ts';
+import { describeGroups } from '../admin/group-kinds.ts';
+import { listGroups } from '../admin/groups.ts';
+import { findBlockedPartitions } from '../admin/transactions.ts';
 import type { Broker } from '../broker/broker.ts';
 import type { Kafka } from '../client/kafka.ts';
 import { topicsOf } from '../client/metadata.ts';
@@ -37,7 +37,7 @@ export async function measureBacklog(inputTopics: readonly string[], broker: Bro
       (await broker.messages(partition.topic, { partition: partition.partition, from: startOffset })).length,
     );
   }
-  const groups = await describedGroups(await listedGroups(kafka), kafka, kafka.any);
+  const groups = await describeGroups(await listGroups(kafka), kafka, kafka.any);
   const assignedSubscriptions = groups
     .filter(({ type }) => type !== 'share')
     .flatMap(({ groupId, members }) => members.flatMap(({ assignment }) => assignment.map(({ topic }) => ({ groupId, topic }))));
@@ -54,7 +54,7 @@ export async function measureBacklog(inputTopics: readonly string[], broker: Bro
       (subscription) => hasRecords(subscription) && !includesSubscription(lag.subscriptions, subscription),
     ),
     memberCount: groups.reduce((sum, { members }) => sum + members.length, 0),
-    hasOpenTransaction: (await heldPartitions(partitions, kafka)).length > 0,
+    hasOpenTransaction: (await findBlockedPartitions(partitions, kafka)).length > 0,
   };
 }
 

@@ -1,6 +1,6 @@
 /** Writes the input of a service, as its producers would. */
 import { alterConfigs } from '../admin/configs.ts';
-import { abortTransaction, heldPartitions } from '../admin/transactions.ts';
+import { abortTransaction, findBlockedPartitions } from '../admin/transactions.ts';
 import { groupedBy } from '../basics/grouped-by.ts';
 import type { Kafka } from '../client/kafka.ts';
 import { topicsOf } from '../client/metadata.ts';
@@ -69,7 +69,7 @@ export async function produceAbortedTransaction(
   await abortTransaction(transactionalId, kafka);
   // Many clients never commit past a marker at the end of a partition, so the next records have to follow the markers.
   await withRetries(async () => {
-    if ((await heldPartitions(batches, kafka)).length > 0)
+    if ((await findBlockedPartitions(batches, kafka)).length > 0)
       throw new Refusal('unavailable', 'the transaction for the input is still open');
   });
 }

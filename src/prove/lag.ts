@@ -1,5 +1,5 @@
 /** How much of the input the application has not committed. */
-import { listedGroups, offsetsOf } from '../admin/groups.ts';
+import { listGroups, fetchGroupOffsets } from '../admin/groups.ts';
 import type { Kafka } from '../client/kafka.ts';
 import { topicsOf } from '../client/metadata.ts';
 import { offsetsAt, placeOf } from '../client/partition-offsets.ts';
@@ -30,13 +30,13 @@ export async function fetchEndOffsets(topics: Awaited<ReturnType<typeof topicsOf
 
 /** A partition without a committed offset counts with all its records if the group reads the topic. */
 export async function measureLag(topics: readonly string[], kafka: Kafka): Promise<ConsumerLag> {
-  const groups = await listedGroups(kafka);
+  const groups = await listGroups(kafka);
   const topicMetadata = topics.length === 0 ? [] : await topicsOf(kafka, topics);
   const { partitions, ends: endOffsets } = await fetchEndOffsets(topicMetadata, kafka);
   const lagByPartition = new Map<string, number>();
   const subscriptions: GroupSubscription[] = [];
   for (const group of groups) {
-    const commits = await offsetsOf(group, kafka);
+    const commits = await fetchGroupOffsets(group, kafka);
     const consumedTopics = new Set(commits.map(({ topic }) => topic));
     if (group.type !== 'share')
       subscriptions.push(

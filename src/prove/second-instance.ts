@@ -1,5 +1,5 @@
 /** Starts a second process of a service, and sees whether it takes a share of the work. */
-import type { Member } from '../admin/group-kinds.ts';
+import type { GroupMemberDescription } from '../admin/group-kinds.ts';
 import type { SecondInstanceState } from './observed.ts';
 import type { RunResult } from './run.ts';
 import { extractFailureLines } from './test-output.ts';
@@ -31,7 +31,7 @@ export async function startSecondInstance(trial: Trial, release: () => void): Pr
 async function waitForSecondInstance(
   trial: Trial,
   secondInstance: SecondInstanceState,
-  initialMembers: readonly Member[],
+  initialMembers: readonly GroupMemberDescription[],
   release: () => void,
 ): Promise<void> {
   const { clock, reportProgress, stuckTimeoutMs } = trial.setup;
@@ -60,10 +60,11 @@ function countFetchingConnections(trial: Trial): number {
 }
 
 /** A new member may rightly stay idle if no other one has a partition to spare. */
-function isWorkShared(initialMembers: readonly Member[], members: readonly Member[]): boolean {
-  const countAssignedMembers = (groupMembers: readonly Member[]): number =>
+function isWorkShared(initialMembers: readonly GroupMemberDescription[], members: readonly GroupMemberDescription[]): boolean {
+  const countAssignedMembers = (groupMembers: readonly GroupMemberDescription[]): number =>
     groupMembers.filter(({ assignment }) => assignment.some(({ partitions }) => partitions.length > 0)).length;
-  const canSparePartition = ({ assignment }: Member): boolean => assignment.some(({ partitions }) => partitions.length > 1);
+  const canSparePartition = ({ assignment }: GroupMemberDescription): boolean =>
+    assignment.some(({ partitions }) => partitions.length > 1);
   return countAssignedMembers(members) > countAssignedMembers(initialMembers) || !initialMembers.some(canSparePartition);
 }
 

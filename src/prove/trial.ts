@@ -1,8 +1,8 @@
 /** One run of the application, with a broker of its own. A service that exits is started again, as Kubernetes does. */
-import { describedConfigs } from '../admin/configs.ts';
-import { moveOffsets } from '../admin/group-changes.ts';
-import { describedGroups, type Member } from '../admin/group-kinds.ts';
-import { listedGroups } from '../admin/groups.ts';
+import { describeConfigs } from '../admin/configs.ts';
+import { alterGroupOffsets } from '../admin/group-changes.ts';
+import { describeGroups, type GroupMemberDescription } from '../admin/group-kinds.ts';
+import { listGroups } from '../admin/groups.ts';
 import { sleep } from '../basics/sleep.ts';
 import type { Kafka } from '../client/kafka.ts';
 import { produceBatch } from '../client/writer/produce-request.ts';
@@ -156,7 +156,7 @@ export class Trial {
         committedOffset: -1,
         newOffset: 0,
       }));
-      await moveOffsets({ groupId }, offsets, this.kafka);
+      await alterGroupOffsets({ groupId }, offsets, this.kafka);
     }
   }
 
@@ -254,9 +254,9 @@ export class Trial {
   }
 
   /** The members of all groups. */
-  async listGroupMembers(): Promise<readonly Member[]> {
+  async listGroupMembers(): Promise<readonly GroupMemberDescription[]> {
     const { kafka } = this;
-    const groups = await this.#retryWhileRefused(async () => describedGroups(await listedGroups(kafka), kafka, kafka.any));
+    const groups = await this.#retryWhileRefused(async () => describeGroups(await listGroups(kafka), kafka, kafka.any));
     return groups.flatMap(({ members }) => members);
   }
 
@@ -353,7 +353,7 @@ export class Trial {
   async listCompactedTopics(): Promise<ReadonlySet<string>> {
     const compactedTopics = new Set<string>();
     for (const name of await this.#listUserTopics()) {
-      const { configs } = await describedConfigs({ type: ConfigResourceType.TOPIC, name }, this.kafka, ['cleanup.policy']);
+      const { configs } = await describeConfigs({ type: ConfigResourceType.TOPIC, name }, this.kafka, ['cleanup.policy']);
       if (configs.some(({ value }) => value?.includes('compact'))) compactedTopics.add(name);
     }
     return compactedTopics;

@@ -2,7 +2,7 @@
 import { expect } from 'chai';
 import type { KafkaClient } from '../../src/client/kafka-client.ts';
 import { topicOf } from '../../src/client/metadata.ts';
-import { changeSettings, type SettingsKind, settingsOf } from '../../src/admin/settings.ts';
+import { changeSettings, type SettingsKind, listSettings } from '../../src/admin/settings.ts';
 import { createTopic } from '../../src/admin/topic-changes.ts';
 import { Broker } from '../../src/broker/broker.ts';
 import { clientConfig, clientOf } from '../../src/cli/client/client-config.ts';
@@ -36,7 +36,7 @@ describe('the administration of release 2.1', () => {
   });
 
   const setFor = async (kind: SettingsKind, name: string, source: string): Promise<string[]> =>
-    (await settingsOf(kind, name, kafka))
+    (await listSettings(kind, name, kafka))
       .filter((one) => one.source === source)
       .map((one) => `${one.name}=${one.value}`)
       .sort();

@@ -1,6 +1,6 @@
 /** Settings as Apache Kafka describes or refuses them. */
 import { expect } from 'chai';
-import { settingsOf } from '../../src/admin/settings.ts';
+import { listSettings } from '../../src/admin/settings.ts';
 import { failureFor } from '../../src/cli/client/failure.ts';
 import type { Kafka } from '../../src/client/kafka.ts';
 import { refusalFor } from '../../src/client/refused.ts';
@@ -23,7 +23,7 @@ const config = (name: string, documentation = ''): object => ({
 describe('the settings of Apache Kafka', () => {
   it('are sorted by name', async () => {
     const configs = ['segment.ms', 'cleanup.policy', 'retention.ms'].map((name) => config(name));
-    const settings = await settingsOf('topics', 'orders', answering({ configs }));
+    const settings = await listSettings('topics', 'orders', answering({ configs }));
     expect(settings.map(({ name }) => name)).to.deep.equal(['cleanup.policy', 'retention.ms', 'segment.ms']);
   });
 
@@ -34,13 +34,13 @@ describe('the settings of Apache Kafka', () => {
     ['Write <host>:<port> or <a name>, if 1 < 2', 'Write <host>:<port> or <a name>, if 1 < 2'],
   ] as const)
     it(`have the documentation ${text}`, async () => {
-      const [setting] = await settingsOf('topics', 'orders', answering({ configs: [config('a', html)] }));
+      const [setting] = await listSettings('topics', 'orders', answering({ configs: [config('a', html)] }));
       expect(setting?.documentation).to.equal(text);
     });
 
   it('are not called missing if the user may not read them', async () => {
     const kafka = answering({ errorCode: ErrorCode.TOPIC_AUTHORIZATION_FAILED, errorMessage: null });
-    expect(await settingsOf('topics', 'orders', kafka).catch((error: Error) => error.message)).to.match(
+    expect(await listSettings('topics', 'orders', kafka).catch((error: Error) => error.message)).to.match(
       /^the settings of topic orders cannot be read: ACLs do not allow it; allow it/,
     );
   });

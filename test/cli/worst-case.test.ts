@@ -1,11 +1,11 @@
 /** The commands start brokers with `--worst-case`, and their client has no race with such a broker. */
 import { expect } from 'chai';
-import { aclsOf, createAcl, deleteAcl } from '../../src/admin/acls.ts';
+import { listAcls, createAcl, deleteAcl } from '../../src/admin/acls.ts';
 import { produce } from '../../src/admin/producing.ts';
-import { changeQuota, quotasOf } from '../../src/admin/quotas.ts';
-import { changeSettings, settingsOf } from '../../src/admin/settings.ts';
+import { changeQuota, listQuotas } from '../../src/admin/quotas.ts';
+import { changeSettings, listSettings } from '../../src/admin/settings.ts';
 import { addPartitions, createTopic, deleteRecords, deleteTopic } from '../../src/admin/topic-changes.ts';
-import { deletePassword, setPassword, usersOf } from '../../src/admin/users.ts';
+import { deletePassword, setPassword, listScramUsers } from '../../src/admin/users.ts';
 import { Broker } from '../../src/broker/broker.ts';
 import type { KafkaClient } from '../../src/client/kafka-client.ts';
 import { offsetsAt } from '../../src/client/partition-offsets.ts';
@@ -70,7 +70,7 @@ describe('In the worst case, the client of the commands', () => {
     ['groups', 'billing', 'share.auto.offset.reset', 'earliest', 'earliest'],
   ] as const)
     it(`reads its change of ${name}`, async () => {
-      const read = async () => (await settingsOf(kind, owner, kafka)).find((one) => one.name === name)?.value;
+      const read = async () => (await listSettings(kind, owner, kafka)).find((one) => one.name === name)?.value;
       const former = await read();
       await changeSettings(kind, owner, { set: { [name]: value } }, kafka);
       expect(await read()).to.equal(shown);
@@ -82,17 +82,17 @@ describe('In the worst case, the client of the commands', () => {
     const resource = { resourceType: 'TOPIC', resourceName: 'orders', patternType: 'LITERAL' } as const;
     const acl = { ...resource, principal: 'User:alice', host: '*', operation: 'READ', permissionType: 'ALLOW' } as const;
     await createAcl(acl, kafka);
-    expect(await aclsOf(kafka)).to.deep.equal([acl]);
+    expect(await listAcls(kafka)).to.deep.equal([acl]);
     await deleteAcl(acl, kafka);
-    expect(await aclsOf(kafka)).to.deep.equal([]);
+    expect(await listAcls(kafka)).to.deep.equal([]);
     await changeQuota({ entity: { user: null }, set: { producer_byte_rate: 1e9 } }, kafka);
-    expect(await quotasOf(kafka)).to.have.length(1);
+    expect(await listQuotas(kafka)).to.have.length(1);
     await changeQuota({ entity: { user: null }, remove: ['producer_byte_rate'] }, kafka);
-    expect(await quotasOf(kafka)).to.deep.equal([]);
+    expect(await listQuotas(kafka)).to.deep.equal([]);
     await setPassword({ name: 'alice', password: 'secret' }, kafka);
-    expect(await usersOf(kafka)).to.have.length(1);
+    expect(await listScramUsers(kafka)).to.have.length(1);
     await deletePassword('alice', 'SCRAM-SHA-256', kafka);
-    expect(await usersOf(kafka)).to.deep.equal([]);
+    expect(await listScramUsers(kafka)).to.deep.equal([]);
     const feature = 'transaction.version';
     await kafka.controller('updateFeatures', { featureUpdates: [{ feature, maxVersionLevel: 1, upgradeType: 2 }] });
     expect(broker.services.image.features.get(feature)).to.equal(1);

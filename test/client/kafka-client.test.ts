@@ -1,7 +1,7 @@
 import { expect } from 'chai';
 import type { Ask } from '../../src/client/kafka.ts';
 import { offsetsAt } from '../../src/client/partition-offsets.ts';
-import { topicSummaries } from '../../src/admin/topics.ts';
+import { listTopicSummaries } from '../../src/admin/topics.ts';
 import { Broker } from '../../src/broker/broker.ts';
 import { clientConfig, clientOf } from '../../src/cli/client/client-config.ts';
 import { Refusal } from '../../src/wire/refusal.ts';
@@ -51,7 +51,7 @@ describe('a client for any Kafka cluster', () => {
     const { kafka } = await broker.laboratory;
     const broken = new Refusal('unavailable', 'the connection broke');
     const any: Ask = (name, request) => (name === 'describeConfigs' ? Promise.reject(broken) : kafka.any(name, request));
-    expect(await topicSummaries({ ...kafka, any }).catch((error: unknown) => error)).to.equal(broken);
+    expect(await listTopicSummaries({ ...kafka, any }).catch((error: unknown) => error)).to.equal(broken);
   });
 
   it('does not take an internal error for an unavailable broker', async () => {

@@ -1,8 +1,8 @@
 /** Problems that `explain` finds in the offsets, records and history of a cluster, with and without its broker's help. */
 import { expect } from 'chai';
 import type { Kafka } from 'kafkajs';
-import type { Group } from '../../src/admin/group-kinds.ts';
-import { findGroup, progressOf } from '../../src/admin/groups.ts';
+import type { GroupDescription } from '../../src/admin/group-kinds.ts';
+import { findGroup, fetchGroupProgress } from '../../src/admin/groups.ts';
 import { Broker } from '../../src/broker/broker.ts';
 import type { BrokerOptions } from '../../src/broker/options.ts';
 import type { Cause, Explanation } from '../../src/inspect/explain/cause.ts';
@@ -126,7 +126,7 @@ describe('explain, from evidence', () => {
     await memberAt(1);
     const own = (await broker.laboratory).kafka;
     const group = await findGroup('billing', own);
-    const progress = await progressOf(group as Group, own);
+    const progress = await fetchGroupProgress(group as GroupDescription, own);
     await broker.time.advance('8s', { keepMembers: true });
     const memberId = progress[0]?.memberId;
     const nowMs = own.clock.now();

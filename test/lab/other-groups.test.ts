@@ -2,7 +2,7 @@
 import { expect } from 'chai';
 import { Broker } from '../../src/broker/broker.ts';
 import { resetOffsets } from '../../src/admin/group-changes.ts';
-import { findGroup, groupDescription, groupSummaries, offsetsOf } from '../../src/admin/groups.ts';
+import { findGroup, describeGroupWithOffsets, listGroupSummaries, fetchGroupOffsets } from '../../src/admin/groups.ts';
 import { ErrorCode } from '../../src/wire/generated/errors.ts';
 import type { StreamsGroupHeartbeatResponse } from '../../src/wire/generated/streams-group-heartbeat.ts';
 import { subtopology } from '../machine/group/streams/applications.ts';
@@ -34,7 +34,7 @@ describe('share groups in the laboratory', () => {
       await endOfTurn();
     }
     const { kafka } = await broker.laboratory;
-    const group = await groupDescription('workers', kafka);
+    const group = await describeGroupWithOffsets('workers', kafka);
     expect([group.type, group.state, group.members.map(({ assignment }) => assignment)]).to.deep.equal([
       'share',
       'Stable',
@@ -42,7 +42,7 @@ describe('share groups in the laboratory', () => {
     ]);
     const {
       groups: [summary],
-    } = await groupSummaries(kafka);
+    } = await listGroupSummaries(kafka);
     expect([summary?.groupId, summary?.type, summary?.members, summary?.topics]).to.deep.equal([
       'workers',
       'share',
@@ -57,7 +57,7 @@ describe('share groups in the laboratory', () => {
     await beat(-1);
     const topics = [{ topicName: 'orders', partitions: [{ partitionIndex: 0, startOffset: 1n }] }];
     expect((await ask('alterShareGroupOffsets', 0, { groupId: 'workers', topics })).errorCode).to.equal(ErrorCode.NONE);
-    const { offsets, members } = await groupDescription('workers', kafka);
+    const { offsets, members } = await describeGroupWithOffsets('workers', kafka);
     expect(members).to.deep.equal([]);
     expect(offsets.map(({ partition, committedOffset, lag }) => [partition, committedOffset, lag])).to.deep.equal([[0, 1, 2]]);
   });
@@ -67,7 +67,7 @@ describe('share groups in the laboratory', () => {
     const errorCode = ErrorCode.COORDINATOR_NOT_AVAILABLE;
     const answer = { errorCode, topics: [], groups: [{ groupId: 'workers', errorCode, errorMessage: null, topics: [] }] };
     const failing = { ...kafka, coordinator: () => Promise.resolve(answer as never) };
-    const reading = ['share', 'classic'].map((type) => offsetsOf({ groupId: 'workers', type }, failing));
+    const reading = ['share', 'classic'].map((type) => fetchGroupOffsets({ groupId: 'workers', type }, failing));
     const results = await Promise.allSettled([findGroup('workers', failing), ...reading]);
     for (const result of results)
       expect(result.status === 'rejected' && String(result.reason)).to.match(
@@ -80,7 +80,7 @@ describe('share groups in the laboratory', () => {
     const partitions = [{ partitionIndex: 0, startOffset: 0n, lag: -1n, errorCode: ErrorCode.NOT_LEADER_OR_FOLLOWER }];
     const answer = { groups: [{ errorCode: ErrorCode.NONE, topics: [{ topicName: 'orders', partitions }] }] };
     const failing = { ...kafka, coordinator: () => Promise.resolve(answer as never) };
-    expect(await offsetsOf({ groupId: 'workers', type: 'share' }, failing)).to.deep.equal([
+    expect(await fetchGroupOffsets({ groupId: 'workers', type: 'share' }, failing)).to.deep.equal([
       { topic: 'orders', partition: 0, committedOffset: -1, metadata: '' },
     ]);
   });
@@ -94,7 +94,7 @@ describe('share groups in the laboratory', () => {
     const { kafka } = await broker.laboratory;
     const moved = { topic: 'orders', partition: 0, committedOffset: 1, newOffset: 3 };
     const starts = async (): Promise<readonly number[]> =>
-      (await groupDescription('workers', kafka)).offsets.map(({ committedOffset }) => committedOffset);
+      (await describeGroupWithOffsets('workers', kafka)).offsets.map(({ committedOffset }) => committedOffset);
     expect(await resetOffsets('workers', { to: 'latest', validateOnly: true }, kafka)).to.deep.equal([moved]);
     expect(await starts()).to.deep.equal([1]);
     expect(await resetOffsets('workers', { to: 'latest', validateOnly: false }, kafka)).to.deep.equal([moved]);
@@ -129,7 +129,7 @@ describe('streams groups in the laboratory', () => {
         await endOfTurn();
         answer = await ask('streamsGroupHeartbeat', 1, { ...member, memberEpoch: answer.memberEpoch });
       }
-      const group = await groupDescription('counting', (await broker.laboratory).kafka);
+      const group = await describeGroupWithOffsets('counting', (await broker.laboratory).kafka);
       expect([group.type, group.members.map(({ assignment }) => assignment)]).to.deep.equal([
         'streams',
         [[{ topic: 'lines', partitions: [0, 1] }]],
@@ -182,13 +182,13 @@ describe('streams groups in the laboratory', () => {
       const countOf = (assigned: readonly { readonly partitions: readonly number[] }[] = []): number =>
         assigned.flatMap(({ partitions }) => partitions).length;
       const kept = async (): Promise<number> =>
-        (await groupDescription('counting', kafka)).members.reduce((sum, { standby }) => sum + countOf(standby), 0);
+        (await describeGroupWithOffsets('counting', kafka)).members.reduce((sum, { standby }) => sum + countOf(standby), 0);
       do {
         await beat('a');
         await beat('b');
         await endOfTurn();
       } while ((await kept()) < 2);
-      const { members } = await groupDescription('counting', kafka);
+      const { members } = await describeGroupWithOffsets('counting', kafka);
       for (const { standby = [] } of members) expect(standby.map(({ topic }) => topic)).to.deep.equal(['lines']);
     } finally {
       await broker.stop();

@@ -3,11 +3,11 @@ import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join as joinPath } from 'node:path';
 import { expect } from 'chai';
-import { describedConfigs } from '../../src/admin/configs.ts';
+import { describeConfigs } from '../../src/admin/configs.ts';
 import { resetOffsets } from '../../src/admin/group-changes.ts';
-import { findGroup, listedGroups, offsetsOf } from '../../src/admin/groups.ts';
+import { findGroup, listGroups, fetchGroupOffsets } from '../../src/admin/groups.ts';
 import { produce } from '../../src/admin/producing.ts';
-import { changeQuota, quotasLike } from '../../src/admin/quotas.ts';
+import { changeQuota, listMatchingQuotas } from '../../src/admin/quotas.ts';
 import { createTopic } from '../../src/admin/topic-changes.ts';
 import type { Broker } from '../../src/broker/broker.ts';
 import type { KafkaClient } from '../../src/client/kafka-client.ts';
@@ -35,7 +35,7 @@ describe('a fixture on another Kafka', () => {
 
   const contents = async (): Promise<readonly string[]> => [
     ...(await topicsOfTests(admin)).map(({ name, partitions }) => `${name}:${partitions.length}`),
-    ...(await listedGroups(admin)).map(({ groupId }) => `group ${groupId}`),
+    ...(await listGroups(admin)).map(({ groupId }) => `group ${groupId}`),
   ];
   const send = (topic: string, value: string | Buffer, partition = 0) =>
     produce(topic, { key: Buffer.from('key'), value: Buffer.from(value), partition }, admin);
@@ -102,7 +102,7 @@ describe('a fixture on another Kafka', () => {
     expect(await contents()).to.deep.equal(['orders:1']);
     const { text } = await controlOf(() => broker).ask<{ readonly text: string }>('GET', 'explain/reset');
     expect(text).to.match(/^The reset has interrupted the members of the group share and .* classic .* clear\(\)/);
-    expect(await quotasLike({ clientId: 'shop' }, admin)).to.deep.equal([]);
+    expect(await listMatchingQuotas({ clientId: 'shop' }, admin)).to.deep.equal([]);
     await send('orders', 'two');
     expect(await stored(broker)).to.deep.equal(['0 two']);
   });
@@ -115,7 +115,7 @@ describe('a fixture on another Kafka', () => {
       await send('orders', 'one');
       await broker.clear();
       expect((await broker.explain({ topic: 'orders' })).text).to.match(/^orders is empty/);
-      expect((await offsetsOf({ groupId: 'shipping' }, admin))[0]?.committedOffset).to.equal(1);
+      expect((await fetchGroupOffsets({ groupId: 'shipping' }, admin))[0]?.committedOffset).to.equal(1);
       await send('orders', 'two');
       expect((await broker.waitFor({ group: 'billing', lag: 0 })).members).to.have.length(1);
       expect(member.received.map(byValue)).to.deep.equal(['one', 'two']);
@@ -152,7 +152,7 @@ describe('a fixture on another Kafka', () => {
   it('sets the settings that Kafka can change for the time of its turn, and names the others', async () => {
     const retention = async (): Promise<unknown> => {
       const owner = { type: ConfigResourceType.BROKER, name: String((await admin.brokerIds())[0]) };
-      return (await describedConfigs(owner, admin, ['log.retention.ms'])).configs[0]?.value;
+      return (await describeConfigs(owner, admin, ['log.retention.ms'])).configs[0]?.value;
     };
     const broker = await fixtureOn(address, { settings: { 'log.retention.hours': 1, 'auto.create.topics.enable': true } });
     await broker.reset();
@@ -194,7 +194,7 @@ describe('a fixture on another Kafka', () => {
     await ask('POST', 'snapshots/before-each/restore');
     expect(await contents()).to.deep.equal(['orders:1', 'payments:2', 'group billing']);
     expect(await stored(broker)).to.deep.equal(['0 seed']);
-    expect((await offsetsOf({ groupId: 'billing' }, admin))[0]?.committedOffset).to.equal(1);
+    expect((await fetchGroupOffsets({ groupId: 'billing' }, admin))[0]?.committedOffset).to.equal(1);
   });
 
   it('takes turns with other fixtures', async () => {

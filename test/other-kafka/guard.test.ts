@@ -3,7 +3,7 @@ import { once } from 'node:events';
 import { expect } from 'chai';
 import { createAcl } from '../../src/admin/acls.ts';
 import { resetOffsets } from '../../src/admin/group-changes.ts';
-import { changeQuota, quotasOf } from '../../src/admin/quotas.ts';
+import { changeQuota, listQuotas } from '../../src/admin/quotas.ts';
 import { createTopic } from '../../src/admin/topic-changes.ts';
 import type { Broker, BrokerOptions } from '../../src/broker/broker.ts';
 import { Cluster } from '../../src/broker/cluster.ts';
@@ -94,7 +94,7 @@ describe('the guard of BLUMFELD_KAFKA', () => {
     expect((await errorOf(fixtureOn(address))).message).to.include('the topic left (empty) and the offsets of the group billing');
 
     const other = await server({ topics: { orders: 1 } });
-    for (const { entity, values } of await quotasOf(admin)) await changeQuota({ entity, set: values }, other.admin);
+    for (const { entity, values } of await listQuotas(admin)) await changeQuota({ entity, set: values }, other.admin);
     const { message } = await errorOf(fixtureOn(other.address));
     expect(message).to.include('not a throwaway cluster: it has 1 topic (orders)');
   });
@@ -107,7 +107,7 @@ describe('the guard of BLUMFELD_KAFKA', () => {
     for (const call of [() => fixture.reset(), () => fixture.clear(), () => fixture.stop()])
       expect((await errorOf(call)).message).to.include('no longer leads to a cluster with the mark');
     expect(await second.broker.messages('orders')).to.deep.equal([]);
-    expect(await quotasOf(second.admin)).to.deep.equal([]);
+    expect(await listQuotas(second.admin)).to.deep.equal([]);
   });
 
   it('names a Kafka that does not run, and starts no broker in its place', async () => {

@@ -2,9 +2,9 @@
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { expect } from 'chai';
-import { alterConfigs, describedConfigs } from '../../src/admin/configs.ts';
+import { alterConfigs, describeConfigs } from '../../src/admin/configs.ts';
 import { resetOffsets } from '../../src/admin/group-changes.ts';
-import { listedGroups } from '../../src/admin/groups.ts';
+import { listGroups } from '../../src/admin/groups.ts';
 import { produce } from '../../src/admin/producing.ts';
 import { createTopic, deleteTopic, type NewTopic } from '../../src/admin/topic-changes.ts';
 import type { Broker } from '../../src/broker/broker.ts';
@@ -53,7 +53,7 @@ describe('the data in the Kafka of BLUMFELD_KAFKA', () => {
 
   const contents = async (): Promise<readonly string[]> => [
     ...(await topicsOfTests(admin)).map(({ name }) => name),
-    ...(await listedGroups(admin)).map(({ groupId }) => `group ${groupId}`),
+    ...(await listGroups(admin)).map(({ groupId }) => `group ${groupId}`),
   ];
   const notes = async (prefix = '') => [...(await notesOf(admin)).keys()].filter((name) => name.startsWith(prefix));
   const send = (topic: string) => produce(topic, { key: null, value: Buffer.from('one'), partition: 0 }, admin);
@@ -177,7 +177,7 @@ describe('the data in the Kafka of BLUMFELD_KAFKA', () => {
       await deleteTopic('orders', admin);
       await create('orders', 1);
       expect(await refusal()).to.include('it has the topic orders (1 record)');
-      expect((await describedConfigs(ALL_BROKERS, admin, ['log.retention.ms'])).configs[0]?.value).to.equal('-1');
+      expect((await describeConfigs(ALL_BROKERS, admin, ['log.retention.ms'])).configs[0]?.value).to.equal('-1');
       await alterConfigs(ALL_BROKERS, { deleted: ['log.retention.ms'] }, admin);
     });
 

@@ -1,5 +1,5 @@
 /** Nodes start from a profile while faults happen. A ready node has the whole profile, and a reset returns to it. */
-import { numberedAcl } from '../../src/admin/acls.ts';
+import { toNumericAcl } from '../../src/admin/acls.ts';
 import { imitationOf } from '../../src/broker/like/imitation.ts';
 import type { MetadataImage } from '../../src/machine/metadata/image.ts';
 import { ConfigResourceType } from '../../src/wire/config-resource.ts';
@@ -105,7 +105,7 @@ function topicDifference(image: MetadataImage | undefined): string | undefined {
 
 /** Makes one change that a reset has to undo. */
 export async function departFromProfile(client: Client, checker: LaboratoryChecker): Promise<void> {
-  const acl = numberedAcl({ ...ACL, principal: 'User:other' });
+  const acl = toNumericAcl({ ...ACL, principal: 'User:other' });
   const quota = {
     entity: [{ entityType: 'user', entityName: 'billing' }],
     ops: [{ key: 'producer_byte_rate', value: 5, remove: false }],

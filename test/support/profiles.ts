@@ -2,9 +2,9 @@
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { aclsOf } from '../../src/admin/acls.ts';
-import { quotasOf } from '../../src/admin/quotas.ts';
-import { settingsOf } from '../../src/admin/settings.ts';
+import { listAcls } from '../../src/admin/acls.ts';
+import { listQuotas } from '../../src/admin/quotas.ts';
+import { listSettings } from '../../src/admin/settings.ts';
 import { clientConfig, clientOf } from '../../src/cli/client/client-config.ts';
 import type { Kafka } from '../../src/client/kafka.ts';
 
@@ -63,7 +63,7 @@ export async function withClient<T>({ bootstrapServers: servers }: Addresses, us
 export const shownBy = (broker: Addresses) =>
   withClient(broker, async (kafka) => {
     const { topics } = await kafka.any('metadata', { topics: [{ name: 'orders' }], allowAutoTopicCreation: false });
-    const configs = (await settingsOf('topics', 'orders', kafka)).map(({ name, value }) => `${name}=${value}`);
+    const configs = (await listSettings('topics', 'orders', kafka)).map(({ name, value }) => `${name}=${value}`);
     const schemas = ['subjects/order/versions/4', 'subjects/money/versions/1', 'config/order', 'config'].map(async (path) => {
       const found = (await (await fetch(`${broker.schemaRegistryUrl}/${path}`)).json()) as Record<string, unknown>;
       return found['id'] ?? found['compatibilityLevel'];
@@ -72,8 +72,8 @@ export const shownBy = (broker: Addresses) =>
       schemas: await Promise.all(schemas),
       replicas: topics[0]?.partitions.map(({ replicaNodes }) => replicaNodes.length),
       configs: configs.filter((text) => /^(?:max.message.bytes|min.insync.replicas|retention.ms)=/.test(text)).sort(),
-      acls: (await aclsOf(kafka))?.map(({ principal, operation }) => `${principal} ${operation}`),
-      quotas: (await quotasOf(kafka)).map(({ values }) => values),
+      acls: (await listAcls(kafka))?.map(({ principal, operation }) => `${principal} ${operation}`),
+      quotas: (await listQuotas(kafka)).map(({ values }) => values),
     };
   });
 

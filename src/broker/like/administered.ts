@@ -1,6 +1,6 @@
 /** Compares the ACLs, quotas and dynamic broker configs of the metadata with those of a profile. */
-import { numberedAcl } from '../../admin/acls.ts';
-import { quotaParts } from '../../admin/quotas.ts';
+import { toNumericAcl } from '../../admin/acls.ts';
+import { toQuotaEntityComponents } from '../../admin/quotas.ts';
 import type { BrokerServices } from '../../api/context.ts';
 import { counted } from '../../basics/plural.ts';
 import { firstNames } from '../../basics/shortened.ts';
@@ -18,14 +18,14 @@ const MOST_PRINCIPALS = 5;
 export function missingAcls({ acls = [] }: Profile, image: MetadataImage) {
   const known = new Set(Array.from(image.acls.values(), buildAclKey));
   return acls
-    .map(numberedAcl)
+    .map(toNumericAcl)
     .flatMap((acl, index) => (known.has(buildAclKey(acl)) ? [] : { ...acl, resourcePatternType: acl.patternType, index }));
 }
 
 /** Items of an AlterClientQuotas request, each with its index in the profile. */
 export function missingQuotas({ quotas }: Profile, image: MetadataImage) {
   return quotas.flatMap((quota, index) => {
-    const entity = quotaParts(quota);
+    const entity = toQuotaEntityComponents(quota);
     const known = image.clientQuotas.get(buildQuotaKey(entity))?.values;
     const ops = [...quota.values].flatMap(([key, value]) => (known?.has(key) === true ? [] : { key, value, remove: false }));
     return ops.length === 0 ? [] : { entity, ops, index };
@@ -34,8 +34,8 @@ export function missingQuotas({ quotas }: Profile, image: MetadataImage) {
 
 /** Returns the records to which a reset returns, and how the metadata differs from them. The metadata must lack nothing. */
 export function administeredBy(profile: Profile, { image, settings }: Pick<BrokerServices, 'image' | 'settings'>) {
-  const acls = profile.acls && new Set(profile.acls.map((acl) => buildAclKey(numberedAcl(acl))));
-  const quotas = new Map(profile.quotas.map((quota) => [buildQuotaKey(quotaParts(quota)), quota.values]));
+  const acls = profile.acls && new Set(profile.acls.map((acl) => buildAclKey(toNumericAcl(acl))));
+  const quotas = new Map(profile.quotas.map((quota) => [buildQuotaKey(toQuotaEntityComponents(quota)), quota.values]));
   const names = new Set([...profile.settings.keys()].flatMap(synonymNames));
   const differences: string[] = [];
   const principals: string[] = [];

@@ -4,7 +4,7 @@
  * Java clients do.
  */
 import { shownLines } from '../../basics/control-characters.ts';
-import { untilShown } from '../../admin/shown-changes.ts';
+import { waitForPropagation } from '../../admin/shown-changes.ts';
 import type { Environment } from '../../basics/environment.ts';
 import type { Address } from '../../client/connections/broker-connection.ts';
 import { type ClientConfig, KafkaClient } from '../../client/kafka-client.ts';
@@ -113,7 +113,7 @@ export const clientOf = (config: ClientConfig): KafkaClient =>
   new KafkaClient(
     config,
     { network: new NodeNetwork(), clock: new NodeClock(), random: new NodeRandom(), warn: warnOfOutage },
-    untilShown,
+    waitForPropagation,
   );
 
 /** The system properties in KAFKA_OPTS, which the scripts of Apache Kafka's tools pass to Java. */

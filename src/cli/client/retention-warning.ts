@@ -1,5 +1,5 @@
 /** Warns once if a command writes a record that is so old that the topic's retention deletes it soon. */
-import { describedConfigs } from '../../admin/configs.ts';
+import { describeConfigs } from '../../admin/configs.ts';
 import { shownDuration } from '../../basics/duration.ts';
 import type { Kafka } from '../../client/kafka.ts';
 import { ConfigResourceType } from '../../wire/config-resource.ts';
@@ -39,7 +39,7 @@ export class RetentionWarning {
 
   async #ask(): Promise<void> {
     const owner = { type: ConfigResourceType.TOPIC, name: this.#topic };
-    const found = await describedConfigs(owner, this.#kafka, CONFIGS).catch(() => undefined);
+    const found = await describeConfigs(owner, this.#kafka, CONFIGS).catch(() => undefined);
     const [retention, policy, type] = CONFIGS.map((config) => found?.configs.find(({ name }) => name === config)?.value);
     const retentionMs = Number(retention ?? DEFAULT_RETENTION_MS);
     if (retentionMs < 0 || policy?.includes('delete') === false || type === 'LogAppendTime') return;

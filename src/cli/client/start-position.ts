@@ -1,6 +1,6 @@
 /** Parses positions in a topic: `beginning`, `end`, an offset, the last N records, or a time. */
 import { durationMs } from '../../basics/duration.ts';
-import { LATEST_TIME_MS, type Position } from '../../admin/group-changes.ts';
+import { MAX_DATE_MS, type OffsetResetTarget } from '../../admin/group-changes.ts';
 import type { KafkaClient } from '../../client/kafka-client.ts';
 import type { Topic } from '../../client/metadata.ts';
 import type { TopicPartition } from '../../client/partition-offsets.ts';
@@ -15,7 +15,7 @@ import { READ_UNCOMMITTED } from '../../wire/special-values.ts';
 /** Describes the forms of a position in the help. */
 export const POSITIONS = '`beginning`, `end`, an offset, `-10` (the last 10), `15m` (15 minutes ago) or `2026-01-31T12:00` (UTC)';
 
-export type StartPosition = Exclude<Position, { readonly shiftBy: number }>;
+export type StartPosition = Exclude<OffsetResetTarget, { readonly shiftBy: number }>;
 
 /** The name in `12:00 UTC` and `12:00 GMT+0200`. */
 const UTC_NAME = /\s*(?:UTC|GMT)(?=[+-]|$)/i;
@@ -27,7 +27,7 @@ export function positionOf(flag: string, value: string, now: number, tell = warn
   if (/^-?\d+$/.test(value)) return { offset: Number(value) };
   if (/^\d+[smhd]$/.test(value)) return { timeMs: now - durationMs(value) };
   const timeMs = /^@\d+$/.test(value) ? Number(value.slice(1)) : timestampOfDate(value.replace(UTC_NAME, ''));
-  if (timeMs !== undefined && timeMs <= LATEST_TIME_MS) {
+  if (timeMs !== undefined && timeMs <= MAX_DATE_MS) {
     if (lacksZone(value)) tellOfZone(`${flag} ${value}`, new Date(timeMs), tell);
     return { timeMs };
   }

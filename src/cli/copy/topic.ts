@@ -1,10 +1,10 @@
 /** Prepares the topics of the target: their partitions, and the configs that matter to copied records. */
 import { counted } from '../../basics/plural.ts';
-import { alterConfigs, describedConfigs } from '../../admin/configs.ts';
+import { alterConfigs, describeConfigs } from '../../admin/configs.ts';
 import type { Kafka } from '../../client/kafka.ts';
 import type { Topic } from '../../client/metadata.ts';
 import { offsetsAt, placeOf } from '../../client/partition-offsets.ts';
-import { createTopics, growTopics } from '../../admin/topic-changes.ts';
+import { createTopics, createPartitions } from '../../admin/topic-changes.ts';
 import { refuse } from '../../client/refused.ts';
 import { ConfigResourceType, ConfigSource } from '../../wire/config-resource.ts';
 import { ErrorCode } from '../../wire/generated/errors.ts';
@@ -93,7 +93,7 @@ export async function openTopic(plan: TopicPlan, { source, target }: Clusters): 
     for (const created of await createTopics(topics, target)) requireDone(created);
   } else {
     if (!hasRecords && partitionCount < partitions.length)
-      for (const grown of await growTopics([name], partitions.length, target)) requireDone(grown);
+      for (const grown of await createPartitions([name], partitions.length, target)) requireDone(grown);
     await set({ [TIMESTAMP_TYPE]: 'CreateTime', ...own }, meanwhile);
   }
   return () => set(meanwhile, wanted);
@@ -110,7 +110,7 @@ async function holdsRecords(topic: string, partitions: Topic['partitions'], targ
 
 /** Users who may only read the topic may not be allowed to read its configs. */
 async function configsToCopy(name: string, source: Kafka): Promise<Configs> {
-  const { errorCode, configs } = await describedConfigs({ type: ConfigResourceType.TOPIC, name }, source, COPIED);
+  const { errorCode, configs } = await describeConfigs({ type: ConfigResourceType.TOPIC, name }, source, COPIED);
   if (errorCode !== 0) {
     const why = failureFor(`The configs of topic ${name} cannot be read`, errorCode).message;
     warn(`${why}; the copy has the defaults of the target`);
@@ -120,7 +120,7 @@ async function configsToCopy(name: string, source: Kafka): Promise<Configs> {
 
 /** The configs that are set for the target's topic itself, and a default that would replace timestamps. */
 async function ownConfigsOf(name: string, target: Kafka): Promise<Configs> {
-  const { configs } = await describedConfigs({ type: ConfigResourceType.TOPIC, name }, target, [...COPIED, RETENTION]);
+  const { configs } = await describeConfigs({ type: ConfigResourceType.TOPIC, name }, target, [...COPIED, RETENTION]);
   return valuesOf(
     configs.filter(({ configSource, value }) => configSource === ConfigSource.DYNAMIC_TOPIC_CONFIG || value === 'LogAppendTime'),
   );

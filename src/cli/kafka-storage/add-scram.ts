@@ -5,12 +5,12 @@
  * Error messages never repeat a value, because it may be a password.
  */
 import { pbkdf2Sync } from 'node:crypto';
-import { SALT_BYTES, SCRAM } from '../../admin/users.ts';
+import { SALT_BYTES, SCRAM_PARAMETERS_BY_MECHANISM } from '../../admin/users.ts';
 import type { MetadataRecordDraft } from '../../wire/metadata-record.ts';
 import { deriveScramKeys } from '../../wire/scram-keys.ts';
 import type { Random } from '../../world/random.ts';
 
-type Mechanism = (typeof SCRAM)[keyof typeof SCRAM];
+type Mechanism = (typeof SCRAM_PARAMETERS_BY_MECHANISM)[keyof typeof SCRAM_PARAMETERS_BY_MECHANISM];
 
 const PARTS: ReadonlySet<string> = new Set(['name', 'password', 'salt', 'saltedpassword', 'iterations']);
 const [MIN_ITERATIONS, MAX_ITERATIONS] = [4096, 16384];
@@ -20,7 +20,7 @@ const BASE64 = /^(?:[A-Za-z0-9+/]{4})*(?:[A-Za-z0-9+/]{2,3}={0,2})?$/;
 export function scramUser(argument: string, random: Random): MetadataRecordDraft {
   const [, name = '', list] = /^([^=]*)=\[([\s\S]*)\]$/.exec(argument.trim()) ?? [];
   if (list === undefined) throw new Error('--add-scram takes SCRAM-SHA-256=[name=<user>,password=<password>]');
-  const mechanism = new Map<string, Mechanism>(Object.entries(SCRAM)).get(name);
+  const mechanism = new Map<string, Mechanism>(Object.entries(SCRAM_PARAMETERS_BY_MECHANISM)).get(name);
   if (mechanism === undefined) throw new Error(`The add-scram mechanism ${name} is not supported.`);
   const parts = partsOf(list);
   const user = parts.get('name');

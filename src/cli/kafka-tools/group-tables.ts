@@ -1,6 +1,6 @@
 /** Shared functions of the tools for groups: tables, and the options for resetting offsets. */
 import type { NewOffset } from '../../admin/group-changes.ts';
-import type { Assigned, Group } from '../../admin/group-kinds.ts';
+import type { Assigned, GroupDescription } from '../../admin/group-kinds.ts';
 import { ErrorCode } from '../../wire/generated/errors.ts';
 import { type TopicPartitions, topicPartitionsOf } from '../client/topic-partitions.ts';
 import { javaReason } from './java-errors.ts';
@@ -31,7 +31,7 @@ export function groupTable(
 /** Prints the state of a group. `strategy`: the assignment strategy, which only consumer groups have. */
 export async function describeState(
   { client, options, out }: ToolCall,
-  { groupId, state, members, groupEpoch, assignmentEpoch }: Group,
+  { groupId, state, members, groupEpoch, assignmentEpoch }: GroupDescription,
   strategy?: string,
 ): Promise<void> {
   const { nodeId, host, port } = await client.any('findCoordinator', { key: groupId, keyType: 0 });

@@ -1,6 +1,6 @@
 /** `kafka-acls`: Apache Kafka's AclCommand. */
 import { createInterface } from 'node:readline/promises';
-import { type AclFilter, aclsLike, createAcls, deleteAclsLike, operationsOn } from '../../admin/acls.ts';
+import { type AclFilter, listMatchingAcls, createAcls, deleteMatchingAcls, getSupportedOperations } from '../../admin/acls.ts';
 import {
   type Acl,
   AclOperation,
@@ -138,7 +138,7 @@ function wantedAcls(options: ToolOptions): readonly (readonly [Resource, readonl
       : roles.flatMap((role) => ROLES[role]?.[resource.resourceType] ?? []);
     const operations = [...new Set(roles.length === 0 ? typed : ofRoles)];
     if (operations.length === 0) return [];
-    const known = [...operationsOn(resource.resourceType), ALL_OPERATIONS];
+    const known = [...getSupportedOperations(resource.resourceType), ALL_OPERATIONS];
     if (operations.some((operation) => !known.includes(operation)))
       throw new UsageError(
         `ResourceType ${findEnumName(ResourceType, resource.resourceType)} only supports operations [${known.map((one) => findEnumName(OPERATIONS, one)).join(', ')}]`,
@@ -159,7 +159,9 @@ async function list({ client, options, out }: ToolCall): Promise<void> {
   const resources = resourcesOf(options);
   const filters: readonly AclFilter[] = resources.length === 0 ? [{}] : resources;
   const found = new Map(
-    (await Promise.all(filters.map((filter) => aclsLike(filter, client)))).flat().map((acl) => [JSON.stringify(acl), acl]),
+    (await Promise.all(filters.map((filter) => listMatchingAcls(filter, client))))
+      .flat()
+      .map((acl) => [JSON.stringify(acl), acl]),
   );
   const print = async (acls: readonly Acl[]): Promise<void> => {
     for (const resource of new Set(acls.map(shownResource))) {
@@ -185,7 +187,7 @@ async function add({ client, options, out }: ToolCall): Promise<void> {
   if (wanted.some(([, entries]) => entries.length === 0))
     throw new UsageError('You must specify one of: --allow-principal, --deny-principal when trying to add ACLs.');
   for (const [resource, entries] of wanted) {
-    const known = new Set((await aclsLike(resource, client)).map(shownEntry));
+    const known = new Set((await listMatchingAcls(resource, client)).map(shownEntry));
     for (const entry of entries.filter((one) => known.has(shownEntry(one))))
       await out.write(`Acl (pattern=${shownResource(resource)}, entry=${shownEntry(entry)}) already exists.\n`);
     const missing = entries.filter((one) => !known.has(shownEntry(one)));
@@ -206,7 +208,10 @@ async function remove(call: ToolCall): Promise<void> {
         ? `Are you sure you want to delete all ACLs for ${filter}`
         : `Are you sure you want to remove ACLs: \n ${lines(entries)}\n from ${filter}`;
     if (!(await isConfirmed(question, call))) continue;
-    await deleteAclsLike(entries.length === 0 ? [resource] : entries.map((entry) => ({ ...resource, ...entry })), call.client);
+    await deleteMatchingAcls(
+      entries.length === 0 ? [resource] : entries.map((entry) => ({ ...resource, ...entry })),
+      call.client,
+    );
   }
 }
 

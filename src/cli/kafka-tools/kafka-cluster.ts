@@ -1,5 +1,5 @@
 /** `kafka-cluster`: Apache Kafka's ClusterTool. */
-import { describedCluster, unregisterBroker } from '../../admin/cluster.ts';
+import { describeCluster, unregisterBroker } from '../../admin/cluster.ts';
 import { column, type Tool } from './tool.ts';
 import { UsageError } from './tool-options.ts';
 
@@ -12,14 +12,14 @@ export const KAFKA_CLUSTER: Tool = {
         'Option --config has been deprecated and will be removed in a future version. Use --command-config instead.\n',
       );
     const [command] = options.words;
-    if (command === 'cluster-id') await out.write(`Cluster ID: ${(await describedCluster(client)).clusterId}\n`);
+    if (command === 'cluster-id') await out.write(`Cluster ID: ${(await describeCluster(client)).clusterId}\n`);
     else if (command === 'unregister') {
       const id = options.int('id');
       if (id === undefined) throw new UsageError('argument --id/-i is required');
       await unregisterBroker(id, client);
       await out.write(`Broker ${id} is no longer registered.\n`);
     } else {
-      const { brokers } = await describedCluster(client, options.has('include-fenced-brokers'));
+      const { brokers } = await describeCluster(client, options.has('include-fenced-brokers'));
       const widest = (texts: readonly (string | null)[], otherwise: number): number =>
         Math.max(0, ...texts.map((text) => text?.length ?? 0)) || otherwise;
       const [hosts, racks] = [brokers.map(({ host }) => host), brokers.map(({ rack }) => rack)];

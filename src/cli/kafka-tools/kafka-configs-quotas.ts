@@ -1,11 +1,11 @@
 /** Supports users, clients and IP addresses in `kafka-configs`: their quotas, and the SCRAM passwords of users. */
-import { changeQuota, type QuotaEntity, quotasLike } from '../../admin/quotas.ts';
-import { alterPasswords, MECHANISMS, usersOf } from '../../admin/users.ts';
+import { changeQuota, type QuotaEntity, listMatchingQuotas } from '../../admin/quotas.ts';
+import { alterPasswords, SCRAM_MECHANISM_NAMES, listScramUsers } from '../../admin/users.ts';
 import { javaDouble } from '../../basics/java-double.ts';
 import type { ToolCall } from './tool.ts';
 import { MIN_SCRAM_ITERATIONS } from '../../wire/special-values.ts';
 
-type Mechanism = (typeof MECHANISMS)[number];
+type Mechanism = (typeof SCRAM_MECHANISM_NAMES)[number];
 
 /** The owner of configs. An empty name means the defaults, and undefined means all entities of the type. */
 export interface ConfigEntity {
@@ -27,14 +27,14 @@ const IP_QUOTAS = ['connection_creation_rate'];
 export const QUOTA_TYPES = Object.keys(PARTS);
 
 const partOf = (type: string) => PARTS[type as keyof typeof PARTS];
-const isMechanism = (name: string): name is Mechanism => MECHANISMS.includes(name as Mechanism);
+const isMechanism = (name: string): name is Mechanism => SCRAM_MECHANISM_NAMES.includes(name as Mechanism);
 
 /** An empty name means the defaults. */
 const quotaEntity = (entities: readonly ConfigEntity[]): QuotaEntity =>
   Object.fromEntries(entities.map(({ type, name }) => [partOf(type), name === '' ? null : name]));
 
 export async function describeQuotas({ client, out }: ToolCall, entities: readonly ConfigEntity[]): Promise<void> {
-  for (const { entity, values } of await quotasLike(quotaEntity(entities), client)) {
+  for (const { entity, values } of await listMatchingQuotas(quotaEntity(entities), client)) {
     const who = Object.entries(TITLES).flatMap(([part, title]) => {
       const name = entity[part as keyof QuotaEntity];
       if (name === undefined) return [];
@@ -45,7 +45,7 @@ export async function describeQuotas({ client, out }: ToolCall, entities: readon
   }
   const [{ type, name } = { type: '', name: undefined }] = entities;
   if (entities.length > 1 || type !== 'users' || name === '') return;
-  for (const user of await usersOf(client, name === undefined ? undefined : [name])) {
+  for (const user of await listScramUsers(client, name === undefined ? undefined : [name])) {
     const credentials = user.mechanisms.map(({ mechanism, iterations }) => `${mechanism}=iterations=${iterations}`);
     await out.write(`SCRAM credential configs for user-principal '${user.name}' are ${credentials.join(', ')}\n`);
   }
@@ -74,7 +74,7 @@ export async function alterQuotas({ client }: ToolCall, entities: readonly Confi
   if (!names.every(isMechanism))
     throw new Error("Cannot alter both quota and SCRAM credential configs simultaneously for 'users' using --bootstrap-server.");
   const passwords = added.map(([key, text]) => ({ mechanism: key as Mechanism, ...passwordIn(key, text) }));
-  await alterPasswords(name, { deleted: deleted.filter(isMechanism), passwords }, client);
+  await alterPasswords(name, { deletedMechanisms: deleted.filter(isMechanism), passwords }, client);
 }
 
 function passwordIn(mechanism: string, text: string) {
@@ -93,7 +93,7 @@ async function alterValues(
   client: ToolCall['client'],
 ): Promise<void> {
   const entity = quotaEntity(entities);
-  const [now] = await quotasLike(entity, client);
+  const [now] = await listMatchingQuotas(entity, client);
   const invalid = deleted.filter((key) => now?.values[key] === undefined);
   if (invalid.length > 0) throw new Error(`Invalid config(s): ${invalid.join(',')}`);
   const set = added.map(([key, text]): [string, number] => {

@@ -1,6 +1,6 @@
 /** `kafka-configs`: Apache Kafka's ConfigCommand. */
-import { alterConfigs, type ConfigChanges, describedConfigs } from '../../admin/configs.ts';
-import { listedGroups } from '../../admin/groups.ts';
+import { alterConfigs, type ConfigChanges, describeConfigs } from '../../admin/configs.ts';
+import { listGroups } from '../../admin/groups.ts';
 import type { KafkaClient } from '../../client/kafka-client.ts';
 import { topicsOf } from '../../client/metadata.ts';
 import { ConfigResourceType, ConfigSource } from '../../wire/config-resource.ts';
@@ -126,7 +126,7 @@ function changesOf(options: ToolOptions): Changes {
 
 async function configsOf(client: KafkaClient, type: string, name: string, isAll: boolean) {
   const { resourceType, source } = TYPES[type] as EntityType;
-  const found = await describedConfigs({ type: resourceType, name }, client);
+  const found = await describeConfigs({ type: resourceType, name }, client);
   if (found.errorCode !== 0) throw failureFor(name, found.errorCode, found.errorMessage);
   const own = type === 'brokers' && name === '' ? ConfigSource.DYNAMIC_DEFAULT_BROKER_CONFIG : source;
   return found.configs
@@ -136,7 +136,7 @@ async function configsOf(client: KafkaClient, type: string, name: string, isAll:
 
 async function namesOf(client: KafkaClient, type: string): Promise<string[]> {
   if (type === 'topics') return (await topicsOf(client)).map(({ name }) => name);
-  if (type === 'groups') return (await listedGroups(client)).map(({ groupId }) => groupId);
+  if (type === 'groups') return (await listGroups(client)).map(({ groupId }) => groupId);
   if (type === 'client-metrics') {
     const { configResources } = await client.any('listConfigResources', { resourceTypes: [ConfigResourceType.CLIENT_METRICS] });
     return configResources.map(({ resourceName }) => resourceName);

@@ -1,15 +1,15 @@
 /** `kafka-consumer-groups`: Apache Kafka's ConsumerGroupCommand. */
 import {
-  committedIn,
+  selectCommittedOffsets,
   deleteGroup,
   deletePartitionOffsets,
-  moveOffsets,
+  alterGroupOffsets,
   type NewOffset,
-  newOffsets,
-  type Position,
+  computeResetOffsets,
+  type OffsetResetTarget,
 } from '../../admin/group-changes.ts';
-import type { Committed, Group, Member } from '../../admin/group-kinds.ts';
-import { findGroup, listedGroups, offsetsOf, progressOf } from '../../admin/groups.ts';
+import type { Committed, GroupDescription, GroupMemberDescription } from '../../admin/group-kinds.ts';
+import { findGroup, listGroups, fetchGroupOffsets, fetchGroupProgress } from '../../admin/groups.ts';
 import type { Kafka } from '../../client/kafka.ts';
 import { topicOf } from '../../client/metadata.ts';
 import { byPlace, placeOf, type TopicPartition } from '../../client/partition-offsets.ts';
@@ -83,7 +83,7 @@ const named = async ({ client, options }: ToolCall): Promise<readonly string[]> 
   options.has('all-groups') ? (await consumerGroups(client)).map(({ groupId }) => groupId) : options.values('group');
 
 const consumerGroups = async (kafka: Kafka) =>
-  (await listedGroups(kafka)).filter(
+  (await listGroups(kafka)).filter(
     ({ type, protocolType }) => type === 'consumer' || protocolType === 'consumer' || protocolType === '',
   );
 
@@ -103,7 +103,7 @@ async function list({ client, options, out }: ToolCall): Promise<void> {
 }
 
 /** Returns only classic and consumer groups, because share and streams groups have their own tools. */
-async function consumerGroup(name: string, kafka: Kafka): Promise<Group | undefined> {
+async function consumerGroup(name: string, kafka: Kafka): Promise<GroupDescription | undefined> {
   const group = await findGroup(name, kafka);
   return group?.type === 'classic' || group?.type === 'consumer' ? group : undefined;
 }
@@ -120,9 +120,9 @@ async function describe(call: ToolCall): Promise<void> {
   }
 }
 
-async function describeOffsets({ client, options, out }: ToolCall, group: Group): Promise<void> {
+async function describeOffsets({ client, options, out }: ToolCall, group: GroupDescription): Promise<void> {
   const isVerbose = options.has('verbose');
-  const progress = (await progressOf(group, client)).filter((one) => one.memberId !== null || one.committedOffset >= 0);
+  const progress = (await fetchGroupProgress(group, client)).filter((one) => one.memberId !== null || one.committedOffset >= 0);
   const rowsOf = (reader: string | null, owner: readonly string[]) =>
     progress
       .filter(({ memberId }) => memberId === reader)
@@ -155,13 +155,13 @@ async function describeOffsets({ client, options, out }: ToolCall, group: Group)
   await out.write(groupTable(widths, [head, ...rows], (index) => wide.includes(head[index] ?? '')));
 }
 
-async function describeMembers({ options, out }: ToolCall, group: Group): Promise<void> {
+async function describeMembers({ options, out }: ToolCall, group: GroupDescription): Promise<void> {
   const { groupId, members, assignmentEpoch } = group;
   const hasInstances = members.some(({ groupInstanceId }) => groupInstanceId !== null);
   const isMixed = members.some(({ isClassic }) => isClassic === true) && members.some(({ isClassic }) => isClassic === false);
   const isVerbose = options.has('verbose');
   const instance = <T>(cell: T): readonly T[] => (hasInstances ? [cell] : []);
-  const rowOf = ({ memberId, groupInstanceId, clientHost, clientId, assignment }: Member) => [
+  const rowOf = ({ memberId, groupInstanceId, clientHost, clientId, assignment }: GroupMemberDescription) => [
     groupId,
     memberId,
     ...instance(groupInstanceId ?? ''),
@@ -169,7 +169,7 @@ async function describeMembers({ options, out }: ToolCall, group: Group): Promis
     clientId,
     countOf(assignment),
   ];
-  const moreOf = ({ memberEpoch, assignment, targetAssignment = [], isClassic }: Member) => [
+  const moreOf = ({ memberEpoch, assignment, targetAssignment = [], isClassic }: GroupMemberDescription) => [
     ...[memberEpoch, assignedText(assignment) || MISSING, assignmentEpoch, assignedText(targetAssignment) || MISSING],
     ...(isMixed ? [String(isClassic === false)] : []),
   ];
@@ -232,7 +232,7 @@ async function reset(call: ToolCall): Promise<void> {
       continue;
     }
     const offsets = await offsetsToReset(call, group);
-    if (options.has('execute')) await moveOffsets({ groupId: group, type }, offsets, client);
+    if (options.has('execute')) await alterGroupOffsets({ groupId: group, type }, offsets, client);
     rows.push(...offsets.map((one) => [group, one] as const));
   }
   if (options.has('export')) {
@@ -249,27 +249,27 @@ async function offsetsToReset({ client, options, out }: ToolCall, groupId: strin
   if (file !== undefined) {
     const planned = resetPlan(file, options.values('group')).get(groupId);
     if (planned === undefined) await out.write(`\nError: No reset plan for group ${groupId} found\n`);
-    return newOffsets(planned ?? [], { shiftBy: 0 }, client);
+    return computeResetOffsets(planned ?? [], { shiftBy: 0 }, client);
   }
   const position = positionOf(options);
-  const committed = await offsetsOf({ groupId }, client);
+  const committed = await fetchGroupOffsets({ groupId }, client);
   const wanted = options.has('all-topics')
     ? committed
-    : await committedIn(options.values('topic').map(partitionsIn), committed, client);
+    : await selectCommittedOffsets(options.values('topic').map(partitionsIn), committed, client);
   const isUnknown = ({ committedOffset }: Committed): boolean => committedOffset < 0;
   const unknown = wanted.find(isUnknown);
   if (options.has('shift-by') && unknown !== undefined)
     throw new UsageError(`Cannot shift offset for partition ${placeOf(unknown)} since there is no current committed offset`);
-  if (!options.has('to-current')) return newOffsets(wanted, position, client);
-  const current = await newOffsets(
+  if (!options.has('to-current')) return computeResetOffsets(wanted, position, client);
+  const current = await computeResetOffsets(
     wanted.filter((one) => !isUnknown(one)),
     position,
     client,
   );
-  return [...current, ...(await newOffsets(wanted.filter(isUnknown), 'latest', client))];
+  return [...current, ...(await computeResetOffsets(wanted.filter(isUnknown), 'latest', client))];
 }
 
-function positionOf(options: ToolOptions): Position {
+function positionOf(options: ToolOptions): OffsetResetTarget {
   if (options.has('to-earliest')) return 'earliest';
   if (options.has('to-latest')) return 'latest';
   const offset = options.long('to-offset');

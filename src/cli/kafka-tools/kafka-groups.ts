@@ -1,5 +1,5 @@
 /** `kafka-groups`: Apache Kafka's GroupsCommand, for groups of all types. */
-import { type ListedGroup, listedGroups } from '../../admin/groups.ts';
+import { type ListedGroup, listGroups } from '../../admin/groups.ts';
 import { column, type Tool } from './tool.ts';
 import { type ToolOptions, UsageError } from './tool-options.ts';
 
@@ -10,7 +10,7 @@ export const KAFKA_GROUPS: Tool = {
     if (!options.has('list')) throw new UsageError('Command must include exactly one action: --list');
     options.exclude('consumer', 'group-type', 'protocol', 'share', 'streams');
     options.exclude('share', 'consumer', 'group-type', 'protocol', 'streams');
-    const rows = (await listedGroups(client))
+    const rows = (await listGroups(client))
       .filter((group) => isWanted(group, options))
       .map(({ groupId, type, protocolType }) => [groupId, type.slice(0, 1).toUpperCase() + type.slice(1), protocolType]);
     const width = Math.max(20, ...rows.flat().map(({ length }) => length));

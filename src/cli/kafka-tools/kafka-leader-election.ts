@@ -1,5 +1,5 @@
 /** `kafka-leader-election`: Apache Kafka's LeaderElectionCommand. */
-import { ELECTIONS, electLeaders, type Elected } from '../../admin/cluster.ts';
+import { ELECTION_TYPES, electLeaders, type LeaderElectionResult } from '../../admin/cluster.ts';
 import { placeOf, type TopicPartition } from '../../client/partition-offsets.ts';
 import { ErrorCode } from '../../wire/generated/errors.ts';
 import { javaError } from './java-errors.ts';
@@ -15,16 +15,17 @@ export const KAFKA_LEADER_ELECTION: Tool = {
   async run({ client, options, out }) {
     const missing = ['bootstrap-server', 'election-type'].filter((name) => !options.has(name));
     if (missing.length > 0) throw new Error(`Missing required option(s): ${missing.join(', ')}`);
-    const type = (options.value('election-type') ?? '').toUpperCase() as keyof typeof ELECTIONS;
-    if (!Object.hasOwn(ELECTIONS, type))
+    const type = (options.value('election-type') ?? '').toUpperCase() as keyof typeof ELECTION_TYPES;
+    if (!Object.hasOwn(ELECTION_TYPES, type))
       throw new Error(`Cannot parse argument '${options.value('election-type')}' of option election-type`);
     const partitions = partitionsOf(options);
     if (options.has('admin.config'))
       await out.write(
         'Option --admin.config has been deprecated and will be removed in a future version. Use --command-config instead.\n',
       );
-    const results = await electLeaders(ELECTIONS[type], partitions, client);
-    const of = (...codes: readonly number[]): readonly Elected[] => results.filter(({ errorCode }) => codes.includes(errorCode));
+    const results = await electLeaders(ELECTION_TYPES[type], partitions, client);
+    const of = (...codes: readonly number[]): readonly LeaderElectionResult[] =>
+      results.filter(({ errorCode }) => codes.includes(errorCode));
     const [done, unneeded] = [of(ErrorCode.NONE), of(ErrorCode.ELECTION_NOT_NEEDED)];
     const failed = results.filter((one) => !done.includes(one) && !unneeded.includes(one));
     if (done.length > 0)

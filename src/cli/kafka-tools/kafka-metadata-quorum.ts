@@ -1,12 +1,12 @@
 /** `kafka-metadata-quorum`: Apache Kafka's MetadataQuorumCommand. */
-import { describedCluster, describedQuorum, removeVoter, unregisterController } from '../../admin/cluster.ts';
+import { describeCluster, describeQuorum, removeVoter, unregisterController } from '../../admin/cluster.ts';
 import type { Answer } from '../../client/kafka.ts';
 import { hostAndPort } from '../../basics/host-and-port.ts';
 import { ZERO_UUID } from '../../wire/uuid.ts';
 import { column, type Tool, type ToolCall } from './tool.ts';
 import { UsageError } from './tool-options.ts';
 
-type Quorum = Awaited<ReturnType<typeof describedQuorum>>;
+type Quorum = Awaited<ReturnType<typeof describeQuorum>>;
 type Replica = Quorum['currentVoters'][number];
 type Nodes = Answer<'describeQuorum'>['nodes'];
 
@@ -22,7 +22,7 @@ export const KAFKA_METADATA_QUORUM: Tool = {
       throw new Error('One of --status or --replication must be specified with describe sub-command');
     if (hasStatus && options.has('human-readable'))
       throw new Error('The option --human-readable is only supported along with --replication');
-    const quorum = await describedQuorum(call.client);
+    const quorum = await describeQuorum(call.client);
     const leader = quorum.currentVoters.find(({ replicaId }) => replicaId === quorum.leaderId);
     if (leader === undefined) throw new Error('No value present');
     await (hasStatus ? describeStatus(call, quorum, leader) : describeReplication(call, quorum, leader));
@@ -48,7 +48,7 @@ async function removeController({ client, options, out }: ToolCall): Promise<num
 }
 
 async function describeStatus({ client, out }: ToolCall, quorum: Quorum, leader: Replica): Promise<void> {
-  const { clusterId } = await describedCluster(client);
+  const { clusterId } = await describeCluster(client);
   const last = quorum.currentVoters.reduce((a, b) => (b.logEndOffset < a.logEndOffset ? b : a));
   const isKnown = leader.lastCaughtUpTimestamp >= 0n && last.lastCaughtUpTimestamp >= 0n;
   const lagMs = last === leader ? 0n : isKnown ? leader.lastCaughtUpTimestamp - last.lastCaughtUpTimestamp : -1n;

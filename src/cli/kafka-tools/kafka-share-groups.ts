@@ -1,14 +1,14 @@
 /** `kafka-share-groups`: Apache Kafka's ShareGroupCommand. */
 import {
-  committedIn,
+  selectCommittedOffsets,
   deleteGroup,
   deleteShareOffsets,
-  moveOffsets,
-  newOffsets,
-  type Position,
+  alterGroupOffsets,
+  computeResetOffsets,
+  type OffsetResetTarget,
 } from '../../admin/group-changes.ts';
-import type { Group } from '../../admin/group-kinds.ts';
-import { findGroup, listedGroups, offsetsOf } from '../../admin/groups.ts';
+import type { GroupDescription } from '../../admin/group-kinds.ts';
+import { findGroup, listGroups, fetchGroupOffsets } from '../../admin/groups.ts';
 import { ErrorCode } from '../../wire/generated/errors.ts';
 import {
   assignedText,
@@ -62,7 +62,7 @@ function checkReset(options: ToolOptions): void {
   needs(scenarios, 'one of these options: [to-datetime], [to-earliest], [to-latest]');
 }
 
-const shareGroups = async ({ client }: ToolCall) => (await listedGroups(client)).filter(({ type }) => type === 'share');
+const shareGroups = async ({ client }: ToolCall) => (await listGroups(client)).filter(({ type }) => type === 'share');
 
 async function list(call: ToolCall): Promise<void> {
   const { options, out } = call;
@@ -116,7 +116,7 @@ async function describeOffsets({ client, options, out }: ToolCall, groupId: stri
   );
 }
 
-async function describeMembers({ options, out }: ToolCall, { groupId, members }: Group): Promise<void> {
+async function describeMembers({ options, out }: ToolCall, { groupId, members }: GroupDescription): Promise<void> {
   if (members.length === 0) return;
   const isVerbose = options.has('verbose');
   const rows = members
@@ -148,14 +148,14 @@ async function reset({ client, options, out }: ToolCall): Promise<number> {
     tell(`Share group '${groupId}' is not empty.\n`);
     return 1;
   }
-  const committed = await offsetsOf({ groupId, type: 'share' }, client);
+  const committed = await fetchGroupOffsets({ groupId, type: 'share' }, client);
   const wanted = options.has('topic')
-    ? await committedIn(options.values('topic').map(partitionsIn), committed, client)
+    ? await selectCommittedOffsets(options.values('topic').map(partitionsIn), committed, client)
     : committed;
   const timeMs = dateIn(options);
-  const position: Position = timeMs === undefined ? (options.has('to-earliest') ? 'earliest' : 'latest') : { timeMs };
-  const offsets = await newOffsets(wanted, position, client);
-  if (options.has('execute')) await moveOffsets({ groupId, type: 'share' }, offsets, client);
+  const position: OffsetResetTarget = timeMs === undefined ? (options.has('to-earliest') ? 'earliest' : 'latest') : { timeMs };
+  const offsets = await computeResetOffsets(wanted, position, client);
+  if (options.has('execute')) await alterGroupOffsets({ groupId, type: 'share' }, offsets, client);
   await out.write(
     resetTable(
       [groupId],

@@ -1,9 +1,9 @@
 /** `kafka-topics`: Apache Kafka's TopicCommand. */
-import { describedConfigs } from '../../admin/configs.ts';
+import { describeConfigs } from '../../admin/configs.ts';
 import type { Answer } from '../../client/kafka.ts';
 import type { KafkaClient } from '../../client/kafka-client.ts';
 import { type Topic, topicsOf } from '../../client/metadata.ts';
-import { createTopics, deleteTopics, growTopics } from '../../admin/topic-changes.ts';
+import { createTopics, deleteTopics, createPartitions } from '../../admin/topic-changes.ts';
 import { ConfigResourceType, ConfigSource } from '../../wire/config-resource.ts';
 import { ErrorCode } from '../../wire/generated/errors.ts';
 import { failureFor } from '../client/failure.ts';
@@ -117,7 +117,7 @@ async function create({ client, options, out }: ToolCall): Promise<void> {
 async function alter(call: ToolCall): Promise<void> {
   const count = call.options.int('partitions') ?? 0;
   const names = (await existing(call)).map(({ name }) => name);
-  for (const { name, errorCode, errorMessage } of await growTopics(names, count, call.client, assignmentsOf(call.options)))
+  for (const { name, errorCode, errorMessage } of await createPartitions(names, count, call.client, assignmentsOf(call.options)))
     if (errorCode !== 0) throw new Error(errorMessage ?? failureFor(name, errorCode).message);
 }
 
@@ -143,7 +143,7 @@ async function describe(call: ToolCall): Promise<void> {
     report(`${name}-partitions`),
   );
   for (const topic of topics) {
-    const { configs } = await describedConfigs({ type: ConfigResourceType.TOPIC, name: topic.name }, client);
+    const { configs } = await describeConfigs({ type: ConfigResourceType.TOPIC, name: topic.name }, client);
     const set = configs.filter(({ configSource }) => configSource !== ConfigSource.DEFAULT_CONFIG);
     const own = partitions.get(topic.name) ?? [];
     if (isWholeReport && !(report('topics-with-overrides') && set.length === 0)) {

@@ -1,6 +1,6 @@
 /** Lists, creates and deletes ACLs. */
 import { type Static, Type } from 'typebox';
-import { ACL_NAMES, aclsOf, createAcl, deleteAcl } from '../../admin/acls.ts';
+import { ACL_NAMES, listAcls, createAcl, deleteAcl } from '../../admin/acls.ts';
 import { operationOfKafka } from '../operation.ts';
 
 export type AclList = Static<typeof AclList>;
@@ -45,7 +45,7 @@ export const ACL_OPERATIONS = [
     actsOnce: true,
     answer: AclList,
     run: async (kafka) => {
-      const acls = await aclsOf(kafka);
+      const acls = await listAcls(kafka);
       return { isEnabled: acls !== undefined, acls: acls ?? [] };
     },
   }),

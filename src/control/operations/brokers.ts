@@ -1,7 +1,7 @@
 /** Lists, stops and restarts the brokers and controllers of the cluster. */
 import { type Static, Type } from 'typebox';
 import { moveCoordinator } from '../../admin/cluster.ts';
-import { clusterSummary } from '../../admin/brokers.ts';
+import { summarizeCluster } from '../../admin/brokers.ts';
 import { operationOfKafka, operationOfRestorable } from '../operation.ts';
 
 const Count = Type.Integer({ minimum: 0 });
@@ -120,7 +120,7 @@ export const BROKERS_OPERATIONS = [
     // The libraries ask whether a broker runs, which must not wait for an election.
     settles: false,
     answer: BrokerList,
-    run: (kafka) => clusterSummary(kafka),
+    run: (kafka) => summarizeCluster(kafka),
     merge: (answers) => {
       const [first, ...others] = answers;
       if (first === undefined) throw new Error('no broker has answered');

@@ -1,7 +1,7 @@
 /** Reports the state of the cluster's nodes, and how far the replicas of a topic are. */
 import { type Static, Type } from 'typebox';
-import { clusterState, NODE_STATES, nodeWith } from '../../admin/cluster-state.ts';
-import { replicaOffsets } from '../../admin/topics.ts';
+import { fetchClusterState, NODE_STATES, createPlaceholderNode } from '../../admin/cluster-state.ts';
+import { fetchReplicaOffsets } from '../../admin/topics.ts';
 import { operationOfKafka, type Sent } from '../operation.ts';
 
 const Count = Type.Integer({ minimum: 0 });
@@ -94,7 +94,7 @@ export const CLUSTER_OPERATIONS = [
     settles: false,
     waitSeconds: WAIT_SECONDS,
     answer: ClusterState,
-    run: (kafka) => clusterState(kafka),
+    run: (kafka) => fetchClusterState(kafka),
     whileDown: () => NO_VIEW,
     merge: mergedViews,
   }),
@@ -109,7 +109,7 @@ export const CLUSTER_OPERATIONS = [
     parameters: { topic: Type.String() },
     example: { parameters: { topic: 'orders' } },
     answer: TopicReplicas,
-    run: async (kafka, { parameters }) => ({ partitions: await replicaOffsets(parameters.topic, kafka) }),
+    run: async (kafka, { parameters }) => ({ partitions: await fetchReplicaOffsets(parameters.topic, kafka) }),
   }),
 ];
 
@@ -119,7 +119,7 @@ function mergedViews(views: readonly ClusterState[], brokerIds: readonly number[
   const running = ({ nodes }: ClusterState): number => nodes.filter(({ state }) => state === 'running').length;
   const [best = NO_VIEW] = views.toSorted((a, b) => hasController(b) - hasController(a) || running(b) - running(a));
   const downIds = brokerIds.filter((_, index) => views[index]?.nodes.length === 0);
-  const unlisted = brokerIds.filter((id) => !best.nodes.some(({ nodeId }) => nodeId === id)).map(nodeWith);
+  const unlisted = brokerIds.filter((id) => !best.nodes.some(({ nodeId }) => nodeId === id)).map(createPlaceholderNode);
   const nodes = [...best.nodes, ...unlisted].map((node) =>
     downIds.includes(node.nodeId) ? { ...node, state: 'down' as const } : node,
   );

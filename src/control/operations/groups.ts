@@ -3,8 +3,8 @@
  * may contain text with a special meaning in a path, such as `..` or `a/b`.
  */
 import { type Static, Type } from 'typebox';
-import { LATEST_TIME_MS, deleteGroup, deleteOffsets, resetOffsets } from '../../admin/group-changes.ts';
-import { groupDescription, groupSummaries } from '../../admin/groups.ts';
+import { MAX_DATE_MS, deleteGroup, deleteOffsets, resetOffsets } from '../../admin/group-changes.ts';
+import { describeGroupWithOffsets, listGroupSummaries } from '../../admin/groups.ts';
 import { operation, operationOfKafka } from '../operation.ts';
 
 const Count = Type.Integer({ minimum: 0 });
@@ -94,7 +94,7 @@ export const ResetOffsets = Type.Object({
 const Position = Type.Union([
   Type.Literal('earliest'),
   Type.Literal('latest'),
-  Type.Object({ timeMs: Type.Integer({ minimum: 0, maximum: LATEST_TIME_MS }) }),
+  Type.Object({ timeMs: Type.Integer({ minimum: 0, maximum: MAX_DATE_MS }) }),
   Type.Object({ offset: Count }),
   Type.Object({ shiftBy: Type.Integer() }),
 ]);
@@ -110,7 +110,7 @@ export const GROUP_OPERATIONS = [
     changes: false,
     parameters: { topic: Type.Optional(Type.String({ description: 'Only groups that read this topic, with their lag in it' })) },
     answer: GroupList,
-    run: (kafka, { parameters }) => groupSummaries(kafka, parameters.topic),
+    run: (kafka, { parameters }) => listGroupSummaries(kafka, parameters.topic),
     merge: (answers) => ({ groups: answers.flatMap(({ groups }) => groups).sort((a, b) => (a.groupId < b.groupId ? -1 : 1)) }),
   }),
   operationOfKafka({
@@ -123,7 +123,7 @@ export const GROUP_OPERATIONS = [
     parameters: { group },
     example: { parameters: { group: 'billing' } },
     answer: GroupDescription,
-    run: (kafka, { parameters }) => groupDescription(parameters.group, kafka),
+    run: (kafka, { parameters }) => describeGroupWithOffsets(parameters.group, kafka),
   }),
   operationOfKafka({
     method: 'DELETE',

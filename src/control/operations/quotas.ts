@@ -1,6 +1,6 @@
 /** Lists and changes quotas of users, client ids and IP addresses. */
 import { type Static, Type } from 'typebox';
-import { changeQuota, quotasOf } from '../../admin/quotas.ts';
+import { changeQuota, listQuotas } from '../../admin/quotas.ts';
 import { operationOfKafka } from '../operation.ts';
 
 const Name = Type.Optional(
@@ -21,7 +21,7 @@ export const QUOTA_OPERATIONS = [
     changes: false,
     actsOnce: true,
     answer: QuotaList,
-    run: async (kafka) => ({ quotas: await quotasOf(kafka) }),
+    run: async (kafka) => ({ quotas: await listQuotas(kafka) }),
   }),
   operationOfKafka({
     method: 'PUT',

@@ -1,6 +1,6 @@
 /** Lists and changes settings of topics, brokers, groups, client metrics and loggers. */
 import { type Static, Type } from 'typebox';
-import { changeSettings, SETTINGS_KINDS, settingsOf } from '../../admin/settings.ts';
+import { changeSettings, SETTINGS_KINDS, listSettings } from '../../admin/settings.ts';
 import { operationOfKafka } from '../operation.ts';
 
 const Value = Type.Union([Type.String(), Type.Null()]);
@@ -46,7 +46,7 @@ export const SETTINGS_OPERATIONS = [
     parameters,
     example: { parameters: example },
     answer: SettingsList,
-    run: async (kafka, { parameters: { kind, name } }) => ({ settings: await settingsOf(kind, name, kafka) }),
+    run: async (kafka, { parameters: { kind, name } }) => ({ settings: await listSettings(kind, name, kafka) }),
   }),
   operationOfKafka({
     method: 'PUT',

@@ -3,7 +3,7 @@ import { type Static, Type } from 'typebox';
 import { moveLeader } from '../../admin/cluster.ts';
 import { topicsOf } from '../../client/metadata.ts';
 import { addPartitions, createTopic, deleteRecords, deleteTopic } from '../../admin/topic-changes.ts';
-import { topicDescription, topicSummaries } from '../../admin/topics.ts';
+import { describeTopicWithOffsets, listTopicSummaries } from '../../admin/topics.ts';
 import { operationOfKafka, operationOfRestorable } from '../operation.ts';
 
 const Count = Type.Integer({ minimum: 0 });
@@ -88,7 +88,7 @@ export const TOPIC_OPERATIONS = [
     summary: 'List all topics with their sizes',
     changes: false,
     answer: TopicList,
-    run: async (kafka) => ({ topics: await topicSummaries(kafka) }),
+    run: async (kafka) => ({ topics: await listTopicSummaries(kafka) }),
     merge: (answers) => ({ topics: mergedTopics(answers.flatMap(({ topics }) => topics)) }),
   }),
   operationOfKafka({
@@ -110,7 +110,7 @@ export const TOPIC_OPERATIONS = [
     example: { parameters: orders },
     answer: TopicDescription,
     run: async (kafka, { parameters }) => {
-      const { topic: summary, partitions } = await topicDescription(parameters.topic, kafka);
+      const { topic: summary, partitions } = await describeTopicWithOffsets(parameters.topic, kafka);
       return { ...summary, partitions };
     },
     merge: (answers) => {

@@ -1,7 +1,7 @@
 /** Lists the open transactions that hold back the records of a topic, and aborts transactions. */
 import { type Static, Type } from 'typebox';
 import { topicOf } from '../../client/metadata.ts';
-import { abortTransaction, heldPartitions, transactionsHolding } from '../../admin/transactions.ts';
+import { abortTransaction, findBlockedPartitions, findBlockingTransactions } from '../../admin/transactions.ts';
 import { operationOfKafka } from '../operation.ts';
 
 const Count = Type.Integer({ minimum: 0 });
@@ -38,9 +38,9 @@ export const TRANSACTION_OPERATIONS = [
     run: async (kafka, { parameters: { topic } }) => {
       const found = await topicOf(kafka, topic);
       const partitions = found.partitions.map(({ partitionIndex }) => ({ topic, partition: partitionIndex }));
-      const open = await transactionsHolding(await heldPartitions(partitions, kafka), kafka);
+      const open = await findBlockingTransactions(await findBlockedPartitions(partitions, kafka), kafka);
       return {
-        transactions: open.map(({ producerId, transaction, held }) => ({
+        transactions: open.map(({ producerId, transaction, blockedPartitions: held }) => ({
           transactionalId: transaction?.transactionalId,
           producerId: producerId === undefined ? undefined : Number(producerId),
           openForMs: transaction && Math.max(0, kafka.clock.now() - Number(transaction.transactionStartTimeMs)),

@@ -1,9 +1,16 @@
 /** Lists SCRAM users, and sets and deletes their passwords. */
 import { type Static, Type } from 'typebox';
-import { DEFAULT_ITERATIONS, DEFAULT_MECHANISM, deletePassword, MECHANISMS, setPassword, usersOf } from '../../admin/users.ts';
+import {
+  DEFAULT_ITERATIONS,
+  DEFAULT_MECHANISM,
+  deletePassword,
+  SCRAM_MECHANISM_NAMES,
+  setPassword,
+  listScramUsers,
+} from '../../admin/users.ts';
 import { operationOfKafka } from '../operation.ts';
 
-const Mechanism = Type.Enum([...MECHANISMS]);
+const Mechanism = Type.Enum([...SCRAM_MECHANISM_NAMES]);
 
 export type UserList = Static<typeof UserList>;
 export const UserList = Type.Object({
@@ -25,7 +32,7 @@ export const USER_OPERATIONS = [
     changes: false,
     actsOnce: true,
     answer: UserList,
-    run: async (kafka) => ({ users: await usersOf(kafka) }),
+    run: async (kafka) => ({ users: await listScramUsers(kafka) }),
   }),
   operationOfKafka({
     method: 'PUT',

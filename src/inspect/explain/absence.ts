@@ -1,5 +1,5 @@
 /** Says what is known about a group without members. */
-import { listedGroups } from '../../admin/groups.ts';
+import { listGroups } from '../../admin/groups.ts';
 import { nearestName } from '../../basics/nearest-name.ts';
 import { counted } from '../../basics/plural.ts';
 import { placeOf } from '../../client/partition-offsets.ts';
@@ -23,7 +23,7 @@ export function isAssignedByHand({ group, progress, history, nowMs }: Observatio
 }
 
 export async function unknownGroup(groupId: string, inquiry: Inquiry): Promise<Cause> {
-  const listed = await inquiry.check('the other group ids', () => listedGroups(inquiry.kafka));
+  const listed = await inquiry.check('the other group ids', () => listGroups(inquiry.kafka));
   const similar = nearestName(groupId, listed?.map((one) => one.groupId) ?? []);
   return {
     basis: 'seen',

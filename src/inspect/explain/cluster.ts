@@ -1,8 +1,8 @@
 /** Finds problems in the configs and internal topics of a cluster, which affect all of its clients. */
-import { describedConfigs } from '../../admin/configs.ts';
-import type { Group } from '../../admin/group-kinds.ts';
+import { describeConfigs } from '../../admin/configs.ts';
+import type { GroupDescription } from '../../admin/group-kinds.ts';
 import { findLostReplicas } from '../../admin/lost-replicas.ts';
-import { quotasOf } from '../../admin/quotas.ts';
+import { listQuotas } from '../../admin/quotas.ts';
 import { counted } from '../../basics/plural.ts';
 import type { Topic } from '../../client/metadata.ts';
 import { refuse } from '../../client/refused.ts';
@@ -18,7 +18,7 @@ export type Configs = ReadonlyMap<string, string>;
 
 async function configsOf(type: number, name: string, what: string, inquiry: Inquiry): Promise<Configs> {
   const found = await inquiry.check(`the configs of ${what}`, async () => {
-    const { configs, errorCode, errorMessage } = await describedConfigs({ type, name }, inquiry.kafka);
+    const { configs, errorCode, errorMessage } = await describeConfigs({ type, name }, inquiry.kafka);
     refuse('they', 'cannot be read', errorCode, errorMessage);
     return configs;
   });
@@ -127,9 +127,9 @@ export async function coordinatorOf(kind: keyof typeof COORDINATORS, key: string
 }
 
 /** A Blumfeld broker sees itself which consumers it throttles. */
-export async function quotaGuesses({ members }: Group, inquiry: Inquiry): Promise<readonly Cause[]> {
+export async function quotaGuesses({ members }: GroupDescription, inquiry: Inquiry): Promise<readonly Cause[]> {
   if (inquiry.insight !== undefined) return [];
-  const quotas = (await inquiry.check('quotas', () => quotasOf(inquiry.kafka))) ?? [];
+  const quotas = (await inquiry.check('quotas', () => listQuotas(inquiry.kafka))) ?? [];
   const limits = quotas.flatMap(({ entity: { user, clientId }, values }) => {
     if (typeof clientId === 'string' && !members.some((one) => one.clientId === clientId)) return [];
     const parts = Object.entries({ user, 'client id': clientId }).filter(([, name]) => name !== undefined);

@@ -2,7 +2,7 @@
  * Finds the records that a share group has lost at its delivery limit. The group's offsets pass them like accepted records, so
  * only the log of the share coordinator shows them.
  */
-import type { Group } from '../../admin/group-kinds.ts';
+import type { GroupDescription } from '../../admin/group-kinds.ts';
 import type { Progress } from '../../admin/groups.ts';
 import { groupedBy } from '../../basics/grouped-by.ts';
 import { counted } from '../../basics/plural.ts';
@@ -31,7 +31,7 @@ interface Archived {
 
 /** Returns undefined if this user cannot see whether records are dropped. */
 export async function droppedRecords(
-  { groupId, type }: Group,
+  { groupId, type }: GroupDescription,
   progress: readonly Progress[],
   inquiry: Inquiry,
 ): Promise<readonly Cause[] | undefined> {

@@ -1,7 +1,7 @@
 /** Observes a group for a few seconds, says how it progresses, and looks for the reason if it does not. */
-import type { Group } from '../../admin/group-kinds.ts';
-import { findGroup, progressOf } from '../../admin/groups.ts';
-import { type Held, heldPartitions } from '../../admin/transactions.ts';
+import type { GroupDescription } from '../../admin/group-kinds.ts';
+import { findGroup, fetchGroupProgress } from '../../admin/groups.ts';
+import { type BlockedPartition, findBlockedPartitions } from '../../admin/transactions.ts';
 import { counted } from '../../basics/plural.ts';
 import { sleep } from '../../basics/sleep.ts';
 import { placeOf } from '../../client/partition-offsets.ts';
@@ -60,10 +60,10 @@ const NOTHING_SEEN: Seen = { causes: [], positions: new Map(), unfetched: new Se
 
 interface Observed extends Observation {
   /** The partitions that one transaction has held back during the whole observation. */
-  readonly held: readonly Held[];
+  readonly held: readonly BlockedPartition[];
 }
 
-const isSettled = ({ state }: Group): boolean => state === 'Stable' || state === 'Empty';
+const isSettled = ({ state }: GroupDescription): boolean => state === 'Stable' || state === 'Empty';
 
 export async function findingsOfGroup(groupId: string, inquiry: Inquiry): Promise<Findings> {
   const { exists, partition, causes } = await coordinatorOf('group', groupId, inquiry);
@@ -93,17 +93,22 @@ function withDropped(findings: Findings, dropped: readonly Cause[] | undefined):
   };
 }
 
-async function observe(earlier: Group, partition: number | undefined, leastMs: number, inquiry: Inquiry): Promise<Observed> {
+async function observe(
+  earlier: GroupDescription,
+  partition: number | undefined,
+  leastMs: number,
+  inquiry: Inquiry,
+): Promise<Observed> {
   const { kafka, insight } = inquiry;
-  const before = new Map((await progressOf(earlier, kafka)).map((one) => [placeOf(one), one]));
-  const heldBefore = await heldPartitions([...before.values()], kafka);
+  const before = new Map((await fetchGroupProgress(earlier, kafka)).map((one) => [placeOf(one), one]));
+  const heldBefore = await findBlockedPartitions([...before.values()], kafka);
   const startMs = kafka.clock.monotonic();
   if (insight === undefined) await sleep(kafka.clock, leastMs);
   const seen = (earlier.members.length > 0 ? await insight?.watch(earlier, leastMs) : undefined) ?? NOTHING_SEEN;
   const watchedMs = Math.max(leastMs, kafka.clock.monotonic() - startMs);
   const group = (await findGroup(earlier.groupId, kafka)) ?? earlier;
-  const unread = await unreadIn(group, await progressOf(group, kafka), kafka);
-  const held = (await heldPartitions(heldBefore, kafka)).filter((one) =>
+  const unread = await unreadIn(group, await fetchGroupProgress(group, kafka), kafka);
+  const held = (await findBlockedPartitions(heldBefore, kafka)).filter((one) =>
     heldBefore.some((other) => placeOf(other) === placeOf(one) && other.stableOffset === one.stableOffset),
   );
   const history = (await historyOf(group.groupId, partition, inquiry)) ?? NO_HISTORY;
@@ -134,7 +139,11 @@ function troublesOf(observed: Observed, isStalled: boolean, inquiry: Inquiry) {
 }
 
 /** Returns certain causes and guesses. */
-async function inRecords({ groupId }: Group, stalled: readonly Watched[], inquiry: Inquiry): Promise<readonly Cause[]> {
+async function inRecords(
+  { groupId }: GroupDescription,
+  stalled: readonly Watched[],
+  inquiry: Inquiry,
+): Promise<readonly Cause[]> {
   if (stalled.length === 0) return [];
   const found = await inquiry.check('the records at the committed offsets', async () => {
     const all = [];

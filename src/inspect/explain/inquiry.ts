@@ -1,5 +1,5 @@
 /** The sources of one explanation, and the list of what they have shown. */
-import type { Group } from '../../admin/group-kinds.ts';
+import type { GroupDescription } from '../../admin/group-kinds.ts';
 import type { Kafka } from '../../client/kafka.ts';
 import { DecodeError } from '../../wire/decode-error.ts';
 import { Refusal } from '../../wire/refusal.ts';
@@ -30,7 +30,7 @@ export interface Seen {
 /** Observations of a Blumfeld broker that Kafka's protocol does not provide. */
 export interface Insight {
   /** Observes the members for at least this time, during which they continue to read. */
-  watch(group: Group, leastMs: number): Promise<Seen>;
+  watch(group: GroupDescription, leastMs: number): Promise<Seen>;
   /** Says which members have missed a deadline in the last minutes. */
   evictions(groupId: string): readonly Cause[];
   /** Finds out why consumers skipped the records of a topic. */

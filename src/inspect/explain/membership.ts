@@ -1,5 +1,5 @@
 /** Finds problems in the members of a group: their subscriptions, their partitions, and how they come and go. */
-import type { Group, Member } from '../../admin/group-kinds.ts';
+import type { GroupDescription, GroupMemberDescription } from '../../admin/group-kinds.ts';
 import type { Progress } from '../../admin/groups.ts';
 import { counted } from '../../basics/plural.ts';
 import { groupedBy } from '../../basics/grouped-by.ts';
@@ -7,16 +7,18 @@ import { type Action, type Cause, clientsOf, seconds, some, SYMPTOMS, times } fr
 import type { History, Stay } from './history.ts';
 import { type Observation, placesOf } from './progress.ts';
 
-export const subscribedBy = ({ members }: Group): readonly string[] => [...new Set(members.flatMap((one) => one.subscribed))];
+export const subscribedBy = ({ members }: GroupDescription): readonly string[] => [
+  ...new Set(members.flatMap((one) => one.subscribed)),
+];
 
 /** Whether the partition has no member, or one that does not subscribe to its topic. */
-export function hasNoReader({ topic, memberId }: Progress, { members }: Group): boolean {
+export function hasNoReader({ topic, memberId }: Progress, { members }: GroupDescription): boolean {
   const subscribed = members.find((one) => one.memberId === memberId)?.subscribed;
   return subscribed === undefined || (subscribed.length > 0 && !subscribed.includes(topic));
 }
 
 /** Says why these partitions, which have unread records, have no reader. */
-export function withoutReader(all: readonly Progress[], group: Group): readonly Cause[] {
+export function withoutReader(all: readonly Progress[], group: GroupDescription): readonly Cause[] {
   const wanted = all.filter(({ topic }) => subscribedBy(group).includes(topic));
   const kinds = groupedBy(group.members, ({ subscribed }) => subscribed.toSorted().join(', ') || 'other topics');
   const evidence = some([...kinds].map(([topics, members]) => `${clientsOf(members)} subscribes to ${topics}`));
@@ -38,7 +40,7 @@ export function withoutReader(all: readonly Progress[], group: Group): readonly 
   );
 }
 
-const hasPartitions = ({ assignment, standby = [] }: Member): boolean =>
+const hasPartitions = ({ assignment, standby = [] }: GroupMemberDescription): boolean =>
   [...assignment, ...standby].some(({ partitions }) => partitions.length > 0);
 
 export function withoutPartitions({ group, progress }: Observation): readonly Cause[] {

@@ -1,5 +1,5 @@
 /** The command and the request that let a group read a topic again. */
-import type { Group, GroupType } from '../../admin/group-kinds.ts';
+import type { GroupDescription, GroupType } from '../../admin/group-kinds.ts';
 import type { Progress } from '../../admin/groups.ts';
 import { counted } from '../../basics/plural.ts';
 import { shellCommand } from '../../basics/shell-command.ts';
@@ -12,10 +12,10 @@ const TOOLS: Readonly<Record<GroupType, string>> = {
   streams: 'kafka-streams-groups',
 };
 
-export const resetting = ({ groupId, type }: Pick<Group, 'groupId' | 'type'>, topic: string): string =>
+export const resetting = ({ groupId, type }: Pick<GroupDescription, 'groupId' | 'type'>, topic: string): string =>
   shellCommand(TOOLS[type], '--group', groupId, '--topic', topic, '--reset-offsets', '--to-earliest', '--execute');
 
-export function readingAgain(group: Pick<Group, 'groupId'>, topic: string, progress: readonly Progress[]): Action {
+export function readingAgain(group: Pick<GroupDescription, 'groupId'>, topic: string, progress: readonly Progress[]): Action {
   const own = progress.filter((one) => one.topic === topic);
   const records = own.reduce((sum, { startOffset, endOffset }) => sum + (endOffset ?? 0) - (startOffset ?? 0), 0);
   return {

@@ -1,5 +1,5 @@
 /** Judges whether a group makes progress, and how fast. Only a group that does not is examined for the reason. */
-import type { Group } from '../../admin/group-kinds.ts';
+import type { GroupDescription } from '../../admin/group-kinds.ts';
 import type { Progress } from '../../admin/groups.ts';
 import { groupedBy } from '../../basics/grouped-by.ts';
 import { counted } from '../../basics/plural.ts';
@@ -20,7 +20,7 @@ export interface Watched extends Unread {
 }
 
 export interface Observation {
-  readonly group: Group;
+  readonly group: GroupDescription;
   readonly progress: readonly Watched[];
   readonly watchedMs: number;
   readonly nowMs: number;

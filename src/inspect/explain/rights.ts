@@ -2,7 +2,7 @@
  * Guesses denied rights from the ACLs. Kafka's protocol does not name the users of clients, but whoever may read a group also has
  * to read its topics. A Blumfeld broker remembers whom it has refused, and needs no guess.
  */
-import { aclsLike } from '../../admin/acls.ts';
+import { listMatchingAcls } from '../../admin/acls.ts';
 import { shellCommand } from '../../basics/shell-command.ts';
 import { type Acl, AclOperation, ALL_OPERATIONS, PatternType, PermissionType, ResourceType } from '../../wire/acl.ts';
 import { ErrorCode } from '../../wire/generated/errors.ts';
@@ -53,7 +53,7 @@ async function aclsFor(resourceType: number, resourceName: string | undefined, i
   const filter = resourceName === undefined ? { resourceType } : { resourceType, resourceName, patternType: PatternType.MATCH };
   return inquiry.check('ACLs', async () => {
     try {
-      return await aclsLike(filter, inquiry.kafka);
+      return await listMatchingAcls(filter, inquiry.kafka);
     } catch (error) {
       if (error instanceof Refusal && error.error?.errorCode === ErrorCode.SECURITY_DISABLED) return undefined;
       throw error;

@@ -1,5 +1,5 @@
 /** Finds the topics that a group wants to read, also after its members have gone, and those of them that do not exist. */
-import type { Group } from '../../admin/group-kinds.ts';
+import type { GroupDescription } from '../../admin/group-kinds.ts';
 import type { Kafka } from '../../client/kafka.ts';
 import { topicsOf } from '../../client/metadata.ts';
 import type { Cause } from './cause.ts';
@@ -9,7 +9,11 @@ import { subscribedBy } from './membership.ts';
 import { missingTopic } from './topic.ts';
 
 /** Of the `former` members only the last one counts, because a user may have corrected the subscription of the others. */
-export async function wantedTopics(group: Group | undefined, former: readonly Stay[], kafka: Kafka): Promise<readonly string[]> {
+export async function wantedTopics(
+  group: GroupDescription | undefined,
+  former: readonly Stay[],
+  kafka: Kafka,
+): Promise<readonly string[]> {
   // A member of an earlier test with an advanced clock seems to leave in the future.
   const last = former.findLast(({ endMs = 0 }) => endMs <= kafka.clock.now());
   if (group === undefined || group.members.length === 0) return last?.subscribed ?? [];

@@ -1,7 +1,7 @@
 /** Finds out why consumers get no records from a topic, or producers cannot write to it. */
 import { counted } from '../../basics/plural.ts';
 import { type Topic, topicsOf } from '../../client/metadata.ts';
-import { heldPartitions } from '../../admin/transactions.ts';
+import { findBlockedPartitions } from '../../admin/transactions.ts';
 import { nearestName } from '../../basics/nearest-name.ts';
 import { refuse } from '../../client/refused.ts';
 import { ErrorCode } from '../../wire/generated/errors.ts';
@@ -84,7 +84,7 @@ export async function findingsOfTopic(name: string, inquiry: Inquiry): Promise<F
   const configs = await topicConfigs(name, inquiry);
   const all = topic.partitions.map(({ partitionIndex }) => ({ topic: name, partition: partitionIndex }));
   const unavailable = await unavailablePartitions(topic, configs, inquiry);
-  const transactions = await openTransactions(await heldPartitions(all, kafka), kafka);
+  const transactions = await openTransactions(await findBlockedPartitions(all, kafka), kafka);
   const partitions = await readable(name, undefined, kafka);
   const records = partitions.reduce((sum, { log }) => sum + log.highWatermark - log.logStartOffset, 0);
   inquiry.checked.add(

@@ -3,12 +3,12 @@ import { counted } from '../../basics/plural.ts';
 import type { Kafka } from '../../client/kafka.ts';
 import { placeOf, type TopicPartition } from '../../client/partition-offsets.ts';
 import {
-  type Held,
-  heldPartitions,
-  isOpen,
+  type BlockedPartition,
+  findBlockedPartitions,
+  isTransactionOpen,
   type OpenTransaction,
-  transactionOf,
-  transactionsHolding,
+  findTransaction,
+  findBlockingTransactions,
 } from '../../admin/transactions.ts';
 import { type Action, type Cause, seconds, some, times } from './cause.ts';
 import { brokerConfigs, coordinatorOf, setting } from './cluster.ts';
@@ -17,14 +17,14 @@ import type { Findings, Inquiry } from './inquiry.ts';
 import { deniedWriters } from './rights.ts';
 
 /** Returns one cause for each producer with an open transaction. */
-export async function openTransactions(held: readonly Held[], kafka: Kafka): Promise<readonly Cause[]> {
-  return Promise.all((await transactionsHolding(held, kafka)).map((one) => causeOf(one, kafka)));
+export async function openTransactions(held: readonly BlockedPartition[], kafka: Kafka): Promise<readonly Cause[]> {
+  return Promise.all((await findBlockingTransactions(held, kafka)).map((one) => causeOf(one, kafka)));
 }
 
-const offsetsIn = (held: readonly Held[]): number =>
+const offsetsIn = (held: readonly BlockedPartition[]): number =>
   held.reduce((sum, { stableOffset, endOffset }) => sum + endOffset - stableOffset, 0);
 
-async function causeOf({ producerId, transaction, held }: OpenTransaction, kafka: Kafka): Promise<Cause> {
+async function causeOf({ producerId, transaction, blockedPartitions: held }: OpenTransaction, kafka: Kafka): Promise<Cause> {
   const began = held.map((one) => (held.length === 1 ? `${one.stableOffset}` : `${one.stableOffset} of ${placeOf(one)}`));
   const who =
     transaction === undefined ? `Producer ${producerId ?? ''}`.trim() : `Transactional id ${transaction.transactionalId}`;
@@ -36,7 +36,7 @@ async function causeOf({ producerId, transaction, held }: OpenTransaction, kafka
     evidence: `${who} began it at offset ${some(began)}${openFor ?? ''}, and it holds back ${counted(offsetsIn(held), 'offset')} from there on`,
     remedy: `Commit or abort it${ends ?? ''}. Consumers with isolation.level=read_uncommitted do not wait`,
     ...(transaction && {
-      action: aborting(transaction.transactionalId, await heldPartitions(partitionsIn(transaction), kafka)),
+      action: aborting(transaction.transactionalId, await findBlockedPartitions(partitionsIn(transaction), kafka)),
     }),
   };
 }
@@ -48,7 +48,7 @@ const partitionsIn = ({ topics }: Pick<Described, 'topics'>): readonly TopicPart
   topics.flatMap(({ topic, partitions }) => partitions.map((partition) => ({ topic, partition })));
 
 /** `held` has all partitions of the transaction. Other producers may have written some of the records there. */
-const aborting = (transactionalId: string, held: readonly Held[]): Action => ({
+const aborting = (transactionalId: string, held: readonly BlockedPartition[]): Action => ({
   label: 'Abort the transaction',
   effect:
     `Discards the records of this transaction, at most ${offsetsIn(held)}. ` +
@@ -67,7 +67,7 @@ export async function findingsOfTransaction(transactionalId: string, inquiry: In
   const { kafka } = inquiry;
   const coordinator = await coordinatorOf('transaction', transactionalId, inquiry);
   if (coordinator.causes.length > 0) return { causes: coordinator.causes };
-  const found = await transactionOf(transactionalId, kafka);
+  const found = await findTransaction(transactionalId, kafka);
   inquiry.checked.add('the state of the transactional id');
   if (found === undefined) {
     const guesses = await deniedWriters('transactional-id', transactionalId, inquiry);
@@ -78,14 +78,14 @@ export async function findingsOfTransaction(transactionalId: string, inquiry: In
   const findings = { causes: timedOut(transactionalId, changes), guesses: fenced(transactionalId, changes) };
   const { transactionState: state, producerId, producerEpoch, transactionTimeoutMs, transactionStartTimeMs } = found;
   const who = `Its state is ${state}, with producer id ${producerId} and epoch ${producerEpoch}`;
-  if (!isOpen(found)) {
+  if (!isTransactionOpen(found)) {
     const last = ENDS[state] ?? 'its latest producer has not begun one';
     const cause = `${transactionalId} has no open transaction, and ${last}`;
     const ended: Cause = { basis: 'seen', cause, evidence: who, remedy: 'If the producer fails, look for the error in its log' };
     return { ...findings, [state === 'CompleteAbort' ? 'symptom' : 'state']: ended };
   }
   const written = partitionsIn(found);
-  const held = await heldPartitions(written, kafka);
+  const held = await findBlockedPartitions(written, kafka);
   const waiting =
     held.length === 0 ? '' : `, and consumers with isolation.level=read_committed wait in ${some(held.map(placeOf))}`;
   const open: Cause = {

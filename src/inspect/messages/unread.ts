@@ -1,5 +1,5 @@
 /** Corrects the lag of a group by the offsets that consumers never deliver: transaction markers and aborted records. */
-import type { Group } from '../../admin/group-kinds.ts';
+import type { GroupDescription } from '../../admin/group-kinds.ts';
 import type { Progress } from '../../admin/groups.ts';
 import type { Kafka } from '../../client/kafka.ts';
 import { groupedBy } from '../../basics/grouped-by.ts';
@@ -15,7 +15,11 @@ export interface Unread extends Progress {
   readonly firstUnread?: number | undefined;
 }
 
-export async function unreadIn({ type }: Group, progress: readonly Progress[], kafka: Kafka): Promise<readonly Unread[]> {
+export async function unreadIn(
+  { type }: GroupDescription,
+  progress: readonly Progress[],
+  kafka: Kafka,
+): Promise<readonly Unread[]> {
   // The broker itself computes the lag of a share group.
   if (type === 'share') return progress;
   const corrected = new Map<Progress, Unread>();
@@ -42,7 +46,7 @@ export async function unreadIn({ type }: Group, progress: readonly Progress[], k
 }
 
 /** Also leaves out deleted records, since Kafka does not move a group when they are deleted. */
-export function unreadBy(group: Group, progress: readonly Progress[], kafka: Kafka): Promise<readonly Progress[]> {
+export function unreadBy(group: GroupDescription, progress: readonly Progress[], kafka: Kafka): Promise<readonly Progress[]> {
   const remaining = progress.map((one) => {
     const deleted = one.committedOffset < 0 ? 0 : Math.max(0, (one.startOffset ?? 0) - one.committedOffset);
     return { ...one, lag: one.lag === null ? null : Math.max(0, one.lag - deleted) };

@@ -1,7 +1,7 @@
 /** The steps of one broker when its cluster is cleared: records are deleted up to the end, and groups move there. */
 import { within } from '../../world/pause.ts';
-import { describedGroups, type Group } from '../../admin/group-kinds.ts';
-import { listedGroups, progressOf } from '../../admin/groups.ts';
+import { describeGroups, type GroupDescription } from '../../admin/group-kinds.ts';
+import { listGroups, fetchGroupProgress } from '../../admin/groups.ts';
 import { placeOf, type TopicPartition } from '../../client/partition-offsets.ts';
 import { refuse } from '../../client/refused.ts';
 import type { Partition } from '../../partition/partition.ts';
@@ -60,7 +60,7 @@ export async function clearUpToOffsets(broker: BrokerAccess, endOffsets: readonl
   await waitForCoordinatorsToLoad(runningBroker);
   if (!runningBroker.services.groups.topic.exists) return;
   const kafka = createInProcessClient(runningBroker);
-  const groups = await describedGroups(await listedGroups(kafka), kafka, kafka.any);
+  const groups = await describeGroups(await listGroups(kafka), kafka, kafka.any);
   await Promise.all(groups.map((group) => advanceGroupOffsets(runningBroker, group, endsByPartition)));
 }
 
@@ -95,11 +95,11 @@ async function waitForReplication(
 /** Partitions without a committed offset get one, so that a consumer with auto.offset.reset=latest misses no later record. */
 async function advanceGroupOffsets(
   runningBroker: RunningBroker,
-  group: Group,
+  group: GroupDescription,
   endsByPartition: ReadonlyMap<string, PartitionEnd>,
 ): Promise<void> {
   const { groupId, type } = group;
-  const laggingPartitions = (await progressOf(group, createInProcessClient(runningBroker))).flatMap((progress) => {
+  const laggingPartitions = (await fetchGroupProgress(group, createInProcessClient(runningBroker))).flatMap((progress) => {
     const partitionEnd = endsByPartition.get(placeOf(progress));
     return partitionEnd !== undefined && progress.committedOffset < partitionEnd.offset ? [partitionEnd] : [];
   });

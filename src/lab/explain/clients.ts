@@ -1,7 +1,7 @@
 /** Turns the errors that the broker remembers into causes, for the clients that a question concerns. Also finds quotas. */
-import type { Group } from '../../admin/group-kinds.ts';
+import type { GroupDescription } from '../../admin/group-kinds.ts';
 import { Refusal } from '../../wire/refusal.ts';
-import { findGroup, offsetsOf } from '../../admin/groups.ts';
+import { findGroup, fetchGroupOffsets } from '../../admin/groups.ts';
 import type { Kafka } from '../../client/kafka.ts';
 import { CLIENT_SOFTWARE } from '../../client/kafka-client.ts';
 import { historyOf, type Stay } from '../../inspect/explain/history.ts';
@@ -181,7 +181,7 @@ async function resolveSubject(
     group === undefined || coordinator < 0 ? undefined : await findGroup(group, coordinatorClient).catch(ignoreRefusal);
   const members = describedGroup?.members ?? [];
   const committedOffsets =
-    describedGroup === undefined ? [] : ((await offsetsOf(describedGroup, coordinatorClient).catch(ignoreRefusal)) ?? []);
+    describedGroup === undefined ? [] : ((await fetchGroupOffsets(describedGroup, coordinatorClient).catch(ignoreRefusal)) ?? []);
   const consumedTopics = [...committedOffsets, ...members.flatMap(({ assignment }) => assignment)].map(
     (partition) => partition.topic,
   );
@@ -451,7 +451,10 @@ function describeErrorOccurrence(error: ClientError, errorName: string, nowMs: n
   return `${SERVER_APIS[api].name}${locationText} of ${client} failed with ${errorName} ${frequencyText}${reason}${noResponseNote}`;
 }
 
-export function findThrottlingCauses({ members }: Group, { services: { quotas }, connections }: RunningBroker): readonly Cause[] {
+export function findThrottlingCauses(
+  { members }: GroupDescription,
+  { services: { quotas }, connections }: RunningBroker,
+): readonly Cause[] {
   if (!quotas.hasAnyQuota) return [];
   const isMember = (clientId: string, host: string): boolean =>
     members.some((member) => member.clientId === clientId && getMemberHost(member) === host);

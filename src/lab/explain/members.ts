@@ -1,5 +1,5 @@
 /** Observes the members of a group for a short time: their fetches, and whether they are still connected. */
-import type { Group, Member } from '../../admin/group-kinds.ts';
+import type { GroupDescription, GroupMemberDescription } from '../../admin/group-kinds.ts';
 import type { Kafka } from '../../client/kafka.ts';
 import { topicsOf } from '../../client/metadata.ts';
 import { offsetsAt, placeOf, type TopicPartition } from '../../client/partition-offsets.ts';
@@ -25,14 +25,14 @@ const POLL_INTERVAL_MS = 1000;
 const MAX_POLLS = 4;
 
 /** Returns the member's address without the slash that Kafka writes before it. */
-export const getMemberHost = ({ clientHost }: Member): string => clientHost.replace('/', '');
+export const getMemberHost = ({ clientHost }: GroupMemberDescription): string => clientHost.replace('/', '');
 
 /**
  * Takes a second, or longer if some partitions are not fetched. Omits the positions of partitions that several consumers read if
  * these consumers cannot be distinguished.
  */
 export async function watchMembers(
-  { members, type }: Group,
+  { members, type }: GroupDescription,
   { services, intercept, connections }: RunningBroker,
   kafka: Kafka,
   sleep: (ms: number) => Promise<void>,
@@ -69,7 +69,7 @@ export async function watchMembers(
   });
   const listUnfetchedPartitions = (): readonly string[] => leaderPartitionKeys.filter((key) => !positionsByPartition.has(key));
   const isOpen = (connectionId: number): boolean => [...connections()].some(({ id }) => id === connectionId);
-  const isConnected = (member: Member): boolean =>
+  const isConnected = (member: GroupMemberDescription): boolean =>
     [...connections()].some(({ clientId, remoteHost }) => clientId === member.clientId && remoteHost === getMemberHost(member));
   try {
     await sleep(Math.max(POLL_INTERVAL_MS, minDurationMs));
@@ -87,7 +87,7 @@ export async function watchMembers(
     ...heartbeatingMemberIds,
     ...[...connections()].flatMap((connection) => [...(getConnectionActivity(connection).memberIds ?? [])]),
   ]);
-  const hasDisconnected = (member: Member): boolean =>
+  const hasDisconnected = (member: GroupMemberDescription): boolean =>
     !isConnected(member) ||
     (!connectedMemberIds.has(member.memberId) &&
       unfetchedPartitions.size > 0 &&
@@ -158,12 +158,13 @@ function inferOffsetResetStrategy(timestamps: readonly (number | undefined)[]): 
   return timestamps[0] === LATEST_TIMESTAMP ? 'latest' : undefined;
 }
 
-const listAssignedPartitions = ({ assignment }: Member): readonly TopicPartition[] =>
+const listAssignedPartitions = ({ assignment }: GroupMemberDescription): readonly TopicPartition[] =>
   assignment.flatMap(({ topic, partitions }) => partitions.map((partition) => ({ topic, partition })));
 
-const listAssignedPartitionKeys = (member: Member): readonly string[] => listAssignedPartitions(member).map(placeOf);
+const listAssignedPartitionKeys = (member: GroupMemberDescription): readonly string[] =>
+  listAssignedPartitions(member).map(placeOf);
 
-function explainDisconnectedMembers(disconnectedMembers: readonly Member[]): readonly Cause[] {
+function explainDisconnectedMembers(disconnectedMembers: readonly GroupMemberDescription[]): readonly Cause[] {
   if (disconnectedMembers.length === 0) return [];
   return [
     {

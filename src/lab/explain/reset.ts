@@ -1,5 +1,5 @@
 /** Finds what the latest reset, restore or clear did to the clients that stayed connected, so that they are not blamed for it. */
-import type { Group } from '../../admin/group-kinds.ts';
+import type { GroupDescription } from '../../admin/group-kinds.ts';
 import { findGroup } from '../../admin/groups.ts';
 import { plural } from '../../basics/plural.ts';
 import { type Cause, explained, type Explanation, some, SYMPTOMS } from '../../inspect/explain/cause.ts';
@@ -25,7 +25,7 @@ interface Member extends FormerMember {
   readonly isConnected: boolean;
   /** Whether its client id is in the group again. */
   readonly hasRejoined: boolean;
-  readonly group: Group | undefined;
+  readonly group: GroupDescription | undefined;
 }
 
 /** A problem from which a client does not recover. */

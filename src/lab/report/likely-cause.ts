@@ -1,5 +1,5 @@
 /** Explains the groups and topics of a failed test until it has a cause. Works with any Kafka cluster. */
-import { groupSummaries } from '../../admin/groups.ts';
+import { listGroupSummaries } from '../../admin/groups.ts';
 import { messageOf } from '../../basics/thrown.ts';
 import type { Kafka } from '../../client/kafka.ts';
 import { topicsOf } from '../../client/metadata.ts';
@@ -69,7 +69,7 @@ function rankCause({ basis, cause }: Cause, { doubt, text }: Explanation, isTopi
 /** Groups without members come last, because most tests have closed their consumers when they fail. */
 async function buildQuestionRounds(explainer: Explainer): Promise<readonly (readonly Question[])[]> {
   const { kafka } = explainer;
-  const { groups } = await groupSummaries(kafka);
+  const { groups } = await listGroupSummaries(kafka);
   const topics = (await topicsOf(kafka))
     .filter(({ isInternal }) => !isInternal)
     .sort((a, b) => Number(explainer.isTopicUsed(b.name)) - Number(explainer.isTopicUsed(a.name)));

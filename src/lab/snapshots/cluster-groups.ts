@@ -1,6 +1,6 @@
 /** Describes groups on their coordinators. The leader of a partition has to know whether its consumers have joined again. */
-import { committedOffsets, describedGroups, type Group } from '../../admin/group-kinds.ts';
-import { listedGroups } from '../../admin/groups.ts';
+import { fetchCommittedOffsets, describeGroups, type GroupDescription } from '../../admin/group-kinds.ts';
+import { listGroups } from '../../admin/groups.ts';
 import type { Ask } from '../../client/kafka.ts';
 import { Refusal } from '../../wire/refusal.ts';
 import { OFFSETS_TOPIC } from '../../wire/topic-name.ts';
@@ -8,25 +8,30 @@ import type { RunningBroker } from '../broker-access.ts';
 import { createInProcessClient } from '../own-broker.ts';
 
 /** Returns the groups with members that this broker coordinates. */
-export function describeLocalGroups(runningBroker: RunningBroker): Promise<readonly Group[]> {
+export function describeLocalGroups(runningBroker: RunningBroker): Promise<readonly GroupDescription[]> {
   const kafka = createInProcessClient(runningBroker);
   return fallBackToEmptyOnRefusal(async () => {
-    const nonEmptyGroups = (await listedGroups(kafka)).filter(({ state }) => state !== 'Empty');
-    return describedGroups(nonEmptyGroups, kafka, kafka.any);
+    const nonEmptyGroups = (await listGroups(kafka)).filter(({ state }) => state !== 'Empty');
+    return describeGroups(nonEmptyGroups, kafka, kafka.any);
   });
 }
 
-export async function describeGroupOnCoordinator(runningBroker: RunningBroker, groupId: string): Promise<Group | undefined> {
+export async function describeGroupOnCoordinator(
+  runningBroker: RunningBroker,
+  groupId: string,
+): Promise<GroupDescription | undefined> {
   const sendRequest = createCoordinatorSender(runningBroker, groupId);
   return (
     sendRequest &&
-    (await fallBackToEmptyOnRefusal(() => describedGroups([{ groupId }], createInProcessClient(runningBroker), sendRequest)))[0]
+    (await fallBackToEmptyOnRefusal(() => describeGroups([{ groupId }], createInProcessClient(runningBroker), sendRequest)))[0]
   );
 }
 
 export async function fetchOffsetsFromCoordinator(runningBroker: RunningBroker, groupId: string) {
   const sendRequest = createCoordinatorSender(runningBroker, groupId);
-  return sendRequest ? fallBackToEmptyOnRefusal(() => committedOffsets(groupId, 'classic', sendRequest, () => undefined)) : [];
+  return sendRequest
+    ? fallBackToEmptyOnRefusal(() => fetchCommittedOffsets(groupId, 'classic', sendRequest, () => undefined))
+    : [];
 }
 
 function createCoordinatorSender(runningBroker: RunningBroker, groupId: string): Ask | undefined {

@@ -9,7 +9,7 @@
  * A join can overtake a request on another connection, and the consumer then ignores the response. Such a request must not count
  * as a sign that it has a position. A member reads its committed offsets after each assignment, so later requests do count.
  */
-import type { Group } from '../../admin/group-kinds.ts';
+import type { GroupDescription } from '../../admin/group-kinds.ts';
 import type { ResponseChunks, Dispatch, DispatchMiddleware, MutableConnection } from '../../api/dispatching.ts';
 import { buildErrorResponse } from '../../api/refusals/table.ts';
 import { sleep } from '../../basics/sleep.ts';
@@ -388,13 +388,17 @@ class FormerPositions {
 const isConsumingTopic = ({ type, topics }: Membership, topic: string): boolean =>
   type !== 'share' && (topics.size === 0 || topics.has(topic));
 
-const findClientMembers = (survivor: SurvivingClient, group: Group | undefined) =>
+const findClientMembers = (survivor: SurvivingClient, group: GroupDescription | undefined) =>
   group?.members.filter((member) => isMemberOfClient(survivor, member)) ?? [];
 
-const isRebalancing = (group: Group | undefined): boolean => group?.type === 'classic' && group.state !== 'Stable';
+const isRebalancing = (group: GroupDescription | undefined): boolean => group?.type === 'classic' && group.state !== 'Stable';
 
 /** A classic group does not show its assignment while it rebalances. */
-const isPartitionOwner = (survivor: SurvivingClient, group: Group | undefined, { topic, partition }: TopicPartition): boolean =>
+const isPartitionOwner = (
+  survivor: SurvivingClient,
+  group: GroupDescription | undefined,
+  { topic, partition }: TopicPartition,
+): boolean =>
   findClientMembers(survivor, group).some(
     ({ assignment }) =>
       isRebalancing(group) ||

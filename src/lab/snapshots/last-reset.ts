@@ -1,5 +1,5 @@
 /** Remembers the clients that were connected during the latest reset or restore, and the topics that they lost. */
-import type { Group } from '../../admin/group-kinds.ts';
+import type { GroupDescription } from '../../admin/group-kinds.ts';
 import type { MemberEvictedEffect } from '../../machine/group/input.ts';
 import { giveWay } from '../../world/slices.ts';
 import type { ClientConnection, RunningBroker } from '../broker-access.ts';
@@ -54,7 +54,7 @@ export async function waitForSocketCloseEvents(runningBroker: RunningBroker): Pr
 }
 
 /** Call this function before the topics are replaced, and the returned function afterwards. */
-export function beginRecordingReset(runningBroker: RunningBroker, groups: readonly Group[]): () => void {
+export function beginRecordingReset(runningBroker: RunningBroker, groups: readonly GroupDescription[]): () => void {
   const { services } = runningBroker;
   const { clock } = services;
   const startMs = clock.now();
@@ -96,7 +96,10 @@ export function beginRecordingReset(runningBroker: RunningBroker, groups: readon
 }
 
 /** Omits topics that are known to be empty, because their stores are empty, too. */
-function findChangelogTopics({ groupId }: Group, { services: { image, partitions } }: RunningBroker): readonly string[] {
+function findChangelogTopics(
+  { groupId }: GroupDescription,
+  { services: { image, partitions } }: RunningBroker,
+): readonly string[] {
   const isEmpty = (name: string, index: number): boolean => partitions.find(name, index)?.log.logEndOffset === 0;
   return Array.from(image.topicsByName.values())
     .filter(({ name }) => name.startsWith(`${groupId}-`) && name.endsWith('-changelog'))
@@ -105,7 +108,7 @@ function findChangelogTopics({ groupId }: Group, { services: { image, partitions
 }
 
 function toFormerMembers(
-  { groupId, members }: Group,
+  { groupId, members }: GroupDescription,
   changelogs: readonly string[],
   connections: readonly ClientConnection[],
   earlierMembers: readonly FormerMember[],

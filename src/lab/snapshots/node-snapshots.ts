@@ -2,7 +2,7 @@
  * The steps of one node when a broker or a cluster is reset, saved or restored. In a cluster of processes, the process that
  * started the nodes requests each step over HTTP.
  */
-import type { Group } from '../../admin/group-kinds.ts';
+import type { GroupDescription } from '../../admin/group-kinds.ts';
 import { sleep } from '../../basics/sleep.ts';
 import type { Stepwise } from '../../basics/stepwise.ts';
 import { ControllerUnavailable } from '../../host/metadata/controller.ts';
@@ -71,7 +71,7 @@ export type DirectoryIdsByReplica = Record<string, string>;
 
 /** What clients keep using after their topics were replaced. It is plain JSON. */
 export interface PreResetClientState {
-  readonly groups: readonly Group[];
+  readonly groups: readonly GroupDescription[];
   readonly producers: readonly FormerProducer[];
   readonly schemas: readonly NewRecord[];
   /** With a profile: the partitions that a reset may keep. */
@@ -169,7 +169,7 @@ export class NodeSnapshots implements SnapshotNode {
   readonly undo: () => Promise<void>;
   #releaseHold: () => void = () => undefined;
   #willReplaceTopics = false;
-  #formerGroups: readonly Group[] = [];
+  #formerGroups: readonly GroupDescription[] = [];
   #earlyCopies: EarlyCopies = new Map();
 
   constructor(broker: BrokerAccess, undo: () => Promise<void>) {

@@ -6,7 +6,7 @@
  * Transactional ids and schema ids are stored again (`former-producers.ts`, `former-schemas.ts`). These layers get no more rules
  * for single clients, because `clear` is the way for clients that stay connected.
  */
-import type { Group } from '../../admin/group-kinds.ts';
+import type { GroupDescription } from '../../admin/group-kinds.ts';
 import type { DispatchMiddleware } from '../../api/dispatching.ts';
 import type { Clock } from '../../world/clock.ts';
 import type { ClientConnection, RunningBroker } from '../broker-access.ts';
@@ -34,7 +34,7 @@ const recoveryByBroker = new WeakMap<RunningBroker['services'], Recovery>();
  * Call this function before requests are held, so that the recovery also applies to held requests. Call the function that it
  * returns when the new topics exist, with the groups that existed before.
  */
-export function prepareRecovery(runningBroker: RunningBroker, clock: Clock): (groups: readonly Group[]) => void {
+export function prepareRecovery(runningBroker: RunningBroker, clock: Clock): (groups: readonly GroupDescription[]) => void {
   const recovery = recoveryByBroker.get(runningBroker.services) ?? startRecovery(runningBroker, clock);
   recovery.survivors.isSuperseded = true;
   // The deletion of the topics completes these requests.
@@ -78,7 +78,7 @@ export function prepareRecovery(runningBroker: RunningBroker, clock: Clock): (gr
 /** A share group has its position in the broker, and gets it when a member first fetches. */
 function startShareGroupsAtReset(
   { runningBroker: { services }, clientsByKey }: SurvivingClients,
-  groups: readonly Group[],
+  groups: readonly GroupDescription[],
 ): void {
   const pendingMemberships = Array.from(clientsByKey.values()).flatMap(({ memberships }) => memberships);
   const survivingGroups = [...groups.filter(({ members }) => members.length > 0), ...pendingMemberships];

@@ -5,14 +5,14 @@
  *
  * A client uses several connections, and only its client id and its host show that they belong together.
  */
-import type { Group, Member } from '../../admin/group-kinds.ts';
+import type { GroupDescription, GroupMemberDescription } from '../../admin/group-kinds.ts';
 import type { Clock } from '../../world/clock.ts';
 import type { ClientConnection, RunningBroker } from '../broker-access.ts';
 
 /** The members that a client had in one group. */
 export interface Membership {
   readonly groupId: string;
-  readonly type: Group['type'];
+  readonly type: GroupDescription['type'];
   /** Without the members that have left since the reset. */
   memberIds: readonly string[];
   /** Empty if the group was rebalancing, and did not show the topics. */
@@ -57,8 +57,10 @@ export const findSurvivingClient = (
   { requester }: Pick<ClientConnection, 'requester'>,
 ): SurvivingClient | undefined => clientsByKey.get(buildClientKey(clientId, requester.host));
 
-export const isMemberOfClient = ({ clientId, host }: Pick<SurvivingClient, 'clientId' | 'host'>, member: Member): boolean =>
-  member.clientId === clientId && member.clientHost === `/${host}`;
+export const isMemberOfClient = (
+  { clientId, host }: Pick<SurvivingClient, 'clientId' | 'host'>,
+  member: GroupMemberDescription,
+): boolean => member.clientId === clientId && member.clientHost === `/${host}`;
 
 /** The connections, also closed ones, that have waited for the members of a client that is still connected. */
 export function findConnectionsAwaitingRecords({ connections, memberships }: SurvivingClient): readonly ClientConnection[] {
@@ -73,7 +75,7 @@ export function findConnectionsAwaitingRecords({ connections, memberships }: Sur
 /** Includes the groups that the client has not joined again since the previous reset. */
 export function collectMemberships(
   client: Pick<SurvivingClient, 'clientId' | 'host'>,
-  groups: readonly Group[],
+  groups: readonly GroupDescription[],
   previousState: SurvivingClient | undefined,
 ): readonly Membership[] {
   const membershipsByGroup = new Map<string, Membership>();

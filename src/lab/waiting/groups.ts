@@ -1,6 +1,6 @@
 /** Waits for the state, the members or the lag of a group. */
-import type { Group } from '../../admin/group-kinds.ts';
-import { findGroup, lagIn, type Progress, progressOf } from '../../admin/groups.ts';
+import type { GroupDescription } from '../../admin/group-kinds.ts';
+import { findGroup, sumLag, type Progress, fetchGroupProgress } from '../../admin/groups.ts';
 import { counted } from '../../basics/plural.ts';
 import { placeOf } from '../../client/partition-offsets.ts';
 import { unreadBy } from '../../inspect/messages/unread.ts';
@@ -20,12 +20,12 @@ export function createGroupWatcher(source: InspectionSource, condition: GroupCon
   const check = async (): Promise<CheckResult> => {
     const group = await findGroup(groupId, kafka);
     if (group === undefined) return { actualState: 'there is no such group' };
-    const progress = await progressOf(group, kafka, 'read_committed');
+    const progress = await fetchGroupProgress(group, kafka, 'read_committed');
     topics = progress.map(({ topic }) => topic);
     const offsets = progress.filter(hasOffset);
     const relevantProgress = condition.autoOffsetReset === 'latest' ? offsets : progress;
     const adjustedProgress = lag === undefined ? relevantProgress : await unreadBy(group, relevantProgress, kafka);
-    const totalLag = lagIn(adjustedProgress);
+    const totalLag = sumLag(adjustedProgress);
     const isMet =
       (state === undefined || group.state.toLowerCase() === state.toLowerCase()) &&
       (members === undefined || group.members.length === members) &&
@@ -43,23 +43,23 @@ export function createGroupWatcher(source: InspectionSource, condition: GroupCon
 
 const hasOffset = ({ committedOffset }: Progress): boolean => committedOffset >= 0;
 
-function toGroupView({ groupId, type, state, members }: Group, offsets: readonly Progress[]): GroupView {
+function toGroupView({ groupId, type, state, members }: GroupDescription, offsets: readonly Progress[]): GroupView {
   const memberViews = members.map(({ memberId, groupInstanceId, clientId, clientHost, subscribed, assignment }) => {
     return { memberId, groupInstanceId, clientId, clientHost, subscribed, assigned: assignment };
   });
   return { groupId, type, state, members: memberViews, offsets };
 }
 
-function formatGroupState({ state, members }: Group, progress: readonly Progress[]): string {
+function formatGroupState({ state, members }: GroupDescription, progress: readonly Progress[]): string {
   const memberCountText = counted(members.length, 'member');
   if (!progress.some(hasOffset)) return `${state} with ${memberCountText}, and has committed nothing`;
-  const lag = lagIn(progress);
+  const lag = sumLag(progress);
   if (lag === null) {
     const unknownLagPartitions = progress.filter((partition) => partition.lag === null).map(placeOf);
     return `${state} with ${memberCountText}, and its lag is unknown, because the leader of ${unknownLagPartitions.join(', ')} does not respond`;
   }
   const summary = `${state} with ${memberCountText}, and its lag is ${lag}`;
-  const uncommittedLag = lagIn(progress.filter((partition) => !hasOffset(partition))) ?? 0;
+  const uncommittedLag = sumLag(progress.filter((partition) => !hasOffset(partition))) ?? 0;
   if (uncommittedLag === 0) return summary;
   const portionText = uncommittedLag === lag ? 'of' : `including ${uncommittedLag} of`;
   return `${summary}, ${portionText} partitions without a committed offset (autoOffsetReset: 'latest' in the condition leaves them out)`;

@@ -1,5 +1,5 @@
 /** Reads the configs of all brokers: the settings of a profile, and the plug-ins that it cannot contain. */
-import { configsOfAll } from '../../admin/configs.ts';
+import { describeConfigsOfResources } from '../../admin/configs.ts';
 import { groupedBy } from '../../basics/grouped-by.ts';
 import type { Kafka } from '../../client/kafka.ts';
 import { refuse } from '../../client/refused.ts';
@@ -16,7 +16,7 @@ export type BrokerConfigs = ReadonlyMap<string, string | null>;
 /** Returns the configs of the brokers that show them, in the order of their ids. */
 export async function readBrokers(kafka: Kafka, gaps: Gaps): Promise<readonly BrokerConfigs[]> {
   const read = async (id: number): Promise<BrokerConfigs> => {
-    const [found] = await configsOfAll(ConfigResourceType.BROKER, [String(id)], kafka);
+    const [found] = await describeConfigsOfResources(ConfigResourceType.BROKER, [String(id)], kafka);
     if (found !== undefined) refuse(`broker ${id}`, 'cannot be described', found.errorCode);
     return new Map(found?.configs.map(({ name, value, isSensitive }) => [name, isSensitive ? null : value]));
   };

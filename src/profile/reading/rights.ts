@@ -1,6 +1,6 @@
 /** Reads the ACLs and quotas of a cluster. ACLs that cannot be read are a gap, and never an empty list. */
-import { aclsOf, type NamedAcl } from '../../admin/acls.ts';
-import { quotasOf } from '../../admin/quotas.ts';
+import { listAcls, type NamedAcl } from '../../admin/acls.ts';
+import { listQuotas } from '../../admin/quotas.ts';
 import type { Kafka } from '../../client/kafka.ts';
 import { ACL, QUOTA } from '../format.ts';
 import type { ProfileQuota } from '../profile.ts';
@@ -17,7 +17,7 @@ export async function readAcls(
   isIam: boolean,
   gaps: Gaps,
 ): Promise<NamedAcl[] | undefined> {
-  const listed = isIam ? BY_IAM : await aclsOf(kafka).catch((error: unknown) => reasonOf(error, 'DESCRIBE on the cluster'));
+  const listed = isIam ? BY_IAM : await listAcls(kafka).catch((error: unknown) => reasonOf(error, 'DESCRIBE on the cluster'));
   const isForeign = hasPlugIn(brokers, 'authorizer.class.name');
   const found = isForeign && (listed ?? []).length === 0 ? BY_PLUG_IN : listed;
   if (found === undefined) return undefined;
@@ -42,7 +42,7 @@ export async function readAcls(
 }
 
 export async function readQuotas(kafka: Kafka, gaps: Gaps): Promise<ProfileQuota[]> {
-  const found = await quotasOf(kafka).catch((error: unknown) => reasonOf(error, 'DESCRIBE_CONFIGS on the cluster'));
+  const found = await listQuotas(kafka).catch((error: unknown) => reasonOf(error, 'DESCRIBE_CONFIGS on the cluster'));
   if (typeof found === 'string') {
     gaps.set('quotas', found);
     return [];

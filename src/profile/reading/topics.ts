@@ -1,5 +1,5 @@
 /** Reads the topics of a cluster with their configs, and counts its brokers. */
-import { configsOfAll } from '../../admin/configs.ts';
+import { describeConfigsOfResources } from '../../admin/configs.ts';
 import { compareTexts } from '../../basics/compare-texts.ts';
 import type { Answer, Kafka } from '../../client/kafka.ts';
 import { shownText } from '../../config/value.ts';
@@ -69,7 +69,9 @@ export async function readTopics(kafka: Kafka, selection: TopicSelection, releas
 async function* describedTopics(names: readonly string[], kafka: Kafka, gaps: Gaps): AsyncGenerator<[string, readonly Config[]]> {
   for (let index = 0; index < names.length; index += TOPICS_PER_REQUEST) {
     const some = names.slice(index, index + TOPICS_PER_REQUEST);
-    const results = await configsOfAll(ConfigResourceType.TOPIC, some, kafka).catch((error: unknown) => reasonOf(error, RIGHT));
+    const results = await describeConfigsOfResources(ConfigResourceType.TOPIC, some, kafka).catch((error: unknown) =>
+      reasonOf(error, RIGHT),
+    );
     if (typeof results === 'string') {
       // Each further request could take a whole timeout.
       for (const name of names.slice(index)) gaps.set(`topics.${name}.configs`, results);

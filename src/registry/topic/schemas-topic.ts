@@ -3,7 +3,7 @@
  * registry see what other programs write, and whether the topic was deleted, emptied or restored in the meantime.
  */
 import { backoffMs } from '../../basics/backoff.ts';
-import { describedConfigs } from '../../admin/configs.ts';
+import { describeConfigs } from '../../admin/configs.ts';
 import { sleep } from '../../basics/sleep.ts';
 import type { Kafka } from '../../client/kafka.ts';
 import { produceBatch, type ProducerState } from '../../client/writer/produce-request.ts';
@@ -188,7 +188,7 @@ export class SchemasTopic {
   /** A topic that deletes old records would lose schemas. */
   async #check(): Promise<void> {
     const { kafka, name } = this.#options;
-    const { configs } = await describedConfigs({ type: ConfigResourceType.TOPIC, name }, kafka, ['cleanup.policy']);
+    const { configs } = await describeConfigs({ type: ConfigResourceType.TOPIC, name }, kafka, ['cleanup.policy']);
     const policy = configs.find((config) => config.name === 'cleanup.policy')?.value;
     if (policy !== undefined && policy !== 'compact')
       throw storeFailed(

@@ -2,7 +2,7 @@
 import { rmSync } from 'node:fs';
 import { expect } from 'chai';
 import { Kafka, logLevel } from 'kafkajs';
-import { createAcl, deleteAclsLike } from '../../../src/admin/acls.ts';
+import { createAcl, deleteMatchingAcls } from '../../../src/admin/acls.ts';
 import { changeQuota } from '../../../src/admin/quotas.ts';
 import { createTopic } from '../../../src/admin/topic-changes.ts';
 import { Broker, type BrokerOptions } from '../../../src/broker/broker.ts';
@@ -21,7 +21,7 @@ async function produce({ bootstrapServers }: Broker, topic: string, acks = -1): 
 async function changeEverything(broker: Broker | Cluster): Promise<void> {
   await fetch(`${broker.schemaRegistryUrl}/subjects/order`, { method: 'DELETE' });
   await withClient(broker, async (kafka) => {
-    await deleteAclsLike([{}], kafka);
+    await deleteMatchingAcls([{}], kafka);
     const resource = { resourceType: 'TOPIC', resourceName: '*', patternType: 'LITERAL' } as const;
     await createAcl({ ...resource, principal: 'User:other', host: '*', operation: 'ALL', permissionType: 'ALLOW' }, kafka);
     await changeQuota({ entity: { user: 'billing' }, set: { producer_byte_rate: 5 } }, kafka);
