@@ -6,7 +6,7 @@ import type { Connection } from './connection.ts';
 import { endOf, fetchCommitted } from './reader.ts';
 import type { Partition } from './transactional-producer.ts';
 import { until } from '../until.ts';
-import { messageOf } from '../../src/basics/thrown.ts';
+import { getErrorMessage } from '../../src/basics/thrown.ts';
 
 /** The command that starts the program of each client. */
 export type Programs = ReadonlyMap<string, readonly string[]>;
@@ -66,7 +66,9 @@ export class Libraries {
     const judged: Judged[] = [];
     for (const { name, client, partitions } of this.clients) {
       const faults: string[] = [];
-      await until('the end of the writer', () => client.hasWritten).catch((error: unknown) => faults.push(messageOf(error)));
+      await until('the end of the writer', () => client.hasWritten).catch((error: unknown) =>
+        faults.push(getErrorMessage(error)),
+      );
       const logs: Log[] = [];
       for (const partition of partitions) logs.push(await valuesIn(connection, partition));
       // Ignores the timeout, because the comparison below reports missing records.

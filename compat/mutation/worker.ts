@@ -1,6 +1,6 @@
 /** The process that runs single tests on the instrumented code, with or without an active mutant. */
 import Mocha from 'mocha';
-import { messageOf } from '../../src/basics/thrown.ts';
+import { getErrorMessage } from '../../src/basics/thrown.ts';
 import { activateMutant } from './probes.ts';
 
 export interface TestRequest {
@@ -59,7 +59,7 @@ async function serve({ file, title, mutantId, timeoutMs }: TestRequest): Promise
 process.on('message', (request: TestRequest) => {
   serve(request).then(
     (result) => process.send?.(result),
-    (error: unknown) => process.send?.({ passed: false, error: messageOf(error) }),
+    (error: unknown) => process.send?.({ passed: false, error: getErrorMessage(error) }),
   );
 });
 process.on('disconnect', () => process.exit());

@@ -4,7 +4,7 @@
  */
 import { mkdtempSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { groupedBy } from '../../src/basics/grouped-by.ts';
+import { groupBy } from '../../src/basics/grouped-by.ts';
 import { runCommand } from '../../test/support/child-broker.ts';
 import { Chance } from '../apache-kafka/differential/stream/chance.ts';
 import { PASSWORD } from '../apache-kafka/differential/stream/user-client.ts';
@@ -71,7 +71,7 @@ async function answerDifferences(expected: Answers, side: Side, most = Infinity)
     if (found.length >= most) break;
   }
   return Array.from(
-    groupedBy(found, ({ kind }) => kind),
+    groupBy(found, ({ kind }) => kind),
     ([kind, all]) => `${all.length} times ${kind}, first ${JSON.stringify(all[0]?.step)}`,
   );
 }
@@ -157,7 +157,7 @@ console.log(`-- SEED=${SEED}: ${cluster.settings.map(({ name, value }) => `${nam
 await checks.inFolder('the comparison', async (folder) => {
   const { whole, partial, answers } = await observeApacheKafka(folder);
   const lines = [...answers.values()].flat();
-  const codes = groupedBy(
+  const codes = groupBy(
     lines.flatMap((line) => /: ([A-Z_]+)$/.exec(line)?.[1] ?? []),
     (code) => code,
   );

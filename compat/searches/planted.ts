@@ -5,7 +5,7 @@
 import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { pathToFileURL } from 'node:url';
-import { messageOf } from '../../src/basics/thrown.ts';
+import { getErrorMessage } from '../../src/basics/thrown.ts';
 import { simulate, workloadOf } from '../../test/sim/simulation.ts';
 import { copyBuild } from '../build-copy.ts';
 import { Checks } from '../checks.ts';
@@ -33,7 +33,7 @@ async function search(name: string, folder: string): Promise<void> {
   for (let seed = Number(process.env['SEED'] ?? 1), count = 0; count < MOST_SEEDS; seed++) {
     if (workloadOf(seed) !== mistake.workload) continue;
     count++;
-    const finding = await simulateMistake(seed, mistake.onlyFault).then(() => undefined, messageOf);
+    const finding = await simulateMistake(seed, mistake.onlyFault).then(() => undefined, getErrorMessage);
     if (finding === undefined) continue;
     // Otherwise, the failure would have another cause.
     await simulate(seed, mistake.onlyFault);

@@ -1,6 +1,6 @@
 /** main.js CLIENTS ROUNDS [JARS]: runs each program and its twin. CLIENTS has a line `NAME COMMAND...` for each client. */
 import { join } from 'node:path';
-import { groupedBy } from '../../src/basics/grouped-by.ts';
+import { groupBy } from '../../src/basics/grouped-by.ts';
 import { Checks } from '../checks.ts';
 import { type Client, startClient, type Variant } from './client.ts';
 import { type Target, threeApacheKafkas, worstCase } from './target.ts';
@@ -65,7 +65,7 @@ async function resultsOf(
 }
 
 const tally = (results: readonly string[]): string =>
-  Array.from(groupedBy(results, String), ([result, same]) => `${same.length} times ${result}`).join('\n');
+  Array.from(groupBy(results, String), ([result, same]) => `${same.length} times ${result}`).join('\n');
 
 async function judge({ name, failure }: Program, run: (variant: Variant) => Promise<readonly string[]>): Promise<void> {
   if (failure !== undefined) {

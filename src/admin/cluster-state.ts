@@ -1,5 +1,5 @@
 /** Finds out which nodes of a cluster run, and which partitions lack a leader or replicas, as far as Kafka's protocol tells. */
-import { hostAndPort } from '../basics/host-and-port.ts';
+import { formatHostAndPort } from '../basics/host-and-port.ts';
 import type { Answer, Kafka } from '../client/kafka.ts';
 import { NO_ACTIVE_CONTROLLER_MESSAGE } from '../wire/controller-outage.ts';
 import { ErrorCode } from '../wire/generated/errors.ts';
@@ -86,7 +86,7 @@ async function probeBrokers(kafka: Kafka) {
     brokers.set(broker.brokerId, {
       ...createPlaceholderNode(broker.brokerId),
       state: 'fenced',
-      address: hostAndPort(broker),
+      address: formatHostAndPort(broker),
       rack: broker.rack,
     });
   for (const [index, broker] of metadata.brokers.entries()) {
@@ -94,7 +94,7 @@ async function probeBrokers(kafka: Kafka) {
     brokers.set(broker.nodeId, {
       ...createPlaceholderNode(broker.nodeId),
       state,
-      address: hostAndPort(broker),
+      address: formatHostAndPort(broker),
       rack: broker.rack,
     });
   }
@@ -164,7 +164,7 @@ function toQuorumState({ leaderId, currentVoters, nodes }: Awaited<ReturnType<ty
     const state: NodeState = nodeId === leaderId || (nowMs >= 0 && hasFetchedRecently) ? 'running' : stateIfNotFetching;
     const endOffset = logEndOffset < 0 ? null : Number(logEndOffset);
     const lag = endOffset === null || leader === undefined ? null : Math.max(0, Number(leader.logEndOffset) - endOffset);
-    return { nodeId, state, address: listener === undefined ? null : hostAndPort(listener), endOffset, lag };
+    return { nodeId, state, address: listener === undefined ? null : formatHostAndPort(listener), endOffset, lag };
   });
   return { leaderId, voters: voters.sort((a, b) => a.nodeId - b.nodeId) };
 }

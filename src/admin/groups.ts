@@ -1,5 +1,5 @@
 /** Lists and describes groups of all types, with their members, offsets and lag. */
-import { counted } from '../basics/plural.ts';
+import { formatCountWithNoun } from '../basics/plural.ts';
 import { ErrorCode } from '../wire/generated/errors.ts';
 import { EARLIEST_TIMESTAMP, LATEST_TIMESTAMP } from '../wire/list-offsets-timestamp.ts';
 import { getBrokerResponseError, Refusal } from '../wire/refusal.ts';
@@ -89,7 +89,7 @@ export async function listGroupSummaries(kafka: Kafka, topic?: string) {
       return error === undefined ? `${subject}: ${refusal.message}` : refusalFor(subject, error).message;
     });
   const { size } = deniedGroupIds;
-  if (size > 0) omissionNotes.push(`${counted(size, 'group')} that the user of this connection may not describe`);
+  if (size > 0) omissionNotes.push(`${formatCountWithNoun(size, 'group')} that the user of this connection may not describe`);
   return { groups: answers.flat().sort(compareByGroupId), ...(omissionNotes.length === 0 ? {} : { omitted: omissionNotes }) };
 }
 

@@ -1,5 +1,5 @@
 /** Finds partitions that wait for an election after a lost log directory, in any Kafka cluster. */
-import { firstNames } from '../basics/shortened.ts';
+import { formatTruncatedList } from '../basics/shortened.ts';
 import type { Kafka } from '../client/kafka.ts';
 import type { Topic } from '../client/metadata.ts';
 import { placeOf } from '../client/partition-offsets.ts';
@@ -56,6 +56,6 @@ function buildDataLossWarning(
   const brokerIds = [...new Set(laggingCandidateByPartition.values())].sort((a, b) => a - b);
   return (
     `First stop ${formatBrokerList('broker', brokerIds)} until the election is over, or records are lost: it would lead ` +
-    `${firstNames([...laggingCandidateByPartition.keys()], MAX_LISTED_PARTITIONS)} with a shorter log than another replica has`
+    `${formatTruncatedList([...laggingCandidateByPartition.keys()], MAX_LISTED_PARTITIONS)} with a shorter log than another replica has`
   );
 }

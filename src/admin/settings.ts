@@ -1,5 +1,5 @@
 /** Lists the effective configs of topics, brokers, groups, client metrics and loggers with their sources, and changes them. */
-import { textOfHtml } from '../basics/html-text.ts';
+import { htmlToText } from '../basics/html-text.ts';
 import { BROKER_CONFIG_FACTS } from '../config/sources.ts';
 import { TOPIC_CONFIG_FACTS } from '../config/topic-configs.ts';
 import { findEnumName } from '../wire/acl.ts';
@@ -44,7 +44,7 @@ export async function listSettings(kind: SettingsKind, name: string, kafka: Kafk
       type: findEnumName(ConfigType, config.configType),
       defaultValue: config.isSensitive ? null : (definition?.default ?? null),
       validValues: definition?.valid,
-      documentation: textOfHtml(config.documentation ?? ''),
+      documentation: htmlToText(config.documentation ?? ''),
       synonyms: config.synonyms.map((synonym) => ({
         name: synonym.name,
         value: config.isSensitive ? null : synonym.value,

@@ -1,5 +1,5 @@
 /** Lists and describes topics with their configs, and with the offsets and sizes that partition leaders report. */
-import { groupedBy } from '../basics/grouped-by.ts';
+import { groupBy } from '../basics/grouped-by.ts';
 import { ConfigResourceType } from '../wire/config-resource.ts';
 import { EARLIEST_TIMESTAMP, LATEST_TIMESTAMP } from '../wire/list-offsets-timestamp.ts';
 import type { Kafka } from '../client/kafka.ts';
@@ -79,7 +79,7 @@ export async function fetchReplicaOffsets(topic: string, kafka: Kafka) {
   );
   // In this order, neither the high watermark nor a follower seems to be ahead of the leader while records arrive.
   const highWatermarks = await fetchOffsets(partitionsWithLeader, LATEST_TIMESTAMP, kafka, 'read_uncommitted');
-  const followerRequests = [...groupedBy(followerReplicas, ({ nodeId }) => nodeId)].map(
+  const followerRequests = [...groupBy(followerReplicas, ({ nodeId }) => nodeId)].map(
     async ([nodeId, brokerReplicas]) =>
       [nodeId, await offsetsOfLeaders(kafka, brokerReplicas, () => nodeId, LATEST_TIMESTAMP, 'log_end')] as const,
   );

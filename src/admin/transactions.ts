@@ -1,6 +1,6 @@
 /** Describes transactions, finds those that block read_committed consumers, and aborts transactions. */
 import { ErrorCode } from '../wire/generated/errors.ts';
-import { groupedBy } from '../basics/grouped-by.ts';
+import { groupBy } from '../basics/grouped-by.ts';
 import { LATEST_TIMESTAMP } from '../wire/list-offsets-timestamp.ts';
 import type { Kafka } from '../client/kafka.ts';
 import { topicsOf } from '../client/metadata.ts';
@@ -62,7 +62,7 @@ export async function findBlockingTransactions(
 ): Promise<readonly OpenTransaction[]> {
   if (blockedPartitions.length === 0) return [];
   const producerIdByPartition = await findBlockingProducers(blockedPartitions, kafka);
-  const partitionsByProducer = groupedBy(blockedPartitions, (blockedPartition) =>
+  const partitionsByProducer = groupBy(blockedPartitions, (blockedPartition) =>
     producerIdByPartition.get(placeOf(blockedPartition)),
   );
   return Promise.all(
@@ -83,7 +83,7 @@ async function findBlockingProducers(
     topics.find(({ name }) => name === topic)?.partitions.find((candidate) => candidate.partitionIndex === partition)?.leaderId ??
     -1;
   const producerIdByPartition = new Map<string, bigint>();
-  const partitionsByLeader = groupedBy(blockedPartitions, leaderOf);
+  const partitionsByLeader = groupBy(blockedPartitions, leaderOf);
   await askEachBroker(partitionsByLeader.keys(), async (leader) => {
     const leaderPartitions = partitionsByLeader.get(leader) ?? [];
     const requestedTopics = byTopic(leaderPartitions).map(([name, topicPartitions]) => ({

@@ -7,7 +7,7 @@
  *   REQUEST_TIMED_OUT.
  * - The low watermark is the lowest log start offset among the live replicas.
  */
-import { mapped } from '../basics/stepwise.ts';
+import { mapStepwise } from '../basics/stepwise.ts';
 import { ErrorCode } from '../wire/generated/errors.ts';
 import type { RequestContext, Partition, Response } from './context.ts';
 import { findHostedPartitionOrError } from './shared/hosted-partition.ts';
@@ -18,7 +18,7 @@ export const deleteRecords = createTimeSlicedHandler<'deleteRecords'>(function* 
   const pendingDeletions: Promise<void>[] = [];
   const topics = [];
   for (const { name, partitions } of mergeDuplicateTopics(request.topics, 'partitions', ({ partitionIndex }) => partitionIndex)) {
-    const partitionResults = yield* mapped(partitions, ({ partitionIndex, offset }) =>
+    const partitionResults = yield* mapStepwise(partitions, ({ partitionIndex, offset }) =>
       deletePartitionRecords(name, partitionIndex, Number(offset), request.timeoutMs, context, pendingDeletions),
     );
     topics.push({ name, partitions: partitionResults });

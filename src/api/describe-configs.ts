@@ -9,7 +9,7 @@
  * - Configs are sorted by name. In Apache Kafka they have the order of a hash table.
  * - From version 3 on, the documentation of a config describes its effect on this broker.
  */
-import { mapped } from '../basics/stepwise.ts';
+import { mapStepwise } from '../basics/stepwise.ts';
 import type { EffectiveConfig } from '../config/sources.ts';
 import { documentationOf } from '../config/documentation.ts';
 import { ConfigResourceType, ConfigSource, ConfigType } from '../wire/config-resource.ts';
@@ -25,7 +25,7 @@ const DESCRIBABLE_RESOURCE_TYPES: ReadonlySet<number> = new Set(
 );
 
 export const describeConfigs = createTimeSlicedHandler<'describeConfigs'>(function* (request, context) {
-  const results = yield* mapped(request.resources, (resource) => describeResource(resource, request, context));
+  const results = yield* mapStepwise(request.resources, (resource) => describeResource(resource, request, context));
   const unknownTypeResult = results.find(({ resourceType }) => !DESCRIBABLE_RESOURCE_TYPES.has(resourceType));
   if (unknownTypeResult === undefined) return { throttleTimeMs: 0, results };
   const { errorCode, errorMessage } = unknownTypeResult;

@@ -6,9 +6,9 @@
  * - A replica that is being moved is listed in both directories. In the new directory it is a future replica, with its lag.
  * - Cordoned directories are marked from version 5 on (KIP-1066).
  */
-import type { Stepwise } from '../basics/stepwise.ts';
+import type { StepwiseTask } from '../basics/stepwise.ts';
 import { ErrorCode } from '../wire/generated/errors.ts';
-import { groupedBy } from '../basics/grouped-by.ts';
+import { groupBy } from '../basics/grouped-by.ts';
 import type { RequestContext, Request, Response } from './context.ts';
 import { createTimeSlicedHandler } from './shared/sliced.ts';
 
@@ -39,7 +39,7 @@ function* describeLogDir(
   directory: Directory,
   isRequested: PartitionFilter,
   context: RequestContext,
-): Stepwise<DescribeLogDirsResult> {
+): StepwiseTask<DescribeLogDirsResult> {
   if (directory.failure !== undefined) return { errorCode: ErrorCode.KAFKA_STORAGE_ERROR, logDir: directory.path, topics: [] };
   let diskSpace: { readonly totalBytes: number; readonly usableBytes: number };
   try {
@@ -64,7 +64,7 @@ function* describeLogDir(
   return {
     errorCode: ErrorCode.NONE,
     logDir: directory.path,
-    topics: [...groupedBy(replicas, ({ topic }) => topic)].map(([name, partitions]) => ({ name, partitions })),
+    topics: [...groupBy(replicas, ({ topic }) => topic)].map(([name, partitions]) => ({ name, partitions })),
     isCordoned: directory.isCordoned,
     ...diskSpace,
   };

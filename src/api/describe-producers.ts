@@ -1,5 +1,5 @@
 /** DescribeProducers, version 0 (KIP-664): returns the active producers of a partition. */
-import { mapped } from '../basics/stepwise.ts';
+import { mapStepwise } from '../basics/stepwise.ts';
 import { findTopicNameError } from '../wire/topic-name.ts';
 import { ErrorCode } from '../wire/generated/errors.ts';
 import { RESPONSE_TEXTS } from '../wire/generated/response-texts.ts';
@@ -12,7 +12,7 @@ export const describeProducers = createTimeSlicedHandler<'describeProducers'>(fu
   const topics = [];
   for (const { name, partitionIndexes } of request.topics) {
     const nameError = findTopicNameError(name);
-    const partitions = yield* mapped(partitionIndexes, (index) =>
+    const partitions = yield* mapStepwise(partitionIndexes, (index) =>
       nameError === null
         ? describePartitionProducers(name, index, context)
         : { partitionIndex: index, errorCode: ErrorCode.INVALID_TOPIC_EXCEPTION, errorMessage: nameError, activeProducers: [] },

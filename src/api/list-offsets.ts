@@ -11,7 +11,7 @@
  * - There is no tiered storage. Therefore -4 returns the earliest offset, -5 and -6 return no offset, and timeoutMs (KIP-1075,
  *   version 10) has no effect.
  */
-import { mapped, type Stepwise } from '../basics/stepwise.ts';
+import { mapStepwise, type StepwiseTask } from '../basics/stepwise.ts';
 import { ErrorCode } from '../wire/generated/errors.ts';
 import {
   EARLIEST_LOCAL_TIMESTAMP,
@@ -50,7 +50,7 @@ export const listOffsets = createTimeSlicedHandler<'listOffsets'>(function* (req
   }[] = [];
   const topics = [];
   for (const { name, partitions } of mergeDuplicateTopics(request.topics, 'partitions', ({ partitionIndex }) => partitionIndex)) {
-    const partitionResponses = yield* mapped(partitions, (partitionRequest): ListOffsetsPartitionResponse => {
+    const partitionResponses = yield* mapStepwise(partitions, (partitionRequest): ListOffsetsPartitionResponse => {
       if (repeatedKeys.has(`${name}/${partitionRequest.partitionIndex}`))
         return buildPartitionError(partitionRequest, ErrorCode.INVALID_REQUEST);
       const timestamp = Number(partitionRequest.timestamp);
@@ -118,7 +118,7 @@ function buildPartitionError(partitionRequest: ListOffsetsPartitionRequest, erro
   return { partitionIndex: partitionRequest.partitionIndex, errorCode, timestamp: -1, offset: -1 };
 }
 
-function* findRepeatedPartitions(request: Request<'listOffsets'>): Stepwise<ReadonlySet<string>> {
+function* findRepeatedPartitions(request: Request<'listOffsets'>): StepwiseTask<ReadonlySet<string>> {
   const seenKeys = new Set<string>();
   const repeatedKeys = new Set<string>();
   for (const { name, partitions } of request.topics) {

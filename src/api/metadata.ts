@@ -11,7 +11,7 @@
  * - Version 0 omits replicas that are not alive, and returns REPLICA_NOT_AVAILABLE.
  * - Topics are listed in the order of the request. If all topics are requested, they are listed in the order of their creation.
  */
-import { mapped, type Stepwise } from '../basics/stepwise.ts';
+import { mapStepwise, type StepwiseTask } from '../basics/stepwise.ts';
 import type { TopicImage } from '../machine/metadata/topic-image.ts';
 import { ErrorCode } from '../wire/generated/errors.ts';
 import { INTERNAL_TOPICS, findTopicNameError } from '../wire/topic-name.ts';
@@ -72,7 +72,7 @@ function buildInvalidRequestResponse(request: Request<'metadata'>): { brokers: [
   return { brokers: [], topics, errorCode };
 }
 
-function* collectRequestedTopics(topics: NonNullable<Request<'metadata'>['topics']>): Stepwise<RequestedTopics> {
+function* collectRequestedTopics(topics: NonNullable<Request<'metadata'>['topics']>): StepwiseTask<RequestedTopics> {
   const usesTopicIds = topics.some(({ topicId }) => topicId !== ZERO_UUID);
   const keys = new Set<string>();
   for (const { name, topicId } of topics) {
@@ -103,14 +103,14 @@ function* describeRequestedTopics(
   existingTopics: ReadonlyMap<string, TopicMetadata>,
   request: Request<'metadata'>,
   context: RequestContext,
-): Stepwise<TopicMetadata[]> {
-  if (usesTopicIds) return yield* mapped(keys, (id) => existingTopics.get(id) ?? buildUnknownIdMetadata(id));
+): StepwiseTask<TopicMetadata[]> {
+  if (usesTopicIds) return yield* mapStepwise(keys, (id) => existingTopics.get(id) ?? buildUnknownIdMetadata(id));
   const { configs, olderRelease } = context;
   const shouldAutoCreate =
     existingTopics.size < keys.size && request.allowAutoTopicCreation && configs.boolean('auto.create.topics.enable');
   const missingTopicError = (shouldAutoCreate && olderRelease?.creatingTopicError) || ErrorCode.UNKNOWN_TOPIC_OR_PARTITION;
   const missingNames: string[] = [];
-  const topicResults = yield* mapped(keys, (name) => {
+  const topicResults = yield* mapStepwise(keys, (name) => {
     const topicMetadata = existingTopics.get(name);
     if (topicMetadata !== undefined) return topicMetadata;
     missingNames.push(name);

@@ -4,7 +4,7 @@
  *
  * Only the leader serves this request. For an unknown epoch, the response contains epoch -1 and offset -1 without an error.
  */
-import { mapped } from '../basics/stepwise.ts';
+import { mapStepwise } from '../basics/stepwise.ts';
 import { ErrorCode } from '../wire/generated/errors.ts';
 import type { RequestContext, Request, Response } from './context.ts';
 import { findHostedPartitionOrError } from './shared/hosted-partition.ts';
@@ -15,7 +15,7 @@ export const offsetForLeaderEpoch = createTimeSlicedHandler<'offsetForLeaderEpoc
   for (const { partitions, topic } of request.topics)
     topics.push({
       topic,
-      partitions: yield* mapped(partitions, (partitionRequest) => findEpochEndOffset(topic, partitionRequest, context)),
+      partitions: yield* mapStepwise(partitions, (partitionRequest) => findEpochEndOffset(topic, partitionRequest, context)),
     });
   return { topics };
 });

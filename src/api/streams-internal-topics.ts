@@ -1,6 +1,6 @@
 /** Creates the internal topics of a Kafka Streams application, and reports failures to its members. */
-import { firstNames } from '../basics/shortened.ts';
-import { messageOf } from '../basics/thrown.ts';
+import { formatTruncatedList } from '../basics/shortened.ts';
+import { getErrorMessage } from '../basics/thrown.ts';
 import type { InternalTopic } from '../machine/group/streams-input.ts';
 import { AclOperation, CLUSTER_RESOURCE_NAME, ResourceType } from '../wire/acl.ts';
 import { ErrorCode } from '../wire/generated/errors.ts';
@@ -30,7 +30,7 @@ export function startInternalTopicCreation(
     void context.partitions.track(createInternalTopics(startedTopics, creationTracker, failureExpiryMs, context));
   const failures = [...creationTracker.getRecentFailures(topics, nowMs)].map(([name, message]) => `${name} (${message})`);
   if (failures.length === 0) return response;
-  return appendStatusDetail(response, `Creation failed: ${firstNames(failures, MAX_LISTED_FAILURES)}.`);
+  return appendStatusDetail(response, `Creation failed: ${formatTruncatedList(failures, MAX_LISTED_FAILURES)}.`);
 }
 
 function findDeniedTopics(topics: readonly InternalTopic[], { authorizer, requester }: RequestContext): readonly string[] {
@@ -82,7 +82,7 @@ async function createInternalTopics(
       else creationTracker.complete(name ?? '', errorMessage || getDefaultErrorMessage(errorCode), failureExpiryMs);
     }
   } catch (failure) {
-    const message = messageOf(failure);
+    const message = getErrorMessage(failure);
     for (const { name } of topics) if (!finishedNames.has(name)) creationTracker.complete(name, message, failureExpiryMs);
   }
 }

@@ -1,6 +1,6 @@
 /** Larger powers of two would become infinite at some point, and then turn a first pause of 0 into NaN. */
-const MOST_DOUBLINGS = 64;
+const MAX_DOUBLINGS = 64;
 
-/** The pause before the next attempt: `firstMs`, doubled for each of the `earlier` pauses, and at most `longestMs`. */
-export const backoffMs = (firstMs: number, earlier: number, longestMs = Infinity): number =>
-  Math.min(firstMs * 2 ** Math.min(earlier, MOST_DOUBLINGS), longestMs);
+/** The pause before the next attempt: `initialBackoffMs`, doubled for each of the `previousRetries` pauses, and at most `maxBackoffMs`. */
+export const computeBackoffMs = (initialBackoffMs: number, previousRetries: number, maxBackoffMs = Infinity): number =>
+  Math.min(initialBackoffMs * 2 ** Math.min(previousRetries, MAX_DOUBLINGS), maxBackoffMs);

@@ -1,12 +1,13 @@
 /** Converts base64 in browsers, too, which have no Buffer. */
 
 /** Throws for text that is not base64. */
-export function bytesOf(base64: string): Uint8Array<ArrayBuffer> {
-  return Uint8Array.from(atob(base64), (letter) => letter.charCodeAt(0));
+export function base64ToBytes(base64: string): Uint8Array<ArrayBuffer> {
+  return Uint8Array.from(atob(base64), (character) => character.charCodeAt(0));
 }
 
-export function base64Of(bytes: Uint8Array): string {
-  let letters = '';
-  for (let from = 0; from < bytes.length; from += 0x8000) letters += String.fromCharCode(...bytes.subarray(from, from + 0x8000));
-  return btoa(letters);
+export function bytesToBase64(bytes: Uint8Array): string {
+  let binaryString = '';
+  for (let chunkStart = 0; chunkStart < bytes.length; chunkStart += 0x8000)
+    binaryString += String.fromCharCode(...bytes.subarray(chunkStart, chunkStart + 0x8000));
+  return btoa(binaryString);
 }

@@ -1,37 +1,37 @@
 /** Waits for conditions on a state whose owner calls `check` after each change. */
 interface Timers {
-  after(ms: number, run: () => void): { cancel(): void };
+  after(delayMs: number, callback: () => void): { cancel(): void };
 }
 
-interface Waiting {
+interface Waiter {
   isMet(): boolean;
-  end(isMet: boolean): void;
+  settle(isMet: boolean): void;
 }
 
-export class Conditions {
+export class ConditionWaiters {
   readonly #timers: Timers;
-  readonly #waiting = new Set<Waiting>();
+  readonly #waiters = new Set<Waiter>();
 
   constructor(timers: Timers) {
     this.#timers = timers;
   }
 
   /** Resolves with true once the condition is met, or with false after `timeoutMs`. */
-  until(isMet: () => boolean, timeoutMs?: number): Promise<boolean> {
+  waitUntil(isMet: () => boolean, timeoutMs?: number): Promise<boolean> {
     if (isMet()) return Promise.resolve(true);
     return new Promise((resolve) => {
-      const end = (result: boolean): void => {
+      const settle = (result: boolean): void => {
         timer?.cancel();
-        this.#waiting.delete(waiting);
+        this.#waiters.delete(waiter);
         resolve(result);
       };
-      const waiting = { isMet, end };
-      const timer = timeoutMs === undefined ? undefined : this.#timers.after(timeoutMs, () => end(false));
-      this.#waiting.add(waiting);
+      const waiter = { isMet, settle };
+      const timer = timeoutMs === undefined ? undefined : this.#timers.after(timeoutMs, () => settle(false));
+      this.#waiters.add(waiter);
     });
   }
 
   check(): void {
-    for (const waiting of this.#waiting) if (waiting.isMet()) waiting.end(true);
+    for (const waiter of this.#waiters) if (waiter.isMet()) waiter.settle(true);
   }
 }

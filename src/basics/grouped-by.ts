@@ -1,11 +1,11 @@
 /** Groups items by a key, in the order in which the keys first appear. */
-import { appendTo } from './map-entries.ts';
+import { appendToMultiMap } from './map-entries.ts';
 
-export function groupedBy<K, T>(all: Iterable<T>, keyOf: (one: T) => K): Map<K, T[]> {
+export function groupBy<K, T>(items: Iterable<T>, getKey: (item: T) => K): Map<K, T[]> {
   const groups = new Map<K, T[]>();
-  for (const one of all) {
-    const key = keyOf(one);
-    appendTo(groups, key, one);
+  for (const item of items) {
+    const key = getKey(item);
+    appendToMultiMap(groups, key, item);
   }
   return groups;
 }

@@ -3,43 +3,43 @@
  * `::FFFF:127.0.0.1`). Apache Kafka counts connections by address, and shows the addresses of group members in Java's spelling.
  */
 
-const IPV6_GROUPS = 8;
-const MAPPED = 0xffff;
+const IPV6_GROUP_COUNT = 8;
+const IPV4_MAPPED_MARKER = 0xffff;
 
 /** IPv6 as eight groups without leading zeros, and IPv4-mapped IPv6 as IPv4. Other text is returned unchanged. */
-export function javaAddress(text: string): string {
-  const { groups, zone } = ipv6Of(text);
+export function formatJavaAddress(text: string): string {
+  const { groups, zone } = parseIpv6(text);
   if (groups === undefined) return text;
-  return mappedIpv4(groups) ?? groups.map((group) => group.toString(16)).join(':') + zone;
+  return extractMappedIpv4(groups) ?? groups.map((group) => group.toString(16)).join(':') + zone;
 }
 
 /** The same key for all spellings of one address. As in Java, the zone (`%eth0`) is ignored. */
-export function addressKey(text: string): string {
-  const address = javaAddress(text);
+export function toAddressKey(text: string): string {
+  const address = formatJavaAddress(text);
   return address.includes(':') ? (address.split('%', 1)[0] as string) : address;
 }
 
 /** Converts IPv4-mapped IPv6 to IPv4, which every client can use. Other text is returned unchanged. */
-export function unmappedAddress(text: string): string {
-  const { groups } = ipv6Of(text);
-  return (groups === undefined ? undefined : mappedIpv4(groups)) ?? text;
+export function unmapIpv4Address(text: string): string {
+  const { groups } = parseIpv6(text);
+  return (groups === undefined ? undefined : extractMappedIpv4(groups)) ?? text;
 }
 
 const NO_ADDRESS = { groups: undefined, zone: '' };
 
-function ipv6Of(text: string): { readonly groups: readonly number[] | undefined; readonly zone: string } {
+function parseIpv6(text: string): { readonly groups: readonly number[] | undefined; readonly zone: string } {
   if (!text.includes(':')) return NO_ADDRESS;
   const [, address = '', zone = ''] = /^\[?([\da-f:.]+)(%[^\]]+)?\]?$/i.exec(text) ?? [];
-  const [head = '', tail, ...more] = address.split('::');
-  const [before, after] = [groupsOf(head), groupsOf(tail ?? '')];
-  if (before === undefined || after === undefined || more.length > 0) return NO_ADDRESS;
-  const missing = IPV6_GROUPS - before.length - after.length;
-  if (tail === undefined ? missing !== 0 : missing < 1) return NO_ADDRESS;
-  return { groups: [...before, ...Array<number>(missing).fill(0), ...after], zone };
+  const [head = '', tail, ...extraParts] = address.split('::');
+  const [headGroups, tailGroups] = [parseIpv6Groups(head), parseIpv6Groups(tail ?? '')];
+  if (headGroups === undefined || tailGroups === undefined || extraParts.length > 0) return NO_ADDRESS;
+  const omittedGroupCount = IPV6_GROUP_COUNT - headGroups.length - tailGroups.length;
+  if (tail === undefined ? omittedGroupCount !== 0 : omittedGroupCount < 1) return NO_ADDRESS;
+  return { groups: [...headGroups, ...Array<number>(omittedGroupCount).fill(0), ...tailGroups], zone };
 }
 
 /** The groups on one side of `::`. The last two may be written as an IPv4 address. */
-function groupsOf(text: string): number[] | undefined {
+function parseIpv6Groups(text: string): number[] | undefined {
   if (text === '') return [];
   const groups: number[] = [];
   const parts = text.split(':');
@@ -48,15 +48,15 @@ function groupsOf(text: string): number[] | undefined {
     if (/^[\da-f]{1,4}$/i.test(part)) groups.push(Number.parseInt(part, 16));
     else if (index < parts.length - 1 || !/^(?:\d{1,3}\.){3}\d{1,3}$/.test(part) || bytes.some((byte) => byte > 255))
       return undefined;
-    else groups.push(pair(bytes[0], bytes[1]), pair(bytes[2], bytes[3]));
+    else groups.push(toUint16(bytes[0], bytes[1]), toUint16(bytes[2], bytes[3]));
   }
   return groups;
 }
 
-const pair = (high = 0, low = 0): number => high * 256 + low;
+const toUint16 = (high = 0, low = 0): number => high * 256 + low;
 
-function mappedIpv4(groups: readonly number[]): string | undefined {
-  if (groups[5] !== MAPPED || groups.slice(0, 5).some((group) => group !== 0)) return undefined;
+function extractMappedIpv4(groups: readonly number[]): string | undefined {
+  if (groups[5] !== IPV4_MAPPED_MARKER || groups.slice(0, 5).some((group) => group !== 0)) return undefined;
   return groups
     .slice(6)
     .flatMap((group) => [group >> 8, group & 0xff])

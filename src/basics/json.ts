@@ -1,7 +1,7 @@
 /** Parses text that may not be JSON. */
 
 /** Returns undefined for other text. */
-export function parsedJson(text: string): unknown {
+export function tryParseJson(text: string): unknown {
   try {
     return JSON.parse(text);
   } catch {
@@ -10,5 +10,5 @@ export function parsedJson(text: string): unknown {
 }
 
 /** Returns undefined unless the text is a JSON object or array. */
-export const structureOf = (text: string): object | undefined =>
-  /^\s*[[{]/.test(text) ? (parsedJson(text) as object | undefined) : undefined;
+export const tryParseJsonObjectOrArray = (text: string): object | undefined =>
+  /^\s*[[{]/.test(text) ? (tryParseJson(text) as object | undefined) : undefined;

@@ -1,19 +1,19 @@
 /** Creates the entries of a map when they are first needed. */
 
 /** A Map or a WeakMap. */
-interface Entries<K, V> {
+interface MapLike<K, V> {
   get(key: K): V | undefined;
   set(key: K, value: V): unknown;
 }
 
-export function getOrAdd<K, V>(map: Entries<K, V>, key: K, create: () => NoInfer<V>): V {
+export function getOrAdd<K, V>(map: MapLike<K, V>, key: K, create: () => NoInfer<V>): V {
   let value = map.get(key);
   if (value === undefined) map.set(key, (value = create()));
   return value;
 }
 
-export function appendTo<K, V>(lists: Map<K, V[]>, key: K, value: V): void {
-  const list = lists.get(key);
-  if (list === undefined) lists.set(key, [value]);
+export function appendToMultiMap<K, V>(listsByKey: Map<K, V[]>, key: K, value: V): void {
+  const list = listsByKey.get(key);
+  if (list === undefined) listsByKey.set(key, [value]);
   else list.push(value);
 }

@@ -4,32 +4,33 @@
  * The known name with the smallest edit distance, ignoring case. If no known name is close enough, a known name that starts with
  * `name`.
  */
-export function nearestName(name: string, known: Iterable<string>): string | undefined {
-  const wanted = name.toLowerCase();
-  let longer: string | undefined;
-  let best: string | undefined;
+export function findClosestName(name: string, knownNames: Iterable<string>): string | undefined {
+  const lowerCaseName = name.toLowerCase();
+  let prefixMatch: string | undefined;
+  let bestMatch: string | undefined;
   let bestDistance = Math.max(2, Math.floor(name.length / 5)) + 1;
-  for (const one of known) {
-    if (one.startsWith(`${wanted}-`) || (wanted.includes('.') && one.startsWith(`${wanted}.`))) longer ??= one;
-    if (Math.abs(one.length - name.length) >= bestDistance) continue;
-    const distance = editDistance(wanted, one.toLowerCase());
-    if (distance < bestDistance && distance < one.length) {
-      best = one;
+  for (const candidate of knownNames) {
+    if (candidate.startsWith(`${lowerCaseName}-`) || (lowerCaseName.includes('.') && candidate.startsWith(`${lowerCaseName}.`)))
+      prefixMatch ??= candidate;
+    if (Math.abs(candidate.length - name.length) >= bestDistance) continue;
+    const distance = computeEditDistance(lowerCaseName, candidate.toLowerCase());
+    if (distance < bestDistance && distance < candidate.length) {
+      bestMatch = candidate;
       bestDistance = distance;
     }
   }
-  return best ?? longer;
+  return bestMatch ?? prefixMatch;
 }
 
-function editDistance(a: string, b: string): number {
-  let row = Array.from({ length: b.length + 1 }, (_unused, i) => i);
-  for (let i = 1; i <= a.length; i++) {
-    const next = [i];
-    for (let j = 1; j <= b.length; j++) {
-      const change = (row[j - 1] as number) + (a[i - 1] === b[j - 1] ? 0 : 1);
-      next.push(Math.min(change, (row[j] as number) + 1, (next[j - 1] as number) + 1));
+function computeEditDistance(source: string, target: string): number {
+  let row = Array.from({ length: target.length + 1 }, (_unused, i) => i);
+  for (let i = 1; i <= source.length; i++) {
+    const nextRow = [i];
+    for (let j = 1; j <= target.length; j++) {
+      const substitutionCost = (row[j - 1] as number) + (source[i - 1] === target[j - 1] ? 0 : 1);
+      nextRow.push(Math.min(substitutionCost, (row[j] as number) + 1, (nextRow[j - 1] as number) + 1));
     }
-    row = next;
+    row = nextRow;
   }
-  return row[b.length] as number;
+  return row[target.length] as number;
 }

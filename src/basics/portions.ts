@@ -1,16 +1,16 @@
-/** Splits items into portions whose sizes add up to at most `most`. A larger item is a portion by itself. */
-export function* inPortions<T>(items: Iterable<T>, most: number, sizeOf: (item: T) => number): Generator<readonly T[]> {
-  let portion: T[] = [];
-  let size = 0;
+/** Splits items into portions whose sizes add up to at most `maxChunkSize`. A larger item is a portion by itself. */
+export function* chunkBySize<T>(items: Iterable<T>, maxChunkSize: number, getSize: (item: T) => number): Generator<readonly T[]> {
+  let chunk: T[] = [];
+  let chunkSize = 0;
   for (const item of items) {
-    const own = sizeOf(item);
-    if (portion.length > 0 && size + own > most) {
-      yield portion;
-      portion = [];
-      size = 0;
+    const itemSize = getSize(item);
+    if (chunk.length > 0 && chunkSize + itemSize > maxChunkSize) {
+      yield chunk;
+      chunk = [];
+      chunkSize = 0;
     }
-    portion.push(item);
-    size += own;
+    chunk.push(item);
+    chunkSize += itemSize;
   }
-  if (portion.length > 0) yield portion;
+  if (chunk.length > 0) yield chunk;
 }

@@ -1,57 +1,57 @@
 /** Finds the route of an HTTP request. Each server splits its own paths, and words its own errors. */
 
-export interface Found<R> {
+export interface RouteMatch<R> {
   readonly route: R;
   /** The values of the parameters in the path. */
   readonly parameters: Readonly<Record<string, string>>;
 }
 
-export interface Routing<R> {
+export interface RouterOptions<R> {
   /** The parts of a route's path. `{name}` is a parameter. */
-  readonly templateOf: (route: R) => readonly string[];
+  readonly getPathTemplate: (route: R) => readonly string[];
   /** The value of a parameter, or undefined if the part cannot be one. */
-  readonly parameterOf: (part: string) => string | undefined;
-  /** `allowed`: the methods that the path supports, or none if the path is unknown. */
-  readonly errorOf: (allowed: readonly string[], method: string, parts: readonly string[]) => Error;
+  readonly parseParameter: (segment: string) => string | undefined;
+  /** `allowedMethods`: the methods that the path supports, or none if the path is unknown. */
+  readonly createError: (allowedMethods: readonly string[], method: string, segments: readonly string[]) => Error;
 }
 
 /** Returns the first route that matches, or throws. HEAD is routed like GET. */
-export type Router<R> = (method: string, parts: readonly string[]) => Found<R>;
+export type Router<R> = (method: string, segments: readonly string[]) => RouteMatch<R>;
 
-export function routerOf<R extends { readonly method: string }>(routes: readonly R[], routing: Routing<R>): Router<R> {
-  const templates = routes.map((route) => ({ route, template: routing.templateOf(route) }));
-  return (method, parts) => {
-    const wanted = method === 'HEAD' ? 'GET' : method;
-    const allowed: string[] = [];
+export function createRouter<R extends { readonly method: string }>(routes: readonly R[], options: RouterOptions<R>): Router<R> {
+  const templates = routes.map((route) => ({ route, template: options.getPathTemplate(route) }));
+  return (method, segments) => {
+    const routedMethod = method === 'HEAD' ? 'GET' : method;
+    const allowedMethods: string[] = [];
     for (const { route, template } of templates) {
-      const parameters = template.length === parts.length ? parametersOf(template, parts, routing) : undefined;
+      const parameters = template.length === segments.length ? matchTemplate(template, segments, options) : undefined;
       if (parameters === undefined) continue;
-      if (route.method === wanted) return { route, parameters };
-      allowed.push(route.method);
+      if (route.method === routedMethod) return { route, parameters };
+      allowedMethods.push(route.method);
     }
-    throw routing.errorOf(allowed, method, parts);
+    throw options.createError(allowedMethods, method, segments);
   };
 }
 
-function parametersOf<R>(template: readonly string[], parts: readonly string[], { parameterOf }: Routing<R>) {
+function matchTemplate<R>(template: readonly string[], segments: readonly string[], { parseParameter }: RouterOptions<R>) {
   const parameters: Record<string, string> = {};
-  for (const [index, step] of template.entries()) {
-    const part = parts[index] ?? '';
-    if (step.startsWith('{')) {
-      const value = parameterOf(part);
+  for (const [index, templateSegment] of template.entries()) {
+    const segment = segments[index] ?? '';
+    if (templateSegment.startsWith('{')) {
+      const value = parseParameter(segment);
       if (value === undefined) return undefined;
-      parameters[step.slice(1, -1)] = value;
-    } else if (step !== part) return undefined;
+      parameters[templateSegment.slice(1, -1)] = value;
+    } else if (templateSegment !== segment) return undefined;
   }
   return parameters;
 }
 
-/** `errorOf` creates the server's error for invalid input. */
-export function decodedPart(part: string, errorOf: (message: string) => Error): string {
-  if (!part.includes('%')) return part;
+/** `createError` creates the server's error for invalid input. */
+export function decodePathSegment(segment: string, createError: (message: string) => Error): string {
+  if (!segment.includes('%')) return segment;
   try {
-    return decodeURIComponent(part);
+    return decodeURIComponent(segment);
   } catch {
-    throw errorOf(`${part} is not valid in a URL: each % must be followed by two hexadecimal digits`);
+    throw createError(`${segment} is not valid in a URL: each % must be followed by two hexadecimal digits`);
   }
 }

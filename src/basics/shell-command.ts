@@ -1,5 +1,6 @@
 /** Writes commands for people to copy into a shell. Names of groups and users can contain any characters. */
 
-export const shellCommand = (...words: readonly string[]): string => words.map(shellWord).join(' ');
+export const formatShellCommand = (...args: readonly string[]): string => args.map(quoteShellArgument).join(' ');
 
-const shellWord = (text: string): string => (/^[\w./:=@%+,-]+$/.test(text) ? text : `'${text.replaceAll("'", `'\\''`)}'`);
+const quoteShellArgument = (text: string): string =>
+  /^[\w./:=@%+,-]+$/.test(text) ? text : `'${text.replaceAll("'", `'\\''`)}'`;

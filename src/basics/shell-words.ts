@@ -1,5 +1,10 @@
 /** Splits a command line into words. Quotes work as in a shell; nothing is expanded. */
-export function shellWords(line: string): string[] {
+export function splitShellWords(line: string): string[] {
   const words = line.match(/(?:"[^"]*"|'[^']*'|[^\s"'])+/g) ?? [];
-  return words.map((word) => word.replaceAll(/"([^"]*)"|'([^']*)'/g, (_all, one?: string, two?: string) => one ?? two ?? ''));
+  return words.map((word) =>
+    word.replaceAll(
+      /"([^"]*)"|'([^']*)'/g,
+      (_match, doubleQuotedText?: string, singleQuotedText?: string) => doubleQuotedText ?? singleQuotedText ?? '',
+    ),
+  );
 }

@@ -1,25 +1,25 @@
 /** Long work as a generator that yields after each item. It uses no clock: its caller decides when other work runs. */
-export type Stepwise<T = void> = Generator<undefined, T, undefined>;
+export type StepwiseTask<T = void> = Generator<undefined, T, undefined>;
 
 /** Does all the work without a pause. */
-export function atOnce<T>(work: Stepwise<T>): T {
+export function runToCompletion<T>(task: StepwiseTask<T>): T {
   for (;;) {
-    const step = work.next();
+    const step = task.next();
     if (step.done === true) return step.value;
   }
 }
 
-export function* forEach<T>(items: Iterable<T>, run: (item: T) => void): Stepwise {
+export function* forEachStepwise<T>(items: Iterable<T>, callback: (item: T) => void): StepwiseTask {
   for (const item of items) {
-    run(item);
+    callback(item);
     yield;
   }
 }
 
-export function* mapped<T, R>(items: Iterable<T>, resultOf: (item: T) => R): Stepwise<R[]> {
+export function* mapStepwise<T, R>(items: Iterable<T>, mapItem: (item: T) => R): StepwiseTask<R[]> {
   const results: R[] = [];
   for (const item of items) {
-    results.push(resultOf(item));
+    results.push(mapItem(item));
     yield;
   }
   return results;

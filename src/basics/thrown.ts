@@ -1,8 +1,13 @@
 /** Recognizes errors by their shape: in the realm of a test runner such as Jest, they are not `instanceof Error`. */
 
-export const isError = (thrown: unknown): thrown is Error =>
-  typeof thrown === 'object' && thrown !== null && 'stack' in thrown && 'message' in thrown && typeof thrown.message === 'string';
+export const isError = (thrownValue: unknown): thrownValue is Error =>
+  typeof thrownValue === 'object' &&
+  thrownValue !== null &&
+  'stack' in thrownValue &&
+  'message' in thrownValue &&
+  typeof thrownValue.message === 'string';
 
-export const asError = (thrown: unknown): Error => (isError(thrown) ? thrown : new Error(String(thrown)));
+export const asError = (thrownValue: unknown): Error => (isError(thrownValue) ? thrownValue : new Error(String(thrownValue)));
 
-export const messageOf = (thrown: unknown): string => (isError(thrown) ? thrown.message : String(thrown));
+export const getErrorMessage = (thrownValue: unknown): string =>
+  isError(thrownValue) ? thrownValue.message : String(thrownValue);

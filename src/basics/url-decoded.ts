@@ -1,8 +1,8 @@
 /** Decodes a part of a URL. A part with an invalid escape is returned unchanged. */
-export function urlDecoded(part: string): string {
+export function safeDecodeUriComponent(component: string): string {
   try {
-    return decodeURIComponent(part);
+    return decodeURIComponent(component);
   } catch {
-    return part;
+    return component;
   }
 }

@@ -3,7 +3,7 @@
  * numbers into pairs of 32-bit words, since BigInt is five times slower.
  */
 
-const SECRET = viewOf(
+const SECRET = toDataView(
   Buffer.from(
     'b8fe6c3923a44bbe7c01812cf721ad1cded46de9839097db7240a4a4b7b3671fcb79e64eccc0e578825ad07dccff7221' +
       'b8084674f743248ee03590e6813a264c3c2852bb91c300cb88d0658b1b532ea371644897a20df94e3819ef46a9deacd8' +
@@ -20,90 +20,91 @@ const PRIME64 = [
   0x85ebca77c2b2ae63n,
   0x27d4eb2f165667c5n,
 ] as const;
-const FIRST_LANES = [PRIME32[2], ...PRIME64.slice(0, 4), PRIME32[1], PRIME64[4], PRIME32[0]];
+const INITIAL_ACCUMULATORS = [PRIME32[2], ...PRIME64.slice(0, 4), PRIME32[1], PRIME64[4], PRIME32[0]];
 
 const STRIPE_BYTES = 64;
 const STRIPES_IN_BLOCK = 16;
 
-function viewOf(bytes: Uint8Array): DataView {
+function toDataView(bytes: Uint8Array): DataView {
   return new DataView(bytes.buffer, bytes.byteOffset, bytes.length);
 }
 
-const uint64 = (value: bigint): bigint => BigInt.asUintN(64, value);
+const toUint64 = (value: bigint): bigint => BigInt.asUintN(64, value);
 
 /** Returns the hash as an unsigned 64-bit number. */
 export function xxh3(bytes: Uint8Array): bigint {
-  const input = viewOf(bytes);
+  const input = toDataView(bytes);
   const length = bytes.length;
-  if (length <= 16) return length > 8 ? upTo16(input) : length > 3 ? upTo8(input) : upTo3(bytes);
-  const sum = new Sum(BigInt(length) * PRIME64[0]);
+  if (length <= 16) return length > 8 ? hashUpTo16Bytes(input) : length > 3 ? hashUpTo8Bytes(input) : hashUpTo3Bytes(bytes);
+  const sum = new Accumulator64(BigInt(length) * PRIME64[0]);
   if (length > 240) {
-    const lanes = lanesOf(input);
-    for (let i = 0; i < 4; i++) sum.add(lanes, 16 * i, 11 + 16 * i);
+    const lanes = accumulateLanes(input);
+    for (let i = 0; i < 4; i++) sum.mix16Bytes(lanes, 16 * i, 11 + 16 * i);
   } else if (length > 128) {
-    for (let i = 0; i < 8; i++) sum.add(input, 16 * i, 16 * i);
+    for (let i = 0; i < 8; i++) sum.mix16Bytes(input, 16 * i, 16 * i);
     sum.value = avalanche(sum.value);
-    for (let i = 8; i < length >> 4; i++) sum.add(input, 16 * i, 16 * (i - 8) + 3);
-    sum.add(input, length - 16, 119);
+    for (let i = 8; i < length >> 4; i++) sum.mix16Bytes(input, 16 * i, 16 * (i - 8) + 3);
+    sum.mix16Bytes(input, length - 16, 119);
   } else {
     for (let i = (length - 1) >> 5; i >= 0; i--) {
-      sum.add(input, 16 * i, 32 * i);
-      sum.add(input, length - 16 * (i + 1), 32 * i + 16);
+      sum.mix16Bytes(input, 16 * i, 32 * i);
+      sum.mix16Bytes(input, length - 16 * (i + 1), 32 * i + 16);
     }
   }
   return avalanche(sum.value);
 }
 
-function upTo3(bytes: Uint8Array): bigint {
+function hashUpTo3Bytes(bytes: Uint8Array): bigint {
   const { length } = bytes;
   if (length === 0) return avalanche64(SECRET.getBigUint64(56, true) ^ SECRET.getBigUint64(64, true));
-  const [first = 0, middle = 0, last = 0] = [bytes[0], bytes[length >> 1], bytes[length - 1]];
-  const combined = ((first << 16) | (middle << 24) | (length << 8) | last) ^ SECRET.getInt32(0, true) ^ SECRET.getInt32(4, true);
-  return avalanche64(BigInt(combined >>> 0));
+  const [firstByte = 0, middleByte = 0, lastByte = 0] = [bytes[0], bytes[length >> 1], bytes[length - 1]];
+  const combinedWord =
+    ((firstByte << 16) | (middleByte << 24) | (length << 8) | lastByte) ^ SECRET.getInt32(0, true) ^ SECRET.getInt32(4, true);
+  return avalanche64(BigInt(combinedWord >>> 0));
 }
 
-function upTo8(input: DataView): bigint {
+function hashUpTo8Bytes(input: DataView): bigint {
   const length = input.byteLength;
   const value = (BigInt(input.getUint32(0, true)) << 32n) | BigInt(input.getUint32(length - 4, true));
-  const keyed = value ^ SECRET.getBigUint64(8, true) ^ SECRET.getBigUint64(16, true);
-  const mixed = uint64((keyed ^ rotated(keyed, 49n) ^ rotated(keyed, 24n)) * 0x9fb21c651e98df25n);
-  const product = uint64((mixed ^ ((mixed >> 35n) + BigInt(length))) * 0x9fb21c651e98df25n);
+  const keyedValue = value ^ SECRET.getBigUint64(8, true) ^ SECRET.getBigUint64(16, true);
+  const mixedValue = toUint64((keyedValue ^ rotateLeft64(keyedValue, 49n) ^ rotateLeft64(keyedValue, 24n)) * 0x9fb21c651e98df25n);
+  const product = toUint64((mixedValue ^ ((mixedValue >> 35n) + BigInt(length))) * 0x9fb21c651e98df25n);
   return product ^ (product >> 28n);
 }
 
-const rotated = (value: bigint, bits: bigint): bigint => uint64(value << bits) | (value >> (64n - bits));
+const rotateLeft64 = (value: bigint, bits: bigint): bigint => toUint64(value << bits) | (value >> (64n - bits));
 
-function upTo16(input: DataView): bigint {
+function hashUpTo16Bytes(input: DataView): bigint {
   const length = input.byteLength;
   const low = input.getBigUint64(0, true) ^ SECRET.getBigUint64(24, true) ^ SECRET.getBigUint64(32, true);
   const high = input.getBigUint64(length - 8, true) ^ SECRET.getBigUint64(40, true) ^ SECRET.getBigUint64(48, true);
-  const swapped = Buffer.alloc(8);
-  swapped.writeBigUInt64LE(low);
+  const byteSwapBuffer = Buffer.alloc(8);
+  byteSwapBuffer.writeBigUInt64LE(low);
   const product = low * high;
-  return avalanche(uint64(BigInt(length) + swapped.readBigUInt64BE() + high + (uint64(product) ^ (product >> 64n))));
+  return avalanche(toUint64(BigInt(length) + byteSwapBuffer.readBigUInt64BE() + high + (toUint64(product) ^ (product >> 64n))));
 }
 
 function avalanche(value: bigint): bigint {
-  const product = uint64((value ^ (value >> 37n)) * 0x165667919e3779f9n);
+  const product = toUint64((value ^ (value >> 37n)) * 0x165667919e3779f9n);
   return product ^ (product >> 32n);
 }
 
 /** The avalanche function of XXH64, which the shortest inputs use. */
 function avalanche64(value: bigint): bigint {
-  const first = uint64((value ^ (value >> 33n)) * PRIME64[1]);
-  const second = uint64((first ^ (first >> 29n)) * PRIME64[2]);
-  return second ^ (second >> 32n);
+  const firstRound = toUint64((value ^ (value >> 33n)) * PRIME64[1]);
+  const secondRound = toUint64((firstRound ^ (firstRound >> 29n)) * PRIME64[2]);
+  return secondRound ^ (secondRound >> 32n);
 }
 
 /** Upper word of the product of two unsigned words. */
-function upperProduct(a: number, b: number): number {
-  const factor = a >>> 0;
-  return Math.floor((factor * (b >>> 16) + Math.floor((factor * (b & 0xffff)) / 0x1_0000)) / 0x1_0000);
+function multiplyHigh32(multiplicand: number, multiplier: number): number {
+  const factor = multiplicand >>> 0;
+  return Math.floor((factor * (multiplier >>> 16) + Math.floor((factor * (multiplier & 0xffff)) / 0x1_0000)) / 0x1_0000);
 }
 
-const lowerProduct = (a: number, b: number): number => Math.imul(a, b) >>> 0;
+const multiplyLow32 = (multiplicand: number, multiplier: number): number => Math.imul(multiplicand, multiplier) >>> 0;
 
-class Sum {
+class Accumulator64 {
   #low = 0;
   #high = 0;
 
@@ -121,49 +122,54 @@ class Sum {
   }
 
   /** Combines two 64-bit numbers with the secret, multiplies them, and adds the xor of the two halves of the 128-bit product. */
-  add(input: DataView, position: number, key: number): void {
-    const a = input.getInt32(position, true) ^ SECRET.getInt32(key, true);
-    const b = input.getInt32(position + 4, true) ^ SECRET.getInt32(key + 4, true);
-    const c = input.getInt32(position + 8, true) ^ SECRET.getInt32(key + 8, true);
-    const d = input.getInt32(position + 12, true) ^ SECRET.getInt32(key + 12, true);
-    const second = upperProduct(a, c) + lowerProduct(a, d) + lowerProduct(b, c);
-    const third = upperProduct(a, d) + upperProduct(b, c) + lowerProduct(b, d) + Math.floor(second / 0x1_0000_0000);
-    const fourth = upperProduct(b, d) + Math.floor(third / 0x1_0000_0000);
-    const low = this.#low + ((Math.imul(a, c) ^ third) >>> 0);
+  mix16Bytes(input: DataView, position: number, secretPosition: number): void {
+    const leftLow = input.getInt32(position, true) ^ SECRET.getInt32(secretPosition, true);
+    const leftHigh = input.getInt32(position + 4, true) ^ SECRET.getInt32(secretPosition + 4, true);
+    const rightLow = input.getInt32(position + 8, true) ^ SECRET.getInt32(secretPosition + 8, true);
+    const rightHigh = input.getInt32(position + 12, true) ^ SECRET.getInt32(secretPosition + 12, true);
+    const productWord1 =
+      multiplyHigh32(leftLow, rightLow) + multiplyLow32(leftLow, rightHigh) + multiplyLow32(leftHigh, rightLow);
+    const productWord2 =
+      multiplyHigh32(leftLow, rightHigh) +
+      multiplyHigh32(leftHigh, rightLow) +
+      multiplyLow32(leftHigh, rightHigh) +
+      Math.floor(productWord1 / 0x1_0000_0000);
+    const productWord3 = multiplyHigh32(leftHigh, rightHigh) + Math.floor(productWord2 / 0x1_0000_0000);
+    const low = this.#low + ((Math.imul(leftLow, rightLow) ^ productWord2) >>> 0);
     this.#low = low >>> 0;
-    this.#high = (this.#high + (second ^ fourth) + (low > 0xffff_ffff ? 1 : 0)) >>> 0;
+    this.#high = (this.#high + (productWord1 ^ productWord3) + (low > 0xffff_ffff ? 1 : 0)) >>> 0;
   }
 }
 
 /** The eight sums of a long input. Each sum adds every eighth 64-bit number. */
-function lanesOf(input: DataView): DataView {
+function accumulateLanes(input: DataView): DataView {
   const lanes = new DataView(new ArrayBuffer(STRIPE_BYTES));
-  for (const [i, value] of FIRST_LANES.entries()) lanes.setBigUint64(8 * i, value, true);
-  const stripes = Math.floor((input.byteLength - 1) / STRIPE_BYTES);
-  for (let i = 0; i < stripes; i++) {
-    const inBlock = i % STRIPES_IN_BLOCK;
-    addStripe(lanes, input, i * STRIPE_BYTES, 8 * inBlock);
-    if (inBlock === STRIPES_IN_BLOCK - 1) scramble(lanes);
+  for (const [i, value] of INITIAL_ACCUMULATORS.entries()) lanes.setBigUint64(8 * i, value, true);
+  const stripeCount = Math.floor((input.byteLength - 1) / STRIPE_BYTES);
+  for (let i = 0; i < stripeCount; i++) {
+    const indexInBlock = i % STRIPES_IN_BLOCK;
+    addStripe(lanes, input, i * STRIPE_BYTES, 8 * indexInBlock);
+    if (indexInBlock === STRIPES_IN_BLOCK - 1) scramble(lanes);
   }
   addStripe(lanes, input, input.byteLength - STRIPE_BYTES, 121);
   return lanes;
 }
 
-function addStripe(lanes: DataView, input: DataView, position: number, key: number): void {
+function addStripe(lanes: DataView, input: DataView, position: number, secretPosition: number): void {
   for (let i = 0; i < STRIPE_BYTES; i += 8) {
     const low = input.getInt32(position + i, true);
     const high = input.getInt32(position + i + 4, true);
-    const keyedLow = low ^ SECRET.getInt32(key + i, true);
-    const keyedHigh = high ^ SECRET.getInt32(key + i + 4, true);
-    addTo(lanes, i ^ 8, low >>> 0, high);
-    addTo(lanes, i, lowerProduct(keyedLow, keyedHigh), upperProduct(keyedLow, keyedHigh));
+    const keyedLow = low ^ SECRET.getInt32(secretPosition + i, true);
+    const keyedHigh = high ^ SECRET.getInt32(secretPosition + i + 4, true);
+    addToLane(lanes, i ^ 8, low >>> 0, high);
+    addToLane(lanes, i, multiplyLow32(keyedLow, keyedHigh), multiplyHigh32(keyedLow, keyedHigh));
   }
 }
 
-function addTo(lanes: DataView, lane: number, low: number, high: number): void {
-  const sum = lanes.getUint32(lane, true) + low;
-  lanes.setInt32(lane, sum, true);
-  lanes.setInt32(lane + 4, lanes.getInt32(lane + 4, true) + high + (sum > 0xffff_ffff ? 1 : 0), true);
+function addToLane(lanes: DataView, lanePosition: number, low: number, high: number): void {
+  const sum = lanes.getUint32(lanePosition, true) + low;
+  lanes.setInt32(lanePosition, sum, true);
+  lanes.setInt32(lanePosition + 4, lanes.getInt32(lanePosition + 4, true) + high + (sum > 0xffff_ffff ? 1 : 0), true);
 }
 
 function scramble(lanes: DataView): void {
@@ -172,6 +178,6 @@ function scramble(lanes: DataView): void {
     const high = lanes.getInt32(i + 4, true);
     const low = lanes.getInt32(i, true) ^ (high >>> 15) ^ SECRET.getInt32(128 + i, true);
     lanes.setInt32(i, Math.imul(low, prime), true);
-    lanes.setInt32(i + 4, Math.imul(high ^ SECRET.getInt32(132 + i, true), prime) + upperProduct(low, prime), true);
+    lanes.setInt32(i + 4, Math.imul(high ^ SECRET.getInt32(132 + i, true), prime) + multiplyHigh32(low, prime), true);
   }
 }

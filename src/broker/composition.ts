@@ -16,7 +16,7 @@ import type { Partition } from '../partition/partition.ts';
 import type { RunningBroker as ObservedBroker } from '../lab/broker-access.ts';
 import { Interception } from '../lab/interception.ts';
 import { getOrAdd } from '../basics/map-entries.ts';
-import { messageOf } from '../basics/thrown.ts';
+import { getErrorMessage } from '../basics/thrown.ts';
 import type { TurnMeter } from '../world/turn-meter.ts';
 import { WorkThread } from '../world/work-thread.ts';
 import { SecurityProtocol } from '../wire/security-protocol.ts';
@@ -221,7 +221,7 @@ async function openControllerListener(
   } catch (error) {
     if (!isBroker(settings) || namesSeveralControllers(settings)) throw error;
     // The only voter can serve clients without its controller listener.
-    loggers.getLogger('kafka.network.SocketServer').warn(`no other broker can join: ${messageOf(error)}`);
+    loggers.getLogger('kafka.network.SocketServer').warn(`no other broker can join: ${getErrorMessage(error)}`);
     return undefined;
   }
 }

@@ -4,7 +4,7 @@
  * Invariants: a logger without a level of its own inherits the level of its nearest ancestor. A line below the level costs only
  * one comparison. If several of Kafka's loggers map to the same part, the most verbose explicit level applies.
  */
-import { shownText } from '../basics/control-characters.ts';
+import { escapeControlCharacters } from '../basics/control-characters.ts';
 import type { LoggerLevels } from '../api/context.ts';
 import { isLoggerLevel, LOGGER_LEVELS, type LoggerLevel } from '../config/logger-levels.ts';
 import {
@@ -47,10 +47,14 @@ export class Loggers implements LoggerLevels {
     const lines = this.#lines;
     const ranks = this.#ranks;
     return {
-      error: (sentence: string, facts?: Facts) => void (ranks[name] >= ERROR && lines.error(shownText(sentence), facts)),
-      warn: (sentence: string, facts?: Facts) => void (ranks[name] >= WARN && lines.warn(shownText(sentence), facts)),
-      info: (sentence: string, facts?: Facts) => void (ranks[name] >= INFO && lines.info(shownText(sentence), facts)),
-      debug: (sentence: string, facts?: Facts) => void (ranks[name] >= DEBUG && lines.debug(shownText(sentence), facts)),
+      error: (sentence: string, facts?: Facts) =>
+        void (ranks[name] >= ERROR && lines.error(escapeControlCharacters(sentence), facts)),
+      warn: (sentence: string, facts?: Facts) =>
+        void (ranks[name] >= WARN && lines.warn(escapeControlCharacters(sentence), facts)),
+      info: (sentence: string, facts?: Facts) =>
+        void (ranks[name] >= INFO && lines.info(escapeControlCharacters(sentence), facts)),
+      debug: (sentence: string, facts?: Facts) =>
+        void (ranks[name] >= DEBUG && lines.debug(escapeControlCharacters(sentence), facts)),
     };
   }
 

@@ -12,7 +12,7 @@ import type { TopicToCreate } from './settings/environment.ts';
 import { type ClockOption, isVirtual } from './laboratory/clock-option.ts';
 import { MOST_SCALE, worstCaseOption } from './laboratory/worst-case-option.ts';
 import { LOG_LEVELS, type Logger, type LogLevel } from '../server/logger.ts';
-import { nearestName } from '../basics/nearest-name.ts';
+import { findClosestName } from '../basics/nearest-name.ts';
 import type { OwnRegistryConfig } from './registry/own-registry-config.ts';
 import { isRegistryAddress, REGISTRY_ADDRESS } from './laboratory/registry-config.ts';
 import type { Settings, SettingsSource } from './settings/settings.ts';
@@ -293,7 +293,7 @@ export function checked(where: string, given: Named, kinds: Readonly<Record<stri
     const kind = Object.hasOwn(kinds, name) ? kinds[name] : undefined;
     if (value === undefined || (value === null && kind?.isOptional === true)) continue;
     if (kind === undefined) {
-      const nearest = nearestName(name, Object.keys(kinds));
+      const nearest = findClosestName(name, Object.keys(kinds));
       const hint = nearest === undefined ? `there are ${Object.keys(kinds).join(', ')}` : `did you mean ${nearest}?`;
       warnings.push(`${where} has no option ${name}, and ignores it; ${hint}`);
     } else if (kind.has(value)) known[name] = value;

@@ -24,7 +24,7 @@ import type { Settings, SettingsSource } from './settings/settings.ts';
 import { workerThreads } from './storage/worker-threads.ts';
 import { serveThread } from './storage/thread.ts';
 import { SettingsError } from '../config/settings-error.ts';
-import { hostInAddress } from '../basics/host-and-port.ts';
+import { bracketIpv6Host } from '../basics/host-and-port.ts';
 
 /** Returns certificates and settings for the options `tls` and `users`; undefined if neither is set. */
 export async function securedBy(
@@ -87,5 +87,5 @@ export function overrides(
 }
 
 export function shownHost(host: string): string {
-  return isWildcard(host) ? 'localhost' : hostInAddress(host);
+  return isWildcard(host) ? 'localhost' : bracketIpv6Host(host);
 }

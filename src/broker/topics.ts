@@ -7,7 +7,7 @@ import { OFFSETS_TOPIC, SHARE_STATE_TOPIC, TRANSACTION_TOPIC } from '../wire/top
 import type { TopicToCreate } from './settings/environment.ts';
 import type { Logger } from '../server/logger.ts';
 import { SettingsError } from '../config/settings-error.ts';
-import { inPortions } from '../basics/portions.ts';
+import { chunkBySize } from '../basics/portions.ts';
 import { MAX_RECORDS_PER_OPERATION } from '../machine/metadata/operation-errors.ts';
 
 const TIMEOUT_MS = 30_000;
@@ -52,7 +52,7 @@ export async function createPossible(
   mayChangePartitions?: PartitionChangeQuota,
 ): Promise<readonly RefusedTopic[]> {
   // All requests are submitted at once, so that no other change comes between them.
-  const portions = [...inPortions(topics, MAX_RECORDS_PER_OPERATION, mostRecordsOf)];
+  const portions = [...chunkBySize(topics, MAX_RECORDS_PER_OPERATION, mostRecordsOf)];
   return (await Promise.all(portions.map((portion) => createPortion(controller, portion, mayChangePartitions)))).flat();
 }
 

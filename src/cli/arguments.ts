@@ -1,6 +1,6 @@
 /** Parses the arguments of a command. For an unknown flag, the error suggests the nearest known one. */
 import { parseArgs } from 'node:util';
-import { nearestName } from '../basics/nearest-name.ts';
+import { findClosestName } from '../basics/nearest-name.ts';
 import type { Flags, Values } from './flags.ts';
 
 /** What a command takes and does. Its name is in `commands.ts`. */
@@ -52,7 +52,7 @@ function tokensOf(command: string, syntax: Syntax, args: readonly string[]) {
     const sentence = (error as Error).message.split(/\.?\n|\. /)[0] ?? '';
     const [, dashes, unknown = ''] = /^Unknown option '(--?)([^'=]*)/.exec(sentence) ?? [];
     const names = Object.keys(syntax.flags);
-    const nearest = dashes === '-' ? syntax.insteadOf?.(command, unknown, names) : withDashes(nearestName(unknown, names));
+    const nearest = dashes === '-' ? syntax.insteadOf?.(command, unknown, names) : withDashes(findClosestName(unknown, names));
     const hint = nearest === undefined ? 'see' : `did you mean ${nearest}? See`;
     throw new Error(`${sentence}; ${hint} blumfeld ${command} --help`, { cause: error });
   }

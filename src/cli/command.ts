@@ -1,6 +1,6 @@
 /** Turns the declaration of a command into a program: parses the arguments, answers `--help`, and reports errors. */
-import { shownLines } from '../basics/control-characters.ts';
-import { messageOf } from '../basics/thrown.ts';
+import { escapeMultilineText } from '../basics/control-characters.ts';
+import { getErrorMessage } from '../basics/thrown.ts';
 import { type Arguments, argumentsOf, type Syntax } from './arguments.ts';
 import type { Flags } from './flags.ts';
 
@@ -16,10 +16,10 @@ export interface Command<F extends Flags = Flags> extends Syntax<F> {
   main(name: string, args: readonly string[]): Promise<number>;
 }
 
-const usualComplaint = (error: unknown) => ({ line: `blumfeld: ${messageOf(error)}`, exitCode: 1 });
+const usualComplaint = (error: unknown) => ({ line: `blumfeld: ${getErrorMessage(error)}`, exitCode: 1 });
 
 /** The commands that work on files print only the message. */
-export const plainComplaint = (error: unknown) => ({ line: messageOf(error), exitCode: 1 });
+export const plainComplaint = (error: unknown) => ({ line: getErrorMessage(error), exitCode: 1 });
 
 export function command<F extends Flags>(declaration: Declaration<F>): Command<F> {
   const main = async (name: string, args: readonly string[]): Promise<number> => {
@@ -31,7 +31,7 @@ export function command<F extends Flags>(declaration: Declaration<F>): Command<F
       return 0;
     } catch (error) {
       const { line, exitCode } = (declaration.complaint ?? usualComplaint)(error);
-      process.stderr.write(`${shownLines(line)}\n`);
+      process.stderr.write(`${escapeMultilineText(line)}\n`);
       return exitCode;
     }
   };

@@ -1,5 +1,5 @@
 /** `blumfeld consume`: prints the records of a topic in any Kafka cluster, up to its end or continuously. */
-import { shownJson } from '../basics/control-characters.ts';
+import { escapeJsonControlCharacters } from '../basics/control-characters.ts';
 import { GroupMember } from '../client/member/group-member.ts';
 import { type Topic, topicsOf } from '../client/metadata.ts';
 import type { ReaderOptions } from '../client/reader/assigned-partition.ts';
@@ -57,7 +57,7 @@ export const CONSUME = clientCommand({
           const { isTerminal } = session.out;
           if (!session.isJson) return format(record, isTerminal);
           const line = `${jsonLine(record)}\n`;
-          return Buffer.from(isTerminal ? shownJson(line) : line);
+          return Buffer.from(isTerminal ? escapeJsonControlCharacters(line) : line);
         });
         await read(session, printer);
         decoder.end();

@@ -2,14 +2,14 @@
  * `blumfeld explain`: explains why a consumer gets no records. Uses Kafka's protocol, which works with any cluster, and a control
  * interface for details about clients that only Blumfeld records.
  */
-import { shownJson, shownLines } from '../basics/control-characters.ts';
+import { escapeJsonControlCharacters, escapeMultilineText } from '../basics/control-characters.ts';
 import type { KafkaClient } from '../client/kafka-client.ts';
 import { explained, type Explanation, paragraphsOf } from '../inspect/explain/cause.ts';
 import type { Question } from '../inspect/explain/question.ts';
 import { explainWithKafka, unreachableBrokers } from '../inspect/explain/with-kafka.ts';
-import { hostAndPort } from '../basics/host-and-port.ts';
+import { formatHostAndPort } from '../basics/host-and-port.ts';
 import { Refusal } from '../wire/refusal.ts';
-import { messageOf } from '../basics/thrown.ts';
+import { getErrorMessage } from '../basics/thrown.ts';
 import { NodeDocuments } from '../world/node-documents.ts';
 import { command } from './command.ts';
 import { CONNECTION_FLAGS, clientConfig, clientOf } from './client/client-config.ts';
@@ -41,7 +41,7 @@ export const EXPLAIN = command({
   usage: 'NAME',
   about: 'explains why a consumer gets nothing, a group keeps rebalancing or a transaction stays open, in any Kafka cluster',
   flags: FLAGS,
-  complaint: (error) => ({ line: messageOf(failureOf(error)), exitCode: 1 }),
+  complaint: (error) => ({ line: getErrorMessage(failureOf(error)), exitCode: 1 }),
   async run({ values, positionals }) {
     const [kind = '', name, ...more] = positionals;
     const parameter = Object.hasOwn(KINDS, kind) ? KINDS[kind] : undefined;
@@ -49,8 +49,8 @@ export const EXPLAIN = command({
     const answer = await answerOf({ [parameter]: name }, values);
     const paragraphs = paragraphsOf(answer);
     const isOneLine = !paragraphs.join('\n').includes('\n');
-    const text = shownLines([...paragraphs, `Asked ${answer.asked}.`].join(isOneLine ? ' ' : '\n\n'));
-    process.stdout.write(`${values.json ? shownJson(JSON.stringify(answer)) : text}\n`);
+    const text = escapeMultilineText([...paragraphs, `Asked ${answer.asked}.`].join(isOneLine ? ' ' : '\n\n'));
+    process.stdout.write(`${values.json ? escapeJsonControlCharacters(JSON.stringify(answer)) : text}\n`);
     return 0;
   },
 });
@@ -86,7 +86,7 @@ async function answerOf(question: Question, places: Values<typeof FLAGS>): Promi
   }
 }
 
-const addressesOf = ({ config }: KafkaClient): string => config.brokers.map(hostAndPort).join(',');
+const addressesOf = ({ config }: KafkaClient): string => config.brokers.map(formatHostAndPort).join(',');
 
 async function answerOfControl(control: string, question: Question): Promise<Answer> {
   const answer = JSON.parse(await read(control, 'explain', question)) as Explanation;
@@ -113,7 +113,7 @@ async function read(control: string, path: string, parameters: Question = {}): P
     return await new NodeDocuments().read(url.href, undefined, token === undefined ? {} : { authorization: `Bearer ${token}` });
   } catch (error) {
     throw new Error(
-      `${url.origin} gave no explanation: ${messageOf(error)}. Is it the control interface in the ready line of the broker?`,
+      `${url.origin} gave no explanation: ${getErrorMessage(error)}. Is it the control interface in the ready line of the broker?`,
       { cause: error },
     );
   }

@@ -13,9 +13,9 @@ import {
 import { createSoleVoterRecord } from '../host/metadata/quorum-records.ts';
 import { type MetaProperties, readMetaProperties } from '../log/meta-properties.ts';
 import { METADATA_DIRECTORY } from '../log/metadata-topic.ts';
-import { hostAndPort } from '../basics/host-and-port.ts';
-import { plural } from '../basics/plural.ts';
-import { shellCommand } from '../basics/shell-command.ts';
+import { formatHostAndPort } from '../basics/host-and-port.ts';
+import { pluralize } from '../basics/plural.ts';
+import { formatShellCommand } from '../basics/shell-command.ts';
 import { isError } from '../basics/thrown.ts';
 import { randomUuid } from '../wire/uuid.ts';
 import type { Files } from '../world/files.ts';
@@ -113,9 +113,9 @@ async function toControllers(
   }
   // This is the last step, so that the old controller stays usable if an earlier step fails.
   await replaceMetadata(files, source, copy, voters, nowMs);
-  const servers = controllers.map(hostAndPort).join(',');
+  const servers = controllers.map(formatHostAndPort).join(',');
   return [
-    `The metadata up to offset ${copy.id.endOffset} is that of ${plural(controllers.length, 'a new controller', 'new controllers')}. ${source} no longer decides.`,
+    `The metadata up to offset ${copy.id.endOffset} is that of ${pluralize(controllers.length, 'a new controller', 'new controllers')}. ${source} no longer decides.`,
     ...formatted.map(({ nodeId, path, port }) => `  node ${nodeId}: ${path}, with listeners=${listener}://:${port}`),
     `Start each with Apache Kafka or Blumfeld: process.roles=controller, node.id and log.dirs as above, controller.listener.names=${listener},`,
     `controller.quorum.bootstrap.servers=${servers}. Then start the brokers on their directories with`,
@@ -160,9 +160,9 @@ async function toBroker(files: Files, source: string, target: string, listener: 
   // metadata.log.dir may lie outside log.dirs.
   const isOfData = known.size === 0 || known.has(own.directoryId);
   const dataDirs = isOfData ? [target, ...paths] : paths;
-  const command = ['blumfeld start', ...(dataDirs.length === 0 ? [] : ['--data-dir', shellCommand(dataDirs.join(','))])];
+  const command = ['blumfeld start', ...(dataDirs.length === 0 ? [] : ['--data-dir', formatShellCommand(dataDirs.join(','))])];
   command.push(`--override node.id=${own.nodeId}`);
-  if (!isOfData) command.push('--override', shellCommand(`metadata.log.dir=${target}`));
+  if (!isOfData) command.push('--override', formatShellCommand(`metadata.log.dir=${target}`));
   return [
     `Node ${own.nodeId} is the only controller now, with the metadata up to offset ${copy.id.endOffset}. Start it with`,
     `${command.join(' ')}, and never start the other controllers again.`,

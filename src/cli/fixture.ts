@@ -3,7 +3,7 @@
  * the calling thread, and the command that would start their broker. Each line of its output is a JSON object: a `notice` for
  * people, the addresses as soon as it is the turn of this fixture, or an `error` with its `code`, `need` and `settings`.
  */
-import { messageOf } from '../basics/thrown.ts';
+import { getErrorMessage } from '../basics/thrown.ts';
 import { openFixture } from '../broker/other-kafka/fixture.ts';
 import { NeedsBlumfeld, NeedsSettings } from '../other-kafka/needs-blumfeld.ts';
 import { nameOfProcess } from '../world/node-claimant.ts';
@@ -29,11 +29,11 @@ export async function fixture([thread = '', command = '', ...args]: readonly str
     const { bootstrapServers, control, schemaRegistryUrl, announcement } = opened;
     print({ bootstrapServers, controlUrl: control?.url, controlToken: control?.token, schemaRegistryUrl, announcement });
     await stopped;
-    await opened.stop().catch((error: unknown) => print({ notice: `the Kafka was not emptied: ${messageOf(error)}` }));
+    await opened.stop().catch((error: unknown) => print({ notice: `the Kafka was not emptied: ${getErrorMessage(error)}` }));
     return 0;
   } catch (error) {
     const { code = 'unavailable', need } = error instanceof NeedsBlumfeld ? error : {};
-    print({ error: messageOf(error), code, need, settings: error instanceof NeedsSettings ? error.settings : undefined });
+    print({ error: getErrorMessage(error), code, need, settings: error instanceof NeedsSettings ? error.settings : undefined });
     return 1;
   }
 }

@@ -1,5 +1,5 @@
 /** `blumfeld group`: lists, describes and deletes groups in any Kafka cluster, and resets their offsets. */
-import { counted } from '../basics/plural.ts';
+import { formatCountWithNoun } from '../basics/plural.ts';
 import { selectCommittedOffsets, deleteGroup, alterGroupOffsets, computeResetOffsets } from '../admin/group-changes.ts';
 import { findGroup, describeGroupWithOffsets, listGroups, fetchGroupOffsets } from '../admin/groups.ts';
 import { ErrorCode } from '../wire/generated/errors.ts';
@@ -61,7 +61,7 @@ async function describe({ client, out, isJson }: Session, names: readonly string
       await out.json({ group, type, state, assignor, members: shown, partitions });
       continue;
     }
-    await out.line(`${name}: ${state}, ${counted(members.length, 'member')}`);
+    await out.line(`${name}: ${state}, ${formatCountWithNoun(members.length, 'member')}`);
     await out.table(
       ['TOPIC', 'PARTITION', 'OFFSET', 'END', 'LAG', 'CLIENT', 'HOST'],
       partitions.map((row) => [row.topic, row.partition, row.offset, row.end, row.lag, row.clientId, row.host]),

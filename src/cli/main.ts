@@ -43,9 +43,9 @@ async function main([command, ...rest]: readonly string[]): Promise<number> {
       process.stdout.write(await help());
       return 0;
     default: {
-      const { nearestName } = await import('../basics/nearest-name.ts');
+      const { findClosestName } = await import('../basics/nearest-name.ts');
       const names = [...COMMANDS.keys(), 'completion', 'help'];
-      const nearest = command.endsWith('.properties') ? `start ${command}` : nearestName(command, names);
+      const nearest = command.endsWith('.properties') ? `start ${command}` : findClosestName(command, names);
       const hint = nearest === undefined ? 'see' : `did you mean ${nearest}? See`;
       process.stderr.write(`Unknown command ${command}; ${hint} blumfeld --help\n`);
       return 1;

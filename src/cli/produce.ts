@@ -1,7 +1,7 @@
 /** `blumfeld produce`: writes lines of standard input or arguments as records to a topic in any Kafka cluster. */
 import type { KafkaClient } from '../client/kafka-client.ts';
 import { topicsOf } from '../client/metadata.ts';
-import { nearestName } from '../basics/nearest-name.ts';
+import { findClosestName } from '../basics/nearest-name.ts';
 import { clientCommand, type Session } from './client/command.ts';
 import { encoderOf, FORMAT_FLAGS, loadFormats, PARTS } from './client/data-formats.ts';
 import { unescaped } from './client/escapes.ts';
@@ -16,7 +16,7 @@ import { type Pieces, RecordSender, type SenderOptions } from './client/record-s
 import { CR_PROBLEM, type SavedForm, watched } from './client/saved-form.ts';
 import { canEncode, type DataFormat, isText } from '../registry/records/plain/data-format.ts';
 import { CODEC_NAMES, type CompressionCodec } from '../wire/compression/codec.ts';
-import { messageOf } from '../basics/thrown.ts';
+import { getErrorMessage } from '../basics/thrown.ts';
 import { oneOf, repeated, single, toggle, type Values, wholeNumber } from './flags.ts';
 
 const FLAGS = {
@@ -133,7 +133,7 @@ async function produce({ client }: Session, options: SenderOptions, read: Read, 
 
 /** Suggests a similar topic, because most brokers create a topic even for a misspelt name. */
 async function warnOfMissingTopic(client: KafkaClient, topic: string): Promise<void> {
-  const nearest = nearestName(
+  const nearest = findClosestName(
     topic,
     (await topicsOf(client)).map(({ name }) => name),
   );
@@ -180,7 +180,7 @@ function naming<T>(source: string, read: () => T): T {
   try {
     return read();
   } catch (error) {
-    throw new Error(`${source} ${messageOf(error)}`, { cause: error });
+    throw new Error(`${source} ${getErrorMessage(error)}`, { cause: error });
   }
 }
 

@@ -2,7 +2,7 @@
  * Finds out why a request waits. A broker without an active controller holds requests until they time out, as in Apache Kafka,
  * and many responses have no error message. So the client asks with DescribeQuorum, which Blumfeld answers with the reason.
  */
-import { shownText } from '../basics/control-characters.ts';
+import { escapeControlCharacters } from '../basics/control-characters.ts';
 import { MAY_TAKE_EFFECT_MESSAGE, NO_ACTIVE_CONTROLLER_MESSAGE } from '../wire/controller-outage.ts';
 import { type ApiName, APIS } from '../wire/generated/apis.ts';
 import { ErrorCode } from '../wire/generated/errors.ts';
@@ -53,5 +53,8 @@ export async function explainRefusal(
 ): Promise<ConnectionFailure> {
   const notice = failure.reason.includes(NOTHING_LISTENS) ? await notices?.read(address.host, address.port) : undefined;
   if (notice === undefined) return failure;
-  return new ConnectionFailure(name, notice === '' ? 'it is still starting' : `it is still starting: ${shownText(notice)}`);
+  return new ConnectionFailure(
+    name,
+    notice === '' ? 'it is still starting' : `it is still starting: ${escapeControlCharacters(notice)}`,
+  );
 }

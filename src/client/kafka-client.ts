@@ -1,7 +1,7 @@
 /** A client for any Kafka cluster over TCP. It finds the broker for each request, and has a channel for each lane. */
 import { type ApiName, APIS } from '../wire/generated/apis.ts';
 import { ErrorCode } from '../wire/generated/errors.ts';
-import { hostAndPort } from '../basics/host-and-port.ts';
+import { formatHostAndPort } from '../basics/host-and-port.ts';
 import { Refusal } from '../wire/refusal.ts';
 import type { Clock } from '../world/clock.ts';
 import type { Random } from '../world/random.ts';
@@ -228,7 +228,7 @@ export class KafkaClient implements Kafka {
 
   /** For callers that leave out the brokers that do not answer, instead of retrying. */
   warnOfUnreached(): void {
-    for (const broker of this.#cluster?.brokers ?? []) this.#outages?.reportNow(hostAndPort(broker));
+    for (const broker of this.#cluster?.brokers ?? []) this.#outages?.reportNow(formatHostAndPort(broker));
   }
 
   /** Pending and later requests fail, with an error that is not retriable. */
@@ -383,7 +383,7 @@ export class KafkaClient implements Kafka {
     const protocol = this.config.tls === undefined ? 'SASL_PLAINTEXT' : 'SASL_SSL';
     const remedy = `set security.protocol=${protocol}, sasl.mechanism and sasl.jaas.config`;
     throw new ConnectionFailure(
-      hostAndPort(address),
+      formatHostAndPort(address),
       `it requires a login (${answer.mechanisms.join(', ')}); ${remedy}`,
       REJECTED,
     );
@@ -392,7 +392,7 @@ export class KafkaClient implements Kafka {
 
 function outageSentence({ brokers }: ClientConfig, address: string, reason: string): string {
   const { message } = new ConnectionFailure(address, reason);
-  if (brokers.map(hostAndPort).includes(address)) return message;
+  if (brokers.map(formatHostAndPort).includes(address)) return message;
   return `${message}. The cluster advertises this address; if its broker runs, check advertised.listeners`;
 }
 

@@ -1,6 +1,6 @@
 /** Lists offsets of partitions from their leaders. */
 import { ErrorCode } from '../wire/generated/errors.ts';
-import { groupedBy } from '../basics/grouped-by.ts';
+import { groupBy } from '../basics/grouped-by.ts';
 import type { Kafka } from './kafka.ts';
 import { askEachBroker } from './refused.ts';
 import { CONSUMER_REPLICA_ID, DEBUGGING_REPLICA_ID, NO_LEADER } from '../wire/special-values.ts';
@@ -22,7 +22,7 @@ export function byPlace(a: TopicPartition, b: TopicPartition): number {
 /** Groups partitions by topic, for requests. */
 export const byTopic = <P extends TopicPartition>(
   partitions: readonly P[],
-): readonly (readonly [topic: string, partitions: P[]])[] => [...groupedBy(partitions, ({ topic }) => topic)];
+): readonly (readonly [topic: string, partitions: P[]])[] => [...groupBy(partitions, ({ topic }) => topic)];
 
 /** The kind of end offset: last stable offset, high watermark, or log end offset. */
 export type End = 'read_uncommitted' | 'read_committed' | 'log_end';
@@ -58,7 +58,7 @@ export async function offsetsOfLeaders<P extends TopicPartition>(
   end: End,
 ): Promise<ReadonlyMap<string, number>> {
   // Brokers reject duplicate partitions in a request.
-  const led = groupedBy(new Map(partitions.map((one) => [placeOf(one), one])).values(), leaderOf);
+  const led = groupBy(new Map(partitions.map((one) => [placeOf(one), one])).values(), leaderOf);
   led.delete(NO_LEADER);
   const found = new Map<string, number>();
   await askEachBroker(led.keys(), async (leader) => {

@@ -1,5 +1,5 @@
 /** Decides which failures are worth another attempt, how long to pause before it, and when to give up. */
-import { backoffMs } from '../basics/backoff.ts';
+import { computeBackoffMs } from '../basics/backoff.ts';
 import { RETRIABLE_ERRORS } from '../wire/generated/retriable-errors.ts';
 import { Refusal } from '../wire/refusal.ts';
 import { pause } from '../world/pause.ts';
@@ -47,7 +47,7 @@ export class Retries {
   nextPauseMs(): number {
     const percent = 100 - JITTER_PERCENT + this.#timing.random.below(2 * JITTER_PERCENT + 1);
     const longestMs = Math.max(this.#firstMs, this.#timing.backoff?.mostMs ?? MAX_BACKOFF_MS);
-    const pauseMs = (backoffMs(this.#firstMs, this.#pauses++, longestMs) * percent) / 100;
+    const pauseMs = (computeBackoffMs(this.#firstMs, this.#pauses++, longestMs) * percent) / 100;
     return Math.min(Math.ceil(pauseMs), this.leftMs);
   }
 

@@ -2,7 +2,7 @@
  * A broker's loggers, and validation of changes to their levels (KIP-412). The levels are not part of the metadata: each broker
  * has its own levels, and loses them when it stops. This file only decides whether a change is valid.
  */
-import { javaInt } from '../basics/java-int.ts';
+import { parseJavaInt } from '../basics/java-int.ts';
 import { ConfigOperation } from '../wire/config-resource.ts';
 import type { Request } from '../wire/message-types.ts';
 import { type ApiError, createInvalidConfigError, createInvalidRequestError } from '../wire/api-error.ts';
@@ -24,7 +24,7 @@ const NEVER_ALLOWED: ReadonlyMap<number, string> = new Map([
 ]);
 
 export function loggerLevelsError(resourceName: string, changes: readonly LevelChange[], nodeId: number): ApiError | null {
-  const named = javaInt(resourceName);
+  const named = parseJavaInt(resourceName);
   if (named === undefined) return createInvalidRequestError(`Node id must be an integer, but it is: ${resourceName}`);
   if (named !== nodeId) return createInvalidRequestError(`Unexpected node id. Expected ${nodeId}, but received ${named}`);
   for (const change of changes) {

@@ -2,7 +2,7 @@
  * Segments below 1 MiB, which a broker accepts if it imitates a release before 4.1. Later releases cannot open a topic
  * with such a `segment.bytes`, so the value is stored as `internal.segment.bytes`, which has no minimum.
  */
-import { javaInt } from '../basics/java-int.ts';
+import { parseJavaInt } from '../basics/java-int.ts';
 import { ConfigOperation } from '../wire/config-resource.ts';
 import type { ConfigFact } from '../wire/generated/configs.ts';
 
@@ -28,7 +28,7 @@ export function storedChanges<C extends Change>(changes: readonly C[]): C[] {
   return changes.flatMap((change) => {
     if (change.name !== NAME) return change;
     const { configOperation, value } = change;
-    const bytes = configOperation === ConfigOperation.DELETE ? 0 : (javaInt(value?.trim() ?? '') ?? 0);
+    const bytes = configOperation === ConfigOperation.DELETE ? 0 : (parseJavaInt(value?.trim() ?? '') ?? 0);
     const isSmall = bytes >= FORMER_LEAST_SEGMENT_BYTES && bytes < LEAST_BYTES;
     const valid = isSmall ? { ...change, value: String(LEAST_BYTES) } : change;
     if (namesInternal || (!isSmall && configOperation === undefined)) return valid;

@@ -2,7 +2,7 @@
  * Parses and validates the text of one config as Kafka's ConfigDef does, by its type and valid values in `protocol/configs.json`.
  * Error messages are Kafka's, because people and tools read them.
  */
-import { javaDouble } from '../basics/java-double.ts';
+import { formatJavaDouble } from '../basics/java-double.ts';
 import type { ConfigFact } from '../wire/generated/configs.ts';
 import { listOfText, listProblem, withoutRepetition } from './list.ts';
 
@@ -51,7 +51,7 @@ export function shownText(fact: ConfigFact, set: string | null | undefined): str
 /** The value as Java prints it. */
 function shownValue(value: ConfigValue): string | null {
   if (value === null) return null;
-  if (typeof value === 'number') return javaDouble(value);
+  if (typeof value === 'number') return formatJavaDouble(value);
   return typeof value === 'object' ? value.join(',') : String(value);
 }
 

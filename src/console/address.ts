@@ -1,5 +1,5 @@
 /** Builds and parses the addresses of views. The path contains names, and the query contains the filters and the selected row. */
-import { urlDecoded } from '../basics/url-decoded.ts';
+import { safeDecodeUriComponent } from '../basics/url-decoded.ts';
 
 export interface Address {
   readonly path: readonly string[];
@@ -37,6 +37,6 @@ export function parseAddress(pathname: string, search: string): Address {
 }
 
 function nameOf(part: string): string {
-  const name = urlDecoded(part);
+  const name = safeDecodeUriComponent(part);
   return name.startsWith('~') && DOTS.test(name) ? name.slice(1) : name;
 }

@@ -1,5 +1,5 @@
 /** Formats numbers, sizes, durations and times for display. */
-import { plural } from '../basics/plural.ts';
+import { pluralize } from '../basics/plural.ts';
 
 const WHOLE = new Intl.NumberFormat('en-US', { maximumFractionDigits: 0 });
 const TENTHS = new Intl.NumberFormat('en-US', { minimumFractionDigits: 1, maximumFractionDigits: 1 });
@@ -14,7 +14,7 @@ const SPANS: readonly (readonly [number, string])[] = [
 export const count = (value: number): string => WHOLE.format(value);
 
 /** Separates thousands, unlike the messages of the broker. */
-export const counted = (value: number, one: string, many?: string): string => `${count(value)} ${plural(value, one, many)}`;
+export const counted = (value: number, one: string, many?: string): string => `${count(value)} ${pluralize(value, one, many)}`;
 
 export function bytes(value: number): string {
   const step = value < 1000 ? 0 : Math.min(UNITS.length - 1, Math.floor(Math.log10(value) / 3));

@@ -1,7 +1,7 @@
 /** Validates a request against the schemas of its operation, and describes the first error in a sentence. */
 import { type TObject, type TProperties, type TSchema, Type } from 'typebox';
 import { Convert, Errors } from 'typebox/value';
-import { shortened } from '../basics/shortened.ts';
+import { truncateText } from '../basics/shortened.ts';
 import { Failure } from './failure.ts';
 
 type Found = ReturnType<typeof Errors>[number];
@@ -103,7 +103,7 @@ function isSecret(schema: TSchema, path: readonly string[]): boolean {
 
 function shown(value: unknown): string {
   if (typeof value === 'object' && value !== null) return kindOf(value);
-  return shortened(JSON.stringify(value) ?? 'nothing', SHOWN_LENGTH);
+  return truncateText(JSON.stringify(value) ?? 'nothing', SHOWN_LENGTH);
 }
 
 /** Names only the type of a value, because a body, list or object may contain a secret. */

@@ -1,5 +1,5 @@
 /** Serves several Kafka clusters at one address: each has its pages and its API below `/clusters/NAME`. */
-import { urlDecoded } from '../basics/url-decoded.ts';
+import { safeDecodeUriComponent } from '../basics/url-decoded.ts';
 import type { Kafka } from '../client/kafka.ts';
 import type { HttpAnswer, HttpHandler, HttpRequest } from '../world/http.ts';
 import { FAILURES } from './failure.ts';
@@ -40,7 +40,7 @@ function controlOfClusters(main: string, first: HttpHandler, clusters: ReadonlyM
   return async (request) => {
     const { target } = request;
     const [, given, path = '/', search = ''] = BELOW.exec(target) ?? [];
-    const name = given === undefined ? undefined : urlDecoded(given);
+    const name = given === undefined ? undefined : safeDecodeUriComponent(given);
     const handler = name === undefined ? undefined : clusters.get(name);
     if (name !== undefined && handler !== undefined) {
       const answer = await handler(below(request, path + search));

@@ -1,8 +1,8 @@
 /** The control interface: an HTTP handler for the operations in the table. */
 import { isUtf8 } from 'node:buffer';
-import { encodingOf, fileText } from '../basics/file-text.ts';
-import { hasLongTexts, jsonPieces } from '../basics/json-pieces.ts';
-import { parsedJson } from '../basics/json.ts';
+import { detectUtf16Encoding, decodeTextFile } from '../basics/file-text.ts';
+import { hasLongStrings, stringifyInChunks } from '../basics/json-pieces.ts';
+import { tryParseJson } from '../basics/json.ts';
 import type { Router } from '../basics/router.ts';
 import { isError } from '../basics/thrown.ts';
 import { formatPendingWorkWarning } from '../lab/settling.ts';
@@ -260,21 +260,21 @@ async function bodyOf(operation: Operation, request: HttpRequest): Promise<{ bod
   const { maxBodyBytes = MAX_BODY_BYTES } = operation;
   const bytes = await request.body(maxBodyBytes);
   if (bytes === undefined) throw new Failure('too-large', `the body is longer than ${maxBodyBytes} bytes`);
-  const body = bytes.length === 0 ? undefined : parsedJson(fileText(bytes));
+  const body = bytes.length === 0 ? undefined : tryParseJson(decodeTextFile(bytes));
   if (bytes.length > 0 && body === undefined) throw new Failure('invalid', 'the body is not valid JSON');
   if (operation.body !== undefined) checkBody(operation.body, body);
   else if (body !== undefined) throw new Failure('invalid', 'this operation takes no body; put its parameters into the URL');
-  if (isUtf8(bytes) || encodingOf(bytes) !== undefined) return { body };
+  if (isUtf8(bytes) || detectUtf16Encoding(bytes) !== undefined) return { body };
   return { body, bodyWarning: 'The body is not UTF-8, so some characters were replaced; send it as UTF-8' };
 }
 
 const json = (status: number, value: unknown, headers: HttpAnswer['headers'] = {}): HttpAnswer => ({
   status,
   headers: { ...headers, 'content-type': 'application/json' },
-  body: hasLongTexts(value) ? piecesOf(value) : `${JSON.stringify(value)}\n`,
+  body: hasLongStrings(value) ? piecesOf(value) : `${JSON.stringify(value)}\n`,
 });
 
 async function* piecesOf(value: unknown): AsyncGenerator<string> {
-  yield* jsonPieces(value);
+  yield* stringifyInChunks(value);
   yield '\n';
 }

@@ -3,9 +3,9 @@ import { type Static, Type } from 'typebox';
 import type { Kafka } from '../client/kafka.ts';
 import { carefully } from '../inspect/careful-kafka.ts';
 import { Refusal } from '../wire/refusal.ts';
-import { messageOf } from '../basics/thrown.ts';
+import { getErrorMessage } from '../basics/thrown.ts';
 import { BoundedRate } from '../client/reader/read-rate.ts';
-import { hostAndPort } from '../basics/host-and-port.ts';
+import { formatHostAndPort } from '../basics/host-and-port.ts';
 import type { Actor } from './acting.ts';
 import { Failure } from './failure.ts';
 import { withSilenceTimeout } from './silent-brokers.ts';
@@ -62,7 +62,7 @@ const OF_CLUSTER = [
       const taken = await Promise.all(LATER_NAMES.map((name) => kafka.takes(LATER[name])));
       return {
         clusterId: clusterId ?? '',
-        bootstrapServers: brokers.map(hostAndPort).join(','),
+        bootstrapServers: brokers.map(formatHostAndPort).join(','),
         nodeIds: brokers.map(({ nodeId }) => nodeId),
         unsupported: LATER_NAMES.filter((_, index) => taken[index] === false),
       };
@@ -79,7 +79,7 @@ const OF_CLUSTER = [
         await kafka.any('metadata', METADATA);
         return { isReady: true, reasons: [] };
       } catch (error) {
-        return { isReady: false, reasons: [messageOf(error)] };
+        return { isReady: false, reasons: [getErrorMessage(error)] };
       }
     },
     isUnavailable: ({ isReady }) => !isReady,

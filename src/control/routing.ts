@@ -1,5 +1,5 @@
 /** Finds the operation for a method and a path. */
-import { decodedPart, type Router, routerOf } from '../basics/router.ts';
+import { decodePathSegment, type Router, createRouter } from '../basics/router.ts';
 import { Failure } from './failure.ts';
 import type { Operation } from './operation.ts';
 
@@ -8,10 +8,10 @@ export const fullPathOf = ({ path }: Operation): string => (path.startsWith('/')
 
 /** The router takes a path that is split at each slash, and not decoded. */
 export const operationRouter = (operations: readonly Operation[]): Router<Operation> =>
-  routerOf(operations, {
-    templateOf: (operation) => fullPathOf(operation).split('/'),
-    parameterOf: (part) => (part === '' ? undefined : decodedPart(part, (message) => new Failure('invalid', message))),
-    errorOf: (allowed, method, parts) => {
+  createRouter(operations, {
+    getPathTemplate: (operation) => fullPathOf(operation).split('/'),
+    parseParameter: (part) => (part === '' ? undefined : decodePathSegment(part, (message) => new Failure('invalid', message))),
+    createError: (allowed, method, parts) => {
       const path = parts.join('/');
       if (allowed.length === 0) return new Failure('missing', `there is no ${path}; /openapi.json lists all paths`);
       return new Failure('wrong-method', `${path} supports ${allowed.join(', ')}, not ${method}`);

@@ -11,7 +11,7 @@ import { fetchReplicaSizes } from '../admin/replica-sizes.ts';
 import { type ConfigLayers, configLayers, type ConfigsByResource } from '../config/sources.ts';
 import { topicConfigValue } from '../config/topic-configs.ts';
 import { ConfigResourceType, ConfigSource } from '../wire/config-resource.ts';
-import { groupedBy } from '../basics/grouped-by.ts';
+import { groupBy } from '../basics/grouped-by.ts';
 import { EARLIEST_TIMESTAMP, LATEST_TIMESTAMP } from '../wire/list-offsets-timestamp.ts';
 import { Refusal } from '../wire/refusal.ts';
 import { type Expiry, expiringIn, type LedTopic, type Rules } from './expiring.ts';
@@ -35,7 +35,7 @@ export async function expiringInCluster(expiry: Expiry, kafka: Kafka) {
     partitions.map(({ partitionIndex, leaderId }) => ({ topic: name, partition: partitionIndex, leader: leaderId })),
   );
   const { offsetsAt, sizeOf } = replicasOf(led, topics, kafka);
-  const byLeader = [...groupedBy(led, ({ topic, leader }) => `${leader} ${topic}`).values()];
+  const byLeader = [...groupBy(led, ({ topic, leader }) => `${leader} ${topic}`).values()];
   const counted = byLeader.map((partitions): LedTopic => {
     const [{ topic, leader } = { topic: '', leader: -1 }] = partitions;
     return {

@@ -13,8 +13,8 @@
 import { within } from '../world/pause.ts';
 import type { BrokerServices } from '../api/context.ts';
 import { waitForMetadataCatchUp } from '../api/shared/caught-up.ts';
-import { counted } from '../basics/plural.ts';
-import { firstNames } from '../basics/shortened.ts';
+import { formatCountWithNoun } from '../basics/plural.ts';
+import { formatTruncatedList } from '../basics/shortened.ts';
 import { sleep } from '../basics/sleep.ts';
 import type { Partition } from '../partition/partition.ts';
 import { ErrorCode } from '../wire/generated/errors.ts';
@@ -62,7 +62,7 @@ export async function settleAllNodes(nodes: readonly SettlingNode[], topic?: str
 
 export function formatPendingWorkWarning(unfinishedWork: readonly string[]): string | undefined {
   if (unfinishedWork.length === 0) return undefined;
-  return `the result may lack changes that clients have completed: ${firstNames([...new Set(unfinishedWork)], MAX_LISTED_WORK_ITEMS)}`;
+  return `the result may lack changes that clients have completed: ${formatTruncatedList([...new Set(unfinishedWork)], MAX_LISTED_WORK_ITEMS)}`;
 }
 
 /** Returns the unfinished work. */
@@ -189,7 +189,7 @@ const createDeadLetterCheck: CheckFactory = (services) => {
     pendingWrites = (pendingWrites ?? [...activeWrites]).filter((write) => activeWrites.has(write));
     return pendingWrites.length === 0
       ? []
-      : [`broker ${services.nodeId} still has ${counted(pendingWrites.length, 'write')} to dead-letter queues`];
+      : [`broker ${services.nodeId} still has ${formatCountWithNoun(pendingWrites.length, 'write')} to dead-letter queues`];
   };
 };
 

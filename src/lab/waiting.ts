@@ -1,6 +1,6 @@
 /** Waits until a condition holds, and checks it after each relevant change. */
-import { shownLines } from '../basics/control-characters.ts';
-import { isError, messageOf } from '../basics/thrown.ts';
+import { escapeMultilineText } from '../basics/control-characters.ts';
+import { isError, getErrorMessage } from '../basics/thrown.ts';
 import { ChangeSignal } from '../inspect/change-signal.ts';
 import { explained } from '../inspect/explain/cause.ts';
 import { openTransactions } from '../inspect/explain/transaction.ts';
@@ -64,7 +64,7 @@ export async function waitFor<C extends Condition>(
           await describeResetEffects(source.getBrokers()),
           openTransactionsText === '' ? timeoutMessage : `${timeoutMessage}. ${openTransactionsText}`,
         ];
-        throw new Refusal('timeout', shownLines(lines.filter((line) => line !== '').join('\n')), undefined, {
+        throw new Refusal('timeout', escapeMultilineText(lines.filter((line) => line !== '').join('\n')), undefined, {
           sawNothing: result.sawNothing,
         });
       }
@@ -127,7 +127,7 @@ function createFunctionWatcher(condition: () => unknown): ConditionWatcher {
         return result ? { value: result } : { actualState: `it returned ${result === '' ? '""' : String(result)}` };
       } catch (error) {
         if (isError(error) && error.name === 'NeedsBlumfeld') throw error;
-        return { actualState: `it threw: ${messageOf(error)}` };
+        return { actualState: `it threw: ${getErrorMessage(error)}` };
       }
     },
     dependsOn: () => true,

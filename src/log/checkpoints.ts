@@ -7,7 +7,7 @@
  */
 import type { Files } from '../world/files.ts';
 import { inSlices, type SliceClock, Slices } from '../world/slices.ts';
-import { forEach } from '../basics/stepwise.ts';
+import { forEachStepwise } from '../basics/stepwise.ts';
 import { formatCheckpoint, formatOffsetLine, readOffsetCheckpoint } from './checkpoint-file.ts';
 import type { Log } from './log.ts';
 import { formatDirectoryName } from './partition-directory-name.ts';
@@ -173,7 +173,7 @@ export class Checkpoints {
       this.options.guardStorage(async () => {
         const { deletionCount } = this;
         const lines: string[] = [];
-        const formatSteps = forEach([...this.options.listLogs()], (log) => {
+        const formatSteps = forEachStepwise([...this.options.listLogs()], (log) => {
           if (this.logsBeingRemoved.has(log)) return;
           this.checkpointedLogs.add(log);
           const offset = getOffset(log);

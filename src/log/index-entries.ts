@@ -2,7 +2,7 @@
  * Index entries of a fixed size. A file may have zeros after its entries: Apache Kafka preallocates the index of an active
  * segment with zeros, and they remain if the broker is killed.
  */
-import { lastAtMost } from '../basics/binary-search.ts';
+import { findFloorIndex } from '../basics/binary-search.ts';
 import type { Files, OpenFile } from '../world/files.ts';
 import { withFile } from './opened-file.ts';
 
@@ -66,7 +66,7 @@ function countEntries(file: OpenFile, size: number, entrySize: number): number {
   const slotCount = Math.floor(size / entrySize);
   if (slotCount === 0 || !isZeroEntry(slotCount - 1)) return slotCount;
   // The zeros are all after the last entry, so a binary search finds where they begin.
-  return lastAtMost(slotCount - 1, (index) => Number(isZeroEntry(index)), 0) + 1;
+  return findFloorIndex(slotCount - 1, (index) => Number(isZeroEntry(index)), 0) + 1;
 }
 
 /** When this many entries are left, a search reads all of them at once. */

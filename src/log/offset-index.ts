@@ -4,7 +4,7 @@
  * Entries have 8 bytes: int32 offset relative to the base offset, int32 position. Both columns rise strictly. Source: Apache
  * Kafka's OffsetIndex.
  */
-import { lastAtMost } from '../basics/binary-search.ts';
+import { findFloorIndex } from '../basics/binary-search.ts';
 import { IndexEntries } from './index-entries.ts';
 
 export const OFFSET_ENTRY_SIZE = 8;
@@ -49,12 +49,12 @@ export class OffsetIndex {
 
   private findSlotByOffset(offset: number): number {
     const { buffer } = this.entries;
-    return lastAtMost(this.count, (index) => buffer.readInt32BE(index * OFFSET_ENTRY_SIZE), offset - this.baseOffset);
+    return findFloorIndex(this.count, (index) => buffer.readInt32BE(index * OFFSET_ENTRY_SIZE), offset - this.baseOffset);
   }
 
   private findSlotByPosition(position: number): number {
     const { buffer } = this.entries;
-    return lastAtMost(this.count, (index) => buffer.readInt32BE(index * OFFSET_ENTRY_SIZE + 4), position);
+    return findFloorIndex(this.count, (index) => buffer.readInt32BE(index * OFFSET_ENTRY_SIZE + 4), position);
   }
 
   /** The last entry at or below `offset`; the start of the segment if there is none. */

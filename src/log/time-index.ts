@@ -5,7 +5,7 @@
  * Entries have 12 bytes: int64 timestamp, int32 offset relative to the base offset. Timestamps rise strictly. Source: Apache
  * Kafka's TimeIndex.
  */
-import { lastAtMost } from '../basics/binary-search.ts';
+import { findFloorIndex } from '../basics/binary-search.ts';
 import { readInt64, toWritableInt64, writeInt64 } from '../wire/int64.ts';
 import { IndexEntries } from './index-entries.ts';
 
@@ -56,13 +56,13 @@ export class TimeIndex {
   /** The last entry at or below `timestamp`; (-1, base offset) if there is none. */
   lookup(timestamp: number): TimeIndexEntry {
     const { buffer } = this.entries;
-    const slot = lastAtMost(this.count, (index) => readInt64(buffer, index * TIME_ENTRY_SIZE), timestamp);
+    const slot = findFloorIndex(this.count, (index) => readInt64(buffer, index * TIME_ENTRY_SIZE), timestamp);
     return slot < 0 ? { timestamp: -1, offset: this.baseOffset } : this.getEntry(slot);
   }
 
   truncateTo(offset: number): void {
     const { buffer } = this.entries;
-    const lastRetainedSlot = lastAtMost(
+    const lastRetainedSlot = findFloorIndex(
       this.count,
       (index) => buffer.readInt32BE(index * TIME_ENTRY_SIZE + 8),
       offset - this.baseOffset - 1,

@@ -1,7 +1,7 @@
 /** Lists the topics and groups of another Kafka, with facts that change whenever a client writes to them. */
 import { describeConfigs } from '../admin/configs.ts';
 import { listGroups, fetchGroupOffsets } from '../admin/groups.ts';
-import { counted } from '../basics/plural.ts';
+import { formatCountWithNoun } from '../basics/plural.ts';
 import type { Kafka } from '../client/kafka.ts';
 import type { Topic } from '../client/metadata.ts';
 import { offsetsOfLeaders, placeOf } from '../client/partition-offsets.ts';
@@ -49,7 +49,7 @@ async function topicsIn(kafka: Kafka): Promise<readonly Content[]> {
     const written = ends.reduce((sum, end) => sum + end, 0);
     return {
       name,
-      inWords: `the ${name} (${written === 0 ? 'empty' : counted(written, 'record')})`,
+      inWords: `the ${name} (${written === 0 ? 'empty' : formatCountWithNoun(written, 'record')})`,
       states: topic.topicId === ZERO_UUID ? undefined : [JSON.stringify([topic.topicId, ends, ...configs])],
       isAutomatic: async () => written === 0 && configs.length === 0 && (await hasDefaultPartitions(topic, kafka)),
     };

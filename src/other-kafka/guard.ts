@@ -3,11 +3,11 @@
  * guard only reads, and refuses a cluster that it cannot see completely. The contents of a used cluster may be those of a running
  * test, so `inventory.ts` examines them once the fixture has the lock.
  */
-import { shownText } from '../basics/control-characters.ts';
+import { escapeControlCharacters } from '../basics/control-characters.ts';
 import { listAcls } from '../admin/acls.ts';
-import { hostAndPort } from '../basics/host-and-port.ts';
-import { counted } from '../basics/plural.ts';
-import { messageOf } from '../basics/thrown.ts';
+import { formatHostAndPort } from '../basics/host-and-port.ts';
+import { formatCountWithNoun } from '../basics/plural.ts';
+import { getErrorMessage } from '../basics/thrown.ts';
 import type { Address } from '../client/connections/broker-connection.ts';
 import type { Kafka } from '../client/kafka.ts';
 import { refuse } from '../client/refused.ts';
@@ -54,15 +54,15 @@ export async function accept(given: readonly Address[], connect: Connect): Promi
   const isDown = (error: unknown): boolean => error instanceof Refusal && error.kind === 'unavailable';
   const [main] = first;
   if (main === undefined || !failures.every(isDown))
-    throw new SettingsError(`BLUMFELD_KAFKA names no usable Kafka: ${failures.map(messageOf).join('. ')}`);
+    throw new SettingsError(`BLUMFELD_KAFKA names no usable Kafka: ${failures.map(getErrorMessage).join('. ')}`);
   for (const one of first) check(one, main);
   if (main.brokers.length === 0)
     throw new SettingsError(`BLUMFELD_KAFKA names ${main.address}, which lists no broker yet; wait until Kafka has started`);
-  const others = main.brokers.filter((broker) => !first.some(({ address }) => address === hostAndPort(broker)));
+  const others = main.brokers.filter((broker) => !first.some(({ address }) => address === formatHostAndPort(broker)));
   for (const broker of others) {
     const seen = await seenAt(broker, connect).catch((error: unknown) => {
-      const advertised = `BLUMFELD_KAFKA names ${main.address}, which advertises ${hostAndPort(broker)}`;
-      throw new SettingsError(`${advertised}. ${messageOf(error)}; correct advertised.listeners`);
+      const advertised = `BLUMFELD_KAFKA names ${main.address}, which advertises ${formatHostAndPort(broker)}`;
+      throw new SettingsError(`${advertised}. ${getErrorMessage(error)}; correct advertised.listeners`);
     });
     check(seen, main);
   }
@@ -76,7 +76,7 @@ function check({ address, clusterId, isMarked, contents }: Seen, main: Seen): vo
     );
   if (isMarked || contents.length === 0) return;
   throw new SettingsError(
-    `BLUMFELD_KAFKA leads to ${address}, which is not a throwaway cluster: it has ${shownText(contents.join(' and '))}. ` +
+    `BLUMFELD_KAFKA leads to ${address}, which is not a throwaway cluster: it has ${escapeControlCharacters(contents.join(' and '))}. ` +
       'Fixtures delete all data, so they have not touched it; start a new, empty Kafka for the tests',
   );
 }
@@ -85,12 +85,12 @@ async function seenAt(address: Address, connect: Connect): Promise<Seen> {
   const kafka = connect([address]);
   try {
     if (!(await kafka.takes('alterClientQuotas')))
-      throw new Refusal('conflict', `${hostAndPort(address)} is older than Apache Kafka 2.6, or has no client quotas`);
+      throw new Refusal('conflict', `${formatHostAndPort(address)} is older than Apache Kafka 2.6, or has no client quotas`);
     const { topics, brokers, clusterId } = await kafka.any('metadata', { topics: null, allowAutoTopicCreation: false });
     const names = topics.filter(({ isInternal }) => !isInternal).map(({ name }) => name ?? '');
     const groups = await new Retries(kafka, LOADING_MS).run(async () => {
       const answer = await kafka.any('listGroups', {});
-      refuse(`groups of ${hostAndPort(address)}`, 'cannot be listed', answer.errorCode);
+      refuse(`groups of ${formatHostAndPort(address)}`, 'cannot be listed', answer.errorCode);
       return answer.groups.map(({ groupId }) => groupId);
     });
     const acls = (await listAcls(kafka)) ?? [];
@@ -99,7 +99,7 @@ async function seenAt(address: Address, connect: Connect): Promise<Seen> {
     const isMarked = notes.has(markOf(clusterId ?? '')) || notes.has(oldMarkOf(clusterId ?? ''));
     const contents = [...listed(names, 'topic'), ...listed(groups, 'group')];
     if (acls.length > 0) contents.push(HIDING_ACLS);
-    return { address: hostAndPort(address), clusterId: clusterId ?? '', brokers, isMarked, contents };
+    return { address: formatHostAndPort(address), clusterId: clusterId ?? '', brokers, isMarked, contents };
   } finally {
     kafka.close();
   }
@@ -108,5 +108,5 @@ async function seenAt(address: Address, connect: Connect): Promise<Seen> {
 function listed(names: readonly string[], kind: string): readonly string[] {
   if (names.length === 0) return [];
   const more = names.length > SHOWN_NAMES ? ', ...' : '';
-  return [`${counted(names.length, kind)} (${names.toSorted().slice(0, SHOWN_NAMES).join(', ')}${more})`];
+  return [`${formatCountWithNoun(names.length, kind)} (${names.toSorted().slice(0, SHOWN_NAMES).join(', ')}${more})`];
 }

@@ -7,7 +7,7 @@
  * - changes are applied one at a time, in order. A failure goes to the caller, and not to later changes;
  * - `find` still returns a partition whose disk has failed. Its `failure` is then set.
  */
-import { appendTo } from '../basics/map-entries.ts';
+import { appendToMultiMap } from '../basics/map-entries.ts';
 import type { LogDirectory } from '../log/log-directory.ts';
 import type { Log } from '../log/log.ts';
 import { isFutureDirectoryNameShortEnough } from '../log/partition-directory-name.ts';
@@ -157,7 +157,7 @@ export class Partitions {
 
   /** Adds a listener, and calls it immediately for partitions that this broker already leads. */
   onLeadership(topic: string, listener: LeadershipListener): void {
-    appendTo(this.#listenersByTopic, topic, listener);
+    appendToMultiMap(this.#listenersByTopic, topic, listener);
     for (const partition of this.#leaderPartitions) if (partition.topic === topic) listener.onLeader(partition);
   }
 

@@ -11,12 +11,12 @@
  *
  * Source: Apache Kafka's ReplicaFetcherThread and AbstractFetcherThread.
  */
-import { appendTo } from '../basics/map-entries.ts';
+import { appendToMultiMap } from '../basics/map-entries.ts';
 import type { ApiTypes } from '../wire/generated/apis.ts';
 import type { Log } from '../log/log.ts';
 import { ErrorCode } from '../wire/generated/errors.ts';
 import type { FetchResponse, FetchResponsePartitionData } from '../wire/generated/fetch.ts';
-import { messageOf } from '../basics/thrown.ts';
+import { getErrorMessage } from '../basics/thrown.ts';
 import { RecordBatch, RECORDS_POSITION } from '../wire/record-batch.ts';
 import { releaseBuffer } from '../wire/recycled-memory.ts';
 import type { Clock, Timer } from '../world/clock.ts';
@@ -201,7 +201,7 @@ export class ReplicaFetcher {
         logStartOffset,
         partitionMaxBytes,
       };
-      appendTo(partitionsByTopicId, partition.topicId, fetchState.lastSentRequest);
+      appendToMultiMap(partitionsByTopicId, partition.topicId, fetchState.lastSentRequest);
     }
     const request = {
       maxWaitMs: Math.min(maxWaitMs, Math.ceil(nextFetchDelayMs)),
@@ -218,7 +218,7 @@ export class ReplicaFetcher {
 
   #listForgottenTopics(): NonNullable<Request['forgottenTopicsData']> {
     const partitionsByTopicId = new Map<string, number[]>();
-    for (const { topicId, index } of this.#forgottenPartitions.values()) appendTo(partitionsByTopicId, topicId, index);
+    for (const { topicId, index } of this.#forgottenPartitions.values()) appendToMultiMap(partitionsByTopicId, topicId, index);
     return [...partitionsByTopicId].map(([topicId, partitions]) => ({ topic: '', topicId, partitions }));
   }
 
@@ -260,7 +260,7 @@ export class ReplicaFetcher {
 
   /** Stops the replication of this partition until its next leader epoch, as Apache Kafka does. Other partitions continue. */
   #markFailed(partition: Partition, error: unknown): void {
-    this.#options.log(`${partition.name} is not replicated until its leader changes: ${messageOf(error)}`, 'warn');
+    this.#options.log(`${partition.name} is not replicated until its leader changes: ${getErrorMessage(error)}`, 'warn');
     this.removePartition(partition);
   }
 

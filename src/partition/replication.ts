@@ -7,7 +7,7 @@
 import type { ApiTypes } from '../wire/generated/apis.ts';
 import type { AlterPartitionResponse } from '../wire/generated/alter-partition.ts';
 import { ErrorCode } from '../wire/generated/errors.ts';
-import { groupedBy } from '../basics/grouped-by.ts';
+import { groupBy } from '../basics/grouped-by.ts';
 import type { Clock, Timer } from '../world/clock.ts';
 import type { FetchedPartition } from './fetch-sessions.ts';
 import type { IsrProposal } from './in-sync-set.ts';
@@ -240,7 +240,7 @@ export class Replication implements ReplicaControl {
     return {
       brokerId: this.#options.nodeId,
       brokerEpoch: this.#options.brokerEpoch(),
-      topics: [...groupedBy(batch, ({ partition }) => partition.topicId)].map(([topicId, topicProposals]) => ({
+      topics: [...groupBy(batch, ({ partition }) => partition.topicId)].map(([topicId, topicProposals]) => ({
         topicId,
         partitions: topicProposals.map(({ partition, proposal }) => ({
           partitionIndex: partition.index,

@@ -3,8 +3,8 @@
  * compared. A file without `topicPattern` describes a part of the cluster, so only the things that it names are compared.
  */
 import type { NamedAcl } from '../admin/acls.ts';
-import { compareTexts } from '../basics/compare-texts.ts';
-import { structureOf } from '../basics/json.ts';
+import { compareStrings } from '../basics/compare-texts.ts';
+import { tryParseJsonObjectOrArray } from '../basics/json.ts';
 import { parseJson, printJson } from '../registry/formats/json-text.ts';
 import type { Profile, ProfileQuota, ProfileSubject, ProfileTopic, ProfileVersion } from './profile.ts';
 import { inOneLine } from './profile-text.ts';
@@ -63,7 +63,7 @@ export function differencesOf(file: Profile, cluster: Profile): Differences {
 
 function pairs<T>(file: ReadonlyMap<string, T> | undefined, cluster: ReadonlyMap<string, T> | undefined, hasAdditions = true) {
   const names = new Set([...(file?.keys() ?? []), ...((hasAdditions && cluster?.keys()) || [])]);
-  return [...names].sort(compareTexts).map((name) => [name, file?.get(name), cluster?.get(name)] as const);
+  return [...names].sort(compareStrings).map((name) => [name, file?.get(name), cluster?.get(name)] as const);
 }
 
 /** Whether a gap on either side prevents the comparison. `isStated`: the file has a value, perhaps one written by hand. */
@@ -156,6 +156,8 @@ function compareSubject(
 /** Registries change the layout of a schema. */
 function contentOf({ schemaType, schema, references }: ProfileVersion): string {
   const text =
-    structureOf(schema) === undefined ? schema.replaceAll(/\s+/g, ' ').trim() : printJson(parseJson(schema), { sorted: true });
+    tryParseJsonObjectOrArray(schema) === undefined
+      ? schema.replaceAll(/\s+/g, ' ').trim()
+      : printJson(parseJson(schema), { sorted: true });
   return [schemaType, text, ...references.map(inOneLine)].join(' ');
 }

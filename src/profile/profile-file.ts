@@ -1,7 +1,7 @@
 /** Reads a profile's file as editors and shells save it, and names the place of each error. */
-import { exactFileText } from '../basics/file-text.ts';
-import { shortened } from '../basics/shortened.ts';
-import { messageOf } from '../basics/thrown.ts';
+import { decodeTextFileStrictly } from '../basics/file-text.ts';
+import { truncateText } from '../basics/shortened.ts';
+import { getErrorMessage } from '../basics/thrown.ts';
 import { SettingsError } from '../config/settings-error.ts';
 import { parseJson } from '../registry/formats/json-text.ts';
 import type { Files } from '../world/files.ts';
@@ -27,7 +27,7 @@ export function readProfile(file: string, files: Files): ProfileFile {
   try {
     if ((files.stat(file)?.size ?? 0) <= MAX_PROFILE_BYTES) bytes = files.readFile(file);
   } catch (error) {
-    throw new SettingsError(`the profile ${file} cannot be read: ${messageOf(error)}`);
+    throw new SettingsError(`the profile ${file} cannot be read: ${getErrorMessage(error)}`);
   }
   if (bytes !== undefined && bytes.length <= MAX_PROFILE_BYTES) return parseProfile(bytes, file);
   throw new SettingsError(
@@ -40,7 +40,7 @@ export function parseProfile(bytes: Buffer, file: string): ProfileFile {
   let text = '';
   const errorAt = (path: Path, problem: string): SettingsError => errorIn(`${file}:${placeOf(path, text)}`, path, problem);
   try {
-    text = exactFileText(bytes).replaceAll(/\r\n?/g, '\n');
+    text = decodeTextFileStrictly(bytes).replaceAll(/\r\n?/g, '\n');
     if (text.trim() === '') throw new Error('the file is empty; write it with blumfeld profile');
     let repeated: Path | undefined;
     const json = parseJson(text, { ...SYNTAX, onDuplicate: (path) => void (repeated ??= path) });
@@ -48,9 +48,9 @@ export function parseProfile(bytes: Buffer, file: string): ProfileFile {
     return { profile: PROFILE_SHAPE.read(json, []), errorAt };
   } catch (error) {
     if (error instanceof WrongValue) throw errorAt(error.path, error.message);
-    const [, problem, line, column] = /^(.*) at line: (\d+), column: (\d+)$/s.exec(messageOf(error)) ?? [];
+    const [, problem, line, column] = /^(.*) at line: (\d+), column: (\d+)$/s.exec(getErrorMessage(error)) ?? [];
     throw problem === undefined
-      ? errorIn(file, [], messageOf(error))
+      ? errorIn(file, [], getErrorMessage(error))
       : errorIn(`${file}:${line}:${column}`, [], `this is not JSON: ${problem}`);
   }
 }
@@ -62,7 +62,7 @@ function errorIn(place: string, path: Path, problem: string): SettingsError {
     .slice(1);
   const parts = [member, problem]
     .filter((part) => part !== '')
-    .map((part) => shortened(part, MOST_LENGTH).replaceAll(/\p{Cc}/gu, '?'));
+    .map((part) => truncateText(part, MOST_LENGTH).replaceAll(/\p{Cc}/gu, '?'));
   return new SettingsError([place, ...parts].join(': '));
 }
 

@@ -1,5 +1,5 @@
 /** Prints a profile for version control: sorted, with one line for each config, ACL and quota. */
-import { compareTexts } from '../basics/compare-texts.ts';
+import { compareStrings } from '../basics/compare-texts.ts';
 import { FORMAT_VERSION } from './format.ts';
 import type { Profile } from './profile.ts';
 
@@ -18,7 +18,7 @@ export function profileText({
   schemas,
   unknown,
 }: Profile): string {
-  const linesOf = (items: readonly object[]): Lines => new Lines(items.map(inOneLine).sort(compareTexts));
+  const linesOf = (items: readonly object[]): Lines => new Lines(items.map(inOneLine).sort(compareStrings));
   const members = {
     version: FORMAT_VERSION,
     unknown,
@@ -41,7 +41,7 @@ const isEmpty = (value: unknown): boolean =>
 
 function membersOf(value: object, print: (member: unknown) => string): string[] {
   const entries =
-    value instanceof Map ? [...(value as Map<string, unknown>)].sort(([a], [b]) => compareTexts(a, b)) : Object.entries(value);
+    value instanceof Map ? [...(value as Map<string, unknown>)].sort(([a], [b]) => compareStrings(a, b)) : Object.entries(value);
   return entries.filter(([, member]) => !isEmpty(member)).map(([name, member]) => `${JSON.stringify(name)}: ${print(member)}`);
 }
 

@@ -1,8 +1,8 @@
 /** A profile describes a Kafka cluster as its clients see it. `profile-file.ts` reads its file. */
 import type { NamedAcl } from '../admin/acls.ts';
 import type { QuotaEntity } from '../admin/quotas.ts';
-import { groupedBy } from '../basics/grouped-by.ts';
-import { firstNames } from '../basics/shortened.ts';
+import { groupBy } from '../basics/grouped-by.ts';
+import { formatTruncatedList } from '../basics/shortened.ts';
 import type { NewSchema } from '../registry/client/schema-registry.ts';
 import type { Level } from '../registry/entities.ts';
 
@@ -65,7 +65,7 @@ const MOST_NAMES = 5;
 
 /** One line for each reason, because thousands of topics may have the same gap. */
 export function gapLines(gaps: ReadonlyMap<string, string>): string[] {
-  return [...groupedBy(gaps.keys(), (what) => gaps.get(what))].map(([why, names]) =>
-    `${firstNames(names, MOST_NAMES)}: ${why}`.replaceAll(/\p{Cc}/gu, '?'),
+  return [...groupBy(gaps.keys(), (what) => gaps.get(what))].map(([why, names]) =>
+    `${formatTruncatedList(names, MOST_NAMES)}: ${why}`.replaceAll(/\p{Cc}/gu, '?'),
   );
 }

@@ -2,8 +2,8 @@
  * The parts of a file format. Each shape validates and converts a value, and has the JSON Schema for it. Shapes work on the
  * values of `json-text.ts`, which keep all digits of an int64, and in which `__proto__` is a name like any other.
  */
-import { nearestName } from '../basics/nearest-name.ts';
-import { namesInWords, shortened } from '../basics/shortened.ts';
+import { findClosestName } from '../basics/nearest-name.ts';
+import { formatListWithConjunction, truncateText } from '../basics/shortened.ts';
 import { isArray, isObject, type Json, JsonNumber, type JsonObject, printJson } from '../registry/formats/json-text.ts';
 
 /** The name or index at each depth. */
@@ -32,15 +32,15 @@ const MOST_NAMES = 16;
 export function refuseValue(json: Json, path: Path, expected: string): never {
   if (isObject(json) || isArray(json))
     throw new WrongValue(path, `write ${expected}, not ${isArray(json) ? 'a list' : 'an object'}`);
-  throw new WrongValue(path, `write ${expected}, not ${shortened(printJson(json), SHOWN_LENGTH)}`);
+  throw new WrongValue(path, `write ${expected}, not ${truncateText(printJson(json), SHOWN_LENGTH)}`);
 }
 
 function adviceFor(name: string, known: readonly string[]): string {
-  const nearest = nearestName(name, known);
+  const nearest = findClosestName(name, known);
   if (nearest !== undefined) return `did you mean ${nearest}?`;
   return known.length > MOST_NAMES
     ? 'blumfeld profile --json-schema lists all names'
-    : `use ${namesInWords(known, MOST_NAMES, ' or ')}`;
+    : `use ${formatListWithConjunction(known, MOST_NAMES, ' or ')}`;
 }
 
 export const TEXT: Shape<string> = {
@@ -70,7 +70,7 @@ export const choice = <Name extends string>(names: readonly Name[]): Shape<Name>
     const text = TEXT.read(json, path);
     const name = names.find((one) => one === text);
     if (name === undefined)
-      throw new WrongValue(path, `"${shortened(text, SHOWN_LENGTH)}" is not valid; ${adviceFor(text, names)}`);
+      throw new WrongValue(path, `"${truncateText(text, SHOWN_LENGTH)}" is not valid; ${adviceFor(text, names)}`);
     return name;
   },
 });
@@ -150,7 +150,7 @@ export function objectOf<T>(members: { readonly [Name in keyof T]-?: Shape<T[Nam
   const needed = shapes.filter(([, { absent }]) => absent === undefined).map(([name]) => name);
   const shape = converted(someOf(new Map(shapes)), (given, path) => {
     const missing = needed.filter((name) => !given.has(name));
-    if (missing.length > 0) throw new WrongValue(path, `add ${namesInWords(missing, MOST_NAMES, ' and ')}`);
+    if (missing.length > 0) throw new WrongValue(path, `add ${formatListWithConjunction(missing, MOST_NAMES, ' and ')}`);
     const all = shapes.map(([name, { absent }]) => [name, given.has(name) ? given.get(name) : absent?.value]);
     return Object.fromEntries(all.filter(([, value]) => value !== undefined)) as T;
   });

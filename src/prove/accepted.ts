@@ -1,5 +1,5 @@
 /** Recognizes faults that are known from an earlier `blumfeld prove --json`. */
-import { structureOf } from '../basics/json.ts';
+import { tryParseJsonObjectOrArray } from '../basics/json.ts';
 import type { EventOutcome } from './proof.ts';
 
 const FAILURE_KINDS = ['lost', 'wrong', 'order', 'doubled'] as const;
@@ -29,7 +29,7 @@ export function parseAcceptedFailures(text: string): AcceptedFailures {
 type SerializedOutcome = Pick<EventOutcome, 'event' | 'verdict' | (typeof FAILURE_KINDS)[number]> & { readonly stuck?: unknown };
 
 function parseOutcomeLine(line: string): SerializedOutcome | undefined {
-  const outcome: Partial<SerializedOutcome> | undefined = structureOf(line);
+  const outcome: Partial<SerializedOutcome> | undefined = tryParseJsonObjectOrArray(line);
   const isOutcome = typeof outcome?.event === 'string' && FAILURE_KINDS.every((kind) => Array.isArray(outcome[kind]));
   return isOutcome ? (outcome as SerializedOutcome) : undefined;
 }

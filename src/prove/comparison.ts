@@ -2,8 +2,8 @@
  * Compares the records that an application wrote with those of a run without an event. Records are compared by topic, key and
  * value, as a multiset. Partitions and offsets do not count. Order counts within a key, over the first appearance of each value.
  */
-import { lastAtMost } from '../basics/binary-search.ts';
-import { groupedBy } from '../basics/grouped-by.ts';
+import { findFloorIndex } from '../basics/binary-search.ts';
+import { groupBy } from '../basics/grouped-by.ts';
 
 export interface OutputRecord {
   readonly topic: string;
@@ -37,7 +37,7 @@ export function compareRecords(expected: readonly OutputRecord[], actual: readon
     misplaced: [] as OutputRecord[],
     added: [] as OutputRecord[],
   };
-  const [expectedByKey, actualByKey] = [groupedBy(expected, toGroupKey), groupedBy(actual, toGroupKey)];
+  const [expectedByKey, actualByKey] = [groupBy(expected, toGroupKey), groupBy(actual, toGroupKey)];
   for (const groupKey of new Set([...expectedByKey.keys(), ...actualByKey.keys()])) {
     const [expectedRecords, actualRecords] = [expectedByKey.get(groupKey) ?? [], actualByKey.get(groupKey) ?? []];
     const lostRecords = subtractRecords(expectedRecords, actualRecords);
@@ -94,7 +94,7 @@ function findLongestIncreasingSubsequence(ranks: readonly number[]): ReadonlySet
   const tailIndexes: number[] = [];
   const predecessorIndexes: (number | undefined)[] = [];
   for (const [index, rank] of ranks.entries()) {
-    const tailPosition = lastAtMost(tailIndexes.length, (position) => ranks[tailIndexes[position] as number] as number, rank);
+    const tailPosition = findFloorIndex(tailIndexes.length, (position) => ranks[tailIndexes[position] as number] as number, rank);
     predecessorIndexes.push(tailIndexes[tailPosition]);
     tailIndexes[tailPosition + 1] = index;
   }

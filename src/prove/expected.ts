@@ -1,7 +1,7 @@
 /** What two runs without an event have in common, and how another run differs from it. */
-import { groupedBy } from '../basics/grouped-by.ts';
+import { groupBy } from '../basics/grouped-by.ts';
 import { getOrAdd } from '../basics/map-entries.ts';
-import { counted } from '../basics/plural.ts';
+import { formatCountWithNoun } from '../basics/plural.ts';
 import { compareRecords, type RecordDifference, type OutputRecord } from './comparison.ts';
 import { countDistinctRecords, findIncidentalFields } from './incidental.ts';
 import { listShareGroupIds } from './requests.ts';
@@ -155,7 +155,7 @@ const collectNormalizedResults = (
 const listOutputTopics = ({ outputs }: RunResult): ReadonlySet<string> => new Set(outputs.map(({ topic }) => topic));
 
 export const countByTopic = (records: readonly { readonly topic: string }[]): Map<string, number> =>
-  new Map([...groupedBy(records, ({ topic }) => topic)].map(([topic, topicRecords]) => [topic, topicRecords.length]));
+  new Map([...groupBy(records, ({ topic }) => topic)].map(([topic, topicRecords]) => [topic, topicRecords.length]));
 
 function resolveIgnoredColumns(ignoredFields: FieldPathsByTopic, records: readonly OutputRecord[]): FieldPathsByTopic {
   const ignoredColumns = ignoredFields.get(CHECK_ROWS_ALIAS);
@@ -192,7 +192,7 @@ function collectUncheckedKinds({
 
 function findCountOnlyTopics(outputs: readonly OutputRecord[], varyingFields: FieldPathsByTopic): ReadonlySet<string> {
   const topics = new Set<string>();
-  for (const [topic, records] of groupedBy(outputs, (record) => record.topic)) {
+  for (const [topic, records] of groupBy(outputs, (record) => record.topic)) {
     if ((varyingFields.get(topic)?.size ?? 0) === 0) continue;
     const values = records
       .filter(({ value }) => value !== null)
@@ -214,7 +214,7 @@ export const listCheckedTopics = ({ outputs, uncheckedKindsByTopic }: ExpectedRe
 export function describeComparedData(expected: ExpectedResults): string {
   const parts = listCheckedTopics(expected).map(([topic, count]) => {
     const unit = expected.comparisons.get(topic)?.mode === 'last' ? 'last value' : 'record';
-    const description = `${counted(count, topic === CHECK_ROWS_TOPIC ? 'row' : unit)} of ${toTopicLabel(topic)}`;
+    const description = `${formatCountWithNoun(count, topic === CHECK_ROWS_TOPIC ? 'row' : unit)} of ${toTopicLabel(topic)}`;
     return expected.countOnlyTopics.has(topic) ? `${description} (without values)` : description;
   });
   return [...(expected.hasTests ? ['the result of the tests'] : []), ...parts].join(', ');

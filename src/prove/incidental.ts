@@ -2,7 +2,7 @@
  * Finds fields that are equal in two runs without an event, but that an event changes in a right application: serial ids, dates,
  * offsets and numbers of attempts. They are ignored only where this explains a difference.
  */
-import { groupedBy } from '../basics/grouped-by.ts';
+import { groupBy } from '../basics/grouped-by.ts';
 import { compareRecords, type OutputRecord } from './comparison.ts';
 import { CHECK_ROWS_TOPIC } from './rows.ts';
 import { listRecordLeaves, maskRecords, type FieldPathsByTopic, collectValuesByPath } from './varying.ts';
@@ -15,9 +15,9 @@ const DATE_OR_MINUTE_PATTERN = /^(?:\d{4}-\d\d-\d\d(?:[T ]\d\d:\d\d)?|\d\d:\d\d)
 const MIN_SERIAL_ID_COUNT = 8;
 
 export function findIncidentalFields(expected: readonly OutputRecord[], actual: readonly OutputRecord[]): FieldPathsByTopic {
-  const actualByTopic = groupedBy(actual, ({ topic }) => topic);
+  const actualByTopic = groupBy(actual, ({ topic }) => topic);
   const pathsByTopic = new Map<string, ReadonlySet<string>>();
-  for (const [topic, records] of groupedBy(expected, (record) => record.topic)) {
+  for (const [topic, records] of groupBy(expected, (record) => record.topic)) {
     const paths = findPathsExplainingDifference(topic, records, actualByTopic.get(topic) ?? []);
     if (paths.length > 0) pathsByTopic.set(topic, new Set(paths));
   }
@@ -67,8 +67,8 @@ const findDateColumns = (rows: readonly OutputRecord[]): string[] =>
 /** Returns the likeliest ones first. A column with a number twice is no serial id, but shows a row that is there twice. */
 function findSerialIdColumns(expected: readonly OutputRecord[], actual: readonly OutputRecord[]): string[] {
   const toTableKey = (row: OutputRecord): string => [...new Set(listRecordLeaves(row).map(([path]) => path))].join();
-  const actualByTable = groupedBy(actual, toTableKey);
-  const serialColumns = [...groupedBy(expected, toTableKey)].flatMap(([table, rows]) => {
+  const actualByTable = groupBy(actual, toTableKey);
+  const serialColumns = [...groupBy(expected, toTableKey)].flatMap(([table, rows]) => {
     const actualRows = actualByTable.get(table) ?? [];
     const values = collectValuesByPath(actualRows);
     return [...collectValuesByPath(rows)]

@@ -1,7 +1,7 @@
 /** Writes the input of a service, as its producers would. */
 import { alterConfigs } from '../admin/configs.ts';
 import { abortTransaction, findBlockedPartitions } from '../admin/transactions.ts';
-import { groupedBy } from '../basics/grouped-by.ts';
+import { groupBy } from '../basics/grouped-by.ts';
 import type { Kafka } from '../client/kafka.ts';
 import { topicsOf } from '../client/metadata.ts';
 import type { TopicPartition } from '../client/partition-offsets.ts';
@@ -24,10 +24,10 @@ export interface InputBatch extends TopicPartition {
 /** Keeps the order within each partition. A waiting fetch returns with the first batch, so the largest one of a topic leads. */
 export async function buildInputBatches(records: readonly InputRecord[], kafka: Kafka): Promise<InputBatch[]> {
   const batches: InputBatch[] = [];
-  for (const [topic, topicRecords] of groupedBy(records, (record) => record.topic)) {
+  for (const [topic, topicRecords] of groupBy(records, (record) => record.topic)) {
     const partitions = (await topicsOf(kafka, [topic])).flatMap((topicMetadata) => topicMetadata.partitions);
     const partitionCount = partitions.length || 1;
-    const recordsByPartition = groupedBy(topicRecords, ({ partition = partitionCount, key }) =>
+    const recordsByPartition = groupBy(topicRecords, ({ partition = partitionCount, key }) =>
       key === null || partition < partitionCount ? partition % partitionCount : partitionOf(key, partitionCount),
     );
     for (const [partition, batch] of [...recordsByPartition].sort(([, a], [, b]) => b.length - a.length)) {

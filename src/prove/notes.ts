@@ -1,5 +1,5 @@
 /** Says what the comparison leaves out, and which events the input weakens. */
-import { structureOf } from '../basics/json.ts';
+import { tryParseJsonObjectOrArray } from '../basics/json.ts';
 import { BASE64_PREFIX } from './outputs.ts';
 import {
   CHECK_ROWS_ALIAS,
@@ -89,7 +89,7 @@ function explainFullyIgnoredParts(
       const texts = outputs
         .filter((record) => normalizeTopicName(record.topic) === topic)
         .flatMap((record) => record[part] ?? []);
-      if (texts.every((text) => structureOf(text) !== undefined)) return [];
+      if (texts.every((text) => tryParseJsonObjectOrArray(text) !== undefined)) return [];
       const formatDescription = texts.some((text) => text.startsWith(BASE64_PREFIX))
         ? 'binary data that no schema in the registry of the run decodes'
         : 'text without fields';

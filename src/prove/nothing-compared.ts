@@ -1,5 +1,5 @@
 /** Says why the runs without an event leave nothing to compare. Then no verdict may be "survived". */
-import { counted } from '../basics/plural.ts';
+import { formatCountWithNoun } from '../basics/plural.ts';
 import { listCheckedTopics, type ExpectedResults, toTopicLabel } from './expected.ts';
 import { findChangedRows, CHECK_ROWS_TOPIC, parseRows } from './rows.ts';
 import type { RunResult } from './run.ts';
@@ -16,7 +16,7 @@ export function explainNothingToCompare(runs: readonly [RunResult, RunResult], e
     return '--check prints other rows after each run without an event. Leave out the columns that vary, or empty the state with --between';
   if (firstRun.rows !== undefined || expected.hasTests) return undefined;
   const inputCount = [...expected.inputCountByTopic.values()].reduce((sum, count) => sum + count, 0);
-  const inputCountText = inputCount === 0 ? '' : ` for its ${counted(inputCount, 'input record')}`;
+  const inputCountText = inputCount === 0 ? '' : ` for its ${formatCountWithNoun(inputCount, 'input record')}`;
   const skippedInputHint = inputCount === 0 ? '' : '. If it skips them, its output may say why: pass --keep DIR';
   if (firstRun.outputs.length <= firstRun.outputsBefore)
     return `the application wrote no record${inputCountText}, so that nothing can be compared. ${CHECK_FLAG_ADVICE}${skippedInputHint}`;

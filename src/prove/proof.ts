@@ -5,8 +5,8 @@
  * - It has failed if it took place, and if a control after the failure is clean.
  */
 import type { FaultHit } from '../lab/faults/fault.ts';
-import { counted } from '../basics/plural.ts';
-import { messageOf } from '../basics/thrown.ts';
+import { formatCountWithNoun } from '../basics/plural.ts';
+import { getErrorMessage } from '../basics/thrown.ts';
 import { type Baseline, runApplicationOnce } from './baseline.ts';
 import { buildControlPlan } from './control.ts';
 import { formatEvidence } from './evidence.ts';
@@ -68,7 +68,7 @@ export async function proveEvent(setup: ProofSetup, event: ProofEvent, baseline:
     return { ...defaultOutcome, note: skipReason };
   const startedMs = setup.clock.monotonic();
   const outcome = await runStrikePlans(setup, event, baseline).catch(
-    (error: unknown) => ({ verdict: 'not-judged', note: messageOf(setup.signal.reason ?? error) }) as const,
+    (error: unknown) => ({ verdict: 'not-judged', note: getErrorMessage(setup.signal.reason ?? error) }) as const,
   );
   return { ...defaultOutcome, ...outcome, durationMs: setup.clock.monotonic() - startedMs };
 }
@@ -112,7 +112,7 @@ async function runStrikePlans(setup: ProofSetup, event: ProofEvent, baseline: Ba
   if (judgement.verdict === 'failed' || judgement.verdict === 'not-judged') return outcome;
   // A command without input may do all its work in one request.
   if (strikes.hit < (stats.kind === 'service' ? plannedStrikeCount / 2 : Math.min(plannedStrikeCount, 1))) {
-    const note = `only ${strikes.hit} of ${counted(strikes.tried, 'strike')} hit. Give it more work, or pass --without`;
+    const note = `only ${strikes.hit} of ${formatCountWithNoun(strikes.tried, 'strike')} hit. Give it more work, or pass --without`;
     return { ...outcome, verdict: 'not-judged', note };
   }
   const mistimingReason = explainMistimedStrikes(attempts.flatMap(([{ struck }]) => struck));

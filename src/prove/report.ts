@@ -1,7 +1,7 @@
 /** Writes the result of a proof for people, and as one JSON value for each event. */
-import { groupedBy } from '../basics/grouped-by.ts';
-import { counted } from '../basics/plural.ts';
-import { firstNames, shortened } from '../basics/shortened.ts';
+import { groupBy } from '../basics/grouped-by.ts';
+import { formatCountWithNoun } from '../basics/plural.ts';
+import { formatTruncatedList, truncateText } from '../basics/shortened.ts';
 import type { OutputRecord } from './comparison.ts';
 import type { Baseline } from './baseline.ts';
 import { describeComparedData, type ExpectedResults, formatIgnoredFields } from './expected.ts';
@@ -49,7 +49,7 @@ export function formatProofReport({
   const formatEventNames = (selectedOutcomes: readonly EventOutcome[]): string =>
     selectedOutcomes.map(({ event }) => event).join('  ');
   const newFailures = filterByVerdict('failed').filter((outcome) => !isKnownFailure(outcome));
-  const events = inconclusiveReason === undefined ? `, ${counted(outcomes.length, 'event')}` : '';
+  const events = inconclusiveReason === undefined ? `, ${formatCountWithNoun(outcomes.length, 'event')}` : '';
   const lines = [
     '',
     `${summarizeRecordCounts(expected)}${events}, ${Math.round(totalMs / MS_PER_SECOND)} s`,
@@ -64,7 +64,7 @@ export function formatProofReport({
     ...formatRow('survived', formatEventNames(filterByVerdict('survived'))),
     ...filterByVerdict('twice').flatMap((outcome) => formatRow('twice', `${summarizeOutcome(outcome)}   fine for at-least-once`)),
     ...formatRow('no effect', formatEventNames(filterByVerdict('missed')), 'they cannot happen to this application'),
-    ...[...groupedBy(filterByVerdict('not-judged'), ({ note }) => note)].flatMap(([note, selectedOutcomes]) =>
+    ...[...groupBy(filterByVerdict('not-judged'), ({ note }) => note)].flatMap(([note, selectedOutcomes]) =>
       formatRow(
         'not judged',
         `${selectedOutcomes.length === outcomes.length ? 'all events' : formatEventNames(selectedOutcomes)}: ${note}`,
@@ -96,21 +96,21 @@ function summarizeStrikes(outcomes: readonly EventOutcome[], seed: number): stri
     writeHitCount === 0
       ? 'the broker could not see whether they hit any work'
       : `${writeHitCount} hit while a write was under way`;
-  return `${findingsText} found in ${counted(hitCount, 'strike')}, with --seed ${seed}; ${coverageText}`;
+  return `${findingsText} found in ${formatCountWithNoun(hitCount, 'strike')}, with --seed ${seed}; ${coverageText}`;
 }
 
 function summarizeRecordCounts({ inputCountByTopic, outputCountByTopic }: ExpectedResults): string {
   const topics = [...outputCountByTopic].filter(([topic]) => topic !== CHECK_ROWS_TOPIC);
   const records = topics.reduce((sum, [, count]) => sum + count, 0);
   const names = topics.map(([topic]) => topic);
-  const inputTexts = [...inputCountByTopic].map(([topic, count]) => `${counted(count, 'record')} from ${topic}`);
+  const inputTexts = [...inputCountByTopic].map(([topic, count]) => `${formatCountWithNoun(count, 'record')} from ${topic}`);
   const rows = outputCountByTopic.get(CHECK_ROWS_TOPIC);
   return [
     ...inputTexts,
     records === 0
       ? '0 records written'
-      : `${counted(records, 'record')} to ${firstNames(names, MAX_LISTED_TOPICS, 'more topics')}`,
-    ...(rows === undefined ? [] : [`${counted(rows, 'row')} of --check`]),
+      : `${formatCountWithNoun(records, 'record')} to ${formatTruncatedList(names, MAX_LISTED_TOPICS, 'more topics')}`,
+    ...(rows === undefined ? [] : [`${formatCountWithNoun(rows, 'row')} of --check`]),
   ].join(', ');
 }
 
@@ -134,7 +134,7 @@ export function describeOutcomeImpact({
   if (verdict === 'missed') return 'no effect';
   if (verdict === 'not-judged') return 'not judged';
   const uncommittedCount = sumLag({ lagByPartition: remainingLag ?? new Map() });
-  const uncommittedText = uncommittedCount > 0 ? `, ${counted(uncommittedCount, 'input record')} not committed` : '';
+  const uncommittedText = uncommittedCount > 0 ? `, ${formatCountWithNoun(uncommittedCount, 'input record')} not committed` : '';
   const impacts = [...(haltReason === undefined ? [] : [`${haltReason}${uncommittedText}`]), ...formatDefectCounts(defects)];
   return impacts.length > 0 ? impacts.join(', ') : (note ?? 'stuck');
 }
@@ -189,7 +189,7 @@ function formatSampleRecord(name: string, records: readonly OutputRecord[]): str
 }
 
 const MAX_LINE_LENGTH = 200;
-const truncateLine = (text: string): string => shortened(text, MAX_LINE_LENGTH, '...');
+const truncateLine = (text: string): string => truncateText(text, MAX_LINE_LENGTH, '...');
 
 /** `notes`: those of the baseline, so that each value tells everything. */
 export const formatOutcomeJson = (

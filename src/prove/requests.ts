@@ -1,5 +1,5 @@
 /** Reads the writes, commits and errors in recorded requests. */
-import { groupedBy } from '../basics/grouped-by.ts';
+import { groupBy } from '../basics/grouped-by.ts';
 import { placeOf } from '../client/partition-offsets.ts';
 import type { RecordedRequest } from '../lab/requests/recorded-request.ts';
 import { READ_COMMITTED } from '../wire/special-values.ts';
@@ -93,7 +93,7 @@ export function findPersistentlyFailingRequests(requests: readonly ObservedReque
   const completedRequests = requests
     .slice(requests.map(createAdvancingCommitFilter()).lastIndexOf(true) + 1)
     .filter(({ error }) => error !== undefined);
-  const [longestSeries = []] = [...groupedBy(completedRequests, ({ api, topics }) => `${api} ${topics.join()}`).values()]
+  const [longestSeries = []] = [...groupBy(completedRequests, ({ api, topics }) => `${api} ${topics.join()}`).values()]
     .map((similarRequests) =>
       similarRequests.slice(
         similarRequests.findLastIndex(({ error }) => error === 'NONE' || error !== similarRequests.at(-1)?.error) + 1,

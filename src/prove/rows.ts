@@ -1,5 +1,5 @@
 /** Turns the lines that `--check` prints into records without a key, so that they are compared field by field. */
-import { structureOf } from '../basics/json.ts';
+import { tryParseJsonObjectOrArray } from '../basics/json.ts';
 import { type OutputRecord, subtractRecords } from './comparison.ts';
 import type { CheckRows } from './setup.ts';
 
@@ -16,7 +16,7 @@ export const findChangedRows = (checkOutput: CheckRows | undefined): OutputRecor
   checkOutput === undefined ? [] : subtractRecords(parseRows(checkOutput.after), parseRows(checkOutput.before));
 
 export function parseRows(lines: readonly string[]): OutputRecord[] {
-  const jsonDocument = structureOf(lines.join('\n'));
+  const jsonDocument = tryParseJsonObjectOrArray(lines.join('\n'));
   let rows: readonly unknown[];
   if (jsonDocument === undefined)
     rows = lines.map((line) => line.trim()).flatMap((line) => (TABLE_BORDER_PATTERN.test(line) ? [] : [parseRow(line)]));
@@ -24,11 +24,12 @@ export function parseRows(lines: readonly string[]): OutputRecord[] {
   return rows.map((row) => ({ topic: CHECK_ROWS_TOPIC, key: null, value: JSON.stringify(withColumnNames(row)) }));
 }
 
-const parseRow = (line: string): unknown => structureOf(line) ?? splitColumns(line).map((cell) => structureOf(cell) ?? cell);
+const parseRow = (line: string): unknown =>
+  tryParseJsonObjectOrArray(line) ?? splitColumns(line).map((cell) => tryParseJsonObjectOrArray(cell) ?? cell);
 
 function splitColumns(line: string): string[] {
   const jsonStartIndex = line.indexOf('{');
-  if (jsonStartIndex > 0 && structureOf(line.slice(jsonStartIndex)) !== undefined)
+  if (jsonStartIndex > 0 && tryParseJsonObjectOrArray(line.slice(jsonStartIndex)) !== undefined)
     return [...splitColumns(line.slice(0, jsonStartIndex).replace(/[\s|,]+$/, '')), line.slice(jsonStartIndex)];
   const separator = ['\t', '|'].find((candidate) => line.includes(candidate));
   if (separator !== undefined) return line.split(separator).map((cell) => cell.trim());
@@ -45,7 +46,7 @@ function withColumnNames(row: unknown): unknown {
 
 /** Writes the columns of a row as people know them. Other records stay as they are. */
 export function toReadableRecord(record: OutputRecord): OutputRecord {
-  const fields = Object.entries(record.topic === CHECK_ROWS_TOPIC ? (structureOf(record.value ?? '') ?? {}) : {});
+  const fields = Object.entries(record.topic === CHECK_ROWS_TOPIC ? (tryParseJsonObjectOrArray(record.value ?? '') ?? {}) : {});
   if (fields.length === 0 || !fields.every(([name]) => COLUMN_NAME_PATTERN.test(name))) return record;
   const cells = fields.sort(([a], [b]) => Number.parseInt(a, 10) - Number.parseInt(b, 10)).map(([, cell]): unknown => cell);
   return { ...record, value: cells.map((cell) => (typeof cell === 'string' ? cell : JSON.stringify(cell))).join(' | ') };

@@ -1,5 +1,5 @@
 /** Chooses how each topic is compared, from what the broker and two runs without an event show. */
-import { groupedBy } from '../basics/grouped-by.ts';
+import { groupBy } from '../basics/grouped-by.ts';
 import type { OutputRecord } from './comparison.ts';
 import type { ComparisonMode } from './setup.ts';
 import { mayBeDeadLetterTopic } from './side-topics.ts';
@@ -26,8 +26,8 @@ export function chooseTopicComparisons(
   secondRecords: readonly OutputRecord[],
   context: ComparisonContext,
 ): Map<string, TopicComparison> {
-  const firstByTopic = groupedBy(firstRecords, ({ topic }) => topic);
-  const secondByTopic = groupedBy(secondRecords, ({ topic }) => topic);
+  const firstByTopic = groupBy(firstRecords, ({ topic }) => topic);
+  const secondByTopic = groupBy(secondRecords, ({ topic }) => topic);
   const hasOtherResults = [...firstByTopic.keys()].some(
     (topic) => !context.readBackTopics.has(topic) && !mayBeDeadLetterTopic(topic),
   );
@@ -81,8 +81,8 @@ function hasUpdates(
 
 /** Whether a key has more records in one run than in the other. */
 function hasDifferentKeyCounts(firstRecords: readonly OutputRecord[], secondRecords: readonly OutputRecord[]): boolean {
-  const secondByKey = groupedBy(secondRecords, ({ key }) => key);
-  return [...groupedBy(firstRecords, ({ key }) => key)].some(
+  const secondByKey = groupBy(secondRecords, ({ key }) => key);
+  return [...groupBy(firstRecords, ({ key }) => key)].some(
     ([key, keyRecords]) => keyRecords.length !== secondByKey.get(key)?.length,
   );
 }

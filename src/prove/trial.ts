@@ -22,7 +22,7 @@ import type { StrikeHit } from './strike.ts';
 import { TrafficMonitor } from './traffic.ts';
 import { ConfigResourceType } from '../wire/config-resource.ts';
 import { ErrorCode } from '../wire/generated/errors.ts';
-import { groupedBy } from '../basics/grouped-by.ts';
+import { groupBy } from '../basics/grouped-by.ts';
 import { GROUP_KEY_TYPE, TRANSACTION_KEY_TYPE } from '../wire/special-values.ts';
 import { formatPartitionName, SCHEMAS_TOPIC } from '../wire/topic-name.ts';
 
@@ -362,7 +362,7 @@ export class Trial {
   /** For each input topic, the number of partitions that got records. */
   get inputPartitionCountByTopic(): ReadonlyMap<string, number> {
     const partitionLabels = new Set([...this.#inputRecordIds].map((record) => record.replace(/@\d+$/, '')));
-    const partitionsByTopic = groupedBy([...partitionLabels], (partitionLabel) => partitionLabel.replace(/-\d+$/, ''));
+    const partitionsByTopic = groupBy([...partitionLabels], (partitionLabel) => partitionLabel.replace(/-\d+$/, ''));
     return new Map([...partitionsByTopic].map(([topic, topicPartitions]) => [topic, topicPartitions.length]));
   }
 

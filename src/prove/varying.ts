@@ -2,8 +2,8 @@
  * Finds the parts of records that vary from run to run, such as times and random ids, by comparing two runs without an event.
  * Only the other parts are compared later.
  */
-import { groupedBy } from '../basics/grouped-by.ts';
-import { structureOf } from '../basics/json.ts';
+import { groupBy } from '../basics/grouped-by.ts';
+import { tryParseJsonObjectOrArray } from '../basics/json.ts';
 import { getOrAdd } from '../basics/map-entries.ts';
 import { compareRecords, type RecordDifference, type OutputRecord } from './comparison.ts';
 
@@ -27,8 +27,8 @@ export function detectVaryingFields(
   ignoredFields: FieldPathsByTopic = new Map(),
 ): VaryingFieldsResult {
   const [firstByTopic, secondByTopic] = [
-    groupedBy(firstRecords, ({ topic }) => topic),
-    groupedBy(secondRecords, ({ topic }) => topic),
+    groupBy(firstRecords, ({ topic }) => topic),
+    groupBy(secondRecords, ({ topic }) => topic),
   ];
   const varyingFields = new Map<string, Set<string>>([...ignoredFields].map(([topic, paths]) => [topic, new Set(paths)]));
   const add = (topic: string, path: string): void => {
@@ -120,7 +120,7 @@ export function maskRecords(records: readonly OutputRecord[], varyingFields: Fie
 function maskText(text: string | null, name: string, paths: ReadonlySet<string>): string | null {
   if (text === null) return null;
   if (paths.has(name)) return MASK;
-  const content = structureOf(text);
+  const content = tryParseJsonObjectOrArray(text);
   return content === undefined ? text : JSON.stringify(maskJson(content, name, paths));
 }
 
@@ -147,7 +147,7 @@ export const listRecordLeaves = ({ key, value }: OutputRecord): Leaf[] => [
 ];
 
 function listTextLeaves(text: string | null, name: string): Leaf[] {
-  return listJsonLeaves(text === null ? null : (structureOf(text) ?? text), name);
+  return listJsonLeaves(text === null ? null : (tryParseJsonObjectOrArray(text) ?? text), name);
 }
 
 function listJsonLeaves(content: unknown, path: string): Leaf[] {

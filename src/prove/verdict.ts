@@ -1,6 +1,6 @@
 /** Decides what an event has cost, from the records that the application wrote and the rows of `--check`. */
-import { groupedBy } from '../basics/grouped-by.ts';
-import { counted } from '../basics/plural.ts';
+import { groupBy } from '../basics/grouped-by.ts';
+import { formatCountWithNoun } from '../basics/plural.ts';
 import type { RecordDifference, OutputRecord } from './comparison.ts';
 import { isIncreasedCount } from './counts.ts';
 import type { ProofEvent } from './events.ts';
@@ -159,7 +159,7 @@ function findDefects(
   for (const [topic, count] of countByTopic(
     addedRecords.filter((record) => !isRow(record) && !unexplainedRecords.includes(record)),
   ))
-    notes.push(`${counted(count, 'more record')} in ${topic} than without the event`);
+    notes.push(`${formatCountWithNoun(count, 'more record')} in ${topic} than without the event`);
   const newRows = unexplainedRecords.filter(isRow);
   const deadLetters = addedRecords.filter(({ topic }) => mayBeDeadLetterTopic(topic));
   // Rows have no key, so that any new row may replace a missing one.
@@ -167,7 +167,7 @@ function findDefects(
   let lostRecords = difference.lost.filter((record) => !replacedRows.includes(record));
   const isCoveredByDeadLetters = [...countByTopic(lostRecords).values()].every((count) => count <= deadLetters.length);
   if (event.mustBeReported === true && lostRecords.length > 0 && isCoveredByDeadLetters) {
-    notes.push(`the refused write became a dead letter, in place of ${counted(lostRecords.length, 'result')}`);
+    notes.push(`the refused write became a dead letter, in place of ${formatCountWithNoun(lostRecords.length, 'result')}`);
     lostRecords = [];
   }
   const surplusRecords = [...newRows, ...unexplainedRecords.filter((record) => !isRow(record))];
@@ -241,7 +241,9 @@ function withoutUnprocessed(
   const lostRecords = dropResultsOfInputs(defects.lost.toReversed(), expected, uncommittedCount).reverse();
   const pendingResultCount = defects.lost.length - lostRecords.length + defects.wrong.length - wrongRecords.length;
   if (pendingResultCount > 0)
-    notes.push(`${counted(pendingResultCount, 'result is', 'results are')} missing, but not known to be lost: input is left`);
+    notes.push(
+      `${formatCountWithNoun(pendingResultCount, 'result is', 'results are')} missing, but not known to be lost: input is left`,
+    );
   return { ...defects, lost: lostRecords, wrong: wrongRecords };
 }
 
@@ -252,7 +254,7 @@ function withoutIncreasedCounts(defects: Defects, expected: ExpectedResults, str
     return isLastValueMode && isIncreasedCount({ expected: expectedRecord, found: actual }, strikeCount) ? [actual] : [];
   });
   if (increasedCounts.length === 0 || dropResultsOfInputs(increasedCounts, expected, strikeCount).length > 0) return defects;
-  notes.push(`${counted(increasedCounts.length, 'count includes', 'counts include')} the records of the strikes`);
+  notes.push(`${formatCountWithNoun(increasedCounts.length, 'count includes', 'counts include')} the records of the strikes`);
   return { ...defects, wrong: defects.wrong.filter(({ found: actual }) => !increasedCounts.includes(actual)) };
 }
 
@@ -288,7 +290,7 @@ function dropResultsOfInputs(
 ): OutputRecord[] {
   const getResultsPerInput = (topic: string): number =>
     Math.ceil((outputCountByTopic.get(topic) ?? 1) / Math.min(...inputCountByTopic.values()));
-  return [...groupedBy(records, ({ topic }) => topic)].flatMap(([topic, topicRecords]) =>
+  return [...groupBy(records, ({ topic }) => topic)].flatMap(([topic, topicRecords]) =>
     topicRecords.slice(inputCount * Math.max(1, getResultsPerInput(topic))),
   );
 }

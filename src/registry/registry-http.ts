@@ -2,9 +2,9 @@
  * The HTTP interface of the registry, which is that of Confluent's registry. Every response, including an error, has a media type
  * that the client accepts.
  */
-import { fileText } from '../basics/file-text.ts';
-import { parsedJson } from '../basics/json.ts';
-import type { Found } from '../basics/router.ts';
+import { decodeTextFile } from '../basics/file-text.ts';
+import { tryParseJson } from '../basics/json.ts';
+import type { RouteMatch } from '../basics/router.ts';
 import type { HttpAnswer, HttpHandler, HttpRequest } from '../world/http.ts';
 import { errorCodeOf, Refusal } from '../wire/refusal.ts';
 import { ErrorCode } from '../wire/generated/errors.ts';
@@ -108,7 +108,7 @@ async function answerTo(request: HttpRequest, { registry, access }: RegistryHttp
 }
 
 /** A path may begin with a context, which then applies to the subject in the path and to the subjects in the query. */
-function routeIn(method: string, parts: readonly string[], query: URLSearchParams): Found<Route> {
+function routeIn(method: string, parts: readonly string[], query: URLSearchParams): RouteMatch<Route> {
   const [first, named, ...rest] = parts;
   if (first !== 'contexts' || named === undefined || rest.length === 0) return routeFor(method, parts);
   const context = contextNamed(named);
@@ -134,7 +134,7 @@ function subjectOf(state: RegistryState, path: string, given = ''): string {
 async function bodyOf(request: HttpRequest): Promise<Json> {
   const bytes = await request.body(MAX_BODY_BYTES);
   if (bytes === undefined) throw tooLarge(`The request is larger than ${MAX_BODY_BYTES} bytes`);
-  const body = bytes.length === 0 ? {} : parsedJson(fileText(bytes));
+  const body = bytes.length === 0 ? {} : tryParseJson(decodeTextFile(bytes));
   if (!isObject(body)) throw new RegistryError(400, 'The body is not a JSON object');
   return body;
 }

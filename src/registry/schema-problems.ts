@@ -1,5 +1,5 @@
 /** Finds the places in a schema that the messages of registries describe. */
-import { parsedJson } from '../basics/json.ts';
+import { tryParseJson } from '../basics/json.ts';
 
 export interface SchemaProblem {
   readonly text: string;
@@ -74,4 +74,4 @@ function valueAt(json: string, path: readonly string[]): SchemaProblem['range'] 
   return best?.range;
 }
 
-const nameIn = (token: string): string => (parsedJson(token) as string | undefined) ?? token;
+const nameIn = (token: string): string => (tryParseJson(token) as string | undefined) ?? token;

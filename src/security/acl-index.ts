@@ -1,5 +1,5 @@
 /** Finds the few ACLs for a principal and host that apply to a resource by name, by prefix or by wildcard. */
-import { appendTo, getOrAdd } from '../basics/map-entries.ts';
+import { appendToMultiMap, getOrAdd } from '../basics/map-entries.ts';
 import { type Acl, PatternType, PermissionType, WILDCARD } from '../wire/acl.ts';
 import { type AddressRangeMatcher, parseAddressRange } from '../wire/address-range.ts';
 
@@ -60,7 +60,7 @@ export class AclIndex {
       this.#known.clear();
     }
     const key = keyOf(acl.principal, acl.host);
-    appendTo(pattern, key, acl);
+    appendToMultiMap(pattern, key, acl);
     getOrAdd(this.#byKey, key, () => new Set()).add(acl);
   }
 

@@ -4,7 +4,7 @@
  * A matching DENY overrides every ALLOW. If no ACL matches, access is denied. The exceptions are resources that have no ACL at
  * all: everyone may access them if `allow.everyone.if.no.acl.found` is true.
  */
-import { javaAddress } from '../basics/java-address.ts';
+import { formatJavaAddress } from '../basics/java-address.ts';
 import { getOrAdd } from '../basics/map-entries.ts';
 import type { BrokerConfigs } from '../config/reader.ts';
 import { SettingsError } from '../config/settings-error.ts';
@@ -168,7 +168,7 @@ export class StandardAuthorizer {
     if (known !== undefined) return known;
     const { principal, host } = requester;
     const own = `${principal.type}:${principal.name}`;
-    const address = javaAddress(host);
+    const address = formatJavaAddress(host);
     const keys = [own, ANY_PRINCIPAL].flatMap((name) => [WILDCARD, address, RANGE].map((from) => keyOf(name, from)));
     const identity = { principal: own, host: address, keys };
     this.#identities.set(requester, identity);

@@ -4,7 +4,7 @@ import type { BrokerConfigs } from '../config/reader.ts';
 import { configsOfListener } from '../config/listener-configs.ts';
 import { ANONYMOUS_PRINCIPAL } from '../wire/principal.ts';
 import type { Principal } from '../wire/requester.ts';
-import { messageOf } from '../basics/thrown.ts';
+import { getErrorMessage } from '../basics/thrown.ts';
 import type { Files } from '../world/files.ts';
 import type { TlsPeer, TlsServerTerms, TlsTerms } from '../world/network.ts';
 import { distinguishedName } from './distinguished-name.ts';
@@ -53,7 +53,7 @@ export class ListenerTls {
       if (problem === undefined) this.#terms = terms;
       else this.#reportUnchanged(`${problem}; ${REMEDY}`);
     } catch (error) {
-      this.#reportUnchanged(messageOf(error));
+      this.#reportUnchanged(getErrorMessage(error));
     }
   }
 

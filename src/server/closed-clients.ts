@@ -5,7 +5,7 @@
  */
 import { DecodeError } from '../wire/decode-error.ts';
 import { type ImpossibleSize, ProtocolViolation } from '../wire/protocol-violation.ts';
-import { isError, messageOf } from '../basics/thrown.ts';
+import { isError, getErrorMessage } from '../basics/thrown.ts';
 import type { Clock } from '../world/clock.ts';
 import type { Facts, Logger } from './logger.ts';
 import type { ParsedRequestHeader } from '../wire/header.ts';
@@ -69,7 +69,7 @@ export class ClosedConnectionLogger {
     const request = head === undefined ? 'a request' : `${head.servedApi.api.name} version ${head.apiVersion}`;
     const reason = isError(error) ? error.name : '';
     // Only the message names an unknown API. Random bytes contain thousands of API keys, but rarely a client id.
-    const apiLabel = head?.servedApi.api.name ?? (logFields.clientId === '' ? '' : messageOf(error));
+    const apiLabel = head?.servedApi.api.name ?? (logFields.clientId === '' ? '' : getErrorMessage(error));
     const keyParts = [remoteHost, logFields.clientId, apiLabel, reason].map((part) => part.slice(0, MAX_KEY_PART_LENGTH));
     const isFirstWarning = this.#shouldWarn(JSON.stringify(keyParts));
     if (error instanceof ProtocolViolation || error instanceof DecodeError) {

@@ -5,7 +5,7 @@
  *
  * `max.connection.creation.rate` is read here too, and enforced in connection-rates.ts.
  */
-import { addressKey } from '../basics/java-address.ts';
+import { toAddressKey } from '../basics/java-address.ts';
 import type { ConfigReader } from '../config/reader.ts';
 import { connectionOverrides } from '../config/connection-overrides.ts';
 import type { Network } from '../world/network.ts';
@@ -15,7 +15,7 @@ export interface ConnectionLimitSettings {
   readonly maxConnections: number;
   readonly maxPerSecond: number;
   readonly maxPerAddress: number;
-  /** Limits for individual addresses. The keys come from `addressKey`. */
+  /** Limits for individual addresses. The keys come from `toAddressKey`. */
   readonly overrides: ReadonlyMap<string, number>;
 }
 
@@ -40,7 +40,7 @@ async function resolveOverrides(text: string, network: Network): Promise<Map<str
     const address = await network.addressOf(host).catch(() => undefined);
     if (address === undefined)
       throw new SettingsError(`${name}=${text} names ${host}, which cannot be resolved; write its address`);
-    overrides.set(addressKey(address), count);
+    overrides.set(toAddressKey(address), count);
   }
   return overrides;
 }
@@ -63,12 +63,12 @@ export class ConnectionLimits {
   }
 
   getAddressLimit(address: string): number {
-    return this.limits.overrides.get(addressKey(address)) ?? this.limits.maxPerAddress;
+    return this.limits.overrides.get(toAddressKey(address)) ?? this.limits.maxPerAddress;
   }
 
   /** Returns false if the address is at its limit. Otherwise counts the connection until `release` is called. */
   tryAcquire(address: string): boolean {
-    const key = addressKey(address);
+    const key = toAddressKey(address);
     const count = this.countsByAddress.get(key) ?? 0;
     if (count >= this.getAddressLimit(address)) return false;
     this.countsByAddress.set(key, count + 1);
@@ -77,7 +77,7 @@ export class ConnectionLimits {
   }
 
   release(address: string): void {
-    const key = addressKey(address);
+    const key = toAddressKey(address);
     const count = (this.countsByAddress.get(key) ?? 0) - 1;
     if (count > 0) this.countsByAddress.set(key, count);
     else this.countsByAddress.delete(key);

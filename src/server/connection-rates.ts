@@ -6,7 +6,7 @@
  * rate, the next connection and all connections behind it wait before they are accepted. Neither delay exceeds
  * `quota.window.size.seconds`.
  */
-import { addressKey } from '../basics/java-address.ts';
+import { toAddressKey } from '../basics/java-address.ts';
 import type { ClientQuotaImage } from '../machine/metadata/image.ts';
 import { QuotaLimits } from '../machine/quota/quota-limits.ts';
 import { RateQuota } from '../machine/quota/rate-quota.ts';
@@ -38,7 +38,7 @@ export class ConnectionRates {
     for (const { entity, values } of quotas) {
       const host = entity.find(({ entityType }) => entityType === 'ip')?.entityName;
       if (host === undefined) continue;
-      const address = host === null ? null : await this.network.addressOf(host).then(addressKey, () => undefined);
+      const address = host === null ? null : await this.network.addressOf(host).then(toAddressKey, () => undefined);
       if (address === undefined) unresolvedHosts.push(host ?? '');
       // The quota code expects an address in the place of the client id.
       else limits.push({ entity: [{ entityType: 'client-id', entityName: address }], values });
@@ -55,7 +55,7 @@ export class ConnectionRates {
 
   /** Counts one connection in the rate of its address. Returns the connection's throttle time; 0 if it may be accepted now. */
   recordAndGetThrottleTimeMs(address: string, nowMs: number): number {
-    const client = { user: '', clientId: addressKey(address) };
+    const client = { user: '', clientId: toAddressKey(address) };
     const throttleTimeMs = this.addressQuota.record(client, 1, nowMs);
     if (throttleTimeMs > 0) {
       this.addressQuota.adjust(client, -1, nowMs);

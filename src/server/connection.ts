@@ -26,7 +26,7 @@ import type { Principal, Requester } from '../wire/requester.ts';
 import type { SecurityProtocol } from '../wire/security-protocol.ts';
 import type { ListenerSasl } from '../security/sasl.ts';
 import type { ListenerTls } from '../security/tls.ts';
-import { messageOf } from '../basics/thrown.ts';
+import { getErrorMessage } from '../basics/thrown.ts';
 import type { Clock, Timer } from '../world/clock.ts';
 import type { Chunk, StorageFailure } from '../world/files.ts';
 import type { Connection } from '../world/network.ts';
@@ -393,7 +393,7 @@ export class ClientConnection implements SessionClient {
       this.requester = { ...this.requester, principal: tls.principalOf(this.#options.connection.tlsPeer) };
       return true;
     } catch (error) {
-      this.refuse(messageOf(error));
+      this.refuse(getErrorMessage(error));
       return false;
     }
   }
@@ -640,11 +640,11 @@ export class ClientConnection implements SessionClient {
     if (error instanceof UnreportedError && head !== undefined) return this.#reportErrorResponse(head, error.response, true);
     const peer = error instanceof ImpossibleSize && !this.#hasReceivedFrame ? describeNonKafkaPeer(error.sizeInBytes) : undefined;
     if (peer !== undefined) return this.#reportRejection('protocol', `it looks like ${peer}`);
-    if (this.authentication !== undefined) return this.#reportRejection('login', messageOf(error));
+    if (this.authentication !== undefined) return this.#reportRejection('login', getErrorMessage(error));
     const isTooLarge = error instanceof ImpossibleSize && error.sizeInBytes > 0;
     const isMessageComplete = head === undefined || error instanceof ProtocolViolation;
     const messagePrefix = isMessageComplete ? '' : `${head.servedApi.api.name} version ${head.apiVersion} failed: `;
-    this.#reportRejection(isTooLarge ? 'size' : 'request', `${messagePrefix}${messageOf(error)}`);
+    this.#reportRejection(isTooLarge ? 'size' : 'request', `${messagePrefix}${getErrorMessage(error)}`);
   }
 
   #reportRejection(closeReason: ConnectionCloseReason, reason: string): void {

@@ -6,7 +6,7 @@
  * differs from the previous response.
  */
 import type { ConnectionInfo, Endpoint } from '../api/context.ts';
-import { unmappedAddress } from '../basics/java-address.ts';
+import { unmapIpv4Address } from '../basics/java-address.ts';
 import type { ListenerEndpoint } from '../machine/metadata/broker-image.ts';
 import type { MetadataImage } from '../machine/metadata/image.ts';
 import { isLoopback, isWildcard, type Listener, type ListenerAddress } from './listener-config.ts';
@@ -41,7 +41,7 @@ export function createEndpointLookup({ nodeId, rack, image, advertisedByListener
     const registeredEndpoint = broker?.endpoints.find(({ name }) => name === connection.listenerName);
     if (brokerId === nodeId && (image.brokers.size < 2 || !isReachable(registeredEndpoint, connection))) {
       const advertisedAddress = advertisedByListener.get(connection.listenerName);
-      const host = advertisedAddress?.host || connection.serverName || unmappedAddress(connection.localHost);
+      const host = advertisedAddress?.host || connection.serverName || unmapIpv4Address(connection.localHost);
       const port =
         advertisedAddress === undefined || advertisedAddress.port === 0 ? connection.localPort : advertisedAddress.port;
       return { nodeId, host, port, rack };
@@ -53,4 +53,4 @@ export function createEndpointLookup({ nodeId, rack, image, advertisedByListener
 
 /** Returns false for a registered loopback address if the client is on another machine. */
 const isReachable = (registeredEndpoint: ListenerEndpoint | undefined, { localHost }: ConnectionInfo): boolean =>
-  registeredEndpoint !== undefined && (!isLoopback(registeredEndpoint.host) || isLoopback(unmappedAddress(localHost)));
+  registeredEndpoint !== undefined && (!isLoopback(registeredEndpoint.host) || isLoopback(unmapIpv4Address(localHost)));

@@ -1,6 +1,6 @@
 /** Parses and validates the configs of listeners. Error messages are close to Kafka's. */
-import { addressKey } from '../basics/java-address.ts';
-import { appendTo } from '../basics/map-entries.ts';
+import { toAddressKey } from '../basics/java-address.ts';
+import { appendToMultiMap } from '../basics/map-entries.ts';
 import type { BrokerConfigs } from '../config/reader.ts';
 import { listOfText } from '../config/list.ts';
 import { SecurityProtocol, type SecurityProtocolName } from '../wire/security-protocol.ts';
@@ -29,7 +29,7 @@ export interface ListenerConfigs {
 }
 
 const ADDRESS_PATTERN = /^([A-Za-z0-9_-]+):\/\/(?:\[([0-9A-Fa-f:.%\w]*)\]|([\w\-%.]*)):(-?\d+)$/;
-const WILDCARD_HOSTS = new Set(['', '0.0.0.0', addressKey('::')]);
+const WILDCARD_HOSTS = new Set(['', '0.0.0.0', toAddressKey('::')]);
 const LOOPBACK_PATTERN = /^(?:localhost|127\.\d+\.\d+\.\d+|::1)$/;
 const SECURITY_PROTOCOLS = Object.keys(SecurityProtocol);
 
@@ -62,7 +62,7 @@ export function parseListenerConfigs(settings: BrokerConfigs): ListenerConfigs {
 }
 
 export function isWildcard(host: string): boolean {
-  return WILDCARD_HOSTS.has(addressKey(host));
+  return WILDCARD_HOSTS.has(toAddressKey(host));
 }
 
 export const isLoopback = (host: string): boolean => LOOPBACK_PATTERN.test(host);
@@ -85,7 +85,7 @@ function requireDistinctListeners(listeners: readonly ListenerAddress[], setting
     throw new SettingsError(`Each listener must have a different name, listeners: ${text}`);
   }
   const listenersByPort = new Map<number, ListenerAddress[]>();
-  for (const listener of listeners) if (listener.port !== 0) appendTo(listenersByPort, listener.port, listener);
+  for (const listener of listeners) if (listener.port !== 0) appendToMultiMap(listenersByPort, listener.port, listener);
   for (const listenersOnPort of listenersByPort.values()) {
     if (listenersOnPort.length > 1 && !areDistinctHosts(listenersOnPort)) {
       throw new SettingsError(`Each listener must have a different port unless their addresses differ, listeners: ${text}`);
@@ -94,7 +94,7 @@ function requireDistinctListeners(listeners: readonly ListenerAddress[], setting
 }
 
 function areDistinctHosts(listeners: readonly ListenerAddress[]): boolean {
-  const hosts = listeners.map(({ host }) => addressKey(host));
+  const hosts = listeners.map(({ host }) => toAddressKey(host));
   return !hosts.some(isWildcard) && new Set(hosts).size === hosts.length;
 }
 

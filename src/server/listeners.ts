@@ -24,7 +24,7 @@ import type { Logger } from './logger.ts';
 import { readQuotaWindows } from './quotas.ts';
 import { RequestMemory } from './request-memory.ts';
 import { SettingsError } from '../config/settings-error.ts';
-import { messageOf } from '../basics/thrown.ts';
+import { getErrorMessage } from '../basics/thrown.ts';
 import type { Interceptor } from './interceptor.ts';
 
 /** The number of progress checks of slow readers within connections.max.idle.ms. */
@@ -77,7 +77,7 @@ const BIND_FAILURE_MESSAGES: Readonly<Record<string, string>> = {
 function createBindError({ name, host, port }: Listener, error: unknown): SettingsError {
   const code = (error as { code?: string }).code ?? String(error);
   if (/^ERR_(?:OS)?SSL_/.test(code))
-    return new SettingsError(`Listener ${name} cannot use its certificate and key: ${messageOf(error)}`);
+    return new SettingsError(`Listener ${name} cannot use its certificate and key: ${getErrorMessage(error)}`);
   const subject = code === 'EADDRINUSE' || code === 'EACCES' ? `Port ${port}` : `Address ${host}`;
   return new SettingsError(`${subject} (listener ${name}) ${BIND_FAILURE_MESSAGES[code] ?? `cannot be opened: ${code}`}`);
 }

@@ -1,5 +1,5 @@
 /** Structured log lines for operators: time, level, sentence, then facts as key=value. loggers.ts applies the levels. */
-import { shownJson, shownText } from '../basics/control-characters.ts';
+import { escapeJsonControlCharacters, escapeControlCharacters } from '../basics/control-characters.ts';
 import type { Clock } from '../world/clock.ts';
 import { isError } from '../basics/thrown.ts';
 
@@ -21,7 +21,7 @@ export function createLogger(clock: Clock, write: (line: string) => void): Logge
     (level: LogLevel) =>
     (message: string, fields: Facts = {}): void => {
       try {
-        write(`${new Date(clock.now()).toISOString()} ${level} ${shownText(message)}${formatFields(fields)}\n`);
+        write(`${new Date(clock.now()).toISOString()} ${level} ${escapeControlCharacters(message)}${formatFields(fields)}\n`);
       } catch {
         // The error cannot be reported anywhere, for example if the disk is full.
       }
@@ -36,12 +36,12 @@ export function createLogger(clock: Clock, write: (line: string) => void): Logge
 
 function formatFields(fields: Facts): string {
   return Object.entries(fields)
-    .map(([key, value]) => ` ${key}=${shownJson(formatFieldValue(value))}`)
+    .map(([key, value]) => ` ${key}=${escapeJsonControlCharacters(formatFieldValue(value))}`)
     .join('');
 }
 
 function formatFieldValue(value: unknown): string {
   if (isError(value)) return JSON.stringify(value.stack ?? value.message);
-  const needsNoQuotes = typeof value === 'string' && /^[^\s"=]+$/.test(value) && shownText(value) === value;
+  const needsNoQuotes = typeof value === 'string' && /^[^\s"=]+$/.test(value) && escapeControlCharacters(value) === value;
   return needsNoQuotes ? value : (JSON.stringify(value) ?? 'undefined');
 }

@@ -1,5 +1,5 @@
 /** The fields of an ACL, and Kafka's ids of ACL operations, resource types, pattern types and permissions. */
-import { compareTexts } from '../basics/compare-texts.ts';
+import { compareStrings } from '../basics/compare-texts.ts';
 import type { Requester } from './requester.ts';
 
 export const AclOperation = {
@@ -90,11 +90,11 @@ export function findEnumName(idsByName: Readonly<Record<string, number>>, id: nu
 export function compareAcls(a: Acl, b: Acl): number {
   return (
     a.resourceType - b.resourceType ||
-    compareTexts(b.resourceName, a.resourceName) ||
+    compareStrings(b.resourceName, a.resourceName) ||
     a.patternType - b.patternType ||
     a.operation - b.operation ||
-    compareTexts(a.principal, b.principal) ||
-    compareTexts(a.host, b.host) ||
+    compareStrings(a.principal, b.principal) ||
+    compareStrings(a.host, b.host) ||
     a.permissionType - b.permissionType
   );
 }

@@ -1,5 +1,5 @@
 /** Ranges of IP addresses in CIDR notation (KIP-1276). Errors have the same text as in Apache Kafka. */
-import { javaAddress } from '../basics/java-address.ts';
+import { formatJavaAddress } from '../basics/java-address.ts';
 
 /** Whether an address is in the range. The address must have Java's spelling. */
 export type AddressRangeMatcher = (address: string) => boolean;
@@ -54,7 +54,7 @@ function parseIpv6Range(text: string): AddressRangeParseResult {
   // Refuse named zones, since their meaning depends on the machine. Numbered zones are allowed.
   const groups = /%.*\D/.test(address) ? undefined : parseIpv6Groups(address);
   if (groups === undefined) {
-    const isIpv4 = parseIpv4Octets(javaAddress(address)) !== undefined;
+    const isIpv4 = parseIpv4Octets(formatJavaAddress(address)) !== undefined;
     return { problem: `Could not parse [${address}]${isIpv4 ? ' - not an IPv6 address' : ''}` };
   }
   return {
@@ -70,7 +70,7 @@ function parseIpv6Range(text: string): AddressRangeParseResult {
 
 /** The eight groups of an IPv6 address; undefined for other text. */
 function parseIpv6Groups(address: string): number[] | undefined {
-  const groups = (javaAddress(address).split('%', 1)[0] as string).split(':');
+  const groups = (formatJavaAddress(address).split('%', 1)[0] as string).split(':');
   return groups.length === IPV6_BITS / GROUP_BITS ? groups.map((group) => Number.parseInt(group, 16)) : undefined;
 }
 

@@ -1,7 +1,7 @@
 /** Says why partitions have no leader after a broker has lost a log directory, and how to elect one. */
-import { hostAndPort } from '../basics/host-and-port.ts';
-import { plural } from '../basics/plural.ts';
-import { firstNames } from '../basics/shortened.ts';
+import { formatHostAndPort } from '../basics/host-and-port.ts';
+import { pluralize } from '../basics/plural.ts';
+import { formatTruncatedList } from '../basics/shortened.ts';
 import { formatPartitionName } from './topic-name.ts';
 
 /** A partition as in a Metadata response. */
@@ -48,7 +48,7 @@ export function diagnoseLostReplicas(
   const stoppedBrokerIds = offlineReplicaIds.filter((id) => !isBrokerRunning(id));
   const partitionNames = partitionIndexes.map((index) => formatPartitionName(topic, index));
   const command =
-    `blumfeld kafka-leader-election --bootstrap-server ${hostAndPort(broker)} --election-type unclean ` +
+    `blumfeld kafka-leader-election --bootstrap-server ${formatHostAndPort(broker)} --election-type unclean ` +
     `--topic ${topic} --partition ${partitionIndexes[0]}`;
   const firstStepPrefix =
     stoppedBrokerIds.length > 0
@@ -65,12 +65,12 @@ export function diagnoseLostReplicas(
   return {
     partitionIndexes,
     reason:
-      `${formatBrokerList('Broker', brokerIdsWithLostDirectory)} ${plural(brokerIdsWithLostDirectory.length, 'has', 'have')} lost the log directory of ` +
+      `${formatBrokerList('Broker', brokerIdsWithLostDirectory)} ${pluralize(brokerIdsWithLostDirectory.length, 'has', 'have')} lost the log directory of ` +
       (brokerIdsWithLostDirectory.length > 1 && partitionNames.length > 1 ? 'one or more of ' : '') +
-      `${firstNames(partitionNames, MAX_LISTED_PARTITIONS)}, and no running replica is known to have all records`,
+      `${formatTruncatedList(partitionNames, MAX_LISTED_PARTITIONS)}, and no running replica is known to have all records`,
     remedy: steps.join('. '),
   };
 }
 
 export const formatBrokerList = (label: string, ids: readonly number[]): string =>
-  `${plural(ids.length, label)} ${ids.join(', ')}`;
+  `${pluralize(ids.length, label)} ${ids.join(', ')}`;

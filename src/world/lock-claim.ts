@@ -5,7 +5,7 @@
  * A claim is one line of JSON. To check whether the owner is alive, another broker adds a line. A running owner responds by
  * changing its claim. This protocol does not compare clocks.
  */
-import { structureOf } from '../basics/json.ts';
+import { tryParseJsonObjectOrArray } from '../basics/json.ts';
 
 /** A process that holds the lock file or tries to acquire it. */
 export interface Claimant {
@@ -36,7 +36,7 @@ export const formatClaim = (claim: Claim): string => `${JSON.stringify(claim)}\n
 /** Parses the claim in the first line; undefined if there is none. Other releases may have written fewer fields. */
 export function parseClaim(text: string): Partial<Claim> | undefined {
   const [line = ''] = text.split('\n');
-  return structureOf(line);
+  return tryParseJsonObjectOrArray(line);
 }
 
 /** Decides whether the owner of a claim is alive. `isRunning` is called only for process ids in the same namespace. */

@@ -1,6 +1,6 @@
 /** HTTP through node:http, which is loaded with the first connection. */
 import { createServer, type Socket } from 'node:net';
-import { messageOf } from '../basics/thrown.ts';
+import { getErrorMessage } from '../basics/thrown.ts';
 import type { HttpHandler } from './http.ts';
 import { listenTogether } from './joint-listening.ts';
 import type { ListeningSocket, TlsListener } from './network.ts';
@@ -65,7 +65,7 @@ export async function listenHttp(
 
 /** Returns a response for the case that the code fails to load. If the connection simply closed, clients would retry forever. */
 function unloaded(error: unknown): string {
-  const text = `This cannot be loaded: ${messageOf(error)}\n`;
+  const text = `This cannot be loaded: ${getErrorMessage(error)}\n`;
   const headers = ['HTTP/1.1 500 Internal Server Error', 'Content-Type: text/plain; charset=utf-8', 'Connection: close'];
   return `${headers.join('\r\n')}\r\n\r\n${text}`;
 }

@@ -4,7 +4,7 @@ import { closeSync, openSync } from 'node:fs';
 import { constants } from 'node:os';
 import crossSpawn from 'cross-spawn';
 import type { Environment } from '../basics/environment.ts';
-import { messageOf } from '../basics/thrown.ts';
+import { getErrorMessage } from '../basics/thrown.ts';
 
 /** A program with its arguments, or a line for the system's shell. */
 type Command = readonly string[] | string;
@@ -42,7 +42,7 @@ function spawnCommand(command: Command, options: SpawnOptions, fail: (code: stri
     // On Windows, `npm` is a batch file, which only cmd.exe can run. Node.js does not quote arguments for it.
     return crossSpawn(command[0] ?? '', command.slice(1), options);
   } catch (error) {
-    fail((error as NodeJS.ErrnoException).code ?? messageOf(error));
+    fail((error as NodeJS.ErrnoException).code ?? getErrorMessage(error));
     return undefined;
   }
 }

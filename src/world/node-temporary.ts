@@ -2,7 +2,7 @@
 import { rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { messageOf } from '../basics/thrown.ts';
+import { getErrorMessage } from '../basics/thrown.ts';
 import type { Files } from './files.ts';
 import { removeUnlessInUse } from './files-in-use.ts';
 
@@ -34,7 +34,7 @@ function removeAll(): void {
     try {
       rmSync(path, { recursive: true, force: true });
     } catch (error) {
-      process.stderr.write(`blumfeld: the temporary directory ${path} stays (${messageOf(error)}); remove it later\n`);
+      process.stderr.write(`blumfeld: the temporary directory ${path} stays (${getErrorMessage(error)}); remove it later\n`);
     }
   }
 }

@@ -10,7 +10,7 @@
  * that yields after each item (`basics/stepwise.ts`). Any state may change at a pause, so work prepares in slices and publishes
  * in one step. A simulation has tiny slices, so that crashes also happen in the middle of work.
  */
-import type { Stepwise } from '../basics/stepwise.ts';
+import type { StepwiseTask } from '../basics/stepwise.ts';
 import type { Clock } from './clock.ts';
 
 export type SliceClock = Pick<Clock, 'monotonic' | 'endOfTurn' | 'sliceItems'>;
@@ -71,19 +71,19 @@ export class Slices implements Pace {
 }
 
 /** Runs the first slice synchronously. Returns a promise only if the work needs more. Other work may run at each `yield`. */
-export function inSlices<T>(work: Stepwise<T>, pace: Pace): T | Promise<T> {
+export function inSlices<T>(work: StepwiseTask<T>, pace: Pace): T | Promise<T> {
   const step = runSlice(work, pace);
   return step.done === true ? step.value : runRest(work, pace);
 }
 
-function runSlice<T>(work: Stepwise<T>, pace: Pace): IteratorResult<undefined, T> {
+function runSlice<T>(work: StepwiseTask<T>, pace: Pace): IteratorResult<undefined, T> {
   for (;;) {
     const step = work.next();
     if (step.done === true || pace.isDue()) return step;
   }
 }
 
-async function runRest<T>(work: Stepwise<T>, pace: Pace): Promise<T> {
+async function runRest<T>(work: StepwiseTask<T>, pace: Pace): Promise<T> {
   for (;;) {
     await pace.rest();
     const step = runSlice(work, pace);

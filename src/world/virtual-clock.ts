@@ -3,7 +3,7 @@
  * order of their creation. While a timer runs, `now` returns its deadline. `endOfTurn` works as with the system clock, since it
  * does not depend on time.
  */
-import { durationMs, shownDuration } from '../basics/duration.ts';
+import { parseDurationMs, formatDuration } from '../basics/duration.ts';
 import type { Clock, GivenClock, Timer } from './clock.ts';
 
 export interface Advanced {
@@ -32,7 +32,7 @@ interface Waiting {
 const MICROTASKS = 40;
 
 const noteOn = (aheadMs: number): string =>
-  `Clients keep their own time: a record that a client stamps now is ${shownDuration(aheadMs)} old for the broker, ` +
+  `Clients keep their own time: a record that a client stamps now is ${formatDuration(aheadMs)} old for the broker, ` +
   'and retention may delete it at once. With message.timestamp.type=LogAppendTime the broker stamps records.';
 
 export class VirtualClock implements GivenClock {
@@ -82,7 +82,7 @@ export class VirtualClock implements GivenClock {
   advance(ms: number, options?: AdvanceOptions): Promise<void>;
   advance(duration: string, options?: AdvanceOptions): Promise<Advanced>;
   async advance(by: number | string, { keepMembers = false }: AdvanceOptions = {}): Promise<unknown> {
-    const advancedMs = durationMs(by);
+    const advancedMs = parseDurationMs(by);
     const keepFor = (ms: number): void => {
       if (keepMembers) for (const keep of this.keepers) keep(ms);
     };
@@ -100,7 +100,7 @@ export class VirtualClock implements GivenClock {
 
   /** Returns what `now` will be after a duration such as '7d'. */
   timeAfter(duration: string): number {
-    return this.now() + durationMs(duration);
+    return this.now() + parseDurationMs(duration);
   }
 
   /** Sets `now` back to the clock's start time. Durations and timers are unaffected. */

@@ -1,5 +1,5 @@
 import { expect } from 'chai';
-import { addressKey, javaAddress, unmappedAddress } from '../../src/basics/java-address.ts';
+import { toAddressKey, formatJavaAddress, unmapIpv4Address } from '../../src/basics/java-address.ts';
 
 /** Spellings with the result of Java's `InetAddress.getByName(spelling).getHostAddress()`. */
 const SAID_BY_JAVA: Record<string, string> = {
@@ -21,20 +21,20 @@ const SAID_BY_JAVA: Record<string, string> = {
 describe("addresses in Java's spelling", () => {
   for (const [text, address] of Object.entries(SAID_BY_JAVA)) {
     it(`${text} is ${address}`, () => {
-      expect(javaAddress(text)).to.equal(address);
-      expect(javaAddress(address), 'said twice').to.equal(address);
+      expect(formatJavaAddress(text)).to.equal(address);
+      expect(formatJavaAddress(address), 'said twice').to.equal(address);
     });
   }
 
   it('have one key for all spellings, without the zone', () => {
-    expect(addressKey('fe80::1%eth0')).to.equal(addressKey('[FE80:0::0:1]'));
-    expect(addressKey('::ffff:10.0.0.1')).to.equal('10.0.0.1');
-    expect(addressKey('fe80::1')).not.to.equal(addressKey('fe80::2'));
+    expect(toAddressKey('fe80::1%eth0')).to.equal(toAddressKey('[FE80:0::0:1]'));
+    expect(toAddressKey('::ffff:10.0.0.1')).to.equal('10.0.0.1');
+    expect(toAddressKey('fe80::1')).not.to.equal(toAddressKey('fe80::2'));
   });
 
   it('are converted to IPv4 only if they are IPv4-mapped IPv6 addresses', () => {
-    for (const text of ['::1', 'fe80::1%eth0', 'localhost', '10.0.0.1', '']) expect(unmappedAddress(text)).to.equal(text);
-    expect(unmappedAddress('::FFFF:10.0.0.1')).to.equal('10.0.0.1');
+    for (const text of ['::1', 'fe80::1%eth0', 'localhost', '10.0.0.1', '']) expect(unmapIpv4Address(text)).to.equal(text);
+    expect(unmapIpv4Address('::FFFF:10.0.0.1')).to.equal('10.0.0.1');
   });
 
   it('remain unchanged if they are invalid', () => {
@@ -53,6 +53,6 @@ describe("addresses in Java's spelling", () => {
       '::1.2.3.256',
     ];
     none.push('::1.2.3.4:5', 'g::1', 'host:9092', '[::1]:9092', '%eth0', 'a%b');
-    for (const text of none) expect(javaAddress(text), text).to.equal(text);
+    for (const text of none) expect(formatJavaAddress(text), text).to.equal(text);
   });
 });

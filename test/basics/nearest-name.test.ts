@@ -1,5 +1,5 @@
 import { expect } from 'chai';
-import { nearestName } from '../../src/basics/nearest-name.ts';
+import { findClosestName } from '../../src/basics/nearest-name.ts';
 
 describe('the nearest name', () => {
   const known = ['log.dirs', 'log.retention.bytes', 'num.partitions', 'port', 'like-production'];
@@ -15,6 +15,6 @@ describe('the nearest name', () => {
   };
   for (const [name, nearest] of Object.entries(meant))
     it(`to '${name}' is ${nearest ?? 'none'}`, () => {
-      expect(nearestName(name, known)).to.equal(nearest);
+      expect(findClosestName(name, known)).to.equal(nearest);
     });
 });

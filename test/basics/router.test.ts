@@ -1,5 +1,5 @@
 import { expect } from 'chai';
-import { decodedPart, routerOf } from '../../src/basics/router.ts';
+import { decodePathSegment, createRouter } from '../../src/basics/router.ts';
 
 describe('a router', () => {
   const routes = [
@@ -7,10 +7,10 @@ describe('a router', () => {
     { method: 'GET', path: 'topics/{topic}' },
     { method: 'DELETE', path: 'topics/{topic}' },
   ];
-  const router = routerOf(routes, {
-    templateOf: ({ path }) => path.split('/'),
-    parameterOf: (part) => (part === '' ? undefined : decodedPart(part, (message) => new Error(message))),
-    errorOf: (allowed) => new Error(`allowed: [${allowed.join()}]`),
+  const router = createRouter(routes, {
+    getPathTemplate: ({ path }) => path.split('/'),
+    parseParameter: (part) => (part === '' ? undefined : decodePathSegment(part, (message) => new Error(message))),
+    createError: (allowed) => new Error(`allowed: [${allowed.join()}]`),
   });
   const find = (method: string, path: string) => router(method, path.split('/'));
 

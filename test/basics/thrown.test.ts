@@ -1,6 +1,6 @@
 import { runInNewContext } from 'node:vm';
 import { expect } from 'chai';
-import { asError, isError, messageOf } from '../../src/basics/thrown.ts';
+import { asError, isError, getErrorMessage } from '../../src/basics/thrown.ts';
 
 describe('thrown values', () => {
   it('are recognized as errors even if they come from another realm', () => {
@@ -8,10 +8,10 @@ describe('thrown values', () => {
     expect(foreign).not.to.be.instanceOf(Error);
     expect(isError(foreign)).to.equal(true);
     expect(asError(foreign)).to.equal(foreign);
-    expect(messageOf(foreign)).to.equal('of another realm');
+    expect(getErrorMessage(foreign)).to.equal('of another realm');
     for (const other of ['text', undefined, null, 7, {}, { message: 'a fact' }]) {
       expect(isError(other)).to.equal(false);
-      expect(messageOf(other)).to.equal(String(other));
+      expect(getErrorMessage(other)).to.equal(String(other));
       expect(asError(other).message).to.equal(String(other));
     }
   });

@@ -1,6 +1,6 @@
 /** Dates and durations of the commands, on a machine with a time zone other than UTC. */
 import { expect } from 'chai';
-import { isoDurationMs } from '../../src/basics/duration.ts';
+import { parseIsoDurationMs } from '../../src/basics/duration.ts';
 import { positionOf } from '../../src/cli/client/start-position.ts';
 import { dateTimeMs } from '../../src/cli/client/java-time.ts';
 
@@ -87,7 +87,7 @@ describe('dates and durations', () => {
       ['-PT-5M', 300000],
       ['P-1DT1H', -23 * HOUR],
     ] as const)
-      expect(isoDurationMs(text), text).to.equal(ms);
+      expect(parseIsoDurationMs(text), text).to.equal(ms);
   });
 
   it("are rejected by the Kafka tools if Apache Kafka's tools reject them", () => {
@@ -100,6 +100,6 @@ describe('dates and durations', () => {
     ])
       expect(() => dateTimeMs(text), text).to.throw(/^java\.text\.ParseException: /);
     for (const text of ['P', 'PT', 'P1W', 'P1M', '1h', 'PT.5S', 'P1DT', 'PT1H30', 'PT1.1234567891S', ''])
-      expect(() => isoDurationMs(text), text).to.throw('Text cannot be parsed to a Duration');
+      expect(() => parseIsoDurationMs(text), text).to.throw('Text cannot be parsed to a Duration');
   });
 });

@@ -1,5 +1,5 @@
 import { expect } from 'chai';
-import { base64Of } from '../../src/basics/browser-base64.ts';
+import { bytesToBase64 } from '../../src/basics/browser-base64.ts';
 import { detectFormat, hexDump } from '../../src/console/messages/format.ts';
 
 const formatOf = (bytes: string | readonly number[]): string =>
@@ -19,20 +19,20 @@ describe('the bytes of a message', () => {
   });
 
   it('have the format `schema` if they begin with a schema id', () => {
-    const { format, schema } = detectFormat(base64Of(Uint8Array.of(0, 0, 0, 1, 2, 3)));
+    const { format, schema } = detectFormat(bytesToBase64(Uint8Array.of(0, 0, 0, 1, 2, 3)));
     expect({ format, schema }).to.deep.equal({ format: 'schema', schema: { id: 258, data: Uint8Array.of(3) } });
     expect(formatOf([0, 0, 0, 0, 0, 0, 0, 42])).to.equal('binary');
   });
 
   it('can have a schema with a large id, although other binary data begins like this', () => {
-    const { format, schema } = detectFormat(base64Of(Uint8Array.of(0, 0x7f, 0xff, 0xff, 0xff, 3)));
+    const { format, schema } = detectFormat(bytesToBase64(Uint8Array.of(0, 0x7f, 0xff, 0xff, 0xff, 3)));
     expect({ format, id: schema?.id }).to.deep.equal({ format: 'binary', id: 2 ** 31 - 1 });
   });
 
   it('can have a schema that a header names by its id or GUID', () => {
     const guid = [0x6b, 0xa7, 0xb8, 0x10, 0x9d, 0xad, 0x11, 0xd1, 0x80, 0xb4, 0, 0xc0, 0x4f, 0xd4, 0x30, 0xc8];
     const schemaOf = (header: readonly number[]) =>
-      detectFormat(base64Of(Uint8Array.of(0x61)), base64Of(Uint8Array.from(header))).schema;
+      detectFormat(bytesToBase64(Uint8Array.of(0x61)), bytesToBase64(Uint8Array.from(header))).schema;
     expect(schemaOf([1, ...guid])).to.deep.equal({ id: '6ba7b810-9dad-11d1-80b4-00c04fd430c8', data: Uint8Array.of(0x61) });
     // Protobuf's message indexes follow the GUID.
     expect(schemaOf([1, ...guid, 0])?.data).to.deep.equal(Uint8Array.of(0, 0x61));
@@ -45,7 +45,7 @@ describe('the bytes of a message', () => {
 
   it('are decoded from base64 without changes, even if they are long', () => {
     const bytes = Uint8Array.from({ length: 100_000 }, (_, index) => index % 251);
-    expect(Buffer.from(detectFormat(base64Of(bytes)).bytes).equals(bytes)).to.equal(true);
+    expect(Buffer.from(detectFormat(bytesToBase64(bytes)).bytes).equals(bytes)).to.equal(true);
   });
 
   it('can be shown as a hex dump', () => {

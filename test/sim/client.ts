@@ -1,5 +1,5 @@
 /** A simulated client with its own random generator. It finds the leader or coordinator for each request, and reconnects. */
-import { groupedBy } from '../../src/basics/grouped-by.ts';
+import { groupBy } from '../../src/basics/grouped-by.ts';
 import type { PartitionImage } from '../../src/machine/metadata/topic-image.ts';
 import type { ApiName, ApiTypes } from '../../src/wire/generated/apis.ts';
 import { ErrorCode } from '../../src/wire/generated/errors.ts';
@@ -173,7 +173,7 @@ export class Client {
   async groupedByBroker<T>(all: readonly T[], roleOf: (one: T) => Role): Promise<readonly (readonly T[])[]> {
     const nodes = new Map<T, SimulatedNode>();
     for (const one of all) nodes.set(one, (await this.leaderOf(roleOf(one))).node);
-    return [...groupedBy(all, (one) => nodes.get(one)).values()];
+    return [...groupBy(all, (one) => nodes.get(one)).values()];
   }
 
   /** Called when another broker may have become the leader or coordinator. */

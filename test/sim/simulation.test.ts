@@ -4,7 +4,7 @@
  */
 import { execFileSync } from 'node:child_process';
 import { expect } from 'chai';
-import { messageOf } from '../../src/basics/thrown.ts';
+import { getErrorMessage } from '../../src/basics/thrown.ts';
 import { someOf, THOROUGH } from '../support/property.ts';
 import { CLIENT_FAULTS, CLUSTER_FAULTS, NODE_FAULTS } from './faults.ts';
 import { WITH_BROKERS } from './layouts.ts';
@@ -42,7 +42,7 @@ describe('a simulated world', function () {
   };
   const runAlone = async (seed: number, fault: string): Promise<void> => {
     const { events } = await simulate(seed, fault).catch((error: unknown) => {
-      throw new Error(`FAULT='${fault}' ${messageOf(error)}`, { cause: error });
+      throw new Error(`FAULT='${fault}' ${getErrorMessage(error)}`, { cause: error });
     });
     for (const event of events.keys()) reached.add(event);
   };

@@ -3,7 +3,7 @@ import { CLIENT_FLAGS } from '../../src/cli/client/command.ts';
 import type { Command } from '../../src/cli/command.ts';
 import type { Flag } from '../../src/cli/flags.ts';
 import { flagDefault, flagSentence, flagUsage, listedFlags } from '../../src/cli/help.ts';
-import { groupedBy } from '../../src/basics/grouped-by.ts';
+import { groupBy } from '../../src/basics/grouped-by.ts';
 import { withPart } from './generated-part.ts';
 
 type Commands = ReadonlyMap<string, Command>;
@@ -25,7 +25,7 @@ export function withCommandFlags(document: string, commands: Commands): string {
   const described = new Map<Flag, string>(Object.values(CLIENT_FLAGS).map((flag) => [flag, common]));
   let text = withPart(document, 'common flags', table(listedFlags(CLIENT_FLAGS).map(rowOf)));
   for (const [name, command] of commands) {
-    const places = groupedBy(listedFlags(command.flags), ([, flag]) => described.get(flag) ?? '');
+    const places = groupBy(listedFlags(command.flags), ([, flag]) => described.get(flag) ?? '');
     const own = places.get('') ?? [];
     const shared = [...places]
       .filter(([place]) => place !== '')

@@ -1,6 +1,6 @@
 import { expect } from 'chai';
 import type { Timer } from '../../src/world/clock.ts';
-import { durationMs, shownDuration } from '../../src/basics/duration.ts';
+import { parseDurationMs, formatDuration } from '../../src/basics/duration.ts';
 import { MachineTime } from '../../src/world/machine-time.ts';
 import { NodeClock } from '../../src/world/node-clock.ts';
 
@@ -89,17 +89,17 @@ describe('Durations', () => {
       '250ms': 250,
       '1000': 1000,
     };
-    for (const [text, ms] of Object.entries(texts)) expect(durationMs(text), text).to.equal(ms);
-    expect(durationMs(12)).to.equal(12);
+    for (const [text, ms] of Object.entries(texts)) expect(parseDurationMs(text), text).to.equal(ms);
+    expect(parseDurationMs(12)).to.equal(12);
   });
 
   it('are refused in other formats, with an error that lists the accepted formats', () => {
     for (const wrong of ['', 'a week', '7 days', '-1s', '1h30', Number.NaN, -1, Number.POSITIVE_INFINITY])
-      expect(() => durationMs(wrong), String(wrong)).to.throw(RangeError, "such as '7d', '90s' or '1h30m', not ");
+      expect(() => parseDurationMs(wrong), String(wrong)).to.throw(RangeError, "such as '7d', '90s' or '1h30m', not ");
   });
 
   it('are shown in their two largest units', () => {
-    expect([0, 250, 61_000, 7 * DAY_MS, 7 * DAY_MS + 3_600_001].map(shownDuration)).to.deep.equal([
+    expect([0, 250, 61_000, 7 * DAY_MS, 7 * DAY_MS + 3_600_001].map(formatDuration)).to.deep.equal([
       '0ms',
       '250ms',
       '1m 1s',

@@ -1,5 +1,5 @@
 import { expect } from 'chai';
-import { forEach } from '../../src/basics/stepwise.ts';
+import { forEachStepwise } from '../../src/basics/stepwise.ts';
 import { inSlices, Slices } from '../../src/world/slices.ts';
 
 /** A clock whose time and turns only the test moves. */
@@ -36,14 +36,14 @@ describe('work in slices', () => {
   it('does a few items without a promise and without reading the clock', () => {
     const clock = new HandClock();
     const seen: number[] = [];
-    const work = forEach(numbers(15), (item) => seen.push(item));
+    const work = forEachStepwise(numbers(15), (item) => seen.push(item));
     expect(inSlices(work, new Slices(clock))).to.equal(undefined);
     expect([seen, clock.reads]).to.deep.equal([numbers(15), 0]);
   });
 
   it('gives way after a few milliseconds', async () => {
     const clock = new HandClock();
-    const work = forEach(numbers(9), () => clock.ms++);
+    const work = forEachStepwise(numbers(9), () => clock.ms++);
     const done = inSlices(work, new Slices(clock, { areItemsLarge: true }));
     expect(await clock.growthOf(() => clock.ms)).to.deep.equal([3, 3, 3, 0]);
     await done;
@@ -52,7 +52,7 @@ describe('work in slices', () => {
   it('gives way on a clock that stands still', async () => {
     const clock = new HandClock();
     let count = 0;
-    const work = forEach(numbers(4500), () => count++);
+    const work = forEachStepwise(numbers(4500), () => count++);
     const done = inSlices(work, new Slices(clock));
     expect(await clock.growthOf(() => count)).to.deep.equal([2000, 2000, 500]);
     await done;
@@ -61,7 +61,7 @@ describe('work in slices', () => {
   it('continues one piece of work in each turn, in the order of arrival', async () => {
     const clock = Object.assign(new HandClock(), { sliceItems: 2 });
     let trace = '';
-    const works = ['a', 'b', 'c'].map((name) => forEach(numbers(5), () => (trace += name)));
+    const works = ['a', 'b', 'c'].map((name) => forEachStepwise(numbers(5), () => (trace += name)));
     const done = works.map(async (work) => inSlices(work, new Slices(clock)));
     expect(await clock.growthOf(() => trace.length)).to.deep.equal([6, 2, 2, 2, 1, 1, 1]);
     expect(trace).to.equal('aabbccaabbccabc');
@@ -70,7 +70,7 @@ describe('work in slices', () => {
 
   it('rejects if the work throws in a later slice', async () => {
     const clock = Object.assign(new HandClock(), { sliceItems: 2 });
-    const work = forEach(numbers(5), (item) => expect(item).to.be.below(3));
+    const work = forEachStepwise(numbers(5), (item) => expect(item).to.be.below(3));
     const failure = Promise.resolve(inSlices(work, new Slices(clock))).catch((error: Error) => error.message);
     await clock.growthOf(() => 0);
     expect(await failure).to.equal('expected 3 to be below 3');

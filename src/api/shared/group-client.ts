@@ -1,5 +1,5 @@
 /** What the group coordinator knows about the clients of group members. */
-import { javaAddress } from '../../basics/java-address.ts';
+import { formatJavaAddress } from '../../basics/java-address.ts';
 import type { RequestContext } from '../context.ts';
 
 export function toGroupClientInfo(context: RequestContext): {
@@ -8,5 +8,5 @@ export function toGroupClientInfo(context: RequestContext): {
   readonly host: string;
 } {
   const { apiVersion, clientId, requester } = context;
-  return { apiVersion, clientId: clientId ?? '', host: javaAddress(requester.host) };
+  return { apiVersion, clientId: clientId ?? '', host: formatJavaAddress(requester.host) };
 }

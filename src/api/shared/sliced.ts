@@ -4,7 +4,7 @@
  * Decoding a request and encoding a response are one step each. So are the existing topics of a Metadata response, which have to
  * show one state of the cluster, and an OffsetCommit, which is one atomic batch.
  */
-import type { Stepwise } from '../../basics/stepwise.ts';
+import type { StepwiseTask } from '../../basics/stepwise.ts';
 import type { ApiName } from '../../wire/generated/apis.ts';
 import { inSlices, Slices } from '../../world/slices.ts';
 import type { RequestContext, Handler, Reply, Request } from '../context.ts';
@@ -12,7 +12,7 @@ import type { RequestContext, Handler, Reply, Request } from '../context.ts';
 /** Any state may change at a `yield`, so `generateSteps` looks up each partition in the step that answers for it. */
 export const createTimeSlicedHandler =
   <N extends ApiName>(
-    generateSteps: (request: Request<N>, context: RequestContext) => Stepwise<Reply<N> | Promise<Reply<N>>>,
+    generateSteps: (request: Request<N>, context: RequestContext) => StepwiseTask<Reply<N> | Promise<Reply<N>>>,
   ): Handler<N> =>
   (request, context) => {
     const wrappedReply = inSlices(wrapResultInArray(generateSteps(request, context)), new Slices(context.clock));
@@ -23,6 +23,6 @@ export const createTimeSlicedHandler =
   };
 
 /** The slices end before a reply that still waits, for example for followers. */
-function* wrapResultInArray<T>(work: Stepwise<T>): Stepwise<readonly [T]> {
+function* wrapResultInArray<T>(work: StepwiseTask<T>): StepwiseTask<readonly [T]> {
   return [yield* work];
 }

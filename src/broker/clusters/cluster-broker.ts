@@ -1,7 +1,7 @@
 /** One node of a cluster in this process. Each start gets a new `World`, from which `kill` disconnects the node. */
 import type { BrokerServices } from '../../api/context.ts';
 import { sleep } from '../../basics/sleep.ts';
-import { messageOf } from '../../basics/thrown.ts';
+import { getErrorMessage } from '../../basics/thrown.ts';
 import { Faults } from '../../lab/faults.ts';
 import type { Laboratory } from '../../lab/laboratory.ts';
 import type { RecordedRequest } from '../../lab/requests/recorded-request.ts';
@@ -160,7 +160,7 @@ export class ClusterBroker {
     let isAwaited = true;
     started.catch((error: unknown) => {
       if (isAwaited || life.world.isKilled) return;
-      process.emitWarning(`controller ${this.id} did not start: ${messageOf(error)}`, 'BlumfeldWarning');
+      process.emitWarning(`controller ${this.id} did not start: ${getErrorMessage(error)}`, 'BlumfeldWarning');
     });
     const machine = new NodeClock();
     while (life.isStarting && (!life.world.isListening || majorityRuns())) await sleep(machine, POLL_INTERVAL_MS);

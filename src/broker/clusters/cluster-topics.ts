@@ -3,7 +3,7 @@ import { within } from '../../world/pause.ts';
 import { sleep } from '../../basics/sleep.ts';
 import type { Controller, Metadata } from '../../host/metadata/controller.ts';
 import { ErrorCode } from '../../wire/generated/errors.ts';
-import { messageOf } from '../../basics/thrown.ts';
+import { getErrorMessage } from '../../basics/thrown.ts';
 import type { Clock } from '../../world/clock.ts';
 import type { TopicToCreate } from '../settings/environment.ts';
 import type { Logger } from '../../server/logger.ts';
@@ -30,7 +30,7 @@ export async function createClusterTopics(options: TopicCreationOptions, topics:
   if ((await within<unknown>(clock, TIMEOUT_MS, created, 'late')) !== 'late') return;
   const names = topics.map(({ name }) => name).join(', ');
   log.warn(`too few brokers have joined for the replicas of some of these topics, which will be created later: ${names}`);
-  created.catch((error: unknown) => log.error(messageOf(error)));
+  created.catch((error: unknown) => log.error(getErrorMessage(error)));
 }
 
 async function createWithEnoughBrokers(

@@ -4,7 +4,7 @@ import { CONTROLLER_HANDLERS, withDelayedAdministration } from '../../api/contro
 import type { Endpoint, BrokerServices } from '../../api/context.ts';
 import { buildErrorResponse } from '../../api/refusals/table.ts';
 import { listAdvertisedApis } from '../../api/table.ts';
-import { unmappedAddress } from '../../basics/java-address.ts';
+import { unmapIpv4Address } from '../../basics/java-address.ts';
 import type { MetadataLog } from '../../host/metadata/metadata-log.ts';
 import { createQuorumService } from '../../host/quorum/quorum-answers.ts';
 import type { ListenerEndpoint } from '../../machine/metadata/broker-image.ts';
@@ -156,7 +156,7 @@ export class ControllerListener {
         return found === undefined ? [] : [{ nodeId: id, host: found.host, port: found.port, rack: null }];
       });
     // If the only voter advertises no host, each broker gets the address to which it connected.
-    return ({ localHost }) => [{ nodeId, host: named || unmappedAddress(localHost), port, rack: null }, ...others()];
+    return ({ localHost }) => [{ nodeId, host: named || unmapIpv4Address(localHost), port, rack: null }, ...others()];
   }
 }
 

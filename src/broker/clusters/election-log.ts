@@ -2,8 +2,8 @@
  * Warns of unclean elections, and of partitions that wait for one. The active controller logs both, and so does the broker that
  * is concerned, because the controller may be Apache Kafka's.
  */
-import { groupedBy } from '../../basics/grouped-by.ts';
-import { firstNames } from '../../basics/shortened.ts';
+import { groupBy } from '../../basics/grouped-by.ts';
+import { formatTruncatedList } from '../../basics/shortened.ts';
 import type { Metadata } from '../../host/metadata/controller.ts';
 import type { MetadataImage } from '../../machine/metadata/image.ts';
 import {
@@ -46,9 +46,9 @@ function emptyStarts(image: MetadataImage, changes: readonly MetadataChange[], i
     if (brokerId === undefined || others.length > 0 || !isReported(brokerId)) return [];
     return hasOnlineDirectory(image, partition, brokerId) ? [{ topic: topic.name, index: partition.index }] : [];
   });
-  return [...groupedBy(started, ({ topic }) => topic).values()].map((some) => {
+  return [...groupBy(started, ({ topic }) => topic).values()].map((some) => {
     const names = some.map(({ topic, index }) => formatPartitionName(topic, index));
-    return `no replica has kept the log directory of ${firstNames(names, MAX_LISTED_PARTITIONS)}: each starts empty, unless its leader has a copy of the log`;
+    return `no replica has kept the log directory of ${formatTruncatedList(names, MAX_LISTED_PARTITIONS)}: each starts empty, unless its leader has a copy of the log`;
   });
 }
 
@@ -69,7 +69,7 @@ function uncleanElections(changes: readonly MetadataChange[], isReported: IsRepo
       },
     ];
   });
-  return [...groupedBy(elected, ({ leader, topic, wasLast }) => `${leader} ${topic} ${wasLast}`).values()].map((some) => {
+  return [...groupBy(elected, ({ leader, topic, wasLast }) => `${leader} ${topic} ${wasLast}`).values()].map((some) => {
     const effect = some[0]?.wasLast
       ? 'it was the last leader, so records are lost only if its own disk has lost them'
       : 'it was not in sync, and the other replicas drop the records that it lacks';

@@ -8,7 +8,7 @@
 import type { BrokerServices } from '../../api/context.ts';
 import { buildErrorResponse } from '../../api/refusals/table.ts';
 import { waitForMetadataCatchUp } from '../../api/shared/caught-up.ts';
-import { addressKey } from '../../basics/java-address.ts';
+import { toAddressKey } from '../../basics/java-address.ts';
 import type { BrokerConfigs } from '../../config/reader.ts';
 import { ControllerUnavailable, type ForwardedCaller, type InternalCaller } from '../../host/metadata/controller.ts';
 import { AclOperation, CLUSTER_RESOURCE_NAME, ResourceType } from '../../wire/acl.ts';
@@ -229,7 +229,7 @@ function principalOf(bytes: Buffer): Requester['principal'] {
 
 /** Converts an address to the format of Java's InetAddress: 4 or 16 bytes. */
 function addressBytes(host: string): Buffer {
-  const address = addressKey(host);
+  const address = toAddressKey(host);
   if (!address.includes(':')) return Buffer.from(address.split('.').map(Number));
   const bytes = Buffer.alloc(16);
   for (const [i, group] of address.split(':').entries()) bytes.writeUInt16BE(Number.parseInt(group, 16), 2 * i);

@@ -1,5 +1,5 @@
 /** Makes a broker a member of its cluster, unless its node is the only voter: registration, heartbeats and replication. */
-import { unmappedAddress } from '../../basics/java-address.ts';
+import { unmapIpv4Address } from '../../basics/java-address.ts';
 import { BrokerLifecycle } from '../../host/metadata/broker-lifecycle.ts';
 import { ControllerChannel } from '../../host/metadata/controller-channel.ts';
 import type { MetadataLog } from '../../host/metadata/metadata-log.ts';
@@ -13,7 +13,7 @@ import { buildRegistrationEndpoints } from '../../server/endpoints.ts';
 import { isLoopback, isWildcard, type Listener, type ListenerConfigs } from '../../server/listener-config.ts';
 import type { PeerSecurity } from '../security/peer-security.ts';
 import { controllerAddresses, isMember, namesSeveralControllers } from '../roles.ts';
-import { hostAndPort } from '../../basics/host-and-port.ts';
+import { formatHostAndPort } from '../../basics/host-and-port.ts';
 import { DESCRIBE_CONTROLLERS } from './cluster-id.ts';
 import { configuredVoters, electionMsOf, lostMajority, remindWhile, silentAmong, withOtherVoters } from './other-voters.ts';
 import { controllerConnectionOptions } from './peers.ts';
@@ -60,7 +60,7 @@ export function lifecycleOf(
 export async function clusterIdFor(options: StorageOptions): Promise<string> {
   const { settings } = options;
   const reminder = (): string =>
-    `this controller has no data and is no voter, so it waits for the cluster id from ${controllerAddresses(settings).map(hostAndPort).join()}: ` +
+    `this controller has no data and is no voter, so it waits for the cluster id from ${controllerAddresses(settings).map(formatHostAndPort).join()}: ` +
     'start the voters, or list this node in controller.quorum.voters, or format a new cluster with --initial-controllers';
   const describing = isMember(settings) ? describedToMember(options) : remindWhile(options, describedCluster(options), reminder);
   const { errorCode, clusterId } = (await describing).answer;
@@ -80,7 +80,7 @@ export async function localHostOfMember(options: StorageOptions): Promise<string
 export async function localHostOfVoter(channel: ControllerChannel): Promise<string> {
   for (;;) {
     const localHost = await channel.requestFromLeader((peer) => peer.versions().then(() => peer.localHost ?? ''));
-    if (localHost !== undefined || channel.isStopped) return unmappedAddress(localHost ?? '');
+    if (localHost !== undefined || channel.isStopped) return unmapIpv4Address(localHost ?? '');
   }
 }
 
@@ -111,7 +111,7 @@ async function describedCluster(options: StorageOptions): Promise<Described> {
     while (world.clock.monotonic() < deadline) {
       const described = await channel.requestFromLeader(async (peer) => {
         const answer = await peer.request('describeCluster', DESCRIBE_CONTROLLERS);
-        return { answer, localHost: unmappedAddress(peer.localHost ?? '') };
+        return { answer, localHost: unmapIpv4Address(peer.localHost ?? '') };
       });
       // An Apache Kafka controller returns this error until it has read the cluster's metadata.version.
       if (described?.answer.errorCode !== ErrorCode.UNSUPPORTED_VERSION) {
@@ -127,7 +127,7 @@ async function describedCluster(options: StorageOptions): Promise<Described> {
   if (early !== undefined) return early;
   const why = refusal ?? 'start it, or correct controller.quorum.bootstrap.servers';
   throw new Error(
-    `no controller has answered at ${controllerAddresses(settings).map(hostAndPort).join()} for ${timeoutMs} ms: ${why}`,
+    `no controller has answered at ${controllerAddresses(settings).map(formatHostAndPort).join()} for ${timeoutMs} ms: ${why}`,
   );
 }
 

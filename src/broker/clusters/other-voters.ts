@@ -1,5 +1,5 @@
 /** Finds out which voters of the quorum run, while this node starts, stops, or has no leader. */
-import { hostAndPort } from '../../basics/host-and-port.ts';
+import { formatHostAndPort } from '../../basics/host-and-port.ts';
 import { Peer } from '../../client/connections/peer.ts';
 import type { MetadataLog } from '../../host/metadata/metadata-log.ts';
 import type { ListedVoter } from '../../host/quorum/quorum-service.ts';
@@ -23,7 +23,7 @@ const CHECK_MS = 100;
 export const isMajority = (count: number, voters: readonly unknown[]): boolean => 2 * count > voters.length;
 
 export const shownVoters = (voters: readonly ListedVoter[]): string =>
-  voters.map((voter) => `${voter.id < 0 ? '' : `${voter.id}@`}${hostAndPort(voter)}`).join(', ');
+  voters.map((voter) => `${voter.id < 0 ? '' : `${voter.id}@`}${formatHostAndPort(voter)}`).join(', ');
 
 /** The voters first wait for their silent leader, and then for up to twice the election timeout. */
 export const electionMsOf = (settings: StorageOptions['settings']): number =>

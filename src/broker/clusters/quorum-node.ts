@@ -90,8 +90,8 @@ export async function openQuorumNode(
 /** The controller judges a broker by its offset alone. Partitions are opened only after a fetch has compared the histories. */
 async function joinAsBroker(broker: BrokerLifecycle, { quorum }: MetadataLog): Promise<void> {
   const { conditions } = quorum;
-  await Promise.race([broker.join(), conditions.until(() => quorum.isStopped)]);
-  await conditions.until(() => quorum.isStopped || quorum.firstKnownHighWatermark !== undefined);
+  await Promise.race([broker.join(), conditions.waitUntil(() => quorum.isStopped)]);
+  await conditions.waitUntil(() => quorum.isStopped || quorum.firstKnownHighWatermark !== undefined);
   if (quorum.failure !== undefined) throw quorum.failure;
 }
 

@@ -5,7 +5,7 @@
  * (`client/controller-outage.ts`).
  */
 import { dirname } from 'node:path';
-import { hostAndPort } from '../../basics/host-and-port.ts';
+import { formatHostAndPort } from '../../basics/host-and-port.ts';
 import type { MetadataLog } from '../../host/metadata/metadata-log.ts';
 import type { ListedVoter } from '../../host/quorum/quorum-service.ts';
 import { isVoter } from '../../machine/quorum/quorum.ts';
@@ -53,10 +53,10 @@ export function watchQuorum(options: StorageOptions, metadata: MetadataLog): () 
 
   const followOutage = async (): Promise<void> => {
     const sinceMs = clock.monotonic();
-    const over = conditions.until(isFine);
+    const over = conditions.waitUntil(isFine);
     const voters = knownVoters(options, metadata);
     let said: string | undefined;
-    if (await conditions.until(isFine, CHECK_MS)) return;
+    if (await conditions.waitUntil(isFine, CHECK_MS)) return;
     await withOtherVoters(options, voters, async (others) => {
       do {
         const why = await Promise.race([over, describeOutage(voters, others, sinceMs)]);
@@ -64,7 +64,7 @@ export function watchQuorum(options: StorageOptions, metadata: MetadataLog): () 
         outage = why ? `${NO_ACTIVE_CONTROLLER_MESSAGE}: ${why}` : undefined;
         options.onWaiting?.(outage);
         if (outage !== undefined && outage !== said) log.warn((said = outage));
-      } while (!(await Promise.race([over, conditions.until(isFine, CHECK_MS)])));
+      } while (!(await Promise.race([over, conditions.waitUntil(isFine, CHECK_MS)])));
     });
     outage = undefined;
     options.onWaiting?.(undefined);
@@ -74,7 +74,7 @@ export function watchQuorum(options: StorageOptions, metadata: MetadataLog): () 
 
   const watch = async (): Promise<void> => {
     while (!quorum.isStopped) {
-      await conditions.until(() => quorum.isStopped || !isFine());
+      await conditions.waitUntil(() => quorum.isStopped || !isFine());
       await followOutage();
     }
   };
@@ -95,7 +95,7 @@ function knownVoters({ settings }: StorageOptions, metadata: MetadataLog): reado
   const servers = configuredVoters(settings);
   // This node may reach the controllers only at the bootstrap addresses, so these are preferred if they are as many.
   if (ids.length > 0 && ids.length === registered.length && ids.length !== servers.length) return registered;
-  return servers.map((server) => registered.find((one) => hostAndPort(one) === hostAndPort(server)) ?? server);
+  return servers.map((server) => registered.find((one) => formatHostAndPort(one) === formatHostAndPort(server)) ?? server);
 }
 
 /** Call this when the node has the committed metadata, since earlier records may name other voters. */
@@ -109,10 +109,10 @@ async function watchVote({ settings, loggers }: StorageOptions, metadata: Metada
   const lacksVote = (): boolean => quorum.kraftVersion > 0 && !isVoter(quorum.state) && (!isListed || entry() !== undefined);
   const hasVote = (): boolean => quorum.isStopped || !lacksVote();
   for (;;) {
-    await quorum.conditions.until(() => quorum.isStopped || lacksVote());
+    await quorum.conditions.waitUntil(() => quorum.isStopped || lacksVote());
     while (!hasVote()) {
       log.warn(withoutVote(metadata, entry()?.voterDirectoryId));
-      await quorum.conditions.until(hasVote, VOTE_REMINDER_MS);
+      await quorum.conditions.waitUntil(hasVote, VOTE_REMINDER_MS);
     }
     if (quorum.isStopped) return;
     log.warn('this controller has a vote now');

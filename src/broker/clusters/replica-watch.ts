@@ -2,8 +2,8 @@
  * Logs when partitions lose or regain their leader or in-sync replicas. One delayed message covers all partitions. Also warns of
  * internal topics with one replica.
  */
-import { counted, plural } from '../../basics/plural.ts';
-import { firstNames } from '../../basics/shortened.ts';
+import { formatCountWithNoun, pluralize } from '../../basics/plural.ts';
+import { formatTruncatedList } from '../../basics/shortened.ts';
 import type { Metadata } from '../../host/metadata/controller.ts';
 import { resolveTopicLogConfig } from '../../host/metadata/topic-log-config.ts';
 import { isBrokerActive } from '../../machine/metadata/broker-image.ts';
@@ -127,7 +127,7 @@ export const waitingForController = (missing: ReadonlyMap<string, readonly numbe
 function described(partitions: ReadonlyMap<string, readonly number[]>): string {
   const names = [...partitions.keys()];
   const brokers = [...new Set([...partitions.values()].flat())].sort((a, b) => a - b);
-  const missing = brokers.length === 0 ? '' : `; missing: ${plural(brokers.length, 'broker')} ${brokers.join(', ')}`;
-  const count = counted(names.length, 'partition');
-  return `${count} (${firstNames(names, NAMED)}${missing})`;
+  const missing = brokers.length === 0 ? '' : `; missing: ${pluralize(brokers.length, 'broker')} ${brokers.join(', ')}`;
+  const count = formatCountWithNoun(names.length, 'partition');
+  return `${count} (${formatTruncatedList(names, NAMED)}${missing})`;
 }

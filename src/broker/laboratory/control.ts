@@ -2,7 +2,7 @@
 import type { Actor } from '../../control/acting.ts';
 import type { Laboratory } from '../../lab/laboratory.ts';
 import { SecurityProtocol } from '../../wire/security-protocol.ts';
-import { messageOf } from '../../basics/thrown.ts';
+import { getErrorMessage } from '../../basics/thrown.ts';
 import type { HttpHandler } from '../../world/http.ts';
 import type { ListeningSocket } from '../../world/network.ts';
 import { listenHttp } from '../../world/node-http.ts';
@@ -40,7 +40,7 @@ async function listen(
     } catch (error) {
       const isTaken = (error as { readonly code?: string }).code === 'EADDRINUSE';
       if (isTaken && port === undefined) continue;
-      const why = isTaken ? 'is in use by another process' : `cannot be opened: ${messageOf(error)}`;
+      const why = isTaken ? 'is in use by another process' : `cannot be opened: ${getErrorMessage(error)}`;
       if (port !== undefined) throw new SettingsError(`Port ${port} of the control interface ${why}; choose another one, or 0`);
       log.warn(`the control interface is disabled: port ${next} ${why}`);
       break;

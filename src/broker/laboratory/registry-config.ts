@@ -1,7 +1,7 @@
 /** Validates the configured schema registry: its URL, and the file with its CA certificates. */
-import { fileText } from '../../basics/file-text.ts';
+import { decodeTextFile } from '../../basics/file-text.ts';
 import { SettingsError } from '../../config/settings-error.ts';
-import { messageOf } from '../../basics/thrown.ts';
+import { getErrorMessage } from '../../basics/thrown.ts';
 import { NodeFiles } from '../../world/node-files.ts';
 import type { RegistryConfig } from './control-config.ts';
 
@@ -27,9 +27,9 @@ export function registryCa({ schemaRegistry = '', schemaRegistryCa }: RegistryCo
   if (!/^https:/i.test(schemaRegistry)) refuse('has no effect, since the URL of the registry does not begin with https://');
   let text = '';
   try {
-    text = fileText(new NodeFiles().readFile(schemaRegistryCa));
+    text = decodeTextFile(new NodeFiles().readFile(schemaRegistryCa));
   } catch (error) {
-    refuse(`cannot be read: ${messageOf(error)}`);
+    refuse(`cannot be read: ${getErrorMessage(error)}`);
   }
   if (!text.includes('-----BEGIN CERTIFICATE-----'))
     refuse('contains no certificate in PEM, which begins with -----BEGIN CERTIFICATE-----');

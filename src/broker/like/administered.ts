@@ -2,8 +2,8 @@
 import { toNumericAcl } from '../../admin/acls.ts';
 import { toQuotaEntityComponents } from '../../admin/quotas.ts';
 import type { BrokerServices } from '../../api/context.ts';
-import { counted } from '../../basics/plural.ts';
-import { firstNames } from '../../basics/shortened.ts';
+import { formatCountWithNoun } from '../../basics/plural.ts';
+import { formatTruncatedList } from '../../basics/shortened.ts';
 import { synonymNames } from '../../config/sources.ts';
 import { buildAclKey } from '../../machine/metadata/acl-operations.ts';
 import { type MetadataImage, buildQuotaKey } from '../../machine/metadata/image.ts';
@@ -58,7 +58,7 @@ export function administeredBy(profile: Profile, { image, settings }: Pick<Broke
   });
   if (principals.length > 0)
     differences.push(
-      `it has ${counted(principals.length, 'more ACL')} for ${firstNames([...new Set(principals)], MOST_PRINCIPALS)}`,
+      `it has ${formatCountWithNoun(principals.length, 'more ACL')} for ${formatTruncatedList([...new Set(principals)], MOST_PRINCIPALS)}`,
     );
   return { records, differences };
 }

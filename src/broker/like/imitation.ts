@@ -1,7 +1,7 @@
 /** Turns a profile into what a broker already takes: a release, a source of settings, topics, and records of its registry. */
 import type { OlderRelease } from '../../api/context.ts';
 import { toCurrentConfigs } from '../../api/older/configs.ts';
-import { messageOf } from '../../basics/thrown.ts';
+import { getErrorMessage } from '../../basics/thrown.ts';
 import type { ImitatedBrokers } from '../../config/reader.ts';
 import { synonymNames } from '../../config/sources.ts';
 import type { Profile } from '../../profile/profile.ts';
@@ -64,7 +64,7 @@ async function releaseOf({ profile: { release, features }, errorAt }: ProfileFil
   } catch (error) {
     throw errorAt(
       ['release'],
-      messageOf(error)
+      getErrorMessage(error)
         .replace(/^like: /, '')
         .replace('this option', 'this member'),
     );

@@ -3,9 +3,9 @@
  * So the state to which it returns in a reset has the profile's ACLs and quotas, whichever controller is active then.
  */
 import type { BrokerServices } from '../../api/context.ts';
-import { counted } from '../../basics/plural.ts';
-import { firstNames } from '../../basics/shortened.ts';
-import { inPortions } from '../../basics/portions.ts';
+import { formatCountWithNoun } from '../../basics/plural.ts';
+import { formatTruncatedList } from '../../basics/shortened.ts';
+import { chunkBySize } from '../../basics/portions.ts';
 import { formerConfigs } from '../../config/small-segments.ts';
 import { ControllerUnavailable } from '../../host/metadata/controller.ts';
 import { createInProcessClient, type LocalBroker } from '../../lab/own-broker.ts';
@@ -88,9 +88,9 @@ function* warningsOf(
   yield* schemas?.warnings ?? [];
   const running = brokersOfCluster ?? image.brokers.size;
   if (running < brokers.count)
-    yield `a replication factor up to ${brokers.count} is accepted, but each partition keeps at most ${counted(running, 'replica')}`;
+    yield `a replication factor up to ${brokers.count} is accepted, but each partition keeps at most ${formatCountWithNoun(running, 'replica')}`;
   const named = differences.map((difference) => `[${difference}]`);
-  if (named.length > 0) yield `the existing data differs, and stays as it is: ${firstNames(named, MOST_DIFFERENCES)}`;
+  if (named.length > 0) yield `the existing data differs, and stays as it is: ${formatTruncatedList(named, MOST_DIFFERENCES)}`;
 }
 
 /** The topic configs of an older release that do not take effect as they are, each with its effect. */
@@ -110,13 +110,13 @@ async function createAclsAndQuotas({ profile, errorAt }: Imitation, own: LocalBr
   const kafka = createInProcessClient(own);
   // A setting may have turned the authorizer off.
   const acls = () => (services.authorizer === undefined ? [] : missingAcls(profile, image));
-  for (const creations of inPortions(acls(), MAX_RECORDS_PER_OPERATION, () => 1)) {
+  for (const creations of chunkBySize(acls(), MAX_RECORDS_PER_OPERATION, () => 1)) {
     const { results } = await kafka.controller('createAcls', { creations });
     checkAvailable(results);
     for (const [at, { errorCode, errorMessage }] of results.entries())
       if (errorCode !== ErrorCode.NONE) throw errorAt(['acls', creations[at]?.index ?? 0], errorMessage ?? `error ${errorCode}`);
   }
-  for (const entries of inPortions(missingQuotas(profile, image), MAX_RECORDS_PER_OPERATION, ({ ops }) => ops.length)) {
+  for (const entries of chunkBySize(missingQuotas(profile, image), MAX_RECORDS_PER_OPERATION, ({ ops }) => ops.length)) {
     const answer = await kafka.controller('alterClientQuotas', { entries, validateOnly: false });
     checkAvailable(answer.entries);
     const refused = answer.entries.find(({ errorCode }) => errorCode !== ErrorCode.NONE);
@@ -187,10 +187,11 @@ function unchangedTopics(topics: readonly TopicToCreate[], services: BrokerServi
 function* topicDifferences(topics: readonly TopicToCreate[], { image, settings }: BrokerServices): Iterable<string> {
   for (const { name, partitions, replicationFactor, configs } of topics) {
     const count = image.topicsByName.get(name)?.partitions.size ?? 0;
-    if (partitions !== -1 && count !== partitions) yield `topic ${name} has ${counted(count, 'partition')}, not ${partitions}`;
+    if (partitions !== -1 && count !== partitions)
+      yield `topic ${name} has ${formatCountWithNoun(count, 'partition')}, not ${partitions}`;
     const replicas = image.partition(name, 0)?.replicas.length ?? 0;
     if (replicationFactor !== -1 && replicas !== Math.min(replicationFactor, image.brokers.size))
-      yield `topic ${name} has ${counted(replicas, 'replica')}, not ${replicationFactor}`;
+      yield `topic ${name} has ${formatCountWithNoun(replicas, 'replica')}, not ${replicationFactor}`;
     const stored = image.configsOf(ConfigResourceType.TOPIC, name);
     const own = settings.allowsSmallSegments === true ? formerConfigs(stored) : stored;
     for (const config of new Set([...Object.keys(configs), ...own.keys()]))

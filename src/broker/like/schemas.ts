@@ -2,7 +2,7 @@
  * Writes the schemas of a profile to the topic `_schemas`, with their ids and versions. They are parsed only once, in a state of
  * their own, so that a reset only has to write records.
  */
-import { messageOf } from '../../basics/thrown.ts';
+import { getErrorMessage } from '../../basics/thrown.ts';
 import { createInProcessClient, type LocalBroker } from '../../lab/own-broker.ts';
 import { splitIntoSchemaBatches } from '../../lab/snapshots/former-schemas.ts';
 import type { ProfileSchemas, ProfileVersion } from '../../profile/profile.ts';
@@ -53,8 +53,8 @@ export async function schemaImportOf(schemas: ProfileSchemas, { errorAt }: Profi
       const parsed = await parser.parse(state, subject, written, { isRegistered: true });
       content = { ...parsed.content, schema: parsed.text };
     } catch (error) {
-      if (givenId === undefined || !isInvalidSchema(error)) throw errorOf(messageOf(error));
-      warnings.push(`version ${version} of ${subject} is stored, but cannot be compared with others: ${messageOf(error)}`);
+      if (givenId === undefined || !isInvalidSchema(error)) throw errorOf(getErrorMessage(error));
+      warnings.push(`version ${version} of ${subject} is stored, but cannot be compared with others: ${getErrorMessage(error)}`);
     }
     const ids = state.ids(contextOf(subject));
     const id = givenId ?? ids.withGuid(guidOf(hashOf(content))) ?? ++highestId;

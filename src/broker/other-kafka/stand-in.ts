@@ -1,5 +1,5 @@
 /** Takes the place of the node in a `Broker` if BLUMFELD_KAFKA is set. */
-import { shownLines } from '../../basics/control-characters.ts';
+import { escapeMultilineText } from '../../basics/control-characters.ts';
 import { Faults } from '../../lab/faults.ts';
 import { NeedsBlumfeld } from '../../other-kafka/needs-blumfeld.ts';
 import { sourceOfOtherKafka } from '../../other-kafka/source.ts';
@@ -17,7 +17,7 @@ const THREAD = new NodeRandom().bytes(8).toString('hex');
 /** Jest loads this file for each test file, but gives all of them the same stream. */
 const ANNOUNCED = Symbol.for('blumfeld.announced');
 
-const say = (sentence: string): void => void process.stderr.write(`Blumfeld: ${shownLines(sentence)}\n`);
+const say = (sentence: string): void => void process.stderr.write(`Blumfeld: ${escapeMultilineText(sentence)}\n`);
 
 function needsBlumfeld(what: string, need?: string): never {
   throw new NeedsBlumfeld(what, undefined, need);

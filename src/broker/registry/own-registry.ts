@@ -3,7 +3,7 @@ import type { BrokerConfigs } from '../../config/reader.ts';
 import type { SchemaRegistry } from '../../registry/client/schema-registry.ts';
 import type { OpenRegistry } from '../../registry/open-registry.ts';
 import { usesTls } from '../../wire/security-protocol.ts';
-import { messageOf } from '../../basics/thrown.ts';
+import { getErrorMessage } from '../../basics/thrown.ts';
 import type { Clock } from '../../world/clock.ts';
 import type { TlsListener, TlsServerTerms } from '../../world/network.ts';
 import { NodeFiles } from '../../world/node-files.ts';
@@ -86,7 +86,7 @@ export async function openOwnRegistry(
     return { url, close, client, registerSchemas };
   } catch (error) {
     if (!isOptional || register !== undefined) throw error;
-    around.log.warn(`there is no schema registry: ${messageOf(error)}`);
+    around.log.warn(`there is no schema registry: ${getErrorMessage(error)}`);
     return undefined;
   }
 }

@@ -1,7 +1,7 @@
 /** Opens the port of the schema registry. Its code is loaded with the first connection. */
 import { SettingsError } from '../../config/settings-error.ts';
-import { hostInAddress } from '../../basics/host-and-port.ts';
-import { messageOf } from '../../basics/thrown.ts';
+import { bracketIpv6Host } from '../../basics/host-and-port.ts';
+import { getErrorMessage } from '../../basics/thrown.ts';
 import type { HttpHandler } from '../../world/http.ts';
 import { isEveryAddress } from '../../world/node-addresses.ts';
 import { type HttpOptions, listenHttp } from '../../world/node-http.ts';
@@ -28,11 +28,11 @@ export async function openRegistryServer(
 ): Promise<RegistryServer> {
   try {
     const listening = await listenHttp(host, port, load, { tls });
-    const name = isEveryAddress(host) ? 'localhost' : hostInAddress(host);
+    const name = isEveryAddress(host) ? 'localhost' : bracketIpv6Host(host);
     return { url: `${tls === undefined ? 'http' : 'https'}://${name}:${listening.port}`, close: () => listening.close() };
   } catch (error) {
     const isTaken = (error as { readonly code?: string }).code === 'EADDRINUSE';
-    const why = isTaken ? 'is in use by another process' : `cannot be opened: ${messageOf(error)}`;
+    const why = isTaken ? 'is in use by another process' : `cannot be opened: ${getErrorMessage(error)}`;
     throw new SettingsError(`Port ${port} of the schema registry ${why}; choose another one, or 0`);
   }
 }

@@ -8,7 +8,7 @@ import type { SchemaValidation } from '../../api/context.ts';
 import type { CheckedTopic, RegistrySchemas } from '../../registry/records/registry-schemas.ts';
 import { ConfigResourceType } from '../../wire/config-resource.ts';
 import type { RecordCheck } from '../../wire/record-cursor.ts';
-import { messageOf } from '../../basics/thrown.ts';
+import { getErrorMessage } from '../../basics/thrown.ts';
 
 const PARTS = ['key', 'value'] as const;
 const DEFAULT_STRATEGY = 'TopicNameStrategy';
@@ -60,7 +60,7 @@ class Validation implements SchemaValidation {
       .then((schemas) => schemas.read())
       .then(
         () => undefined,
-        (error: unknown) => `The schemas cannot be read: ${messageOf(error)}`,
+        (error: unknown) => `The schemas cannot be read: ${getErrorMessage(error)}`,
       );
   }
 

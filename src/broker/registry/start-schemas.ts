@@ -4,9 +4,9 @@ import type { Reference } from '../../registry/entities.ts';
 import { undefinedNames } from '../../registry/formats/avro/parse.ts';
 import type { SchemaType } from '../../registry/formats/format.ts';
 import { schemaTypeOf } from '../../registry/schema-files.ts';
-import { exactFileText } from '../../basics/file-text.ts';
+import { decodeTextFileStrictly } from '../../basics/file-text.ts';
 import { SettingsError } from '../../config/settings-error.ts';
-import { messageOf } from '../../basics/thrown.ts';
+import { getErrorMessage } from '../../basics/thrown.ts';
 import type { Files } from '../../world/files.ts';
 
 interface FileSchema extends Pick<NewSchema, 'schemaType' | 'schema'> {
@@ -26,9 +26,9 @@ export function registrationOf(paths: Readonly<Record<string, string>>, files: P
       };
       if (schemaType === undefined) return refuse('does not end with .avsc, .proto or .json');
       try {
-        return [subject, { file, schemaType, schema: exactFileText(files.readFile(file)) }];
+        return [subject, { file, schemaType, schema: decodeTextFileStrictly(files.readFile(file)) }];
       } catch (error) {
-        return refuse(`cannot be read: ${messageOf(error)}`);
+        return refuse(`cannot be read: ${getErrorMessage(error)}`);
       }
     }),
   );
@@ -55,7 +55,7 @@ async function registerAll(schemas: ReadonlyMap<string, FileSchema>, registry: S
       registered.set(subject, reference);
       return reference;
     } catch (error) {
-      return refuse(messageOf(error));
+      return refuse(getErrorMessage(error));
     }
   };
   for (const subject of schemas.keys()) await register(subject, []);

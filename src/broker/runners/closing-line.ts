@@ -1,13 +1,13 @@
 /** Says how many tests have run on the Kafka of BLUMFELD_KAFKA, because a run that skips all tests succeeds, too. */
-import { groupedBy } from '../../basics/grouped-by.ts';
-import { counted } from '../../basics/plural.ts';
+import { groupBy } from '../../basics/grouped-by.ts';
+import { formatCountWithNoun } from '../../basics/plural.ts';
 
 /** `needs` has an item for each skipped test. */
 export function closingLine(address: string, ran: number, needs: readonly string[]): string {
-  const line = `${counted(ran, 'test')} ran on Apache Kafka at ${address}`;
+  const line = `${formatCountWithNoun(ran, 'test')} ran on Apache Kafka at ${address}`;
   if (needs.length === 0) return line;
-  const reasons = [...groupedBy(needs.toSorted(), (need) => need)]
+  const reasons = [...groupBy(needs.toSorted(), (need) => need)]
     .sort(([, a], [, b]) => b.length - a.length)
-    .map(([need, { length }]) => `${counted(length, 'needs', 'need')} ${need}`);
-  return `${line}; ${counted(needs.length, 'was', 'were')} skipped: ${reasons.join(', ')}`;
+    .map(([need, { length }]) => `${formatCountWithNoun(length, 'needs', 'need')} ${need}`);
+  return `${line}; ${formatCountWithNoun(needs.length, 'was', 'were')} skipped: ${reasons.join(', ')}`;
 }

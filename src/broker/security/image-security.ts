@@ -5,8 +5,8 @@
 import type { Environment } from '../../basics/environment.ts';
 import { listOfText } from '../../config/list.ts';
 import { listenerProtocols } from '../../config/listener-protocols.ts';
-import { fileText } from '../../basics/file-text.ts';
-import { shellWords } from '../../basics/shell-words.ts';
+import { decodeTextFile } from '../../basics/file-text.ts';
+import { splitShellWords } from '../../basics/shell-words.ts';
 import { SettingsError } from '../../config/settings-error.ts';
 import { jaasSectionsOf } from '../../security/jaas.ts';
 import { isMechanism, jaasConfigOf, LOGIN_MODULES, loginModuleFor, userOptions } from '../../security/login-modules.ts';
@@ -63,7 +63,7 @@ function valueOf(name: string, environment: Environment, files: Files): string |
 /** Reads the file without trailing newlines, as a shell does. */
 function contentOf(files: Files, path: string, variable: string): string {
   try {
-    return fileText(files.readFile(path)).replace(/\n+$/, '');
+    return decodeTextFile(files.readFile(path)).replace(/\n+$/, '');
   } catch (error) {
     const code = error instanceof StorageFailure ? error.code : String(error);
     throw new SettingsError(`${variable} names ${path}, which cannot be read: ${code}`);
@@ -73,7 +73,7 @@ function contentOf(files: Files, path: string, variable: string): string {
 /** Returns the `-D` options of a command line. */
 function propertiesOf(options: string): Map<string, string> {
   return new Map(
-    shellWords(options).flatMap((word) => {
+    splitShellWords(options).flatMap((word) => {
       const [, name, value = ''] = /^-D([^=]+)(?:=([\s\S]*))?$/.exec(word) ?? [];
       return name === undefined ? [] : [[name, value] as const];
     }),

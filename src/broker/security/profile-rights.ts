@@ -1,7 +1,7 @@
 /** Says where the rights of clients here may differ from their rights in the cluster of a profile. */
 import type { NamedAcl } from '../../admin/acls.ts';
-import { counted } from '../../basics/plural.ts';
-import { firstNames } from '../../basics/shortened.ts';
+import { formatCountWithNoun } from '../../basics/plural.ts';
+import { formatTruncatedList } from '../../basics/shortened.ts';
 import type { BrokerConfigs } from '../../config/reader.ts';
 import type { Profile } from '../../profile/profile.ts';
 import { getUncheckedAclWarnings } from '../../lab/report/unchecked-rights.ts';
@@ -23,7 +23,7 @@ export function* rightsWarnings(profile: Profile, settings: BrokerConfigs): Iter
   const { superUsers } = authorizerSettings(settings, true);
   const users = usersOfClients(settings).map((name) => `User:${name}`);
   const named = [...new Set(acls.map(({ principal }) => principal))];
-  const known = named.length === 0 ? 'the profile has no ACLs' : `the ACLs name ${firstNames(named, MOST_NAMES)}`;
+  const known = named.length === 0 ? 'the profile has no ACLs' : `the ACLs name ${formatTruncatedList(named, MOST_NAMES)}`;
   for (const user of users) {
     if (superUsers.has(user)) yield `${user} is in super.users, so no ACL limits it`;
     else if (named.includes(user)) continue;
@@ -39,8 +39,8 @@ export function* rightsWarnings(profile: Profile, settings: BrokerConfigs): Iter
 function* hostWarnings(acls: readonly NamedAcl[], permission: string, outcome: string): Iterable<string> {
   const hosts = acls.flatMap(({ host, permissionType }) => (permissionType === permission && host !== WILDCARD ? host : []));
   if (hosts.length === 0) return;
-  const names = firstNames([...new Set(hosts)], MOST_NAMES);
-  yield `it has ${counted(hosts.length, `${permission} ACL`)} for certain hosts (${names}), so a client at another address may be ${outcome} only here; set "host" to "*" where the application runs on that host`;
+  const names = formatTruncatedList([...new Set(hosts)], MOST_NAMES);
+  yield `it has ${formatCountWithNoun(hosts.length, `${permission} ACL`)} for certain hosts (${names}), so a client at another address may be ${outcome} only here; set "host" to "*" where the application runs on that host`;
 }
 
 /** The users of the first listener. Empty if certificates, tokens or stored credentials determine them. */

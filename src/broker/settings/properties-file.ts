@@ -1,6 +1,6 @@
 /** Reads a properties file as Apache Kafka does: Java decodes it as ISO 8859-1. */
 import { isAscii, isUtf8 } from 'node:buffer';
-import { fileText } from '../../basics/file-text.ts';
+import { decodeTextFile } from '../../basics/file-text.ts';
 import { type Files, StorageFailure } from '../../world/files.ts';
 import { isOnePathThere } from '../storage/data-dir-option.ts';
 import { parseProperties } from './properties.ts';
@@ -12,7 +12,7 @@ const DIRECTORIES = ['log.dirs', 'log.dir', 'metadata.log.dir'];
 /** Reads the settings of a properties file. Throws SettingsError. */
 export function sourceOfFile(files: Files, file: string): SettingsSource {
   const bytes = bytesOf(files, file);
-  const values = parseProperties(fileText(bytes, 'latin1'), file);
+  const values = parseProperties(decodeTextFile(bytes, 'latin1'), file);
   const warnings: string[] = [];
   for (const name of DIRECTORIES) {
     const text = values.get(name);

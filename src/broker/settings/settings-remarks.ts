@@ -2,7 +2,7 @@
 import { getOrAdd } from '../../basics/map-entries.ts';
 import { listenerProtocols } from '../../config/listener-protocols.ts';
 import type { ConfigFact } from '../../wire/generated/configs.ts';
-import { nearestName } from '../../basics/nearest-name.ts';
+import { findClosestName } from '../../basics/nearest-name.ts';
 
 /** Returns the value as messages show it: hidden if it is or contains a secret. */
 export function shownValue(fact: ConfigFact, text: string): string {
@@ -62,7 +62,7 @@ export class SettingsRemarks {
     }
     if (this.#unknown.size > 0) {
       const listed = [...this.#unknown].map((written) => {
-        const nearest = nearestName(settingOf(written), known.keys());
+        const nearest = findClosestName(settingOf(written), known.keys());
         return nearest === undefined ? written : `${written} (did you mean ${nearest}?)`;
       });
       sentences.push(`Apache Kafka has no such settings, so these have no effect: ${listed.join(', ')}`);

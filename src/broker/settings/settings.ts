@@ -4,7 +4,7 @@ import { withFormerLimit } from '../../config/small-segments.ts';
 import { BROKER_CONFIG_FACTS } from '../../config/sources.ts';
 import { type ConfigValue, parseConfig } from '../../config/value.ts';
 import { BROKER_CONFIGS, type ConfigFact } from '../../wire/generated/configs.ts';
-import { nearestName } from '../../basics/nearest-name.ts';
+import { findClosestName } from '../../basics/nearest-name.ts';
 import { isBefore, olderValue, replacementOf, withTimestampLimits } from './older-releases.ts';
 import { SettingsError } from '../../config/settings-error.ts';
 import { SettingsRemarks, shownValue, withoutEffect } from './settings-remarks.ts';
@@ -229,7 +229,7 @@ function takeUnknown(name: string, written: string, { origin, isFound }: Setting
   const replacement = replacementOf(name);
   if (replacement !== undefined) return remarks.note(name, origin, `has no effect: ${replacement}`);
   if (isFound === true) return remarks.unknown(written);
-  const nearest = nearestName(name, BROKER_CONFIG_FACTS.keys());
+  const nearest = findClosestName(name, BROKER_CONFIG_FACTS.keys());
   const hint = nearest === undefined ? 'see the broker configs of Apache Kafka' : `did you mean ${nearest}?`;
   throw new SettingsError(`Unknown setting ${name} (${origin}); ${hint}`);
 }

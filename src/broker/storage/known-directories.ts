@@ -2,8 +2,8 @@
  * Finds data directories that are missing at startup. The metadata contains their ids, but not their paths. The partitions of a
  * missing directory are created again in the other directories, without records, as in Apache Kafka.
  */
-import { appendTo } from '../../basics/map-entries.ts';
-import { firstNames } from '../../basics/shortened.ts';
+import { appendToMultiMap } from '../../basics/map-entries.ts';
+import { formatTruncatedList } from '../../basics/shortened.ts';
 import { RECOVERY_POINT_FILE } from '../../log/checkpoints.ts';
 import type { LogDirectory } from '../../log/log-directory.ts';
 import { META_PROPERTIES_FILE } from '../../log/meta-properties.ts';
@@ -25,14 +25,14 @@ export function knownDirectories(image: MetadataImage, nodeId: number): KnownDir
     for (const partition of partitions.values()) {
       const id = directoryOf(partition, nodeId);
       if (!partition.replicas.includes(nodeId) || !isAssignedDirectory(id)) continue;
-      appendTo(known, id, formatPartitionName(name, partition.index));
+      appendToMultiMap(known, id, formatPartitionName(name, partition.index));
     }
   }
   return known;
 }
 
 export function shownPartitions(names: readonly string[]): string {
-  return names.length === 0 ? 'no partitions' : firstNames(names, SHOWN_PARTITIONS);
+  return names.length === 0 ? 'no partitions' : formatTruncatedList(names, SHOWN_PARTITIONS);
 }
 
 /** Reads no folder, since one outside log.dirs may be unreadable, a backup, or on a disk that does not respond. */

@@ -3,7 +3,7 @@
  * configs that would silently make the connection less secure, or fail later with an obscure error. Ignores unknown configs, as
  * Java clients do.
  */
-import { shownLines } from '../../basics/control-characters.ts';
+import { escapeMultilineText } from '../../basics/control-characters.ts';
 import { waitForPropagation } from '../../admin/shown-changes.ts';
 import type { Environment } from '../../basics/environment.ts';
 import type { Address } from '../../client/connections/broker-connection.ts';
@@ -14,7 +14,7 @@ import type { SettingsSource } from '../../broker/settings/settings.ts';
 import { listOfText } from '../../config/list.ts';
 import { configsOfListener } from '../../config/listener-configs.ts';
 import { termsOf as storedTermsOf, TlsConfigError } from '../../security/tls-configs.ts';
-import { messageOf } from '../../basics/thrown.ts';
+import { getErrorMessage } from '../../basics/thrown.ts';
 import type { TlsCaller, TlsTerms } from '../../world/network.ts';
 import { NodeClock } from '../../world/node-clock.ts';
 import { NodeFiles } from '../../world/node-files.ts';
@@ -53,7 +53,7 @@ const TLS_CLASSES = ['ssl.engine.factory.class'];
 
 const SECURITY = /^(?:ssl|sasl|security)\./;
 
-const warnOnStandardError = (warning: string): void => void process.stderr.write(`Warning: ${shownLines(warning)}\n`);
+const warnOnStandardError = (warning: string): void => void process.stderr.write(`Warning: ${escapeMultilineText(warning)}\n`);
 
 /** Reads a properties file, and warns about values that are not read as they were meant. */
 export function propertiesIn(file: string | undefined, warn = warnOnStandardError): Properties {
@@ -189,7 +189,7 @@ function requireUsable(terms: TlsTerms, where: string): void {
   try {
     contextOf(terms);
   } catch (error) {
-    throw refused('ssl.keystore.location', where, `cannot be used: ${messageOf(error)}`);
+    throw refused('ssl.keystore.location', where, `cannot be used: ${getErrorMessage(error)}`);
   }
 }
 

@@ -1,8 +1,8 @@
 /** Declares the commands for any Kafka cluster. They share flags and exit codes, and get a client. */
-import { shownLines } from '../../basics/control-characters.ts';
+import { escapeMultilineText } from '../../basics/control-characters.ts';
 import type { Environment } from '../../basics/environment.ts';
 import type { KafkaClient } from '../../client/kafka-client.ts';
-import { messageOf } from '../../basics/thrown.ts';
+import { getErrorMessage } from '../../basics/thrown.ts';
 import type { Arguments, Syntax } from '../arguments.ts';
 import { type Command, command } from '../command.ts';
 import { type Flags, toggle, type Values } from '../flags.ts';
@@ -70,7 +70,7 @@ export function clientCommand<F extends Flags>(declaration: ClientDeclaration<F>
     flags: { ...declaration.flags, ...CLIENT_FLAGS, ...declaration.flags },
     split: (args) => ({ own: withNegatives(args) }),
     insteadOf: insteadOfKcat,
-    complaint: (error) => ({ line: `blumfeld: ${shownLines(messageOf(error))}`, exitCode: EXIT.misused }),
+    complaint: (error) => ({ line: `blumfeld: ${escapeMultilineText(getErrorMessage(error))}`, exitCode: EXIT.misused }),
     run(args, name) {
       checkSubcommand(name, declaration, args);
       const values = args.values as Values<F> & Values<typeof CLIENT_FLAGS>;
@@ -95,7 +95,7 @@ async function perform(action: Action, session: Session, mayBePartial = false): 
   } catch (thrown) {
     const error = failureOf(thrown);
     const code = error instanceof Failure ? error.exitCode : EXIT.failed;
-    if (code !== EXIT.done) process.stderr.write(`blumfeld: ${shownLines(messageOf(error))}\n`);
+    if (code !== EXIT.done) process.stderr.write(`blumfeld: ${escapeMultilineText(getErrorMessage(error))}\n`);
     return code;
   } finally {
     session.client.close();

@@ -1,7 +1,7 @@
 /** Reads and writes keys and values in the formats that `--key-format` and `--value-format` name. */
 import { dirname, join, resolve } from 'node:path';
-import { counted, plural } from '../../basics/plural.ts';
-import { messageOf } from '../../basics/thrown.ts';
+import { formatCountWithNoun, pluralize } from '../../basics/plural.ts';
+import { getErrorMessage } from '../../basics/thrown.ts';
 import type { RecordCodec, WholeSchema } from '../../registry/records/codec.ts';
 import { type DataFormat, formatText, jsonOfText, parseFormat, textOfJson } from '../../registry/records/plain/data-format.ts';
 import type { RecordPart } from '../../registry/records/schema-id.ts';
@@ -18,7 +18,7 @@ function parse(text: string, flag: string): DataFormat {
   try {
     return parseFormat(text);
   } catch (error) {
-    throw new Error(`${flag}: ${messageOf(error)}`, { cause: error });
+    throw new Error(`${flag}: ${getErrorMessage(error)}`, { cause: error });
   }
 }
 
@@ -59,7 +59,7 @@ async function loadFormat(part: RecordPart, format: DataFormat): Promise<LoadedF
     const whole = { ...format, schema, references };
     return { format: whole, flag, codec: await codecOfFormat(whole) };
   } catch (error) {
-    throw new Failure(`${flag}: ${messageOf(error)}`, EXIT.misused);
+    throw new Failure(`${flag}: ${getErrorMessage(error)}`, EXIT.misused);
   }
 }
 
@@ -76,7 +76,7 @@ async function importedBy(file: string, schema: string): Promise<WholeSchema['re
     const text = await textIn(path);
     references.unshift({ name, schema: text });
     const { imports } = await outlineOfProto(text).catch((error: unknown) => {
-      throw new Error(`${name}: ${messageOf(error)}`, { cause: error });
+      throw new Error(`${name}: ${getErrorMessage(error)}`, { cause: error });
     });
     for (const next of imports) names.add(next);
   }
@@ -92,7 +92,9 @@ export function encoderOf({ format, codec, flag }: LoadedFormat): Encoder {
       return convert();
     } catch (error) {
       const advice = adviceOf();
-      throw new Error(`does not fit ${flag}: ${messageOf(error)}${advice === undefined ? '' : `; ${advice}`}`, { cause: error });
+      throw new Error(`does not fit ${flag}: ${getErrorMessage(error)}${advice === undefined ? '' : `; ${advice}`}`, {
+        cause: error,
+      });
     }
   };
   const ofJson = (json: string): Buffer =>
@@ -137,7 +139,9 @@ export class FormatDecoder {
   /** Throws a Failure if a record did not fit. */
   end(): void {
     if (this.#misfits > 0)
-      throw new Failure(`${counted(this.#misfits, 'record')} ${plural(this.#misfits, 'does', 'do')} not fit the format`);
+      throw new Failure(
+        `${formatCountWithNoun(this.#misfits, 'record')} ${pluralize(this.#misfits, 'does', 'do')} not fit the format`,
+      );
   }
 
   #withPart(one: TopicRecord, part: RecordPart, bytes: Buffer, { format, codec, flag }: LoadedFormat): TopicRecord {
@@ -150,7 +154,7 @@ export class FormatDecoder {
         shown: { ...one.shown, [part]: textOfJson(format, json) },
       };
     } catch (error) {
-      const why = messageOf(error);
+      const why = getErrorMessage(error);
       if (this.#misfits < MOST_WARNINGS)
         warn(
           `The record at offset ${one.record.offset} of ${formatPartitionName(one.topic, one.partition)} does not fit ${flag}: ${why}`,

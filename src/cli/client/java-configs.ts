@@ -1,6 +1,6 @@
 /** Reads the configs of Java's producer and consumer from a client's properties. */
 import type { AssignorName } from '../../client/member/assignors.ts';
-import { isoDurationMs } from '../../basics/duration.ts';
+import { parseIsoDurationMs } from '../../basics/duration.ts';
 import type { Harmless } from './ignored-configs.ts';
 import { warn as warnOnStandardError } from './output.ts';
 
@@ -131,5 +131,5 @@ export function consumerConfigs(configs: Configs) {
 /** Parses a value like `by_duration:PT1H`: how long before now to start. */
 function startIn(configs: Configs): { readonly agoMs: number } | undefined {
   const [, duration] = /^by_duration:(?!-)(.*)$/.exec(configs.get('auto.offset.reset') ?? '') ?? [];
-  return duration === undefined ? undefined : { agoMs: isoDurationMs(duration) };
+  return duration === undefined ? undefined : { agoMs: parseIsoDurationMs(duration) };
 }

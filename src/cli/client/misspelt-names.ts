@@ -1,5 +1,5 @@
 /** Finds misspelt names in a client's file that may lead to a less secure connection, or to another cluster. */
-import { nearestName } from '../../basics/nearest-name.ts';
+import { findClosestName } from '../../basics/nearest-name.ts';
 import { BROKER_CONFIGS } from '../../wire/generated/configs.ts';
 
 const OF_CONNECTIONS = /^(?:bootstrap|(?:ssl|sasl|security)[._-])/i;
@@ -26,7 +26,7 @@ export function misspeltNames(names: Iterable<string>, where: string): readonly 
   return suspects
     .filter((name) => !known.has(name))
     .map((name) => {
-      const nearest = nearestName(name, known);
+      const nearest = findClosestName(name, known);
       return `${name} (${where}) is not a client config and has no effect${nearest === undefined ? '' : `; did you mean ${nearest}?`}`;
     });
 }

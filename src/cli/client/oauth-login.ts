@@ -3,7 +3,7 @@
  * token in the login module.
  */
 import { type Answers, bearerAnswers } from '../../security/sasl-client.ts';
-import { messageOf } from '../../basics/thrown.ts';
+import { getErrorMessage } from '../../basics/thrown.ts';
 import type { Clock } from '../../world/clock.ts';
 import type { TlsTerms } from '../../world/network.ts';
 import { NodeClock } from '../../world/node-clock.ts';
@@ -39,7 +39,7 @@ export function bearerLogin(source: Source): () => Promise<Answers> {
     try {
       return bearerAnswers(await token(), extensions);
     } catch (error) {
-      throw new Error(`the client has no token from ${URL_CONFIG}: ${messageOf(error)}`, { cause: error });
+      throw new Error(`the client has no token from ${URL_CONFIG}: ${getErrorMessage(error)}`, { cause: error });
     }
   };
 }

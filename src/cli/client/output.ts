@@ -2,7 +2,12 @@
  * Writes the output of commands. Programs get unchanged bytes and JSON. On a terminal, control characters and binary data in
  * untrusted text are escaped, so that they cannot move the cursor or break a table.
  */
-import { escaped, shownJson, shownLines, shownText } from '../../basics/control-characters.ts';
+import {
+  escapeCharacter,
+  escapeJsonControlCharacters,
+  escapeMultilineText,
+  escapeControlCharacters,
+} from '../../basics/control-characters.ts';
 import { EXIT, Failure } from './failure.ts';
 
 /** The reader, such as `head`, has closed the pipe. The command ends successfully. */
@@ -27,7 +32,7 @@ export function textOf(bytes: Buffer): string | undefined {
 
 /** Escapes control characters and binary data, for a terminal. */
 export const shownBytes = (bytes: Buffer): string =>
-  shownLines(textOf(bytes) ?? bytes.toString('latin1').replaceAll(/[\x80-\xff]/g, escaped));
+  escapeMultilineText(textOf(bytes) ?? bytes.toString('latin1').replaceAll(/[\x80-\xff]/g, escapeCharacter));
 
 /** The errors of writes to a closed pipe: on Unix, on a socket, and on Windows. */
 const CLOSED: ReadonlySet<string | undefined> = new Set(['EPIPE', 'ECONNRESET', 'EOF']);
@@ -66,7 +71,7 @@ export class Output {
    * them. Rejects with ReaderGone if the reader has closed the pipe, and with a Failure after any other error.
    */
   async write(bytes: Buffer | string): Promise<void> {
-    const shown = typeof bytes === 'string' && this.isTerminal ? shownLines(bytes) : bytes;
+    const shown = typeof bytes === 'string' && this.isTerminal ? escapeMultilineText(bytes) : bytes;
     if (this.#failure === undefined) {
       const error = await new Promise<Error | null | undefined>((resolve) => void this.#stream.write(shown, resolve));
       if (error) this.#fail(error);
@@ -76,16 +81,16 @@ export class Output {
 
   async json(value: unknown): Promise<void> {
     const json = JSON.stringify(value);
-    await this.write(`${this.isTerminal ? shownJson(json) : json}\n`);
+    await this.write(`${this.isTerminal ? escapeJsonControlCharacters(json) : json}\n`);
   }
 
   async line(text: string): Promise<void> {
-    await this.write(`${shownText(text)}\n`);
+    await this.write(`${escapeControlCharacters(text)}\n`);
   }
 
   /** Columns of numbers are aligned to the right. */
   async table(head: readonly string[], rows: readonly (readonly Cell[])[]): Promise<void> {
-    const texts = rows.map((row) => head.map((_name, i) => shownText(String(row[i] ?? '-'))));
+    const texts = rows.map((row) => head.map((_name, i) => escapeControlCharacters(String(row[i] ?? '-'))));
     const widths = head.map((name, i) => Math.max(name.length, ...texts.map((row) => (row[i] as string).length)));
     const isNumber = head.map((_name, i) => rows.length > 0 && rows.every((row) => typeof (row[i] ?? 0) === 'number'));
     const lineOf = (row: readonly string[]): string =>
@@ -97,4 +102,4 @@ export class Output {
 }
 
 /** Writes a line to standard error. The command continues. */
-export const warn = (text: string): void => void process.stderr.write(`blumfeld: ${shownLines(text)}\n`);
+export const warn = (text: string): void => void process.stderr.write(`blumfeld: ${escapeMultilineText(text)}\n`);

@@ -6,9 +6,9 @@
  */
 import { isArray, isObject, type Json, parseJson, printJson } from '../../registry/formats/json-text.ts';
 import { type RecordPart, schemaHeaderName } from '../../registry/records/schema-id.ts';
-import { bytesOfBase64 } from '../../basics/base64.ts';
-import { nearestName } from '../../basics/nearest-name.ts';
-import { shortened } from '../../basics/shortened.ts';
+import { tryDecodeBase64 } from '../../basics/base64.ts';
+import { findClosestName } from '../../basics/nearest-name.ts';
+import { truncateText } from '../../basics/shortened.ts';
 import { textOf } from './output.ts';
 import type { TopicRecord } from './record-format.ts';
 import { WITH_NUL } from './record-lines.ts';
@@ -146,9 +146,9 @@ const membersOf = (json: unknown): Members => (typeof json === 'object' ? (json 
 function warnOfUnknown(members: Members, known: readonly string[], place: string, warn: Line['warn']): void {
   for (const name of Object.keys(members)) {
     if (known.includes(name)) continue;
-    const nearest = nearestName(name, known);
+    const nearest = findClosestName(name, known);
     const advice = nearest === undefined ? 'the data belongs in "key", "value" and "headers"' : `did you mean "${nearest}"?`;
-    warn(`has the unknown member "${shortened(name, MOST_NAME_LENGTH)}"${place}, which is ignored; ${advice}`);
+    warn(`has the unknown member "${truncateText(name, MOST_NAME_LENGTH)}"${place}, which is ignored; ${advice}`);
   }
 }
 
@@ -199,7 +199,7 @@ function bytesOf(what: string, value: unknown, warn: Line['warn']): Buffer | nul
     warn(`has a ${what} with the member "${other}", so it is taken as JSON; did you mean "base64"?`);
   if (base64 === undefined || (typeof base64 !== 'string' && other !== undefined)) return undefined;
   if (other !== undefined) warn(`has a ${what} with other members beside "base64", which are ignored; write JSON as a string`);
-  const bytes = typeof base64 === 'string' ? bytesOfBase64(base64) : undefined;
+  const bytes = typeof base64 === 'string' ? tryDecodeBase64(base64) : undefined;
   if (bytes === undefined) throw new Error(`has a ${what} that is not valid base64`);
   return bytes;
 }

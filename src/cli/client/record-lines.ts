@@ -1,6 +1,6 @@
 /** Splits standard input and files into records. */
 import { isUtf8 } from 'node:buffer';
-import { encodingOf, encodingProblemOf, Utf16Converter } from '../../basics/file-text.ts';
+import { detectUtf16Encoding, describeEncodingProblem, Utf16Converter } from '../../basics/file-text.ts';
 
 /** With an empty delimiter, the whole input is one record. */
 class Splitter {
@@ -109,7 +109,7 @@ export class TextLines {
       bytes = Buffer.concat([this.#start, chunk]);
       this.#start = bytes.length < 2 ? bytes : undefined;
       if (this.#start !== undefined) return [];
-      const encoding = encodingOf(bytes);
+      const encoding = detectUtf16Encoding(bytes);
       if (encoding !== undefined) this.#utf16 = new Utf16Converter(encoding);
     }
     return this.#linesIn(this.#utf16?.convert(bytes) ?? bytes);
@@ -141,7 +141,7 @@ export class TextLines {
 
 /** Throws an Error whose message completes a sentence that begins with `Line 7`. */
 export function lineText(line: Buffer): string {
-  if (!isUtf8(line)) throw new Error(line.includes(0) ? WITH_NUL : encodingProblemOf(line));
+  if (!isUtf8(line)) throw new Error(line.includes(0) ? WITH_NUL : describeEncodingProblem(line));
   return line.toString();
 }
 
@@ -151,6 +151,6 @@ export const WITH_NUL = 'has NUL bytes, so the file is binary or partly UTF-16; 
 /** Returns a line of a text file. Throws like `lineText`. */
 export function plainLine(line: Buffer): Buffer {
   if (line.includes(0)) throw new Error(WITH_NUL);
-  if (!isUtf8(line)) throw new Error(encodingProblemOf(line));
+  if (!isUtf8(line)) throw new Error(describeEncodingProblem(line));
   return line;
 }

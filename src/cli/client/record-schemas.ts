@@ -1,6 +1,6 @@
 /** Reads records by the schemas that they name, and writes records by the schemas of their topic. */
 import { isDeepStrictEqual } from 'node:util';
-import { shownLines } from '../../basics/control-characters.ts';
+import { escapeMultilineText } from '../../basics/control-characters.ts';
 import type { KafkaClient } from '../../client/kafka-client.ts';
 import type { SchemaRegistry } from '../../registry/client/schema-registry.ts';
 import { RegistryRefusal, RejectedLogin } from '../../registry/client/registry-requests.ts';
@@ -8,7 +8,7 @@ import { InvalidSchema } from '../../registry/formats/format.ts';
 import type { RecordCodec, WholeSchema } from '../../registry/records/codec.ts';
 import { type RecordPart, schemaIn, type SchemaOfBytes } from '../../registry/records/schema-id.ts';
 import { ErrorCode } from '../../wire/generated/errors.ts';
-import { messageOf } from '../../basics/thrown.ts';
+import { getErrorMessage } from '../../basics/thrown.ts';
 import { formatPartitionName, SCHEMAS_TOPIC } from '../../wire/topic-name.ts';
 import { toggle, type Values } from '../flags.ts';
 import type { TopicRecord } from './record-format.ts';
@@ -96,7 +96,7 @@ export class RecordSchemas {
           const advice = adviceOnJson(json) ?? (/^\s*["[{]/.test(json) ? error.message : '--raw writes it as it is');
           throw new Error(`is not the JSON that schema ${found.id} (${schema}) needs; ${advice}`, { cause: error });
         }
-        throw new Error(`does not match schema ${found.id} (${schema}): ${messageOf(error)}`, { cause: error });
+        throw new Error(`does not match schema ${found.id} (${schema}): ${getErrorMessage(error)}`, { cause: error });
       }
     };
     return { ofJson };
@@ -113,7 +113,7 @@ export class RecordSchemas {
       const hasRegistry = (await this.registry()) !== undefined;
       return hasRegistry ? 'which the registry does not have' : 'which cannot be checked without --schema-registry URL';
     } catch (error) {
-      return `by which it cannot be read here (${messageOf(error)})`;
+      return `by which it cannot be read here (${getErrorMessage(error)})`;
     }
   }
 
@@ -128,14 +128,17 @@ export class RecordSchemas {
       if (this.#failed.has(about)) return undefined;
       this.#failed.add(about);
       const where = `offset ${one.record.offset} of ${formatPartitionName(one.topic, one.partition)}`;
-      return void process.stderr.write(shownLines(`blumfeld: The record at ${where} ${why}\n`));
+      return void process.stderr.write(escapeMultilineText(`blumfeld: The record at ${where} ${why}\n`));
     };
     let known: KnownSchema | undefined;
     try {
       known = await this.find(schema.id, `${one.topic}-${part}`);
     } catch (error) {
       if (error instanceof RejectedLogin || (error instanceof RegistryRefusal && error.kind === 'unavailable')) throw error;
-      return note(schema.id, `has schema ${schema.id}, which cannot be used, so its bytes are printed: ${messageOf(error)}`);
+      return note(
+        schema.id,
+        `has schema ${schema.id}, which cannot be used, so its bytes are printed: ${getErrorMessage(error)}`,
+      );
     }
     // Binary numbers in keys look like ids, and a cluster without schemas has no records that need them.
     if (known === undefined && part === 'value' && (await this.registry()) !== undefined)
@@ -143,7 +146,7 @@ export class RecordSchemas {
     try {
       return known?.codec.decode(schema.data);
     } catch (error) {
-      return note(schema.id, `does not match schema ${schema.id}, so its bytes are printed: ${messageOf(error)}`);
+      return note(schema.id, `does not match schema ${schema.id}, so its bytes are printed: ${getErrorMessage(error)}`);
     }
   }
 
@@ -190,9 +193,9 @@ export class RecordSchemas {
       await registry?.level(undefined, new AbortController().signal);
       return registry;
     } catch (error) {
-      this.whyUnknown = `the schemas of the cluster cannot be read (${messageOf(error)})`;
-      const why = `The schemas of this cluster cannot be read (${messageOf(error)})`;
-      process.stderr.write(shownLines(`blumfeld: ${why}; ${this.#advice}\n`));
+      this.whyUnknown = `the schemas of the cluster cannot be read (${getErrorMessage(error)})`;
+      const why = `The schemas of this cluster cannot be read (${getErrorMessage(error)})`;
+      process.stderr.write(escapeMultilineText(`blumfeld: ${why}; ${this.#advice}\n`));
       return undefined;
     }
   }

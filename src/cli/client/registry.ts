@@ -2,7 +2,7 @@
  * Finds the schema registry for a command. Without flags, the command reads the cluster's topic of schemas itself. So it finds
  * the schemas of Blumfeld's registry with the connection that it has already.
  */
-import { shownLines } from '../../basics/control-characters.ts';
+import { escapeMultilineText } from '../../basics/control-characters.ts';
 import type { Environment } from '../../basics/environment.ts';
 import type { KafkaClient } from '../../client/kafka-client.ts';
 import type { RegistryConfig } from '../../broker/laboratory/control-config.ts';
@@ -11,9 +11,9 @@ import { callerOf } from '../../broker/registry/own-caller.ts';
 import { RegistryRefusal } from '../../registry/client/registry-requests.ts';
 import { SchemaRegistry } from '../../registry/client/schema-registry.ts';
 import { ErrorCode } from '../../wire/generated/errors.ts';
-import { hostAndPort } from '../../basics/host-and-port.ts';
+import { formatHostAndPort } from '../../basics/host-and-port.ts';
 import { Refusal } from '../../wire/refusal.ts';
-import { messageOf } from '../../basics/thrown.ts';
+import { getErrorMessage } from '../../basics/thrown.ts';
 import { SCHEMAS_TOPIC } from '../../wire/topic-name.ts';
 import type { HttpCaller } from '../../world/http.ts';
 import { NodeClock } from '../../world/node-clock.ts';
@@ -97,13 +97,13 @@ async function opened(client: KafkaClient) {
     throw new Refusal('conflict', `You may not read topic ${SCHEMAS_TOPIC}; name the schema registry with --schema-registry URL`);
   const { openRegistry } = await import('../../registry/open-registry.ts');
   const log = (what: string, { error }: { readonly error: unknown }): void =>
-    void process.stderr.write(`blumfeld: ${shownLines(`${what}: ${messageOf(error)}`)}\n`);
+    void process.stderr.write(`blumfeld: ${escapeMultilineText(`${what}: ${getErrorMessage(error)}`)}\n`);
   const { handleOwn, isOfOther } = openRegistry({ kafka: client, isGuest: true, log });
   const call = callerOf(handleOwn);
   return { registry: new SchemaRegistry(addressOf(client), call), call, isOfOther };
 }
 
-const addressOf = ({ config }: KafkaClient): string => `kafka://${config.brokers.map(hostAndPort)[0]}`;
+const addressOf = ({ config }: KafkaClient): string => `kafka://${config.brokers.map(formatHostAndPort)[0]}`;
 
 /** The error code with which the cluster describes this topic. It takes less time than to load the code that reads it. */
 export async function schemasError(client: KafkaClient): Promise<number> {

@@ -1,6 +1,6 @@
 /** Warns once if a command writes a record that is so old that the topic's retention deletes it soon. */
 import { describeConfigs } from '../../admin/configs.ts';
-import { shownDuration } from '../../basics/duration.ts';
+import { formatDuration } from '../../basics/duration.ts';
 import type { Kafka } from '../../client/kafka.ts';
 import { ConfigResourceType } from '../../wire/config-resource.ts';
 import { warn } from './output.ts';
@@ -44,14 +44,14 @@ export class RetentionWarning {
     const retentionMs = Number(retention ?? DEFAULT_RETENTION_MS);
     if (retentionMs < 0 || policy?.includes('delete') === false || type === 'LogAppendTime') return;
     const doubt = retention === undefined ? ', whose configs cannot be read, by default' : '';
-    const why = `topic ${this.#topic}${doubt} keeps records for ${shownDuration(retentionMs)}`;
+    const why = `topic ${this.#topic}${doubt} keeps records for ${formatDuration(retentionMs)}`;
     this.#limit = { ageMs: LATE * retentionMs, why };
     this.#check();
   }
 
   #check(): void {
     if (this.#limit === undefined || this.#oldestAgeMs < this.#limit.ageMs) return;
-    const age = shownDuration(this.#oldestAgeMs);
+    const age = formatDuration(this.#oldestAgeMs);
     warn(`A record is ${age} old, and ${this.#limit.why}, so the broker may delete it soon; ${this.#remedies.join(', or ')}`);
     this.#limit = undefined;
   }

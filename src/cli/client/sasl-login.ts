@@ -1,6 +1,6 @@
 /** Reads the SASL mechanism and the login module from a client's properties file. */
 import type { Login } from '../../client/connections/login.ts';
-import { fileText } from '../../basics/file-text.ts';
+import { decodeTextFile } from '../../basics/file-text.ts';
 import { SettingsError } from '../../config/settings-error.ts';
 import { type JaasModule, jaasModuleOf, jaasSectionsOf } from '../../security/jaas.ts';
 import { IAM } from '../../security/login-modules.ts';
@@ -64,7 +64,7 @@ function loginModule({ properties, where, jaasFile, warn }: LoginSource): Pick<J
   if (text !== undefined) return typedModule(text, `sasl.jaas.config (${where})`, warn);
   if (jaasFile === undefined)
     throw refused('sasl.jaas.config', where, 'is missing; write ... required username="..." password="...";');
-  const content = fileText(contentOf(jaasFile, `KAFKA_OPTS (${JAAS_FILE})`));
+  const content = decodeTextFile(contentOf(jaasFile, `KAFKA_OPTS (${JAAS_FILE})`));
   const [module] = jaasSectionsOf(content, jaasFile).get(JAAS_SECTION) ?? [];
   if (module === undefined) throw new Failure(`${jaasFile} has no login module in a section ${JAAS_SECTION}`, EXIT.misused);
   return module;

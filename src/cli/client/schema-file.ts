@@ -1,10 +1,10 @@
 /** Reads a new schema from a file, with the flags `--type` and `--reference`. */
-import { exactFileText } from '../../basics/file-text.ts';
+import { decodeTextFileStrictly } from '../../basics/file-text.ts';
 import type { NewSchema } from '../../registry/client/schema-registry.ts';
 import type { Reference } from '../../registry/entities.ts';
 import type { SchemaType } from '../../registry/formats/format.ts';
 import { schemaTypeOf } from '../../registry/schema-files.ts';
-import { messageOf } from '../../basics/thrown.ts';
+import { getErrorMessage } from '../../basics/thrown.ts';
 import { NodeFiles } from '../../world/node-files.ts';
 import { repeated, single, type Values } from '../flags.ts';
 import { EXIT, Failure } from './failure.ts';
@@ -45,9 +45,9 @@ export async function schemaIn(file: string, values: FileValues, { registry, sig
 export async function textIn(file: string): Promise<string> {
   const bytes = await bytesIn(file);
   try {
-    return exactFileText(bytes);
+    return decodeTextFileStrictly(bytes);
   } catch (error) {
-    throw new Failure(`${file === '-' ? 'Standard input' : file}: ${messageOf(error)}`, EXIT.misused);
+    throw new Failure(`${file === '-' ? 'Standard input' : file}: ${getErrorMessage(error)}`, EXIT.misused);
   }
 }
 

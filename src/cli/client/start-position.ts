@@ -1,5 +1,5 @@
 /** Parses positions in a topic: `beginning`, `end`, an offset, the last N records, or a time. */
-import { durationMs } from '../../basics/duration.ts';
+import { parseDurationMs } from '../../basics/duration.ts';
 import { MAX_DATE_MS, type OffsetResetTarget } from '../../admin/group-changes.ts';
 import type { KafkaClient } from '../../client/kafka-client.ts';
 import type { Topic } from '../../client/metadata.ts';
@@ -25,7 +25,7 @@ export function positionOf(flag: string, value: string, now: number, tell = warn
   if (value === 'beginning' || value === 'earliest') return 'earliest';
   if (value === 'end' || value === 'latest') return 'latest';
   if (/^-?\d+$/.test(value)) return { offset: Number(value) };
-  if (/^\d+[smhd]$/.test(value)) return { timeMs: now - durationMs(value) };
+  if (/^\d+[smhd]$/.test(value)) return { timeMs: now - parseDurationMs(value) };
   const timeMs = /^@\d+$/.test(value) ? Number(value.slice(1)) : timestampOfDate(value.replace(UTC_NAME, ''));
   if (timeMs !== undefined && timeMs <= MAX_DATE_MS) {
     if (lacksZone(value)) tellOfZone(`${flag} ${value}`, new Date(timeMs), tell);

@@ -1,5 +1,5 @@
 /** Tells which part of a command's input was stored before a failure, so that users know what to send again. */
-import { plural } from '../../basics/plural.ts';
+import { pluralize } from '../../basics/plural.ts';
 import type { Failed } from '../../client/writer/outcome.ts';
 
 /** The numbers of the lines or records that no broker has acknowledged, in any order. */
@@ -33,5 +33,5 @@ function linesText(numbers: readonly number[]): string {
   const others = ranges.slice(MOST_RANGES);
   const count = others.reduce((sum, { first, last }) => sum + last - first + 1, 0);
   const more = count === 0 ? '' : ` and ${count} of the lines ${others[0]?.first}-${others.at(-1)?.last}`;
-  return `${plural(numbers.length, 'line')} ${texts.join(', ')}${more}`;
+  return `${pluralize(numbers.length, 'line')} ${texts.join(', ')}${more}`;
 }

@@ -2,8 +2,8 @@
 import { freePort } from '../../broker/clusters/cluster-ports.ts';
 import { isWildcard } from '../../server/listener-config.ts';
 import { SettingsError } from '../../config/settings-error.ts';
-import { hostAndPort } from '../../basics/host-and-port.ts';
-import { messageOf } from '../../basics/thrown.ts';
+import { formatHostAndPort } from '../../basics/host-and-port.ts';
+import { getErrorMessage } from '../../basics/thrown.ts';
 import { NodeNetwork } from '../../world/node-network.ts';
 import type { ListeningSocket } from '../../world/network.ts';
 import type { ClusterCommand } from './options.ts';
@@ -42,7 +42,7 @@ export async function freeAddresses({
     for (let i = 0; i < controllers; i++) sockets.push(await bound(network, CONTROLLER_HOST, nextPort(), ofController));
     const addresses = sockets.map(({ port }, i) => {
       if (i >= brokers) return { listener: `${CONTROLLER_HOST}:${port}`, address: `${CONTROLLER_HOST}:${port}` };
-      return { listener: hostAndPort({ host, port }), address: hostAndPort({ host: reachable, port }) };
+      return { listener: formatHostAndPort({ host, port }), address: formatHostAndPort({ host: reachable, port }) };
     });
     if (schemaRegistry?.port !== 0) return { addresses, registryPort: schemaRegistry?.port };
     for (;;) {
@@ -65,7 +65,7 @@ async function bound(network: NodeNetwork, host: string, port: number, whose: st
     return socket;
   } catch (error) {
     const { code } = error as { code?: string };
-    const why = code === 'EADDRINUSE' ? 'is in use by another process' : `cannot be opened: ${code ?? messageOf(error)}`;
+    const why = code === 'EADDRINUSE' ? 'is in use by another process' : `cannot be opened: ${code ?? getErrorMessage(error)}`;
     throw new SettingsError(`Port ${port} (${whose}) ${why}; stop that one or choose other ports with --port`);
   }
 }

@@ -13,9 +13,9 @@ import {
 } from '../../broker/clusters/cluster-settings.ts';
 import { createLogger } from '../../server/logger.ts';
 import { formatProperties } from '../../broker/settings/properties.ts';
-import { shellCommand } from '../../basics/shell-command.ts';
+import { formatShellCommand } from '../../basics/shell-command.ts';
 import { sleep } from '../../basics/sleep.ts';
-import { messageOf } from '../../basics/thrown.ts';
+import { getErrorMessage } from '../../basics/thrown.ts';
 import { isMajorityRunning } from '../../lab/controllers.ts';
 import type { Fork } from '../../lab/snapshots/forks.ts';
 import type { NodeRestartOptions } from '../../lab/snapshots/restorable.ts';
@@ -131,7 +131,7 @@ export class ClusterProcesses {
       if (await Promise.race([over, sleep(clock, POLL_INTERVAL_MS).then(() => false)])) return ready;
     } while (isMajorityRunning(await this.control.controllers()));
     ready.catch((error: unknown) => {
-      if (!this.#isStopping && node.restarting === undefined) process.stderr.write(`${messageOf(error)}\n`);
+      if (!this.#isStopping && node.restarting === undefined) process.stderr.write(`${getErrorMessage(error)}\n`);
     });
   }
 
@@ -316,7 +316,7 @@ async function securityOf(command: ClusterCommand, files: NodeFiles): Promise<Cl
 }
 
 function endMessage({ id, address, file, flags }: Node, how: number | string, { controllers }: ClusterCommand): string {
-  const restart = shellCommand('blumfeld', 'start', file, ...flags);
+  const restart = formatShellCommand('blumfeld', 'start', file, ...flags);
   const ofController =
     controllers === 1
       ? 'there are no leader elections until it restarts'

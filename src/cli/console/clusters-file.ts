@@ -10,11 +10,11 @@ import { dirname, resolve } from 'node:path';
 import type { Environment } from '../../basics/environment.ts';
 import type { KafkaClient } from '../../client/kafka-client.ts';
 import { propertiesIn, type Property } from '../../broker/settings/properties.ts';
-import { fileText } from '../../basics/file-text.ts';
-import { nearestName } from '../../basics/nearest-name.ts';
+import { decodeTextFile } from '../../basics/file-text.ts';
+import { findClosestName } from '../../basics/nearest-name.ts';
 import { SettingsError } from '../../config/settings-error.ts';
 import type { SchemaRegistry } from '../../registry/client/schema-registry.ts';
-import { messageOf } from '../../basics/thrown.ts';
+import { getErrorMessage } from '../../basics/thrown.ts';
 import { contentOf } from '../client/client-file.ts';
 import { addressesOf, clientConfig, clientOf } from '../client/client-config.ts';
 import { clusterRegistryLater, registryAt } from '../client/registry.ts';
@@ -67,7 +67,7 @@ interface Section {
 
 /** Throws an Error that names the line. */
 export function clustersIn(file: string, environment: Environment): readonly NamedCluster[] {
-  const sections = sectionsIn(fileText(contentOf(file, '--clusters')), file);
+  const sections = sectionsIn(decodeTextFile(contentOf(file, '--clusters')), file);
   if (sections.length === 0) throw new SettingsError(`${file} names no cluster; write a line such as [production]`);
   return sections.map((section) => clusterOf(section, file, environment));
 }
@@ -102,7 +102,7 @@ function sectionsIn(text: string, file: string): readonly Section[] {
 function settingNamed(given: string, file: string, line: number): string {
   const own = ALIASES[given.toLowerCase().replaceAll(/[-_.]/g, '')];
   if (own !== undefined) return own;
-  const nearest = nearestName(given, OWN);
+  const nearest = findClosestName(given, OWN);
   if ((given.includes('.') && nearest === undefined) || WITHOUT_DOT.test(given)) return given;
   throw errorAt(file, line, `there is no setting ${given}${nearest === undefined ? '' : `; did you mean ${nearest}?`}`);
 }
@@ -123,7 +123,7 @@ function clusterOf(section: Section, file: string, environment: Environment): Na
     try {
       return work();
     } catch (error) {
-      throw located(own, messageOf(error));
+      throw located(own, getErrorMessage(error));
     }
   };
   const warn = (warning: string): void => void process.stderr.write(`Warning: ${located('command.config', warning).message}\n`);
@@ -149,7 +149,9 @@ function registryIn(url: string | undefined, ca: string | undefined): SchemaRegi
     return registryAt(url, ca);
   } catch (error) {
     throw new SettingsError(
-      messageOf(error).replace('--schema-registry-ca', 'schema.registry.ca').replace('--schema-registry', 'schema.registry.url'),
+      getErrorMessage(error)
+        .replace('--schema-registry-ca', 'schema.registry.ca')
+        .replace('--schema-registry', 'schema.registry.url'),
     );
   }
 }

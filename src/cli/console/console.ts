@@ -2,7 +2,7 @@
 import { setFlagsFromString } from 'node:v8';
 import type { ControlConfig } from '../../broker/laboratory/control-config.ts';
 import { createLogger } from '../../server/logger.ts';
-import { messageOf } from '../../basics/thrown.ts';
+import { getErrorMessage } from '../../basics/thrown.ts';
 import { NodeClock } from '../../world/node-clock.ts';
 import { NodeFiles } from '../../world/node-files.ts';
 import { NodeRandom } from '../../world/node-random.ts';
@@ -86,7 +86,7 @@ export const CONSOLE = clientCommand({
         for (const { name, client: each } of clusters)
           each
             .cluster()
-            .catch((error: unknown) => log.warn(`${name && `${name}: `}${messageOf(error)}; the console will try again`));
+            .catch((error: unknown) => log.warn(`${name && `${name}: `}${getErrorMessage(error)}; the console will try again`));
         await stopped;
       } finally {
         if (readyFile !== undefined) files.remove(readyFile);

@@ -1,5 +1,5 @@
 /** `blumfeld copy`: copies records from any Kafka cluster to another one, to debug with them. The source is only read. */
-import { counted } from '../../basics/plural.ts';
+import { formatCountWithNoun } from '../../basics/plural.ts';
 import type { KafkaClient } from '../../client/kafka-client.ts';
 import { PartitionReader } from '../../client/reader/partition-reader.ts';
 import { BoundedRate } from '../../client/reader/read-rate.ts';
@@ -231,7 +231,9 @@ async function copyTopic(
     await sender.close();
   }
   if (isJson) await out.json({ topic, copied, leftOut, ...report.counts() });
-  else for (const line of [`Copied ${counted(copied, 'record')} of topic ${topic}`, ...report.lines()]) await out.line(line);
+  else
+    for (const line of [`Copied ${formatCountWithNoun(copied, 'record')} of topic ${topic}`, ...report.lines()])
+      await out.line(line);
   for (const warning of report.warnings()) warn(warning);
-  if (leftOut > 0) warn(`Left out ${counted(leftOut, 'record')} of topic ${topic} that cannot be masked: ${why}`);
+  if (leftOut > 0) warn(`Left out ${formatCountWithNoun(leftOut, 'record')} of topic ${topic} that cannot be masked: ${why}`);
 }

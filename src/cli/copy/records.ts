@@ -1,6 +1,6 @@
 /** Converts records of the source to records for the target: masks fields, and replaces the ids of schemas. */
 import { type RecordPart, schemaHeaderName, schemaIn, type SchemaOfBytes } from '../../registry/records/schema-id.ts';
-import { messageOf } from '../../basics/thrown.ts';
+import { getErrorMessage } from '../../basics/thrown.ts';
 import type { KafkaRecord } from '../../wire/record.ts';
 import type { ByPart, LoadedFormat } from '../client/data-formats.ts';
 import type { TopicRecord } from '../client/record-format.ts';
@@ -90,7 +90,7 @@ export class RecordCopier {
     try {
       return codec.encode(masked, message);
     } catch (error) {
-      throw new Unmaskable(`the mask of the ${part} does not match schema ${id}: ${messageOf(error)}`, { cause: error });
+      throw new Unmaskable(`the mask of the ${part} does not match schema ${id}: ${getErrorMessage(error)}`, { cause: error });
     }
   }
 }
@@ -106,7 +106,7 @@ function maskedAs({ codec, flag, shape }: CopiedFormat, part: RecordPart, bytes:
   try {
     return Buffer.from(codec.encode(masked));
   } catch (error) {
-    throw new Unmaskable(`the mask of the ${part} does not fit ${flag}: ${messageOf(error)}`, { cause: error });
+    throw new Unmaskable(`the mask of the ${part} does not fit ${flag}: ${getErrorMessage(error)}`, { cause: error });
   }
 }
 

@@ -1,6 +1,6 @@
 /** Counts what the masks have replaced in the records of a topic, and finds what they have left readable. */
 import { unescape } from 'node:querystring';
-import { counted } from '../../basics/plural.ts';
+import { formatCountWithNoun } from '../../basics/plural.ts';
 import { isSame, type MaskedField, type Traces } from './fields.ts';
 
 /** Values of fewer bytes occur within other text by chance. They count only as whole words, and numbers only as equal values. */
@@ -50,7 +50,7 @@ export class MaskReport {
   lines(): readonly string[] {
     const counts = [...this.#counts].map(
       ([{ text, isKept }, count]) =>
-        `  ${text}: ${isKept ? 'kept' : 'masked'} in ${count} of ${counted(this.#recordCount, 'record')}`,
+        `  ${text}: ${isKept ? 'kept' : 'masked'} in ${count} of ${formatCountWithNoun(this.#recordCount, 'record')}`,
     );
     return this.#hasMaskedKeys
       ? [...counts, '  masked keys are in the partitions that a Java producer chooses for them']
@@ -62,7 +62,9 @@ export class MaskReport {
     const unused = [...this.#counts].filter(([{ isKept }, count]) => !isKept && count === 0 && this.#recordCount > 0);
     return [
       ...unused.map(([{ text }]) => `No record of topic ${this.#topic} has ${text}, so this mask has changed nothing there`),
-      ...[...this.#findings].map(([finding, count]) => `In ${counted(count, 'record')} of topic ${this.#topic}, ${finding}`),
+      ...[...this.#findings].map(
+        ([finding, count]) => `In ${formatCountWithNoun(count, 'record')} of topic ${this.#topic}, ${finding}`,
+      ),
       ...(this.#hasMoreFindings ? [`Topic ${this.#topic} has more such places; use --mask-all-except`] : []),
     ];
   }

@@ -1,5 +1,5 @@
 /** Prepares the topics of the target: their partitions, and the configs that matter to copied records. */
-import { counted } from '../../basics/plural.ts';
+import { formatCountWithNoun } from '../../basics/plural.ts';
 import { alterConfigs, describeConfigs } from '../../admin/configs.ts';
 import type { Kafka } from '../../client/kafka.ts';
 import type { Topic } from '../../client/metadata.ts';
@@ -8,7 +8,7 @@ import { createTopics, createPartitions } from '../../admin/topic-changes.ts';
 import { refuse } from '../../client/refused.ts';
 import { ConfigResourceType, ConfigSource } from '../../wire/config-resource.ts';
 import { ErrorCode } from '../../wire/generated/errors.ts';
-import { hostAndPort } from '../../basics/host-and-port.ts';
+import { formatHostAndPort } from '../../basics/host-and-port.ts';
 import { EARLIEST_TIMESTAMP, LATEST_TIMESTAMP } from '../../wire/list-offsets-timestamp.ts';
 import { Failure, failureFor } from '../client/failure.ts';
 import { warn } from '../client/output.ts';
@@ -37,7 +37,7 @@ export async function requireTwo({ source, target }: Clusters): Promise<void> {
 /** Clusters that were started from the same snapshot have the same id. */
 async function addressesOf(kafka: Kafka) {
   const { clusterId, brokers } = await kafka.any('metadata', { topics: [], allowAutoTopicCreation: false });
-  const addresses = brokers.map(hostAndPort).sort();
+  const addresses = brokers.map(formatHostAndPort).sort();
   return { clusterId, brokers: addresses.join(',') };
 }
 
@@ -64,7 +64,7 @@ export async function planFor(range: CopyRange, target: Kafka, isAppending: bool
   // More partitions would change which partition the keys of existing records belong to.
   if (hasRecords && Math.max(...from.keys()) >= partitionCount)
     throw new Failure(
-      `Topic ${name} has records and ${counted(partitionCount, 'partition')} in the target, but ${counted(topic.partitions.length, 'partition')} in the source; add partitions, or delete the topic in the target`,
+      `Topic ${name} has records and ${formatCountWithNoun(partitionCount, 'partition')} in the target, but ${formatCountWithNoun(topic.partitions.length, 'partition')} in the source; add partitions, or delete the topic in the target`,
     );
   return { ...range, partitionCount, hasRecords };
 }

@@ -3,7 +3,7 @@
  */
 import { once } from 'node:events';
 import { basename, dirname, resolve } from 'node:path';
-import { shownJson, shownLines } from '../../basics/control-characters.ts';
+import { escapeJsonControlCharacters, escapeMultilineText } from '../../basics/control-characters.ts';
 import { parseDirectoryName } from '../../log/partition-directory-name.ts';
 import { parseOffsetFromFileName } from '../../log/segment-names.ts';
 import type { Files } from '../../world/files.ts';
@@ -75,7 +75,7 @@ export const DUMP = command({
     });
     for (const { text, json } of dumpItems(new NodeFiles(), resolve(path))) {
       if (isClosed) return 0;
-      const shown = `${asJson ? shownJson(JSON.stringify(json)) : shownLines(text)}\n`;
+      const shown = `${asJson ? escapeJsonControlCharacters(JSON.stringify(json)) : escapeMultilineText(text)}\n`;
       if (!process.stdout.write(shown)) await once(process.stdout, 'drain').catch(() => undefined);
     }
     return 0;

@@ -1,5 +1,5 @@
 /** Prints one record: decoded if it is in an internal topic, else its bytes as text or hexadecimal. */
-import { shownText } from '../../basics/control-characters.ts';
+import { escapeControlCharacters } from '../../basics/control-characters.ts';
 import type { DecodedRecord } from '../../wire/decoded-record.ts';
 import type { KafkaRecord } from '../../wire/record.ts';
 import { plainJson } from './item.ts';
@@ -32,7 +32,7 @@ export function recordJson(record: KafkaRecord, decoded: DecodedRecord | undefin
 
 export function recordText(record: KafkaRecord, decoded: DecodedRecord | undefined): string {
   const start = `| offset: ${record.offset} timestamp: ${record.timestamp}`;
-  const headers = record.headers.map((header) => ` ${shownText(header.key)}=${shownBytes(header.value)}`).join('');
+  const headers = record.headers.map((header) => ` ${escapeControlCharacters(header.key)}=${shownBytes(header.value)}`).join('');
   const tail = headers === '' ? '' : ` headers:${headers}`;
   if (decoded === undefined) return `${start} key: ${shownBytes(record.key)} value: ${shownBytes(record.value)}${tail}`;
   const { kind, key, value } = decoded;

@@ -4,13 +4,13 @@
  * id.
  */
 import { dirname } from 'node:path';
-import { plural } from '../../basics/plural.ts';
+import { pluralize } from '../../basics/plural.ts';
 import { sourceOfFile } from '../../broker/settings/properties-file.ts';
 import { Settings } from '../../broker/settings/settings.ts';
 import { formatIfNew } from '../../broker/storage/formatting.ts';
 import { formatMetaProperties, META_PROPERTIES_FILE, readMetaProperties } from '../../log/meta-properties.ts';
 import { RELEASE } from '../../wire/generated/release.ts';
-import { messageOf } from '../../basics/thrown.ts';
+import { getErrorMessage } from '../../basics/thrown.ts';
 import { randomUuid } from '../../wire/uuid.ts';
 import { NodeClock } from '../../world/node-clock.ts';
 import { NodeFiles } from '../../world/node-files.ts';
@@ -38,7 +38,7 @@ export async function kafkaStorage([command, ...args]: readonly string[]): Promi
     const settings = new Settings([sourceOfFile(new NodeFiles(), config)]);
     return command === 'info' ? info(settings) : await format(settings, options);
   } catch (error) {
-    process.stderr.write(`${messageOf(error)}\n`);
+    process.stderr.write(`${getErrorMessage(error)}\n`);
     return 1;
   }
 }
@@ -59,11 +59,11 @@ function info(settings: Settings): number {
   const directories = directoriesOf(settings);
   const isFormatted = directories.map((path) => readMetaProperties(files, path) !== undefined);
   said(
-    `Found log ${plural(directories.length, 'directory', 'directories')}:\n${directories.map((path) => `  ${path}`).join('\n')}\n`,
+    `Found log ${pluralize(directories.length, 'directory', 'directories')}:\n${directories.map((path) => `  ${path}`).join('\n')}\n`,
   );
   const missing = directories.filter((_path, i) => isFormatted[i] === false);
   if (missing.length === 0) return 0;
-  said(`Found ${plural(missing.length, 'problem')}:\n${missing.map((path) => `  ${path} is not formatted.`).join('\n')}\n`);
+  said(`Found ${pluralize(missing.length, 'problem')}:\n${missing.map((path) => `  ${path} is not formatted.`).join('\n')}\n`);
   return 1;
 }
 

@@ -3,7 +3,7 @@ import { ERROR_TEXTS } from '../../wire/generated/error-texts.ts';
 import { ErrorCode } from '../../wire/generated/errors.ts';
 import { JAVA_EXCEPTIONS } from '../../wire/generated/java-exceptions.ts';
 import { getBrokerResponseError } from '../../wire/refusal.ts';
-import { messageOf } from '../../basics/thrown.ts';
+import { getErrorMessage } from '../../basics/thrown.ts';
 
 /** Java treats a code that it does not know as UNKNOWN_SERVER_ERROR. */
 const factOf = (facts: ReadonlyMap<number, string>, errorCode: number): string =>
@@ -18,5 +18,5 @@ export const javaError = (errorCode: number, errorMessage?: string | null): stri
 /** Formats an error of one item in a list of changes. */
 export function javaReason(error: unknown): string {
   const answered = getBrokerResponseError(error);
-  return answered === undefined ? messageOf(error) : javaError(answered.errorCode, answered.errorMessage);
+  return answered === undefined ? getErrorMessage(error) : javaError(answered.errorCode, answered.errorMessage);
 }

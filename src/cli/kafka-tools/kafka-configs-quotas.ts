@@ -1,7 +1,7 @@
 /** Supports users, clients and IP addresses in `kafka-configs`: their quotas, and the SCRAM passwords of users. */
 import { changeQuota, type QuotaEntity, listMatchingQuotas } from '../../admin/quotas.ts';
 import { alterPasswords, SCRAM_MECHANISM_NAMES, listScramUsers } from '../../admin/users.ts';
-import { javaDouble } from '../../basics/java-double.ts';
+import { formatJavaDouble } from '../../basics/java-double.ts';
 import type { ToolCall } from './tool.ts';
 import { MIN_SCRAM_ITERATIONS } from '../../wire/special-values.ts';
 
@@ -40,7 +40,7 @@ export async function describeQuotas({ client, out }: ToolCall, entities: readon
       if (name === undefined) return [];
       return [name === null ? `the default ${title}` : `${title} '${name}'`];
     });
-    const quotas = Object.entries(values).map(([name, value]) => `${name}=${javaDouble(value)}`);
+    const quotas = Object.entries(values).map(([name, value]) => `${name}=${formatJavaDouble(value)}`);
     await out.write(`Quota configs for ${who.join(', ')} are ${quotas.join(', ')}\n`);
   }
   const [{ type, name } = { type: '', name: undefined }] = entities;

@@ -7,7 +7,7 @@ import { type Topic, topicsOf } from '../../client/metadata.ts';
 import type { Assignment } from '../../client/reader/assigned-partition.ts';
 import { PartitionReader } from '../../client/reader/partition-reader.ts';
 import { ErrorCode } from '../../wire/generated/errors.ts';
-import { messageOf } from '../../basics/thrown.ts';
+import { getErrorMessage } from '../../basics/thrown.ts';
 import type { Timer } from '../../world/clock.ts';
 import { NodeClock } from '../../world/node-clock.ts';
 import { propertiesIn } from '../client/client-config.ts';
@@ -145,7 +145,7 @@ class Printer {
       } catch (error) {
         problem = error;
         if (!options.has('skip-message-on-error')) break;
-        tell(`ERROR Error processing message, skipping this message: ${messageOf(error)}\n`);
+        tell(`ERROR Error processing message, skipping this message: ${getErrorMessage(error)}\n`);
         problem = undefined;
       }
     }

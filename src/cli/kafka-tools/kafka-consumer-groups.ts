@@ -34,7 +34,7 @@ import {
   resetTable,
 } from './group-tables.ts';
 import { javaError, javaMessage } from './java-errors.ts';
-import { isoDurationMs } from '../../basics/duration.ts';
+import { parseIsoDurationMs } from '../../basics/duration.ts';
 import { csvLine, resetPlan } from './reset-plan.ts';
 import { column, tell, type Tool, type ToolCall } from './tool.ts';
 import { type ToolOptions, UsageError } from './tool-options.ts';
@@ -278,7 +278,7 @@ function positionOf(options: ToolOptions): OffsetResetTarget {
   if (dateMs !== undefined) return { timeMs: dateMs };
   const duration = options.value('by-duration');
   if (duration !== undefined)
-    return { timeMs: Math.floor(new NodeClock().now() - readTime(isoDurationMs, duration, 'PT1H30M or P7D')) };
+    return { timeMs: Math.floor(new NodeClock().now() - readTime(parseIsoDurationMs, duration, 'PT1H30M or P7D')) };
   if (options.has('shift-by') || options.has('to-current')) return { shiftBy: options.long('shift-by') ?? 0 };
   throw new UsageError(`Option [reset-offsets] requires one of: ${SCENARIOS.map((name) => `--${name}`).join(', ')}`);
 }

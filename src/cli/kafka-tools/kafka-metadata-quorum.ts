@@ -1,7 +1,7 @@
 /** `kafka-metadata-quorum`: Apache Kafka's MetadataQuorumCommand. */
 import { describeCluster, describeQuorum, removeVoter, unregisterController } from '../../admin/cluster.ts';
 import type { Answer } from '../../client/kafka.ts';
-import { hostAndPort } from '../../basics/host-and-port.ts';
+import { formatHostAndPort } from '../../basics/host-and-port.ts';
 import { ZERO_UUID } from '../../wire/uuid.ts';
 import { column, type Tool, type ToolCall } from './tool.ts';
 import { UsageError } from './tool-options.ts';
@@ -68,7 +68,7 @@ async function describeStatus({ client, out }: ToolCall, quorum: Quorum, leader:
 
 function shownNode({ replicaId, replicaDirectoryId }: Replica, nodes: Nodes): string {
   const listeners = nodes.find(({ nodeId }) => nodeId === replicaId)?.listeners ?? [];
-  const endpoints = listeners.map(({ name, host, port }) => `"${name}://${hostAndPort({ host, port })}"`);
+  const endpoints = listeners.map(({ name, host, port }) => `"${name}://${formatHostAndPort({ host, port })}"`);
   const parts = [
     `"id": ${replicaId}`,
     ...(replicaDirectoryId === ZERO_UUID ? [] : [`"directoryId": "${replicaDirectoryId}"`]),

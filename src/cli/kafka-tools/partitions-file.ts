@@ -1,6 +1,6 @@
 /** Reads a list of partitions from a JSON file: `{"partitions": [{"topic": "orders", "partition": 1}]}`. */
 import { placeOf, type TopicPartition } from '../../client/partition-offsets.ts';
-import { fileText } from '../../basics/file-text.ts';
+import { decodeTextFile } from '../../basics/file-text.ts';
 import { NodeFiles } from '../../world/node-files.ts';
 
 interface PartitionOffset extends TopicPartition {
@@ -17,7 +17,7 @@ export const offsetsOfFile = (path: string, what: string): readonly PartitionOff
 
 /** Each entry needs the fields of the example, with values of the same type. */
 function entriesOf<T extends TopicPartition>(path: string, what: string, example: T): readonly T[] {
-  const { partitions } = parsed(fileText(new NodeFiles().readFile(path)), what) as { readonly partitions?: unknown };
+  const { partitions } = parsed(decodeTextFile(new NodeFiles().readFile(path)), what) as { readonly partitions?: unknown };
   if (!Array.isArray(partitions)) throw new Error(`${what} is missing "partitions" field`);
   const found = partitions.map((one: unknown) => {
     const entry = Object(one) as T;

@@ -1,10 +1,10 @@
 /** Reads and writes offsets as lines of `topic,partition,offset`, with the group first if there are several groups. */
 import type { Committed } from '../../admin/group-kinds.ts';
-import { csvCell } from '../../basics/csv.ts';
-import { fileText } from '../../basics/file-text.ts';
+import { quoteCsvCell } from '../../basics/csv.ts';
+import { decodeTextFile } from '../../basics/file-text.ts';
 import { NodeFiles } from '../../world/node-files.ts';
 
-export const csvLine = (cells: readonly string[]): string => `${cells.map(csvCell).join(',')}\n`;
+export const csvLine = (cells: readonly string[]): string => `${cells.map(quoteCsvCell).join(',')}\n`;
 
 /** Cells can be quoted. Quotes within a cell are doubled. */
 export const csvCells = (line: string): readonly string[] =>
@@ -15,7 +15,7 @@ export const csvCells = (line: string): readonly string[] =>
 /** Returns the offsets by group. Throws an Error that names the invalid line. */
 export function resetPlan(path: string, groups: readonly string[]): ReadonlyMap<string, readonly Committed[]> {
   const plan = new Map<string, Committed[]>();
-  const lines = fileText(new NodeFiles().readFile(path)).split(/\r?\n/);
+  const lines = decodeTextFile(new NodeFiles().readFile(path)).split(/\r?\n/);
   for (const [index, line] of lines.entries()) {
     if (line.trim() === '') continue;
     const cells = csvCells(line);

@@ -2,10 +2,10 @@
  * Runs the commands with the names and flags of Apache Kafka's tools. Scripts depend on the output and the exit codes of these
  * tools, so both are the same as in Apache Kafka, except that stack traces are omitted.
  */
-import { shownLines } from '../../basics/control-characters.ts';
+import { escapeMultilineText } from '../../basics/control-characters.ts';
 import type { KafkaClient } from '../../client/kafka-client.ts';
 import { getBrokerResponseError } from '../../wire/refusal.ts';
-import { messageOf } from '../../basics/thrown.ts';
+import { getErrorMessage } from '../../basics/thrown.ts';
 import { RELEASE } from '../../wire/generated/release.ts';
 import { clientConfig, clientOf, msOf } from '../client/client-config.ts';
 import { Failure, failureOf } from '../client/failure.ts';
@@ -85,7 +85,7 @@ export async function runTool(name: string, tool: Tool, args: readonly string[])
       const error = failureOf(thrown);
       if (error instanceof UsageError || error instanceof ReaderGone) throw error;
       const cause = tool.namesExceptions === true ? getBrokerResponseError(thrown) : undefined;
-      const message = cause === undefined ? messageOf(error) : javaError(cause.errorCode, cause.errorMessage);
+      const message = cause === undefined ? getErrorMessage(error) : javaError(cause.errorCode, cause.errorMessage);
       if (tool.complaint !== undefined) {
         await out.write(`${tool.complaint.prefix} ${message}\n`);
         return tool.complaint.exitCode;
@@ -97,7 +97,7 @@ export async function runTool(name: string, tool: Tool, args: readonly string[])
   } catch (thrown) {
     const error = failureOf(thrown);
     if (error instanceof ReaderGone) return 0;
-    tell(`${messageOf(error)}\n`);
+    tell(`${getErrorMessage(error)}\n`);
     if (error instanceof UsageError) tell(`${usageOf(kinds)}\n`);
     return 1;
   } finally {
@@ -122,7 +122,7 @@ const usageOf = (kinds: OptionKinds): string =>
     .join('\n')}`;
 
 /** Writes to standard error, and escapes control characters, because the text may contain untrusted names. */
-export const tell = (text: string): void => void process.stderr.write(shownLines(text));
+export const tell = (text: string): void => void process.stderr.write(escapeMultilineText(text));
 
 /** Pads a text like Java's `%-15s`. */
 export const column = (text: string | number, width: number): string => String(text).padEnd(width);

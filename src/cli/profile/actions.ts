@@ -1,9 +1,9 @@
 /** The work of `blumfeld profile`, which other commands do not load. */
 import { APIS_WITH_ALL_VERSIONS } from '../../api/older/codecs.ts';
 import { parseOlderRelease } from '../../api/older/release.ts';
-import { counted } from '../../basics/plural.ts';
-import { shortened } from '../../basics/shortened.ts';
-import { messageOf } from '../../basics/thrown.ts';
+import { formatCountWithNoun } from '../../basics/plural.ts';
+import { truncateText } from '../../basics/shortened.ts';
+import { getErrorMessage } from '../../basics/thrown.ts';
 import type { ClientConfig } from '../../client/kafka-client.ts';
 import { clusterProfile, type Selection } from '../../profile/cluster-profile.ts';
 import { type Change, differencesOf } from '../../profile/differences.ts';
@@ -57,17 +57,18 @@ export async function checkProfile(
     for (const change of changes) await (isJson ? out.json(change) : out.line(lineOf(change)));
     if (isJson) for (const [what, reason] of notCompared) await out.json({ what, notCompared: reason });
   } catch (error) {
-    if (!(error instanceof ReaderGone)) warn(messageOf(error));
+    if (!(error instanceof ReaderGone)) warn(getErrorMessage(error));
   }
   for (const line of gapLines(notCompared)) warn(`not compared: ${line}`);
-  if (changes.length > 0) throw new Failure(`The cluster differs from ${file} in ${counted(changes.length, 'place')}`);
+  if (changes.length > 0)
+    throw new Failure(`The cluster differs from ${file} in ${formatCountWithNoun(changes.length, 'place')}`);
   if (isInterrupted) throw new Failure(`The cluster did not answer for all parts of ${file}; try again`, EXIT.unreachable);
   warn(`The cluster matches ${file}${notCompared.size > 0 ? ', as far as it was compared' : ''}`);
 }
 
 const failingWith = <T>(exitCode: number, run: () => Promise<T>): Promise<T> =>
   run().catch((error: unknown) => {
-    throw new Failure(messageOf(failureOf(error)), exitCode);
+    throw new Failure(getErrorMessage(failureOf(error)), exitCode);
   });
 
 function expectedIn(file: string): Profile {
@@ -77,11 +78,11 @@ function expectedIn(file: string): Profile {
   try {
     return { ...profile, release: profile.release && parseOlderRelease(profile.release).name };
   } catch (error) {
-    throw errorAt(['release'], messageOf(error).replace(/^like: /, ''));
+    throw errorAt(['release'], getErrorMessage(error).replace(/^like: /, ''));
   }
 }
 
 function lineOf({ what, file, cluster }: Change): string {
-  const shown = (value: Change['file']): string => shortened(String(value ?? 'absent'), SHOWN_LENGTH) || 'empty';
+  const shown = (value: Change['file']): string => truncateText(String(value ?? 'absent'), SHOWN_LENGTH) || 'empty';
   return `${what}: ${shown(file)} in the file, ${shown(cluster)} in the cluster`;
 }

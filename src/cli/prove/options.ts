@@ -6,9 +6,9 @@ import { type InputRecord, type InputSchemas, COMPARISON_MODES, type ComparisonM
 import { withTimestamps } from '../../prove/timestamps.ts';
 import type { FieldPathsByTopic } from '../../prove/varying.ts';
 import type { TopicToCreate } from '../../broker/settings/environment.ts';
-import { fileText } from '../../basics/file-text.ts';
-import { nearestName } from '../../basics/nearest-name.ts';
-import { shellCommand } from '../../basics/shell-command.ts';
+import { decodeTextFile } from '../../basics/file-text.ts';
+import { findClosestName } from '../../basics/nearest-name.ts';
+import { formatShellCommand } from '../../basics/shell-command.ts';
 import type { Files } from '../../world/files.ts';
 import { NodeClock } from '../../world/node-clock.ts';
 import type { Arguments } from '../arguments.ts';
@@ -139,7 +139,7 @@ export function proveOptions(
     json: values.json,
     junit: values.junit,
     accepted: values.accept === undefined ? new Map() : acceptedOf(values.accept, files),
-    again: (event) => shellCommand('blumfeld', 'prove', '--only', event, ...withoutChoice(given), '--', ...command),
+    again: (event) => formatShellCommand('blumfeld', 'prove', '--only', event, ...withoutChoice(given), '--', ...command),
     keep: values.keep,
   };
 }
@@ -151,7 +151,7 @@ function eventsOf(only: readonly string[], without: readonly string[]): readonly
       .flatMap((text) => text.split(','))
       .map((name) => {
         if (names.includes(name)) return name;
-        const nearest = nearestName(name, names);
+        const nearest = findClosestName(name, names);
         throw new Error(
           `${flag} ${name} is not an event; ${nearest === undefined ? 'see' : `did you mean ${nearest}? See`} blumfeld prove --list`,
         );
@@ -234,7 +234,7 @@ function acceptedOf(path: string, files: Files): AcceptedFailures {
   if (files.stat(path) === undefined)
     throw new Error(`--accept ${path}: there is no such file; write blumfeld prove --json ... > ${path}`);
   try {
-    return parseAcceptedFailures(fileText(files.readFile(path)));
+    return parseAcceptedFailures(decodeTextFile(files.readFile(path)));
   } catch (error) {
     throw new Error(`--accept ${path}: ${(error as Error).message}`, { cause: error });
   }

@@ -1,5 +1,5 @@
 /** Tells the user what a proof is doing, so that it is never silent for long. */
-import { shownLines } from '../../basics/control-characters.ts';
+import { escapeMultilineText } from '../../basics/control-characters.ts';
 import type { Clock } from '../../world/clock.ts';
 import { formatWholeSeconds } from '../../prove/waiting.ts';
 
@@ -27,7 +27,7 @@ export class Progress {
   }
 
   show(line: string): void {
-    this.#write(shownLines(`${line}\n`));
+    this.#write(escapeMultilineText(`${line}\n`));
     this.#wait();
   }
 

@@ -3,7 +3,7 @@
  * reports what was lost, doubled, wrong or out of order.
  */
 import { dirname } from 'node:path';
-import { shownJson, shownLines } from '../../basics/control-characters.ts';
+import { escapeJsonControlCharacters, escapeMultilineText } from '../../basics/control-characters.ts';
 import { Broker } from '../../broker/broker.ts';
 import { isAcceptedFailure } from '../../prove/accepted.ts';
 import { formatJunitReport } from '../../prove/junit.ts';
@@ -18,7 +18,7 @@ import {
   formatProofReport,
 } from '../../prove/report.ts';
 import type { ProofSetup } from '../../prove/setup.ts';
-import { messageOf } from '../../basics/thrown.ts';
+import { getErrorMessage } from '../../basics/thrown.ts';
 import { NodeClock } from '../../world/node-clock.ts';
 import { NodeFiles } from '../../world/node-files.ts';
 import type { Files } from '../../world/files.ts';
@@ -36,7 +36,7 @@ export const PROVE = command({
     'runs an application again and again, each time with one event of production, and reports what was lost, doubled or wrong',
   flags: PROVE_FLAGS,
   split: splitAtCommand,
-  complaint: (error) => ({ line: `blumfeld: ${messageOf(error)}`, exitCode: PROVE_EXIT_CODES.unusable }),
+  complaint: (error) => ({ line: `blumfeld: ${getErrorMessage(error)}`, exitCode: PROVE_EXIT_CODES.unusable }),
   async run(args) {
     if (args.values.list) {
       process.stdout.write(PROOF_EVENTS.map(({ name, description }) => `${name.padEnd(17)}${description}\n`).join(''));
@@ -53,7 +53,7 @@ export const PROVE = command({
     );
     process.on('uncaughtException', (error) => {
       process.exitCode = PROVE_EXIT_CODES.unusable;
-      interruption.abort(new Error(`not judged, because prove itself has failed: ${messageOf(error)}`));
+      interruption.abort(new Error(`not judged, because prove itself has failed: ${getErrorMessage(error)}`));
     });
     const clock = new NodeClock();
     const progress = new Progress(clock, (text) => process.stderr.write(text));
@@ -83,13 +83,13 @@ async function proveAll(options: ProveOptions, setup: ProofSetup, files: Files, 
     progress.begin(event.name);
     const outcome = await proveEvent(setup, event, baseline);
     outcomes.push(outcome);
-    if (json) process.stdout.write(`${shownJson(formatOutcomeJson(outcome, baseline.notes))}\n`);
+    if (json) process.stdout.write(`${escapeJsonControlCharacters(formatOutcomeJson(outcome, baseline.notes))}\n`);
     else progress.show(formatProgressLine(outcome));
   }
   const totalMs = setup.clock.monotonic() - startedMs;
   const isKnown = (outcome: EventOutcome): boolean => isAcceptedFailure(outcome, accepted);
   const proof = { baseline, outcomes, totalMs, seed: setup.seed, isKnownFailure: isKnown, formatRerunCommand: again };
-  if (!json) process.stdout.write(shownLines(formatProofReport(proof)));
+  if (!json) process.stdout.write(escapeMultilineText(formatProofReport(proof)));
   if (junit !== undefined) files.writeFile(junit, formatJunitReport(command.join(' '), proof));
   setup.signal.throwIfAborted();
   return getProofExitCode(proof);

@@ -1,6 +1,6 @@
 /** Gives input records the ids that their schemas have in the registry of a run. A file has the ids of another registry. */
 import { getOrAdd } from '../../basics/map-entries.ts';
-import { messageOf } from '../../basics/thrown.ts';
+import { getErrorMessage } from '../../basics/thrown.ts';
 import type { Broker } from '../../broker/broker.ts';
 import type { InputRecord, InputSchemas } from '../../prove/setup.ts';
 import type { SchemaRegistry, SubjectVersion } from '../../registry/client/schema-registry.ts';
@@ -142,7 +142,7 @@ export class SchemaMapping implements InputSchemas {
       return { id: await idOf(latest), data: latest.codec.encode(json) };
     } catch (error) {
       const advice = 'Pass the schema with which it was written, or --from-schema-registry URL';
-      throw new Error(`a record of --input does not match the schema of ${subject}: ${messageOf(error)}. ${advice}`, {
+      throw new Error(`a record of --input does not match the schema of ${subject}: ${getErrorMessage(error)}. ${advice}`, {
         cause: error,
       });
     }

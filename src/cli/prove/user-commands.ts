@@ -2,7 +2,7 @@
 import { join } from 'node:path';
 import { stripVTControlCharacters } from 'node:util';
 import type { Environment } from '../../basics/environment.ts';
-import { fileText } from '../../basics/file-text.ts';
+import { decodeTextFile } from '../../basics/file-text.ts';
 import { sleep } from '../../basics/sleep.ts';
 import type { Clock } from '../../world/clock.ts';
 import type { Files } from '../../world/files.ts';
@@ -54,7 +54,7 @@ export async function rowsOf(
     return new Error(
       `--check ${command} ended with exit code ${status}\n${lastLines(files, paths.errors, SHOWN_LINES)}`.trimEnd(),
     );
-  return fileText(files.readFile(paths.output))
+  return decodeTextFile(files.readFile(paths.output))
     .split(/\r?\n/)
     .filter((line) => line.trim() !== '');
 }

@@ -3,12 +3,12 @@
  * file. A section of this file names another file, with a line `user: password,role` for each user.
  */
 import { createHash, timingSafeEqual } from 'node:crypto';
-import { fileText } from '../../basics/file-text.ts';
+import { decodeTextFile } from '../../basics/file-text.ts';
 import { SettingsError } from '../../config/settings-error.ts';
 import { clientRefused } from '../../registry/permissions.ts';
 import type { Access } from '../../registry/registry-http.ts';
 import { jaasSectionsOf } from '../../security/jaas.ts';
-import { messageOf } from '../../basics/thrown.ts';
+import { getErrorMessage } from '../../basics/thrown.ts';
 import type { Files } from '../../world/files.ts';
 import type { RegistrySettings } from './settings.ts';
 
@@ -70,9 +70,9 @@ function userIn(line: string, file: string): readonly (readonly [string, User])[
 
 function textOf(path: string, origin: string, files: Files): string {
   try {
-    return fileText(files.readFile(path));
+    return decodeTextFile(files.readFile(path));
   } catch (error) {
-    throw new SettingsError(`${path} (${origin}) cannot be read: ${messageOf(error)}`);
+    throw new SettingsError(`${path} (${origin}) cannot be read: ${getErrorMessage(error)}`);
   }
 }
 

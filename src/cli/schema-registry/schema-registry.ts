@@ -6,7 +6,7 @@ import { createHandshakeFailureLogger } from '../../server/failed-handshakes.ts'
 import { openRegistryServer } from '../../broker/registry/registry-server.ts';
 import { createLogger } from '../../server/logger.ts';
 import { workerThreads } from '../../broker/storage/worker-threads.ts';
-import { messageOf } from '../../basics/thrown.ts';
+import { getErrorMessage } from '../../basics/thrown.ts';
 import { NodeClock } from '../../world/node-clock.ts';
 import { NodeFiles } from '../../world/node-files.ts';
 import { hostOf, portOf, single, type Values } from '../flags.ts';
@@ -66,7 +66,7 @@ export const SCHEMA_REGISTRY = clientCommand({
       try {
         if (readyFile !== undefined) await files.replaceFile(readyFile, `${server.url.replace(/^https?:\/\//, '')}\n`);
         process.stdout.write(`blumfeld schema registry is ready on ${server.url}\n`);
-        client.cluster().catch((error: unknown) => logger.warn(`${messageOf(error)}; requests will try again`));
+        client.cluster().catch((error: unknown) => logger.warn(`${getErrorMessage(error)}; requests will try again`));
         await stopped;
       } finally {
         if (readyFile !== undefined) files.remove(readyFile);

@@ -1,12 +1,12 @@
 /** The variables with which the images of Apache Kafka and Bitnami pass options to `kafka-storage format`. */
 import type { Environment } from '../../basics/environment.ts';
-import { messageOf } from '../../basics/thrown.ts';
+import { getErrorMessage } from '../../basics/thrown.ts';
 import type { BrokerSources } from '../../broker/options.ts';
-import { shellWords } from '../../basics/shell-words.ts';
+import { splitShellWords } from '../../basics/shell-words.ts';
 import { SettingsError } from '../../config/settings-error.ts';
 
 export function formattingOfEnvironment(environment: Environment): BrokerSources['formatting'] {
-  const ofApache = shellWords(environment['STORAGE_FORMAT_ARGS'] ?? '');
+  const ofApache = splitShellWords(environment['STORAGE_FORMAT_ARGS'] ?? '');
   const ofBitnami = environment['KAFKA_INITIAL_CONTROLLERS']?.trim() ?? '';
   if (ofApache.length === 0 && ofBitnami === '') return undefined;
   const variable = ofApache.length > 0 ? 'STORAGE_FORMAT_ARGS' : 'KAFKA_INITIAL_CONTROLLERS';
@@ -19,7 +19,7 @@ export function formattingOfEnvironment(environment: Environment): BrokerSources
       if (options.words.length > 0) throw new Error('a value belongs to no option; put values with spaces in quotes');
       return formattingOf(options, settings, (sentence) => warn(`${variable}: ${sentence}`), imitated);
     } catch (error) {
-      throw new SettingsError(`${variable}: ${messageOf(error)}`);
+      throw new SettingsError(`${variable}: ${getErrorMessage(error)}`);
     }
   };
 }

@@ -16,7 +16,7 @@ import { withListeners } from '../../broker/settings/older-listeners.ts';
 import { sourceOfFile } from '../../broker/settings/properties-file.ts';
 import { Settings, type SettingsSource } from '../../broker/settings/settings.ts';
 import { SettingsError } from '../../config/settings-error.ts';
-import { hostInAddress } from '../../basics/host-and-port.ts';
+import { bracketIpv6Host } from '../../basics/host-and-port.ts';
 import { NodeClock } from '../../world/node-clock.ts';
 import { NodeFiles } from '../../world/node-files.ts';
 import type { Arguments } from '../arguments.ts';
@@ -208,7 +208,7 @@ const withoutDataDir = (source: SettingsSource): SettingsSource => ({
 /** Moves all listeners to one address. */
 function onHost(host: string, sources: readonly SettingsSource[]): SettingsSource {
   const listeners = sources.findLast(({ values }) => values.has('listeners'))?.values.get('listeners') ?? 'PLAINTEXT://:9092';
-  const address = hostInAddress(hostOf(host));
+  const address = bracketIpv6Host(hostOf(host));
   const values = new Map([['listeners', listeners.replaceAll(/:\/\/(?:\[[^\]]*\]|[^:,[]*):/g, () => `://${address}:`)]]);
   return { origin: '--host', values };
 }

@@ -1,7 +1,7 @@
 /** Parses `--tls auto` and `--user` for the commands that start brokers. */
 import type { Environment } from '../../basics/environment.ts';
 import type { BrokerSources } from '../../broker/broker.ts';
-import { fileText } from '../../basics/file-text.ts';
+import { decodeTextFile } from '../../basics/file-text.ts';
 import { SettingsError } from '../../config/settings-error.ts';
 import { type Files, StorageFailure } from '../../world/files.ts';
 import { repeated, single, type Values } from '../flags.ts';
@@ -44,7 +44,7 @@ function userOf(text: string, environment: Environment, files: Files): readonly 
 /** Reads a password without the newline that editors and `echo` add. */
 function passwordIn(file: string, name: string, variable: string, files: Files): string {
   try {
-    return fileText(files.readFile(file)).replace(/\r?\n$/, '');
+    return decodeTextFile(files.readFile(file)).replace(/\r?\n$/, '');
   } catch (error) {
     const code = error instanceof StorageFailure ? error.code : String(error);
     // The file name may be a password that starts with @, so the message does not show it.

@@ -15,7 +15,7 @@ import { CLEANER_CHECKPOINT_FILE, HIGH_WATERMARK_FILE, LOG_START_FILE, RECOVERY_
 import { LEGACY_BOOTSTRAP_FILE } from '../../host/metadata/metadata-bootstrap.ts';
 import { CLEAN_SHUTDOWN_FILE } from '../../log/clean-shutdown.ts';
 import { LOCK_FILE } from '../../log/log-directory.ts';
-import { messageOf } from '../../basics/thrown.ts';
+import { getErrorMessage } from '../../basics/thrown.ts';
 import { formatPartitionName } from '../../wire/topic-name.ts';
 
 /** The meaning of the offsets in each checkpoint file. Each offset must lie within its log. */
@@ -61,7 +61,7 @@ function verifyMetaProperties(files: Files, path: string, findings: Findings): v
   try {
     if (readMetaProperties(files, path) === undefined) findings.wrong(file, 'missing: it has the node id and the cluster id');
   } catch (error) {
-    findings.wrong(file, messageOf(error));
+    findings.wrong(file, getErrorMessage(error));
   }
 }
 

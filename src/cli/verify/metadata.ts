@@ -12,7 +12,7 @@ import type { RecordBatch } from '../../wire/record-batch.ts';
 import type { Files } from '../../world/files.ts';
 import type { Findings } from './findings.ts';
 import { verifyPartition } from './partition.ts';
-import { messageOf } from '../../basics/thrown.ts';
+import { getErrorMessage } from '../../basics/thrown.ts';
 
 /** Returns undefined if the metadata cannot be loaded, and reports the reason as a finding. */
 export function verifyMetadata(files: Files, directory: string, isClean: boolean, findings: Findings): MetadataImage | undefined {
@@ -25,7 +25,7 @@ export function verifyMetadata(files: Files, directory: string, isClean: boolean
       state.load(batch, from ?? 0);
     } catch (error) {
       problem = true;
-      findings.wrong(directory, `the log cannot be read at offset ${batch.baseOffset}: ${messageOf(error)}`);
+      findings.wrong(directory, `the log cannot be read at offset ${batch.baseOffset}: ${getErrorMessage(error)}`);
     }
   };
   const { firstOffset, endOffset } = verifyPartition(files, { path: directory, isClean, isMetadata: true, each: load }, findings);
@@ -39,7 +39,7 @@ export function verifyMetadata(files: Files, directory: string, isClean: boolean
   try {
     readQuorumState(files, directory);
   } catch (error) {
-    findings.wrong(`${directory}/quorum-state`, messageOf(error));
+    findings.wrong(`${directory}/quorum-state`, getErrorMessage(error));
   }
   return problem ? undefined : state.committedImage;
 }
@@ -64,7 +64,7 @@ function loadSnapshot(files: Files, directory: string, id: SnapshotId, state: Me
     for (const batch of readSnapshot(files, directory, id)) if (!isBootstrap || batch.isControl) state.load(batch, 0);
     return true;
   } catch (error) {
-    findings.wrong(`${directory}/${formatSnapshotName(id)}`, messageOf(error));
+    findings.wrong(`${directory}/${formatSnapshotName(id)}`, getErrorMessage(error));
     return false;
   }
 }

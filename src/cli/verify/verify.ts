@@ -1,6 +1,6 @@
 /** `blumfeld verify DIR [--json]`: reports damage in an offline data directory, by file and byte, and changes nothing. */
 import { resolve } from 'node:path';
-import { shownJson, shownText } from '../../basics/control-characters.ts';
+import { escapeJsonControlCharacters, escapeControlCharacters } from '../../basics/control-characters.ts';
 import type { Files } from '../../world/files.ts';
 import { NodeFiles } from '../../world/node-files.ts';
 import { type Finding, Findings } from './findings.ts';
@@ -35,7 +35,9 @@ export const VERIFY = command({
   async run({ values: { json }, positionals: [path, ...more] }) {
     if (path === undefined || more.length > 0) throw new Error('blumfeld verify DIR [--json] takes one data directory');
     const findings = await verifiedDirectory(new NodeFiles(), resolve(path));
-    const lines = findings.all.map((finding) => (json ? shownJson(JSON.stringify(finding)) : shownText(textOf(finding))));
+    const lines = findings.all.map((finding) =>
+      json ? escapeJsonControlCharacters(JSON.stringify(finding)) : escapeControlCharacters(textOf(finding)),
+    );
     if (!json) lines.push(`${findings.fileCount} files looked at, ${findings.wrongCount} things wrong`);
     process.stdout.write(lines.map((line) => `${line}\n`).join(''));
     return findings.wrongCount === 0 ? 0 : 1;

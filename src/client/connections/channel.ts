@@ -4,8 +4,8 @@
  */
 import type { Api, ApiName } from '../../wire/generated/apis.ts';
 import { ErrorCode } from '../../wire/generated/errors.ts';
-import { hostAndPort } from '../../basics/host-and-port.ts';
-import { messageOf } from '../../basics/thrown.ts';
+import { formatHostAndPort } from '../../basics/host-and-port.ts';
+import { getErrorMessage } from '../../basics/thrown.ts';
 import type { Clock } from '../../world/clock.ts';
 import type { Connection, Network, TlsCaller } from '../../world/network.ts';
 import { pause } from '../../world/pause.ts';
@@ -102,7 +102,7 @@ export class Channel<Names extends ApiName> {
   }
 
   get name(): string {
-    return hostAndPort(this.#o.address);
+    return formatHostAndPort(this.#o.address);
   }
 
   /** The local address of the connection; undefined before the first connection. */
@@ -301,5 +301,5 @@ export class Channel<Names extends ApiName> {
 function reasonOf(error: unknown): string {
   // Node.js tries each address of a host name, and reports all errors.
   if (error instanceof AggregateError) return [...new Set(error.errors.map(reasonOf))].join('; ');
-  return (error as { readonly code?: string }).code === 'ECONNREFUSED' ? NOTHING_LISTENS : messageOf(error);
+  return (error as { readonly code?: string }).code === 'ECONNREFUSED' ? NOTHING_LISTENS : getErrorMessage(error);
 }

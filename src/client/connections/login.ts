@@ -1,7 +1,7 @@
 /** Authenticates a connection by SASL, before any other request and again before its session expires (KIP-368). */
 import type { Api } from '../../wire/generated/apis.ts';
 import { ERROR_NAMES, ErrorCode } from '../../wire/generated/errors.ts';
-import { messageOf } from '../../basics/thrown.ts';
+import { getErrorMessage } from '../../basics/thrown.ts';
 import type { BrokerConnection } from './broker-connection.ts';
 import { ConnectionFailure, REJECTED } from './connection-failure.ts';
 import { commonVersion, type Versions } from './versions.ts';
@@ -39,7 +39,7 @@ export async function logIn(login: Login, exchange: Exchange): Promise<number> {
     return await authenticate(login, exchange);
   } catch (error) {
     if (error instanceof ConnectionFailure) throw error;
-    const message = messageOf(error);
+    const message = getErrorMessage(error);
     const failure = new ConnectionFailure(exchange.connection.name, login.withoutSecrets?.(message) ?? message, REJECTED);
     login.refused?.(failure.message);
     throw failure;

@@ -1,6 +1,6 @@
 /** A member's side of the protocol `consumer`, in which the coordinator assigns the partitions: ConsumerGroupHeartbeat. */
 import { ErrorCode } from '../../wire/generated/errors.ts';
-import { groupedBy } from '../../basics/grouped-by.ts';
+import { groupBy } from '../../basics/grouped-by.ts';
 import { Refusal } from '../../wire/refusal.ts';
 import { randomUuid } from '../../wire/uuid.ts';
 import type { TopicPartition } from '../partition-offsets.ts';
@@ -82,7 +82,7 @@ export class ConsumerMembership implements Membership {
   async #sendHeartbeat(): Promise<number> {
     const { kafka, groupId, instanceId, rebalanceTimeoutMs, signal } = this.#group;
     // The target counts as owned, because the member may begin to read it while the request is in flight.
-    const held = groupedBy(new Map([...this.#target, ...this.#current]).values(), ({ topicId }) => topicId);
+    const held = groupBy(new Map([...this.#target, ...this.#current]).values(), ({ topicId }) => topicId);
     const request = {
       groupId,
       memberId: this.memberId,

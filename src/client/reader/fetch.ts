@@ -1,5 +1,5 @@
 /** Sends one Fetch request, and interprets the batches of its response. Source: Java's CompletedFetch. */
-import { groupedBy } from '../../basics/grouped-by.ts';
+import { groupBy } from '../../basics/grouped-by.ts';
 import { DecodeError } from '../../wire/decode-error.ts';
 import { ErrorCode } from '../../wire/generated/errors.ts';
 import type { FetchResponsePartitionData } from '../../wire/generated/fetch.ts';
@@ -73,7 +73,7 @@ export async function fetchFrom(
 ): Promise<ReadonlyMap<string, Fetched>> {
   const { maxWaitMs = 0, minBytes = 1, maxBytes = MAX_BYTES, partitionMaxBytes = PARTITION_MAX_BYTES } = options;
   const { isolationLevel = READ_UNCOMMITTED, rate } = options;
-  const topics = [...groupedBy(positions, ({ topic, topicId }) => `${topic} ${topicId}`).values()].map((ofTopic) => ({
+  const topics = [...groupBy(positions, ({ topic, topicId }) => `${topic} ${topicId}`).values()].map((ofTopic) => ({
     topic: ofTopic[0]?.topic ?? '',
     topicId: ofTopic[0]?.topicId ?? ZERO_UUID,
     partitions: ofTopic.map(({ partition, fetchOffset, currentLeaderEpoch = -1 }) => ({

@@ -1,6 +1,6 @@
 /** Finds the leaders of partitions, and asks them where to read. Source: Java's OffsetFetcher. */
 import { ErrorCode } from '../../wire/generated/errors.ts';
-import { groupedBy } from '../../basics/grouped-by.ts';
+import { groupBy } from '../../basics/grouped-by.ts';
 import { LATEST_TIMESTAMP } from '../../wire/list-offsets-timestamp.ts';
 import type { Kafka } from '../kafka.ts';
 import { contradicts, type Leader, leadersIn, seenLeaders } from '../leaders.ts';
@@ -120,7 +120,7 @@ export async function offsetsForTime(
       return { ...one, nodeId: leader.nodeId, currentLeaderEpoch: leader.epoch, timestamp };
     });
     const offsets = new Map(partitions.map((partition) => [partition, -1]));
-    const answers = [...groupedBy(wanted, ({ nodeId }) => nodeId)].map(async ([nodeId, led]) => {
+    const answers = [...groupBy(wanted, ({ nodeId }) => nodeId)].map(async ([nodeId, led]) => {
       const found = await listOffsets(kafka, nodeId, led, isolationLevel);
       for (const one of led) {
         const { errorCode, offset } = found(one);

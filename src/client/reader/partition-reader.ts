@@ -5,8 +5,8 @@
  * fetch only when the caller has begun the last partition of its previous response, which bounds the memory.
  */
 import { ErrorCode } from '../../wire/generated/errors.ts';
-import { groupedBy } from '../../basics/grouped-by.ts';
-import { messageOf } from '../../basics/thrown.ts';
+import { groupBy } from '../../basics/grouped-by.ts';
+import { getErrorMessage } from '../../basics/thrown.ts';
 import type { Timer } from '../../world/clock.ts';
 import type { Ask, Kafka } from '../kafka.ts';
 import { allBrokersConfirm } from '../leaders.ts';
@@ -167,7 +167,7 @@ export class PartitionReader {
     const retryAtMs = ({ leader, outage }: AssignedPartition): number => (leader === undefined ? (outage?.retryAtMs ?? 0) : 0);
     const nextMs = idle.reduce((ms, one) => (retryAtMs(one) > nowMs ? Math.min(ms, retryAtMs(one)) : ms), Infinity);
     if (nextMs !== Infinity) this.#retryTimer = clock.after(Math.ceil(nextMs - nowMs), () => this.#sendRequests());
-    for (const [nodeId, partitions] of groupedBy(idle, ({ leader }) => leader?.nodeId ?? ANY_BROKER)) {
+    for (const [nodeId, partitions] of groupBy(idle, ({ leader }) => leader?.nodeId ?? ANY_BROKER)) {
       if (this.#busyNodeIds.has(nodeId)) continue;
       const unplaced = partitions.filter((one) => !hasPosition(one));
       const placed = partitions.filter(hasPosition);
@@ -224,7 +224,7 @@ export class PartitionReader {
     }
     if (this.#hasWarned || this.#kafka.clock.monotonic() - (one.outage?.sinceMs ?? Infinity) < WARN_AFTER_MS) return;
     this.#hasWarned = true;
-    this.#options.warn?.(`${messageOf(thrown)} (still trying)`);
+    this.#options.warn?.(`${getErrorMessage(thrown)} (still trying)`);
   }
 
   async #findLeaders(partitions: readonly AssignedPartition[]) {

@@ -7,7 +7,7 @@ import { ErrorCode } from '../../wire/generated/errors.ts';
 import { sizeOfRecord } from '../../wire/record-batch-builder.ts';
 import { RECORDS_POSITION } from '../../wire/record-batch.ts';
 import { Refusal } from '../../wire/refusal.ts';
-import { messageOf } from '../../basics/thrown.ts';
+import { getErrorMessage } from '../../basics/thrown.ts';
 import type { Timer } from '../../world/clock.ts';
 import type { Kafka } from '../kafka.ts';
 import { METADATA_MAX_AGE_MS, missingPartition } from '../metadata.ts';
@@ -29,7 +29,8 @@ const UNACKNOWLEDGED_MAX_AGE_MS = 1000;
 const RECORD_OBJECT_BYTES = 256;
 const NO_HEADERS: NonNullable<NewRecord['headers']> = [];
 
-const refusalOf = (thrown: unknown): Refusal => (thrown instanceof Refusal ? thrown : new Refusal('invalid', messageOf(thrown)));
+const refusalOf = (thrown: unknown): Refusal =>
+  thrown instanceof Refusal ? thrown : new Refusal('invalid', getErrorMessage(thrown));
 
 interface Opened {
   readonly leaders: Leaders;

@@ -1,7 +1,7 @@
 /** Resets the offsets of a group, after a preview of the new offset of each partition. */
 import type { JSX } from 'preact';
 import { useEffect, useReducer, useState } from 'preact/hooks';
-import { plural } from '../../basics/plural.ts';
+import { pluralize } from '../../basics/plural.ts';
 import type { GroupDescription, ResetOffsets as ResetAnswer } from '../../control/operations/groups.ts';
 import { ask, ControlError, signIn } from '../control-client.ts';
 import { count, counted } from '../formatting.ts';
@@ -105,7 +105,7 @@ export function ResetOffsets({ group, onClose, onReset }: ResetOffsetsProps): JS
       {group.members.length > 0 && (
         <p class="warn">
           The group has {counted(group.members.length, 'active member')}, whose next commit would overwrite the reset. Stop{' '}
-          {plural(group.members.length, 'it', 'them')} first.
+          {pluralize(group.members.length, 'it', 'them')} first.
         </p>
       )}
       <LosingChange

@@ -4,7 +4,7 @@
  */
 import { signal } from '@preact/signals';
 import { useLayoutEffect, useMemo } from 'preact/hooks';
-import { messageOf } from '../../basics/thrown.ts';
+import { getErrorMessage } from '../../basics/thrown.ts';
 import { type DataFormat, formatText, parseFormat } from '../../registry/records/plain/data-format.ts';
 import type { RecordPart } from '../../registry/records/schema-id.ts';
 import { choose, here } from '../here.ts';
@@ -49,7 +49,7 @@ function chosenBy(topic: string, text: string | undefined): ChosenFormat {
     const { schema, references } = storedFor(topic).get(format.file) ?? {};
     return schema === undefined ? { withoutFile: format } : { format: { ...format, schema, references } };
   } catch (error) {
-    return { problem: messageOf(error) };
+    return { problem: getErrorMessage(error) };
   }
 }
 

@@ -1,5 +1,5 @@
 /** Identifies the original record of a dead letter from its headers, and restores this record. */
-import { bytesOf } from '../../basics/browser-base64.ts';
+import { base64ToBytes } from '../../basics/browser-base64.ts';
 import { numberInHeader } from '../../registry/records/plain/known-headers.ts';
 import type { Message } from './message.ts';
 
@@ -57,7 +57,7 @@ export function originOf({ headers }: Pick<Message, 'headers'>): Origin | undefi
 /** The text that filters compare. */
 export function headerText({ key, value }: Message['headers'][number]): string | null {
   if (value === null) return null;
-  const bytes = bytesOf(value);
+  const bytes = base64ToBytes(value);
   return numberInHeader(key, bytes) ?? TEXT.decode(bytes);
 }
 

@@ -1,7 +1,7 @@
 /** Chooses a format with a schema's file, or one within another, and tries it on the newest records. */
 import type { JSX } from 'preact';
 import { useEffect, useMemo, useState } from 'preact/hooks';
-import { messageOf } from '../../basics/thrown.ts';
+import { getErrorMessage } from '../../basics/thrown.ts';
 import type { DataFormat, WrapperName } from '../../registry/records/plain/data-format.ts';
 import type { RecordPart } from '../../registry/records/schema-id.ts';
 import { count, counted } from '../formatting.ts';
@@ -65,7 +65,7 @@ export function FormatDialog({ topic, part, before, onClose }: FormatDialogProps
       setFiles(await joined(files, added, added.find((one) => one.name === before?.file)?.name));
       setName(isProtobuf(added[0]) ? 'protobuf' : 'avro');
     } catch (error) {
-      setTrial({ verdict: messageOf(error), isBad: true });
+      setTrial({ verdict: getErrorMessage(error), isBad: true });
     }
   };
   const format = trial?.of === wanted ? trial.format : undefined;
@@ -202,6 +202,6 @@ async function tried(
         : `The format does not fit ${count(misfits.length)} of the newest ${counted(samples.length, part)}: ${misfits[0]?.problem}`;
     return { format, messages, verdict: verdict.slice(0, SHOWN_LETTERS), isBad: misfits.length > 0 };
   } catch (error) {
-    return { messages, verdict: messageOf(error), isBad: true };
+    return { messages, verdict: getErrorMessage(error), isBad: true };
   }
 }

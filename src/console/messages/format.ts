@@ -1,6 +1,6 @@
 /** Detects the format of bytes from their content: JSON, text, data with a schema, or other binary data. */
-import { bytesOf } from '../../basics/browser-base64.ts';
-import { structureOf } from '../../basics/json.ts';
+import { base64ToBytes } from '../../basics/browser-base64.ts';
+import { tryParseJsonObjectOrArray } from '../../basics/json.ts';
 import { schemaInHeader, schemaOf, type SchemaOfBytes as Found } from '../../registry/records/schema-id.ts';
 
 export type Format = 'null' | 'empty' | 'json' | 'text' | 'schema' | 'binary';
@@ -23,9 +23,9 @@ const CONTROL = /(?![\t\n\r])\p{Cc}/u;
 /** `schemaHeader`: the content of the header that names the schema of these bytes, if the message has one. */
 export function detectFormat(base64: string | null | undefined, schemaHeader?: string | null): FormattedBytes {
   if (base64 === null || base64 === undefined) return { format: 'null', text: '', bytes: NOTHING };
-  const bytes = bytesOf(base64);
+  const bytes = base64ToBytes(base64);
   if (bytes.length === 0) return { format: 'empty', text: '', bytes };
-  const schema = schemaHeader ? schemaInHeader(bytesOf(schemaHeader), bytes) : schemaOf(bytes);
+  const schema = schemaHeader ? schemaInHeader(base64ToBytes(schemaHeader), bytes) : schemaOf(bytes);
   if (schema !== undefined)
     return { format: typeof schema.id === 'number' && schema.id >= LARGE_ID ? 'binary' : 'schema', text: '', bytes, schema };
   const text = textOf(bytes);
@@ -43,7 +43,7 @@ function textOf(bytes: Uint8Array): string | undefined {
 }
 
 /** Only objects and arrays count as JSON: single numbers and words are text. */
-export const isJson = (text: string): boolean => structureOf(text) !== undefined;
+export const isJson = (text: string): boolean => tryParseJsonObjectOrArray(text) !== undefined;
 
 const LARGE_ID = 10_000_000;
 

@@ -3,7 +3,7 @@
  * records to the list.
  */
 import type { JSX } from 'preact';
-import { plural } from '../../basics/plural.ts';
+import { pluralize } from '../../basics/plural.ts';
 import type { OpenTransactions } from '../../control/operations/transactions.ts';
 import type { TopicDescription } from '../../control/operations/topics.ts';
 import { at } from '../control-client.ts';
@@ -31,10 +31,10 @@ export function Uncommitted({ topic, isShown }: UncommittedProps): JSX.Element |
       <span>
         {waiting === 0
           ? 'The list includes the records of aborted transactions'
-          : `${counted(waiting, 'record')} ${plural(waiting, 'waits', 'wait')} for ${plain(namesOf(transactions))}`}
+          : `${counted(waiting, 'record')} ${pluralize(waiting, 'waits', 'wait')} for ${plain(namesOf(transactions))}`}
       </span>
       <button onClick={() => choose({ uncommitted: isShown ? undefined : 'yes' })}>
-        {isShown ? 'Show only committed records' : plural(waiting, 'Show it', 'Show them')}
+        {isShown ? 'Show only committed records' : pluralize(waiting, 'Show it', 'Show them')}
       </button>
     </div>
   );
@@ -49,5 +49,5 @@ function namesOf(transactions: OpenTransactions['transactions']): string {
     return openForMs === undefined ? name : `${name} (open for ${span(Math.floor(openForMs / 1000) * 1000)})`;
   });
   const others = transactions.length - names.length;
-  return `the open ${plural(transactions.length, 'transaction')} of ${names.join(', ')}${others > 0 ? ` and ${others} more` : ''}`;
+  return `the open ${pluralize(transactions.length, 'transaction')} of ${names.join(', ')}${others > 0 ? ` and ${others} more` : ''}`;
 }

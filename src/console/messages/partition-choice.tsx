@@ -1,6 +1,6 @@
 /** Selects any number of partitions. */
 import type { JSX } from 'preact';
-import { plural } from '../../basics/plural.ts';
+import { pluralize } from '../../basics/plural.ts';
 import { choose, here } from '../here.ts';
 import { CheckField } from '../parts/fields.tsx';
 
@@ -11,7 +11,7 @@ export function PartitionChoice({ partitions }: { readonly partitions: readonly 
     const next = isChosen ? [...others, partition].toSorted((a, b) => Number(a) - Number(b)) : others;
     choose({ partition: next.join(',') });
   };
-  const title = chosen.length === 0 ? 'All partitions' : `${plural(chosen.length, 'Partition')} ${chosen.join(', ')}`;
+  const title = chosen.length === 0 ? 'All partitions' : `${pluralize(chosen.length, 'Partition')} ${chosen.join(', ')}`;
   return (
     <details
       class="menu"

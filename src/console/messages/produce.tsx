@@ -1,7 +1,7 @@
 /** Produces a new record, or a copy of an existing one. */
 import type { JSX } from 'preact';
 import { useMemo, useState } from 'preact/hooks';
-import { base64Of } from '../../basics/browser-base64.ts';
+import { bytesToBase64 } from '../../basics/browser-base64.ts';
 import type { SubjectList } from '../../control/operations/schemas.ts';
 import { canEncode, type DataFormat } from '../../registry/records/plain/data-format.ts';
 import { ChangeForm, notify } from '../parts/change.tsx';
@@ -202,7 +202,7 @@ function BytesField({ label, hint, base64, rows, onChange }: BytesFieldProps): J
       hint={hint}
       placeholder={isText ? '' : placeholder}
       value={isText ? text : ''}
-      onChange={(changed) => onChange(base64Of(UTF8.encode(changed)))}
+      onChange={(changed) => onChange(bytesToBase64(UTF8.encode(changed)))}
     >
       {format !== 'null' && (
         <button type="button" class="quiet null" onClick={() => onChange(null)}>

@@ -1,7 +1,7 @@
 /** Saves all matching messages of a topic in a file. Shows the progress, and can be stopped. */
 import type { JSX } from 'preact';
 import { useEffect, useRef, useState } from 'preact/hooks';
-import { messageOf } from '../../basics/thrown.ts';
+import { getErrorMessage } from '../../basics/thrown.ts';
 import { count, counted } from '../formatting.ts';
 import { notify } from '../parts/change.tsx';
 import { Dialog } from '../parts/dialog.tsx';
@@ -28,7 +28,7 @@ export function SaveButton({ choice, columns }: SaveButtonProps): JSX.Element {
       const result = await (await import('./saving.ts')).saveMessages({ ...choice, columns }, type, stopping.signal, setSaved);
       if (result.leftOut + result.undecoded > 0) setIncomplete(result);
     } catch (error) {
-      if (!stopping.signal.aborted) notify(messageOf(error));
+      if (!stopping.signal.aborted) notify(getErrorMessage(error));
     }
     setSaved(undefined);
   };

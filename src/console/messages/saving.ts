@@ -1,6 +1,6 @@
 /** Saves the messages of a search as a table, or as the JSON lines that `blumfeld consume --json` prints. */
-import { bytesOf } from '../../basics/browser-base64.ts';
-import { parsedJson } from '../../basics/json.ts';
+import { base64ToBytes } from '../../basics/browser-base64.ts';
+import { tryParseJson } from '../../basics/json.ts';
 import type { JsonNames } from '../../registry/records/codec.ts';
 import { formatText } from '../../registry/records/plain/data-format.ts';
 import { numberInHeader } from '../../registry/records/plain/known-headers.ts';
@@ -75,7 +75,7 @@ async function rowOf(message: Message, topic: FormattedTopic & Columns): Promise
   const decodedHeaders = await Promise.all(
     headers.map(async ({ key, value }) => ({
       key,
-      text: numberInHeader(key, bytesOf(value ?? '')) ?? (await partOf({ base64: value }, true)).text(),
+      text: numberInHeader(key, base64ToBytes(value ?? '')) ?? (await partOf({ base64: value }, true)).text(),
     })),
   );
   const cells = [
@@ -120,7 +120,7 @@ async function jsonLineOf(message: Message, formatted: FormattedTopic): Promise<
   // The decoded JSON stays text, because its integers may have more digits than JavaScript's numbers. Data with a JSON Schema
   // is whatever its producer wrote, with line breaks or errors.
   const members = parts.flatMap(({ json }, index) =>
-    json === undefined || parsedJson(json) === undefined ? [] : [`"${PARTS[index]}":${json.replaceAll(/[\r\n]/g, '')}`],
+    json === undefined || tryParseJson(json) === undefined ? [] : [`"${PARTS[index]}":${json.replaceAll(/[\r\n]/g, '')}`],
   );
   return {
     text: members.length === 0 ? `${line}\n` : `${line.slice(0, -1)},"decoded":{${members.join()}}}\n`,
@@ -129,7 +129,7 @@ async function jsonLineOf(message: Message, formatted: FormattedTopic): Promise<
 }
 
 const jsonBytes = (base64: string | null): string | null | { readonly base64: string } =>
-  base64 === null ? null : (utf8Of(bytesOf(base64)) ?? { base64 });
+  base64 === null ? null : (utf8Of(base64ToBytes(base64)) ?? { base64 });
 
 interface Part {
   readonly json: string | undefined;

@@ -1,5 +1,5 @@
 /** Reads the `.proto` and `.avsc` files that the user has chosen, and finds out how they refer to each other. */
-import { messageOf } from '../../basics/thrown.ts';
+import { getErrorMessage } from '../../basics/thrown.ts';
 import type { WholeSchema } from '../../registry/records/codec.ts';
 import type { DataFormat } from '../../registry/records/plain/data-format.ts';
 import { bytes } from '../formatting.ts';
@@ -93,7 +93,7 @@ export async function referencesOf({ name, schema }: DataFormat, others: readonl
       if (file === undefined || seen.has(path)) continue;
       seen.add(path);
       await addImports(file.schema).catch((error: unknown) => {
-        throw new Error(`${path}: ${messageOf(error)}`, { cause: error });
+        throw new Error(`${path}: ${getErrorMessage(error)}`, { cause: error });
       });
       references.push({ name: path, schema: file.schema });
     }

@@ -1,7 +1,7 @@
 /** Sends all dead letters of a topic back to the topics and partitions they came from, except those sent back earlier. */
 import type { JSX } from 'preact';
 import { useEffect, useRef, useState } from 'preact/hooks';
-import { plural } from '../../basics/plural.ts';
+import { pluralize } from '../../basics/plural.ts';
 import type { TopicDescription } from '../../control/operations/topics.ts';
 import { count, counted } from '../formatting.ts';
 import { ChangeForm, notify } from '../parts/change.tsx';
@@ -66,7 +66,7 @@ export function SendAllBack({ topic: { name, topicId }, onClose }: SendAllBackPr
       setSent(index + 1);
     }
     const missing =
-      lost.current === 0 ? '' : `. ${counted(lost.current, 'record')} no longer ${plural(lost.current, 'exists', 'exist')}`;
+      lost.current === 0 ? '' : `. ${counted(lost.current, 'record')} no longer ${pluralize(lost.current, 'exists', 'exist')}`;
     notify(`Sent ${counted(total - lost.current, 'record')} back${missing}`);
   };
   const change = (): Promise<void> => {
@@ -130,7 +130,7 @@ async function lettersIn(topic: string, sentBack: ReadonlyMap<number, number>, s
 }
 
 function contentsOf({ letters, earlier }: Letters): string {
-  const before = earlier === 0 ? '' : ` ${counted(earlier, 'record')} ${plural(earlier, 'was', 'were')} sent back earlier.`;
+  const before = earlier === 0 ? '' : ` ${counted(earlier, 'record')} ${pluralize(earlier, 'was', 'were')} sent back earlier.`;
   if (letters.length > 0)
     return `${originsOf(letters)}. Each record goes to the partition it came from. The dead letters also stay in this topic.${before}`;
   if (earlier > 0) return `This topic has no new dead letters.${before}`;

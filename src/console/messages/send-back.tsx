@@ -1,7 +1,7 @@
 /** Produces the record of a dead letter again, to the topic and partition it came from. */
 import type { JSX } from 'preact';
 import { useState } from 'preact/hooks';
-import { messageOf } from '../../basics/thrown.ts';
+import { getErrorMessage } from '../../basics/thrown.ts';
 import { originalHeaders, originOf, type Origin } from './dead-letter.ts';
 import type { Copy, Formats, Message } from './message.ts';
 import { wholeMessage } from './source.ts';
@@ -17,7 +17,7 @@ export function SendBack({ letter, formats }: { readonly letter: Message; readon
     try {
       setRecord(await originalOf(letter, origin));
     } catch (error) {
-      notify(messageOf(error));
+      notify(getErrorMessage(error));
     }
   };
   return (

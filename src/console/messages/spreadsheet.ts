@@ -1,5 +1,5 @@
 /** Writes CSV. Spreadsheets run a cell that begins like a formula, so an apostrophe marks such a cell as text. */
-import { csvCell } from '../../basics/csv.ts';
+import { quoteCsvCell } from '../../basics/csv.ts';
 import { plain } from '../plain.ts';
 
 const FORMULA = /^\s*[=+\-@\t\r＝＋－＠]/;
@@ -11,5 +11,5 @@ export const table = (rows: readonly (readonly string[])[]): string =>
 
 function cell(text: string): string {
   const shown = plain(text);
-  return csvCell(FORMULA.test(shown) && !NUMBER.test(shown) ? `'${shown}` : shown);
+  return quoteCsvCell(FORMULA.test(shown) && !NUMBER.test(shown) ? `'${shown}` : shown);
 }

@@ -1,6 +1,6 @@
 /** Shows how many new rows wait while a live list keeps its rows in place, and when they will appear. */
 import type { JSX } from 'preact';
-import { plural } from '../../basics/plural.ts';
+import { pluralize } from '../../basics/plural.ts';
 import { counted } from '../formatting.ts';
 import type { Holding } from './grid.tsx';
 
@@ -21,7 +21,7 @@ export function Waiting({ rows: { waiting }, what, holding }: WaitingProps): JSX
   if (waiting === 0 || holding === undefined) return null;
   return (
     <span class="waiting">
-      {counted(waiting, `new ${what}`)} {plural(waiting, 'waits', 'wait')} until {ENDS[holding]}
+      {counted(waiting, `new ${what}`)} {pluralize(waiting, 'waits', 'wait')} until {ENDS[holding]}
     </span>
   );
 }

@@ -1,6 +1,6 @@
 /** Decodes data by its chosen format or its schema id, or returns the reason why the data cannot be decoded. */
 import { useEffect, useState } from 'preact/hooks';
-import { messageOf } from '../../basics/thrown.ts';
+import { getErrorMessage } from '../../basics/thrown.ts';
 import type { JsonNames } from '../../registry/records/codec.ts';
 import { textOfJson } from '../../registry/records/plain/data-format.ts';
 import { detectFormat, type FormattedBytes } from '../messages/format.ts';
@@ -70,7 +70,7 @@ export async function decodedContent(encoded: Encoded, options: DecodingOptions 
     const decoded = schema.schemaType === 'JSON' ? { json: TEXT.decode(data) } : await decode(schema, data, isReadable);
     return { ...decoded, text: decoded.json };
   } catch (error) {
-    return { problem: messageOf(error) };
+    return { problem: getErrorMessage(error) };
   }
 }
 

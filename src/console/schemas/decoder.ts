@@ -4,7 +4,7 @@
  * terminates a worker that does not finish a record.
  */
 import { getOrAdd } from '../../basics/map-entries.ts';
-import { messageOf } from '../../basics/thrown.ts';
+import { getErrorMessage } from '../../basics/thrown.ts';
 import type { DecodeOptions, JsonNames, RecordCodec, WholeSchema } from '../../registry/records/codec.ts';
 import { codecOf } from '../../registry/records/codecs.ts';
 import { codecOfFormat, outlineOfProto } from '../../registry/records/plain/codecs.ts';
@@ -87,7 +87,7 @@ async function converted(task: Task): Promise<Converted> {
     const known = getOrAdd(codecs, codecId, () => ('wrappers' in encoding ? codecOfFormat(encoding) : codecOf(encoding)));
     return { id, content: done(work, await known) };
   } catch (error) {
-    return { id, problem: messageOf(error) };
+    return { id, problem: getErrorMessage(error) };
   }
 }
 

@@ -1,8 +1,8 @@
 /** A field for a key or value that is written with a schema or in a format. It is validated while the user types. */
 import type { ComponentChildren, JSX } from 'preact';
 import { useEffect, useRef, useState } from 'preact/hooks';
-import { base64Of } from '../../basics/browser-base64.ts';
-import { messageOf } from '../../basics/thrown.ts';
+import { bytesToBase64 } from '../../basics/browser-base64.ts';
+import { getErrorMessage } from '../../basics/thrown.ts';
 import type { SubjectDescription, VersionDescription } from '../../control/operations/schemas.ts';
 import { type DataFormat, jsonOfText, textOfJson } from '../../registry/records/plain/data-format.ts';
 import { readable } from '../../registry/schema-text.ts';
@@ -51,10 +51,10 @@ export function RecordEditor({ label, rows, source, base64, onChange, onNull, ch
       (data) => {
         if (!isLatest()) return;
         setProblem(undefined);
-        onChange(base64Of(id === undefined ? data : withId(id, data)));
+        onChange(bytesToBase64(id === undefined ? data : withId(id, data)));
       },
       (error: unknown) => {
-        if (isLatest()) setProblem(messageOf(error));
+        if (isLatest()) setProblem(getErrorMessage(error));
       },
     );
   };
@@ -75,7 +75,9 @@ export function RecordEditor({ label, rows, source, base64, onChange, onNull, ch
     begin().catch((error: unknown) => {
       if (latest.current === undefined) return;
       const isKept = format !== undefined && base64 !== null;
-      setProblem(isKept ? `The bytes stay as they are, because they do not fit: ${messageOf(error)}` : messageOf(error));
+      setProblem(
+        isKept ? `The bytes stay as they are, because they do not fit: ${getErrorMessage(error)}` : getErrorMessage(error),
+      );
       if (isKept) onChange(base64);
     });
     return () => {

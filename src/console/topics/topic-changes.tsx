@@ -1,7 +1,7 @@
 /** Deletes records of a topic, or adds partitions to it. */
 import type { JSX } from 'preact';
 import { useState } from 'preact/hooks';
-import { plural } from '../../basics/plural.ts';
+import { pluralize } from '../../basics/plural.ts';
 import type { TopicDescription } from '../../control/operations/topics.ts';
 import { ask, at } from '../control-client.ts';
 import { counted } from '../formatting.ts';
@@ -60,8 +60,8 @@ export function DeleteRecords({ topic, onClose }: ChangeProps): JSX.Element {
         )}
         {silent.length > 0 && (
           <p class="warn">
-            No leader responds for {plural(silent.length, 'partition')} {silent.map(({ partition }) => partition).join(', ')}. The
-            records there cannot be counted, and will not be deleted.
+            No leader responds for {pluralize(silent.length, 'partition')} {silent.map(({ partition }) => partition).join(', ')}.
+            The records there cannot be counted, and will not be deleted.
           </p>
         )}
       </LosingChange>

@@ -1,7 +1,7 @@
 /** Produces records without a Kafka client. */
 import { Type } from 'typebox';
 import { produce } from '../../admin/producing.ts';
-import { bytesOfBase64 } from '../../basics/base64.ts';
+import { tryDecodeBase64 } from '../../basics/base64.ts';
 import { Refusal } from '../../wire/refusal.ts';
 import { operationOfKafka } from '../operation.ts';
 
@@ -42,7 +42,7 @@ export const PRODUCING_OPERATIONS = [
 
 function bytesOf(what: string, given: Given = null): Buffer | null {
   if (given === null) return null;
-  const bytes = typeof given === 'string' ? Buffer.from(given) : bytesOfBase64(given.base64);
+  const bytes = typeof given === 'string' ? Buffer.from(given) : tryDecodeBase64(given.base64);
   if (bytes === undefined) throw new Refusal('invalid', `${what} is not valid base64`);
   return bytes;
 }

@@ -47,7 +47,7 @@ import { type GroupSettings, readGroupSettings } from './group-settings.ts';
 import { Host, type TransactionalWrite } from '../host.ts';
 import { type CoordinatorResult, toCoordinatorError, toErrorResult } from '../coordinator-answer.ts';
 import { toTopicNameSet } from '../../machine/group/topic-names.ts';
-import { groupedBy } from '../../basics/grouped-by.ts';
+import { groupBy } from '../../basics/grouped-by.ts';
 import { sortLikeJavaComputeIfAbsent, hashTopicPartition } from '../../wire/java-hash.ts';
 import type { Request, Response } from '../../wire/message-types.ts';
 import { isLargePattern } from '../../wire/re2-pattern.ts';
@@ -464,7 +464,7 @@ export class GroupCoordinator {
 
   /** Groups the ids by partition, in Apache Kafka's order. The response lists the groups in the same order. */
   #groupByPartition(groupIds: readonly string[]): readonly [number, string[]][] {
-    const groupIdsByPartition = groupedBy(groupIds, (groupId) => this.topic.partitionOf(groupId));
+    const groupIdsByPartition = groupBy(groupIds, (groupId) => this.topic.partitionOf(groupId));
     return sortLikeJavaComputeIfAbsent([...groupIdsByPartition], ([index]) =>
       hashTopicPartition(this.#settings.offsetsTopic.name, index),
     );

@@ -1,10 +1,10 @@
 /** Finds the latest offsets of partitions as consumers see them. The partitions may be led by any broker of the cluster. */
-import { appendTo } from '../../basics/map-entries.ts';
+import { appendToMultiMap } from '../../basics/map-entries.ts';
 import type { MetadataImage } from '../../machine/metadata/image.ts';
 import type { Partitions } from '../../partition/partitions.ts';
 import { ErrorCode } from '../../wire/generated/errors.ts';
 import type { ListOffsetsRequestDraft, ListOffsetsResponse } from '../../wire/generated/list-offsets.ts';
-import { groupedBy } from '../../basics/grouped-by.ts';
+import { groupBy } from '../../basics/grouped-by.ts';
 import { LATEST_TIMESTAMP } from '../../wire/list-offsets-timestamp.ts';
 import { CONSUMER_REPLICA_ID, READ_UNCOMMITTED } from '../../wire/special-values.ts';
 
@@ -41,7 +41,7 @@ export async function fetchLatestOffsets(
     if (leader === sources.partitions.nodeId)
       offsetByPartition.set(`${topic}/${index}`, await readLocalLatestOffset(sources, topicPartition));
     else if (leader < 0) offsetByPartition.set(`${topic}/${index}`, { errorCode: ErrorCode.LEADER_NOT_AVAILABLE, offset: -1 });
-    else appendTo(remotePartitionsByLeader, leader, topicPartition);
+    else appendToMultiMap(remotePartitionsByLeader, leader, topicPartition);
   }
   await Promise.all(
     [...remotePartitionsByLeader].map(([brokerId, leaderPartitions]) =>
@@ -66,7 +66,7 @@ async function fetchRemoteLatestOffsets(
   requestedPartitions: readonly TopicPartitionRef[],
   offsetByPartition: Map<string, LatestOffset>,
 ): Promise<void> {
-  const topics = [...groupedBy(requestedPartitions, ({ topic }) => topic)].map(([name, topicPartitions]) => ({
+  const topics = [...groupBy(requestedPartitions, ({ topic }) => topic)].map(([name, topicPartitions]) => ({
     name,
     partitions: topicPartitions.map(({ index }) => ({ partitionIndex: index, timestamp: LATEST_TIMESTAMP })),
   }));

@@ -8,7 +8,7 @@
  * - Even a decision without records may depend on uncommitted records, so its reply waits for all earlier operations.
  * - Nothing is appended after the end of the epoch.
  */
-import type { Stepwise } from '../../basics/stepwise.ts';
+import type { StepwiseTask } from '../../basics/stepwise.ts';
 import { asError } from '../../basics/thrown.ts';
 import type { BrokerConfigs } from '../../config/reader.ts';
 import { BrokerSessions } from '../../machine/metadata/broker-sessions.ts';
@@ -91,7 +91,7 @@ export class ActiveController {
     this.#options.publisher.dropUncommitted(reason);
   }
 
-  *#runActivation(initialDecisions: readonly DecisionFunction<unknown>[]): Stepwise {
+  *#runActivation(initialDecisions: readonly DecisionFunction<unknown>[]): StepwiseTask {
     const { state, quorum } = this.#options;
     if (state.inTransaction) yield* this.#appendDecision({ records: [ABORT_TRANSACTION_RECORD], reply: null }, ignoreResult);
     for (const decide of initialDecisions) yield* this.#decideAndAppend(decide, () => ignoreResult);
@@ -99,13 +99,16 @@ export class ActiveController {
     this.#sessions.start(state.latestImage, quorum.steadyClock.monotonic());
   }
 
-  *#decideAndAppend<Reply>(decide: DecisionFunction<Reply>, createSettleCallback: (reply: Reply) => SettleCallback): Stepwise {
+  *#decideAndAppend<Reply>(
+    decide: DecisionFunction<Reply>,
+    createSettleCallback: (reply: Reply) => SettleCallback,
+  ): StepwiseTask {
     this.#checkActive();
     const decision = yield* resolveControllerResult(decide(this.#buildContext()));
     yield* this.#appendDecision(decision, createSettleCallback(decision.reply));
   }
 
-  *#appendDecision({ records: drafts, kraftVersion }: ControllerResult<unknown>, settle: SettleCallback): Stepwise {
+  *#appendDecision({ records: drafts, kraftVersion }: ControllerResult<unknown>, settle: SettleCallback): StepwiseTask {
     const { quorum, publisher, state, clock } = this.#options;
     this.#checkActive();
     if (kraftVersion !== undefined) quorum.upgrade();

@@ -1,5 +1,5 @@
 /** The life cycle of a broker in its cluster: registration, heartbeats and controlled shutdown (KIP-631, KIP-841). */
-import { backoffMs } from '../../basics/backoff.ts';
+import { computeBackoffMs } from '../../basics/backoff.ts';
 import { sleep } from '../../basics/sleep.ts';
 import type { FeatureRange, ListenerEndpoint } from '../../machine/metadata/broker-image.ts';
 import { SUPPORTED_FEATURES } from '../../machine/metadata/features.ts';
@@ -197,7 +197,7 @@ export class BrokerLifecycle {
   #computeNextDelayMs(): number {
     const isWaiting =
       this.#phase === 'starting' || this.#phase === 'leaving' || (this.#phase === 'caughtUp' && this.#wantsToServe);
-    if (isWaiting) return backoffMs(1, this.#heartbeatCount++, TRANSITION_HEARTBEAT_MS);
+    if (isWaiting) return computeBackoffMs(1, this.#heartbeatCount++, TRANSITION_HEARTBEAT_MS);
 
     // The session is running out, or the broker is fenced already. The channel has waited for its own backoff.
     return this.#isLastHeartbeatUnanswered ? 1 : this.#options.heartbeatIntervalMs;

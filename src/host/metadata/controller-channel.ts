@@ -1,7 +1,7 @@
 /**
  * Sends a node's requests to the leader of the controller quorum, or to each bootstrap controller in turn while it is unknown.
  */
-import { hostAndPort } from '../../basics/host-and-port.ts';
+import { formatHostAndPort } from '../../basics/host-and-port.ts';
 import { getOrAdd } from '../../basics/map-entries.ts';
 import { sleep } from '../../basics/sleep.ts';
 import type { Address } from '../../client/connections/broker-connection.ts';
@@ -38,7 +38,7 @@ export class ControllerChannel {
   setLeader(leader: Address | undefined): void {
     this.#sharedState.leader = leader;
     if (leader === undefined) return;
-    for (const channel of this.#sharedState.channels) channel.#closePeersExcept(hostAndPort(leader));
+    for (const channel of this.#sharedState.channels) channel.#closePeersExcept(formatHostAndPort(leader));
   }
 
   /** Resolves with undefined, usually after a delay, if there is no response. */
@@ -49,7 +49,7 @@ export class ControllerChannel {
     const { host, port } = address;
     const peer = getOrAdd(
       this.#peerByAddress,
-      hostAndPort(address),
+      formatHostAndPort(address),
       () => new Peer({ ...this.#options, address: { host, port } }),
     );
     try {

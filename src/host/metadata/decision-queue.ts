@@ -1,9 +1,9 @@
 /** Runs the operations of a controller one after the other, in slices. If none is running, a small one runs synchronously. */
-import type { Stepwise } from '../../basics/stepwise.ts';
+import type { StepwiseTask } from '../../basics/stepwise.ts';
 import { inSlices, type SliceClock, Slices } from '../../world/slices.ts';
 
 interface QueuedOperation {
-  readonly work: Stepwise;
+  readonly work: StepwiseTask;
   readonly onFailure: (error: unknown) => void;
 }
 
@@ -16,11 +16,11 @@ export class DecisionQueue {
     this.#clock = clock;
   }
 
-  add(work: Stepwise, onFailure: (error: unknown) => void): void {
+  add(work: StepwiseTask, onFailure: (error: unknown) => void): void {
     if (this.#operations.push({ work, onFailure }) === 1) void inSlices(this.#runAll(), new Slices(this.#clock));
   }
 
-  *#runAll(): Stepwise {
+  *#runAll(): StepwiseTask {
     for (let operation = this.#operations[0]; operation !== undefined; operation = this.#operations[0]) {
       try {
         yield* operation.work;

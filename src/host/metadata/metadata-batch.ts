@@ -10,7 +10,7 @@ import { assembleBatch, buildBatch, encodeRecord } from '../../wire/record-batch
 import type { RecordBatch } from '../../wire/record-batch.ts';
 import { iterateBatchRecords, decodeBatchRecords } from '../../wire/record.ts';
 import { Writer } from '../../wire/writer.ts';
-import { atOnce, type Stepwise } from '../../basics/stepwise.ts';
+import { runToCompletion, type StepwiseTask } from '../../basics/stepwise.ts';
 
 export interface RecordWithOffset<R> {
   readonly offset: number;
@@ -47,13 +47,13 @@ export interface EncodedBatch {
 }
 
 export function encodeMetadataBatch(drafts: readonly MetadataRecordDraft[], header: BatchHeaderInfo): EncodedBatch {
-  return atOnce(encodeMetadataBatchStepwise(drafts, header));
+  return runToCompletion(encodeMetadataBatchStepwise(drafts, header));
 }
 
 export function* encodeMetadataBatchStepwise(
   drafts: readonly MetadataRecordDraft[],
   header: BatchHeaderInfo,
-): Stepwise<EncodedBatch> {
+): StepwiseTask<EncodedBatch> {
   const { baseOffset, leaderEpoch, nowMs } = header;
   if (drafts.length === 0) throw new Error(`a batch at offset ${baseOffset} needs at least one record`);
   const writer = new Writer();
@@ -86,10 +86,10 @@ export function encodeControlBatch(drafts: readonly ControlRecordDraft[], header
 
 /** Throws DecodeError for an unknown record type: the log was written by a newer version. */
 export function decodeMetadataBatch(batch: RecordBatch): RecordWithOffset<MetadataRecord>[] {
-  return atOnce(decodeMetadataBatchStepwise(batch));
+  return runToCompletion(decodeMetadataBatchStepwise(batch));
 }
 
-export function* decodeMetadataBatchStepwise(batch: RecordBatch): Stepwise<RecordWithOffset<MetadataRecord>[]> {
+export function* decodeMetadataBatchStepwise(batch: RecordBatch): StepwiseTask<RecordWithOffset<MetadataRecord>[]> {
   const entries: RecordWithOffset<MetadataRecord>[] = [];
   for (const { offset, value } of iterateBatchRecords(batch)) {
     if (value === null) throw new Error(`the metadata log has a record without a value at offset ${offset}`);

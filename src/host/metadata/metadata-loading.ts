@@ -1,5 +1,5 @@
 /** Opens a metadata log, finds out which place this node has in its quorum, and loads what is known to be committed. */
-import { messageOf } from '../../basics/thrown.ts';
+import { getErrorMessage } from '../../basics/thrown.ts';
 import type { BrokerConfigs } from '../../config/reader.ts';
 import { DEFAULT_LOG_CONFIG, type LogConfig } from '../../log/log-config.ts';
 import type { LogDirectory } from '../../log/log-directory.ts';
@@ -186,7 +186,7 @@ async function replayLog(log: Log, state: MetadataState): Promise<number> {
 
 /** The record is damaged, or from a newer version. */
 const createUnreadableLogError = ({ directory }: Log, { baseOffset }: RecordBatch, cause: unknown): Error =>
-  new Error(`${directory} cannot be read at offset ${baseOffset}: ${messageOf(cause)}; restore it from a copy`, { cause });
+  new Error(`${directory} cannot be read at offset ${baseOffset}: ${getErrorMessage(cause)}; restore it from a copy`, { cause });
 
 function resolveMembership(
   options: MetadataLoadOptions,

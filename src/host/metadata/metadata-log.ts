@@ -246,7 +246,7 @@ export class MetadataLog implements Controller, Metadata {
     const { conditions, state } = this.quorum;
     if (!this.isActive || !this.#publisher.isFrozen) return undefined;
     return conditions
-      .until(() => !this.isActive || !this.#publisher.isFrozen)
+      .waitUntil(() => !this.isActive || !this.#publisher.isFrozen)
       .then(() => this.waitUntilApplied(state.highWatermark));
   }
 
@@ -255,7 +255,7 @@ export class MetadataLog implements Controller, Metadata {
    */
   waitUntilApplied(offset: number, timeoutMs?: number): Promise<boolean> {
     const { quorum } = this;
-    return quorum.conditions.until(() => quorum.isStopped || this.#publisher.appliedOffset >= offset, timeoutMs);
+    return quorum.conditions.waitUntil(() => quorum.isStopped || this.#publisher.appliedOffset >= offset, timeoutMs);
   }
 
   waitUntilPublished(): Promise<unknown> {
@@ -268,7 +268,7 @@ export class MetadataLog implements Controller, Metadata {
     // A new cluster has no features until the bootstrap records of its first leader are committed.
     const isReached = (): boolean =>
       this.image.features.size > 0 && this.#publisher.appliedOffset >= (quorum.firstKnownHighWatermark ?? Infinity);
-    await quorum.conditions.until(() => quorum.isStopped || isReached());
+    await quorum.conditions.waitUntil(() => quorum.isStopped || isReached());
   }
 
   /** Lets another voter take over, and answers the waiting fetches. Call it before the controller listener closes. */
@@ -306,7 +306,7 @@ export class MetadataLog implements Controller, Metadata {
       this.#options.onLoaded?.(this.image);
       quorum.start();
       await this.decide(() => ({ records: [], reply: null }));
-      await quorum.conditions.until(() => quorum.isStopped || quorum.state.activeStateWrite === 'nothing');
+      await quorum.conditions.waitUntil(() => quorum.isStopped || quorum.state.activeStateWrite === 'nothing');
       if (this.failure !== undefined) throw this.failure;
     } catch (error) {
       quorum.fail(error);

@@ -8,7 +8,7 @@
  *   order, and the next ones only after they have processed the previous ones.
  * - A snapshot is taken only between two changes and outside of a transaction, so that it matches one offset of the log.
  */
-import { atOnce, type Stepwise } from '../../basics/stepwise.ts';
+import { runToCompletion, type StepwiseTask } from '../../basics/stepwise.ts';
 import { type MetadataChange, MetadataChanges } from '../../machine/metadata/metadata-change.ts';
 import type { StepDelay, WorstCaseDelays } from '../../partition/late-steps.ts';
 import { parseBatches, type RecordBatch } from '../../wire/record-batch.ts';
@@ -101,7 +101,7 @@ export class MetadataPublisher {
   }
 
   /** Applies the next records of the log to `latestImage`. `settle` is called after the listeners. */
-  *add(chunk: DecodedLogChunk, settle?: SettleCallback): Stepwise {
+  *add(chunk: DecodedLogChunk, settle?: SettleCallback): StepwiseTask {
     const entry: PendingEntry = { chunk, endOffset: chunk.lastOffset + 1, upcomingChanges: undefined, settle };
     this.#pendingEntries.push(entry);
     this.#nextOffset = entry.endOffset;
@@ -112,7 +112,7 @@ export class MetadataPublisher {
 
   /** Adds a control batch that this node has appended as leader, unless earlier records are missing in `latestImage`. */
   addControlBatch(batch: RecordBatch): void {
-    if (batch.baseOffset === this.#nextOffset) atOnce(this.add(atOnce(decodeLogChunk(batch, 0))));
+    if (batch.baseOffset === this.#nextOffset) runToCompletion(this.add(runToCompletion(decodeLogChunk(batch, 0))));
   }
 
   /** Calls `settle` after all operations so far. */
@@ -142,7 +142,7 @@ export class MetadataPublisher {
     for (const { settle } of this.#pendingEntries.splice(index)) settle?.(failure);
     state.rewind();
     for (const entry of this.#pendingEntries)
-      if (entry.chunk !== undefined) entry.upcomingChanges = atOnce(state.append(entry.chunk));
+      if (entry.chunk !== undefined) entry.upcomingChanges = runToCompletion(state.append(entry.chunk));
     this.#nextOffset = state.latestImage.offset + 1;
   }
 
@@ -175,7 +175,7 @@ export class MetadataPublisher {
   /** Resolves with false if the node has stopped. */
   async #waitUntil(isMet: () => boolean): Promise<boolean> {
     const { quorum } = this.#options;
-    while (!quorum.isStopped && !isMet()) await quorum.conditions.until(() => quorum.isStopped || isMet());
+    while (!quorum.isStopped && !isMet()) await quorum.conditions.waitUntil(() => quorum.isStopped || isMet());
     return !quorum.isStopped;
   }
 
@@ -195,7 +195,7 @@ export class MetadataPublisher {
   }
 
   /** Returns the next batches, or the snapshot that has replaced them, for decoding in their order. */
-  async #read(): Promise<readonly Stepwise<DecodedLogChunk>[]> {
+  async #read(): Promise<readonly StepwiseTask<DecodedLogChunk>[]> {
     const { quorum, state } = this.#options;
     const { log } = quorum;
     const fromOffset = this.#nextOffset;

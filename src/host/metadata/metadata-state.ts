@@ -4,7 +4,7 @@
  * `committedImage` includes only committed records, and handlers read it. `latestImage` includes these and later ones: the controller
  * decides on it. Both images share the contents of the records.
  */
-import { atOnce, forEach, type Stepwise } from '../../basics/stepwise.ts';
+import { runToCompletion, forEachStepwise, type StepwiseTask } from '../../basics/stepwise.ts';
 import { diffImages } from '../../machine/metadata/image-difference.ts';
 import { MetadataImage } from '../../machine/metadata/image.ts';
 import { type MetadataChange, MetadataChanges } from '../../machine/metadata/metadata-change.ts';
@@ -29,7 +29,7 @@ export interface DecodedLogChunk {
 }
 
 /** Decodes a batch from offset `fromOffset` on. */
-export function* decodeLogChunk(batch: RecordBatch, fromOffset: number): Stepwise<DecodedLogChunk> {
+export function* decodeLogChunk(batch: RecordBatch, fromOffset: number): StepwiseTask<DecodedLogChunk> {
   const { lastOffset, partitionLeaderEpoch: epoch, maxTimestamp: timestampMs, sizeInBytes } = batch;
   const selectRecords = <R>(entries: readonly RecordWithOffset<R>[]): R[] =>
     entries.filter(({ offset }) => offset >= fromOffset).map(({ record }) => record);
@@ -42,7 +42,9 @@ export function* decodeLogChunk(batch: RecordBatch, fromOffset: number): Stepwis
  * Decodes parts, and joins neighbours that only fence or unfence brokers, and change leaders or ISRs. A broker that catches up
  * would otherwise send its clients to each former leader in turn. Apache Kafka publishes one image for all batches of a read.
  */
-export function* mergeElectionChunks(decoders: readonly Stepwise<DecodedLogChunk>[]): Stepwise<readonly DecodedLogChunk[]> {
+export function* mergeElectionChunks(
+  decoders: readonly StepwiseTask<DecodedLogChunk>[],
+): StepwiseTask<readonly DecodedLogChunk[]> {
   const chunks: DecodedLogChunk[] = [];
   let electionChunks: DecodedLogChunk[] = [];
   for (const decoder of decoders) {
@@ -107,13 +109,13 @@ export class MetadataState {
 
   /** Replays a committed batch into both images, from offset `fromOffset` on. */
   load(batch: RecordBatch, fromOffset: number): void {
-    const chunk = atOnce(decodeLogChunk(batch, fromOffset));
-    atOnce(this.append(chunk));
+    const chunk = runToCompletion(decodeLogChunk(batch, fromOffset));
+    runToCompletion(this.append(chunk));
     this.commit(chunk, new MetadataChanges());
   }
 
   /** Changes `latestImage`. */
-  *append({ records, lastOffset, epoch, isSnapshot }: DecodedLogChunk): Stepwise<readonly MetadataChange[]> {
+  *append({ records, lastOffset, epoch, isSnapshot }: DecodedLogChunk): StepwiseTask<readonly MetadataChange[]> {
     const { latestImage } = this;
     if (isSnapshot === true) this.#latestReplay = new MetadataReplay(latestImage);
     latestImage.offset = lastOffset;
@@ -140,7 +142,7 @@ export class MetadataState {
   }
 
   /** What these parts will make of `committedImage`, in an image of its own. */
-  *preview(chunks: readonly DecodedLogChunk[]): Stepwise<{ changes: readonly MetadataChange[]; image: MetadataImage }> {
+  *preview(chunks: readonly DecodedLogChunk[]): StepwiseTask<{ changes: readonly MetadataChange[]; image: MetadataImage }> {
     let replay = this.#committedReplay.copy();
     const changes = new MetadataChanges();
     for (const { records, isSnapshot } of chunks) {
@@ -156,7 +158,7 @@ export class MetadataState {
   }
 
   /** The records that lead from `latestImage` to a snapshot. */
-  *diffToSnapshot(batches: readonly RecordBatch[], { endOffset, epoch }: SnapshotId): Stepwise<DecodedLogChunk> {
+  *diffToSnapshot(batches: readonly RecordBatch[], { endOffset, epoch }: SnapshotId): StepwiseTask<DecodedLogChunk> {
     const snapshotReplay = new MetadataReplay(new MetadataImage());
     const controlRecords: ControlRecord[] = [];
     let timestampMs = 0;
@@ -168,7 +170,7 @@ export class MetadataState {
     }
     const records: MetadataRecord[] = [];
     const drafts = diffImages(this.latestImage, snapshotReplay.image);
-    yield* forEach(drafts, (draft) => records.push(readMetadataRecord(writeMetadataRecord(draft, 0))));
+    yield* forEachStepwise(drafts, (draft) => records.push(readMetadataRecord(writeMetadataRecord(draft, 0))));
     return { records, controlRecords, lastOffset: endOffset - 1, epoch, timestampMs, sizeInBytes: 0, isSnapshot: true };
   }
 }

@@ -25,7 +25,7 @@ async function trackLeaderAddress(quorum: QuorumDriver, channel: ControllerChann
   while (!quorum.isStopped) {
     const knownAddress = quorum.leaderAddress;
     channel.setLeader(knownAddress);
-    await quorum.conditions.until(() => {
+    await quorum.conditions.waitUntil(() => {
       const currentAddress = quorum.leaderAddress;
       return quorum.isStopped || currentAddress?.host !== knownAddress?.host || currentAddress?.port !== knownAddress?.port;
     });
@@ -64,11 +64,11 @@ async function keepRegistered(
   const isUnregistered = (): boolean =>
     supportsControllerRegistration(image) && image.controllers.get(controllerId)?.incarnationId !== incarnationId;
   for (;;) {
-    await quorum.conditions.until(() => isStopped() || (isUnregistered() && quorum.leaderAddress !== undefined));
+    await quorum.conditions.waitUntil(() => isStopped() || (isUnregistered() && quorum.leaderAddress !== undefined));
     if (isStopped()) return;
     const response = await channel.requestFromLeader((peer) => peer.request('controllerRegistration', request));
     const isRetriable = response === undefined || response.errorCode === ErrorCode.NOT_CONTROLLER;
-    await quorum.conditions.until(
+    await quorum.conditions.waitUntil(
       () => isStopped() || !isUnregistered(),
       isRetriable ? REGISTRATION_RETRY_MS : REGISTRATION_TIMEOUT_MS,
     );

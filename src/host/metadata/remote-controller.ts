@@ -7,7 +7,7 @@
  * Some decisions are final, such as the start offset of a share group. Before such a decision, `upToDate` waits until this
  * broker's metadata contains every change that the controller has committed.
  */
-import { appendTo, getOrAdd } from '../../basics/map-entries.ts';
+import { appendToMultiMap, getOrAdd } from '../../basics/map-entries.ts';
 import type { ControllerOperation, ControllerOperations } from '../../machine/metadata/controller.ts';
 import type { ApiTypes } from '../../wire/generated/apis.ts';
 import type { AlterPartitionResponse } from '../../wire/generated/alter-partition.ts';
@@ -303,7 +303,7 @@ export class RemoteController implements Controller, Metadata {
     const directories = new Map<string, Map<string, number[]>>();
     for (const { directoryId, topicId, partitionIndex } of assignments) {
       const topics = getOrAdd(directories, directoryId, () => new Map());
-      appendTo(topics, topicId, partitionIndex);
+      appendToMultiMap(topics, topicId, partitionIndex);
     }
     const draft = {
       brokerId,

@@ -1,6 +1,6 @@
 /** Reports the directories of replicas (KIP-858). Assignments of one turn share a request, as in Kafka's AssignmentsManager. */
 import { getOrAdd } from '../../basics/map-entries.ts';
-import { counted } from '../../basics/plural.ts';
+import { formatCountWithNoun } from '../../basics/plural.ts';
 import { mustCatchUpFirst } from '../../machine/metadata/lost-replicas.ts';
 import type { ReplicaAssignment } from '../../partition/replica-moves.ts';
 import { ErrorCode } from '../../wire/generated/errors.ts';
@@ -81,7 +81,7 @@ export class ReplicaAssignments {
       if (this.#controller.isClosed) return;
       if (!(error instanceof ControllerUnavailable)) throw error;
       this.#warn(
-        `the directories of ${counted(sentEntries.length, 'replica')} are not recorded yet, and are sent again: ${error.message}`,
+        `the directories of ${formatCountWithNoun(sentEntries.length, 'replica')} are not recorded yet, and are sent again: ${error.message}`,
       );
       errors = sentEntries.map(() => error.error);
       for (const [key, { assignment }] of sentEntries)

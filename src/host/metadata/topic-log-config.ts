@@ -1,5 +1,5 @@
 /** Converts a topic's configs to the typed values that its logs use. */
-import { safeInteger } from '../../basics/safe-integer.ts';
+import { clampToSafeInteger } from '../../basics/safe-integer.ts';
 import type { CleanupPolicy, CompressionType, LogConfig, MessageTimestampType } from '../../log/log-config.ts';
 import { type ConfigLayers, configLayers, type ConfigsByResource } from '../../config/sources.ts';
 import type { BrokerConfigs } from '../../config/reader.ts';
@@ -18,7 +18,7 @@ export function resolveTopicLogConfig(
 
 function buildLogConfig(topicConfigs: ReadonlyMap<string, string>, layers: ConfigLayers): LogConfig {
   const getString = (name: string): string => topicConfigValue(name, topicConfigs, layers) ?? '';
-  const getNumber = (name: string): number => safeInteger(Number(getString(name)));
+  const getNumber = (name: string): number => clampToSafeInteger(Number(getString(name)));
   const internalSegmentBytes = getString('internal.segment.bytes');
   return {
     segmentBytes: internalSegmentBytes === '' ? getNumber('segment.bytes') : Number(internalSegmentBytes),

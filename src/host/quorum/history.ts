@@ -5,7 +5,7 @@
  * The high watermark is not stored. But a controller appends only when its LeaderChange record is committed, so a batch of
  * metadata proves this commit. Every leader of that epoch or a later one has the same LeaderChange batch (Q4 in SPEC.md).
  */
-import { hostAndPort } from '../../basics/host-and-port.ts';
+import { formatHostAndPort } from '../../basics/host-and-port.ts';
 import { METADATA_DIRECTORY } from '../../log/metadata-topic.ts';
 import type { Address } from '../../machine/quorum/contract.ts';
 import { getVoterResponseTimeoutMs } from '../../machine/quorum/empty-voter.ts';
@@ -71,19 +71,19 @@ export class HistoryCheck {
       if (leader === undefined || leader.id < 0 || leader.id === state.options.self.id) leaderlessCount++;
       else
         while (!isDone() && (await this.#verifyLeader(address, leader.epoch)) === 'behind')
-          await conditions.until(isDone, estimateRoundTripMs(state));
+          await conditions.waitUntil(isDone, estimateRoundTripMs(state));
       pendingCount--;
       conditions.check();
     };
     for (const address of addresses) probeVoter(address).catch((error: unknown) => driver.fail(error));
-    do await conditions.until(isDone, getVoterResponseTimeoutMs(state.options.timeouts));
+    do await conditions.waitUntil(isDone, getVoterResponseTimeoutMs(state.options.timeouts));
     while (!isDone() && this.#laggingLeaderByAddress.size > 0);
   }
 
   /** Whether the machine may see this outcome of a Fetch or FetchSnapshot. Rejects with OtherHistory. */
   async shouldAcceptResult(peerAddress: Address, result: QuorumRequestResult, sentMs: number): Promise<boolean> {
     const response = result.kind === 'response' ? result.response : undefined;
-    const address = hostAndPort(peerAddress);
+    const address = formatHostAndPort(peerAddress);
     const trustedLeader = this.#trustedLeader?.address === address ? this.#trustedLeader : undefined;
     if (response?.errorCode !== ErrorCode.NONE) {
       if (trustedLeader !== undefined) this.#trustedLeader = undefined;
@@ -105,7 +105,7 @@ export class HistoryCheck {
   }
 
   async #verifyLeader(leader: Address, epoch: number): Promise<HistoryComparison> {
-    const address = hostAndPort(leader);
+    const address = formatHostAndPort(leader);
     const sinceMs = this.#driver.steadyClock.monotonic();
     const comparison = await this.#compare(leader, epoch);
     if (comparison === 'other' || (comparison === 'behind' && this.#isPersistentlyBehind(address, epoch)))

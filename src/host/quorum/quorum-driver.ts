@@ -5,7 +5,7 @@
  * Invariants: the listener hears of a step after its effects have started. Appended records are synced at the end of the turn,
  * together. A failure is final.
  */
-import { Conditions } from '../../basics/conditions.ts';
+import { ConditionWaiters } from '../../basics/conditions.ts';
 import { asError } from '../../basics/thrown.ts';
 import type { BrokerConfigs } from '../../config/reader.ts';
 import type { Instant } from '../../machine/machine.ts';
@@ -61,7 +61,7 @@ export class QuorumDriver {
   /** For timeouts. Tests do not move this clock. */
   readonly steadyClock: Clock;
   /** Checked after every step. */
-  readonly conditions: Conditions;
+  readonly conditions: ConditionWaiters;
   remote: QuorumRemote | undefined;
   /** The first high watermark that a leader has reported to this node, or that it has reached as leader. */
   firstKnownHighWatermark: number | undefined;
@@ -92,7 +92,7 @@ export class QuorumDriver {
     );
     this.isOnlyVoter = isOnlyVoter(this.state);
     this.steadyClock = clock.steady;
-    this.conditions = new Conditions(this.steadyClock);
+    this.conditions = new ConditionWaiters(this.steadyClock);
     log.log.setHighWatermark(this.state.highWatermark);
   }
 

@@ -3,7 +3,7 @@
  * single broker without a controller listener does not load it.
  */
 import { getOrAdd } from '../../basics/map-entries.ts';
-import { hostAndPort } from '../../basics/host-and-port.ts';
+import { formatHostAndPort } from '../../basics/host-and-port.ts';
 import { ConnectionFailure } from '../../client/connections/connection-failure.ts';
 import { Peer, type PeerOptions } from '../../client/connections/peer.ts';
 import type { Address, QuorumEffect, QuorumInput, WriteEffect } from '../../machine/quorum/contract.ts';
@@ -96,7 +96,7 @@ export class QuorumNetwork implements QuorumRemote {
     const driver = this.#driver;
     // Voters that start together ask each other for a leader, and must not wait for each other.
     if (driver.isNew && request.kind === 'fetch' && request.replica.id < 0) return this.#buildUnavailableResponse();
-    if (driver.isNew) await driver.conditions.until(() => !driver.isNew || this.#isLeaving);
+    if (driver.isNew) await driver.conditions.waitUntil(() => !driver.isNew || this.#isLeaving);
     if (driver.isStopped || this.#isLeaving || driver.state.heldMessages.length >= MAX_DEFERRED_REPLIES)
       return this.#buildUnavailableResponse();
     const soleVoterError = driver.isOnlyVoter ? SOLE_VOTER_ERROR_BY_REQUEST[request.kind] : undefined;
@@ -128,7 +128,7 @@ export class QuorumNetwork implements QuorumRemote {
     if (!driver.isOnlyVoter) {
       this.handleInput({ kind: 'resign', isStopping: true });
       const isHandoverDone = (): boolean => driver.isNew || driver.isStopped || driver.state.role !== 'resigned';
-      await driver.conditions.until(isHandoverDone, this.#connectionOptions?.requestTimeoutMs);
+      await driver.conditions.waitUntil(isHandoverDone, this.#connectionOptions?.requestTimeoutMs);
     }
     this.#refuseRequests();
   }
@@ -193,7 +193,7 @@ export class QuorumNetwork implements QuorumRemote {
     const address = { host: destination.host, port: destination.port };
     const peer = getOrAdd(
       this.#peers,
-      `${connectionKind} ${hostAndPort(destination)}`,
+      `${connectionKind} ${formatHostAndPort(destination)}`,
       () => new Peer({ ...connectionOptions, address }),
     );
     try {
@@ -249,7 +249,7 @@ export class QuorumNetwork implements QuorumRemote {
   }
 
   #reportRefusal(destination: Address, errorCode: number): void {
-    const name = hostAndPort(destination);
+    const name = formatHostAndPort(destination);
     const remedy = REMEDY_BY_ERROR_CODE.get(errorCode);
     if (remedy === undefined || this.#lastErrorByAddress.get(name) === errorCode) return;
     this.#lastErrorByAddress.set(name, errorCode);

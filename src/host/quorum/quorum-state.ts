@@ -1,5 +1,5 @@
 /** The `quorum-state` file, in JSON: version 1 for dynamic quorums (KIP-853), version 0 for static quorums. */
-import { structureOf } from '../../basics/json.ts';
+import { tryParseJsonObjectOrArray } from '../../basics/json.ts';
 import type { ElectionState } from '../../machine/quorum/contract.ts';
 import { ZERO_UUID } from '../../wire/uuid.ts';
 import type { Files } from '../../world/files.ts';
@@ -20,7 +20,8 @@ export function readQuorumState(files: Files, directory: string): ElectionState 
   const path = `${directory}/${QUORUM_STATE_FILE}`;
   if (files.stat(path) === undefined) return undefined;
   const text = files.readFile(path).toString('utf8');
-  const { leaderId, leaderEpoch, votedId, votedDirectoryId, currentVoters }: QuorumStateFields = structureOf(text) ?? {};
+  const { leaderId, leaderEpoch, votedId, votedDirectoryId, currentVoters }: QuorumStateFields =
+    tryParseJsonObjectOrArray(text) ?? {};
   if (typeof leaderEpoch !== 'number' || typeof leaderId !== 'number') {
     throw new Error(
       `${path} is not a quorum state: ${JSON.stringify(text.slice(0, MAX_EXCERPT_LENGTH))}. Remove the file: the metadata log has the epoch too. ` +

@@ -6,7 +6,7 @@
  * Records that cannot be written to the queue are lost, as in Apache Kafka, so that the group can continue. Source:
  * ShareGroupDLQStateManager.
  */
-import { backoffMs } from '../../basics/backoff.ts';
+import { computeBackoffMs } from '../../basics/backoff.ts';
 import type { ConfigReader } from '../../config/reader.ts';
 import type { MetadataImage } from '../../machine/metadata/image.ts';
 import type { TopicImage } from '../../machine/metadata/topic-image.ts';
@@ -19,7 +19,7 @@ import type { ProduceRequestDraft, ProduceResponse } from '../../wire/generated/
 import { buildBatch, encodeRecord, type RecordDraft } from '../../wire/record-batch-builder.ts';
 import { parseBatches, RECORDS_POSITION } from '../../wire/record-batch.ts';
 import type { KafkaRecord } from '../../wire/record.ts';
-import { messageOf } from '../../basics/thrown.ts';
+import { getErrorMessage } from '../../basics/thrown.ts';
 import { Writer } from '../../wire/writer.ts';
 import type { Clock } from '../../world/clock.ts';
 import type { Controller, Metadata } from '../metadata/controller.ts';
@@ -79,7 +79,7 @@ export class DeadLetterWriter {
       const records = `records ${firstOffset} to ${lastOffset} of ${partition.name}`;
       this.#options.onDeadLetterFailure?.(
         groupId,
-        `${records} are not in the dead-letter queue of ${groupId}: ${messageOf(reason)}`,
+        `${records} are not in the dead-letter queue of ${groupId}: ${getErrorMessage(reason)}`,
       );
     }
   };
@@ -155,7 +155,7 @@ export class DeadLetterWriter {
       if (error === ErrorCode.NONE) return;
       if (!RETRIABLE_ERRORS.has(error) || attempt === MAX_ATTEMPTS || stopSignal?.aborted === true)
         throw new Error(`${topic} returns ${ERROR_NAMES.get(error) ?? error}`);
-      await pause(clock, backoffMs(INITIAL_BACKOFF_MS, attempt - 1, MAX_BACKOFF_MS), stopSignal).over;
+      await pause(clock, computeBackoffMs(INITIAL_BACKOFF_MS, attempt - 1, MAX_BACKOFF_MS), stopSignal).over;
     }
   }
 

@@ -1,5 +1,5 @@
 /** Creates the share partitions of this broker, with the effective configs of their groups. */
-import { isoDurationMs } from '../../basics/duration.ts';
+import { parseIsoDurationMs } from '../../basics/duration.ts';
 import type { ShareLimits } from '../../partition/share/changes.ts';
 import type { OffsetReset, ShareConfigs } from '../../partition/share/share-partition.ts';
 import { SharePartitions } from '../../partition/share/share-partitions.ts';
@@ -95,5 +95,5 @@ class GroupLimits implements ShareLimits {
 function parseOffsetReset(text: string | undefined, nowMs: number): OffsetReset {
   const value = text?.trim() ?? 'latest';
   if (value === 'earliest' || value === 'latest') return value;
-  return { timestamp: nowMs - isoDurationMs(value.slice(value.indexOf(':') + 1)) };
+  return { timestamp: nowMs - parseIsoDurationMs(value.slice(value.indexOf(':') + 1)) };
 }

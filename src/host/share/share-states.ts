@@ -1,11 +1,11 @@
 /** Sends requests to the share coordinators, and retries while they are unavailable. Source: PersisterStateManager. */
-import { backoffMs } from '../../basics/backoff.ts';
-import { appendTo } from '../../basics/map-entries.ts';
+import { computeBackoffMs } from '../../basics/backoff.ts';
+import { appendToMultiMap } from '../../basics/map-entries.ts';
 import type { MetadataImage } from '../../machine/metadata/image.ts';
 import type { SharePartitionKey } from '../../machine/share/share-state.ts';
 import { formatShareCoordinatorKey } from '../../wire/java-hash.ts';
 import { ErrorCode } from '../../wire/generated/errors.ts';
-import { groupedBy } from '../../basics/grouped-by.ts';
+import { groupBy } from '../../basics/grouped-by.ts';
 import type { Clock } from '../../world/clock.ts';
 import { pause } from '../../world/pause.ts';
 import type { ShareCoordinator } from './share-coordinator.ts';
@@ -86,7 +86,7 @@ export class ShareStateClient extends BaseSharePersister {
       await this.#sendOnce(operation, pendingItems, responseByItem);
       pendingItems = pendingItems.filter((item) => this.#isRetriable(item.key, responseByItem.get(item)?.errorCode));
       if (pendingItems.length === 0 || localCoordinator.topic.isStopped || clock.monotonic() > deadlineMs) break;
-      await pause(clock, backoffMs(INITIAL_BACKOFF_MS, retry, MAX_BACKOFF_MS)).over;
+      await pause(clock, computeBackoffMs(INITIAL_BACKOFF_MS, retry, MAX_BACKOFF_MS)).over;
     }
     const exhaustedItems = new Set(pendingItems);
     return items.flatMap((item) => {
@@ -118,7 +118,7 @@ export class ShareStateClient extends BaseSharePersister {
       if (error !== ErrorCode.NONE) responseByItem.set(item, buildErrorResponse(operation, item, error));
       else if (leader === nodeId || getRemotePeer === undefined)
         responseByItem.set(item, await localCoordinator.perform(operation, item.key, item.partitionRequest));
-      else appendTo(remoteItemsByLeader, leader, item);
+      else appendToMultiMap(remoteItemsByLeader, leader, item);
     });
     await Promise.all(routingTasks);
     const remoteRequests = [...remoteItemsByLeader].map(async ([leader, leaderItems]) => {
@@ -153,7 +153,7 @@ function buildRequest<P>(items: readonly KeyedRequest<P>[]): ShareStateRequest<P
   const [firstItem] = items;
   return {
     groupId: firstItem?.key.groupId ?? '',
-    topics: [...groupedBy(items, ({ key }) => key.topicId)].map(([topicId, topicItems]) => {
+    topics: [...groupBy(items, ({ key }) => key.topicId)].map(([topicId, topicItems]) => {
       return { topicId, partitions: topicItems.map(({ partitionRequest }) => partitionRequest) };
     }),
   };

@@ -2,7 +2,7 @@
 import type { EndTransactionMarker } from '../../partition/transaction-end.ts';
 import { ConnectionFailure } from '../../client/connections/connection-failure.ts';
 import { ERROR_NAMES, ErrorCode } from '../../wire/generated/errors.ts';
-import { groupedBy } from '../../basics/grouped-by.ts';
+import { groupBy } from '../../basics/grouped-by.ts';
 import type { Clock } from '../../world/clock.ts';
 import type { BrokerConnectionPool } from '../other-brokers.ts';
 
@@ -56,7 +56,7 @@ export class RemoteMarkerWriter {
     const markers = this.#pendingMarkersByBroker.get(brokerId) ?? [];
     this.#pendingMarkersByBroker.delete(brokerId);
     // The response identifies a marker by its producer id, and a producer has only one marker at a time.
-    const markersByProducer = groupedBy(markers, ({ transactionEnd }) => transactionEnd.producerId);
+    const markersByProducer = groupBy(markers, ({ transactionEnd }) => transactionEnd.producerId);
     const errors = await this.#request(brokerId, [...markersByProducer.values()]);
     for (const { transactionEnd, topic, index, resolve } of markers)
       resolve(errors.get(`${transactionEnd.producerId} ${topic} ${index}`) ?? ErrorCode.NOT_LEADER_OR_FOLLOWER);
@@ -72,7 +72,7 @@ export class RemoteMarkerWriter {
         const [firstMarker] = markers;
         if (firstMarker === undefined) return [];
         const { producerId, producerEpoch, coordinatorEpoch, committed, transactionVersion } = firstMarker.transactionEnd;
-        const topicEntries = [...groupedBy(markers, ({ topic }) => topic)].map(([name, topicMarkers]) => {
+        const topicEntries = [...groupBy(markers, ({ topic }) => topic)].map(([name, topicMarkers]) => {
           return { name, partitionIndexes: topicMarkers.map(({ index }) => index) };
         });
         return [

@@ -7,7 +7,7 @@
  *
  * Source: Apache Kafka's TransactionMarkerChannelManager and TransactionMarkerRequestCompletionHandler.
  */
-import { backoffMs } from '../../basics/backoff.ts';
+import { computeBackoffMs } from '../../basics/backoff.ts';
 import { type TopicPartitions, toTopicPartitions } from '../../machine/transaction/transaction.ts';
 import type { MetadataImage } from '../../machine/metadata/image.ts';
 import type { Partitions } from '../../partition/partitions.ts';
@@ -108,7 +108,7 @@ export class TransactionMarkers {
         onFenced(partition.topic, partition.index, error);
       } else if (failedPartitions.length > 0 && timer === undefined) {
         // Retries while other markers are still being written, because a partition may be blocked until its replicas are back.
-        timer = clock.after(backoffMs(INITIAL_BACKOFF_MS, retries++, MAX_BACKOFF_MS), () => {
+        timer = clock.after(computeBackoffMs(INITIAL_BACKOFF_MS, retries++, MAX_BACKOFF_MS), () => {
           timer = undefined;
           write(failedPartitions.splice(0));
         });

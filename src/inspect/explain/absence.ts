@@ -1,7 +1,7 @@
 /** Says what is known about a group without members. */
 import { listGroups } from '../../admin/groups.ts';
-import { nearestName } from '../../basics/nearest-name.ts';
-import { counted } from '../../basics/plural.ts';
+import { findClosestName } from '../../basics/nearest-name.ts';
+import { formatCountWithNoun } from '../../basics/plural.ts';
 import { placeOf } from '../../client/partition-offsets.ts';
 import { type Cause, seconds, SYMPTOMS } from './cause.ts';
 import { recentFromMs } from './history.ts';
@@ -24,7 +24,7 @@ export function isAssignedByHand({ group, progress, history, nowMs }: Observatio
 
 export async function unknownGroup(groupId: string, inquiry: Inquiry): Promise<Cause> {
   const listed = await inquiry.check('the other group ids', () => listGroups(inquiry.kafka));
-  const similar = nearestName(groupId, listed?.map((one) => one.groupId) ?? []);
+  const similar = findClosestName(groupId, listed?.map((one) => one.groupId) ?? []);
   return {
     basis: 'seen',
     cause: SYMPTOMS.noMembers(groupId),
@@ -43,7 +43,7 @@ export function noMembers({ group, progress, history, nowMs }: Observation, inqu
       evidence: leavingOf(left),
       remedy: 'Set auto.offset.reset=earliest if they got no records. Poll until records arrive, and commit them before the end',
     };
-  const committed = counted(progress.filter(({ committedOffset }) => committedOffset >= 0).length, 'partition');
+  const committed = formatCountWithNoun(progress.filter(({ committedOffset }) => committedOffset >= 0).length, 'partition');
   const last = left.slice(-1).map(({ endMs }) => `, and its last member left ${seconds(nowMs - endMs)} ago`);
   return {
     basis: 'seen',

@@ -1,6 +1,6 @@
 /** The parts of an explanation, and its text. */
-import { shownText } from '../../basics/control-characters.ts';
-import { firstNames } from '../../basics/shortened.ts';
+import { escapeControlCharacters } from '../../basics/control-characters.ts';
+import { formatTruncatedList } from '../../basics/shortened.ts';
 
 /** A request to the control interface that carries out the remedy of a cause. */
 export interface Action {
@@ -60,7 +60,7 @@ const MOST_CAUSES = 3;
 const MOST_NAMED = 5;
 
 /** Lists the first names, and the number of others. */
-export const some = (names: readonly string[]): string => firstNames(names, MOST_NAMED);
+export const some = (names: readonly string[]): string => formatTruncatedList(names, MOST_NAMED);
 
 export const seconds = (ms: number): string => `${Math.max(0, Math.round(ms / 1000))} s`;
 
@@ -88,7 +88,8 @@ export function explained(causes: readonly Cause[], limits: Limits = {}, opening
   const faults = causes.filter(
     (one, index) => one.cause !== opening && causes.findIndex(({ cause }) => cause === one.cause) === index,
   );
-  if (faults.length === 0 && opening !== '') return { text: shownText(`${opening}.`), causes: causes.slice(0, 1), ...limits };
+  if (faults.length === 0 && opening !== '')
+    return { text: escapeControlCharacters(`${opening}.`), causes: causes.slice(0, 1), ...limits };
   const shown = withOneGuess(faults).slice(0, MOST_CAUSES);
   const sentences = shown.map(({ basis, cause, evidence, possibilities = [], remedy }) => {
     const guesses = possibilities.map((one) => `A guess: ${one}`);
@@ -96,7 +97,7 @@ export function explained(causes: readonly Cause[], limits: Limits = {}, opening
   });
   const lists = listsOf(limits).map(([title, items]) => `${title}: ${items.join('; ')}.`);
   return {
-    text: shownText([opening && `${opening}.`, ...sentences, limits.doubt, ...lists].filter(Boolean).join(' ')),
+    text: escapeControlCharacters([opening && `${opening}.`, ...sentences, limits.doubt, ...lists].filter(Boolean).join(' ')),
     causes: shown,
     ...limits,
   };
@@ -104,7 +105,7 @@ export function explained(causes: readonly Cause[], limits: Limits = {}, opening
 
 /** Returns the sentence before the causes, which only the text has, or an empty string. */
 export function openingOf({ text, causes, doubt, checked, unseen }: Explanation): string {
-  if (text === shownText(`${causes[0]?.cause}.`)) return text.slice(0, -1);
+  if (text === escapeControlCharacters(`${causes[0]?.cause}.`)) return text.slice(0, -1);
   const rest = `. ${explained(causes, { doubt, checked, unseen }).text}`;
   return text.endsWith(rest) ? text.slice(0, -rest.length) : '';
 }
@@ -122,13 +123,15 @@ export function paragraphsOf(explanation: Explanation): readonly string[] {
       ...possibilities.map((one) => `  A guess: ${one}.`),
       `  What to do: ${remedy}.`,
     ]
-      .map(shownText)
+      .map(escapeControlCharacters)
       .join('\n'),
   );
   const lists = listsOf(explanation).map(([title, items]) =>
-    [`${title}:`, ...items.map((item) => `  - ${shownText(item)}`)].join('\n'),
+    [`${title}:`, ...items.map((item) => `  - ${escapeControlCharacters(item)}`)].join('\n'),
   );
-  const all = [opening && `${opening}.`, ...paragraphs, shownText(doubt ?? ''), ...lists].filter((one) => one !== '');
+  const all = [opening && `${opening}.`, ...paragraphs, escapeControlCharacters(doubt ?? ''), ...lists].filter(
+    (one) => one !== '',
+  );
   return all.length === 0 ? [text] : all;
 }
 

@@ -3,7 +3,7 @@ import { describeConfigs } from '../../admin/configs.ts';
 import type { GroupDescription } from '../../admin/group-kinds.ts';
 import { findLostReplicas } from '../../admin/lost-replicas.ts';
 import { listQuotas } from '../../admin/quotas.ts';
-import { counted } from '../../basics/plural.ts';
+import { formatCountWithNoun } from '../../basics/plural.ts';
 import type { Topic } from '../../client/metadata.ts';
 import { refuse } from '../../client/refused.ts';
 import { ConfigResourceType } from '../../wire/config-resource.ts';
@@ -51,7 +51,7 @@ export async function unavailablePartitions(
   const lost = await findLostReplicas({ name, partitions }, kafka);
   const waiting = new Set(lost?.partitionIndexes);
   if (lost !== undefined) {
-    const cause = `${counted(waiting.size, 'partition')} of ${name} cannot be read or written until a leader is elected`;
+    const cause = `${formatCountWithNoun(waiting.size, 'partition')} of ${name} cannot be read or written until a leader is elected`;
     causes.push({ basis: 'seen', cause, evidence: lost.reason, remedy: lost.remedy });
   }
   const leaderless = partitions.filter(({ leaderId, partitionIndex }) => leaderId < 0 && !waiting.has(partitionIndex));
@@ -59,7 +59,7 @@ export async function unavailablePartitions(
     const holders = leaderless.flatMap(({ isrNodes, replicaNodes }) => (isrNodes.length > 0 ? isrNodes : replicaNodes));
     causes.push({
       basis: 'seen',
-      cause: `${counted(leaderless.length, 'partition')} of ${name} cannot be read or written`,
+      cause: `${formatCountWithNoun(leaderless.length, 'partition')} of ${name} cannot be read or written`,
       evidence: `There is no leader for ${placesOf(leaderless)}`,
       remedy: `Start broker ${some([...new Set(holders.map(String))])}, which has the records`,
     });
@@ -72,7 +72,7 @@ export async function unavailablePartitions(
     causes.push({
       basis: 'seen',
       cause: `${placesOf(few)} refuses producers with acks=all`,
-      evidence: `It has ${counted(isrNodes.length, 'replica')} in sync, and min.insync.replicas is ${wanted}`,
+      evidence: `It has ${formatCountWithNoun(isrNodes.length, 'replica')} in sync, and min.insync.replicas is ${wanted}`,
       remedy: 'Start the other brokers, or lower min.insync.replicas',
     });
   return causes;
@@ -108,7 +108,7 @@ export async function coordinatorOf(kind: keyof typeof COORDINATORS, key: string
       basis: 'seen',
       error: 'COORDINATOR_NOT_AVAILABLE',
       cause: `${effect}, because ${factor}=${wanted} is above the number of brokers`,
-      evidence: `The cluster has ${counted(brokers.length, 'broker')}, so it cannot create ${name}, and has no coordinator`,
+      evidence: `The cluster has ${formatCountWithNoun(brokers.length, 'broker')}, so it cannot create ${name}, and has no coordinator`,
       remedy: `Set ${factor}${also} to ${brokers.length} and restart the broker, or start more brokers`,
     };
     return { exists: false, causes: [cause] };

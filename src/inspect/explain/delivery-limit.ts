@@ -4,8 +4,8 @@
  */
 import type { GroupDescription } from '../../admin/group-kinds.ts';
 import type { Progress } from '../../admin/groups.ts';
-import { groupedBy } from '../../basics/grouped-by.ts';
-import { counted } from '../../basics/plural.ts';
+import { groupBy } from '../../basics/grouped-by.ts';
+import { formatCountWithNoun } from '../../basics/plural.ts';
 import { topicOf, topicsOf } from '../../client/metadata.ts';
 import { placeOf } from '../../client/partition-offsets.ts';
 import { readShareRecord } from '../../wire/coordinator-record.ts';
@@ -46,13 +46,13 @@ export async function droppedRecords(
   const limit = configs.get(LIMIT) ?? (await brokerConfigs(inquiry)).get(`group.${LIMIT}`);
   if (limit === undefined) return undefined;
   const dropped = archived.filter(({ deliveryCount }) => deliveryCount >= Number(limit)).sort((a, b) => a.timeMs - b.timeMs);
-  const byPlace = groupedBy(dropped, ({ place }) => place);
+  const byPlace = groupBy(dropped, ({ place }) => place);
   const count = [...byPlace.values()].reduce((sum, own) => sum + offsetsIn(own), 0);
   const queue = configs.get('errors.deadletterqueue.topic.name');
   return dropped.slice(-1).map(({ place, lastOffset, timeMs }) => ({
     basis: 'seen',
     cause: `The broker drops records of ${some([...byPlace.keys()].sort())} after ${limit} deliveries, because no member accepts them`,
-    evidence: `It archived at least ${counted(count, 'offset')} at the delivery limit, last offset ${lastOffset} of ${place} at ${new Date(timeMs).toISOString()}${queue ? `. The group's dead-letter queue is ${queue}` : ''}`,
+    evidence: `It archived at least ${formatCountWithNoun(count, 'offset')} at the delivery limit, last offset ${lastOffset} of ${place} at ${new Date(timeMs).toISOString()}${queue ? `. The group's dead-letter queue is ${queue}` : ''}`,
     remedy: `Find out from the consumer's log why it releases or rejects them, or holds them longer than share.record.lock.duration.ms. If they need more attempts, raise ${LIMIT} of the group or group.${LIMIT} of the broker`,
   }));
 }

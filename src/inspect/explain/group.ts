@@ -2,7 +2,7 @@
 import type { GroupDescription } from '../../admin/group-kinds.ts';
 import { findGroup, fetchGroupProgress } from '../../admin/groups.ts';
 import { type BlockedPartition, findBlockedPartitions } from '../../admin/transactions.ts';
-import { counted } from '../../basics/plural.ts';
+import { formatCountWithNoun } from '../../basics/plural.ts';
 import { sleep } from '../../basics/sleep.ts';
 import { placeOf } from '../../client/partition-offsets.ts';
 import { unreadIn } from '../messages/unread.ts';
@@ -222,7 +222,7 @@ async function withoutMembers(observed: Observed, inquiry: Inquiry): Promise<Fin
   const isByHand = isAssignedByHand(observed, recentFromMs(inquiry));
   const stalled = isByHand ? [] : progress.filter((one) => isBehind(one) && !isLost(one));
   const { causes, deadlines, churn } = troublesOf(observed, stalled.length > 0 || progress.length === 0, inquiry);
-  const unread = counted(lagOf(progress), 'unread record');
+  const unread = formatCountWithNoun(lagOf(progress), 'unread record');
   if (isByHand) {
     const opening = `The group commits offsets without members, as a consumer with assign() does, and has ${unread}`;
     return { opening, causes, state: healthy(opening, observed) };

@@ -1,5 +1,5 @@
 /** Reads what happened to a group or a transactional id from the end of its coordinator's log, which every Kafka cluster has. */
-import { appendTo } from '../../basics/map-entries.ts';
+import { appendToMultiMap } from '../../basics/map-entries.ts';
 import type { Kafka } from '../../client/kafka.ts';
 import { placeOf } from '../../client/partition-offsets.ts';
 import { CONSUMER_PROTOCOL_TYPE, decodeSubscribedTopics } from '../../wire/consumer-protocol.ts';
@@ -86,7 +86,7 @@ export async function historyOf(groupId: string, partition: number | undefined, 
         const offset = Number(record.value?.offset ?? -1);
         if (record.value === null) deletions.set(place, timeMs);
         if (offset < 0) commits.delete(place);
-        else if (commits.get(place)?.at(-1)?.offset !== offset) appendTo(commits, place, { offset, timeMs });
+        else if (commits.get(place)?.at(-1)?.offset !== offset) appendToMultiMap(commits, place, { offset, timeMs });
       } else if (record?.kind === 'GroupMetadata' && record.key.group === groupId) {
         const { members = [], generation = Infinity, protocolType } = record.value ?? {};
         isWhole ||= generation <= 1;

@@ -1,7 +1,7 @@
 /** Says what the offsets and fetches of a group show about records that it does not read. */
-import { counted } from '../../basics/plural.ts';
+import { formatCountWithNoun } from '../../basics/plural.ts';
 import type { Kafka } from '../../client/kafka.ts';
-import { groupedBy } from '../../basics/grouped-by.ts';
+import { groupBy } from '../../basics/grouped-by.ts';
 import type { Progress } from '../../admin/groups.ts';
 import { offsetsAt, placeOf } from '../../client/partition-offsets.ts';
 import { type Cause, some, SYMPTOMS, times } from './cause.ts';
@@ -67,7 +67,7 @@ export function goingBack({ commits }: History, fromMs: number): readonly Cause[
 export async function olderRecords(progress: readonly Progress[], { stays, commits, isWhole }: History, kafka: Kafka) {
   const older = new Map<string, number>();
   const stayOf = (one: Progress) => stays.findLast(({ memberId }) => memberId === (one.memberId ?? memberId));
-  for (const [stay, all] of groupedBy(isWhole ? progress : [], stayOf)) {
+  for (const [stay, all] of groupBy(isWhole ? progress : [], stayOf)) {
     if (stay === undefined) continue;
     const firstCommitOf = (one: Progress) => commits.get(placeOf(one))?.[0];
     const fresh = all.filter((one) => one.committedOffset < 0 || (firstCommitOf(one)?.timeMs ?? 0) >= stay.startMs);
@@ -101,7 +101,7 @@ export function beganAtEnd(observation: Observation): readonly Cause[] {
   return filled.slice(0, 1).map((one) => ({
     basis: 'seen',
     cause: AT_END.cause(placesOf(filled)),
-    evidence: `${seen.positions.get(placeOf(one))?.clientId} asked for the latest offset, and waits at offset ${one.endOffset}, although the partition already had ${counted(one.older, 'record')}`,
+    evidence: `${seen.positions.get(placeOf(one))?.clientId} asked for the latest offset, and waits at offset ${one.endOffset}, although the partition already had ${formatCountWithNoun(one.older, 'record')}`,
     remedy: AT_END.remedy,
     action: readingAgain(group, one.topic, progress),
   }));

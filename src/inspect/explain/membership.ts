@@ -1,8 +1,8 @@
 /** Finds problems in the members of a group: their subscriptions, their partitions, and how they come and go. */
 import type { GroupDescription, GroupMemberDescription } from '../../admin/group-kinds.ts';
 import type { Progress } from '../../admin/groups.ts';
-import { counted } from '../../basics/plural.ts';
-import { groupedBy } from '../../basics/grouped-by.ts';
+import { formatCountWithNoun } from '../../basics/plural.ts';
+import { groupBy } from '../../basics/grouped-by.ts';
 import { type Action, type Cause, clientsOf, seconds, some, SYMPTOMS, times } from './cause.ts';
 import type { History, Stay } from './history.ts';
 import { type Observation, placesOf } from './progress.ts';
@@ -20,7 +20,7 @@ export function hasNoReader({ topic, memberId }: Progress, { members }: GroupDes
 /** Says why these partitions, which have unread records, have no reader. */
 export function withoutReader(all: readonly Progress[], group: GroupDescription): readonly Cause[] {
   const wanted = all.filter(({ topic }) => subscribedBy(group).includes(topic));
-  const kinds = groupedBy(group.members, ({ subscribed }) => subscribed.toSorted().join(', ') || 'other topics');
+  const kinds = groupBy(group.members, ({ subscribed }) => subscribed.toSorted().join(', ') || 'other topics');
   const evidence = some([...kinds].map(([topics, members]) => `${clientsOf(members)} subscribes to ${topics}`));
   const found = (cause: string, remedy: string): readonly Cause[] => [{ basis: 'seen', cause, evidence, remedy }];
   if (all.length === 0) return [];
@@ -49,13 +49,13 @@ export function withoutPartitions({ group, progress }: Observation): readonly Ca
   if (idle.length === 0 || !['consumer', 'streams'].includes(protocolType)) return [];
   const read = progress.filter(({ memberId }) => memberId !== null);
   const [topic, ...others] = new Set(read.map((one) => one.topic));
-  const who = `${counted(idle.length, 'member')} of the group got no partition`;
+  const who = `${formatCountWithNoun(idle.length, 'member')} of the group got no partition`;
   if (topic === undefined) {
     const remedy = 'Check the topics or the pattern that the consumer subscribes to';
     const evidence = `No topic is in the subscription of ${clientsOf(idle)}`;
     return subscribedBy(group).length > 0 ? [] : [{ basis: 'seen', cause: who, evidence, remedy }];
   }
-  const evidence = `${members.length} members share ${counted(read.length, 'partition')} of ${some([topic, ...others])}; none is left for ${clientsOf(idle)}`;
+  const evidence = `${members.length} members share ${formatCountWithNoun(read.length, 'partition')} of ${some([topic, ...others])}; none is left for ${clientsOf(idle)}`;
   if (members.length <= read.length) {
     const remedy =
       'The assignor range divides each topic by itself. Set partition.assignment.strategy to a round-robin or sticky one';
@@ -73,7 +73,7 @@ export function withoutPartitions({ group, progress }: Observation): readonly Ca
 }
 
 const addingPartitions = (topic: string, from: number, to: number): Action => ({
-  label: `Add ${counted(to - from, 'partition')} to ${topic}`,
+  label: `Add ${formatCountWithNoun(to - from, 'partition')} to ${topic}`,
   effect:
     `${topic} then has ${to} partitions instead of ${from}. Partitions cannot be removed later. ` +
     'New records may go to a different partition than older ones with the same key.',
@@ -87,7 +87,7 @@ export function rebalancing({ group: { groupId, state, members }, history, seen 
     ({ endMs, memberId }) => endMs === undefined && members.some((one) => one.memberId === memberId),
   );
   const dead = former.find(({ memberId }) => seen.connected?.has(memberId) === false);
-  const evidence = `Its state is ${state}, with ${counted(members.length, 'member')}`;
+  const evidence = `Its state is ${state}, with ${formatCountWithNoun(members.length, 'member')}`;
   if (state === 'NotReady')
     return {
       basis: 'seen',

@@ -3,8 +3,8 @@
  * This program can read the record, so a consumer can, too: the remedy is never to skip it.
  */
 import { isUtf8 } from 'node:buffer';
-import { structureOf } from '../../basics/json.ts';
-import { shellCommand } from '../../basics/shell-command.ts';
+import { tryParseJsonObjectOrArray } from '../../basics/json.ts';
+import { formatShellCommand } from '../../basics/shell-command.ts';
 import { placeOf, type TopicPartition } from '../../client/partition-offsets.ts';
 import { schemaIn } from '../../registry/records/schema-id.ts';
 import { CODEC_NAMES, GZIP } from '../../wire/compression/codec.ts';
@@ -19,7 +19,7 @@ const LARGE_BYTES = 1024 * 1024;
 const NUMBER_BYTES = [4, 8];
 
 export const recordAt = ({ topic, partition }: TopicPartition, offset: number): string =>
-  `the record at offset ${offset} (${shellCommand('blumfeld', 'consume', topic, '--partition', `${partition}`, '--from', `${offset}`, '--max', '1')})`;
+  `the record at offset ${offset} (${formatShellCommand('blumfeld', 'consume', topic, '--partition', `${partition}`, '--from', `${offset}`, '--max', '1')})`;
 
 /** Completes the sentence "its value is". */
 function formatOf({ record }: Found): string {
@@ -28,7 +28,7 @@ function formatOf({ record }: Found): string {
   if (value.length === 0) return 'empty';
   if (value.length > LARGE_BYTES) return 'larger than 1 MiB';
   const isText = isUtf8(value) && !value.some((byte) => byte < '\t'.charCodeAt(0));
-  if (isText) return structureOf(value.toString()) === undefined ? 'text, but not JSON' : 'JSON';
+  if (isText) return tryParseJsonObjectOrArray(value.toString()) === undefined ? 'text, but not JSON' : 'JSON';
   if (NUMBER_BYTES.includes(value.length)) return `binary with ${value.length} bytes`;
   return schemaIn(record, 'value') === undefined ? 'binary' : 'binary with the id of a schema';
 }

@@ -1,8 +1,8 @@
 /** The command and the request that let a group read a topic again. */
 import type { GroupDescription, GroupType } from '../../admin/group-kinds.ts';
 import type { Progress } from '../../admin/groups.ts';
-import { counted } from '../../basics/plural.ts';
-import { shellCommand } from '../../basics/shell-command.ts';
+import { formatCountWithNoun } from '../../basics/plural.ts';
+import { formatShellCommand } from '../../basics/shell-command.ts';
 import type { Action } from './cause.ts';
 
 const TOOLS: Readonly<Record<GroupType, string>> = {
@@ -13,14 +13,14 @@ const TOOLS: Readonly<Record<GroupType, string>> = {
 };
 
 export const resetting = ({ groupId, type }: Pick<GroupDescription, 'groupId' | 'type'>, topic: string): string =>
-  shellCommand(TOOLS[type], '--group', groupId, '--topic', topic, '--reset-offsets', '--to-earliest', '--execute');
+  formatShellCommand(TOOLS[type], '--group', groupId, '--topic', topic, '--reset-offsets', '--to-earliest', '--execute');
 
 export function readingAgain(group: Pick<GroupDescription, 'groupId'>, topic: string, progress: readonly Progress[]): Action {
   const own = progress.filter((one) => one.topic === topic);
   const records = own.reduce((sum, { startOffset, endOffset }) => sum + (endOffset ?? 0) - (startOffset ?? 0), 0);
   return {
     label: `Read ${topic} from the beginning`,
-    effect: `Resets the offsets of ${group.groupId}, which then reads ${counted(records, 'record')} of ${topic}. Stop its members first.`,
+    effect: `Resets the offsets of ${group.groupId}, which then reads ${formatCountWithNoun(records, 'record')} of ${topic}. Stop its members first.`,
     method: 'POST',
     path: `group/offsets?group=${encodeURIComponent(group.groupId)}`,
     body: { to: 'earliest', topic },

@@ -1,8 +1,8 @@
 /** Judges whether a group makes progress, and how fast. Only a group that does not is examined for the reason. */
 import type { GroupDescription } from '../../admin/group-kinds.ts';
 import type { Progress } from '../../admin/groups.ts';
-import { groupedBy } from '../../basics/grouped-by.ts';
-import { counted } from '../../basics/plural.ts';
+import { groupBy } from '../../basics/grouped-by.ts';
+import { formatCountWithNoun } from '../../basics/plural.ts';
 import type { Kafka } from '../../client/kafka.ts';
 import { offsetsAt, placeOf } from '../../client/partition-offsets.ts';
 import type { Unread } from '../messages/unread.ts';
@@ -63,7 +63,7 @@ const OVERDUE = 2;
 export async function pacesOf(progress: readonly Progress[], history: History, kafka: Kafka): Promise<Observation['paces']> {
   const paces = new Map<string | null, Pace>();
   const commitsIn = (one: Progress) => history.commits.get(placeOf(one)) ?? [];
-  for (const [memberId, own] of groupedBy(progress, (one) => one.memberId)) {
+  for (const [memberId, own] of groupBy(progress, (one) => one.memberId)) {
     const joinedMs = history.stays.findLast((one) => one.memberId === memberId)?.startMs;
     if (joinedMs === undefined || !own.some(isBehind)) continue;
     const times = own.flatMap(commitsIn).map(({ timeMs }) => timeMs);
@@ -90,7 +90,7 @@ export async function pacesOf(progress: readonly Progress[], history: History, k
  * other, so a partition stands still only if its member does, or if the member takes newer records from another one.
  */
 export function stalledIn({ progress, paces, seen }: Observation): readonly Watched[] {
-  return [...groupedBy(progress, ({ memberId }) => memberId)].flatMap(([memberId, own]) => {
+  return [...groupBy(progress, ({ memberId }) => memberId)].flatMap(([memberId, own]) => {
     const waiting = own.filter((one) => hasBacklog(one) && advanceOf(one) === 0);
     if (own.some((one) => one.committedOffset > (one.before.endOffset ?? Infinity) && advanceOf(one) > 0)) return waiting;
     if (memberId !== null && own.some((one) => advanceOf(one) > 0)) return [];
@@ -102,19 +102,19 @@ const SHORTEST_MS = 500;
 
 function rateOf(perSecond: number): string {
   const isSlow = perSecond < 1;
-  return `${counted(Math.round(isSlow ? perSecond * 60 : perSecond), 'record')} a ${isSlow ? 'minute' : 'second'}`;
+  return `${formatCountWithNoun(Math.round(isSlow ? perSecond * 60 : perSecond), 'record')} a ${isSlow ? 'minute' : 'second'}`;
 }
 
 /** The first sentence of each explanation of a group with members. */
 export function progressSentence(observation: Observation, stalled: readonly Watched[]): string {
   const { group, progress, watchedMs, paces } = observation;
   const perSecond = (offsets: number, ms = watchedMs): number => (offsets * 1000) / Math.max(ms, 1);
-  const read = sumOf([...groupedBy(progress, ({ memberId }) => memberId)], ([memberId, own]) => {
+  const read = sumOf([...groupBy(progress, ({ memberId }) => memberId)], ([memberId, own]) => {
     const pace = paces.get(memberId);
     return pace === undefined ? perSecond(sumOf(own, advanceOf)) : perSecond(pace.offsets, pace.gapMs);
   });
   const written = perSecond(sumOf(progress, ({ endOffset, before }) => (endOffset ?? 0) - (before.endOffset ?? endOffset ?? 0)));
-  const unread = counted(lagOf(progress), 'unread record');
+  const unread = formatCountWithNoun(lagOf(progress), 'unread record');
   // A broker that throttles a member says so at once, without an observation.
   if (watchedMs < SHORTEST_MS && progress.some(isBehind)) return `The group has ${unread}`;
   if (stalled.length > 0 && read === 0) return `The group made no progress in ${seconds(watchedMs)}, and has ${unread}`;
@@ -127,7 +127,7 @@ export function progressSentence(observation: Observation, stalled: readonly Wat
   const all = `The group has read all of ${placesOf(filled)}`;
   if (group.type === 'share') return `${all}, or began at the end`;
   const older = sumOf(filled, (one) => one.older);
-  if (older > 0) return `${all}, or began at the end and skipped ${counted(older, 'earlier record')}`;
+  if (older > 0) return `${all}, or began at the end and skipped ${formatCountWithNoun(older, 'earlier record')}`;
   const hasMarkers = filled.some(({ committedOffset, endOffset }) => committedOffset < (endOffset ?? 0));
   return hasMarkers ? `${all}: its lag consists only of transaction markers or aborted records` : all;
 }

@@ -3,7 +3,7 @@
  * to read its topics. A Blumfeld broker remembers whom it has refused, and needs no guess.
  */
 import { listMatchingAcls } from '../../admin/acls.ts';
-import { shellCommand } from '../../basics/shell-command.ts';
+import { formatShellCommand } from '../../basics/shell-command.ts';
 import { type Acl, AclOperation, ALL_OPERATIONS, PatternType, PermissionType, ResourceType } from '../../wire/acl.ts';
 import { ErrorCode } from '../../wire/generated/errors.ts';
 import { Refusal } from '../../wire/refusal.ts';
@@ -42,7 +42,7 @@ export const allowing = (principal: string, what: Resource, resourceName: string
 export function commandAllowing(principal: string, what: Resource, name: string, operation = 'READ'): string {
   const words = operation.split('_').map((word) => `${word.slice(0, 1)}${word.slice(1).toLowerCase()}`);
   const flags = ['--allow-principal', principal, '--operation', words.join(''), `--${what.replace(' ', '-')}`];
-  return shellCommand('kafka-acls', '--add', ...flags, ...(what === 'cluster' ? [] : [name]));
+  return formatShellCommand('kafka-acls', '--add', ...flags, ...(what === 'cluster' ? [] : [name]));
 }
 
 const EVERYONE = 'User:*';

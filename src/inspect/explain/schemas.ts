@@ -1,5 +1,5 @@
 /** Finds records that the consumers of a group cannot decode, because the schema registry does not know their schemas. */
-import { counted } from '../../basics/plural.ts';
+import { formatCountWithNoun } from '../../basics/plural.ts';
 import type { Kafka } from '../../client/kafka.ts';
 import { topicsOf } from '../../client/metadata.ts';
 import { placeOf } from '../../client/partition-offsets.ts';
@@ -64,7 +64,11 @@ function wrongRecord(
   if (wrong === undefined) return undefined;
   const { offset, id } = wrong;
   return id === undefined
-    ? { offset, problem: 'it has no schema', evidence: `${counted(known, `other ${part}`)} nearby begin with the id of a schema` }
+    ? {
+        offset,
+        problem: 'it has no schema',
+        evidence: `${formatCountWithNoun(known, `other ${part}`)} nearby begin with the id of a schema`,
+      }
     : {
         offset,
         problem: `its schema ${id} is not registered`,

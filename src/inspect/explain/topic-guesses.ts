@@ -1,6 +1,6 @@
 /** Looks in the latest records of a topic for what a healthy producer does not write. */
-import { groupedBy } from '../../basics/grouped-by.ts';
-import { counted } from '../../basics/plural.ts';
+import { groupBy } from '../../basics/grouped-by.ts';
+import { formatCountWithNoun } from '../../basics/plural.ts';
 import { formatPartitionName } from '../../wire/topic-name.ts';
 import type { Found, ReadablePartition } from '../messages/records.ts';
 import type { Cause } from './cause.ts';
@@ -15,13 +15,13 @@ const SKEWED_SHARE = 0.9;
 export function abortedRecords(topic: string, latest: readonly Found[]): readonly Cause[] {
   const isAborted = (one: Found | undefined): boolean => one?.transaction === 'aborted';
   const aborted = latest.filter(isAborted).length;
-  const ends = [...groupedBy(latest, ({ partition }) => partition).values()].map((all) => all.at(-1));
+  const ends = [...groupBy(latest, ({ partition }) => partition).values()].map((all) => all.at(-1));
   if (!ends.some(isAborted) || aborted < latest.length / 2) return [];
   return [
     {
       basis: 'seen',
       cause: `The latest records of ${topic} belong to aborted transactions`,
-      evidence: `${aborted} of the last ${counted(latest.length, 'record')} were aborted. Consumers with isolation.level=read_committed skip them, and others get them`,
+      evidence: `${aborted} of the last ${formatCountWithNoun(latest.length, 'record')} were aborted. Consumers with isolation.level=read_committed skip them, and others get them`,
       remedy: 'Explain the transactional id of the producer: it aborts, exceeds transaction.timeout.ms, or ends without a commit',
     },
   ];
@@ -51,7 +51,7 @@ export function skew(name: string, partitions: readonly ReadablePartition[], lat
     {
       basis: 'guess',
       cause: `One consumer may do all the work, because nearly all records of ${name} go to partition ${full.index}`,
-      evidence: `It has ${full.size} of the ${total} records in ${sizes.length} partitions, and the latest have ${counted(keys.size, 'key')}`,
+      evidence: `It has ${full.size} of the ${total} records in ${sizes.length} partitions, and the latest have ${formatCountWithNoun(keys.size, 'key')}`,
       remedy: 'Give the records different keys, and let the producer choose the partition',
     },
   ];
@@ -59,7 +59,7 @@ export function skew(name: string, partitions: readonly ReadablePartition[], lat
 
 export function duplicates(name: string, latest: readonly Found[]): readonly Cause[] {
   const plain = latest.filter(({ batch }) => batch.producerId < 0 && batch.timestampType === 'CreateTime');
-  const same = groupedBy(plain, ({ partition, batch }) => `${partition} ${batch.crc}`);
+  const same = groupBy(plain, ({ partition, batch }) => `${partition} ${batch.crc}`);
   const repeated = [...same.values()].find((all) => new Set(all.map(({ batch }) => batch.baseOffset)).size > 1) ?? [];
   return repeated.slice(-1).map(({ batch, partition }) => ({
     basis: 'guess',

@@ -1,8 +1,8 @@
 /** Finds out why consumers get no records from a topic, or producers cannot write to it. */
-import { counted } from '../../basics/plural.ts';
+import { formatCountWithNoun } from '../../basics/plural.ts';
 import { type Topic, topicsOf } from '../../client/metadata.ts';
 import { findBlockedPartitions } from '../../admin/transactions.ts';
-import { nearestName } from '../../basics/nearest-name.ts';
+import { findClosestName } from '../../basics/nearest-name.ts';
 import { refuse } from '../../client/refused.ts';
 import { ErrorCode } from '../../wire/generated/errors.ts';
 import { findTopicNameError } from '../../wire/topic-name.ts';
@@ -26,7 +26,7 @@ const LIMITS = ['cleanup.policy', 'retention.ms', 'max.message.bytes', 'min.insy
 function othersThan(topic: string, topics: readonly Named[]): readonly string[] {
   const names = topics.filter(({ isInternal, name }) => !isInternal && !name.startsWith('__') && name !== topic);
   const all = names.map(({ name }) => name);
-  const nearest = nearestName(topic, all);
+  const nearest = findClosestName(topic, all);
   return nearest === undefined ? all : [nearest, ...all.filter((name) => name !== nearest)];
 }
 
@@ -71,7 +71,7 @@ async function uncreatedTopic(name: string, topics: readonly Named[], inquiry: I
     basis: 'seen',
     error: 'UNKNOWN_TOPIC_OR_PARTITION',
     cause: `${cause.cause}, and clients cannot create it, because ${setting(configs, 'default.replication.factor')} is above the number of brokers`,
-    evidence: `The cluster has ${counted(answer.brokers.length, 'broker')}`,
+    evidence: `The cluster has ${formatCountWithNoun(answer.brokers.length, 'broker')}`,
     remedy: 'Create the topic with fewer replicas, lower default.replication.factor, or start more brokers',
   };
 }
@@ -88,7 +88,7 @@ export async function findingsOfTopic(name: string, inquiry: Inquiry): Promise<F
   const partitions = await readable(name, undefined, kafka);
   const records = partitions.reduce((sum, { log }) => sum + log.highWatermark - log.logStartOffset, 0);
   inquiry.checked.add(
-    `the leaders, in-sync replicas and open transactions of ${counted(all.length, 'partition')}, with ${counted(records, 'offset')}`,
+    `the leaders, in-sync replicas and open transactions of ${formatCountWithNoun(all.length, 'partition')}, with ${formatCountWithNoun(records, 'offset')}`,
   );
   inquiry.unseen.add('the consumers of the topic: explain their group');
   const latest = (await inquiry.check('the latest records', () => latestIn(partitions, kafka))) ?? [];
@@ -138,12 +138,12 @@ function emptyTopic(
     return {
       basis: 'seen',
       cause: `All records of ${name} are deleted`,
-      evidence: `Each partition now starts at its end offset, after ${counted(written, 'offset')} in total`,
+      evidence: `Each partition now starts at its end offset, after ${formatCountWithNoun(written, 'offset')} in total`,
       remedy: `Raise ${setting(configs, 'retention.ms')} or ${setting(configs, 'retention.bytes')} of the topic, and check that the producer's timestamps are current and in milliseconds`,
     };
   // A name that only begins like this one, such as that of its dead-letter topic, is no misspelling.
   const others = othersThan(name, topics).filter((one) => !one.startsWith(`${name}-`) && !one.startsWith(`${name}.`));
-  const similar = insight?.isFormer(name) === true ? undefined : nearestName(name, others);
+  const similar = insight?.isFormer(name) === true ? undefined : findClosestName(name, others);
   const misspelt = `A client has misspelt ${similar} as ${name}, and has created this topic automatically`;
   return {
     basis: 'seen',

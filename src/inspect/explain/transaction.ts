@@ -1,5 +1,5 @@
 /** Explains transactions: open ones that block read_committed consumers, and those that never begin or are aborted. */
-import { counted } from '../../basics/plural.ts';
+import { formatCountWithNoun } from '../../basics/plural.ts';
 import type { Kafka } from '../../client/kafka.ts';
 import { placeOf, type TopicPartition } from '../../client/partition-offsets.ts';
 import {
@@ -33,7 +33,7 @@ async function causeOf({ producerId, transaction, blockedPartitions: held }: Ope
   return {
     basis: 'seen',
     cause: `An open transaction holds back ${some(held.map(placeOf))}`,
-    evidence: `${who} began it at offset ${some(began)}${openFor ?? ''}, and it holds back ${counted(offsetsIn(held), 'offset')} from there on`,
+    evidence: `${who} began it at offset ${some(began)}${openFor ?? ''}, and it holds back ${formatCountWithNoun(offsetsIn(held), 'offset')} from there on`,
     remedy: `Commit or abort it${ends ?? ''}. Consumers with isolation.level=read_uncommitted do not wait`,
     ...(transaction && {
       action: aborting(transaction.transactionalId, await findBlockedPartitions(partitionsIn(transaction), kafka)),

@@ -1,9 +1,9 @@
 /** Explains problems in any Kafka cluster, only with Kafka's protocol. */
 import type { Kafka } from '../../client/kafka.ts';
 import { ErrorCode } from '../../wire/generated/errors.ts';
-import { hostAndPort } from '../../basics/host-and-port.ts';
+import { formatHostAndPort } from '../../basics/host-and-port.ts';
 import { Refusal } from '../../wire/refusal.ts';
-import { messageOf } from '../../basics/thrown.ts';
+import { getErrorMessage } from '../../basics/thrown.ts';
 import { type Cause, explained, type Explanation } from './cause.ts';
 import { Inquiry, type Removed } from './inquiry.ts';
 import { answerTo, checkQuestion, type Question } from './question.ts';
@@ -53,8 +53,8 @@ export async function unreachableBrokers(kafka: Kafka): Promise<readonly Cause[]
       return [
         {
           basis: 'seen',
-          cause: `Clients cannot reach the advertised address ${hostAndPort({ host, port })}`,
-          evidence: `The bootstrap server responds, and advertises that address for broker ${nodeId}. ${messageOf(error)}`,
+          cause: `Clients cannot reach the advertised address ${formatHostAndPort({ host, port })}`,
+          evidence: `The bootstrap server responds, and advertises that address for broker ${nodeId}. ${getErrorMessage(error)}`,
           remedy:
             'Start the broker if it has stopped. Otherwise, set its advertised.listeners to an address that clients can reach',
         },

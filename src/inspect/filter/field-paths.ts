@@ -1,5 +1,5 @@
 /** Reads the fields of messages by their paths, such as `value.items.sku`, and finds the paths that no message has. */
-import { nearestName } from '../../basics/nearest-name.ts';
+import { findClosestName } from '../../basics/nearest-name.ts';
 import type { JsonNames } from '../../registry/records/codec.ts';
 
 export const ROOTS = ['key', 'value', 'headers', 'partition', 'offset', 'timestamp'] as const;
@@ -151,8 +151,8 @@ export class FieldCensus {
   #nearestTo(wanted: FieldPath): string | undefined {
     const lastOf = ({ names }: FieldPath): string => names.at(-1) ?? '';
     const known = [...this.#known].filter(([, { root }]) => root === wanted.root);
-    const last = nearestName(lastOf(wanted), new Set(known.map(([, path]) => lastOf(path))));
+    const last = findClosestName(lastOf(wanted), new Set(known.map(([, path]) => lastOf(path))));
     const texts = known.flatMap(([text, path]) => (lastOf(path) === last ? [text] : []));
-    return nearestName(pathText(wanted), texts) ?? texts.toSorted((a, b) => a.length - b.length)[0];
+    return findClosestName(pathText(wanted), texts) ?? texts.toSorted((a, b) => a.length - b.length)[0];
   }
 }

@@ -2,7 +2,7 @@
 import type { GroupDescription } from '../../admin/group-kinds.ts';
 import type { Progress } from '../../admin/groups.ts';
 import type { Kafka } from '../../client/kafka.ts';
-import { groupedBy } from '../../basics/grouped-by.ts';
+import { groupBy } from '../../basics/grouped-by.ts';
 import { Refusal } from '../../wire/refusal.ts';
 import type { ReadablePartition } from './records.ts';
 import { remotePartitions } from './remote-partitions.ts';
@@ -25,7 +25,7 @@ export async function unreadIn(
   const corrected = new Map<Progress, Unread>();
   const reading = { signal: new AbortController().signal, rate: kafka.readRate };
   const behind = progress.filter(({ lag }) => (lag ?? 0) > 0);
-  for (const [topic, all] of groupedBy(behind, (one) => one.topic)) {
+  for (const [topic, all] of groupBy(behind, (one) => one.topic)) {
     try {
       const { partitions } = await remotePartitions(
         kafka,

@@ -10,7 +10,7 @@ import { departuresIn } from '../../inspect/explain/membership.ts';
 import { isInternalTo, wantedTopics } from '../../inspect/explain/subscriptions.ts';
 import type { Question } from '../../inspect/explain/question.ts';
 import { INTERNAL_TOPICS, OFFSETS_TOPIC, formatPartitionName, SCHEMAS_TOPIC } from '../../wire/topic-name.ts';
-import { nearestName } from '../../basics/nearest-name.ts';
+import { findClosestName } from '../../basics/nearest-name.ts';
 import { type Action, type Cause, some } from '../../inspect/explain/cause.ts';
 import { adviceOn } from '../../inspect/explain/errors.ts';
 import type { Quota } from '../../machine/quota/quota-limits.ts';
@@ -301,7 +301,7 @@ function mayBeClientInQuestion(
   { services: { image }, connections }: RunningBroker,
 ): boolean {
   const { topic = '', connectionId } = error;
-  const isMisspelt = (names: Iterable<string>): boolean => isTopicMissing(error) && nearestName(topic, names) !== undefined;
+  const isMisspelt = (names: Iterable<string>): boolean => isTopicMissing(error) && findClosestName(topic, names) !== undefined;
   if (topics.length > 0) return topics.includes(topic) || isMisspelt(topics);
   if (!isTopicMissing(error)) return getSeverityRank(error) === 0;
   const openConnection = [...connections()].find(({ id }) => id === connectionId);
@@ -340,7 +340,8 @@ function rateRelevanceToTopic(
       api === 'metadata' || [READ_APIS, GROUP_MEMBER_APIS, WRITE_APIS, TOPIC_ADMIN_APIS].some((apis) => apis.has(api));
     return isAboutTopic && isApplicationRequest ? 'known' : undefined;
   }
-  if (topic !== undefined) return !image.topicsByName.has(topic) && nearestName(topic, [name]) === name ? 'possible' : undefined;
+  if (topic !== undefined)
+    return !image.topicsByName.has(topic) && findClosestName(topic, [name]) === name ? 'possible' : undefined;
   // A client that cannot start never gets to write or to read.
   const isStarting = api === 'initProducerId' || api === 'findCoordinator' || WRITE_APIS.has(api);
   if (!isStarting) return undefined;

@@ -1,7 +1,7 @@
 /** Finds clients that fail before they name a group or a topic: refused connections, and unreachable advertised addresses. */
 import type { ConnectionInfo, Endpoint } from '../../api/context.ts';
-import { hostAndPort } from '../../basics/host-and-port.ts';
-import { unmappedAddress } from '../../basics/java-address.ts';
+import { formatHostAndPort } from '../../basics/host-and-port.ts';
+import { unmapIpv4Address } from '../../basics/java-address.ts';
 import type { Cause } from '../../inspect/explain/cause.ts';
 import type { RunningBroker } from '../broker-access.ts';
 import { type ClientDescription, type ClientError, describeClient } from '../client-errors.ts';
@@ -90,10 +90,10 @@ export function findUnreachableAddressCauses(
       return [];
     const endpoint = services.endpointOf(services.nodeId, { listenerName, localHost, localPort } as ConnectionInfo);
     if (endpoint === undefined || clients.some((otherClient) => matchesLocalAddress(endpoint, otherClient))) return [];
-    const address = hostAndPort({ host: unmappedAddress(localHost), port: localPort });
+    const address = formatHostAndPort({ host: unmapIpv4Address(localHost), port: localPort });
     return {
       basis: 'guess',
-      cause: `A client has not connected to the advertised address ${hostAndPort(endpoint)}`,
+      cause: `A client has not connected to the advertised address ${formatHostAndPort(endpoint)}`,
       evidence: `${clientId || 'A client'} at ${host} reached the listener ${listenerName} at ${address}, and has requested only metadata`,
       remedy:
         'Set advertised.listeners to an address that clients can reach, or remove it: then each client gets the address that it connected to',
@@ -107,6 +107,6 @@ const toLocalAddress = ({ localHost, localPort }: LocalAddress): LocalAddress =>
 
 /** In a container, the advertised localhost is not the address at which connections arrive. */
 function matchesLocalAddress({ host, port }: Endpoint, { localHost, localPort }: LocalAddress): boolean {
-  const address = unmappedAddress(localHost);
+  const address = unmapIpv4Address(localHost);
   return port === localPort && (host === address || (host === 'localhost' && /^(?:127\.|::1$)/.test(address)));
 }

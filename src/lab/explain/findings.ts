@@ -1,5 +1,5 @@
 /** Compares an error that a client got with the broker's present state, and names the settings that caused it. */
-import { counted } from '../../basics/plural.ts';
+import { formatCountWithNoun } from '../../basics/plural.ts';
 import type { Cause } from '../../inspect/explain/cause.ts';
 import { missingTopic } from '../../inspect/explain/topic.ts';
 import { AclOperation, ResourceType } from '../../wire/acl.ts';
@@ -72,7 +72,7 @@ function diagnoseUnknownTopic({ topic: name, partition }: ClientError, runningBr
     return {
       wouldFailAgain: true,
       cause: `A client uses partition ${partition} of ${name}, which does not exist`,
-      evidence: `The topic has ${counted(topic.partitions.size, 'partition')}, and the first is partition 0`,
+      evidence: `The topic has ${formatCountWithNoun(topic.partitions.size, 'partition')}, and the first is partition 0`,
       remedy: 'Correct the partition in the client, or add partitions to the topic',
     };
   }
@@ -119,7 +119,7 @@ function diagnoseReplicationFactor(
   if (replicationFactor <= Math.max(brokerCount, settings.imitatedBrokers?.count ?? 0)) return undefined;
   return {
     wouldFailAgain: true,
-    cause: `${topic} cannot be created, because ${setting} is ${replicationFactor} and the cluster has ${counted(brokerCount, 'running broker')}`,
+    cause: `${topic} cannot be created, because ${setting} is ${replicationFactor} and the cluster has ${formatCountWithNoun(brokerCount, 'running broker')}`,
     remedy: `Set ${setting}=${brokerCount} and restart the broker, or start more brokers`,
   };
 }
@@ -174,7 +174,7 @@ function diagnoseMissingKey(error: ClientError, runningBroker: RunningBroker): E
 function diagnoseNotEnoughReplicas(error: ClientError, runningBroker: RunningBroker): ErrorDiagnosis {
   const partition = findErrorPartition(error, runningBroker);
   if (partition === undefined || partition.isr.length >= partition.effectiveMinIsr) return {};
-  const isrSizeText = counted(partition.isr.length, 'replica');
+  const isrSizeText = formatCountWithNoun(partition.isr.length, 'replica');
   return {
     wouldFailAgain: true,
     evidence: `It has ${isrSizeText} in sync, and min.insync.replicas requires ${partition.effectiveMinIsr}`,

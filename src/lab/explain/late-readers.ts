@@ -1,5 +1,5 @@
 /** Finds consumers that skipped the records of a topic, in the recorded requests. These consumers may have ended. */
-import { counted } from '../../basics/plural.ts';
+import { formatCountWithNoun } from '../../basics/plural.ts';
 import type { Kafka } from '../../client/kafka.ts';
 import { topicsOf } from '../../client/metadata.ts';
 import { offsetsAt, placeOf } from '../../client/partition-offsets.ts';
@@ -75,7 +75,7 @@ export async function explainConsumersStartedAtEnd(
     {
       basis: 'seen',
       cause: AT_END.cause(some(positionsAtEnd.map(({ partition }) => placeOf({ topic, partition })))),
-      evidence: `${firstPosition.clientId} read from offset ${firstPosition.fetchOffset} on; the partition already had ${counted(firstPosition.fetchOffset - getLogStartOffset(firstPosition), 'record')}`,
+      evidence: `${firstPosition.clientId} read from offset ${firstPosition.fetchOffset} on; the partition already had ${formatCountWithNoun(firstPosition.fetchOffset - getLogStartOffset(firstPosition), 'record')}`,
       remedy: AT_END.remedy,
     },
   ];

@@ -1,7 +1,7 @@
 /** Finds what the latest reset, restore or clear did to the clients that stayed connected, so that they are not blamed for it. */
 import type { GroupDescription } from '../../admin/group-kinds.ts';
 import { findGroup } from '../../admin/groups.ts';
-import { plural } from '../../basics/plural.ts';
+import { pluralize } from '../../basics/plural.ts';
 import { type Cause, explained, type Explanation, some, SYMPTOMS } from '../../inspect/explain/cause.ts';
 import type { Question } from '../../inspect/explain/question.ts';
 import type { ClientConnection, RunningBroker } from '../broker-access.ts';
@@ -93,7 +93,7 @@ const toClient = (connection: ClientConnection): Client => ({
 
 function formatConnectedBeforeReset(clients: readonly Client[]): string {
   const names = deduplicate(clients.map(formatClient));
-  return `${some(names)} ${plural(names.length, 'was', 'were')} connected before the reset`;
+  return `${some(names)} ${pluralize(names.length, 'was', 'were')} connected before the reset`;
 }
 
 async function assessResetImpact(runningBroker: RunningBroker): Promise<ResetImpact | undefined> {

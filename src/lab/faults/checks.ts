@@ -1,5 +1,5 @@
 /** Rejects faults that can never hit a request. */
-import { nearestName } from '../../basics/nearest-name.ts';
+import { findClosestName } from '../../basics/nearest-name.ts';
 import type { ApiName } from '../../wire/generated/apis.ts';
 import { ERROR_NAMES, ErrorCode } from '../../wire/generated/errors.ts';
 import { LATER_ERRORS, SCOPES } from '../../wire/generated/scopes.ts';
@@ -25,7 +25,7 @@ export function parseApiName(api: string): ApiName {
   );
   if (apiEntry !== undefined) return apiEntry[0] as ApiName;
   const names = Object.values(SERVER_APIS).flatMap(({ name, listeners }) => (listeners.includes('broker') ? [name] : []));
-  const suggestion = nearestName(api, names);
+  const suggestion = findClosestName(api, names);
   throw createInvalidArgumentError(
     `brokers serve no API ${api}${suggestion === undefined ? '' : `; did you mean ${suggestion}?`}`,
   );
@@ -57,7 +57,7 @@ export function parseFaultError(name: ApiName, { apiVersion }: FaultScope, error
   const errorName = code === undefined ? undefined : ERROR_NAMES.get(code);
   if (code === undefined || errorName === undefined) {
     const names = Object.keys(ErrorCode);
-    const suggestion = nearestName(String(error), names) ?? names.find((candidate) => candidate.startsWith(`${error}_`));
+    const suggestion = findClosestName(String(error), names) ?? names.find((candidate) => candidate.startsWith(`${error}_`));
     throw createInvalidArgumentError(
       `Kafka has no error ${error}${suggestion === undefined ? '' : `; did you mean ${suggestion}?`}`,
     );

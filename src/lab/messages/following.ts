@@ -1,5 +1,5 @@
 /** Follows the new records of a topic, also when its leaders change, a log is truncated or a reset replaces the topic. */
-import { groupedBy } from '../../basics/grouped-by.ts';
+import { groupBy } from '../../basics/grouped-by.ts';
 import { ChangeSignal } from '../../inspect/change-signal.ts';
 import { memoryOf } from '../../inspect/messages/answer-memory.ts';
 import { endOf, type Found, type Isolation, type ReadablePartition, recordsIn } from '../../inspect/messages/records.ts';
@@ -230,7 +230,7 @@ async function readNextBatch(cursor: Cursor, { clock }: InspectionSource, option
     return { ...position, offset: partition.isLeader ? endOffset : offset };
   };
   const parts: TailBatchPart[] = [];
-  const rangesByLeader = groupedBy(findUnreadRanges(cursor, isolation), ({ partition }) =>
+  const rangesByLeader = groupBy(findUnreadRanges(cursor, isolation), ({ partition }) =>
     shouldGroupByLeader ? partition.leaderId : undefined,
   );
   for (const [leaderId, unreadRanges] of rangesByLeader) {

@@ -1,5 +1,5 @@
 /** A record for assertions, with key, value and headers as strings. Other properties contain the exact bytes. */
-import { appendTo } from '../../basics/map-entries.ts';
+import { appendToMultiMap } from '../../basics/map-entries.ts';
 import type { DecodedRecord } from '../../registry/records/record-decoder.ts';
 import type { RecordHeader } from '../../wire/record.ts';
 import type { Found } from '../../inspect/messages/records.ts';
@@ -44,6 +44,6 @@ export function toMessage({ partition, record }: Found): Message {
 
 function decodeHeaders(headers: readonly RecordHeader[]): Message['headers'] {
   const valuesByKey = new Map<string, (string | null)[]>();
-  for (const { key, value } of headers) appendTo(valuesByKey, key, toNullableString(value));
+  for (const { key, value } of headers) appendToMultiMap(valuesByKey, key, toNullableString(value));
   return Object.fromEntries([...valuesByKey].map(([key, values]) => [key, values.length === 1 ? (values[0] ?? null) : values]));
 }

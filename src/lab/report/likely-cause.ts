@@ -1,6 +1,6 @@
 /** Explains the groups and topics of a failed test until it has a cause. Works with any Kafka cluster. */
 import { listGroupSummaries } from '../../admin/groups.ts';
-import { messageOf } from '../../basics/thrown.ts';
+import { getErrorMessage } from '../../basics/thrown.ts';
 import type { Kafka } from '../../client/kafka.ts';
 import { topicsOf } from '../../client/metadata.ts';
 import type { Cause, Explanation } from '../../inspect/explain/cause.ts';
@@ -32,7 +32,7 @@ export function findLikelyCause(explainer: Explainer, explainMs = DEFAULT_EXPLAI
   return within(explainer.clock, explainMs + GRACE_MS, search, toReportGap('the explanation takes too long'));
 }
 
-export const toReportGap = (error: unknown): Partial<ReportParts> => ({ gaps: [messageOf(error)] });
+export const toReportGap = (error: unknown): Partial<ReportParts> => ({ gaps: [getErrorMessage(error)] });
 
 async function searchBestCause(explainer: Explainer, explainMs: number): Promise<ReportParts['causes']> {
   const { clock } = explainer;

@@ -1,7 +1,7 @@
 /** The parts of the report on a failed test, and its text. Each broker of a cluster contributes its own parts. */
-import { shownLines, shownText } from '../../basics/control-characters.ts';
-import { groupedBy } from '../../basics/grouped-by.ts';
-import { counted } from '../../basics/plural.ts';
+import { escapeMultilineText, escapeControlCharacters } from '../../basics/control-characters.ts';
+import { groupBy } from '../../basics/grouped-by.ts';
+import { formatCountWithNoun } from '../../basics/plural.ts';
 import { some } from '../../inspect/explain/cause.ts';
 import type { RaceOutcome } from '../worst-case/races.ts';
 
@@ -42,7 +42,7 @@ const MAX_FAULTS = 10;
 const MAX_DENIALS = 5;
 
 export function mergeReportParts(partialReports: readonly Partial<ReportParts>[]): TestFailureReport {
-  const faultsByText = groupedBy(
+  const faultsByText = groupBy(
     partialReports.flatMap((partialReport) => partialReport.faults ?? []),
     ({ text }) => text,
   );
@@ -76,20 +76,22 @@ function computeRankLimit({ reset, faults, races, errors, denials }: ReportParts
 }
 
 function formatReport({ reset, faults, races, errors, denials, causes, gaps }: ReportParts): string {
-  const faultLines = faults.map(({ text, hits }) => `${text}; it hit ${hits === 0 ? 'no request' : counted(hits, 'request')}`);
+  const faultLines = faults.map(
+    ({ text, hits }) => `${text}; it hit ${hits === 0 ? 'no request' : formatCountWithNoun(hits, 'request')}`,
+  );
   const paragraphs = [
     reset,
     formatList('The faults that were injected:', truncateLines(MAX_FAULTS, faultLines)),
-    formatList('The delays of the worst case that clients met:', formatRaceLines(races).map(shownText)),
+    formatList('The delays of the worst case that clients met:', formatRaceLines(races).map(escapeControlCharacters)),
     formatList(
       'The last errors that clients received:',
-      errors.map(({ text }) => shownText(text)),
+      errors.map(({ text }) => escapeControlCharacters(text)),
     ),
     formatList('The ACLs have refused clients:', truncateLines(MAX_DENIALS, denials)),
     causes[0]?.text ?? '',
     formatList('This report may be incomplete:', gaps),
   ];
-  return shownLines(paragraphs.filter((paragraph) => paragraph !== '').join('\n\n'));
+  return escapeMultilineText(paragraphs.filter((paragraph) => paragraph !== '').join('\n\n'));
 }
 
 const truncateLines = (maxLines: number, lines: readonly string[]): readonly string[] =>
@@ -101,7 +103,7 @@ const formatList = (title: string, lines: readonly string[]): string =>
 /** Nearly every client meets some delays, so only the suspicious races get sentences: one race for each client and delay. */
 function formatRaceLines(races: readonly ReportedRace[]): readonly string[] {
   const sortedRaces = SUSPICION_LEVELS.flatMap((level) => races.filter(({ suspicion }) => suspicion === level));
-  const distinctRaces = [...groupedBy(sortedRaces, ({ delay, clientId }) => `${delay} ${clientId}`).values()].flatMap(
+  const distinctRaces = [...groupBy(sortedRaces, ({ delay, clientId }) => `${delay} ${clientId}`).values()].flatMap(
     ([firstRace]) => firstRace ?? [],
   );
   const suspiciousRaces = distinctRaces.filter(({ suspicion }) => suspicion !== 'unlikely');
@@ -115,7 +117,7 @@ function formatRaceLines(races: readonly ReportedRace[]): readonly string[] {
 }
 
 function summarizeRaces(title: string, races: readonly ReportedRace[]): readonly string[] {
-  const racesByClient = groupedBy(races.toReversed(), ({ clientId }) => clientId || 'a client without client.id');
+  const racesByClient = groupBy(races.toReversed(), ({ clientId }) => clientId || 'a client without client.id');
   const names = Array.from(
     racesByClient,
     ([clientId, clientRaces]) => `${clientId} (${clientRaces.map(({ delay }) => delay).join(', ')})`,

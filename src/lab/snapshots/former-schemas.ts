@@ -5,7 +5,7 @@ import { createSchemasTopic, type NewRecord } from '../../registry/topic/schemas
 import { SCHEMAS_TOPIC } from '../../wire/topic-name.ts';
 import { createInProcessClient, type LocalBroker } from '../own-broker.ts';
 import type { WaitUntil } from './former-producers.ts';
-import { inPortions } from '../../basics/portions.ts';
+import { chunkBySize } from '../../basics/portions.ts';
 
 /** Several schemas share a batch up to this length, which is well below Kafka's default limit for a batch. */
 const MAX_BATCH_LENGTH = 200_000;
@@ -41,4 +41,4 @@ export async function restoreSchemaRecords(
 }
 
 export const splitIntoSchemaBatches = (records: readonly NewRecord[]) =>
-  inPortions(records, MAX_BATCH_LENGTH, ({ key, value }) => key.length + (value?.length ?? 0));
+  chunkBySize(records, MAX_BATCH_LENGTH, ({ key, value }) => key.length + (value?.length ?? 0));

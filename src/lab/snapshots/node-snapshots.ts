@@ -4,7 +4,7 @@
  */
 import type { GroupDescription } from '../../admin/group-kinds.ts';
 import { sleep } from '../../basics/sleep.ts';
-import type { Stepwise } from '../../basics/stepwise.ts';
+import type { StepwiseTask } from '../../basics/stepwise.ts';
 import { ControllerUnavailable } from '../../host/metadata/controller.ts';
 import { MetadataLog } from '../../host/metadata/metadata-log.ts';
 import { formatDirectoryName } from '../../log/partition-directory-name.ts';
@@ -470,11 +470,11 @@ export class NodeSnapshots implements SnapshotNode {
     );
   }
 
-  #runTimeSliced<T>(work: Stepwise<T>): T | Promise<T> {
+  #runTimeSliced<T>(work: StepwiseTask<T>): T | Promise<T> {
     return inSlices(work, new Slices(this.#services.clock));
   }
 
-  *#readContentsOrThrow(folders: readonly string[]): Stepwise<SnapshotContents> {
+  *#readContentsOrThrow(folders: readonly string[]): StepwiseTask<SnapshotContents> {
     const contents = yield* readSnapshotContents(this.#broker.files, folders);
     if (contents === undefined) throw new Refusal('missing', `there is no snapshot in ${folders[0]}`);
     return contents;

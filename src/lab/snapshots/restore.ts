@@ -4,7 +4,7 @@
  */
 import type { BrokerServices } from '../../api/context.ts';
 import { getOrAdd } from '../../basics/map-entries.ts';
-import { forEach, type Stepwise } from '../../basics/stepwise.ts';
+import { forEachStepwise, type StepwiseTask } from '../../basics/stepwise.ts';
 import type { MetadataLog } from '../../host/metadata/metadata-log.ts';
 import { cloneLogCopy } from '../../log/log-copy.ts';
 import { formatDirectoryName, generateDeletedOrStrayName } from '../../log/partition-directory-name.ts';
@@ -24,9 +24,9 @@ import type { RunningBroker, BrokerAccess } from '../broker-access.ts';
 import type { CopiedPartition, SnapshotContents } from './snapshot-folder.ts';
 import { formatPartitionName } from '../../wire/topic-name.ts';
 
-export function* buildSnapshotImage({ records }: SnapshotContents): Stepwise<MetadataImage> {
+export function* buildSnapshotImage({ records }: SnapshotContents): StepwiseTask<MetadataImage> {
   const snapshotImage = new MetadataImage();
-  yield* forEach(records, (record) => snapshotImage.apply(record, new MetadataChanges()));
+  yield* forEachStepwise(records, (record) => snapshotImage.apply(record, new MetadataChanges()));
   return snapshotImage;
 }
 

@@ -2,7 +2,7 @@
  * Manages the files of snapshots. Each data directory has a folder for snapshots next to it, with the same name and the suffix
  * `.snapshots`. There, a snapshot can share files with the data directory, and Apache Kafka finds no unknown files in `log.dirs`.
  */
-import { mapped, type Stepwise } from '../../basics/stepwise.ts';
+import { mapStepwise, type StepwiseTask } from '../../basics/stepwise.ts';
 import { parseDirectoryName } from '../../log/partition-directory-name.ts';
 import type { CheckpointedLogOffsets } from '../../log/log-copy.ts';
 import {
@@ -103,8 +103,8 @@ export function* serializeSnapshotContents({
   createdMs,
   records,
   partitions,
-}: Omit<SnapshotContents, 'records'> & { readonly records: readonly MetadataRecordDraft[] }): Stepwise<string> {
-  const encodedRecords = yield* mapped(records, (record) => writeMetadataRecord(record, 0).toString('base64'));
+}: Omit<SnapshotContents, 'records'> & { readonly records: readonly MetadataRecordDraft[] }): StepwiseTask<string> {
+  const encodedRecords = yield* mapStepwise(records, (record) => writeMetadataRecord(record, 0).toString('base64'));
   return JSON.stringify({ format: FORMAT_VERSION, createdMs, partitions, records: encodedRecords });
 }
 
@@ -113,14 +113,14 @@ export const writeSnapshotContents = (files: Files, folder: string, text: string
   files.replaceFile(`${folder}/${CONTENTS_FILE}`, text);
 
 /** Returns undefined for an unknown snapshot. */
-export function* readSnapshotContents(files: Files, folders: readonly string[]): Stepwise<SnapshotContents | undefined> {
+export function* readSnapshotContents(files: Files, folders: readonly string[]): StepwiseTask<SnapshotContents | undefined> {
   // An earlier rollback may have failed on a disk error.
   rollBackCommit(files, folders);
   const storedContents = readContentsFile(files, folders[0] as string);
   if (storedContents === undefined) return undefined;
   return {
     ...storedContents,
-    records: yield* mapped(storedContents.records, (record) => readMetadataRecord(Buffer.from(record, 'base64'))),
+    records: yield* mapStepwise(storedContents.records, (record) => readMetadataRecord(Buffer.from(record, 'base64'))),
   };
 }
 
@@ -138,7 +138,7 @@ function readContentsFile(files: Files, folder: string) {
   return storedContents;
 }
 
-export function* listSnapshots(files: Files, dataDirs: readonly string[]): Stepwise<readonly SnapshotInfo[]> {
+export function* listSnapshots(files: Files, dataDirs: readonly string[]): StepwiseTask<readonly SnapshotInfo[]> {
   const [firstDataDir = ''] = dataDirs;
   if (files.stat(getSnapshotsRoot(firstDataDir)) === undefined) return [];
   const snapshots: SnapshotInfo[] = [];
@@ -158,7 +158,7 @@ export function createMissingSnapshotError(name: string, snapshots: readonly Sna
   return new Refusal('missing', `there is no snapshot ${JSON.stringify(name)}; ${hint}`);
 }
 
-function* measureLogBytes(files: Files, folder: string): Stepwise<number> {
+function* measureLogBytes(files: Files, folder: string): StepwiseTask<number> {
   let size = 0;
   for (const { name } of files.list(folder)) {
     if (parseDirectoryName(name) === undefined) continue;

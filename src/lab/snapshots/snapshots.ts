@@ -2,7 +2,7 @@
  * Resets a broker or a cluster, takes snapshots of it and restores them. A single broker is a cluster of one, and its own
  * controller. The steps of each node run in this process or in another. Runs one operation at a time.
  */
-import { atOnce, type Stepwise } from '../../basics/stepwise.ts';
+import { runToCompletion, type StepwiseTask } from '../../basics/stepwise.ts';
 import { Refusal } from '../../wire/refusal.ts';
 import type { Files } from '../../world/files.ts';
 import { inSlices, type SliceClock, Slices } from '../../world/slices.ts';
@@ -157,8 +157,8 @@ export class Snapshots implements SnapshotStore {
     return this.#runTimeSliced(listSnapshots(this.#files, this.#dataDirs));
   }
 
-  async #runTimeSliced<T>(work: Stepwise<T>): Promise<T> {
-    return this.#clock === undefined ? atOnce(work) : inSlices(work, new Slices(this.#clock));
+  async #runTimeSliced<T>(work: StepwiseTask<T>): Promise<T> {
+    return this.#clock === undefined ? runToCompletion(work) : inSlices(work, new Slices(this.#clock));
   }
 
   /**
@@ -249,7 +249,7 @@ async function runOnAllNodes(brokers: readonly SnapshotNode[], step: (broker: Sn
 }
 
 /** A broker that is its own controller gets all partitions. */
-function* checkReplicas(contents: SnapshotContents, { controller, brokers }: SnapshotClusterNodes): Stepwise {
+function* checkReplicas(contents: SnapshotContents, { controller, brokers }: SnapshotClusterNodes): StepwiseTask {
   if (brokers.includes(controller)) return;
   const { topicsByName } = yield* buildSnapshotImage(contents);
   const runningBrokerIds = new Set(brokers.map(({ id }) => id));

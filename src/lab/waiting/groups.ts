@@ -1,7 +1,7 @@
 /** Waits for the state, the members or the lag of a group. */
 import type { GroupDescription } from '../../admin/group-kinds.ts';
 import { findGroup, sumLag, type Progress, fetchGroupProgress } from '../../admin/groups.ts';
-import { counted } from '../../basics/plural.ts';
+import { formatCountWithNoun } from '../../basics/plural.ts';
 import { placeOf } from '../../client/partition-offsets.ts';
 import { unreadBy } from '../../inspect/messages/unread.ts';
 import type { CheckResult, GroupCondition, GroupView, ConditionWatcher } from './condition.ts';
@@ -51,7 +51,7 @@ function toGroupView({ groupId, type, state, members }: GroupDescription, offset
 }
 
 function formatGroupState({ state, members }: GroupDescription, progress: readonly Progress[]): string {
-  const memberCountText = counted(members.length, 'member');
+  const memberCountText = formatCountWithNoun(members.length, 'member');
   if (!progress.some(hasOffset)) return `${state} with ${memberCountText}, and has committed nothing`;
   const lag = sumLag(progress);
   if (lag === null) {

@@ -1,5 +1,5 @@
 /** Waits for a number of messages in a topic. */
-import { counted } from '../../basics/plural.ts';
+import { formatCountWithNoun } from '../../basics/plural.ts';
 import { validateMessagesOptions, type Message, readPartitionMessages, type MessagesOptions } from '../messages.ts';
 import { endOf, recordsIn } from '../../inspect/messages/records.ts';
 import { Slices } from '../../world/slices.ts';
@@ -13,7 +13,7 @@ export function createMessagesWatcher(source: InspectionSource, condition: Messa
   const { topic, messages: count, partition, isolation = 'read_committed', decoded } = condition;
   validateMessagesOptions({ isolation });
   return {
-    description: `${counted(count, 'message')} in ${topic}${partition === undefined ? '' : `-${partition}`}`,
+    description: `${formatCountWithNoun(count, 'message')} in ${topic}${partition === undefined ? '' : `-${partition}`}`,
     check: async (isLastCheck) => {
       const { partitions, refusal } = (await findTopic(source, topic, partition)) ?? {};
       if (partitions === undefined) return { actualState: 'there is no such topic' };

@@ -6,7 +6,7 @@ import { type Files, StorageFailure } from '../../world/files.ts';
 import type { Port } from '../../world/threads.ts';
 import { type CompactionReport, type CompactionRequest, MAX_UNACKNOWLEDGED_REPORTS } from './thread-messages.ts';
 import { SegmentCompactor } from './segment-compactor.ts';
-import { messageOf } from '../../basics/thrown.ts';
+import { getErrorMessage } from '../../basics/thrown.ts';
 
 class Aborted extends Error {
   override readonly name = 'Aborted';
@@ -56,7 +56,7 @@ export function serveCompaction(port: Port, files: Files): void {
 
 function toFailureReport(error: unknown): CompactionReport {
   if (error instanceof Aborted) return { kind: 'aborted' };
-  const message = messageOf(error);
+  const message = getErrorMessage(error);
   if (!(error instanceof StorageFailure)) return { kind: 'failed', message };
   return { kind: 'failed', message, storage: { path: error.path, code: error.code } };
 }

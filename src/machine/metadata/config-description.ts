@@ -1,5 +1,5 @@
 /** Effective configs of a resource, for DescribeConfigs. */
-import { javaInt } from '../../basics/java-int.ts';
+import { parseJavaInt } from '../../basics/java-int.ts';
 import { ConfigResourceType } from '../../wire/config-resource.ts';
 import { ErrorCode } from '../../wire/generated/errors.ts';
 import { RESPONSE_TEXTS } from '../../wire/generated/response-texts.ts';
@@ -63,7 +63,7 @@ export function describeResourceConfigs(
 }
 
 function validateBrokerId(name: string, nodeId: number, expectationText: string): DescribedConfigs | undefined {
-  const requestedBrokerId = javaInt(name);
+  const requestedBrokerId = parseJavaInt(name);
   if (requestedBrokerId === undefined) return toInvalidRequestResult(`Broker id must be an integer, but it is: ${name}`);
   return requestedBrokerId === nodeId
     ? undefined

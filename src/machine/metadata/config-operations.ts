@@ -2,7 +2,7 @@
  * IncrementalAlterConfigs (KIP-339) and AlterConfigs, as Kafka's broker (ConfigAdminManager) and controller
  * (ConfigurationControlManager) decide them together. Changes to one resource are atomic.
  */
-import { javaInt } from '../../basics/java-int.ts';
+import { parseJavaInt } from '../../basics/java-int.ts';
 import { ConfigOperation, ConfigResourceType } from '../../wire/config-resource.ts';
 import type { Request, Response } from '../../wire/message-types.ts';
 import { CLIENT_METRICS_CONFIGS, type ConfigFact, GROUP_CONFIGS } from '../../wire/generated/configs.ts';
@@ -119,7 +119,7 @@ function validateResourceTarget(
   if (!CONFIG_DEFINITIONS_BY_RESOURCE_TYPE.has(resourceType))
     return createInvalidRequestError(`Unknown resource type ${resourceType}`);
   if (resourceType !== ConfigResourceType.BROKER || resourceName === '') return undefined;
-  const requestedBrokerId = javaInt(resourceName);
+  const requestedBrokerId = parseJavaInt(resourceName);
   if (context.isControllerListener === true) {
     if (requestedBrokerId === undefined) return createInvalidRequestError('Unable to parse broker name as a base 10 number.');
     return requestedBrokerId < 0 ? createInvalidRequestError('Invalid negative broker ID.') : undefined;

@@ -34,7 +34,7 @@ import { alterClientQuotas } from './quota-operations.ts';
 import { alterPartitionReassignments } from './reassignment-operations.ts';
 import { alterUserScramCredentials } from './scram-operations.ts';
 import { createPartitions, createTopics, deleteTopics } from './topic-operations.ts';
-import { atOnce } from '../../basics/stepwise.ts';
+import { runToCompletion } from '../../basics/stepwise.ts';
 
 const OPERATIONS = {
   createTopics,
@@ -97,7 +97,7 @@ export function runControllerOperation<K extends ControllerOperation>(
   request: ControllerOperations[K]['request'],
   context: ControllerContext,
 ): ControllerResult<ControllerOperations[K]['reply']> {
-  return atOnce(resolveControllerResult(startControllerOperation(operation, request, context)));
+  return runToCompletion(resolveControllerResult(startControllerOperation(operation, request, context)));
 }
 
 /** Like `runControllerOperation`, but the caller may pause between the items of a large request. */

@@ -1,7 +1,7 @@
 /** Input and output of every controller operation. Operations do not change the image themselves. */
 import type { BrokerConfigs } from '../../config/reader.ts';
 import type { MetadataRecordDraft } from '../../wire/metadata-record.ts';
-import type { Stepwise } from '../../basics/stepwise.ts';
+import type { StepwiseTask } from '../../basics/stepwise.ts';
 import type { BrokerSessions } from './broker-sessions.ts';
 import type { MetadataImage } from './image.ts';
 
@@ -52,10 +52,10 @@ export interface ControllerResult<Reply> {
 }
 
 /** An operation on many items is a generator. The image must not change until it has returned. */
-export type PendingControllerResult<Reply> = ControllerResult<Reply> | Stepwise<ControllerResult<Reply>>;
+export type PendingControllerResult<Reply> = ControllerResult<Reply> | StepwiseTask<ControllerResult<Reply>>;
 
 export function* resolveControllerResult<Reply>(
   pendingResult: PendingControllerResult<Reply>,
-): Stepwise<ControllerResult<Reply>> {
+): StepwiseTask<ControllerResult<Reply>> {
   return 'records' in pendingResult ? pendingResult : yield* pendingResult;
 }

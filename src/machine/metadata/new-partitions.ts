@@ -7,13 +7,13 @@
 import type { Request } from '../../wire/message-types.ts';
 import { ErrorCode } from '../../wire/generated/errors.ts';
 import type { ApiError } from '../../wire/api-error.ts';
-import type { Stepwise } from '../../basics/stepwise.ts';
+import type { StepwiseTask } from '../../basics/stepwise.ts';
 import type { ControllerContext } from './decision.ts';
 import { MUTATION_QUOTA_EXCEEDED_ERROR } from './operation-errors.ts';
 import { isCordoned, newPartition, type ReplicaPlacer, createReplicaPlacer, explainMissingBrokers } from './replica-placement.ts';
 import type { PartitionImage, TopicImage } from './topic-image.ts';
 
-export type NewPartitions = Stepwise<readonly PartitionImage[] | ApiError>;
+export type NewPartitions = StepwiseTask<readonly PartitionImage[] | ApiError>;
 
 const toApiError = (error: ErrorCode, message: string): ApiError => ({ error, message });
 

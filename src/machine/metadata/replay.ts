@@ -3,7 +3,7 @@
  * end, or dropped if it is aborted. A snapshot contains no transactions, so loading a snapshot drops an open transaction.
  */
 import type { MetadataRecord } from '../../wire/metadata-record.ts';
-import type { Stepwise } from '../../basics/stepwise.ts';
+import type { StepwiseTask } from '../../basics/stepwise.ts';
 import type { MetadataImage } from './image.ts';
 import type { MetadataChanges } from './metadata-change.ts';
 
@@ -33,7 +33,7 @@ export class MetadataReplay {
   }
 
   /** Others can see half a change at each `yield`, so this is not for an image that handlers read. */
-  *replayAll(records: readonly MetadataRecord[], changes: MetadataChanges): Stepwise {
+  *replayAll(records: readonly MetadataRecord[], changes: MetadataChanges): StepwiseTask {
     for (const record of records) {
       for (const readyRecord of this.#bufferOrReleaseRecords(record)) {
         this.image.apply(readyRecord, changes);

@@ -25,7 +25,7 @@ import { buildPartitionRecord, getRecordVersions } from './record-versions.ts';
 import { createdTopicConfigs } from '../../config/topic-configs.ts';
 import type { TopicImage } from './topic-image.ts';
 import { CLUSTER_METADATA_TOPIC, isWindowsDeviceName, findTopicNameError } from '../../wire/topic-name.ts';
-import { forEach, type Stepwise } from '../../basics/stepwise.ts';
+import { forEachStepwise, type StepwiseTask } from '../../basics/stepwise.ts';
 
 const MAX_PARTITIONS_PER_REQUEST = 10_000;
 
@@ -50,7 +50,7 @@ type TopicResult = Response<'createTopics'>['topics'][number];
 export function* createTopics(
   request: Request<'createTopics'>,
   context: CreateTopicsContext,
-): Stepwise<ControllerResult<TopicResult[]>> {
+): StepwiseTask<ControllerResult<TopicResult[]>> {
   const duplicates = findDuplicates(request.topics.map((topic) => topic.name));
   const candidates = request.topics.filter(({ name }) => !duplicates.has(name) && name !== CLUSTER_METADATA_TOPIC);
   const defaultPartitions = context.brokerConfigs.int('num.partitions');
@@ -89,7 +89,7 @@ function* createTopic(
   records: MetadataRecordDraft[],
   context: CreateTopicsContext,
   namesByLowerCase: TopicNamesByLowerCase,
-): Stepwise<TopicResult> {
+): StepwiseTask<TopicResult> {
   const { name } = topic;
   const nameError = validateNewTopicName(name, context) ?? validateNameForFileSystem(name, context, namesByLowerCase);
   if (nameError !== null) return buildTopicErrorResult(name, nameError);
@@ -106,7 +106,7 @@ function* createTopic(
   context.brokerConfigs.imitatedBrokers?.noteFactor?.(name, topicId, resolveReplicationFactor(topic, context));
   const version = getRecordVersions(context.image).partitionRecord;
   records.push({ kind: 'TopicRecord', value: { name, topicId } }, ...configs.records);
-  yield* forEach(partitions, (partition) => records.push(buildPartitionRecord(topicId, partition, version)));
+  yield* forEachStepwise(partitions, (partition) => records.push(buildPartitionRecord(topicId, partition, version)));
   return {
     name,
     topicId,
@@ -185,7 +185,7 @@ function countRequestedPartitions(topics: readonly NewTopic[], defaultPartitions
 export function* deleteTopics(
   request: Request<'deleteTopics'>,
   context: ControllerContext,
-): Stepwise<ControllerResult<Response<'deleteTopics'>['responses'][number][]>> {
+): StepwiseTask<ControllerResult<Response<'deleteTopics'>['responses'][number][]>> {
   const results: Response<'deleteTopics'>['responses'][number][] = [];
   const addResult = (name: string | null, topicId: string, { error, message }: ApiError): void => {
     results.push({ name, topicId, errorCode: error, errorMessage: message });
@@ -241,7 +241,7 @@ export function* deleteTopics(
 export function* createPartitions(
   request: Request<'createPartitions'>,
   context: ControllerContext,
-): Stepwise<ControllerResult<Response<'createPartitions'>['results'][number][]>> {
+): StepwiseTask<ControllerResult<Response<'createPartitions'>['results'][number][]>> {
   const duplicates = findDuplicates(request.topics.map((topic) => topic.name));
   const results: Response<'createPartitions'>['results'][number][] = [];
   const records: MetadataRecordDraft[] = [];
@@ -266,7 +266,7 @@ export function* createPartitions(
       image === undefined ? { ...UNKNOWN_TOPIC, message: null } : yield* createAdditionalPartitions(topic, image, context);
     const { error, message } = 'error' in newPartitions ? newPartitions : { error: ErrorCode.NONE, message: null };
     if (image !== undefined && !('error' in newPartitions)) {
-      yield* forEach(newPartitions, (partition) => records.push(buildPartitionRecord(image.id, partition, version)));
+      yield* forEachStepwise(newPartitions, (partition) => records.push(buildPartitionRecord(image.id, partition, version)));
     }
     results.push({ name: topic.name, errorCode: error, errorMessage: message });
     yield;

@@ -1,5 +1,5 @@
 /** Changes of the role, and their timeouts. */
-import { backoffMs } from '../../basics/backoff.ts';
+import { computeBackoffMs } from '../../basics/backoff.ts';
 import { ErrorCode } from '../../wire/generated/errors.ts';
 import type { QuorumRole } from './contract.ts';
 import { queueResponse } from './lanes.ts';
@@ -32,7 +32,7 @@ export const pickElectionTimeoutMs = (quorum: Quorum): number =>
 
 /** The pause after an election that this node cannot win. It doubles with each of its own attempts. */
 export function pickElectionBackoffMs(quorum: Quorum): number {
-  const maxBackoffMs = backoffMs(
+  const maxBackoffMs = computeBackoffMs(
     estimateRoundTripMs(quorum),
     Math.max(1, quorum.electionAttempts),
     quorum.options.timeouts.electionBackoffMaxMs,

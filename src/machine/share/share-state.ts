@@ -1,5 +1,5 @@
 /** The stored state of one partition that a share group consumes. */
-import { safeInteger } from '../../basics/safe-integer.ts';
+import { clampToSafeInteger } from '../../basics/safe-integer.ts';
 import type { StateBatch } from './state-batches.ts';
 
 export interface SharePartitionKey {
@@ -35,4 +35,4 @@ export type ShareRecord =
   | { readonly kind: 'update'; readonly key: SharePartitionKey; readonly update: ShareUpdate };
 
 /** Converts an offset that a client has sent. Clients may send any number, but offsets in the log are always safe integers. */
-export const toSafeOffset = safeInteger;
+export const toSafeOffset = clampToSafeInteger;

@@ -1,5 +1,5 @@
 /** The in-flight records of one share partition, in the batches in which they were acquired. SPEC.md has the rules. */
-import { lastAtMost } from '../../basics/binary-search.ts';
+import { findFloorIndex } from '../../basics/binary-search.ts';
 import { type RecordStateChange, isFinalRecordState, RecordState } from './record-state.ts';
 
 /** Consecutive records with the same state. */
@@ -167,7 +167,7 @@ export class InFlightRecords {
     const count = this.#batches.length;
     // Most requests concern the last batch.
     if ((this.#batches[count - 1]?.firstOffset ?? -1) <= offset) return count;
-    return lastAtMost(count, (index) => this.#batches[index]?.firstOffset ?? 0, offset) + 1;
+    return findFloorIndex(count, (index) => this.#batches[index]?.firstOffset ?? 0, offset) + 1;
   }
 }
 

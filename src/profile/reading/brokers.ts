@@ -1,6 +1,6 @@
 /** Reads the configs of all brokers: the settings of a profile, and the plug-ins that it cannot contain. */
 import { describeConfigsOfResources } from '../../admin/configs.ts';
-import { groupedBy } from '../../basics/grouped-by.ts';
+import { groupBy } from '../../basics/grouped-by.ts';
 import type { Kafka } from '../../client/kafka.ts';
 import { refuse } from '../../client/refused.ts';
 import { groupRequirementProblem } from '../../config/group-requirements.ts';
@@ -60,11 +60,11 @@ export function settingsIn(
 ): Map<string, string> {
   const each = brokers.map((configs) => noticedIn(configs, release, gaps));
   const settings = noticedIn(inherited, release, gaps);
-  for (const [name, entries] of groupedBy(
+  for (const [name, entries] of groupBy(
     each.flatMap((one) => [...one]),
     ([setting]) => setting,
   )) {
-    const values = [...groupedBy(entries, ([, value]) => value)]
+    const values = [...groupBy(entries, ([, value]) => value)]
       .sort(([, a], [, b]) => b.length - a.length)
       .map(([value]) => value);
     settings.set(name, values[0] ?? '');

@@ -1,5 +1,5 @@
 /** Tells the release of a cluster by the versions of its APIs, and reads its features. */
-import { firstNames, namesInWords } from '../../basics/shortened.ts';
+import { formatTruncatedList, formatListWithConjunction } from '../../basics/shortened.ts';
 import type { Answer, Kafka } from '../../client/kafka.ts';
 import { CLIENT_SOFTWARE } from '../../client/kafka-client.ts';
 import { askEachBroker, refuse } from '../../client/refused.ts';
@@ -43,7 +43,10 @@ export async function readRelease(kafka: Kafka, imitationOf: (release: string) =
   const names = [...new Set(all.map((one) => one.release.name))];
   if (doubt !== undefined) gaps.set('release', doubt);
   if (names.length > 1)
-    gaps.set('brokers.release', `the brokers run ${namesInWords(names, MOST_NAMES, ' and ')}; the profile has the oldest`);
+    gaps.set(
+      'brokers.release',
+      `the brokers run ${formatListWithConjunction(names, MOST_NAMES, ' and ')}; the profile has the oldest`,
+    );
   return { release, features: featuresOf(answer, release, gaps) };
 }
 
@@ -77,8 +80,10 @@ function nearestTo(answer: Advertised, imitationOf: (release: string) => Imitati
 function doubtAbout(releases: readonly string[], differing: readonly number[]): string | undefined {
   const apis = differing.map((key) => Object.values(APIS).find((api) => api.key === key)?.name ?? `API ${key}`);
   if (apis.length > 0)
-    return `no known release has the cluster's API versions; the nearest, ${releases[0]}, differs in ${firstNames(apis, MOST_NAMES)}`;
-  return releases.length > 1 ? `${namesInWords(releases, MOST_NAMES, ' and ')} have the same API versions` : undefined;
+    return `no known release has the cluster's API versions; the nearest, ${releases[0]}, differs in ${formatTruncatedList(apis, MOST_NAMES)}`;
+  return releases.length > 1
+    ? `${formatListWithConjunction(releases, MOST_NAMES, ' and ')} have the same API versions`
+    : undefined;
 }
 
 /** Only controllers notice this feature. */

@@ -1,6 +1,6 @@
 /** Reads the topics of a cluster with their configs, and counts its brokers. */
 import { describeConfigsOfResources } from '../../admin/configs.ts';
-import { compareTexts } from '../../basics/compare-texts.ts';
+import { compareStrings } from '../../basics/compare-texts.ts';
 import type { Answer, Kafka } from '../../client/kafka.ts';
 import { shownText } from '../../config/value.ts';
 import { ConfigResourceType, ConfigSource } from '../../wire/config-resource.ts';
@@ -51,12 +51,12 @@ export async function readTopics(kafka: Kafka, selection: TopicSelection, releas
     topics.set(name, { partitions: partitions.length, replicationFactor: Math.min(...counts), configs: new Map() });
   }
   // One CreateTopics request can create both topics.
-  for (const [name, reason] of collisions([...topics.keys()].sort(compareTexts))) {
+  for (const [name, reason] of collisions([...topics.keys()].sort(compareStrings))) {
     topics.delete(name);
     gaps.set(`topics.${name}`, reason);
   }
   const inherited = new Map<string, string | null>();
-  for await (const [name, configs] of describedTopics([...topics.keys()].sort(compareTexts), kafka, gaps)) {
+  for await (const [name, configs] of describedTopics([...topics.keys()].sort(compareStrings), kafka, gaps)) {
     topics.set(name, { ...topics.get(name), configs: ownConfigs(name, configs, release, gaps) });
     for (const config of configs) {
       const [setting] = settingsBehind(config.name);

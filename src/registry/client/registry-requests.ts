@@ -1,6 +1,6 @@
 /** Sends requests to a schema registry, repeats them if it is busy, and explains its errors. */
-import { backoffMs } from '../../basics/backoff.ts';
-import { parsedJson } from '../../basics/json.ts';
+import { computeBackoffMs } from '../../basics/backoff.ts';
+import { tryParseJson } from '../../basics/json.ts';
 import { sleep } from '../../basics/sleep.ts';
 import { Refusal } from '../../wire/refusal.ts';
 import type { Clock } from '../../world/clock.ts';
@@ -111,7 +111,7 @@ export class RegistryRequests {
       const answer = await this.#answer(request).catch(requireLostConnection);
       if (answer !== undefined && !RETRIABLE.has(answer.status)) return answer;
       // A random pause keeps clients from returning at the same time.
-      await sleep(clock, 1 + random.below(backoffMs(FIRST_PAUSE_MS, retry)));
+      await sleep(clock, 1 + random.below(computeBackoffMs(FIRST_PAUSE_MS, retry)));
     }
     return this.#answer(request);
   }
@@ -163,4 +163,4 @@ function requireLostConnection(error: unknown): undefined {
   throw error;
 }
 
-const parsed = <T>(text: string): T | undefined => (parsedJson(text) as T | null) ?? undefined;
+const parsed = <T>(text: string): T | undefined => (tryParseJson(text) as T | null) ?? undefined;

@@ -1,5 +1,5 @@
 /** Reads Avro's binary encoding, and writes its JSON encoding. */
-import { messageOf } from '../../basics/thrown.ts';
+import { getErrorMessage } from '../../basics/thrown.ts';
 import { type AvroType, branchKey, type FixedType, type PrimitiveType, type UnionType } from '../formats/avro/types.ts';
 import { type Json, JsonNumber, type JsonObject } from '../formats/json-text.ts';
 import { timeText } from './avro-times.ts';
@@ -32,7 +32,7 @@ export class AvroReader {
     try {
       return this.#value(type);
     } catch (error) {
-      throw wrongAt(pathOf(this.#path), messageOf(error));
+      throw wrongAt(pathOf(this.#path), getErrorMessage(error));
     }
   }
 

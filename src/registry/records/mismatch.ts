@@ -1,6 +1,6 @@
 /** Errors for JSON that does not match a schema. Pages show them while users type. */
-import { nearestName } from '../../basics/nearest-name.ts';
-import { namesInWords, shortened } from '../../basics/shortened.ts';
+import { findClosestName } from '../../basics/nearest-name.ts';
+import { formatListWithConjunction, truncateText } from '../../basics/shortened.ts';
 import { isArray, isObject, type Json, parseJson, printJson } from '../formats/json-text.ts';
 
 const MOST_SHOWN = 40;
@@ -33,17 +33,17 @@ export function textOf(json: Json, path: string): string {
 
 /** `type` has the members `names`, but not `name`. */
 export function unknownMember(path: string, name: string, type: string, names: readonly string[]): Error {
-  const nearest = nearestName(name, names);
+  const nearest = findClosestName(name, names);
   const hint = nearest === undefined ? `expected ${anyOf(names)}` : `did you mean ${nearest}?`;
   return wrongAt(memberPath(path, name), `${type} has no such field; ${hint}`);
 }
 
 const MOST_NAMED = 12;
 
-export const anyOf = (names: readonly string[]): string => namesInWords(names, MOST_NAMED, ' or ');
+export const anyOf = (names: readonly string[]): string => formatListWithConjunction(names, MOST_NAMED, ' or ');
 
 function shown(json: Json): string {
   if (isArray(json)) return 'an array';
   if (isObject(json)) return 'an object';
-  return shortened(printJson(json), MOST_SHOWN);
+  return truncateText(printJson(json), MOST_SHOWN);
 }

@@ -4,7 +4,7 @@
  */
 import protobuf, { type Enum, type Field, type MapField, type Type } from 'protobufjs/light.js';
 import protojson from 'protobufjs/ext/protojson.js';
-import { messageOf } from '../../basics/thrown.ts';
+import { getErrorMessage } from '../../basics/thrown.ts';
 import { compareNumbers, unscaled } from '../formats/json/decimal.ts';
 import { isArray, isObject, type Json, JsonNumber, printJson } from '../formats/json-text.ts';
 import { memberPath, mismatch, textOf, unknownMember, wrongAt } from './mismatch.ts';
@@ -39,7 +39,7 @@ function fromText(type: Type, json: Json, path: string): Message {
   try {
     return protojson.fromJson(type, textOf(json, '')) as unknown as Message;
   } catch (error) {
-    throw wrongAt(path, messageOf(error).replace(/^\.?[\w.]+: /, ''));
+    throw wrongAt(path, getErrorMessage(error).replace(/^\.?[\w.]+: /, ''));
   }
 }
 

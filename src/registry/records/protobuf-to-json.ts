@@ -4,7 +4,7 @@
  */
 import protobuf, { type Field, type MapField, type Type } from 'protobufjs/light.js';
 import protojson from 'protobufjs/ext/protojson.js';
-import { messageOf } from '../../basics/thrown.ts';
+import { getErrorMessage } from '../../basics/thrown.ts';
 import { memberPath, wrongAt } from './mismatch.ts';
 import { doubleText, floatText } from './numbers.ts';
 import { formOf, type Message, type ProtobufTypes } from './protobuf-types.ts';
@@ -33,7 +33,7 @@ function messageIn(type: Type, data: Uint8Array, path: string): Message {
     return type.decode(new ExactReader(data));
   } catch (error) {
     // The library reports only positions in its buffer.
-    throw messageOf(error).startsWith('index out of range')
+    throw getErrorMessage(error).startsWith('index out of range')
       ? wrongAt(path, 'the data is truncated, or has another schema')
       : error;
   }
@@ -137,7 +137,7 @@ function textOfMessage(type: Type, message: Message, path: string): string {
   try {
     return JSON.stringify(protojson.toJson(type, message));
   } catch (error) {
-    throw wrongAt(path, messageOf(error));
+    throw wrongAt(path, getErrorMessage(error));
   }
 }
 

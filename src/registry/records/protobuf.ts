@@ -1,6 +1,6 @@
 /** Converts records with a Protobuf schema. The indexes before the data identify the message type in the schema. */
 import protobuf from 'protobufjs/light.js';
-import { messageOf } from '../../basics/thrown.ts';
+import { getErrorMessage } from '../../basics/thrown.ts';
 import type { Declarations, Message, ProtoFile } from '../formats/protobuf/file.ts';
 import { parseFile } from '../formats/protobuf/parser.ts';
 import type { RecordCodec, WholeSchema } from './codec.ts';
@@ -65,7 +65,9 @@ function typesOf(file: ProtoFile, references: WholeSchema['references']): Protob
     const imports = [file, ...references.map(({ schema }) => parseFile(schema))].flatMap(importsOf);
     const missing = imports.filter((path) => !references.some(({ name }) => name === path));
     if (missing.length === 0) throw error;
-    throw new Error(`${messageOf(error)}; these imports were not found: ${[...new Set(missing)].join(', ')}`, { cause: error });
+    throw new Error(`${getErrorMessage(error)}; these imports were not found: ${[...new Set(missing)].join(', ')}`, {
+      cause: error,
+    });
   }
 }
 

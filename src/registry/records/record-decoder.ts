@@ -2,7 +2,7 @@
 import { getOrAdd } from '../../basics/map-entries.ts';
 import type { Kafka } from '../../client/kafka.ts';
 import type { KafkaRecord } from '../../wire/record.ts';
-import { messageOf } from '../../basics/thrown.ts';
+import { getErrorMessage } from '../../basics/thrown.ts';
 import type { SchemaVersion } from '../entities.ts';
 import { replaceLongIntegers } from '../formats/json-text.ts';
 import type { RecordCodec } from './codec.ts';
@@ -42,7 +42,7 @@ export class RecordDecoder {
         try {
           decoded[part] = valueOf((await this.#codecOf(schema.id, `${topic}-${part}`)).decode(schema.data, { isReadable: true }));
         } catch (error) {
-          decoded['error'] ??= `The ${part} cannot be decoded by schema ${schema.id}: ${messageOf(error)}`;
+          decoded['error'] ??= `The ${part} cannot be decoded by schema ${schema.id}: ${getErrorMessage(error)}`;
         }
       }
       found.push(Object.keys(decoded).length === 0 ? undefined : decoded);

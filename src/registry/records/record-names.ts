@@ -1,5 +1,5 @@
 /** The names of the types in a schema. RecordNameStrategy and TopicRecordNameStrategy derive subjects from them. */
-import { parsedJson } from '../../basics/json.ts';
+import { tryParseJson } from '../../basics/json.ts';
 import { getOrAdd } from '../../basics/map-entries.ts';
 import type { SchemaVersion } from '../entities.ts';
 import type { Declarations, ProtoFile } from '../formats/protobuf/file.ts';
@@ -15,7 +15,7 @@ export function recordNamesOf(version: SchemaVersion): readonly string[] {
 
 function namesIn({ schemaType, schema }: SchemaVersion): readonly string[] {
   if (schemaType === 'PROTOBUF') return messageNames(parseFile(schema));
-  const root = parsedJson(schema);
+  const root = tryParseJson(schema);
   const name = schemaType === 'JSON' ? (isObject(root) ? textOf(root['title']) : undefined) : avroName(root);
   return name === undefined ? [] : [name];
 }

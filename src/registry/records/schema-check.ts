@@ -2,7 +2,7 @@
  * Checks the schema ids in the records of a topic, like Confluent Server: the schema has to be registered under the subject that
  * the topic's strategy derives. The data is not decoded. Records without a key or a value pass, as tombstones have none.
  */
-import { namesInWords } from '../../basics/shortened.ts';
+import { formatListWithConjunction } from '../../basics/shortened.ts';
 import type { RecordCheck, RecordCursor } from '../../wire/record-cursor.ts';
 import type { SchemaVersion } from '../entities.ts';
 import { idsWithGuid } from '../schemas/look-ups.ts';
@@ -111,4 +111,5 @@ class PartCheck {
   }
 }
 
-const listed = (names: readonly string[], conjunction: string): string => namesInWords(names, MOST_SHOWN, conjunction);
+const listed = (names: readonly string[], conjunction: string): string =>
+  formatListWithConjunction(names, MOST_SHOWN, conjunction);

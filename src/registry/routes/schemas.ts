@@ -1,5 +1,5 @@
 /** Routes that find schemas by id or GUID, or list them. */
-import { appendTo } from '../../basics/map-entries.ts';
+import { appendToMultiMap } from '../../basics/map-entries.ts';
 import { schemaNotFound } from '../errors.ts';
 import { integerOf } from '../json.ts';
 import { forbidden } from '../permissions.ts';
@@ -112,7 +112,7 @@ function aliasesOf(state: Call['state'], prefix: string): Map<string, string[]> 
   for (const [subject, { alias }] of state.subjectsWithConfig()) {
     if (!alias || !hasPrefix(subject, prefix)) continue;
     const target = relativeTo(subject, alias);
-    appendTo(aliases, target, subject);
+    appendToMultiMap(aliases, target, subject);
   }
   return aliases;
 }

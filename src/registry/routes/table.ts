@@ -1,5 +1,5 @@
 /** All routes, and the search for the route of a request. */
-import { decodedPart, routerOf } from '../../basics/router.ts';
+import { decodePathSegment, createRouter } from '../../basics/router.ts';
 import { RegistryError } from '../errors.ts';
 import { COMPATIBILITY_ROUTES } from './compatibility.ts';
 import type { Route } from './route.ts';
@@ -20,12 +20,12 @@ const ROUTES: readonly Route[] = [
 export function partsOf(path: string): readonly string[] {
   const parts = path.split('/').slice(1);
   while (parts.at(-1) === '') parts.pop();
-  return parts.map((part) => decodedPart(part, (message) => new RegistryError(400, message)));
+  return parts.map((part) => decodePathSegment(part, (message) => new RegistryError(400, message)));
 }
 
-export const routeFor = routerOf(ROUTES, {
-  templateOf: ({ path }) => partsOf(path),
-  parameterOf: (part) => part,
-  errorOf: (allowed) =>
+export const routeFor = createRouter(ROUTES, {
+  getPathTemplate: ({ path }) => partsOf(path),
+  parseParameter: (part) => part,
+  createError: (allowed) =>
     allowed.length === 0 ? new RegistryError(404, 'HTTP 404 Not Found') : new RegistryError(405, 'HTTP 405 Method Not Allowed'),
 });

@@ -2,7 +2,7 @@
  * The records that keep ids valid after a test has reset the broker or restored a snapshot. A former schema belongs to no
  * subject. Its references name ids, because their subjects are gone, or contain other schemas by now.
  */
-import { parsedJson } from '../../basics/json.ts';
+import { tryParseJson } from '../../basics/json.ts';
 import type { Reference, SchemaVersion } from '../entities.ts';
 import { formerKey, HIGHEST_IDS_KEY } from '../state/record-key.ts';
 import { formerIn, formerValue } from '../state/record-value.ts';
@@ -32,7 +32,7 @@ export function formerRecords(state: RegistryState): readonly NewRecord[] {
 /** The records that tell this state something new. If it has another schema with an id, that schema keeps the id. */
 export function missingOf(state: RegistryState, records: readonly NewRecord[]): readonly NewRecord[] {
   return records.flatMap((record) => {
-    const value = parsedJson(record.value ?? '');
+    const value = tryParseJson(record.value ?? '');
     const former = formerIn(value, 0);
     if (former === undefined) {
       const highest = state.highestIds(value);

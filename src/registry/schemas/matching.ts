@@ -1,5 +1,5 @@
 /** Finds the version of a subject that contains a given schema. */
-import { compareTexts } from '../../basics/compare-texts.ts';
+import { compareStrings } from '../../basics/compare-texts.ts';
 import { completedContract, confluentVersionOf, withConfluentVersion } from '../contracts.ts';
 import type { Config, Content, Reference, SchemaVersion } from '../entities.ts';
 import { guidOf, hashOf } from '../guid.ts';
@@ -14,7 +14,7 @@ const canonicalOf = ({ content }: Parsed, schema: string, normalize: boolean): C
   ...content,
   schema,
   references: normalize
-    ? content.references.toSorted((a, b) => compareTexts(a.name, b.name) || a.version - b.version)
+    ? content.references.toSorted((a, b) => compareStrings(a.name, b.name) || a.version - b.version)
     : content.references,
 });
 

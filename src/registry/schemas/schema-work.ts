@@ -2,7 +2,7 @@
  * Parses and compares schemas, on the event loop or in a worker thread. Caches the most recently used schemas, because a
  * registration needs the parsed schema several times, and the next registration compares its schema with this one.
  */
-import { messageOf } from '../../basics/thrown.ts';
+import { getErrorMessage } from '../../basics/thrown.ts';
 import {
   type ComparedAs,
   InvalidSchema,
@@ -130,7 +130,7 @@ export class SchemaWorker {
       // Node.js throws a RangeError if the stack is exhausted.
       const isTooDeep = (error as Error).name === 'RangeError';
       if (!(error instanceof InvalidSchema) && !isTooDeep) throw error;
-      const why = isTooDeep ? 'it is nested too deeply' : messageOf(error);
+      const why = isTooDeep ? 'it is nested too deeply' : getErrorMessage(error);
       throw new InvalidSchema(`Invalid schema of type ${type}, details: ${why}`);
     }
   }

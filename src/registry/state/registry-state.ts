@@ -4,7 +4,7 @@
  *
  * Invariants: of two different schemas with one id, the first wins. An id stays reserved after its schema is deleted.
  */
-import { parsedJson } from '../../basics/json.ts';
+import { tryParseJson } from '../../basics/json.ts';
 import { getOrAdd } from '../../basics/map-entries.ts';
 import type { Config, Level, Mode, Reference, SchemaVersion } from '../entities.ts';
 import { integerOf, isObject, textOf } from '../json.ts';
@@ -51,10 +51,10 @@ export class RegistryState {
   }
 
   apply({ key: text, value: content, timestamp }: StoredRecord): void {
-    const key = keyOf(parsedJson(text));
+    const key = keyOf(tryParseJson(text));
     if (key === undefined) return;
     this.#remember(key, text);
-    const value = content === null ? undefined : parsedJson(content);
+    const value = content === null ? undefined : tryParseJson(content);
     if (content !== null && value === undefined) return;
     switch (key.keytype) {
       case 'SCHEMA':

@@ -2,7 +2,7 @@
  * The topic that stores the registry's records, usually `_schemas`. Reading it up to the end before each answer makes the
  * registry see what other programs write, and whether the topic was deleted, emptied or restored in the meantime.
  */
-import { backoffMs } from '../../basics/backoff.ts';
+import { computeBackoffMs } from '../../basics/backoff.ts';
 import { describeConfigs } from '../../admin/configs.ts';
 import { sleep } from '../../basics/sleep.ts';
 import type { Kafka } from '../../client/kafka.ts';
@@ -149,7 +149,7 @@ export class SchemasTopic {
   async giveWay(attempt: number): Promise<void> {
     if (attempt > MOST_ATTEMPTS) throw storeFailed(`Too many registries write to topic ${this.#options.name}; try again`);
     const { clock, random } = this.#options.kafka;
-    const delayMs = (random.bytes(1).readUInt8() / 255) * backoffMs(FIRST_DELAY_MS, attempt, MAX_DELAY_MS);
+    const delayMs = (random.bytes(1).readUInt8() / 255) * computeBackoffMs(FIRST_DELAY_MS, attempt, MAX_DELAY_MS);
     await sleep(clock, delayMs);
   }
 

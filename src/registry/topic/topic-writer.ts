@@ -5,7 +5,7 @@
  *
  * Other vendors' registries do not follow this protocol.
  */
-import { parsedJson } from '../../basics/json.ts';
+import { tryParseJson } from '../../basics/json.ts';
 import type { ProducerState } from '../../client/writer/produce-request.ts';
 import { integerOf, isObject, textOf } from '../json.ts';
 import { MAX_PRODUCER_EPOCH } from '../../wire/special-values.ts';
@@ -39,7 +39,7 @@ export class TopicWriter {
 
   /** Receives all records of the topic. */
   observe(key: string, value: string | null): void {
-    const writer = key === KEY && value !== null ? parsedJson(value) : undefined;
+    const writer = key === KEY && value !== null ? tryParseJson(value) : undefined;
     if (!isObject(writer)) return;
     const [name, producerId, producerEpoch] = [
       textOf(writer['writer']),

@@ -1,7 +1,7 @@
 /** The certificates of `--tls auto`, as files that later startups reuse, and that users can replace with their own CA. */
 import { createPrivateKey, X509Certificate } from 'node:crypto';
 import { SettingsError } from '../../config/settings-error.ts';
-import { messageOf } from '../../basics/thrown.ts';
+import { getErrorMessage } from '../../basics/thrown.ts';
 import type { Files } from '../../world/files.ts';
 import { DAY_MS } from '../tls.ts';
 import { certify, type Identity } from './certificates.ts';
@@ -92,7 +92,9 @@ function readIdentity(files: Files, certificateFile: string, keyFile: string): I
     const isPair = new X509Certificate(certificate).checkPrivateKey(createPrivateKey(key));
     if (isPair) return { certificate, key };
   } catch (error) {
-    throw new SettingsError(`${certificateFile} cannot be used: ${messageOf(error)}; remove it and ${keyFile} to get new ones`);
+    throw new SettingsError(
+      `${certificateFile} cannot be used: ${getErrorMessage(error)}; remove it and ${keyFile} to get new ones`,
+    );
   }
   throw new SettingsError(
     `${keyFile} is not the key of ${certificateFile}; put the right one there, or remove both to get new ones`,

@@ -2,7 +2,7 @@
  * The two forms of a signed request: JSON for the mechanism AWS_MSK_IAM, and a URL in base64url as the token of OAUTHBEARER.
  * Source: AWS's library aws-msk-iam-auth.
  */
-import { parsedJson } from '../../basics/json.ts';
+import { tryParseJson } from '../../basics/json.ts';
 import { CREDENTIAL, DATE, EXPIRES, FIXED_PARAMETERS, queryText, SESSION_TOKEN, type SignedRequest } from './signature.ts';
 
 export const VERSION = '2020_10_22';
@@ -26,7 +26,7 @@ export const tokenOf = (request: SignedRequest): string =>
 
 /** Returns the members that have a text, or undefined if the message is no JSON object of the known version. */
 export function membersOf(message: Buffer): ReadonlyMap<string, string> | undefined {
-  const value = parsedJson(message.toString());
+  const value = tryParseJson(message.toString());
   if (typeof value !== 'object' || value === null || !('version' in value) || value.version !== VERSION) return undefined;
   return new Map(
     Object.entries(value).flatMap(([name, text]) => (typeof text === 'string' && text !== '' ? [[name, text]] : [])),

@@ -1,8 +1,8 @@
 /** The public keys of a token server (JWKS, RFC 7517), requested again when they are old or a key id is unknown. */
-import { backoffMs } from '../../basics/backoff.ts';
+import { computeBackoffMs } from '../../basics/backoff.ts';
 import type { JWK } from 'jose';
 import { sleep } from '../../basics/sleep.ts';
-import { messageOf } from '../../basics/thrown.ts';
+import { getErrorMessage } from '../../basics/thrown.ts';
 import type { Clock } from '../../world/clock.ts';
 import type { Documents } from '../../world/http.ts';
 import type { TlsTerms } from '../../world/network.ts';
@@ -89,9 +89,9 @@ export class KeySet {
         return;
       } catch (error) {
         const leftMs = endMs - clock.monotonic();
-        this.problem = `the keys of the token server (sasl.oauthbearer.jwks.endpoint.url) cannot be read: ${messageOf(error)}`;
+        this.problem = `the keys of the token server (sasl.oauthbearer.jwks.endpoint.url) cannot be read: ${getErrorMessage(error)}`;
         if (leftMs <= 0) return;
-        await sleep(clock, Math.min(Math.max(backoffMs(retryBackoffMs, retry), 1), leftMs));
+        await sleep(clock, Math.min(Math.max(computeBackoffMs(retryBackoffMs, retry), 1), leftMs));
       }
     }
   }

@@ -1,6 +1,6 @@
 /** Checks tokens that a token server has signed (KIP-768). Source: Apache Kafka 4.4's BrokerJwtValidator. */
 import { type JWK, type JWTHeaderParameters, type JWTPayload, jwtVerify } from 'jose';
-import { messageOf } from '../../basics/thrown.ts';
+import { getErrorMessage } from '../../basics/thrown.ts';
 import { type BearerToken, TokenRefused } from './bearer-token.ts';
 import type { KeySet } from './key-set.ts';
 
@@ -42,7 +42,7 @@ export async function checkSignedToken(
     });
     claims = payload;
   } catch (error) {
-    throw error instanceof TokenRefused ? error : new TokenRefused(messageOf(error));
+    throw error instanceof TokenRefused ? error : new TokenRefused(getErrorMessage(error));
   }
   const { exp = 0, iat = exp, nbf = exp } = claims;
   if (exp < iat || exp < nbf) throw new TokenRefused('it expires before it is valid');

@@ -1,7 +1,7 @@
 /** gzip for record batches, with node:zlib. As in Java, concatenated members are one stream. */
 import { DecodeError, ExpansionError } from '../decode-error.ts';
 import { loadNodeZlib } from './node-zlib.ts';
-import { messageOf } from '../../basics/thrown.ts';
+import { getErrorMessage } from '../../basics/thrown.ts';
 
 /**
  * Sizes of node:zlib's output buffers. With its default of 16 KiB, the output of a decompression bomb stays in the allocator's
@@ -24,7 +24,7 @@ export function gunzip(data: Buffer, maxBytes: number): Buffer {
     decompressed = loadNodeZlib().gunzipSync(data, { maxOutputLength: Math.max(1, maxBytes), chunkSize });
   } catch (cause) {
     if ((cause as { code?: string }).code === 'ERR_BUFFER_TOO_LARGE') throw createTooLargeError(maxBytes);
-    throw new DecodeError(`gzip: ${messageOf(cause)}`, 0);
+    throw new DecodeError(`gzip: ${getErrorMessage(cause)}`, 0);
   }
   if (decompressed.length > maxBytes) throw createTooLargeError(maxBytes);
   return decompressed;

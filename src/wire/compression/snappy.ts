@@ -6,7 +6,7 @@
  * to, before native code allocates it.
  */
 import { DecodeError, ExpansionError } from '../decode-error.ts';
-import { messageOf } from '../../basics/thrown.ts';
+import { getErrorMessage } from '../../basics/thrown.ts';
 import { createNativeModuleLoader } from './native-module.ts';
 
 interface NativeSnappy {
@@ -65,7 +65,7 @@ function decompressBlock(block: Buffer, maxBytes: number): Buffer {
   try {
     return loadNativeSnappy().uncompressSync(block, { asBuffer: true });
   } catch (cause) {
-    throw new DecodeError(`snappy: ${messageOf(cause)}`, 0);
+    throw new DecodeError(`snappy: ${getErrorMessage(cause)}`, 0);
   }
 }
 

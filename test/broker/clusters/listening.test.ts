@@ -2,7 +2,7 @@
 import { createSocket } from 'node:dgram';
 import { once } from 'node:events';
 import { expect } from 'chai';
-import { messageOf } from '../../../src/basics/thrown.ts';
+import { getErrorMessage } from '../../../src/basics/thrown.ts';
 import { NodeNetwork } from '../../../src/world/node-network.ts';
 import { runClient } from '../../support/client-command.ts';
 import { COMBINED, found, type Variables, VotingCluster } from '../../support/voting-cluster.ts';
@@ -28,7 +28,7 @@ describe('The client port of a node that waits for its controllers', function ()
   });
   afterEach(() => Promise.all([cluster.end(), otherSocket?.close()]));
 
-  const start = (...ids: number[]): Promise<string> => cluster.start(...ids).then(() => 'ready', messageOf);
+  const start = (...ids: number[]): Promise<string> => cluster.start(...ids).then(() => 'ready', getErrorMessage);
   const readNotice = (): Promise<string | undefined> => network.notices.read(HOST, port);
   const listTopics = () => runClient(`${HOST}:${port}`, ['topic', 'list']);
   const inUse = (): string => `Port ${port} (listener PLAINTEXT) is in use`;
@@ -36,7 +36,7 @@ describe('The client port of a node that waits for its controllers', function ()
   it('refuses connections until the node is ready', async () => {
     const starting = start(1);
     await found(readNotice);
-    expect(await network.connectTo(HOST, port).catch(messageOf)).to.contain('ECONNREFUSED');
+    expect(await network.connectTo(HOST, port).catch(getErrorMessage)).to.contain('ECONNREFUSED');
     expect((await listTopics()).stderr).to.contain('it is still starting');
 
     await Promise.all([starting, start(2, 3)]);

@@ -1,7 +1,7 @@
 /** Damages a data directory, and follows the remedy in the node's message. */
 import { readFileSync, renameSync, rmSync, writeFileSync } from 'node:fs';
 import { expect } from 'chai';
-import { messageOf } from '../../../src/basics/thrown.ts';
+import { getErrorMessage } from '../../../src/basics/thrown.ts';
 import { kafkaStorage } from '../../../src/cli/kafka-storage/kafka-storage.ts';
 import { found, type Layout, VotingCluster } from '../../support/voting-cluster.ts';
 
@@ -13,7 +13,7 @@ describe('The remedy', () => {
   let cluster: VotingCluster;
   afterEach(() => cluster.end());
 
-  const refusal = () => cluster.start(1).then(() => expect.fail('the node has started'), messageOf);
+  const refusal = () => cluster.start(1).then(() => expect.fail('the node has started'), getErrorMessage);
   const metaFile = () => `${cluster.dataDir(1)}/meta.properties`;
 
   /** Node 1 stops last. Returns the cluster id. */

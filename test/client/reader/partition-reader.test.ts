@@ -7,7 +7,7 @@ import { ErrorCode } from '../../../src/wire/generated/errors.ts';
 import { LATEST_TIMESTAMP } from '../../../src/wire/list-offsets-timestamp.ts';
 import { assembleBatch, type BatchDraft, buildBatch } from '../../../src/wire/record-batch-builder.ts';
 import { ZERO_UUID } from '../../../src/wire/uuid.ts';
-import { messageOf } from '../../../src/basics/thrown.ts';
+import { getErrorMessage } from '../../../src/basics/thrown.ts';
 import { READ_COMMITTED } from '../../../src/wire/special-values.ts';
 import { legacyBatch } from '../../support/legacy-batch.ts';
 import { NOW_MS, ScriptedCluster, ScriptedPartition } from './scripted-cluster.ts';
@@ -48,7 +48,7 @@ function reading(cluster: ScriptedCluster, wanted: readonly Wanted[] = [{}], opt
   };
   read().then(
     () => (seen.end = 'done'),
-    (thrown: unknown) => (seen.end = messageOf(thrown)),
+    (thrown: unknown) => (seen.end = getErrorMessage(thrown)),
   );
   return seen;
 }

@@ -1,6 +1,6 @@
 /** Metadata transactions (KIP-868). */
 import { expect } from 'chai';
-import { atOnce } from '../../../src/basics/stepwise.ts';
+import { runToCompletion } from '../../../src/basics/stepwise.ts';
 import { MetadataImage } from '../../../src/machine/metadata/image.ts';
 import { MetadataChanges } from '../../../src/machine/metadata/metadata-change.ts';
 import { MetadataReplay } from '../../../src/machine/metadata/replay.ts';
@@ -13,7 +13,7 @@ const topic = (name: string) => ({ kind: 'TopicRecord', value: { name, topicId: 
 
 function replayed(...records: readonly MetadataRecord[]) {
   const replay = new MetadataReplay(new MetadataImage());
-  atOnce(replay.replayAll(records, new MetadataChanges()));
+  runToCompletion(replay.replayAll(records, new MetadataChanges()));
   return { topics: [...replay.image.topicsByName.keys()], isOpen: replay.inTransaction };
 }
 

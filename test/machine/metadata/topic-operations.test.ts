@@ -1,6 +1,6 @@
 /** Creating, deleting and extending topics, with Kafka's errors and messages. */
 import { expect } from 'chai';
-import { atOnce } from '../../../src/basics/stepwise.ts';
+import { runToCompletion } from '../../../src/basics/stepwise.ts';
 import { createTopics, type FileSystemNameRules } from '../../../src/machine/metadata/topic-operations.ts';
 import { ErrorCode } from '../../../src/wire/generated/errors.ts';
 import { ZERO_UUID } from '../../../src/wire/uuid.ts';
@@ -48,7 +48,9 @@ describe('creating topics', () => {
     ): readonly (readonly [number, unknown])[] => {
       const cluster = new Cluster();
       cluster.create(there);
-      const { reply } = atOnce(createTopics({ ...NO_CHANGE, topics: names.map(plain) }, { ...cluster.around(), diskNames }));
+      const { reply } = runToCompletion(
+        createTopics({ ...NO_CHANGE, topics: names.map(plain) }, { ...cluster.around(), diskNames }),
+      );
       return reply.map(({ errorCode, errorMessage }) => [errorCode ?? -1, errorMessage]);
     };
     const collision = (name: string, other: string): readonly [number, string] => [

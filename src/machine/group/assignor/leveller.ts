@@ -3,7 +3,7 @@
  * most partitions is the next to give one away. The caller keeps the sizes up to date. All members with the same size have a turn
  * before the next size begins.
  */
-import { appendTo } from '../../../basics/map-entries.ts';
+import { appendToMultiMap } from '../../../basics/map-entries.ts';
 
 export class MemberLoadBalancer {
   /** Number of partitions by member index. */
@@ -41,7 +41,7 @@ export class MemberLoadBalancer {
     const membersByPartitionCount = new Map<number, number[]>();
     for (const member of members) {
       const partitionCount = this.#partitionCounts[member] ?? 0;
-      appendTo(membersByPartitionCount, partitionCount, member);
+      appendToMultiMap(membersByPartitionCount, partitionCount, member);
     }
     const sortedMembers: number[] = [];
     for (const [, equallyLoadedMembers] of [...membersByPartitionCount].sort(([a], [b]) => a - b))

@@ -3,7 +3,7 @@
  * member ids. If the partitions do not divide evenly, the first ranges are longer by one. Topics with the same number of
  * partitions are assigned in the same way, as joins of co-partitioned topics require.
  */
-import { compareTexts } from '../../../basics/compare-texts.ts';
+import { compareStrings } from '../../../basics/compare-texts.ts';
 import type { Assignment, AssignorGroup, AssignorMember } from './assignor.ts';
 import { assignAllToSingleMember, isPartitionRange, PartitionRangeCache } from './ranges.ts';
 
@@ -45,9 +45,9 @@ function compareByInstanceIdThenMemberId(
   [otherId, otherMember]: [string, AssignorMember],
 ): number {
   if (member.instanceId !== null && otherMember.instanceId !== null)
-    return compareTexts(member.instanceId, otherMember.instanceId);
+    return compareStrings(member.instanceId, otherMember.instanceId);
   if (member.instanceId !== null) return -1;
-  return otherMember.instanceId === null ? compareTexts(id, otherId) : 1;
+  return otherMember.instanceId === null ? compareStrings(id, otherId) : 1;
 }
 
 function collectSubscribedTopics(

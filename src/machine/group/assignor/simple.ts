@@ -3,7 +3,7 @@
  * member, and several members if there are more members than partitions. Members keep their partitions as far as their share
  * allows.
  */
-import { appendTo, getOrAdd } from '../../../basics/map-entries.ts';
+import { appendToMultiMap, getOrAdd } from '../../../basics/map-entries.ts';
 import type { Assignment, AssignorGroup, AssignorMember } from './assignor.ts';
 
 export type ShareAssignorMember = Pick<AssignorMember, 'topicIds' | 'assignment'>;
@@ -45,7 +45,7 @@ export function assignShareGroupPartitions({
   }
   const subscribersByTopicId = new Map<string, string[]>();
   for (const [memberId, { topicIds }] of members) {
-    for (const topicId of topicIds) appendTo(subscribersByTopicId, topicId, memberId);
+    for (const topicId of topicIds) appendToMultiMap(subscribersByTopicId, topicId, memberId);
   }
   for (const [topicId, memberIds] of subscribersByTopicId) assignTopics([topicId], memberIds);
   return assignments;

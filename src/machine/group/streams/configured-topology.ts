@@ -2,7 +2,7 @@
  * A topology combined with the existing topics: the number of tasks of each subtopology, and the internal topics that have to be
  * created. There are no tasks until all topics exist with the right numbers of partitions.
  */
-import { firstNames } from '../../../basics/shortened.ts';
+import { formatTruncatedList } from '../../../basics/shortened.ts';
 import { ErrorCode } from '../../../wire/generated/errors.ts';
 import { sortLikeJavaHashMap } from '../../../wire/java-hash.ts';
 import type { TopicLookup } from '../../topics.ts';
@@ -111,4 +111,5 @@ function findPartitionCountMismatch(
 
 const MAX_LISTED_TOPICS = 3;
 
-const summarizeTopicNames = (names: readonly string[]): string => firstNames(names, MAX_LISTED_TOPICS, 'additional topics');
+const summarizeTopicNames = (names: readonly string[]): string =>
+  formatTruncatedList(names, MAX_LISTED_TOPICS, 'additional topics');

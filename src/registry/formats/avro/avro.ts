@@ -1,5 +1,5 @@
 /** Avro schemas as Confluent's registry stores and compares them. */
-import { messageOf } from '../../../basics/thrown.ts';
+import { getErrorMessage } from '../../../basics/thrown.ts';
 import { type ComparedAs, LongComparison, type ParsedSchema, type ParseOptions, type SchemaFormat } from '../format.ts';
 import { type Difference, differences } from './compatibility.ts';
 import { NORMALIZED } from './normalize.ts';
@@ -48,7 +48,7 @@ function incompatibilities(reader: ParsedSchema, writer: ParsedSchema, as: Compa
     );
   } catch (error) {
     if (error instanceof LongComparison) throw error;
-    return [`Unexpected exception during compatibility check: ${messageOf(error)}`];
+    return [`Unexpected exception during compatibility check: ${getErrorMessage(error)}`];
   }
 }
 

@@ -1,5 +1,5 @@
 /** Whether a reader with one schema can read data written with another, by the rules of Avro for Java. */
-import { appendTo, getOrAdd } from '../../../basics/map-entries.ts';
+import { appendToMultiMap, getOrAdd } from '../../../basics/map-entries.ts';
 import { LongComparison } from '../format.ts';
 import { printSchema } from './print.ts';
 import {
@@ -167,7 +167,7 @@ const aliasKey = (alias: Name): string => `alias ${fullName(alias)}`;
 function branchesByName(union: UnionType): ReadonlyMap<string, readonly AvroType[]> {
   const branches = new Map<string, AvroType[]>();
   for (const branch of union.branches.filter(isNamed)) {
-    for (const key of [branch.name.simple, ...branch.aliases.map(aliasKey)]) appendTo(branches, key, branch);
+    for (const key of [branch.name.simple, ...branch.aliases.map(aliasKey)]) appendToMultiMap(branches, key, branch);
   }
   return branches;
 }

@@ -1,5 +1,5 @@
 /** Parses Avro schemas with the rules and the error messages of Avro for Java, which Confluent's registry uses. */
-import { shortened } from '../../../basics/shortened.ts';
+import { truncateText } from '../../../basics/shortened.ts';
 import { InvalidSchema, type Referenced } from '../format.ts';
 import { isArray, isObject, type Json, JsonNumber, type JsonObject, parseJson, printJson } from '../json-text.ts';
 import { checkDefaults } from './defaults.ts';
@@ -327,4 +327,4 @@ function optionalText(json: JsonObject, name: string): string | undefined {
 const MAX_SHOWN = 1000;
 
 const shown = (json: Json): string => cut(printJson(json));
-const cut = (text: string): string => shortened(text, MAX_SHOWN, '...');
+const cut = (text: string): string => truncateText(text, MAX_SHOWN, '...');

@@ -1,5 +1,5 @@
 /** Prints Avro schemas as Avro for Java does: with documentation and custom attributes, without inherited namespaces. */
-import { javaDouble } from '../../../basics/java-double.ts';
+import { formatJavaDouble } from '../../../basics/java-double.ts';
 import { InvalidSchema } from '../format.ts';
 import { type Json, type JsonNumber, type JsonObject, MAX_DEPTH, printJson, printString } from '../json-text.ts';
 import { type AvroType, type Field, fullName, type Name, type NamedType } from './types.ts';
@@ -148,5 +148,5 @@ const printNumber = (number: JsonNumber): string => (number.isInteger ? number.t
 /** As Java prints a double: `1.0`, `1.0E10`. JSON has no infinite numbers, so they become strings. */
 export function printedDouble(value: number): string {
   if (!Number.isFinite(value)) return `"${value}"`;
-  return Object.is(value, -0) ? '-0.0' : javaDouble(value);
+  return Object.is(value, -0) ? '-0.0' : formatJavaDouble(value);
 }

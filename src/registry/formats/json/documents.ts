@@ -1,5 +1,5 @@
 /** Finds the targets of `$ref` in a schema and in the schemas that it references. Nothing is ever fetched. */
-import { urlDecoded } from '../../../basics/url-decoded.ts';
+import { safeDecodeUriComponent } from '../../../basics/url-decoded.ts';
 import { InvalidSchema, type Referenced } from '../format.ts';
 import { isArray, isObject, type Json, type JsonObject, parseJson } from '../json-text.ts';
 
@@ -94,7 +94,7 @@ export class Documents {
 
   #within(document: Located, fragment: string, reference: string): Located {
     if (fragment === '') return document;
-    const names = urlDecoded(fragment)
+    const names = safeDecodeUriComponent(fragment)
       .split('/')
       .slice(1)
       .map((name) => name.replaceAll('~1', '/').replaceAll('~0', '~'));

@@ -1,5 +1,5 @@
 /** JSON schemas as Confluent's registry stores and compares them. */
-import { messageOf } from '../../../basics/thrown.ts';
+import { getErrorMessage } from '../../../basics/thrown.ts';
 import { type ComparedAs, LongComparison, type ParsedSchema, type Referenced, type SchemaFormat } from '../format.ts';
 import { type Json, parseJson, printJson } from '../json-text.ts';
 import { differences } from './compatibility.ts';
@@ -45,6 +45,6 @@ function incompatibilities(reader: ParsedSchema, writer: ParsedSchema, as: Compa
     return found.map((difference) => describeDifference(difference, as));
   } catch (error) {
     if (error instanceof LongComparison) throw error;
-    return [`Unexpected exception during compatibility check: ${messageOf(error)}`];
+    return [`Unexpected exception during compatibility check: ${getErrorMessage(error)}`];
   }
 }

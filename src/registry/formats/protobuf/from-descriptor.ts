@@ -1,6 +1,6 @@
 /** Reads a schema from a FileDescriptorProto, as the clients for Python send it. Confluent's registry gives the same schema. */
 import type { Buffer } from 'node:buffer';
-import { appendTo } from '../../../basics/map-entries.ts';
+import { appendToMultiMap } from '../../../basics/map-entries.ts';
 import { InvalidSchema } from '../format.ts';
 import {
   type Enum,
@@ -146,7 +146,7 @@ class DescriptorReader {
   extensions(one: Decoded): Extend[] {
     const byName = new Map<string, Field[]>();
     for (const [name, field] of one.all('extension', (field) => [field.text('extendee'), this.#field(field, false)] as const)) {
-      appendTo(byName, name, field);
+      appendToMultiMap(byName, name, field);
     }
     return [...byName].map(([name, fields]) => ({ name, fields }));
   }

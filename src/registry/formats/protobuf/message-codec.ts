@@ -1,6 +1,6 @@
 /** Encodes and decodes messages whose types are known from a schema. Messages are maps of their fields, as in options. */
 import { Buffer } from 'node:buffer';
-import { appendTo } from '../../../basics/map-entries.ts';
+import { appendToMultiMap } from '../../../basics/map-entries.ts';
 import { DecodeError } from '../../../wire/decode-error.ts';
 import {
   LENGTH_DELIMITED,
@@ -124,7 +124,7 @@ function varint(value: bigint): Buffer {
 export function decodeMessage(bytes: Buffer, type: NamedType, types: Scope, depth = 0): Entries {
   if (depth > MAX_DEPTH) throw new DecodeError(`messages are nested more than ${MAX_DEPTH} levels deep`, 0);
   const encoded = new Map<number, EncodedField[]>();
-  for (const field of readProtobufFields(bytes)) appendTo(encoded, field.number, field);
+  for (const field of readProtobufFields(bytes)) appendToMultiMap(encoded, field.number, field);
   const declared = type.message === undefined ? [] : allFields(type.message);
   const members = [
     ...declared.map((field): [string, Member] => [field.name, { field, scope: type.name }]),

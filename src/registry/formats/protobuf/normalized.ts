@@ -2,7 +2,7 @@
  * Rewrites schemas so that those with the same meaning have the same text. The order of messages stays, because records refer to
  * it.
  */
-import { compareTexts } from '../../../basics/compare-texts.ts';
+import { compareStrings } from '../../../basics/compare-texts.ts';
 import { getOrAdd } from '../../../basics/map-entries.ts';
 import { InvalidSchema } from '../format.ts';
 import {
@@ -127,7 +127,7 @@ function enumOf(one: Enum, within: string, types: Scope): Enum {
     ...one,
     options: normalizedOptions(one.options, within, types),
     reserved: reserved(one.reserved),
-    constants: constants.sort((a, b) => a.number - b.number || compareTexts(a.name, b.name)),
+    constants: constants.sort((a, b) => a.number - b.number || compareStrings(a.name, b.name)),
   };
 }
 
@@ -136,7 +136,7 @@ function reserved(all: Message['reserved']): Message['reserved'] {
   const single = all.flatMap((one) =>
     one.values.map((value) => ({ ...one, value: typeof value === 'string' ? value : shortest(value) })),
   );
-  const sorted = single.sort((a, b) => startOf(a.value) - startOf(b.value) || compareTexts(textOf(a.value), textOf(b.value)));
+  const sorted = single.sort((a, b) => startOf(a.value) - startOf(b.value) || compareStrings(textOf(a.value), textOf(b.value)));
   return sorted.map(({ value, ...one }) => ({ ...one, values: [value] }));
 }
 

@@ -1,5 +1,5 @@
 /** Turns options into the message that contains them in a descriptor. */
-import { appendTo } from '../../../basics/map-entries.ts';
+import { appendToMultiMap } from '../../../basics/map-entries.ts';
 import type { Option, Value } from './file.ts';
 import { type Entries, memberNamed, messageTypeOf } from './message-codec.ts';
 import { valueLines } from './printer.ts';
@@ -26,7 +26,7 @@ export function optionsMessage(options: readonly Option[], type: string, within:
 /** Joins the values of repeated fields, and merges messages. Of other fields, the last value counts. */
 export function merged(messages: readonly Entries[], type: NamedType | undefined, types: Scope): Entries {
   const given = new Map<string, Value[]>();
-  for (const message of messages) for (const [name, value] of message) appendTo(given, name, value);
+  for (const message of messages) for (const [name, value] of message) appendToMultiMap(given, name, value);
   return new Map([...given].map(([name, values]) => [name, single(name, values, type, types)]));
 }
 

@@ -1,5 +1,5 @@
 /** Describes the format of keys or values that name no schema. Flags and links write it as text, such as `time-window:long`. */
-import { nearestName } from '../../../basics/nearest-name.ts';
+import { findClosestName } from '../../../basics/nearest-name.ts';
 import type { WholeSchema } from '../codec.ts';
 
 const NUMBER_NAMES = ['long', 'integer', 'short', 'double', 'float'] as const;
@@ -59,7 +59,7 @@ function adviceFor(name: string): string {
   if (name === 'avro') return 'name the file of the schema, such as order.avsc';
   if (name === 'protobuf') return 'name the file of the schema, such as order.proto, or use raw-protobuf';
   const names = [...PLAIN_NAMES, ...WRAPPER_NAMES];
-  const nearest = nearestName(name.replace(/:.*/s, ''), names);
+  const nearest = findClosestName(name.replace(/:.*/s, ''), names);
   if (nearest !== undefined && !name.startsWith(`${nearest}:`)) return `did you mean ${nearest}?`;
   return `use ${PLAIN_NAMES.join(', ')}, FILE.proto or FILE.avsc, alone or after ${WRAPPER_NAMES.join(':, ')}:`;
 }

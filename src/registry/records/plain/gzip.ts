@@ -1,8 +1,8 @@
 /** Converts data that the application has compressed with gzip. Browsers have no synchronous functions for this. */
 import crc32 from 'crc-32';
 import { Gunzip, gzipSync } from 'fflate';
-import { joinedBytes } from '../../../basics/joined-bytes.ts';
-import { messageOf } from '../../../basics/thrown.ts';
+import { concatBytes } from '../../../basics/joined-bytes.ts';
+import { getErrorMessage } from '../../../basics/thrown.ts';
 import type { RecordCodec } from '../codec.ts';
 
 const MOST_MEBIBYTES = 16;
@@ -39,11 +39,13 @@ function expanded(data: Uint8Array): Uint8Array {
     try {
       stream.push(data.subarray(position, position + STEP_BYTES), position + STEP_BYTES >= data.length);
     } catch (error) {
-      throw new Error(`the gzip data is damaged, truncated or followed by other bytes (${messageOf(error)})`, { cause: error });
+      throw new Error(`the gzip data is damaged, truncated or followed by other bytes (${getErrorMessage(error)})`, {
+        cause: error,
+      });
     }
     if (size > MOST_BYTES) throw new Error(`the gzip data expands to more than ${MOST_MEBIBYTES} MiB`);
   }
-  const content = joinedBytes(pieces);
+  const content = concatBytes(pieces);
   // The library ignores the checksum and the size at the end of each member.
   const view = new DataView(data.buffer, data.byteOffset, data.length);
   let start = 0;

@@ -1,5 +1,5 @@
 /** Converts the numbers of Kafka's own serializers, which are big-endian. JSON may have them as strings, too. */
-import { counted } from '../../../basics/plural.ts';
+import { formatCountWithNoun } from '../../../basics/plural.ts';
 import { type Json, JsonNumber } from '../../formats/json-text.ts';
 import type { RecordCodec } from '../codec.ts';
 import { mismatch, parseRecord } from '../mismatch.ts';
@@ -18,7 +18,7 @@ function numberCodec(type: NumberType): RecordCodec {
   return {
     decode(data) {
       if (data.length !== type.size)
-        throw new Error(`the data has ${counted(data.length, 'byte')}, but ${type.title} has ${type.size}`);
+        throw new Error(`the data has ${formatCountWithNoun(data.length, 'byte')}, but ${type.title} has ${type.size}`);
       return type.read(new DataView(data.buffer, data.byteOffset, data.length));
     },
     encode(json) {

@@ -4,9 +4,9 @@
  * and the types of keys and the difference between 1 and 1.0, and because it allocates any length that an array claims.
  */
 import { decodeTimestampToTimeSpec, Decoder, Encoder, encodeTimeSpecToTimestamp, EXT_TIMESTAMP, ExtData } from '@msgpack/msgpack';
-import { base64Of, bytesOf } from '../../../basics/browser-base64.ts';
-import { joinedBytes } from '../../../basics/joined-bytes.ts';
-import { counted } from '../../../basics/plural.ts';
+import { bytesToBase64, base64ToBytes } from '../../../basics/browser-base64.ts';
+import { concatBytes } from '../../../basics/joined-bytes.ts';
+import { formatCountWithNoun } from '../../../basics/plural.ts';
 import { isArray, isObject, type Json, JsonNumber, type JsonObject } from '../../formats/json-text.ts';
 import { timeOf, timeText } from '../avro-times.ts';
 import type { RecordCodec } from '../codec.ts';
@@ -25,7 +25,7 @@ const FLOAT_ENCODER = new Encoder({ forceIntegerToFloat: true });
 
 export const MSGPACK_CODEC: RecordCodec = {
   decode: (data) => new Unpacker(data).whole(),
-  encode: (json) => joinedBytes([...piecesOf(parseRecord(json), '')]),
+  encode: (json) => concatBytes([...piecesOf(parseRecord(json), '')]),
   example: () => '{}',
 };
 
@@ -40,7 +40,7 @@ class Unpacker {
   whole(): string {
     const text = this.#value(0);
     const rest = this.#data.length - this.#position;
-    if (rest > 0) throw new Error(`the data has ${counted(rest, 'byte')} after its MessagePack value`);
+    if (rest > 0) throw new Error(`the data has ${formatCountWithNoun(rest, 'byte')} after its MessagePack value`);
     return text;
   }
 
@@ -53,7 +53,7 @@ class Unpacker {
     if (head < 0xa0) return this.#array(head - 0x90, depth);
     if (head < 0xc0) return this.#text(head - 0xa0);
     if (head < 0xc4) return this.#scalar(0);
-    if (head < 0xc7) return `{"$binary":"${base64Of(this.#next(this.#unsigned(2 ** (head - 0xc4))))}"}`;
+    if (head < 0xc7) return `{"$binary":"${bytesToBase64(this.#next(this.#unsigned(2 ** (head - 0xc4))))}"}`;
     if (head < 0xca) return this.#extension(this.#unsigned(2 ** (head - 0xc7)));
     if (head < 0xcc) return floatJson(Number(this.#decoded(2 ** (head % 4))));
     if (head < 0xd4) return this.#scalar(2 ** (head % 4));
@@ -87,7 +87,7 @@ class Unpacker {
       const time = timeText(BigInt(sec) * NANOS_PER_SECOND + BigInt(nsec), NANOSECONDS);
       if (time !== undefined) return `{"$timestamp":"${time.replace(/\.?(?:000)+Z$/, 'Z')}"}`;
     }
-    return `{"$extension":[${type},"${base64Of(data)}"]}`;
+    return `{"$extension":[${type},"${bytesToBase64(data)}"]}`;
   }
 
   #array(count: number, depth: number): string {
@@ -192,7 +192,7 @@ function pairOf(json: Json, expected: string, path: string): readonly [Json, Jso
 
 function binaryOf(json: Json, path: string): Uint8Array {
   try {
-    return bytesOf(textOf(json, path));
+    return base64ToBytes(textOf(json, path));
   } catch {
     throw mismatch(path, 'base64', json);
   }

@@ -1,5 +1,5 @@
 /** Shows a Protobuf message without its schema, by the numbers of its fields. The data tells only the wire type of a field. */
-import { base64Of } from '../../../basics/browser-base64.ts';
+import { bytesToBase64 } from '../../../basics/browser-base64.ts';
 import { getOrAdd } from '../../../basics/map-entries.ts';
 import { DecodeError } from '../../../wire/decode-error.ts';
 import { type ProtobufField, readProtobufFields, FIXED32, FIXED64, GROUP_START, VARINT } from '../../../wire/protobuf-fields.ts';
@@ -42,6 +42,6 @@ function fieldText(field: ProtobufField<Uint8Array>, depth: number): string {
     return messageText(content, depth + 1);
   } catch (error) {
     if (!(error instanceof DecodeError)) throw error;
-    return JSON.stringify(text ?? { base64: base64Of(content) });
+    return JSON.stringify(text ?? { base64: bytesToBase64(content) });
   }
 }

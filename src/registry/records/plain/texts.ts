@@ -1,5 +1,5 @@
 /** Converts the formats that are UTF-8: text, JSON, and the UUIDs of Kafka's serializer. */
-import { counted } from '../../../basics/plural.ts';
+import { formatCountWithNoun } from '../../../basics/plural.ts';
 import { parseJson } from '../../formats/json-text.ts';
 import type { RecordCodec } from '../codec.ts';
 import { mismatch, parseRecord, textOf } from '../mismatch.ts';
@@ -35,7 +35,9 @@ const JSON_TEXT: RecordCodec = {
 const UUID_TEXT: RecordCodec = {
   decode(data) {
     if (data.length !== UUID_BYTES)
-      throw new Error(`the data has ${counted(data.length, 'byte')}, but Kafka writes a UUID as ${UUID_BYTES} characters`);
+      throw new Error(
+        `the data has ${formatCountWithNoun(data.length, 'byte')}, but Kafka writes a UUID as ${UUID_BYTES} characters`,
+      );
     const text = exactText(data);
     if (!UUID.test(text)) throw mismatch('', 'a UUID', text);
     return `"${text.toLowerCase()}"`;

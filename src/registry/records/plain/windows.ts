@@ -1,6 +1,6 @@
 /** Converts the windowed keys of Kafka Streams: the bytes of the key, followed by the times of its window. */
-import { counted } from '../../../basics/plural.ts';
-import { messageOf } from '../../../basics/thrown.ts';
+import { formatCountWithNoun } from '../../../basics/plural.ts';
+import { getErrorMessage } from '../../../basics/thrown.ts';
 import { isObject, type Json, JsonNumber, printJson } from '../../formats/json-text.ts';
 import { timeOf, timeText } from '../avro-times.ts';
 import type { RecordCodec } from '../codec.ts';
@@ -46,7 +46,8 @@ export function windowCodec(name: keyof typeof LAYOUTS, inner: RecordCodec): Rec
   const names = ['key', ...members.map(([member]) => member)];
   return {
     decode(data, options) {
-      if (data.length < size) throw new Error(`the data has ${counted(data.length, 'byte')}, but the window alone has ${size}`);
+      if (data.length < size)
+        throw new Error(`the data has ${formatCountWithNoun(data.length, 'byte')}, but the window alone has ${size}`);
       const view = new DataView(data.buffer, data.byteOffset + data.length - size, size);
       const window: Window = {};
       const texts = members.map(([member, position]) => {
@@ -103,6 +104,6 @@ function inKey<T>(convert: () => T): T {
   try {
     return convert();
   } catch (error) {
-    throw wrongAt('key', messageOf(error));
+    throw wrongAt('key', getErrorMessage(error));
   }
 }

@@ -3,8 +3,8 @@
  * member does not exceed its share. Standby tasks stay with their members in the same way. The remaining tasks go to the
  * processes with the least load.
  */
-import { compareTexts } from '../../../../basics/compare-texts.ts';
-import { appendTo, getOrAdd } from '../../../../basics/map-entries.ts';
+import { compareStrings } from '../../../../basics/compare-texts.ts';
+import { appendToMultiMap, getOrAdd } from '../../../../basics/map-entries.ts';
 import { sortLikeJavaHashMap, javaStringHash } from '../../../../wire/java-hash.ts';
 import type { TaskSet, TasksByRole } from '../tasks.ts';
 import { Heap } from '../../../heap.ts';
@@ -111,7 +111,7 @@ function buildPreviousAssignment({ members }: AssignorStreamsGroup): PreviousAss
     processLoad.members.push(member);
     for (const [id, taskNumbers] of memberSpec.active)
       for (const taskNumber of taskNumbers) activeOwnerByTaskKey.set(buildTaskKey(id, taskNumber), member);
-    for (const [key, copy] of listStateCopies(memberSpec, member)) appendTo(stateCopiesByTaskKey, key, copy);
+    for (const [key, copy] of listStateCopies(memberSpec, member)) appendToMultiMap(stateCopiesByTaskKey, key, copy);
     return member;
   });
   return {
@@ -284,6 +284,6 @@ function findLeastLoadedMember(members: readonly MemberLoad[]): MemberLoad | und
 }
 
 const compareByTaskNumber = (a: StreamsTask, b: StreamsTask): number =>
-  a.taskNumber - b.taskNumber || compareTexts(a.subtopologyId, b.subtopologyId);
+  a.taskNumber - b.taskNumber || compareStrings(a.subtopologyId, b.subtopologyId);
 const compareBySubtopology = (a: StreamsTask, b: StreamsTask): number =>
-  compareTexts(a.subtopologyId, b.subtopologyId) || a.taskNumber - b.taskNumber;
+  compareStrings(a.subtopologyId, b.subtopologyId) || a.taskNumber - b.taskNumber;
