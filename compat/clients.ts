@@ -16,7 +16,7 @@ import { once } from 'node:events';
 import { existsSync, mkdirSync, readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { createInterface } from 'node:readline';
-import { worstCaseOption } from '../src/broker/laboratory/worst-case-option.ts';
+import { resolveWorstCaseOption } from '../src/broker/laboratory/worst-case-option.ts';
 import { removeFolder, temporaryFolder } from './temporary-folder.ts';
 import { startBlumfeld } from './brokers.ts';
 import { endsWithThis } from '../test/support/own-children.ts';
@@ -35,7 +35,7 @@ const LONGEST_SECONDS = 480;
 /** Without this setting, the broker looks for timed-out transactions only every ten seconds. */
 const OVERRIDES = ['transaction.abort.timed.out.transaction.cleanup.interval.ms=500'];
 
-const isWorstCase = worstCaseOption(undefined, process.env).worstCase !== undefined;
+const isWorstCase = resolveWorstCaseOption(undefined, process.env).worstCase !== undefined;
 /** A default Blumfeld has applied a change when it confirms it. With all other brokers, the programs wait for the change. */
 const appliesAtOnce = process.env['BOOTSTRAP'] === undefined && !isWorstCase;
 const scenarios = Object.keys(JSON.parse(readFileSync('compat/scenarios.json', 'utf8')) as Record<string, string>);

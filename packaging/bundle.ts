@@ -7,7 +7,7 @@ import { chmodSync, renameSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { type BuildOptions, buildSync, type Plugin } from 'esbuild';
-import { version } from '../src/broker/version.ts';
+import { readPackageVersion } from '../src/broker/version.ts';
 import { jsonSchemaText } from '../src/profile/format.ts';
 import { compileParts } from './compiled.ts';
 import { bundleConsole } from './console.ts';
@@ -54,7 +54,7 @@ const CODEC = /wire\/generated\/(?!server-apis)[a-z-]+\.js$/;
 
 rmSync(bin, { recursive: true, force: true });
 const source = join(here, '../src');
-const origin = originOf(join(here, '../..'), version());
+const origin = originOf(join(here, '../..'), readPackageVersion());
 const ofLibrary = await bundleLibrary(COMMON, bin);
 await bundleRunners(COMMON, bin);
 const entryPoints = {

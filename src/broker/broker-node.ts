@@ -17,108 +17,117 @@ import { pause } from '../world/pause.ts';
 import type { VirtualClock } from '../world/virtual-clock.ts';
 import type { Examiner } from '../world/vitals.ts';
 import type { World } from '../world/world.ts';
-import { compose, type RunningBroker } from './composition.ts';
-import { isVirtual } from './laboratory/clock-option.ts';
-import { actorsHere, circumstancesOf, openControl } from './laboratory/control.ts';
-import type { ControlConfig, OpenControl } from './laboratory/control-config.ts';
+import { composeBroker, type RunningBroker } from './composition.ts';
+import { isVirtualClockOption } from './laboratory/clock-option.ts';
+import { createInProcessActors, readControlAccessSettings, openControlServer } from './laboratory/control.ts';
+import type { ControlConfig, ControlServer } from './laboratory/control-config.ts';
 import type { ForkOptions } from './laboratory/fork.ts';
 import type { BrokerSources } from './options.ts';
 import { createTopics, withOneReplica } from './topics.ts';
-import { timeOf } from './laboratory/time.ts';
+import { createTestClock } from './laboratory/time.ts';
 import { Settings, type SettingsSource } from './settings/settings.ts';
-import { ephemeralPath, loggersOf, networkOf, overrides, securedBy, shownHost, worldOf } from './setup.ts';
+import {
+  createEphemeralPath,
+  createLoggers,
+  createNetwork,
+  buildOptionOverrides,
+  loadAutoSecurity,
+  formatConnectableHost,
+  createWorld,
+} from './setup.ts';
 import type { SchemaRegistry } from '../registry/client/schema-registry.ts';
-import { openOwnRegistry, type OwnRegistry } from './registry/own-registry.ts';
+import { openEmbeddedRegistry, type EmbeddedRegistry } from './registry/own-registry.ts';
 import { SettingsError } from '../config/settings-error.ts';
 import type { ReportOptions } from '../lab/report.ts';
-import { type OwnTarget, type Target, warn } from './test-kafka.ts';
+import { type InProcessTarget, type TestTarget, emitBlumfeldWarning } from './test-kafka.ts';
 
-const examinerOfProcess = async (): Promise<Examiner> => new (await import('../world/node-vitals.ts')).NodeExaminer();
+const loadProcessExaminer = async (): Promise<Examiner> => new (await import('../world/node-vitals.ts')).NodeExaminer();
 
 /** Suffix of the snapshot folder, which is next to the data directory. */
-const SNAPSHOTS = '.snapshots';
+const SNAPSHOTS_SUFFIX = '.snapshots';
 
 export interface RestartOptions {
   /** How long the broker stays stopped, in real time. Default: 0. */
   readonly pauseMs?: number | undefined;
 }
 
-/** Starts the parts of the broker. `more` overrides settings. */
-type Assemble = (more?: readonly SettingsSource[]) => Promise<RunningBroker>;
+/** Starts the parts of the broker. `extraSources` overrides settings. */
+type AssembleBroker = (extraSources?: readonly SettingsSource[]) => Promise<RunningBroker>;
 
 /** The HTTP servers beside the broker's listeners. */
-interface Servers {
-  readonly control?: OpenControl | undefined;
-  readonly registry?: OwnRegistry | undefined;
+interface HttpServers {
+  readonly control?: ControlServer | undefined;
+  readonly registry?: EmbeddedRegistry | undefined;
 }
 
-async function closeAll({ control, registry }: Servers): Promise<void> {
+async function closeHttpServers({ control, registry }: HttpServers): Promise<void> {
   await control?.close();
   await registry?.close();
 }
 
 /** The topics that exist after a reset. */
-function topicsOf({ topics, topicsOfCluster = [], imitation }: BrokerSources): BrokerSources['topics'] {
-  const given = [...withOneReplica(topics), ...topicsOfCluster];
-  return imitation?.topicsWith(given) ?? given;
+function listInitialTopics({ topics, topicsOfCluster = [], imitation }: BrokerSources): BrokerSources['topics'] {
+  const configuredTopics = [...withOneReplica(topics), ...topicsOfCluster];
+  return imitation?.mergeTopics(configuredTopics) ?? configuredTopics;
 }
 
 /** How clients reach a broker. `Broker` describes the members. */
-type Addresses = { readonly bootstrapServers: string } & {
+type BrokerAddresses = { readonly bootstrapServers: string } & {
   readonly [Name in 'ca' | 'caFile' | 'controlUrl' | 'controlToken' | 'schemaRegistryUrl']: string | undefined;
 };
 
 /** A node, or the stand-in for another Kafka. */
-export interface BrokerTarget extends Target, Pick<BrokerNode, 'addresses' | 'ids' | 'isRunning'> {
-  own(what: string, need?: string): BrokerNode;
+export interface BrokerTarget extends TestTarget, Pick<BrokerNode, 'addresses' | 'ids' | 'isRunning'> {
+  requireInProcess(feature: string, requiredCapability?: string): BrokerNode;
 }
 
-export class BrokerNode implements BrokerTarget, OwnTarget {
-  readonly addresses: Addresses;
+export class BrokerNode implements BrokerTarget, InProcessTarget {
+  readonly addresses: BrokerAddresses;
   readonly dataDirs: readonly string[];
   readonly settings: Settings;
   /** Replaced by each restart. */
-  running: RunningBroker;
-  readonly #assemble: Assemble;
-  readonly #machine: Pick<World, 'clock' | 'files'>;
+  runningBroker: RunningBroker;
+  readonly #assembleBroker: AssembleBroker;
+  readonly #world: Pick<World, 'clock' | 'files'>;
   readonly #options: BrokerSources;
   /** The metadata when the broker became ready, to which `reset` returns. */
-  readonly #administered: readonly MetadataRecordDraft[];
-  readonly #administeredOffset: number;
+  readonly #initialAdminRecords: readonly MetadataRecordDraft[];
+  readonly #initialMetadataOffset: number;
   readonly #removeData: () => Promise<void>;
-  readonly #servers: Servers;
-  #stopped: Promise<void> | undefined;
+  readonly #servers: HttpServers;
+  #stopPromise: Promise<void> | undefined;
   #laboratory: Promise<Laboratory> | undefined;
   #faults: Faults | undefined;
   /** Removes the faults from the running broker. */
-  readonly #held = new Map<Faults, () => void>();
+  readonly #detachByFaults = new Map<Faults, () => void>();
   #time: VirtualClock | undefined;
   #isDown = false;
-  #restarting: Promise<void> | undefined;
+  #restartPromise: Promise<void> | undefined;
   #endPause: () => void = () => undefined;
 
   private constructor(
-    running: RunningBroker,
-    assemble: Assemble,
+    runningBroker: RunningBroker,
+    assembleBroker: AssembleBroker,
     settings: Settings,
-    machine: Pick<World, 'clock' | 'files'>,
+    world: Pick<World, 'clock' | 'files'>,
     options: BrokerSources,
     removeData: () => Promise<void>,
     certificates: StoredCertificates | undefined,
-    servers: Servers,
+    servers: HttpServers,
   ) {
     this.#servers = servers;
-    this.running = running;
-    this.#assemble = assemble;
+    this.runningBroker = runningBroker;
+    this.#assembleBroker = assembleBroker;
     this.settings = settings;
-    this.#machine = machine;
+    this.#world = world;
     this.#options = options;
-    this.#administered = running.profileState?.administered ?? collectConfigAndAccessRecords(running.services.image);
-    this.#administeredOffset = running.services.controller.appliedOffset;
+    this.#initialAdminRecords =
+      runningBroker.profileState?.initialAdminRecords ?? collectConfigAndAccessRecords(runningBroker.services.image);
+    this.#initialMetadataOffset = runningBroker.services.controller.appliedOffset;
     this.#removeData = removeData;
-    this.dataDirs = running.services.logDirectories.map(({ path }) => path);
+    this.dataDirs = runningBroker.services.logDirectories.map(({ path }) => path);
     this.addresses = {
-      bootstrapServers: running.listeners.map(({ host, port }) => `${shownHost(host)}:${port}`).join(','),
+      bootstrapServers: runningBroker.listeners.map(({ host, port }) => `${formatConnectableHost(host)}:${port}`).join(','),
       ca: certificates?.ca,
       caFile: certificates?.caFile,
       controlUrl: servers.control?.url,
@@ -129,16 +138,16 @@ export class BrokerNode implements BrokerTarget, OwnTarget {
 
   static async start(options: BrokerSources): Promise<BrokerNode> {
     const { imitation, brokersOfCluster } = options;
-    const machine = worldOf(options);
-    const loggers = loggersOf(options, machine.clock);
-    const ephemeral = ephemeralPath(options, machine);
+    const world = createWorld(options);
+    const loggers = createLoggers(options, world.clock);
+    const ephemeralDir = createEphemeralPath(options, world);
     const removeData = async (): Promise<void> => {
-      if (ephemeral === undefined) return;
-      for (const path of [ephemeral, `${ephemeral}${SNAPSHOTS}`]) await removeTemporary(machine.files, path);
+      if (ephemeralDir === undefined) return;
+      for (const path of [ephemeralDir, `${ephemeralDir}${SNAPSHOTS_SUFFIX}`]) await removeTemporary(world.files, path);
     };
-    const servers: { -readonly [K in keyof Servers]: Servers[K] } = {};
+    const servers: { -readonly [K in keyof HttpServers]: HttpServers[K] } = {};
     let broker: BrokerNode | undefined;
-    let waitsFor: string | undefined;
+    let waitReason: string | undefined;
     let onFailure: (error: unknown) => void = () => undefined;
     try {
       const olderRelease =
@@ -147,85 +156,96 @@ export class BrokerNode implements BrokerTarget, OwnTarget {
           : (imitation?.release ?? (await import('../api/older/release.ts')).parseOlderRelease(options.like));
       const defaults = olderRelease && { origin: olderRelease.name, values: olderRelease.defaults, isImplied: true };
       const worstCase = options.worstCase
-        ? (await import('./laboratory/worst-case.ts')).worstCaseOf(options, machine.clock, olderRelease)
+        ? (await import('./laboratory/worst-case.ts')).createWorstCaseSetup(options, world.clock, olderRelease)
         : undefined;
-      const implied = [defaults, imitation?.settingsBeside(options.sources), worstCase?.defaults].filter(
+      const impliedSources = [defaults, imitation?.getSettingsNotOverridden(options.sources), worstCase?.defaults].filter(
         (source) => source !== undefined,
       );
-      const sources = [...implied, ...options.sources, overrides(options, ephemeral, machine.files)];
-      const secured = await securedBy(options, sources, machine.files);
-      const settingsWith = (more: readonly SettingsSource[]): Settings =>
+      const sources = [...impliedSources, ...options.sources, buildOptionOverrides(options, ephemeralDir, world.files)];
+      const autoSecurity = await loadAutoSecurity(options, sources, world.files);
+      const buildSettings = (extraSources: readonly SettingsSource[]): Settings =>
         Object.assign(
-          new Settings([...sources, ...(secured === undefined ? [] : [secured.source]), ...more], {
+          new Settings([...sources, ...(autoSecurity === undefined ? [] : [autoSecurity.source]), ...extraSources], {
             likeProduction: options.likeProduction === true,
             like: options.like,
           }),
           { imitatedBrokers: imitation?.brokers },
         );
-      const settings = settingsWith([]);
+      const settings = buildSettings([]);
       const log = loggers.getLogger('kafka.server.BrokerServer');
       for (const warning of settings.warnings) log.warn(warning);
       if (settings.whyAlone !== undefined)
-        log.warn(`${settings.whyAlone}. ${(await import('./settings/joining-advice.ts')).joiningAdvice(settings, sources)}`);
-      const formatting = await options.formatting?.(settings, (sentence) => log.warn(sentence), olderRelease?.initialFeatures);
-      let onRunning: (running: RunningBroker) => void = () => undefined;
-      const starting = new Promise<RunningBroker>((resolve, reject) => {
+        log.warn(
+          `${settings.whyAlone}. ${(await import('./settings/joining-advice.ts')).formatClusterSetupAdvice(settings, sources)}`,
+        );
+      const formatOptions = await options.formatting?.(settings, (message) => log.warn(message), olderRelease?.initialFeatures);
+      let onRunning: (runningBroker: RunningBroker) => void = () => undefined;
+      const startPromise = new Promise<RunningBroker>((resolve, reject) => {
         onRunning = resolve;
         onFailure = reject;
       });
-      starting.catch(() => undefined);
+      startPromise.catch(() => undefined);
       if (options.schemaRegistry !== undefined)
-        servers.registry = await openOwnRegistry(options.schemaRegistry, {
+        servers.registry = await openEmbeddedRegistry(options.schemaRegistry, {
           settings,
-          running: starting.then((running) => () => broker?.running ?? running),
-          threads: machine.threads,
+          hostReady: startPromise.then((runningBroker) => () => broker?.runningBroker ?? runningBroker),
+          threads: world.threads,
           log,
         });
       if (options.control !== undefined)
-        servers.control = await openControl(options.control, {
+        servers.control = await openControlServer(options.control, {
           log,
-          random: machine.random,
+          random: world.random,
           isCluster: false,
-          ownRegistry: async () => servers.registry?.client(),
-          actors: () =>
-            actorsHere(
+          getEmbeddedRegistryClient: async () => servers.registry?.createClient(),
+          getActors: () =>
+            createInProcessActors(
               new Map([[settings.int('node.id'), () => (broker?.isRunning ? broker.laboratory : undefined)]]),
-              () => waitsFor,
+              () => waitReason,
             ),
-          circumstances: () => circumstancesOf(settings),
+          getAccessSettings: () => readControlAccessSettings(settings),
         });
       // The log has the reason, and the program gets a failure of the shutdown from its own call of `stop`.
-      const stopAfter = (reason: Error): void => {
+      const stopOnFatalError = (reason: Error): void => {
         if (!(reason instanceof StorageFailure)) broker?.stop().catch(() => undefined);
       };
-      const turnMeter = options.ownsProcess === true ? nodeTurnMeter() : undefined;
-      const assemble: Assemble = (more = []) =>
-        compose({
-          world: { ...machine, network: networkOf(settings, options) },
-          settings: more.length === 0 ? settings : settingsWith(more),
+      const eventLoopMeter = options.ownsProcess === true ? nodeTurnMeter() : undefined;
+      const assembleBroker: AssembleBroker = (extraSources = []) =>
+        composeBroker({
+          world: { ...world, network: createNetwork(settings, options) },
+          settings: extraSources.length === 0 ? settings : buildSettings(extraSources),
           loggers,
-          graceClock: isVirtual(options.clock) ? new NodeClock() : undefined,
+          graceClock: isVirtualClockOption(options.clock) ? new NodeClock() : undefined,
           topics: imitation === undefined ? options.topics : [],
           profile: imitation && {
-            imitation,
-            topics: topicsOf(options),
-            brokersOfCluster,
-            isRestart: more.length > 0 || brokersOfCluster === 0,
+            loadedProfile: imitation,
+            topics: listInitialTopics(options),
+            clusterBrokerCount: brokersOfCluster,
+            isRestart: extraSources.length > 0 || brokersOfCluster === 0,
           },
           olderRelease,
           worstCase: worstCase?.create(),
           clusterId: options.clusterId,
-          formatting,
-          onFatal: options.onFatal ?? stopAfter,
-          onWaiting: (reason) => void (waitsFor = reason),
+          formatOptions,
+          onFatal: options.onFatal ?? stopOnFatalError,
+          onWaiting: (reason) => void (waitReason = reason),
           onTransactionStep: options.onTransactionStep,
-          turnMeter,
+          eventLoopMeter,
           ownsProcess: options.ownsProcess,
         });
-      const running = await assemble();
-      onRunning(running);
-      broker = new BrokerNode(running, assemble, settings, machine, options, removeData, secured?.certificates, servers);
-      if (options.faults !== undefined) broker.hold((broker.#faults = options.faults));
+      const runningBroker = await assembleBroker();
+      onRunning(runningBroker);
+      broker = new BrokerNode(
+        runningBroker,
+        assembleBroker,
+        settings,
+        world,
+        options,
+        removeData,
+        autoSecurity?.certificates,
+        servers,
+      );
+      if (options.faults !== undefined) broker.attachFaults((broker.#faults = options.faults));
       if (options.requests === true) await (await broker.laboratory).requests();
       await servers.registry?.registerSchemas();
       return broker;
@@ -233,14 +253,14 @@ export class BrokerNode implements BrokerTarget, OwnTarget {
       // Clients of the registry may be waiting for the broker.
       onFailure(error);
       await broker?.stop();
-      await closeAll(servers);
+      await closeHttpServers(servers);
       await removeData();
       throw error;
     }
   }
 
   get ids(): Pick<BrokerServices, 'nodeId' | 'clusterId'> {
-    return this.running.services;
+    return this.runningBroker.services;
   }
 
   /** The first call loads its code. */
@@ -251,29 +271,29 @@ export class BrokerNode implements BrokerTarget, OwnTarget {
 
   /** The laboratory, once the broker shows all that its clients have been told is done. */
   async settle(topic?: string): Promise<Laboratory> {
-    if (this.#stopped !== undefined) throw new Error('the broker has been stopped; start another one');
+    if (this.#stopPromise !== undefined) throw new Error('the broker has been stopped; start another one');
     const laboratory = await this.laboratory;
-    warn(await laboratory.settle(topic));
+    emitBlumfeldWarning(await laboratory.settle(topic));
     return laboratory;
   }
 
-  own(): this {
+  requireInProcess(): this {
     return this;
   }
 
-  brokers() {
-    return [this.running];
+  listRunningBrokers() {
+    return [this.runningBroker];
   }
 
-  async source() {
+  async getDataSource() {
     return (await this.laboratory).inspectionSource;
   }
 
-  coordinatorOf(): Promise<Laboratory> {
+  findCoordinator(): Promise<Laboratory> {
     return this.laboratory;
   }
 
-  async snapshotStore() {
+  async getSnapshotStore() {
     return (await this.laboratory).snapshotStore;
   }
 
@@ -303,42 +323,44 @@ export class BrokerNode implements BrokerTarget, OwnTarget {
   }
 
   get faults(): Faults {
-    if (this.#faults === undefined) this.hold((this.#faults = new Faults()));
+    if (this.#faults === undefined) this.attachFaults((this.#faults = new Faults()));
     return this.#faults;
   }
 
-  hold(faults: Faults): () => void {
-    this.#held.set(faults, faults.holdIn(this.running));
+  attachFaults(faults: Faults): () => void {
+    this.#detachByFaults.set(faults, faults.holdIn(this.runningBroker));
     return () => {
-      this.#held.get(faults)?.();
-      this.#held.delete(faults);
+      this.#detachByFaults.get(faults)?.();
+      this.#detachByFaults.delete(faults);
     };
   }
 
   async #openLaboratory(): Promise<Laboratory> {
-    const { Laboratory: Loaded } = await import('../lab/laboratory.ts');
+    const { Laboratory: LaboratoryClass } = await import('../lab/laboratory.ts');
     // Snapshots are deleted with the data, even if the process exits without stopping the broker.
-    for (const path of this.dataDirs) if (isTemporary(path)) temporaryPath(`${basename(path)}${SNAPSHOTS}`);
+    for (const path of this.dataDirs) if (isTemporary(path)) temporaryPath(`${basename(path)}${SNAPSHOTS_SUFFIX}`);
     let examiner: Promise<Examiner> | undefined;
-    const laboratory = new Loaded({
-      getRunningBroker: () => this.running,
-      ...this.#machine,
+    const laboratory = new LaboratoryClass({
+      getRunningBroker: () => this.runningBroker,
+      ...this.#world,
       faults: this.faults,
       getVirtualClock: () => this.time,
-      vitals: async () => (await (examiner ??= examinerOfProcess())).vitals(),
+      vitals: async () => (await (examiner ??= loadProcessExaminer())).vitals(),
       bootstrapServers: this.addresses.bootstrapServers,
-      version: async () => (await import('./version.ts')).version(),
+      version: async () => (await import('./version.ts')).readPackageVersion(),
       machineClock: new NodeClock(),
-      startupAdminRecords: this.#administered,
-      startupMetadataOffset: this.#administeredOffset,
+      startupAdminRecords: this.#initialAdminRecords,
+      startupMetadataOffset: this.#initialMetadataOffset,
       fork: async () => {
         const fork = await this.fork({}, { ...this.#options.control, port: 0, token: this.addresses.controlToken });
         return { ...fork.addresses, stop: () => fork.stop() };
       },
       restart: (options) => this.restart(options),
-      listUnchangedTopics: this.running.profileState && (() => this.running.profileState?.unchangedTopics() ?? []),
+      listUnchangedTopics:
+        this.runningBroker.profileState && (() => this.runningBroker.profileState?.listUnchangedTopics() ?? []),
       writeSchemas: this.#options.imitation?.schemas?.write,
-      createTopics: (others) => createTopics(this.running.services.controller, [...topicsOf(this.#options), ...others]),
+      createTopics: (extraTopics) =>
+        createTopics(this.runningBroker.services.controller, [...listInitialTopics(this.#options), ...extraTopics]),
     });
     laboratory.onReset(() => this.#time?.reset());
     laboratory.onReset(() => this.#servers.registry?.registerSchemas());
@@ -347,55 +369,55 @@ export class BrokerNode implements BrokerTarget, OwnTarget {
   }
 
   async fork(options: ForkOptions, control?: ControlConfig): Promise<BrokerNode> {
-    if (this.running.services.controller.forward !== undefined)
+    if (this.runningBroker.services.controller.forward !== undefined)
       throw new SettingsError(
         'a single broker of a cluster cannot be forked, since its fork would be the same node; fork the whole cluster',
       );
-    const { forkedSources } = await import('./laboratory/fork.ts');
-    const sources = forkedSources(this.#options, this.#machine.clock, options);
-    const other = await BrokerNode.start(control === undefined ? sources : { ...sources, control });
+    const { buildForkSources } = await import('./laboratory/fork.ts');
+    const sources = buildForkSources(this.#options, this.#world.clock, options);
+    const forkedNode = await BrokerNode.start(control === undefined ? sources : { ...sources, control });
     try {
-      await (await (await this.settle()).snapshotStore).fork(await (await other.laboratory).snapshotStore);
-      return other;
+      await (await (await this.settle()).snapshotStore).fork(await (await forkedNode.laboratory).snapshotStore);
+      return forkedNode;
     } catch (error) {
-      await other.stop();
+      await forkedNode.stop();
       throw error;
     }
   }
 
   get time(): VirtualClock {
-    this.#time ??= this.#options.time ?? timeOf(this.#machine.clock, () => [this.running]);
+    this.#time ??= this.#options.time ?? createTestClock(this.#world.clock, () => [this.runningBroker]);
     return this.#time;
   }
 
-  async ownRegistry(): Promise<SchemaRegistry | undefined> {
-    return this.#servers.registry?.client();
+  async getEmbeddedRegistryClient(): Promise<SchemaRegistry | undefined> {
+    return this.#servers.registry?.createClient();
   }
 
   get isRunning(): boolean {
-    return !this.#isDown && this.#restarting === undefined && this.#stopped === undefined;
+    return !this.#isDown && this.#restartPromise === undefined && this.#stopPromise === undefined;
   }
 
   restart(options: RestartOptions = {}): Promise<void> {
-    if (this.#stopped !== undefined) return Promise.reject(new Error('the broker has been stopped; start another one'));
-    this.#restarting ??= this.#startAgain(options).finally(() => (this.#restarting = undefined));
-    return this.#restarting;
+    if (this.#stopPromise !== undefined) return Promise.reject(new Error('the broker has been stopped; start another one'));
+    this.#restartPromise ??= this.#stopAndStart(options).finally(() => (this.#restartPromise = undefined));
+    return this.#restartPromise;
   }
 
-  async #startAgain({ pauseMs = 0 }: RestartOptions): Promise<void> {
-    const [laboratory, { samePorts }] = await Promise.all([this.laboratory, import('./laboratory/same-ports.ts')]);
-    const before = this.running;
+  async #stopAndStart({ pauseMs = 0 }: RestartOptions): Promise<void> {
+    const [laboratory, { pinListenerPorts }] = await Promise.all([this.laboratory, import('./laboratory/same-ports.ts')]);
+    const previousBroker = this.runningBroker;
     if (!this.#isDown) await this.#stopRunning();
-    if (this.#stopped !== undefined) return;
+    if (this.#stopPromise !== undefined) return;
     // A call of `stop` ends the pause.
-    const pausing = pause(new NodeClock(), pauseMs);
-    this.#endPause = pausing.end;
-    await pausing.over;
-    if (this.#stopped !== undefined) return;
-    this.running = await this.#assemble([samePorts(this.settings, before.listeners)]);
-    for (const [faults, release] of this.#held) {
-      release();
-      this.#held.set(faults, faults.holdIn(this.running));
+    const restartPause = pause(new NodeClock(), pauseMs);
+    this.#endPause = restartPause.end;
+    await restartPause.over;
+    if (this.#stopPromise !== undefined) return;
+    this.runningBroker = await this.#assembleBroker([pinListenerPorts(this.settings, previousBroker.listeners)]);
+    for (const [faults, detachFaults] of this.#detachByFaults) {
+      detachFaults();
+      this.#detachByFaults.set(faults, faults.holdIn(this.runningBroker));
     }
     await laboratory.restarted();
     this.#isDown = false;
@@ -403,19 +425,19 @@ export class BrokerNode implements BrokerTarget, OwnTarget {
 
   #stopRunning(): Promise<void> {
     this.#isDown = true;
-    return this.running.stop();
+    return this.runningBroker.stop();
   }
 
   stop(): Promise<void> {
-    this.#stopped ??= this.#end();
-    return this.#stopped;
+    this.#stopPromise ??= this.#shutDown();
+    return this.#stopPromise;
   }
 
-  async #end(): Promise<void> {
+  async #shutDown(): Promise<void> {
     this.#endPause();
-    await this.#restarting?.catch(() => undefined);
+    await this.#restartPromise?.catch(() => undefined);
     try {
-      await closeAll(this.#servers);
+      await closeHttpServers(this.#servers);
       await (await this.#laboratory)?.close();
       if (!this.#isDown) await this.#stopRunning();
     } finally {

@@ -16,7 +16,7 @@ import type { RunningBroker } from './composition.ts';
 import type { ForkOptions } from './laboratory/fork.ts';
 import type { BrokerOptions, BrokerSources } from './options.ts';
 import type { RegistryHost } from './registry/registry-access.ts';
-import { withProvidedValues } from './settings/config-providers.ts';
+import { resolveConfigProviders } from './settings/config-providers.ts';
 import type { Settings } from './settings/settings.ts';
 import { TestKafka } from './test-kafka.ts';
 import { withProfile } from './like/like-option.ts';
@@ -51,14 +51,15 @@ export class Broker extends TestKafka {
    * variable BLUMFELD_KAFKA names a running Kafka for tests, the result uses that one instead.
    */
   static async start(options: BrokerOptions = {}): Promise<Broker> {
-    const otherKafka = process.env['BLUMFELD_KAFKA']?.trim() ?? '';
-    const { sourcesOf } = await import('./options.ts');
-    const given = sourcesOf(options);
-    const sources = withProvidedValues(given.sources, process.env, given.world?.files ?? new NodeFiles());
-    const registry = options.schemaRegistry === false ? undefined : { port: 0 };
-    if (otherKafka === '') return Broker.startFrom(await withProfile({ ...given, sources }, registry));
-    const { standInFor } = await import('./other-kafka/stand-in.ts');
-    return new Broker(await standInFor(otherKafka, { ...given, sources }));
+    const externalKafkaAddress = process.env['BLUMFELD_KAFKA']?.trim() ?? '';
+    const { parseBrokerOptions } = await import('./options.ts');
+    const parsedOptions = parseBrokerOptions(options);
+    const sources = resolveConfigProviders(parsedOptions.sources, process.env, parsedOptions.world?.files ?? new NodeFiles());
+    const defaultRegistryConfig = options.schemaRegistry === false ? undefined : { port: 0 };
+    if (externalKafkaAddress === '')
+      return Broker.startFrom(await withProfile({ ...parsedOptions, sources }, defaultRegistryConfig));
+    const { createExternalKafkaTarget } = await import('./other-kafka/stand-in.ts');
+    return new Broker(await createExternalKafkaTarget(externalKafkaAddress, { ...parsedOptions, sources }));
   }
 
   static async startFrom(options: BrokerSources): Promise<Broker> {
@@ -74,11 +75,11 @@ export class Broker extends TestKafka {
   }
 
   get dataDirs(): readonly string[] {
-    return this.#target.own('dataDirs').dataDirs;
+    return this.#target.requireInProcess('dataDirs').dataDirs;
   }
 
   get settings(): Settings {
-    return this.#target.own('settings').settings;
+    return this.#target.requireInProcess('settings').settings;
   }
 
   /** False during a restart, and after `stop`. */
@@ -88,17 +89,17 @@ export class Broker extends TestKafka {
 
   /** Yields each client request when it is answered. Ends when the broker stops. */
   followRequests(filter?: RequestFilter): AsyncGenerator<RecordedRequest> {
-    return this.#target.own('followRequests()', 'recorded requests').followRequests(filter);
+    return this.#target.requireInProcess('followRequests()', 'recorded requests').followRequests(filter);
   }
 
   /** Applies faults that several brokers share to this broker as well, until the returned function is called. */
   hold(faults: Faults): () => void {
-    return this.#target.own('a fault', 'faults').hold(faults);
+    return this.#target.requireInProcess('a fault', 'faults').attachFaults(faults);
   }
 
   /** Starts another broker with a copy of this broker's data, on another port and in another directory. */
   async fork(options: ForkOptions = {}): Promise<Broker> {
-    return new Broker(await this.#target.own('fork()').fork(options));
+    return new Broker(await this.#target.requireInProcess('fork()').fork(options));
   }
 
   /**
@@ -106,22 +107,22 @@ export class Broker extends TestKafka {
    * least for `pauseMs`. Faults and recorded requests remain.
    */
   async restart(options?: RestartOptions): Promise<void> {
-    await this.#target.own('restart()').restart(options);
+    await this.#target.requireInProcess('restart()').restart(options);
   }
 
   /** @internal */
   get services(): BrokerServices {
-    return this.#target.own('services').running.services;
+    return this.#target.requireInProcess('services').runningBroker.services;
   }
 
   /** @internal The broker's laboratory: faults, snapshots, recorded requests and explanations. */
   get laboratory(): Promise<Laboratory> {
-    return this.#target.own('laboratory').laboratory;
+    return this.#target.requireInProcess('laboratory').laboratory;
   }
 
   /** @internal The parts of this broker, for the clock and the test functions of its cluster. */
   get timed(): RunningBroker {
-    return this.#target.own('timed').running;
+    return this.#target.requireInProcess('timed').runningBroker;
   }
 
   /** @internal What the schema registry of a cluster needs to know about this broker. */
@@ -131,6 +132,6 @@ export class Broker extends TestKafka {
 
   /** @internal A client for the broker's own schema registry, which needs neither a password nor a certificate. */
   ownRegistry(): Promise<SchemaRegistry | undefined> {
-    return this.#target.own('ownRegistry()').ownRegistry();
+    return this.#target.requireInProcess('ownRegistry()').getEmbeddedRegistryClient();
   }
 }

@@ -34,14 +34,14 @@ export class Cluster extends TestKafka {
   readonly controllers: readonly ClusterBroker[];
   /** The first of `controllers`, whether it is the active one or not. */
   readonly controller: ClusterBroker;
-  readonly #running: RunningCluster;
+  readonly #runningCluster: RunningCluster;
 
-  private constructor(running: RunningCluster) {
-    super(running.target);
-    this.#running = running;
-    this.brokers = running.parts.brokers;
-    this.controllers = running.parts.controllers;
-    this.controller = running.parts.controllers[0] as ClusterBroker;
+  private constructor(runningCluster: RunningCluster) {
+    super(runningCluster.target);
+    this.#runningCluster = runningCluster;
+    this.brokers = runningCluster.components.brokers;
+    this.controllers = runningCluster.components.controllers;
+    this.controller = runningCluster.components.controllers[0] as ClusterBroker;
   }
 
   /** Resolves when the cluster serves requests. Rejects with SettingsError, or with the error of the disk or the network. */
@@ -59,67 +59,67 @@ export class Cluster extends TestKafka {
   }
 
   get clusterId(): string {
-    return this.#running.services.clusterId;
+    return this.#runningCluster.services.clusterId;
   }
 
   /** With `tls: 'auto'`: the certificate that clients have to trust, as PEM text. All brokers share it. */
   get ca(): string | undefined {
-    return this.#running.parts.certificates?.ca;
+    return this.#runningCluster.components.certificates?.ca;
   }
 
   /** Path of the file that contains `ca`. */
   get caFile(): string | undefined {
-    return this.#running.parts.certificates?.caFile;
+    return this.#runningCluster.components.certificates?.caFile;
   }
 
   /** URL of the control interface of all brokers, such as `http://localhost:9080`; undefined if the interface is disabled. */
   get controlUrl(): string | undefined {
-    return this.#running.control?.url;
+    return this.#runningCluster.control?.url;
   }
 
   /** Bearer token that the control interface requires for changes. */
   get controlToken(): string | undefined {
-    return this.#running.control?.token;
+    return this.#runningCluster.control?.token;
   }
 
   /** URL of the cluster's own schema registry; undefined if there is none. */
   get schemaRegistryUrl(): string | undefined {
-    return this.#running.registry?.url;
+    return this.#runningCluster.registry?.url;
   }
 
   /** Leader, replicas and in-sync replicas of the partition. */
   partition(topic: string, partition: number): PartitionState {
     checkArguments('partition', topic, partition);
-    const found = this.#running.services.image.partition(topic, partition);
-    if (found === undefined) throw new Error(`there is no partition ${formatPartitionName(topic, partition)}`);
-    const { leader, replicas, isr } = found;
+    const partitionImage = this.#runningCluster.services.image.partition(topic, partition);
+    if (partitionImage === undefined) throw new Error(`there is no partition ${formatPartitionName(topic, partition)}`);
+    const { leader, replicas, isr } = partitionImage;
     return { leader: leader === NO_LEADER ? undefined : leader, replicas: [...replicas], isr: [...isr] };
   }
 
   /** The leader of the controllers. Waits for an election that is in progress. Rejects if no majority of them runs. */
   async activeController(): Promise<ClusterBroker> {
-    return this.#running.nodeWith((await this.#running.activeController()).nodeId);
+    return this.#runningCluster.getNode((await this.#runningCluster.activeController()).nodeId);
   }
 
   /** Puts the replica first in the assignment and elects it. Resolves when the metadata of all running brokers has the change. */
   async moveLeader(topic: string, partition: number, brokerId: number): Promise<void> {
     checkArguments('moveLeader', topic, partition, brokerId);
-    await this.#running.target.settle(topic);
-    return this.#running.moveLeader(topic, partition, brokerId);
+    await this.#runningCluster.target.settle(topic);
+    return this.#runningCluster.moveLeader(topic, partition, brokerId);
   }
 
   /**
    * Makes the broker the coordinator of a group or a transactional id: `{ group: 'billing' }` or `{ transactionalId: 'payments'
    * }`. Resolves like `moveLeader`.
    */
-  async moveCoordinator(of: Coordinated, brokerId: number): Promise<void> {
-    checkArguments('moveCoordinator', of, brokerId);
-    return this.#running.moveCoordinator(of, brokerId);
+  async moveCoordinator(coordinatorKey: Coordinated, brokerId: number): Promise<void> {
+    checkArguments('moveCoordinator', coordinatorKey, brokerId);
+    return this.#runningCluster.moveCoordinator(coordinatorKey, brokerId);
   }
 
   /** Starts another cluster with a copy of this cluster's data, on other ports and in another directory. */
   async fork(options: ClusterForkOptions = {}): Promise<Cluster> {
-    await this.#running.target.settle();
-    return new Cluster(await this.#running.fork(options));
+    await this.#runningCluster.target.settle();
+    return new Cluster(await this.#runningCluster.fork(options));
   }
 }

@@ -22,7 +22,7 @@ import { WorkThread } from '../world/work-thread.ts';
 import { SecurityProtocol } from '../wire/security-protocol.ts';
 import { ERROR_NAMES, ErrorCode } from '../wire/generated/errors.ts';
 import { ClientTelemetry } from './laboratory/client-telemetry.ts';
-import { checkCompaction, startCompaction } from './storage/compaction.ts';
+import { checkCompactionSettings, startCompaction } from './storage/compaction.ts';
 import { isConnectionLimitConfig } from '../server/connection-limits.ts';
 import { checkCordons } from './storage/cordons.ts';
 import { createEndpointLookup } from '../server/endpoints.ts';
@@ -30,31 +30,31 @@ import type { TopicToCreate } from './settings/environment.ts';
 import type { ControllerListener } from './clusters/controller-listener.ts';
 import { type Listener, type ListenerAddress, type ListenerConfigs, parseListenerConfigs } from '../server/listener-config.ts';
 import { Listeners, type ListenersOptions } from '../server/listeners.ts';
-import { nodeServices } from './node-services.ts';
-import { producerIdsFrom } from './producer-ids.ts';
+import { createNodeServices } from './node-services.ts';
+import { createProducerIdAllocator } from './producer-ids.ts';
 import { createBrokerMutationQuota } from '../server/quotas.ts';
 import { checkRequirements } from './settings/requirements.ts';
-import { checkRoles, foreignListeners, isBroker, isMember, namesSeveralControllers } from './roles.ts';
+import { checkRoles, findUnusedListenerWarnings, isBroker, isBrokerOnly, hasMultipleControllers } from './roles.ts';
 import type { ListenerSecurity } from '../server/connection.ts';
-import { refusedProtocols } from './refused-protocols.ts';
-import { layeredDispatches } from './request-layers.ts';
-import { ShareParts } from './share-groups.ts';
-import { followSchemaValidation } from './registry/schema-validation.ts';
+import { createRefusedProtocolLogger } from './refused-protocols.ts';
+import { createLayeredDispatches } from './request-layers.ts';
+import { LazyShareServices } from './share-groups.ts';
+import { watchSchemaValidationConfigs } from './registry/schema-validation.ts';
 import type { Settings } from './settings/settings.ts';
 import type { StorageOptions } from './clusters/cluster-node.ts';
-import type { Listening } from './clusters/listening.ts';
+import type { NodeListeners } from './clusters/listening.ts';
 import { openStorage, type Storage } from './storage/storage.ts';
-import { createTopics, internalTopics, topicsOfOneBroker } from './topics.ts';
-import { SlowStop } from './slow-stop.ts';
-import { undoAll, type Undo } from './undo.ts';
+import { createTopics, createInternalTopicCreator, adaptTopicsToSingleBroker } from './topics.ts';
+import { SlowStopReporter } from './slow-stop.ts';
+import { runCleanups, type Cleanup } from './undo.ts';
 import { formatPartitionName } from '../wire/topic-name.ts';
-import type { ProfileStart, ProfileState } from './like/profile-start.ts';
+import type { ApplyProfileOptions, ProfileState } from './like/profile-start.ts';
 
 export interface CompositionOptions extends StorageOptions, Pick<ListenersOptions, 'graceClock'> {
   readonly topics: readonly TopicToCreate[];
-  readonly profile?: ProfileStart | undefined;
+  readonly profile?: ApplyProfileOptions | undefined;
   /** If set, the broker warns of long turns of the event loop. */
-  readonly turnMeter?: TurnMeter | undefined;
+  readonly eventLoopMeter?: TurnMeter | undefined;
   /** If true, a slow stop is a warning. Otherwise it has the level `info`, and stays out of the output of a program's tests. */
   readonly ownsProcess?: boolean | undefined;
   /** Lets tests stop a broker in the middle of a transaction. */
@@ -67,28 +67,29 @@ export interface RunningBroker extends ObservedBroker {
   readonly securities: ReadonlyMap<string, ListenerSecurity>;
   readonly profileState?: ProfileState | undefined;
   /** Keeps idle connections and the members of all groups while the clock advances by this time. */
-  keepClients(ms: number): void;
+  extendClientTimeouts(ms: number): void;
   stop(): Promise<void>;
 }
 
-const NOWHERE: ListenerAddress = { name: 'CONTROLLER', host: '', port: 0 };
+const UNBOUND_LISTENER: ListenerAddress = { name: 'CONTROLLER', host: '', port: 0 };
 
-export async function compose(options: CompositionOptions): Promise<RunningBroker> {
-  const { settings, world, loggers, olderRelease, worstCase, turnMeter } = options;
+export async function composeBroker(options: CompositionOptions): Promise<RunningBroker> {
+  const { settings, world, loggers, olderRelease, worstCase, eventLoopMeter } = options;
   checkRoles(settings);
-  checkCompaction(settings);
+  checkCompactionSettings(settings);
   checkCordons(settings);
   checkRequirements(settings);
-  const configured = parseListenerConfigs(settings);
-  for (const warning of foreignListeners(settings, configured)) loggers.getLogger('kafka.network.SocketServer').warn(warning);
+  const configuredListeners = parseListenerConfigs(settings);
+  for (const warning of findUnusedListenerWarnings(settings, configuredListeners))
+    loggers.getLogger('kafka.network.SocketServer').warn(warning);
   const hasZooKeeper = olderRelease?.hasZooKeeper === true;
   const authorizers =
     settings.string('authorizer.class.name') === ''
       ? undefined
-      : (await import('./security/authorization.ts')).authorizersOf(settings, loggers, world.files, hasZooKeeper);
-  const hasPeers = isMember(settings) || configured.controller.length > 0;
-  const olderCluster = olderRelease !== undefined && hasPeers ? await import('./clusters/older-cluster.ts') : undefined;
-  const undo: Undo[] = [];
+      : (await import('./security/authorization.ts')).createAuthorizerFactory(settings, loggers, world.files, hasZooKeeper);
+  const hasPeers = isBrokerOnly(settings) || configuredListeners.controller.length > 0;
+  const olderClusterModule = olderRelease !== undefined && hasPeers ? await import('./clusters/older-cluster.ts') : undefined;
+  const cleanups: Cleanup[] = [];
   try {
     const interception = new Interception(world.clock);
     const listeners = new Listeners({
@@ -98,55 +99,69 @@ export async function compose(options: CompositionOptions): Promise<RunningBroke
       settings,
       log: loggers.getLogger('kafka.network.SocketServer'),
       interceptor: interception,
-      apis: olderRelease && (olderCluster?.withVersionsOfPeers(olderRelease.apis) ?? olderRelease.apis),
+      apis: olderRelease && (olderClusterModule?.withInterBrokerVersions(olderRelease.apis) ?? olderRelease.apis),
     });
-    undo.push(() => listeners.stop());
+    cleanups.push(() => listeners.stop());
     await listeners.configure(settings);
-    const securities = await openSecurity(configured, settings);
-    if (isMember(settings) || namesSeveralControllers(settings)) await listeners.refuseConnections();
-    const bound: Listener[] = [];
-    for (const listener of configured.client) bound.push(await listeners.bind(listener, securities.get(listener.name)));
-    const quorum = await openControllerListener(options, configured, securities, undo);
-    const addresses = quorum === undefined ? configured : { ...configured, controller: [quorum.bound] };
-    const listening = { addresses, bound, controller: quorum, authorizers, refuseClients: () => listeners.refuseConnections() };
+    const securityByListener = await openSecurity(configuredListeners, settings);
+    if (isBrokerOnly(settings) || hasMultipleControllers(settings)) await listeners.refuseConnections();
+    const clientListeners: Listener[] = [];
+    for (const listener of configuredListeners.client)
+      clientListeners.push(await listeners.bind(listener, securityByListener.get(listener.name)));
+    const controllerListener = await openControllerListener(options, configuredListeners, securityByListener, cleanups);
+    const addresses =
+      controllerListener === undefined
+        ? configuredListeners
+        : { ...configuredListeners, controller: [controllerListener.boundListener] };
+    const nodeListeners = {
+      addresses,
+      clientListeners,
+      controllerListener,
+      authorizers,
+      refuseClients: () => listeners.refuseConnections(),
+    };
     // Until the node has its metadata, it knows no users and no ACLs.
-    const tellsClients = authorizers === undefined && bound.every(({ name }) => !securities.has(name));
+    const canRevealWaitReason = authorizers === undefined && clientListeners.every(({ name }) => !securityByListener.has(name));
     const onWaiting = (reason: string | undefined): void => {
       options.onWaiting?.(reason);
-      if (tellsClients) listeners.waitReason = reason;
+      if (canRevealWaitReason) listeners.waitReason = reason;
     };
-    let slowStop: SlowStop | undefined;
-    const reporting = { ...options, onWaiting, onStopStep: (step: string) => slowStop?.begin(step) };
-    const { services, metadata, telemetry, leave, elsewhere } = await openServices(reporting, listening, undo);
+    let slowStopReporter: SlowStopReporter | undefined;
+    const optionsWithCallbacks = { ...options, onWaiting, onStopStep: (step: string) => slowStopReporter?.beginStep(step) };
+    const {
+      services,
+      metadata,
+      telemetry,
+      leave: runControlledShutdown,
+      elsewhere: remoteBrokers,
+    } = await openServices(optionsWithCallbacks, nodeListeners, cleanups);
     const { controller } = services;
-    const otherLevels = olderRelease?.buildFeatureLevelsWarning(services.image.features);
-    if (otherLevels !== undefined) loggers.getLogger('kafka.server.BrokerServer').warn(otherLevels);
-    if (metadata.isOnlyVoter) quorum?.serveAlone(services, metadata, undo);
-    if (!isMember(settings) && settings.optional('delegation.token.secret.key')) {
-      const { removeExpiredTokens } = await import('./security/delegation-tokens.ts');
+    const featureLevelsWarning = olderRelease?.buildFeatureLevelsWarning(services.image.features);
+    if (featureLevelsWarning !== undefined) loggers.getLogger('kafka.server.BrokerServer').warn(featureLevelsWarning);
+    if (metadata.isOnlyVoter) controllerListener?.serveAsSoleVoter(services, metadata, cleanups);
+    if (!isBrokerOnly(settings) && settings.optional('delegation.token.secret.key')) {
+      const { scheduleExpiredTokenRemoval } = await import('./security/delegation-tokens.ts');
       const log = loggers.getLogger('kafka.server.BrokerServer');
-      metadata.runWhileActive(() => removeExpiredTokens({ controller: metadata, settings, clock: world.clock, log }));
+      metadata.runWhileActive(() => scheduleExpiredTokenRemoval({ controller: metadata, settings, clock: world.clock, log }));
     }
-    followConfigs(services, options, listeners, securities);
-    const logDenial = options.profile && (await import('./security/denial-log.ts')).denialLog(services);
+    watchListenerConfigs(services, options, listeners, securityByListener);
+    const logDenial = options.profile && (await import('./security/denial-log.ts')).createDenialLogger(services);
     services.authorizer?.onDenial?.((denial) => {
       interception.clientErrors.recordDenial(denial);
       logDenial?.(denial);
     });
-    const parts = { services, listeners, securities, interception, turnMeter, hasPeers, undo };
-    const { clientDispatch, ownDispatch } = await layeredDispatches(options, parts);
-    followSchemaValidation({ services, getInternalDispatch: ownDispatch, remoteBrokers: elsewhere });
+    const dependencies = { services, listeners, securityByListener, interception, eventLoopMeter, hasPeers, cleanups };
+    const { createClientDispatch, getInternalDispatch } = await createLayeredDispatches(options, dependencies);
+    watchSchemaValidationConfigs({ services, getInternalDispatch, remoteBrokers });
     await listeners.reopen();
-    const serve = (): void => listeners.serve(clientDispatch(), services.quotas);
+    const serve = (): void => listeners.serve(createClientDispatch(), services.quotas);
     // Followers have to fetch the schemas of a profile. Without them, no client sees the broker before it has the whole profile.
     const hasFollowers = !metadata.isOnlyVoter || services.image.brokers.size > 1;
     if (hasFollowers) serve();
     const { profile } = options;
     const profileState =
       profile &&
-      (await (
-        await import('./like/profile-start.ts')
-      ).startProfile(profile, { services, getInternalDispatch: ownDispatch, remoteBrokers: elsewhere }));
+      (await (await import('./like/profile-start.ts')).applyProfile(profile, { services, getInternalDispatch, remoteBrokers }));
     if (!hasFollowers) serve();
     let isStopped = false;
     if ((!metadata.isOnlyVoter || !isBroker(settings)) && options.topics.length > 0) {
@@ -161,79 +176,81 @@ export async function compose(options: CompositionOptions): Promise<RunningBroke
       worstCase?.suspend();
       const log = loggers.getLogger('kafka.server.BrokerServer');
       const level = options.ownsProcess === true ? 'warn' : 'info';
-      const steps = new SlowStop(options.graceClock ?? world.clock, (sentence) => log[level](sentence));
-      slowStop = steps;
+      const stopReporter = new SlowStopReporter(options.graceClock ?? world.clock, (message) => log[level](message));
+      slowStopReporter = stopReporter;
       try {
-        steps.begin('waits for the controller to move its leaderships to other brokers');
-        await leave?.();
-        steps.begin('finishes pending requests and closes its connections');
-        await undoAll(undo);
+        stopReporter.beginStep('waits for the controller to move its leaderships to other brokers');
+        await runControlledShutdown?.();
+        stopReporter.beginStep('finishes pending requests and closes its connections');
+        await runCleanups(cleanups);
       } finally {
-        steps.end();
+        stopReporter.end();
       }
     };
     return {
-      listeners: isBroker(settings) ? bound : [quorum?.bound ?? NOWHERE],
+      listeners: isBroker(settings) ? clientListeners : [controllerListener?.boundListener ?? UNBOUND_LISTENER],
       connections: () => listeners.connections,
       clientErrors: interception.clientErrors,
       intercept: interception.add.bind(interception),
       services,
       telemetry,
-      getInternalDispatch: ownDispatch,
-      remoteBrokers: elsewhere,
-      securities,
+      getInternalDispatch,
+      remoteBrokers,
+      securities: securityByListener,
       worstCase,
-      profile: profile?.imitation.profile,
+      profile: profile?.loadedProfile.profile,
       profileState,
-      keepClients: (ms) => {
+      extendClientTimeouts: (ms) => {
         listeners.keepOpen(ms);
         services.groups.extendMemberSessions(ms, interception.getDisconnectedMemberIds(listeners.connections));
       },
       stop,
     };
   } catch (error) {
-    await undoAll(undo);
+    await runCleanups(cleanups);
     throw error;
   }
 }
 
-type Securities = RunningBroker['securities'];
+type SecurityByListener = RunningBroker['securities'];
 
-async function openSecurity({ client, controller }: ListenerConfigs, settings: Settings): Promise<Securities> {
-  const secured = [...client, ...controller].filter(({ securityProtocol }) => securityProtocol !== SecurityProtocol.PLAINTEXT);
-  if (secured.length === 0) return new Map();
-  const { securityOf } = await import('./security/security.ts');
-  return new Map(secured.map((listener) => [listener.name, securityOf(listener, settings)]));
+async function openSecurity({ client, controller }: ListenerConfigs, settings: Settings): Promise<SecurityByListener> {
+  const securedListeners = [...client, ...controller].filter(
+    ({ securityProtocol }) => securityProtocol !== SecurityProtocol.PLAINTEXT,
+  );
+  if (securedListeners.length === 0) return new Map();
+  const { createListenerSecurity } = await import('./security/security.ts');
+  return new Map(securedListeners.map((listener) => [listener.name, createListenerSecurity(listener, settings)]));
 }
 
 /** Opens the listener at which other nodes join. Its code is loaded only if other nodes may join. */
 async function openControllerListener(
   options: CompositionOptions,
   { controller: [listener] }: ListenerConfigs,
-  securities: Securities,
-  undo: Undo[],
+  securityByListener: SecurityByListener,
+  cleanups: Cleanup[],
 ): Promise<ControllerListener | undefined> {
   const { settings, loggers } = options;
-  if (listener === undefined || isMember(settings)) return undefined;
-  const { ControllerListener: Loaded } = await import('./clusters/controller-listener.ts');
+  if (listener === undefined || isBrokerOnly(settings)) return undefined;
+  const { ControllerListener: ControllerListenerClass } = await import('./clusters/controller-listener.ts');
   try {
-    return await Loaded.open(options, listener, securities.get(listener.name), undo);
+    return await ControllerListenerClass.open(options, listener, securityByListener.get(listener.name), cleanups);
   } catch (error) {
-    if (!isBroker(settings) || namesSeveralControllers(settings)) throw error;
+    if (!isBroker(settings) || hasMultipleControllers(settings)) throw error;
     // The only voter can serve clients without its controller listener.
     loggers.getLogger('kafka.network.SocketServer').warn(`no other broker can join: ${getErrorMessage(error)}`);
     return undefined;
   }
 }
 
-function followConfigs(
+function watchListenerConfigs(
   { controller, image, configs }: BrokerServices,
   { loggers }: CompositionOptions,
   listeners: Listeners,
-  securities: Securities,
+  securityByListener: SecurityByListener,
 ): void {
   const log = loggers.getLogger('kafka.network.SocketServer');
-  const configure = (): void => {
+  const applyConnectionLimits = (): void => {
     listeners.configure(configs).catch((error: unknown) => log.error('connection limits are unchanged', { error }));
   };
   const limitRates = (): void => {
@@ -241,58 +258,59 @@ function followConfigs(
       .limitRates(image.clientQuotas.values())
       .catch((error: unknown) => log.error('connection rates are not limited', { error }));
   };
-  const secure = (): void => securities.forEach(({ tls }) => tls?.configure(configs));
-  configure();
-  secure();
+  const applyTlsConfigs = (): void => securityByListener.forEach(({ tls }) => tls?.configure(configs));
+  applyConnectionLimits();
+  applyTlsConfigs();
   if (image.clientQuotas.size > 0) limitRates();
   controller.onChange((changes) => {
-    if (changes.some((change) => change.kind === 'configsChanged' && change.names.some(isConnectionLimitConfig))) configure();
-    if (changes.some(({ kind }) => kind === 'configsChanged')) secure();
+    if (changes.some((change) => change.kind === 'configsChanged' && change.names.some(isConnectionLimitConfig)))
+      applyConnectionLimits();
+    if (changes.some(({ kind }) => kind === 'configsChanged')) applyTlsConfigs();
     if (changes.some(({ kind }) => kind === 'clientQuotasChanged')) limitRates();
   });
 }
 
-async function openServices(options: CompositionOptions, listening: Listening, undo: Undo[]) {
+async function openServices(options: CompositionOptions, nodeListeners: NodeListeners, cleanups: Cleanup[]) {
   const { world, settings, loggers, olderRelease } = options;
   const { clock, random } = world;
-  const storage = await openStorage(options, listening, undo);
+  const storage = await openStorage(options, nodeListeners, cleanups);
   const { directories, metadata, controller, partitions, configs } = storage;
   const { image, nodeId, brokerEpoch } = controller;
-  const authorizer = listening.authorizers?.following(metadata, directories);
-  const ofNode = nodeServices(options, { clusterId: directories.clusterId, controller, authorizer });
-  const nextProducerId = producerIdsFrom(() =>
+  const authorizer = nodeListeners.authorizers?.getLiveAuthorizer(metadata, directories);
+  const baseServices = createNodeServices(options, { clusterId: directories.clusterId, controller, authorizer });
+  const nextProducerId = createProducerIdAllocator(() =>
     partitions.track(controller.submit('allocateProducerIds', { brokerId: nodeId, brokerEpoch })),
   );
-  const createInternal = internalTopics(
+  const createTopicUntracked = createInternalTopicCreator(
     controller,
     loggers.getLogger('org.apache.kafka.server.DefaultAutoTopicCreationManager'),
-    createBrokerMutationQuota(ofNode.quotas, nodeId, clock),
+    createBrokerMutationQuota(baseServices.quotas, nodeId, clock),
   );
-  const createInternalTopic: typeof createInternal = (topic) => partitions.track(createInternal(topic));
-  const coordinatorsLog = loggers.getLogger(COORDINATORS);
+  const createInternalTopic: typeof createTopicUntracked = (topic) => partitions.track(createTopicUntracked(topic));
+  const coordinatorsLog = loggers.getLogger(COORDINATOR_LOGGER_NAME);
   const onLoadFailure = ({ name }: Partition, error: unknown): void =>
     coordinatorsLog.error(`the groups or transactions in ${name} cannot be loaded`, { error });
-  const { elsewhere, leave } = storage;
-  const shareGroups = new ShareParts({
+  const { remoteBrokers, runControlledShutdown } = storage;
+  const shareGroups = new LazyShareServices({
     clock,
     settings,
     configs,
     controller,
     partitions,
-    elsewhere,
+    remoteBrokers,
     createInternalTopic,
     onLoadFailure,
-    onLost: (_groupId, reason) => loggers.getLogger('kafka.server.BrokerServer').error(reason),
+    onDeadLetterFailure: (_groupId, reason) => loggers.getLogger('kafka.server.BrokerServer').error(reason),
   });
-  const parts = { ...storage, shareState: shareGroups.state, createInternalTopic, onLoadFailure, nextProducerId };
-  const coordinators = coordinatorsOver(options, parts);
-  undo.push(() => stopCoordinators(coordinators));
-  undo.push(() => shareGroups.stop());
+  const dependencies = { ...storage, shareState: shareGroups.getPersister, createInternalTopic, onLoadFailure, nextProducerId };
+  const coordinators = startBrokerCoordinators(options, dependencies);
+  cleanups.push(() => stopCoordinators(coordinators));
+  cleanups.push(() => shareGroups.stop());
   if (isBroker(settings) && metadata.isOnlyVoter)
-    await createTopics(controller, topicsOfOneBroker(options.topics, loggers.getLogger('kafka.server.BrokerServer')));
+    await createTopics(controller, adaptTopicsToSingleBroker(options.topics, loggers.getLogger('kafka.server.BrokerServer')));
   const log = loggers.getLogger('org.apache.kafka.storage.internals.log.LogCleaner');
-  const compaction = startCompaction({ world, settings, directories: directories.all, log, configs });
-  undo.push(() => compaction.stop());
+  const compaction = startCompaction({ world, settings, directories: directories.logDirs, log, configs });
+  cleanups.push(() => compaction.stop());
   const fetchSessions = new FetchSessions({
     clock,
     random,
@@ -300,7 +318,7 @@ async function openServices(options: CompositionOptions, listening: Listening, u
     slots: computeSessionSlots(settings.int('max.incremental.fetch.session.cache.slots')),
     rotatesEmptyPartitions: olderRelease?.behaviour.movesEmptyPartitions,
   });
-  undo.push(() => fetchSessions.stop());
+  cleanups.push(() => fetchSessions.stop());
   controller.onChange((changes) => {
     if (changes.some(({ kind }) => kind === 'configsChanged')) compaction.reconfigure();
     if (changes.some(({ kind }) => kind === 'topicDeleted')) fetchSessions.scheduleAbandonedSessionCheck();
@@ -309,43 +327,43 @@ async function openServices(options: CompositionOptions, listening: Listening, u
   const rack = settings.optional('broker.rack');
   const telemetry = new ClientTelemetry(clock, () => services);
   const threads = new Map<string, WorkThread<unknown, unknown>>();
-  undo.push(() => threads.forEach((thread) => thread.end()));
+  cleanups.push(() => threads.forEach((thread) => thread.end()));
   const services: BrokerServices = {
-    ...ofNode,
+    ...baseServices,
     configs,
     getControllerEndpoints: () => [],
     schemas: {},
     partitions,
-    logDirectories: directories.all,
+    logDirectories: directories.logDirs,
     fetchSessions,
     ...coordinators,
-    loadShareCoordinator: shareGroups.coordinator,
+    loadShareCoordinator: shareGroups.getCoordinator,
     shareStateTopic: () => readShareSettings(settings).topic,
-    loadSharePersister: shareGroups.state,
-    loadSharePartitions: shareGroups.partitions,
+    loadSharePersister: shareGroups.getPersister,
+    loadSharePartitions: shareGroups.getPartitions,
     nextProducerId,
-    endpointOf: createEndpointLookup({ nodeId, rack, image, advertisedByListener: listening.addresses.advertisedByListener }),
+    endpointOf: createEndpointLookup({ nodeId, rack, image, advertisedByListener: nodeListeners.addresses.advertisedByListener }),
     getWorkerThread: <Work, Result>(kind: string) =>
       getOrAdd(threads, kind, () => new WorkThread(kind, world.threads, clock)) as WorkThread<Work, Result>,
     loadClientMetrics: () => telemetry.load(),
-    advertisedApis: telemetry.advertising(olderRelease?.advertisedApis ?? listAdvertisedApis(HANDLERS)),
+    advertisedApis: telemetry.createAdvertisedApisGetter(olderRelease?.advertisedApis ?? listAdvertisedApis(HANDLERS)),
   };
-  return { services, metadata, telemetry, leave, elsewhere };
+  return { services, metadata, telemetry, leave: runControlledShutdown, elsewhere: remoteBrokers };
 }
 
-const COORDINATORS = 'org.apache.kafka.coordinator.common.runtime.CoordinatorRuntime';
+const COORDINATOR_LOGGER_NAME = 'org.apache.kafka.coordinator.common.runtime.CoordinatorRuntime';
 
-type CoordinatorParts = Storage &
+type CoordinatorDependencies = Storage &
   Pick<CoordinatorsOptions, 'shareState' | 'createInternalTopic' | 'onLoadFailure' | 'nextProducerId'>;
 
-function coordinatorsOver(
+function startBrokerCoordinators(
   { world, settings, loggers, olderRelease, onTransactionStep }: CompositionOptions,
-  { controller, partitions, configs, elsewhere, ...parts }: CoordinatorParts,
+  { controller, partitions, configs, remoteBrokers, ...dependencies }: CoordinatorDependencies,
 ): Coordinators {
   const { image } = controller;
-  const markers = loggers.getLogger('kafka.coordinator.transaction.TransactionMarkerChannelManager');
+  const markerLog = loggers.getLogger('kafka.coordinator.transaction.TransactionMarkerChannelManager');
   const coordinators = startCoordinators({
-    ...parts,
+    ...dependencies,
     clock: world.clock,
     random: world.random,
     settings,
@@ -353,15 +371,15 @@ function coordinatorsOver(
     image,
     partitions,
     threads: world.threads,
-    remoteBrokers: elsewhere,
+    remoteBrokers,
     verifiesTransactions: () => configs.boolean('transaction.partition.verification.enable'),
     olderReleaseBehaviour: olderRelease?.behaviour,
-    onRefusedProtocol: refusedProtocols(image, loggers.getLogger(COORDINATORS), olderRelease),
+    onRefusedProtocol: createRefusedProtocolLogger(image, loggers.getLogger(COORDINATOR_LOGGER_NAME), olderRelease),
     onFenced: (transactionalId, topic, index, error) => {
       // A former coordinator writes markers until it learns of its successor, which completes the transaction. The producer
       // epoch is checked first, so its error may have the same cause. Otherwise it means that the transaction cannot end.
       const level = error === ErrorCode.TRANSACTION_COORDINATOR_FENCED ? 'info' : 'warn';
-      markers[level](
+      markerLog[level](
         `${formatPartitionName(topic, index)} refuses the transaction marker of ${transactionalId}: ${ERROR_NAMES.get(error) ?? error}`,
       );
     },

@@ -22,94 +22,98 @@ import type { ResponseChunks, Dispatch } from '../server/dispatch.ts';
 import type { Facts, Logger, LogLevel } from '../server/logger.ts';
 
 const rankOf = (level: LoggerLevel): number => LOGGER_LEVELS.indexOf(level);
-const ERROR = rankOf('ERROR');
-const WARN = rankOf('WARN');
-const INFO = rankOf('INFO');
-const DEBUG = rankOf('DEBUG');
+const ERROR_RANK = rankOf('ERROR');
+const WARN_RANK = rankOf('WARN');
+const INFO_RANK = rankOf('INFO');
+const DEBUG_RANK = rankOf('DEBUG');
 
 export class Loggers implements LoggerLevels {
-  readonly #lines: Logger;
-  readonly #set = new Map<string, LoggerLevel>();
+  readonly #sink: Logger;
+  readonly #explicitLevelByName = new Map<string, LoggerLevel>();
   /** The effective level of each part, as a rank. */
-  readonly #ranks = Object.fromEntries(PART_LOGGERS.map((name) => [name, ERROR])) as Record<LoggerName, number>;
+  readonly #rankByComponent = Object.fromEntries(PART_LOGGERS.map((name) => [name, ERROR_RANK])) as Record<LoggerName, number>;
 
-  /** `lines` receives every line that the levels enable. */
-  constructor(lines: Logger, level: LogLevel) {
-    this.#lines = lines;
+  /** `sink` receives every line that the levels enable. */
+  constructor(sink: Logger, level: LogLevel) {
+    this.#sink = sink;
     // In Kafka's default log configuration, request logging also has to be enabled by name.
-    for (const name of [REQUEST_LOGGER, REQUEST_CHANNEL_LOGGER]) this.#set.set(name, 'WARN');
-    this.#set.set(ROOT_LOGGER, level.toUpperCase() as LoggerLevel);
-    for (const part of PART_LOGGERS) this.#ranks[part] = rankOf(this.#levelOf(part));
+    for (const name of [REQUEST_LOGGER, REQUEST_CHANNEL_LOGGER]) this.#explicitLevelByName.set(name, 'WARN');
+    this.#explicitLevelByName.set(ROOT_LOGGER, level.toUpperCase() as LoggerLevel);
+    for (const component of PART_LOGGERS) this.#rankByComponent[component] = rankOf(this.#resolveLevel(component));
   }
 
   /** Escapes sentences, because they contain the text of clients, and the logger of a program may print them as they are. */
   getLogger(name: LoggerName): Logger {
-    const lines = this.#lines;
-    const ranks = this.#ranks;
+    const sink = this.#sink;
+    const ranks = this.#rankByComponent;
     return {
-      error: (sentence: string, facts?: Facts) =>
-        void (ranks[name] >= ERROR && lines.error(escapeControlCharacters(sentence), facts)),
-      warn: (sentence: string, facts?: Facts) =>
-        void (ranks[name] >= WARN && lines.warn(escapeControlCharacters(sentence), facts)),
-      info: (sentence: string, facts?: Facts) =>
-        void (ranks[name] >= INFO && lines.info(escapeControlCharacters(sentence), facts)),
-      debug: (sentence: string, facts?: Facts) =>
-        void (ranks[name] >= DEBUG && lines.debug(escapeControlCharacters(sentence), facts)),
+      error: (message: string, fields?: Facts) =>
+        void (ranks[name] >= ERROR_RANK && sink.error(escapeControlCharacters(message), fields)),
+      warn: (message: string, fields?: Facts) =>
+        void (ranks[name] >= WARN_RANK && sink.warn(escapeControlCharacters(message), fields)),
+      info: (message: string, fields?: Facts) =>
+        void (ranks[name] >= INFO_RANK && sink.info(escapeControlCharacters(message), fields)),
+      debug: (message: string, fields?: Facts) =>
+        void (ranks[name] >= DEBUG_RANK && sink.debug(escapeControlCharacters(message), fields)),
     };
   }
 
   /** Lets callers skip lines that are costly to create. */
-  isAt(name: LoggerName, level: LoggerLevel): boolean {
-    return this.#ranks[name] >= rankOf(level);
+  isLevelEnabled(name: LoggerName, level: LoggerLevel): boolean {
+    return this.#rankByComponent[name] >= rankOf(level);
   }
 
   getLevels(): ReadonlyMap<string, string> {
-    return new Map(allLoggers().map((name) => [name, this.#levelOf(name)]));
+    return new Map(allLoggers().map((name) => [name, this.#resolveLevel(name)]));
   }
 
   setLevel(name: string, level: string | null): void {
     if (!isLoggerName(name) || !(level === null || isLoggerLevel(level)))
       throw new Error(`logger ${name} cannot have the level ${level}; changes have to be validated first`);
     this.#setLevel(name, level);
-    this.getLogger('kafka.server.ConfigAdminManager').warn(`the level of the logger ${name} is ${this.#levelOf(name)} now`);
+    this.getLogger('kafka.server.ConfigAdminManager').warn(`the level of the logger ${name} is ${this.#resolveLevel(name)} now`);
   }
 
   /** Wraps `dispatch` to log each answered request while kafka.request.logger is at DEBUG. */
   logRequests(dispatch: Dispatch, clock: Pick<Clock, 'monotonic'>): Dispatch {
     const log = this.getLogger(REQUEST_LOGGER);
-    const ranks = this.#ranks;
-    return (head, connection, isLate) => {
-      if (ranks[REQUEST_LOGGER] < DEBUG) return dispatch(head, connection, isLate);
+    const ranks = this.#rankByComponent;
+    return (header, connection, isLate) => {
+      if (ranks[REQUEST_LOGGER] < DEBUG_RANK) return dispatch(header, connection, isLate);
       const startedMs = clock.monotonic();
-      const tell = (answer: ResponseChunks): ResponseChunks => {
-        const { apiVersion: version, correlationId, clientId, servedApi } = head;
-        const sizeInBytes = answer?.reduce((sum, chunk) => sum + chunk.length, 0) ?? 0;
+      const logResponse = (response: ResponseChunks): ResponseChunks => {
+        const { apiVersion: version, correlationId, clientId, servedApi } = header;
+        const sizeInBytes = response?.reduce((sum, chunk) => sum + chunk.length, 0) ?? 0;
         const totalMs = Math.round((clock.monotonic() - startedMs) * 1000) / 1000;
         const client = connection.remoteHost;
         log.debug(`answered ${servedApi.api.name}`, { version, correlationId, clientId, client, sizeInBytes, totalMs });
-        return answer;
+        return response;
       };
-      const answer = dispatch(head, connection, isLate);
-      return answer instanceof Promise ? answer.then(tell) : tell(answer);
+      const response = dispatch(header, connection, isLate);
+      return response instanceof Promise ? response.then(logResponse) : logResponse(response);
     };
   }
 
   #setLevel(name: string, level: LoggerLevel | null): void {
-    if (level === null) this.#set.delete(name);
-    else this.#set.set(name, level);
-    for (const part of PART_LOGGERS) this.#ranks[part] = this.#rankOf(part);
+    if (level === null) this.#explicitLevelByName.delete(name);
+    else this.#explicitLevelByName.set(name, level);
+    for (const component of PART_LOGGERS) this.#rankByComponent[component] = this.#computeRank(component);
   }
 
-  #rankOf(part: LoggerName): number {
-    const set = [...this.#set].flatMap(([name, level]) => (partOf(name) === part ? [level] : []));
-    return set.length === 0 ? rankOf(this.#levelOf(part)) : Math.max(...set.map(rankOf));
+  #computeRank(component: LoggerName): number {
+    const explicitLevels = [...this.#explicitLevelByName].flatMap(([name, level]) => (partOf(name) === component ? [level] : []));
+    return explicitLevels.length === 0 ? rankOf(this.#resolveLevel(component)) : Math.max(...explicitLevels.map(rankOf));
   }
 
-  #levelOf(name: string): LoggerLevel {
-    for (let above: string = name; above !== ''; above = above.slice(0, Math.max(0, above.lastIndexOf('.')))) {
-      const level = this.#set.get(above);
+  #resolveLevel(name: string): LoggerLevel {
+    for (
+      let ancestorName: string = name;
+      ancestorName !== '';
+      ancestorName = ancestorName.slice(0, Math.max(0, ancestorName.lastIndexOf('.')))
+    ) {
+      const level = this.#explicitLevelByName.get(ancestorName);
       if (level !== undefined) return level;
     }
-    return this.#set.get(ROOT_LOGGER) ?? 'ERROR';
+    return this.#explicitLevelByName.get(ROOT_LOGGER) ?? 'ERROR';
   }
 }

@@ -9,89 +9,92 @@ import type { ParsedRequestHeader } from '../wire/header.ts';
 import type { TurnMeter } from '../world/turn-meter.ts';
 import type { Facts, Logger } from '../server/logger.ts';
 
-const LONG_MS = 1000;
-const SAMPLE_MS = 100;
-const QUIET_MS = 60_000;
+const STALL_THRESHOLD_MS = 1000;
+const SAMPLE_INTERVAL_MS = 100;
+const MIN_WARNING_INTERVAL_MS = 60_000;
 const ADVICE = 'Send smaller requests, or report this as a bug';
 
-export interface LongTurnsOptions {
+export interface EventLoopStallMonitorOptions {
   readonly meter: TurnMeter;
   readonly log: Pick<Logger, 'warn'>;
   /** The APIs of the requests that wait for a response, or got one within this time. */
-  activeApis(withinMs: number): Iterable<string>;
+  listActiveApis(withinMs: number): Iterable<string>;
 }
 
-export class LongTurns {
+export class EventLoopStallMonitor {
   readonly stop: () => void;
-  readonly #o: LongTurnsOptions;
-  #turnAtMs: number;
+  readonly #options: EventLoopStallMonitorOptions;
+  #turnStartMs: number;
   #sampledAtMs: number;
-  #computedMs: number;
+  #sampledCpuTimeMs: number;
   /** The request whose handler has taken the longest in this turn. */
-  #slowest: ParsedRequestHeader | undefined;
+  #slowestRequest: ParsedRequestHeader | undefined;
   #slowestMs = 0;
-  #quietUntilMs = Number.NEGATIVE_INFINITY;
-  #unreported = 0;
+  #suppressedUntilMs = Number.NEGATIVE_INFINITY;
+  #suppressedCount = 0;
 
-  constructor(o: LongTurnsOptions) {
-    this.#o = o;
-    this.#turnAtMs = o.meter.monotonic();
-    this.#sampledAtMs = this.#turnAtMs;
-    this.#computedMs = o.meter.computedMs();
-    this.stop = o.meter.eachTurn(() => this.#endTurn());
+  constructor(options: EventLoopStallMonitorOptions) {
+    this.#options = options;
+    this.#turnStartMs = options.meter.monotonic();
+    this.#sampledAtMs = this.#turnStartMs;
+    this.#sampledCpuTimeMs = options.meter.computedMs();
+    this.stop = options.meter.eachTurn(() => this.#endTurn());
   }
 
   /** Wraps `dispatch` to find the slowest request of each turn. */
-  around(dispatch: Dispatch): Dispatch {
-    const { meter } = this.#o;
-    return (head, connection, isLate) => {
+  wrapDispatch(dispatch: Dispatch): Dispatch {
+    const { meter } = this.#options;
+    return (header, connection, isLate) => {
       const startedMs = meter.monotonic();
-      const answer = dispatch(head, connection, isLate);
-      const tookMs = meter.monotonic() - startedMs;
-      if (tookMs > this.#slowestMs) {
-        this.#slowest = head;
-        this.#slowestMs = tookMs;
+      const response = dispatch(header, connection, isLate);
+      const elapsedMs = meter.monotonic() - startedMs;
+      if (elapsedMs > this.#slowestMs) {
+        this.#slowestRequest = header;
+        this.#slowestMs = elapsedMs;
       }
-      return answer;
+      return response;
     };
   }
 
   #endTurn(): void {
-    const { meter } = this.#o;
+    const { meter } = this.#options;
     const nowMs = meter.monotonic();
-    if (nowMs - this.#sampledAtMs >= SAMPLE_MS) {
-      const computedMs = meter.computedMs();
+    if (nowMs - this.#sampledAtMs >= SAMPLE_INTERVAL_MS) {
+      const cpuTimeMs = meter.computedMs();
       // Earlier turns may have computed for all the time between the sample and this turn.
-      const inTurnMs = computedMs - this.#computedMs - (this.#turnAtMs - this.#sampledAtMs);
-      if (inTurnMs >= LONG_MS) this.#report(inTurnMs, nowMs);
-      this.#computedMs = computedMs;
+      const turnCpuTimeMs = cpuTimeMs - this.#sampledCpuTimeMs - (this.#turnStartMs - this.#sampledAtMs);
+      if (turnCpuTimeMs >= STALL_THRESHOLD_MS) this.#report(turnCpuTimeMs, nowMs);
+      this.#sampledCpuTimeMs = cpuTimeMs;
       this.#sampledAtMs = nowMs;
     }
-    this.#turnAtMs = nowMs;
-    this.#slowest = undefined;
+    this.#turnStartMs = nowMs;
+    this.#slowestRequest = undefined;
     this.#slowestMs = 0;
   }
 
-  #report(computedMs: number, nowMs: number): void {
-    if (nowMs < this.#quietUntilMs) {
-      this.#unreported++;
+  #report(cpuTimeMs: number, nowMs: number): void {
+    if (nowMs < this.#suppressedUntilMs) {
+      this.#suppressedCount++;
       return;
     }
-    const facts: Facts = {
-      ...this.#suspects(computedMs, nowMs),
-      ...(this.#unreported > 0 && { unreported: this.#unreported }),
+    const logFields: Facts = {
+      ...this.#describeLikelyCause(cpuTimeMs, nowMs),
+      ...(this.#suppressedCount > 0 && { unreported: this.#suppressedCount }),
     };
-    this.#o.log.warn(`the event loop computed for ${Math.round(computedMs)} ms and served no other client. ${ADVICE}`, facts);
-    this.#quietUntilMs = nowMs + QUIET_MS;
-    this.#unreported = 0;
+    this.#options.log.warn(
+      `the event loop computed for ${Math.round(cpuTimeMs)} ms and served no other client. ${ADVICE}`,
+      logFields,
+    );
+    this.#suppressedUntilMs = nowMs + MIN_WARNING_INTERVAL_MS;
+    this.#suppressedCount = 0;
   }
 
   /** The work of a request that continues in a later turn cannot be told from other work. */
-  #suspects(computedMs: number, nowMs: number): Facts {
-    const slowest = this.#slowest;
-    if (slowest !== undefined && this.#slowestMs >= computedMs / 2)
-      return { api: slowest.servedApi.api.name, clientId: slowest.clientId };
-    const apis = [...new Set(this.#o.activeApis(nowMs - this.#turnAtMs))].sort();
+  #describeLikelyCause(cpuTimeMs: number, nowMs: number): Facts {
+    const slowestRequest = this.#slowestRequest;
+    if (slowestRequest !== undefined && this.#slowestMs >= cpuTimeMs / 2)
+      return { api: slowestRequest.servedApi.api.name, clientId: slowestRequest.clientId };
+    const apis = [...new Set(this.#options.listActiveApis(nowMs - this.#turnStartMs))].sort();
     return { inProgress: apis.length === 0 ? 'none' : apis.join(',') };
   }
 }

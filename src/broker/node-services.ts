@@ -6,7 +6,7 @@ import { listSupportedFinalizedFeatures, SUPPORTED_FEATURES } from '../machine/m
 import type { StorageOptions } from './clusters/cluster-node.ts';
 import { createClientQuotas } from '../server/quotas.ts';
 
-export function nodeServices(
+export function createNodeServices(
   { world, settings, loggers, olderRelease }: StorageOptions,
   { clusterId, controller, authorizer }: Pick<BrokerServices, 'clusterId' | 'controller' | 'authorizer'>,
 ) {
@@ -25,12 +25,12 @@ export function nodeServices(
     quotas: createClientQuotas(controller, settings),
     supportedFeatures: olderRelease?.features ?? SUPPORTED_FEATURES,
     finalizedFeatures: () => {
-      const stored = listSupportedFinalizedFeatures(image, controller.kraftVersion);
-      return olderRelease?.finalizedFeatures(stored) ?? stored;
+      const storedFeatures = listSupportedFinalizedFeatures(image, controller.kraftVersion);
+      return olderRelease?.finalizedFeatures(storedFeatures) ?? storedFeatures;
     },
     resolveHost: (host: string) => world.network.addressOf(host),
     olderRelease,
   } satisfies Partial<BrokerServices>;
 }
 
-export type NodeServices = Pick<BrokerServices, keyof ReturnType<typeof nodeServices>>;
+export type NodeServices = Pick<BrokerServices, keyof ReturnType<typeof createNodeServices>>;

@@ -1,5 +1,5 @@
 /**
- * Declares the options of `Broker.start`: `BrokerOptions` has their types and their rows of the manual, and `OPTIONS` validates
+ * Declares the options of `Broker.start`: `BrokerOptions` has their types and their rows of the manual, and `BROKER_OPTION_VALIDATORS` validates
  * them, since callers in JavaScript have no types. An option, setting or config with the value undefined counts as left out.
  */
 import type { TransactionStepName } from '../host/transactions/transaction-steps.ts';
@@ -9,16 +9,16 @@ import type { VirtualClock } from '../world/virtual-clock.ts';
 import type { GivenWorld } from '../world/world.ts';
 import type { ControlConfig, RegistryConfig } from './laboratory/control-config.ts';
 import type { TopicToCreate } from './settings/environment.ts';
-import { type ClockOption, isVirtual } from './laboratory/clock-option.ts';
-import { MOST_SCALE, worstCaseOption } from './laboratory/worst-case-option.ts';
+import { type ClockOption, isVirtualClockOption } from './laboratory/clock-option.ts';
+import { MAX_WORST_CASE_SCALE, resolveWorstCaseOption } from './laboratory/worst-case-option.ts';
 import { LOG_LEVELS, type Logger, type LogLevel } from '../server/logger.ts';
 import { findClosestName } from '../basics/nearest-name.ts';
 import type { OwnRegistryConfig } from './registry/own-registry-config.ts';
-import { isRegistryAddress, REGISTRY_ADDRESS } from './laboratory/registry-config.ts';
+import { isRegistryAddress, REGISTRY_ADDRESS_DESCRIPTION } from './laboratory/registry-config.ts';
 import type { Settings, SettingsSource } from './settings/settings.ts';
-import type { Formatting } from './storage/formatting.ts';
+import type { StorageFormatOptions } from './storage/formatting.ts';
 import { SettingsError } from '../config/settings-error.ts';
-import type { Imitation } from './like/imitation.ts';
+import type { LoadedProfile } from './like/imitation.ts';
 
 /**
  * A partition count, or the topic's options. Both counts default to the broker's settings `num.partitions` and
@@ -118,13 +118,17 @@ export interface BrokerSources
   readonly published?: PublishedAddress;
   /** @internal Returns what a new metadata log starts with. Rejects with SettingsError. */
   readonly formatting?:
-    | ((settings: Settings, warn: (sentence: string) => void, imitated?: ReadonlyMap<string, number>) => Promise<Formatting>)
+    | ((
+        settings: Settings,
+        warn: (message: string) => void,
+        imitatedFeatures?: ReadonlyMap<string, number>,
+      ) => Promise<StorageFormatOptions>)
     | undefined;
   readonly topics: readonly TopicToCreate[];
   /** For the controller of a cluster in this process: the topics that it creates after a reset. */
   readonly topicsOfCluster?: readonly TopicToCreate[];
   /** @internal The profile that `like` has named. */
-  readonly imitation?: Imitation | undefined;
+  readonly imitation?: LoadedProfile | undefined;
   /** @internal For a node of a cluster that one program starts: the brokers that start with it; 0 if it restarts. */
   readonly brokersOfCluster?: number | undefined;
   /** For a node of a cluster: the faults injected in this node, which survive a restart. */
@@ -135,12 +139,12 @@ export interface BrokerSources
   readonly ownsProcess?: boolean;
 }
 
-type Named = Readonly<Record<string, unknown>>;
+type PlainObject = Readonly<Record<string, unknown>>;
 
-export interface Kind {
+export interface OptionValidator {
   /** Completes the error message "... takes". */
-  readonly described: string;
-  readonly has: (value: unknown) => boolean;
+  readonly description: string;
+  readonly isValid: (value: unknown) => boolean;
   /** If true, error messages do not show the value. */
   readonly isSecret?: boolean;
   /** If true, null counts as left out as well. */
@@ -149,105 +153,129 @@ export interface Kind {
   readonly needsBlumfeld?: boolean;
 }
 
-const optional = (kind: Kind): Kind => ({ ...kind, isOptional: true });
-const ofBlumfeld = (kind: Kind): Kind => ({ ...kind, needsBlumfeld: true });
+const allowNull = (validator: OptionValidator): OptionValidator => ({ ...validator, isOptional: true });
+const markBlumfeldOnly = (validator: OptionValidator): OptionValidator => ({ ...validator, needsBlumfeld: true });
 
-const text: Kind = { described: 'a non-empty string', has: (value) => typeof value === 'string' && value !== '' };
-const trueOrFalse: Kind = { described: 'true or false', has: (value) => typeof value === 'boolean' };
-const aPort: Kind = { described: 'a number from 0 to 65535', has: isPort };
-const aFunction = optional({ described: 'a function', has: (value) => typeof value === 'function' });
-export const counted: Kind = {
-  described: 'a whole number above 0',
-  has: (value) => Number.isInteger(value) && Number(value) > 0,
+const stringValidator: OptionValidator = {
+  description: 'a non-empty string',
+  isValid: (value) => typeof value === 'string' && value !== '',
+};
+const booleanValidator: OptionValidator = { description: 'true or false', isValid: (value) => typeof value === 'boolean' };
+const portValidator: OptionValidator = { description: 'a number from 0 to 65535', isValid: isPort };
+const functionValidator = allowNull({ description: 'a function', isValid: (value) => typeof value === 'function' });
+export const positiveIntegerValidator: OptionValidator = {
+  description: 'a whole number above 0',
+  isValid: (value) => Number.isInteger(value) && Number(value) > 0,
 };
 
 /** Checks the shape of the value, not its prototype, since some test runners give each test its own Object. */
-export const isNamed = (value: unknown): value is Named =>
+export const isPlainObject = (value: unknown): value is PlainObject =>
   typeof value === 'object' && value !== null && !Array.isArray(value) && !(Symbol.iterator in value);
 
 /** A topic's partition count or replication factor. As in Kafka's requests, -1 stands for the broker's default. */
-const topicCount: Kind = { ...counted, has: (value) => value === -1 || counted.has(value) };
+const countOrDefaultValidator: OptionValidator = {
+  ...positiveIntegerValidator,
+  isValid: (value) => value === -1 || positiveIntegerValidator.isValid(value),
+};
 
-const withFunctions = (...names: string[]): Kind => ({
-  described: `an object with the functions ${names.join(', ')}`,
-  has: (value) =>
-    typeof value === 'object' && value !== null && names.every((name) => typeof (value as Named)[name] === 'function'),
+const createMethodsValidator = (...names: string[]): OptionValidator => ({
+  description: `an object with the functions ${names.join(', ')}`,
+  isValid: (value) =>
+    typeof value === 'object' && value !== null && names.every((name) => typeof (value as PlainObject)[name] === 'function'),
 });
 
-const named = (example: string): Kind => ({ described: `an object such as ${example}`, has: isNamed });
+const createPlainObjectValidator = (example: string): OptionValidator => ({
+  description: `an object such as ${example}`,
+  isValid: isPlainObject,
+});
 
-const clock = withFunctions('now', 'monotonic', 'after', 'endOfTurn');
-const part: Kind = { described: 'an object', has: (value) => typeof value === 'object' && value !== null };
+const clockValidator = createMethodsValidator('now', 'monotonic', 'after', 'endOfTurn');
+const objectValidator: OptionValidator = {
+  description: 'an object',
+  isValid: (value) => typeof value === 'object' && value !== null,
+};
 
-export const OPTIONS: Readonly<Record<keyof BrokerOptions, Kind>> = {
-  port: aPort,
-  topics: optional(named('{ orders: 3 }')),
-  dataDir: ofBlumfeld({ ...text, described: 'the path of a directory; leave it out for a temporary one' }),
-  settings: optional(named("{ 'log.retention.ms': 1000 }")),
-  tls: ofBlumfeld({
-    described: "'auto'; certificates of your own belong in settings, such as ssl.keystore.location",
-    has: (value) => value === 'auto',
+export const BROKER_OPTION_VALIDATORS: Readonly<Record<keyof BrokerOptions, OptionValidator>> = {
+  port: portValidator,
+  topics: allowNull(createPlainObjectValidator('{ orders: 3 }')),
+  dataDir: markBlumfeldOnly({ ...stringValidator, description: 'the path of a directory; leave it out for a temporary one' }),
+  settings: allowNull(createPlainObjectValidator("{ 'log.retention.ms': 1000 }")),
+  tls: markBlumfeldOnly({
+    description: "'auto'; certificates of your own belong in settings, such as ssl.keystore.location",
+    isValid: (value) => value === 'auto',
   }),
-  users: ofBlumfeld({
-    described: "an object of names and passwords, such as { alice: 'secret' }",
-    has: (value) => isNamed(value) && Object.entries(value).every(([name, password]) => text.has(name) && text.has(password)),
+  users: markBlumfeldOnly({
+    description: "an object of names and passwords, such as { alice: 'secret' }",
+    isValid: (value) =>
+      isPlainObject(value) &&
+      Object.entries(value).every(([name, password]) => stringValidator.isValid(name) && stringValidator.isValid(password)),
     isSecret: true,
   }),
-  likeProduction: ofBlumfeld(optional(trueOrFalse)),
-  worstCase: optional({
-    described: `true, false, or a factor for the delays from 0 to ${MOST_SCALE}`,
-    has: (value) => typeof value === 'boolean' || (typeof value === 'number' && value >= 0 && value <= MOST_SCALE),
+  likeProduction: markBlumfeldOnly(allowNull(booleanValidator)),
+  worstCase: allowNull({
+    description: `true, false, or a factor for the delays from 0 to ${MAX_WORST_CASE_SCALE}`,
+    isValid: (value) => typeof value === 'boolean' || (typeof value === 'number' && value >= 0 && value <= MAX_WORST_CASE_SCALE),
   }),
-  like: ofBlumfeld(optional({ ...text, described: "a release such as 'kafka:2.8', or the path of a profile" })),
-  clock: optional({
-    described: "'virtual', { virtual: new Date('2030-01-01') } or an object with the functions of a clock",
-    has: (value) => isVirtual(value) || clock.has(value),
+  like: markBlumfeldOnly(
+    allowNull({ ...stringValidator, description: "a release such as 'kafka:2.8', or the path of a profile" }),
+  ),
+  clock: allowNull({
+    description: "'virtual', { virtual: new Date('2030-01-01') } or an object with the functions of a clock",
+    isValid: (value) => isVirtualClockOption(value) || clockValidator.isValid(value),
     needsBlumfeld: true,
   }),
-  requests: trueOrFalse,
+  requests: booleanValidator,
   control: {
-    described: "true, false, a port, or an object such as { schemaRegistry: 'http://localhost:8081' }",
-    has: (value) => typeof value === 'boolean' || isPort(value) || isNamed(value),
+    description: "true, false, a port, or an object such as { schemaRegistry: 'http://localhost:8081' }",
+    isValid: (value) => typeof value === 'boolean' || isPort(value) || isPlainObject(value),
   },
   schemaRegistry: {
-    described:
+    description:
       "true, false or a port; the URL of another registry belongs in control, as in { schemaRegistry: 'http://localhost:8081' }",
-    has: (value) => typeof value === 'boolean' || isPort(value),
+    isValid: (value) => typeof value === 'boolean' || isPort(value),
     isSecret: true,
   },
-  schemas: optional({
-    described: "an object of subjects and files, such as { 'orders-value': './order.avsc' }",
-    has: (value) => isNamed(value) && Object.values(value).every((file) => file === undefined || text.has(file)),
+  schemas: allowNull({
+    description: "an object of subjects and files, such as { 'orders-value': './order.avsc' }",
+    isValid: (value) =>
+      isPlainObject(value) && Object.values(value).every((file) => file === undefined || stringValidator.isValid(file)),
   }),
-  world: ofBlumfeld(named('{ clock, files, network, random, threads }')),
-  log: optional(withFunctions(...LOG_LEVELS)),
-  logLevel: optional({ described: LOG_LEVELS.join(', '), has: (value) => LOG_LEVELS.includes(value as LogLevel) }),
-  clusterId: optional(text),
-  onFatal: aFunction,
-  onTransactionStep: ofBlumfeld(aFunction),
+  world: markBlumfeldOnly(createPlainObjectValidator('{ clock, files, network, random, threads }')),
+  log: allowNull(createMethodsValidator(...LOG_LEVELS)),
+  logLevel: allowNull({ description: LOG_LEVELS.join(', '), isValid: (value) => LOG_LEVELS.includes(value as LogLevel) }),
+  clusterId: allowNull(stringValidator),
+  onFatal: functionValidator,
+  onTransactionStep: markBlumfeldOnly(functionValidator),
 };
-const WORLD: Readonly<Record<keyof GivenWorld, Kind>> = { clock, files: part, network: part, random: part, threads: part };
-const CONTROL: Readonly<Record<keyof ControlOptions, Kind>> = {
-  port: aPort,
-  schemaRegistry: { described: REGISTRY_ADDRESS, has: isRegistryAddress, isSecret: true },
-  schemaRegistryCa: { ...text, described: 'the path of a file with certificates in PEM' },
+const WORLD_OPTION_VALIDATORS: Readonly<Record<keyof GivenWorld, OptionValidator>> = {
+  clock: clockValidator,
+  files: objectValidator,
+  network: objectValidator,
+  random: objectValidator,
+  threads: objectValidator,
 };
-const TOPIC: Readonly<Record<string, Kind>> = {
-  partitions: topicCount,
-  replicationFactor: topicCount,
-  replicas: topicCount,
-  configs: named("{ 'cleanup.policy': 'compact' }"),
+const CONTROL_OPTION_VALIDATORS: Readonly<Record<keyof ControlOptions, OptionValidator>> = {
+  port: portValidator,
+  schemaRegistry: { description: REGISTRY_ADDRESS_DESCRIPTION, isValid: isRegistryAddress, isSecret: true },
+  schemaRegistryCa: { ...stringValidator, description: 'the path of a file with certificates in PEM' },
 };
-const VALUE: Kind = {
-  described: 'a text, a number, true or false',
-  has: (value) =>
+const TOPIC_OPTION_VALIDATORS: Readonly<Record<string, OptionValidator>> = {
+  partitions: countOrDefaultValidator,
+  replicationFactor: countOrDefaultValidator,
+  replicas: countOrDefaultValidator,
+  configs: createPlainObjectValidator("{ 'cleanup.policy': 'compact' }"),
+};
+const SETTING_VALUE_VALIDATOR: OptionValidator = {
+  description: 'a text, a number, true or false',
+  isValid: (value) =>
     ['string', 'number', 'bigint', 'boolean'].includes(typeof value) ||
-    (Array.isArray(value) && value.every((one) => typeof one === 'string')),
+    (Array.isArray(value) && value.every((item) => typeof item === 'string')),
 };
 
 /** Converts the options of `Broker.start`. Adds warnings to `warnings`, which the caller logs. */
-export function sourcesOf(given: BrokerOptions, warnings: string[] = []): BrokerSources {
-  if (!isNamed(given)) throw new SettingsError(`Broker.start takes an object such as { port: 0 }, not ${shown(given)}`);
+export function parseBrokerOptions(rawOptions: BrokerOptions, warnings: string[] = []): BrokerSources {
+  if (!isPlainObject(rawOptions))
+    throw new SettingsError(`Broker.start takes an object such as { port: 0 }, not ${describeOptionValue(rawOptions)}`);
   const {
     port,
     topics,
@@ -256,24 +284,24 @@ export function sourcesOf(given: BrokerOptions, warnings: string[] = []): Broker
     control = false,
     schemas,
     schemaRegistry = schemas !== undefined,
-    ...others
-  } = checked('Broker.start', given, OPTIONS, warnings) as BrokerOptions;
+    ...otherOptions
+  } = validateOptions('Broker.start', rawOptions, BROKER_OPTION_VALIDATORS, warnings) as BrokerOptions;
   if (schemas !== undefined && schemaRegistry === false)
     throw new SettingsError('schemas of Broker.start need the broker’s schema registry; leave out schemaRegistry: false');
-  if (others.world !== undefined) checked('world', others.world, WORLD, warnings);
-  const values = new Map(Object.entries(valuesOf('settings', settings)));
+  if (otherOptions.world !== undefined) validateOptions('world', otherOptions.world, WORLD_OPTION_VALIDATORS, warnings);
+  const values = new Map(Object.entries(stringifyValues('settings', settings)));
   const defaults = values.has('listeners') ? [] : [['listeners', 'PLAINTEXT://127.0.0.1:9092'] as const];
   return {
-    ...others,
-    ...worstCaseOption(worstCase, process.env),
+    ...otherOptions,
+    ...resolveWorstCaseOption(worstCase, process.env),
     ...(port === undefined ? {} : { port: Number(port) }),
-    ...(control === false ? {} : { control: controlConfigOf(control, warnings) }),
+    ...(control === false ? {} : { control: parseControlOption(control, warnings) }),
     ...(schemaRegistry === false
       ? {}
       : {
           schemaRegistry: {
             port: schemaRegistry === true ? 0 : Number(schemaRegistry),
-            schemas: schemas && valuesOf('schemas', schemas),
+            schemas: schemas && stringifyValues('schemas', schemas),
           },
         }),
     sources: [
@@ -281,50 +309,70 @@ export function sourcesOf(given: BrokerOptions, warnings: string[] = []): Broker
       { origin: 'settings', values, warnings },
     ],
     topics: Object.entries(topics ?? {}).flatMap(([name, topic]) =>
-      topic === undefined ? [] : [topicOf(name, topic, warnings)],
+      topic === undefined ? [] : [parseTopicOption(name, topic, warnings)],
     ),
   };
 }
 
-/** Returns the known options. Unknown ones cause a warning, since existing programs pass them. `where`: their owner. */
-export function checked(where: string, given: Named, kinds: Readonly<Record<string, Kind>>, warnings: string[]): Named {
-  const known: Record<string, unknown> = {};
-  for (const [name, value] of Object.entries(given)) {
-    const kind = Object.hasOwn(kinds, name) ? kinds[name] : undefined;
-    if (value === undefined || (value === null && kind?.isOptional === true)) continue;
-    if (kind === undefined) {
-      const nearest = findClosestName(name, Object.keys(kinds));
-      const hint = nearest === undefined ? `there are ${Object.keys(kinds).join(', ')}` : `did you mean ${nearest}?`;
-      warnings.push(`${where} has no option ${name}, and ignores it; ${hint}`);
-    } else if (kind.has(value)) known[name] = value;
-    else throw new SettingsError(`${name} of ${where} takes ${kind.described}${kind.isSecret ? '' : `, not ${shown(value)}`}`);
+/** Returns the known options. Unknown ones cause a warning, since existing programs pass them. `ownerName`: their owner. */
+export function validateOptions(
+  ownerName: string,
+  rawOptions: PlainObject,
+  validators: Readonly<Record<string, OptionValidator>>,
+  warnings: string[],
+): PlainObject {
+  const validOptions: Record<string, unknown> = {};
+  for (const [name, value] of Object.entries(rawOptions)) {
+    const validator = Object.hasOwn(validators, name) ? validators[name] : undefined;
+    if (value === undefined || (value === null && validator?.isOptional === true)) continue;
+    if (validator === undefined) {
+      const suggestion = findClosestName(name, Object.keys(validators));
+      const hint = suggestion === undefined ? `there are ${Object.keys(validators).join(', ')}` : `did you mean ${suggestion}?`;
+      warnings.push(`${ownerName} has no option ${name}, and ignores it; ${hint}`);
+    } else if (validator.isValid(value)) validOptions[name] = value;
+    else
+      throw new SettingsError(
+        `${name} of ${ownerName} takes ${validator.description}${validator.isSecret ? '' : `, not ${describeOptionValue(value)}`}`,
+      );
   }
-  return known;
+  return validOptions;
 }
 
-function valuesOf(where: string, given: object = {}): Record<string, string> {
-  const there = Object.entries(given).filter(([, value]) => value !== undefined);
-  for (const [name, value] of there)
-    if (!VALUE.has(value)) throw new SettingsError(`${name} of ${where} takes ${VALUE.described}, not ${shown(value)}`);
-  return Object.fromEntries(there.map(([name, value]) => [name, String(value)]));
+function stringifyValues(ownerName: string, rawValues: object = {}): Record<string, string> {
+  const definedEntries = Object.entries(rawValues).filter(([, value]) => value !== undefined);
+  for (const [name, value] of definedEntries)
+    if (!SETTING_VALUE_VALIDATOR.isValid(value))
+      throw new SettingsError(
+        `${name} of ${ownerName} takes ${SETTING_VALUE_VALIDATOR.description}, not ${describeOptionValue(value)}`,
+      );
+  return Object.fromEntries(definedEntries.map(([name, value]) => [name, String(value)]));
 }
 
-function controlConfigOf(given: Exclude<BrokerOptions['control'], false | undefined>, warnings: string[]): ControlConfig {
-  if (typeof given !== 'object') return { port: given === true ? 0 : Number(given) };
-  const { port = 0, ...registry } = checked('control', { ...given }, CONTROL, warnings) as ControlOptions;
+function parseControlOption(rawOptions: Exclude<BrokerOptions['control'], false | undefined>, warnings: string[]): ControlConfig {
+  if (typeof rawOptions !== 'object') return { port: rawOptions === true ? 0 : Number(rawOptions) };
+  const { port = 0, ...registry } = validateOptions(
+    'control',
+    { ...rawOptions },
+    CONTROL_OPTION_VALIDATORS,
+    warnings,
+  ) as ControlOptions;
   return { ...registry, port: Number(port) };
 }
 
-function topicOf(name: string, given: TopicOptions, warnings: string[]): TopicToCreate {
-  const where = `topic ${name}`;
-  if (typeof given !== 'number' && !isNamed(given))
-    throw new SettingsError(`${where} takes a number of partitions or an object such as { partitions: 3 }, not ${shown(given)}`);
-  const options = checked(where, typeof given === 'number' ? { partitions: given } : given, TOPIC, warnings) as Exclude<
-    TopicOptions,
-    number
-  >;
+function parseTopicOption(name: string, rawOptions: TopicOptions, warnings: string[]): TopicToCreate {
+  const ownerName = `topic ${name}`;
+  if (typeof rawOptions !== 'number' && !isPlainObject(rawOptions))
+    throw new SettingsError(
+      `${ownerName} takes a number of partitions or an object such as { partitions: 3 }, not ${describeOptionValue(rawOptions)}`,
+    );
+  const options = validateOptions(
+    ownerName,
+    typeof rawOptions === 'number' ? { partitions: rawOptions } : rawOptions,
+    TOPIC_OPTION_VALIDATORS,
+    warnings,
+  ) as Exclude<TopicOptions, number>;
   const { partitions = -1, replicas = -1, replicationFactor = replicas, configs } = options;
-  return { name, partitions, replicationFactor, configs: valuesOf(where, configs) };
+  return { name, partitions, replicationFactor, configs: stringifyValues(ownerName, configs) };
 }
 
 /** Accepts a string as well, since environment variables are strings. */
@@ -333,7 +381,7 @@ function isPort(value: unknown): boolean {
   return Number.isInteger(port) && Number(port) >= 0 && Number(port) <= 65535;
 }
 
-export function shown(value: unknown): string {
+export function describeOptionValue(value: unknown): string {
   if (typeof value === 'string') return JSON.stringify(value);
   if (typeof value === 'function') return 'a function';
   if (typeof value !== 'object' || value === null) return String(value);

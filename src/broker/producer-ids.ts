@@ -5,25 +5,25 @@ export interface ProducerIdBlock {
 }
 
 /** When a block is used up, a single request fetches the next one, and concurrent callers wait for it. */
-export function producerIdsFrom(allocate: () => Promise<ProducerIdBlock>): () => Promise<number> {
-  let left: number[] = [];
-  let allocating: Promise<void> | undefined;
+export function createProducerIdAllocator(allocateBlock: () => Promise<ProducerIdBlock>): () => Promise<number> {
+  let remainingIds: number[] = [];
+  let pendingRefill: Promise<void> | undefined;
 
   const refill = async (): Promise<void> => {
     try {
-      const { firstProducerId, size } = await allocate();
-      left = Array.from({ length: size }, (_unused, i) => firstProducerId + size - 1 - i);
+      const { firstProducerId, size } = await allocateBlock();
+      remainingIds = Array.from({ length: size }, (_unused, i) => firstProducerId + size - 1 - i);
     } finally {
-      allocating = undefined;
+      pendingRefill = undefined;
     }
   };
 
   return async () => {
     for (;;) {
-      const id = left.pop();
+      const id = remainingIds.pop();
       if (id !== undefined) return id;
-      allocating ??= refill();
-      await allocating;
+      pendingRefill ??= refill();
+      await pendingRefill;
     }
   };
 }

@@ -5,24 +5,28 @@ import { GROUP_VERSION, SHARE_VERSION, STREAMS_VERSION, SUPPORTED_FEATURES } fro
 import type { MetadataImage } from '../machine/metadata/image.ts';
 import type { Logger } from '../server/logger.ts';
 
-const FEATURES: { readonly [protocol in RefusedProtocol]: string } = {
+const FEATURE_BY_PROTOCOL: { readonly [protocol in RefusedProtocol]: string } = {
   consumer: GROUP_VERSION,
   share: SHARE_VERSION,
   streams: STREAMS_VERSION,
 };
 
-export function refusedProtocols(image: MetadataImage, log: Logger, release?: OlderRelease): (protocol: RefusedProtocol) => void {
-  const said = new Set<RefusedProtocol>();
+export function createRefusedProtocolLogger(
+  image: MetadataImage,
+  log: Logger,
+  release?: OlderRelease,
+): (protocol: RefusedProtocol) => void {
+  const loggedProtocols = new Set<RefusedProtocol>();
   return (protocol) => {
-    if (said.has(protocol)) return;
-    said.add(protocol);
-    const feature = FEATURES[protocol];
-    const level = (release?.features.get(feature) ?? SUPPORTED_FEATURES.get(feature))?.max ?? 0;
-    const stored = image.featureLevel(feature);
+    if (loggedProtocols.has(protocol)) return;
+    loggedProtocols.add(protocol);
+    const feature = FEATURE_BY_PROTOCOL[protocol];
+    const maxLevel = (release?.features.get(feature) ?? SUPPORTED_FEATURES.get(feature))?.max ?? 0;
+    const storedLevel = image.featureLevel(feature);
     const remedy =
-      (release?.getEffectiveFeatureLevel(feature, stored) ?? stored) > 0
+      (release?.getEffectiveFeatureLevel(feature, storedLevel) ?? storedLevel) > 0
         ? `add '${protocol}' to group.coordinator.rebalance.protocols`
-        : `run kafka-features --bootstrap-server HOST:PORT upgrade --feature ${feature}=${level}`;
+        : `run kafka-features --bootstrap-server HOST:PORT upgrade --feature ${feature}=${maxLevel}`;
     const client = protocol === 'share' ? 'a share consumer' : `a client with group.protocol=${protocol}`;
     log.warn(`${client} was refused: to serve it, ${remedy}`);
   };

@@ -9,109 +9,125 @@ import type { Interceptor } from '../server/interceptor.ts';
 import type { Listeners } from '../server/listeners.ts';
 import type { TurnMeter } from '../world/turn-meter.ts';
 import type { StorageOptions } from './clusters/cluster-node.ts';
-import { forwardTo } from './clusters/forwarding.ts';
-import { LongTurns } from './long-turns.ts';
-import type { StoreCheck } from './security/tls-changes.ts';
-import type { Undo } from './undo.ts';
+import { createForwarder } from './clusters/forwarding.ts';
+import { EventLoopStallMonitor } from './long-turns.ts';
+import type { KeyStoreValidator } from './security/tls-changes.ts';
+import type { Cleanup } from './undo.ts';
 
-type Decoding = (services: BrokerServices) => Dispatch;
+type DispatchFactory = (services: BrokerServices) => Dispatch;
 
-/** A request passes all `aroundDispatch`, then all `aroundDecoding`, and then all `aroundHandlers`. */
+/** A request passes all `wrapDispatch`, then all `wrapDispatchFactory`, and then all `wrapHandlers`. */
 interface RequestLayer {
   /** Sees the request and the response as bytes. */
-  readonly aroundDispatch?: DispatchMiddleware;
+  readonly wrapDispatch?: DispatchMiddleware;
   /** May also replace the services that the handlers get. */
-  readonly aroundDecoding?: (next: Decoding) => Decoding;
+  readonly wrapDispatchFactory?: (next: DispatchFactory) => DispatchFactory;
   /** Sees the decoded request and response. */
-  readonly aroundHandlers?: (next: HandlerTable) => HandlerTable;
+  readonly wrapHandlers?: (next: HandlerTable) => HandlerTable;
 }
 
 type RequestLayers = readonly (RequestLayer | undefined)[];
 
-interface Parts {
+interface RequestLayerDependencies {
   readonly services: BrokerServices;
   readonly listeners: Listeners;
-  readonly securities: ReadonlyMap<string, ListenerSecurity>;
+  readonly securityByListener: ReadonlyMap<string, ListenerSecurity>;
   readonly interception: Interceptor;
-  readonly turnMeter: TurnMeter | undefined;
+  readonly eventLoopMeter: TurnMeter | undefined;
   /** Whether the cluster has other nodes, or may get some. */
   readonly hasPeers: boolean;
-  readonly undo: Undo[];
+  readonly cleanups: Cleanup[];
 }
 
-interface Dispatches {
+interface DispatchFactories {
   /** Call it once, when the listeners begin to serve. Long turns are reported from then on. */
-  readonly clientDispatch: () => Dispatch;
+  readonly createClientDispatch: () => Dispatch;
   /** The broker's own requests are those of the newest release, and need no permissions. */
-  readonly ownDispatch: () => Dispatch;
+  readonly getInternalDispatch: () => Dispatch;
 }
 
-const ALLOWS_ALL: Authorizer = {
+const ALLOW_ALL_AUTHORIZER: Authorizer = {
   allowsAll: true,
   filterAllowed: (_requester, _operation, _type, names) => new Set(names),
   allowsAny: () => true,
 };
 
-export async function layeredDispatches(options: StorageOptions, parts: Parts): Promise<Dispatches> {
+export async function createLayeredDispatches(
+  options: StorageOptions,
+  dependencies: RequestLayerDependencies,
+): Promise<DispatchFactories> {
   const { settings, world, loggers, olderRelease, worstCase } = options;
-  const { services, interception, turnMeter, hasPeers } = parts;
-  const acls = services.authorizer && (await import('../api/access/table.ts'));
-  const olderCluster = olderRelease !== undefined && hasPeers ? await import('./clusters/older-cluster.ts') : undefined;
-  const keyStores = await keyStoreLayer(parts);
+  const { services, interception, eventLoopMeter, hasPeers } = dependencies;
+  const aclModule = services.authorizer && (await import('../api/access/table.ts'));
+  const olderClusterModule = olderRelease !== undefined && hasPeers ? await import('./clusters/older-cluster.ts') : undefined;
+  const keyStores = await createKeyStoreLayer(dependencies);
 
   // A request passes the layers from top to bottom, and its response from bottom to top.
   const layers: RequestLayers = [
     // Finds the slowest request of a long turn of the event loop.
-    turnMeter && { aroundDispatch: (next) => watchTurns(turnMeter, options, parts).around(next) },
+    eventLoopMeter && { wrapDispatch: (next) => startStallMonitor(eventLoopMeter, options, dependencies).wrapDispatch(next) },
     // Runs what tests add: faults, the recording of requests, and the wait for a reset.
-    { aroundDispatch: (next) => interception.wrapDispatch(next) },
-    { aroundDispatch: (next) => loggers.logRequests(next, world.clock) },
-    worstCase && { aroundDecoding: (next) => (given) => worstCase.createClientDispatch(given, next) },
+    { wrapDispatch: (next) => interception.wrapDispatch(next) },
+    { wrapDispatch: (next) => loggers.logRequests(next, world.clock) },
+    worstCase && { wrapDispatchFactory: (next) => (handlerServices) => worstCase.createClientDispatch(handlerServices, next) },
     // Here `createDispatch` forwards the request to the controller, or decodes it and applies the quotas.
-    acls && { aroundHandlers: acls.wrapHandlersInGuards },
+    aclModule && { wrapHandlers: aclModule.wrapHandlersInGuards },
     // Notes what the client has asked, for explanations.
-    { aroundHandlers: (next) => interception.wrapHandlers(next) },
-    olderCluster && { aroundHandlers: (next) => olderCluster.advertisingToPeers(next, HANDLERS) },
-    olderRelease && { aroundHandlers: (next) => olderRelease.extendHandlers(next) },
+    { wrapHandlers: (next) => interception.wrapHandlers(next) },
+    olderClusterModule && { wrapHandlers: (next) => olderClusterModule.withPeerApiVersionsHandler(next, HANDLERS) },
+    olderRelease && { wrapHandlers: (next) => olderRelease.extendHandlers(next) },
     keyStores,
   ];
 
-  const forward = forwardTo(services, settings, keyStores?.check);
-  const dispatch = innerDispatch(layers, services, forward);
+  const forward = createForwarder(services, settings, keyStores?.validator);
+  const dispatch = createInnerDispatch(layers, services, forward);
   return {
-    clientDispatch: () => layers.reduceRight((next, layer) => layer?.aroundDispatch?.(next) ?? next, dispatch),
-    ownDispatch: () => {
-      if (acls === undefined && olderRelease === undefined && worstCase === undefined) return dispatch;
-      const own = { ...services, olderRelease: undefined, authorizer: services.authorizer && ALLOWS_ALL };
-      const plain = innerDispatch([keyStores], own, forward);
-      return worstCase?.createInternalDispatch(services, plain) ?? plain;
+    createClientDispatch: () => layers.reduceRight((next, layer) => layer?.wrapDispatch?.(next) ?? next, dispatch),
+    getInternalDispatch: () => {
+      if (aclModule === undefined && olderRelease === undefined && worstCase === undefined) return dispatch;
+      const internalServices = { ...services, olderRelease: undefined, authorizer: services.authorizer && ALLOW_ALL_AUTHORIZER };
+      const internalDispatch = createInnerDispatch([keyStores], internalServices, forward);
+      return worstCase?.createInternalDispatch(services, internalDispatch) ?? internalDispatch;
     },
   };
 }
 
-/** Applies `aroundHandlers` and `aroundDecoding`. */
-function innerDispatch(layers: RequestLayers, services: BrokerServices, forward: ForwardToController | undefined): Dispatch {
-  const handlers = layers.reduceRight<HandlerTable>((next, layer) => layer?.aroundHandlers?.(next) ?? next, HANDLERS);
-  const decoding: Decoding = (given) => createDispatch(handlers, given, forward);
-  return layers.reduceRight((next, layer) => layer?.aroundDecoding?.(next) ?? next, decoding)(services);
+/** Applies `wrapHandlers` and `wrapDispatchFactory`. */
+function createInnerDispatch(
+  layers: RequestLayers,
+  services: BrokerServices,
+  forward: ForwardToController | undefined,
+): Dispatch {
+  const handlers = layers.reduceRight<HandlerTable>((next, layer) => layer?.wrapHandlers?.(next) ?? next, HANDLERS);
+  const decoding: DispatchFactory = (handlerServices) => createDispatch(handlers, handlerServices, forward);
+  return layers.reduceRight((next, layer) => layer?.wrapDispatchFactory?.(next) ?? next, decoding)(services);
 }
 
-function watchTurns(meter: TurnMeter, { loggers }: StorageOptions, { listeners, undo }: Parts): LongTurns {
-  const turns = new LongTurns({
+function startStallMonitor(
+  meter: TurnMeter,
+  { loggers }: StorageOptions,
+  { listeners, cleanups }: RequestLayerDependencies,
+): EventLoopStallMonitor {
+  const monitor = new EventLoopStallMonitor({
     meter,
     log: loggers.getLogger('kafka.server.BrokerServer'),
-    activeApis: (withinMs) => [...listeners.connections].flatMap((connection) => connection.getActiveApi(withinMs) ?? []),
+    listActiveApis: (withinMs) => [...listeners.connections].flatMap((connection) => connection.getActiveApi(withinMs) ?? []),
   });
-  undo.push(turns.stop);
-  return turns;
+  cleanups.push(monitor.stop);
+  return monitor;
 }
 
 /** Reads a changed key store before the new config is stored. Undefined without TLS listeners. */
-async function keyStoreLayer({ services, securities }: Parts): Promise<(RequestLayer & { check: StoreCheck }) | undefined> {
+async function createKeyStoreLayer({
+  services,
+  securityByListener,
+}: RequestLayerDependencies): Promise<(RequestLayer & { validator: KeyStoreValidator }) | undefined> {
   const { nodeId, settings, configs } = services;
-  const listeners = new Map([...securities].flatMap(([name, { tls }]) => (tls === undefined ? [] : [[name, tls] as const])));
+  const listeners = new Map(
+    [...securityByListener].flatMap(([name, { tls }]) => (tls === undefined ? [] : [[name, tls] as const])),
+  );
   if (listeners.size === 0) return undefined;
-  const { checkingStores, storeCheck } = await import('./security/tls-changes.ts');
-  const check = storeCheck({ listeners, settings, configs });
-  return { aroundHandlers: (next) => checkingStores(next, nodeId, check), check };
+  const { withKeyStoreValidation, createKeyStoreValidator } = await import('./security/tls-changes.ts');
+  const validator = createKeyStoreValidator({ listeners, settings, configs });
+  return { wrapHandlers: (next) => withKeyStoreValidation(next, nodeId, validator), validator };
 }

@@ -14,8 +14,8 @@ import { temporaryPath } from '../world/node-temporary.ts';
 import { NodeUnsyncedFiles } from '../world/node-unsynced-files.ts';
 import type { World } from '../world/world.ts';
 import type { AutoSecurity } from './security/auto-security.ts';
-import { dataDirSource } from './storage/data-dir-option.ts';
-import { clockOf } from './laboratory/clock-option.ts';
+import { createDataDirSource } from './storage/data-dir-option.ts';
+import { resolveClockOption } from './laboratory/clock-option.ts';
 import { isWildcard } from '../server/listener-config.ts';
 import { createLogger } from '../server/logger.ts';
 import { Loggers } from './loggers.ts';
@@ -27,33 +27,36 @@ import { SettingsError } from '../config/settings-error.ts';
 import { bracketIpv6Host } from '../basics/host-and-port.ts';
 
 /** Returns certificates and settings for the options `tls` and `users`; undefined if neither is set. */
-export async function securedBy(
+export async function loadAutoSecurity(
   options: BrokerSources,
   sources: readonly SettingsSource[],
   files: Files,
 ): Promise<AutoSecurity | undefined> {
   if (options.tls === undefined && Object.keys(options.users ?? {}).length === 0) return undefined;
-  const { autoSecurity } = await import('./security/auto-security.ts');
-  return autoSecurity(options, sources, files);
+  const { createAutoSecurity } = await import('./security/auto-security.ts');
+  return createAutoSecurity(options, sources, files);
 }
 
-export function loggersOf({ log, logLevel }: BrokerSources, clock: Clock): Loggers {
-  const lines = log ?? createLogger(clock, (line) => void process.stderr.write(line));
-  const loggers = new Loggers(lines, logLevel ?? (log === undefined ? 'warn' : 'debug'));
-  onDescriptorShortage((sentence) => loggers.getLogger('kafka.server.BrokerServer').warn(sentence));
+export function createLoggers({ log, logLevel }: BrokerSources, clock: Clock): Loggers {
+  const sink = log ?? createLogger(clock, (line) => void process.stderr.write(line));
+  const loggers = new Loggers(sink, logLevel ?? (log === undefined ? 'warn' : 'debug'));
+  onDescriptorShortage((message) => loggers.getLogger('kafka.server.BrokerServer').warn(message));
   return loggers;
 }
 
 /** Node.js has a longer default backlog than Kafka, which is kept because a single thread accepts all connections. */
-export function networkOf(settings: Settings, { world, published }: BrokerSources): Network {
+export function createNetwork(settings: Settings, { world, published: publishedAddress }: BrokerSources): Network {
   if (world?.network) return givenNetwork(world.network);
-  const name = 'socket.listen.backlog.size';
-  return new NodeNetwork({ published, ...(settings.explicit().has(name) ? { backlog: settings.int(name) } : {}) });
+  const backlogSetting = 'socket.listen.backlog.size';
+  return new NodeNetwork({
+    published: publishedAddress,
+    ...(settings.explicit().has(backlogSetting) ? { backlog: settings.int(backlogSetting) } : {}),
+  });
 }
 
-export function worldOf(options: BrokerSources): Omit<World, 'network'> {
-  const { clock: given, world = {}, time } = options;
-  const clock = given ? clockOf(given) : givenClock(world.clock ?? new NodeClock());
+export function createWorld(options: BrokerSources): Omit<World, 'network'> {
+  const { clock: clockOption, world = {}, time } = options;
+  const clock = clockOption ? resolveClockOption(clockOption) : givenClock(world.clock ?? new NodeClock());
   const random = world.random ?? new NodeRandom();
   // Nodes of a cluster in this process use the machine's files directly.
   const files = world.files && time === undefined ? givenFiles(world.files) : (world.files as World['files'] | undefined);
@@ -67,25 +70,28 @@ export function worldOf(options: BrokerSources): Omit<World, 'network'> {
 const isEphemeral = ({ dataDir, sources }: BrokerSources): boolean =>
   dataDir === undefined && !sources.some(({ values }) => values.has('log.dirs') || values.has('log.dir'));
 
-export const ephemeralPath = (options: BrokerSources, { random }: Pick<World, 'random'>): string | undefined =>
+export const createEphemeralPath = (options: BrokerSources, { random }: Pick<World, 'random'>): string | undefined =>
   isEphemeral(options) ? temporaryPath(`blumfeld-${random.bytes(8).toString('hex')}`) : undefined;
 
-export function overrides(
+export function buildOptionOverrides(
   { port, dataDir, sources }: BrokerSources,
-  ephemeral: string | undefined,
+  ephemeralDir: string | undefined,
   files: Files,
 ): SettingsSource {
-  const directory = dataDir ?? ephemeral;
-  const given = directory === undefined ? undefined : dataDirSource(directory, 'options', files);
-  const values = new Map(given?.values);
+  const directory = dataDir ?? ephemeralDir;
+  const directorySource = directory === undefined ? undefined : createDataDirSource(directory, 'options', files);
+  const values = new Map(directorySource?.values);
   if (port !== undefined) {
     if (!Number.isInteger(port) || port < 0 || port > 65535) throw new SettingsError(`Port ${port} is not valid; use 0 to 65535`);
-    const listeners = sources.reduce((last, source) => source.values.get('listeners') ?? last, 'PLAINTEXT://:9092');
+    const listeners = sources.reduce(
+      (previousValue, source) => source.values.get('listeners') ?? previousValue,
+      'PLAINTEXT://:9092',
+    );
     values.set('listeners', listeners.replace(/:-?\d+\s*(?=,|$)/, `:${port}`));
   }
-  return { origin: 'options', values, isOnePath: given?.isOnePath === true };
+  return { origin: 'options', values, isOnePath: directorySource?.isOnePath === true };
 }
 
-export function shownHost(host: string): string {
+export function formatConnectableHost(host: string): string {
   return isWildcard(host) ? 'localhost' : bracketIpv6Host(host);
 }

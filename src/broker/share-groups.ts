@@ -11,7 +11,7 @@ import type { SharePartitions } from '../partition/share/share-partitions.ts';
 import { SHARE_STATE_TOPIC } from '../wire/topic-name.ts';
 import type { Clock } from '../world/clock.ts';
 
-export interface SharePartsOptions extends Pick<ShareCoordinatorOptions, 'createInternalTopic' | 'onLoadFailure'> {
+export interface LazyShareServicesOptions extends Pick<ShareCoordinatorOptions, 'createInternalTopic' | 'onLoadFailure'> {
   readonly clock: Clock;
   /** Static configs. */
   readonly settings: ConfigReader;
@@ -19,31 +19,31 @@ export interface SharePartsOptions extends Pick<ShareCoordinatorOptions, 'create
   readonly configs: ConfigReader;
   readonly controller: Controller & Metadata;
   readonly partitions: Partitions;
-  readonly elsewhere: RemoteBrokerClient | undefined;
+  readonly remoteBrokers: RemoteBrokerClient | undefined;
   /** Called when records could not be written to a dead-letter queue. */
-  onLost(groupId: string, reason: string): void;
+  onDeadLetterFailure(groupId: string, reason: string): void;
 }
 
-export class ShareParts {
-  readonly #o: SharePartsOptions;
+export class LazyShareServices {
+  readonly #options: LazyShareServicesOptions;
   #coordinator: Promise<ShareCoordinator> | undefined;
-  #state: Promise<SharePersister> | undefined;
+  #persister: Promise<SharePersister> | undefined;
   #partitions: Promise<SharePartitions> | undefined;
-  readonly #end = new AbortController();
+  readonly #stopController = new AbortController();
 
-  constructor(o: SharePartsOptions) {
-    this.#o = o;
+  constructor(options: LazyShareServicesOptions) {
+    this.#options = options;
   }
 
-  readonly coordinator = (): Promise<ShareCoordinator> => (this.#coordinator ??= this.#openCoordinator());
-  readonly state = (): Promise<SharePersister> => (this.#state ??= this.#openState());
-  readonly partitions = (): Promise<SharePartitions> => (this.#partitions ??= this.#openPartitions());
+  readonly getCoordinator = (): Promise<ShareCoordinator> => (this.#coordinator ??= this.#openCoordinator());
+  readonly getPersister = (): Promise<SharePersister> => (this.#persister ??= this.#openPersister());
+  readonly getPartitions = (): Promise<SharePartitions> => (this.#partitions ??= this.#openPartitions());
 
   async #openCoordinator(): Promise<ShareCoordinator> {
-    const { controller, partitions, ...o } = this.#o;
-    const { ShareCoordinator: Loaded } = await import('../host/share/share-coordinator.ts');
-    const coordinator = new Loaded({ ...o, image: controller.image });
-    if (this.#end.signal.aborted) coordinator.stop();
+    const { controller, partitions, ...options } = this.#options;
+    const { ShareCoordinator: ShareCoordinatorClass } = await import('../host/share/share-coordinator.ts');
+    const coordinator = new ShareCoordinatorClass({ ...options, image: controller.image });
+    if (this.#stopController.signal.aborted) coordinator.stop();
     partitions.onLeadership(SHARE_STATE_TOPIC, coordinator.topic);
     controller.onChange((changes) => {
       if ((summarizeTopicChanges(changes)?.deletedTopics.length ?? 0) > 0) coordinator.onTopicsDeleted();
@@ -51,24 +51,27 @@ export class ShareParts {
     return coordinator;
   }
 
-  async #openState(): Promise<SharePersister> {
-    const { clock, controller, elsewhere } = this.#o;
-    const [{ ShareStateClient }, here] = await Promise.all([import('../host/share/share-states.ts'), this.coordinator()]);
+  async #openPersister(): Promise<SharePersister> {
+    const { clock, controller, remoteBrokers } = this.#options;
+    const [{ ShareStateClient }, localCoordinator] = await Promise.all([
+      import('../host/share/share-states.ts'),
+      this.getCoordinator(),
+    ]);
     const { nodeId, image } = controller;
     return new ShareStateClient({
       clock,
       nodeId,
       image,
-      localCoordinator: here,
-      getRemotePeer: elsewhere?.getShareStatePeer.bind(elsewhere),
+      localCoordinator,
+      getRemotePeer: remoteBrokers?.getShareStatePeer.bind(remoteBrokers),
     });
   }
 
   async #openPartitions(): Promise<SharePartitions> {
-    const { clock, configs, controller, partitions, elsewhere, onLost } = this.#o;
+    const { clock, configs, controller, partitions, remoteBrokers, onDeadLetterFailure } = this.#options;
     const { image } = controller;
-    const [{ openShareDelivery }, store] = await Promise.all([import('../host/share/share-delivery.ts'), this.state()]);
-    const produce = elsewhere?.produce.bind(elsewhere);
+    const [{ openShareDelivery }, store] = await Promise.all([import('../host/share/share-delivery.ts'), this.getPersister()]);
+    const produce = remoteBrokers?.produce.bind(remoteBrokers);
     const delivery = openShareDelivery({
       clock,
       configs,
@@ -77,8 +80,8 @@ export class ShareParts {
       partitions,
       produce,
       store,
-      stopSignal: this.#end.signal,
-      onDeadLetterFailure: onLost,
+      stopSignal: this.#stopController.signal,
+      onDeadLetterFailure,
     });
     controller.onChange((changes) => {
       const isChanged = changes.some((change) => change.kind === 'featureChanged' && change.name === SHARE_VERSION);
@@ -90,7 +93,7 @@ export class ShareParts {
 
   /** Fails pending requests and cancels timers. */
   async stop(): Promise<void> {
-    this.#end.abort();
+    this.#stopController.abort();
     (await this.#partitions)?.clear();
     (await this.#coordinator)?.stop();
   }

@@ -16,52 +16,52 @@ import type { VirtualClock } from '../world/virtual-clock.ts';
 import type { ReportOptions } from '../lab/report.ts';
 
 /** What a broker, a cluster or another Kafka supplies. */
-export interface Target extends Pick<TestKafka, 'faults' | 'time' | 'reset' | 'clear' | 'explain' | 'stop'> {
+export interface TestTarget extends Pick<TestKafka, 'faults' | 'time' | 'reset' | 'clear' | 'explain' | 'stop'> {
   /** Waits until the brokers show all that their clients have been told is done. */
   settle(topic?: string): Promise<unknown>;
-  source(): Promise<InspectionSource>;
+  getDataSource(): Promise<InspectionSource>;
   report(options?: ReportOptions): Promise<{ readonly text: string }>;
   /** The running brokers in this process. */
-  brokers(): readonly RunningBroker[];
+  listRunningBrokers(): readonly RunningBroker[];
   /** Another Kafka throws NeedsBlumfeld with these arguments. */
-  own(what: string, need?: string): OwnTarget;
+  requireInProcess(feature: string, requiredCapability?: string): InProcessTarget;
 }
 
-export interface OwnTarget extends Pick<TestKafka, 'requests'> {
-  coordinatorOf(groupId: string): Promise<Laboratory>;
-  snapshotStore(): Promise<SnapshotStore>;
+export interface InProcessTarget extends Pick<TestKafka, 'requests'> {
+  findCoordinator(groupId: string): Promise<Laboratory>;
+  getSnapshotStore(): Promise<SnapshotStore>;
 }
 
-const check = async (...given: Parameters<typeof checkArguments>) =>
-  (await import('../lab/arguments.ts')).checkArguments(...given);
+const validateArguments = async (...args: Parameters<typeof checkArguments>) =>
+  (await import('../lab/arguments.ts')).checkArguments(...args);
 
-export function warn(warning: string | undefined): void {
+export function emitBlumfeldWarning(warning: string | undefined): void {
   if (warning !== undefined) process.emitWarning(warning, 'BlumfeldWarning');
 }
 
-const warnOfOptions = async (called: 'messages' | 'tail', options: unknown) =>
-  (await import('../lab/waiting/unknown-properties.ts')).findOptionWarnings(called, options).forEach(warn);
+const warnOfUnknownOptions = async (methodName: 'messages' | 'tail', options: unknown) =>
+  (await import('../lab/waiting/unknown-properties.ts')).findOptionWarnings(methodName, options).forEach(emitBlumfeldWarning);
 
 /** The functions that `Broker` and `Cluster` share. */
 export abstract class TestKafka {
   /** `host:port` of each listener of a broker, or of each broker of a cluster, separated by commas. */
   abstract readonly bootstrapServers: string;
-  readonly #target: Target;
+  readonly #target: TestTarget;
 
   /** @internal */
-  protected constructor(target: Target) {
+  protected constructor(target: TestTarget) {
     this.#target = target;
   }
 
-  async #settled(what: string, need?: string, topic?: string): Promise<OwnTarget> {
-    const own = this.#target.own(what, need);
+  async #getSettledTarget(feature: string, requiredCapability?: string, topic?: string): Promise<InProcessTarget> {
+    const inProcessTarget = this.#target.requireInProcess(feature, requiredCapability);
     await this.#target.settle(topic);
-    return own;
+    return inProcessTarget;
   }
 
   /** Client requests, the newest last. Recording begins with the first call, or at startup if the option `requests` is true. */
   async requests(filter?: RequestFilter): Promise<readonly RecordedRequest[]> {
-    return this.#target.own('requests()', 'recorded requests').requests(filter);
+    return this.#target.requireInProcess('requests()', 'recorded requests').requests(filter);
   }
 
   /**
@@ -82,17 +82,17 @@ export abstract class TestKafka {
 
   /** Messages of a topic as consumers get them: committed and decompressed, the newest last. */
   async messages(topic: string, options?: MessagesOptions): Promise<readonly Message[]> {
-    await check('messages', topic);
-    await warnOfOptions('messages', options);
+    await validateArguments('messages', topic);
+    await warnOfUnknownOptions('messages', options);
     await this.#target.settle(topic);
-    return (await import('../lab/messages.ts')).readTopicMessages(await this.#target.source(), topic, options);
+    return (await import('../lab/messages.ts')).readTopicMessages(await this.#target.getDataSource(), topic, options);
   }
 
   /** Yields each message of the topic as soon as consumers can read it, until the loop breaks, the signal aborts, or `stop`. */
   async *tail(topic: string, options?: TailOptions): AsyncGenerator<Message> {
-    await Promise.all([check('tail', topic), warnOfOptions('tail', options)]);
+    await Promise.all([validateArguments('tail', topic), warnOfUnknownOptions('tail', options)]);
     const { tailTopic } = await import('../lab/messages.ts');
-    yield* tailTopic(await this.#target.source(), topic, () => this.#target.settle(topic), options);
+    yield* tailTopic(await this.#target.getDataSource(), topic, () => this.#target.settle(topic), options);
   }
 
   /**
@@ -100,33 +100,33 @@ export abstract class TestKafka {
    * }` or a function of your own. After `timeoutMs`, rejects with an error that describes the current state.
    */
   async waitFor<C extends Condition>(condition: C, options?: WaitOptions): Promise<Met<C>> {
-    return withEarlyRequests(this.#target.brokers(), condition, async (takeEarlyRequests) => {
+    return withEarlyRequests(this.#target.listRunningBrokers(), condition, async (takeEarlyRequests) => {
       const { isStateCondition, findUnknownPropertyWarnings, findOptionWarnings } = await import(
         '../lab/waiting/unknown-properties.ts'
       );
-      findUnknownPropertyWarnings(condition).forEach(warn);
-      findOptionWarnings('waitFor', options).forEach(warn);
+      findUnknownPropertyWarnings(condition).forEach(emitBlumfeldWarning);
+      findOptionWarnings('waitFor', options).forEach(emitBlumfeldWarning);
       if (isStateCondition(condition)) await this.#target.settle();
       const { waitFor } = await import('../lab/waiting.ts');
-      return waitFor(await this.#target.source(), condition, { ...options, takeEarlyRequests });
+      return waitFor(await this.#target.getDataSource(), condition, { ...options, takeEarlyRequests });
     });
   }
 
   /** Saves all data under a name, next to the data directory. */
   async snapshot(name: string): Promise<void> {
-    await check('snapshot', name);
-    await (await (await this.#settled('snapshot()', 'snapshots')).snapshotStore()).snapshot(name);
+    await validateArguments('snapshot', name);
+    await (await (await this.#getSettledTarget('snapshot()', 'snapshots')).getSnapshotStore()).snapshot(name);
   }
 
   /** Restores a snapshot, any number of times. All brokers have to be running. Clients stay connected. */
   async restore(name: string): Promise<void> {
-    await check('restore', name);
-    await (await this.#target.own('restore()', 'snapshots').snapshotStore()).restore(name);
+    await validateArguments('restore', name);
+    await (await this.#target.requireInProcess('restore()', 'snapshots').getSnapshotStore()).restore(name);
   }
 
   /** Snapshots that `restore` accepts, the oldest first. */
   async snapshots(): Promise<readonly SnapshotInfo[]> {
-    return (await this.#target.own('snapshots()', 'snapshots').snapshotStore()).snapshots();
+    return (await this.#target.requireInProcess('snapshots()', 'snapshots').getSnapshotStore()).snapshots();
   }
 
   /**
@@ -134,7 +134,7 @@ export abstract class TestKafka {
    * transactionalId: 'payments' }` or `{ topic: 'orders' }`. The most likely cause comes first.
    */
   async explain(question: Question): Promise<Explanation> {
-    await check('explain', question);
+    await validateArguments('explain', question);
     return this.#target.explain(question);
   }
 
@@ -151,14 +151,14 @@ export abstract class TestKafka {
    * group instance id or a client id. Default: all members.
    */
   async expel(groupId: string, member?: string): Promise<readonly string[]> {
-    await check('expel', groupId);
-    return (await (await this.#settled('expel()')).coordinatorOf(groupId)).expel(groupId, member);
+    await validateArguments('expel', groupId);
+    return (await (await this.#getSettledTarget('expel()')).findCoordinator(groupId)).expel(groupId, member);
   }
 
   /** Starts a rebalance of the group. Its members stay. Returns their number. */
   async rebalance(groupId: string): Promise<number> {
-    await check('rebalance', groupId);
-    return (await (await this.#settled('rebalance()')).coordinatorOf(groupId)).rebalance(groupId);
+    await validateArguments('rebalance', groupId);
+    return (await (await this.#getSettledTarget('rebalance()')).findCoordinator(groupId)).rebalance(groupId);
   }
 
   /**
@@ -166,8 +166,12 @@ export abstract class TestKafka {
    * the offset of the next record.
    */
   async truncate(topic: string, partition: number, offset: number): Promise<number> {
-    await check('truncate', topic, partition, offset);
-    return (await (await this.#settled('truncate()', undefined, topic)).snapshotStore()).truncate({ topic, partition, offset });
+    await validateArguments('truncate', topic, partition, offset);
+    return (await (await this.#getSettledTarget('truncate()', undefined, topic)).getSnapshotStore()).truncate({
+      topic,
+      partition,
+      offset,
+    });
   }
 
   /** Faults to inject, such as `broker.faults.on('Produce').after().disconnect().once()`: once in the whole cluster. */

@@ -20,10 +20,10 @@ const REPLICATION_SETTINGS: Readonly<Record<string, string>> = {
 };
 
 /** A topic that requires several replicas is left unchanged, so that the controller refuses it. */
-export function topicsOfOneBroker(topics: readonly TopicToCreate[], log: Logger): readonly TopicToCreate[] {
-  const reduced = topics.filter((topic) => topic.mayHaveFewerReplicas === true && topic.replicationFactor > 1);
-  if (reduced.length > 0) {
-    const names = reduced.map(({ name }) => name).join(', ');
+export function adaptTopicsToSingleBroker(topics: readonly TopicToCreate[], log: Logger): readonly TopicToCreate[] {
+  const reducedTopics = topics.filter((topic) => topic.mayHaveFewerReplicas === true && topic.replicationFactor > 1);
+  if (reducedTopics.length > 0) {
+    const names = reducedTopics.map(({ name }) => name).join(', ');
     log.warn(`KAFKA_CREATE_TOPICS requests several replicas of ${names}; a single broker creates one`);
   }
   return withOneReplica(topics);
@@ -32,39 +32,39 @@ export function topicsOfOneBroker(topics: readonly TopicToCreate[], log: Logger)
 export const withOneReplica = (topics: readonly TopicToCreate[]): readonly TopicToCreate[] =>
   topics.map((topic) => (topic.mayHaveFewerReplicas === true ? { ...topic, replicationFactor: 1 } : topic));
 
-export interface RefusedTopic {
+export interface TopicCreationFailure {
   readonly name: string;
   readonly errorCode: number;
   /** The error message names the topic and the reason. */
-  readonly error: () => SettingsError;
+  readonly toError: () => SettingsError;
 }
 
 /** Existing topics stay unchanged. If a topic cannot be created, throws SettingsError with the controller's reason. */
 export async function createTopics(controller: Controller & Metadata, topics: readonly TopicToCreate[]): Promise<void> {
-  const [refused] = await createPossible(controller, topics);
-  if (refused !== undefined) throw refused.error();
+  const [failure] = await tryCreateTopics(controller, topics);
+  if (failure !== undefined) throw failure.toError();
 }
 
 /** Creates the topics that the controller accepts. Resolves with the topics that it refuses. */
-export async function createPossible(
+export async function tryCreateTopics(
   controller: Controller & Metadata,
   topics: readonly TopicToCreate[],
-  mayChangePartitions?: PartitionChangeQuota,
-): Promise<readonly RefusedTopic[]> {
+  mutationQuota?: PartitionChangeQuota,
+): Promise<readonly TopicCreationFailure[]> {
   // All requests are submitted at once, so that no other change comes between them.
-  const portions = [...chunkBySize(topics, MAX_RECORDS_PER_OPERATION, mostRecordsOf)];
-  return (await Promise.all(portions.map((portion) => createPortion(controller, portion, mayChangePartitions)))).flat();
+  const batches = [...chunkBySize(topics, MAX_RECORDS_PER_OPERATION, estimateMaxRecords)];
+  return (await Promise.all(batches.map((batch) => createTopicBatch(controller, batch, mutationQuota)))).flat();
 }
 
 /** A config of an older release may be stored as two. */
-const mostRecordsOf = ({ partitions, configs }: TopicToCreate): number =>
+const estimateMaxRecords = ({ partitions, configs }: TopicToCreate): number =>
   1 + (partitions === -1 ? ASSUMED_PARTITIONS : partitions) + 2 * Object.keys(configs).length;
 
-async function createPortion(
+async function createTopicBatch(
   controller: Controller,
   topics: readonly TopicToCreate[],
-  mayChangePartitions?: PartitionChangeQuota,
-): Promise<readonly RefusedTopic[]> {
+  mutationQuota?: PartitionChangeQuota,
+): Promise<readonly TopicCreationFailure[]> {
   const request = {
     timeoutMs: TIMEOUT_MS,
     validateOnly: false,
@@ -76,29 +76,33 @@ async function createPortion(
       configs: Object.entries(configs).map(([config, value]) => ({ name: config, value })),
     })),
   };
-  const replies = await controller.submit('createTopics', request, { mayChangePartitions });
-  return replies
+  const results = await controller.submit('createTopics', request, { mayChangePartitions: mutationQuota });
+  return results
     .filter(({ errorCode }) => errorCode !== ErrorCode.NONE && errorCode !== ErrorCode.TOPIC_ALREADY_EXISTS)
     .map(({ name, errorCode, errorMessage }) => {
-      const why = errorMessage ?? ERROR_NAMES.get(errorCode) ?? `error ${errorCode}`;
-      const errorOf = topics.find((topic) => topic.name === name)?.errorOf;
-      return { name, errorCode, error: () => errorOf?.(why) ?? new SettingsError(`Topic ${name} cannot be created: ${why}`) };
+      const reason = errorMessage ?? ERROR_NAMES.get(errorCode) ?? `error ${errorCode}`;
+      const createError = topics.find((topic) => topic.name === name)?.createError;
+      return {
+        name,
+        errorCode,
+        toError: () => createError?.(reason) ?? new SettingsError(`Topic ${name} cannot be created: ${reason}`),
+      };
     });
 }
 
 /** Resolves when the topic exists or its creation has failed, which is logged. Subject to the quota on mutations. */
-export function internalTopics(
+export function createInternalTopicCreator(
   controller: Controller & Metadata,
   log: Logger,
-  mutations: () => PartitionChangeQuota,
+  getMutationQuota: () => PartitionChangeQuota,
 ): (topic: InternalTopic) => Promise<void> {
   // Each request retries, since brokers may be missing only temporarily.
   const lastWarnings = new Map<string, string | undefined>();
   return async (topic) => {
     if (controller.image.topicsByName.has(topic.name)) return;
     try {
-      const [refused] = await createPossible(controller, [topic], mutations());
-      const warning = refused && warningOf(refused);
+      const [failure] = await tryCreateTopics(controller, [topic], getMutationQuota());
+      const warning = failure && formatCreationWarning(failure);
       if (warning !== undefined && warning !== lastWarnings.get(topic.name)) log.warn(warning);
       lastWarnings.set(topic.name, warning);
     } catch (error) {
@@ -107,7 +111,7 @@ export function internalTopics(
   };
 }
 
-function warningOf({ name, errorCode, error }: RefusedTopic): string {
+function formatCreationWarning({ name, errorCode, toError }: TopicCreationFailure): string {
   const setting = errorCode === ErrorCode.INVALID_REPLICATION_FACTOR ? REPLICATION_SETTINGS[name] : undefined;
-  return setting === undefined ? error().message : `${error().message} Start more brokers, or lower ${setting}`;
+  return setting === undefined ? toError().message : `${toError().message} Start more brokers, or lower ${setting}`;
 }

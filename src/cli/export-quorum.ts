@@ -3,7 +3,7 @@
  * combined mode.
  */
 import { dirname, join, resolve } from 'node:path';
-import { knownDirectories, shownPartitions } from '../broker/storage/known-directories.ts';
+import { groupPartitionsByDirectory, formatPartitionNames } from '../broker/storage/known-directories.ts';
 import {
   type MetadataCopy,
   readMetadataCopy,
@@ -138,7 +138,7 @@ async function toBroker(files: Files, source: string, target: string, listener: 
       `the metadata in ${source} does not know node ${own.nodeId}, whose data is in ${target}; name a broker's directory`,
     );
   }
-  const known = knownDirectories(copy.state.committedImage, own.nodeId);
+  const known = groupPartitionsByDirectory(copy.state.committedImage, own.nodeId);
   const others = foldersBeside(
     files,
     target,
@@ -176,7 +176,7 @@ async function toBroker(files: Files, source: string, target: string, listener: 
             : `${folders.length} folders next to ${target} have this id, and at most one is the original`;
         return (
           `Add its data directory with directory.id=${id} in meta.properties to --data-dir, after a comma: ${why}. ` +
-          `It has ${shownPartitions(known.get(id) ?? [])}. Without it, these partitions start empty.`
+          `It has ${formatPartitionNames(known.get(id) ?? [])}. Without it, these partitions start empty.`
         );
       }),
   ];

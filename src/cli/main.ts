@@ -28,8 +28,8 @@ async function main([command, ...rest]: readonly string[]): Promise<number> {
       return (await import('./completion.ts')).completion(rest, await allCommands());
     case '--version':
     case '-v': {
-      const { versionLine } = await import('../broker/version.ts');
-      process.stdout.write(`${versionLine()}\n`);
+      const { formatVersionLine } = await import('../broker/version.ts');
+      process.stdout.write(`${formatVersionLine()}\n`);
       return 0;
     }
     case '--licenses': {

@@ -4,7 +4,7 @@ import { findLostReplicas } from '../admin/lost-replicas.ts';
 import { type Topic, topicsOf } from '../client/metadata.ts';
 import { offsetsAt, placeOf } from '../client/partition-offsets.ts';
 import { createTopics, deleteTopics } from '../admin/topic-changes.ts';
-import { MAX_PARTITIONS, MAX_REPLICAS, topicOfText } from '../broker/settings/environment.ts';
+import { MAX_PARTITIONS, MAX_REPLICAS, parseTopicSpec } from '../broker/settings/environment.ts';
 import { refuse } from '../client/refused.ts';
 import { ConfigResourceType, ConfigSource } from '../wire/config-resource.ts';
 import { ErrorCode } from '../wire/generated/errors.ts';
@@ -67,7 +67,7 @@ function create(values: Values<typeof FLAGS>, names: readonly string[]): Action 
   const configs = Object.fromEntries(values.config);
   const { partitions, replicas: replicationFactor } = values;
   const topics = names.map((text) => {
-    const topic = topicOfText(text, 'blumfeld topic create');
+    const topic = parseTopicSpec(text, 'blumfeld topic create');
     return {
       name: topic.name,
       partitions: topic.partitions > 0 ? topic.partitions : partitions,

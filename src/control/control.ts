@@ -39,7 +39,7 @@ export interface CommonOptions {
 
 /** What applies to the whole cluster: resets, snapshots, forks, messages and groups. */
 export interface ControlledCluster extends Restorable {
-  source(input: Checked, actors: readonly Actor[]): ReturnType<SourceOf>;
+  getDataSource(input: Checked, actors: readonly Actor[]): ReturnType<SourceOf>;
 }
 
 export interface ControlOptions extends CommonOptions {
@@ -231,7 +231,7 @@ async function streamOfAll(actors: readonly Actor[], operation: Operation, input
 }
 
 async function actOfAll(actors: readonly Actor[], operation: Operation, input: Checked, { cluster }: ControlOptions) {
-  const sourceOf: SourceOf = (given) => cluster?.source(given, actors) ?? Promise.reject(new Error('there is no cluster'));
+  const sourceOf: SourceOf = (given) => cluster?.getDataSource(given, actors) ?? Promise.reject(new Error('there is no cluster'));
   if (operation.runsOn === 'source' && operation.together === undefined) return operation.run(await sourceOf(input), input);
   const parameters = { ...input.parameters, ...operation.forAll?.() };
   if (operation.together === undefined) return actTogether(actors, operation, { ...input, parameters });

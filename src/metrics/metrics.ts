@@ -39,7 +39,7 @@ export interface MeasuredParts {
 /** The metrics that clients push about themselves. */
 export interface Telemetry {
   /** Called with each scrape. For a few minutes afterwards, ApiVersions offers the telemetry APIs to clients. */
-  collect(): void;
+  onScrape(): void;
   /** Undefined until a client has requested its subscription. */
   readonly instances: Promise<ClientInstances> | undefined;
 }
@@ -62,7 +62,7 @@ export class Metrics {
     const running = this.#measured.getRunningBroker();
     if (this.#watched !== running) this.#watch(running);
     const { services } = running;
-    running.telemetry.collect();
+    running.telemetry.onScrape();
     const to = new Exposition();
     this.#traffic.write(to);
     this.#times.write(to);

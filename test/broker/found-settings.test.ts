@@ -1,6 +1,6 @@
 /** Settings from files and environment variables. If Apache Kafka starts with them, this broker has to start as well. */
 import { expect } from 'chai';
-import { replacementOf } from '../../src/broker/settings/older-releases.ts';
+import { explainRemovedConfig } from '../../src/broker/settings/older-releases.ts';
 import { Settings } from '../../src/broker/settings/settings.ts';
 import { SettingsError } from '../../src/config/settings-error.ts';
 import { BROKER_CONFIGS } from '../../src/wire/generated/configs.ts';
@@ -26,8 +26,8 @@ const GONE = `advertised.host.name advertised.port auto.include.jmx.reporter bro
 
 describe('Settings from files and environment variables', () => {
   it('have no effect if they exist only in releases 0.10 to 3.9, and a warning names their replacement', () => {
-    expect(GONE.filter((name) => replacementOf(name) === undefined)).to.deep.equal([]);
-    expect(BROKER_CONFIGS.filter(({ name }) => replacementOf(name) !== undefined)).to.deep.equal([]);
+    expect(GONE.filter((name) => explainRemovedConfig(name) === undefined)).to.deep.equal([]);
+    expect(BROKER_CONFIGS.filter(({ name }) => explainRemovedConfig(name) !== undefined)).to.deep.equal([]);
     const { warnings } = found(Object.fromEntries(GONE.map((name) => [name, 'hunter2'])));
     expect(warnings.join('\n')).to.not.contain('hunter2').and.not.contain('no such settings');
     expect(warnings).to.include(

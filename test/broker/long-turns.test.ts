@@ -1,6 +1,6 @@
 import { expect } from 'chai';
 import type { MutableConnection } from '../../src/api/dispatching.ts';
-import { LongTurns } from '../../src/broker/long-turns.ts';
+import { EventLoopStallMonitor } from '../../src/broker/long-turns.ts';
 import { parseRequestHeader } from '../../src/wire/header.ts';
 import { requestFrame } from '../support/requests.ts';
 
@@ -13,7 +13,7 @@ describe('the warning of a long turn', () => {
   let samples: number;
   let endTurn: () => void;
   let warnings: unknown[];
-  let turns: LongTurns;
+  let turns: EventLoopStallMonitor;
 
   const wait = (ms: number): undefined => void (nowMs += ms);
   const compute = (ms: number): undefined => {
@@ -21,21 +21,22 @@ describe('the warning of a long turn', () => {
     computedMs += ms;
     return undefined;
   };
-  const serve = (head: typeof METADATA, work: () => undefined): unknown => turns.around(work)(head, {} as MutableConnection);
+  const serve = (head: typeof METADATA, work: () => undefined): unknown =>
+    turns.wrapDispatch(work)(head, {} as MutableConnection);
 
   beforeEach(() => {
     nowMs = 0;
     computedMs = 5000;
     samples = 0;
     warnings = [];
-    turns = new LongTurns({
+    turns = new EventLoopStallMonitor({
       meter: {
         monotonic: () => nowMs,
         computedMs: () => (samples++, computedMs),
         eachTurn: (run) => ((endTurn = run), () => undefined),
       },
       log: { warn: (sentence, facts) => void warnings.push({ ms: Number(/\d+/.exec(sentence)?.[0]), ...facts }) },
-      activeApis: () => ['Fetch', 'CreateTopics', 'Fetch'],
+      listActiveApis: () => ['Fetch', 'CreateTopics', 'Fetch'],
     });
   });
 

@@ -2,7 +2,7 @@
 import { expect } from 'chai';
 import kafkajs from 'kafkajs';
 import { Broker, type BrokerOptions } from '../../src/broker/broker.ts';
-import { sourcesOf } from '../../src/broker/options.ts';
+import { parseBrokerOptions } from '../../src/broker/options.ts';
 
 const client = (broker: Broker) => new kafkajs.Kafka({ brokers: [broker.bootstrapServers], logLevel: kafkajs.logLevel.NOTHING });
 
@@ -84,7 +84,7 @@ describe('The options of Broker.start', () => {
   });
 
   it('accept a string as the port', () => {
-    expect(sourcesOf({ port: '19092' }).port).to.equal(19092);
+    expect(parseBrokerOptions({ port: '19092' }).port).to.equal(19092);
   });
 
   it("start a virtual clock at the current time, which clients' timestamps need, or at a given time", async () => {

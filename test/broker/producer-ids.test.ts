@@ -1,11 +1,11 @@
 import { expect } from 'chai';
-import { producerIdsFrom } from '../../src/broker/producer-ids.ts';
+import { createProducerIdAllocator } from '../../src/broker/producer-ids.ts';
 
 describe('Producer ids', () => {
   it('come from blocks that are requested one at a time', async () => {
     let blocks = 0;
     let under = 0;
-    const next = producerIdsFrom(async () => {
+    const next = createProducerIdAllocator(async () => {
       expect(++under).to.equal(1);
       await Promise.resolve();
       under--;
@@ -17,7 +17,7 @@ describe('Producer ids', () => {
 
   it('are requested again after a failure', async () => {
     let calls = 0;
-    const next = producerIdsFrom(() =>
+    const next = createProducerIdAllocator(() =>
       ++calls === 1 ? Promise.reject(new Error('disk')) : Promise.resolve({ firstProducerId: 5, size: 1 }),
     );
     expect(await next().catch((error: Error) => error.message)).to.equal('disk');

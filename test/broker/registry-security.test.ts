@@ -6,7 +6,7 @@ import { expect } from 'chai';
 import { Broker } from '../../src/broker/broker.ts';
 import { type Listener, parseListenerConfigs } from '../../src/server/listener-config.ts';
 import { createLogger } from '../../src/server/logger.ts';
-import { registryAccess } from '../../src/broker/registry/registry-access.ts';
+import { createRegistryAccess } from '../../src/broker/registry/registry-access.ts';
 import { certify, type Identity } from '../../src/security/auto/certificates.ts';
 import type { HttpRequest } from '../../src/world/http.ts';
 import { NodeClock } from '../../src/world/node-clock.ts';
@@ -128,7 +128,7 @@ describe('the schema registry of a secured broker', () => {
       { ...topic, host: '10.0.0.1', permissionType: 2 },
     ];
     await broker.services.controller.submit('createAcls', { creations });
-    const access = registryAccess(parseListenerConfigs(broker.settings).client[0] as Listener, () => broker.registryHost);
+    const access = createRegistryAccess(parseListenerConfigs(broker.settings).client[0] as Listener, () => broker.registryHost);
     // Node.js does not know the address of a closed connection.
     let address = '10.0.0.1';
     const request = {

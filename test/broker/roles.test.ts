@@ -1,7 +1,7 @@
 /** The listeners that the roles of a node allow. */
 import { expect } from 'chai';
 import { parseListenerConfigs } from '../../src/server/listener-config.ts';
-import { foreignListeners } from '../../src/broker/roles.ts';
+import { findUnusedListenerWarnings } from '../../src/broker/roles.ts';
 import { Settings } from '../../src/broker/settings/settings.ts';
 
 function warningsOf(roles: string): readonly string[] {
@@ -10,7 +10,7 @@ function warningsOf(roles: string): readonly string[] {
     ['listeners', 'PLAINTEXT://:9092,CONTROLLER://:9093'],
   ]);
   const settings = new Settings([{ origin: 'server.properties', values }], { likeProduction: true });
-  return foreignListeners(settings, parseListenerConfigs(settings));
+  return findUnusedListenerWarnings(settings, parseListenerConfigs(settings));
 }
 
 describe('A node with both kinds of listeners', () => {

@@ -1,6 +1,6 @@
 import { expect } from 'chai';
 import { Broker } from '../../src/broker/broker.ts';
-import { sourcesOf } from '../../src/broker/options.ts';
+import { parseBrokerOptions } from '../../src/broker/options.ts';
 import { VirtualClock } from '../../src/world/virtual-clock.ts';
 import { FakeFiles } from '../sim/fake-files.ts';
 import { FakeNetwork } from '../sim/fake-network.ts';
@@ -19,7 +19,12 @@ async function linesOfStop(syncMs: number, ownsProcess: boolean): Promise<string
   });
   const at = (level: string) => (sentence: string) => void (sentence.includes('stopping') && lines.push(`${level} ${sentence}`));
   const log = { error: at('error'), warn: at('warn'), info: at('info'), debug: at('debug') };
-  const sources = sourcesOf({ port: 9092, dataDir: '/data,/other', world: { clock, files, network: new FakeNetwork() }, log });
+  const sources = parseBrokerOptions({
+    port: 9092,
+    dataDir: '/data,/other',
+    world: { clock, files, network: new FakeNetwork() },
+    log,
+  });
   const broker = await Broker.startFrom({ ...sources, ownsProcess });
   delays.push(syncMs);
   await broker.stop();

@@ -54,7 +54,7 @@ describe('--like FILE', () => {
     const like = fileOf({ topics: { orders: { partitions: 6, configs: { 'retention.ms': 1 } } } });
     const ofInput = { name: 'orders', partitions: 1, replicationFactor: -1, configs: {} };
     const { imitation, topics } = await withProfileOfProof({ like, sources: [], topics: [ofInput] }, []);
-    expect(imitation?.topicsWith(topics).map(({ errorOf: _errorOf, ...topic }) => topic)).to.deep.equal([
+    expect(imitation?.mergeTopics(topics).map(({ createError: _errorOf, ...topic }) => topic)).to.deep.equal([
       { ...ofInput, partitions: 6, configs: { 'retention.ms': '1' } },
     ]);
   });

@@ -1,7 +1,7 @@
 /** The control interface for all brokers of a cluster. */
 import { expect } from 'chai';
 import type { BrokerServices } from '../../src/api/context.ts';
-import { version } from '../../src/broker/version.ts';
+import { readPackageVersion } from '../../src/broker/version.ts';
 import type { RemoteController } from '../../src/host/metadata/remote-controller.ts';
 import { Cluster } from '../../src/broker/cluster.ts';
 import { streamTogether } from '../../src/control/streaming.ts';
@@ -31,7 +31,7 @@ describe('the control interface of a cluster', function () {
       nodeId: id,
       clusterId,
       bootstrapServers,
-      version: version(),
+      version: readPackageVersion(),
     }));
     expect(await ask('/api/broker?broker=2')).to.deep.equal([200, two]);
     expect(await ask('/api/broker')).to.deep.equal([

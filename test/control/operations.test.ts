@@ -3,7 +3,7 @@ import { rmSync, writeFileSync } from 'node:fs';
 import { connect } from 'node:net';
 import { expect } from 'chai';
 import { Broker } from '../../src/broker/broker.ts';
-import { version } from '../../src/broker/version.ts';
+import { readPackageVersion } from '../../src/broker/version.ts';
 
 describe('operations of the control interface', () => {
   let broker: Broker;
@@ -30,7 +30,7 @@ describe('operations of the control interface', () => {
     const { nodeId, clusterId } = broker;
     expect([response.status, await response.json()]).to.deep.equal([
       200,
-      { nodeId, clusterId, bootstrapServers: broker.bootstrapServers, version: version() },
+      { nodeId, clusterId, bootstrapServers: broker.bootstrapServers, version: readPackageVersion() },
     ]);
   });
 

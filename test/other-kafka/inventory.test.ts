@@ -9,7 +9,7 @@ import { produce } from '../../src/admin/producing.ts';
 import { createTopic, deleteTopic, type NewTopic } from '../../src/admin/topic-changes.ts';
 import type { Broker } from '../../src/broker/broker.ts';
 import { openFixture } from '../../src/broker/other-kafka/fixture.ts';
-import { sourcesOf } from '../../src/broker/options.ts';
+import { parseBrokerOptions } from '../../src/broker/options.ts';
 import type { KafkaClient } from '../../src/client/kafka-client.ts';
 import { empty, topicsOfTests } from '../../src/other-kafka/emptying.ts';
 import { notesOf, removeNote, writeNote } from '../../src/other-kafka/notes.ts';
@@ -80,7 +80,7 @@ describe('the data in the Kafka of BLUMFELD_KAFKA', () => {
   async function run(test?: () => Promise<void>): Promise<readonly string[]> {
     const said: string[] = [];
     const waiter = { thread: 'one', label: 'process one', say: (sentence: string) => void said.push(sentence) };
-    const fixture = await openFixture(address, sourcesOf({ port: 0, topics: test ? { orders: 1 } : {} }), waiter);
+    const fixture = await openFixture(address, parseBrokerOptions({ port: 0, topics: test ? { orders: 1 } : {} }), waiter);
     try {
       await test?.();
     } finally {

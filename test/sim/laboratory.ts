@@ -36,7 +36,7 @@ const WEEK_MS = 7 * 86_400_000;
 /** A controller notices a fault only when a timeout has passed. */
 const AFTER_EFFECTS_MS = 5000;
 
-const topicsOf = ({ plan }: SimulatedWorld) => plan.profile?.().imitation?.topicsWith([]) ?? [ORDERS];
+const topicsOf = ({ plan }: SimulatedWorld) => plan.profile?.().imitation?.mergeTopics([]) ?? [ORDERS];
 const ignore = (): void => undefined;
 const isActive = ({ broker }: SimulatedNode): boolean => broker?.services.controller.isActive === true;
 
@@ -297,7 +297,7 @@ async function stepsOf({ world, checker }: Lab, node: SimulatedNode, broker: Bro
   const create: BrokerAccess['createTopics'] = (others) =>
     createTopics(running.services.controller, [...topicsOf(world), ...others]);
   const { profileState } = running as RunningBroker & { readonly profileState?: ProfileState };
-  const unchangedTopics = profileState && (() => profileState.unchangedTopics());
+  const unchangedTopics = profileState && (() => profileState.listUnchangedTopics());
   const access = {
     getRunningBroker: () => running,
     clock,

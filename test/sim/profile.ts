@@ -1,6 +1,6 @@
 /** Nodes start from a profile while faults happen. A ready node has the whole profile, and a reset returns to it. */
 import { toNumericAcl } from '../../src/admin/acls.ts';
-import { imitationOf } from '../../src/broker/like/imitation.ts';
+import { loadProfile } from '../../src/broker/like/imitation.ts';
 import type { MetadataImage } from '../../src/machine/metadata/image.ts';
 import { ConfigResourceType } from '../../src/wire/config-resource.ts';
 import type { Client } from './client.ts';
@@ -43,7 +43,7 @@ const PROFILE = {
 export async function profileOf({ like, layout }: Plan, knowsBrokers: boolean): Promise<Plan['profile']> {
   const files = new FakeFiles();
   files.writeFile(FILE, Buffer.from(JSON.stringify({ ...PROFILE, release: like })));
-  const imitation = await imitationOf(FILE, { delaysGroups: true }, files);
+  const imitation = await loadProfile(FILE, { keepsInitialRebalanceDelay: true }, files);
   const brokersOfCluster = layout !== 'single broker' && knowsBrokers ? idsOf(layout).brokers.length : undefined;
   return () => ({ imitation, brokersOfCluster });
 }

@@ -1,6 +1,6 @@
 /** A broker or a controller. It has its own disk, clock and network, and can die at any time. */
 import { Broker } from '../../src/broker/broker.ts';
-import { sourcesOf } from '../../src/broker/options.ts';
+import { parseBrokerOptions } from '../../src/broker/options.ts';
 import type { Facts } from '../../src/server/logger.ts';
 import { serveThread } from '../../src/broker/storage/thread.ts';
 import { OtherHistory } from '../../src/host/quorum/history.ts';
@@ -150,7 +150,7 @@ export class SimulatedNode {
       if (!this.isFailing) return report('cannot go on', { error });
       clock.after(0, () => this.die('kill', random.below(1000)));
     };
-    const sources = sourcesOf({
+    const sources = parseBrokerOptions({
       dataDir: '/data',
       clusterId: CLUSTER_ID,
       ...(plan.like !== undefined && { like: plan.like }),

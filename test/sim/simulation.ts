@@ -1,5 +1,5 @@
 /** Turns a seed into a workload, a layout of nodes, settings, and the faults that may happen. */
-import { worstCaseOption } from '../../src/broker/laboratory/worst-case-option.ts';
+import { resolveWorstCaseOption } from '../../src/broker/laboratory/worst-case-option.ts';
 import { setPoisonReleasedBuffers } from '../../src/wire/recycled-memory.ts';
 import { OWN_CLIENT } from './client-simulation.ts';
 import { CLUSTER_FAULTS, NODE_FAULTS } from './faults.ts';
@@ -67,7 +67,7 @@ export async function simulate(seed: number, onlyFault?: string): Promise<Simula
     'metadata.log.max.record.bytes.between.snapshots': random.pick(['300', '2000', '20000000']),
     ...(random.oneIn(4) && { 'log.flush.interval.messages': '1' }),
   };
-  const { worstCase = seed % WORST_CASE_EVERY === 0 ? 1 : 0 } = worstCaseOption(undefined, process.env);
+  const { worstCase = seed % WORST_CASE_EVERY === 0 ? 1 : 0 } = resolveWorstCaseOption(undefined, process.env);
   setPoisonReleasedBuffers(true);
   try {
     const world = await workload.run({ seed, layout, faults, like, worstCase, settings }, random);

@@ -1,11 +1,12 @@
 /** Lets a broker of Blumfeld play the Kafka in BLUMFELD_KAFKA. */
 import { Broker, type BrokerOptions } from '../../src/broker/broker.ts';
-import { sourcesOf } from '../../src/broker/options.ts';
+import { parseBrokerOptions } from '../../src/broker/options.ts';
 import { addressesOf, clientOf } from '../../src/cli/client/client-config.ts';
 import type { KafkaClient } from '../../src/client/kafka-client.ts';
 
 /** Starts a broker, whatever the variable contains. */
-export const startServer = (options: BrokerOptions = {}): Promise<Broker> => Broker.startFrom(sourcesOf({ port: 0, ...options }));
+export const startServer = (options: BrokerOptions = {}): Promise<Broker> =>
+  Broker.startFrom(parseBrokerOptions({ port: 0, ...options }));
 
 /** Calls `start` while the variable has this value. Fixtures read it before their first pause. */
 export function withVariable<T>(value: string, start: () => T): T {

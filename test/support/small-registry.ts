@@ -1,7 +1,7 @@
 /** A schema registry over a broker in this process, with a simple schema format, for tests of everything but the formats. */
 import { createInProcessClient } from '../../src/lab/own-broker.ts';
 import { Broker } from '../../src/broker/broker.ts';
-import { endOf } from '../../src/broker/registry/topic-end.ts';
+import { getLeaderTopicEnd } from '../../src/broker/registry/topic-end.ts';
 import type { RegistryHost } from '../../src/broker/registry/registry-access.ts';
 import { InvalidSchema, type ParsedSchema, type SchemaFormat, type SchemaType } from '../../src/registry/formats/format.ts';
 import { Registry } from '../../src/registry/registry.ts';
@@ -82,7 +82,7 @@ export async function smallRegistry(options: Parameters<typeof Broker.start>[0] 
 
 /** A registry of its own, as after a restart. */
 export function registryOver(running: RegistryHost, formats = FORMATS): Pick<SmallRegistry, 'registry' | 'ask'> {
-  const end = (topic: string) => endOf(running.services.partitions.find(topic, 0));
+  const end = (topic: string) => getLeaderTopicEnd(running.services.partitions.find(topic, 0));
   const registry = new Registry({ kafka: createInProcessClient(running), formats, topic: '_schemas', end });
   const log = (sentence: string, { error }: { readonly error: unknown }): never => {
     throw new Error(sentence, { cause: error });

@@ -2,7 +2,7 @@
  * Finds out which settings prevent Apache Kafka and Blumfeld from starting. Adds one setting at a time to a valid configuration.
  * Apache Kafka only validates the settings here, and does not start.
  */
-import { checkCompaction } from '../../../src/broker/storage/compaction.ts';
+import { checkCompactionSettings } from '../../../src/broker/storage/compaction.ts';
 import { checkCordons } from '../../../src/broker/storage/cordons.ts';
 import { parseListenerConfigs } from '../../../src/server/listener-config.ts';
 import { checkRequirements } from '../../../src/broker/settings/requirements.ts';
@@ -64,7 +64,7 @@ function refusal(values: Readonly<Record<string, string>>): string | null {
       likeProduction: true,
     });
     checkRoles(settings);
-    checkCompaction(settings);
+    checkCompactionSettings(settings);
     checkCordons(settings);
     checkRequirements(settings);
     parseListenerConfigs(settings);

@@ -18,20 +18,20 @@ import type { RegistryHost } from '../registry/registry-access.ts';
 export interface ClusterBrokerOptions {
   readonly id: number;
   readonly world: World;
-  readonly wires: Wires;
+  readonly connectionTracker: Wires;
   /** Where the node listens. With port 0, the first start picks a free port, and later starts keep that port. */
   readonly address: string;
   /** Set only for one of several controllers. */
-  readonly majorityRuns: (() => boolean) | undefined;
-  sourcesAt(address: string): BrokerSources;
+  readonly isMajorityRunning: (() => boolean) | undefined;
+  buildSources(address: string): BrokerSources;
   /** Faults of the whole cluster. */
   readonly faults: Faults;
   readonly time: VirtualClock;
   /** Waits for `work`. Advances a virtual clock while it waits. */
-  during<T>(work: Promise<T>): Promise<T>;
+  advanceClockDuring<T>(work: Promise<T>): Promise<T>;
 }
 
-interface Life {
+interface NodeIncarnation {
   readonly world: KillableWorld;
   /** Set while the node serves requests. */
   broker: Broker | undefined;
@@ -44,18 +44,18 @@ export class ClusterBroker {
   readonly id: number;
   /** Faults to inject in this broker. They survive a restart. */
   readonly faults = new Faults();
-  readonly #o: ClusterBrokerOptions;
+  readonly #options: ClusterBrokerOptions;
   #address: string;
-  #life: Life | undefined;
-  #ending: Promise<void> = Promise.resolve();
+  #incarnation: NodeIncarnation | undefined;
+  #stopPromise: Promise<void> = Promise.resolve();
   /** Removes the cluster's faults from the most recently started broker. */
-  #releaseFaults: () => void = () => undefined;
+  #detachFaults: () => void = () => undefined;
 
   /** @internal */
-  constructor(o: ClusterBrokerOptions) {
-    this.id = o.id;
-    this.#o = o;
-    this.#address = o.address;
+  constructor(options: ClusterBrokerOptions) {
+    this.id = options.id;
+    this.#options = options;
+    this.#address = options.address;
   }
 
   /** The address stays the same across restarts. */
@@ -70,49 +70,49 @@ export class ClusterBroker {
 
   /** @internal Whether the node has the cluster's metadata, and serves requests. */
   get isReady(): boolean {
-    return this.#life?.broker !== undefined;
+    return this.#incarnation?.broker !== undefined;
   }
 
   get #isWaitingVoter(): boolean {
-    return this.#o.majorityRuns !== undefined && this.#life?.isStarting === true;
+    return this.#options.isMajorityRunning !== undefined && this.#incarnation?.isStarting === true;
   }
 
   /** Whether the node waits for its disk or for a connection. */
   get isBusy(): boolean {
-    return this.#life?.world.isBusy === true;
+    return this.#incarnation?.world.isBusy === true;
   }
 
   /** @internal Works like `timed` of `Broker`; undefined while the node does not run. */
   get timed(): Broker['timed'] | undefined {
-    return this.#life?.broker?.timed;
+    return this.#incarnation?.broker?.timed;
   }
 
   /** @internal What the schema registry of the cluster needs to know about this node; undefined while it does not run. */
   get registryHost(): RegistryHost | undefined {
-    return this.#life?.broker?.registryHost;
+    return this.#incarnation?.broker?.registryHost;
   }
 
   /** @internal Works like `services` of `Broker`. Throws while the broker does not run. */
   get services(): BrokerServices {
-    const broker = this.#life?.broker;
+    const broker = this.#incarnation?.broker;
     if (broker === undefined) throw new Error(`node ${this.id} does not run; call restart()`);
     return broker.services;
   }
 
   /** Client requests since this broker started, the newest last. Recording begins as in `Broker`. */
   requests(filter?: RequestFilter): Promise<readonly RecordedRequest[]> {
-    const broker = this.#life?.broker;
+    const broker = this.#incarnation?.broker;
     return broker === undefined ? Promise.resolve([]) : broker.requests(filter);
   }
 
   /** @internal The broker's laboratory; undefined while the broker does not run. */
   get laboratory(): Promise<Laboratory> | undefined {
-    return this.#life?.broker?.laboratory;
+    return this.#incarnation?.broker?.laboratory;
   }
 
   /** Yields each client request when it is answered, until this broker stops. */
   async *followRequests(filter?: RequestFilter): AsyncGenerator<RecordedRequest> {
-    const broker = this.#life?.broker;
+    const broker = this.#incarnation?.broker;
     if (broker !== undefined) yield* broker.followRequests(filter);
   }
 
@@ -120,22 +120,22 @@ export class ClusterBroker {
   stop(): Promise<void> {
     // Nothing else ends the wait for a leader.
     if (this.#isWaitingVoter) return this.kill();
-    const life = this.#life;
-    if (life?.broker === undefined) return this.#ending;
-    const { broker, world } = life;
-    life.broker = undefined;
-    this.#ending = this.#o.during(Promise.race([broker.stop(), world.killed]));
-    return this.#ending;
+    const incarnation = this.#incarnation;
+    if (incarnation?.broker === undefined) return this.#stopPromise;
+    const { broker, world } = incarnation;
+    incarnation.broker = undefined;
+    this.#stopPromise = this.#options.advanceClockDuring(Promise.race([broker.stop(), world.killed]));
+    return this.#stopPromise;
   }
 
   /** Works like `kill -9`, also for a controller. Resolves when the node's ports and files are free. */
   kill(): Promise<void> {
-    const life = this.#life;
-    if (life === undefined) return this.#ending;
-    life.broker = undefined;
-    life.isStarting = false;
-    this.#ending = life.world.kill();
-    return this.#ending;
+    const incarnation = this.#incarnation;
+    if (incarnation === undefined) return this.#stopPromise;
+    incarnation.broker = undefined;
+    incarnation.isStarting = false;
+    this.#stopPromise = incarnation.world.kill();
+    return this.#stopPromise;
   }
 
   /**
@@ -144,64 +144,69 @@ export class ClusterBroker {
    */
   async restart(): Promise<void> {
     await this.stop();
-    await this.#o.during(this.#startAgain());
+    await this.#options.advanceClockDuring(this.#startAgain());
   }
 
   /** @internal The first start. Resolves when the node is ready. */
   start(): Promise<void> {
-    return this.#o.during(this.#start(this.#newLife()));
+    return this.#options.advanceClockDuring(this.#start(this.#createIncarnation()));
   }
 
   async #startAgain(): Promise<void> {
-    const { majorityRuns } = this.#o;
-    const life = this.#newLife();
-    const started = this.#start(life);
-    if (majorityRuns === undefined) return started;
+    const { isMajorityRunning } = this.#options;
+    const incarnation = this.#createIncarnation();
+    const startPromise = this.#start(incarnation);
+    if (isMajorityRunning === undefined) return startPromise;
     let isAwaited = true;
-    started.catch((error: unknown) => {
-      if (isAwaited || life.world.isKilled) return;
+    startPromise.catch((error: unknown) => {
+      if (isAwaited || incarnation.world.isKilled) return;
       process.emitWarning(`controller ${this.id} did not start: ${getErrorMessage(error)}`, 'BlumfeldWarning');
     });
-    const machine = new NodeClock();
-    while (life.isStarting && (!life.world.isListening || majorityRuns())) await sleep(machine, POLL_INTERVAL_MS);
-    isAwaited = !life.isStarting;
-    if (isAwaited) await started;
+    const realClock = new NodeClock();
+    while (incarnation.isStarting && (!incarnation.world.isListening || isMajorityRunning()))
+      await sleep(realClock, POLL_INTERVAL_MS);
+    isAwaited = !incarnation.isStarting;
+    if (isAwaited) await startPromise;
   }
 
-  #newLife(): Life {
-    this.#life = { world: new KillableWorld(this.#o.world, this.#o.wires), broker: undefined, isStarting: true };
-    return this.#life;
+  #createIncarnation(): NodeIncarnation {
+    this.#incarnation = {
+      world: new KillableWorld(this.#options.world, this.#options.connectionTracker),
+      broker: undefined,
+      isStarting: true,
+    };
+    return this.#incarnation;
   }
 
-  async #start(life: Life): Promise<void> {
+  async #start(incarnation: NodeIncarnation): Promise<void> {
     try {
-      const broker = await Promise.race([this.#startIn(life.world), life.world.killed]);
-      if (broker === undefined || life.world.isKilled) throw new Error(`node ${this.id} was killed while it started`);
-      this.#releaseFaults();
-      this.#releaseFaults = broker.hold(this.#o.faults);
+      const broker = await Promise.race([this.#startBroker(incarnation.world), incarnation.world.killed]);
+      if (broker === undefined || incarnation.world.isKilled) throw new Error(`node ${this.id} was killed while it started`);
+      this.#detachFaults();
+      this.#detachFaults = broker.hold(this.#options.faults);
       // The first listener is for clients. Further listeners may be for connections between nodes.
       [this.#address = this.#address] = broker.bootstrapServers.split(',');
-      life.broker = broker;
+      incarnation.broker = broker;
     } finally {
-      life.isStarting = false;
+      incarnation.isStarting = false;
     }
   }
 
-  #startIn(world: KillableWorld): Promise<Broker> {
-    const { log, ...sources } = this.#o.sourcesAt(this.#address);
-    const quiet = log && {
-      error: (...line: Parameters<typeof log.error>) => void (world.isKilled || log.error(...line)),
-      warn: (...line: Parameters<typeof log.warn>) => void (world.isKilled || log.warn(...line)),
-      info: (...line: Parameters<typeof log.info>) => void (world.isKilled || log.info(...line)),
-      debug: (...line: Parameters<typeof log.debug>) => void (world.isKilled || log.debug(...line)),
+  #startBroker(world: KillableWorld): Promise<Broker> {
+    const { log, ...sources } = this.#options.buildSources(this.#address);
+    const logUntilKilled = log && {
+      error: (...args: Parameters<typeof log.error>) => void (world.isKilled || log.error(...args)),
+      warn: (...args: Parameters<typeof log.warn>) => void (world.isKilled || log.warn(...args)),
+      info: (...args: Parameters<typeof log.info>) => void (world.isKilled || log.info(...args)),
+      debug: (...args: Parameters<typeof log.debug>) => void (world.isKilled || log.debug(...args)),
     };
     return Broker.startFrom({
       ...sources,
-      ...(quiet === undefined ? {} : { log: quiet }),
+      ...(logUntilKilled === undefined ? {} : { log: logUntilKilled }),
       world,
       clock: world.clock,
       faults: this.faults,
-      time: this.#o.time,
+      time: this.#options.time,
     });
   }
 }

@@ -6,14 +6,14 @@ import { LOCK_FILE } from '../../log/log-directory.ts';
 import { META_PROPERTIES_FILE, readMetaProperties } from '../../log/meta-properties.ts';
 import { METADATA_DIRECTORY } from '../../log/metadata-topic.ts';
 import type { Files } from '../../world/files.ts';
-import { CONTROLLER_ID, controllerIdsOf, folderOf, isController, type NodeCounts } from './cluster-settings.ts';
+import { FIRST_CONTROLLER_ID, listControllerIds, getNodeFolderName, isController, type NodeCounts } from './cluster-settings.ts';
 import { SettingsError } from '../../config/settings-error.ts';
 
 /**
  * Returns the cluster's id; undefined for a new directory. Rejects with a SettingsError if the directory is unsuitable or in use.
  * Removes what an earlier run has left.
  */
-export async function clusterIn(files: Files, path: string, counts: NodeCounts): Promise<string | undefined> {
+export async function inspectClusterDirectory(files: Files, path: string, counts: NodeCounts): Promise<string | undefined> {
   const { brokers } = counts;
   const stat = files.stat(path);
   if (stat === undefined) return undefined;
@@ -21,50 +21,59 @@ export async function clusterIn(files: Files, path: string, counts: NodeCounts):
   if (files.stat(`${path}/${META_PROPERTIES_FILE}`) !== undefined)
     throw new SettingsError(`${path} holds the data of a single broker, not of a cluster; name another directory`);
   const folders = files.list(path).filter(({ directory, name }) => directory && name !== FAULT_COUNTERS_FOLDER);
-  const foreign = folders.find(({ name }) => !/^(?:controller|controller-10[1-9]|broker-[1-9]\d?)$/.test(name));
-  if (foreign !== undefined)
-    throw new SettingsError(`${path} contains ${foreign.name}, which is not a node of a cluster; name an empty directory`);
-  for (const one of [path, ...folders.map(({ name }) => `${path}/${name}`)])
-    if (await isDirectoryLocked(files, one)) throw inUse(path);
-  const ids = folders.map(({ name }) => Number(name.split('-')[1] ?? CONTROLLER_ID));
-  const there = Math.max(0, ...ids.filter((id) => !isController(id)));
-  if (there > brokers)
+  const unexpectedFolder = folders.find(({ name }) => !/^(?:controller|controller-10[1-9]|broker-[1-9]\d?)$/.test(name));
+  if (unexpectedFolder !== undefined)
     throw new SettingsError(
-      `${path} holds a cluster of ${there} brokers, not of ${brokers}; start ${there}, or name another directory`,
+      `${path} contains ${unexpectedFolder.name}, which is not a node of a cluster; name an empty directory`,
     );
-  const isFormatted = (id: number): boolean => files.stat(`${path}/${folderOf(id)}/${META_PROPERTIES_FILE}`) !== undefined;
-  const formatted = ids.filter((id) => isController(id) && isFormatted(id));
-  const [first] = formatted;
-  if (first !== undefined) checkControllers(files, path, ids.filter(isController), counts);
+  for (const directoryPath of [path, ...folders.map(({ name }) => `${path}/${name}`)])
+    if (await isDirectoryLocked(files, directoryPath)) throw createInUseError(path);
+  const nodeIds = folders.map(({ name }) => Number(name.split('-')[1] ?? FIRST_CONTROLLER_ID));
+  const storedBrokerCount = Math.max(0, ...nodeIds.filter((id) => !isController(id)));
+  if (storedBrokerCount > brokers)
+    throw new SettingsError(
+      `${path} holds a cluster of ${storedBrokerCount} brokers, not of ${brokers}; start ${storedBrokerCount}, or name another directory`,
+    );
+  const isFormatted = (id: number): boolean =>
+    files.stat(`${path}/${getNodeFolderName(id)}/${META_PROPERTIES_FILE}`) !== undefined;
+  const formattedControllerIds = nodeIds.filter((id) => isController(id) && isFormatted(id));
+  const [firstFormattedId] = formattedControllerIds;
+  if (firstFormattedId !== undefined) checkControllers(files, path, nodeIds.filter(isController), counts);
   // A majority without data would elect a leader that has no metadata.
-  if (there > 0 && isFormatted(there) && 2 * formatted.length <= counts.controllers) {
-    const lost = controllerIdsOf(counts).flatMap((id) => (formatted.includes(id) ? [] : [`${path}/${folderOf(id)}`]));
-    const what = counts.controllers === 1 ? 'their controller' : 'a majority of their controllers';
-    throw new SettingsError(`${path} holds brokers without ${what}; restore ${lost.join(', ')}, or name another directory`);
+  if (storedBrokerCount > 0 && isFormatted(storedBrokerCount) && 2 * formattedControllerIds.length <= counts.controllers) {
+    const missingFolders = listControllerIds(counts).flatMap((id) =>
+      formattedControllerIds.includes(id) ? [] : [`${path}/${getNodeFolderName(id)}`],
+    );
+    const missingDescription = counts.controllers === 1 ? 'their controller' : 'a majority of their controllers';
+    throw new SettingsError(
+      `${path} holds brokers without ${missingDescription}; restore ${missingFolders.join(', ')}, or name another directory`,
+    );
   }
-  if (first === undefined) return undefined;
+  if (firstFormattedId === undefined) return undefined;
   await files.removeLater(`${path}/${FAULT_COUNTERS_FOLDER}`);
-  return readMetaProperties(files, `${path}/${folderOf(first)}`)?.clusterId;
+  return readMetaProperties(files, `${path}/${getNodeFolderName(firstFormattedId)}`)?.clusterId;
 }
 
 /** Another set of voters could lose committed metadata. The stored voters also count controllers whose folders are lost. */
-function checkControllers(files: Files, path: string, ids: readonly number[], { controllers }: NodeCounts): void {
-  const voterIds = ids.flatMap((id) => readQuorumState(files, `${path}/${folderOf(id)}/${METADATA_DIRECTORY}`)?.voterIds ?? []);
-  const there = Math.max(...ids, ...voterIds) - CONTROLLER_ID + 1;
-  if (there === controllers) return;
+function checkControllers(files: Files, path: string, controllerIds: readonly number[], { controllers }: NodeCounts): void {
+  const voterIds = controllerIds.flatMap(
+    (id) => readQuorumState(files, `${path}/${getNodeFolderName(id)}/${METADATA_DIRECTORY}`)?.voterIds ?? [],
+  );
+  const storedControllerCount = Math.max(...controllerIds, ...voterIds) - FIRST_CONTROLLER_ID + 1;
+  if (storedControllerCount === controllers) return;
   throw new SettingsError(
-    `${path} holds a cluster with ${there} ${there === 1 ? 'controller' : 'controllers'}, not with ${controllers}, ` +
-      `and this number cannot change; start ${there}, or name another directory`,
+    `${path} holds a cluster with ${storedControllerCount} ${storedControllerCount === 1 ? 'controller' : 'controllers'}, not with ${controllers}, ` +
+      `and this number cannot change; start ${storedControllerCount}, or name another directory`,
   );
 }
 
 /** Creates and locks the directory. Nodes lock only their own folders, and only after the cluster has written their settings. */
-export async function lockCluster(files: Files, path: string): Promise<() => void> {
+export async function lockClusterDirectory(files: Files, path: string): Promise<() => void> {
   files.makeDirectory(path);
   const unlock = await files.lock(`${path}/${LOCK_FILE}`);
-  if (unlock === undefined) throw inUse(path);
+  if (unlock === undefined) throw createInUseError(path);
   return unlock;
 }
 
-const inUse = (path: string): SettingsError =>
+const createInUseError = (path: string): SettingsError =>
   new SettingsError(`${path} is in use by a running cluster or one of its nodes; stop it, or name another directory`);

@@ -13,62 +13,75 @@ import { ERROR_NAMES, ErrorCode } from '../../wire/generated/errors.ts';
 import { randomUuid } from '../../wire/uuid.ts';
 import { within } from '../../world/pause.ts';
 import type { StorageOptions } from './cluster-node.ts';
-import { isMajority, type OtherVoter, remindWhile, shownVoters, withOtherVoters } from './other-voters.ts';
-import { unlessGone } from './peers.ts';
+import { isMajority, type OtherVoter, warnWhileWaiting, formatVoters, withOtherVoters } from './other-voters.ts';
+import { ignoreConnectionFailure } from './peers.ts';
 
 /** The error message with which a controller without a cluster id answers DescribeCluster. */
-export const NOT_FORMATTED = 'This controller has no cluster id yet.';
+export const NOT_FORMATTED_MESSAGE = 'This controller has no cluster id yet.';
 
-export const DESCRIBE_CONTROLLERS = { includeClusterAuthorizedOperations: false, endpointType: 2 };
+export const DESCRIBE_CONTROLLERS_REQUEST = { includeClusterAuthorizedOperations: false, endpointType: 2 };
 
-const RETRY_MS = 20;
+const RETRY_BACKOFF_MS = 20;
 
 /** Waits for the other voters without a time limit. Rejects with a message for the operator. */
-export function agreedClusterId(options: StorageOptions, voters: readonly ListedVoter[]): Promise<string> {
+export function negotiateClusterId(options: StorageOptions, voters: readonly ListedVoter[]): Promise<string> {
   const { settings, world } = options;
   const nodeId = settings.int('node.id');
   const lowestId = Math.min(...voters.map(({ id }) => id));
-  const withoutId = new Set([nodeId]);
-  const mayCreate = (): boolean =>
-    nodeId === lowestId && withoutId.has(voters[0]?.id ?? nodeId) && isMajority(withoutId.size, voters);
-  let isOver = false;
-  const ask = async ({ id, peer }: OtherVoter, others: readonly OtherVoter[]): Promise<string> => {
+  const unformattedVoterIds = new Set([nodeId]);
+  const canCreateId = (): boolean =>
+    nodeId === lowestId && unformattedVoterIds.has(voters[0]?.id ?? nodeId) && isMajority(unformattedVoterIds.size, voters);
+  let isFinished = false;
+  const pollVoter = async ({ id, peer }: OtherVoter, otherVoters: readonly OtherVoter[]): Promise<string> => {
     for (;;) {
-      const answer = await unlessGone(peer.request('describeCluster', DESCRIBE_CONTROLLERS));
-      if (answer?.errorCode === ErrorCode.NONE) return answer.clusterId;
-      if (answer !== undefined && answer.errorCode !== ErrorCode.UNSUPPORTED_VERSION) {
-        const error = ERROR_NAMES.get(answer.errorCode) ?? answer.errorCode;
+      const response = await ignoreConnectionFailure(peer.request('describeCluster', DESCRIBE_CONTROLLERS_REQUEST));
+      if (response?.errorCode === ErrorCode.NONE) return response.clusterId;
+      if (response !== undefined && response.errorCode !== ErrorCode.UNSUPPORTED_VERSION) {
+        const error = ERROR_NAMES.get(response.errorCode) ?? response.errorCode;
         throw new Error(`controller ${id} did not return the cluster id (${error}): set CLUSTER_ID`);
       }
-      if (answer?.errorMessage === NOT_FORMATTED) withoutId.add(id);
-      else withoutId.delete(id);
-      if (isOver) throw new Error('another controller has returned the cluster id');
-      if (mayCreate())
+      if (response?.errorMessage === NOT_FORMATTED_MESSAGE) unformattedVoterIds.add(id);
+      else unformattedVoterIds.delete(id);
+      if (isFinished) throw new Error('another controller has returned the cluster id');
+      if (canCreateId())
         return (
-          (await clusterIdAmong(
+          (await fetchClusterIdFromVoters(
             options,
-            others.filter((other) => !withoutId.has(other.id)),
+            otherVoters.filter((voter) => !unformattedVoterIds.has(voter.id)),
           )) ?? randomUuid(world.random)
         );
-      await sleep(world.clock.steady, RETRY_MS);
+      await sleep(world.clock.steady, RETRY_BACKOFF_MS);
     }
   };
-  const reminder = (): string => {
-    const silent = voters.filter(({ id }) => !withoutId.has(id));
-    return `this node has no data, and waits for the cluster id from ${shownVoters(silent)}: the quorum needs a majority of its ${voters.length} controllers; start these controllers, or set the same CLUSTER_ID on all nodes`;
+  const formatWaitReason = (): string => {
+    const unresponsiveVoters = voters.filter(({ id }) => !unformattedVoterIds.has(id));
+    return `this node has no data, and waits for the cluster id from ${formatVoters(unresponsiveVoters)}: the quorum needs a majority of its ${voters.length} controllers; start these controllers, or set the same CLUSTER_ID on all nodes`;
   };
-  return withOtherVoters(options, voters, async (others) => {
+  return withOtherVoters(options, voters, async (otherVoters) => {
     try {
-      return await remindWhile(options, Promise.race(others.map((other) => ask(other, others))), reminder);
+      return await warnWhileWaiting(
+        options,
+        Promise.race(otherVoters.map((voter) => pollVoter(voter, otherVoters))),
+        formatWaitReason,
+      );
     } finally {
-      isOver = true;
+      isFinished = true;
     }
   });
 }
 
-async function clusterIdAmong({ settings, world }: StorageOptions, others: readonly OtherVoter[]): Promise<string | undefined> {
+async function fetchClusterIdFromVoters(
+  { settings, world }: StorageOptions,
+  otherVoters: readonly OtherVoter[],
+): Promise<string | undefined> {
   const timeoutMs = getVoterResponseTimeoutMs({ electionTimeoutMs: settings.int('controller.quorum.election.timeout.ms') });
-  const ask = ({ peer }: OtherVoter) =>
-    within(world.clock.steady, timeoutMs, unlessGone(peer.request('describeCluster', DESCRIBE_CONTROLLERS)), undefined);
-  return (await Promise.all(others.map(ask))).find((answer) => answer?.errorCode === ErrorCode.NONE)?.clusterId;
+  const describeCluster = ({ peer }: OtherVoter) =>
+    within(
+      world.clock.steady,
+      timeoutMs,
+      ignoreConnectionFailure(peer.request('describeCluster', DESCRIBE_CONTROLLERS_REQUEST)),
+      undefined,
+    );
+  return (await Promise.all(otherVoters.map(describeCluster))).find((response) => response?.errorCode === ErrorCode.NONE)
+    ?.clusterId;
 }

@@ -6,7 +6,7 @@ import type { WorstCase } from '../../lab/worst-case/worst-case.ts';
 import type { Replication } from '../../partition/replication.ts';
 import type { World } from '../../world/world.ts';
 import type { MetadataLog } from '../../host/metadata/metadata-log.ts';
-import type { Formatting } from '../storage/formatting.ts';
+import type { StorageFormatOptions } from '../storage/formatting.ts';
 import type { Loggers } from '../loggers.ts';
 import type { Settings } from '../settings/settings.ts';
 
@@ -17,7 +17,7 @@ export interface StorageOptions {
   /** The cluster id for data directories that are not formatted yet. */
   readonly clusterId: string | undefined;
   /** What a new metadata log starts with. */
-  readonly formatting?: Formatting | undefined;
+  readonly formatOptions?: StorageFormatOptions | undefined;
   /** The release that the broker imitates. Default: the newest. */
   readonly olderRelease?: OlderRelease | undefined;
   readonly worstCase?: WorstCase | undefined;
@@ -38,12 +38,12 @@ export interface ClusterNode {
   /** Undefined if every partition has a single replica. */
   readonly replication?: Replication;
   /** Access to coordinators on other brokers; absent on a single broker. */
-  readonly elsewhere?: RemoteBrokerClient;
+  readonly remoteBrokers?: RemoteBrokerClient;
   /** Blocks metadata changes until `run` has finished. */
-  hold<T>(run: () => Promise<T>): Promise<T>;
+  withMetadataFrozen<T>(run: () => Promise<T>): Promise<T>;
   serve(): Promise<unknown>;
   /** Controlled shutdown: moves this broker's leaderships to other brokers before it stops. */
-  readonly leave?: (() => Promise<void>) | undefined;
+  readonly runControlledShutdown?: (() => Promise<void>) | undefined;
   /** Closes connections, stops heartbeats and leaves the quorum, including after a failed startup. */
   close?(): void | Promise<void>;
 }

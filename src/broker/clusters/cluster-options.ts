@@ -2,15 +2,15 @@
 import {
   type BrokerOptions,
   type BrokerSources,
-  checked,
-  counted,
-  isNamed,
-  type Kind,
-  OPTIONS,
-  shown,
-  sourcesOf,
+  validateOptions,
+  positiveIntegerValidator,
+  isPlainObject,
+  type OptionValidator,
+  BROKER_OPTION_VALIDATORS,
+  describeOptionValue,
+  parseBrokerOptions,
 } from '../options.ts';
-import { checkShared, MOST_BROKERS, MOST_CONTROLLERS, type NodeCounts } from './cluster-settings.ts';
+import { rejectPerNodeSettings, MAX_BROKERS, MAX_CONTROLLERS, type NodeCounts } from './cluster-settings.ts';
 import { SettingsError } from '../../config/settings-error.ts';
 
 export interface ClusterOptions extends Omit<BrokerOptions, 'port' | 'clock' | 'world' | 'onFatal' | 'onTransactionStep'> {
@@ -23,33 +23,41 @@ export interface ClusterOptions extends Omit<BrokerOptions, 'port' | 'clock' | '
 }
 
 export interface ClusterSources extends NodeCounts {
-  readonly shared: BrokerSources;
+  readonly sharedSources: BrokerSources;
 }
 
-const upTo = (most: number): Kind => ({
-  described: `a whole number from 1 to ${most}`,
-  has: (value) => counted.has(value) && Number(value) <= most,
+const createCountValidator = (max: number): OptionValidator => ({
+  description: `a whole number from 1 to ${max}`,
+  isValid: (value) => positiveIntegerValidator.isValid(value) && Number(value) <= max,
 });
 
-const { port: _port, world: _world, onFatal: _fatal, onTransactionStep: _step, ...OF_ALL_NODES } = OPTIONS;
-const CLUSTER_OPTIONS: Readonly<Record<keyof ClusterOptions, Kind>> = {
-  brokers: upTo(MOST_BROKERS),
-  controllers: upTo(MOST_CONTROLLERS),
-  ...OF_ALL_NODES,
+const {
+  port: _port,
+  world: _world,
+  onFatal: _fatal,
+  onTransactionStep: _step,
+  ...SHARED_OPTION_VALIDATORS
+} = BROKER_OPTION_VALIDATORS;
+const CLUSTER_OPTION_VALIDATORS: Readonly<Record<keyof ClusterOptions, OptionValidator>> = {
+  brokers: createCountValidator(MAX_BROKERS),
+  controllers: createCountValidator(MAX_CONTROLLERS),
+  ...SHARED_OPTION_VALIDATORS,
   clock: {
-    described: "'virtual' or { virtual: new Date('2030-01-01') }",
-    has: (value) => value === 'virtual' || (isNamed(value) && 'virtual' in value && OPTIONS.clock.has(value)),
+    description: "'virtual' or { virtual: new Date('2030-01-01') }",
+    isValid: (value) =>
+      value === 'virtual' || (isPlainObject(value) && 'virtual' in value && BROKER_OPTION_VALIDATORS.clock.isValid(value)),
   },
 };
 
-export function clusterSourcesOf(given: ClusterOptions): ClusterSources {
-  if (!isNamed(given)) throw new SettingsError(`Cluster.start takes an object such as { brokers: 3 }, not ${shown(given)}`);
+export function parseClusterOptions(options: ClusterOptions): ClusterSources {
+  if (!isPlainObject(options))
+    throw new SettingsError(`Cluster.start takes an object such as { brokers: 3 }, not ${describeOptionValue(options)}`);
   const warnings: string[] = [];
   const {
     brokers = 3,
     controllers = 1,
-    ...others
-  } = checked('Cluster.start', given, CLUSTER_OPTIONS, warnings) as ClusterOptions;
-  checkShared(Object.keys(others.settings ?? {}), 'settings');
-  return { brokers, controllers, shared: sourcesOf(others, warnings) };
+    ...brokerOptions
+  } = validateOptions('Cluster.start', options, CLUSTER_OPTION_VALIDATORS, warnings) as ClusterOptions;
+  rejectPerNodeSettings(Object.keys(brokerOptions.settings ?? {}), 'settings');
+  return { brokers, controllers, sharedSources: parseBrokerOptions(brokerOptions, warnings) };
 }

@@ -7,14 +7,14 @@ import { NodeRandom } from '../../world/node-random.ts';
  * in the meantime.
  */
 const LOWEST_PORT = 20_000;
-const PORTS = 12_000;
-const ATTEMPTS = 20;
+const PORT_RANGE_SIZE = 12_000;
+const MAX_ATTEMPTS = 20;
 
 /** The port is reserved until the socket is closed. */
-export async function freePort(network: Network, host: string): Promise<ListeningSocket> {
+export async function reserveFreePort(network: Network, host: string): Promise<ListeningSocket> {
   const random = new NodeRandom();
-  for (let i = 0; i < ATTEMPTS; i++) {
-    const port = LOWEST_PORT + random.below(PORTS);
+  for (let i = 0; i < MAX_ATTEMPTS; i++) {
+    const port = LOWEST_PORT + random.below(PORT_RANGE_SIZE);
     try {
       return await network.listen(host, port, (connection) => connection.destroy());
     } catch {
@@ -24,10 +24,10 @@ export async function freePort(network: Network, host: string): Promise<Listenin
   return network.listen(host, 0, (connection) => connection.destroy());
 }
 
-export async function freePorts(network: Network, host: string, count: number): Promise<readonly number[]> {
+export async function findFreePorts(network: Network, host: string, count: number): Promise<readonly number[]> {
   const sockets: ListeningSocket[] = [];
   try {
-    while (sockets.length < count) sockets.push(await freePort(network, host));
+    while (sockets.length < count) sockets.push(await reserveFreePort(network, host));
     return sockets.map(({ port }) => port);
   } finally {
     for (const socket of sockets) await socket.close();

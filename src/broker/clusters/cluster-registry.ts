@@ -3,7 +3,7 @@ import { Refusal } from '../../wire/refusal.ts';
 import { NodeClock } from '../../world/node-clock.ts';
 import { createLogger } from '../../server/logger.ts';
 import type { BrokerSources } from '../options.ts';
-import { openOwnRegistry, type OwnRegistry } from '../registry/own-registry.ts';
+import { openEmbeddedRegistry, type EmbeddedRegistry } from '../registry/own-registry.ts';
 import type { RegistryHost } from '../registry/registry-access.ts';
 import { workerThreads } from '../storage/worker-threads.ts';
 import type { ClusterBroker } from './cluster-broker.ts';
@@ -12,19 +12,19 @@ import type { ClusterBroker } from './cluster-broker.ts';
 export async function openClusterRegistry(
   { schemaRegistry, log }: BrokerSources,
   brokers: readonly ClusterBroker[],
-): Promise<OwnRegistry | undefined> {
+): Promise<EmbeddedRegistry | undefined> {
   if (schemaRegistry === undefined) return undefined;
-  let current: ClusterBroker | undefined;
-  const host = (): RegistryHost => {
-    if (current?.registryHost === undefined) current = brokers.find(({ registryHost }) => registryHost !== undefined);
-    if (current?.registryHost === undefined) throw new Refusal('unavailable', 'no broker of the cluster runs');
-    return current.registryHost;
+  let hostBroker: ClusterBroker | undefined;
+  const getRegistryHost = (): RegistryHost => {
+    if (hostBroker?.registryHost === undefined) hostBroker = brokers.find(({ registryHost }) => registryHost !== undefined);
+    if (hostBroker?.registryHost === undefined) throw new Refusal('unavailable', 'no broker of the cluster runs');
+    return hostBroker.registryHost;
   };
   const clock = new NodeClock();
-  return openOwnRegistry(schemaRegistry, {
+  return openEmbeddedRegistry(schemaRegistry, {
     clock,
-    settings: host().services.settings,
-    running: Promise.resolve(host),
+    settings: getRegistryHost().services.settings,
+    hostReady: Promise.resolve(getRegistryHost),
     threads: workerThreads(),
     log: log ?? createLogger(clock, (line) => void process.stderr.write(line)),
   });

@@ -16,8 +16,8 @@ import { isWildcard } from '../../server/listener-config.ts';
 
 export interface ClusterSecurity {
   readonly certificates: StoredCertificates | undefined;
-  /** `given`: the node's other settings, which the returned settings override. Throws SettingsError. */
-  settingsOf(given: ReadonlyMap<string, string>): ReadonlyMap<string, string>;
+  /** `nodeSettings`: the node's other settings, which the returned settings override. Throws SettingsError. */
+  buildSettings(nodeSettings: ReadonlyMap<string, string>): ReadonlyMap<string, string>;
 }
 
 export interface ClusterLocation {
@@ -28,14 +28,14 @@ export interface ClusterLocation {
   readonly host: string;
 }
 
-const NODES = 'NODES';
+const INTER_NODE_LISTENER_NAME = 'NODES';
 const NODE_USER = 'blumfeld-node';
 const PASSWORD_BYTES = 24;
-const NODE_ADDRESS = `${NODES}://127.0.0.1:0`;
+const INTER_NODE_LISTENER = `${INTER_NODE_LISTENER_NAME}://127.0.0.1:0`;
 const PROTOCOLS = ['PLAINTEXT', 'SSL', 'SASL_PLAINTEXT', 'SASL_SSL'] as const;
 
 /** Creates or reuses the certificates and credentials. Throws SettingsError. */
-export async function clusterSecurity(
+export async function createClusterSecurity(
   { tls, users = {} }: ClusterSecurityOptions,
   location: ClusterLocation,
 ): Promise<ClusterSecurity> {
@@ -46,35 +46,45 @@ export async function clusterSecurity(
   // Clients check certificates by the machine's clock, even if the cluster has a virtual one.
   const now = new NodeClock().now();
   const certificates = tls === undefined ? undefined : await storedCertificates(files, folder, [...hosts], now);
-  const oneFlag = { certificates, users: new Map(Object.entries(users)) };
+  const autoSecurity = { certificates, users: new Map(Object.entries(users)) };
   const password = random.bytes(PASSWORD_BYTES).toString('base64url');
   return {
     certificates,
-    settingsOf: (given) => {
-      const secured = securedSettings(given, oneFlag);
-      return new Map([...secured, ...betweenNodes(new Map([...given, ...secured]), password)]);
+    buildSettings: (nodeSettings) => {
+      const clientSecuritySettings = securedSettings(nodeSettings, autoSecurity);
+      return new Map([
+        ...clientSecuritySettings,
+        ...generateInterNodeSettings(new Map([...nodeSettings, ...clientSecuritySettings]), password),
+      ]);
     },
   };
 }
 
-function* betweenNodes(given: ReadonlyMap<string, string>, password: string): Iterable<readonly [string, string]> {
-  const all = [...PROTOCOLS.map((name) => `${name}:${name}`), `CONTROLLER:SASL_PLAINTEXT`, `${NODES}:SASL_PLAINTEXT`];
-  yield ['listener.security.protocol.map', all.join(',')];
+function* generateInterNodeSettings(
+  nodeSettings: ReadonlyMap<string, string>,
+  password: string,
+): Iterable<readonly [string, string]> {
+  const protocolMappings = [
+    ...PROTOCOLS.map((name) => `${name}:${name}`),
+    `CONTROLLER:SASL_PLAINTEXT`,
+    `${INTER_NODE_LISTENER_NAME}:SASL_PLAINTEXT`,
+  ];
+  yield ['listener.security.protocol.map', protocolMappings.join(',')];
   yield ['sasl.mechanism.controller.protocol', 'PLAIN'];
-  yield* loginAt('CONTROLLER', password);
-  if (given.get('authorizer.class.name')) {
-    const others = given.get('super.users') ?? '';
-    yield ['super.users', `${others}${others === '' ? '' : ';'}User:${NODE_USER}`];
+  yield* generateLoginSettings('CONTROLLER', password);
+  if (nodeSettings.get('authorizer.class.name')) {
+    const superUsers = nodeSettings.get('super.users') ?? '';
+    yield ['super.users', `${superUsers}${superUsers === '' ? '' : ';'}User:${NODE_USER}`];
   }
-  if (given.get('process.roles') !== 'broker') return;
-  yield ['inter.broker.listener.name', NODES];
+  if (nodeSettings.get('process.roles') !== 'broker') return;
+  yield ['inter.broker.listener.name', INTER_NODE_LISTENER_NAME];
   yield ['sasl.mechanism.inter.broker.protocol', 'PLAIN'];
   for (const name of ['listeners', 'advertised.listeners'])
-    if (given.has(name)) yield [name, `${given.get(name)},${NODE_ADDRESS}`];
-  yield* loginAt(NODES, password);
+    if (nodeSettings.has(name)) yield [name, `${nodeSettings.get(name)},${INTER_NODE_LISTENER}`];
+  yield* generateLoginSettings(INTER_NODE_LISTENER_NAME, password);
 }
 
-function* loginAt(listener: string, password: string): Iterable<readonly [string, string]> {
+function* generateLoginSettings(listener: string, password: string): Iterable<readonly [string, string]> {
   const prefix = `listener.name.${listener.toLowerCase()}`;
   const options = [['username', NODE_USER] as const, ['password', password] as const, ...userOptions([[NODE_USER, password]])];
   yield [`${prefix}.sasl.enabled.mechanisms`, 'PLAIN'];

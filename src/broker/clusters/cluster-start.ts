@@ -24,43 +24,43 @@ import { SharedTime } from '../../world/shared-time.ts';
 import type { VirtualClock } from '../../world/virtual-clock.ts';
 import { Wires } from '../../world/wires.ts';
 import { ClusterBroker } from './cluster-broker.ts';
-import { clusterIn } from './cluster-directory.ts';
-import { type ClusterOptions, type ClusterSources, clusterSourcesOf } from './cluster-options.ts';
-import { freePorts } from './cluster-ports.ts';
+import { inspectClusterDirectory } from './cluster-directory.ts';
+import { type ClusterOptions, type ClusterSources, parseClusterOptions } from './cluster-options.ts';
+import { findFreePorts } from './cluster-ports.ts';
 import {
-  brokerIdsOf,
-  clusterDefaults,
-  CONTROLLER_ID,
-  controllerIdsOf,
-  folderOf,
+  listBrokerIds,
+  buildClusterDefaults,
+  FIRST_CONTROLLER_ID,
+  listControllerIds,
+  getNodeFolderName,
   isController,
   isSecured,
-  nodeSettings,
-  nodesOf,
+  buildNodeSettings,
+  describeNodeIds,
 } from './cluster-settings.ts';
 import { openClusterRegistry } from './cluster-registry.ts';
-import type { OwnRegistry } from '../registry/own-registry.ts';
-import { actorsHere, openControl } from '../laboratory/control.ts';
-import type { ControlConfig, OpenControl } from '../laboratory/control-config.ts';
+import type { EmbeddedRegistry } from '../registry/own-registry.ts';
+import { createInProcessActors, openControlServer } from '../laboratory/control.ts';
+import type { ControlConfig, ControlServer } from '../laboratory/control-config.ts';
 import type { ClusterForkOptions } from '../laboratory/fork.ts';
-import { clockOf } from '../laboratory/clock-option.ts';
+import { resolveClockOption } from '../laboratory/clock-option.ts';
 import { createLogger } from '../../server/logger.ts';
 import type { BrokerSources } from '../options.ts';
 import { workerThreads } from '../storage/worker-threads.ts';
 import type { SettingsSource } from '../settings/settings.ts';
-import { timeOfCluster } from '../laboratory/time.ts';
+import { createClusterTestClock } from '../laboratory/time.ts';
 import { createTopics } from '../topics.ts';
 import type { InspectionSource } from '../../lab/sources/source.ts';
-import type { Target } from '../test-kafka.ts';
-import { targetOf } from './cluster-target.ts';
+import type { TestTarget } from '../test-kafka.ts';
+import { createClusterTarget } from './cluster-target.ts';
 import { withProfile } from '../like/like-option.ts';
 
-interface ClusterParts {
+interface ClusterComponents {
   readonly brokers: readonly ClusterBroker[];
   readonly controllers: readonly ClusterBroker[];
   readonly faults: Faults;
   /** The virtual clock of all nodes; undefined if the cluster uses the machine's clock. */
-  readonly virtual: SharedTime | undefined;
+  readonly virtualClock: SharedTime | undefined;
   readonly time: VirtualClock;
   readonly certificates: StoredCertificates | undefined;
   readonly sources: ClusterSources;
@@ -72,37 +72,39 @@ interface ClusterParts {
 }
 
 /** The session timeout is short because tests wait for it. A process that stalls for longer stalls all nodes alike. */
-const SESSION_MS = 1000;
+const SESSION_TIMEOUT_MS = 1000;
 const HOST = '127.0.0.1';
-const LOOKS_AGAIN_MS = 1;
-const REPLICATION_MS = 5000;
-const NOT_IN_SYNC = `some replicas are not in sync after ${REPLICATION_MS} ms; until they are, reads may lack the newest records`;
+const POLL_INTERVAL_MS = 1;
+const REPLICATION_TIMEOUT_MS = 5000;
+const NOT_IN_SYNC_WARNING = `some replicas are not in sync after ${REPLICATION_TIMEOUT_MS} ms; until they are, reads may lack the newest records`;
 /** Suffix of the snapshot folder, which is next to the cluster's directory. */
-const SNAPSHOTS = '.snapshots';
+const SNAPSHOTS_SUFFIX = '.snapshots';
 
 export async function startCluster(options: ClusterOptions): Promise<RunningCluster> {
-  const sources = clusterSourcesOf(options);
+  const sources = parseClusterOptions(options);
   const registry = options.schemaRegistry === false ? undefined : { port: 0 };
-  return startFrom({ ...sources, shared: await withProfile(sources.shared, registry) });
+  return startClusterFromSources({ ...sources, sharedSources: await withProfile(sources.sharedSources, registry) });
 }
 
-async function startFrom(sources: ClusterSources): Promise<RunningCluster> {
+async function startClusterFromSources(sources: ClusterSources): Promise<RunningCluster> {
   const {
-    brokers: count,
-    shared: { tls, users, ...shared },
+    brokers: brokerCount,
+    sharedSources: { tls, users, ...sharedSources },
   } = sources;
-  const { control, schemaRegistry: _registry, ...ofEach } = shared;
+  const { control, schemaRegistry: _registry, ...nodeSources } = sharedSources;
   const nodes: ClusterBroker[] = [];
-  const wires = new Wires();
+  const connectionTracker = new Wires();
   const faults = new Faults();
-  const isBusy = (): boolean => !wires.isQuiet || nodes.some((node) => node.isBusy);
-  const virtual = shared.clock === undefined ? undefined : new SharedTime(clockOf(shared.clock).now(), isBusy);
-  const clock = virtual ?? new NodeClock();
-  const time = timeOfCluster(clock, () => nodes.flatMap(({ timed }) => timed ?? []));
+  const isBusy = (): boolean => !connectionTracker.isQuiet || nodes.some((node) => node.isBusy);
+  const virtualClock =
+    sharedSources.clock === undefined ? undefined : new SharedTime(resolveClockOption(sharedSources.clock).now(), isBusy);
+  const clock = virtualClock ?? new NodeClock();
+  const time = createClusterTestClock(clock, () => nodes.flatMap(({ timed: runningBroker }) => runningBroker ?? []));
   const random = new NodeRandom();
-  const files = shared.dataDir === undefined ? new NodeUnsyncedFiles() : new NodeFiles();
-  const place = placeOf(shared.dataDir, random.bytes(8).toString('hex'), files);
-  const clusterId = (await clusterIn(files, place.path, sources)) ?? shared.clusterId ?? randomUuid(random);
+  const files = sharedSources.dataDir === undefined ? new NodeUnsyncedFiles() : new NodeFiles();
+  const directory = resolveClusterDirectory(sharedSources.dataDir, random.bytes(8).toString('hex'), files);
+  const clusterId =
+    (await inspectClusterDirectory(files, directory.path, sources)) ?? sharedSources.clusterId ?? randomUuid(random);
   const world = {
     clock,
     files,
@@ -110,79 +112,83 @@ async function startFrom(sources: ClusterSources): Promise<RunningCluster> {
     random,
     threads: workerThreads(),
   };
-  const sessionMs = shared.likeProduction === true ? undefined : SESSION_MS;
-  const defaults = { origin: 'default', values: clusterDefaults({ brokers: count, sessionMs }) };
-  const common = [defaults, shared.imitation?.settingsBeside(shared.sources) ?? [], shared.sources].flat();
-  const given = new Map(common.flatMap(({ values }) => [...values]));
-  const security = isSecured({ tls, users }, given)
-    ? await (await import('./cluster-security.ts')).clusterSecurity(
+  const sessionTimeoutMs = sharedSources.likeProduction === true ? undefined : SESSION_TIMEOUT_MS;
+  const defaults = { origin: 'default', values: buildClusterDefaults({ brokers: brokerCount, sessionTimeoutMs }) };
+  const commonSources = [
+    defaults,
+    sharedSources.imitation?.getSettingsNotOverridden(sharedSources.sources) ?? [],
+    sharedSources.sources,
+  ].flat();
+  const commonSettings = new Map(commonSources.flatMap(({ values }) => [...values]));
+  const security = isSecured({ tls, users }, commonSettings)
+    ? await (await import('./cluster-security.ts')).createClusterSecurity(
         { tls, users },
-        { files, random, folder: place.path, host: HOST },
+        { files, random, folder: directory.path, host: HOST },
       )
     : undefined;
   const hasVoters = sources.controllers > 1;
-  const voterPorts = hasVoters ? await freePorts(world.network, HOST, sources.controllers) : [];
+  const voterPorts = hasVoters ? await findFreePorts(world.network, HOST, sources.controllers) : [];
   let hasStarted = false;
-  const node = (id: number): ClusterBroker => {
-    const dataDir = place.folder(folderOf(id));
-    const own = (address: string): SettingsSource => {
+  const createNode = (id: number): ClusterBroker => {
+    const dataDir = directory.folder(getNodeFolderName(id));
+    const buildNodeSource = (address: string): SettingsSource => {
       const addresses = controllers.map(({ bootstrapServers }) => bootstrapServers);
-      const values = nodeSettings(id, address, addresses);
-      const secured = security?.settingsOf(new Map([...given, ...values])) ?? [];
-      return { origin: 'cluster', values: new Map([...values, ...secured]) };
+      const values = buildNodeSettings(id, address, addresses);
+      const securitySettings = security?.buildSettings(new Map([...commonSettings, ...values])) ?? [];
+      return { origin: 'cluster', values: new Map([...values, ...securitySettings]) };
     };
-    const sourcesAt = (address: string): BrokerSources => ({
-      ...ofEach,
+    const buildSources = (address: string): BrokerSources => ({
+      ...nodeSources,
       clusterId,
       dataDir,
       topics: [],
-      topicsOfCluster: shared.topics,
-      brokersOfCluster: hasStarted ? 0 : count,
-      sources: [...common, own(address)],
+      topicsOfCluster: sharedSources.topics,
+      brokersOfCluster: hasStarted ? 0 : brokerCount,
+      sources: [...commonSources, buildNodeSource(address)],
     });
-    const during = <T>(work: Promise<T>): Promise<T> => virtual?.during(work) ?? work;
+    const advanceClockDuring = <T>(work: Promise<T>): Promise<T> => virtualClock?.during(work) ?? work;
     const isVoter = hasVoters && isController(id);
-    const made = new ClusterBroker({
+    const newNode = new ClusterBroker({
       id,
       world,
-      wires,
-      address: `${HOST}:${isVoter ? voterPorts[id - CONTROLLER_ID] : 0}`,
-      majorityRuns: isVoter ? () => isMajorityRunning(controllers) : undefined,
+      connectionTracker,
+      address: `${HOST}:${isVoter ? voterPorts[id - FIRST_CONTROLLER_ID] : 0}`,
+      isMajorityRunning: isVoter ? () => isMajorityRunning(controllers) : undefined,
       faults,
       time,
-      sourcesAt,
-      during,
+      buildSources,
+      advanceClockDuring,
     });
-    nodes.push(made);
-    return made;
+    nodes.push(newNode);
+    return newNode;
   };
-  const controllers: readonly ClusterBroker[] = controllerIdsOf(sources).map(node);
-  const brokers = brokerIdsOf(sources).map(node);
-  const { path: dataDir, remove } = place;
+  const controllers: readonly ClusterBroker[] = listControllerIds(sources).map(createNode);
+  const brokers = listBrokerIds(sources).map(createNode);
+  const { path: dataDir, remove } = directory;
   const { certificates } = security ?? {};
-  const parts = { controllers, brokers, faults, virtual, time, certificates, sources, dataDir, files, clock, remove };
-  const cluster = new RunningCluster(parts);
+  const components = { controllers, brokers, faults, virtualClock, time, certificates, sources, dataDir, files, clock, remove };
+  const cluster = new RunningCluster(components);
   try {
     if (control !== undefined)
-      cluster.control = await openControl(control, {
-        log: shared.log ?? createLogger(new NodeClock(), (line) => void process.stderr.write(line)),
+      cluster.control = await openControlServer(control, {
+        log: sharedSources.log ?? createLogger(new NodeClock(), (line) => void process.stderr.write(line)),
         random,
         isCluster: true,
         cluster,
-        ownRegistry: async () => cluster.registry?.client(),
-        actors: () => actorsHere(new Map(brokers.map((broker) => [broker.id, () => broker.laboratory]))),
-        circumstances: () => ({ isSecured: security !== undefined, names: [] }),
+        getEmbeddedRegistryClient: async () => cluster.registry?.createClient(),
+        getActors: () => createInProcessActors(new Map(brokers.map((broker) => [broker.id, () => broker.laboratory]))),
+        getAccessSettings: () => ({ isSecured: security !== undefined, names: [] }),
       });
-    for (const some of [controllers, brokers]) await Promise.all(some.map((one) => one.start()));
+    for (const nodeGroup of [controllers, brokers]) await Promise.all(nodeGroup.map((node) => node.start()));
     hasStarted = true;
-    const topics = shared.imitation?.topicsWith(shared.topics) ?? shared.topics;
-    const resumptions = brokers.map(({ timed }) => timed?.worstCase?.suspend());
-    await cluster.within(createTopics(cluster.services.controller, topics));
-    for (const { name } of topics) await cluster.known(name);
-    await cluster.replicated();
-    cluster.registry = await openClusterRegistry(shared, brokers);
+    const topics = sharedSources.imitation?.mergeTopics(sharedSources.topics) ?? sharedSources.topics;
+    const resumeCallbacks = brokers.map(({ timed: runningBroker }) => runningBroker?.worstCase?.suspend());
+    await cluster.advanceClockDuring(createTopics(cluster.services.controller, topics));
+    for (const { name } of topics) await cluster.waitForTopicLeaders(name);
+    await cluster.waitForReplication();
+    cluster.registry = await openClusterRegistry(sharedSources, brokers);
     await cluster.registerSchemas();
-    for (const resume of resumptions) resume?.();
+    for (const resume of resumeCallbacks) resume?.();
     return cluster;
   } catch (error) {
     await cluster.stop().catch(() => undefined);
@@ -191,22 +197,22 @@ async function startFrom(sources: ClusterSources): Promise<RunningCluster> {
 }
 
 /** If there is no `dataDir`, the data is temporary and is deleted when the cluster stops. */
-function placeOf(dataDir: string | undefined, name: string, files: NodeFiles) {
+function resolveClusterDirectory(dataDir: string | undefined, name: string, files: NodeFiles) {
   if (dataDir !== undefined)
     return { path: dataDir, folder: (folder: string) => `${dataDir}/${folder}`, remove: () => Promise.resolve() };
   const root = `blumfeld-${name}`;
-  const paths = [temporaryPath(root), temporaryPath(`${root}${SNAPSHOTS}`)];
+  const paths = [temporaryPath(root), temporaryPath(`${root}${SNAPSHOTS_SUFFIX}`)];
   const path = paths[0] as string;
   return {
     path,
     folder: (folder: string) => {
-      const whole = temporaryPath(`${root}/${folder}`);
-      paths.push(whole);
-      return whole;
+      const fullPath = temporaryPath(`${root}/${folder}`);
+      paths.push(fullPath);
+      return fullPath;
     },
     remove: async () => {
-      for (const one of paths.slice(0, 2)) await removeTemporary(files, one);
-      for (const one of paths.slice(2)) forgetTemporary(one);
+      for (const temporaryDir of paths.slice(0, 2)) await removeTemporary(files, temporaryDir);
+      for (const temporaryDir of paths.slice(2)) forgetTemporary(temporaryDir);
     },
   };
 }
@@ -224,94 +230,94 @@ function isReplicating({ services: { image, partitions } }: ClusterBroker, runni
 }
 
 export class RunningCluster implements Restorable {
-  readonly parts: ClusterParts;
-  readonly target: Target;
-  control: OpenControl | undefined;
-  registry: OwnRegistry | undefined;
-  readonly #machine: Clock = new NodeClock();
+  readonly components: ClusterComponents;
+  readonly target: TestTarget;
+  control: ControlServer | undefined;
+  registry: EmbeddedRegistry | undefined;
+  readonly #realClock: Clock = new NodeClock();
   /** Nodes that are restarted wait for these. */
   readonly #pauses = new Set<Pause>();
-  readonly #ending = new AbortController();
+  readonly #stopController = new AbortController();
   #source: InspectionSource | undefined;
   #snapshotStore: Promise<Snapshots> | undefined;
   #forks: Promise<Forks> | undefined;
 
-  constructor(parts: ClusterParts) {
-    this.parts = parts;
-    this.target = targetOf(this);
+  constructor(components: ClusterComponents) {
+    this.components = components;
+    this.target = createClusterTarget(this);
   }
 
-  async source(): Promise<InspectionSource> {
+  async getDataSource(): Promise<InspectionSource> {
     const { createLocalClusterSource } = await import('../../lab/sources/own-source.ts');
     this.#source ??= createLocalClusterSource(
-      () => this.target.brokers(),
-      { clock: this.parts.clock, random: new NodeRandom() },
-      this.#machine,
+      () => this.target.listRunningBrokers(),
+      { clock: this.components.clock, random: new NodeRandom() },
+      this.#realClock,
     );
-    return { ...this.#source, shutdownSignal: this.#ending.signal };
+    return { ...this.#source, shutdownSignal: this.#stopController.signal };
   }
 
-  within<T>(work: Promise<T>): Promise<T> {
-    return this.parts.virtual?.during(work) ?? work;
+  advanceClockDuring<T>(work: Promise<T>): Promise<T> {
+    return this.components.virtualClock?.during(work) ?? work;
   }
 
   async registerSchemas(): Promise<void> {
-    await this.within(this.registry?.registerSchemas() ?? Promise.resolve());
+    await this.advanceClockDuring(this.registry?.registerSchemas() ?? Promise.resolve());
   }
 
   async reset(): Promise<void> {
-    const snapshotStore = await this.#open();
-    await this.within(snapshotStore.reset());
+    const snapshotStore = await this.#openSnapshotStore();
+    await this.advanceClockDuring(snapshotStore.reset());
     await this.registerSchemas();
-    this.parts.faults.clear();
-    this.parts.time.reset();
+    this.components.faults.clear();
+    this.components.time.reset();
     await (await this.#forks)?.stopAll();
   }
 
   async clear(): Promise<void> {
     // Faults could keep the followers from replicating the deletion.
-    this.parts.faults.clear();
-    await this.within((await this.#open()).clear());
-    this.parts.time.reset();
+    this.components.faults.clear();
+    await this.advanceClockDuring((await this.#openSnapshotStore()).clear());
+    this.components.time.reset();
     await (await this.#forks)?.stopAll();
   }
 
   async stopNode(nodeId: number, { kill = false }: Pick<NodeRestartOptions, 'kill'>): Promise<void> {
-    const node = this.nodeWith(nodeId);
+    const node = this.getNode(nodeId);
     await (kill ? node.kill() : node.stop());
   }
 
   async restart(nodeId: number, { pauseMs = 0, kill = false }: NodeRestartOptions): Promise<void> {
-    const node = this.nodeWith(nodeId);
+    const node = this.getNode(nodeId);
     if (node.isRunning) {
       await this.stopNode(nodeId, { kill });
-      const pausing = pause(this.#machine, this.#ending.signal.aborted ? 0 : pauseMs);
-      this.#pauses.add(pausing);
-      await pausing.over;
-      this.#pauses.delete(pausing);
+      const restartPause = pause(this.#realClock, this.#stopController.signal.aborted ? 0 : pauseMs);
+      this.#pauses.add(restartPause);
+      await restartPause.over;
+      this.#pauses.delete(restartPause);
     }
-    if (this.#ending.signal.aborted) throw new Refusal('unavailable', 'the cluster is stopping');
+    if (this.#stopController.signal.aborted) throw new Refusal('unavailable', 'the cluster is stopping');
     await node.restart();
   }
 
-  nodeWith(nodeId: number): ClusterBroker {
-    const { brokers, controllers, sources } = this.parts;
+  getNode(nodeId: number): ClusterBroker {
+    const { brokers, controllers, sources } = this.components;
     const node = [...brokers, ...controllers].find(({ id }) => id === nodeId);
-    if (node === undefined) throw new Refusal('missing', `there is no node ${nodeId}; ${nodesOf(sources)}`);
+    if (node === undefined) throw new Refusal('missing', `there is no node ${nodeId}; ${describeNodeIds(sources)}`);
     return node;
   }
 
   /** The services of the node with the most recent metadata. */
   get services(): ClusterBroker['services'] {
-    const { brokers, controllers } = this.parts;
-    const all = [...controllers, ...brokers].flatMap((node) => (node.isReady ? [node.services] : []));
-    const [newest] = all.sort((a, b) => b.controller.appliedOffset - a.controller.appliedOffset);
-    if (newest === undefined) throw new Error('no node of the cluster runs; call restart() of one');
-    return newest;
+    const { brokers, controllers } = this.components;
+    const readyServices = [...controllers, ...brokers].flatMap((node) => (node.isReady ? [node.services] : []));
+    const [newestServices] = readyServices.sort((a, b) => b.controller.appliedOffset - a.controller.appliedOffset);
+    if (newestServices === undefined) throw new Error('no node of the cluster runs; call restart() of one');
+    return newestServices;
   }
 
   controllers(): Promise<readonly ControllerState[]> {
-    const reports = this.parts.controllers.map((node) => {
+    const reports = this.components.controllers.map((node) => {
       const metadata = node.isReady ? node.services.controller : undefined;
       const activeEpoch = metadata?.isActive === true ? metadata.leaderEpoch : -1;
       return { nodeId: node.id, address: node.bootstrapServers, isRunning: node.isRunning, activeEpoch };
@@ -321,31 +327,31 @@ export class RunningCluster implements Restorable {
 
   async activeController(): Promise<ControllerState> {
     // A virtual clock advances only if there is an election to wait for.
-    const active = (await this.controllers()).find(({ isActive }) => isActive);
-    return active ?? this.within(waitForActiveController(() => this.controllers(), this.#machine));
+    const activeState = (await this.controllers()).find(({ isActive }) => isActive);
+    return activeState ?? this.advanceClockDuring(waitForActiveController(() => this.controllers(), this.#realClock));
   }
 
   get snapshotStore(): Promise<SnapshotStore> {
-    return this.#open().then((snapshotStore) => ({
-      snapshot: (name) => this.within(snapshotStore.snapshot(name)),
-      restore: (name) => this.within(snapshotStore.restore(name)),
+    return this.#openSnapshotStore().then((snapshotStore) => ({
+      snapshot: (name) => this.advanceClockDuring(snapshotStore.snapshot(name)),
+      restore: (name) => this.advanceClockDuring(snapshotStore.restore(name)),
       snapshots: () => snapshotStore.snapshots(),
-      truncate: (place) => this.within(snapshotStore.truncate(place)),
+      truncate: (truncationPoint) => this.advanceClockDuring(snapshotStore.truncate(truncationPoint)),
     }));
   }
 
   get forks(): Promise<Forks> {
-    this.#forks ??= import('../../lab/snapshots/forks.ts').then(({ Forks: Loaded }) => {
-      const control = { ...this.parts.sources.shared.control, port: 0, token: this.control?.token };
-      return new Loaded(async () => {
+    this.#forks ??= import('../../lab/snapshots/forks.ts').then(({ Forks: ForksClass }) => {
+      const control = { ...this.components.sources.sharedSources.control, port: 0, token: this.control?.token };
+      return new ForksClass(async () => {
         const fork = await this.fork({}, control);
-        const bootstrapServers = fork.parts.brokers.map((broker) => broker.bootstrapServers).join(',');
-        const { control: opened, registry, parts } = fork;
+        const bootstrapServers = fork.components.brokers.map((broker) => broker.bootstrapServers).join(',');
+        const { control: controlServer, registry, components } = fork;
         return {
           bootstrapServers,
-          controlUrl: opened?.url,
+          controlUrl: controlServer?.url,
           schemaRegistryUrl: registry?.url,
-          caFile: parts.certificates?.caFile,
+          caFile: components.certificates?.caFile,
           stop: () => fork.stop(),
         };
       });
@@ -355,102 +361,115 @@ export class RunningCluster implements Restorable {
 
   /** Starts another cluster with a copy of this cluster's data. */
   async fork(options: ClusterForkOptions, control?: ControlConfig): Promise<RunningCluster> {
-    const { forkedClusterSources } = await import('../laboratory/fork.ts');
-    const { sources, clock } = this.parts;
-    const forked = forkedClusterSources(sources, clock, options);
-    const other = await startFrom(control === undefined ? forked : { ...forked, shared: { ...forked.shared, control } });
+    const { buildClusterForkSources } = await import('../laboratory/fork.ts');
+    const { sources, clock } = this.components;
+    const forkSources = buildClusterForkSources(sources, clock, options);
+    const forkedCluster = await startClusterFromSources(
+      control === undefined ? forkSources : { ...forkSources, sharedSources: { ...forkSources.sharedSources, control } },
+    );
     try {
-      await this.within(other.within((await this.#open()).fork(await other.#open())));
-      return other;
+      await this.advanceClockDuring(
+        forkedCluster.advanceClockDuring((await this.#openSnapshotStore()).fork(await forkedCluster.#openSnapshotStore())),
+      );
+      return forkedCluster;
     } catch (error) {
-      await other.stop();
+      await forkedCluster.stop();
       throw error;
     }
   }
 
-  #open(): Promise<Snapshots> {
-    this.#snapshotStore ??= import('../../lab/snapshots/snapshots.ts').then(({ Snapshots: Loaded }) => {
-      const { dataDir, files, controllers, brokers } = this.parts;
-      const stepsOf = async (nodes: readonly ClusterBroker[]) =>
+  #openSnapshotStore(): Promise<Snapshots> {
+    this.#snapshotStore ??= import('../../lab/snapshots/snapshots.ts').then(({ Snapshots: SnapshotsClass }) => {
+      const { dataDir, files, controllers, brokers } = this.components;
+      const getNodeSnapshots = async (nodes: readonly ClusterBroker[]) =>
         Promise.all(nodes.flatMap(({ laboratory }) => laboratory?.then(({ nodeSnapshots }) => nodeSnapshots) ?? []));
-      return new Loaded(files, [dataDir], async () => {
+      return new SnapshotsClass(files, [dataDir], async () => {
         const { nodeId } = await this.activeController();
-        const running = await stepsOf(controllers);
-        const controller = running.find(({ id }) => id === nodeId);
+        const runningControllers = await getNodeSnapshots(controllers);
+        const controller = runningControllers.find(({ id }) => id === nodeId);
         if (controller === undefined) throw new Refusal('conflict', `controller ${nodeId} has just stopped; try again`);
-        return { controller, standbys: running.filter((one) => one !== controller), brokers: await stepsOf(brokers) };
+        return {
+          controller,
+          standbys: runningControllers.filter((node) => node !== controller),
+          brokers: await getNodeSnapshots(brokers),
+        };
       });
     });
     return this.#snapshotStore;
   }
 
   async moveLeader(topic: string, partition: number, brokerId: number): Promise<void> {
-    await this.#move(async ({ moveLeader }, kafka) => {
+    await this.#moveAndWait(async ({ moveLeader }, kafka) => {
       await moveLeader({ topic, partition }, brokerId, kafka);
       return topic;
     });
   }
 
-  moveCoordinator(of: Coordinated, brokerId: number): Promise<void> {
-    return this.#move(({ moveCoordinator }, kafka) => moveCoordinator(of, brokerId, kafka));
+  moveCoordinator(coordinatorKey: Coordinated, brokerId: number): Promise<void> {
+    return this.#moveAndWait(({ moveCoordinator }, kafka) => moveCoordinator(coordinatorKey, brokerId, kafka));
   }
 
   /** `move` returns the topic whose leaders it has changed. */
-  async #move(move: (admin: typeof clusterAdmin, kafka: Kafka) => Promise<string>): Promise<void> {
-    const [admin, { laboratoriesOf }] = await Promise.all([import('../../admin/cluster.ts'), import('./cluster-queries.ts')]);
-    const [{ kafka, services }] = await laboratoriesOf(this.parts.brokers);
-    if (this.parts.controllers.length > 1) await this.activeController();
+  async #moveAndWait(move: (admin: typeof clusterAdmin, kafka: Kafka) => Promise<string>): Promise<void> {
+    const [admin, { getRunningLaboratories }] = await Promise.all([
+      import('../../admin/cluster.ts'),
+      import('./cluster-queries.ts'),
+    ]);
+    const [{ kafka, services }] = await getRunningLaboratories(this.components.brokers);
+    if (this.components.controllers.length > 1) await this.activeController();
     // A client may have created the topic through another broker.
-    await this.within(Promise.resolve(waitForMetadataCatchUp(services)));
-    await this.known(await this.within(move(admin, kafka)));
+    await this.advanceClockDuring(Promise.resolve(waitForMetadataCatchUp(services)));
+    await this.waitForTopicLeaders(await this.advanceClockDuring(move(admin, kafka)));
   }
 
   /** Resolves when all running brokers know the topic's leaders, and each leader has taken over its partitions. */
-  async known(topic: string): Promise<void> {
-    while (!this.#isKnown(topic)) await this.#pause();
+  async waitForTopicLeaders(topic: string): Promise<void> {
+    while (!this.#areLeadersPropagated(topic)) await this.#sleepPollInterval();
   }
 
   /** After a restart, a leader shows its newest records and accepts new ones only when its followers are in sync again. */
-  async replicated(): Promise<void> {
-    const { clock, brokers } = this.parts;
-    const deadline = clock.monotonic() + REPLICATION_MS;
+  async waitForReplication(): Promise<void> {
+    const { clock, brokers } = this.components;
+    const deadline = clock.monotonic() + REPLICATION_TIMEOUT_MS;
     const ids = brokers.map(({ id }) => id);
     while (brokers.some((broker) => isReplicating(broker, ids))) {
-      if (clock.monotonic() >= deadline) return this.services.loggers.getLogger('kafka.server.BrokerServer').warn(NOT_IN_SYNC);
-      await this.#pause();
+      if (clock.monotonic() >= deadline)
+        return this.services.loggers.getLogger('kafka.server.BrokerServer').warn(NOT_IN_SYNC_WARNING);
+      await this.#sleepPollInterval();
     }
   }
 
-  #pause(): Promise<unknown> {
-    return this.parts.virtual?.advance(LOOKS_AGAIN_MS) ?? sleep(this.#machine, LOOKS_AGAIN_MS);
+  #sleepPollInterval(): Promise<unknown> {
+    return this.components.virtualClock?.advance(POLL_INTERVAL_MS) ?? sleep(this.#realClock, POLL_INTERVAL_MS);
   }
 
-  #isKnown(name: string): boolean {
-    const { controllers, brokers } = this.parts;
+  #areLeadersPropagated(name: string): boolean {
+    const { controllers, brokers } = this.components;
     if (!isMajorityRunning(controllers)) return true;
-    const decided = this.services.image.topicsByName.get(name);
-    if (decided === undefined) return true;
+    const latestTopic = this.services.image.topicsByName.get(name);
+    if (latestTopic === undefined) return true;
     return brokers.every((broker) => {
       if (!broker.isRunning) return true;
       const { image, partitions } = broker.services;
-      return [...decided.partitions.values()].every(({ index, leader, replicas, partitionEpoch }) => {
-        const seen = image.topicsByName.get(name)?.partitions.get(index);
-        if (seen === undefined || seen.partitionEpoch < partitionEpoch) return false;
+      return [...latestTopic.partitions.values()].every(({ index, leader, replicas, partitionEpoch }) => {
+        const brokerPartition = image.topicsByName.get(name)?.partitions.get(index);
+        if (brokerPartition === undefined || brokerPartition.partitionEpoch < partitionEpoch) return false;
         return !replicas.includes(broker.id) || partitions.find(name, index)?.leaderId === leader;
       });
     });
   }
 
   async stop(): Promise<void> {
-    this.#ending.abort();
+    this.#stopController.abort();
     for (const { end } of this.#pauses) end();
     try {
       await this.control?.close();
       await this.registry?.close();
       await (await this.#forks)?.close();
-      for (const some of [this.parts.brokers, this.parts.controllers]) await Promise.all(some.map((node) => node.stop()));
+      for (const nodeGroup of [this.components.brokers, this.components.controllers])
+        await Promise.all(nodeGroup.map((node) => node.stop()));
     } finally {
-      await this.parts.remove();
+      await this.components.remove();
     }
   }
 }

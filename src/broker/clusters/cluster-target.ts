@@ -1,39 +1,41 @@
 /** What a cluster in this process supplies to the test functions. */
 import type { Restorable } from '../../lab/snapshots/restorable.ts';
-import { type OwnTarget, type Target, warn } from '../test-kafka.ts';
+import { type InProcessTarget, type TestTarget, emitBlumfeldWarning } from '../test-kafka.ts';
 import type { ClusterBroker } from './cluster-broker.ts';
 
-interface Whole extends Restorable, Pick<Target, 'source' | 'stop'> {
-  readonly parts: Pick<Target, 'faults' | 'time'> & { readonly brokers: readonly ClusterBroker[] };
+interface TargetCluster extends Restorable, Pick<TestTarget, 'getDataSource' | 'stop'> {
+  readonly components: Pick<TestTarget, 'faults' | 'time'> & { readonly brokers: readonly ClusterBroker[] };
 }
 
-const queries = () => import('./cluster-queries.ts');
+const importClusterQueries = () => import('./cluster-queries.ts');
 
-export function targetOf(cluster: Whole): Target {
-  const { brokers, faults, time } = cluster.parts;
-  let stopped: Promise<void> | undefined;
-  const laboratories = () => brokers.flatMap(({ laboratory }) => laboratory ?? []);
-  const settle = async (topic?: string): Promise<void> => {
-    const [first, ...others] = await Promise.all(laboratories());
-    warn(await first?.settle(topic, others));
+export function createClusterTarget(cluster: TargetCluster): TestTarget {
+  const { brokers, faults, time } = cluster.components;
+  let stopPromise: Promise<void> | undefined;
+  const listLaboratories = () => brokers.flatMap(({ laboratory }) => laboratory ?? []);
+  const waitUntilSettled = async (topic?: string): Promise<void> => {
+    const [firstLaboratory, ...otherLaboratories] = await Promise.all(listLaboratories());
+    emitBlumfeldWarning(await firstLaboratory?.settle(topic, otherLaboratories));
   };
-  const own: OwnTarget = {
+  const inProcessTarget: InProcessTarget = {
     requests: async (filter) =>
-      (await Promise.all(brokers.map((one) => one.requests(filter)))).flat().sort((a, b) => a.timeMs - b.timeMs),
-    coordinatorOf: async (groupId) => (await queries()).coordinatorOf(brokers, groupId),
-    snapshotStore: () => cluster.snapshotStore,
+      (await Promise.all(brokers.map((broker) => broker.requests(filter)))).flat().sort((a, b) => a.timeMs - b.timeMs),
+    findCoordinator: async (groupId) => (await importClusterQueries()).findCoordinatorLaboratory(brokers, groupId),
+    getSnapshotStore: () => cluster.snapshotStore,
   };
   return {
     faults,
     time,
-    settle,
-    own: () => own,
-    brokers: () => brokers.flatMap(({ timed }) => timed ?? []),
-    source: async () => (await queries()).laboratoriesOf(brokers).then(() => cluster.source()),
-    explain: (question) => settle(question.topic).then(async () => (await queries()).explainCluster(brokers, question)),
-    report: async (options) => (await import('../../lab/report.ts')).buildBrokersReport(laboratories(), options, faults.list()),
+    settle: waitUntilSettled,
+    requireInProcess: () => inProcessTarget,
+    listRunningBrokers: () => brokers.flatMap(({ timed: runningBroker }) => runningBroker ?? []),
+    getDataSource: async () => (await importClusterQueries()).getRunningLaboratories(brokers).then(() => cluster.getDataSource()),
+    explain: (question) =>
+      waitUntilSettled(question.topic).then(async () => (await importClusterQueries()).explainCluster(brokers, question)),
+    report: async (options) =>
+      (await import('../../lab/report.ts')).buildBrokersReport(listLaboratories(), options, faults.list()),
     reset: () => cluster.reset(),
-    clear: () => settle().then(() => cluster.clear()),
-    stop: () => (stopped ??= cluster.stop()),
+    clear: () => waitUntilSettled().then(() => cluster.clear()),
+    stop: () => (stopPromise ??= cluster.stop()),
   };
 }

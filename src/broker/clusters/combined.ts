@@ -12,46 +12,52 @@ import { Reader } from '../../wire/reader.ts';
 import { Writer } from '../../wire/writer.ts';
 import type { Clock } from '../../world/clock.ts';
 import type { ClusterNode, StorageOptions } from './cluster-node.ts';
-import { peersOf } from './peers.ts';
+import { createPeerServices } from './peers.ts';
 
-type Among = Required<Pick<ClusterNode, 'replication' | 'elsewhere' | 'leave' | 'close'>>;
+type CombinedNodeServices = Required<Pick<ClusterNode, 'replication' | 'remoteBrokers' | 'runControlledShutdown' | 'close'>>;
 
 const ALTER_PARTITION_VERSION = 3;
-const PAUSE_MS = 10;
+const RETRY_BACKOFF_MS = 10;
 
-export async function amongOthers(options: StorageOptions, controller: MetadataLog): Promise<Among> {
+export async function createCombinedNodeServices(
+  options: StorageOptions,
+  controller: MetadataLog,
+): Promise<CombinedNodeServices> {
   const { settings, world } = options;
   const { clock } = world;
-  const peers = await peersOf(options, controller, async (draft) => {
+  const peers = await createPeerServices(options, controller, async (draft) => {
     // The request is encoded and decoded, so that the controller gets it in the same form as from other brokers.
-    const request = recoded(draft, writeAlterPartitionRequest, readAlterPartitionRequest);
+    const request = encodeAndDecode(draft, writeAlterPartitionRequest, readAlterPartitionRequest);
     try {
-      const reply = await controller.submit('alterPartition', request);
-      return recoded(reply, writeAlterPartitionResponse, readAlterPartitionResponse);
+      const response = await controller.submit('alterPartition', request);
+      return encodeAndDecode(response, writeAlterPartitionResponse, readAlterPartitionResponse);
     } catch (error) {
       if (!controller.isClosed) throw error;
-      await sleep(clock, PAUSE_MS);
+      await sleep(clock, RETRY_BACKOFF_MS);
       return undefined;
     }
   });
-  return { ...peers, leave: () => handOver(controller, clock, settings.int('broker.session.timeout.ms')) };
+  return {
+    ...peers,
+    runControlledShutdown: () => handOverLeaderships(controller, clock, settings.int('broker.session.timeout.ms')),
+  };
 }
 
-function recoded<Draft, T>(
+function encodeAndDecode<Draft, T>(
   draft: Draft,
-  write: (w: Writer, draft: Draft, version: number) => void,
-  read: (r: Reader, version: number) => T,
+  write: (writer: Writer, draft: Draft, version: number) => void,
+  read: (reader: Reader, version: number) => T,
 ): T {
-  const w = new Writer();
-  write(w, draft, ALTER_PARTITION_VERSION);
-  return read(new Reader(w.concat()), ALTER_PARTITION_VERSION);
+  const writer = new Writer();
+  write(writer, draft, ALTER_PARTITION_VERSION);
+  return read(new Reader(writer.concat()), ALTER_PARTITION_VERSION);
 }
 
 /** Controlled shutdown (KIP-841): resolves when the other brokers know the new leaders, or after `timeoutMs`. */
-async function handOver(controller: MetadataLog, clock: Clock, timeoutMs: number): Promise<void> {
+async function handOverLeaderships(controller: MetadataLog, clock: Clock, timeoutMs: number): Promise<void> {
   const { image, nodeId, brokerEpoch } = controller;
   const deadline = clock.monotonic() + timeoutMs;
-  const beat = (wantShutDown: boolean) =>
+  const sendHeartbeat = (wantShutDown: boolean) =>
     controller.submit('brokerHeartbeat', {
       brokerId: nodeId,
       brokerEpoch: BigInt(brokerEpoch),
@@ -61,12 +67,13 @@ async function handOver(controller: MetadataLog, clock: Clock, timeoutMs: number
       offlineLogDirs: [],
       cordonedLogDirs: null,
     });
-  const hasOthers = (): boolean => [...image.brokers.values()].some((broker) => broker.id !== nodeId && isBrokerActive(broker));
+  const hasOtherActiveBrokers = (): boolean =>
+    [...image.brokers.values()].some((broker) => broker.id !== nodeId && isBrokerActive(broker));
   // A combined node sends heartbeats only here. The first heartbeat begins the session that a controlled shutdown needs.
-  if (controller.isClosed || !hasOthers()) return;
-  await beat(false);
-  while (!controller.isClosed && hasOthers() && clock.monotonic() < deadline) {
-    if ((await beat(true)).shouldShutDown) return;
-    await sleep(clock, PAUSE_MS);
+  if (controller.isClosed || !hasOtherActiveBrokers()) return;
+  await sendHeartbeat(false);
+  while (!controller.isClosed && hasOtherActiveBrokers() && clock.monotonic() < deadline) {
+    if ((await sendHeartbeat(true)).shouldShutDown) return;
+    await sleep(clock, RETRY_BACKOFF_MS);
   }
 }

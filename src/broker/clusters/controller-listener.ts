@@ -15,63 +15,68 @@ import { ErrorCode } from '../../wire/generated/errors.ts';
 import { CONTROLLER_APIS } from '../../wire/generated/release.ts';
 import { buildServedApis } from '../../wire/header.ts';
 import { type Dispatch, createDispatch, type MutableConnection } from '../../server/dispatch.ts';
-import { answerForwarded } from './forwarding.ts';
+import { handleForwardedRequest } from './forwarding.ts';
 import { buildRegistrationEndpoints } from '../../server/endpoints.ts';
 import { type Listener, parseListenerConfigs } from '../../server/listener-config.ts';
 import { Listeners } from '../../server/listeners.ts';
 import type { Logger } from '../../server/logger.ts';
 import type { NodeServices } from '../node-services.ts';
 import type { ListenerSecurity } from '../../server/connection.ts';
-import type { Undo } from '../undo.ts';
-import { NOT_FORMATTED } from './cluster-id.ts';
+import type { Cleanup } from '../undo.ts';
+import { NOT_FORMATTED_MESSAGE } from './cluster-id.ts';
 import type { StorageOptions } from './cluster-node.ts';
 import { runControllerTasks } from './controller-tasks.ts';
 
-const APIS = buildServedApis(CONTROLLER_APIS);
-const RANGES = listAdvertisedApis(CONTROLLER_HANDLERS, APIS);
+const SERVED_APIS = buildServedApis(CONTROLLER_APIS);
+const API_VERSION_RANGES = listAdvertisedApis(CONTROLLER_HANDLERS, SERVED_APIS);
 
-const WITHOUT_CLUSTER_ID: ReadonlySet<ApiName> = new Set(['apiVersions', 'saslHandshake', 'saslAuthenticate', 'describeCluster']);
+const APIS_SERVED_WITHOUT_CLUSTER_ID: ReadonlySet<ApiName> = new Set([
+  'apiVersions',
+  'saslHandshake',
+  'saslAuthenticate',
+  'describeCluster',
+]);
 
 /** The port is bound before the metadata is opened, since the quorum's voters record contains the port. */
 export class ControllerListener {
-  readonly #o: StorageOptions;
+  readonly #options: StorageOptions;
   readonly #log: Logger;
   readonly #listeners: Listeners;
-  readonly bound: Listener;
+  readonly boundListener: Listener;
   /** Open connections outlive the stages of the startup, each of which has its own dispatch. */
   #dispatch: Dispatch | undefined;
-  #stopped: Promise<void> | undefined;
+  #stopPromise: Promise<void> | undefined;
 
-  private constructor(o: StorageOptions, log: Logger, listeners: Listeners, bound: Listener) {
-    this.#o = o;
+  private constructor(options: StorageOptions, log: Logger, listeners: Listeners, boundListener: Listener) {
+    this.#options = options;
     this.#log = log;
     this.#listeners = listeners;
-    this.bound = bound;
+    this.boundListener = boundListener;
   }
 
   static async open(
-    o: StorageOptions,
+    options: StorageOptions,
     listener: Listener,
     security: ListenerSecurity | undefined,
-    undo: Undo[],
+    cleanups: Cleanup[],
   ): Promise<ControllerListener> {
-    const { network, clock } = o.world;
-    const log = o.loggers.getLogger('kafka.network.SocketServer');
-    const listeners = new Listeners({ network, clock, settings: o.settings, log, apis: APIS });
-    const opened = new ControllerListener(o, log, listeners, await listeners.bind(listener, security));
-    undo.push(() => opened.stop());
-    return opened;
+    const { network, clock } = options.world;
+    const log = options.loggers.getLogger('kafka.network.SocketServer');
+    const listeners = new Listeners({ network, clock, settings: options.settings, log, apis: SERVED_APIS });
+    const controllerListener = new ControllerListener(options, log, listeners, await listeners.bind(listener, security));
+    cleanups.push(() => controllerListener.stop());
+    return controllerListener;
   }
 
   /** Call this before the metadata log closes, or other nodes get errors from the closed log. */
   stop(): Promise<void> {
-    this.#stopped ??= this.#listeners.stop();
-    return this.#stopped;
+    this.#stopPromise ??= this.#listeners.stop();
+    return this.#stopPromise;
   }
 
-  /** Tells the other voters that this node has no cluster id, until `asking` has found one. */
-  async withoutClusterId(asking: () => Promise<string>): Promise<string> {
-    const { world, settings, loggers } = this.#o;
+  /** Tells the other voters that this node has no cluster id, until `discoverClusterId` has found one. */
+  async serveWithoutClusterId(discoverClusterId: () => Promise<string>): Promise<string> {
+    const { world, settings, loggers } = this.#options;
     const services: Partial<BrokerServices> = {
       clock: world.clock,
       random: world.random,
@@ -81,35 +86,38 @@ export class ControllerListener {
       quotas: { hasAnyQuota: false } as BrokerServices['quotas'],
       supportedFeatures: SUPPORTED_FEATURES,
       finalizedFeatures: () => [],
-      advertisedApis: () => RANGES,
+      advertisedApis: () => API_VERSION_RANGES,
     };
     const dispatch = createDispatch(
       {
         ...CONTROLLER_HANDLERS,
         describeCluster: (request, { apiVersion }) =>
-          buildErrorResponse('describeCluster', request, ErrorCode.UNSUPPORTED_VERSION, apiVersion, NOT_FORMATTED),
+          buildErrorResponse('describeCluster', request, ErrorCode.UNSUPPORTED_VERSION, apiVersion, NOT_FORMATTED_MESSAGE),
       },
       services as BrokerServices,
     );
-    this.#use((head, connection) => (WITHOUT_CLUSTER_ID.has(head.servedApi.name) ? dispatch : hangUp)(head, connection));
+    this.#setDispatch((header, connection) =>
+      (APIS_SERVED_WITHOUT_CLUSTER_ID.has(header.servedApi.name) ? dispatch : closeConnection)(header, connection),
+    );
     try {
-      return await asking();
+      return await discoverClusterId();
     } finally {
-      this.#use(hangUp);
+      this.#setDispatch(closeConnection);
     }
   }
 
   /** Lets brokers join the only voter of a quorum. */
-  serveAlone(services: NodeServices, metadata: MetadataLog, undo: Undo[]): void {
-    const [endpoint] = buildRegistrationEndpoints([this.bound], parseListenerConfigs(this.#o.settings).advertisedByListener) as [
-      ListenerEndpoint,
-    ];
+  serveAsSoleVoter(services: NodeServices, metadata: MetadataLog, cleanups: Cleanup[]): void {
+    const [endpoint] = buildRegistrationEndpoints(
+      [this.boundListener],
+      parseListenerConfigs(this.#options.settings).advertisedByListener,
+    ) as [ListenerEndpoint];
     this.serve(services, metadata, endpoint);
     this.#log.info(`other brokers may join at ${endpoint.host}:${endpoint.port} (listener ${endpoint.name})`);
     // This fails only if the node stops or its disk fails, which is reported elsewhere.
     metadata.submit('registerController', { controllerId: metadata.nodeId, endpoints: [endpoint] }).catch(() => undefined);
-    runControllerTasks(this.#o, metadata);
-    undo.push(async () => {
+    runControllerTasks(this.#options, metadata);
+    cleanups.push(async () => {
       await metadata.resign();
       await this.stop();
     });
@@ -117,51 +125,64 @@ export class ControllerListener {
 
   /** Serves all requests with these services, also on open connections. `endpoint` is the address that this node registers. */
   serve(services: NodeServices, metadata: MetadataLog, endpoint: ListenerEndpoint): void {
-    const here = {
+    const listenerServices = {
       ...services,
       isControllerListener: true,
       quorum: createQuorumService(metadata.quorum),
-      getControllerEndpoints: this.#controllers(metadata, endpoint),
-      advertisedApis: () => RANGES,
+      getControllerEndpoints: this.#createControllerLister(metadata, endpoint),
+      advertisedApis: () => API_VERSION_RANGES,
     } satisfies Partial<BrokerServices> as BrokerServices;
-    const guarded =
+    const authorizedHandlers =
       services.authorizer === undefined ? CONTROLLER_HANDLERS : wrapHandlersInGuards(CONTROLLER_HANDLERS, CONTROLLER_GUARDS);
     // While this node's broker opens its logs, handlers and guards would see outdated topics, configs and ACLs.
-    const handlers = withDelayedAdministration(guarded, () => metadata.waitUntilUnfrozen());
+    const handlers = withDelayedAdministration(authorizedHandlers, () => metadata.waitUntilUnfrozen());
     const { olderRelease } = services;
-    const older = olderRelease && createDispatch(olderRelease.extendHandlers(handlers), here);
+    const olderReleaseDispatch = olderRelease && createDispatch(olderRelease.extendHandlers(handlers), listenerServices);
     const dispatch: Dispatch = createDispatch(handlers, {
-      ...here,
-      handleForwardedRequest: (data, by, connection) =>
-        answerForwarded(older ?? dispatch, data, by, olderRelease?.forwardedApis ?? APIS, connection as MutableConnection),
+      ...listenerServices,
+      handleForwardedRequest: (data, caller, connection) =>
+        handleForwardedRequest(
+          olderReleaseDispatch ?? dispatch,
+          data,
+          caller,
+          olderRelease?.forwardedApis ?? SERVED_APIS,
+          connection as MutableConnection,
+        ),
     });
-    this.#use(dispatch);
+    this.#setDispatch(dispatch);
   }
 
-  #use(dispatch: Dispatch): void {
+  #setDispatch(dispatch: Dispatch): void {
     const isFirst = this.#dispatch === undefined;
     this.#dispatch = dispatch;
-    if (isFirst) this.#listeners.serve((head, connection, isLate) => this.#dispatch?.(head, connection, isLate));
+    if (isFirst) this.#listeners.serve((header, connection, isLate) => this.#dispatch?.(header, connection, isLate));
   }
 
-  #controllers(
+  #createControllerLister(
     { image, nodeId, isOnlyVoter }: MetadataLog,
     endpoint: ListenerEndpoint,
   ): BrokerServices['getControllerEndpoints'] {
     const { name, port } = endpoint;
-    const named = isOnlyVoter ? parseListenerConfigs(this.#o.settings).advertisedByListener.get(name)?.host : endpoint.host;
-    const others = (): Endpoint[] =>
+    const advertisedHost = isOnlyVoter
+      ? parseListenerConfigs(this.#options.settings).advertisedByListener.get(name)?.host
+      : endpoint.host;
+    const listOtherControllers = (): Endpoint[] =>
       [...image.controllers].flatMap(([id, { endpoints }]) => {
-        const found = id === nodeId ? undefined : endpoints.find((one) => one.name === name);
-        return found === undefined ? [] : [{ nodeId: id, host: found.host, port: found.port, rack: null }];
+        const matchingEndpoint = id === nodeId ? undefined : endpoints.find((candidate) => candidate.name === name);
+        return matchingEndpoint === undefined
+          ? []
+          : [{ nodeId: id, host: matchingEndpoint.host, port: matchingEndpoint.port, rack: null }];
       });
     // If the only voter advertises no host, each broker gets the address to which it connected.
-    return ({ localHost }) => [{ nodeId, host: named || unmapIpv4Address(localHost), port, rack: null }, ...others()];
+    return ({ localHost }) => [
+      { nodeId, host: advertisedHost || unmapIpv4Address(localHost), port, rack: null },
+      ...listOtherControllers(),
+    ];
   }
 }
 
 /** Other nodes try again after a moment. */
-const hangUp: Dispatch = (_head, connection) => {
+const closeConnection: Dispatch = (_header, connection) => {
   connection.destroy();
   return undefined;
 };

@@ -8,11 +8,11 @@ import { logElections } from './election-log.ts';
 export function runControllerTasks({ settings, world: { clock }, loggers }: StorageOptions, controller: MetadataLog): void {
   const log = loggers.getLogger('kafka.network.SocketServer');
   logElections(controller, log, () => controller.isActive);
-  const every = (intervalMs: number, run: () => Promise<unknown>): void =>
-    controller.runWhileActive(() => repeat(clock, intervalMs, run));
+  const scheduleWhileActive = (intervalMs: number, run: () => Promise<unknown>): void =>
+    controller.runWhileActive(() => runPeriodically(clock, intervalMs, run));
   // Checks twice per heartbeat interval, so that a broker is fenced soon after its session has expired.
   const intervalMs = Math.max(1, settings.int('broker.heartbeat.interval.ms') / 2);
-  every(intervalMs, async () => {
+  scheduleWhileActive(intervalMs, async () => {
     for (;;) {
       const { fencedBrokerId: brokerId } = await controller.submit('fenceStaleBroker', { intervalMs });
       if (brokerId === undefined) return;
@@ -21,20 +21,22 @@ export function runControllerTasks({ settings, world: { clock }, loggers }: Stor
       );
     }
   });
-  every(settings.long('unclean.leader.election.interval.ms'), () => controller.submit('electUncleanLeaders', null));
+  scheduleWhileActive(settings.long('unclean.leader.election.interval.ms'), () => controller.submit('electUncleanLeaders', null));
   if (settings.boolean('auto.leader.rebalance.enable'))
-    every(settings.long('leader.imbalance.check.interval.seconds') * 1000, () => controller.submit('balanceLeaders', null));
+    scheduleWhileActive(settings.long('leader.imbalance.check.interval.seconds') * 1000, () =>
+      controller.submit('balanceLeaders', null),
+    );
 }
 
 /** Repeats `run` until the returned function is called, or until `run` rejects because the controller is no longer active. */
-function repeat(clock: Clock, intervalMs: number, run: () => Promise<unknown>): () => void {
+function runPeriodically(clock: Clock, intervalMs: number, run: () => Promise<unknown>): () => void {
   let timer: Timer | undefined;
   let isStopped = false;
-  const wait = (): void => {
+  const scheduleNext = (): void => {
     if (isStopped) return;
-    timer = clock.after(intervalMs, () => void run().then(wait, () => undefined));
+    timer = clock.after(intervalMs, () => void run().then(scheduleNext, () => undefined));
   };
-  wait();
+  scheduleNext();
   return () => {
     isStopped = true;
     timer?.cancel();

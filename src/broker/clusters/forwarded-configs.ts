@@ -11,61 +11,61 @@ import type { IncrementalAlterConfigsRequest } from '../../wire/generated/increm
 import { type ParsedRequestHeader, encodeResponseFrame } from '../../wire/header.ts';
 import type { Requester } from '../../wire/requester.ts';
 import type { Chunk } from '../../world/files.ts';
-import type { StoreCheck } from '../security/tls-changes.ts';
+import type { KeyStoreValidator } from '../security/tls-changes.ts';
 
-type Resource = Pick<IncrementalAlterConfigsRequest['resources'][number], 'resourceType' | 'resourceName'>;
-type Result = AlterConfigsResponse['responses'][number];
-type Results = readonly { readonly errorCode: number; readonly errorMessage: string | null }[];
+type ConfigResourceKey = Pick<IncrementalAlterConfigsRequest['resources'][number], 'resourceType' | 'resourceName'>;
+type ResourceResponse = AlterConfigsResponse['responses'][number];
+type ValidationResults = readonly { readonly errorCode: number; readonly errorMessage: string | null }[];
 
 /** The controller's response has no size field. */
-const NO_SIZE = Buffer.alloc(4);
+const SIZE_PLACEHOLDER = Buffer.alloc(4);
 
-const DENIED = { errorCode: ErrorCode.CLUSTER_AUTHORIZATION_FAILED, errorMessage: null };
+const AUTHORIZATION_FAILED_RESULT = { errorCode: ErrorCode.CLUSTER_AUTHORIZATION_FAILED, errorMessage: null };
 
-const OWN: ReadonlySet<number> = new Set([ConfigResourceType.BROKER, ConfigResourceType.BROKER_LOGGER]);
+const BROKER_RESOURCE_TYPES: ReadonlySet<number> = new Set([ConfigResourceType.BROKER, ConfigResourceType.BROKER_LOGGER]);
 
-interface Circumstances {
+interface ForwardConfigsContext {
   readonly settings: BrokerConfigs;
-  readonly stores: StoreCheck | undefined;
+  readonly keyStoreValidator: KeyStoreValidator | undefined;
   readonly requester: Requester;
 }
 
 /** `forward` takes a request and returns a response. Neither includes the size field. */
 export async function forwardConfigs(
-  head: ParsedRequestHeader,
+  header: ParsedRequestHeader,
   services: BrokerServices,
-  { settings, stores, requester }: Circumstances,
+  { settings, keyStoreValidator, requester }: ForwardConfigsContext,
   forward: (requestData: Buffer) => Promise<Buffer>,
 ): Promise<readonly Chunk[] | undefined> {
   const { authorizer } = services;
-  const occasion = { apiName: head.servedApi.api.name };
+  const auditContext = { apiName: header.servedApi.api.name };
   const isAllowed = (): boolean =>
     authorizer === undefined ||
     requester.isInternalRequest === true ||
-    authorizer.filterAllowed(requester, AclOperation.ALTER_CONFIGS, ResourceType.CLUSTER, [CLUSTER_RESOURCE_NAME], occasion)
+    authorizer.filterAllowed(requester, AclOperation.ALTER_CONFIGS, ResourceType.CLUSTER, [CLUSTER_RESOURCE_NAME], auditContext)
       .size > 0;
-  const around = { image: services.image, nodeId: services.nodeId, brokerConfigs: settings };
-  if (head.servedApi.name === 'incrementalAlterConfigs') {
-    const request = decodeRequestBody(head) as unknown as IncrementalAlterConfigsRequest;
-    return changed(head, request, forward, {
+  const validationContext = { image: services.image, nodeId: services.nodeId, brokerConfigs: settings };
+  if (header.servedApi.name === 'incrementalAlterConfigs') {
+    const request = decodeRequestBody(header) as unknown as IncrementalAlterConfigsRequest;
+    return handleLocallyAndForwardRest(header, request, forward, {
       isAllowed,
-      check: (resources) => incrementalAlterConfigs({ ...request, resources, validateOnly: true }, around).reply,
-      problem: ({ configs }) => stores?.incremental(configs),
-      settle: (resource) => {
-        if (!request.validateOnly) changeLevels(resource, services);
+      validate: (resources) => incrementalAlterConfigs({ ...request, resources, validateOnly: true }, validationContext).reply,
+      findKeyStoreProblem: ({ configs }) => keyStoreValidator?.validateIncremental(configs),
+      applyLocally: (resource) => {
+        if (!request.validateOnly) changeLogLevels(resource, services);
       },
     });
   }
-  const request = decodeRequestBody(head) as unknown as AlterConfigsRequest;
-  return changed(head, request, forward, {
+  const request = decodeRequestBody(header) as unknown as AlterConfigsRequest;
+  return handleLocallyAndForwardRest(header, request, forward, {
     isAllowed,
-    check: (resources) => alterConfigs({ ...request, resources, validateOnly: true }, around).reply,
-    problem: ({ configs }) => stores?.whole(configs),
-    settle: () => undefined,
+    validate: (resources) => alterConfigs({ ...request, resources, validateOnly: true }, validationContext).reply,
+    findKeyStoreProblem: ({ configs }) => keyStoreValidator?.validateReplacement(configs),
+    applyLocally: () => undefined,
   });
 }
 
-function changeLevels(
+function changeLogLevels(
   { configs }: Pick<IncrementalAlterConfigsRequest['resources'][number], 'configs'>,
   { loggers }: BrokerServices,
 ): void {
@@ -73,48 +73,62 @@ function changeLevels(
     loggers.setLevel(name, configOperation === ConfigOperation.DELETE ? null : value);
 }
 
-interface Steps<R extends Resource> {
+interface LocalConfigHandlers<R extends ConfigResourceKey> {
   /** Whether the client may change the configs of brokers and their loggers. */
   isAllowed(): boolean;
-  check(resources: R[]): Results;
+  validate(resources: R[]): ValidationResults;
   /** Returns the problem with the key stores in a change of broker configs that is valid otherwise. */
-  problem(resource: R): string | undefined;
+  findKeyStoreProblem(resource: R): string | undefined;
   /** Handles a valid resource that is not forwarded to the controller. */
-  settle(resource: R): void;
+  applyLocally(resource: R): void;
 }
 
 /** Returns undefined if the request can be forwarded unchanged. */
-async function changed<R extends Resource>(
-  head: ParsedRequestHeader,
+async function handleLocallyAndForwardRest<R extends ConfigResourceKey>(
+  header: ParsedRequestHeader,
   request: { readonly resources: readonly R[] },
   forward: (requestData: Buffer) => Promise<Buffer>,
-  steps: Steps<R>,
+  handlers: LocalConfigHandlers<R>,
 ): Promise<readonly Chunk[] | undefined> {
   const { resources } = request;
-  const own = resources.filter(({ resourceType }) => OWN.has(resourceType));
-  const checked = own.length === 0 || steps.isAllowed() ? steps.check(own) : own.map(() => DENIED);
-  const settled = new Map<R, Result>();
-  for (const [i, resource] of own.entries()) {
-    const { errorCode = ErrorCode.NONE, errorMessage = null } = checked[i] ?? {};
+  const brokerResources = resources.filter(({ resourceType }) => BROKER_RESOURCE_TYPES.has(resourceType));
+  const validationResults =
+    brokerResources.length === 0 || handlers.isAllowed()
+      ? handlers.validate(brokerResources)
+      : brokerResources.map(() => AUTHORIZATION_FAILED_RESULT);
+  const localResponseByResource = new Map<R, ResourceResponse>();
+  for (const [i, resource] of brokerResources.entries()) {
+    const { errorCode = ErrorCode.NONE, errorMessage = null } = validationResults[i] ?? {};
     const { resourceType, resourceName } = resource;
     const isLogger = resourceType === ConfigResourceType.BROKER_LOGGER;
-    const problem = errorCode === ErrorCode.NONE && !isLogger && resourceName !== '' ? steps.problem(resource) : undefined;
+    const problem =
+      errorCode === ErrorCode.NONE && !isLogger && resourceName !== '' ? handlers.findKeyStoreProblem(resource) : undefined;
     if (problem !== undefined) {
-      settled.set(resource, { errorCode: ErrorCode.INVALID_REQUEST, errorMessage: problem, resourceType, resourceName });
+      localResponseByResource.set(resource, {
+        errorCode: ErrorCode.INVALID_REQUEST,
+        errorMessage: problem,
+        resourceType,
+        resourceName,
+      });
       continue;
     }
     if (errorCode === ErrorCode.NONE && !isLogger) continue;
-    if (errorCode === ErrorCode.NONE) steps.settle(resource);
-    settled.set(resource, { errorCode, errorMessage, resourceType, resourceName });
+    if (errorCode === ErrorCode.NONE) handlers.applyLocally(resource);
+    localResponseByResource.set(resource, { errorCode, errorMessage, resourceType, resourceName });
   }
-  if (settled.size === 0) return undefined;
-  const left = resources.filter((resource) => !settled.has(resource));
-  const askAbout = async (some: readonly R[]): Promise<Struct> =>
-    decodeResponseBody(head, [NO_SIZE, await forward(withRequest(head, { ...request, resources: some }).body.buffer)]);
-  const answer = left.length === 0 ? {} : await askAbout(left);
-  const { throttleTimeMs = 0, responses: rest = [] } = answer as Partial<AlterConfigsResponse>;
-  const others = rest.values();
-  const responses = resources.flatMap((resource) => settled.get(resource) ?? others.next().value ?? []);
-  const { servedApi, apiVersion, correlationId } = head;
+  if (localResponseByResource.size === 0) return undefined;
+  const remainingResources = resources.filter((resource) => !localResponseByResource.has(resource));
+  const forwardResources = async (forwardedResources: readonly R[]): Promise<Struct> =>
+    decodeResponseBody(header, [
+      SIZE_PLACEHOLDER,
+      await forward(withRequest(header, { ...request, resources: forwardedResources }).body.buffer),
+    ]);
+  const controllerResponse = remainingResources.length === 0 ? {} : await forwardResources(remainingResources);
+  const { throttleTimeMs = 0, responses: forwardedResponses = [] } = controllerResponse as Partial<AlterConfigsResponse>;
+  const forwardedResponseIterator = forwardedResponses.values();
+  const responses = resources.flatMap(
+    (resource) => localResponseByResource.get(resource) ?? forwardedResponseIterator.next().value ?? [],
+  );
+  const { servedApi, apiVersion, correlationId } = header;
   return encodeResponseFrame(servedApi.api, apiVersion, correlationId, { throttleTimeMs, responses });
 }

@@ -12,15 +12,22 @@ import type { DataDirectories } from '../storage/data-directories.ts';
 import { buildRegistrationEndpoints } from '../../server/endpoints.ts';
 import { isLoopback, isWildcard, type Listener, type ListenerConfigs } from '../../server/listener-config.ts';
 import type { PeerSecurity } from '../security/peer-security.ts';
-import { controllerAddresses, isMember, namesSeveralControllers } from '../roles.ts';
+import { getControllerAddresses, isBrokerOnly, hasMultipleControllers } from '../roles.ts';
 import { formatHostAndPort } from '../../basics/host-and-port.ts';
-import { DESCRIBE_CONTROLLERS } from './cluster-id.ts';
-import { configuredVoters, electionMsOf, lostMajority, remindWhile, silentAmong, withOtherVoters } from './other-voters.ts';
-import { controllerConnectionOptions } from './peers.ts';
+import { DESCRIBE_CONTROLLERS_REQUEST } from './cluster-id.ts';
+import {
+  listConfiguredVoters,
+  computeMaxElectionMs,
+  describeLostMajority,
+  warnWhileWaiting,
+  findUnresponsiveVoters,
+  withOtherVoters,
+} from './other-voters.ts';
+import { buildControllerConnectionOptions } from './peers.ts';
 import type { StorageOptions } from './cluster-node.ts';
-import type { Listening } from './listening.ts';
+import type { NodeListeners } from './listening.ts';
 
-interface Joining {
+interface JoinContext {
   readonly metadata: MetadataLog;
   readonly channel: ControllerChannel;
   readonly directories: DataDirectories;
@@ -28,10 +35,10 @@ interface Joining {
   readonly localHost: string;
 }
 
-export function lifecycleOf(
+export function createBrokerLifecycle(
   { settings, world: { clock, random }, loggers }: StorageOptions,
-  { addresses: configs, bound }: Listening,
-  { metadata, channel, directories, localHost }: Joining,
+  { addresses: configs, clientListeners }: NodeListeners,
+  { metadata, channel, directories, localHost }: JoinContext,
 ): BrokerLifecycle {
   const log = loggers.getLogger('kafka.server.BrokerServer');
   return new BrokerLifecycle({
@@ -40,105 +47,116 @@ export function lifecycleOf(
     channel: channel.withSeparateConnections(),
     clusterId: directories.clusterId,
     brokerId: metadata.nodeId,
-    endpoints: reachable(buildRegistrationEndpoints(bound, configs.advertisedByListener), bound, configs, localHost),
+    endpoints: resolveWildcardHosts(
+      buildRegistrationEndpoints(clientListeners, configs.advertisedByListener),
+      clientListeners,
+      configs,
+      localHost,
+    ),
     rack: settings.optional('broker.rack'),
-    logDirIds: () => online(directories),
-    offlineLogDirIds: () => directories.all.filter(({ failure }) => failure !== undefined).map(({ directoryId }) => directoryId),
-    cordonedLogDirIds: () => (supportsCordonedLogDirs(metadata.image) ? cordoned(directories) : null),
+    logDirIds: () => listOnlineDirectoryIds(directories),
+    offlineLogDirIds: () =>
+      directories.logDirs.filter(({ failure }) => failure !== undefined).map(({ directoryId }) => directoryId),
+    cordonedLogDirIds: () => (supportsCordonedLogDirs(metadata.image) ? listCordonedDirectoryIds(directories) : null),
     isStalled: () => metadata.quorum.state.isStalled,
     getRestoreHint: () => formatClusterIdMismatchHint(metadata.quorum, directories.clusterId),
     previousBrokerEpoch: directories.previousBrokerEpoch,
     metadataOffset: () => metadata.appliedOffset - 1,
     heartbeatIntervalMs: settings.int('broker.heartbeat.interval.ms'),
     registrationTimeoutMs: settings.int('initial.broker.registration.timeout.ms'),
-    maxElectionMs: namesSeveralControllers(settings) ? electionMsOf(settings) : 0,
+    maxElectionMs: hasMultipleControllers(settings) ? computeMaxElectionMs(settings) : 0,
     log: (message) => log.warn(message),
   });
 }
 
 /** Gets the cluster id from the controller, for a broker that has no data yet. Rejects with an error message for the operator. */
-export async function clusterIdFor(options: StorageOptions): Promise<string> {
+export async function fetchClusterId(options: StorageOptions): Promise<string> {
   const { settings } = options;
-  const reminder = (): string =>
-    `this controller has no data and is no voter, so it waits for the cluster id from ${controllerAddresses(settings).map(formatHostAndPort).join()}: ` +
+  const formatWaitReason = (): string =>
+    `this controller has no data and is no voter, so it waits for the cluster id from ${getControllerAddresses(settings).map(formatHostAndPort).join()}: ` +
     'start the voters, or list this node in controller.quorum.voters, or format a new cluster with --initial-controllers';
-  const describing = isMember(settings) ? describedToMember(options) : remindWhile(options, describedCluster(options), reminder);
-  const { errorCode, clusterId } = (await describing).answer;
+  const descriptionPromise = isBrokerOnly(settings)
+    ? describeClusterAsBroker(options)
+    : warnWhileWaiting(options, describeCluster(options), formatWaitReason);
+  const { errorCode, clusterId } = (await descriptionPromise).response;
   if (errorCode === ErrorCode.NONE) return clusterId;
   throw new Error(`the controller did not return the cluster id (${ERROR_NAMES.get(errorCode) ?? errorCode}): set CLUSTER_ID`);
 }
 
 /** Rejects if a controller has this node.id. Resolves with the address at which the controller reaches this node. */
-export async function localHostOfMember(options: StorageOptions): Promise<string> {
+export async function discoverBrokerLocalHost(options: StorageOptions): Promise<string> {
   const nodeId = options.settings.int('node.id');
-  const { answer, localHost } = await describedToMember(options);
-  if (answer.brokers.every(({ brokerId }) => brokerId !== nodeId)) return localHost;
+  const { response, localHost } = await describeClusterAsBroker(options);
+  if (response.brokers.every(({ brokerId }) => brokerId !== nodeId)) return localHost;
   throw new Error(`node.id=${nodeId} is the id of a controller; give this broker another`);
 }
 
 /** The address at which the leader of the quorum reaches this node. */
-export async function localHostOfVoter(channel: ControllerChannel): Promise<string> {
+export async function discoverVoterLocalHost(channel: ControllerChannel): Promise<string> {
   for (;;) {
     const localHost = await channel.requestFromLeader((peer) => peer.versions().then(() => peer.localHost ?? ''));
     if (localHost !== undefined || channel.isStopped) return unmapIpv4Address(localHost ?? '');
   }
 }
 
-interface Described {
-  readonly answer: DescribeClusterResponse;
+interface DescribeClusterResult {
+  readonly response: DescribeClusterResponse;
   readonly localHost: string;
 }
 
-function describedToMember(options: StorageOptions): Promise<Described> {
-  const voters = configuredVoters(options.settings);
-  return withOtherVoters(options, voters, (others) =>
-    remindWhile(options, describedCluster(options), async () => {
-      const lost = lostMajority(voters, await silentAmong(others));
-      return `this broker waits for its controllers: ${lost ?? 'they answer, but have not told it the cluster id yet; see their logs'}`;
+function describeClusterAsBroker(options: StorageOptions): Promise<DescribeClusterResult> {
+  const voters = listConfiguredVoters(options.settings);
+  return withOtherVoters(options, voters, (otherVoters) =>
+    warnWhileWaiting(options, describeCluster(options), async () => {
+      const lostMajorityMessage = describeLostMajority(voters, await findUnresponsiveVoters(otherVoters));
+      return `this broker waits for its controllers: ${lostMajorityMessage ?? 'they answer, but have not told it the cluster id yet; see their logs'}`;
     }),
   );
 }
 
-async function describedCluster(options: StorageOptions): Promise<Described> {
+async function describeCluster(options: StorageOptions): Promise<DescribeClusterResult> {
   const { settings, world } = options;
-  let refusal: string | undefined;
-  const connection = await controllerConnectionOptions(options);
-  const channel = new ControllerChannel({ ...connection, ...reportingRefusals(connection, (sentence) => (refusal = sentence)) });
+  let authFailureMessage: string | undefined;
+  const connectionOptions = await buildControllerConnectionOptions(options);
+  const channel = new ControllerChannel({
+    ...connectionOptions,
+    ...withAuthFailureReporting(connectionOptions, (message) => (authFailureMessage = message)),
+  });
   const timeoutMs = settings.int('initial.broker.registration.timeout.ms');
   const deadline = world.clock.monotonic() + timeoutMs;
-  let early: Described | undefined;
+  let notReadyResult: DescribeClusterResult | undefined;
   try {
     while (world.clock.monotonic() < deadline) {
-      const described = await channel.requestFromLeader(async (peer) => {
-        const answer = await peer.request('describeCluster', DESCRIBE_CONTROLLERS);
-        return { answer, localHost: unmapIpv4Address(peer.localHost ?? '') };
+      const result = await channel.requestFromLeader(async (peer) => {
+        const response = await peer.request('describeCluster', DESCRIBE_CONTROLLERS_REQUEST);
+        return { response, localHost: unmapIpv4Address(peer.localHost ?? '') };
       });
       // An Apache Kafka controller returns this error until it has read the cluster's metadata.version.
-      if (described?.answer.errorCode !== ErrorCode.UNSUPPORTED_VERSION) {
-        if (described !== undefined) return described;
+      if (result?.response.errorCode !== ErrorCode.UNSUPPORTED_VERSION) {
+        if (result !== undefined) return result;
         continue;
       }
-      early = described;
+      notReadyResult = result;
       await channel.backOff();
     }
   } finally {
     channel.stop();
   }
-  if (early !== undefined) return early;
-  const why = refusal ?? 'start it, or correct controller.quorum.bootstrap.servers';
+  if (notReadyResult !== undefined) return notReadyResult;
+  const hint = authFailureMessage ?? 'start it, or correct controller.quorum.bootstrap.servers';
   throw new Error(
-    `no controller has answered at ${controllerAddresses(settings).map(formatHostAndPort).join()} for ${timeoutMs} ms: ${why}`,
+    `no controller has answered at ${getControllerAddresses(settings).map(formatHostAndPort).join()} for ${timeoutMs} ms: ${hint}`,
   );
 }
 
 /** Also tells `report` why authentication between this node and a controller failed. */
-function reportingRefusals({ login, tls }: PeerSecurity, report: (sentence: string) => void): PeerSecurity {
+function withAuthFailureReporting({ login, tls }: PeerSecurity, report: (message: string) => void): PeerSecurity {
   return {
     login: login && {
       ...login,
-      refused: (sentence) => {
-        report(sentence);
-        login.refused?.(sentence);
+      refused: (message) => {
+        report(message);
+        login.refused?.(message);
       },
     },
     tls: tls && {
@@ -146,30 +164,30 @@ function reportingRefusals({ login, tls }: PeerSecurity, report: (sentence: stri
         return tls.terms;
       },
       checksHost: tls.checksHost,
-      failed: (ends, reason, isRejection) => {
-        report(`${ends.remoteHost}:${ends.remotePort} cannot be used over TLS: ${reason}`);
-        tls.failed(ends, reason, isRejection);
+      failed: (socketAddresses, reason, isRejection) => {
+        report(`${socketAddresses.remoteHost}:${socketAddresses.remotePort} cannot be used over TLS: ${reason}`);
+        tls.failed(socketAddresses, reason, isRejection);
       },
     },
   };
 }
 
-const cordoned = ({ all }: DataDirectories): readonly string[] =>
-  all.filter(({ isCordoned }) => isCordoned).map(({ directoryId }) => directoryId);
+const listCordonedDirectoryIds = ({ logDirs: logDirectories }: DataDirectories): readonly string[] =>
+  logDirectories.filter(({ isCordoned }) => isCordoned).map(({ directoryId }) => directoryId);
 
-const online = ({ all }: DataDirectories): readonly string[] =>
-  all.filter(({ failure }) => failure === undefined).map(({ directoryId }) => directoryId);
+const listOnlineDirectoryIds = ({ logDirs: logDirectories }: DataDirectories): readonly string[] =>
+  logDirectories.filter(({ failure }) => failure === undefined).map(({ directoryId }) => directoryId);
 
 /** Replaces wildcard addresses by the address that controllers see, unless the whole cluster is on this machine. */
-function reachable(
+function resolveWildcardHosts(
   endpoints: readonly ListenerEndpoint[],
-  bound: readonly Listener[],
+  clientListeners: readonly Listener[],
   { advertisedByListener }: ListenerConfigs,
   localHost: string,
 ): readonly ListenerEndpoint[] {
   if (isLoopback(localHost)) return endpoints;
   return endpoints.map((endpoint, i) => {
-    const isUnnamed = (advertisedByListener.get(endpoint.name)?.host ?? '') === '' && isWildcard(bound[i]?.host ?? '');
-    return isUnnamed ? { ...endpoint, host: localHost } : endpoint;
+    const lacksHost = (advertisedByListener.get(endpoint.name)?.host ?? '') === '' && isWildcard(clientListeners[i]?.host ?? '');
+    return lacksHost ? { ...endpoint, host: localHost } : endpoint;
   });
 }

@@ -6,26 +6,26 @@ import { ErrorCode } from '../../wire/generated/errors.ts';
 import { getServedApi, type ServedApis } from '../../wire/header.ts';
 
 /** Adds the newest versions of the requests that brokers send to each other, often to the same listener as clients. */
-export function withVersionsOfPeers(older: ServedApis): ServedApis {
-  const served = new Map(older);
+export function withInterBrokerVersions(olderApis: ServedApis): ServedApis {
+  const servedApis = new Map(olderApis);
   for (const { key } of Object.values(PEER_APIS)) {
-    const newest = getServedApi(key);
-    if (newest !== undefined) served.set(key, { ...newest, ...older.get(key), maxVersion: newest.maxVersion });
+    const newestApi = getServedApi(key);
+    if (newestApi !== undefined) servedApis.set(key, { ...newestApi, ...olderApis.get(key), maxVersion: newestApi.maxVersion });
   }
-  return served;
+  return servedApis;
 }
 
 /**
  * Advertises the newest versions to the other brokers, which choose the versions of their requests from this list. A broker names
  * Blumfeld as its software, and its node id as its client id.
  */
-export function advertisingToPeers(older: HandlerTable, latest: HandlerTable): HandlerTable {
-  const { apiVersions: toClients } = older;
-  if (toClients === null) return older;
-  const apiKeys = listAdvertisedApis(latest);
+export function withPeerApiVersionsHandler(olderHandlers: HandlerTable, latestHandlers: HandlerTable): HandlerTable {
+  const { apiVersions: clientHandler } = olderHandlers;
+  if (clientHandler === null) return olderHandlers;
+  const apiKeys = listAdvertisedApis(latestHandlers);
   const apiVersions: Handler<'apiVersions'> = (request, context) => {
     const isPeer = request.clientSoftwareName === 'blumfeld' && /^\d+$/.test(context.clientId ?? '');
-    return isPeer ? { errorCode: ErrorCode.NONE, apiKeys } : toClients(request, context);
+    return isPeer ? { errorCode: ErrorCode.NONE, apiKeys } : clientHandler(request, context);
   };
-  return { ...older, apiVersions };
+  return { ...olderHandlers, apiVersions };
 }

@@ -20,31 +20,31 @@ import type { ClusterNode, StorageOptions } from './cluster-node.ts';
 import { logElections } from './election-log.ts';
 import { resolveSecurityProtocol } from '../../server/listener-config.ts';
 import type { PeerSecurity } from '../security/peer-security.ts';
-import { waitingForController, watchReplicas } from './replica-watch.ts';
-import { RACK_AWARE } from '../settings/requirements.ts';
-import { controllerAddresses } from '../roles.ts';
+import { formatBlockedWritesWarning, watchReplicas } from './replica-watch.ts';
+import { RACK_AWARE_SELECTOR_CLASS } from '../settings/requirements.ts';
+import { getControllerAddresses } from '../roles.ts';
 import type { Settings } from '../settings/settings.ts';
 
-export interface Peers extends Required<Pick<ClusterNode, 'replication' | 'elsewhere'>> {
+export interface PeerServices extends Required<Pick<ClusterNode, 'replication' | 'remoteBrokers'>> {
   close(): void;
 }
 
-export async function peersOf(
+export async function createPeerServices(
   options: StorageOptions,
   controller: Controller & Metadata,
   alterPartition: ReplicationOptions['alterPartition'],
-): Promise<Peers> {
+): Promise<PeerServices> {
   const { settings, world, loggers } = options;
   const clock = world.clock.steady;
   const { image, nodeId } = controller;
-  const listenerName = interBrokerListener(settings);
-  const security = await securityTo(listenerName, 'sasl.mechanism.inter.broker.protocol', options);
-  const brokers = new BrokerConnectionPool({ ...connectionOptions(options), ...security, image, listenerName });
-  const fetching = brokers.withSeparateConnections();
-  const shareStates = brokers.withSeparateConnections();
-  const letters = brokers.withSeparateConnections();
+  const listenerName = getInterBrokerListenerName(settings);
+  const security = await loadPeerSecurity(listenerName, 'sasl.mechanism.inter.broker.protocol', options);
+  const brokerConnections = new BrokerConnectionPool({ ...buildConnectionOptions(options), ...security, image, listenerName });
+  const fetchConnections = brokerConnections.withSeparateConnections();
+  const shareStateConnections = brokerConnections.withSeparateConnections();
+  const produceConnections = brokerConnections.withSeparateConnections();
   const log = loggers.getLogger('kafka.server.BrokerServer');
-  const markers = new RemoteMarkerWriter(clock, brokers, (message) => log.warn(message));
+  const markers = new RemoteMarkerWriter(clock, brokerConnections, (message) => log.warn(message));
   const replication = new Replication({
     clock,
     nodeId,
@@ -59,10 +59,13 @@ export async function peersOf(
       const broker = image.brokers.get(brokerId);
       return isBrokerActive(broker) && (epoch === -1 || broker?.epoch === epoch);
     },
-    rackOf: settings.optional('replica.selector.class') === RACK_AWARE ? (brokerId) => rackIn(image, brokerId) : undefined,
-    throttles: replicationThrottles(settings, image, clock),
+    rackOf:
+      settings.optional('replica.selector.class') === RACK_AWARE_SELECTOR_CLASS
+        ? (brokerId) => getUnfencedBrokerRack(image, brokerId)
+        : undefined,
+    throttles: createReplicationThrottles(settings, image, clock),
     createLeaderEndPoint: (brokerId) => {
-      const peer = image.brokers.get(brokerId)?.fenced === false ? fetching.getPeer(brokerId) : undefined;
+      const peer = image.brokers.get(brokerId)?.fenced === false ? fetchConnections.getPeer(brokerId) : undefined;
       const versions = () => getRecordVersions(image);
       return (
         peer &&
@@ -77,44 +80,47 @@ export async function peersOf(
     },
     alterPartition,
     log: (message, level) => loggers.getLogger('org.apache.kafka.storage.internals.log.LogManager')[level](message),
-    onIsrShrinkBlocked: (missing) => log.warn(waitingForController(missing)),
+    onIsrShrinkBlocked: (missingReplicasByPartition) => log.warn(formatBlockedWritesWarning(missingReplicasByPartition)),
   });
   controller.onChange((changes) => {
     for (const change of changes) if (change.kind === 'brokerChanged') void replication.handleBrokerChange(change.brokerId);
   });
   logElections(controller, log, (brokerId) => brokerId === nodeId && !controller.isActive);
-  const endWatch = watchReplicas({ clock, metadata: controller, configs: settings, log });
+  const stopReplicaWatch = watchReplicas({ clock, metadata: controller, configs: settings, log });
   return {
     replication,
-    elsewhere: {
-      writeMarker: (brokerId, topic, index, end) => markers.write(brokerId, topic, index, end),
-      createVerificationCoordinator: (here) => new RemoteCoordinator({ nodeId, image, localCoordinator: here, brokers }),
-      listOffsets: (brokerId, request) => unlessGone(brokers.getPeer(brokerId)?.request('listOffsets', request)),
-      produce: (brokerId, request) => unlessGone(letters.getPeer(brokerId)?.request('produce', request)),
-      request: (brokerId, name, request, version) => unlessGone(letters.getPeer(brokerId)?.request(name, request, { version })),
+    remoteBrokers: {
+      writeMarker: (brokerId, topic, index, marker) => markers.write(brokerId, topic, index, marker),
+      createVerificationCoordinator: (localCoordinator) =>
+        new RemoteCoordinator({ nodeId, image, localCoordinator, brokers: brokerConnections }),
+      listOffsets: (brokerId, request) =>
+        ignoreConnectionFailure(brokerConnections.getPeer(brokerId)?.request('listOffsets', request)),
+      produce: (brokerId, request) => ignoreConnectionFailure(produceConnections.getPeer(brokerId)?.request('produce', request)),
+      request: (brokerId, name, request, version) =>
+        ignoreConnectionFailure(produceConnections.getPeer(brokerId)?.request(name, request, { version })),
       getShareStatePeer: (brokerId) => ({
-        request: (name, request) => unlessGone(shareStates.getPeer(brokerId)?.request(name, request)),
+        request: (name, request) => ignoreConnectionFailure(shareStateConnections.getPeer(brokerId)?.request(name, request)),
       }),
     },
     close: () => {
-      endWatch();
-      fetching.stop();
-      shareStates.stop();
-      letters.stop();
-      brokers.stop();
+      stopReplicaWatch();
+      fetchConnections.stop();
+      shareStateConnections.stop();
+      produceConnections.stop();
+      brokerConnections.stop();
     },
   };
 }
 
 /** Replication throttles from the effective configs: the broker's rates, and the throttled replicas of each topic. */
-function replicationThrottles(settings: Settings, image: MetadataImage, clock: Clock) {
+function createReplicationThrottles(settings: Settings, image: MetadataImage, clock: Clock) {
   const nodeId = settings.int('node.id');
   const configs = new ConfigsInForce(() => configLayers(image, nodeId, settings));
   const windows = {
     count: settings.int('replication.quota.window.num'),
     sizeMs: settings.int('replication.quota.window.size.seconds') * 1000,
   };
-  const throttle = (rateConfig: string, replicasConfig: string): ReplicationThrottle =>
+  const createThrottle = (rateConfig: string, replicasConfig: string): ReplicationThrottle =>
     new ReplicationThrottle({
       nodeId,
       windows,
@@ -126,15 +132,15 @@ function replicationThrottles(settings: Settings, image: MetadataImage, clock: C
       getThrottledReplicas: (topic) => image.configsOf(ConfigResourceType.TOPIC, topic).get(replicasConfig) ?? '',
     });
   return {
-    leader: throttle('leader.replication.throttled.rate', 'leader.replication.throttled.replicas'),
-    follower: throttle('follower.replication.throttled.rate', 'follower.replication.throttled.replicas'),
+    leader: createThrottle('leader.replication.throttled.rate', 'leader.replication.throttled.replicas'),
+    follower: createThrottle('follower.replication.throttled.rate', 'follower.replication.throttled.replicas'),
   };
 }
 
 /** Resolves with undefined if the other node does not respond. */
-export async function unlessGone<T>(answer: Promise<T> | undefined): Promise<T | undefined> {
+export async function ignoreConnectionFailure<T>(response: Promise<T> | undefined): Promise<T | undefined> {
   try {
-    return await answer;
+    return await response;
   } catch (error) {
     if (error instanceof ConnectionFailure) return undefined;
     throw error;
@@ -142,36 +148,36 @@ export async function unlessGone<T>(answer: Promise<T> | undefined): Promise<T |
 }
 
 /** Returns null for a fenced broker, since consumers must not fetch from it. */
-function rackIn({ brokers }: MetadataImage, brokerId: number): string | null {
+function getUnfencedBrokerRack({ brokers }: MetadataImage, brokerId: number): string | null {
   const broker = brokers.get(brokerId);
   return broker === undefined || broker.fenced ? null : broker.rack;
 }
 
-const connectionOptions = ({ settings, world: { network, clock } }: StorageOptions) => ({
+const buildConnectionOptions = ({ settings, world: { network, clock } }: StorageOptions) => ({
   network,
   clock: clock.steady,
   clientId: String(settings.int('node.id')),
   requestTimeoutMs: settings.int('request.timeout.ms'),
   connectTimeoutMs: settings.long('socket.connection.setup.timeout.ms'),
-  backoffMs: RECONNECT_MS,
+  backoffMs: RECONNECT_BACKOFF_MS,
 });
 
 /** Security of connections to other nodes, which configure the listener `listenerName` like this one. */
-async function securityTo(listenerName: string, mechanism: NodeMechanism, options: StorageOptions): Promise<PeerSecurity> {
+async function loadPeerSecurity(listenerName: string, mechanism: NodeMechanism, options: StorageOptions): Promise<PeerSecurity> {
   const protocol = resolveSecurityProtocol(listenerName, options.settings);
   if (protocol === SecurityProtocol.PLAINTEXT) return {};
-  return (await import('../security/peer-security.ts')).peerSecurity(listenerName, protocol, mechanism, options);
+  return (await import('../security/peer-security.ts')).createPeerSecurity(listenerName, protocol, mechanism, options);
 }
 
-export async function controllerConnectionOptions(options: StorageOptions) {
+export async function buildControllerConnectionOptions(options: StorageOptions) {
   const [name = ''] = options.settings.list('controller.listener.names');
-  const security = await securityTo(name.toUpperCase(), 'sasl.mechanism.controller.protocol', options);
-  return { ...connectionOptions(options), ...security, bootstrap: controllerAddresses(options.settings) };
+  const security = await loadPeerSecurity(name.toUpperCase(), 'sasl.mechanism.controller.protocol', options);
+  return { ...buildConnectionOptions(options), ...security, bootstrap: getControllerAddresses(options.settings) };
 }
 
-const RECONNECT_MS = 50;
+const RECONNECT_BACKOFF_MS = 50;
 
 /** Returns the name of the inter-broker listener. All brokers have to register a listener with this name. */
-function interBrokerListener(settings: Settings): string {
+function getInterBrokerListenerName(settings: Settings): string {
   return (settings.optional('inter.broker.listener.name') ?? settings.string('security.inter.broker.protocol')).toUpperCase();
 }

@@ -5,24 +5,27 @@ import { SERVER_APIS } from '../../wire/generated/server-apis.ts';
 import type { Clock } from '../../world/clock.ts';
 
 /** After this time without a scrape, Prometheus considers a series stale. */
-const COLLECTED_MS = 300_000;
+const SCRAPE_STALENESS_MS = 300_000;
 
-const KEYS: ReadonlySet<number> = new Set([SERVER_APIS.getTelemetrySubscriptions.key, SERVER_APIS.pushTelemetry.key]);
+const TELEMETRY_API_KEYS: ReadonlySet<number> = new Set([
+  SERVER_APIS.getTelemetrySubscriptions.key,
+  SERVER_APIS.pushTelemetry.key,
+]);
 
 export class ClientTelemetry {
   readonly #clock: Clock;
-  readonly #services: () => BrokerServices;
-  #collectedUntilMs = Number.NEGATIVE_INFINITY;
+  readonly #getServices: () => BrokerServices;
+  #enabledUntilMs = Number.NEGATIVE_INFINITY;
   #instances: Promise<ClientInstances> | undefined;
 
-  constructor(clock: Clock, services: () => BrokerServices) {
+  constructor(clock: Clock, getServices: () => BrokerServices) {
     this.#clock = clock;
-    this.#services = services;
+    this.#getServices = getServices;
   }
 
   /** Called with each scrape. ApiVersions then advertises the telemetry APIs to new clients for a few minutes. */
-  collect(): void {
-    this.#collectedUntilMs = this.#clock.monotonic() + COLLECTED_MS;
+  onScrape(): void {
+    this.#enabledUntilMs = this.#clock.monotonic() + SCRAPE_STALENESS_MS;
   }
 
   /** The clients that have pushed metrics; undefined until a client has requested a subscription. */
@@ -32,14 +35,14 @@ export class ClientTelemetry {
 
   load(): Promise<ClientInstances> {
     this.#instances ??= import('../../metrics/telemetry/client-instances.ts').then(
-      ({ ClientInstances: Loaded }) => new Loaded(this.#services()),
+      ({ ClientInstances: ClientInstancesClass }) => new ClientInstancesClass(this.#getServices()),
     );
     return this.#instances;
   }
 
   /** Returns a function that selects the APIs to advertise from `apis`, each time it is called. */
-  advertising<T extends { readonly apiKey: number }>(apis: readonly T[]): () => readonly T[] {
-    const others = apis.filter(({ apiKey }) => !KEYS.has(apiKey));
-    return () => (this.#clock.monotonic() < this.#collectedUntilMs ? apis : others);
+  createAdvertisedApisGetter<T extends { readonly apiKey: number }>(apis: readonly T[]): () => readonly T[] {
+    const nonTelemetryApis = apis.filter(({ apiKey }) => !TELEMETRY_API_KEYS.has(apiKey));
+    return () => (this.#clock.monotonic() < this.#enabledUntilMs ? apis : nonTelemetryApis);
   }
 }

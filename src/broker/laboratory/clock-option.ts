@@ -6,17 +6,18 @@ import { VirtualClock } from '../../world/virtual-clock.ts';
 /** `virtual`: time advances only by `broker.time.advance`. The clock starts at the current time, or at the given time. */
 export type ClockOption = 'virtual' | { readonly virtual: Date | number } | GivenClock;
 
-export function clockOf(given: ClockOption): Clock {
-  if (given === 'virtual') return new VirtualClock();
-  return 'virtual' in given ? new VirtualClock(beginningOf(given)) : givenClock(given);
+export function resolveClockOption(option: ClockOption): Clock {
+  if (option === 'virtual') return new VirtualClock();
+  return 'virtual' in option ? new VirtualClock(parseVirtualStartMs(option)) : givenClock(option);
 }
 
-export const isVirtual = (given: unknown): boolean => given === 'virtual' || beginningOf(given) !== undefined;
+export const isVirtualClockOption = (option: unknown): boolean =>
+  option === 'virtual' || parseVirtualStartMs(option) !== undefined;
 
 /** Start time of a virtual clock, in milliseconds. */
-function beginningOf(given: unknown): number | undefined {
-  if (typeof given !== 'object' || given === null || !('virtual' in given)) return undefined;
-  const { virtual } = given;
-  const ms = typeof virtual === 'number' || typeof virtual === 'object' ? Number(virtual ?? NaN) : NaN;
-  return Number.isFinite(ms) ? ms : undefined;
+function parseVirtualStartMs(option: unknown): number | undefined {
+  if (typeof option !== 'object' || option === null || !('virtual' in option)) return undefined;
+  const { virtual: startTime } = option;
+  const startMs = typeof startTime === 'number' || typeof startTime === 'object' ? Number(startTime ?? NaN) : NaN;
+  return Number.isFinite(startMs) ? startMs : undefined;
 }

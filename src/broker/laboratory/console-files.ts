@@ -5,21 +5,23 @@ import type { PageFiles } from '../../control/pages.ts';
 import { NodeFiles } from '../../world/node-files.ts';
 
 /** In unbundled code, the pages are next to the folder of the programs, not inside it. */
-const FOLDERS = ['console', 'bin/console'];
+const CANDIDATE_FOLDERS = ['console', 'bin/console'];
 
-export function consoleFiles(): PageFiles {
+export function createConsoleFileReader(): PageFiles {
   const files = new NodeFiles();
-  const folder = folderAbove(files, dirname(fileURLToPath(import.meta.url)));
+  const folder = findConsoleFolder(files, dirname(fileURLToPath(import.meta.url)));
   return (name) => {
     const path = join(folder ?? '', name);
     return folder === undefined || files.stat(path) === undefined ? undefined : files.readFile(path).toString();
   };
 }
 
-function folderAbove(files: NodeFiles, from: string): string | undefined {
-  for (let above = from; above !== dirname(above); above = dirname(above)) {
-    const found = FOLDERS.map((folder) => join(above, folder)).find((path) => files.stat(join(path, 'index.html')) !== undefined);
-    if (found !== undefined) return found;
+function findConsoleFolder(files: NodeFiles, startDirectory: string): string | undefined {
+  for (let ancestor = startDirectory; ancestor !== dirname(ancestor); ancestor = dirname(ancestor)) {
+    const consoleFolder = CANDIDATE_FOLDERS.map((folder) => join(ancestor, folder)).find(
+      (path) => files.stat(join(path, 'index.html')) !== undefined,
+    );
+    if (consoleFolder !== undefined) return consoleFolder;
   }
   return undefined;
 }

@@ -19,7 +19,7 @@ export interface ControlConfig extends RegistryConfig {
   readonly token?: string | undefined;
 }
 
-export interface OpenControl {
+export interface ControlServer {
   /** The interface's URL, such as `http://localhost:9080`. */
   readonly url: string;
   readonly token: string;

@@ -2,15 +2,17 @@
 import type { ListenerAddress } from '../../server/listener-config.ts';
 import type { Settings, SettingsSource } from '../settings/settings.ts';
 
-/** `bound`: the listeners before the restart. */
-export function samePorts(settings: Settings, bound: readonly ListenerAddress[]): SettingsSource {
-  const ports = new Map(bound.map(({ name, port }) => [name, port]));
+/** `boundListeners`: the listeners before the restart. */
+export function pinListenerPorts(settings: Settings, boundListeners: readonly ListenerAddress[]): SettingsSource {
+  const portByListener = new Map(boundListeners.map(({ name, port }) => [name, port]));
   const listeners = settings
     .string('listeners')
     .split(',')
     .map((listener) => {
       const [, name = ''] = /^\s*([^:]+):/.exec(listener) ?? [];
-      return listener.replace(/:\d+\s*$/, (port) => (ports.has(name.toUpperCase()) ? `:${ports.get(name.toUpperCase())}` : port));
+      return listener.replace(/:\d+\s*$/, (port) =>
+        portByListener.has(name.toUpperCase()) ? `:${portByListener.get(name.toUpperCase())}` : port,
+      );
     });
   return { origin: 'restart', values: new Map([['listeners', listeners.join(',')]]) };
 }

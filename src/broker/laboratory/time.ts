@@ -8,10 +8,10 @@ import { NodeClock } from '../../world/node-clock.ts';
 import { VirtualClock } from '../../world/virtual-clock.ts';
 import type { RunningBroker } from '../composition.ts';
 
-export type Timed = Pick<RunningBroker, 'services' | 'intercept' | 'keepClients' | 'worstCase'>;
+export type ClockControlledBroker = Pick<RunningBroker, 'services' | 'intercept' | 'extendClientTimeouts' | 'worstCase'>;
 
 /** APIs between brokers. If these requests waited too, replication would stop, and writes with acks=all would hang. */
-const OF_BROKERS: ReadonlySet<string> = new Set([
+const INTER_BROKER_APIS: ReadonlySet<string> = new Set([
   'fetch',
   'listOffsets',
   'offsetForLeaderEpoch',
@@ -19,30 +19,39 @@ const OF_BROKERS: ReadonlySet<string> = new Set([
   'writeTxnMarkers',
 ]);
 
-/** `passing`: APIs whose requests are handled even while the clock moves. */
-export function timeOf(clock: Clock, brokers: () => readonly Timed[], passing: ReadonlySet<string> = new Set()): VirtualClock {
-  const time = movable(clock, brokers, passing);
-  time.beforeKeeping((ms) => brokers().forEach((broker) => broker.keepClients(ms)));
-  return time;
+/** `exemptApis`: APIs whose requests are handled even while the clock moves. */
+export function createTestClock(
+  clock: Clock,
+  getBrokers: () => readonly ClockControlledBroker[],
+  exemptApis: ReadonlySet<string> = new Set(),
+): VirtualClock {
+  const testClock = toAdvanceableClock(clock, getBrokers, exemptApis);
+  testClock.beforeKeeping((ms) => getBrokers().forEach((broker) => broker.extendClientTimeouts(ms)));
+  return testClock;
 }
 
-function movable(clock: Clock, brokers: () => readonly Timed[], passing: ReadonlySet<string>): VirtualClock {
+function toAdvanceableClock(
+  clock: Clock,
+  getBrokers: () => readonly ClockControlledBroker[],
+  exemptApis: ReadonlySet<string>,
+): VirtualClock {
   if (clock instanceof VirtualClock) return clock;
   if (!(clock instanceof NodeClock)) throw new Error('this broker was started with a custom clock; move that clock directly');
   return new MachineTime(clock, {
-    isBusy: () => brokers().some(({ services }) => isDiskBusy(services.partitions)),
+    isBusy: () => getBrokers().some(({ services }) => isDiskBusy(services.partitions)),
     hold: () => {
-      const { layer, open } = createRequestGate(({ servedApi }) => passing.has(servedApi.name));
-      const removals = brokers().map((broker) => broker.intercept(layer));
+      const { layer, open } = createRequestGate(({ servedApi }) => exemptApis.has(servedApi.name));
+      const removeCallbacks = getBrokers().map((broker) => broker.intercept(layer));
       return () => {
-        for (const remove of removals) remove();
+        for (const remove of removeCallbacks) remove();
         open();
       };
     },
   });
 }
 
-export const timeOfCluster = (clock: Clock, brokers: () => readonly Timed[]): VirtualClock => timeOf(clock, brokers, OF_BROKERS);
+export const createClusterTestClock = (clock: Clock, getBrokers: () => readonly ClockControlledBroker[]): VirtualClock =>
+  createTestClock(clock, getBrokers, INTER_BROKER_APIS);
 
 function isDiskBusy(partitions: Partitions): boolean {
   for (const partition of partitions.listAll()) {

@@ -7,7 +7,7 @@ import { VirtualClock } from '../../world/virtual-clock.ts';
 import { withRealTime } from '../../world/with-real-time.ts';
 import type { BrokerSources } from '../options.ts';
 import type { SettingsSource } from '../settings/settings.ts';
-import { isVirtual } from './clock-option.ts';
+import { isVirtualClockOption } from './clock-option.ts';
 
 export interface WorstCaseSetup {
   readonly defaults: SettingsSource;
@@ -15,13 +15,18 @@ export interface WorstCaseSetup {
   create(): WorstCase;
 }
 
-export function worstCaseOf(options: BrokerSources, clock: Clock, olderRelease: OlderRelease | undefined): WorstCaseSetup {
+export function createWorstCaseSetup(
+  options: BrokerSources,
+  clock: Clock,
+  olderRelease: OlderRelease | undefined,
+): WorstCaseSetup {
   const scale = Number(options.worstCase);
   // A virtual clock stands still while clients work. So the delays take real time, and a new group does not wait.
-  const standsStill = isVirtual(options.clock) || options.clock instanceof VirtualClock || options.time instanceof SharedTime;
+  const hasVirtualClock =
+    isVirtualClockOption(options.clock) || options.clock instanceof VirtualClock || options.time instanceof SharedTime;
   const hasZooKeeper = olderRelease?.hasZooKeeper === true;
   return {
-    defaults: { origin: '--worst-case', values: standsStill ? new Map() : buildWorstCaseSettings(scale) },
-    create: () => new WorstCase({ clock: standsStill ? withRealTime(clock) : clock, scale, hasZooKeeper }),
+    defaults: { origin: '--worst-case', values: hasVirtualClock ? new Map() : buildWorstCaseSettings(scale) },
+    create: () => new WorstCase({ clock: hasVirtualClock ? withRealTime(clock) : clock, scale, hasZooKeeper }),
   };
 }

@@ -10,53 +10,60 @@ import type { Files } from '../../world/files.ts';
 import { NodeFiles } from '../../world/node-files.ts';
 import type { TopicToCreate } from '../settings/environment.ts';
 import type { SettingsSource } from '../settings/settings.ts';
-import { imitatedBrokers } from './replicas.ts';
+import { createImitatedBrokers } from './replicas.ts';
 import type { SchemaImport } from './schemas.ts';
 import { RELEASE } from '../../wire/generated/release.ts';
 import { SCHEMAS_TOPIC } from '../../wire/topic-name.ts';
 
-const AUTHORIZER = 'org.apache.kafka.metadata.authorizer.StandardAuthorizer';
+const STANDARD_AUTHORIZER_CLASS = 'org.apache.kafka.metadata.authorizer.StandardAuthorizer';
 /** Apache Kafka's default of `message.max.bytes`. */
-const USUAL_BATCH_BYTES = 1_048_588;
-const USUAL_REPLICAS = 3;
+const DEFAULT_MAX_MESSAGE_BYTES = 1_048_588;
+const SCHEMAS_REPLICATION_FACTOR = 3;
 
-export interface Imitation extends ProfileFile {
+export interface LoadedProfile extends ProfileFile {
   readonly file: string;
   readonly release: OlderRelease | undefined;
   readonly brokers: ImitatedBrokers;
   readonly schemas: SchemaImport | undefined;
   /** The profile's settings, except those that the other sources set, even in another unit. */
-  settingsBeside(others: readonly SettingsSource[]): SettingsSource;
+  getSettingsNotOverridden(otherSources: readonly SettingsSource[]): SettingsSource;
   /** The profile's topics and the given ones, whose counts and configs take precedence. */
-  topicsWith(given: readonly TopicToCreate[]): readonly TopicToCreate[];
+  mergeTopics(configuredTopics: readonly TopicToCreate[]): readonly TopicToCreate[];
 }
 
 /** Rejects with SettingsError. */
-export async function imitationOf(
+export async function loadProfile(
   file: string,
-  { delaysGroups }: { readonly delaysGroups: boolean },
+  { keepsInitialRebalanceDelay }: { readonly keepsInitialRebalanceDelay: boolean },
   files: Files = new NodeFiles(),
-): Promise<Imitation> {
-  const read = readProfile(file, files);
-  const { profile } = read;
-  const release = await releaseOf(read);
-  const brokers = imitatedBrokers(profile, release);
-  const topics = [...schemasTopics(profile, brokers), ...topicsOf(read, release)];
+): Promise<LoadedProfile> {
+  const profileFile = readProfile(file, files);
+  const { profile } = profileFile;
+  const release = await resolveProfileRelease(profileFile);
+  const brokers = createImitatedBrokers(profile, release);
+  const topics = [...buildSchemasTopics(profile, brokers), ...buildProfileTopics(profileFile, release)];
   const settings = new Map(
-    [...profile.settings].filter(([name]) => delaysGroups || !name.endsWith('.initial.rebalance.delay.ms')),
+    [...profile.settings].filter(([name]) => keepsInitialRebalanceDelay || !name.endsWith('.initial.rebalance.delay.ms')),
   );
   return {
-    ...read,
+    ...profileFile,
     file,
     release,
     brokers,
-    schemas: profile.schemas && (await (await import('./schemas.ts')).schemaImportOf(profile.schemas, read)),
-    settingsBeside: (others) => ({ origin: file, values: settingsBeside({ ...profile, settings }, others), isFound: true }),
-    topicsWith: (given) => merged(topics, given),
+    schemas: profile.schemas && (await (await import('./schemas.ts')).prepareSchemaImport(profile.schemas, profileFile)),
+    getSettingsNotOverridden: (otherSources) => ({
+      origin: file,
+      values: getSettingsNotOverridden({ ...profile, settings }, otherSources),
+      isFound: true,
+    }),
+    mergeTopics: (configuredTopics) => mergeTopics(topics, configuredTopics),
   };
 }
 
-async function releaseOf({ profile: { release, features }, errorAt }: ProfileFile): Promise<OlderRelease | undefined> {
+async function resolveProfileRelease({
+  profile: { release, features },
+  errorAt,
+}: ProfileFile): Promise<OlderRelease | undefined> {
   if (release === undefined && features.size === 0) return undefined;
   const { parseOlderRelease } = await import('../../api/older/release.ts');
   try {
@@ -71,41 +78,54 @@ async function releaseOf({ profile: { release, features }, errorAt }: ProfileFil
   }
 }
 
-function settingsBeside({ settings, acls }: Profile, others: readonly SettingsSource[]): ReadonlyMap<string, string> {
+function getSettingsNotOverridden(
+  { settings, acls }: Profile,
+  otherSources: readonly SettingsSource[],
+): ReadonlyMap<string, string> {
   const values = new Map(settings);
-  if (acls !== undefined) values.set('authorizer.class.name', AUTHORIZER);
-  for (const source of others) for (const name of [...source.values.keys()].flatMap(synonymNames)) values.delete(name);
+  if (acls !== undefined) values.set('authorizer.class.name', STANDARD_AUTHORIZER_CLASS);
+  for (const source of otherSources) for (const name of [...source.values.keys()].flatMap(synonymNames)) values.delete(name);
   return values;
 }
 
-function topicsOf({ profile, errorAt }: ProfileFile, release: OlderRelease | undefined): readonly TopicToCreate[] {
+function buildProfileTopics({ profile, errorAt }: ProfileFile, release: OlderRelease | undefined): readonly TopicToCreate[] {
   return Array.from(profile.topics, ([name, { partitions = -1, replicationFactor = -1, configs }]) => {
-    const all = Array.from(configs, ([config, value]) => ({ name: config, value }));
-    const todays = release === undefined ? all : all.flatMap((config) => toCurrentConfigs(config, all, release.topicConfigs));
+    const profileConfigs = Array.from(configs, ([config, value]) => ({ name: config, value }));
+    const currentReleaseConfigs =
+      release === undefined
+        ? profileConfigs
+        : profileConfigs.flatMap((config) => toCurrentConfigs(config, profileConfigs, release.topicConfigs));
     return {
       name,
       partitions,
       replicationFactor,
-      configs: Object.fromEntries(todays.map((config) => [config.name, config.value])),
-      errorOf: (why) => errorAt(['topics', name], why),
+      configs: Object.fromEntries(currentReleaseConfigs.map((config) => [config.name, config.value])),
+      createError: (reason) => errorAt(['topics', name], reason),
     };
   });
 }
 
 /** The registry of the cluster may store its schemas elsewhere, so a low limit for batches must not keep them out. */
-function schemasTopics({ schemas, settings }: Profile, { count }: ImitatedBrokers): readonly TopicToCreate[] {
-  if (schemas === undefined || Number(settings.get('message.max.bytes') ?? USUAL_BATCH_BYTES) >= USUAL_BATCH_BYTES) return [];
-  const configs = { 'cleanup.policy': 'compact', 'max.message.bytes': String(USUAL_BATCH_BYTES) };
-  return [{ name: SCHEMAS_TOPIC, partitions: 1, replicationFactor: Math.min(USUAL_REPLICAS, count), configs }];
+function buildSchemasTopics({ schemas, settings }: Profile, { count: brokerCount }: ImitatedBrokers): readonly TopicToCreate[] {
+  if (
+    schemas === undefined ||
+    Number(settings.get('message.max.bytes') ?? DEFAULT_MAX_MESSAGE_BYTES) >= DEFAULT_MAX_MESSAGE_BYTES
+  )
+    return [];
+  const configs = { 'cleanup.policy': 'compact', 'max.message.bytes': String(DEFAULT_MAX_MESSAGE_BYTES) };
+  return [{ name: SCHEMAS_TOPIC, partitions: 1, replicationFactor: Math.min(SCHEMAS_REPLICATION_FACTOR, brokerCount), configs }];
 }
 
-function merged(own: readonly TopicToCreate[], given: readonly TopicToCreate[]): readonly TopicToCreate[] {
-  const topics = new Map(own.map((topic) => [topic.name, topic]));
-  for (const topic of given) {
-    const base = topics.get(topic.name) ?? topic;
-    const count = (name: 'partitions' | 'replicationFactor'): number => (topic[name] === -1 ? base : topic)[name];
-    const counts = { partitions: count('partitions'), replicationFactor: count('replicationFactor') };
-    topics.set(topic.name, { ...topic, ...counts, configs: { ...base.configs, ...topic.configs } });
+function mergeTopics(
+  profileTopics: readonly TopicToCreate[],
+  configuredTopics: readonly TopicToCreate[],
+): readonly TopicToCreate[] {
+  const topics = new Map(profileTopics.map((topic) => [topic.name, topic]));
+  for (const topic of configuredTopics) {
+    const baseTopic = topics.get(topic.name) ?? topic;
+    const resolveCount = (name: 'partitions' | 'replicationFactor'): number => (topic[name] === -1 ? baseTopic : topic)[name];
+    const counts = { partitions: resolveCount('partitions'), replicationFactor: resolveCount('replicationFactor') };
+    topics.set(topic.name, { ...topic, ...counts, configs: { ...baseTopic.configs, ...topic.configs } });
   }
   return [...topics.values()];
 }

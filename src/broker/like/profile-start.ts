@@ -17,185 +17,212 @@ import { ConfigResourceType } from '../../wire/config-resource.ts';
 import { ErrorCode } from '../../wire/generated/errors.ts';
 import type { MetadataRecordDraft } from '../../wire/metadata-record.ts';
 import { isBroker } from '../roles.ts';
-import { rightsWarnings } from '../security/profile-rights.ts';
+import { generateAclWarnings } from '../security/profile-rights.ts';
 import type { TopicToCreate } from '../settings/environment.ts';
-import { createPossible } from '../topics.ts';
-import { administeredBy, missingAcls, missingQuotas } from './administered.ts';
-import type { Imitation } from './imitation.ts';
-import { checkAvailable, throughOutages, TIMEOUT_MS, until } from './waits.ts';
+import { tryCreateTopics } from '../topics.ts';
+import { buildProfileAdminRecords, findMissingAcls, findMissingQuotas } from './administered.ts';
+import type { LoadedProfile } from './imitation.ts';
+import { throwIfControllerUnavailable, retryDuringOutage, PROFILE_TIMEOUT_MS, pollUntil } from './waits.ts';
 import { toCurrentConfigs } from '../../api/older/configs.ts';
 import { SCHEMAS_TOPIC } from '../../wire/topic-name.ts';
 import { Refusal } from '../../wire/refusal.ts';
 
 /** How long a broker waits for others if it does not know how many there will be. */
-const JOIN_MS = 10_000;
-const MOST_DIFFERENCES = 20;
+const JOIN_TIMEOUT_MS = 10_000;
+const MAX_LISTED_DIFFERENCES = 20;
 
 /** Forks and the runs of `prove` share a profile, whose warnings appear only once. */
-const announced = new WeakSet<Imitation>();
+const warnedProfiles = new WeakSet<LoadedProfile>();
 
-export interface ProfileStart {
-  readonly imitation: Imitation;
+export interface ApplyProfileOptions {
+  readonly loadedProfile: LoadedProfile;
   /** Those of the profile and of the options. */
   readonly topics: readonly TopicToCreate[];
   /** The number of brokers, if one program starts them all. Broker 1 then writes the schemas and the warnings. */
-  readonly brokersOfCluster: number | undefined;
+  readonly clusterBrokerCount: number | undefined;
   readonly isRestart: boolean;
 }
 
 /** What a reset needs. */
 export interface ProfileState {
   /** The configs, quotas, ACLs and users to which it returns. */
-  readonly administered: readonly MetadataRecordDraft[];
-  unchangedTopics(): readonly string[];
+  readonly initialAdminRecords: readonly MetadataRecordDraft[];
+  listUnchangedTopics(): readonly string[];
 }
 
 /** Rejects with SettingsError. */
-export async function startProfile(start: ProfileStart, own: LocalBroker): Promise<ProfileState> {
-  const { imitation, topics, brokersOfCluster } = start;
-  const { services } = own;
-  await throughOutages(services, 'ACLs and quotas', () => createAclsAndQuotas(imitation, own));
-  const { records, differences } = administeredBy(imitation.profile, services);
-  const state = { administered: records, unchangedTopics: () => unchangedTopics(topics, services) };
+export async function applyProfile(options: ApplyProfileOptions, localBroker: LocalBroker): Promise<ProfileState> {
+  const { loadedProfile, topics, clusterBrokerCount } = options;
+  const { services } = localBroker;
+  await retryDuringOutage(services, 'ACLs and quotas', () => createAclsAndQuotas(loadedProfile, localBroker));
+  const { records, differences } = buildProfileAdminRecords(loadedProfile.profile, services);
+  const state = { initialAdminRecords: records, listUnchangedTopics: () => listUnchangedTopics(topics, services) };
   if (!isBroker(services.settings)) return state;
   const hadSchemas = services.image.topicsByName.has(SCHEMAS_TOPIC);
-  await createMissingTopics(start, services);
-  if (start.isRestart || (brokersOfCluster !== undefined && services.nodeId !== 1)) return state;
-  const ofSchemas =
-    (await imitation.schemas?.write(own).catch((error: unknown) => {
+  await createMissingTopics(options, services);
+  if (options.isRestart || (clusterBrokerCount !== undefined && services.nodeId !== 1)) return state;
+  const schemaDifferences =
+    (await loadedProfile.schemas?.write(localBroker).catch((error: unknown) => {
       // The leader of the topic may wait for this broker's start.
       if (!hadSchemas || !(error instanceof Refusal) || error.kind !== 'unavailable') throw error;
       return [`the schemas were neither compared nor completed: ${error.message}`];
     })) ?? [];
-  if (announced.has(imitation)) return state;
-  announced.add(imitation);
-  const all = [...featureDifferences(imitation, services), ...differences, ...topicDifferences(topics, services), ...ofSchemas];
+  if (warnedProfiles.has(loadedProfile)) return state;
+  warnedProfiles.add(loadedProfile);
+  const allDifferences = [
+    ...findFeatureDifferences(loadedProfile, services),
+    ...differences,
+    ...findTopicDifferences(topics, services),
+    ...schemaDifferences,
+  ];
   const log = services.loggers.getLogger('kafka.server.BrokerServer');
-  for (const sentence of warningsOf(start, services, all)) log.warn(`profile ${imitation.file}: ${sentence}`);
+  for (const message of generateWarnings(options, services, allDifferences))
+    log.warn(`profile ${loadedProfile.file}: ${message}`);
   return state;
 }
 
-function* warningsOf(
-  { imitation, brokersOfCluster }: ProfileStart,
+function* generateWarnings(
+  { loadedProfile, clusterBrokerCount }: ApplyProfileOptions,
   { image, settings }: BrokerServices,
   differences: readonly string[],
 ): Iterable<string> {
-  const { profile, release, brokers, schemas } = imitation;
+  const { profile, release, brokers, schemas } = loadedProfile;
   for (const line of gapLines(openGaps(profile))) yield `not imitated: ${line}`;
   for (const feature of release?.ignoredFeatures ?? []) yield `not imitated: ${release?.name} cannot have ${feature}`;
-  for (const line of gapLines(new Map(alteredConfigs(imitation)))) yield `not imitated: ${line}`;
-  yield* rightsWarnings(profile, settings);
+  for (const line of gapLines(new Map(findAlteredConfigs(loadedProfile)))) yield `not imitated: ${line}`;
+  yield* generateAclWarnings(profile, settings);
   yield* schemas?.warnings ?? [];
-  const running = brokersOfCluster ?? image.brokers.size;
-  if (running < brokers.count)
-    yield `a replication factor up to ${brokers.count} is accepted, but each partition keeps at most ${formatCountWithNoun(running, 'replica')}`;
-  const named = differences.map((difference) => `[${difference}]`);
-  if (named.length > 0) yield `the existing data differs, and stays as it is: ${formatTruncatedList(named, MOST_DIFFERENCES)}`;
+  const runningBrokerCount = clusterBrokerCount ?? image.brokers.size;
+  if (runningBrokerCount < brokers.count)
+    yield `a replication factor up to ${brokers.count} is accepted, but each partition keeps at most ${formatCountWithNoun(runningBrokerCount, 'replica')}`;
+  const bracketedDifferences = differences.map((difference) => `[${difference}]`);
+  if (bracketedDifferences.length > 0)
+    yield `the existing data differs, and stays as it is: ${formatTruncatedList(bracketedDifferences, MAX_LISTED_DIFFERENCES)}`;
 }
 
 /** The topic configs of an older release that do not take effect as they are, each with its effect. */
-function* alteredConfigs({ profile, release }: Imitation): Iterable<readonly [string, string]> {
+function* findAlteredConfigs({ profile, release }: LoadedProfile): Iterable<readonly [string, string]> {
   if (release === undefined) return;
   for (const [topic, { configs }] of profile.topics)
     for (const [name, value] of configs) {
-      const [todays] = toCurrentConfigs({ name, value }, [], release.topicConfigs);
-      if (todays?.value === value) continue;
-      yield [`topics.${topic}.configs.${name}`, todays === undefined ? 'it has no effect' : `it counts as ${todays.value}`];
+      const [currentReleaseConfig] = toCurrentConfigs({ name, value }, [], release.topicConfigs);
+      if (currentReleaseConfig?.value === value) continue;
+      yield [
+        `topics.${topic}.configs.${name}`,
+        currentReleaseConfig === undefined ? 'it has no effect' : `it counts as ${currentReleaseConfig.value}`,
+      ];
     }
 }
 
-async function createAclsAndQuotas({ profile, errorAt }: Imitation, own: LocalBroker): Promise<void> {
-  const { services } = own;
+async function createAclsAndQuotas({ profile, errorAt }: LoadedProfile, localBroker: LocalBroker): Promise<void> {
+  const { services } = localBroker;
   const { image } = services;
-  const kafka = createInProcessClient(own);
+  const kafka = createInProcessClient(localBroker);
   // A setting may have turned the authorizer off.
-  const acls = () => (services.authorizer === undefined ? [] : missingAcls(profile, image));
-  for (const creations of chunkBySize(acls(), MAX_RECORDS_PER_OPERATION, () => 1)) {
+  const listMissingAcls = () => (services.authorizer === undefined ? [] : findMissingAcls(profile, image));
+  for (const creations of chunkBySize(listMissingAcls(), MAX_RECORDS_PER_OPERATION, () => 1)) {
     const { results } = await kafka.controller('createAcls', { creations });
-    checkAvailable(results);
-    for (const [at, { errorCode, errorMessage }] of results.entries())
-      if (errorCode !== ErrorCode.NONE) throw errorAt(['acls', creations[at]?.index ?? 0], errorMessage ?? `error ${errorCode}`);
+    throwIfControllerUnavailable(results);
+    for (const [resultIndex, { errorCode, errorMessage }] of results.entries())
+      if (errorCode !== ErrorCode.NONE)
+        throw errorAt(['acls', creations[resultIndex]?.index ?? 0], errorMessage ?? `error ${errorCode}`);
   }
-  for (const entries of chunkBySize(missingQuotas(profile, image), MAX_RECORDS_PER_OPERATION, ({ ops }) => ops.length)) {
-    const answer = await kafka.controller('alterClientQuotas', { entries, validateOnly: false });
-    checkAvailable(answer.entries);
-    const refused = answer.entries.find(({ errorCode }) => errorCode !== ErrorCode.NONE);
-    if (refused === undefined) continue;
-    const index = entries.findLast(({ entity }) => buildQuotaKey(entity) === buildQuotaKey(refused.entity))?.index ?? 0;
-    throw errorAt(['quotas', index], refused.errorMessage ?? `error ${refused.errorCode}`);
+  for (const entries of chunkBySize(findMissingQuotas(profile, image), MAX_RECORDS_PER_OPERATION, ({ ops }) => ops.length)) {
+    const response = await kafka.controller('alterClientQuotas', { entries, validateOnly: false });
+    throwIfControllerUnavailable(response.entries);
+    const failedEntry = response.entries.find(({ errorCode }) => errorCode !== ErrorCode.NONE);
+    if (failedEntry === undefined) continue;
+    const index = entries.findLast(({ entity }) => buildQuotaKey(entity) === buildQuotaKey(failedEntry.entity))?.index ?? 0;
+    throw errorAt(['quotas', index], failedEntry.errorMessage ?? `error ${failedEntry.errorCode}`);
   }
-  if (!(await until(services, TIMEOUT_MS, () => acls().length + missingQuotas(profile, image).length === 0)))
-    throw new Error(`node ${services.nodeId} has not received the ACLs and quotas of its profile within ${TIMEOUT_MS} ms`);
+  if (
+    !(await pollUntil(
+      services,
+      PROFILE_TIMEOUT_MS,
+      () => listMissingAcls().length + findMissingQuotas(profile, image).length === 0,
+    ))
+  )
+    throw new Error(
+      `node ${services.nodeId} has not received the ACLs and quotas of its profile within ${PROFILE_TIMEOUT_MS} ms`,
+    );
 }
 
 async function createMissingTopics(
-  { imitation, topics, brokersOfCluster }: ProfileStart,
+  { loadedProfile, topics, clusterBrokerCount }: ApplyProfileOptions,
   services: BrokerServices,
 ): Promise<void> {
   const { image, controller } = services;
-  const missing = () => topics.filter(({ name }) => !image.topicsByName.has(name));
+  const listMissingTopics = () => topics.filter(({ name }) => !image.topicsByName.has(name));
   // A topic gets no replicas on brokers that join later. Once there are topics, a fenced broker may have stopped for long.
-  const joined = (): number => [...image.brokers.values()].filter(({ fenced }) => !fenced || image.topicsByName.size > 0).length;
-  const isComplete = (): boolean => joined() >= (brokersOfCluster ?? imitation.brokers.count);
+  const countJoinedBrokers = (): number =>
+    [...image.brokers.values()].filter(({ fenced }) => !fenced || image.topicsByName.size > 0).length;
+  const haveAllBrokersJoined = (): boolean => countJoinedBrokers() >= (clusterBrokerCount ?? loadedProfile.brokers.count);
   if (
     controller.forward !== undefined &&
-    (missing().length > 0 || (imitation.schemas !== undefined && image.topicsByName.size === 0))
+    (listMissingTopics().length > 0 || (loadedProfile.schemas !== undefined && image.topicsByName.size === 0))
   )
-    await until(services, brokersOfCluster === undefined ? JOIN_MS : TIMEOUT_MS, isComplete);
+    await pollUntil(services, clusterBrokerCount === undefined ? JOIN_TIMEOUT_MS : PROFILE_TIMEOUT_MS, haveAllBrokersJoined);
   const defaultFactor = services.settings.int('default.replication.factor');
-  const fits = ({ replicationFactor }: TopicToCreate): boolean =>
-    (replicationFactor === -1 ? defaultFactor : replicationFactor) <= Math.max(imitation.brokers.count, image.brokers.size);
-  await throughOutages(services, 'topics', async () => {
-    const refused = await createPossible(controller, missing());
-    checkAvailable(refused);
-    const [first] = refused;
-    if (first === undefined) {
+  const hasEnoughBrokers = ({ replicationFactor }: TopicToCreate): boolean =>
+    (replicationFactor === -1 ? defaultFactor : replicationFactor) <= Math.max(loadedProfile.brokers.count, image.brokers.size);
+  await retryDuringOutage(services, 'topics', async () => {
+    const failures = await tryCreateTopics(controller, listMissingTopics());
+    throwIfControllerUnavailable(failures);
+    const [firstFailure] = failures;
+    if (firstFailure === undefined) {
       // The controller has the topics, but a hanging disk can keep them from this broker.
-      if (missing().length > 0) throw new ControllerUnavailable('this broker has not received the latest metadata');
+      if (listMissingTopics().length > 0) throw new ControllerUnavailable('this broker has not received the latest metadata');
       return;
     }
     // After an outage, all brokers may be fenced for a moment.
-    const lacksBrokers = first.errorCode === ErrorCode.INVALID_REPLICATION_FACTOR && missing().every(fits);
-    throw lacksBrokers && controller.forward !== undefined ? new ControllerUnavailable(first.error().message) : first.error();
+    const lacksBrokers =
+      firstFailure.errorCode === ErrorCode.INVALID_REPLICATION_FACTOR && listMissingTopics().every(hasEnoughBrokers);
+    throw lacksBrokers && controller.forward !== undefined
+      ? new ControllerUnavailable(firstFailure.toError().message)
+      : firstFailure.toError();
   });
 }
 
-function* featureDifferences({ profile, release }: Imitation, services: BrokerServices): Iterable<string> {
+function* findFeatureDifferences({ profile, release }: LoadedProfile, services: BrokerServices): Iterable<string> {
   const levels = new Map(services.finalizedFeatures().map(({ name, level }) => [name, level]));
-  for (const [name, wanted] of profile.features) {
+  for (const [name, expectedLevel] of profile.features) {
     const level = levels.get(name) ?? 0;
-    const isIgnored = name === KRAFT_VERSION || release?.ignoredFeatures.includes(`${name}=${wanted}`) === true;
-    if (level !== wanted && !isIgnored) yield `the feature ${name} has level ${level}, not ${wanted}`;
+    const isIgnored = name === KRAFT_VERSION || release?.ignoredFeatures.includes(`${name}=${expectedLevel}`) === true;
+    if (level !== expectedLevel && !isIgnored) yield `the feature ${name} has level ${level}, not ${expectedLevel}`;
   }
 }
 
-function unchangedTopics(topics: readonly TopicToCreate[], services: BrokerServices): readonly string[] {
+function listUnchangedTopics(topics: readonly TopicToCreate[], services: BrokerServices): readonly string[] {
   const { settings } = services;
   return topics.flatMap((topic) => {
     const partitions = topic.partitions === -1 ? settings.int('num.partitions') : topic.partitions;
     const replicationFactor =
       topic.replicationFactor === -1 ? settings.int('default.replication.factor') : topic.replicationFactor;
-    const [difference] = topicDifferences([{ ...topic, partitions, replicationFactor }], services);
-    const found = services.image.topicsByName.get(topic.name);
+    const [difference] = findTopicDifferences([{ ...topic, partitions, replicationFactor }], services);
+    const topicImage = services.image.topicsByName.get(topic.name);
     // A test may have created the topic again, with another factor and the same replicas.
-    const placed = { topic: topic.name, topicId: found?.id ?? '', replicas: found?.partitions.get(0)?.replicas ?? [] };
-    const factor = settings.imitatedBrokers?.factorOf?.(placed, services.image.brokers.size) ?? replicationFactor;
+    const placement = {
+      topic: topic.name,
+      topicId: topicImage?.id ?? '',
+      replicas: topicImage?.partitions.get(0)?.replicas ?? [],
+    };
+    const factor = settings.imitatedBrokers?.factorOf?.(placement, services.image.brokers.size) ?? replicationFactor;
     return difference === undefined && factor === replicationFactor ? topic.name : [];
   });
 }
 
-function* topicDifferences(topics: readonly TopicToCreate[], { image, settings }: BrokerServices): Iterable<string> {
+function* findTopicDifferences(topics: readonly TopicToCreate[], { image, settings }: BrokerServices): Iterable<string> {
   for (const { name, partitions, replicationFactor, configs } of topics) {
-    const count = image.topicsByName.get(name)?.partitions.size ?? 0;
-    if (partitions !== -1 && count !== partitions)
-      yield `topic ${name} has ${formatCountWithNoun(count, 'partition')}, not ${partitions}`;
+    const partitionCount = image.topicsByName.get(name)?.partitions.size ?? 0;
+    if (partitions !== -1 && partitionCount !== partitions)
+      yield `topic ${name} has ${formatCountWithNoun(partitionCount, 'partition')}, not ${partitions}`;
     const replicas = image.partition(name, 0)?.replicas.length ?? 0;
     if (replicationFactor !== -1 && replicas !== Math.min(replicationFactor, image.brokers.size))
       yield `topic ${name} has ${formatCountWithNoun(replicas, 'replica')}, not ${replicationFactor}`;
-    const stored = image.configsOf(ConfigResourceType.TOPIC, name);
-    const own = settings.allowsSmallSegments === true ? formerConfigs(stored) : stored;
-    for (const config of new Set([...Object.keys(configs), ...own.keys()]))
-      if (own.get(config) !== configs[config])
-        yield `topic ${name} has ${config}=${own.get(config) ?? '(default)'}, not ${configs[config] ?? 'the default'}`;
+    const storedConfigs = image.configsOf(ConfigResourceType.TOPIC, name);
+    const actualConfigs = settings.allowsSmallSegments === true ? formerConfigs(storedConfigs) : storedConfigs;
+    for (const config of new Set([...Object.keys(configs), ...actualConfigs.keys()]))
+      if (actualConfigs.get(config) !== configs[config])
+        yield `topic ${name} has ${config}=${actualConfigs.get(config) ?? '(default)'}, not ${configs[config] ?? 'the default'}`;
   }
 }

@@ -3,21 +3,24 @@ import type { OlderRelease } from '../../api/context.ts';
 import type { ImitatedBrokers } from '../../config/reader.ts';
 import type { Profile } from '../../profile/profile.ts';
 
-export function imitatedBrokers({ brokers, settings, topics }: Profile, release: OlderRelease | undefined): ImitatedBrokers {
+export function createImitatedBrokers(
+  { brokers, settings, topics }: Profile,
+  release: OlderRelease | undefined,
+): ImitatedBrokers {
   const defaultFactor = Number(settings.get('default.replication.factor') ?? 1);
-  const count =
-    brokers ?? [...topics.values()].reduce((most, topic) => Math.max(most, topic.replicationFactor ?? 1), defaultFactor);
-  if (release?.behaviour.limitsMinIsr !== false) return { count };
+  const brokerCount =
+    brokers ?? [...topics.values()].reduce((max, topic) => Math.max(max, topic.replicationFactor ?? 1), defaultFactor);
+  if (release?.behaviour.limitsMinIsr !== false) return { count: brokerCount };
   // The metadata log has no place for the replicas that are not kept.
-  const factors = new Map<string, number>();
+  const replicationFactorByTopicId = new Map<string, number>();
   return {
-    count,
+    count: brokerCount,
     noteFactor(name, topicId, factor) {
-      if (factor !== (topics.get(name)?.replicationFactor ?? count)) factors.set(topicId, factor);
+      if (factor !== (topics.get(name)?.replicationFactor ?? brokerCount)) replicationFactorByTopicId.set(topicId, factor);
     },
-    factorOf({ topic, topicId, replicas: { length } }, registered) {
-      if (length < registered || registered >= count) return length;
-      return factors.get(topicId) ?? topics.get(topic)?.replicationFactor ?? count;
+    factorOf({ topic, topicId, replicas: { length: replicaCount } }, registeredBrokerCount) {
+      if (replicaCount < registeredBrokerCount || registeredBrokerCount >= brokerCount) return replicaCount;
+      return replicationFactorByTopicId.get(topicId) ?? topics.get(topic)?.replicationFactor ?? brokerCount;
     },
   };
 }

@@ -30,45 +30,50 @@ export interface SchemaImport {
 }
 
 /** Rejects with SettingsError. */
-export async function schemaImportOf(schemas: ProfileSchemas, { errorAt }: ProfileFile): Promise<SchemaImport> {
+export async function prepareSchemaImport(schemas: ProfileSchemas, { errorAt }: ProfileFile): Promise<SchemaImport> {
   const state = new RegistryState();
   const parser = new Parser({ formats: FORMATS, clock: new NodeClock() });
   const warnings: string[] = [];
   const versions: SchemaVersion[] = [];
-  const all = [...schemas.subjects].flatMap(([subject, own]) => own.versions.map((one) => ({ subject, one })));
-  let highestId = all.reduce((highest, { one }) => Math.max(highest, one.id ?? 0), 0);
+  const subjectVersions = [...schemas.subjects].flatMap(([subject, profileSubject]) =>
+    profileSubject.versions.map((profileVersion) => ({ subject, one: profileVersion })),
+  );
+  let highestId = subjectVersions.reduce((highest, { one: profileVersion }) => Math.max(highest, profileVersion.id ?? 0), 0);
   const versionsOf = (subject: string): readonly ProfileVersion[] => schemas.subjects.get(subject)?.versions ?? [];
-  const add = async (subject: string, one: ProfileVersion, depth: number): Promise<void> => {
-    const { version, id: givenId, ...written } = one;
+  const addVersion = async (subject: string, profileVersion: ProfileVersion, depth: number): Promise<void> => {
+    const { version, id: explicitId, ...rawContent } = profileVersion;
     if (state.version(subject, version) !== undefined) return;
-    const errorOf = (why: string) => errorAt(['schemas', 'subjects', subject, 'versions', versionsOf(subject).indexOf(one)], why);
-    if (depth > MAX_REFERENCES) throw errorOf('the references of this schema form a cycle; remove one');
-    for (const reference of one.references) {
-      const other = relativeTo(subject, reference.subject);
-      const target = versionsOf(other).findLast((some) => some !== one && [-1, some.version].includes(reference.version));
-      if (target !== undefined) await add(other, target, depth + 1);
+    const createError = (reason: string) =>
+      errorAt(['schemas', 'subjects', subject, 'versions', versionsOf(subject).indexOf(profileVersion)], reason);
+    if (depth > MAX_REFERENCES) throw createError('the references of this schema form a cycle; remove one');
+    for (const reference of profileVersion.references) {
+      const referencedSubject = relativeTo(subject, reference.subject);
+      const target = versionsOf(referencedSubject).findLast(
+        (candidate) => candidate !== profileVersion && [-1, candidate.version].includes(reference.version),
+      );
+      if (target !== undefined) await addVersion(referencedSubject, target, depth + 1);
     }
-    let content: Content = written;
+    let content: Content = rawContent;
     try {
-      const parsed = await parser.parse(state, subject, written, { isRegistered: true });
-      content = { ...parsed.content, schema: parsed.text };
+      const parsedSchema = await parser.parse(state, subject, rawContent, { isRegistered: true });
+      content = { ...parsedSchema.content, schema: parsedSchema.text };
     } catch (error) {
-      if (givenId === undefined || !isInvalidSchema(error)) throw errorOf(getErrorMessage(error));
+      if (explicitId === undefined || !isInvalidSchema(error)) throw createError(getErrorMessage(error));
       warnings.push(`version ${version} of ${subject} is stored, but cannot be compared with others: ${getErrorMessage(error)}`);
     }
     const ids = state.ids(contextOf(subject));
-    const id = givenId ?? ids.withGuid(guidOf(hashOf(content))) ?? ++highestId;
+    const id = explicitId ?? ids.withGuid(guidOf(hashOf(content))) ?? ++highestId;
     state.apply({ ...recordOf({ subject, version, id, ...content, isDeleted: false }), timestamp: 0 });
-    const stored = state.version(subject, version);
-    if (stored === undefined)
-      throw errorOf(`another schema of ${ids.first(id)?.subject} has the id ${id}; change one of the ids`);
-    versions.push(stored);
+    const storedVersion = state.version(subject, version);
+    if (storedVersion === undefined)
+      throw createError(`another schema of ${ids.first(id)?.subject} has the id ${id}; change one of the ids`);
+    versions.push(storedVersion);
   };
-  for (const { subject, one } of all) await add(subject, one, 0);
-  return { warnings, write: (broker) => write(schemas, versions, broker) };
+  for (const { subject, one: profileVersion } of subjectVersions) await addVersion(subject, profileVersion, 0);
+  return { warnings, write: (broker) => writeMissingSchemas(schemas, versions, broker) };
 }
 
-async function write(
+async function writeMissingSchemas(
   schemas: ProfileSchemas,
   versions: readonly SchemaVersion[],
   broker: LocalBroker,
@@ -77,29 +82,29 @@ async function write(
   const kafka = { ...createInProcessClient(broker), clock: clock instanceof VirtualClock ? withRealTime(clock) : clock };
   const registry = new Registry({ kafka, formats: [], topic: SCHEMAS_TOPIC });
   const state = await registry.current();
-  const missing: NewRecord[] = [];
+  const missingRecords: NewRecord[] = [];
   const differences: string[] = [];
-  for (const wanted of versions) {
-    const { subject, version, id, guid } = wanted;
-    const found = state.version(subject, version);
-    const withId = found ?? state.ids(contextOf(subject)).first(id);
-    if (found?.isDeleted === true) differences.push(`version ${version} of ${subject} is deleted`);
-    else if (found !== undefined && (found.guid !== guid || found.id !== id))
+  for (const expectedVersion of versions) {
+    const { subject, version, id, guid } = expectedVersion;
+    const existingVersion = state.version(subject, version);
+    const versionWithSameId = existingVersion ?? state.ids(contextOf(subject)).first(id);
+    if (existingVersion?.isDeleted === true) differences.push(`version ${version} of ${subject} is deleted`);
+    else if (existingVersion !== undefined && (existingVersion.guid !== guid || existingVersion.id !== id))
       differences.push(`version ${version} of ${subject} has another schema or id`);
-    else if (withId !== undefined && withId.guid !== guid)
-      differences.push(`version ${version} of ${subject} is missing, because ${withId.subject} has its id ${id}`);
-    else if (found === undefined) missing.push(...contextRecords(state, subject), recordOf(wanted));
+    else if (versionWithSameId !== undefined && versionWithSameId.guid !== guid)
+      differences.push(`version ${version} of ${subject} is missing, because ${versionWithSameId.subject} has its id ${id}`);
+    else if (existingVersion === undefined) missingRecords.push(...contextRecords(state, subject), recordOf(expectedVersion));
   }
-  const empty = new RegistryState();
+  const emptyState = new RegistryState();
   for (const [subject, { compatibility }] of [[undefined, schemas] as const, ...schemas.subjects]) {
     const config = state.config(subject);
     if (compatibility === undefined || config?.compatibilityLevel === compatibility) continue;
-    if (config === undefined) missing.push(...changeConfig(empty, subject, { compatibility }).records);
+    if (config === undefined) missingRecords.push(...changeConfig(emptyState, subject, { compatibility }).records);
     else
       differences.push(
         `${subject ?? 'the registry'} has the compatibility level ${config.compatibilityLevel ?? 'of all subjects'}, not ${compatibility}`,
       );
   }
-  for (const records of splitIntoSchemaBatches(missing)) await registry.change(() => ({ records, answer: undefined }));
+  for (const records of splitIntoSchemaBatches(missingRecords)) await registry.change(() => ({ records, answer: undefined }));
   return differences;
 }

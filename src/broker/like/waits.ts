@@ -5,38 +5,43 @@ import { ControllerUnavailable } from '../../host/metadata/controller.ts';
 import { ERROR_NAMES, ErrorCode } from '../../wire/generated/errors.ts';
 import { Refusal } from '../../wire/refusal.ts';
 
-export const TIMEOUT_MS = 60_000;
+export const PROFILE_TIMEOUT_MS = 60_000;
 const POLL_INTERVAL_MS = 10;
-const RETRY_MS = 100;
+const RETRY_BACKOFF_MS = 100;
 /** A longer step counts as this time. The machine may have been suspended, and the other nodes with it. */
-const LONGEST_STEP_MS = 10_000;
+const MAX_STEP_MS = 10_000;
 
 const isOutage = (errorCode: number | undefined): boolean =>
   errorCode === ErrorCode.REQUEST_TIMED_OUT || errorCode === ErrorCode.NOT_CONTROLLER;
 
 /** Throws ControllerUnavailable if an error is not the profile's fault. */
-export function checkAvailable(results: readonly { readonly errorCode: number }[]): void {
-  const failed = results.find(({ errorCode }) => isOutage(errorCode));
-  if (failed !== undefined) throw new ControllerUnavailable(`the controller answers with ${ERROR_NAMES.get(failed.errorCode)}`);
+export function throwIfControllerUnavailable(results: readonly { readonly errorCode: number }[]): void {
+  const failedResult = results.find(({ errorCode }) => isOutage(errorCode));
+  if (failedResult !== undefined)
+    throw new ControllerUnavailable(`the controller answers with ${ERROR_NAMES.get(failedResult.errorCode)}`);
 }
 
 /** Resolves with false after the timeout. */
-export async function until(
+export async function pollUntil(
   { clock }: BrokerServices,
   timeoutMs: number,
   isDone: () => boolean | Promise<boolean>,
 ): Promise<boolean> {
   for (let waitedMs = 0; ; ) {
-    const sinceMs = clock.monotonic();
+    const stepStartMs = clock.monotonic();
     if (await isDone()) return true;
     if (waitedMs >= timeoutMs) return false;
     await sleep(clock, POLL_INTERVAL_MS);
-    waitedMs += Math.min(LONGEST_STEP_MS, clock.monotonic() - sinceMs);
+    waitedMs += Math.min(MAX_STEP_MS, clock.monotonic() - stepStartMs);
   }
 }
 
 /** Repeats `create` during an outage. A failed request may take effect, so `create` must send only what is missing. */
-export async function throughOutages(services: BrokerServices, what: string, create: () => Promise<void>): Promise<void> {
+export async function retryDuringOutage(
+  services: BrokerServices,
+  resourceDescription: string,
+  create: () => Promise<void>,
+): Promise<void> {
   const { controller, clock, nodeId } = services;
   let reason = '';
   const attempt = async (): Promise<boolean> => {
@@ -48,10 +53,10 @@ export async function throughOutages(services: BrokerServices, what: string, cre
       if (!(error instanceof ControllerUnavailable || (error instanceof Refusal && isOutage(error.error?.errorCode))))
         throw error;
       reason = error.message;
-      await sleep(clock, RETRY_MS);
+      await sleep(clock, RETRY_BACKOFF_MS);
       return false;
     }
   };
-  if (!(await until(services, TIMEOUT_MS, attempt)))
-    throw new Error(`node ${nodeId} cannot create the ${what} of its profile: ${reason}`);
+  if (!(await pollUntil(services, PROFILE_TIMEOUT_MS, attempt)))
+    throw new Error(`node ${nodeId} cannot create the ${resourceDescription} of its profile: ${reason}`);
 }

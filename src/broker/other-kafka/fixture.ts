@@ -17,23 +17,23 @@ import { NodeClock } from '../../world/node-clock.ts';
 import { NodeFiles } from '../../world/node-files.ts';
 import { NodeNetwork } from '../../world/node-network.ts';
 import { NodeRandom } from '../../world/node-random.ts';
-import { openControl } from '../laboratory/control.ts';
-import type { OpenControl } from '../laboratory/control-config.ts';
+import { openControlServer } from '../laboratory/control.ts';
+import type { ControlServer } from '../laboratory/control-config.ts';
 import type { Logger } from '../../server/logger.ts';
-import { type BrokerSources, OPTIONS } from '../options.ts';
-import { callerOf } from '../registry/own-caller.ts';
+import { type BrokerSources, BROKER_OPTION_VALIDATORS } from '../options.ts';
+import { createInProcessHttpCaller } from '../registry/own-caller.ts';
 import { openRegistryServer } from '../registry/registry-server.ts';
 import { Settings } from '../settings/settings.ts';
-import { loggersOf } from '../setup.ts';
+import { createLoggers } from '../setup.ts';
 import { workerThreads } from '../storage/worker-threads.ts';
 
-export interface Fixture {
+export interface ExternalKafkaFixture {
   readonly cluster: OtherKafka;
   readonly bootstrapServers: string;
   readonly clusterId: string;
   /** That of the first broker. */
   readonly nodeId: number;
-  readonly control: OpenControl | undefined;
+  readonly control: ControlServer | undefined;
   readonly schemaRegistryUrl: string | undefined;
   /** Tells people which Kafka the tests use. */
   readonly announcement: string;
@@ -43,9 +43,9 @@ export interface Fixture {
 
 const TIMEOUT_MS = 30_000;
 const CONNECT_TIMEOUT_MS = 10_000;
-const DEFAULT = -1;
+const DEFAULT_REPLICATION_FACTOR = -1;
 /** These sources only keep a broker for tests on the loopback address. */
-const OF_LOOPBACK = ['default', '--host'];
+const LOOPBACK_SOURCE_ORIGINS = ['default', '--host'];
 
 const connect = (brokers: readonly Address[]): KafkaClient =>
   new KafkaClient(
@@ -61,18 +61,18 @@ const connect = (brokers: readonly Address[]): KafkaClient =>
   );
 
 /** Rejects with NeedsBlumfeld for options that another Kafka cannot have, and with SettingsError if the guard refuses it. */
-export async function openFixture(variable: string, options: BrokerSources, waiter: Waiter): Promise<Fixture> {
-  const addresses = addressesIn(variable);
+export async function openFixture(envValue: string, options: BrokerSources, lockWaiter: Waiter): Promise<ExternalKafkaFixture> {
+  const addresses = addressesIn(envValue);
   checkOptions(options, addresses);
-  const log = loggersOf(options, new NodeClock()).getLogger('kafka.server.BrokerServer');
-  const settings = settingsOf(options, log);
+  const log = createLoggers(options, new NodeClock()).getLogger('kafka.server.BrokerServer');
+  const settings = collectExplicitSettings(options, log);
   const { schemas } = options.schemaRegistry ?? {};
-  const register = schemas && (await import('../registry/start-schemas.ts')).registrationOf(schemas, new NodeFiles());
+  const register = schemas && (await import('../registry/start-schemas.ts')).createSchemaRegistrar(schemas, new NodeFiles());
 
-  const accepted = await accept(addresses, connect);
-  const { clusterId, bootstrapServers } = accepted;
+  const acceptedCluster = await accept(addresses, connect);
+  const { clusterId, bootstrapServers } = acceptedCluster;
   if ((options.clusterId ?? clusterId) !== clusterId) throw new NeedsBlumfeld('the option clusterId');
-  const kafka = connect(accepted.brokers);
+  const kafka = connect(acceptedCluster.brokers);
   const closers: (() => Promise<void> | void)[] = [() => kafka.close()];
   const stop = async (): Promise<void> => {
     const failures: unknown[] = [];
@@ -80,43 +80,43 @@ export async function openFixture(variable: string, options: BrokerSources, wait
     if (failures.length > 0) throw failures[0];
   };
 
-  let loading: Promise<OpenRegistry> | undefined;
-  const registry = (): Promise<OpenRegistry> =>
-    (loading ??= import('../../registry/open-registry.ts').then(({ openRegistry }) =>
-      openRegistry({ kafka, threads: workerThreads(), log: (sentence, facts) => log.error(sentence, facts) }),
+  let registryPromise: Promise<OpenRegistry> | undefined;
+  const loadRegistry = (): Promise<OpenRegistry> =>
+    (registryPromise ??= import('../../registry/open-registry.ts').then(({ openRegistry }) =>
+      openRegistry({ kafka, threads: workerThreads(), log: (message, fields) => log.error(message, fields) }),
     ));
   const registryClient = new SchemaRegistry(
     'http://localhost',
-    callerOf(async (request) => (await registry()).handleOwn(request)),
+    createInProcessHttpCaller(async (request) => (await loadRegistry()).handleOwn(request)),
   );
   try {
     const topics = options.topics.map(({ replicationFactor, mayHaveFewerReplicas, ...topic }) => ({
       ...topic,
-      replicationFactor: mayHaveFewerReplicas === true ? DEFAULT : replicationFactor,
+      replicationFactor: mayHaveFewerReplicas === true ? DEFAULT_REPLICATION_FACTOR : replicationFactor,
     }));
     const registerSchemas = async (): Promise<void> => register?.(registryClient);
-    const cluster = await OtherKafka.take(kafka, accepted, { topics, settings, registerSchemas }, waiter);
+    const cluster = await OtherKafka.take(kafka, acceptedCluster, { topics, settings, registerSchemas }, lockWaiter);
     closers.push(
       () => cluster.leave(),
-      async () => (await loading)?.close(),
+      async () => (await registryPromise)?.close(),
     );
     await cluster.reset();
     const server =
       options.schemaRegistry &&
       (await openRegistryServer({ port: options.schemaRegistry.port, host: 'localhost' }, async () => {
-        const { handle } = await registry();
+        const { handle } = await loadRegistry();
         return (request) => (request.method === 'GET' ? handle(request) : cluster.settle().then(() => handle(request)));
       }));
     closers.push(() => server?.close());
     const control =
       options.control &&
-      (await openControl(options.control, {
+      (await openControlServer(options.control, {
         log,
         random: kafka.random,
-        circumstances: () => ({ isSecured: false, names: [] }),
-        handlerOf: async (common) => {
+        getAccessSettings: () => ({ isSecured: false, names: [] }),
+        handlerOf: async (commonOptions) => {
           const { controlOfOtherKafka } = await import('../../control/other-kafka.ts');
-          return controlOfOtherKafka(cluster, server && registryClient, common);
+          return controlOfOtherKafka(cluster, server && registryClient, commonOptions);
         },
       }));
     closers.push(() => control?.close());
@@ -132,8 +132,11 @@ export async function openFixture(variable: string, options: BrokerSources, wait
 }
 
 function checkOptions(options: BrokerSources, addresses: readonly Address[]): void {
-  const given: Record<string, unknown> = { ...options, users: Object.keys(options.users ?? {}).length > 0 };
-  const [name] = Object.entries(OPTIONS).find(([one, kind]) => kind.needsBlumfeld === true && Boolean(given[one])) ?? [];
+  const optionValues: Record<string, unknown> = { ...options, users: Object.keys(options.users ?? {}).length > 0 };
+  const [name] =
+    Object.entries(BROKER_OPTION_VALIDATORS).find(
+      ([optionName, validator]) => validator.needsBlumfeld === true && Boolean(optionValues[optionName]),
+    ) ?? [];
   if (name !== undefined) throw new NeedsBlumfeld(`the option ${name}`);
   if (options.control?.schemaRegistry !== undefined) throw new NeedsBlumfeld('the option control.schemaRegistry');
   const { port = 0 } = options;
@@ -142,10 +145,10 @@ function checkOptions(options: BrokerSources, addresses: readonly Address[]): vo
 }
 
 /** The settings that the test has chosen. Throws SettingsError for invalid ones, as a broker does. */
-function settingsOf({ sources }: BrokerSources, log: Logger): ReadonlyMap<string, string> {
-  const chosen = sources.filter(({ origin }) => !OF_LOOPBACK.includes(origin));
-  const names = new Set(chosen.flatMap(({ values }) => [...values.keys()]));
-  const settings = new Settings(chosen.map((source) => ({ ...source, isForOtherKafka: true })));
+function collectExplicitSettings({ sources }: BrokerSources, log: Logger): ReadonlyMap<string, string> {
+  const explicitSources = sources.filter(({ origin }) => !LOOPBACK_SOURCE_ORIGINS.includes(origin));
+  const names = new Set(explicitSources.flatMap(({ values }) => [...values.keys()]));
+  const settings = new Settings(explicitSources.map((source) => ({ ...source, isForOtherKafka: true })));
   for (const warning of settings.warnings) log.warn(warning);
   return new Map([...settings.explicit()].filter(([name]) => names.has(name)));
 }

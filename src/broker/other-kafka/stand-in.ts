@@ -8,63 +8,68 @@ import { nameOfProcess } from '../../world/node-claimant.ts';
 import { NodeRandom } from '../../world/node-random.ts';
 import { VirtualClock } from '../../world/virtual-clock.ts';
 import type { BrokerSources } from '../options.ts';
-import { type Fixture, openFixture } from './fixture.ts';
+import { type ExternalKafkaFixture, openFixture } from './fixture.ts';
 import type { BrokerTarget } from '../broker-node.ts';
 import { buildBrokersReport, buildExternalClusterReport } from '../../lab/report.ts';
 
 /** Each thread loads this file once. */
-const THREAD = new NodeRandom().bytes(8).toString('hex');
+const THREAD_ID = new NodeRandom().bytes(8).toString('hex');
 /** Jest loads this file for each test file, but gives all of them the same stream. */
-const ANNOUNCED = Symbol.for('blumfeld.announced');
+const LAST_ANNOUNCEMENT_KEY = Symbol.for('blumfeld.announced');
 
-const say = (sentence: string): void => void process.stderr.write(`Blumfeld: ${escapeMultilineText(sentence)}\n`);
+const printNotice = (message: string): void => void process.stderr.write(`Blumfeld: ${escapeMultilineText(message)}\n`);
 
-function needsBlumfeld(what: string, need?: string): never {
-  throw new NeedsBlumfeld(what, undefined, need);
+function throwNeedsBlumfeld(feature: string, requiredCapability?: string): never {
+  throw new NeedsBlumfeld(feature, undefined, requiredCapability);
 }
 
 /** The calls with which tests clean up succeed, since there is nothing to undo. */
-class NoFaults extends Faults {
-  override on = (): never => needsBlumfeld('a fault', 'faults');
+class UnsupportedFaults extends Faults {
+  override on = (): never => throwNeedsBlumfeld('a fault', 'faults');
 }
 
-class NoClock extends VirtualClock {
-  override now = (): never => needsBlumfeld('time.now()', 'the clock');
-  override advance = async (): Promise<never> => needsBlumfeld('time.advance()', 'the clock');
-  override timeAfter = (): never => needsBlumfeld('time.timeAfter()', 'the clock');
+class UnsupportedClock extends VirtualClock {
+  override now = (): never => throwNeedsBlumfeld('time.now()', 'the clock');
+  override advance = async (): Promise<never> => throwNeedsBlumfeld('time.advance()', 'the clock');
+  override timeAfter = (): never => throwNeedsBlumfeld('time.timeAfter()', 'the clock');
 }
 
-export async function standInFor(variable: string, options: BrokerSources): Promise<BrokerTarget> {
-  const fixture = await openFixture(variable, options, { thread: THREAD, label: nameOfProcess(process.pid), say });
-  if (Reflect.get(process.stderr, ANNOUNCED) !== fixture.announcement) say(fixture.announcement);
-  Reflect.set(process.stderr, ANNOUNCED, fixture.announcement);
+export async function createExternalKafkaTarget(envValue: string, options: BrokerSources): Promise<BrokerTarget> {
+  const fixture = await openFixture(envValue, options, {
+    thread: THREAD_ID,
+    label: nameOfProcess(process.pid),
+    say: printNotice,
+  });
+  if (Reflect.get(process.stderr, LAST_ANNOUNCEMENT_KEY) !== fixture.announcement) printNotice(fixture.announcement);
+  Reflect.set(process.stderr, LAST_ANNOUNCEMENT_KEY, fixture.announcement);
   const { bootstrapServers, control, schemaRegistryUrl } = fixture;
-  const ending = new AbortController();
-  let stopped: Promise<void> | undefined;
-  const cluster = (): Fixture['cluster'] => {
-    if (stopped === undefined) return fixture.cluster;
+  const stopController = new AbortController();
+  let stopPromise: Promise<void> | undefined;
+  const requireCluster = (): ExternalKafkaFixture['cluster'] => {
+    if (stopPromise === undefined) return fixture.cluster;
     throw new Refusal('conflict', 'the broker has been stopped; start another one');
   };
   const urls = { controlUrl: control?.url, controlToken: control?.token, schemaRegistryUrl };
   return {
     addresses: { bootstrapServers, ca: undefined, caFile: undefined, ...urls },
     ids: fixture,
-    faults: new NoFaults(),
-    time: new NoClock(),
+    faults: new UnsupportedFaults(),
+    time: new UnsupportedClock(),
     get isRunning() {
-      return stopped === undefined;
+      return stopPromise === undefined;
     },
-    own: needsBlumfeld,
-    brokers: () => [],
-    source: async () => ({ ...sourceOfOtherKafka(cluster().reader), shutdownSignal: ending.signal }),
-    settle: () => cluster().settle(),
-    reset: () => cluster().reset(),
-    clear: () => cluster().clear(),
-    explain: (question) => cluster().explain(question),
-    report: (given) => (stopped === undefined ? buildExternalClusterReport(cluster(), given) : buildBrokersReport([])),
+    requireInProcess: throwNeedsBlumfeld,
+    listRunningBrokers: () => [],
+    getDataSource: async () => ({ ...sourceOfOtherKafka(requireCluster().reader), shutdownSignal: stopController.signal }),
+    settle: () => requireCluster().settle(),
+    reset: () => requireCluster().reset(),
+    clear: () => requireCluster().clear(),
+    explain: (question) => requireCluster().explain(question),
+    report: (reportOptions) =>
+      stopPromise === undefined ? buildExternalClusterReport(requireCluster(), reportOptions) : buildBrokersReport([]),
     stop: () => {
-      ending.abort();
-      return (stopped ??= fixture.stop());
+      stopController.abort();
+      return (stopPromise ??= fixture.stop());
     },
   };
 }

@@ -1,11 +1,11 @@
 /** Calls an HTTP handler in the same process, without a connection. */
 import type { HttpCaller, HttpHandler } from '../../world/http.ts';
 
-export function callerOf(handle: HttpHandler): HttpCaller {
+export function createInProcessHttpCaller(handle: HttpHandler): HttpCaller {
   return async ({ method, url, headers, body, signal }) => {
     const { pathname, search } = new URL(url);
     const bytes = Buffer.from(body ?? '');
-    const answer = await handle({
+    const response = await handle({
       method,
       target: pathname + search,
       headers,
@@ -13,15 +13,15 @@ export function callerOf(handle: HttpHandler): HttpCaller {
       signal,
       body: (maxBytes) => Promise.resolve(bytes.length > maxBytes ? undefined : bytes),
     });
-    const text = answer.body;
+    const text = response.body;
     return {
-      status: answer.status,
-      contentType: answer.headers['content-type'] ?? '',
-      body: typeof text === 'string' ? piecesOf(text) : text,
+      status: response.status,
+      contentType: response.headers['content-type'] ?? '',
+      body: typeof text === 'string' ? toAsyncChunks(text) : text,
     };
   };
 }
 
-async function* piecesOf(text: string): AsyncGenerator<string> {
+async function* toAsyncChunks(text: string): AsyncGenerator<string> {
   yield await Promise.resolve(text);
 }

@@ -16,19 +16,19 @@ import { isBroker } from '../roles.ts';
 import type { RegistryHost } from './registry-access.ts';
 import type { OwnRegistryConfig } from './own-registry-config.ts';
 import { openRegistryServer, type RegistryServer } from './registry-server.ts';
-import { endOf } from './topic-end.ts';
+import { getLeaderTopicEnd } from './topic-end.ts';
 
-export interface OwnRegistry extends RegistryServer {
+export interface EmbeddedRegistry extends RegistryServer {
   /** The client needs no password, since it calls the registry without a connection. */
-  client(): Promise<SchemaRegistry>;
+  createClient(): Promise<SchemaRegistry>;
   /** Registers the schemas of the config, unless they exist. Rejects with SettingsError if one of them is refused. */
   registerSchemas(): Promise<void>;
 }
 
-interface Around {
+interface EmbeddedRegistryContext {
   readonly settings: BrokerConfigs;
   /** Resolves when the broker runs. In a cluster, the function returns another broker if the previous one has stopped. */
-  readonly running: Promise<() => RegistryHost>;
+  readonly hostReady: Promise<() => RegistryHost>;
   readonly log: Logger;
   readonly threads: Threads;
   /** Default: the clock of the broker, which stops with it. */
@@ -39,87 +39,87 @@ interface Around {
  * Opens the registry with the address, the certificate and the users of the broker's first listener. Its requests wait until the
  * broker runs. Resolves with undefined if the node is not a broker, or if the port is in use and the registry is optional.
  */
-export async function openOwnRegistry(
+export async function openEmbeddedRegistry(
   { port, host, schemas, isOptional = false, token }: OwnRegistryConfig,
-  around: Around,
-): Promise<OwnRegistry | undefined> {
-  around.running.catch(() => undefined);
-  const [listener] = parseListenerConfigs(around.settings).client;
-  if (!isBroker(around.settings) || listener === undefined) return undefined;
+  context: EmbeddedRegistryContext,
+): Promise<EmbeddedRegistry | undefined> {
+  context.hostReady.catch(() => undefined);
+  const [listener] = parseListenerConfigs(context.settings).client;
+  if (!isBroker(context.settings) || listener === undefined) return undefined;
   const address = host ?? (isLoopback(listener.host) ? 'localhost' : listener.host);
-  const tls = async (): Promise<TlsListener> => {
-    const broker = await around.running;
+  const createTlsListener = async (): Promise<TlsListener> => {
+    const getHost = await context.hostReady;
     return {
       get terms() {
-        return broker().securities.get(listener.name)?.tls?.terms as TlsServerTerms;
+        return getHost().securities.get(listener.name)?.tls?.terms as TlsServerTerms;
       },
-      failed: createHandshakeFailureLogger(around.log, 'schema-registry'),
+      failed: createHandshakeFailureLogger(context.log, 'schema-registry'),
     };
   };
-  const register = schemas && (await import('./start-schemas.ts')).registrationOf(schemas, new NodeFiles());
-  let loading: Promise<OpenRegistry> | undefined;
-  const load = (): Promise<OpenRegistry> => (loading ??= loadFor(listener, around, token));
+  const register = schemas && (await import('./start-schemas.ts')).createSchemaRegistrar(schemas, new NodeFiles());
+  let registryPromise: Promise<OpenRegistry> | undefined;
+  const load = (): Promise<OpenRegistry> => (registryPromise ??= loadRegistry(listener, context, token));
   try {
-    const place = { port, host: address, tls: usesTls(listener.securityProtocol) ? tls : undefined };
-    const server = await openRegistryServer(place, async () => (await load()).handle);
+    const listenOptions = { port, host: address, tls: usesTls(listener.securityProtocol) ? createTlsListener : undefined };
+    const server = await openRegistryServer(listenOptions, async () => (await load()).handle);
     const close = async (): Promise<void> => {
       await server.close();
-      void loading?.then((registry) => registry.close()).catch(() => undefined);
+      void registryPromise?.then((registry) => registry.close()).catch(() => undefined);
     };
     const { url } = server;
-    const client = async (): Promise<SchemaRegistry> => {
-      const [{ SchemaRegistry: Loaded }, { callerOf }] = await Promise.all([
+    const createClient = async (): Promise<SchemaRegistry> => {
+      const [{ SchemaRegistry: SchemaRegistryClass }, { createInProcessHttpCaller }] = await Promise.all([
         import('../../registry/client/schema-registry.ts'),
         import('./own-caller.ts'),
       ]);
-      return new Loaded(
+      return new SchemaRegistryClass(
         url,
-        callerOf(async (request) => (await load()).handleOwn(request)),
+        createInProcessHttpCaller(async (request) => (await load()).handleOwn(request)),
       );
     };
     const registerSchemas = async (): Promise<void> => {
       if (register === undefined) return;
       // This is the last step of a reset, so the registry must not wait for its end.
-      (await import('../../lab/snapshots/replacing.ts')).endTopicReplacement((await around.running)());
-      await register(await client());
+      (await import('../../lab/snapshots/replacing.ts')).endTopicReplacement((await context.hostReady)());
+      await register(await createClient());
     };
-    return { url, close, client, registerSchemas };
+    return { url, close, createClient, registerSchemas };
   } catch (error) {
     if (!isOptional || register !== undefined) throw error;
-    around.log.warn(`there is no schema registry: ${getErrorMessage(error)}`);
+    context.log.warn(`there is no schema registry: ${getErrorMessage(error)}`);
     return undefined;
   }
 }
 
-async function loadFor(
+async function loadRegistry(
   listener: Listener,
-  { running, log, clock, threads }: Around,
+  { hostReady, log, clock, threads }: EmbeddedRegistryContext,
   token: string | undefined,
 ): Promise<OpenRegistry> {
   const [
     { openRegistry },
     { createDelegatingClient },
     { withRequestsHeldDuringReset },
-    { registryAccess },
+    { createRegistryAccess },
     { withRealTime },
-    host,
+    getHost,
   ] = await Promise.all([
     import('../../registry/open-registry.ts'),
     import('../../lab/own-broker.ts'),
     import('../../lab/snapshots/replacing.ts'),
     import('./registry-access.ts'),
     import('../../world/with-real-time.ts'),
-    running,
+    hostReady,
   ]);
-  const given = clock ?? host().services.clock;
+  const baseClock = clock ?? getHost().services.clock;
   return openRegistry({
     kafka: {
-      ...createDelegatingClient(host, withRequestsHeldDuringReset),
-      clock: given instanceof VirtualClock ? withRealTime(given) : given,
+      ...createDelegatingClient(getHost, withRequestsHeldDuringReset),
+      clock: baseClock instanceof VirtualClock ? withRealTime(baseClock) : baseClock,
     },
-    access: registryAccess(listener, host, token),
+    access: createRegistryAccess(listener, getHost, token),
     threads,
-    end: (topic) => endOf(host().services.partitions.find(topic, 0)),
-    log: (sentence, facts) => log.error(sentence, facts),
+    end: (topic) => getLeaderTopicEnd(getHost().services.partitions.find(topic, 0)),
+    log: (message, fields) => log.error(message, fields),
   });
 }

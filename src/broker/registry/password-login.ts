@@ -11,34 +11,34 @@ import type { Principal } from '../../wire/requester.ts';
  * Successful logins are cached for this time, because clients send their password with each request, and SCRAM takes
  * milliseconds.
  */
-const REMEMBERED_MS = 10_000;
-const MOST_REMEMBERED = 1000;
+const LOGIN_CACHE_TTL_MS = 10_000;
+const MAX_CACHED_LOGINS = 1000;
 
 export class PasswordLogin {
   readonly #sasl: ListenerSasl;
-  readonly #around: AuthenticationServices;
-  readonly #known = new Map<string, { readonly principal: Principal; readonly endMs: number }>();
+  readonly #services: AuthenticationServices;
+  readonly #cachedLoginByHeader = new Map<string, { readonly principal: Principal; readonly expiresAtMs: number }>();
 
-  constructor(sasl: ListenerSasl, around: AuthenticationServices) {
+  constructor(sasl: ListenerSasl, services: AuthenticationServices) {
     this.#sasl = sasl;
-    this.#around = around;
+    this.#services = services;
   }
 
   /** Takes the value of the header `Authorization`. Returns undefined if the client does not authenticate successfully. */
-  async principalOf(header: string): Promise<Principal | undefined> {
-    const now = this.#around.clock.monotonic();
-    const known = this.#known.get(header);
-    if (known !== undefined && now < known.endMs) return known.principal;
-    this.#known.delete(header);
+  async authenticate(header: string): Promise<Principal | undefined> {
+    const now = this.#services.clock.monotonic();
+    const cachedLogin = this.#cachedLoginByHeader.get(header);
+    if (cachedLogin !== undefined && now < cachedLogin.expiresAtMs) return cachedLogin.principal;
+    this.#cachedLoginByHeader.delete(header);
     const identity = await this.#login(header);
     if (identity === undefined) {
       // Slows down password guessing, as the broker's listeners do.
-      if (header !== '') await sleep(this.#around.clock.steady, this.#sasl.failureDelayMs);
+      if (header !== '') await sleep(this.#services.clock.steady, this.#sasl.failureDelayMs);
       return undefined;
     }
-    if (this.#known.size >= MOST_REMEMBERED) this.#known.clear();
+    if (this.#cachedLoginByHeader.size >= MAX_CACHED_LOGINS) this.#cachedLoginByHeader.clear();
     const { principal, endsAtMs = Infinity } = identity;
-    this.#known.set(header, { principal, endMs: Math.min(now + REMEMBERED_MS, endsAtMs) });
+    this.#cachedLoginByHeader.set(header, { principal, expiresAtMs: Math.min(now + LOGIN_CACHE_TTL_MS, endsAtMs) });
     return principal;
   }
 
@@ -46,31 +46,31 @@ export class PasswordLogin {
     const [, scheme = '', value = ''] = /^(\w+)\s+(\S+)$/.exec(header) ?? [];
     if (scheme.toLowerCase() === 'bearer') {
       const tokens = [Buffer.from(`n,,\u0001auth=Bearer ${value}\u0001\u0001`)];
-      return this.#with('OAUTHBEARER', () => tokens.shift());
+      return this.#tryMechanism('OAUTHBEARER', () => tokens.shift());
     }
     if (scheme.toLowerCase() !== 'basic') return undefined;
     const [, username = '', password = ''] = /^([^:]*):([\s\S]*)$/.exec(Buffer.from(value, 'base64').toString()) ?? [];
-    const nonce = this.#around.random.bytes(18).toString('base64url');
-    const login = { username, password };
+    const nonce = this.#services.random.bytes(18).toString('base64url');
+    const credentials = { username, password };
     return (
-      (await this.#with('PLAIN', plainAnswers(login))) ??
-      (await this.#with('SCRAM-SHA-512', scramAnswers('sha512', login, nonce))) ??
-      (await this.#with('SCRAM-SHA-256', scramAnswers('sha256', login, nonce)))
+      (await this.#tryMechanism('PLAIN', plainAnswers(credentials))) ??
+      (await this.#tryMechanism('SCRAM-SHA-512', scramAnswers('sha512', credentials, nonce))) ??
+      (await this.#tryMechanism('SCRAM-SHA-256', scramAnswers('sha256', credentials, nonce)))
     );
   }
 
   /** Runs the exchange of a mechanism. Returns undefined if the listener does not offer it, or refuses the client. */
-  async #with(mechanism: string, answers: Answers): Promise<Identity | undefined> {
+  async #tryMechanism(mechanism: string, respondToChallenge: Answers): Promise<Identity | undefined> {
     const authentication = this.#sasl.authenticate();
-    const around = { ...this.#around, apiVersion: 1 };
-    if (authentication.handshake({ mechanism }, around).errorCode !== ErrorCode.NONE) return undefined;
+    const context = { ...this.#services, apiVersion: 1 };
+    if (authentication.handshake({ mechanism }, context).errorCode !== ErrorCode.NONE) return undefined;
     let challenge = Buffer.alloc(0);
     while (authentication.identity === undefined) {
-      const authBytes = answers(challenge);
+      const authBytes = respondToChallenge(challenge);
       if (authBytes === undefined) return undefined;
-      const answer = await authentication.authenticate({ authBytes }, around);
-      if (answer.errorCode !== ErrorCode.NONE) return undefined;
-      challenge = Buffer.from(answer.authBytes as Buffer);
+      const response = await authentication.authenticate({ authBytes }, context);
+      if (response.errorCode !== ErrorCode.NONE) return undefined;
+      challenge = Buffer.from(response.authBytes as Buffer);
     }
     return authentication.identity;
   }

@@ -20,7 +20,7 @@ import { PasswordLogin } from './password-login.ts';
 export type RegistryHost = Pick<RunningBroker, 'services' | 'securities' | 'getInternalDispatch' | 'remoteBrokers'>;
 
 /** The operation that a client needs on the topic of a subject. */
-const OPERATIONS: Readonly<Record<Permission, AclOperation>> = {
+const ACL_OPERATION_BY_PERMISSION: Readonly<Record<Permission, AclOperation>> = {
   read: AclOperation.DESCRIBE,
   register: AclOperation.WRITE,
   delete: AclOperation.DELETE,
@@ -28,31 +28,32 @@ const OPERATIONS: Readonly<Record<Permission, AclOperation>> = {
 };
 
 /** Returns undefined if every client may do everything. A client with `token` as its user name always may. */
-export function registryAccess(
+export function createRegistryAccess(
   { name: listenerName, securityProtocol }: Listener,
-  host: () => RegistryHost,
+  getHost: () => RegistryHost,
   token?: string,
 ): Access | undefined {
-  if (!usesSasl(securityProtocol) && host().services.authorizer === undefined) return undefined;
-  const logins = new WeakMap<RegistryHost, PasswordLogin>();
-  const principalOf = async (request: HttpRequest): Promise<Principal> => {
-    const broker = host();
+  if (!usesSasl(securityProtocol) && getHost().services.authorizer === undefined) return undefined;
+  const loginByHost = new WeakMap<RegistryHost, PasswordLogin>();
+  const authenticateRequest = async (request: HttpRequest): Promise<Principal> => {
+    const broker = getHost();
     const { tls, sasl } = broker.securities.get(listenerName) ?? {};
     if (sasl === undefined) return tls?.principalOf(request.tlsPeer?.()) ?? ANONYMOUS_PRINCIPAL;
-    const login = getOrAdd(logins, broker, () => new PasswordLogin(sasl, broker.services));
-    const principal = await login.principalOf(request.headers['authorization'] ?? '');
+    const login = getOrAdd(loginByHost, broker, () => new PasswordLogin(sasl, broker.services));
+    const principal = await login.authenticate(request.headers['authorization'] ?? '');
     if (principal === undefined) throw clientRefused();
     return principal;
   };
-  const ownLogin = token && `Basic ${Buffer.from(`${token}:`).toString('base64')}`;
+  const adminAuthorizationHeader = token && `Basic ${Buffer.from(`${token}:`).toString('base64')}`;
   return {
     async clientOf(request) {
-      if (ownLogin && isSameSecret(request.headers['authorization'] ?? '', ownLogin)) return () => true;
+      if (adminAuthorizationHeader && isSameSecret(request.headers['authorization'] ?? '', adminAuthorizationHeader))
+        return () => true;
       // Once a client has disconnected, its address is unknown, and an ACL that denies this address would not apply.
       const { remoteHost = '' } = request;
       if (remoteHost === '') throw clientRefused();
-      const requester = { principal: await principalOf(request), host: remoteHost, listenerName, securityProtocol };
-      const { authorizer } = host().services;
+      const requester = { principal: await authenticateRequest(request), host: remoteHost, listenerName, securityProtocol };
+      const { authorizer } = getHost().services;
       return (topic, permission) => authorizer === undefined || isAllowed(authorizer, requester, topic, permission);
     },
   };
@@ -62,5 +63,7 @@ export function registryAccess(
 function isAllowed(authorizer: Authorizer, requester: Requester, topic: string | undefined, permission: Permission): boolean {
   if (authorizer.allowsAll) return true;
   const [type, name] = topic === undefined ? [ResourceType.CLUSTER, CLUSTER_RESOURCE_NAME] : [ResourceType.TOPIC, topic];
-  return authorizer.filterAllowed(requester, OPERATIONS[permission], type, [name], { apiName: 'SchemaRegistry' }).has(name);
+  return authorizer
+    .filterAllowed(requester, ACL_OPERATION_BY_PERMISSION[permission], type, [name], { apiName: 'SchemaRegistry' })
+    .has(name);
 }

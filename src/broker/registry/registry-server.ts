@@ -24,15 +24,15 @@ export interface RegistryServer {
 /** Throws SettingsError if the port cannot be opened. */
 export async function openRegistryServer(
   { port, host, tls }: RegistryServerConfig,
-  load: () => Promise<HttpHandler>,
+  loadHandler: () => Promise<HttpHandler>,
 ): Promise<RegistryServer> {
   try {
-    const listening = await listenHttp(host, port, load, { tls });
-    const name = isEveryAddress(host) ? 'localhost' : bracketIpv6Host(host);
-    return { url: `${tls === undefined ? 'http' : 'https'}://${name}:${listening.port}`, close: () => listening.close() };
+    const socket = await listenHttp(host, port, loadHandler, { tls });
+    const urlHost = isEveryAddress(host) ? 'localhost' : bracketIpv6Host(host);
+    return { url: `${tls === undefined ? 'http' : 'https'}://${urlHost}:${socket.port}`, close: () => socket.close() };
   } catch (error) {
     const isTaken = (error as { readonly code?: string }).code === 'EADDRINUSE';
-    const why = isTaken ? 'is in use by another process' : `cannot be opened: ${getErrorMessage(error)}`;
-    throw new SettingsError(`Port ${port} of the schema registry ${why}; choose another one, or 0`);
+    const reason = isTaken ? 'is in use by another process' : `cannot be opened: ${getErrorMessage(error)}`;
+    throw new SettingsError(`Port ${port} of the schema registry ${reason}; choose another one, or 0`);
   }
 }

@@ -10,20 +10,20 @@ import { ConfigResourceType } from '../../wire/config-resource.ts';
 import type { RecordCheck } from '../../wire/record-cursor.ts';
 import { getErrorMessage } from '../../basics/thrown.ts';
 
-const PARTS = ['key', 'value'] as const;
+const RECORD_PARTS = ['key', 'value'] as const;
 const DEFAULT_STRATEGY = 'TopicNameStrategy';
 
 /** Sets `services.schemas.validation` while there are such topics, so that other brokers do not check anything. */
-export function followSchemaValidation(broker: LocalBroker): void {
+export function watchSchemaValidationConfigs(broker: LocalBroker): void {
   const { controller, image, schemas } = broker.services;
   const topics = new Map<string, CheckedTopic>();
-  const validation = new Validation(broker, topics);
+  const validation = new LazySchemaValidation(broker, topics);
   const configure = (name: string): void => {
     const configs = image.configsOf(ConfigResourceType.TOPIC, name);
-    const parts = PARTS.filter((part) => configs.get(`confluent.${part}.schema.validation`)?.trim().toLowerCase() === 'true').map(
-      (part) => ({ part, strategy: configs.get(`confluent.${part}.subject.name.strategy`)?.trim() ?? DEFAULT_STRATEGY }),
-    );
-    if (parts.length > 0) topics.set(name, { name, parts });
+    const validatedParts = RECORD_PARTS.filter(
+      (part) => configs.get(`confluent.${part}.schema.validation`)?.trim().toLowerCase() === 'true',
+    ).map((part) => ({ part, strategy: configs.get(`confluent.${part}.subject.name.strategy`)?.trim() ?? DEFAULT_STRATEGY }));
+    if (validatedParts.length > 0) topics.set(name, { name, parts: validatedParts });
     else topics.delete(name);
     schemas.validation = topics.size > 0 ? validation : undefined;
   };
@@ -37,10 +37,10 @@ export function followSchemaValidation(broker: LocalBroker): void {
   });
 }
 
-class Validation implements SchemaValidation {
+class LazySchemaValidation implements SchemaValidation {
   readonly #broker: LocalBroker;
   readonly #topics: ReadonlyMap<string, CheckedTopic>;
-  #loading: Promise<RegistrySchemas> | undefined;
+  #schemasPromise: Promise<RegistrySchemas> | undefined;
   #schemas: RegistrySchemas | undefined;
 
   constructor(broker: LocalBroker, topics: ReadonlyMap<string, CheckedTopic>) {
@@ -49,14 +49,14 @@ class Validation implements SchemaValidation {
   }
 
   getRecordCheck(topic: string): RecordCheck | undefined {
-    const checked = this.#topics.get(topic);
-    return checked && this.#schemas?.check(checked);
+    const validatedTopic = this.#topics.get(topic);
+    return validatedTopic && this.#schemas?.check(validatedTopic);
   }
 
   readSchemas(topics: readonly string[]): Promise<string | undefined> | undefined {
     if (this.#schemas?.isCurrent === true || !topics.some((topic) => this.#topics.has(topic))) return undefined;
-    this.#loading ??= this.#open();
-    return this.#loading
+    this.#schemasPromise ??= this.#open();
+    return this.#schemasPromise
       .then((schemas) => schemas.read())
       .then(
         () => undefined,
@@ -65,13 +65,15 @@ class Validation implements SchemaValidation {
   }
 
   async #open(): Promise<RegistrySchemas> {
-    const [{ RegistrySchemas: Loaded }, { createInProcessClient }, { endOfInSync }] = await Promise.all([
+    const [{ RegistrySchemas: RegistrySchemasClass }, { createInProcessClient }, { getInSyncTopicEnd }] = await Promise.all([
       import('../../registry/records/registry-schemas.ts'),
       import('../../lab/own-broker.ts'),
       import('./topic-end.ts'),
     ]);
     const { partitions, nodeId } = this.#broker.services;
-    this.#schemas = new Loaded(createInProcessClient(this.#broker), (topic) => endOfInSync(partitions.find(topic, 0), nodeId));
+    this.#schemas = new RegistrySchemasClass(createInProcessClient(this.#broker), (topic) =>
+      getInSyncTopicEnd(partitions.find(topic, 0), nodeId),
+    );
     return this.#schemas;
   }
 }

@@ -14,21 +14,24 @@ interface FileSchema extends Pick<NewSchema, 'schemaType' | 'schema'> {
 }
 
 /** Registers the schemas that do not exist yet. Rejects with SettingsError if the registry refuses one. */
-export type Registration = (registry: SchemaRegistry) => Promise<void>;
+export type SchemaRegistrar = (registry: SchemaRegistry) => Promise<void>;
 
 /** Reads the files, by subject. Throws SettingsError if one cannot be read or has an unknown ending. */
-export function registrationOf(paths: Readonly<Record<string, string>>, files: Pick<Files, 'readFile'>): Registration {
+export function createSchemaRegistrar(
+  pathBySubject: Readonly<Record<string, string>>,
+  files: Pick<Files, 'readFile'>,
+): SchemaRegistrar {
   const schemas = new Map(
-    Object.entries(paths).map(([subject, file]): [string, FileSchema] => {
+    Object.entries(pathBySubject).map(([subject, file]): [string, FileSchema] => {
       const schemaType = schemaTypeOf(file);
-      const refuse = (why: string): never => {
-        throw new SettingsError(`The file ${file} (schema of ${subject}) ${why}`);
+      const throwSchemaFileError = (reason: string): never => {
+        throw new SettingsError(`The file ${file} (schema of ${subject}) ${reason}`);
       };
-      if (schemaType === undefined) return refuse('does not end with .avsc, .proto or .json');
+      if (schemaType === undefined) return throwSchemaFileError('does not end with .avsc, .proto or .json');
       try {
         return [subject, { file, schemaType, schema: decodeTextFileStrictly(files.readFile(file)) }];
       } catch (error) {
-        return refuse(`cannot be read: ${getErrorMessage(error)}`);
+        return throwSchemaFileError(`cannot be read: ${getErrorMessage(error)}`);
       }
     }),
   );
@@ -37,25 +40,29 @@ export function registrationOf(paths: Readonly<Record<string, string>>, files: P
 
 /** A schema that uses the name of another subject in the list gets a reference to it. */
 async function registerAll(schemas: ReadonlyMap<string, FileSchema>, registry: SchemaRegistry): Promise<void> {
-  const registered = new Map<string, Reference>();
-  const register = async (subject: string, by: readonly string[]): Promise<Reference> => {
-    const known = registered.get(subject);
-    if (known !== undefined) return known;
+  const referenceBySubject = new Map<string, Reference>();
+  const register = async (subject: string, referrerChain: readonly string[]): Promise<Reference> => {
+    const existingReference = referenceBySubject.get(subject);
+    if (existingReference !== undefined) return existingReference;
     const { file, schemaType, schema } = schemas.get(subject) as FileSchema;
-    const refuse = (why: string): never => {
-      throw new SettingsError(`The file ${file} (schema of ${subject}) cannot be registered: ${why}`);
+    const throwSchemaFileError = (reason: string): never => {
+      throw new SettingsError(`The file ${file} (schema of ${subject}) cannot be registered: ${reason}`);
     };
-    if (by.includes(subject)) return refuse(`it refers to itself through ${by.slice(by.indexOf(subject) + 1).join(' and ')}`);
+    if (referrerChain.includes(subject))
+      return throwSchemaFileError(
+        `it refers to itself through ${referrerChain.slice(referrerChain.indexOf(subject) + 1).join(' and ')}`,
+      );
     const references: Reference[] = [];
-    for (const other of schemas.keys())
-      if (other !== subject && refersTo(other, schemaType, schema)) references.push(await register(other, [...by, subject]));
+    for (const otherSubject of schemas.keys())
+      if (otherSubject !== subject && refersTo(otherSubject, schemaType, schema))
+        references.push(await register(otherSubject, [...referrerChain, subject]));
     try {
       const { version } = await registry.register(subject, { schemaType, schema, references }, new AbortController().signal);
       const reference = { name: subject, subject, version };
-      registered.set(subject, reference);
+      referenceBySubject.set(subject, reference);
       return reference;
     } catch (error) {
-      return refuse(getErrorMessage(error));
+      return throwSchemaFileError(getErrorMessage(error));
     }
   };
   for (const subject of schemas.keys()) await register(subject, []);
@@ -63,9 +70,9 @@ async function registerAll(schemas: ReadonlyMap<string, FileSchema>, registry: S
 
 /** Whether the schema uses the type (Avro), the import (Protobuf) or the `$ref` (JSON Schema) with this name. */
 function refersTo(name: string, schemaType: SchemaType, schema: string): boolean {
-  const found = (pattern: RegExp): readonly string[] => Array.from(schema.matchAll(pattern), ([, text = '']) => text);
-  if (schemaType === 'PROTOBUF') return found(/\bimport\s+(?:public\s+)?["']([^"']+)/g).includes(name);
-  if (schemaType === 'JSON') return found(/"\$ref"\s*:\s*"([^"#]+)/g).includes(name);
+  const findMatches = (pattern: RegExp): readonly string[] => Array.from(schema.matchAll(pattern), ([, text = '']) => text);
+  if (schemaType === 'PROTOBUF') return findMatches(/\bimport\s+(?:public\s+)?["']([^"']+)/g).includes(name);
+  if (schemaType === 'JSON') return findMatches(/"\$ref"\s*:\s*"([^"#]+)/g).includes(name);
   // Within its namespace, a type needs only its short name.
   return undefinedNames(schema).some((text) => text === name || text === name.slice(name.lastIndexOf('.') + 1));
 }

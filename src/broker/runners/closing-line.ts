@@ -2,12 +2,12 @@
 import { groupBy } from '../../basics/grouped-by.ts';
 import { formatCountWithNoun } from '../../basics/plural.ts';
 
-/** `needs` has an item for each skipped test. */
-export function closingLine(address: string, ran: number, needs: readonly string[]): string {
-  const line = `${formatCountWithNoun(ran, 'test')} ran on Apache Kafka at ${address}`;
-  if (needs.length === 0) return line;
-  const reasons = [...groupBy(needs.toSorted(), (need) => need)]
+/** `requiredCapabilities` has an item for each skipped test. */
+export function formatTestSummary(address: string, executedCount: number, requiredCapabilities: readonly string[]): string {
+  const line = `${formatCountWithNoun(executedCount, 'test')} ran on Apache Kafka at ${address}`;
+  if (requiredCapabilities.length === 0) return line;
+  const reasons = [...groupBy(requiredCapabilities.toSorted(), (capability) => capability)]
     .sort(([, a], [, b]) => b.length - a.length)
-    .map(([need, { length }]) => `${formatCountWithNoun(length, 'needs', 'need')} ${need}`);
-  return `${line}; ${formatCountWithNoun(needs.length, 'was', 'were')} skipped: ${reasons.join(', ')}`;
+    .map(([capability, { length }]) => `${formatCountWithNoun(length, 'needs', 'need')} ${capability}`);
+  return `${line}; ${formatCountWithNoun(requiredCapabilities.length, 'was', 'were')} skipped: ${reasons.join(', ')}`;
 }

@@ -2,7 +2,7 @@
  * The fixtures of `blumfeld/jest`. Jest tells its hooks nothing about a test, so they read the state of its default runner.
  * With another runner, a failed test has no report.
  */
-import { fixturesWith, needIn, otherKafka, type SuiteFixture } from './suite-fixture.ts';
+import { createFixtures, findNeedsBlumfeldError, getExternalKafkaAddress, type SuiteFixture } from './suite-fixture.ts';
 
 type Hook = (run: () => Promise<void>, timeoutMs: number) => void;
 type Test = (title: string, run: () => unknown, timeoutMs?: number) => void;
@@ -11,46 +11,46 @@ interface Jest extends Readonly<Record<'beforeAll' | 'beforeEach' | 'afterEach' 
   readonly test: Test & { readonly skip: Test };
 }
 
-interface State {
+interface JestState {
   /** An item is an error, or a list that begins with one. */
   readonly currentlyRunningTest?: { readonly errors: unknown[] } | null;
   readonly currentDescribeBlock?: { readonly hooks: { readonly fn: unknown }[] };
 }
 
-const CANNOT_SKIP = 'Jest cannot skip a test that has begun; declare it with testOnBlumfeld of blumfeld/jest';
+const CANNOT_SKIP_MESSAGE = 'Jest cannot skip a test that has begun; declare it with testOnBlumfeld of blumfeld/jest';
 
-function stateOfJest(): State {
+function getJestState(): JestState {
   const key = Object.getOwnPropertySymbols(globalThis).find(({ description }) => description === 'JEST_STATE_SYMBOL');
-  return key === undefined ? {} : (Reflect.get(globalThis, key) as State);
+  return key === undefined ? {} : (Reflect.get(globalThis, key) as JestState);
 }
 
 export function fixturesOf(jest: Jest) {
-  let latest: SuiteFixture | undefined;
-  const fixtures = fixturesWith((fixture) => {
-    latest = fixture;
+  let latestFixture: SuiteFixture | undefined;
+  const fixtures = createFixtures((fixture) => {
+    latestFixture = fixture;
     const { timeoutMs } = fixture;
-    const end = async (): Promise<void> => {
-      const { errors = [] } = stateOfJest().currentlyRunningTest ?? {};
-      const isNeeded = needIn(errors.flat()[0]) !== undefined;
-      const report = await fixture.end(jest, errors.length === 0 ? 'passed' : 'failed');
-      const text = isNeeded ? CANNOT_SKIP : report;
+    const endTest = async (): Promise<void> => {
+      const { errors = [] } = getJestState().currentlyRunningTest ?? {};
+      const requiresBlumfeld = findNeedsBlumfeldError(errors.flat()[0]) !== undefined;
+      const report = await fixture.endTest(jest, errors.length === 0 ? 'passed' : 'failed');
+      const text = requiresBlumfeld ? CANNOT_SKIP_MESSAGE : report;
       if (text !== '') errors.push(Object.assign(new Error(text), { stack: text }));
     };
     const stop = () => fixture.stop();
     jest.beforeAll(() => fixture.start(), timeoutMs);
     jest.beforeEach(async () => {
-      await fixture.begin(jest);
-      if (fixture.obstacle !== undefined) throw fixture.obstacle;
+      await fixture.beginTest(jest);
+      if (fixture.skipError !== undefined) throw fixture.skipError;
     }, timeoutMs);
-    jest.afterEach(end, timeoutMs);
+    jest.afterEach(endTest, timeoutMs);
     jest.afterAll(stop, timeoutMs);
     // The file has declared its hooks by then. They close the clients, which need the broker for that.
-    const hooks = stateOfJest().currentDescribeBlock?.hooks;
+    const hooks = getJestState().currentDescribeBlock?.hooks;
     void Promise.resolve().then(() => hooks?.sort((a, b) => Number(a.fn === stop) - Number(b.fn === stop)));
   });
   const testOnBlumfeld: Test = (...declaration) => {
-    if (otherKafka() === '') return jest.test(...declaration);
-    latest?.countSkipped('Blumfeld');
+    if (getExternalKafkaAddress() === '') return jest.test(...declaration);
+    latestFixture?.countSkipped('Blumfeld');
     jest.test.skip(...declaration);
   };
   return { ...fixtures, testOnBlumfeld };

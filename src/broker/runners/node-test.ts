@@ -2,92 +2,92 @@
 import { AsyncResource } from 'node:async_hooks';
 import type * as NodeTest from 'node:test';
 import { promisify } from 'node:util';
-import { fixturesWith, needIn, otherKafka, type SuiteFixture } from './suite-fixture.ts';
+import { createFixtures, findNeedsBlumfeldError, getExternalKafkaAddress, type SuiteFixture } from './suite-fixture.ts';
 
 type Context = NodeTest.TestContext & { readonly passed?: boolean };
-type Run = (this: unknown, ...args: unknown[]) => unknown;
+type TestFunction = (this: unknown, ...args: unknown[]) => unknown;
 
 /** The fixtures that have begun to start, and have not stopped. */
-const active = new Set<SuiteFixture>();
-const obstacle = () => [...active].find((fixture) => fixture.obstacle !== undefined)?.obstacle;
+const activeFixtures = new Set<SuiteFixture>();
+const findSkipError = () => [...activeFixtures].find((fixture) => fixture.skipError !== undefined)?.skipError;
 
 /** A function with a second parameter ends with that callback, and must not return a promise. */
-const hasCallback = (run: Run): boolean => run.length > 1;
+const hasCallback = (run: TestFunction): boolean => run.length > 1;
 
 /** `node:test` can skip a test only from within. */
-function skippingIfNeeded(run: Run): Run {
+function withSkipIfBlumfeldRequired(run: TestFunction): TestFunction {
   if (hasCallback(run)) return run;
-  const skipping: Run = async function (context) {
+  const wrappedTest: TestFunction = async function (context) {
     try {
-      const need = obstacle();
-      if (need !== undefined) throw need;
+      const needsBlumfeldError = findSkipError();
+      if (needsBlumfeldError !== undefined) throw needsBlumfeldError;
       await run.call(this, context);
     } catch (error) {
-      const need = needIn(error);
-      if (need === undefined) throw error;
-      for (const fixture of active) await fixture.end(context as Context, need);
-      (context as Context).skip(need.message);
+      const needsBlumfeldError = findNeedsBlumfeldError(error);
+      if (needsBlumfeldError === undefined) throw error;
+      for (const fixture of activeFixtures) await fixture.endTest(context as Context, needsBlumfeldError);
+      (context as Context).skip(needsBlumfeldError.message);
     }
   };
   // A test without a title has the name of its function.
-  return Object.defineProperty(skipping, 'name', { value: run.name });
+  return Object.defineProperty(wrappedTest, 'name', { value: run.name });
 }
 
 /** At the top level of a file, `node:test` runs each `before` at once, without waiting for the previous one. */
-function afterStart(run: Run): Run {
+function withFixturesStarted(run: TestFunction): TestFunction {
   return async function (context) {
-    await Promise.all(Array.from(active, (fixture) => fixture.start()));
-    if (obstacle() !== undefined) return;
+    await Promise.all(Array.from(activeFixtures, (fixture) => fixture.start()));
+    if (findSkipError() !== undefined) return;
     await (hasCallback(run) ? promisify(run) : run).call(this, context);
   };
 }
 
 /** Returns `declare`, whose function arguments pass through `wrap`. */
-function wrapping<F extends object>(declare: F, wrap: (run: Run) => Run): F {
+function wrapCallbackArguments<F extends object>(declare: F, wrap: (run: TestFunction) => TestFunction): F {
   return new Proxy(declare, {
     apply: (target, _this, args: unknown[]) =>
-      (target as Run)(...args.map((one) => (typeof one === 'function' ? wrap(one as Run) : one))),
+      (target as TestFunction)(...args.map((arg) => (typeof arg === 'function' ? wrap(arg as TestFunction) : arg))),
     get: (target, name): unknown =>
-      name === 'only' ? wrapping(Reflect.get(target, name) as Run, wrap) : Reflect.get(target, name),
+      name === 'only' ? wrapCallbackArguments(Reflect.get(target, name) as TestFunction, wrap) : Reflect.get(target, name),
   });
 }
 
-function register(runner: typeof NodeTest, fixture: SuiteFixture): void {
+function registerHooks(runner: typeof NodeTest, fixture: SuiteFixture): void {
   const options = { timeout: fixture.timeoutMs };
   const stop = (): Promise<void> => {
-    active.delete(fixture);
+    activeFixtures.delete(fixture);
     return fixture.stop();
   };
-  const end = async (context: Context): Promise<void> => {
-    const report = await fixture.end(context, context.passed === false ? 'failed' : 'passed');
+  const endTest = async (context: Context): Promise<void> => {
+    const report = await fixture.endTest(context, context.passed === false ? 'failed' : 'passed');
     if (report !== '') context.diagnostic(report);
   };
-  let stopsLast = false;
-  const stopLast = AsyncResource.bind(() => runner.after(stop, options));
+  let hasFinalStopHook = false;
+  const registerFinalStopHook = AsyncResource.bind(() => runner.after(stop, options));
   runner.before(() => {
-    active.add(fixture);
+    activeFixtures.add(fixture);
     return fixture.start();
   }, options);
-  runner.beforeEach(async (given) => {
-    const context = given as Context;
+  runner.beforeEach(async (hookContext) => {
+    const context = hookContext as Context;
     // The suite has declared its hooks by now. They close the clients, which need the broker for that.
-    if (!stopsLast) stopLast();
-    stopsLast = true;
+    if (!hasFinalStopHook) registerFinalStopHook();
+    hasFinalStopHook = true;
     // `afterEach` does not run for a test that skips itself, or if another hook has failed.
-    context.after(() => fixture.end(context, 'skipped'));
-    await fixture.begin(context);
+    context.after(() => fixture.endTest(context, 'skipped'));
+    await fixture.beginTest(context);
   }, options);
-  runner.afterEach((context) => end(context as Context), options);
-  runner.after(() => (stopsLast ? undefined : stop()), options);
+  runner.afterEach((context) => endTest(context as Context), options);
+  runner.after(() => (hasFinalStopHook ? undefined : stop()), options);
 }
 
 export function fixturesOf(runner: typeof NodeTest) {
   const { describe, beforeEach, afterEach, after } = runner;
   // The runner reports the place of the call, which a wrapper would hide.
-  const test = otherKafka() === '' ? runner.test : wrapping(runner.test, skippingIfNeeded);
-  const before = wrapping(runner.before, afterStart);
+  const test = getExternalKafkaAddress() === '' ? runner.test : wrapCallbackArguments(runner.test, withSkipIfBlumfeldRequired);
+  const before = wrapCallbackArguments(runner.before, withFixturesStarted);
   return {
-    ...fixturesWith((fixture) => register(runner, fixture)),
+    ...createFixtures((fixture) => registerHooks(runner, fixture)),
     test,
     it: test,
     describe,

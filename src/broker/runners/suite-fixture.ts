@@ -5,7 +5,7 @@ import { Broker } from '../broker.ts';
 import { Cluster } from '../cluster.ts';
 import type { ClusterOptions } from '../clusters/cluster-options.ts';
 import type { BrokerOptions } from '../options.ts';
-import { closingLine } from './closing-line.ts';
+import { formatTestSummary } from './closing-line.ts';
 
 export interface FixtureOptions {
   /** What happens to the data before each test. Clients that stay connected need `clear`. Default: `reset`. */
@@ -21,45 +21,45 @@ export interface Fixtures {
 }
 
 /** `skipped`: by the test itself. */
-export type Outcome = 'passed' | 'failed' | 'skipped' | NeedsBlumfeld;
+export type TestOutcome = 'passed' | 'failed' | 'skipped' | NeedsBlumfeld;
 
-const CLEANINGS = ['reset', 'clear', 'keep'];
+const CLEANUP_MODES = ['reset', 'clear', 'keep'];
 const HOOK_TIMEOUT_MS = 120_000;
 /** The longest timer. The wait for other files has its own limit. */
 const NO_TIMEOUT_MS = 2 ** 31 - 2;
 /** An explanation may take seconds. When many tests fail, only the first ones get one. */
-const EXPLAINED_FAILURES = 10;
-const MOST_CAUSES = 50;
+const MAX_EXPLAINED_FAILURES = 10;
+const MAX_CAUSE_DEPTH = 50;
 
 /** Empty if the tests use Blumfeld. */
-export const otherKafka = (): string => process.env['BLUMFELD_KAFKA']?.trim() ?? '';
+export const getExternalKafkaAddress = (): string => process.env['BLUMFELD_KAFKA']?.trim() ?? '';
 
 /** Also finds the error if another one has wrapped it, or if a runner has copied its fields. */
-export function needIn(thrown: unknown, depth = 0): NeedsBlumfeld | undefined {
-  if (typeof thrown !== 'object' || thrown === null || depth > MOST_CAUSES) return undefined;
+export function findNeedsBlumfeldError(thrown: unknown, depth = 0): NeedsBlumfeld | undefined {
+  if (typeof thrown !== 'object' || thrown === null || depth > MAX_CAUSE_DEPTH) return undefined;
   if ('code' in thrown && thrown.code === 'needs-blumfeld') return thrown as NeedsBlumfeld;
-  return 'cause' in thrown ? needIn(thrown.cause, depth + 1) : undefined;
+  return 'cause' in thrown ? findNeedsBlumfeldError(thrown.cause, depth + 1) : undefined;
 }
 
 export class SuiteFixture {
-  readonly timeoutMs = otherKafka() === '' ? HOOK_TIMEOUT_MS : NO_TIMEOUT_MS;
+  readonly timeoutMs = getExternalKafkaAddress() === '' ? HOOK_TIMEOUT_MS : NO_TIMEOUT_MS;
   /** After `start`: why another Kafka cannot have the options, so that all tests have to be skipped. */
-  obstacle: NeedsBlumfeld | undefined;
+  skipError: NeedsBlumfeld | undefined;
   readonly #open: () => Promise<Broker | Cluster>;
   readonly #beforeEach: FixtureOptions['beforeEach'];
   readonly #clock = new NodeClock();
   /** The running tests, with the time of their start. */
-  readonly #running = new Map<object, number>();
-  readonly #needs: string[] = [];
-  #starting: Promise<void> | undefined;
-  #cleaning: Promise<void> | undefined;
+  readonly #startMsByRunningTest = new Map<object, number>();
+  readonly #skipReasons: string[] = [];
+  #startPromise: Promise<void> | undefined;
+  #cleanupPromise: Promise<void> | undefined;
   #kafka: Broker | Cluster | undefined;
-  #ran = 0;
-  #failures = 0;
+  #executedCount = 0;
+  #failureCount = 0;
 
   constructor(open: () => Promise<Broker | Cluster>, beforeEach: FixtureOptions['beforeEach'] = 'reset') {
-    if (!CLEANINGS.includes(beforeEach))
-      throw new TypeError(`the option beforeEach is ${JSON.stringify(beforeEach)}; set it to one of ${CLEANINGS.join(', ')}`);
+    if (!CLEANUP_MODES.includes(beforeEach))
+      throw new TypeError(`the option beforeEach is ${JSON.stringify(beforeEach)}; set it to one of ${CLEANUP_MODES.join(', ')}`);
     this.#open = open;
     this.#beforeEach = beforeEach;
   }
@@ -67,53 +67,54 @@ export class SuiteFixture {
   get kafka(): Broker | Cluster {
     if (this.#kafka !== undefined) return this.#kafka;
     const remedy = 'use it in tests and in later hooks. With node:test, import `before` from blumfeld/node-test';
-    throw this.obstacle ?? new Error(`the broker of the fixture has not started; ${remedy}`);
+    throw this.skipError ?? new Error(`the broker of the fixture has not started; ${remedy}`);
   }
 
   start(): Promise<void> {
-    this.#starting ??= this.#start();
-    return this.#starting;
+    this.#startPromise ??= this.#start();
+    return this.#startPromise;
   }
 
   /** Cleans the data, unless a concurrent or enclosing test still needs it. `test` is any object that stands for the test. */
-  async begin(test: object): Promise<void> {
+  async beginTest(test: object): Promise<void> {
     await this.start();
-    if (this.#running.size === 0) this.#cleaning = this.#clean();
-    this.#running.set(test, this.#clock.now());
-    await this.#cleaning;
+    if (this.#startMsByRunningTest.size === 0) this.#cleanupPromise = this.#clean();
+    this.#startMsByRunningTest.set(test, this.#clock.now());
+    await this.#cleanupPromise;
   }
 
   /** Returns the report of a failed test, which may be empty. Only the first call for a test counts. */
-  async end(test: object, outcome: Outcome): Promise<string> {
-    const sinceMs = this.#running.get(test);
+  async endTest(test: object, outcome: TestOutcome): Promise<string> {
+    const sinceMs = this.#startMsByRunningTest.get(test);
     if (sinceMs === undefined) return '';
     if (typeof outcome === 'object') this.countSkipped(outcome.need);
-    else if (outcome !== 'skipped' && this.obstacle === undefined) this.#ran++;
+    else if (outcome !== 'skipped' && this.skipError === undefined) this.#executedCount++;
     const report = outcome === 'failed' ? await this.#report(sinceMs) : '';
-    this.#running.delete(test);
+    this.#startMsByRunningTest.delete(test);
     return report;
   }
 
-  countSkipped(need: string, tests = 1): void {
-    for (let count = 0; count < tests; count++) this.#needs.push(need);
+  countSkipped(requiredCapability: string, testCount = 1): void {
+    for (let count = 0; count < testCount; count++) this.#skipReasons.push(requiredCapability);
   }
 
   async stop(): Promise<void> {
-    await this.#starting?.catch(() => undefined);
+    await this.#startPromise?.catch(() => undefined);
     await this.#kafka?.stop();
-    if (otherKafka() === '' || (this.#kafka ?? this.obstacle) === undefined) return;
-    process.stderr.write(`Blumfeld: ${closingLine(otherKafka(), this.#ran, this.#needs)}\n`);
+    if (getExternalKafkaAddress() === '' || (this.#kafka ?? this.skipError) === undefined) return;
+    process.stderr.write(`Blumfeld: ${formatTestSummary(getExternalKafkaAddress(), this.#executedCount, this.#skipReasons)}\n`);
   }
 
   async #start(): Promise<void> {
     try {
       this.#kafka = await this.#open();
     } catch (error) {
-      const need: NeedsBlumfeld | NeedsSettings | undefined = needIn(error);
-      if (need === undefined) throw error;
+      const needsBlumfeldError: NeedsBlumfeld | NeedsSettings | undefined = findNeedsBlumfeldError(error);
+      if (needsBlumfeldError === undefined) throw error;
       // With the error as its cause, this one would skip the tests.
-      if ('settings' in need) return Promise.reject(new Error(Object.values((need as NeedsSettings).settings).join('\n')));
-      this.obstacle = need;
+      if ('settings' in needsBlumfeldError)
+        return Promise.reject(new Error(Object.values((needsBlumfeldError as NeedsSettings).settings).join('\n')));
+      this.skipError = needsBlumfeldError;
     }
   }
 
@@ -127,15 +128,19 @@ export class SuiteFixture {
   }
 
   async #report(sinceMs: number): Promise<string> {
-    const limit = ++this.#failures > EXPLAINED_FAILURES ? { explainMs: 0 } : {};
+    const limit = ++this.#failureCount > MAX_EXPLAINED_FAILURES ? { explainMs: 0 } : {};
     const report = (await this.#kafka?.report({ sinceMs, ...limit })) ?? '';
     return report === '' ? '' : `Blumfeld's report:\n${report}`;
   }
 }
 
 /** `register` adds the hooks of a runner. */
-export function fixturesWith(register: (fixture: SuiteFixture) => void): Fixtures {
-  function use<K extends Broker | Cluster>(prototype: K, open: () => Promise<K>, beforeEach: FixtureOptions['beforeEach']): K {
+export function createFixtures(register: (fixture: SuiteFixture) => void): Fixtures {
+  function useFixture<K extends Broker | Cluster>(
+    prototype: K,
+    open: () => Promise<K>,
+    beforeEach: FixtureOptions['beforeEach'],
+  ): K {
     const fixture = new SuiteFixture(open, beforeEach);
     register(fixture);
     // CommonJS and `describe` cannot wait for the start, so tests get an object that leads to the later broker.
@@ -151,8 +156,8 @@ export function fixturesWith(register: (fixture: SuiteFixture) => void): Fixture
   const defaults = { requests: true };
   return {
     useBroker: ({ beforeEach, ...options } = {}) =>
-      use(Broker.prototype, () => Broker.start({ port: 0, ...defaults, ...options }), beforeEach),
+      useFixture(Broker.prototype, () => Broker.start({ port: 0, ...defaults, ...options }), beforeEach),
     useCluster: ({ beforeEach, ...options } = {}) =>
-      use(Cluster.prototype, () => Cluster.start({ ...defaults, ...options }), beforeEach),
+      useFixture(Cluster.prototype, () => Cluster.start({ ...defaults, ...options }), beforeEach),
   };
 }

@@ -1,5 +1,5 @@
 /** The fixtures of `blumfeld/vitest`. */
-import { type Fixtures, fixturesWith, needIn, type Outcome } from './suite-fixture.ts';
+import { type Fixtures, createFixtures, findNeedsBlumfeldError, type TestOutcome } from './suite-fixture.ts';
 
 interface Context {
   readonly task: { readonly result?: { readonly state: string; readonly errors?: readonly { message: string }[] } };
@@ -11,10 +11,10 @@ interface Context {
 type Hook = (run: (context: Context) => Promise<void>, timeoutMs: number) => void;
 type Vitest = Readonly<Record<'beforeAll' | 'beforeEach' | 'afterAll', Hook>>;
 
-const OUTCOMES: Readonly<Record<string, Outcome>> = { pass: 'passed', fail: 'failed' };
+const OUTCOME_BY_STATE: Readonly<Record<string, TestOutcome>> = { pass: 'passed', fail: 'failed' };
 
 export const fixturesOf = (vitest: Vitest): Fixtures =>
-  fixturesWith((fixture) => {
+  createFixtures((fixture) => {
     if (!('beforeAll' in vitest))
       throw new Error("require('blumfeld/vitest') needs Vitest's option globals; set it, or use import");
     const { timeoutMs } = fixture;
@@ -24,13 +24,13 @@ export const fixturesOf = (vitest: Vitest): Fixtures =>
       onTestFinished(async ({ skip }) => {
         const { state, errors = [] } = task.result ?? {};
         const [error] = errors;
-        const need = needIn(error);
-        const report = await fixture.end(task, need ?? OUTCOMES[state ?? ''] ?? 'skipped');
-        if (need !== undefined) skip(need.message);
+        const needsBlumfeldError = findNeedsBlumfeldError(error);
+        const report = await fixture.endTest(task, needsBlumfeldError ?? OUTCOME_BY_STATE[state ?? ''] ?? 'skipped');
+        if (needsBlumfeldError !== undefined) skip(needsBlumfeldError.message);
         if (error !== undefined && report !== '') error.message += `\n\n${report}\n`;
       }, timeoutMs);
-      await fixture.begin(task);
-      if (fixture.obstacle !== undefined) throw fixture.obstacle;
+      await fixture.beginTest(task);
+      if (fixture.skipError !== undefined) throw fixture.skipError;
     }, timeoutMs);
     vitest.afterAll(() => fixture.stop(), timeoutMs);
   });

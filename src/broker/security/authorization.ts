@@ -10,58 +10,69 @@ import type { Logger } from '../../server/logger.ts';
 import type { Loggers } from '../loggers.ts';
 import type { DataDirectories } from '../storage/data-directories.ts';
 
-const LOGGER = 'kafka.authorizer.logger';
+const LOGGER_NAME = 'kafka.authorizer.logger';
 
-export interface Authorizers {
+export interface AuthorizerFactory {
   /** The node's authorizer, which follows the ACLs in the metadata. Each call returns the same one. */
-  following(metadata: Metadata, directories: DataDirectories): Authorizer;
+  getLiveAuthorizer(metadata: Metadata, directories: DataDirectories): Authorizer;
   /** An authorizer with the ACLs that the image has now. */
-  of(image: MetadataImage): Authorizer;
+  createFromImage(image: MetadataImage): Authorizer;
 }
 
 /** Checks the settings. The authorizers are created once the metadata is loaded. Throws SettingsError. */
-export function authorizersOf(settings: BrokerConfigs, loggers: Loggers, files: Files, hasZooKeeper: boolean): Authorizers {
-  const own = authorizerSettings(settings, hasZooKeeper);
-  const log = { ...loggers.getLogger(LOGGER), isAt: (level: 'INFO' | 'DEBUG' | 'TRACE') => loggers.isAt(LOGGER, level) };
-  const of = ({ acls }: MetadataImage): StandardAuthorizer => {
-    const authorizer = new StandardAuthorizer({ ...own, log });
+export function createAuthorizerFactory(
+  settings: BrokerConfigs,
+  loggers: Loggers,
+  files: Files,
+  hasZooKeeper: boolean,
+): AuthorizerFactory {
+  const authorizerConfig = authorizerSettings(settings, hasZooKeeper);
+  const log = {
+    ...loggers.getLogger(LOGGER_NAME),
+    isAt: (level: 'INFO' | 'DEBUG' | 'TRACE') => loggers.isLevelEnabled(LOGGER_NAME, level),
+  };
+  const createFromImage = ({ acls }: MetadataImage): StandardAuthorizer => {
+    const authorizer = new StandardAuthorizer({ ...authorizerConfig, log });
     for (const [id, acl] of acls) authorizer.put(id, acl);
     return authorizer;
   };
-  const follow = (metadata: Metadata, directories: DataDirectories): Authorizer => {
+  const createLiveAuthorizer = (metadata: Metadata, directories: DataDirectories): Authorizer => {
     const { image } = metadata;
-    const authorizer = of(image);
-    tellOfChange(image, files, directories, own, log);
+    const authorizer = createFromImage(image);
+    warnIfNewlyEnforced(image, files, directories, authorizerConfig, log);
     // The ACLs of a profile are stored later.
-    if (settings.imitatedBrokers === undefined) warnIfAllDenied(image, own, log);
+    if (settings.imitatedBrokers === undefined) warnIfAllDenied(image, authorizerConfig, log);
     metadata.onChange((changes) => {
       for (const change of changes) if (change.kind === 'aclChanged') authorizer.put(change.id, image.acls.get(change.id));
     });
     return authorizer;
   };
-  let following: Authorizer | undefined;
-  return { of, following: (metadata, directories) => (following ??= follow(metadata, directories)) };
+  let liveAuthorizer: Authorizer | undefined;
+  return {
+    createFromImage,
+    getLiveAuthorizer: (metadata, directories) => (liveAuthorizer ??= createLiveAuthorizer(metadata, directories)),
+  };
 }
 
 /** This file is next to the data. It records that the ACLs in the data have been enforced before. */
-const MARK = '.acls-are-enforced';
+const ENFORCEMENT_MARKER_FILE = '.acls-are-enforced';
 
 /** Warns that ACLs are now enforced, since earlier releases allowed every request regardless of the settings and ACLs. */
-function tellOfChange(
+function warnIfNewlyEnforced(
   image: MetadataImage,
   files: Files,
   { metadata, areNew }: DataDirectories,
   { superUsers, allowsWithoutAcl }: AuthorizerSettings,
   log: Logger,
 ): void {
-  const mark = join(metadata.path, MARK);
-  const who =
+  const markerPath = join(metadata.path, ENFORCEMENT_MARKER_FILE);
+  const superUsersText =
     superUsers.size === 0 ? 'super.users is empty' : `super.users (${[...superUsers].join(', ')}) may perform any operation`;
-  if (files.stat(mark) === undefined) {
-    files.writeFile(mark, '');
-    const concerned = image.acls.size + (allowsWithoutAcl ? 0 : image.topicsByName.size);
-    if (!areNew && concerned > 0) {
-      log.warn(`ACLs are now enforced (authorizer.class.name); before this start, every request was allowed; ${who}`);
+  if (files.stat(markerPath) === undefined) {
+    files.writeFile(markerPath, '');
+    const affectedCount = image.acls.size + (allowsWithoutAcl ? 0 : image.topicsByName.size);
+    if (!areNew && affectedCount > 0) {
+      log.warn(`ACLs are now enforced (authorizer.class.name); before this start, every request was allowed; ${superUsersText}`);
     }
   }
 }

@@ -16,33 +16,34 @@ export interface AutoSecurity {
 }
 
 const DEFAULT_LISTENERS = 'PLAINTEXT://:9092';
-const ADDRESS = /^[^:]*:\/\/(.*):-?\d+$/;
+const LISTENER_HOST_PATTERN = /^[^:]*:\/\/(.*):-?\d+$/;
 
 /** Returns the settings and certificates for the options. Throws SettingsError. */
-export async function autoSecurity(
-  { tls, users = {}, published }: Pick<BrokerSources, 'tls' | 'users' | 'published'>,
+export async function createAutoSecurity(
+  { tls, users = {}, published: publishedAddress }: Pick<BrokerSources, 'tls' | 'users' | 'published'>,
   sources: readonly SettingsSource[],
   files: Files,
 ): Promise<AutoSecurity> {
-  const given = new Map([['listeners', DEFAULT_LISTENERS], ...sources.flatMap(({ values }) => [...values])]);
-  const addresses = ['listeners', 'advertised.listeners'].flatMap((name) => listOfText(given.get(name) ?? ''));
-  const named = addresses.map((address) => ADDRESS.exec(address)?.[1]?.replace(/^\[(.*)\]$/, '$1') ?? '');
+  const explicitSettings = new Map([['listeners', DEFAULT_LISTENERS], ...sources.flatMap(({ values }) => [...values])]);
+  const addresses = ['listeners', 'advertised.listeners'].flatMap((name) => listOfText(explicitSettings.get(name) ?? ''));
+  const listenerHosts = addresses.map((address) => LISTENER_HOST_PATTERN.exec(address)?.[1]?.replace(/^\[(.*)\]$/, '$1') ?? '');
   const hosts = new Set([
-    ...ownHosts(named.some(isWildcard)),
-    ...named.filter((host) => !isWildcard(host)),
-    ...(published === undefined ? [] : [published.host]),
+    ...ownHosts(listenerHosts.some(isWildcard)),
+    ...listenerHosts.filter((host) => !isWildcard(host)),
+    ...(publishedAddress === undefined ? [] : [publishedAddress.host]),
   ]);
   // Clients check certificates by the machine's clock, even if the broker has a virtual one.
   const now = new NodeClock().now();
-  const certificates = tls === undefined ? undefined : await storedCertificates(files, folderOf(sources), [...hosts], now);
-  const values = securedSettings(given, { certificates, users: new Map(Object.entries(users)) });
+  const certificates =
+    tls === undefined ? undefined : await storedCertificates(files, getFirstDataDirectory(sources), [...hosts], now);
+  const values = securedSettings(explicitSettings, { certificates, users: new Map(Object.entries(users)) });
   return { source: { origin: tls === undefined ? '--user' : '--tls auto', values }, certificates };
 }
 
 /** Returns the first data directory, which stores the certificates. */
-function folderOf(sources: readonly SettingsSource[]): string {
-  const last =
+function getFirstDataDirectory(sources: readonly SettingsSource[]): string {
+  const effectiveSource =
     sources.findLast(({ values }) => values.has('log.dirs')) ?? sources.findLast(({ values }) => values.has('log.dir'));
-  const text = last?.values.get('log.dirs') ?? last?.values.get('log.dir') ?? '';
-  return last?.isOnePath === true ? text : (listOfText(text)[0] ?? '');
+  const text = effectiveSource?.values.get('log.dirs') ?? effectiveSource?.values.get('log.dir') ?? '';
+  return effectiveSource?.isOnePath === true ? text : (listOfText(text)[0] ?? '');
 }

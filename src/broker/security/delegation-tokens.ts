@@ -4,7 +4,7 @@ import type { BrokerConfigs } from '../../config/reader.ts';
 import type { Clock, Timer } from '../../world/clock.ts';
 import type { Logger } from '../../server/logger.ts';
 
-export interface TokenRemoval {
+export interface TokenExpiryOptions {
   readonly controller: Pick<Controller, 'submit'>;
   readonly settings: BrokerConfigs;
   readonly clock: Clock;
@@ -12,7 +12,7 @@ export interface TokenRemoval {
 }
 
 /** Runs every `delegation.token.expiry.check.interval.ms`, until the returned function is called or the controller fails. */
-export function removeExpiredTokens({ controller, settings, clock, log }: TokenRemoval): () => void {
+export function scheduleExpiredTokenRemoval({ controller, settings, clock, log }: TokenExpiryOptions): () => void {
   const intervalMs = settings.long('delegation.token.expiry.check.interval.ms');
   let timer: Timer | undefined;
   let isStopped = false;
@@ -20,14 +20,14 @@ export function removeExpiredTokens({ controller, settings, clock, log }: TokenR
     for (const { tokenId, owner } of await controller.submit('removeExpiredTokens', null)) {
       log.info(`Delegation token expired for token: ${tokenId} for owner: ${owner}`);
     }
-    wait();
+    scheduleNext();
   };
-  const wait = (): void => {
+  const scheduleNext = (): void => {
     if (isStopped) return;
     // This fails only if the controller is no longer active.
     timer = clock.after(intervalMs, () => void remove().catch(() => undefined));
   };
-  wait();
+  scheduleNext();
   return () => {
     isStopped = true;
     timer?.cancel();

@@ -4,19 +4,19 @@ import { truncateForStorage } from '../../lab/client-errors.ts';
 import { formatDenial } from '../../lab/explain/denials.ts';
 import type { AuthorizationDenial } from '../../wire/acl.ts';
 
-const MOST_WARNINGS = 20;
+const MAX_WARNINGS = 20;
 
-export function denialLog(services: BrokerServices): (denial: AuthorizationDenial) => void {
+export function createDenialLogger(services: BrokerServices): (denial: AuthorizationDenial) => void {
   const log = services.loggers.getLogger('kafka.authorizer.logger');
-  const logged = new Set<string>();
+  const loggedKeys = new Set<string>();
   return (denial) => {
-    if (logged.size >= MOST_WARNINGS) return;
+    if (loggedKeys.size >= MAX_WARNINGS) return;
     const name = denial.name && truncateForStorage(denial.name);
     const key = JSON.stringify([denial.requester.principal.name, denial.operation, denial.resourceType, name]);
-    const sentence = logged.has(key) ? undefined : formatDenial({ ...denial, name }, services);
-    if (sentence === undefined) return;
-    logged.add(key);
-    log.warn(sentence);
-    if (logged.size === MOST_WARNINGS) log.warn('further refusals by the ACLs are logged only with --log-level info');
+    const message = loggedKeys.has(key) ? undefined : formatDenial({ ...denial, name }, services);
+    if (message === undefined) return;
+    loggedKeys.add(key);
+    log.warn(message);
+    if (loggedKeys.size === MAX_WARNINGS) log.warn('further refusals by the ACLs are logged only with --log-level info');
   };
 }

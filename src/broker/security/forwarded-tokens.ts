@@ -8,17 +8,17 @@ import { type ParsedRequestHeader, encodeResponseFrame } from '../../wire/header
 import type { Requester } from '../../wire/requester.ts';
 import type { Chunk } from '../../world/files.ts';
 
-export function refuseToken(
-  { servedApi: served, apiVersion, correlationId, body }: ParsedRequestHeader,
+export function rejectTokenRequestIfNotAllowed(
+  { servedApi, apiVersion, correlationId, body }: ParsedRequestHeader,
   { authorizer }: BrokerServices,
   requester: Requester,
 ): readonly Chunk[] | undefined {
-  if (served.name === 'createDelegationToken') {
+  if (servedApi.name === 'createDelegationToken') {
     const request = readCreateDelegationTokenRequest(body, apiVersion);
-    const { refusal } = parseTokenCreation(request, { apiVersion, requester, authorizer });
-    return refusal && encodeResponseFrame(served.api, apiVersion, correlationId, refusal);
+    const { refusal: errorResponse } = parseTokenCreation(request, { apiVersion, requester, authorizer });
+    return errorResponse && encodeResponseFrame(servedApi.api, apiVersion, correlationId, errorResponse);
   }
   if (canRequestTokens(requester)) return undefined;
   const errorCode = ErrorCode.DELEGATION_TOKEN_REQUEST_NOT_ALLOWED;
-  return encodeResponseFrame(served.api, apiVersion, correlationId, { errorCode, expiryTimestampMs: -1, throttleTimeMs: 0 });
+  return encodeResponseFrame(servedApi.api, apiVersion, correlationId, { errorCode, expiryTimestampMs: -1, throttleTimeMs: 0 });
 }

@@ -13,55 +13,60 @@ import { isMechanism, jaasConfigOf, LOGIN_MODULES, loginModuleFor, userOptions }
 import { type Files, StorageFailure } from '../../world/files.ts';
 import type { SettingsSource } from '../settings/settings.ts';
 
-const SECRETS = '/etc/kafka/secrets';
-const BITNAMI_CERTIFICATES = ['/opt/bitnami/kafka/config/certs', '/bitnami/kafka/config/certs'];
+const SECRETS_DIRECTORY = '/etc/kafka/secrets';
+const BITNAMI_CERTIFICATE_DIRECTORIES = ['/opt/bitnami/kafka/config/certs', '/bitnami/kafka/config/certs'];
 const BITNAMI_MECHANISMS = 'PLAIN,SCRAM-SHA-256,SCRAM-SHA-512';
-const USERS = ['KAFKA_CLIENT_USERS', 'KAFKA_CLIENT_PASSWORDS', 'KAFKA_BROKER_USER', 'KAFKA_BROKER_PASSWORD'];
-const JAAS_FILE = 'java.security.auth.login.config';
+const USER_VARIABLES = ['KAFKA_CLIENT_USERS', 'KAFKA_CLIENT_PASSWORDS', 'KAFKA_BROKER_USER', 'KAFKA_BROKER_PASSWORD'];
+const JAAS_FILE_PROPERTY = 'java.security.auth.login.config';
 
 /** Adds a source with the lowest precedence. Throws SettingsError, whose message names the variable. */
-export function withImageSecurity(
+export function withContainerImageSecurity(
   sources: readonly SettingsSource[],
   environment: Environment,
   files: Files,
 ): readonly SettingsSource[] {
-  const given = new Map(sources.flatMap(({ values }) => [...values]));
-  const protocols = listenerProtocols(given);
+  const explicitSettings = new Map(sources.flatMap(({ values }) => [...values]));
+  const protocols = listenerProtocols(explicitSettings);
   const values = new Map<string, string>();
-  const variables: Variables = { files, valueOf: (name) => valueOf(name, environment, files) };
-  const systemProperties = propertiesOf(variables.valueOf('KAFKA_OPTS') ?? '');
+  const variables: VariableReader = { files, getVariable: (name) => readVariable(name, environment, files) };
+  const systemProperties = parseSystemProperties(variables.getVariable('KAFKA_OPTS') ?? '');
   if ([...protocols.values()].some((protocol) => protocol.endsWith('SSL'))) {
     addSecrets(values, variables);
-    const hasKeystore = [...given.keys(), ...values.keys()].some((name) => /(?:^|\.)ssl\.keystore\.(?:location|key)$/.test(name));
+    const hasKeystore = [...explicitSettings.keys(), ...values.keys()].some((name) =>
+      /(?:^|\.)ssl\.keystore\.(?:location|key)$/.test(name),
+    );
     if (!hasKeystore) addBitnamiCertificates(values, variables);
   }
   const listeners = [...protocols].filter(([, protocol]) => protocol.startsWith('SASL')).map(([name]) => name.toLowerCase());
   if (listeners.length > 0) {
-    addUsers(values, variables, listeners, given);
-    const file = systemProperties.get(JAAS_FILE);
-    if (file !== undefined) addJaasFile(values, files, file, listeners, given);
+    addUsers(values, variables, listeners, explicitSettings);
+    const file = systemProperties.get(JAAS_FILE_PROPERTY);
+    if (file !== undefined) addJaasFile(values, files, file, listeners, explicitSettings);
   }
-  const idle = listeners.length > 0 ? [] : USERS.filter((name) => environment[name] || environment[`${name}_FILE`]);
+  const unusedVariables =
+    listeners.length > 0 ? [] : USER_VARIABLES.filter((name) => environment[name] || environment[`${name}_FILE`]);
   const warnings =
-    idle.length === 0 ? [] : [`clients do not authenticate: no listener has SASL; without effect: ${idle.join(', ')}`];
+    unusedVariables.length === 0
+      ? []
+      : [`clients do not authenticate: no listener has SASL; without effect: ${unusedVariables.join(', ')}`];
   if (values.size + systemProperties.size + warnings.length === 0) return sources;
   return [{ origin: 'environment', values, isFound: true, systemProperties, warnings }, ...sources];
 }
 
-interface Variables {
+interface VariableReader {
   readonly files: Files;
-  valueOf(name: string): string | undefined;
+  getVariable(name: string): string | undefined;
 }
 
 /** As in Bitnami's image, `NAME_FILE` names a file with the value of `NAME`. Empty variables count as not set. */
-function valueOf(name: string, environment: Environment, files: Files): string | undefined {
+function readVariable(name: string, environment: Environment, files: Files): string | undefined {
   const file = environment[`${name}_FILE`];
-  if (file) return contentOf(files, file, `${name}_FILE`);
+  if (file) return readTrimmedFile(files, file, `${name}_FILE`);
   return environment[name] || undefined;
 }
 
 /** Reads the file without trailing newlines, as a shell does. */
-function contentOf(files: Files, path: string, variable: string): string {
+function readTrimmedFile(files: Files, path: string, variable: string): string {
   try {
     return decodeTextFile(files.readFile(path)).replace(/\n+$/, '');
   } catch (error) {
@@ -71,48 +76,50 @@ function contentOf(files: Files, path: string, variable: string): string {
 }
 
 /** Returns the `-D` options of a command line. */
-function propertiesOf(options: string): Map<string, string> {
+function parseSystemProperties(options: string): Map<string, string> {
   return new Map(
-    splitShellWords(options).flatMap((word) => {
-      const [, name, value = ''] = /^-D([^=]+)(?:=([\s\S]*))?$/.exec(word) ?? [];
+    splitShellWords(options).flatMap((arg) => {
+      const [, name, value = ''] = /^-D([^=]+)(?:=([\s\S]*))?$/.exec(arg) ?? [];
       return name === undefined ? [] : [[name, value] as const];
     }),
   );
 }
 
-function addSecrets(values: Map<string, string>, { files, valueOf: variable }: Variables): void {
+function addSecrets(values: Map<string, string>, { files, getVariable }: VariableReader): void {
   for (const [name, setting] of [
     ['KAFKA_SSL_KEYSTORE_FILENAME', 'ssl.keystore.location'],
     ['KAFKA_SSL_TRUSTSTORE_FILENAME', 'ssl.truststore.location'],
   ] as const) {
-    const file = variable(name);
-    if (file !== undefined) values.set(setting, `${SECRETS}/${file}`);
+    const file = getVariable(name);
+    if (file !== undefined) values.set(setting, `${SECRETS_DIRECTORY}/${file}`);
   }
   for (const [name, setting] of [
     ['KAFKA_SSL_KEYSTORE_CREDENTIALS', 'ssl.keystore.password'],
     ['KAFKA_SSL_KEY_CREDENTIALS', 'ssl.key.password'],
     ['KAFKA_SSL_TRUSTSTORE_CREDENTIALS', 'ssl.truststore.password'],
   ] as const) {
-    const file = variable(name);
-    if (file !== undefined) values.set(setting, contentOf(files, `${SECRETS}/${file}`, name));
+    const file = getVariable(name);
+    if (file !== undefined) values.set(setting, readTrimmedFile(files, `${SECRETS_DIRECTORY}/${file}`, name));
   }
 }
 
-function addBitnamiCertificates(values: Map<string, string>, { files, valueOf: variable }: Variables): void {
-  const isPem = variable('KAFKA_TLS_TYPE')?.toUpperCase() === 'PEM';
-  const ending = isPem ? 'pem' : 'jks';
-  const folder = BITNAMI_CERTIFICATES.find((one) => files.stat(`${one}/kafka.keystore.${ending}`) !== undefined);
+function addBitnamiCertificates(values: Map<string, string>, { files, getVariable }: VariableReader): void {
+  const isPem = getVariable('KAFKA_TLS_TYPE')?.toUpperCase() === 'PEM';
+  const extension = isPem ? 'pem' : 'jks';
+  const folder = BITNAMI_CERTIFICATE_DIRECTORIES.find(
+    (directory) => files.stat(`${directory}/kafka.keystore.${extension}`) !== undefined,
+  );
   if (folder === undefined) return;
-  const truststore = variable('KAFKA_TLS_TRUSTSTORE_FILE') ?? `${folder}/kafka.truststore.${ending}`;
-  const password = variable('KAFKA_CERTIFICATE_PASSWORD');
-  values.set('ssl.client.auth', variable('KAFKA_TLS_CLIENT_AUTH') ?? 'required');
+  const truststore = getVariable('KAFKA_TLS_TRUSTSTORE_FILE') ?? `${folder}/kafka.truststore.${extension}`;
+  const password = getVariable('KAFKA_CERTIFICATE_PASSWORD');
+  values.set('ssl.client.auth', getVariable('KAFKA_TLS_CLIENT_AUTH') ?? 'required');
   values.set('ssl.keystore.type', isPem ? 'PEM' : 'JKS');
   values.set('ssl.truststore.type', isPem ? 'PEM' : 'JKS');
   if (password !== undefined) values.set('ssl.key.password', password);
   if (isPem) {
-    values.set('ssl.keystore.key', contentOf(files, `${folder}/kafka.keystore.key`, 'KAFKA_TLS_TYPE=PEM'));
-    values.set('ssl.keystore.certificate.chain', contentOf(files, `${folder}/kafka.keystore.pem`, 'KAFKA_TLS_TYPE=PEM'));
-    values.set('ssl.truststore.certificates', contentOf(files, truststore, 'KAFKA_TLS_TYPE=PEM'));
+    values.set('ssl.keystore.key', readTrimmedFile(files, `${folder}/kafka.keystore.key`, 'KAFKA_TLS_TYPE=PEM'));
+    values.set('ssl.keystore.certificate.chain', readTrimmedFile(files, `${folder}/kafka.keystore.pem`, 'KAFKA_TLS_TYPE=PEM'));
+    values.set('ssl.truststore.certificates', readTrimmedFile(files, truststore, 'KAFKA_TLS_TYPE=PEM'));
     return;
   }
   values.set('ssl.keystore.location', `${folder}/kafka.keystore.jks`);
@@ -125,20 +132,20 @@ function addBitnamiCertificates(values: Map<string, string>, { files, valueOf: v
 /** As in Bitnami's image, users may authenticate with any enabled mechanism. */
 function addUsers(
   values: Map<string, string>,
-  variables: Variables,
+  variables: VariableReader,
   listeners: readonly string[],
-  given: ReadonlyMap<string, string>,
+  explicitSettings: ReadonlyMap<string, string>,
 ): void {
-  const users = usersOf(variables);
-  const [first] = users;
-  if (first === undefined) return;
-  const enabled = given.get('sasl.enabled.mechanisms');
-  if (enabled === undefined) values.set('sasl.enabled.mechanisms', BITNAMI_MECHANISMS);
+  const users = readUsers(variables);
+  const [firstUser] = users;
+  if (firstUser === undefined) return;
+  const enabledMechanisms = explicitSettings.get('sasl.enabled.mechanisms');
+  if (enabledMechanisms === undefined) values.set('sasl.enabled.mechanisms', BITNAMI_MECHANISMS);
   for (const listener of listeners) {
-    const owner = nodesAt(listener, given);
-    const [name, password] = (owner === undefined ? undefined : loginOf(owner, variables)) ?? first;
-    const login = owner === undefined ? [] : [['username', name] as const, ['password', password] as const];
-    for (const mechanism of listOfText(enabled ?? BITNAMI_MECHANISMS)) {
+    const variablePrefix = findNodeCredentialPrefix(listener, explicitSettings);
+    const [name, password] = (variablePrefix === undefined ? undefined : readCredentials(variablePrefix, variables)) ?? firstUser;
+    const login = variablePrefix === undefined ? [] : [['username', name] as const, ['password', password] as const];
+    for (const mechanism of listOfText(enabledMechanisms ?? BITNAMI_MECHANISMS)) {
       if (!isMechanism(mechanism) || mechanism === 'OAUTHBEARER') continue;
       const text = jaasConfigOf(LOGIN_MODULES[mechanism], [...login, ...userOptions(users)]);
       values.set(`listener.name.${listener}.${mechanism.toLowerCase()}.sasl.jaas.config`, text);
@@ -147,29 +154,38 @@ function addUsers(
 }
 
 /** Returns passwords by user name. */
-function usersOf(variables: Variables): ReadonlyMap<string, string> {
+function readUsers(variables: VariableReader): ReadonlyMap<string, string> {
   const [names, passwords] = ['KAFKA_CLIENT_USERS', 'KAFKA_CLIENT_PASSWORDS'].map((name) => {
-    return (variables.valueOf(name) ?? '').split(/[,;\s]+/).filter(Boolean);
+    return (variables.getVariable(name) ?? '').split(/[,;\s]+/).filter(Boolean);
   }) as [string[], string[]];
   if (names.length !== passwords.length)
     throw new SettingsError(
       `KAFKA_CLIENT_USERS has ${names.length} names and KAFKA_CLIENT_PASSWORDS ${passwords.length} passwords; write one for each`,
     );
-  const logins = ['KAFKA_INTER_BROKER', 'KAFKA_CONTROLLER', 'KAFKA_BROKER'].map((owner) => loginOf(owner, variables));
-  return new Map([...names.map((name, i) => [name, passwords[i] ?? ''] as const), ...logins.filter((one) => one !== undefined)]);
+  const logins = ['KAFKA_INTER_BROKER', 'KAFKA_CONTROLLER', 'KAFKA_BROKER'].map((variablePrefix) =>
+    readCredentials(variablePrefix, variables),
+  );
+  return new Map([
+    ...names.map((name, i) => [name, passwords[i] ?? ''] as const),
+    ...logins.filter((login) => login !== undefined),
+  ]);
 }
 
-function loginOf(owner: string, { valueOf: variable }: Variables): readonly [name: string, password: string] | undefined {
-  const [name, password] = [variable(`${owner}_USER`), variable(`${owner}_PASSWORD`)];
+function readCredentials(
+  variablePrefix: string,
+  { getVariable }: VariableReader,
+): readonly [name: string, password: string] | undefined {
+  const [name, password] = [getVariable(`${variablePrefix}_USER`), getVariable(`${variablePrefix}_PASSWORD`)];
   return name === undefined || password === undefined ? undefined : [name, password];
 }
 
 /** The prefix of the variables with the nodes' credentials; undefined if only clients use this listener. */
-function nodesAt(listener: string, given: ReadonlyMap<string, string>): string | undefined {
-  const ofBrokers = given.get('inter.broker.listener.name') ?? given.get('security.inter.broker.protocol') ?? 'PLAINTEXT';
-  if (ofBrokers.trim().toLowerCase() === listener) return 'KAFKA_INTER_BROKER';
-  const ofControllers = listOfText((given.get('controller.listener.names') ?? '').toLowerCase());
-  return ofControllers.includes(listener) ? 'KAFKA_CONTROLLER' : undefined;
+function findNodeCredentialPrefix(listener: string, explicitSettings: ReadonlyMap<string, string>): string | undefined {
+  const interBrokerListener =
+    explicitSettings.get('inter.broker.listener.name') ?? explicitSettings.get('security.inter.broker.protocol') ?? 'PLAINTEXT';
+  if (interBrokerListener.trim().toLowerCase() === listener) return 'KAFKA_INTER_BROKER';
+  const controllerListeners = listOfText((explicitSettings.get('controller.listener.names') ?? '').toLowerCase());
+  return controllerListeners.includes(listener) ? 'KAFKA_CONTROLLER' : undefined;
 }
 
 /** Adds the settings of a JAAS file. A section `<listener>.KafkaServer` takes precedence over `KafkaServer`. */
@@ -178,17 +194,19 @@ function addJaasFile(
   files: Files,
   file: string,
   listeners: readonly string[],
-  given: ReadonlyMap<string, string>,
+  explicitSettings: ReadonlyMap<string, string>,
 ): void {
-  const sections = jaasSectionsOf(contentOf(files, file, `KAFKA_OPTS (${JAAS_FILE})`), file);
+  const sections = jaasSectionsOf(readTrimmedFile(files, file, `KAFKA_OPTS (${JAAS_FILE_PROPERTY})`), file);
   for (const listener of listeners) {
     const modules = sections.get(`${listener}.KafkaServer`) ?? sections.get('KafkaServer');
-    const enabled = given.get(`listener.name.${listener}.sasl.enabled.mechanisms`) ?? given.get('sasl.enabled.mechanisms');
-    for (const mechanism of listOfText(enabled ?? '')) {
+    const enabledMechanisms =
+      explicitSettings.get(`listener.name.${listener}.sasl.enabled.mechanisms`) ??
+      explicitSettings.get('sasl.enabled.mechanisms');
+    for (const mechanism of listOfText(enabledMechanisms ?? '')) {
       const name = `listener.name.${listener}.${mechanism.toLowerCase()}.sasl.jaas.config`;
       if (modules === undefined) {
         // SCRAM credentials are stored in the metadata, so SCRAM needs no section.
-        if (given.has(name) || values.has(name) || mechanism.startsWith('SCRAM')) continue;
+        if (explicitSettings.has(name) || values.has(name) || mechanism.startsWith('SCRAM')) continue;
         throw new SettingsError(
           `${file} (KAFKA_OPTS) has no section KafkaServer or ${listener}.KafkaServer, which ${mechanism} takes its users from; it has ${[...sections.keys()].join(', ') || 'none'}`,
         );

@@ -9,27 +9,27 @@ import type { StorageOptions } from '../clusters/cluster-node.ts';
 export type PeerSecurity = Pick<PeerOptions, 'login' | 'tls'>;
 
 /** The same failure is logged again only after this interval, since nodes reconnect several times a second. */
-const REPEATED_AFTER_MS = 60_000;
+const LOG_REPEAT_INTERVAL_MS = 60_000;
 
 /** Returns the security settings for connections to other nodes. Throws SettingsError. */
-export function peerSecurity(
+export function createPeerSecurity(
   listenerName: string,
   securityProtocol: SecurityProtocol,
   mechanism: NodeMechanism,
   { settings, world, loggers }: StorageOptions,
 ): PeerSecurity {
   const log = loggers.getLogger('kafka.server.BrokerServer');
-  const toldAtMs = new Map<string, number>();
-  const tell = (sentence: string): void => {
+  const lastLoggedMsByMessage = new Map<string, number>();
+  const logThrottled = (message: string): void => {
     const nowMs = world.clock.monotonic();
-    if (nowMs - (toldAtMs.get(sentence) ?? Number.NEGATIVE_INFINITY) < REPEATED_AFTER_MS) return;
-    toldAtMs.set(sentence, nowMs);
-    log.error(sentence);
+    if (nowMs - (lastLoggedMsByMessage.get(message) ?? Number.NEGATIVE_INFINITY) < LOG_REPEAT_INTERVAL_MS) return;
+    lastLoggedMsByMessage.set(message, nowMs);
+    log.error(message);
   };
   return {
     login: usesSasl(securityProtocol)
-      ? { ...nodeLogin(listenerName, mechanism, settings, world.random), refused: tell }
+      ? { ...nodeLogin(listenerName, mechanism, settings, world.random), refused: logThrottled }
       : undefined,
-    tls: usesTls(securityProtocol) ? tlsToNodes(listenerName, settings, new NodeFiles(), tell) : undefined,
+    tls: usesTls(securityProtocol) ? tlsToNodes(listenerName, settings, new NodeFiles(), logThrottled) : undefined,
   };
 }

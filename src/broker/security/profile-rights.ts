@@ -13,45 +13,50 @@ import { WILDCARD } from '../../wire/acl.ts';
 import { ANONYMOUS_PRINCIPAL } from '../../wire/principal.ts';
 import { usesSasl, usesTls } from '../../wire/security-protocol.ts';
 
-const MOST_NAMES = 5;
+const MAX_LISTED_NAMES = 5;
 
-export function* rightsWarnings(profile: Profile, settings: BrokerConfigs): Iterable<string> {
+export function* generateAclWarnings(profile: Profile, settings: BrokerConfigs): Iterable<string> {
   const hasAuthorizer = settings.string('authorizer.class.name') !== '';
   yield* getUncheckedAclWarnings(profile, hasAuthorizer);
   const { acls } = profile;
   if (acls === undefined || !hasAuthorizer) return;
   const { superUsers } = authorizerSettings(settings, true);
-  const users = usersOfClients(settings).map((name) => `User:${name}`);
-  const named = [...new Set(acls.map(({ principal }) => principal))];
-  const known = named.length === 0 ? 'the profile has no ACLs' : `the ACLs name ${formatTruncatedList(named, MOST_NAMES)}`;
+  const users = listClientUsers(settings).map((name) => `User:${name}`);
+  const aclPrincipals = [...new Set(acls.map(({ principal }) => principal))];
+  const principalsText =
+    aclPrincipals.length === 0
+      ? 'the profile has no ACLs'
+      : `the ACLs name ${formatTruncatedList(aclPrincipals, MAX_LISTED_NAMES)}`;
   for (const user of users) {
     if (superUsers.has(user)) yield `${user} is in super.users, so no ACL limits it`;
-    else if (named.includes(user)) continue;
-    else if (user !== `User:${ANONYMOUS_PRINCIPAL.name}`) yield `no ACL names ${user}; ${known}`;
+    else if (aclPrincipals.includes(user)) continue;
+    else if (user !== `User:${ANONYMOUS_PRINCIPAL.name}`) yield `no ACL names ${user}; ${principalsText}`;
     else
-      yield `clients do not log in, and no ACL names ${user}; ${known}; add --user NAME:PASSWORD, or --override super.users=${user} to allow everything`;
+      yield `clients do not log in, and no ACL names ${user}; ${principalsText}; add --user NAME:PASSWORD, or --override super.users=${user} to allow everything`;
   }
-  const own = acls.filter(({ principal }) => users.length === 0 || principal === 'User:*' || users.includes(principal));
-  yield* hostWarnings(own, 'ALLOW', 'refused');
-  yield* hostWarnings(own, 'DENY', 'allowed');
+  const applicableAcls = acls.filter(
+    ({ principal }) => users.length === 0 || principal === 'User:*' || users.includes(principal),
+  );
+  yield* generateHostWarnings(applicableAcls, 'ALLOW', 'refused');
+  yield* generateHostWarnings(applicableAcls, 'DENY', 'allowed');
 }
 
-function* hostWarnings(acls: readonly NamedAcl[], permission: string, outcome: string): Iterable<string> {
+function* generateHostWarnings(acls: readonly NamedAcl[], permission: string, outcome: string): Iterable<string> {
   const hosts = acls.flatMap(({ host, permissionType }) => (permissionType === permission && host !== WILDCARD ? host : []));
   if (hosts.length === 0) return;
-  const names = formatTruncatedList([...new Set(hosts)], MOST_NAMES);
+  const names = formatTruncatedList([...new Set(hosts)], MAX_LISTED_NAMES);
   yield `it has ${formatCountWithNoun(hosts.length, `${permission} ACL`)} for certain hosts (${names}), so a client at another address may be ${outcome} only here; set "host" to "*" where the application runs on that host`;
 }
 
 /** The users of the first listener. Empty if certificates, tokens or stored credentials determine them. */
-function usersOfClients(settings: BrokerConfigs): readonly string[] {
+function listClientUsers(settings: BrokerConfigs): readonly string[] {
   const [listener] = parseListenerConfigs(settings).client;
   if (listener === undefined) return [];
-  const own = (name: string) => settings.explicit().get(`listener.name.${listener.name.toLowerCase()}.${name}`);
+  const getListenerSetting = (name: string) => settings.explicit().get(`listener.name.${listener.name.toLowerCase()}.${name}`);
   if (!usesSasl(listener.securityProtocol)) {
-    const clientAuth = own('ssl.client.auth') ?? settings.string('ssl.client.auth');
+    const clientAuth = getListenerSetting('ssl.client.auth') ?? settings.string('ssl.client.auth');
     return usesTls(listener.securityProtocol) && clientAuth !== 'none' ? [] : [ANONYMOUS_PRINCIPAL.name];
   }
-  const text = own('plain.sasl.jaas.config');
-  return text === undefined ? [] : [...usersIn(jaasModuleOf(text, 'sasl.jaas.config'), 'PLAIN').keys()];
+  const jaasConfig = getListenerSetting('plain.sasl.jaas.config');
+  return jaasConfig === undefined ? [] : [...usersIn(jaasModuleOf(jaasConfig, 'sasl.jaas.config'), 'PLAIN').keys()];
 }

@@ -16,10 +16,10 @@ import type { ListenerSecurity } from '../../server/connection.ts';
 import { SaslSession } from '../../server/sasl-session.ts';
 
 /** Returns the security of a listener. Throws SettingsError. */
-export function securityOf({ name, securityProtocol }: Listener, settings: BrokerConfigs): ListenerSecurity {
+export function createListenerSecurity({ name, securityProtocol }: Listener, settings: BrokerConfigs): ListenerSecurity {
   const files = new NodeFiles();
-  const sources = { documents: new NodeDocuments(), files, machineClock: new NodeClock() };
-  const sasl = usesSasl(securityProtocol) ? saslOf(name, settings, sources) : undefined;
+  const saslDependencies = { documents: new NodeDocuments(), files, machineClock: new NodeClock() };
+  const sasl = usesSasl(securityProtocol) ? saslOf(name, settings, saslDependencies) : undefined;
   return {
     tls: usesTls(securityProtocol) ? new ListenerTls(name, settings, files) : undefined,
     sasl,

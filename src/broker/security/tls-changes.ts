@@ -9,15 +9,15 @@ import { ErrorCode } from '../../wire/generated/errors.ts';
 import type { ApiTypes } from '../../wire/generated/apis.ts';
 import { TlsConfigError } from '../../security/tls-configs.ts';
 
-type Reply = Awaited<ReturnType<Handler<'alterConfigs'>>>;
-type Change = ApiTypes['alterConfigs']['request']['resources'][number]['configs'][number];
+type AlterConfigsResult = Awaited<ReturnType<Handler<'alterConfigs'>>>;
+type ConfigChange = ApiTypes['alterConfigs']['request']['resources'][number]['configs'][number];
 
 type IncrementalChange = ApiTypes['incrementalAlterConfigs']['request']['resources'][number]['configs'][number];
 
 interface Resource {
   readonly resourceType: number;
   readonly resourceName: string;
-  readonly configs: readonly Change[];
+  readonly configs: readonly ConfigChange[];
 }
 
 interface Request<R extends Resource> {
@@ -25,9 +25,12 @@ interface Request<R extends Resource> {
   readonly validateOnly: boolean;
 }
 
-type Alter<R extends Resource> = (request: Request<R>, context: RequestContext) => Reply | Promise<Reply>;
+type AlterConfigsHandler<R extends Resource> = (
+  request: Request<R>,
+  context: RequestContext,
+) => AlterConfigsResult | Promise<AlterConfigsResult>;
 
-interface Checked {
+interface KeyStoreValidationContext {
   readonly listeners: ReadonlyMap<string, ListenerTls>;
   /** The settings at startup. */
   readonly settings: Pick<BrokerConfigs, 'explicit'>;
@@ -36,87 +39,104 @@ interface Checked {
 }
 
 /** Returns Kafka's error message for an invalid change of a broker's key stores. Called only if the change is valid otherwise. */
-export interface StoreCheck {
-  incremental(changes: readonly IncrementalChange[]): string | undefined;
+export interface KeyStoreValidator {
+  validateIncremental(changes: readonly IncrementalChange[]): string | undefined;
   /** Checks AlterConfigs, which replaces all dynamic configs. */
-  whole(configs: readonly Change[]): string | undefined;
+  validateReplacement(configs: readonly ConfigChange[]): string | undefined;
 }
 
-export function storeCheck(checked: Checked): StoreCheck {
-  const { settings, configs: inForce } = checked;
+export function createKeyStoreValidator(context: KeyStoreValidationContext): KeyStoreValidator {
+  const { settings, configs: effectiveConfigs } = context;
   return {
-    incremental: (changes) => {
-      const next = new Map(inForce.explicit());
+    validateIncremental: (changes) => {
+      const nextConfigs = new Map(effectiveConfigs.explicit());
       for (const { name, configOperation, value } of changes) {
-        const set = configOperation === ConfigOperation.DELETE ? settings.explicit().get(name) : value;
-        if (set === undefined || set === null) next.delete(name);
-        else next.set(name, set);
+        const newValue = configOperation === ConfigOperation.DELETE ? settings.explicit().get(name) : value;
+        if (newValue === undefined || newValue === null) nextConfigs.delete(name);
+        else nextConfigs.set(name, newValue);
       }
-      return problemOf(changes, next, checked);
+      return findKeyStoreProblem(changes, nextConfigs, context);
     },
-    whole: (configs) => {
-      const given = configs.flatMap(({ name, value }) => (value === null ? [] : [[name, value] as const]));
-      return problemOf(configs, new Map([...settings.explicit(), ...given]), checked);
+    validateReplacement: (configs) => {
+      const requestedEntries = configs.flatMap(({ name, value }) => (value === null ? [] : [[name, value] as const]));
+      return findKeyStoreProblem(configs, new Map([...settings.explicit(), ...requestedEntries]), context);
     },
   };
 }
 
 /** Adds the check to the handlers of AlterConfigs and IncrementalAlterConfigs. */
-export function checkingStores(handlers: HandlerTable, nodeId: number, check: StoreCheck): HandlerTable {
+export function withKeyStoreValidation(handlers: HandlerTable, nodeId: number, validator: KeyStoreValidator): HandlerTable {
   const { incrementalAlterConfigs, alterConfigs } = handlers;
   return {
     ...handlers,
     incrementalAlterConfigs:
-      incrementalAlterConfigs && checking(incrementalAlterConfigs, nodeId, ({ configs }) => check.incremental(configs)),
-    alterConfigs: alterConfigs && checking(alterConfigs, nodeId, ({ configs }) => check.whole(configs)),
+      incrementalAlterConfigs &&
+      wrapAlterHandler(incrementalAlterConfigs, nodeId, ({ configs }) => validator.validateIncremental(configs)),
+    alterConfigs: alterConfigs && wrapAlterHandler(alterConfigs, nodeId, ({ configs }) => validator.validateReplacement(configs)),
   };
 }
 
-function checking<R extends Resource>(alter: Alter<R>, nodeId: number, problemIn: (resource: R) => string | undefined): Alter<R> {
-  const isOwn = ({ resourceType, resourceName }: R): boolean =>
+function wrapAlterHandler<R extends Resource>(
+  alter: AlterConfigsHandler<R>,
+  nodeId: number,
+  findProblem: (resource: R) => string | undefined,
+): AlterConfigsHandler<R> {
+  const isThisBroker = ({ resourceType, resourceName }: R): boolean =>
     resourceType === ConfigResourceType.BROKER && resourceName === String(nodeId);
   return async (request, context) => {
-    const [own, again] = request.resources.filter(isOwn);
+    const [brokerResource, duplicateResource] = request.resources.filter(isThisBroker);
     // If one request names a resource twice, the handler refuses it.
-    const problem = own === undefined || again !== undefined ? undefined : problemIn(own);
-    if (own === undefined || problem === undefined) return alter(request, context);
-    const others = await alter({ ...request, resources: request.resources.filter((one) => one !== own) }, context);
+    const problem = brokerResource === undefined || duplicateResource !== undefined ? undefined : findProblem(brokerResource);
+    if (brokerResource === undefined || problem === undefined) return alter(request, context);
+    const otherResourcesResponse = await alter(
+      { ...request, resources: request.resources.filter((resource) => resource !== brokerResource) },
+      context,
+    );
     // All other errors take precedence over errors of key stores.
-    const alone = await alter({ ...request, resources: [own], validateOnly: true }, context);
-    if (typeof others === 'symbol' || typeof alone === 'symbol') return others;
-    const [valid] = alone.responses;
-    const { resourceType, resourceName } = own;
-    const refused = { errorCode: ErrorCode.INVALID_REQUEST, errorMessage: problem, resourceType, resourceName };
-    const responses = [...others.responses];
-    responses.splice(request.resources.indexOf(own), 0, valid?.errorCode === ErrorCode.NONE ? refused : (valid ?? refused));
-    return { ...others, responses };
+    const validationResponse = await alter({ ...request, resources: [brokerResource], validateOnly: true }, context);
+    if (typeof otherResourcesResponse === 'symbol' || typeof validationResponse === 'symbol') return otherResourcesResponse;
+    const [validationResult] = validationResponse.responses;
+    const { resourceType, resourceName } = brokerResource;
+    const errorResult = { errorCode: ErrorCode.INVALID_REQUEST, errorMessage: problem, resourceType, resourceName };
+    const responses = [...otherResourcesResponse.responses];
+    responses.splice(
+      request.resources.indexOf(brokerResource),
+      0,
+      validationResult?.errorCode === ErrorCode.NONE ? errorResult : (validationResult ?? errorResult),
+    );
+    return { ...otherResourcesResponse, responses };
   };
 }
 
-function problemOf(changes: readonly Change[], all: ReadonlyMap<string, string>, o: Checked): string | undefined {
-  for (const [listenerName, tls] of o.listeners) {
+function findKeyStoreProblem(
+  changes: readonly ConfigChange[],
+  proposedConfigs: ReadonlyMap<string, string>,
+  context: KeyStoreValidationContext,
+): string | undefined {
+  for (const [listenerName, tls] of context.listeners) {
     const prefix = `listener.name.${listenerName.toLowerCase()}.ssl.`;
-    const isChanged = ([name, value]: readonly [string, string]): boolean => name.startsWith(prefix) && all.get(name) !== value;
-    if (!changes.some(({ name }) => name.startsWith(prefix)) && ![...o.configs.explicit()].some(isChanged)) continue;
-    const next = { explicit: () => all };
+    const isChanged = ([name, value]: readonly [string, string]): boolean =>
+      name.startsWith(prefix) && proposedConfigs.get(name) !== value;
+    if (!changes.some(({ name }) => name.startsWith(prefix)) && ![...context.configs.explicit()].some(isChanged)) continue;
+    const nextConfigs = { explicit: () => proposedConfigs };
     try {
-      const problem = tls.problemOf(next);
-      if (problem !== undefined) return refusal(`org.apache.kafka.common.config.ConfigException: ${problem}`);
+      const problem = tls.problemOf(nextConfigs);
+      if (problem !== undefined) return formatValidationError(`org.apache.kafka.common.config.ConfigException: ${problem}`);
     } catch (error) {
       if (!(error instanceof SettingsError)) throw error;
-      const ofListener = configsOfListener(next, listenerName);
+      const listenerConfigs = configsOfListener(nextConfigs, listenerName);
       const store = (['keystore', 'truststore'] as const).find(
-        (one) => error instanceof TlsConfigError && error.setting === ofListener.nameOf(`ssl.${one}.location`),
+        (storeKind) => error instanceof TlsConfigError && error.setting === listenerConfigs.nameOf(`ssl.${storeKind}.location`),
       );
-      const what =
+      const message =
         store === undefined
           ? error.message
-          : `Failed to load SSL keystore ${ofListener.optional(`ssl.${store}.location`)} of type ${ofListener.string(`ssl.${store}.type`)}`;
-      return refusal(`org.apache.kafka.common.KafkaException: ${what}`);
+          : `Failed to load SSL keystore ${listenerConfigs.optional(`ssl.${store}.location`)} of type ${listenerConfigs.string(`ssl.${store}.type`)}`;
+      return formatValidationError(`org.apache.kafka.common.KafkaException: ${message}`);
     }
   }
   return undefined;
 }
 
-const refusal = (reason: string): string =>
+const formatValidationError = (reason: string): string =>
   `Invalid value org.apache.kafka.common.config.ConfigException: Validation of dynamic config update of SSLFactory failed: ${reason} for configuration Invalid dynamic configuration`;

@@ -16,59 +16,66 @@ import type { SettingsSource } from './settings.ts';
 type Provider = (path: string, key: string) => string | undefined;
 type Parameters = ReadonlyMap<string, string>;
 
-const PROVIDERS = 'config.providers';
-const PACKAGE = 'org.apache.kafka.common.config.provider.';
-const SERVED = `FileConfigProvider, DirectoryConfigProvider or EnvVarConfigProvider of ${PACKAGE.slice(0, -1)}`;
-const SECRET = /passw|jaas|secret|\.key$/i;
+const PROVIDERS_SETTING = 'config.providers';
+const PROVIDER_PACKAGE_PREFIX = 'org.apache.kafka.common.config.provider.';
+const SUPPORTED_PROVIDERS_TEXT = `FileConfigProvider, DirectoryConfigProvider or EnvVarConfigProvider of ${PROVIDER_PACKAGE_PREFIX.slice(0, -1)}`;
+const SECRET_SETTING_PATTERN = /passw|jaas|secret|\.key$/i;
 /** Java system property with the allowed provider classes. */
-const ALLOWED = 'org.apache.kafka.automatic.config.providers';
-const VARIABLE = /\$\{([^}]*?):(?:([^}]*?):)?([^}]*?)\}/g;
+const ALLOWED_PROVIDERS_PROPERTY = 'org.apache.kafka.automatic.config.providers';
+const REFERENCE_PATTERN = /\$\{([^}]*?):(?:([^}]*?):)?([^}]*?)\}/g;
 
 /** Replaces references by their values. Throws SettingsError, whose message never contains a resolved value. */
-export function withProvidedValues(
+export function resolveConfigProviders(
   sources: readonly SettingsSource[],
   environment: Environment,
   files: GivenFiles,
   onUnresolved?: (setting: string, warning: string) => void,
 ): readonly SettingsSource[] {
-  const given = new Map(sources.flatMap(({ values }) => [...values]));
-  const names = listOfText(given.get(PROVIDERS) ?? '');
+  const explicitSettings = new Map(sources.flatMap(({ values }) => [...values]));
+  const names = listOfText(explicitSettings.get(PROVIDERS_SETTING) ?? '');
   if (names.length === 0) return sources;
-  const allowed = sources.findLast(({ systemProperties }) => systemProperties?.has(ALLOWED))?.systemProperties?.get(ALLOWED);
+  const allowedClasses = sources
+    .findLast(({ systemProperties }) => systemProperties?.has(ALLOWED_PROVIDERS_PROPERTY))
+    ?.systemProperties?.get(ALLOWED_PROVIDERS_PROPERTY);
   const providers = new Map(
     names.flatMap((name) => {
-      const setting = `${PROVIDERS}.${name}.class`;
-      const className = given.get(setting);
+      const setting = `${PROVIDERS_SETTING}.${name}.class`;
+      const className = explicitSettings.get(setting);
       if (className === undefined) return [];
-      if (allowed !== undefined && !listOfText(allowed).includes(className))
-        throw new SettingsError(`${className} is not allowed. Update System property '${ALLOWED}' to allow ${className}`);
-      const prefix = `${PROVIDERS}.${name}.param.`;
+      if (allowedClasses !== undefined && !listOfText(allowedClasses).includes(className))
+        throw new SettingsError(
+          `${className} is not allowed. Update System property '${ALLOWED_PROVIDERS_PROPERTY}' to allow ${className}`,
+        );
+      const prefix = `${PROVIDERS_SETTING}.${name}.param.`;
       const parameters = new Map(
-        [...given].flatMap(([key, value]) => (key.startsWith(prefix) ? [[key.slice(prefix.length), value]] : [])),
+        [...explicitSettings].flatMap(([key, value]) => (key.startsWith(prefix) ? [[key.slice(prefix.length), value]] : [])),
       );
-      return [[name, providerOf(className, parameters, environment, files)] as const];
+      return [[name, createProvider(className, parameters, environment, files)] as const];
     }),
   );
-  const reasonOf = (name: string, setting: string): string => {
+  const explainUnresolved = (name: string, setting: string): string => {
     if (providers.get(name) !== undefined) return 'there is no such value';
-    const reason = `${PROVIDERS}.${name}.class=${given.get(`${PROVIDERS}.${name}.class`)} is not supported; use ${SERVED}`;
+    const reason = `${PROVIDERS_SETTING}.${name}.class=${explicitSettings.get(`${PROVIDERS_SETTING}.${name}.class`)} is not supported; use ${SUPPORTED_PROVIDERS_TEXT}`;
     // If a password's reference stayed as text, that text would be the password, and anyone who can read the file would know it.
-    if (SECRET.test(setting)) throw new SettingsError(`${setting} needs a value, but ${reason}`);
+    if (SECRET_SETTING_PATTERN.test(setting)) throw new SettingsError(`${setting} needs a value, but ${reason}`);
     return reason;
   };
   return sources.map((source) => {
     const warnings = [...(source.warnings ?? [])];
     const values = new Map(
       [...source.values].map(([setting, text]) => {
-        const provided = text.replaceAll(VARIABLE, (all, name: string, path: string | undefined, key: string) => {
-          const value = providers.get(name)?.(path ?? '', key);
-          if (value !== undefined || !providers.has(name)) return value ?? all;
-          const warning = `${setting}: ${all} stays as it is: ${reasonOf(name, setting)}`;
-          onUnresolved?.(setting, warning);
-          warnings.push(warning);
-          return all;
-        });
-        return [setting, provided];
+        const resolvedText = text.replaceAll(
+          REFERENCE_PATTERN,
+          (reference, name: string, path: string | undefined, key: string) => {
+            const value = providers.get(name)?.(path ?? '', key);
+            if (value !== undefined || !providers.has(name)) return value ?? reference;
+            const warning = `${setting}: ${reference} stays as it is: ${explainUnresolved(name, setting)}`;
+            onUnresolved?.(setting, warning);
+            warnings.push(warning);
+            return reference;
+          },
+        );
+        return [setting, resolvedText];
       }),
     );
     return { ...source, values, warnings };
@@ -76,68 +83,69 @@ export function withProvidedValues(
 }
 
 /** Undefined for a third-party class, which releases without config providers ignored. */
-function providerOf(
+function createProvider(
   className: string,
   parameters: Parameters,
   environment: Environment,
   files: GivenFiles,
 ): Provider | undefined {
   switch (className.trim()) {
-    case `${PACKAGE}FileConfigProvider`:
-      return valuesOfFiles(files, allowedPaths(parameters, files));
-    case `${PACKAGE}DirectoryConfigProvider`:
-      return valuesOfDirectories(files, allowedPaths(parameters, files));
-    case `${PACKAGE}EnvVarConfigProvider`:
-      return valuesOfVariables(environment, parameters.get('allowlist.pattern'));
+    case `${PROVIDER_PACKAGE_PREFIX}FileConfigProvider`:
+      return createFileProvider(files, createPathFilter(parameters, files));
+    case `${PROVIDER_PACKAGE_PREFIX}DirectoryConfigProvider`:
+      return createDirectoryProvider(files, createPathFilter(parameters, files));
+    case `${PROVIDER_PACKAGE_PREFIX}EnvVarConfigProvider`:
+      return createEnvVarProvider(environment, parameters.get('allowlist.pattern'));
     default:
       return undefined;
   }
 }
 
-function valuesOfFiles(files: GivenFiles, isAllowed: (path: string) => boolean): Provider {
-  const read = new Map<string, ReadonlyMap<string, string>>();
+function createFileProvider(files: GivenFiles, isAllowed: (path: string) => boolean): Provider {
+  const propertiesByPath = new Map<string, ReadonlyMap<string, string>>();
   return (path, key) => {
     if (path === '' || !isAllowed(path)) return undefined;
-    const values = getOrAdd(read, path, () =>
-      parseProperties(textOf(files, path, `Could not read properties from file ${path}`), path),
+    const values = getOrAdd(propertiesByPath, path, () =>
+      parseProperties(readTextFile(files, path, `Could not read properties from file ${path}`), path),
     );
     return values.get(key);
   };
 }
 
 /** The value of a key is the whole content of a file, including a trailing newline, as in Apache Kafka. */
-function valuesOfDirectories(files: GivenFiles, isAllowed: (path: string) => boolean): Provider {
+function createDirectoryProvider(files: GivenFiles, isAllowed: (path: string) => boolean): Provider {
   return (path, key) => {
     if (path === '' || key.includes('/') || !isAllowed(path)) return undefined;
     const file = `${path}/${key}`;
     if (files.stat(file)?.directory !== false) return undefined;
-    return textOf(files, file, `Could not read file ${file} for property ${key}`);
+    return readTextFile(files, file, `Could not read file ${file} for property ${key}`);
   };
 }
 
-function valuesOfVariables(environment: Environment, pattern = '.*'): Provider {
-  const isAllowed = new RegExp(`^(?:${pattern})$`);
+function createEnvVarProvider(environment: Environment, pattern = '.*'): Provider {
+  const allowlistPattern = new RegExp(`^(?:${pattern})$`);
   return (path, key) => {
     if (path !== '') throw new SettingsError(`Path is not supported for EnvVarConfigProvider, invalid value '${path}'`);
-    return isAllowed.test(key) ? environment[key] : undefined;
+    return allowlistPattern.test(key) ? environment[key] : undefined;
   };
 }
 
-function textOf(files: GivenFiles, path: string, failure: string): string {
+function readTextFile(files: GivenFiles, path: string, failureMessage: string): string {
   try {
     return files.readFile(path).toString();
   } catch (error) {
-    throw new SettingsError(`${failure}: ${error instanceof StorageFailure ? error.code : String(error)}`);
+    throw new SettingsError(`${failureMessage}: ${error instanceof StorageFailure ? error.code : String(error)}`);
   }
 }
 
-function allowedPaths(parameters: Parameters, files: GivenFiles): (path: string) => boolean {
+function createPathFilter(parameters: Parameters, files: GivenFiles): (path: string) => boolean {
   const text = parameters.get('allowed.paths');
   if (text === undefined || text === '') return () => true;
-  const allowed = text.split(',').map((path) => normalize(path).replace(/(.)\/$/, '$1'));
-  for (const path of allowed) {
+  const allowedRoots = text.split(',').map((path) => normalize(path).replace(/(.)\/$/, '$1'));
+  for (const path of allowedRoots) {
     if (!isAbsolute(path)) throw new SettingsError(`Path ${path} is not absolute`);
     if (files.stat(path) === undefined) throw new SettingsError(`Path ${path} does not exist`);
   }
-  return (path) => allowed.some((one) => one === '/' || normalize(path) === one || normalize(path).startsWith(`${one}/`));
+  return (path) =>
+    allowedRoots.some((root) => root === '/' || normalize(path) === root || normalize(path).startsWith(`${root}/`));
 }

@@ -19,11 +19,11 @@ export interface TopicToCreate {
   /** Whether a single broker creates the topic with one replica, regardless of `replicationFactor`. */
   readonly mayHaveFewerReplicas?: boolean;
   /** @internal Creates the error for a topic that is refused, with its place in a file. */
-  readonly errorOf?: (why: string) => SettingsError;
+  readonly createError?: (reason: string) => SettingsError;
 }
 
 /** Variables of images, scripts, the JVM and clients, which are no broker configs. `*`: any suffix. `_FILE` may follow. */
-const CONTROL = [
+const NON_SETTING_VARIABLES = [
   'KAFKA_BASE_DIR', 'KAFKA_BOOTSTRAP_SERVERS', 'KAFKA_BROKER_PASSWORD', 'KAFKA_BROKER_USER', 'KAFKA_CERTIFICATE_PASSWORD', 'KAFKA_CERTS_DIR',
   'KAFKA_CLASSPATH', 'KAFKA_CLIENT_LISTENER*',
   'KAFKA_CLIENT_PASSWORDS', 'KAFKA_CLIENT_USERS', 'KAFKA_CLUSTER_ID', 'KAFKA_CONF_DIR', 'KAFKA_CONF_FILE', 'KAFKA_CONTROLLER_PASSWORD', 'KAFKA_CONTROLLER_USER',
@@ -37,11 +37,11 @@ const CONTROL = [
 ]; // biome-ignore format: a table reads better in rows
 
 /** Variables that Kubernetes and Docker links set for a service named `kafka` or `kafka-...`. */
-const SERVICE_LINK =
+const SERVICE_LINK_PATTERN =
   /^KAFKA(?:_\w+)?_(?:SERVICE_(?:HOST|PORT(?:_\w+)?)|PORT_\d+_(?:TCP|UDP|SCTP)(?:_(?:PROTO|PORT(?:_START|_END)?|ADDR))?|ENV_\w+)$/;
 
 /** The format of the values that service links give to `KAFKA_PORT` and `KAFKA_REST_PORT`. */
-const SERVICE_URL = /^(?:tcp|udp|sctp):\/\//;
+const SERVICE_URL_PATTERN = /^(?:tcp|udp|sctp):\/\//;
 
 /** Aliases that the scripts of Bitnami's images define. */
 const ALIASES: Readonly<Record<string, string>> = {
@@ -51,48 +51,58 @@ const ALIASES: Readonly<Record<string, string>> = {
 };
 
 /** Variables of wurstmeister's image whose value is a command, in addition to all variables named `KAFKA_..._COMMAND`. */
-const COMMANDS = ['BROKER_ID_COMMAND', 'HOSTNAME_COMMAND', 'PORT_COMMAND', 'RACK_COMMAND'];
+const COMMAND_VARIABLES = ['BROKER_ID_COMMAND', 'HOSTNAME_COMMAND', 'PORT_COMMAND', 'RACK_COMMAND'];
 
-function isControl(variable: string): boolean {
-  const plain = variable.replace(/_FILE$/, '');
+function isNonSettingVariable(variable: string): boolean {
+  const baseName = variable.replace(/_FILE$/, '');
   return (
-    SERVICE_LINK.test(variable) ||
+    SERVICE_LINK_PATTERN.test(variable) ||
     variable.endsWith('_COMMAND') ||
-    CONTROL.some((name) => (name.endsWith('*') ? variable.startsWith(name.slice(0, -1)) : variable === name || plain === name))
+    NON_SETTING_VARIABLES.some((name) =>
+      name.endsWith('*') ? variable.startsWith(name.slice(0, -1)) : variable === name || baseName === name,
+    )
   );
 }
 
 /** Returns the config that a variable sets; undefined if the variable sets no config. */
-export function settingOfVariable(variable: string): string | undefined {
+export function variableToSettingName(variable: string): string | undefined {
   if (!variable.startsWith('KAFKA_')) return undefined;
-  const bitnami = variable.startsWith('KAFKA_CFG_');
-  if (!bitnami && isControl(variable)) return undefined;
-  const rest = variable.slice(bitnami ? 'KAFKA_CFG_'.length : 'KAFKA_'.length);
-  if (rest === '') return undefined;
-  const name = rest.toLowerCase().replaceAll('_', '.').replaceAll('...', '-').replaceAll('..', '_');
+  const isBitnami = variable.startsWith('KAFKA_CFG_');
+  if (!isBitnami && isNonSettingVariable(variable)) return undefined;
+  const suffix = variable.slice(isBitnami ? 'KAFKA_CFG_'.length : 'KAFKA_'.length);
+  if (suffix === '') return undefined;
+  const name = suffix.toLowerCase().replaceAll('_', '.').replaceAll('...', '-').replaceAll('..', '_');
   // Restores the underscore in listener names such as SASL_SSL within `listener.name.*`.
   return ALIASES[name] ?? name.replace(/^(listener\.name\.sasl)\.(ssl|plaintext)\./, '$1_$2.');
 }
 
 /** Ignores empty variables. As in Bitnami's images, `KAFKA_NUM_PARTITIONS` overrides `KAFKA_CFG_NUM_PARTITIONS`. */
-export function sourceOfEnvironment(environment: Environment): SettingsSource {
+export function readEnvironmentSettings(environment: Environment): SettingsSource {
   const values = new Map<string, string>();
-  const written = new Map<string, string>();
-  const given = Object.keys(environment).filter((variable) => variable.startsWith('KAFKA_') && environment[variable]?.trim());
-  const isShort = (variable: string): boolean => !variable.startsWith('KAFKA_CFG_');
-  given.sort((a, b) => Number(isShort(a)) - Number(isShort(b)) || (a < b ? -1 : 1));
-  for (const variable of given) {
+  const variableBySetting = new Map<string, string>();
+  const kafkaVariables = Object.keys(environment).filter(
+    (variable) => variable.startsWith('KAFKA_') && environment[variable]?.trim(),
+  );
+  const lacksCfgPrefix = (variable: string): boolean => !variable.startsWith('KAFKA_CFG_');
+  kafkaVariables.sort((a, b) => Number(lacksCfgPrefix(a)) - Number(lacksCfgPrefix(b)) || (a < b ? -1 : 1));
+  for (const variable of kafkaVariables) {
     const value = environment[variable] ?? '';
-    const name = settingOfVariable(variable) ?? portOfOldImage(variable, value, environment);
-    if (name === undefined || SERVICE_URL.test(value)) continue;
+    const name = variableToSettingName(variable) ?? mapLegacyPortVariable(variable, value, environment);
+    if (name === undefined || SERVICE_URL_PATTERN.test(value)) continue;
     values.set(name, withoutCommands(value));
-    written.set(name, variable);
+    variableBySetting.set(name, variable);
   }
-  return { origin: 'environment', values, written, isFound: true, warnings: warningsOf(environment) };
+  return {
+    origin: 'environment',
+    values,
+    written: variableBySetting,
+    isFound: true,
+    warnings: collectCommandWarnings(environment),
+  };
 }
 
 /** Without `KAFKA_ZOOKEEPER_CONNECT`, `KAFKA_PORT` usually tells an application the address of its broker. */
-function portOfOldImage(variable: string, value: string, environment: Environment): string | undefined {
+function mapLegacyPortVariable(variable: string, value: string, environment: Environment): string | undefined {
   const isPort = variable === 'KAFKA_PORT' && /^\d+$/.test(value) && environment['KAFKA_ZOOKEEPER_CONNECT'] !== undefined;
   return isPort ? 'port' : undefined;
 }
@@ -102,10 +112,10 @@ function withoutCommands(value: string): string {
   return value.replaceAll('_{HOSTNAME_COMMAND}', '').replaceAll('_{PORT_COMMAND}', '0');
 }
 
-function warningsOf(environment: Environment): string[] {
+function collectCommandWarnings(environment: Environment): string[] {
   const warnings: string[] = [];
   const commands = Object.keys(environment).filter(
-    (name) => environment[name] !== '' && (COMMANDS.includes(name) || /^KAFKA_\w+_COMMAND$/.test(name)),
+    (name) => environment[name] !== '' && (COMMAND_VARIABLES.includes(name) || /^KAFKA_\w+_COMMAND$/.test(name)),
   );
   if (commands.length > 0) warnings.push(`commands in variables are not run: ${commands.join(', ')}; set their output instead`);
   return warnings;
@@ -115,7 +125,7 @@ function warningsOf(environment: Environment): string[] {
  * Parses a list such as `a:1:1,b:3:1:compact`: name, partitions, replicas and cleanup policy of each topic. If the last field
  * contains `=`, it is a list of configs instead, such as `retention.ms=1000`.
  */
-export function topicsOfEnvironment(environment: Environment): TopicToCreate[] {
+export function parseTopicsFromEnvironment(environment: Environment): TopicToCreate[] {
   const text = environment['KAFKA_CREATE_TOPICS'];
   // Applications often use a variable of this name as a boolean flag.
   if (text === undefined || /^\s*(?:true|false)?\s*$/i.test(text)) return [];
@@ -125,41 +135,41 @@ export function topicsOfEnvironment(environment: Environment): TopicToCreate[] {
     .split(new RegExp(`[${separators.replaceAll(/[\]\\^-]/g, '\\$&')}]`))
     .map((part) => part.trim())
     .filter((part) => part !== '')
-    .map((part) => ({ ...topicOfText(part, 'KAFKA_CREATE_TOPICS'), mayHaveFewerReplicas: true }));
+    .map((part) => ({ ...parseTopicSpec(part, 'KAFKA_CREATE_TOPICS'), mayHaveFewerReplicas: true }));
 }
 
 /** Parses `name[:partitions[:replicas[:policy or configs]]]`. Throws SettingsError, whose message names `origin`. */
-export function topicOfText(text: string, origin: string): TopicToCreate {
+export function parseTopicSpec(text: string, origin: string): TopicToCreate {
   const [name = '', partitions, replicas, ...policy] = text.split(':').map((part) => part.trim());
   if (name === '')
     throw new SettingsError(`${origin}: '${text}' has no topic name; write name[:partitions[:replicas[:cleanup policy]]]`);
   return {
     name,
-    partitions: countOfText(partitions, text, origin, 'partitions', MAX_PARTITIONS),
-    replicationFactor: countOfText(replicas, text, origin, 'replicas', MAX_REPLICAS),
-    configs: configsOfText(policy.join(':'), text, origin),
+    partitions: parseCount(partitions, text, origin, 'partitions', MAX_PARTITIONS),
+    replicationFactor: parseCount(replicas, text, origin, 'replicas', MAX_REPLICAS),
+    configs: parseTopicConfigs(policy.join(':'), text, origin),
   };
 }
 
 /** The largest numbers that fit into a CreateTopics request. */
 export const [MAX_PARTITIONS, MAX_REPLICAS] = [0x7fff_ffff, 0x7fff];
 
-function countOfText(text: string | undefined, whole: string, origin: string, what: string, most: number): number {
+function parseCount(text: string | undefined, topicSpec: string, origin: string, fieldName: string, max: number): number {
   if (text === undefined || text === '' || text === '-1') return -1;
   const count = /^\d+$/.test(text) ? Number(text) : 0;
-  if (count < 1 || count > most)
-    throw new SettingsError(`${origin}: '${text}' in '${whole}' is not a valid number of ${what}; write 1 to ${most}`);
+  if (count < 1 || count > max)
+    throw new SettingsError(`${origin}: '${text}' in '${topicSpec}' is not a valid number of ${fieldName}; write 1 to ${max}`);
   return count;
 }
 
-function configsOfText(text: string, whole: string, origin: string): Record<string, string> {
+function parseTopicConfigs(text: string, topicSpec: string, origin: string): Record<string, string> {
   if (text === '') return {};
   if (!text.includes('=')) return { 'cleanup.policy': text };
   const configs: Record<string, string> = {};
   for (const part of text.split(/[;\s]+/)) {
-    const at = part.indexOf('=');
-    if (at < 1) throw new SettingsError(`${origin}: '${part}' in '${whole}' is not a config; write name=value`);
-    configs[part.slice(0, at)] = part.slice(at + 1);
+    const separatorIndex = part.indexOf('=');
+    if (separatorIndex < 1) throw new SettingsError(`${origin}: '${part}' in '${topicSpec}' is not a config; write name=value`);
+    configs[part.slice(0, separatorIndex)] = part.slice(separatorIndex + 1);
   }
   return configs;
 }

@@ -6,26 +6,26 @@ import { FORMER_LEAST_SEGMENT_BYTES } from '../../config/small-segments.ts';
 import { parseConfig } from '../../config/value.ts';
 import type { ConfigFact } from '../../wire/generated/configs.ts';
 
-const NO_ZOOKEEPER = 'there is no ZooKeeper since Apache Kafka 4';
-const IDS_ARE_GIVEN = 'since Apache Kafka 4, node.id is never generated';
-const BY_HEARTBEAT = 'since Apache Kafka 4, brokers announce a controlled shutdown in their heartbeats';
-const NO_PLUG_INS = 'plug-ins are not loaded';
-const DEFAULT_QUOTA = 'set a default quota with kafka-configs';
+const NO_ZOOKEEPER_REASON = 'there is no ZooKeeper since Apache Kafka 4';
+const NO_GENERATED_IDS_REASON = 'since Apache Kafka 4, node.id is never generated';
+const SHUTDOWN_VIA_HEARTBEAT_REASON = 'since Apache Kafka 4, brokers announce a controlled shutdown in their heartbeats';
+const NO_PLUGINS_REASON = 'plug-ins are not loaded';
+const DEFAULT_QUOTA_HINT = 'set a default quota with kafka-configs';
 
-let replaced: ReadonlyMap<string, string> | undefined;
+let hintByRemovedConfig: ReadonlyMap<string, string> | undefined;
 
 /** Returns why a config of an older release has no effect, and its replacement; undefined for any other name. */
-export function replacementOf(name: string): string | undefined {
-  if (/^(?:authorizer\.)?zookeeper\.|^password\.encoder\./.test(name)) return NO_ZOOKEEPER;
+export function explainRemovedConfig(name: string): string | undefined {
+  if (/^(?:authorizer\.)?zookeeper\.|^password\.encoder\./.test(name)) return NO_ZOOKEEPER_REASON;
   // The table is built on first use, since it is rarely needed at startup.
-  replaced ??= new Map([
+  hintByRemovedConfig ??= new Map([
     ['advertised.host.name', 'use advertised.listeners'],
     ['advertised.port', 'use advertised.listeners'],
     ['auto.include.jmx.reporter', 'use metric.reporters'],
-    ['broker.id.generation.enable', IDS_ARE_GIVEN],
+    ['broker.id.generation.enable', NO_GENERATED_IDS_REASON],
     ['control.plane.listener.name', 'use controller.listener.names'],
-    ['controlled.shutdown.max.retries', BY_HEARTBEAT],
-    ['controlled.shutdown.retry.backoff.ms', BY_HEARTBEAT],
+    ['controlled.shutdown.max.retries', SHUTDOWN_VIA_HEARTBEAT_REASON],
+    ['controlled.shutdown.retry.backoff.ms', SHUTDOWN_VIA_HEARTBEAT_REASON],
     ['delegation.token.master.key', 'use delegation.token.secret.key'],
     ['eligible.leader.replicas.enable', 'Apache Kafka 4 has the feature eligible.leader.replicas.version instead'],
     ['group.coordinator.new.enable', 'Apache Kafka 4 has one group coordinator'],
@@ -40,59 +40,63 @@ export function replacementOf(name: string): string | undefined {
     ['metadata.log.segment.min.bytes', 'use metadata.log.segment.bytes'],
     ['offsets.commit.required.acks', 'Apache Kafka 4 waits for all replicas in sync'],
     ['port', 'use listeners'],
-    ['quota.consumer.default', DEFAULT_QUOTA],
-    ['quota.producer.default', DEFAULT_QUOTA],
-    ['reserved.broker.max.id', IDS_ARE_GIVEN],
+    ['quota.consumer.default', DEFAULT_QUOTA_HINT],
+    ['quota.producer.default', DEFAULT_QUOTA_HINT],
+    ['reserved.broker.max.id', NO_GENERATED_IDS_REASON],
   ]);
-  return replaced.get(name);
+  return hintByRemovedConfig.get(name);
 }
 
-/** Whether `like`, such as `kafka:3.9`, names a release before this one. Settings are read without the table of releases. */
-export function isBefore(like: string | undefined, major: number, minor: number): boolean {
-  const [, ownMajor, ownMinor] = /(\d+)\.(\d+)/.exec(like ?? '') ?? [];
-  return Number(ownMajor) < major || (Number(ownMajor) === major && Number(ownMinor) < minor);
+/** Whether `imitatedRelease`, such as `kafka:3.9`, names a release before this one. Settings are read without the table of releases. */
+export function isReleaseBefore(imitatedRelease: string | undefined, major: number, minor: number): boolean {
+  const [, releaseMajor, releaseMinor] = /(\d+)\.(\d+)/.exec(imitatedRelease ?? '') ?? [];
+  return Number(releaseMajor) < major || (Number(releaseMajor) === major && Number(releaseMinor) < minor);
 }
 
 /** For releases before 4.0: sets today's two limits of timestamps by the former one, unless they are set. */
 export function withTimestampLimits(values: ReadonlyMap<string, string>): ReadonlyMap<string, string> {
-  const nameOf = (limit: string): string => `log.message.timestamp.${limit}.max.ms`;
-  const text = values.get(nameOf('difference'));
-  const others = [...values].filter(([name]) => name !== nameOf('difference'));
-  return text === undefined ? values : new Map([[nameOf('before'), text], [nameOf('after'), text], ...others]);
+  const toSettingName = (limit: string): string => `log.message.timestamp.${limit}.max.ms`;
+  const text = values.get(toSettingName('difference'));
+  const otherEntries = [...values].filter(([name]) => name !== toSettingName('difference'));
+  return text === undefined
+    ? values
+    : new Map([[toSettingName('before'), text], [toSettingName('after'), text], ...otherEntries]);
 }
 
-export interface OlderValue {
+export interface TranslatedValue {
   /** The replacement; undefined if the setting counts as not set. */
   readonly text: string | undefined;
-  readonly why: string;
+  readonly reason: string;
 }
 
 /** The former minimum of configs whose minimum is higher now. */
-const FORMER_LEAST: Readonly<Record<string, number>> = {
+const LEGACY_MINIMUM_BY_CONFIG: Readonly<Record<string, number>> = {
   'log.segment.bytes': FORMER_LEAST_SEGMENT_BYTES,
   'metadata.log.segment.bytes': 12,
 };
 
 /** Numeric configs that accepted any number in older releases. */
-const FORMERLY_ANY =
+const FORMERLY_UNBOUNDED_PATTERN =
   /^(?:controller\.quorum\.(?:append\.linger|election\.backoff\.max|election\.timeout|fetch\.timeout|request\.timeout|retry\.backoff)\.ms|leader\.imbalance\.check\.interval\.seconds|log\.cleaner\.(?:delete\.retention\.ms|(?:max|min)\.compaction\.lag\.ms|min\.cleanable\.ratio)|num\.replica\.fetchers|remote\.log\.manager\.(?:copier|expiration)\.thread\.pool\.size)$/;
 
 /** Lists that must not be empty. */
-const NEEDED: ReadonlySet<string> = new Set(['listeners', 'log.dir', 'log.dirs']);
+const NON_EMPTY_LIST_SETTINGS: ReadonlySet<string> = new Set(['listeners', 'log.dir', 'log.dirs']);
 
 /** Translates a value that only an older release or a plug-in accepts; undefined for all other values. */
-export function olderValue(fact: ConfigFact, text: string): OlderValue | undefined {
-  const { name, type } = fact;
-  if ((name === 'broker.id' || name === 'node.id') && /^\s*-\d+\s*$/.test(text)) return { text: undefined, why: IDS_ARE_GIVEN };
-  if (name === 'principal.builder.class' && text.trim() !== fact.default) return { text: undefined, why: NO_PLUG_INS };
-  if (parseConfig(fact, text).ok) return undefined;
+export function translateLegacyValue(definition: ConfigFact, text: string): TranslatedValue | undefined {
+  const { name, type } = definition;
+  if ((name === 'broker.id' || name === 'node.id') && /^\s*-\d+\s*$/.test(text))
+    return { text: undefined, reason: NO_GENERATED_IDS_REASON };
+  if (name === 'principal.builder.class' && text.trim() !== definition.default)
+    return { text: undefined, reason: NO_PLUGINS_REASON };
+  if (parseConfig(definition, text).ok) return undefined;
   switch (type) {
     case 'CLASS':
-      return { text: undefined, why: NO_PLUG_INS };
+      return { text: undefined, reason: NO_PLUGINS_REASON };
     case 'LIST': {
       const members = text.split(',').filter((member) => member.trim() !== '');
-      if (members.length > 0) return { text: members.join(','), why: 'a list may not have empty entries' };
-      return NEEDED.has(name) ? undefined : { text: undefined, why: 'it may not be empty' };
+      if (members.length > 0) return { text: members.join(','), reason: 'a list may not have empty entries' };
+      return NON_EMPTY_LIST_SETTINGS.has(name) ? undefined : { text: undefined, reason: 'it may not be empty' };
     }
     case 'STRING': {
       if (name === 'compression.type') {
@@ -100,17 +104,17 @@ export function olderValue(fact: ConfigFact, text: string): OlderValue | undefin
         const codec = text.trim().toLowerCase();
         return {
           text: codec === 'none' ? undefined : codec,
-          why: 'brokers write uncompressed, zstd, lz4, snappy, gzip or producer',
+          reason: 'brokers write uncompressed, zstd, lz4, snappy, gzip or producer',
         };
       }
       return name === 'security.inter.broker.protocol'
-        ? { text: text.trim().toUpperCase(), why: 'protocols are written in capitals' }
+        ? { text: text.trim().toUpperCase(), reason: 'protocols are written in capitals' }
         : undefined;
     }
     case 'INT':
     case 'LONG':
     case 'DOUBLE':
-      return olderNumber(fact, text);
+      return clampLegacyNumber(definition, text);
     case 'SHORT':
     case 'BOOLEAN':
     case 'PASSWORD':
@@ -118,11 +122,11 @@ export function olderValue(fact: ConfigFact, text: string): OlderValue | undefin
   }
 }
 
-function olderNumber({ name, valid = '' }: ConfigFact, text: string): OlderValue | undefined {
+function clampLegacyNumber({ name, valid: validRange = '' }: ConfigFact, text: string): TranslatedValue | undefined {
   const value = text.trim() === '' ? Number.NaN : Number(text);
-  const former = FORMERLY_ANY.test(name) ? Number.NEGATIVE_INFINITY : FORMER_LEAST[name];
-  const [, least, most] = /^\[(-?[\d.]+?)?,?\.\.\.,?(-?[\d.]+)?\]/.exec(valid) ?? [];
-  if (former === undefined || !(value >= former)) return undefined;
-  if (least !== undefined && value < Number(least)) return { text: least, why: `${least} is the least since Apache Kafka 4` };
-  return most !== undefined && value > Number(most) ? { text: most, why: `${most} is the most since Apache Kafka 4` } : undefined;
+  const legacyMinimum = FORMERLY_UNBOUNDED_PATTERN.test(name) ? Number.NEGATIVE_INFINITY : LEGACY_MINIMUM_BY_CONFIG[name];
+  const [, min, max] = /^\[(-?[\d.]+?)?,?\.\.\.,?(-?[\d.]+)?\]/.exec(validRange) ?? [];
+  if (legacyMinimum === undefined || !(value >= legacyMinimum)) return undefined;
+  if (min !== undefined && value < Number(min)) return { text: min, reason: `${min} is the least since Apache Kafka 4` };
+  return max !== undefined && value > Number(max) ? { text: max, reason: `${max} is the most since Apache Kafka 4` } : undefined;
 }

@@ -12,7 +12,7 @@ const ESCAPES: Readonly<Record<string, string>> = { t: '\t', n: '\n', r: '\r', f
  * `origin` and the line.
  */
 export function parseProperties(text: string, origin: string): Map<string, string> {
-  return new Map([...propertiesIn(text, origin)].map(({ name, value }) => [name, value]));
+  return new Map([...iterateProperties(text, origin)].map(({ name, value }) => [name, value]));
 }
 
 export interface Property {
@@ -24,33 +24,33 @@ export interface Property {
   readonly line: number;
 }
 
-export function* propertiesIn(text: string, origin: string): Iterable<Property> {
-  for (const { line, number } of logicalLines(text)) {
+export function* iterateProperties(text: string, origin: string): Iterable<Property> {
+  for (const { line, lineNumber } of iterateLogicalLines(text)) {
     const [key, value] = splitEntry(line);
-    const where = `${origin}, line ${number}`;
-    yield { name: unescape(key, where), value: unescape(value, where), text: line, line: number };
+    const location = `${origin}, line ${lineNumber}`;
+    yield { name: unescape(key, location), value: unescape(value, location), text: line, line: lineNumber };
   }
 }
 
-function* logicalLines(text: string): Iterable<{ readonly line: string; readonly number: number }> {
-  let joined: string | undefined;
-  let start = 0;
+function* iterateLogicalLines(text: string): Iterable<{ readonly line: string; readonly lineNumber: number }> {
+  let joinedLine: string | undefined;
+  let startLineNumber = 0;
   const lines = text.split(/\r\n|\n|\r/);
-  for (const [index, raw] of lines.entries()) {
-    const line = raw.replace(/^[ \t\f]+/, '');
-    if (joined === undefined) {
+  for (const [index, rawLine] of lines.entries()) {
+    const line = rawLine.replace(/^[ \t\f]+/, '');
+    if (joinedLine === undefined) {
       if (line === '' || line.startsWith('#') || line.startsWith('!')) continue;
-      start = index + 1;
+      startLineNumber = index + 1;
     }
     const isContinued = endsInOpenBackslash(line);
-    joined = (joined ?? '') + (isContinued ? line.slice(0, -1) : line);
+    joinedLine = (joinedLine ?? '') + (isContinued ? line.slice(0, -1) : line);
     if (isContinued && index < lines.length - 1) {
       // A line with only a backslash continues nothing, since the next line may be a comment.
-      if (joined === '') joined = undefined;
+      if (joinedLine === '') joinedLine = undefined;
       continue;
     }
-    yield { line: joined, number: start };
-    joined = undefined;
+    yield { line: joinedLine, lineNumber: startLineNumber };
+    joinedLine = undefined;
   }
 }
 
@@ -68,20 +68,20 @@ function splitEntry(line: string): [string, string] {
   return [key, line.slice(end).replace(/^[ \t\f]*[=:]?[ \t\f]*/, '')];
 }
 
-function unescape(text: string, where: string): string {
+function unescape(text: string, location: string): string {
   if (!text.includes('\\')) return text;
-  return text.replace(/\\(?:u(.{0,4})|([\s\S])|$)/g, (_all, hex: string | undefined, character: string | undefined) => {
+  return text.replace(/\\(?:u(.{0,4})|([\s\S])|$)/g, (_match, hex: string | undefined, character: string | undefined) => {
     if (hex === undefined) return character === undefined ? '' : (ESCAPES[character] ?? character);
     if (!/^[0-9a-fA-F]{4}$/.test(hex))
-      throw new SettingsError(`${where}: \\u must be followed by four hexadecimal digits; write \\\\ for a backslash`);
+      throw new SettingsError(`${location}: \\u must be followed by four hexadecimal digits; write \\\\ for a backslash`);
     return String.fromCharCode(Number.parseInt(hex, 16));
   });
 }
 
 export function formatProperties(entries: ReadonlyMap<string, string>): string {
-  const escaped = (text: string): string =>
+  const escapeValue = (text: string): string =>
     text
       .replaceAll('\\', '\\\\')
       .replaceAll(/^ |[^ -~]/g, (character) => `\\u${character.charCodeAt(0).toString(16).padStart(4, '0')}`);
-  return [...entries].map(([key, value]) => `${key}=${escaped(value)}\n`).join('');
+  return [...entries].map(([key, value]) => `${key}=${escapeValue(value)}\n`).join('');
 }

@@ -3,30 +3,30 @@ import type { BrokerConfigs } from '../../config/reader.ts';
 import { brokerRequirementProblem, REQUIREMENT } from '../../config/broker-requirements.ts';
 import type { ConfigLayers } from '../../config/sources.ts';
 import { SettingsError } from '../../config/settings-error.ts';
-import { namesSeveralControllers } from '../roles.ts';
+import { hasMultipleControllers } from '../roles.ts';
 
 /** The config layers at startup, which contain no dynamic configs. */
-export function startLayers(settings: BrokerConfigs): ConfigLayers {
-  const none = new Map<string, string>();
-  return { perBroker: none, clusterDefault: none, properties: settings.explicit() };
+export function createStartupConfigLayers(settings: BrokerConfigs): ConfigLayers {
+  const emptyConfigs = new Map<string, string>();
+  return { perBroker: emptyConfigs, clusterDefault: emptyConfigs, properties: settings.explicit() };
 }
 
 /** Throws SettingsError for an invalid combination of settings. */
 export function checkRequirements(settings: BrokerConfigs): void {
-  const problem = brokerRequirementProblem(startLayers(settings));
+  const problem = brokerRequirementProblem(createStartupConfigLayers(settings));
   if (problem !== null) throw new SettingsError(problem.replace(REQUIREMENT, ''));
-  if (settings.list('process.roles').length === 1 || namesSeveralControllers(settings)) checkAmongOthers(settings);
+  if (settings.list('process.roles').length === 1 || hasMultipleControllers(settings)) checkClusterRequirements(settings);
 }
 
 /** The `replica.selector.class` that lets consumers fetch from the replica in their rack. */
-export const RACK_AWARE = 'org.apache.kafka.common.replica.RackAwareReplicaSelector';
+export const RACK_AWARE_SELECTOR_CLASS = 'org.apache.kafka.common.replica.RackAwareReplicaSelector';
 
 /** Only clusters need these checks: each partition of a single broker has one replica, on the broker's own disks. */
-function checkAmongOthers(settings: BrokerConfigs): void {
+function checkClusterRequirements(settings: BrokerConfigs): void {
   const selector = settings.optional('replica.selector.class');
-  if (selector !== null && selector !== '' && selector !== RACK_AWARE) {
+  if (selector !== null && selector !== '' && selector !== RACK_AWARE_SELECTOR_CLASS) {
     throw new SettingsError(
-      `replica.selector.class=${selector} cannot be loaded, since Blumfeld runs no Java: set ${RACK_AWARE}, or leave it out for reads from the leader`,
+      `replica.selector.class=${selector} cannot be loaded, since Blumfeld runs no Java: set ${RACK_AWARE_SELECTOR_CLASS}, or leave it out for reads from the leader`,
     );
   }
   if (settings.boolean('remote.log.storage.system.enable')) {

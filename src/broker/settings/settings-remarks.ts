@@ -5,68 +5,71 @@ import type { ConfigFact } from '../../wire/generated/configs.ts';
 import { findClosestName } from '../../basics/nearest-name.ts';
 
 /** Returns the value as messages show it: hidden if it is or contains a secret. */
-export function shownValue(fact: ConfigFact, text: string): string {
-  const isSecret = fact.sensitive === true || fact.type === 'PASSWORD' || /passw|secret|:\/\/[^/\s]*:[^/\s]*@/i.test(text);
+export function redactSettingValue(definition: ConfigFact, text: string): string {
+  const isSecret =
+    definition.sensitive === true || definition.type === 'PASSWORD' || /passw|secret|:\/\/[^/\s]*:[^/\s]*@/i.test(text);
   return isSecret ? '[hidden]' : text;
 }
 
 /** As in Apache Kafka, users, certificates and ACL settings have no effect without SASL, TLS and an authorizer. */
-export function withoutEffect(explicit: ReadonlyMap<string, string>): string[] {
-  const protocols = [...listenerProtocols(explicit).values()];
+export function findIneffectiveSecuritySettings(explicitSettings: ReadonlyMap<string, string>): string[] {
+  const protocols = [...listenerProtocols(explicitSettings).values()];
   const hasSasl = protocols.some((protocol) => protocol.startsWith('SASL'));
   const hasTls = protocols.some((protocol) => protocol.endsWith('SSL'));
-  const hasAuthorizer = (explicit.get('authorizer.class.name') ?? '').trim() !== '';
-  const idle = (isThere: boolean, isMeant: (name: string, text: string) => boolean): string =>
-    isThere ? '' : [...explicit].flatMap(([name, text]) => (isMeant(name, text) ? [name] : [])).join(', ');
-  const [ofUsers, ofCertificates, ofAuthorizer] = [
-    idle(hasSasl, (name) => /(?:^|\.)sasl\.(?:jaas\.config|enabled\.mechanisms|server\.callback\.handler\.class)$/.test(name)),
-    idle(hasTls, (name, text) => /(?:^|\.)ssl\.client\.auth$/.test(name) && /^\s*requ/i.test(text)),
-    idle(
+  const hasAuthorizer = (explicitSettings.get('authorizer.class.name') ?? '').trim() !== '';
+  const listIneffective = (isEnabled: boolean, isRelevant: (name: string, text: string) => boolean): string =>
+    isEnabled ? '' : [...explicitSettings].flatMap(([name, text]) => (isRelevant(name, text) ? [name] : [])).join(', ');
+  const [saslSettings, tlsSettings, aclSettings] = [
+    listIneffective(hasSasl, (name) =>
+      /(?:^|\.)sasl\.(?:jaas\.config|enabled\.mechanisms|server\.callback\.handler\.class)$/.test(name),
+    ),
+    listIneffective(hasTls, (name, text) => /(?:^|\.)ssl\.client\.auth$/.test(name) && /^\s*requ/i.test(text)),
+    listIneffective(
       hasAuthorizer,
       (name, text) => name === 'super.users' || (name === 'allow.everyone.if.no.acl.found' && !/^\s*true\s*$/i.test(text)),
     ),
   ];
   return [
-    ...(ofAuthorizer === '' ? [] : [`ACLs are not enforced: authorizer.class.name is not set; without effect: ${ofAuthorizer}`]),
-    ...(ofUsers === '' ? [] : [`clients do not authenticate: no listener has SASL; without effect: ${ofUsers}`]),
-    ...(ofCertificates === '' ? [] : [`clients need no certificate: no listener has TLS; without effect: ${ofCertificates}`]),
+    ...(aclSettings === '' ? [] : [`ACLs are not enforced: authorizer.class.name is not set; without effect: ${aclSettings}`]),
+    ...(saslSettings === '' ? [] : [`clients do not authenticate: no listener has SASL; without effect: ${saslSettings}`]),
+    ...(tlsSettings === '' ? [] : [`clients need no certificate: no listener has TLS; without effect: ${tlsSettings}`]),
   ];
 }
 
-export class SettingsRemarks {
+export class SettingsWarnings {
   readonly #warnings: string[] = [];
-  readonly #groups = new Map<string, { readonly origin: string; readonly what: string; readonly names: Set<string> }>();
-  readonly #unknown = new Set<string>();
+  readonly #groups = new Map<string, { readonly origin: string; readonly problem: string; readonly names: Set<string> }>();
+  readonly #unknownNames = new Set<string>();
 
-  say(sentence: string): void {
-    this.#warnings.push(sentence);
+  add(message: string): void {
+    this.#warnings.push(message);
   }
 
-  /** `what` follows the names and their origin. Its first word, `is` or `has`, becomes plural for several names. */
-  note(name: string, origin: string, what: string): void {
-    const key = `${origin}\n${what}`;
-    getOrAdd(this.#groups, key, () => ({ origin, what, names: new Set<string>() })).names.add(name);
+  /** `problem` follows the names and their origin. Its first word, `is` or `has`, becomes plural for several names. */
+  addForSetting(name: string, origin: string, problem: string): void {
+    const key = `${origin}\n${problem}`;
+    getOrAdd(this.#groups, key, () => ({ origin, problem, names: new Set<string>() })).names.add(name);
   }
 
   /** `name` is the name as the user wrote it, which may be an environment variable. */
-  unknown(name: string): void {
-    this.#unknown.add(name);
+  addUnknownSetting(name: string): void {
+    this.#unknownNames.add(name);
   }
 
-  /** `known` contains the valid config names. `settingOf` returns the config that corresponds to a name as the user wrote it. */
-  sentences(known: ReadonlyMap<string, unknown>, settingOf: (written: string) => string): string[] {
-    const sentences = [...this.#warnings];
-    for (const { origin, what, names } of this.#groups.values()) {
-      const remark = names.size === 1 ? what : what.replace(/^is /, 'are ').replace(/^has /, 'have ');
-      sentences.push(`${[...names].join(', ')} (${origin}) ${remark}`);
+  /** `knownConfigs` contains the valid config names. `resolveSettingName` returns the config that corresponds to a name as the user wrote it. */
+  toMessages(knownConfigs: ReadonlyMap<string, unknown>, resolveSettingName: (originalName: string) => string): string[] {
+    const messages = [...this.#warnings];
+    for (const { origin, problem, names } of this.#groups.values()) {
+      const problemText = names.size === 1 ? problem : problem.replace(/^is /, 'are ').replace(/^has /, 'have ');
+      messages.push(`${[...names].join(', ')} (${origin}) ${problemText}`);
     }
-    if (this.#unknown.size > 0) {
-      const listed = [...this.#unknown].map((written) => {
-        const nearest = findClosestName(settingOf(written), known.keys());
-        return nearest === undefined ? written : `${written} (did you mean ${nearest}?)`;
+    if (this.#unknownNames.size > 0) {
+      const namesWithHints = [...this.#unknownNames].map((originalName) => {
+        const suggestion = findClosestName(resolveSettingName(originalName), knownConfigs.keys());
+        return suggestion === undefined ? originalName : `${originalName} (did you mean ${suggestion}?)`;
       });
-      sentences.push(`Apache Kafka has no such settings, so these have no effect: ${listed.join(', ')}`);
+      messages.push(`Apache Kafka has no such settings, so these have no effect: ${namesWithHints.join(', ')}`);
     }
-    return sentences;
+    return messages;
   }
 }

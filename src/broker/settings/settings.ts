@@ -5,41 +5,43 @@ import { BROKER_CONFIG_FACTS } from '../../config/sources.ts';
 import { type ConfigValue, parseConfig } from '../../config/value.ts';
 import { BROKER_CONFIGS, type ConfigFact } from '../../wire/generated/configs.ts';
 import { findClosestName } from '../../basics/nearest-name.ts';
-import { isBefore, olderValue, replacementOf, withTimestampLimits } from './older-releases.ts';
+import { isReleaseBefore, translateLegacyValue, explainRemovedConfig, withTimestampLimits } from './older-releases.ts';
 import { SettingsError } from '../../config/settings-error.ts';
-import { SettingsRemarks, shownValue, withoutEffect } from './settings-remarks.ts';
+import { SettingsWarnings, redactSettingValue, findIneffectiveSecuritySettings } from './settings-remarks.ts';
 
 /**
  * Blumfeld's own defaults for development: one replica and no rebalance delay. `--like-production` disables them. They apply only
  * to configs that no source sets. They count as explicitly set, so DescribeConfigs shows them as static broker configs.
  */
 export const DEVELOPMENT_DEFAULTS: ReadonlyMap<string, string> = new Map(
-  BROKER_CONFIGS.flatMap(({ name, development }) => (development === undefined ? [] : [[name, development] as const])),
+  BROKER_CONFIGS.flatMap(({ name, development: developmentDefault }) =>
+    developmentDefault === undefined ? [] : [[name, developmentDefault] as const],
+  ),
 );
 
 /** Matches the settings for the replicas of an internal topic, and captures their common prefix. */
-const OF_REPLICAS = /^(.+\.)(?:replication\.factor|min\.isr)$/;
-const USUAL_REPLICAS = 3;
+const REPLICA_SETTING_PATTERN = /^(.+\.)(?:replication\.factor|min\.isr)$/;
+const TYPICAL_REPLICATION_FACTOR = 3;
 
 /** Required configs for which Kafka has no default. They count as explicitly set, since Kafka requires them in the properties. */
-const STANDALONE: ReadonlyMap<string, string> = new Map([
+const STANDALONE_DEFAULTS: ReadonlyMap<string, string> = new Map([
   ['controller.listener.names', 'CONTROLLER'],
   ['process.roles', 'broker,controller'],
 ]);
-const STANDALONE_ID = '1';
+const STANDALONE_NODE_ID = '1';
 
 /** Overrides a config for one listener (KIP-103). For SASL configs, the mechanism comes before the config name. */
-const LISTENER_PREFIX = /^listener\.name\.[^.]+\.(?:(?:gssapi|plain|scram-sha-\d+|oauthbearer|aws_msk_iam)\.)?(.+)$/;
+const LISTENER_PREFIX_PATTERN = /^listener\.name\.[^.]+\.(?:(?:gssapi|plain|scram-sha-\d+|oauthbearer|aws_msk_iam)\.)?(.+)$/;
 /** Only these configs can differ between listeners in this broker. */
-const OF_LISTENERS = /^(?:ssl|sasl)\.|^connections\.max\.reauth\.ms$/;
+const PER_LISTENER_SETTING_PATTERN = /^(?:ssl|sasl)\.|^connections\.max\.reauth\.ms$/;
 
 /** Properties of the authorizer and of config providers, which are not broker configs. */
-const OF_PLUG_INS = /^(?:super\.users|allow\.everyone\.if\.no\.acl\.found|config\.providers\..+)$/;
+const PLUGIN_SETTING_PATTERN = /^(?:super\.users|allow\.everyone\.if\.no\.acl\.found|config\.providers\..+)$/;
 /** Configs without effect or warning: they select parts of Java's TLS, or authenticate this node to others. */
-const UNNEEDED =
+const SILENTLY_IGNORED_PATTERN =
   /^(?:security\.providers|ssl\.(?:endpoint\.identification\.algorithm|keymanager\.algorithm|protocol|provider|secure\.random\.implementation|trustmanager\.algorithm)|sasl\.(?:client|login|mechanism)\..*)$/;
 /** System properties of Apache Kafka's JVM. A properties file may contain them as well. */
-const OF_JVM = /^org\.apache\.kafka\./;
+const JVM_PROPERTY_PATTERN = /^org\.apache\.kafka\./;
 
 /** A source of settings, such as a file or the environment. */
 export interface SettingsSource {
@@ -76,41 +78,53 @@ export class Settings extends ConfigValues {
   imitatedBrokers: ImitatedBrokers | undefined;
   /** @internal */
   readonly whyAlone: string | undefined;
-  readonly #explicit: ReadonlyMap<string, string>;
+  readonly #explicitSettings: ReadonlyMap<string, string>;
   readonly #values = new Map<string, ConfigValue>();
 
   /** Later sources override earlier ones. Throws SettingsError, whose message names the setting and its source. */
   constructor(
     sources: readonly SettingsSource[],
-    o: { readonly likeProduction?: boolean; readonly like?: string | undefined } = {},
+    options: { readonly likeProduction?: boolean; readonly like?: string | undefined } = {},
   ) {
     super();
-    this.isBeforeKafka4 = isBefore(o.like, 4, 0);
-    this.allowsSmallSegments = isBefore(o.like, 4, 1);
-    const explicit = new Map<string, string>();
-    const remarks = new SettingsRemarks();
+    this.isBeforeKafka4 = isReleaseBefore(options.like, 4, 0);
+    this.allowsSmallSegments = isReleaseBefore(options.like, 4, 1);
+    const explicitSettings = new Map<string, string>();
+    const warningCollector = new SettingsWarnings();
     /** The origin of each value that comes from a file or the environment. Such a value may be valid only in an older release. */
-    const found = new Map<string, string>();
+    const lenientOriginByName = new Map<string, string>();
     const systemProperties = new Map(sources.flatMap((source) => [...(source.systemProperties ?? [])]));
     for (const source of sources) {
       const values = this.isBeforeKafka4 ? withTimestampLimits(source.values) : source.values;
-      takeSource({ ...source, values }, { explicit, found, remarks, systemProperties });
+      applySource({ ...source, values }, { explicitSettings, lenientOriginByName, warningCollector, systemProperties });
     }
     this.systemProperties = systemProperties;
-    for (const [name, origin] of found) takeOlderValue(this.#factOf(name), origin, explicit, remarks);
-    const development = o.likeProduction === true ? [] : developmentDefaultsBeside(explicit);
-    this.developmentDefaults = new Map(development);
-    const id = explicit.get('node.id') ?? explicit.get('broker.id') ?? STANDALONE_ID;
-    for (const [name, value] of [...development, ...STANDALONE, ['node.id', id] as const, ['broker.id', id] as const])
-      if (!explicit.has(name)) explicit.set(name, value);
-    this.#explicit = explicit;
-    this.whyAlone = whyAlone(sources, explicit);
-    this.warnings = [...withoutEffect(explicit), ...remarks.sentences(BROKER_CONFIG_FACTS, (as) => settingWritten(as, sources))];
-    const last = sources.findLast(({ values }) => values.has('log.dirs'));
-    for (const [name, text] of explicit) {
-      const fact = this.#factOf(name);
-      if (fact === undefined) continue;
-      this.#values.set(name, name === 'log.dirs' && last?.isOnePath === true ? [text] : checked(fact, text, name));
+    for (const [name, origin] of lenientOriginByName)
+      applyLegacyValue(this.#getDefinition(name), origin, explicitSettings, warningCollector);
+    const developmentEntries = options.likeProduction === true ? [] : selectDevelopmentDefaults(explicitSettings);
+    this.developmentDefaults = new Map(developmentEntries);
+    const id = explicitSettings.get('node.id') ?? explicitSettings.get('broker.id') ?? STANDALONE_NODE_ID;
+    for (const [name, value] of [
+      ...developmentEntries,
+      ...STANDALONE_DEFAULTS,
+      ['node.id', id] as const,
+      ['broker.id', id] as const,
+    ])
+      if (!explicitSettings.has(name)) explicitSettings.set(name, value);
+    this.#explicitSettings = explicitSettings;
+    this.whyAlone = explainStandaloneMode(sources, explicitSettings);
+    this.warnings = [
+      ...findIneffectiveSecuritySettings(explicitSettings),
+      ...warningCollector.toMessages(BROKER_CONFIG_FACTS, (originalName) => resolveSettingName(originalName, sources)),
+    ];
+    const logDirsSource = sources.findLast(({ values }) => values.has('log.dirs'));
+    for (const [name, text] of explicitSettings) {
+      const definition = this.#getDefinition(name);
+      if (definition === undefined) continue;
+      this.#values.set(
+        name,
+        name === 'log.dirs' && logDirsSource?.isOnePath === true ? [text] : parseOrThrow(definition, text, name),
+      );
     }
   }
 
@@ -119,50 +133,54 @@ export class Settings extends ConfigValues {
     return this.isBeforeKafka4;
   }
 
-  #factOf(name: string): ConfigFact | undefined {
-    const fact = BROKER_CONFIG_FACTS.get(name);
-    return fact !== undefined && this.isBeforeKafka4 ? withFormerLimit(fact) : fact;
+  #getDefinition(name: string): ConfigFact | undefined {
+    const definition = BROKER_CONFIG_FACTS.get(name);
+    return definition !== undefined && this.isBeforeKafka4 ? withFormerLimit(definition) : definition;
   }
 
   explicit(): ReadonlyMap<string, string> {
-    return this.#explicit;
+    return this.#explicitSettings;
   }
 
   protected override valueOf(name: string): ConfigValue {
-    const known = this.#values.get(name);
-    if (known !== undefined) return known;
-    const fact = BROKER_CONFIG_FACTS.get(name);
-    if (fact === undefined) throw new Error(`${name} is not a broker config`);
-    const text = fact.default;
-    const value = text === undefined || text === null ? null : checked(fact, text, name);
+    const cachedValue = this.#values.get(name);
+    if (cachedValue !== undefined) return cachedValue;
+    const definition = BROKER_CONFIG_FACTS.get(name);
+    if (definition === undefined) throw new Error(`${name} is not a broker config`);
+    const text = definition.default;
+    const value = text === undefined || text === null ? null : parseOrThrow(definition, text, name);
     this.#values.set(name, value);
     return value;
   }
 }
 
-function developmentDefaultsBeside(explicit: ReadonlyMap<string, string>): readonly (readonly [string, string])[] {
-  const chosen = new Set([...explicit.keys()].map(bounded));
+function selectDevelopmentDefaults(explicitSettings: ReadonlyMap<string, string>): readonly (readonly [string, string])[] {
+  const explicitBaseNames = new Set([...explicitSettings.keys()].map(stripMinMax));
   const isReplicated = (name: string): boolean => {
-    const prefix = OF_REPLICAS.exec(name)?.[1];
-    return prefix !== undefined && isAmongCombinedNodes(explicit) && !explicit.has(`${prefix}replication.factor`);
+    const prefix = REPLICA_SETTING_PATTERN.exec(name)?.[1];
+    return prefix !== undefined && isInCombinedCluster(explicitSettings) && !explicitSettings.has(`${prefix}replication.factor`);
   };
-  return [...DEVELOPMENT_DEFAULTS].filter(([name]) => !chosen.has(bounded(name)) && !isReplicated(name));
+  return [...DEVELOPMENT_DEFAULTS].filter(([name]) => !explicitBaseNames.has(stripMinMax(name)) && !isReplicated(name));
 }
 
 /** The number of controllers that the settings of a combined node name. Undefined for a node with one role. */
-function controllersOfCombined(explicit: ReadonlyMap<string, string>): number | undefined {
-  const countOf = (name: string): number => (explicit.get(name) ?? STANDALONE.get(name))?.match(/[^\s,]+/g)?.length ?? 0;
-  if (countOf('process.roles') < 2) return undefined;
-  return Math.max(countOf('controller.quorum.voters'), countOf('controller.quorum.bootstrap.servers'));
+function countControllersOfCombinedNode(explicitSettings: ReadonlyMap<string, string>): number | undefined {
+  const countListItems = (name: string): number =>
+    (explicitSettings.get(name) ?? STANDALONE_DEFAULTS.get(name))?.match(/[^\s,]+/g)?.length ?? 0;
+  if (countListItems('process.roles') < 2) return undefined;
+  return Math.max(countListItems('controller.quorum.voters'), countListItems('controller.quorum.bootstrap.servers'));
 }
 
 /** Such a cluster has three brokers, and is meant to keep its groups and transactions when one of them fails. */
-const isAmongCombinedNodes = (explicit: ReadonlyMap<string, string>): boolean =>
-  (controllersOfCombined(explicit) ?? 0) >= USUAL_REPLICAS;
+const isInCombinedCluster = (explicitSettings: ReadonlyMap<string, string>): boolean =>
+  (countControllersOfCombinedNode(explicitSettings) ?? 0) >= TYPICAL_REPLICATION_FACTOR;
 
-function whyAlone(sources: readonly SettingsSource[], explicit: ReadonlyMap<string, string>): string | undefined {
+function explainStandaloneMode(
+  sources: readonly SettingsSource[],
+  explicitSettings: ReadonlyMap<string, string>,
+): string | undefined {
   const source = sources.findLast(({ values }) => values.has('zookeeper.connect'));
-  if (source === undefined || controllersOfCombined(explicit) !== 0) return undefined;
+  if (source === undefined || countControllersOfCombinedNode(explicitSettings) !== 0) return undefined;
   const name = source.written?.get('zookeeper.connect') ?? 'zookeeper.connect';
   return `This broker stays alone: Blumfeld uses no ZooKeeper, so brokers with the same ${name} are separate clusters`;
 }
@@ -171,82 +189,103 @@ function whyAlone(sources: readonly SettingsSource[], explicit: ReadonlyMap<stri
  * Returns the part of the name that a setting shares with its minimum and maximum. If a file sets one of the three, the other two
  * get Apache Kafka's defaults, since a development default could make a valid file fail.
  */
-function bounded(name: string): string {
+function stripMinMax(name: string): string {
   return name.replace(/^(group\.\w+\.)(?:min|max)\./, '$1');
 }
 
-function settingWritten(as: string, sources: readonly SettingsSource[]): string {
-  const all = sources.flatMap(({ written }) => [...(written ?? [])]);
-  return all.find(([, one]) => one === as)?.[0] ?? as;
+function resolveSettingName(originalName: string, sources: readonly SettingsSource[]): string {
+  const namePairs = sources.flatMap(({ written: originalNames }) => [...(originalNames ?? [])]);
+  return namePairs.find(([, candidate]) => candidate === originalName)?.[0] ?? originalName;
 }
 
-function checked(fact: ConfigFact, text: string, name: string): ConfigValue {
-  const parsed = parseConfig(fact, text);
+function parseOrThrow(definition: ConfigFact, text: string, name: string): ConfigValue {
+  const parsed = parseConfig(definition, text);
   if (parsed.ok) return parsed.value;
-  const message = parsed.message.replaceAll(`configuration ${fact.name}:`, `configuration ${name}:`);
-  throw new SettingsError(shownValue(fact, text) === text ? message : `Invalid value [hidden] for configuration ${name}`);
+  const message = parsed.message.replaceAll(`configuration ${definition.name}:`, `configuration ${name}:`);
+  throw new SettingsError(
+    redactSettingValue(definition, text) === text ? message : `Invalid value [hidden] for configuration ${name}`,
+  );
 }
 
-interface Taken {
-  readonly explicit: Map<string, string>;
-  readonly found: Map<string, string>;
-  readonly remarks: SettingsRemarks;
+interface SettingsAccumulator {
+  readonly explicitSettings: Map<string, string>;
+  readonly lenientOriginByName: Map<string, string>;
+  readonly warningCollector: SettingsWarnings;
   readonly systemProperties: Map<string, string>;
 }
 
-function takeSource(source: SettingsSource, { explicit, found, remarks, systemProperties }: Taken): void {
-  const { origin, values, isFound = false, written } = source;
-  for (const warning of source.warnings ?? []) remarks.say(warning);
+function applySource(
+  source: SettingsSource,
+  { explicitSettings, lenientOriginByName, warningCollector, systemProperties }: SettingsAccumulator,
+): void {
+  const { origin, values, isFound: isLenient = false, written: originalNames } = source;
+  for (const warning of source.warnings ?? []) warningCollector.add(warning);
   for (const [name, text] of values) {
-    const plain = LISTENER_PREFIX.exec(name)?.[1] ?? name;
-    const fact = BROKER_CONFIG_FACTS.get(plain);
-    if (fact === undefined && OF_PLUG_INS.test(name)) {
-      explicit.set(name, text);
+    const unprefixedName = LISTENER_PREFIX_PATTERN.exec(name)?.[1] ?? name;
+    const definition = BROKER_CONFIG_FACTS.get(unprefixedName);
+    if (definition === undefined && PLUGIN_SETTING_PATTERN.test(name)) {
+      explicitSettings.set(name, text);
       continue;
     }
-    if (OF_JVM.test(name)) {
+    if (JVM_PROPERTY_PATTERN.test(name)) {
       systemProperties.set(name, text);
       continue;
     }
-    if (fact === undefined || (fact.dynamicOnly === true && isFound)) {
-      takeUnknown(name, written?.get(name) ?? name, source, remarks);
+    if (definition === undefined || (definition.dynamicOnly === true && isLenient)) {
+      handleUnknownSetting(name, originalNames?.get(name) ?? name, source, warningCollector);
       continue;
     }
-    if (fact.dynamicOnly === true) {
+    if (definition.dynamicOnly === true) {
       throw new SettingsError(`${name} (${origin}) cannot be set at start; set it with an admin client while the broker runs`);
     }
-    if (plain !== name && !isFound) checked(fact, text, name);
-    const isLacking = fact.does === undefined || (plain !== name && !OF_LISTENERS.test(plain));
-    if (isLacking && !UNNEEDED.test(plain) && source.isForOtherKafka !== true && source.isImplied !== true)
-      remarks.note(`${name}=${shownValue(fact, text)}`, origin, 'has no effect yet');
-    explicit.set(name, text);
-    if (isFound) found.set(name, origin);
-    else found.delete(name);
+    if (unprefixedName !== name && !isLenient) parseOrThrow(definition, text, name);
+    const isUnimplemented =
+      definition.does === undefined || (unprefixedName !== name && !PER_LISTENER_SETTING_PATTERN.test(unprefixedName));
+    if (
+      isUnimplemented &&
+      !SILENTLY_IGNORED_PATTERN.test(unprefixedName) &&
+      source.isForOtherKafka !== true &&
+      source.isImplied !== true
+    )
+      warningCollector.addForSetting(`${name}=${redactSettingValue(definition, text)}`, origin, 'has no effect yet');
+    explicitSettings.set(name, text);
+    if (isLenient) lenientOriginByName.set(name, origin);
+    else lenientOriginByName.delete(name);
   }
 }
 
-function takeUnknown(name: string, written: string, { origin, isFound }: SettingsSource, remarks: SettingsRemarks): void {
-  const replacement = replacementOf(name);
-  if (replacement !== undefined) return remarks.note(name, origin, `has no effect: ${replacement}`);
-  if (isFound === true) return remarks.unknown(written);
-  const nearest = findClosestName(name, BROKER_CONFIG_FACTS.keys());
-  const hint = nearest === undefined ? 'see the broker configs of Apache Kafka' : `did you mean ${nearest}?`;
+function handleUnknownSetting(
+  name: string,
+  originalName: string,
+  { origin, isFound: isLenient }: SettingsSource,
+  warningCollector: SettingsWarnings,
+): void {
+  const replacement = explainRemovedConfig(name);
+  if (replacement !== undefined) return warningCollector.addForSetting(name, origin, `has no effect: ${replacement}`);
+  if (isLenient === true) return warningCollector.addUnknownSetting(originalName);
+  const suggestion = findClosestName(name, BROKER_CONFIG_FACTS.keys());
+  const hint = suggestion === undefined ? 'see the broker configs of Apache Kafka' : `did you mean ${suggestion}?`;
   throw new SettingsError(`Unknown setting ${name} (${origin}); ${hint}`);
 }
 
-function takeOlderValue(
-  fact: ConfigFact | undefined,
+function applyLegacyValue(
+  definition: ConfigFact | undefined,
   origin: string,
-  explicit: Map<string, string>,
-  remarks: SettingsRemarks,
+  explicitSettings: Map<string, string>,
+  warningCollector: SettingsWarnings,
 ): void {
-  if (fact === undefined) return;
-  const { name } = fact;
-  const text = explicit.get(name) ?? '';
-  const older = olderValue(fact, text);
-  if (older === undefined) return;
-  if (older.text === undefined) explicit.delete(name);
-  else explicit.set(name, older.text);
-  const instead = older.text === undefined ? 'has no effect' : `counts as ${shownValue(fact, older.text)}`;
-  remarks.note(`${name}=${shownValue(fact, text)}`, origin, `${instead}: ${older.why}`);
+  if (definition === undefined) return;
+  const { name } = definition;
+  const text = explicitSettings.get(name) ?? '';
+  const translation = translateLegacyValue(definition, text);
+  if (translation === undefined) return;
+  if (translation.text === undefined) explicitSettings.delete(name);
+  else explicitSettings.set(name, translation.text);
+  const effectText =
+    translation.text === undefined ? 'has no effect' : `counts as ${redactSettingValue(definition, translation.text)}`;
+  warningCollector.addForSetting(
+    `${name}=${redactSettingValue(definition, text)}`,
+    origin,
+    `${effectText}: ${translation.reason}`,
+  );
 }

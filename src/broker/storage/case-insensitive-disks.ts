@@ -16,10 +16,10 @@ import { type Files, StorageFailure } from '../../world/files.ts';
  * that disk goes offline, when its partitions are opened.
  */
 export function isCaseInsensitive(files: Files, path: string): boolean {
-  const inodeOf = (name: string): number | undefined => files.stat(`${path}/${name}`)?.inode;
+  const readInode = (name: string): number | undefined => files.stat(`${path}/${name}`)?.inode;
   try {
-    const inode = inodeOf(META_PROPERTIES_FILE);
-    return inode !== undefined && inode === inodeOf(META_PROPERTIES_FILE.toUpperCase());
+    const inode = readInode(META_PROPERTIES_FILE);
+    return inode !== undefined && inode === readInode(META_PROPERTIES_FILE.toUpperCase());
   } catch (error) {
     if (error instanceof StorageFailure) return false;
     throw error;
@@ -35,28 +35,30 @@ export async function removeTopicsWithoutDirectories(
   directories: readonly LogDirectory[],
   controller: Controller & Metadata,
 ): Promise<string[]> {
-  const found = new Map<string, string>();
+  const logDirByFolder = new Map<string, string>();
   for (const { path, failure } of directories) {
-    if (failure === undefined) for (const name of confusableDirectories(files, path)) found.set(name, path);
+    if (failure === undefined) for (const name of listFoldersIfCaseInsensitive(files, path)) logDirByFolder.set(name, path);
   }
-  if (found.size === 0) return [];
-  const spelled = new Map([...found.keys()].map((name) => [name.toLowerCase(), name]));
-  const removed: string[] = [];
+  if (logDirByFolder.size === 0) return [];
+  const folderByLowercaseName = new Map([...logDirByFolder.keys()].map((name) => [name.toLowerCase(), name]));
+  const warnings: string[] = [];
   for (const topic of [...controller.image.topicsByName.values()]) {
     const names = [...topic.partitions.keys()].map((partition) => formatDirectoryName(topic.name, partition));
-    const taken = names.map((name) => spelled.get(name.toLowerCase())).find((name, i) => name !== undefined && name !== names[i]);
-    if (taken === undefined) continue;
-    for (const name of names) refuseIfWritten(files, found.get(name), name, topic, taken);
+    const conflictingFolder = names
+      .map((name) => folderByLowercaseName.get(name.toLowerCase()))
+      .find((name, i) => name !== undefined && name !== names[i]);
+    if (conflictingFolder === undefined) continue;
+    for (const name of names) throwIfHasRecords(files, logDirByFolder.get(name), name, topic, conflictingFolder);
     await controller.submit('deleteTopics', { topics: [{ name: null, topicId: topic.id }], topicNames: [], timeoutMs: 0 });
-    removed.push(
-      `the topic ${topic.name} is removed: it has no records, and its directories are those of another topic, such as ${taken}, because the disk is case-insensitive`,
+    warnings.push(
+      `the topic ${topic.name} is removed: it has no records, and its directories are those of another topic, such as ${conflictingFolder}, because the disk is case-insensitive`,
     );
   }
-  return removed;
+  return warnings;
 }
 
 /** If the disk fails, only that disk goes offline, when its partitions are opened. */
-function confusableDirectories(files: Files, path: string): string[] {
+function listFoldersIfCaseInsensitive(files: Files, path: string): string[] {
   try {
     if (!isCaseInsensitive(files, path)) return [];
     return files.list(path).flatMap(({ name, directory }) => (directory ? [name] : []));
@@ -66,15 +68,21 @@ function confusableDirectories(files: Files, path: string): string[] {
   }
 }
 
-function refuseIfWritten(files: Files, path: string | undefined, name: string, topic: TopicImage, taken: string): void {
+function throwIfHasRecords(
+  files: Files,
+  path: string | undefined,
+  name: string,
+  topic: TopicImage,
+  conflictingFolder: string,
+): void {
   if (path === undefined) return;
   const directory = `${path}/${name}`;
-  const isWritten = files
+  const hasRecords = files
     .list(directory)
     .some((entry) => entry.name.endsWith('.log') && files.stat(`${directory}/${entry.name}`)?.size);
-  if (!isWritten) return;
+  if (!hasRecords) return;
   throw new Error(
-    `the disk of ${path} cannot distinguish directories of the topic ${topic.name} from those of another, such as ${taken}, and both topics have records: ` +
+    `the disk of ${path} cannot distinguish directories of the topic ${topic.name} from those of another, such as ${conflictingFolder}, and both topics have records: ` +
       'copy the data directory to a case-sensitive disk, start the broker there and delete one of the topics',
   );
 }

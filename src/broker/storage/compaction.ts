@@ -22,13 +22,13 @@ export interface CompactionOptions {
 export function startCompaction({ world, settings, directories, log, configs }: CompactionOptions) {
   if (!settings.boolean('log.cleaner.enable')) return { reconfigure: () => undefined, stop: () => Promise.resolve() };
   const { clock, threads } = world;
-  let current = cleanerSettings(configs);
+  let currentSettings = readCleanerSettings(configs);
   const cleaner = new LogCleaner({
     clock,
     threads,
     directories,
-    settings: current,
-    onCompacted: ({ topic, partition, ...facts }) => log.info(`compacted ${formatPartitionName(topic, partition)}`, facts),
+    settings: currentSettings,
+    onCompacted: ({ topic, partition, ...stats }) => log.info(`compacted ${formatPartitionName(topic, partition)}`, stats),
     onUncleanable: ({ topic, partition }, error) =>
       log.warn(`${formatPartitionName(topic, partition)} cannot be compacted and stays uncompacted until the next start`, {
         error,
@@ -36,16 +36,16 @@ export function startCompaction({ world, settings, directories, log, configs }: 
   });
   cleaner.start();
   const reconfigure = (): void => {
-    const latest = cleanerSettings(configs);
-    if (JSON.stringify(latest) === JSON.stringify(current)) return;
-    current = latest;
-    log.info('compaction continues with new settings', { ...latest });
-    void cleaner.reconfigure(latest);
+    const latestSettings = readCleanerSettings(configs);
+    if (JSON.stringify(latestSettings) === JSON.stringify(currentSettings)) return;
+    currentSettings = latestSettings;
+    log.info('compaction continues with new settings', { ...latestSettings });
+    void cleaner.reconfigure(latestSettings);
   };
   return { reconfigure, stop: () => cleaner.stop() };
 }
 
-function cleanerSettings(configs: ConfigReader): CleanerSettings {
+function readCleanerSettings(configs: ConfigReader): CleanerSettings {
   return {
     threads: configs.int('log.cleaner.threads'),
     dedupeBufferBytes: configs.long('log.cleaner.dedupe.buffer.size'),
@@ -57,7 +57,7 @@ function cleanerSettings(configs: ConfigReader): CleanerSettings {
 }
 
 /** Throws SettingsError for values with which Apache Kafka refuses to start. */
-export function checkCompaction(settings: BrokerConfigs): void {
+export function checkCompactionSettings(settings: BrokerConfigs): void {
   const threads = settings.int('log.cleaner.threads');
   if (threads === 0) {
     throw new SettingsError(

@@ -11,16 +11,16 @@ import { configLayers } from '../../config/sources.ts';
 import { CORDONED_LOG_DIRS, cordonedDirectories, cordonProblem } from '../../config/cordoned-directories.ts';
 import type { MetadataChange } from '../../machine/metadata/metadata-change.ts';
 import { supportsCordonedLogDirs } from '../../machine/metadata/record-versions.ts';
-import { startLayers } from '../settings/requirements.ts';
+import { createStartupConfigLayers } from '../settings/requirements.ts';
 import { SettingsError } from '../../config/settings-error.ts';
 
 /** Throws SettingsError for values with which Apache Kafka refuses to start. */
 export function checkCordons(settings: BrokerConfigs): void {
-  const problem = cordonProblem(startLayers(settings));
+  const problem = cordonProblem(createStartupConfigLayers(settings));
   if (problem !== null) throw new SettingsError(`${problem}; use the paths of log.dirs, or only * for all`);
 }
 
-export const concernsCordons = (change: MetadataChange): boolean =>
+export const affectsCordons = (change: MetadataChange): boolean =>
   change.kind === 'featureChanged' || (change.kind === 'configsChanged' && change.names.includes(CORDONED_LOG_DIRS));
 
 /** `directories` must be in the order of log.dirs. Resolves when the controller has recorded the change. */
@@ -30,9 +30,13 @@ export function applyCordons(
   directories: readonly LogDirectory[],
 ): Promise<null> {
   const { image, nodeId } = controller;
-  const isKnown = supportsCordonedLogDirs(image);
-  const cordoned = cordonedDirectories(configLayers(image, nodeId, settings));
-  for (const [index, directory] of directories.entries()) directory.isCordoned = isKnown && cordoned[index] === true;
-  const online = directories.filter(({ isCordoned, failure }) => isCordoned && failure === undefined);
-  return controller.submit('cordonDirectories', { brokerId: nodeId, directoryIds: online.map(({ directoryId }) => directoryId) });
+  const isCordoningSupported = supportsCordonedLogDirs(image);
+  const cordonFlags = cordonedDirectories(configLayers(image, nodeId, settings));
+  for (const [index, directory] of directories.entries())
+    directory.isCordoned = isCordoningSupported && cordonFlags[index] === true;
+  const onlineCordonedDirectories = directories.filter(({ isCordoned, failure }) => isCordoned && failure === undefined);
+  return controller.submit('cordonDirectories', {
+    brokerId: nodeId,
+    directoryIds: onlineCordonedDirectories.map(({ directoryId }) => directoryId),
+  });
 }

@@ -10,24 +10,24 @@ import type { Files } from '../../world/files.ts';
 import type { SettingsSource } from '../settings/settings.ts';
 
 /** Returns a source that sets `log.dirs` to the absolute paths. */
-export function dataDirSource(text: string, origin: string, files: Files): SettingsSource {
-  const paths = text === '' ? [''] : pathsOf(text, files).map((path) => resolve(path));
+export function createDataDirSource(text: string, origin: string, files: Files): SettingsSource {
+  const paths = text === '' ? [''] : splitPaths(text, files).map((path) => resolve(path));
   return { origin, values: new Map([['log.dirs', paths.join(',')]]), isOnePath: paths.length === 1 };
 }
 
-function pathsOf(text: string, files: Files): readonly string[] {
+function splitPaths(text: string, files: Files): readonly string[] {
   const parts = listOfText(text);
-  if (parts.length < 2 || parts.includes('') || isOnePathThere(text, files)) return [text];
-  const isWhole = (part: string): boolean => isAbsolute(part) || /^\.{1,2}(?:[\\/]|$)/.test(part);
+  if (parts.length < 2 || parts.includes('') || existsAsSinglePath(text, files)) return [text];
+  const isExplicitPath = (part: string): boolean => isAbsolute(part) || /^\.{1,2}(?:[\\/]|$)/.test(part);
   const hasData = (part: string): boolean => files.stat(resolve(part, META_PROPERTIES_FILE)) !== undefined;
-  return parts.every(isWhole) || parts.some(hasData) ? parts : [text];
+  return parts.every(isExplicitPath) || parts.some(hasData) ? parts : [text];
 }
 
 /**
  * Whether the whole text is an existing path. The folder whose name contains the first comma must exist as well:
  * `../../c,../../d` resolves to a path without that folder, and that path may exist.
  */
-export function isOnePathThere(text: string, files: Files): boolean {
-  const [withComma = text] = /^[^,]*,[^\\/]*/.exec(text) ?? [];
-  return [withComma, text].every((path) => files.stat(resolve(path)) !== undefined);
+export function existsAsSinglePath(text: string, files: Files): boolean {
+  const [folderWithComma = text] = /^[^,]*,[^\\/]*/.exec(text) ?? [];
+  return [folderWithComma, text].every((path) => files.stat(resolve(path)) !== undefined);
 }

@@ -25,24 +25,24 @@ import { isError } from '../../basics/thrown.ts';
 
 export interface DataDirectories {
   /** The directories in `log.dirs`, including offline directories. */
-  readonly all: readonly LogDirectory[];
+  readonly logDirs: readonly LogDirectory[];
   /** The directory that contains `__cluster_metadata-0`. It may be outside `log.dirs`. */
   readonly metadata: LogDirectory;
   readonly clusterId: string;
   /** All directories were empty before this startup. */
   readonly areNew: boolean;
   /** Paths that were formatted although other directories already contained data. */
-  readonly formatted: readonly string[];
+  readonly newlyFormattedPaths: readonly string[];
   /** The broker epoch at the last clean shutdown; -1 if the directories disagree or if any directory is offline. */
   readonly previousBrokerEpoch: number;
   /** How the file systems of `log.dirs` treat the names of partition directories. */
-  readonly diskNames: FileSystemNameRules;
+  readonly namingRules: FileSystemNameRules;
 }
 
 /** The ids for directories that are not formatted yet. Undefined stands for a random id. */
-export interface NewIdentity {
+export interface NewDirectoryIdentity {
   /** Called only if no directory is formatted. */
-  clusterId(this: void): Promise<string | undefined>;
+  resolveClusterId(this: void): Promise<string | undefined>;
   readonly metadataDirectoryId: string | undefined;
 }
 
@@ -50,11 +50,11 @@ export interface DirectoryEvents {
   onFailure(this: void, path: string, failure: StorageFailure): void;
   /** Called before a partition's folder is renamed to `-stray`. */
   onStray(this: void, folder: string, reason?: string): void;
-  onRemovalRefused(this: void, refusal: StorageFailure): void;
+  onRemovalRefused(this: void, failure: StorageFailure): void;
 }
 
 /** The state of a directory before it is opened. */
-interface Surveyed {
+interface DirectoryInspection {
   readonly path: string;
   readonly realPath: string;
   readonly meta: MetaProperties | undefined;
@@ -65,79 +65,79 @@ interface Surveyed {
 }
 
 /** Absolute paths. `log.dirs` takes precedence over `log.dir`, and its first path is the default of `metadata.log.dir`. */
-function directoryPaths(settings: BrokerConfigs): { readonly all: readonly string[]; readonly metadata: string } {
+function resolveDirectoryPaths(settings: BrokerConfigs): { readonly logDirs: readonly string[]; readonly metadata: string } {
   const dirs = settings.list('log.dirs');
-  const named = dirs.length > 0 ? dirs : settings.list('log.dir');
-  const paths = named.map(absolute);
+  const configuredPaths = dirs.length > 0 ? dirs : settings.list('log.dir');
+  const paths = configuredPaths.map(toAbsolutePath);
   if (paths.length === 0 || paths.includes('')) throw new SettingsError('log.dirs is empty; name at least one directory');
-  const metadata = settings.optional('metadata.log.dir');
-  return { all: paths, metadata: metadata === null ? (paths[0] as string) : absolute(metadata) };
+  const metadataPath = settings.optional('metadata.log.dir');
+  return { logDirs: paths, metadata: metadataPath === null ? (paths[0] as string) : toAbsolutePath(metadataPath) };
 }
 
 /** Resolves a path as Java does: removes repeated and trailing slashes, keeps dots. */
-function absolute(path: string): string {
+function toAbsolutePath(path: string): string {
   if (path === '') return path;
-  const whole = isAbsolute(path) ? path : join(process.cwd(), path);
-  return whole.replaceAll(/\/{2,}/g, '/').replace(/(.)\/$/, '$1');
+  const fullPath = isAbsolute(path) ? path : join(process.cwd(), path);
+  return fullPath.replaceAll(/\/{2,}/g, '/').replace(/(.)\/$/, '$1');
 }
 
 export async function openDirectories(
   world: World,
   settings: BrokerConfigs,
-  { clusterId, metadataDirectoryId }: NewIdentity,
+  { resolveClusterId, metadataDirectoryId }: NewDirectoryIdentity,
   batchThread: BatchThread,
-  heard: DirectoryEvents,
+  events: DirectoryEvents,
 ): Promise<DataDirectories> {
-  const { all: paths, metadata } = directoryPaths(settings);
+  const { logDirs: paths, metadata: metadataPath } = resolveDirectoryPaths(settings);
   const nodeId = settings.int('node.id');
-  const surveyed = [...new Set([...paths, metadata])].map((path) => survey(world, path, path === metadata));
-  refuseDuplicates(paths, surveyed);
-  refuseOtherOwners(surveyed, nodeId, metadata);
-  refuseOrphans(surveyed, metadata);
-  const found = surveyed.find(({ meta }) => meta !== undefined)?.meta;
-  const cluster = found?.clusterId ?? (await clusterId()) ?? randomUuid(world.random);
+  const inspections = [...new Set([...paths, metadataPath])].map((path) => inspectDirectory(world, path, path === metadataPath));
+  checkNoDuplicatePaths(paths, inspections);
+  checkOwnership(inspections, nodeId, metadataPath);
+  checkNoOrphanedPartitions(inspections, metadataPath);
+  const existingMeta = inspections.find(({ meta }) => meta !== undefined)?.meta;
+  const resolvedClusterId = existingMeta?.clusterId ?? (await resolveClusterId()) ?? randomUuid(world.random);
   const tailMemory = new TailCacheMemory();
-  const opened = new Map<string, LogDirectory>();
+  const directoryByPath = new Map<string, LogDirectory>();
   try {
-    for (const one of surveyed) {
-      const wanted = one.path === metadata ? metadataDirectoryId : undefined;
-      const directoryId = one.meta?.directoryId || (wanted ?? randomUuid(world.random));
-      const identity = { clusterId: cluster, nodeId, directoryId };
-      const options = { ...optionsFor(world, settings, one.path, identity, heard), tailMemory, batchThread };
-      opened.set(one.path, await openOne(options, one, one.path === metadata));
+    for (const inspection of inspections) {
+      const requestedDirectoryId = inspection.path === metadataPath ? metadataDirectoryId : undefined;
+      const directoryId = inspection.meta?.directoryId || (requestedDirectoryId ?? randomUuid(world.random));
+      const identity = { clusterId: resolvedClusterId, nodeId, directoryId };
+      const options = { ...buildDirectoryOptions(world, settings, inspection.path, identity, events), tailMemory, batchThread };
+      directoryByPath.set(inspection.path, await openDirectory(options, inspection, inspection.path === metadataPath));
     }
-    refuseIfNoneCanBeUsed(paths, opened);
+    checkAnyUsable(paths, directoryByPath);
   } catch (error) {
-    for (const directory of opened.values()) await directory.stop({ clean: false, brokerEpoch: -1 });
+    for (const directory of directoryByPath.values()) await directory.stop({ clean: false, brokerEpoch: -1 });
     throw error;
   }
-  const get = (path: string): LogDirectory => {
-    const directory = opened.get(path);
+  const getDirectory = (path: string): LogDirectory => {
+    const directory = directoryByPath.get(path);
     if (directory === undefined) throw new Error(`${path} was not opened`);
     return directory;
   };
-  const all = paths.map(get);
-  const formatted =
-    found === undefined ? [] : surveyed.filter(({ meta, failure }) => meta === undefined && failure === undefined);
+  const logDirs = paths.map(getDirectory);
+  const newlyFormatted =
+    existingMeta === undefined ? [] : inspections.filter(({ meta, failure }) => meta === undefined && failure === undefined);
   return {
-    all,
-    metadata: get(metadata),
-    clusterId: cluster,
-    areNew: found === undefined,
-    formatted: formatted.map(({ path }) => path),
-    previousBrokerEpoch: commonEpoch(all),
-    diskNames: {
-      isCaseInsensitive: all.some(({ failure, path }) => failure === undefined && isCaseInsensitive(world.files, path)),
+    logDirs,
+    metadata: getDirectory(metadataPath),
+    clusterId: resolvedClusterId,
+    areNew: existingMeta === undefined,
+    newlyFormattedPaths: newlyFormatted.map(({ path }) => path),
+    previousBrokerEpoch: findCommonBrokerEpoch(logDirs),
+    namingRules: {
+      isCaseInsensitive: logDirs.some(({ failure, path }) => failure === undefined && isCaseInsensitive(world.files, path)),
       hasReservedDeviceNames: process.platform === 'win32',
     },
   };
 }
 
-function survey({ files }: World, path: string, isMetadata: boolean): Surveyed {
+function inspectDirectory({ files }: World, path: string, isMetadata: boolean): DirectoryInspection {
   try {
     files.makeDirectory(path);
     const meta = readMetaProperties(files, path);
-    if (meta === undefined) refuseForeign(files, path);
+    if (meta === undefined) checkNoUnexpectedFolders(files, path);
     return {
       path,
       realPath: files.realPath(path),
@@ -147,15 +147,15 @@ function survey({ files }: World, path: string, isMetadata: boolean): Surveyed {
       failure: undefined,
     };
   } catch (error) {
-    if (isMetadata || !isError(error) || error instanceof SettingsError) throw errorWithRemedy(path, error);
+    if (isMetadata || !isError(error) || error instanceof SettingsError) throw withRemedy(path, error);
     const failure = error instanceof StorageFailure ? error : new StorageFailure('use', path, error.message);
     return { path, realPath: path, meta: undefined, holdsMetadataLog: false, partition: undefined, failure };
   }
 }
 
-function refuseDuplicates(paths: readonly string[], surveyed: readonly Surveyed[]): void {
-  const places = paths.map((path) => surveyed.find((one) => one.path === path)?.realPath);
-  if (new Set(places).size < paths.length)
+function checkNoDuplicatePaths(paths: readonly string[], inspections: readonly DirectoryInspection[]): void {
+  const realPaths = paths.map((path) => inspections.find((inspection) => inspection.path === path)?.realPath);
+  if (new Set(realPaths).size < paths.length)
     throw new SettingsError(`Duplicate log directory found: ${paths.join(', ')}; name each directory once in log.dirs`);
 }
 
@@ -163,23 +163,23 @@ const isPartition = ({ name, directory }: { readonly name: string; readonly dire
   directory && name !== METADATA_DIRECTORY && parseDirectoryName(name)?.state === 'live';
 
 /** With a new, empty metadata log, all partitions would be strays. */
-function refuseOrphans(surveyed: readonly Surveyed[], metadata: string): void {
-  const orphaned = surveyed.find(({ partition }) => partition !== undefined);
-  if (orphaned === undefined || surveyed.some(({ holdsMetadataLog }) => holdsMetadataLog)) return;
+function checkNoOrphanedPartitions(inspections: readonly DirectoryInspection[], metadataPath: string): void {
+  const orphanedDirectory = inspections.find(({ partition }) => partition !== undefined);
+  if (orphanedDirectory === undefined || inspections.some(({ holdsMetadataLog }) => holdsMetadataLog)) return;
   throw new SettingsError(
-    `${orphaned.path} holds ${orphaned.partition}, but ${metadata} has no ${METADATA_DIRECTORY}, which maps partitions to topics: ` +
+    `${orphanedDirectory.path} holds ${orphanedDirectory.partition}, but ${metadataPath} has no ${METADATA_DIRECTORY}, which maps partitions to topics: ` +
       'restore that directory, set metadata.log.dir to its location, or name an empty data directory',
   );
 }
 
 /** Refuses directories that belong to other nodes or clusters, and copies of another directory. */
-function refuseOtherOwners(surveyed: readonly Surveyed[], nodeId: number, metadata: string): void {
-  const seen: Surveyed[] = [];
-  for (const one of surveyed) {
-    const { path, meta } = one;
-    if (path !== metadata && one.holdsMetadataLog) {
+function checkOwnership(inspections: readonly DirectoryInspection[], nodeId: number, metadataPath: string): void {
+  const checkedDirectories: DirectoryInspection[] = [];
+  for (const inspection of inspections) {
+    const { path, meta } = inspection;
+    if (path !== metadataPath && inspection.holdsMetadataLog) {
       throw new SettingsError(
-        `${path} holds a metadata log, but metadata.log.dir is ${metadata}; set metadata.log.dir to the former`,
+        `${path} holds a metadata log, but metadata.log.dir is ${metadataPath}; set metadata.log.dir to the former`,
       );
     }
     if (meta === undefined) continue;
@@ -188,48 +188,52 @@ function refuseOtherOwners(surveyed: readonly Surveyed[], nodeId: number, metada
         `${path} holds the data of node.id=${meta.nodeId}, not of node.id=${nodeId}; set node.id or name another directory`,
       );
     }
-    const [first] = seen;
-    if (first?.meta !== undefined && first.meta.clusterId !== meta.clusterId) {
+    const [firstDirectory] = checkedDirectories;
+    if (firstDirectory?.meta !== undefined && firstDirectory.meta.clusterId !== meta.clusterId) {
       throw new SettingsError(
-        `log.dirs hold data of two clusters: ${first.path} of ${first.meta.clusterId} and ${path} of ${meta.clusterId}; name directories of one`,
+        `log.dirs hold data of two clusters: ${firstDirectory.path} of ${firstDirectory.meta.clusterId} and ${path} of ${meta.clusterId}; name directories of one`,
       );
     }
-    const same = seen.find((other) => other.meta?.directoryId === meta.directoryId && meta.directoryId !== '');
-    if (same !== undefined) {
+    const duplicate = checkedDirectories.find((other) => other.meta?.directoryId === meta.directoryId && meta.directoryId !== '');
+    if (duplicate !== undefined) {
       throw new SettingsError(
-        `Duplicate directory ID ${meta.directoryId}: ${same.path} and ${path} have the same; remove the copy`,
+        `Duplicate directory ID ${meta.directoryId}: ${duplicate.path} and ${path} have the same; remove the copy`,
       );
     }
-    seen.push(one);
+    checkedDirectories.push(inspection);
   }
 }
 
-async function openOne(options: LogDirectoryOptions, { failure }: Surveyed, isMetadata: boolean): Promise<LogDirectory> {
-  const unknown = { ...options, identity: { ...options.identity, directoryId: DIRECTORY_LOST } };
-  if (failure !== undefined) return LogDirectory.createOffline(unknown, failure);
+async function openDirectory(
+  options: LogDirectoryOptions,
+  { failure }: DirectoryInspection,
+  isMetadata: boolean,
+): Promise<LogDirectory> {
+  const lostDirectoryOptions = { ...options, identity: { ...options.identity, directoryId: DIRECTORY_LOST } };
+  if (failure !== undefined) return LogDirectory.createOffline(lostDirectoryOptions, failure);
   try {
     return await LogDirectory.open(options);
   } catch (error) {
-    if (isMetadata || !(error instanceof StorageFailure)) throw errorWithRemedy(options.path, error);
-    return LogDirectory.createOffline(unknown, error);
+    if (isMetadata || !(error instanceof StorageFailure)) throw withRemedy(options.path, error);
+    return LogDirectory.createOffline(lostDirectoryOptions, error);
   }
 }
 
-function refuseIfNoneCanBeUsed(paths: readonly string[], opened: ReadonlyMap<string, LogDirectory>): void {
-  const failures = paths.map((path) => opened.get(path)?.failure);
+function checkAnyUsable(paths: readonly string[], directoryByPath: ReadonlyMap<string, LogDirectory>): void {
+  const failures = paths.map((path) => directoryByPath.get(path)?.failure);
   if (failures.includes(undefined)) return;
   throw new SettingsError(
     `none of log.dirs can be used; fix one of them or name another: ${failures.map((failure) => failure?.message).join('; ')}`,
   );
 }
 
-function commonEpoch(all: readonly LogDirectory[]): number {
-  const epochs = new Set(all.map((directory) => (directory.failure === undefined ? directory.previousBrokerEpoch : -1)));
+function findCommonBrokerEpoch(logDirs: readonly LogDirectory[]): number {
+  const epochs = new Set(logDirs.map((directory) => (directory.failure === undefined ? directory.previousBrokerEpoch : -1)));
   const [epoch] = epochs;
   return epochs.size === 1 && epoch !== undefined ? epoch : -1;
 }
 
-function optionsFor(
+function buildDirectoryOptions(
   { files, clock, random }: World,
   settings: BrokerConfigs,
   path: string,
@@ -261,7 +265,7 @@ function optionsFor(
 }
 
 /** Remedies by error code. Other codes indicate a failure of the disk, not a mistake in the settings. */
-const REMEDIES: Readonly<Record<string, string>> = {
+const REMEDY_BY_ERROR_CODE: Readonly<Record<string, string>> = {
   EEXIST: 'it is not a directory; name another one',
   ENOTDIR: 'a parent in its path is not a directory; name another one',
   ENOENT: 'the system cannot create a directory there; name another one',
@@ -272,17 +276,17 @@ const REMEDIES: Readonly<Record<string, string>> = {
   EROFS: 'its file system is read-only; mount it writable, or name another one',
 };
 
-function errorWithRemedy(path: string, error: unknown): unknown {
-  const remedy = error instanceof StorageFailure ? REMEDIES[error.code] : undefined;
+function withRemedy(path: string, error: unknown): unknown {
+  const remedy = error instanceof StorageFailure ? REMEDY_BY_ERROR_CODE[error.code] : undefined;
   if (remedy === undefined) return error;
   return new SettingsError(`the data directory ${path} cannot be used: ${(error as StorageFailure).message}: ${remedy}`);
 }
 
 /** Checks a directory without meta.properties. Throws SettingsError if it contains subdirectories that are not partitions. */
-function refuseForeign(files: Files, path: string): void {
-  const foreign = files.list(path).find(({ name, directory }) => directory && parseDirectoryName(name) === undefined);
-  if (foreign === undefined) return;
+function checkNoUnexpectedFolders(files: Files, path: string): void {
+  const unexpectedFolder = files.list(path).find(({ name, directory }) => directory && parseDirectoryName(name) === undefined);
+  if (unexpectedFolder === undefined) return;
   throw new SettingsError(
-    `${path} is not a data directory: it contains ${foreign.name}, which is not a partition; name an empty one, such as ${path}/kafka`,
+    `${path} is not a data directory: it contains ${unexpectedFolder.name}, which is not a partition; name an empty one, such as ${path}/kafka`,
   );
 }

@@ -10,7 +10,7 @@ export interface InitialVoter extends ListedVoter {
   readonly directoryId: string;
 }
 
-export interface Formatting {
+export interface StorageFormatOptions {
   /** Feature levels and users. Without records, the first leader writes its default levels. */
   readonly records: readonly MetadataRecordDraft[];
   /** Empty for a controller that joins an existing quorum; undefined if the settings determine the voters. */
@@ -19,17 +19,18 @@ export interface Formatting {
   readonly listenerName: string;
 }
 
-const BOOTSTRAP_ID = { endOffset: 0, epoch: 0 };
+const BOOTSTRAP_SNAPSHOT_ID = { endOffset: 0, epoch: 0 };
 
 /** `path`: the data directory that will contain the metadata log. */
-async function writeFormatting(
+async function writeBootstrapSnapshot(
   { files, clock }: Pick<World, 'files' | 'clock'>,
   path: string,
-  { records, voters, listenerName }: Formatting,
+  { records, voters, listenerName }: StorageFormatOptions,
 ): Promise<void> {
-  const write = (directory: string, kraftVersion: number, named: readonly InitialVoter[]): Promise<void> => {
-    const stored = named.length === 0 ? undefined : named.map((voter) => storedVoter(voter, listenerName));
-    const contents = { id: BOOTSTRAP_ID, lastTimestampMs: 0, kraftVersion, voters: stored, records };
+  const write = (directory: string, kraftVersion: number, initialVoters: readonly InitialVoter[]): Promise<void> => {
+    const voterRecords =
+      initialVoters.length === 0 ? undefined : initialVoters.map((voter) => toVoterRecord(voter, listenerName));
+    const contents = { id: BOOTSTRAP_SNAPSHOT_ID, lastTimestampMs: 0, kraftVersion, voters: voterRecords, records };
     return writeSnapshot(files, directory, contents, clock.now());
   };
   if (voters !== undefined) {
@@ -37,20 +38,24 @@ async function writeFormatting(
     await write(`${path}/${METADATA_DIRECTORY}`, 1, voters);
   } else if (records.length > 0) {
     await write(path, 0, []);
-    files.rename(`${path}/${formatSnapshotName(BOOTSTRAP_ID)}`, `${path}/${LEGACY_BOOTSTRAP_FILE}`);
+    files.rename(`${path}/${formatSnapshotName(BOOTSTRAP_SNAPSHOT_ID)}`, `${path}/${LEGACY_BOOTSTRAP_FILE}`);
   }
   await files.syncDirectory(path);
 }
 
 /** Also completes a formatting that a crash has interrupted after `meta.properties` was written. */
-export async function formatIfNew(world: Pick<World, 'files' | 'clock'>, path: string, formatting: Formatting): Promise<void> {
+export async function formatIfNew(
+  world: Pick<World, 'files' | 'clock'>,
+  path: string,
+  formatOptions: StorageFormatOptions,
+): Promise<void> {
   const { files } = world;
   const directory = `${path}/${METADATA_DIRECTORY}`;
   const names = files.stat(directory) === undefined ? [] : files.list(directory).map(({ name }) => name);
-  if (names.every((name) => name.endsWith('.part'))) await writeFormatting(world, path, formatting);
+  if (names.every((name) => name.endsWith('.part'))) await writeBootstrapSnapshot(world, path, formatOptions);
 }
 
-function storedVoter({ id, directoryId, host, port }: InitialVoter, name: string) {
+function toVoterRecord({ id, directoryId, host, port }: InitialVoter, name: string) {
   return {
     voterId: id,
     voterDirectoryId: directoryId,

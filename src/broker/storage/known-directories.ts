@@ -14,42 +14,42 @@ import { DIRECTORY_LOST, directoryOf, isAssignedDirectory } from '../../wire/dir
 import { CLUSTER_METADATA_TOPIC, formatPartitionName } from '../../wire/topic-name.ts';
 import type { Files } from '../../world/files.ts';
 
-const SHOWN_PARTITIONS = 3;
+const MAX_LISTED_PARTITIONS = 3;
 
 /** The partitions in each directory, by directory id. */
-export type KnownDirectories = ReadonlyMap<string, readonly string[]>;
+export type PartitionsByDirectoryId = ReadonlyMap<string, readonly string[]>;
 
-export function knownDirectories(image: MetadataImage, nodeId: number): KnownDirectories {
-  const known = new Map<string, string[]>(image.brokers.get(nodeId)?.logDirs.map((id) => [id, []]));
+export function groupPartitionsByDirectory(image: MetadataImage, nodeId: number): PartitionsByDirectoryId {
+  const partitionsByDirectory = new Map<string, string[]>(image.brokers.get(nodeId)?.logDirs.map((id) => [id, []]));
   for (const { name, partitions } of image.topicsByName.values()) {
     for (const partition of partitions.values()) {
       const id = directoryOf(partition, nodeId);
       if (!partition.replicas.includes(nodeId) || !isAssignedDirectory(id)) continue;
-      appendToMultiMap(known, id, formatPartitionName(name, partition.index));
+      appendToMultiMap(partitionsByDirectory, id, formatPartitionName(name, partition.index));
     }
   }
-  return known;
+  return partitionsByDirectory;
 }
 
-export function shownPartitions(names: readonly string[]): string {
-  return names.length === 0 ? 'no partitions' : formatTruncatedList(names, SHOWN_PARTITIONS);
+export function formatPartitionNames(names: readonly string[]): string {
+  return names.length === 0 ? 'no partitions' : formatTruncatedList(names, MAX_LISTED_PARTITIONS);
 }
 
 /** Reads no folder, since one outside log.dirs may be unreadable, a backup, or on a disk that does not respond. */
-export function missingDirectories(
+export function describeMissingDirectories(
   image: MetadataImage,
   nodeId: number,
-  present: ReadonlySet<string>,
+  presentDirectoryIds: ReadonlySet<string>,
   metadataDirectoryId: string,
 ): readonly string[] {
-  const missing = [...knownDirectories(image, nodeId)].filter(([id]) => !present.has(id));
+  const missingEntries = [...groupPartitionsByDirectory(image, nodeId)].filter(([id]) => !presentDirectoryIds.has(id));
   const effect = image.brokers.size > 1 ? 'those that no other directory or broker has start empty' : 'they start empty';
-  return missing.map(([id, partitions]) => {
-    const what = `the data directory with directory.id=${id} in its ${META_PROPERTIES_FILE} is missing from log.dirs, and has ${shownPartitions(partitions)}`;
-    if (partitions.length === 0) return what;
+  return missingEntries.map(([id, partitions]) => {
+    const description = `the data directory with directory.id=${id} in its ${META_PROPERTIES_FILE} is missing from log.dirs, and has ${formatPartitionNames(partitions)}`;
+    if (partitions.length === 0) return description;
     return id === metadataDirectoryId
-      ? `${what}: ${effect}. It is now metadata.log.dir. If it has replaced a lost disk, keep it out of log.dirs; otherwise add it there`
-      : `${what}: ${effect}; to keep their records, stop this broker and add the directory to log.dirs`;
+      ? `${description}: ${effect}. It is now metadata.log.dir. If it has replaced a lost disk, keep it out of log.dirs; otherwise add it there`
+      : `${description}: ${effect}; to keep their records, stop this broker and add the directory to log.dirs`;
   });
 }
 
@@ -58,9 +58,9 @@ export function missingDirectories(
  * replaces, as with `--initial-controllers`, and the controller cannot see that loss. A used directory may lack the partitions
  * that were created while its node was down, but nothing is created without the only voter.
  */
-export function emptiedReplicas(
+export function findEmptiedReplicas(
   files: Files,
-  all: readonly LogDirectory[],
+  directories: readonly LogDirectory[],
   { image, nodeId, isOnlyVoter }: { readonly image: MetadataImage; readonly nodeId: number; readonly isOnlyVoter: boolean },
 ): ReplicaAssignment[] {
   if (isOnlyVoter && image.brokers.size < 2) return [];
@@ -68,7 +68,7 @@ export function emptiedReplicas(
     failure === undefined &&
     (isOnlyVoter || files.stat(`${path}/${RECOVERY_POINT_FILE}`) === undefined) &&
     listPartitionFolders(files, path).every(({ topic }) => topic === CLUSTER_METADATA_TOPIC);
-  const unusedIds = all.filter(isUnused).map(({ directoryId }) => directoryId);
+  const unusedIds = directories.filter(isUnused).map(({ directoryId }) => directoryId);
   if (unusedIds.length === 0) return [];
   return [...image.topicsById].flatMap(([topicId, { partitions }]) =>
     [...partitions.values()]

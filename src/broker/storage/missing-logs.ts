@@ -10,65 +10,74 @@ import type { ReplicaAssignment } from '../../partition/replica-moves.ts';
 import { DIRECTORY_LOST, DIRECTORY_UNASSIGNED, directoryOf, isDirectoryOnline } from '../../wire/directory-id.ts';
 import { ErrorCode } from '../../wire/generated/errors.ts';
 import { type Files, StorageFailure } from '../../world/files.ts';
-import { shownPartitions } from './known-directories.ts';
+import { formatPartitionNames } from './known-directories.ts';
 
-interface Node {
+interface NodeMetadata {
   readonly image: MetadataImage;
   readonly nodeId: number;
 }
 
 /** Warns of missing logs, and returns the assignments that report them as lost. The only replica needs no report. */
-export function missingLogs(
+export function findMissingLogs(
   files: Files,
-  all: readonly LogDirectory[],
-  node: Node,
+  directories: readonly LogDirectory[],
+  node: NodeMetadata,
   warn: (message: string) => void,
 ): ReplicaAssignment[] {
-  const online = all.filter(({ failure }) => failure === undefined);
-  return online.flatMap((directory) => {
-    const missing = missingIn(files, directory, online, node);
+  const onlineDirectories = directories.filter(({ failure }) => failure === undefined);
+  return onlineDirectories.flatMap((directory) => {
+    const missingReplicas = findMissingInDirectory(files, directory, onlineDirectories, node);
     for (const isReplicated of [true, false]) {
-      const names = missing.filter((one) => one.isReplicated === isReplicated).map(({ name }) => name);
+      const names = missingReplicas.filter((replica) => replica.isReplicated === isReplicated).map(({ name }) => name);
       if (names.length === 0) continue;
       const effect = isReplicated
         ? 'each replica counts as lost until it has copied the log of a leader'
         : 'each starts empty; to bring the records back, stop this broker, and replace the new folder with the former one';
-      warn(`${directory.path} lacks the log of ${shownPartitions(names)}, which its checkpoints name: ${effect}`);
+      warn(`${directory.path} lacks the log of ${formatPartitionNames(names)}, which its checkpoints name: ${effect}`);
     }
-    return missing.filter(({ isReplicated }) => isReplicated).map(({ assignment }) => assignment);
+    return missingReplicas.filter(({ isReplicated }) => isReplicated).map(({ assignment }) => assignment);
   });
 }
 
-function missingIn(files: Files, directory: LogDirectory, online: readonly LogDirectory[], { image, nodeId }: Node) {
-  const missing = [];
+function findMissingInDirectory(
+  files: Files,
+  directory: LogDirectory,
+  onlineDirectories: readonly LogDirectory[],
+  { image, nodeId }: NodeMetadata,
+) {
+  const missingReplicas = [];
   let folders: ReadonlyMap<string, string> | undefined;
   for (const topic of image.topicsByName.values()) {
     for (const partition of topic.partitions.values()) {
       const name = formatDirectoryName(topic.name, partition.index);
       if (!partition.replicas.includes(nodeId) || !directory.mayHaveHadRecords(name)) continue;
       if (!isDirectoryOnline(directoryOf(partition, nodeId), [directory.directoryId])) continue;
-      folders ??= foldersFor(files, directory, online);
+      folders ??= mapLogFolders(files, directory, onlineDirectories);
       if (folders === undefined) return [];
       const folder = folders.get(name);
       const isReplicated = partition.replicas.length > 1;
       // A look into each folder would delay the startup of a single broker.
-      if (folder !== undefined && !(isReplicated && isLostDespite(files, directory, folder, topic.id))) continue;
+      if (folder !== undefined && !(isReplicated && isLogLost(files, directory, folder, topic.id))) continue;
       const assignment = { topicId: topic.id, partitionIndex: partition.index, directoryId: DIRECTORY_LOST };
-      missing.push({ name, isReplicated, assignment });
+      missingReplicas.push({ name, isReplicated, assignment });
     }
   }
-  return missing;
+  return missingReplicas;
 }
 
-/** Paths by partition. A log may be in another directory, or be the future log of a move. Undefined if `home` is unreadable. */
-function foldersFor(files: Files, home: LogDirectory, online: readonly LogDirectory[]): Map<string, string> | undefined {
+/** Paths by partition. A log may be in another directory, or be the future log of a move. Undefined if `assignedDirectory` is unreadable. */
+function mapLogFolders(
+  files: Files,
+  assignedDirectory: LogDirectory,
+  onlineDirectories: readonly LogDirectory[],
+): Map<string, string> | undefined {
   const paths = new Map<string, string>();
-  for (const directory of [home, ...online.filter((one) => one !== home)]) {
-    const folders = ifReadable(() => listPartitionFolders(files, directory.path));
-    if (folders === undefined && directory === home) return undefined;
+  for (const directory of [assignedDirectory, ...onlineDirectories.filter((candidate) => candidate !== assignedDirectory)]) {
+    const folders = tryRead(() => listPartitionFolders(files, directory.path));
+    if (folders === undefined && directory === assignedDirectory) return undefined;
     for (const { topic, partition, state, name } of folders ?? []) {
       const key = formatDirectoryName(topic, partition);
-      const isLog = state === 'live' || (state === 'future' && directory === home);
+      const isLog = state === 'live' || (state === 'future' && directory === assignedDirectory);
       if (isLog && !paths.has(key)) paths.set(key, `${directory.path}/${name}`);
     }
   }
@@ -76,18 +85,18 @@ function foldersFor(files: Files, home: LogDirectory, online: readonly LogDirect
 }
 
 /** The checkpoints beside the folder of a deleted topic describe that topic. In another directory, such a folder says nothing. */
-function isLostDespite(files: Files, home: LogDirectory, folder: string, topicId: string): boolean {
-  const isOfOtherTopic = (): boolean => (ifReadable(() => readPartitionMetadata(files, folder)) ?? topicId) !== topicId;
-  const isAtHome = folder.slice(0, folder.lastIndexOf('/')) === home.path;
-  if (isAtHome) return lacksSegments(files, folder) && !isOfOtherTopic();
-  return lacksSegments(files, folder) || isOfOtherTopic();
+function isLogLost(files: Files, assignedDirectory: LogDirectory, folder: string, topicId: string): boolean {
+  const belongsToOtherTopic = (): boolean => (tryRead(() => readPartitionMetadata(files, folder)) ?? topicId) !== topicId;
+  const isInAssignedDirectory = folder.slice(0, folder.lastIndexOf('/')) === assignedDirectory.path;
+  if (isInAssignedDirectory) return lacksSegments(files, folder) && !belongsToOtherTopic();
+  return lacksSegments(files, folder) || belongsToOtherTopic();
 }
 
 const lacksSegments = (files: Files, folder: string): boolean =>
-  ifReadable(() => files.list(folder))?.some(({ name }) => name.includes(LOG_SUFFIX)) === false;
+  tryRead(() => files.list(folder))?.some(({ name }) => name.includes(LOG_SUFFIX)) === false;
 
 /** A failing disk goes offline when its logs are opened. */
-function ifReadable<T>(read: () => T): T | undefined {
+function tryRead<T>(read: () => T): T | undefined {
   try {
     return read();
   } catch (error) {
@@ -97,13 +106,13 @@ function ifReadable<T>(read: () => T): T | undefined {
 }
 
 /** The assignments that report lost logs as back. The last leader had nobody to copy records from, so they are its own. */
-export function returnedLogs(partitions: Partitions, { image, nodeId }: Node): ReplicaAssignment[] {
-  const returned: ReplicaAssignment[] = [];
+export function findRestoredLogs(partitions: Partitions, { image, nodeId }: NodeMetadata): ReplicaAssignment[] {
+  const assignments: ReplicaAssignment[] = [];
   for (const replica of partitions.listAll()) {
     const partition = image.partition(replica.topic, replica.index);
     if (partition === undefined || !isReportedLost(partition, nodeId) || findLastKnownLeader(partition) !== nodeId) continue;
     if (replica.failure !== ErrorCode.NONE || replica.log.logEndOffset === 0) continue;
-    returned.push({ topicId: replica.topicId, partitionIndex: replica.index, directoryId: DIRECTORY_UNASSIGNED });
+    assignments.push({ topicId: replica.topicId, partitionIndex: replica.index, directoryId: DIRECTORY_UNASSIGNED });
   }
-  return returned;
+  return assignments;
 }

@@ -18,17 +18,17 @@ import { Partitions } from '../../partition/partitions.ts';
 import type { Replication } from '../../partition/replication.ts';
 import { StorageFailure } from '../../world/files.ts';
 import { removeTopicsWithoutDirectories } from './case-insensitive-disks.ts';
-import { applyCordons, concernsCordons } from './cordons.ts';
-import { type DataDirectories, type NewIdentity, openDirectories } from './data-directories.ts';
+import { applyCordons, affectsCordons } from './cordons.ts';
+import { type DataDirectories, type NewDirectoryIdentity, openDirectories } from './data-directories.ts';
 import { buildRegistrationEndpoints } from '../../server/endpoints.ts';
-import { emptiedReplicas, missingDirectories } from './known-directories.ts';
-import { missingLogs, returnedLogs } from './missing-logs.ts';
+import { findEmptiedReplicas, describeMissingDirectories } from './known-directories.ts';
+import { findMissingLogs, findRestoredLogs } from './missing-logs.ts';
 import { isWildcard } from '../../server/listener-config.ts';
 import type { Logger } from '../../server/logger.ts';
-import { isBroker, isMember, listedVoters, namesSeveralControllers } from '../roles.ts';
+import { isBroker, isBrokerOnly, parseQuorumVoters, hasMultipleControllers } from '../roles.ts';
 import type { ClusterNode, StorageOptions } from '../clusters/cluster-node.ts';
-import type { Listening } from '../clusters/listening.ts';
-import type { Undo } from '../undo.ts';
+import type { NodeListeners } from '../clusters/listening.ts';
+import type { Cleanup } from '../undo.ts';
 
 export interface Storage extends ClusterNode {
   readonly directories: DataDirectories;
@@ -36,201 +36,216 @@ export interface Storage extends ClusterNode {
   readonly configs: BrokerConfigs;
 }
 
-/** Rejects with StorageFailure or a one-sentence Error. `undo` closes everything that was opened, even then. */
-export async function openStorage(options: StorageOptions, listening: Listening, undo: Undo[]): Promise<Storage> {
+/** Rejects with StorageFailure or a one-sentence Error. `cleanups` closes everything that was opened, even then. */
+export async function openStorage(options: StorageOptions, nodeListeners: NodeListeners, cleanups: Cleanup[]): Promise<Storage> {
   const earlyFailures: [path: string, failure: StorageFailure][] = [];
   let onFailure = (path: string, failure: StorageFailure): void => void earlyFailures.push([path, failure]);
   const { world, settings } = options;
   const batchThread = new BatchThread(world.threads, world.clock);
-  undo.push(() => batchThread.end());
-  const directories = await openDirectories(world, settings, newIdentity(options, listening), batchThread, {
+  cleanups.push(() => batchThread.end());
+  const directories = await openDirectories(world, settings, createNewDirectoryIdentity(options, nodeListeners), batchThread, {
     onFailure: (path, failure) => onFailure(path, failure),
     onStray: (folder, reason = 'the metadata has no such partition in this directory') =>
-      directoriesLog(options).warn(`${folder} is a stray and gets the suffix -stray: ${reason}`),
+      getLogManagerLogger(options).warn(`${folder} is a stray and gets the suffix -stray: ${reason}`),
     onRemovalRefused: ({ path, code }) =>
-      directoriesLog(options).warn(
+      getLogManagerLogger(options).warn(
         `${path} cannot be removed yet (${code}), and the broker keeps trying; ` +
           'if it stays, check its permissions, and close programs that have it open, such as a virus scanner',
       ),
   });
   batchThread.onFailure(({ message }) =>
-    directoriesLog(options).warn(`the thread for large batches has failed, and starts again for the next one: ${message}`),
+    getLogManagerLogger(options).warn(`the thread for large batches has failed, and starts again for the next one: ${message}`),
   );
   const shutdown = { brokerEpoch: -1, clean: false, isOnlyBroker: false };
-  undo.push(() => stopAll([...new Set([...directories.all, directories.metadata])], shutdown, options));
-  logDirectoryStates(directories, directoriesLog(options));
-  if (options.formatting !== undefined)
-    await (await import('./formatting.ts')).formatIfNew(world, directories.metadata.path, options.formatting);
+  cleanups.push(() => stopDirectories([...new Set([...directories.logDirs, directories.metadata])], shutdown, options));
+  logDirectoryStates(directories, getLogManagerLogger(options));
+  if (options.formatOptions !== undefined)
+    await (await import('./formatting.ts')).formatIfNew(world, directories.metadata.path, options.formatOptions);
 
-  const node = await openNode(options, listening, directories);
+  const node = await openNode(options, nodeListeners, directories);
   const { controller } = node;
   const isOnlyBroker = (): boolean => node.metadata.isOnlyVoter && controller.image.brokers.size === 1;
-  for (const directory of directories.all) directory.hasOtherBrokers = () => isBroker(settings) && !isOnlyBroker();
+  for (const directory of directories.logDirs) directory.hasOtherBrokers = () => isBroker(settings) && !isOnlyBroker();
   shutdown.brokerEpoch = controller.brokerEpoch;
-  undo.push(async () => {
+  cleanups.push(async () => {
     await node.close?.();
     await controller.stop();
     shutdown.clean = true;
     shutdown.isOnlyBroker = isOnlyBroker();
   });
-  if (!isMember(settings) && listedVoters(settings).length > 1)
+  if (!isBrokerOnly(settings) && parseQuorumVoters(settings).length > 1)
     (await import('../clusters/quorum-node.ts')).checkListedVoters(options, node.metadata);
 
   const { image, nodeId } = controller;
   const configs = new ConfigsInForce(() => configLayers(image, nodeId, settings));
-  const assignments = new ReplicaAssignments(world.clock, controller, (message) => directoriesLog(options).warn(message));
-  const partitions = partitionsOf(options, { directories, controller, assignments, configs }, node.replication);
-  undo.push(() => partitions.stop());
-  const affected = { directories, partitions, controller, assignments, configs };
-  onFailure = (path, failure) => directoryFailed(options, affected, path, failure);
+  const assignments = new ReplicaAssignments(world.clock, controller, (message) => getLogManagerLogger(options).warn(message));
+  const partitions = createPartitions(options, { directories, controller, assignments, configs }, node.replication);
+  cleanups.push(() => partitions.stop());
+  const components = { directories, partitions, controller, assignments, configs };
+  onFailure = (path, failure) => handleDirectoryFailure(options, components, path, failure);
   for (const [path, failure] of earlyFailures) onFailure(path, failure);
-  const removedTopics = await removeTopicsWithoutDirectories(world.files, directories.all, controller);
-  for (const sentence of removedTopics) directoriesLog(options).warn(sentence);
+  const removedTopics = await removeTopicsWithoutDirectories(world.files, directories.logDirs, controller);
+  for (const message of removedTopics) getLogManagerLogger(options).warn(message);
   // Once the empty logs exist, nothing shows that they replace others.
-  const emptied = emptiedReplicas(world.files, directories.all, { image, nodeId, isOnlyVoter: node.metadata.isOnlyVoter });
-  const missing = missingLogs(world.files, directories.all, controller, (message) => directoriesLog(options).warn(message));
-  for (const lost of [...emptied, ...missing]) void assignments.assign(lost);
+  const emptiedAssignments = findEmptiedReplicas(world.files, directories.logDirs, {
+    image,
+    nodeId,
+    isOnlyVoter: node.metadata.isOnlyVoter,
+  });
+  const missingAssignments = findMissingLogs(world.files, directories.logDirs, controller, (message) =>
+    getLogManagerLogger(options).warn(message),
+  );
+  for (const lostAssignment of [...emptiedAssignments, ...missingAssignments]) void assignments.assign(lostAssignment);
   await assignments.waitUntilSent();
-  await node.hold(async () => {
-    if (!node.metadata.isOnlyVoter) warnOfMissing(options, directories, controller.image);
+  await node.withMetadataFrozen(async () => {
+    if (!node.metadata.isOnlyVoter) warnOfMissingDirectories(options, directories, controller.image);
     await partitions.start(controller.image, controller.log);
     const { failure } = directories.metadata;
     if (failure !== undefined) throw failure;
-    for (const returned of returnedLogs(partitions, controller)) void assignments.assign(returned);
-    await followMetadata(options, affected);
+    for (const restoredAssignment of findRestoredLogs(partitions, controller)) void assignments.assign(restoredAssignment);
+    await subscribeToMetadata(options, components);
   });
   // Directory assignments are recorded before the broker may lead, as in Kafka.
   await assignments.waitUntilSent();
   await node.serve();
-  const leave = settings.boolean('controlled.shutdown.enable') ? node.leave : undefined;
-  return { ...node, leave, directories, partitions, configs };
+  const runControlledShutdown = settings.boolean('controlled.shutdown.enable') ? node.runControlledShutdown : undefined;
+  return { ...node, runControlledShutdown, directories, partitions, configs };
 }
 
 /** A node without data and without a cluster id gets the id from the other nodes. */
-function newIdentity(options: StorageOptions, listening: Listening): NewIdentity {
-  const { settings, formatting } = options;
-  const voters = formatting?.voters ?? listedVoters(settings);
-  const own = formatting?.voters?.find(({ id }) => id === settings.int('node.id'));
+function createNewDirectoryIdentity(options: StorageOptions, nodeListeners: NodeListeners): NewDirectoryIdentity {
+  const { settings, formatOptions } = options;
+  const voters = formatOptions?.voters ?? parseQuorumVoters(settings);
+  const localVoter = formatOptions?.voters?.find(({ id }) => id === settings.int('node.id'));
   const isVoter = voters.some(({ id }) => id === settings.int('node.id'));
-  const hasOthers = isMember(settings) || formatting?.voters !== undefined || namesSeveralControllers(settings);
-  const clusterId = async (): Promise<string | undefined> => {
-    if (options.clusterId !== undefined || (isVoter ? voters.length === 1 : !hasOthers)) return options.clusterId;
-    await listening.refuseClients();
-    if (!isVoter) return (await import('../clusters/member.ts')).clusterIdFor(options);
-    return (await import('../clusters/quorum-node.ts')).clusterIdOfVoter(options, listening, voters);
+  const hasOtherNodes = isBrokerOnly(settings) || formatOptions?.voters !== undefined || hasMultipleControllers(settings);
+  const resolveClusterId = async (): Promise<string | undefined> => {
+    if (options.clusterId !== undefined || (isVoter ? voters.length === 1 : !hasOtherNodes)) return options.clusterId;
+    await nodeListeners.refuseClients();
+    if (!isVoter) return (await import('../clusters/member.ts')).fetchClusterId(options);
+    return (await import('../clusters/quorum-node.ts')).discoverClusterIdAsVoter(options, nodeListeners, voters);
   };
-  return { clusterId, metadataDirectoryId: own?.directoryId };
+  return { resolveClusterId, metadataDirectoryId: localVoter?.directoryId };
 }
 
 /** Loads the cluster code only if the broker is in a cluster. */
-async function openNode(options: StorageOptions, listening: Listening, directories: DataDirectories): Promise<ClusterNode> {
-  const controller = await openMetadata(options, listening, directories);
+async function openNode(
+  options: StorageOptions,
+  nodeListeners: NodeListeners,
+  directories: DataDirectories,
+): Promise<ClusterNode> {
+  const controller = await openMetadata(options, nodeListeners, directories);
   if (!controller.isOnlyVoter)
-    return (await import('../clusters/quorum-node.ts')).openQuorumNode(options, listening, directories, controller);
-  const isOne = isBroker(options.settings);
+    return (await import('../clusters/quorum-node.ts')).openQuorumNode(options, nodeListeners, directories, controller);
+  const hasBrokerRole = isBroker(options.settings);
   return {
     metadata: controller,
     controller,
-    hold: (run) => run(),
+    withMetadataFrozen: (run) => run(),
     serve: async () => {
-      if (isOne) await controller.submit('unfenceBroker', { brokerId: controller.nodeId });
+      if (hasBrokerRole) await controller.submit('unfenceBroker', { brokerId: controller.nodeId });
     },
-    ...(isOne && listening.addresses.controller.length > 0
-      ? await (await import('../clusters/combined.ts')).amongOthers(options, controller)
+    ...(hasBrokerRole && nodeListeners.addresses.controller.length > 0
+      ? await (await import('../clusters/combined.ts')).createCombinedNodeServices(options, controller)
       : {}),
   };
 }
 
-const directoriesLog = ({ loggers }: Pick<StorageOptions, 'loggers'>): Logger =>
+const getLogManagerLogger = ({ loggers }: Pick<StorageOptions, 'loggers'>): Logger =>
   loggers.getLogger('org.apache.kafka.storage.internals.log.LogManager');
 
-function logDirectoryStates({ all, formatted }: DataDirectories, log: Logger): void {
-  for (const path of formatted) log.warn(`the data directory ${path} was empty and has been formatted; it has no partitions yet`);
-  for (const { path, failure } of all)
+function logDirectoryStates({ logDirs, newlyFormattedPaths }: DataDirectories, log: Logger): void {
+  for (const path of newlyFormattedPaths)
+    log.warn(`the data directory ${path} was empty and has been formatted; it has no partitions yet`);
+  for (const { path, failure } of logDirs)
     if (failure !== undefined) log.error(`data directory ${path} is offline: ${failure.message}`);
 }
 
 /** Logs no warning while a directory is offline, since that may be the missing directory. */
-function warnOfMissing({ settings, ...options }: StorageOptions, { all, metadata }: DataDirectories, image: MetadataImage): void {
-  if (!isBroker(settings) || all.some(({ failure }) => failure !== undefined)) return;
-  const present = new Set(all.map(({ directoryId }) => directoryId));
-  for (const sentence of missingDirectories(image, settings.int('node.id'), present, metadata.directoryId))
-    directoriesLog(options).warn(sentence);
+function warnOfMissingDirectories(
+  { settings, ...options }: StorageOptions,
+  { logDirs, metadata }: DataDirectories,
+  image: MetadataImage,
+): void {
+  if (!isBroker(settings) || logDirs.some(({ failure }) => failure !== undefined)) return;
+  const presentDirectoryIds = new Set(logDirs.map(({ directoryId }) => directoryId));
+  for (const message of describeMissingDirectories(image, settings.int('node.id'), presentDirectoryIds, metadata.directoryId))
+    getLogManagerLogger(options).warn(message);
 }
 
-function partitionsOf(
+function createPartitions(
   { world, settings, worstCase }: StorageOptions,
-  { directories: { all }, controller, assignments, configs }: Omit<Affected, 'partitions'>,
+  { directories: { logDirs }, controller, assignments, configs }: Omit<StorageComponents, 'partitions'>,
   replication: Replication | undefined,
 ): Partitions {
   const { image, nodeId } = controller;
   return new Partitions({
     nodeId,
     clock: world.clock,
-    directories: all,
+    directories: logDirs,
     replication,
     worstCaseDelays: worstCase?.steps,
-    logConfigOf: (topic, ahead = image) => resolveTopicLogConfig(ahead, nodeId, settings, topic),
+    logConfigOf: (topic, upcomingImage = image) => resolveTopicLogConfig(upcomingImage, nodeId, settings, topic),
     assignReplicaToDirectory: (assignment) => assignments.assign(assignment),
-    maxConcurrentMoves: Number(settings.optional('num.replica.alter.log.dirs.threads') ?? all.length),
+    maxConcurrentMoves: Number(settings.optional('num.replica.alter.log.dirs.threads') ?? logDirs.length),
     maxMoveBytesPerSecond: () => configs.long('replica.alter.log.dirs.io.max.bytes.per.second'),
   });
 }
 
 /** Applies metadata changes from now on. Resolves when the current metadata has been applied. */
-async function followMetadata(
+async function subscribeToMetadata(
   options: StorageOptions,
-  { controller, partitions, directories, configs }: Affected,
+  { controller, partitions, directories, configs }: StorageComponents,
 ): Promise<void> {
   const { settings } = options;
   configureDirectories(configs, directories);
-  controller.beforeChange((changes, ahead) => partitions.prepare(changes, ahead));
+  controller.beforeChange((changes, upcomingImage) => partitions.prepare(changes, upcomingImage));
   controller.onChange((changes) => {
     const hasConfigChange = changes.some(({ kind }) => kind === 'configsChanged');
     if (hasConfigChange) configureDirectories(configs, directories);
     return partitions.apply(changes);
   });
-  await applyCordons(controller, settings, directories.all);
+  await applyCordons(controller, settings, directories.logDirs);
   controller.onChange((changes) => {
-    if (!changes.some(concernsCordons)) return;
-    applyCordons(controller, settings, directories.all).catch((error: unknown) =>
-      directoriesLog(options).error('cannot record the cordoned data directories', { error }),
+    if (!changes.some(affectsCordons)) return;
+    applyCordons(controller, settings, directories.logDirs).catch((error: unknown) =>
+      getLogManagerLogger(options).error('cannot record the cordoned data directories', { error }),
     );
   });
 }
 
 function openMetadata(
   options: StorageOptions,
-  { addresses, bound }: Listening,
+  { addresses, clientListeners }: NodeListeners,
   directories: DataDirectories,
 ): Promise<MetadataLog> {
   const { world, settings } = options;
   const { files, clock, random } = world;
-  const named = addresses.controller[0];
-  const controllerName = named?.name ?? settings.list('controller.listener.names')[0] ?? 'CONTROLLER';
-  const advertised = named && addresses.advertisedByListener.get(controllerName);
-  const host = advertised?.host || (named?.host ?? '');
-  const clientPort = bound[0]?.port ?? 0;
+  const controllerListener = addresses.controller[0];
+  const controllerName = controllerListener?.name ?? settings.list('controller.listener.names')[0] ?? 'CONTROLLER';
+  const advertisedAddress = controllerListener && addresses.advertisedByListener.get(controllerName);
+  const host = advertisedAddress?.host || (controllerListener?.host ?? '');
+  const clientPort = clientListeners[0]?.port ?? 0;
   const log = options.loggers.getLogger('org.apache.kafka.raft.KafkaRaftClient');
   return MetadataLog.open({
     files,
     clock,
     random,
     directory: directories.metadata,
-    logDirIds: () => directories.all.filter(({ failure }) => failure === undefined).map(({ directoryId }) => directoryId),
+    logDirIds: () => directories.logDirs.filter(({ failure }) => failure === undefined).map(({ directoryId }) => directoryId),
     nodeId: settings.int('node.id'),
-    listedVoters: listedVoters(settings),
-    joinsQuorum: namesSeveralControllers(settings),
-    isController: !isMember(settings),
+    listedVoters: parseQuorumVoters(settings),
+    joinsQuorum: hasMultipleControllers(settings),
+    isController: !isBrokerOnly(settings),
     isBroker: isBroker(settings),
     initialFeatures: options.olderRelease?.initialFeatures,
     previousBrokerEpoch: directories.previousBrokerEpoch,
-    diskNames: directories.diskNames,
-    onLoaded: (image) => warnOfMissing(options, directories, image),
+    diskNames: directories.namingRules,
+    onLoaded: (image) => warnOfMissingDirectories(options, directories, image),
     controllerEndpoint: {
       name: controllerName,
       host: isWildcard(host) ? 'localhost' : host,
-      port: advertised?.port || named?.port || Math.min(clientPort + 1, 65535),
+      port: advertisedAddress?.port || controllerListener?.port || Math.min(clientPort + 1, 65535),
     },
     isEndpointGuessed: isWildcard(host),
     onFailure: (error) => {
@@ -239,7 +254,7 @@ function openMetadata(
       options.onFatal(error);
     },
     report: (level, message) => log[level](message),
-    endpoints: buildRegistrationEndpoints(bound, addresses.advertisedByListener),
+    endpoints: buildRegistrationEndpoints(clientListeners, addresses.advertisedByListener),
     rack: settings.optional('broker.rack'),
     brokerConfigs: settings,
     lateSteps: options.worstCase?.steps,
@@ -259,30 +274,30 @@ function openMetadata(
 }
 
 /** Stops every directory, so that a failed disk does not prevent a clean shutdown of the other disks. */
-async function stopAll(
+async function stopDirectories(
   directories: readonly LogDirectory[],
-  o: Parameters<LogDirectory['stop']>[0],
+  stopOptions: Parameters<LogDirectory['stop']>[0],
   options: StorageOptions,
 ): Promise<void> {
   const failures: unknown[] = [];
   for (const directory of directories) {
     options.onStopStep?.(`syncs the logs in ${directory.path} to disk`);
-    await directory.stop(o).catch((error: unknown) => failures.push(error));
+    await directory.stop(stopOptions).catch((error: unknown) => failures.push(error));
   }
   if (failures.length > 0) throw failures[0];
 }
 
 /** Applies dynamic broker configs that concern directories, not partitions. */
-function configureDirectories(configs: ConfigReader, { all }: DataDirectories): void {
-  const live = {
+function configureDirectories(configs: ConfigReader, { logDirs }: DataDirectories): void {
+  const dynamicConfig = {
     producerIdExpirationMs: configs.int('producer.id.expiration.ms'),
     directoryDeleteDelayMs: configs.long('log.segment.delete.delay.ms'),
     verifiesTransactions: configs.boolean('transaction.partition.verification.enable'),
   };
-  for (const directory of all) directory.configure(live);
+  for (const directory of logDirs) directory.configure(dynamicConfig);
 }
 
-interface Affected {
+interface StorageComponents {
   readonly directories: DataDirectories;
   readonly partitions: Partitions;
   readonly controller: Controller & Metadata;
@@ -291,22 +306,22 @@ interface Affected {
 }
 
 /** The partitions lose their leader. The broker stops if the metadata log or the last data directory has failed. */
-function directoryFailed(
+function handleDirectoryFailure(
   options: StorageOptions,
-  { directories, partitions, controller, assignments }: Affected,
+  { directories, partitions, controller, assignments }: StorageComponents,
   path: string,
   failure: StorageFailure,
 ): void {
-  const log = directoriesLog(options);
+  const log = getLogManagerLogger(options);
   log.error(`data directory ${path} is offline: ${failure.message}`);
-  const directory: LogDirectory | undefined = directories.all.find((one) => one.path === path);
+  const directory: LogDirectory | undefined = directories.logDirs.find((candidate) => candidate.path === path);
   if (directory !== undefined) partitions.handleDirectoryFailure(directory);
-  const allFailed = directories.all.every((one) => one === directory || one.failure !== undefined);
+  const allFailed = directories.logDirs.every((candidate) => candidate === directory || candidate.failure !== undefined);
   if (allFailed || path === directories.metadata.path) return options.onFatal(failure);
   const directoryIds = directory === undefined ? [] : [directory.directoryId];
   // Send pending directory assignments first, then report the directory offline.
-  const reported = assignments
+  const reportPromise = assignments
     .waitUntilSent()
     .then(() => controller.submit('directoriesOffline', { brokerId: controller.nodeId, directoryIds }));
-  reported.catch((error: unknown) => log.error(`cannot record that data directory ${path} is offline`, { error }));
+  reportPromise.catch((error: unknown) => log.error(`cannot record that data directory ${path} is offline`, { error }));
 }

@@ -8,8 +8,8 @@ import { waitForPropagation } from '../../admin/shown-changes.ts';
 import type { Environment } from '../../basics/environment.ts';
 import type { Address } from '../../client/connections/broker-connection.ts';
 import { type ClientConfig, KafkaClient } from '../../client/kafka-client.ts';
-import { withProvidedValues } from '../../broker/settings/config-providers.ts';
-import { sourceOfFile } from '../../broker/settings/properties-file.ts';
+import { resolveConfigProviders } from '../../broker/settings/config-providers.ts';
+import { readSettingsFile } from '../../broker/settings/properties-file.ts';
 import type { SettingsSource } from '../../broker/settings/settings.ts';
 import { listOfText } from '../../config/list.ts';
 import { configsOfListener } from '../../config/listener-configs.ts';
@@ -58,7 +58,7 @@ const warnOnStandardError = (warning: string): void => void process.stderr.write
 /** Reads a properties file, and warns about values that are not read as they were meant. */
 export function propertiesIn(file: string | undefined, warn = warnOnStandardError): Properties {
   if (file === undefined) return new Map();
-  const { values, warnings = [] } = sourceOfFile(new NodeFiles(), file);
+  const { values, warnings = [] } = readSettingsFile(new NodeFiles(), file);
   for (const warning of warnings) warn(warning);
   return values;
 }
@@ -133,7 +133,7 @@ function provided(
   systemProperties: Properties,
 ): ReadonlyMap<string, string> {
   const source: SettingsSource = { origin: where, values: properties, systemProperties };
-  const [{ values } = source] = withProvidedValues([source], environment, new NodeFiles(), (setting, warning) => {
+  const [{ values } = source] = resolveConfigProviders([source], environment, new NodeFiles(), (setting, warning) => {
     // An unresolved reference would be sent as the password.
     if (SECURITY.test(setting)) throw new Failure(`${where}: ${warning}`, EXIT.misused);
   });

@@ -6,8 +6,8 @@ import { escapeMultilineText } from '../../basics/control-characters.ts';
 import type { Environment } from '../../basics/environment.ts';
 import type { KafkaClient } from '../../client/kafka-client.ts';
 import type { RegistryConfig } from '../../broker/laboratory/control-config.ts';
-import { isRegistryAddress, REGISTRY_ADDRESS, registryCa } from '../../broker/laboratory/registry-config.ts';
-import { callerOf } from '../../broker/registry/own-caller.ts';
+import { isRegistryAddress, REGISTRY_ADDRESS_DESCRIPTION, readRegistryCa } from '../../broker/laboratory/registry-config.ts';
+import { createInProcessHttpCaller } from '../../broker/registry/own-caller.ts';
 import { RegistryRefusal } from '../../registry/client/registry-requests.ts';
 import { SchemaRegistry } from '../../registry/client/schema-registry.ts';
 import { ErrorCode } from '../../wire/generated/errors.ts';
@@ -57,7 +57,7 @@ export function sourceRegistryOf(values: {
 }): SchemaRegistry | undefined {
   const schemaRegistry = values['from-schema-registry'];
   if (schemaRegistry !== undefined && !isRegistryAddress(schemaRegistry))
-    throw new Error(`--from-schema-registry takes ${REGISTRY_ADDRESS}`);
+    throw new Error(`--from-schema-registry takes ${REGISTRY_ADDRESS_DESCRIPTION}`);
   return registryOf({ schemaRegistry, schemaRegistryCa: values['from-schema-registry-ca'] });
 }
 
@@ -65,7 +65,7 @@ export function sourceRegistryOf(values: {
 function registryOf(config: RegistryConfig): SchemaRegistry | undefined {
   if (config.schemaRegistry === undefined) return undefined;
   const retries = { clock: new NodeClock(), random: new NodeRandom() };
-  return new SchemaRegistry(config.schemaRegistry, httpCaller(registryCa(config)), { retries });
+  return new SchemaRegistry(config.schemaRegistry, httpCaller(readRegistryCa(config)), { retries });
 }
 
 /** Reads and writes the cluster's topic of schemas. */
@@ -99,7 +99,7 @@ async function opened(client: KafkaClient) {
   const log = (what: string, { error }: { readonly error: unknown }): void =>
     void process.stderr.write(`blumfeld: ${escapeMultilineText(`${what}: ${getErrorMessage(error)}`)}\n`);
   const { handleOwn, isOfOther } = openRegistry({ kafka: client, isGuest: true, log });
-  const call = callerOf(handleOwn);
+  const call = createInProcessHttpCaller(handleOwn);
   return { registry: new SchemaRegistry(addressOf(client), call), call, isOfOther };
 }
 

@@ -1,5 +1,5 @@
 /** Finds free ports for the nodes of a cluster. */
-import { freePort } from '../../broker/clusters/cluster-ports.ts';
+import { reserveFreePort } from '../../broker/clusters/cluster-ports.ts';
 import { isWildcard } from '../../server/listener-config.ts';
 import { SettingsError } from '../../config/settings-error.ts';
 import { formatHostAndPort } from '../../basics/host-and-port.ts';
@@ -58,7 +58,7 @@ export async function freeAddresses({
 
 async function bound(network: NodeNetwork, host: string, port: number, whose: string): Promise<ListeningSocket> {
   try {
-    if (port === 0) return await freePort(network, host);
+    if (port === 0) return await reserveFreePort(network, host);
     // Clients of an earlier run may know this port, so it must not stay open while the other ports are checked.
     const socket = await network.listen(host, port, (connection) => connection.destroy());
     await socket.close();

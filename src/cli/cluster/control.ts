@@ -3,11 +3,16 @@
  * of each node.
  */
 import { createLogger } from '../../server/logger.ts';
-import { openControl } from '../../broker/laboratory/control.ts';
-import { registryAt } from '../../broker/laboratory/control-handler.ts';
-import type { OpenControl } from '../../broker/laboratory/control-config.ts';
-import type { Registration } from '../../broker/registry/start-schemas.ts';
-import { brokerIdsOf, CONTROLLER_ID, controllerIdsOf, folderOf } from '../../broker/clusters/cluster-settings.ts';
+import { openControlServer } from '../../broker/laboratory/control.ts';
+import { createRegistryClient } from '../../broker/laboratory/control-handler.ts';
+import type { ControlServer } from '../../broker/laboratory/control-config.ts';
+import type { SchemaRegistrar } from '../../broker/registry/start-schemas.ts';
+import {
+  listBrokerIds,
+  FIRST_CONTROLLER_ID,
+  listControllerIds,
+  getNodeFolderName,
+} from '../../broker/clusters/cluster-settings.ts';
 import type { Actor } from '../../control/acting.ts';
 import type { SchemaRegistry } from '../../registry/client/schema-registry.ts';
 import { waitForActiveController, type ControllerState, toControllerStates } from '../../lab/controllers.ts';
@@ -41,7 +46,7 @@ interface Processes {
 /** The directory for forks is next to the data directory of the cluster. */
 export const forksOf = ({ dataDir }: Pick<ClusterCommand, 'dataDir'>): string => `${dataDir}.forks`;
 
-const propertiesOf = ({ dataDir }: ClusterCommand, id: number): string => `${dataDir}/${folderOf(id)}.properties`;
+const propertiesOf = ({ dataDir }: ClusterCommand, id: number): string => `${dataDir}/${getNodeFolderName(id)}.properties`;
 
 export class ClusterControl implements Restorable {
   /** The token for the control interfaces of the nodes and for the schema registry, which only this process uses. */
@@ -51,10 +56,10 @@ export class ClusterControl implements Restorable {
   readonly #processes: Processes;
   /** URL of the schema registry of the cluster. */
   registryUrl: string | undefined;
-  #open: OpenControl | undefined;
+  #open: ControlServer | undefined;
   #snapshotStore: Promise<Snapshots> | undefined;
   #forks: Promise<Forks> | undefined;
-  #register: Registration | undefined;
+  #register: SchemaRegistrar | undefined;
   /** The certificate of the brokers, as PEM text. */
   #ca: string | undefined;
 
@@ -102,18 +107,18 @@ export class ClusterControl implements Restorable {
     const { control } = this.#command;
     this.#ca = ca;
     if (control === undefined) return;
-    this.#open = await openControl(control, {
+    this.#open = await openControlServer(control, {
       log: createLogger(new NodeClock(), (line) => void process.stderr.write(line)),
       random: new NodeRandom(),
       isCluster: true,
-      actors: () => this.#actors(brokerIdsOf(this.#command)),
+      getActors: () => this.#actors(listBrokerIds(this.#command)),
       cluster: this,
-      ownRegistry: () => this.#registry(),
-      circumstances: () => ({ isSecured, names: [] }),
+      getEmbeddedRegistryClient: () => this.#registry(),
+      getAccessSettings: () => ({ isSecured, names: [] }),
     });
   }
 
-  async source(input: Checked, actors: readonly Actor[]): Promise<InspectionSource> {
+  async getDataSource(input: Checked, actors: readonly Actor[]): Promise<InspectionSource> {
     const { sourceElsewhere } = await import('../../control/remote-source.ts');
     return sourceElsewhere(actors, input, { clock: new NodeClock(), random: new NodeRandom() });
   }
@@ -122,7 +127,7 @@ export class ClusterControl implements Restorable {
     if (this.registryUrl === undefined) return undefined;
     const url = new URL(this.registryUrl);
     url.username = this.#token;
-    return registryAt(url.href, this.#ca);
+    return createRegistryClient(url.href, this.#ca);
   }
 
   async #actors(ids: readonly number[]): Promise<readonly Actor[]> {
@@ -146,16 +151,16 @@ export class ClusterControl implements Restorable {
 
   async #openSnapshots(): Promise<Snapshots> {
     const { ProcessSnapshots: Loaded } = await import('./snapshots.ts');
-    const controllers = await this.#actors(controllerIdsOf(this.#command));
-    const brokers = await this.#actors(brokerIdsOf(this.#command));
+    const controllers = await this.#actors(listControllerIds(this.#command));
+    const brokers = await this.#actors(listBrokerIds(this.#command));
     const activeId = async (): Promise<number> =>
-      controllers.length === 1 ? CONTROLLER_ID : (await this.activeController()).nodeId;
+      controllers.length === 1 ? FIRST_CONTROLLER_ID : (await this.activeController()).nodeId;
     return new Loaded(new NodeFiles(), this.#command.dataDir, { controllers, brokers, activeId });
   }
 
   async controllers(): Promise<readonly ControllerState[]> {
     const { activeEpochOf } = await import('./snapshots.ts');
-    const actors = await this.#actors(controllerIdsOf(this.#command));
+    const actors = await this.#actors(listControllerIds(this.#command));
     const reports = actors.map(async (actor) => {
       const epoch = await activeEpochOf(actor);
       const { address, isAlive } = this.#processes.nodeWith(actor.id);
@@ -194,7 +199,7 @@ export class ClusterControl implements Restorable {
     const { schemas } = this.#command.schemaRegistry ?? {};
     const registry = schemas && (await this.#registry());
     if (schemas === undefined || registry === undefined) return;
-    this.#register ??= (await import('../../broker/registry/start-schemas.ts')).registrationOf(schemas, new NodeFiles());
+    this.#register ??= (await import('../../broker/registry/start-schemas.ts')).createSchemaRegistrar(schemas, new NodeFiles());
     await this.#register(registry);
   }
 

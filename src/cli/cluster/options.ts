@@ -1,19 +1,19 @@
 /** Parses the options of `blumfeld cluster`, and validates them before any process starts. */
 import { resolve } from 'node:path';
-import { topicOfText } from '../../broker/settings/environment.ts';
+import { parseTopicSpec } from '../../broker/settings/environment.ts';
 import type { OwnRegistryConfig } from '../../broker/registry/own-registry-config.ts';
 import type { ControlConfig } from '../../broker/laboratory/control-config.ts';
 import {
-  checkShared,
+  rejectPerNodeSettings,
   type ClusterSecurityOptions,
-  MOST_BROKERS,
-  MOST_CONTROLLERS,
+  MAX_BROKERS,
+  MAX_CONTROLLERS,
   type NodeCounts,
-  onlyShared,
+  dropPerNodeSettings,
 } from '../../broker/clusters/cluster-settings.ts';
 import { Settings } from '../../broker/settings/settings.ts';
-import { withoutEffect } from '../../broker/settings/settings-remarks.ts';
-import { dataDirSource } from '../../broker/storage/data-dir-option.ts';
+import { findIneffectiveSecuritySettings } from '../../broker/settings/settings-remarks.ts';
+import { createDataDirSource } from '../../broker/storage/data-dir-option.ts';
 import { SettingsError } from '../../config/settings-error.ts';
 import { NodeFiles } from '../../world/node-files.ts';
 import { NodeRandom } from '../../world/node-random.ts';
@@ -29,9 +29,9 @@ import type { BrokerSources } from '../../broker/options.ts';
 const DEFAULT_DATA_DIR = './cluster';
 
 export const CLUSTER_FLAGS = {
-  brokers: single('N', `number of brokers, up to ${MOST_BROKERS}`, { parse: wholeNumber(1, MOST_BROKERS), default: '3' }),
-  controllers: single('N', `number of controllers, up to ${MOST_CONTROLLERS}. With 3, any one node may fail`, {
-    parse: wholeNumber(1, MOST_CONTROLLERS),
+  brokers: single('N', `number of brokers, up to ${MAX_BROKERS}`, { parse: wholeNumber(1, MAX_BROKERS), default: '3' }),
+  controllers: single('N', `number of controllers, up to ${MAX_CONTROLLERS}. With 3, any one node may fail`, {
+    parse: wholeNumber(1, MAX_CONTROLLERS),
     default: '1',
   }),
   port: single('N', 'port of the first broker; the others and the controllers use the next ones. 0 selects free ports', {
@@ -73,21 +73,21 @@ export async function clusterCommandOf({ values, positionals }: Arguments<typeof
   const { 'log-level': logLevel, topic: topics } = values;
   const dataDir = isTemporaryOf(values) ? temporaryDirectory() : oneDirectory(values['data-dir'] ?? DEFAULT_DATA_DIR);
   const [properties, overrides] = sourcesOfFlags(values);
-  checkShared(overrides.values.keys(), overrides.origin);
-  const shared = onlyShared(properties);
+  rejectPerNodeSettings(overrides.values.keys(), overrides.origin);
+  const shared = dropPerNodeSettings(properties);
   // Validates the topics here, so that errors are reported before any broker starts.
-  for (const text of topics) topicOfText(text, '--topic');
+  for (const text of topics) parseTopicSpec(text, '--topic');
   const { host } = values;
   const ofEachNode = optionsOfFlags(values, process.env);
   const { like, imitation, schemaRegistry }: Pick<BrokerSources, 'like' | 'imitation' | 'schemaRegistry'> = await withProfile(
     { ...ofEachNode, ...ownRegistryOf(values, process.env) },
     { port: port === 0 ? 0 : REGISTRY_PORT },
   );
-  const sources = [imitation?.settingsBeside([shared, overrides]) ?? [], shared, overrides].flat();
+  const sources = [imitation?.getSettingsNotOverridden([shared, overrides]) ?? [], shared, overrides].flat();
   // Validates the settings here, so that an error is reported once and not by each process.
   const settings = new Settings(sources, { ...ofEachNode, like });
   // These warnings depend on the listeners and the authorizer, which the cluster adds later.
-  const premature = withoutEffect(settings.explicit());
+  const premature = findIneffectiveSecuritySettings(settings.explicit());
   const people = securityOptions(values, process.env, new NodeFiles());
   return {
     brokers,
@@ -109,7 +109,7 @@ export async function clusterCommandOf({ values, positionals }: Arguments<typeof
 }
 
 function oneDirectory(text: string): string {
-  if (dataDirSource(text, '--data-dir', new NodeFiles()).isOnePath === true) return resolve(text);
+  if (createDataDirSource(text, '--data-dir', new NodeFiles()).isOnePath === true) return resolve(text);
   throw new SettingsError(`--data-dir ${text} is a list of directories, but a cluster has one; name only one`);
 }
 

@@ -1,15 +1,15 @@
 /** The processes of a cluster: controllers and brokers. Each runs `blumfeld start` with a properties file next to its data. */
-import { clusterIn, lockCluster } from '../../broker/clusters/cluster-directory.ts';
+import { inspectClusterDirectory, lockClusterDirectory } from '../../broker/clusters/cluster-directory.ts';
 import type { ClusterSecurity } from '../../broker/clusters/cluster-security.ts';
 import {
-  brokerIdsOf,
-  clusterDefaults,
-  controllerIdsOf,
-  folderOf,
+  listBrokerIds,
+  buildClusterDefaults,
+  listControllerIds,
+  getNodeFolderName,
   isController,
   isSecured,
-  nodeSettings,
-  nodesOf,
+  buildNodeSettings,
+  describeNodeIds,
 } from '../../broker/clusters/cluster-settings.ts';
 import { createLogger } from '../../server/logger.ts';
 import { formatProperties } from '../../broker/settings/properties.ts';
@@ -32,7 +32,7 @@ import { freeAddresses, type NodeAddress } from './addresses.ts';
 import { ClusterControl, forksOf } from './control.ts';
 import type { ClusterCommand } from './options.ts';
 import { CLUSTER_NODE } from '../client-commands.ts';
-import { namesFile } from '../../broker/like/like-option.ts';
+import { isProfilePath } from '../../broker/like/like-option.ts';
 import { BROKERS_VARIABLE } from './node-control.ts';
 
 /** This broker creates the topics before it is ready. The active controller creates them again after a reset. */
@@ -144,7 +144,7 @@ export class ClusterProcesses {
 
   #nodeWith(nodeId: number): Node {
     const node = this.nodes.find(({ id }) => id === nodeId);
-    if (node === undefined) throw new Refusal('missing', `there is no node ${nodeId}; ${nodesOf(this.#command)}`);
+    if (node === undefined) throw new Refusal('missing', `there is no node ${nodeId}; ${describeNodeIds(this.#command)}`);
     return node;
   }
 
@@ -172,9 +172,9 @@ export class ClusterProcesses {
     const files = new NodeFiles();
     const log = createLogger(new NodeClock(), (line) => void process.stderr.write(line));
     for (const warning of command.warnings) log.warn(warning);
-    const clusterId = (await clusterIn(files, dataDir, command)) ?? randomUuid(new NodeRandom());
+    const clusterId = (await inspectClusterDirectory(files, dataDir, command)) ?? randomUuid(new NodeRandom());
     const { addresses, registryPort } = await freeAddresses(command);
-    const unlock = await lockCluster(files, dataDir);
+    const unlock = await lockClusterDirectory(files, dataDir);
     let processes: ClusterProcesses | undefined;
     const started = (): ClusterProcesses => {
       if (processes === undefined) throw new Refusal('unavailable', 'the cluster is still starting');
@@ -198,7 +198,7 @@ export class ClusterProcesses {
       await control.open(security !== undefined, security?.certificates?.ca);
       for (const [id, { address, values }] of settingsOf(command, addresses, security)) {
         // A path with a comma in a properties file counts as one directory only if it exists.
-        files.makeDirectory(`${dataDir}/${folderOf(id)}`);
+        files.makeDirectory(`${dataDir}/${getNodeFolderName(id)}`);
         const file = await control.write(id, formatProperties(values));
         const flags = [
           ...Object.entries(command.ofEachNode).flatMap(flagOf),
@@ -206,7 +206,7 @@ export class ClusterProcesses {
         ];
         const { worstCase, like } = command.ofEachNode;
         // In the worst case, a broker delays the topics of which it learns after its start. With a profile, any may be first.
-        const hasTopics = id === FIRST_BROKER_ID || isController(id) || worstCase !== undefined || namesFile(like);
+        const hasTopics = id === FIRST_BROKER_ID || isController(id) || worstCase !== undefined || isProfilePath(like);
         const args = [
           CLUSTER_NODE,
           file,
@@ -216,10 +216,10 @@ export class ClusterProcesses {
           ...flags,
           ...(hasTopics ? command.topics.flatMap((topic) => ['--topic', topic]) : []),
         ];
-        const tell = (line: string): void => void process.stderr.write(`${folderOf(id)}: ${line}\n`);
+        const tell = (line: string): void => void process.stderr.write(`${getNodeFolderName(id)}: ${line}\n`);
         // This command reports the settings and the progress of a start itself, but only the node sees the data.
         const isKept = (line: string): boolean =>
-          line.includes(`${dataDir}/${folderOf(id)}`) || line.includes(` profile ${like}: `);
+          line.includes(`${dataDir}/${getNodeFolderName(id)}`) || line.includes(` profile ${like}: `);
         const start = (brokers = 0): Child =>
           startChild(args, { ...environment, [BROKERS_VARIABLE]: String(brokers) }, tell, isKept);
         nodes.push({ id, address, file, flags, start, child: start(command.brokers), isAlive: true });
@@ -304,15 +304,17 @@ async function stopAll(nodes: readonly Node[]): Promise<void> {
 async function isReady({ id, child }: Node): Promise<void> {
   if ((await child.ready) !== undefined) return;
   const why = child.complaint.trimEnd().split('\n').at(-1) ?? '';
-  throw new Error(`${folderOf(id)} did not start: ${why.replace(/^blumfeld: /, '') || `it ended with ${await child.ended}`}`);
+  throw new Error(
+    `${getNodeFolderName(id)} did not start: ${why.replace(/^blumfeld: /, '') || `it ended with ${await child.ended}`}`,
+  );
 }
 
 /** Returns undefined for a cluster without TLS and users. */
 async function securityOf(command: ClusterCommand, files: NodeFiles): Promise<ClusterSecurity | undefined> {
   const { dataDir: folder, host, overrides } = command;
   if (!isSecured(command, overrides)) return undefined;
-  const { clusterSecurity } = await import('../../broker/clusters/cluster-security.ts');
-  return clusterSecurity(command, { files, random: new NodeRandom(), folder, host });
+  const { createClusterSecurity } = await import('../../broker/clusters/cluster-security.ts');
+  return createClusterSecurity(command, { files, random: new NodeRandom(), folder, host });
 }
 
 function endMessage({ id, address, file, flags }: Node, how: number | string, { controllers }: ClusterCommand): string {
@@ -322,7 +324,7 @@ function endMessage({ id, address, file, flags }: Node, how: number | string, { 
       ? 'there are no leader elections until it restarts'
       : `the other controllers continue if a majority of the ${controllers} runs`;
   const effect = isController(id) ? ofController : 'other brokers take over its partitions';
-  return `${folderOf(id)} (${address}) ended with ${how}; ${effect}; to restart it: ${restart}\n`;
+  return `${getNodeFolderName(id)} (${address}) ended with ${how}; ${effect}; to restart it: ${restart}\n`;
 }
 
 interface NodeSettings {
@@ -337,16 +339,22 @@ function settingsOf(
   security: ClusterSecurity | undefined,
 ): ReadonlyMap<number, NodeSettings> {
   const { brokers, dataDir, overrides, ofEachNode } = command;
-  const defaults = clusterDefaults({ brokers, sessionMs: ofEachNode.likeProduction ? undefined : SESSION_MS });
+  const defaults = buildClusterDefaults({ brokers, sessionTimeoutMs: ofEachNode.likeProduction ? undefined : SESSION_MS });
   const controllers = addresses.slice(brokers).map(({ address }) => address);
-  const ids = [...brokerIdsOf(command), ...controllerIdsOf(command)];
+  const ids = [...listBrokerIds(command), ...listControllerIds(command)];
   const nodes = ids.map((id, i) => ({ id, ...(addresses[i] ?? { listener: '', address: '' }) }));
   return new Map(
     nodes.map(({ id, listener, address }) => {
-      const own = nodeSettings(id, listener, controllers);
+      const own = buildNodeSettings(id, listener, controllers);
       const advertised = listener === address ? [] : [['advertised.listeners', `PLAINTEXT://${address}`] as const];
-      const plain = new Map([...defaults, ...overrides, ...own, ...advertised, ['log.dirs', `${dataDir}/${folderOf(id)}`]]);
-      return [id, { address, values: new Map([...plain, ...(security?.settingsOf(plain) ?? [])]) }];
+      const plain = new Map([
+        ...defaults,
+        ...overrides,
+        ...own,
+        ...advertised,
+        ['log.dirs', `${dataDir}/${getNodeFolderName(id)}`],
+      ]);
+      return [id, { address, values: new Map([...plain, ...(security?.buildSettings(plain) ?? [])]) }];
     }),
   );
 }

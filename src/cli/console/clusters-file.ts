@@ -9,7 +9,7 @@
 import { dirname, resolve } from 'node:path';
 import type { Environment } from '../../basics/environment.ts';
 import type { KafkaClient } from '../../client/kafka-client.ts';
-import { propertiesIn, type Property } from '../../broker/settings/properties.ts';
+import { iterateProperties, type Property } from '../../broker/settings/properties.ts';
 import { decodeTextFile } from '../../basics/file-text.ts';
 import { findClosestName } from '../../basics/nearest-name.ts';
 import { SettingsError } from '../../config/settings-error.ts';
@@ -77,7 +77,7 @@ const errorAt = (file: string, line: number, why: string): SettingsError => new 
 function sectionsIn(text: string, file: string): readonly Section[] {
   const sections = new Map<string, Section>();
   let section: Section | undefined;
-  for (const property of propertiesIn(text, file)) {
+  for (const property of iterateProperties(text, file)) {
     const { line, text: whole } = property;
     if (whole.startsWith(';')) continue;
     if (whole.startsWith('[')) {

@@ -64,10 +64,10 @@ export const CONSOLE = clientCommand({
       const clusters = named ?? [{ name: '', client, registry: registry ?? clusterRegistryLater(client) }];
       const stopped = new Promise<void>((resolve) => onSignals(resolve));
       // The other commands for any Kafka cluster are in the same program, and start faster without this code.
-      const { openControl } = await import('../../broker/laboratory/control.ts');
+      const { openControlServer } = await import('../../broker/laboratory/control.ts');
       const log = createLogger(new NodeClock(), (line) => void process.stderr.write(line));
       const needsLogin = clusters.some(({ client: { config } }) => (config.login ?? config.tls) !== undefined);
-      const open = await openControl(place, {
+      const open = await openControlServer(place, {
         log,
         random: new NodeRandom(),
         handlerOf: async (common) => {
@@ -76,7 +76,7 @@ export const CONSOLE = clientCommand({
           return consoleOf(shown, { allowsChanges, byteRate }, common);
         },
         // Otherwise, the port would publish data for which the cluster demands a login.
-        circumstances: () => ({ isSecured: isReachable || needsLogin, names: [] }),
+        getAccessSettings: () => ({ isSecured: isReachable || needsLogin, names: [] }),
       });
       if (open === undefined) throw new Error('no port is free; name one with --control');
       try {

@@ -1,7 +1,7 @@
 /** The options of `kafka-storage format` that determine a new cluster: feature levels, users and voters. */
 import { isWildcard, parseListenerConfigs } from '../../server/listener-config.ts';
-import { addressOf, listedVoters, namesSeveralControllers } from '../../broker/roles.ts';
-import type { Formatting, InitialVoter } from '../../broker/storage/formatting.ts';
+import { parseHostAndPort, parseQuorumVoters, hasMultipleControllers } from '../../broker/roles.ts';
+import type { StorageFormatOptions, InitialVoter } from '../../broker/storage/formatting.ts';
 import { listOfText } from '../../config/list.ts';
 import type { BrokerConfigs } from '../../config/reader.ts';
 import { buildFeatureRecords } from '../../host/metadata/metadata-bootstrap.ts';
@@ -38,12 +38,12 @@ export function formattingOf(
   settings: BrokerConfigs,
   warn: (sentence: string) => void,
   imitated?: ReadonlyMap<string, number>,
-): Formatting & { readonly version: string } {
+): StorageFormatOptions & { readonly version: string } {
   const { levels, version } = formatFeatures({
     imitated,
     release: options.value('release-version'),
     features: options.values('feature'),
-    hasListedVoters: listedVoters(settings).length > 0,
+    hasListedVoters: parseQuorumVoters(settings).length > 0,
   });
   const random = new NodeRandom();
   const users = options.values('add-scram').map((argument) => scramUser(argument, random));
@@ -56,19 +56,23 @@ export function formattingOf(
   return { version, records, voters, listenerName: listenerName.toUpperCase() };
 }
 
-function votersOf(options: ToolOptions, settings: BrokerConfigs, warn: (sentence: string) => void): Formatting['voters'] {
+function votersOf(
+  options: ToolOptions,
+  settings: BrokerConfigs,
+  warn: (sentence: string) => void,
+): StorageFormatOptions['voters'] {
   options.exclude('initial-controllers', 'standalone', 'no-initial-controllers');
   options.exclude('standalone', 'no-initial-controllers');
   if (!settings.list('process.roles').includes('controller')) return undefined;
   const text = options.value('initial-controllers');
-  if (listedVoters(settings).length > 0) {
+  if (parseQuorumVoters(settings).length > 0) {
     if (text !== undefined)
       warn('the initial controllers have no effect, since controller.quorum.voters is set; remove it for a dynamic quorum');
     return undefined;
   }
   if (text !== undefined) return initialVoters(text);
   // With fewer bootstrap servers, a node without voters in its log makes itself the only voter anyway.
-  if (options.has('standalone') && namesSeveralControllers(settings)) return [ownVoter(settings)];
+  if (options.has('standalone') && hasMultipleControllers(settings)) return [ownVoter(settings)];
   const canJoin = settings.list('controller.quorum.bootstrap.servers').length > 0;
   return options.has('no-initial-controllers') && canJoin ? [] : undefined;
 }
@@ -96,7 +100,7 @@ function initialVoters(text: string): readonly InitialVoter[] {
 
 function initialVoter(entry: string): InitialVoter {
   const [, id, server = '', directory = ''] = /^(\d+)@(.+):([\w-]{22})(?:==)?$/.exec(entry) ?? [];
-  const address = addressOf(server);
+  const address = parseHostAndPort(server);
   // The last character has four unused bits, which Apache Kafka ignores as well.
   const directoryId = id === undefined ? ZERO_UUID : decodeUuid(Buffer.from(directory, 'base64url'));
   if (address !== undefined && directoryId !== ZERO_UUID) return { id: Number(id), ...address, directoryId };

@@ -5,7 +5,7 @@
  */
 import { dirname } from 'node:path';
 import { pluralize } from '../../basics/plural.ts';
-import { sourceOfFile } from '../../broker/settings/properties-file.ts';
+import { readSettingsFile } from '../../broker/settings/properties-file.ts';
 import { Settings } from '../../broker/settings/settings.ts';
 import { formatIfNew } from '../../broker/storage/formatting.ts';
 import { formatMetaProperties, META_PROPERTIES_FILE, readMetaProperties } from '../../log/meta-properties.ts';
@@ -35,7 +35,7 @@ export async function kafkaStorage([command, ...args]: readonly string[]): Promi
     if ((command !== 'format' && command !== 'info') || options.has('help')) throw new Error(USAGE);
     const config = options.value('config');
     if (config === undefined) throw new Error(`kafka-storage: error: argument --config/-c is required\n${USAGE}`);
-    const settings = new Settings([sourceOfFile(new NodeFiles(), config)]);
+    const settings = new Settings([readSettingsFile(new NodeFiles(), config)]);
     return command === 'info' ? info(settings) : await format(settings, options);
   } catch (error) {
     process.stderr.write(`${getErrorMessage(error)}\n`);

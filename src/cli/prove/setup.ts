@@ -1,7 +1,7 @@
 /** Gives a proof its access to this machine: folders, processes and brokers. */
 import { basename, join, resolve } from 'node:path';
 import type { Broker, BrokerSources } from '../../broker/broker.ts';
-import { freePorts } from '../../broker/clusters/cluster-ports.ts';
+import { findFreePorts } from '../../broker/clusters/cluster-ports.ts';
 import { BROKER_SETTINGS, type InstanceNumber, INSTANCE_NUMBERS, type ProofSetup } from '../../prove/setup.ts';
 import type { Clock } from '../../world/clock.ts';
 import type { Files } from '../../world/files.ts';
@@ -80,7 +80,7 @@ export function setupOf(
       const folder = keep === undefined ? temporaryPath(`blumfeld-prove-${process.pid}-${run}`) : join(keep, run);
       await files.removeLater(folder);
       for (const instance of INSTANCE_NUMBERS) files.makeDirectory(directoryOf(folder, instance));
-      portsByFolder.set(folder, await freePorts(new NodeNetwork(), '127.0.0.1', INSTANCE_NUMBERS.length));
+      portsByFolder.set(folder, await findFreePorts(new NodeNetwork(), '127.0.0.1', INSTANCE_NUMBERS.length));
       if (between !== undefined) await runBetween(between, variables(folder), folder, machine);
       return folder;
     },

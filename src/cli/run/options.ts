@@ -1,8 +1,8 @@
 /** Parses arguments that end with a command, with or without `--` before it: those of `blumfeld run` and `blumfeld prove`. */
 import type { Environment } from '../../basics/environment.ts';
 import type { BrokerSources } from '../../broker/broker.ts';
-import { MOST_BROKERS, MOST_CONTROLLERS } from '../../broker/clusters/cluster-settings.ts';
-import { topicOfText } from '../../broker/settings/environment.ts';
+import { MAX_BROKERS, MAX_CONTROLLERS } from '../../broker/clusters/cluster-settings.ts';
+import { parseTopicSpec } from '../../broker/settings/environment.ts';
 import { type Flags, portOf, repeated, single, type Values, wholeNumber } from '../flags.ts';
 import { NodeFiles } from '../../world/node-files.ts';
 import { CONTROL_FLAGS, controlConfigOf, schemasOf } from '../start/control-options.ts';
@@ -20,11 +20,11 @@ export const RUN_FLAGS = {
   ...PROGRAM_FLAGS,
   ...WORST_CASE_FLAGS,
   brokers: single('N', 'starts [a cluster](cluster.md) with this number of brokers', {
-    parse: wholeNumber(1, MOST_BROKERS),
+    parse: wholeNumber(1, MAX_BROKERS),
     otherwise: 'a single broker, or 3 with `--controllers`',
   }),
   controllers: single('N', 'starts a cluster with this number of controllers', {
-    parse: wholeNumber(1, MOST_CONTROLLERS),
+    parse: wholeNumber(1, MAX_CONTROLLERS),
     otherwise: '1',
   }),
   port: single('N', "the first broker's port, for tests with a fixed address. A cluster's other nodes use the next ones", {
@@ -72,7 +72,7 @@ export function optionsFor(
         { origin: 'default', values: new Map([['listeners', 'PLAINTEXT://127.0.0.1:0']]) },
         sourceOfFlag('--override', values.override),
       ],
-      topics: values.topic.map((text) => topicOfText(text, '--topic')),
+      topics: values.topic.map((text) => parseTopicSpec(text, '--topic')),
     },
     variables,
     command,

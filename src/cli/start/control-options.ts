@@ -1,7 +1,7 @@
 /** Parses the flags of the control interface, which several commands share. */
 import type { Environment } from '../../basics/environment.ts';
 import type { ControlConfig, RegistryConfig } from '../../broker/laboratory/control-config.ts';
-import { isRegistryAddress, REGISTRY_ADDRESS } from '../../broker/laboratory/registry-config.ts';
+import { isRegistryAddress, REGISTRY_ADDRESS_DESCRIPTION } from '../../broker/laboratory/registry-config.ts';
 import type { OwnRegistryConfig } from '../../broker/registry/own-registry-config.ts';
 import { SettingsError } from '../../config/settings-error.ts';
 import type { PublishedAddress } from '../../world/node-addresses.ts';
@@ -84,7 +84,7 @@ function registryOf(flag: string | undefined, environment: Environment): string 
   const [name, address] = registryGiven(flag, environment);
   if (address === '' || /^\d+$/.test(address)) return undefined;
   if (isRegistryAddress(address)) return address;
-  throw new SettingsError(`${name} takes ${REGISTRY_ADDRESS}, or a port for the broker's own schema registry`);
+  throw new SettingsError(`${name} takes ${REGISTRY_ADDRESS_DESCRIPTION}, or a port for the broker's own schema registry`);
 }
 
 /** A number is the port of the broker's own registry. In a container or with `--schema`, there is one by default. */

@@ -5,15 +5,15 @@
 import { resolve } from 'node:path';
 import type { Environment } from '../../basics/environment.ts';
 import type { BrokerSources } from '../../broker/broker.ts';
-import { MOST_SCALE, worstCaseOption, worstCaseScaleOf } from '../../broker/laboratory/worst-case-option.ts';
-import { dataDirSource } from '../../broker/storage/data-dir-option.ts';
-import { sourceOfEnvironment, topicOfText, topicsOfEnvironment } from '../../broker/settings/environment.ts';
-import { withProvidedValues } from '../../broker/settings/config-providers.ts';
-import { withImageSecurity } from '../../broker/security/image-security.ts';
+import { MAX_WORST_CASE_SCALE, resolveWorstCaseOption, parseWorstCaseScale } from '../../broker/laboratory/worst-case-option.ts';
+import { createDataDirSource } from '../../broker/storage/data-dir-option.ts';
+import { readEnvironmentSettings, parseTopicSpec, parseTopicsFromEnvironment } from '../../broker/settings/environment.ts';
+import { resolveConfigProviders } from '../../broker/settings/config-providers.ts';
+import { withContainerImageSecurity } from '../../broker/security/image-security.ts';
 import { LOG_LEVELS } from '../../server/logger.ts';
 import { isLoopback } from '../../server/listener-config.ts';
-import { withListeners } from '../../broker/settings/older-listeners.ts';
-import { sourceOfFile } from '../../broker/settings/properties-file.ts';
+import { withDerivedListeners } from '../../broker/settings/older-listeners.ts';
+import { readSettingsFile } from '../../broker/settings/properties-file.ts';
 import { Settings, type SettingsSource } from '../../broker/settings/settings.ts';
 import { SettingsError } from '../../config/settings-error.ts';
 import { bracketIpv6Host } from '../../basics/host-and-port.ts';
@@ -52,8 +52,8 @@ export const WORST_CASE_FLAGS = {
   }),
   'worst-case-scale': single(
     'FACTOR',
-    `like \`--worst-case\`, and multiplies its delays by up to ${MOST_SCALE}; 0 turns it off`,
-    { parse: worstCaseScaleOf },
+    `like \`--worst-case\`, and multiplies its delays by up to ${MAX_WORST_CASE_SCALE}; 0 turns it off`,
+    { parse: parseWorstCaseScale },
   ),
 };
 
@@ -79,7 +79,7 @@ export function optionsOfFlags(
   return {
     likeProduction: values['like-production'],
     ...(like === '' ? {} : { like }),
-    ...worstCaseOption(values['worst-case-scale'] ?? (values['worst-case'] || undefined), environment),
+    ...resolveWorstCaseOption(values['worst-case-scale'] ?? (values['worst-case'] || undefined), environment),
     requests: values.requests === true,
   };
 }
@@ -117,12 +117,12 @@ export function startOptions({ values, positionals }: Arguments<typeof START_FLA
   const { 'log-level': logLevel, 'like-production': likeProduction, port, 'in-container': isInContainer } = values;
   const files = new NodeFiles();
   const written = sourcesOf(environment, positionals, values, isInContainer);
-  const given = withProvidedValues(written, environment, files);
-  const sources = [...withImageSecurity(withListeners(given, port), environment, files)];
+  const given = resolveConfigProviders(written, environment, files);
+  const sources = [...withContainerImageSecurity(withDerivedListeners(given, port), environment, files)];
   if (values.host !== undefined) sources.push(onHost(values.host, sources));
   const isTemporary = isTemporaryOf(values);
   const dataDir = isTemporary ? undefined : (values['data-dir'] ?? defaultDataDir(sources, likeProduction, isInContainer));
-  if (dataDir !== undefined) sources.push(dataDirSource(dataDir, '--data-dir', files));
+  if (dataDir !== undefined) sources.push(createDataDirSource(dataDir, '--data-dir', files));
   if (isInContainer) sources.push(volumeWarnings(files, sources));
   const clusterId = ['CLUSTER_ID', 'KAFKA_CLUSTER_ID', 'KAFKA_KRAFT_CLUSTER_ID'].map((name) => environment[name]).find(Boolean);
   const published = isInContainer || values.published !== undefined ? publishedOf(values.published ?? 'localhost') : undefined;
@@ -135,7 +135,7 @@ export function startOptions({ values, positionals }: Arguments<typeof START_FLA
   const ofCluster = control === undefined || control.token !== undefined ? undefined : node;
   return {
     sources: isTemporary ? sources.map(withoutDataDir) : sources,
-    topics: [...topicsOfEnvironment(environment), ...values.topic.map((text) => topicOfText(text, '--topic'))],
+    topics: [...parseTopicsFromEnvironment(environment), ...values.topic.map((text) => parseTopicSpec(text, '--topic'))],
     clock: new NodeClock(),
     logLevel,
     ...optionsOfFlags(values, environment),
@@ -167,8 +167,8 @@ function sourcesOf(
   if (setting !== undefined) throw new SettingsError(`${setting} is not a properties file; write --override ${setting}=VALUE`);
   const [file, ...more] = positionals;
   if (more.length > 0) throw new SettingsError(`One properties file is enough; what is ${more.join(' ')}?`);
-  const read = file === undefined ? [] : [sourceOfFile(files, file)];
-  const variables = sourceOfEnvironment(environment);
+  const read = file === undefined ? [] : [readSettingsFile(files, file)];
+  const variables = readEnvironmentSettings(environment);
   // In images of Apache Kafka the variables override the mounted file.
   return isInContainer ? [...read, variables, ...typed] : [variables, ...read, ...typed];
 }

@@ -4,7 +4,7 @@
  */
 import { Broker } from '../../broker/broker.ts';
 import { isWildcard, parseListenerConfigs } from '../../server/listener-config.ts';
-import { withKnownHosts } from '../../broker/settings/older-listeners.ts';
+import { replaceUnresolvableHosts } from '../../broker/settings/older-listeners.ts';
 import { formatProperties } from '../../broker/settings/properties.ts';
 import { SecurityProtocol, usesSasl } from '../../wire/security-protocol.ts';
 import type { Timer } from '../../world/clock.ts';
@@ -54,7 +54,7 @@ export const START = command({
     };
     onSignals(stop);
     if (options.stopAtEof) onEndOfInput(stop);
-    const sources = await withKnownHosts(options.sources, (host) => new NodeNetwork().addressOf(host), options.like);
+    const sources = await replaceUnresolvableHosts(options.sources, (host) => new NodeNetwork().addressOf(host), options.like);
     const onFatal = (): void => {
       // After a disk failure, the startup may wait forever for a write.
       if (!isStarted) graceTimer ??= options.clock.after(START_GRACE_MS, () => process.exit(1));

@@ -1,7 +1,7 @@
 /** Topics that a broker creates at startup, in a cluster whose other brokers join later. */
 import { expect } from 'chai';
 import { createClusterTopics } from '../../../src/broker/clusters/cluster-topics.ts';
-import { topicOfText } from '../../../src/broker/settings/environment.ts';
+import { parseTopicSpec } from '../../../src/broker/settings/environment.ts';
 import { ErrorCode } from '../../../src/wire/generated/errors.ts';
 import { VirtualClock } from '../../../src/world/virtual-clock.ts';
 
@@ -22,7 +22,7 @@ function clusterOf(clock: VirtualClock) {
   const create = (...texts: string[]) =>
     createClusterTopics(
       { controller, clock, log, isStopped: () => false } as never,
-      texts.map((text) => topicOfText(text, '--topic')),
+      texts.map((text) => parseTopicSpec(text, '--topic')),
     );
   return { cluster, create, registered };
 }

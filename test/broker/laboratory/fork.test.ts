@@ -1,11 +1,11 @@
 import { expect } from 'chai';
-import { forkedSources } from '../../../src/broker/laboratory/fork.ts';
-import { sourcesOf } from '../../../src/broker/options.ts';
+import { buildForkSources } from '../../../src/broker/laboratory/fork.ts';
+import { parseBrokerOptions } from '../../../src/broker/options.ts';
 import { NodeClock } from '../../../src/world/node-clock.ts';
 
 describe('The options of a fork', () => {
   const told: string[] = [];
-  const first = sourcesOf({
+  const first = parseBrokerOptions({
     port: 9999,
     dataDir: '/data',
     likeProduction: true,
@@ -15,7 +15,7 @@ describe('The options of a fork', () => {
   });
 
   it('are inherited from the original broker, except for directories, addresses and callbacks', () => {
-    const { port, dataDir, likeProduction, onFatal, onTransactionStep, sources } = forkedSources(first, new NodeClock(), {});
+    const { port, dataDir, likeProduction, onFatal, onTransactionStep, sources } = buildForkSources(first, new NodeClock(), {});
     expect({ port, dataDir, likeProduction, onFatal, onTransactionStep }).to.deep.equal({
       port: 0,
       dataDir: undefined,
@@ -28,13 +28,13 @@ describe('The options of a fork', () => {
   });
 
   it('can contain new callbacks', () => {
-    forkedSources(first, new NodeClock(), { onFatal: () => void told.push('fork') }).onFatal?.(new Error('the disk failed'));
+    buildForkSources(first, new NodeClock(), { onFatal: () => void told.push('fork') }).onFatal?.(new Error('the disk failed'));
     expect(told).to.deep.equal(['fork']);
   });
 
   it('are refused if they are unknown', () => {
     const options = { topics: {} } as object;
-    expect(() => forkedSources(first, new NodeClock(), options)).to.throw(
+    expect(() => buildForkSources(first, new NodeClock(), options)).to.throw(
       'fork has no option topics; there are port, dataDir, settings, log, logLevel, onFatal',
     );
   });

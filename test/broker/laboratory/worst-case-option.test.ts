@@ -1,5 +1,5 @@
 import { expect } from 'chai';
-import { worstCaseOption } from '../../../src/broker/laboratory/worst-case-option.ts';
+import { resolveWorstCaseOption } from '../../../src/broker/laboratory/worst-case-option.ts';
 import { argumentsOf } from '../../../src/cli/arguments.ts';
 import { NODE_FLAGS, optionsOfFlags } from '../../../src/cli/start/options.ts';
 
@@ -24,6 +24,6 @@ describe('BLUMFELD_WORST_CASE', () => {
     expect(scaleOf('0', '--worst-case')).to.equal(1);
     expect(scaleOf('maybe', '--worst-case', '--worst-case-scale', '3')).to.equal(3);
     expect(scaleOf('1', '--worst-case-scale', '0')).to.equal(undefined);
-    expect(worstCaseOption(false, { BLUMFELD_WORST_CASE: '1' })).to.deep.equal({});
+    expect(resolveWorstCaseOption(false, { BLUMFELD_WORST_CASE: '1' })).to.deep.equal({});
   });
 });

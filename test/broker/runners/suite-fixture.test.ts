@@ -1,14 +1,14 @@
 /** The core of the fixtures for Node.js. `compat/package` runs them in the real runners. */
 import { expect } from 'chai';
 import { Broker } from '../../../src/broker/broker.ts';
-import { closingLine } from '../../../src/broker/runners/closing-line.ts';
-import { fixturesWith, needIn, type SuiteFixture } from '../../../src/broker/runners/suite-fixture.ts';
+import { formatTestSummary } from '../../../src/broker/runners/closing-line.ts';
+import { createFixtures, findNeedsBlumfeldError, type SuiteFixture } from '../../../src/broker/runners/suite-fixture.ts';
 import { NeedsBlumfeld } from '../../../src/other-kafka/needs-blumfeld.ts';
 import { controlOf } from '../../support/control.ts';
 
 describe('the fixture of a suite', () => {
   let fixture: SuiteFixture;
-  const { useBroker, useCluster } = fixturesWith((created) => (fixture = created));
+  const { useBroker, useCluster } = createFixtures((created) => (fixture = created));
   const first = {};
   const second = {};
   afterEach(() => fixture.stop());
@@ -25,21 +25,21 @@ describe('the fixture of a suite', () => {
   ] as const)
     it(`applies beforeEach: ${beforeEach} only while no other test runs`, async () => {
       const broker = useBroker({ topics: { orders: 1 }, control: true, beforeEach });
-      await fixture.begin(first);
+      await fixture.beginTest(first);
       await offsetsAfterSend(broker);
-      await fixture.begin(second);
+      await fixture.beginTest(second);
       expect(await offsetsAfterSend(broker)).to.deep.equal([0, 1]);
-      for (const test of [first, second]) expect(await fixture.end(test, 'passed')).to.equal('');
-      await fixture.begin(first);
+      for (const test of [first, second]) expect(await fixture.endTest(test, 'passed')).to.equal('');
+      await fixture.beginTest(first);
       expect(await offsetsAfterSend(broker)).to.deep.equal(offsets);
     });
 
   it('starts the stopped brokers of a cluster again', async () => {
     const cluster = useCluster({ brokers: 2 });
-    await fixture.begin(first);
+    await fixture.beginTest(first);
     await cluster.brokers[1]?.stop();
-    await fixture.end(first, 'passed');
-    await fixture.begin(second);
+    await fixture.endTest(first, 'passed');
+    await fixture.beginTest(second);
     expect(cluster.brokers.map(({ isRunning }) => isRunning)).to.deep.equal([true, true]);
   });
 
@@ -54,12 +54,15 @@ describe('the fixture of a suite', () => {
 describe('the skipped tests of another Kafka', () => {
   it('include those that wrap the error', () => {
     const cause = new NeedsBlumfeld('fork()');
-    expect([needIn(new Error('failed', { cause })), needIn(new Error(cause.message))]).to.deep.equal([cause, undefined]);
+    expect([
+      findNeedsBlumfeldError(new Error('failed', { cause })),
+      findNeedsBlumfeldError(new Error(cause.message)),
+    ]).to.deep.equal([cause, undefined]);
   });
 
   it('are counted by their needs, the most frequent one first', () => {
-    expect(closingLine('localhost:9092', 1, [])).to.equal('1 test ran on Apache Kafka at localhost:9092');
-    expect(closingLine('localhost:9092', 38, ['the clock', 'faults', 'a cluster', 'faults'])).to.equal(
+    expect(formatTestSummary('localhost:9092', 1, [])).to.equal('1 test ran on Apache Kafka at localhost:9092');
+    expect(formatTestSummary('localhost:9092', 38, ['the clock', 'faults', 'a cluster', 'faults'])).to.equal(
       '38 tests ran on Apache Kafka at localhost:9092; 4 were skipped: 2 need faults, 1 needs a cluster, 1 needs the clock',
     );
   });

@@ -1,6 +1,6 @@
 /** Expired delegation tokens are removed. The log names their owner, but contains no secrets. */
 import { expect } from 'chai';
-import { removeExpiredTokens } from '../../../src/broker/security/delegation-tokens.ts';
+import { scheduleExpiredTokenRemoval } from '../../../src/broker/security/delegation-tokens.ts';
 import { createLogger } from '../../../src/server/logger.ts';
 import { TokenBroker } from '../../support/token-broker.ts';
 
@@ -15,7 +15,7 @@ describe('Expired delegation tokens', () => {
     const { clock } = broker;
     const log = createLogger(clock, (line) => lines.push(line));
     const { tokenId, hmac } = await broker.issue('alice');
-    const stop = removeExpiredTokens({ controller: broker.controller, settings: broker.properties, clock, log });
+    const stop = scheduleExpiredTokenRemoval({ controller: broker.controller, settings: broker.properties, clock, log });
     const remainingAt = async (ms: number): Promise<number> => {
       await clock.advance(ms - clock.now());
       return broker.image.delegationTokens.size;

@@ -2,7 +2,7 @@
 import { expect } from 'chai';
 import type { Chunk } from '../../../src/world/files.ts';
 import type { MutableConnection } from '../../../src/server/dispatch.ts';
-import { forwardTo } from '../../../src/broker/clusters/forwarding.ts';
+import { createForwarder } from '../../../src/broker/clusters/forwarding.ts';
 import { APIS } from '../../../src/wire/generated/apis.ts';
 import type { CreateDelegationTokenResponse } from '../../../src/wire/generated/create-delegation-token.ts';
 import { ErrorCode } from '../../../src/wire/generated/errors.ts';
@@ -30,7 +30,7 @@ describe('Delegation tokens in a cluster', () => {
   /** Forwards a request as broker 1 does for a client that its listener has identified as `requester`. */
   async function create(requester: Requester): Promise<CreateDelegationTokenResponse> {
     const services = cluster.brokers.get(1)?.services;
-    const forward = services && forwardTo(services, new BrokerProperties());
+    const forward = services && createForwarder(services, new BrokerProperties());
     if (forward === undefined) throw new Error('broker 1 forwards nothing');
     const w = new Writer();
     writeRequestHeader(

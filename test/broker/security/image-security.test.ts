@@ -1,5 +1,5 @@
 import { expect } from 'chai';
-import { withImageSecurity } from '../../../src/broker/security/image-security.ts';
+import { withContainerImageSecurity } from '../../../src/broker/security/image-security.ts';
 import { Settings } from '../../../src/broker/settings/settings.ts';
 import { FilesInMemory } from '../../support/files-in-memory.ts';
 
@@ -18,7 +18,7 @@ describe('Security settings of container images', () => {
       files.writeFile(path, text);
     }
     const source = { origin: 'environment', values: new Map(Object.entries(given)), isFound: true };
-    return new Settings(withImageSecurity([source], environment, files), { likeProduction: true });
+    return new Settings(withContainerImageSecurity([source], environment, files), { likeProduction: true });
   };
   const explicit = (...given: Parameters<typeof settingsOf>): Record<string, string> =>
     Object.fromEntries(settingsOf(...given).explicit());

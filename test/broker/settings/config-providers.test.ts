@@ -2,7 +2,7 @@ import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect } from 'chai';
-import { withProvidedValues } from '../../../src/broker/settings/config-providers.ts';
+import { resolveConfigProviders } from '../../../src/broker/settings/config-providers.ts';
 import { Settings } from '../../../src/broker/settings/settings.ts';
 import { NodeFiles } from '../../../src/world/node-files.ts';
 
@@ -26,7 +26,7 @@ describe('config.providers', () => {
       'config.providers.directory.class': `${PACKAGE}.DirectoryConfigProvider`,
     };
     const source = { origin: 'server.properties', values: new Map(Object.entries({ ...providers, ...values })), isFound: true };
-    return new Settings(withProvidedValues([source], { KEY: 'hunter4', PORT: '19092' }, new NodeFiles()));
+    return new Settings(resolveConfigProviders([source], { KEY: 'hunter4', PORT: '19092' }, new NodeFiles()));
   };
 
   it('resolve values from files, directories and environment variables', () => {

@@ -1,9 +1,9 @@
 import { expect } from 'chai';
 import {
-  settingOfVariable,
-  sourceOfEnvironment,
-  topicOfText,
-  topicsOfEnvironment,
+  variableToSettingName,
+  readEnvironmentSettings,
+  parseTopicSpec,
+  parseTopicsFromEnvironment,
 } from '../../../src/broker/settings/environment.ts';
 import { SettingsError } from '../../../src/config/settings-error.ts';
 
@@ -49,12 +49,12 @@ describe('Environment variables', () => {
   };
   for (const [variable, name] of Object.entries(names)) {
     it(`map ${variable} to ${name ?? 'no setting'}`, () => {
-      expect(settingOfVariable(variable)).to.equal(name);
+      expect(variableToSettingName(variable)).to.equal(name);
     });
   }
 
   const settingsOf = (environment: Record<string, string | undefined>) =>
-    Object.fromEntries(sourceOfEnvironment(environment).values);
+    Object.fromEntries(readEnvironmentSettings(environment).values);
 
   it('are ignored if they are empty or set no config', () => {
     const variables = { KAFKA_NODE_ID: '3', KAFKA_CFG_NUM_PARTITIONS: '4', KAFKA_OPTS: '-Dx', HOME: 'there' };
@@ -78,7 +78,7 @@ describe('Environment variables', () => {
   });
 
   it("with commands are ignored, and placeholders for the commands' output are removed", () => {
-    const { values, warnings } = sourceOfEnvironment({
+    const { values, warnings } = readEnvironmentSettings({
       HOSTNAME_COMMAND: 'exit 1',
       KAFKA_NODE_ID_COMMAND: 'exit 1',
       KAFKA_ADVERTISED_LISTENERS: 'IN://:9092,OUT://_{HOSTNAME_COMMAND}:_{PORT_COMMAND}',
@@ -90,7 +90,9 @@ describe('Environment variables', () => {
   });
 
   it('create topics by KAFKA_CREATE_TOPICS as in the container images', () => {
-    const topics = topicsOfEnvironment({ KAFKA_CREATE_TOPICS: 'a:1:1, b:3:1:compact ,c,d:2::retention.ms=1000;segment.ms=5' });
+    const topics = parseTopicsFromEnvironment({
+      KAFKA_CREATE_TOPICS: 'a:1:1, b:3:1:compact ,c,d:2::retention.ms=1000;segment.ms=5',
+    });
     expect(topics).to.deep.equal([
       { name: 'a', partitions: 1, replicationFactor: 1, configs: {}, mayHaveFewerReplicas: true },
       { name: 'b', partitions: 3, replicationFactor: 1, configs: { 'cleanup.policy': 'compact' }, mayHaveFewerReplicas: true },
@@ -104,13 +106,15 @@ describe('Environment variables', () => {
       },
     ]);
     for (const variables of [{}, { KAFKA_CREATE_TOPICS: ' ' }, { KAFKA_CREATE_TOPICS: 'false' }])
-      expect(topicsOfEnvironment(variables)).to.deep.equal([]);
+      expect(parseTopicsFromEnvironment(variables)).to.deep.equal([]);
     expect(
-      topicsOfEnvironment({ KAFKA_CREATE_TOPICS: 'a:1:1;b:1:1', KAFKA_CREATE_TOPICS_SEPARATOR: ';' }).map(({ name }) => name),
+      parseTopicsFromEnvironment({ KAFKA_CREATE_TOPICS: 'a:1:1;b:1:1', KAFKA_CREATE_TOPICS_SEPARATOR: ';' }).map(
+        ({ name }) => name,
+      ),
     ).to.deep.equal(['a', 'b']);
     // This is how a newline is written in a Compose file.
     expect(
-      topicsOfEnvironment({ KAFKA_CREATE_TOPICS: 'a:1:1\nb:1:1\n', KAFKA_CREATE_TOPICS_SEPARATOR: "$'\n'" }).map(
+      parseTopicsFromEnvironment({ KAFKA_CREATE_TOPICS: 'a:1:1\nb:1:1\n', KAFKA_CREATE_TOPICS_SEPARATOR: "$'\n'" }).map(
         ({ name }) => name,
       ),
     ).to.deep.equal(['a', 'b']);
@@ -118,6 +122,6 @@ describe('Environment variables', () => {
 
   it('are refused if they contain invalid topics', () => {
     for (const text of ['', ':3', 'a:0', 'a:x', 'a:1:1:x=1;='])
-      expect(() => topicOfText(text, '--topic'), text).to.throw(SettingsError, '--topic');
+      expect(() => parseTopicSpec(text, '--topic'), text).to.throw(SettingsError, '--topic');
   });
 });

@@ -1,8 +1,8 @@
 /** Brokers whose settings rely on ZooKeeper to find each other. */
 import { rmSync } from 'node:fs';
 import { expect } from 'chai';
-import { sourceOfEnvironment } from '../../../src/broker/settings/environment.ts';
-import { joiningAdvice } from '../../../src/broker/settings/joining-advice.ts';
+import { readEnvironmentSettings } from '../../../src/broker/settings/environment.ts';
+import { formatClusterSetupAdvice } from '../../../src/broker/settings/joining-advice.ts';
 import { Settings, type SettingsSource } from '../../../src/broker/settings/settings.ts';
 import { PlainClient } from '../../support/plain-client.ts';
 import { COMBINED, type Variables, VotingCluster } from '../../support/voting-cluster.ts';
@@ -63,7 +63,8 @@ describe('A broker with KAFKA_ZOOKEEPER_CONNECT', () => {
 });
 
 describe('The settings that join brokers', () => {
-  const advised = (source: SettingsSource): Variables => assignmentsIn(joiningAdvice(new Settings([source]), [source]));
+  const advised = (source: SettingsSource): Variables =>
+    assignmentsIn(formatClusterSetupAdvice(new Settings([source]), [source]));
 
   it('are properties if zookeeper.connect is one', () => {
     expect(advised({ origin: 'server.properties', values: new Map([['zookeeper.connect', 'zk:2181']]) })).to.deep.equal({
@@ -74,7 +75,7 @@ describe('The settings that join brokers', () => {
 
   it("are spelled like the user's variables, and avoid the ports of other listeners", () => {
     const variables = { KAFKA_CFG_ZOOKEEPER_CONNECT: 'zk:2181', KAFKA_LISTENERS: 'PLAINTEXT://:9190' };
-    expect(advised(sourceOfEnvironment(variables))).to.deep.equal({
+    expect(advised(readEnvironmentSettings(variables))).to.deep.equal({
       KAFKA_LISTENERS: 'PLAINTEXT://:9190,CONTROLLER://:9191',
       KAFKA_CFG_CONTROLLER_QUORUM_VOTERS: 'ID@HOST:9191,ID@HOST:9191,...',
     });
@@ -82,7 +83,7 @@ describe('The settings that join brokers', () => {
 
   it('keep an existing controller listener', () => {
     const variables = { ...ZOOKEEPER, KAFKA_LISTENERS: 'PLAINTEXT://:9092,CONTROLLER://:9093' };
-    expect(advised(sourceOfEnvironment(variables))).to.deep.equal({
+    expect(advised(readEnvironmentSettings(variables))).to.deep.equal({
       KAFKA_CONTROLLER_QUORUM_VOTERS: 'ID@HOST:9093,ID@HOST:9093,...',
     });
   });
@@ -93,6 +94,6 @@ describe('The settings that join brokers', () => {
       { ...ZOOKEEPER, KAFKA_PROCESS_ROLES: 'controller' },
       { ...ZOOKEEPER, KAFKA_CONTROLLER_QUORUM_BOOTSTRAP_SERVERS: 'one:9093' },
     ])
-      expect(new Settings([sourceOfEnvironment(variables)]).whyAlone).to.equal(undefined);
+      expect(new Settings([readEnvironmentSettings(variables)]).whyAlone).to.equal(undefined);
   });
 });

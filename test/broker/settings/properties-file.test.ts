@@ -1,5 +1,5 @@
 import { expect } from 'chai';
-import { sourceOfFile } from '../../../src/broker/settings/properties-file.ts';
+import { readSettingsFile } from '../../../src/broker/settings/properties-file.ts';
 import { FilesInMemory } from '../../support/files-in-memory.ts';
 
 const TEXT = '# Ärger\nnum.partitions=3\nlog.dirs=/data/dätä\n';
@@ -8,7 +8,7 @@ const read = (bytes: Buffer, ...directories: string[]) => {
   const files = new FilesInMemory();
   files.writeFile('/server.properties', bytes);
   for (const path of directories) files.makeDirectory(path);
-  return sourceOfFile(files, '/server.properties');
+  return readSettingsFile(files, '/server.properties');
 };
 const utf16 = (text: string, isBig: boolean): Buffer => {
   const bytes = Buffer.from(text, 'utf16le');

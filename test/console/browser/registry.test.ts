@@ -2,7 +2,7 @@
 import { expect } from 'chai';
 import type { Browser, Page } from 'playwright-core';
 import { Broker } from '../../../src/broker/broker.ts';
-import { sourcesOf } from '../../../src/broker/options.ts';
+import { parseBrokerOptions } from '../../../src/broker/options.ts';
 import { startBrowser, visit } from '../../support/browser.ts';
 import { controlOf } from '../../support/control.ts';
 import { startRegistry, type TestRegistry } from '../../support/schema-registry.ts';
@@ -42,7 +42,7 @@ describe('records with schemas in a browser', function () {
   async function withRecords(user: string, look: (page: Page, complaints: readonly string[]) => Promise<void>): Promise<void> {
     const schemaRegistry = `http://${user}127.0.0.1:${registry.port}`;
     const broker = await Broker.startFrom({
-      ...sourcesOf({ port: 0, topics: { orders: 1 } }),
+      ...parseBrokerOptions({ port: 0, topics: { orders: 1 } }),
       control: { port: 0, schemaRegistry },
     });
     try {

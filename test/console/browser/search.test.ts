@@ -4,7 +4,7 @@ import { readFileSync } from 'node:fs';
 import avro from 'avsc';
 import type { Browser } from 'playwright-core';
 import { Broker } from '../../../src/broker/broker.ts';
-import { sourcesOf } from '../../../src/broker/options.ts';
+import { parseBrokerOptions } from '../../../src/broker/options.ts';
 import { buildBatch } from '../../../src/wire/record-batch-builder.ts';
 import { chooseInMenu, startBrowser, visit } from '../../support/browser.ts';
 import { controlOf } from '../../support/control.ts';
@@ -26,7 +26,10 @@ describe('a search in the console', function () {
     browser = await startBrowser(this);
     registry = await startRegistry({ '/schemas/ids/1': { schema: JSON.stringify(ORDER) } });
     const control = { port: 0, schemaRegistry: `http://127.0.0.1:${registry.port}` };
-    broker = await Broker.startFrom({ ...sourcesOf({ port: 0, topics: { orders: 3, encoded: 1, payments: 1 } }), control });
+    broker = await Broker.startFrom({
+      ...parseBrokerOptions({ port: 0, topics: { orders: 3, encoded: 1, payments: 1 } }),
+      control,
+    });
     for (let first = 0; first < RECORDS; first += AT_ONCE)
       await produce(
         'orders',

@@ -1,7 +1,7 @@
 import { setFlagsFromString } from 'node:v8';
 import { runInNewContext } from 'node:vm';
 import { expect } from 'chai';
-import { callerOf } from '../../../src/broker/registry/own-caller.ts';
+import { createInProcessHttpCaller } from '../../../src/broker/registry/own-caller.ts';
 import { controlConfigOf } from '../../../src/cli/start/control-options.ts';
 import { SchemaRegistry } from '../../../src/registry/client/schema-registry.ts';
 import type { HttpCaller } from '../../../src/world/http.ts';
@@ -106,7 +106,7 @@ describe('the client for a schema registry', () => {
         return { cancel: () => undefined };
       },
     };
-    const call = callerOf(() => {
+    const call = createInProcessHttpCaller(() => {
       const status = statuses.shift() ?? 200;
       if (status === 0) throw Object.assign(new Error('socket hang up'), { code: 'ECONNRESET' });
       return Promise.resolve({ status, headers: {}, body: status === 200 ? '{"schema":"1"}' : '{"message":"busy"}' });
