@@ -1,7 +1,7 @@
 /** Checks the links and the length of the manual's pages, and compares them with the command and the library. */
 import { readdirSync, readFileSync } from 'node:fs';
 import { expect } from 'chai';
-import { allCommands } from '../src/cli/commands.ts';
+import { loadAllCommands } from '../src/cli/commands.ts';
 import { LOGGERS } from '../src/config/logger-names.ts';
 import { BROKER_CONFIGS } from '../src/wire/generated/configs.ts';
 import { brokenLinks, filesIn, linksOfCode, linksOfPage } from './support/links.ts';
@@ -52,7 +52,7 @@ describe('docs/', () => {
   });
 
   it('has a section for each command in command.md, and mentions only flags that exist', async () => {
-    const commands = await allCommands();
+    const commands = await loadAllCommands();
     const document = readFileSync('docs/reference/command.md', 'utf8');
     const headings = document.match(/(?<=^## blumfeld )[a-z][a-z-]+/gm);
     expect(headings).to.deep.equal([...commands.keys(), 'kafka-topics', 'completion']);

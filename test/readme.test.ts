@@ -4,7 +4,7 @@
  */
 import { readFileSync, writeFileSync } from 'node:fs';
 import { expect } from 'chai';
-import { allCommands } from '../src/cli/commands.ts';
+import { loadAllCommands } from '../src/cli/commands.ts';
 import { clientResults } from './support/client-results.ts';
 import { WITH_EFFECTS, withOptions } from './support/declared-members.ts';
 import { withErrors } from './support/errors-part.ts';
@@ -13,7 +13,7 @@ import { withMetrics } from './support/metrics-table.ts';
 import { withRequests } from './support/requests-table.ts';
 import { withSettings } from './support/settings-tables.ts';
 
-const commands = await allCommands();
+const commands = await loadAllCommands();
 
 function hasItsTables(path: string, withTables: (document: string) => string): void {
   const document = readFileSync(path, 'utf8');

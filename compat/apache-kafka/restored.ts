@@ -4,9 +4,9 @@
  */
 import { join } from 'node:path';
 import { Broker } from '../../src/broker/broker.ts';
-import { argumentsOf } from '../../src/cli/arguments.ts';
-import { startOptions } from '../../src/cli/start/options.ts';
-import { START } from '../../src/cli/start/start.ts';
+import { parseArguments } from '../../src/cli/arguments.ts';
+import { parseStartOptions } from '../../src/cli/start/options.ts';
+import { START_COMMAND } from '../../src/cli/start/start.ts';
 import { PlainClient } from '../../test/support/plain-client.ts';
 import { type Directory, newDirectory, withBroker } from '../brokers.ts';
 import { Checks } from '../checks.ts';
@@ -24,7 +24,7 @@ const FEW = ['offsets.topic.num.partitions=5', 'transaction.state.log.num.partit
 
 /** Restores the snapshot. Returns what clients can read from Blumfeld afterwards. */
 async function restored(directory: Directory): Promise<Facts> {
-  const options = startOptions(argumentsOf('start', START, [directory.properties, '--no-control']), {});
+  const options = parseStartOptions(parseArguments('start', START_COMMAND, [directory.properties, '--no-control']), {});
   await using broker = await Broker.startFrom(options);
   const asked = async <T>(work: (client: PlainClient) => Promise<T>): Promise<T> => {
     const client = new PlainClient({ host: '127.0.0.1', port: directory.port });

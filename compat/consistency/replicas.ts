@@ -4,7 +4,7 @@
  * each key.
  */
 import { createHash } from 'node:crypto';
-import { batchesOfFile } from '../../src/cli/file-batches.ts';
+import { readFileBatches } from '../../src/cli/file-batches.ts';
 import { readOffsetCheckpoint } from '../../src/log/checkpoint-file.ts';
 import { HIGH_WATERMARK_FILE, LOG_START_FILE } from '../../src/log/checkpoints.ts';
 import { listPartitionFolders } from '../../src/log/partition-directory-name.ts';
@@ -100,7 +100,7 @@ export function* batchesIn(files: Files, folder: string, start: number, end: num
   for (const { path } of segmentsOf(files, folder)) {
     const file = files.open(path, 'read');
     try {
-      for (const { batch } of batchesOfFile(file)) {
+      for (const { batch } of readFileBatches(file)) {
         if (batch === undefined) break;
         if (batch.lastOffset >= start && batch.baseOffset < end) yield batch;
       }

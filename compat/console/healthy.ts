@@ -10,7 +10,7 @@
 import { spawn } from 'node:child_process';
 import { createInterface } from 'node:readline';
 import { Broker } from '../../src/broker/broker.ts';
-import { clientConfig, clientOf } from '../../src/cli/client/client-config.ts';
+import { loadClientConfig, createKafkaClient } from '../../src/cli/client/client-config.ts';
 import type { Explanation } from '../../src/inspect/explain/cause.ts';
 import type { Question } from '../../src/inspect/explain/question.ts';
 import { explainWithKafka } from '../../src/inspect/explain/with-kafka.ts';
@@ -76,7 +76,7 @@ const servers = own?.bootstrapServers ?? other?.address ?? '';
 const kafka = client(servers);
 const admin = kafka.admin();
 const producer = kafka.producer();
-const remote = clientOf(clientConfig({ servers, file: undefined }, {}));
+const remote = createKafkaClient(loadClientConfig({ servers, file: undefined }, {}));
 const checks = new Checks();
 
 const processed = new Map<string, number>();

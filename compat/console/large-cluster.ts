@@ -7,7 +7,7 @@ import type { Browser } from 'playwright-core';
 import { alterGroupOffsets } from '../../src/admin/group-changes.ts';
 import type { KafkaClient } from '../../src/client/kafka-client.ts';
 import { createTopics } from '../../src/admin/topic-changes.ts';
-import { clientConfig, clientOf } from '../../src/cli/client/client-config.ts';
+import { loadClientConfig, createKafkaClient } from '../../src/cli/client/client-config.ts';
 import { startBrowser, visit } from '../../test/support/browser.ts';
 import { startConsole } from '../../test/support/console-command.ts';
 import { cpuSecondsOf, residentMbOf } from '../bench/brokers.ts';
@@ -64,7 +64,7 @@ async function measure(browser: Browser, jars: string | undefined, folder: strin
   const broker = await (jars === undefined ? startBlumfeld(directory) : startApacheKafka(directory, jars, { isServer: true }));
   const servers = broker.address;
   // Apache Kafka creates the topic of the groups only after the logs of all other topics.
-  const kafka = clientOf({ ...clientConfig({ servers, file: undefined }, {}), timeoutMs: 300_000 });
+  const kafka = createKafkaClient({ ...loadClientConfig({ servers, file: undefined }, {}), timeoutMs: 300_000 });
   await createTopics([{ name: 'topic-of-small-cluster', partitions: 1 }], kafka);
   const starts: number[] = [];
   for (let i = 0; i < STARTS; i++) starts.push(await readyMs(browser, servers));

@@ -8,7 +8,7 @@ import { isDeepStrictEqual } from 'node:util';
 import type { Browser } from 'playwright-core';
 import { topicsOf } from '../../src/client/metadata.ts';
 import { offsetsAt } from '../../src/client/partition-offsets.ts';
-import { clientConfig, clientOf } from '../../src/cli/client/client-config.ts';
+import { loadClientConfig, createKafkaClient } from '../../src/cli/client/client-config.ts';
 import type { ReadCluster } from '../../src/control/reading.ts';
 import type { TopicSummary } from '../../src/control/operations/topics.ts';
 import { LATEST_TIMESTAMP } from '../../src/wire/list-offsets-timestamp.ts';
@@ -53,7 +53,7 @@ async function fill({ ownServers }: RemoteCluster): Promise<Member> {
 
 /** The end offsets of all partitions, also of those in which Kafka stores committed offsets. */
 async function endsOf({ ownServers }: RemoteCluster): Promise<string> {
-  const kafka = clientOf(clientConfig({ servers: ownServers, file: undefined }, {}));
+  const kafka = createKafkaClient(loadClientConfig({ servers: ownServers, file: undefined }, {}));
   try {
     const partitions = (await topicsOf(kafka)).flatMap(({ name: topic, partitions: all }) =>
       all.map(({ partitionIndex: partition }) => ({ topic, partition })),

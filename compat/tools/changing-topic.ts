@@ -1,5 +1,5 @@
 /** Lets the console consumers follow a topic that gets another partition, and ours also one that is created again. */
-import { clientConfig, clientOf } from '../../src/cli/client/client-config.ts';
+import { loadClientConfig, createKafkaClient } from '../../src/cli/client/client-config.ts';
 import { until } from '../until.ts';
 import { type Comparison, createTopic, differenceOf, linesOf, runTheirs, startOurs } from './topics.ts';
 
@@ -17,7 +17,7 @@ export async function followChanges(comparison: Comparison): Promise<void> {
   };
   await createTopic(comparison, TOPIC, 1);
   await run('produce', TOPIC, 'a', 'b', 'c');
-  const client = clientOf(clientConfig({ servers: comparison.cluster.servers, file: undefined }, {}));
+  const client = createKafkaClient(loadClientConfig({ servers: comparison.cluster.servers, file: undefined }, {}));
   const theirs = runTheirs(comparison, 'console-consumer', [...FOLLOWING, '--group', GROUP, '--max-messages', '4']);
   const ours = startOurs(comparison, ['kafka-console-consumer', ...FOLLOWING, '--max-messages', '5']);
   let printed = '';

@@ -3,7 +3,7 @@
  */
 import { existsSync, readdirSync, readFileSync, statSync } from 'node:fs';
 import { dirname, join } from 'node:path';
-import { KAFKA_TOOLS } from '../../src/cli/client-commands.ts';
+import { KAFKA_TOOL_NAMES } from '../../src/cli/client-commands.ts';
 import { compileParts } from '../compiled.ts';
 import { installedModules } from '../installed.ts';
 import { addRuntimeNotices, type NodeRelease, NOTICES, noticesIn } from '../notices.ts';
@@ -14,7 +14,7 @@ const FILES = 'packaging/image/files';
 const MODULES = 'opt/blumfeld/node_modules';
 const CPU: Readonly<Record<Architecture, string>> = { amd64: 'x64', arm64: 'arm64' };
 
-const TOOLS = ['kafka-storage', ...KAFKA_TOOLS];
+const TOOLS = ['kafka-storage', ...KAFKA_TOOL_NAMES];
 
 /** The folders of the tools in the images of Apache Kafka and Bitnami. */
 const TOOL_FOLDERS = ['opt/kafka/bin', 'opt/bitnami/kafka/bin'];

@@ -1,7 +1,7 @@
 /** The names that the launcher looks up. So this file imports nothing. */
 
 /** Commands with the names and flags of Apache Kafka's tools. */
-export const KAFKA_TOOLS = [
+export const KAFKA_TOOL_NAMES = [
   'kafka-topics',
   'kafka-console-producer',
   'kafka-console-consumer',
@@ -28,9 +28,9 @@ export const KAFKA_TOOLS = [
  */
 export function withToolName(argv: readonly string[], argv0: string): readonly string[] {
   const names = [argv[1] ?? '', argv0].map((path) => /(?:^|[\\/])(kafka-[a-z-]+)(?:\.sh)?$/.exec(path)?.[1] ?? '');
-  const name = names.find((each) => each === 'kafka-storage' || KAFKA_TOOLS.includes(each));
+  const name = names.find((candidate) => candidate === 'kafka-storage' || KAFKA_TOOL_NAMES.includes(candidate));
   return name === undefined ? argv : [...argv.slice(0, 2), name, ...argv.slice(2)];
 }
 
 /** The internal command with which `blumfeld cluster` starts its nodes. It takes the arguments of `start`. */
-export const CLUSTER_NODE = 'cluster-node';
+export const CLUSTER_NODE_COMMAND = 'cluster-node';

@@ -18,20 +18,20 @@ import { KAFKA_PRODUCER_PERF_TEST } from './kafka-tools/kafka-producer-perf-test
 import { KAFKA_GROUPS } from './kafka-tools/kafka-groups.ts';
 import { KAFKA_DELETE_RECORDS } from './kafka-tools/kafka-delete-records.ts';
 import { KAFKA_LOG_DIRS } from './kafka-tools/kafka-log-dirs.ts';
-import { runTool, type Tool } from './kafka-tools/tool.ts';
+import { runTool, type KafkaTool } from './kafka-tools/tool.ts';
 
-export { CONFIG } from './config.ts';
-export { CONSOLE } from './console/console.ts';
-export { CONSUME } from './consume.ts';
-export { COPY } from './copy/copy.ts';
-export { GROUP } from './group.ts';
-export { PRODUCE } from './produce.ts';
-export { PROFILE } from './profile/profile.ts';
-export { SCHEMA } from './schema/schema.ts';
-export { SCHEMA_REGISTRY } from './schema-registry/schema-registry.ts';
-export { TOPIC } from './topic.ts';
+export { CONFIG_COMMAND } from './config.ts';
+export { CONSOLE_COMMAND } from './console/console.ts';
+export { CONSUME_COMMAND } from './consume.ts';
+export { COPY_COMMAND } from './copy/copy.ts';
+export { GROUP_COMMAND } from './group.ts';
+export { PRODUCE_COMMAND } from './produce.ts';
+export { PROFILE_COMMAND } from './profile/profile.ts';
+export { SCHEMA_COMMAND } from './schema/schema.ts';
+export { SCHEMA_REGISTRY_COMMAND } from './schema-registry/schema-registry.ts';
+export { TOPIC_COMMAND } from './topic.ts';
 
-export const TOOLS: Readonly<Record<string, Tool>> = {
+export const TOOLS: Readonly<Record<string, KafkaTool>> = {
   'kafka-topics': KAFKA_TOPICS,
   'kafka-console-producer': KAFKA_CONSOLE_PRODUCER,
   'kafka-console-consumer': KAFKA_CONSOLE_CONSUMER,
@@ -52,4 +52,5 @@ export const TOOLS: Readonly<Record<string, Tool>> = {
 };
 
 /** Returns the exit code. */
-export const kafkaTool = (name: string, args: readonly string[]): Promise<number> => runTool(name, TOOLS[name] as Tool, args);
+export const runKafkaTool = (name: string, args: readonly string[]): Promise<number> =>
+  runTool(name, TOOLS[name] as KafkaTool, args);

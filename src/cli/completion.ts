@@ -1,7 +1,7 @@
 /** `blumfeld completion`: prints a script that completes commands and flags in a shell. */
-import type { Syntax } from './arguments.ts';
-import { listedFlags } from './help.ts';
-import { acceptedFlags, STORAGE_FLAGS, TOOL_FLAGS } from './kafka-tools/tool-flags.ts';
+import type { CommandSyntax } from './arguments.ts';
+import { listVisibleFlags } from './help.ts';
+import { listSupportedOptions, STORAGE_FLAGS, TOOL_FLAGS } from './kafka-tools/tool-flags.ts';
 
 const SHELLS = ['bash', 'zsh'];
 
@@ -12,27 +12,27 @@ interface Completion {
 }
 
 /** Returns the exit code. */
-export function completion(args: readonly string[], commands: ReadonlyMap<string, Syntax>): number {
+export function printCompletionScript(args: readonly string[], commands: ReadonlyMap<string, CommandSyntax>): number {
   const [shell = ''] = args;
   if (args.length !== 1 || !SHELLS.includes(shell)) {
     const isHelp = shell === '--help' || shell === '-h';
     (isHelp ? process.stdout : process.stderr).write('Write blumfeld completion bash or blumfeld completion zsh\n');
     return isHelp ? 0 : 1;
   }
-  process.stdout.write((shell === 'bash' ? bash : zsh)(completions(commands)));
+  process.stdout.write((shell === 'bash' ? buildBashScript : buildZshScript)(buildCompletions(commands)));
   return 0;
 }
 
-function completions(declared: ReadonlyMap<string, Syntax>): Completion[] {
+function buildCompletions(syntaxByCommand: ReadonlyMap<string, CommandSyntax>): Completion[] {
   const tools = Object.entries({ ...TOOL_FLAGS, 'kafka-storage': STORAGE_FLAGS }).map(([command, { commands, options }]) => ({
     command,
     choices: commands === undefined ? [] : [Object.keys(commands)],
-    flags: acceptedFlags({ ...options, help: 'flag' }).map((name) => `--${name}`),
+    flags: listSupportedOptions({ ...options, help: 'flag' }).map((name) => `--${name}`),
   }));
-  const commands = [...declared].map(([command, { choices = [], flags }]) => ({
+  const commands = [...syntaxByCommand].map(([command, { choices = [], flags }]) => ({
     command,
     choices,
-    flags: [...listedFlags(flags).map(([name]) => `--${name}`), '--help'],
+    flags: [...listVisibleFlags(flags).map(([name]) => `--${name}`), '--help'],
   }));
   return [...commands, ...tools];
 }
@@ -41,33 +41,38 @@ function completions(declared: ReadonlyMap<string, Syntax>): Completion[] {
  * Branches of a shell `case` over `POSITION:COMMAND:WORD`. The command itself is at position 1. Only a word that begins with a
  * dash is a flag, so that the shell completes values as files.
  */
-function cases(all: readonly Completion[], assign: (words: readonly string[]) => string): string {
+function formatCaseBranches(
+  commandCompletions: readonly Completion[],
+  formatAssignment: (words: readonly string[]) => string,
+): string {
   const lines = [
-    `1:*) ${assign([...all.map(({ command }) => command), 'completion', '--help', '--licenses', '--version'])} ;;`,
-    `2:completion:*) ${assign(SHELLS)} ;;`,
-    ...all.flatMap(({ command, choices }) => choices.map((words, at) => `${at + 2}:${command}:*) ${assign(words)} ;;`)),
-    ...all.map(({ command, flags }) => `*:${command}:-*) ${assign(flags)} ;;`),
+    `1:*) ${formatAssignment([...commandCompletions.map(({ command }) => command), 'completion', '--help', '--licenses', '--version'])} ;;`,
+    `2:completion:*) ${formatAssignment(SHELLS)} ;;`,
+    ...commandCompletions.flatMap(({ command, choices }) =>
+      choices.map((words, index) => `${index + 2}:${command}:*) ${formatAssignment(words)} ;;`),
+    ),
+    ...commandCompletions.map(({ command, flags }) => `*:${command}:-*) ${formatAssignment(flags)} ;;`),
   ];
   return lines.map((line) => `    ${line}\n`).join('');
 }
 
 /** The advice uses `eval`, because `source <(...)` reads nothing in the Bash 3.2 of macOS. */
-const bash = (all: readonly Completion[]): string => `# In ~/.bashrc: eval "$(blumfeld completion bash)"
+const buildBashScript = (commandCompletions: readonly Completion[]): string => `# In ~/.bashrc: eval "$(blumfeld completion bash)"
 _blumfeld() {
   local words=
   case "$COMP_CWORD:\${COMP_WORDS[1]}:\${COMP_WORDS[COMP_CWORD]}" in
-${cases(all, (words) => `words='${words.join(' ')}'`)}  esac
+${formatCaseBranches(commandCompletions, (words) => `words='${words.join(' ')}'`)}  esac
   COMPREPLY=($(compgen -W "$words" -- "\${COMP_WORDS[COMP_CWORD]}"))
 }
 complete -o default -F _blumfeld blumfeld
 `;
 
-const zsh = (all: readonly Completion[]): string => `#compdef blumfeld
+const buildZshScript = (commandCompletions: readonly Completion[]): string => `#compdef blumfeld
 # In ~/.zshrc, after compinit: source <(blumfeld completion zsh)
 _blumfeld() {
   local -a list
   case "$((CURRENT - 1)):\${words[2]}:\${words[CURRENT]}" in
-${cases(all, (words) => `list=(${words.join(' ')})`)}  esac
+${formatCaseBranches(commandCompletions, (words) => `list=(${words.join(' ')})`)}  esac
   compadd -a list || _files
 }
 compdef _blumfeld blumfeld

@@ -3,17 +3,17 @@ import { alterConfigs, type ConfigChanges, describeConfigs } from '../admin/conf
 import type { Kafka } from '../client/kafka.ts';
 import { refuse } from '../client/refused.ts';
 import { ConfigResourceType, ConfigSource } from '../wire/config-resource.ts';
-import { clientCommand, type Session } from './client/command.ts';
-import { toggle } from './flags.ts';
-import { configOf } from './topic.ts';
+import { defineClientCommand, type CommandSession } from './client/command.ts';
+import { booleanFlag } from './flags.ts';
+import { parseConfigEntry } from './topic.ts';
 
-const TYPES: Readonly<Record<string, number>> = {
+const RESOURCE_TYPE_BY_NAME: Readonly<Record<string, number>> = {
   topic: ConfigResourceType.TOPIC,
   broker: ConfigResourceType.BROKER,
   group: ConfigResourceType.GROUP,
 };
 
-const SOURCES = new Map<number, string>([
+const LABEL_BY_CONFIG_SOURCE = new Map<number, string>([
   [ConfigSource.DYNAMIC_TOPIC_CONFIG, 'topic'],
   [ConfigSource.DYNAMIC_BROKER_CONFIG, 'broker'],
   [ConfigSource.DYNAMIC_DEFAULT_BROKER_CONFIG, 'all brokers'],
@@ -22,23 +22,23 @@ const SOURCES = new Map<number, string>([
   [ConfigSource.GROUP_CONFIG, 'group'],
 ]);
 
-export const CONFIG = clientCommand({
-  choices: [['describe', 'set', 'unset'], Object.keys(TYPES)],
+export const CONFIG_COMMAND = defineClientCommand({
+  choices: [['describe', 'set', 'unset'], Object.keys(RESOURCE_TYPE_BY_NAME)],
   usage: 'NAME [CONFIG[=VALUE]...]',
-  about: 'manages configs of any Kafka cluster; `broker all`: the defaults of all brokers',
-  flags: { all: toggle('includes configs with default values', { of: 'describe' }) },
-  action(values, [subcommand, type = '', name, ...rest]) {
-    const resourceType = Object.hasOwn(TYPES, type) ? TYPES[type] : undefined;
+  description: 'manages configs of any Kafka cluster; `broker all`: the defaults of all brokers',
+  flags: { all: booleanFlag('includes configs with default values', { onlyForSubcommand: 'describe' }) },
+  createAction(values, [subcommand, type = '', name, ...configArgs]) {
+    const resourceType = Object.hasOwn(RESOURCE_TYPE_BY_NAME, type) ? RESOURCE_TYPE_BY_NAME[type] : undefined;
     if (resourceType === undefined || name === undefined)
       throw new Error(`Whose configs? Write blumfeld config ${subcommand} topic|broker|group NAME`);
     const resource: Resource = { type, resourceType, name: type === 'broker' && name === 'all' ? '' : name };
-    if (subcommand === 'describe') return (session) => describe(session, resource, rest, values.all);
-    if (rest.length === 0)
+    if (subcommand === 'describe') return (session) => printConfigs(session, resource, configArgs, values.all);
+    if (configArgs.length === 0)
       throw new Error(
         `Which configs? Write blumfeld config ${subcommand} ${type} ${name} ${subcommand === 'set' ? 'NAME=VALUE' : 'NAME'}`,
       );
-    const changes = subcommand === 'set' ? { added: rest.map(configOf) } : { deleted: rest };
-    return ({ client }) => alter(client, resource, changes);
+    const changes = subcommand === 'set' ? { added: configArgs.map(parseConfigEntry) } : { deleted: configArgs };
+    return ({ client }) => applyConfigChanges(client, resource, changes);
   },
 });
 
@@ -49,37 +49,41 @@ interface Resource {
   readonly name: string;
 }
 
-const titleOf = ({ type, name }: Resource): string =>
+const formatResourceTitle = ({ type, name }: Resource): string =>
   name === '' ? 'All brokers' : `${type[0]?.toUpperCase()}${type.slice(1)} ${name}`;
 
-async function describe(
-  { client, out, isJson }: Session,
+async function printConfigs(
+  { client, output, isJson }: CommandSession,
   resource: Resource,
   names: readonly string[],
-  isAll: boolean,
+  includesDefaults: boolean,
 ): Promise<void> {
-  const owner = { type: resource.resourceType, name: resource.name };
-  const found = await describeConfigs(owner, client, names.length > 0 ? names : null);
-  refuse(titleOf(resource), 'was not described', found.errorCode, found.errorMessage);
-  const rows = found.configs
-    .filter(({ configSource }) => isAll || names.length > 0 || configSource !== ConfigSource.DEFAULT_CONFIG)
+  const configResource = { type: resource.resourceType, name: resource.name };
+  const result = await describeConfigs(configResource, client, names.length > 0 ? names : null);
+  refuse(formatResourceTitle(resource), 'was not described', result.errorCode, result.errorMessage);
+  const rows = result.configs
+    .filter(({ configSource }) => includesDefaults || names.length > 0 || configSource !== ConfigSource.DEFAULT_CONFIG)
     .map(({ name: config, value, configSource, isSensitive }) => ({
       config,
       value: isSensitive ? null : value,
-      from: SOURCES.get(configSource) ?? String(configSource),
+      from: LABEL_BY_CONFIG_SOURCE.get(configSource) ?? String(configSource),
       ...(isSensitive ? { sensitive: true } : {}),
     }))
     .toSorted((a, b) => (a.config < b.config ? -1 : 1));
-  if (isJson) for (const row of rows) await out.json(row);
+  if (isJson) for (const row of rows) await output.writeJson(row);
   else
-    await out.table(
+    await output.writeTable(
       ['CONFIG', 'VALUE', 'FROM'],
-      rows.map(({ config, value, from, sensitive }) => [config, sensitive === true ? '(secret)' : value, from]),
+      rows.map(({ config, value, from: sourceLabel, sensitive }) => [
+        config,
+        sensitive === true ? '(secret)' : value,
+        sourceLabel,
+      ]),
     );
 }
 
-async function alter(kafka: Kafka, resource: Resource, changes: ConfigChanges): Promise<void> {
-  const owner = { type: resource.resourceType, name: resource.name };
-  const { errorCode, errorMessage } = await alterConfigs(owner, changes, kafka);
-  refuse(titleOf(resource), 'was not changed', errorCode, errorMessage);
+async function applyConfigChanges(kafka: Kafka, resource: Resource, changes: ConfigChanges): Promise<void> {
+  const configResource = { type: resource.resourceType, name: resource.name };
+  const { errorCode, errorMessage } = await alterConfigs(configResource, changes, kafka);
+  refuse(formatResourceTitle(resource), 'was not changed', errorCode, errorMessage);
 }

@@ -22,13 +22,13 @@ import type { Files } from '../world/files.ts';
 import { NodeClock } from '../world/node-clock.ts';
 import { NodeFiles } from '../world/node-files.ts';
 import { NodeRandom } from '../world/node-random.ts';
-import { command, plainComplaint } from './command.ts';
-import { single } from './flags.ts';
-import { refuseInUse } from './verify/verify.ts';
+import { defineCommand, describeErrorWithoutPrefix } from './command.ts';
+import { valueFlag } from './flags.ts';
+import { assertDirectoryNotInUse } from './verify/verify.ts';
 
 const USAGE =
   'blumfeld export-quorum DIR takes --controllers ID@HOST:PORT,... and --to FOLDER, or --alone BROKER_DIR; see blumfeld export-quorum --help';
-const CONTROLLER = /^(\d+)@(.+):(\d{1,5})$/;
+const CONTROLLER_ADDRESS_PATTERN = /^(\d+)@(.+):(\d{1,5})$/;
 
 interface NewController {
   readonly nodeId: number;
@@ -36,35 +36,38 @@ interface NewController {
   readonly port: number;
 }
 
-export const EXPORT_QUORUM = command({
+export const EXPORT_QUORUM_COMMAND = defineCommand({
   usage: 'DIR [options]',
-  about: 'moves the metadata of a stopped broker or cluster to new controllers, or back',
+  description: 'moves the metadata of a stopped broker or cluster to new controllers, or back',
   flags: {
-    controllers: single('ID@HOST:PORT,...', 'the new controllers, with unused ids'),
-    to: single('FOLDER', 'folder for their data directories'),
-    alone: single('BROKER_DIR', 'instead: makes this broker its own controller again, with the metadata in DIR'),
-    'controller-listener': single('NAME', 'listener name of the controllers', { default: 'CONTROLLER' }),
+    controllers: valueFlag('ID@HOST:PORT,...', 'the new controllers, with unused ids'),
+    to: valueFlag('FOLDER', 'folder for their data directories'),
+    alone: valueFlag('BROKER_DIR', 'instead: makes this broker its own controller again, with the metadata in DIR'),
+    'controller-listener': valueFlag('NAME', 'listener name of the controllers', { default: 'CONTROLLER' }),
   },
-  complaint: plainComplaint,
+  describeError: describeErrorWithoutPrefix,
   async run({ values, positionals }) {
-    const [from, ...more] = positionals;
-    const { controllers, to, alone, 'controller-listener': listener } = values;
-    const isWhole = alone === undefined ? controllers !== undefined && to !== undefined : (controllers ?? to) === undefined;
-    if (from === undefined || more.length > 0 || !isWhole) throw new Error(USAGE);
+    const [sourceDir, ...extraArgs] = positionals;
+    const { controllers, to: targetFolder, alone: standaloneBrokerDir, 'controller-listener': listener } = values;
+    const hasValidFlags =
+      standaloneBrokerDir === undefined
+        ? controllers !== undefined && targetFolder !== undefined
+        : (controllers ?? targetFolder) === undefined;
+    if (sourceDir === undefined || extraArgs.length > 0 || !hasValidFlags) throw new Error(USAGE);
     const files = new NodeFiles();
-    const source = resolve(from);
+    const source = resolve(sourceDir);
     const lines =
-      alone === undefined
-        ? await toControllers(files, source, controllersOf(controllers ?? ''), resolve(to ?? ''), listener)
-        : await toBroker(files, source, resolve(alone), listener);
+      standaloneBrokerDir === undefined
+        ? await exportToControllers(files, source, parseControllers(controllers ?? ''), resolve(targetFolder ?? ''), listener)
+        : await exportToBroker(files, source, resolve(standaloneBrokerDir), listener);
     process.stdout.write(`${lines.join('\n')}\n`);
     return 0;
   },
 });
 
-function controllersOf(text: string): readonly NewController[] {
+function parseControllers(text: string): readonly NewController[] {
   const controllers = text.split(',').map((part) => {
-    const [, id, host, port] = CONTROLLER.exec(part.trim()) ?? [];
+    const [, id, host, port] = CONTROLLER_ADDRESS_PATTERN.exec(part.trim()) ?? [];
     if (id === undefined || host === undefined || !(Number(port) > 0 && Number(port) < 65_536)) {
       throw new Error(`--controllers has ${JSON.stringify(part)}, which is not an ID@HOST:PORT such as 101@kafka-1:9093`);
     }
@@ -75,9 +78,12 @@ function controllersOf(text: string): readonly NewController[] {
   return controllers;
 }
 
-async function opened(files: Files, path: string): Promise<{ readonly identity: MetaProperties; readonly copy: MetadataCopy }> {
+async function readMetadataDirectory(
+  files: Files,
+  path: string,
+): Promise<{ readonly identity: MetaProperties; readonly copy: MetadataCopy }> {
   if (files.stat(path)?.directory !== true) throw new Error(`${path} is not a directory; name a data directory`);
-  await refuseInUse(files, path);
+  await assertDirectoryNotInUse(files, path);
   const identity = readMetaProperties(files, path);
   if (identity === undefined || files.stat(`${path}/${METADATA_DIRECTORY}`) === undefined) {
     throw new Error(`${path} has no ${METADATA_DIRECTORY}; name the directory with the metadata, which metadata.log.dir may set`);
@@ -85,30 +91,32 @@ async function opened(files: Files, path: string): Promise<{ readonly identity: 
   return { identity, copy: readMetadataCopy(files, `${path}/${METADATA_DIRECTORY}`) };
 }
 
-async function toControllers(
+async function exportToControllers(
   files: Files,
   source: string,
   controllers: readonly NewController[],
   folder: string,
   listener: string,
 ): Promise<readonly string[]> {
-  const { identity, copy } = await opened(files, source);
+  const { identity, copy } = await readMetadataDirectory(files, source);
   const { brokers } = copy.state.committedImage;
-  const taken = controllers.find(({ nodeId }) => brokers.has(nodeId) || nodeId === identity.nodeId);
-  if (taken !== undefined) throw new Error(`${taken.nodeId} is the id of a broker; give that controller another`);
+  const conflictingController = controllers.find(({ nodeId }) => brokers.has(nodeId) || nodeId === identity.nodeId);
+  if (conflictingController !== undefined)
+    throw new Error(`${conflictingController.nodeId} is the id of a broker; give that controller another`);
   const random = new NodeRandom();
   const nowMs = new NodeClock().now();
-  const formatted = controllers.map((one) => ({
-    ...one,
+  const newControllers = controllers.map((controller) => ({
+    ...controller,
     directoryId: randomUuid(random),
-    path: join(folder, `controller-${one.nodeId}`),
+    path: join(folder, `controller-${controller.nodeId}`),
   }));
-  const inUse = formatted.find(({ path }) => files.stat(path) !== undefined);
-  if (inUse !== undefined) throw new Error(`${inUse.path} exists; remove it, or name another folder with --to`);
-  const voters = formatted.map(({ nodeId, directoryId, host, port }) =>
+  const controllerWithExistingPath = newControllers.find(({ path }) => files.stat(path) !== undefined);
+  if (controllerWithExistingPath !== undefined)
+    throw new Error(`${controllerWithExistingPath.path} exists; remove it, or name another folder with --to`);
+  const voters = newControllers.map(({ nodeId, directoryId, host, port }) =>
     createSoleVoterRecord(nodeId, directoryId, { name: listener, host, port }),
   );
-  for (const { nodeId, directoryId, path } of formatted) {
+  for (const { nodeId, directoryId, path } of newControllers) {
     await formatControllerDirectory(files, path, { clusterId: identity.clusterId, nodeId, directoryId }, copy, voters, nowMs);
   }
   // This is the last step, so that the old controller stays usable if an earlier step fails.
@@ -116,67 +124,73 @@ async function toControllers(
   const servers = controllers.map(formatHostAndPort).join(',');
   return [
     `The metadata up to offset ${copy.id.endOffset} is that of ${pluralize(controllers.length, 'a new controller', 'new controllers')}. ${source} no longer decides.`,
-    ...formatted.map(({ nodeId, path, port }) => `  node ${nodeId}: ${path}, with listeners=${listener}://:${port}`),
+    ...newControllers.map(({ nodeId, path, port }) => `  node ${nodeId}: ${path}, with listeners=${listener}://:${port}`),
     `Start each with Apache Kafka or Blumfeld: process.roles=controller, node.id and log.dirs as above, controller.listener.names=${listener},`,
     `controller.quorum.bootstrap.servers=${servers}. Then start the brokers on their directories with`,
     `process.roles=broker, controller.listener.names=${listener} and the same controller.quorum.bootstrap.servers.`,
   ];
 }
 
-async function toBroker(files: Files, source: string, target: string, listener: string): Promise<readonly string[]> {
-  const { identity, copy } = await opened(files, source);
-  const own = source === target ? identity : readMetaProperties(files, target);
-  if (own === undefined) throw new Error(`${target} is not the data directory of a broker: it has no meta.properties`);
-  if (source !== target) await refuseInUse(files, target);
-  if (own.clusterId !== identity.clusterId) {
+async function exportToBroker(files: Files, source: string, target: string, listener: string): Promise<readonly string[]> {
+  const { identity, copy } = await readMetadataDirectory(files, source);
+  const brokerIdentity = source === target ? identity : readMetaProperties(files, target);
+  if (brokerIdentity === undefined) throw new Error(`${target} is not the data directory of a broker: it has no meta.properties`);
+  if (source !== target) await assertDirectoryNotInUse(files, target);
+  if (brokerIdentity.clusterId !== identity.clusterId) {
     throw new Error(
-      `${target} belongs to cluster ${own.clusterId}, and ${source} to ${identity.clusterId}; name directories of one`,
+      `${target} belongs to cluster ${brokerIdentity.clusterId}, and ${source} to ${identity.clusterId}; name directories of one`,
     );
   }
-  if (!copy.state.committedImage.brokers.has(own.nodeId)) {
+  if (!copy.state.committedImage.brokers.has(brokerIdentity.nodeId)) {
     throw new Error(
-      `the metadata in ${source} does not know node ${own.nodeId}, whose data is in ${target}; name a broker's directory`,
+      `the metadata in ${source} does not know node ${brokerIdentity.nodeId}, whose data is in ${target}; name a broker's directory`,
     );
   }
-  const known = groupPartitionsByDirectory(copy.state.committedImage, own.nodeId);
-  const others = foldersBeside(
+  const partitionsByDirectoryId = groupPartitionsByDirectory(copy.state.committedImage, brokerIdentity.nodeId);
+  const otherDirectories = findSiblingFolders(
     files,
     target,
-    [...known.keys()].filter((id) => id !== own.directoryId),
+    [...partitionsByDirectoryId.keys()].filter((id) => id !== brokerIdentity.directoryId),
   );
-  const withMetadata = others.find(({ folders }) => folders.some((path) => hasMetadata(files, path)));
-  if (withMetadata !== undefined && !hasMetadata(files, target)) {
-    const { id, folders } = withMetadata;
-    const where = folders.length === 1 ? folders[0] : `the data directory with directory.id=${id}, which has copies`;
-    throw new Error(`node ${own.nodeId} keeps its metadata in ${where}, not in ${target}; give the former to --alone`);
+  const directoryWithMetadata = otherDirectories.find(({ folders }) => folders.some((path) => hasMetadata(files, path)));
+  if (directoryWithMetadata !== undefined && !hasMetadata(files, target)) {
+    const { id, folders } = directoryWithMetadata;
+    const locationText = folders.length === 1 ? folders[0] : `the data directory with directory.id=${id}, which has copies`;
+    throw new Error(
+      `node ${brokerIdentity.nodeId} keeps its metadata in ${locationText}, not in ${target}; give the former to --alone`,
+    );
   }
   // If several folders have the same id, nothing shows which of them is the copy.
-  const paths = others.flatMap(({ folders }) => (folders.length === 1 ? folders : []));
-  for (const path of paths) await refuseInUse(files, path);
+  const paths = otherDirectories.flatMap(({ folders }) => (folders.length === 1 ? folders : []));
+  for (const path of paths) await assertDirectoryNotInUse(files, path);
   const voters = [
-    createSoleVoterRecord(own.nodeId, own.directoryId, { name: listener, host: 'localhost', port: DEFAULT_CONTROLLER_PORT }),
+    createSoleVoterRecord(brokerIdentity.nodeId, brokerIdentity.directoryId, {
+      name: listener,
+      host: 'localhost',
+      port: DEFAULT_CONTROLLER_PORT,
+    }),
   ];
   await replaceMetadata(files, target, copy, voters, new NodeClock().now());
   // metadata.log.dir may lie outside log.dirs.
-  const isOfData = known.size === 0 || known.has(own.directoryId);
-  const dataDirs = isOfData ? [target, ...paths] : paths;
+  const isDataDirectory = partitionsByDirectoryId.size === 0 || partitionsByDirectoryId.has(brokerIdentity.directoryId);
+  const dataDirs = isDataDirectory ? [target, ...paths] : paths;
   const command = ['blumfeld start', ...(dataDirs.length === 0 ? [] : ['--data-dir', formatShellCommand(dataDirs.join(','))])];
-  command.push(`--override node.id=${own.nodeId}`);
-  if (!isOfData) command.push('--override', formatShellCommand(`metadata.log.dir=${target}`));
+  command.push(`--override node.id=${brokerIdentity.nodeId}`);
+  if (!isDataDirectory) command.push('--override', formatShellCommand(`metadata.log.dir=${target}`));
   return [
-    `Node ${own.nodeId} is the only controller now, with the metadata up to offset ${copy.id.endOffset}. Start it with`,
+    `Node ${brokerIdentity.nodeId} is the only controller now, with the metadata up to offset ${copy.id.endOffset}. Start it with`,
     `${command.join(' ')}, and never start the other controllers again.`,
     ...(paths.length === 0 ? [] : [`First make sure that ${paths.join(', ')} is not a backup, which has the same directory.id.`]),
-    ...others
+    ...otherDirectories
       .filter(({ folders }) => folders.length !== 1)
       .map(({ id, folders }) => {
-        const why =
+        const reason =
           folders.length === 0
             ? `it is not next to ${target}`
             : `${folders.length} folders next to ${target} have this id, and at most one is the original`;
         return (
-          `Add its data directory with directory.id=${id} in meta.properties to --data-dir, after a comma: ${why}. ` +
-          `It has ${formatPartitionNames(known.get(id) ?? [])}. Without it, these partitions start empty.`
+          `Add its data directory with directory.id=${id} in meta.properties to --data-dir, after a comma: ${reason}. ` +
+          `It has ${formatPartitionNames(partitionsByDirectoryId.get(id) ?? [])}. Without it, these partitions start empty.`
         );
       }),
   ];
@@ -185,13 +199,13 @@ async function toBroker(files: Files, source: string, target: string, listener: 
 const hasMetadata = (files: Files, path: string): boolean => files.stat(`${path}/${METADATA_DIRECTORY}`) !== undefined;
 
 /** Returns, for each directory id, the folders next to `target` that have it. A backup has the id of its original. */
-function foldersBeside(
+function findSiblingFolders(
   files: Files,
   target: string,
   ids: readonly string[],
 ): readonly { readonly id: string; readonly folders: readonly string[] }[] {
   const parent = dirname(target);
-  const readable = <T>(read: () => T): T | undefined => {
+  const tryRead = <T>(read: () => T): T | undefined => {
     try {
       return read();
     } catch (error) {
@@ -199,12 +213,12 @@ function foldersBeside(
       return undefined;
     }
   };
-  const siblings = (readable(() => files.list(parent)) ?? []).filter(({ directory }) => directory);
-  const found = siblings.map(({ name }) => {
+  const siblings = (tryRead(() => files.list(parent)) ?? []).filter(({ directory }) => directory);
+  const siblingsWithIds = siblings.map(({ name }) => {
     const path = join(parent, name);
-    return { path, id: readable(() => readMetaProperties(files, path))?.directoryId };
+    return { path, id: tryRead(() => readMetaProperties(files, path))?.directoryId };
   });
-  return ids.map((id) => ({ id, folders: found.filter((one) => one.id === id).map(({ path }) => path) }));
+  return ids.map((id) => ({ id, folders: siblingsWithIds.filter((sibling) => sibling.id === id).map(({ path }) => path) }));
 }
 
 /** Quotes an argument for the shell if necessary. */

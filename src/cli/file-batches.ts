@@ -3,36 +3,40 @@ import { readBatchSize, readMagic, MIN_BATCH_BYTES } from '../log/batch-header.t
 import { RecordBatch } from '../wire/record-batch.ts';
 import type { OpenFile } from '../world/files.ts';
 
-const READ_BYTES = 1024 * 1024;
+const READ_CHUNK_BYTES = 1024 * 1024;
 
-export interface PlacedBatch {
+export interface PositionedBatch {
   readonly position: number;
   /** Undefined if the rest of the file has no complete batch. */
   readonly batch: RecordBatch | undefined;
 }
 
 /** Each batch is valid until the next one is requested. */
-export function* batchesOfFile(file: OpenFile): Generator<PlacedBatch> {
-  const end = file.size();
+export function* readFileBatches(file: OpenFile): Generator<PositionedBatch> {
+  const fileSize = file.size();
   let position = 0;
   let bytes = Buffer.alloc(0);
-  let start = 0;
-  while (position < end) {
-    const at = position - start;
-    const isKnown = bytes.length - at >= MIN_BATCH_BYTES;
-    const size = isKnown ? readBatchSize(bytes, at) : 0;
-    const need = size > 0 ? size : MIN_BATCH_BYTES;
-    if (size < 0 || position + need > end || (isKnown && (readMagic(bytes, at) > 2 || readMagic(bytes, at) < 0))) {
+  let chunkStart = 0;
+  while (position < fileSize) {
+    const positionInChunk = position - chunkStart;
+    const hasBatchHeader = bytes.length - positionInChunk >= MIN_BATCH_BYTES;
+    const size = hasBatchHeader ? readBatchSize(bytes, positionInChunk) : 0;
+    const neededBytes = size > 0 ? size : MIN_BATCH_BYTES;
+    if (
+      size < 0 ||
+      position + neededBytes > fileSize ||
+      (hasBatchHeader && (readMagic(bytes, positionInChunk) > 2 || readMagic(bytes, positionInChunk) < 0))
+    ) {
       yield { position, batch: undefined };
       return;
     }
-    if (size === 0 || bytes.length - at < size) {
-      const wanted = Buffer.alloc(Math.min(end - position, Math.max(READ_BYTES, need)));
-      bytes = wanted.subarray(0, file.read(wanted, position));
-      start = position;
+    if (size === 0 || bytes.length - positionInChunk < size) {
+      const readBuffer = Buffer.alloc(Math.min(fileSize - position, Math.max(READ_CHUNK_BYTES, neededBytes)));
+      bytes = readBuffer.subarray(0, file.read(readBuffer, position));
+      chunkStart = position;
       continue;
     }
-    yield { position, batch: new RecordBatch(bytes, at) };
+    yield { position, batch: new RecordBatch(bytes, positionInChunk) };
     position += size;
   }
 }

@@ -1,39 +1,46 @@
 /**
  * The internal command with which the libraries for Java and Python use the Kafka in BLUMFELD_KAFKA. Its arguments are a word for
  * the calling thread, and the command that would start their broker. Each line of its output is a JSON object: a `notice` for
- * people, the addresses as soon as it is the turn of this fixture, or an `error` with its `code`, `need` and `settings`.
+ * people, the addresses as soon as it is the turn of this fixture, or an `error` with its `code`, `requiredFeature` and `settings`.
  */
 import { getErrorMessage } from '../basics/thrown.ts';
 import { openFixture } from '../broker/other-kafka/fixture.ts';
 import { NeedsBlumfeld, NeedsSettings } from '../other-kafka/needs-blumfeld.ts';
 import { nameOfProcess } from '../world/node-claimant.ts';
-import { argumentsOf } from './arguments.ts';
-import { onEndOfInput, onSignals } from './signals.ts';
-import { START_FLAGS, startOptions } from './start/options.ts';
+import { parseArguments } from './arguments.ts';
+import { onEndOfInput, onShutdownSignals } from './signals.ts';
+import { START_FLAGS, parseStartOptions } from './start/options.ts';
 
 const print = (line: object): void => void process.stdout.write(`${JSON.stringify(line)}\n`);
 
-export async function fixture([thread = '', command = '', ...args]: readonly string[]): Promise<number> {
-  const stopping = new AbortController();
-  const { signal } = stopping;
-  const stopped = new Promise((resolve) => signal.addEventListener('abort', resolve));
-  onSignals(() => stopping.abort());
-  onEndOfInput(() => stopping.abort());
+export async function runFixtureCommand([thread = '', command = '', ...args]: readonly string[]): Promise<number> {
+  const stopController = new AbortController();
+  const { signal } = stopController;
+  const stopRequested = new Promise((resolve) => signal.addEventListener('abort', resolve));
+  onShutdownSignals(() => stopController.abort());
+  onEndOfInput(() => stopController.abort());
   try {
     if (command !== 'start') throw new NeedsBlumfeld('a cluster');
-    const parsed = argumentsOf(command, { usage: '', about: '', flags: START_FLAGS }, args);
-    const { clock: _machine, ...options } = startOptions(parsed, process.env);
-    if (!parsed.values.temporary) throw new NeedsBlumfeld('the option dataDir');
+    const parsedArgs = parseArguments(command, { usage: '', description: '', flags: START_FLAGS }, args);
+    const { clock: _clock, ...options } = parseStartOptions(parsedArgs, process.env);
+    if (!parsedArgs.values.temporary) throw new NeedsBlumfeld('the option dataDir');
     const waiter = { thread, label: nameOfProcess(process.ppid), say: (notice: string) => print({ notice }), signal };
-    const opened = await openFixture(process.env['BLUMFELD_KAFKA'] ?? '', options, waiter);
-    const { bootstrapServers, control, schemaRegistryUrl, announcement } = opened;
+    const kafkaFixture = await openFixture(process.env['BLUMFELD_KAFKA'] ?? '', options, waiter);
+    const { bootstrapServers, control, schemaRegistryUrl, announcement } = kafkaFixture;
     print({ bootstrapServers, controlUrl: control?.url, controlToken: control?.token, schemaRegistryUrl, announcement });
-    await stopped;
-    await opened.stop().catch((error: unknown) => print({ notice: `the Kafka was not emptied: ${getErrorMessage(error)}` }));
+    await stopRequested;
+    await kafkaFixture
+      .stop()
+      .catch((error: unknown) => print({ notice: `the Kafka was not emptied: ${getErrorMessage(error)}` }));
     return 0;
   } catch (error) {
-    const { code = 'unavailable', need } = error instanceof NeedsBlumfeld ? error : {};
-    print({ error: getErrorMessage(error), code, need, settings: error instanceof NeedsSettings ? error.settings : undefined });
+    const { code = 'unavailable', need: requiredFeature } = error instanceof NeedsBlumfeld ? error : {};
+    print({
+      error: getErrorMessage(error),
+      code,
+      need: requiredFeature,
+      settings: error instanceof NeedsSettings ? error.settings : undefined,
+    });
     return 1;
   }
 }

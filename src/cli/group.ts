@@ -5,119 +5,126 @@ import { findGroup, describeGroupWithOffsets, listGroups, fetchGroupOffsets } fr
 import { ErrorCode } from '../wire/generated/errors.ts';
 import { Refusal } from '../wire/refusal.ts';
 import { NodeClock } from '../world/node-clock.ts';
-import { type Action, clientCommand, type Session } from './client/command.ts';
-import { EXIT, Failure } from './client/failure.ts';
-import { POSITIONS, positionOf } from './client/start-position.ts';
-import { type TopicPartitions, topicPartitionsOf } from './client/topic-partitions.ts';
-import { repeated, single, toggle, type Values } from './flags.ts';
+import { type CommandAction, defineClientCommand, type CommandSession } from './client/command.ts';
+import { EXIT_CODE, Failure } from './client/failure.ts';
+import { POSITION_HELP_TEXT, parseStartPosition } from './client/start-position.ts';
+import { type TopicPartitions, parseTopicPartitions } from './client/topic-partitions.ts';
+import { repeatableFlag, valueFlag, booleanFlag, type FlagValues } from './flags.ts';
 
 const FLAGS = {
-  to: single('POSITION', POSITIONS, { of: 'reset' }),
-  topic: repeated('NAME[:0,2]', 'only this topic or these partitions, even if the group has not read them', { of: 'reset' }),
-  'dry-run': toggle('prints the new offsets and changes nothing', { of: 'reset' }),
+  to: valueFlag('POSITION', POSITION_HELP_TEXT, { onlyForSubcommand: 'reset' }),
+  topic: repeatableFlag('NAME[:0,2]', 'only this topic or these partitions, even if the group has not read them', {
+    onlyForSubcommand: 'reset',
+  }),
+  'dry-run': booleanFlag('prints the new offsets and changes nothing', { onlyForSubcommand: 'reset' }),
 };
 
-export const GROUP = clientCommand({
+export const GROUP_COMMAND = defineClientCommand({
   choices: [['list', 'describe', 'reset', 'delete']],
   usage: '[NAME...]',
-  about: 'manages groups of any Kafka cluster: members, offsets and lag',
+  description: 'manages groups of any Kafka cluster: members, offsets and lag',
   flags: FLAGS,
-  // If `delete` ignored a flag of `reset`, it would delete more than the user asked for.
-  refuses: (subcommand) => subcommand === 'delete',
+  // If `delete` ignored a flag of `createResetAction`, it would delete more than the user asked for.
+  rejectsFlag: (subcommand) => subcommand === 'delete',
   mayBePartial: true,
-  action(values, [subcommand, ...names]) {
+  createAction(values, [subcommand, ...names]) {
     if (subcommand === 'list' && names.length > 0) throw new Error('blumfeld group list takes no names');
-    if (subcommand === 'list') return list;
+    if (subcommand === 'list') return printGroupList;
     if (names.length === 0) throw new Error(`Which group? Write blumfeld group ${subcommand} NAME`);
-    if (subcommand === 'describe') return (session) => describe(session, names);
-    return subcommand === 'delete' ? (session) => remove(session, names) : reset(values, names);
+    if (subcommand === 'describe') return (session) => printGroupDescriptions(session, names);
+    return subcommand === 'delete' ? (session) => deleteGroups(session, names) : createResetAction(values, names);
   },
 });
 
-async function list({ client, out, isJson }: Session): Promise<void> {
+async function printGroupList({ client, output, isJson }: CommandSession): Promise<void> {
   const groups = await listGroups(client);
   if (isJson)
     for (const { groupId: group, type, state, protocolType: protocol } of groups)
-      await out.json({ group, type, state, protocol });
+      await output.writeJson({ group, type, state, protocol });
   else
-    await out.table(
+    await output.writeTable(
       ['GROUP', 'TYPE', 'STATE'],
       groups.map(({ groupId, type, state }) => [groupId, type || '-', state || '-']),
     );
 }
 
-async function describe({ client, out, isJson }: Session, names: readonly string[]): Promise<void> {
+async function printGroupDescriptions({ client, output, isJson }: CommandSession, names: readonly string[]): Promise<void> {
   for (const name of names) {
     const { groupId: group, type, state, protocol: assignor, members, offsets } = await describeGroupWithOffsets(name, client);
     const partitions = offsets.map(({ topic, partition, committedOffset, endOffset: end, lag, memberId }) => {
-      const { clientId = null, clientHost: host = null } = members.find((one) => one.memberId === memberId) ?? {};
+      const { clientId = null, clientHost: host = null } = members.find((member) => member.memberId === memberId) ?? {};
       return { topic, partition, offset: committedOffset < 0 ? null : committedOffset, end, lag, clientId, host };
     });
     if (isJson) {
-      const shown = members.map(({ memberId, groupInstanceId: instanceId, clientId, clientHost: host, assignment }) => {
-        const read = assignment.flatMap((one) => one.partitions.map((partition) => ({ topic: one.topic, partition })));
-        return { memberId, instanceId, clientId, host, partitions: read };
+      const memberRows = members.map(({ memberId, groupInstanceId: instanceId, clientId, clientHost: host, assignment }) => {
+        const assignedPartitions = assignment.flatMap((topicAssignment) =>
+          topicAssignment.partitions.map((partition) => ({ topic: topicAssignment.topic, partition })),
+        );
+        return { memberId, instanceId, clientId, host, partitions: assignedPartitions };
       });
-      await out.json({ group, type, state, assignor, members: shown, partitions });
+      await output.writeJson({ group, type, state, assignor, members: memberRows, partitions });
       continue;
     }
-    await out.line(`${name}: ${state}, ${formatCountWithNoun(members.length, 'member')}`);
-    await out.table(
+    await output.writeLine(`${name}: ${state}, ${formatCountWithNoun(members.length, 'member')}`);
+    await output.writeTable(
       ['TOPIC', 'PARTITION', 'OFFSET', 'END', 'LAG', 'CLIENT', 'HOST'],
       partitions.map((row) => [row.topic, row.partition, row.offset, row.end, row.lag, row.clientId, row.host]),
     );
   }
 }
 
-function reset(values: Values<typeof FLAGS>, names: readonly string[]): Action {
-  const [group = '', ...more] = names;
-  if (more.length > 0) throw new Error('blumfeld group reset takes one group at a time');
-  const { to } = values;
-  if (to === undefined) throw new Error('Where to? Write --to beginning, end, an offset, or a time; see blumfeld group --help');
-  const position = positionOf('--to', to, new NodeClock().now());
-  const topics = values.topic.map(partitionsIn);
-  return async ({ client, out, isJson }) => {
-    const found = { groupId: group, type: (await findGroup(group, client))?.type };
-    const committed = await fetchGroupOffsets(found, client);
-    const wanted = topics.length === 0 ? committed : await selectCommittedOffsets(topics, committed, client);
-    const offsets = await computeResetOffsets(wanted, position, client);
-    if (offsets.length === 0) throw new Failure(`Group ${group} has no offsets; name a topic with --topic`, EXIT.missing);
-    if (!values['dry-run']) await whileEmpty(group, 'its offsets are moved', alterGroupOffsets(found, offsets, client));
+function createResetAction(values: FlagValues<typeof FLAGS>, names: readonly string[]): CommandAction {
+  const [group = '', ...extraNames] = names;
+  if (extraNames.length > 0) throw new Error('blumfeld group reset takes one group at a time');
+  const { to: positionText } = values;
+  if (positionText === undefined)
+    throw new Error('Where to? Write --to beginning, end, an offset, or a time; see blumfeld group --help');
+  const position = parseStartPosition('--to', positionText, new NodeClock().now());
+  const topics = values.topic.map(parseTopicFlag);
+  return async ({ client, output, isJson }) => {
+    const targetGroup = { groupId: group, type: (await findGroup(group, client))?.type };
+    const currentOffsets = await fetchGroupOffsets(targetGroup, client);
+    const offsetsToReset = topics.length === 0 ? currentOffsets : await selectCommittedOffsets(topics, currentOffsets, client);
+    const offsets = await computeResetOffsets(offsetsToReset, position, client);
+    if (offsets.length === 0) throw new Failure(`Group ${group} has no offsets; name a topic with --topic`, EXIT_CODE.missing);
+    if (!values['dry-run'])
+      await withNonEmptyGroupError(group, 'its offsets are moved', alterGroupOffsets(targetGroup, offsets, client));
     if (isJson)
-      for (const { topic, partition, newOffset: offset } of offsets) await out.json({ group, topic, partition, offset });
+      for (const { topic, partition, newOffset: offset } of offsets) await output.writeJson({ group, topic, partition, offset });
     else
-      await out.table(
+      await output.writeTable(
         ['TOPIC', 'PARTITION', 'NEW OFFSET'],
         offsets.map(({ topic, partition, newOffset }) => [topic, partition, newOffset]),
       );
   };
 }
 
-function partitionsIn(text: string): TopicPartitions {
-  const found = topicPartitionsOf(text);
-  if (found === undefined) throw new Error(`--topic ${text} is not valid; write NAME, or NAME:0,2 for some of its partitions`);
-  return found;
+function parseTopicFlag(text: string): TopicPartitions {
+  const topicPartitions = parseTopicPartitions(text);
+  if (topicPartitions === undefined)
+    throw new Error(`--topic ${text} is not valid; write NAME, or NAME:0,2 for some of its partitions`);
+  return topicPartitions;
 }
 
-const HAS_MEMBERS: readonly (number | undefined)[] = [
+const NON_EMPTY_GROUP_ERROR_CODES: readonly (number | undefined)[] = [
   ErrorCode.NON_EMPTY_GROUP,
   ErrorCode.UNKNOWN_MEMBER_ID,
   ErrorCode.STALE_MEMBER_EPOCH,
 ];
 
-async function whileEmpty(group: string, purpose: string, change: Promise<void>): Promise<void> {
+async function withNonEmptyGroupError(group: string, purpose: string, change: Promise<void>): Promise<void> {
   try {
     await change;
   } catch (error) {
-    if (!(error instanceof Refusal && HAS_MEMBERS.includes(error.error?.errorCode))) throw error;
+    if (!(error instanceof Refusal && NON_EMPTY_GROUP_ERROR_CODES.includes(error.error?.errorCode))) throw error;
     throw new Failure(`Group ${group} has members; stop them before ${purpose}`);
   }
 }
 
-async function remove({ client, out, isJson }: Session, names: readonly string[]): Promise<void> {
+async function deleteGroups({ client, output, isJson }: CommandSession, names: readonly string[]): Promise<void> {
   for (const group of names) {
-    await whileEmpty(group, 'it is deleted', deleteGroup(group, client));
-    if (isJson) await out.json({ group, deleted: true });
-    else await out.line(`Deleted group ${group}`);
+    await withNonEmptyGroupError(group, 'it is deleted', deleteGroup(group, client));
+    if (isJson) await output.writeJson({ group, deleted: true });
+    else await output.writeLine(`Deleted group ${group}`);
   }
 }

@@ -1,65 +1,74 @@
 /** Writes help texts from the declarations of the commands. */
-import type { Syntax } from './arguments.ts';
+import type { CommandSyntax } from './arguments.ts';
 import type { Flag, Flags } from './flags.ts';
 
 /** Sentences begin in this column. */
 const INDENT = ' '.repeat(32);
-const WIDTH = 130;
+const MAX_LINE_WIDTH = 130;
 
 /** The main help lists the flags of these commands. */
-const IN_FULL = ['start', 'cluster', 'run'];
+const COMMANDS_WITH_LISTED_FLAGS = ['start', 'cluster', 'run'];
 
-export const listedFlags = (flags: Flags): [string, Flag][] => Object.entries(flags).filter(([, flag]) => flag.isHidden !== true);
+export const listVisibleFlags = (flags: Flags): [string, Flag][] =>
+  Object.entries(flags).filter(([, flag]) => flag.isHidden !== true);
 
-export const flagUsage = (name: string, { value }: Flag): string => (value === undefined ? `--${name}` : `--${name} ${value}`);
+export const formatFlagUsage = (name: string, { valuePlaceholder }: Flag): string =>
+  valuePlaceholder === undefined ? `--${name}` : `--${name} ${valuePlaceholder}`;
 
-export function flagSentence({ about, of, isRepeatable }: Flag): string {
-  return `${of === undefined ? '' : `\`${of}\`: `}${about}${isRepeatable === true ? '; may be repeated' : ''}`;
+export function formatFlagDescription({ description, onlyForSubcommand, isRepeatable }: Flag): string {
+  return `${onlyForSubcommand === undefined ? '' : `\`${onlyForSubcommand}\`: `}${description}${isRepeatable === true ? '; may be repeated' : ''}`;
 }
 
-export const flagDefault = (flag: Flag): string | undefined => flag.otherwise ?? (flag.default && `\`${flag.default}\``);
+export const formatFlagDefault = (flag: Flag): string | undefined =>
+  flag.defaultDescription ?? (flag.default && `\`${flag.default}\``);
 
 /** Joins words to lines that begin with `indent`. */
-function wrapped(words: readonly string[], indent: string): string {
+function wrapWords(words: readonly string[], indent: string): string {
   const lines: string[] = [];
   for (const word of words) {
-    const last = lines.at(-1);
-    if (last === undefined || last.length + word.length >= WIDTH) lines.push(`${indent}${word}`);
-    else lines[lines.length - 1] = `${last} ${word}`;
+    const lastLine = lines.at(-1);
+    if (lastLine === undefined || lastLine.length + word.length >= MAX_LINE_WIDTH) lines.push(`${indent}${word}`);
+    else lines[lines.length - 1] = `${lastLine} ${word}`;
   }
   return `${lines.join('\n')}\n`;
 }
 
 /** The sentence begins on the line of the term if there is room. */
-function entry(term: string, markdown: string): string {
-  const sentence = wrapped(markdown.replaceAll(/`|\[([^\]]*)\]\([^)]*\)/g, '$1').split(' '), INDENT);
-  return term.length < INDENT.length ? `${term}${sentence.slice(term.length)}` : `${term}\n${sentence}`;
+function formatHelpEntry(term: string, markdown: string): string {
+  const wrappedText = wrapWords(markdown.replaceAll(/`|\[([^\]]*)\]\([^)]*\)/g, '$1').split(' '), INDENT);
+  return term.length < INDENT.length ? `${term}${wrappedText.slice(term.length)}` : `${term}\n${wrappedText}`;
 }
 
-function flagEntry([name, flag]: [string, Flag]): string {
-  const usual = flagDefault(flag);
-  return entry(`      ${flagUsage(name, flag)}`, `${flagSentence(flag)}${usual === undefined ? '' : ` (default: ${usual})`}`);
+function formatFlagEntry([name, flag]: [string, Flag]): string {
+  const defaultText = formatFlagDefault(flag);
+  return formatHelpEntry(
+    `      ${formatFlagUsage(name, flag)}`,
+    `${formatFlagDescription(flag)}${defaultText === undefined ? '' : ` (default: ${defaultText})`}`,
+  );
 }
 
-function commandEntry(name: string, { choices = [], usage, about }: Syntax): string {
-  return entry(`  blumfeld ${[name, ...choices.map((words) => words.join('|')), usage].join(' ')}`, about);
+function formatCommandEntry(name: string, { choices = [], usage, description }: CommandSyntax): string {
+  return formatHelpEntry(`  blumfeld ${[name, ...choices.map((words) => words.join('|')), usage].join(' ')}`, description);
 }
 
-const noteOf = ({ note }: Syntax): string => (note === undefined ? '' : `\n${wrapped(note.split(' '), '')}`);
+const formatNote = ({ note }: CommandSyntax): string => (note === undefined ? '' : `\n${wrapWords(note.split(' '), '')}`);
 
-export function helpOf(name: string, command: Syntax): string {
-  return `${commandEntry(name, command)}${listedFlags(command.flags).map(flagEntry).join('')}${noteOf(command)}`;
+export function formatCommandHelp(name: string, command: CommandSyntax): string {
+  return `${formatCommandEntry(name, command)}${listVisibleFlags(command.flags).map(formatFlagEntry).join('')}${formatNote(command)}`;
 }
 
-export function mainHelp(commands: ReadonlyMap<string, Syntax>): string {
-  const shown = new Set<Flag>();
+export function formatMainHelp(commands: ReadonlyMap<string, CommandSyntax>): string {
+  const printedFlags = new Set<Flag>();
   const entries = [...commands].flatMap(([name, command]) => {
-    const flags = IN_FULL.includes(name) ? listedFlags(command.flags) : [];
-    const own = flags.filter(([, flag]) => !shown.has(flag));
-    const shared = flags.filter(([, flag]) => shown.has(flag)).map((one) => `${flagUsage(...one)},`);
-    for (const [, flag] of own) shown.add(flag);
-    const above = shared.length === 0 ? '' : entry(wrapped(shared, '      ').replace(/,\n$/, ''), 'as above');
-    return [commandEntry(name, command), ...own.map(flagEntry), above];
+    const flags = COMMANDS_WITH_LISTED_FLAGS.includes(name) ? listVisibleFlags(command.flags) : [];
+    const newFlags = flags.filter(([, flag]) => !printedFlags.has(flag));
+    const sharedFlagUsages = flags
+      .filter(([, flag]) => printedFlags.has(flag))
+      .map((namedFlag) => `${formatFlagUsage(...namedFlag)},`);
+    for (const [, flag] of newFlags) printedFlags.add(flag);
+    const sharedFlagsEntry =
+      sharedFlagUsages.length === 0 ? '' : formatHelpEntry(wrapWords(sharedFlagUsages, '      ').replace(/,\n$/, ''), 'as above');
+    return [formatCommandEntry(name, command), ...newFlags.map(formatFlagEntry), sharedFlagsEntry];
   });
   return `blumfeld: a broker with the protocol and the file formats of Apache Kafka
 
@@ -69,5 +78,5 @@ ${entries.join('')}  blumfeld kafka-topics, kafka-console-consumer and so on
   blumfeld --licenses           prints the licences of Blumfeld and of the software that it contains
   blumfeld --version
   blumfeld COMMAND --help
-${[...commands.values()].map(noteOf).join('')}`;
+${[...commands.values()].map(formatNote).join('')}`;
 }

@@ -3,10 +3,10 @@ import { fileURLToPath } from 'node:url';
 import { NodeFiles } from '../world/node-files.ts';
 
 /** Relative to build/bin/parts, and to build/src/cli. */
-const PATHS = ['../../../LICENSE', '../../bin/THIRD-PARTY-NOTICES.txt'];
+const LICENSE_PATHS = ['../../../LICENSE', '../../bin/THIRD-PARTY-NOTICES.txt'];
 
 /** Blumfeld's licence, then the notices of the software that it contains. */
-export function licenses(): string {
+export function readLicenses(): string {
   const files = new NodeFiles();
-  return PATHS.map((path) => files.readFile(fileURLToPath(new URL(path, import.meta.url))).toString()).join('\n');
+  return LICENSE_PATHS.map((path) => files.readFile(fileURLToPath(new URL(path, import.meta.url))).toString()).join('\n');
 }

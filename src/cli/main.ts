@@ -1,31 +1,31 @@
 #!/usr/bin/env node
 /** The `blumfeld` command. Each subcommand is loaded on demand. */
-import { CLUSTER_NODE, KAFKA_TOOLS } from './client-commands.ts';
-import { allCommands, COMMANDS } from './commands.ts';
+import { CLUSTER_NODE_COMMAND, KAFKA_TOOL_NAMES } from './client-commands.ts';
+import { loadAllCommands, COMMAND_LOADERS } from './commands.ts';
 
-async function help(): Promise<string> {
-  const { mainHelp } = await import('./help.ts');
-  const { manualLine } = await import('./manual.ts');
-  return `${mainHelp(await allCommands())}\n${manualLine()}`;
+async function buildHelpText(): Promise<string> {
+  const { formatMainHelp } = await import('./help.ts');
+  const { formatManualLine } = await import('./manual.ts');
+  return `${formatMainHelp(await loadAllCommands())}\n${formatManualLine()}`;
 }
 
-async function main([command, ...rest]: readonly string[]): Promise<number> {
+async function main([command, ...args]: readonly string[]): Promise<number> {
   if (command === undefined) {
-    process.stderr.write(await help());
+    process.stderr.write(await buildHelpText());
     return 1;
   }
-  const load = COMMANDS.get(command);
-  if (load !== undefined) return (await load()).main(command, rest);
-  if (KAFKA_TOOLS.includes(command)) return (await import('./client.ts')).kafkaTool(command, rest);
+  const load = COMMAND_LOADERS.get(command);
+  if (load !== undefined) return (await load()).main(command, args);
+  if (KAFKA_TOOL_NAMES.includes(command)) return (await import('./client.ts')).runKafkaTool(command, args);
   switch (command) {
-    case CLUSTER_NODE:
-      return (await import('./cluster/node.ts')).clusterNode(rest);
+    case CLUSTER_NODE_COMMAND:
+      return (await import('./cluster/node.ts')).runClusterNode(args);
     case 'fixture':
-      return (await import('./fixture.ts')).fixture(rest);
+      return (await import('./fixture.ts')).runFixtureCommand(args);
     case 'kafka-storage':
-      return (await import('./kafka-storage/kafka-storage.ts')).kafkaStorage(rest);
+      return (await import('./kafka-storage/kafka-storage.ts')).runKafkaStorage(args);
     case 'completion':
-      return (await import('./completion.ts')).completion(rest, await allCommands());
+      return (await import('./completion.ts')).printCompletionScript(args, await loadAllCommands());
     case '--version':
     case '-v': {
       const { formatVersionLine } = await import('../broker/version.ts');
@@ -33,20 +33,20 @@ async function main([command, ...rest]: readonly string[]): Promise<number> {
       return 0;
     }
     case '--licenses': {
-      const { licenses } = await import('./licenses.ts');
-      process.stdout.write(licenses());
+      const { readLicenses } = await import('./licenses.ts');
+      process.stdout.write(readLicenses());
       return 0;
     }
     case '--help':
     case '-h':
     case 'help':
-      process.stdout.write(await help());
+      process.stdout.write(await buildHelpText());
       return 0;
     default: {
       const { findClosestName } = await import('../basics/nearest-name.ts');
-      const names = [...COMMANDS.keys(), 'completion', 'help'];
-      const nearest = command.endsWith('.properties') ? `start ${command}` : findClosestName(command, names);
-      const hint = nearest === undefined ? 'see' : `did you mean ${nearest}? See`;
+      const names = [...COMMAND_LOADERS.keys(), 'completion', 'help'];
+      const suggestion = command.endsWith('.properties') ? `start ${command}` : findClosestName(command, names);
+      const hint = suggestion === undefined ? 'see' : `did you mean ${suggestion}? See`;
       process.stderr.write(`Unknown command ${command}; ${hint} blumfeld --help\n`);
       return 1;
     }

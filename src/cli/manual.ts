@@ -2,11 +2,11 @@
 import { fileURLToPath } from 'node:url';
 import { NodeFiles } from '../world/node-files.ts';
 
-const INDEX = 'docs/README.md';
+const MANUAL_INDEX_PATH = 'docs/README.md';
 /** Relative to build/bin/parts, and to build/src/cli. */
-const ROOT = '../../../';
+const PACKAGE_ROOT = '../../../';
 
-export function manualLine(): string {
-  const path = fileURLToPath(new URL(`${ROOT}${INDEX}`, import.meta.url));
-  return `The manual: ${new NodeFiles().stat(path) === undefined ? `${INDEX} in Blumfeld's repository` : path}\n`;
+export function formatManualLine(): string {
+  const path = fileURLToPath(new URL(`${PACKAGE_ROOT}${MANUAL_INDEX_PATH}`, import.meta.url));
+  return `The manual: ${new NodeFiles().stat(path) === undefined ? `${MANUAL_INDEX_PATH} in Blumfeld's repository` : path}\n`;
 }

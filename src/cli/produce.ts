@@ -2,126 +2,159 @@
 import type { KafkaClient } from '../client/kafka-client.ts';
 import { topicsOf } from '../client/metadata.ts';
 import { findClosestName } from '../basics/nearest-name.ts';
-import { clientCommand, type Session } from './client/command.ts';
-import { encoderOf, FORMAT_FLAGS, loadFormats, PARTS } from './client/data-formats.ts';
-import { unescaped } from './client/escapes.ts';
-import { EXIT, Failure } from './client/failure.ts';
+import { defineClientCommand, type CommandSession } from './client/command.ts';
+import { createFormatEncoder, FORMAT_FLAGS, loadFormats, RECORD_PARTS } from './client/data-formats.ts';
+import { parseBackslashEscapes } from './client/escapes.ts';
+import { EXIT_CODE, Failure } from './client/failure.ts';
 import { JsonInput } from './client/json-input.ts';
 import { warn } from './client/output.ts';
-import { ACKS } from './client/producer-configs.ts';
-import { type Encoder, type Encoders, IN_ONE_LINE, type ReadRecord } from './client/record-json.ts';
-import { lineText, piecesOf, plainLine, TextLines } from './client/record-lines.ts';
-import { type RecordSchemas, SCHEMA_FLAGS, schemasOf } from './client/record-schemas.ts';
-import { type Pieces, RecordSender, type SenderOptions } from './client/record-sender.ts';
-import { CR_PROBLEM, type SavedForm, watched } from './client/saved-form.ts';
+import { ACKS_BY_NAME } from './client/producer-configs.ts';
+import {
+  type RecordPartEncoder,
+  type KeyValueEncoders,
+  ONE_RECORD_PER_LINE_ADVICE,
+  type InputRecord,
+} from './client/record-json.ts';
+import { decodeUtf8Line, splitByDelimiter, requireTextLine, TextLineSplitter } from './client/record-lines.ts';
+import { type RecordSchemas, SCHEMA_FLAGS, createRecordSchemasFactory } from './client/record-schemas.ts';
+import { type RawRecordBatches, RecordSender, type SenderOptions } from './client/record-sender.ts';
+import { CARRIAGE_RETURN_PROBLEM, type EncodingIssue, detectEncodingIssues } from './client/saved-form.ts';
 import { canEncode, type DataFormat, isText } from '../registry/records/plain/data-format.ts';
 import { CODEC_NAMES, type CompressionCodec } from '../wire/compression/codec.ts';
 import { getErrorMessage } from '../basics/thrown.ts';
-import { oneOf, repeated, single, toggle, type Values, wholeNumber } from './flags.ts';
+import { createChoiceParser, repeatableFlag, valueFlag, booleanFlag, type FlagValues, createIntegerParser } from './flags.ts';
 
 const FLAGS = {
-  key: single('KEY', 'key for all records'),
-  'key-separator': single('TEXT', 'separates key and value in each line, such as `:` or `\\t`'),
-  header: repeated('NAME=VALUE', 'header for all records'),
-  partition: single('N', 'partition for all records', { parse: wholeNumber(0), otherwise: 'chosen by key' }),
-  delimiter: single('TEXT', 'separates records; if it is empty, the whole input is one record', { default: '\\n' }),
-  text: toggle('reads the input as a text file: UTF-8 or UTF-16, with any line ends; the records are UTF-8'),
-  compression: single('TYPE', '`none`, `gzip`, `snappy`, `lz4` or `zstd`', { parse: oneOf(CODEC_NAMES), default: 'none' }),
-  acks: single('all|1|0', 'acknowledgement to wait for: all in-sync replicas, the leader, or none', { default: 'all' }),
-  ...FORMAT_FLAGS,
-  'key-schema': single('SUBJECT', 'encodes JSON keys by the latest schema of this subject, or by the schema with this id', {
-    otherwise: '`TOPIC-key`, if it exists',
+  key: valueFlag('KEY', 'key for all records'),
+  'key-separator': valueFlag('TEXT', 'separates key and value in each line, such as `:` or `\\t`'),
+  header: repeatableFlag('NAME=VALUE', 'header for all records'),
+  partition: valueFlag('N', 'partition for all records', { parse: createIntegerParser(0), defaultDescription: 'chosen by key' }),
+  delimiter: valueFlag('TEXT', 'separates records; if it is empty, the whole input is one record', { default: '\\n' }),
+  text: booleanFlag('reads the input as a text file: UTF-8 or UTF-16, with any line ends; the records are UTF-8'),
+  compression: valueFlag('TYPE', '`none`, `gzip`, `snappy`, `lz4` or `zstd`', {
+    parse: createChoiceParser(CODEC_NAMES),
+    default: 'none',
   }),
-  'value-schema': single('SUBJECT', 'the same for values', { otherwise: '`TOPIC-value`, if it exists' }),
-  message: single('NAME', 'Protobuf message of the value', { otherwise: 'the first one of the schema' }),
+  acks: valueFlag('all|1|0', 'acknowledgement to wait for: all in-sync replicas, the leader, or none', { default: 'all' }),
+  ...FORMAT_FLAGS,
+  'key-schema': valueFlag('SUBJECT', 'encodes JSON keys by the latest schema of this subject, or by the schema with this id', {
+    defaultDescription: '`TOPIC-key`, if it exists',
+  }),
+  'value-schema': valueFlag('SUBJECT', 'the same for values', { defaultDescription: '`TOPIC-value`, if it exists' }),
+  message: valueFlag('NAME', 'Protobuf message of the value', { defaultDescription: 'the first one of the schema' }),
   ...SCHEMA_FLAGS,
-  json: toggle('reads the output of `blumfeld consume --json`'),
-  'from-decoded': toggle("with `--json`: encodes `decoded` by this cluster's schemas, instead of writing the bytes of a line"),
-  now: toggle('with `--json`: gives the records the present time, instead of the `timestamp` of their lines'),
+  json: booleanFlag('reads the output of `blumfeld consume --json`'),
+  'from-decoded': booleanFlag(
+    "with `--json`: encodes `decoded` by this cluster's schemas, instead of writing the bytes of a line",
+  ),
+  now: booleanFlag('with `--json`: gives the records the present time, instead of the `timestamp` of their lines'),
 };
 
 /** With `--json`, the lines contain all parts of their records. */
-const PLAIN_FLAGS = ['key', 'key-separator', 'header'] as const;
+const NON_JSON_FLAGS = ['key', 'key-separator', 'header'] as const;
 
-export const PRODUCE = clientCommand({
+export const PRODUCE_COMMAND = defineClientCommand({
   usage: 'TOPIC [VALUE...]',
-  about: 'writes records to a topic of any Kafka cluster: each line of standard input, or each VALUE',
+  description: 'writes records to a topic of any Kafka cluster: each line of standard input, or each VALUE',
   flags: FLAGS,
-  action(values, [topic, ...records]) {
+  createAction(values, [topic, ...records]) {
     if (topic === undefined) throw new Error('Which topic? Write blumfeld produce TOPIC');
     const codec = CODEC_NAMES.indexOf(values.compression) as CompressionCodec;
-    const acks = ACKS[values.acks];
+    const acks = ACKS_BY_NAME[values.acks];
     if (acks === undefined) throw new Error(`--acks ${values.acks} is not one of all, 1, 0`);
     const options: SenderOptions = { topic, partition: values.partition, codec, acks, isRoundRobin: true };
     const prefersDecoded = values['from-decoded'];
     if (prefersDecoded && (!values.json || values.raw)) throw new Error('--from-decoded needs --json, and no --raw');
-    for (const flag of values.json ? PLAIN_FLAGS : [])
+    for (const flag of values.json ? NON_JSON_FLAGS : [])
       if ((values[flag]?.length ?? 0) > 0) warn(`--${flag} has no effect with --json; write it into the lines`);
-    const readerWith = values.json ? undefined : plainReader(values);
-    const schemasFor = schemasOf(values);
-    const encodersFor = encodersOf(values, topic);
+    const createPlainParser = values.json ? undefined : createPlainParserFactory(values);
+    const createRecordSchemas = createRecordSchemasFactory(values);
+    const loadEncoders = createEncoderLoader(values, topic);
     return async (session) => {
-      const schemas = schemasFor(session.client);
-      const encoders = await encodersFor(schemas);
-      const [input, lines] = records.length > 0 ? [[records.map((text) => Buffer.from(text))]] : inputOf(values, encoders);
-      if (readerWith !== undefined) {
-        const read = readerWith(encoders);
-        return produce(session, options, records.length > 0 ? read : checking(values, encoders, read), input, lines);
+      const schemas = createRecordSchemas(session.client);
+      const encoders = await loadEncoders(schemas);
+      const [input, lineSplitter] =
+        records.length > 0 ? [[records.map((text) => Buffer.from(text))]] : openStdinInput(values, encoders);
+      if (createPlainParser !== undefined) {
+        const parseRecord = createPlainParser(encoders);
+        return produce(
+          session,
+          options,
+          records.length > 0 ? parseRecord : withInputWarnings(values, encoders, parseRecord),
+          input,
+          lineSplitter,
+        );
       }
-      const json = new JsonInput({ topic, encoders, schemas, prefersDecoded, keepsTimestamps: !values.now });
-      const read: Read = (piece, number) => naming(`Line ${number}`, () => json.read(lineText(piece), number));
-      const remediesForOld = ['add --now to write the present time'];
-      return produce(session, { ...options, remediesForOld }, read, json.checked(input), lines);
+      const jsonInput = new JsonInput({ topic, encoders, schemas, prefersDecoded, keepsTimestamps: !values.now });
+      const parseRecord: RecordParser = (rawRecord, lineNumber) =>
+        withErrorPrefix(`Line ${lineNumber}`, () => jsonInput.read(decodeUtf8Line(rawRecord), lineNumber));
+      const retentionAdvice = ['add --now to write the present time'];
+      return produce(session, { ...options, retentionAdvice }, parseRecord, jsonInput.withSchemaChecks(input), lineSplitter);
     };
   },
 });
 
-function inputOf(values: Values<typeof FLAGS>, encoders: Encoders): readonly [Pieces, TextLines?] {
-  const delimiter = unescaped(values.delimiter);
+function openStdinInput(
+  values: FlagValues<typeof FLAGS>,
+  encoders: KeyValueEncoders,
+): readonly [RawRecordBatches, TextLineSplitter?] {
+  const delimiter = parseBackslashEscapes(values.delimiter);
   const format = values['value-format'];
   // An empty line is a text, but no other value.
   const isJson = values.json || (encoders.value !== undefined && (format === undefined || !isText(format)));
   if (!isJson && !values.text)
-    return [piecesOf(values.raw ? process.stdin : watched(process.stdin, delimiter, warnOfForm), delimiter)];
+    return [
+      splitByDelimiter(values.raw ? process.stdin : detectEncodingIssues(process.stdin, delimiter, warnAboutEncoding), delimiter),
+    ];
   const jsonKind = values.text ? 'json text' : 'json';
-  const lines = new TextLines(delimiter, isJson ? jsonKind : 'text');
-  return [lines.ofStream(process.stdin), lines];
+  const lineSplitter = new TextLineSplitter(delimiter, isJson ? jsonKind : 'text');
+  return [lineSplitter.readStream(process.stdin), lineSplitter];
 }
 
-function warnOfForm({ problem, isUnicode }: SavedForm): void {
+function warnAboutEncoding({ problem, isUnicode }: EncodingIssue): void {
   const advice = isUnicode ? 'add --text to read it as a text file' : 'save it as UTF-8';
   warn(`The input ${problem}; ${advice}, or add --raw if these bytes are intended`);
 }
 
 /** Looks for mistakes that only the lines of standard input show. */
-function checking(values: Values<typeof FLAGS>, encoders: Encoders, read: Read): Read {
+function withInputWarnings(
+  values: FlagValues<typeof FLAGS>,
+  encoders: KeyValueEncoders,
+  parseRecord: RecordParser,
+): RecordParser {
   // Only this format stores the white space around JSON.
-  let keepsCr = !values.raw && values['value-format']?.name === 'json' && values.delimiter !== '';
-  const keepsParts = !values.raw && encoders.value === undefined;
-  let warnsOfEmpty = keepsParts;
-  return (piece, number) => {
-    if (values.text) naming(`Line ${number}`, () => plainLine(piece));
-    if (keepsCr && piece.at(-1) === 0x0d) {
-      keepsCr = false;
-      warnOfForm({ problem: CR_PROBLEM, isUnicode: true });
+  let shouldWarnAboutCr = !values.raw && values['value-format']?.name === 'json' && values.delimiter !== '';
+  const storesLinesVerbatim = !values.raw && encoders.value === undefined;
+  let shouldWarnAboutEmptyLine = storesLinesVerbatim;
+  return (rawRecord, lineNumber) => {
+    if (values.text) withErrorPrefix(`Line ${lineNumber}`, () => requireTextLine(rawRecord));
+    if (shouldWarnAboutCr && rawRecord.at(-1) === 0x0d) {
+      shouldWarnAboutCr = false;
+      warnAboutEncoding({ problem: CARRIAGE_RETURN_PROBLEM, isUnicode: true });
     }
-    if (warnsOfEmpty && piece.length === 0) {
-      warnsOfEmpty = false;
-      warn(`Line ${number} is empty, and becomes a record with an empty value; remove it, or add --raw if that is intended`);
+    if (shouldWarnAboutEmptyLine && rawRecord.length === 0) {
+      shouldWarnAboutEmptyLine = false;
+      warn(`Line ${lineNumber} is empty, and becomes a record with an empty value; remove it, or add --raw if that is intended`);
     }
-    if (number === 1 && keepsParts && /^\s*[[{]\s*$/.test(piece.toString()))
-      warn(`Line 1 begins JSON with several lines, and each line becomes a record; ${IN_ONE_LINE}`);
-    return read(piece, number);
+    if (lineNumber === 1 && storesLinesVerbatim && /^\s*[[{]\s*$/.test(rawRecord.toString()))
+      warn(`Line 1 begins JSON with several lines, and each line becomes a record; ${ONE_RECORD_PER_LINE_ADVICE}`);
+    return parseRecord(rawRecord, lineNumber);
   };
 }
 
-type Read = (piece: Buffer, number: number) => ReadRecord;
+type RecordParser = (rawRecord: Buffer, lineNumber: number) => InputRecord;
 
-async function produce({ client }: Session, options: SenderOptions, read: Read, input: Pieces, lines?: TextLines): Promise<void> {
+async function produce(
+  { client }: CommandSession,
+  options: SenderOptions,
+  parseRecord: RecordParser,
+  input: RawRecordBatches,
+  lineSplitter?: TextLineSplitter,
+): Promise<void> {
   const onMissing = (): Promise<void> => warnOfMissingTopic(client, options.topic);
   const sender = await RecordSender.open(client, { ...options, onMissing });
   try {
-    await sender.sendAll(input, read, (line) => lines?.numberOf(line));
+    await sender.sendAll(input, parseRecord, (line) => lineSplitter?.getLineNumber(line));
   } catch (error) {
     // Otherwise, a pending read keeps the process running.
     process.stdin.destroy();
@@ -133,36 +166,47 @@ async function produce({ client }: Session, options: SenderOptions, read: Read, 
 
 /** Suggests a similar topic, because most brokers create a topic even for a misspelt name. */
 async function warnOfMissingTopic(client: KafkaClient, topic: string): Promise<void> {
-  const nearest = findClosestName(
+  const suggestion = findClosestName(
     topic,
     (await topicsOf(client)).map(({ name }) => name),
   );
-  const hint = nearest === undefined ? '' : `; did you mean ${nearest}?`;
+  const hint = suggestion === undefined ? '' : `; did you mean ${suggestion}?`;
   warn(`Topic ${topic} does not exist, so the broker is asked to create it${hint}`);
 }
 
 /** By default, the topic determines the subjects of its schemas. */
-function encodersOf(values: Values<typeof FLAGS>, topic: string): (schemas?: RecordSchemas) => Promise<Encoders> {
-  const formats = { key: formatOf(values, 'key'), value: formatOf(values, 'value') };
+function createEncoderLoader(
+  values: FlagValues<typeof FLAGS>,
+  topic: string,
+): (schemas?: RecordSchemas) => Promise<KeyValueEncoders> {
+  const formats = { key: resolveFormat(values, 'key'), value: resolveFormat(values, 'value') };
   return async (schemas) => {
-    const loaded = await loadFormats(formats);
-    const chosen = { key: loaded.key && encoderOf(loaded.key), value: loaded.value && encoderOf(loaded.value) };
-    if (PARTS.every((part) => chosen[part] !== undefined)) return chosen;
-    const isNamed = (values['key-schema'] ?? values['value-schema']) !== undefined;
-    if (!isNamed && (await schemas?.mayHaveSubjects(topic)) !== true) return chosen;
-    const bySchema = async (part: 'key' | 'value'): Promise<Encoder | undefined> => {
-      const given = values[`${part}-schema`];
+    const loadedFormats = await loadFormats(formats);
+    const formatEncoders = {
+      key: loadedFormats.key && createFormatEncoder(loadedFormats.key),
+      value: loadedFormats.value && createFormatEncoder(loadedFormats.value),
+    };
+    if (RECORD_PARTS.every((part) => formatEncoders[part] !== undefined)) return formatEncoders;
+    const hasSchemaFlag = (values['key-schema'] ?? values['value-schema']) !== undefined;
+    if (!hasSchemaFlag && (await schemas?.mayHaveSubjects(topic)) !== true) return formatEncoders;
+    const createSchemaEncoder = async (part: 'key' | 'value'): Promise<RecordPartEncoder | undefined> => {
+      const requestedSchema = values[`${part}-schema`];
       const subject = `${topic}-${part}`;
-      const encoder = await schemas?.encoder(given ?? subject, subject, part === 'value' ? values.message : undefined);
-      if (encoder === undefined && given !== undefined) throw new Failure(`There is no schema ${given}`, EXIT.missing);
+      const encoder = await schemas?.createEncoder(
+        requestedSchema ?? subject,
+        subject,
+        part === 'value' ? values.message : undefined,
+      );
+      if (encoder === undefined && requestedSchema !== undefined)
+        throw new Failure(`There is no schema ${requestedSchema}`, EXIT_CODE.missing);
       return encoder;
     };
-    const [key, value] = await Promise.all(PARTS.map(async (part) => chosen[part] ?? bySchema(part)));
+    const [key, value] = await Promise.all(RECORD_PARTS.map(async (part) => formatEncoders[part] ?? createSchemaEncoder(part)));
     return { key, value };
   };
 }
 
-function formatOf(values: Values<typeof FLAGS>, part: 'key' | 'value'): DataFormat | undefined {
+function resolveFormat(values: FlagValues<typeof FLAGS>, part: 'key' | 'value'): DataFormat | undefined {
   const format = values[`${part}-format`];
   if (format === undefined) return undefined;
   if (values[`${part}-schema`] !== undefined) throw new Error(`Use either --${part}-format or --${part}-schema`);
@@ -175,36 +219,37 @@ function formatOf(values: Values<typeof FLAGS>, part: 'key' | 'value'): DataForm
   return { ...format, message };
 }
 
-/** `source` begins the sentence of an error. */
-function naming<T>(source: string, read: () => T): T {
+/** `prefix` begins the sentence of an error. */
+function withErrorPrefix<T>(prefix: string, action: () => T): T {
   try {
-    return read();
+    return action();
   } catch (error) {
-    throw new Error(`${source} ${getErrorMessage(error)}`, { cause: error });
+    throw new Error(`${prefix} ${getErrorMessage(error)}`, { cause: error });
   }
 }
 
-function plainReader(values: Values<typeof FLAGS>): (encoders: Encoders) => Read {
-  const given = values.key;
-  const separator = unescaped(values['key-separator'] ?? '');
+function createPlainParserFactory(values: FlagValues<typeof FLAGS>): (encoders: KeyValueEncoders) => RecordParser {
+  const keyText = values.key;
+  const separator = parseBackslashEscapes(values['key-separator'] ?? '');
   const headers = values.header.map((text): [Buffer, Buffer] => {
-    const at = text.indexOf('=');
-    if (at < 1) throw new Error(`--header ${text} has no value; write NAME=VALUE`);
-    return [Buffer.from(text.slice(0, at)), Buffer.from(text.slice(at + 1))];
+    const separatorIndex = text.indexOf('=');
+    if (separatorIndex < 1) throw new Error(`--header ${text} has no value; write NAME=VALUE`);
+    return [Buffer.from(text.slice(0, separatorIndex)), Buffer.from(text.slice(separatorIndex + 1))];
   });
   return (encoders) => {
-    const bytesOf = (part: 'key' | 'value', bytes: Buffer): Buffer => {
+    const encodePart = (part: 'key' | 'value', bytes: Buffer): Buffer => {
       const encoder = encoders[part];
-      if (encoder?.ofText !== undefined) return encoder.ofText(lineText(bytes));
+      if (encoder?.encodeText !== undefined) return encoder.encodeText(decodeUtf8Line(bytes));
       // Data that begins with a zero byte has the id of its schema already.
-      return encoder === undefined || bytes[0] === 0 ? bytes : encoder.ofJson(lineText(bytes));
+      return encoder === undefined || bytes[0] === 0 ? bytes : encoder.encodeJson(decodeUtf8Line(bytes));
     };
-    const ofAll = given === undefined ? null : naming(`The key ${given}`, () => bytesOf('key', Buffer.from(given)));
-    return (piece, number) => {
-      const at = separator.length === 0 ? -1 : piece.indexOf(separator);
-      return naming(`Line ${number}`, () => ({
-        key: at < 0 ? ofAll : bytesOf('key', piece.subarray(0, at)),
-        value: bytesOf('value', at < 0 ? piece : piece.subarray(at + separator.length)),
+    const defaultKey =
+      keyText === undefined ? null : withErrorPrefix(`The key ${keyText}`, () => encodePart('key', Buffer.from(keyText)));
+    return (rawRecord, lineNumber) => {
+      const separatorIndex = separator.length === 0 ? -1 : rawRecord.indexOf(separator);
+      return withErrorPrefix(`Line ${lineNumber}`, () => ({
+        key: separatorIndex < 0 ? defaultKey : encodePart('key', rawRecord.subarray(0, separatorIndex)),
+        value: encodePart('value', separatorIndex < 0 ? rawRecord : rawRecord.subarray(separatorIndex + separator.length)),
         headers,
         timestamp: undefined,
       }));

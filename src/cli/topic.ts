@@ -9,61 +9,61 @@ import { refuse } from '../client/refused.ts';
 import { ConfigResourceType, ConfigSource } from '../wire/config-resource.ts';
 import { ErrorCode } from '../wire/generated/errors.ts';
 import { EARLIEST_TIMESTAMP, LATEST_TIMESTAMP } from '../wire/list-offsets-timestamp.ts';
-import { type Action, clientCommand, type Session } from './client/command.ts';
+import { type CommandAction, defineClientCommand, type CommandSession } from './client/command.ts';
 import { warn } from './client/output.ts';
-import { repeated, single, toggle, type Values, wholeNumber } from './flags.ts';
+import { repeatableFlag, valueFlag, booleanFlag, type FlagValues, createIntegerParser } from './flags.ts';
 
-const FOR_NEW = { of: 'create', otherwise: "the broker's default" };
+const CREATE_FLAG_DETAILS = { onlyForSubcommand: 'create', defaultDescription: "the broker's default" };
 
 const FLAGS = {
-  internal: toggle('includes internal topics', { of: 'list' }),
-  partitions: single('N', 'partitions of each topic; `orders:3` sets those of one topic', {
-    ...FOR_NEW,
-    parse: wholeNumber(1, MAX_PARTITIONS),
+  internal: booleanFlag('includes internal topics', { onlyForSubcommand: 'list' }),
+  partitions: valueFlag('N', 'partitions of each topic; `orders:3` sets those of one topic', {
+    ...CREATE_FLAG_DETAILS,
+    parse: createIntegerParser(1, MAX_PARTITIONS),
   }),
-  replicas: single('N', 'replicas of each partition', { ...FOR_NEW, parse: wholeNumber(1, MAX_REPLICAS) }),
-  config: repeated('NAME=VALUE', 'config of each topic', { ...FOR_NEW, parse: configOf }),
-  'if-not-exists': toggle('ignores topics that exist', { of: 'create' }),
-  'if-exists': toggle('ignores topics that do not exist', { of: 'delete' }),
+  replicas: valueFlag('N', 'replicas of each partition', { ...CREATE_FLAG_DETAILS, parse: createIntegerParser(1, MAX_REPLICAS) }),
+  config: repeatableFlag('NAME=VALUE', 'config of each topic', { ...CREATE_FLAG_DETAILS, parse: parseConfigEntry }),
+  'if-not-exists': booleanFlag('ignores topics that exist', { onlyForSubcommand: 'create' }),
+  'if-exists': booleanFlag('ignores topics that do not exist', { onlyForSubcommand: 'delete' }),
 };
 
 /** These flags name a part of a topic. If `delete` ignored them, it would delete more than the user named. */
-const OF_PARTS: readonly (keyof typeof FLAGS)[] = ['partitions', 'replicas', 'config'];
+const FLAGS_REJECTED_BY_DELETE: readonly (keyof typeof FLAGS)[] = ['partitions', 'replicas', 'config'];
 
-export const TOPIC = clientCommand({
+export const TOPIC_COMMAND = defineClientCommand({
   choices: [['list', 'create', 'describe', 'delete']],
   usage: '[NAME...]',
-  about: 'manages topics of any Kafka cluster',
+  description: 'manages topics of any Kafka cluster',
   flags: FLAGS,
-  refuses: (subcommand, flag) => subcommand === 'delete' && OF_PARTS.includes(flag),
+  rejectsFlag: (subcommand, flag) => subcommand === 'delete' && FLAGS_REJECTED_BY_DELETE.includes(flag),
   mayBePartial: true,
-  action(values, [subcommand, ...names]) {
-    if (subcommand === 'list' && names.length === 0) return (session) => list(session, values.internal);
+  createAction(values, [subcommand, ...names]) {
+    if (subcommand === 'list' && names.length === 0) return (session) => printTopicList(session, values.internal);
     if (names.length === 0) throw new Error(`Which topic? Write blumfeld topic ${subcommand} NAME`);
-    if (subcommand === 'create') return create(values, names);
-    if (subcommand === 'delete') return (session) => remove(session, names, values['if-exists']);
-    if (subcommand === 'describe') return (session) => describe(session, names);
+    if (subcommand === 'create') return buildCreateAction(values, names);
+    if (subcommand === 'delete') return (session) => runDelete(session, names, values['if-exists']);
+    if (subcommand === 'describe') return (session) => runDescribe(session, names);
     throw new Error('blumfeld topic list takes no names');
   },
 });
 
-async function list({ client, out, isJson }: Session, withInternal: boolean): Promise<void> {
+async function printTopicList({ client, output, isJson }: CommandSession, includesInternal: boolean): Promise<void> {
   const rows = (await topicsOf(client))
-    .filter(({ isInternal }) => withInternal || !isInternal)
+    .filter(({ isInternal }) => includesInternal || !isInternal)
     .map(({ name, partitions }) => ({
       topic: name,
       partitions: partitions.length,
       replicas: Math.max(0, ...partitions.map(({ replicaNodes }) => replicaNodes.length)),
     }));
-  if (isJson) for (const row of rows) await out.json(row);
+  if (isJson) for (const row of rows) await output.writeJson(row);
   else
-    await out.table(
+    await output.writeTable(
       ['TOPIC', 'PARTITIONS', 'REPLICAS'],
       rows.map(({ topic, partitions, replicas }) => [topic, partitions, replicas]),
     );
 }
 
-function create(values: Values<typeof FLAGS>, names: readonly string[]): Action {
+function buildCreateAction(values: FlagValues<typeof FLAGS>, names: readonly string[]): CommandAction {
   const configs = Object.fromEntries(values.config);
   const { partitions, replicas: replicationFactor } = values;
   const topics = names.map((text) => {
@@ -75,72 +75,79 @@ function create(values: Values<typeof FLAGS>, names: readonly string[]): Action 
       configs: { ...configs, ...topic.configs },
     };
   });
-  return async ({ client, out, isJson }) => {
-    for (const { name, errorCode, errorMessage, ...made } of await createTopics(topics, client)) {
+  return async ({ client, output, isJson }) => {
+    for (const { name, errorCode, errorMessage, ...createdTopic } of await createTopics(topics, client)) {
       const exists = errorCode === ErrorCode.TOPIC_ALREADY_EXISTS;
       if (!(exists && values['if-not-exists'])) refuse(`topic ${name}`, 'was not created', errorCode, errorMessage);
-      const shown = exists ? {} : { partitions: made.numPartitions, replicas: made.replicationFactor };
-      if (isJson) await out.json({ topic: name, created: !exists, ...shown });
-      else await out.line(exists ? `Topic ${name} exists` : `Created topic ${name}`);
+      const sizeFields = exists ? {} : { partitions: createdTopic.numPartitions, replicas: createdTopic.replicationFactor };
+      if (isJson) await output.writeJson({ topic: name, created: !exists, ...sizeFields });
+      else await output.writeLine(exists ? `Topic ${name} exists` : `Created topic ${name}`);
     }
   };
 }
 
 /** Parses `name=value`. The value may be a secret, so an error shows only the name. */
-export function configOf(text: string): [string, string] {
-  const at = text.indexOf('=');
-  if (at < 1) throw new Error(`${at < 0 ? text : 'A config'} has no value or no name; write NAME=VALUE`);
-  return [text.slice(0, at).trim(), text.slice(at + 1)];
+export function parseConfigEntry(text: string): [string, string] {
+  const equalsIndex = text.indexOf('=');
+  if (equalsIndex < 1) throw new Error(`${equalsIndex < 0 ? text : 'A config'} has no value or no name; write NAME=VALUE`);
+  return [text.slice(0, equalsIndex).trim(), text.slice(equalsIndex + 1)];
 }
 
-async function remove({ client, out, isJson }: Session, names: readonly string[], ifExists: boolean): Promise<void> {
+async function runDelete({ client, output, isJson }: CommandSession, names: readonly string[], ifExists: boolean): Promise<void> {
   for (const { name, errorCode, errorMessage } of await deleteTopics(names, client)) {
     const isMissing = errorCode === ErrorCode.UNKNOWN_TOPIC_OR_PARTITION;
     if (!(isMissing && ifExists)) refuse(`topic ${name}`, 'was not deleted', errorCode, errorMessage);
-    if (isJson) await out.json({ topic: name, deleted: !isMissing });
-    else await out.line(isMissing ? `Topic ${name} does not exist` : `Deleted topic ${name}`);
+    if (isJson) await output.writeJson({ topic: name, deleted: !isMissing });
+    else await output.writeLine(isMissing ? `Topic ${name} does not exist` : `Deleted topic ${name}`);
   }
 }
 
-async function describe(session: Session, names: readonly string[]): Promise<void> {
-  const { client, out, isJson } = session;
+async function runDescribe(session: CommandSession, names: readonly string[]): Promise<void> {
+  const { client, output, isJson } = session;
   for (const topic of await topicsOf(client, names)) {
-    const configs = await ownConfigs(session, topic.name);
-    const rows = await partitionRows(session, topic);
-    const lost = await findLostReplicas(topic, client);
-    if (lost !== undefined) warn(`${topic.name} has partitions without a leader. ${lost.reason}. ${lost.remedy}`);
+    const configs = await fetchTopicOverrides(session, topic.name);
+    const rows = await fetchPartitionRows(session, topic);
+    const lostReplicas = await findLostReplicas(topic, client);
+    if (lostReplicas !== undefined)
+      warn(`${topic.name} has partitions without a leader. ${lostReplicas.reason}. ${lostReplicas.remedy}`);
     if (isJson) {
-      await out.json({ topic: topic.name, topicId: topic.topicId, internal: topic.isInternal, configs, partitions: rows });
+      await output.writeJson({
+        topic: topic.name,
+        topicId: topic.topicId,
+        internal: topic.isInternal,
+        configs,
+        partitions: rows,
+      });
       continue;
     }
-    const set = Object.entries(configs).map(([name, value]) => ` ${name}=${value}`);
-    await out.line(`${topic.name}${set.join('')}`);
-    await out.table(
+    const configTexts = Object.entries(configs).map(([name, value]) => ` ${name}=${value}`);
+    await output.writeLine(`${topic.name}${configTexts.join('')}`);
+    await output.writeTable(
       ['PARTITION', 'LEADER', 'REPLICAS', 'IN-SYNC', 'START', 'END'],
       rows.map((row) => [row.partition, row.leader, row.replicas.join(','), row.inSync.join(','), row.start, row.end]),
     );
   }
 }
 
-async function partitionRows({ client }: Session, { name: topic, partitions }: Topic) {
-  const all = partitions.map(({ partitionIndex: partition }) => ({ topic, partition }));
-  const [starts, ends] = await Promise.all([
-    offsetsAt(client, all, EARLIEST_TIMESTAMP),
-    offsetsAt(client, all, LATEST_TIMESTAMP),
+async function fetchPartitionRows({ client }: CommandSession, { name: topic, partitions }: Topic) {
+  const topicPartitions = partitions.map(({ partitionIndex: partition }) => ({ topic, partition }));
+  const [startOffsets, endOffsets] = await Promise.all([
+    offsetsAt(client, topicPartitions, EARLIEST_TIMESTAMP),
+    offsetsAt(client, topicPartitions, LATEST_TIMESTAMP),
   ]);
   return partitions.map(({ partitionIndex: partition, leaderId, replicaNodes, isrNodes }) => ({
     partition,
     leader: leaderId < 0 ? null : leaderId,
     replicas: replicaNodes,
     inSync: isrNodes,
-    start: starts.get(placeOf({ topic, partition })) ?? null,
-    end: ends.get(placeOf({ topic, partition })) ?? null,
+    start: startOffsets.get(placeOf({ topic, partition })) ?? null,
+    end: endOffsets.get(placeOf({ topic, partition })) ?? null,
   }));
 }
 
 /** Configs that were set for the topic itself. */
-async function ownConfigs({ client }: Session, name: string): Promise<Record<string, string | null>> {
+async function fetchTopicOverrides({ client }: CommandSession, name: string): Promise<Record<string, string | null>> {
   const { configs } = await describeConfigs({ type: ConfigResourceType.TOPIC, name }, client);
-  const own = configs.filter(({ configSource }) => configSource === ConfigSource.DYNAMIC_TOPIC_CONFIG);
-  return Object.fromEntries(own.map((config) => [config.name, config.value]));
+  const overrides = configs.filter(({ configSource }) => configSource === ConfigSource.DYNAMIC_TOPIC_CONFIG);
+  return Object.fromEntries(overrides.map((config) => [config.name, config.value]));
 }

@@ -4,7 +4,7 @@ import type { KafkaClient } from '../../src/client/kafka-client.ts';
 import type { Kafka } from '../../src/client/kafka.ts';
 import { produce } from '../../src/admin/producing.ts';
 import { Broker } from '../../src/broker/broker.ts';
-import { clientConfig, clientOf } from '../../src/cli/client/client-config.ts';
+import { loadClientConfig, createKafkaClient } from '../../src/cli/client/client-config.ts';
 import { OPERATIONS } from '../../src/control/table.ts';
 import { createRemoteClusterSource } from '../../src/lab/sources/kafka-source.ts';
 
@@ -27,8 +27,8 @@ describe('administrative operations', () => {
 
   before(async () => {
     broker = await Broker.start({ port: 0, topics: { orders: 2 } });
-    const config = clientConfig({ servers: broker.bootstrapServers, file: undefined }, {});
-    client = clientOf(config);
+    const config = loadClientConfig({ servers: broker.bootstrapServers, file: undefined }, {});
+    client = createKafkaClient(config);
     own = (await broker.laboratory).kafka;
     const record = { key: null, value: Buffer.from('first'), headers: [], partition: 0 };
     for (const offset of [0, 1]) expect(await produce('orders', record, client)).to.deep.equal({ partition: 0, offset });

@@ -5,9 +5,10 @@ import { topicOf } from '../../src/client/metadata.ts';
 import { changeSettings, type SettingsKind, listSettings } from '../../src/admin/settings.ts';
 import { createTopic } from '../../src/admin/topic-changes.ts';
 import { Broker } from '../../src/broker/broker.ts';
-import { clientConfig, clientOf } from '../../src/cli/client/client-config.ts';
+import { loadClientConfig, createKafkaClient } from '../../src/cli/client/client-config.ts';
 
-const clientTo = ({ bootstrapServers: servers }: Broker): KafkaClient => clientOf(clientConfig({ servers, file: undefined }, {}));
+const clientTo = ({ bootstrapServers: servers }: Broker): KafkaClient =>
+  createKafkaClient(loadClientConfig({ servers, file: undefined }, {}));
 
 describe('the administration of release 0.11', () => {
   it('needs the numbers of partitions and replicas for a new topic', async () => {

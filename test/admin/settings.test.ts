@@ -1,7 +1,7 @@
 /** Settings as Apache Kafka describes or refuses them. */
 import { expect } from 'chai';
 import { listSettings } from '../../src/admin/settings.ts';
-import { failureFor } from '../../src/cli/client/failure.ts';
+import { failureFromErrorCode } from '../../src/cli/client/failure.ts';
 import type { Kafka } from '../../src/client/kafka.ts';
 import { refusalFor } from '../../src/client/refused.ts';
 import { ErrorCode } from '../../src/wire/generated/errors.ts';
@@ -60,6 +60,6 @@ describe("a refusal with Apache Kafka's dump of the request", () => {
       expect(refusalFor('ACLs cannot be listed', { what: 'ACLs', errorCode, errorMessage }).message).to.equal(
         `ACLs cannot be listed: ${reason}; allow it to the user of this connection, or add this user to super.users`,
       );
-      expect(failureFor('Broker 1', errorCode, errorMessage).message).to.equal(`Broker 1: ${reason}`);
+      expect(failureFromErrorCode('Broker 1', errorCode, errorMessage).message).to.equal(`Broker 1: ${reason}`);
     });
 });

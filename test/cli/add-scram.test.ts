@@ -5,8 +5,8 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { pbkdf2Sync } from 'node:crypto';
 import { Broker } from '../../src/broker/broker.ts';
-import { scramUser } from '../../src/cli/kafka-storage/add-scram.ts';
-import { kafkaStorage } from '../../src/cli/kafka-storage/kafka-storage.ts';
+import { parseScramUserRecord } from '../../src/cli/kafka-storage/add-scram.ts';
+import { runKafkaStorage } from '../../src/cli/kafka-storage/kafka-storage.ts';
 import { deriveScramKeys } from '../../src/wire/scram-keys.ts';
 import { NodeRandom } from '../../src/world/node-random.ts';
 
@@ -23,7 +23,7 @@ describe('--add-scram', () => {
       writeFileSync(config, `node.id=1\nlog.dirs=${data}\n`);
       const users = ['SCRAM-SHA-256=[name=alice,password=a=b c]', `SCRAM-SHA-512=[name="bob",iterations=8192,password="secret"]`];
       const args = ['-t', '4L6g3nShT-eMCtK--X86sw', '-c', config, ...users.flatMap((user) => ['--add-scram', user])];
-      expect(await kafkaStorage(['format', ...args])).to.equal(0);
+      expect(await runKafkaStorage(['format', ...args])).to.equal(0);
       const broker = await Broker.start({ port: 0, dataDir: data, log: silent });
       try {
         const { image } = broker.services;
@@ -43,7 +43,7 @@ describe('--add-scram', () => {
   it('accepts salted passwords', () => {
     const salted = pbkdf2Sync('secret', SALT, 5000, 32, 'sha256');
     const given = `salt=${SALT.toString('base64')},saltedpassword=${salted.toString('base64')}`;
-    const { value } = scramUser(`SCRAM-SHA-256=[name=alice,iterations=5000,${given}]`, random);
+    const { value } = parseScramUserRecord(`SCRAM-SHA-256=[name=alice,iterations=5000,${given}]`, random);
     expect(value).to.deep.include({ name: 'alice', salt: SALT, ...deriveScramKeys('sha256', salted) });
   });
 
@@ -60,7 +60,7 @@ describe('--add-scram', () => {
   ];
   for (const [argument, says] of MISTAKES) {
     it(`reports the problem in ${argument}`, () => {
-      expect(() => scramUser(argument, random))
+      expect(() => parseScramUserRecord(argument, random))
         .to.throw(Error, says)
         .with.property('message')
         .that.does.not.include('hidden');

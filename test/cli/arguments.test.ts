@@ -1,25 +1,25 @@
 /** What follows from the declaration of a command: its values and its help. */
 import { expect } from 'chai';
-import { argumentsOf } from '../../src/cli/arguments.ts';
-import { allCommands } from '../../src/cli/commands.ts';
-import { repeated, single, toggle, wholeNumber } from '../../src/cli/flags.ts';
-import { helpOf, mainHelp } from '../../src/cli/help.ts';
+import { parseArguments } from '../../src/cli/arguments.ts';
+import { loadAllCommands } from '../../src/cli/commands.ts';
+import { repeatableFlag, valueFlag, booleanFlag, createIntegerParser } from '../../src/cli/flags.ts';
+import { formatCommandHelp, formatMainHelp } from '../../src/cli/help.ts';
 
 const PAINT = {
   choices: [['wall', 'door']],
   usage: 'ROOM',
-  about: 'paints a `ROOM`',
+  description: 'paints a `ROOM`',
   flags: {
-    dry: toggle('waits until [the paint](paint.md) is dry', { of: 'door' }),
-    colour: single('NAME', 'the colour', { otherwise: 'as before' }),
-    coats: single('N', 'number of coats', { parse: wholeNumber(1, 3), default: '2' }),
-    'leave-out-window': repeated('NUMBER', 'window to leave out', { parse: wholeNumber() }),
-    old: toggle('has no effect', { isHidden: true }),
+    dry: booleanFlag('waits until [the paint](paint.md) is dry', { onlyForSubcommand: 'door' }),
+    colour: valueFlag('NAME', 'the colour', { defaultDescription: 'as before' }),
+    coats: valueFlag('N', 'number of coats', { parse: createIntegerParser(1, 3), default: '2' }),
+    'leave-out-window': repeatableFlag('NUMBER', 'window to leave out', { parse: createIntegerParser() }),
+    old: booleanFlag('has no effect', { isHidden: true }),
   },
 };
 
 describe('the declaration of a command', () => {
-  const parsed = (...args: string[]) => argumentsOf('paint', PAINT, args);
+  const parsed = (...args: string[]) => parseArguments('paint', PAINT, args);
 
   it('gives each flag a value of its type', () => {
     const values: { dry: boolean; colour: string | undefined; coats: number } = parsed().values;
@@ -42,7 +42,7 @@ describe('the declaration of a command', () => {
   });
 
   it('is printed as help, without Markdown and hidden flags', () => {
-    expect(helpOf('paint', PAINT).split('\n')).to.deep.equal([
+    expect(formatCommandHelp('paint', PAINT).split('\n')).to.deep.equal([
       '  blumfeld paint wall|door ROOM paints a ROOM',
       '      --dry                     door: waits until the paint is dry',
       '      --colour NAME             the colour (default: as before)',
@@ -53,17 +53,19 @@ describe('the declaration of a command', () => {
   });
 
   it('assigns flags only to subcommands that exist', async () => {
-    const unknown = [...(await allCommands())].flatMap(([name, { flags, choices }]) =>
-      Object.values(flags).flatMap(({ of }) =>
-        of === undefined || choices?.[0]?.includes(of) === true ? [] : [`${name} ${of}`],
+    const unknown = [...(await loadAllCommands())].flatMap(([name, { flags, choices }]) =>
+      Object.values(flags).flatMap(({ onlyForSubcommand }) =>
+        onlyForSubcommand === undefined || choices?.[0]?.includes(onlyForSubcommand) === true
+          ? []
+          : [`${name} ${onlyForSubcommand}`],
       ),
     );
     expect(unknown).to.deep.equal([]);
   });
 
   it('leads to help with at most 130 characters a line', async () => {
-    const commands = await allCommands();
-    const texts = [mainHelp(commands), ...[...commands].map(([name, command]) => helpOf(name, command))];
+    const commands = await loadAllCommands();
+    const texts = [formatMainHelp(commands), ...[...commands].map(([name, command]) => formatCommandHelp(name, command))];
     expect(texts.flatMap((text) => text.match(/^.{131,}$/gm) ?? [])).to.deep.equal([]);
   });
 });

@@ -5,8 +5,8 @@ import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect } from 'chai';
-import { addressesOf, clientConfig } from '../../src/cli/client/client-config.ts';
-import { reused } from '../../src/cli/client/oauth-login.ts';
+import { parseBootstrapServers, loadClientConfig } from '../../src/cli/client/client-config.ts';
+import { withTokenCache } from '../../src/cli/client/oauth-login.ts';
 import type { ClientConfig } from '../../src/client/kafka-client.ts';
 import { plainLoginOf } from '../support/logins.ts';
 
@@ -33,7 +33,7 @@ describe('a client configuration', () => {
     const file = join(folder, 'client.properties');
     writeFileSync(file, properties);
     warnings = [];
-    return clientConfig({ servers, file }, environment, (warning) => void warnings.push(warning.replace(file, 'FILE')));
+    return loadClientConfig({ servers, file }, environment, (warning) => void warnings.push(warning.replace(file, 'FILE')));
   };
 
   it('takes the servers from the flag, the file, the environment or the default, in this order', () => {
@@ -47,15 +47,15 @@ describe('a client configuration', () => {
   });
 
   it('accepts addresses in several forms', () => {
-    expect(addressesOf('a, b:1,[::1]:2,PLAINTEXT://c:3')).to.deep.equal([
+    expect(parseBootstrapServers('a, b:1,[::1]:2,PLAINTEXT://c:3')).to.deep.equal([
       { host: 'a', port: 9092 },
       { host: 'b', port: 1 },
       { host: '::1', port: 2 },
       { host: 'c', port: 3 },
     ]);
     for (const wrong of ['a:b', 'a:0', 'a:99999', 'http://a/b'])
-      expect(() => addressesOf(wrong)).to.throw('is not a broker address');
-    for (const empty of ['', ' ', ',']) expect(() => addressesOf(empty)).to.throw('The list of brokers is empty');
+      expect(() => parseBootstrapServers(wrong)).to.throw('is not a broker address');
+    for (const empty of ['', ' ', ',']) expect(() => parseBootstrapServers(empty)).to.throw('The list of brokers is empty');
   });
 
   it('reads the user name and password from the login module', () => {
@@ -157,7 +157,7 @@ sasl.jaas.config=a.B required clientId="ann" clientSecret="secret" scope="read";
       if (asked.push(nowMs) > 2) throw new Error('status 503');
       return `${asked.length}.${Buffer.from(JSON.stringify({ exp: nowMs / 1000 + 100 })).toString('base64url')}.`;
     };
-    const token = reused(request, { now: () => nowMs });
+    const token = withTokenCache(request, { now: () => nowMs });
     const got: string[] = [];
     for (nowMs of [0, 79_000, 80_000, 170_000, 180_000]) {
       const both = Promise.all([token(), token()]);
@@ -271,7 +271,7 @@ client.id=\${env:NOBODY}\nsasl.jaas.config=a.B required username="\${env:${name}
 
   it("names an unusable timeout in the error of Apache Kafka's tools, and otherwise uses the default", () => {
     const sources = { servers: undefined, file: undefined, properties: new Map([['request.timeout.ms', 'soon']]) };
-    expect(() => clientConfig({ ...sources, refusesTimeouts: true }, {})).to.throw(/^request\.timeout\.ms \(/);
-    expect(clientConfig(sources, {}, () => undefined).requestTimeoutMs).to.equal(30_000);
+    expect(() => loadClientConfig({ ...sources, rejectsInvalidTimeouts: true }, {})).to.throw(/^request\.timeout\.ms \(/);
+    expect(loadClientConfig(sources, {}, () => undefined).requestTimeoutMs).to.equal(30_000);
   });
 });

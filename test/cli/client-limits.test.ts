@@ -4,7 +4,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect } from 'chai';
 import { Broker } from '../../src/broker/broker.ts';
-import { clientConfig, clientOf } from '../../src/cli/client/client-config.ts';
+import { loadClientConfig, createKafkaClient } from '../../src/cli/client/client-config.ts';
 import { KafkaClient } from '../../src/client/kafka-client.ts';
 import { Retries } from '../../src/client/retries.ts';
 import { NodeNetwork } from '../../src/world/node-network.ts';
@@ -73,7 +73,7 @@ describe("the commands with a client's file", function () {
 
   const run = (args: readonly string[], input?: string) => runClient(broker.bootstrapServers, args, input);
   const configOf = (properties: Record<string, string>) =>
-    clientConfig({ servers: broker.bootstrapServers, file: undefined, properties: new Map(Object.entries(properties)) }, {});
+    loadClientConfig({ servers: broker.bootstrapServers, file: undefined, properties: new Map(Object.entries(properties)) }, {});
 
   it('store all lines with acks=0 in a topic with a small limit', async () => {
     const tool = ['kafka-console-producer', '--bootstrap-server', broker.bootstrapServers, '--topic', 'a'];
@@ -145,7 +145,7 @@ describe("the commands with a client's file", function () {
     expect((await run(['consume', 'c', ...file])).stderr).to.equal(`blumfeld: ${IGNORED} group.id=g\n`);
     const warnings: string[] = [];
     const properties = new Map([['send.buffer.bytes', '1000']]);
-    clientConfig({ servers: undefined, file: undefined, properties }, {}, (warning) => void warnings.push(warning));
+    loadClientConfig({ servers: undefined, file: undefined, properties }, {}, (warning) => void warnings.push(warning));
     expect(warnings).to.deep.equal([`${IGNORED} send.buffer.bytes=1000`]);
   });
 
@@ -182,7 +182,7 @@ describe("the commands with a client's file", function () {
     const printing = commands.map(({ process }) => new Promise((resolve) => void process.stdout?.once('data', resolve)));
     await run(['produce', 'd', 'old']);
     await Promise.all(printing);
-    const admin = clientOf(configOf({}));
+    const admin = createKafkaClient(configOf({}));
     await admin.any('createPartitions', {
       topics: [{ name: 'd', count: 2, assignments: null }],
       timeoutMs: 30_000,

@@ -5,7 +5,7 @@ import { join } from 'node:path';
 import { expect } from 'chai';
 import type { KafkaClient } from '../../src/client/kafka-client.ts';
 import { Broker } from '../../src/broker/broker.ts';
-import { clientConfig, clientOf } from '../../src/cli/client/client-config.ts';
+import { loadClientConfig, createKafkaClient } from '../../src/cli/client/client-config.ts';
 import { isTransient } from '../../src/client/retries.ts';
 import { pause } from '../../src/world/pause.ts';
 
@@ -42,8 +42,8 @@ describe('a client with SASL', () => {
   async function loggedIn<T>(mechanism: string, module: string, use: (client: KafkaClient) => Promise<T>): Promise<T> {
     const file = join(folder, 'client.properties');
     writeFileSync(file, `security.protocol=SASL_PLAINTEXT\nsasl.mechanism=${mechanism}\nsasl.jaas.config=${module}\n`);
-    const config = clientConfig({ servers: broker.bootstrapServers, file }, {});
-    const client = clientOf(config);
+    const config = loadClientConfig({ servers: broker.bootstrapServers, file }, {});
+    const client = createKafkaClient(config);
     try {
       return await use(client);
     } finally {
@@ -79,8 +79,8 @@ describe('a client with SASL', () => {
   });
 
   it('names a login that is missing, and does not retry', async () => {
-    const config = clientConfig({ servers: broker.bootstrapServers, file: undefined }, {});
-    const client = clientOf({ ...config, patienceMs: 600_000 });
+    const config = loadClientConfig({ servers: broker.bootstrapServers, file: undefined }, {});
+    const client = createKafkaClient({ ...config, patienceMs: 600_000 });
     const refusal = await client.brokerIds().catch((error: unknown) => error);
     client.close();
     expect(String(refusal)).to.match(

@@ -4,7 +4,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect } from 'chai';
 import { Broker } from '../../src/broker/broker.ts';
-import { clientConfig, clientOf } from '../../src/cli/client/client-config.ts';
+import { loadClientConfig, createKafkaClient } from '../../src/cli/client/client-config.ts';
 import type { KafkaClient } from '../../src/client/kafka-client.ts';
 import { isTransient } from '../../src/client/retries.ts';
 
@@ -45,7 +45,7 @@ describe('a client with Java keystores and truststores', () => {
     );
     writeFileSync(file, lines.join(''));
     const servers = broker.bootstrapServers.replace('127.0.0.1', host);
-    return clientOf(clientConfig({ servers, file }, {}));
+    return createKafkaClient(loadClientConfig({ servers, file }, {}));
   };
 
   for (const [keys, trusted, host] of [

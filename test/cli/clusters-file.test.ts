@@ -3,7 +3,7 @@ import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect } from 'chai';
-import { clustersIn, type NamedCluster } from '../../src/cli/console/clusters-file.ts';
+import { readClustersFile, type NamedCluster } from '../../src/cli/console/clusters-file.ts';
 import { plainLoginOf } from '../support/logins.ts';
 
 describe('the file with clusters', () => {
@@ -12,7 +12,7 @@ describe('the file with clusters', () => {
   const file = join(folder, 'clusters.ini');
   const read = (content: string | Buffer): readonly NamedCluster[] => {
     writeFileSync(file, content);
-    return clustersIn(file, {});
+    return readClustersFile(file, {});
   };
   const brokersOf = ({ client }: NamedCluster): string => client.config.brokers.map(({ host, port }) => `${host}:${port}`).join();
 

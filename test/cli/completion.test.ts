@@ -1,7 +1,7 @@
 /** `blumfeld completion` in bash. */
 import { execFileSync } from 'node:child_process';
 import { expect } from 'chai';
-import { COMMANDS } from '../../src/cli/commands.ts';
+import { COMMAND_LOADERS } from '../../src/cli/commands.ts';
 
 const MAIN = 'build/bin/main.cjs';
 const ADVICE = 'eval "$(blumfeld completion bash)"';
@@ -18,7 +18,7 @@ COMP_WORDS=("$@"); COMP_CWORD=$(($# - 1)); _blumfeld; echo "\${COMPREPLY[*]}"`;
 
 describe('blumfeld completion', () => {
   it('completes commands, subcommands and flags', () => {
-    expect(offered('')).to.include.members(['start', 'completion', ...COMMANDS.keys()]);
+    expect(offered('')).to.include.members(['start', 'completion', ...COMMAND_LOADERS.keys()]);
     expect(offered('topic', 'd')).to.deep.equal(['describe', 'delete']);
     expect(offered('config', 'set', '')).to.deep.equal(['topic', 'broker', 'group']);
     expect(offered('consume', 'orders', '--fo')).to.deep.equal(['--follow', '--format']);

@@ -3,10 +3,10 @@ import { existsSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'no
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect } from 'chai';
-import { argumentsOf } from '../../src/cli/arguments.ts';
-import { START } from '../../src/cli/start/start.ts';
-import { publishedOf } from '../../src/cli/start/container.ts';
-import { startOptions } from '../../src/cli/start/options.ts';
+import { parseArguments } from '../../src/cli/arguments.ts';
+import { START_COMMAND } from '../../src/cli/start/start.ts';
+import { parsePublishedAddress } from '../../src/cli/start/container.ts';
+import { parseStartOptions } from '../../src/cli/start/options.ts';
 import { runCommand } from '../support/child-broker.ts';
 
 describe('blumfeld start --in-container', () => {
@@ -62,7 +62,7 @@ describe('blumfeld start --in-container', () => {
     writeFileSync(file, 'log.retention.ms=1\nlog.segment.bytes=2000000\n');
     const variables = { KAFKA_LOG_RETENTION_MS: '5' };
     const valueOf = (args: string[]) =>
-      startOptions(argumentsOf('start', START, [file, ...args]), variables).sources.findLast(({ values }) =>
+      parseStartOptions(parseArguments('start', START_COMMAND, [file, ...args]), variables).sources.findLast(({ values }) =>
         values.has('log.retention.ms'),
       )?.origin;
     expect(valueOf(['--in-container'])).to.equal('environment');
@@ -72,7 +72,10 @@ describe('blumfeld start --in-container', () => {
 
   it('opens the control interface and the registry to other machines, unless --host is a loopback address', () => {
     const hostsOf = (...args: string[]) => {
-      const { control, schemaRegistry } = startOptions(argumentsOf('start', START, ['--in-container', ...args]), {});
+      const { control, schemaRegistry } = parseStartOptions(
+        parseArguments('start', START_COMMAND, ['--in-container', ...args]),
+        {},
+      );
       return [control?.host, schemaRegistry?.host];
     };
     expect(hostsOf()).to.deep.equal(['', '']);
@@ -81,10 +84,10 @@ describe('blumfeld start --in-container', () => {
   });
 
   it('parses the address of a published port', () => {
-    expect(publishedOf('localhost')).to.deep.equal({ host: 'localhost' });
-    expect(publishedOf('kafka.example:19092')).to.deep.equal({ host: 'kafka.example', port: 19_092 });
-    expect(publishedOf('[fd00::1]:9092')).to.deep.equal({ host: 'fd00::1', port: 9092 });
+    expect(parsePublishedAddress('localhost')).to.deep.equal({ host: 'localhost' });
+    expect(parsePublishedAddress('kafka.example:19092')).to.deep.equal({ host: 'kafka.example', port: 19_092 });
+    expect(parsePublishedAddress('[fd00::1]:9092')).to.deep.equal({ host: 'fd00::1', port: 9092 });
     for (const text of ['', ':9092', 'PLAINTEXT://localhost:9092', 'localhost:0', 'localhost:70000', 'a b'])
-      expect(() => publishedOf(text), text).to.throw('--published');
+      expect(() => parsePublishedAddress(text), text).to.throw('--published');
   });
 });

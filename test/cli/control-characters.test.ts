@@ -5,7 +5,7 @@ import { join } from 'node:path';
 import { PassThrough } from 'node:stream';
 import { expect } from 'chai';
 import { Broker } from '../../src/broker/broker.ts';
-import { Output } from '../../src/cli/client/output.ts';
+import { CommandOutput } from '../../src/cli/client/output.ts';
 import { explained, paragraphsOf } from '../../src/inspect/explain/cause.ts';
 import { buildBatch } from '../../src/wire/record-batch-builder.ts';
 import { runCommand } from '../support/child-broker.ts';
@@ -21,7 +21,7 @@ describe('control characters are escaped', function () {
 
   it('in JSON for a terminal, which stays valid', async () => {
     const terminal = Object.assign(new PassThrough(), { isTTY: true });
-    await new Output(terminal as unknown as NodeJS.WriteStream).json(TEXT);
+    await new CommandOutput(terminal as unknown as NodeJS.WriteStream).writeJson(TEXT);
     expect(String(terminal.read())).to.equal(`${IN_JSON}\n`);
   });
 

@@ -1,8 +1,8 @@
 /** No marked value of a source's record is in any byte of its copy, unless the command warns about it. */
 import { expect } from 'chai';
 import type { RecordSchemas } from '../../src/cli/client/record-schemas.ts';
-import { maskedFieldOf } from '../../src/cli/copy/fields.ts';
-import { Masks } from '../../src/cli/copy/masks.ts';
+import { parseMaskedField } from '../../src/cli/copy/fields.ts';
+import { ValueMasker } from '../../src/cli/copy/masks.ts';
 import { RecordCopier } from '../../src/cli/copy/records.ts';
 import { MaskReport } from '../../src/cli/copy/report.ts';
 import type { WholeSchema } from '../../src/registry/records/codec.ts';
@@ -20,12 +20,12 @@ async function copyOf({ value, key = 'k', header = 'h', schema }: Given, flag: '
   const codec = schema && (await codecOf(schema));
   const json = JSON.stringify(value);
   const bytes = codec === undefined ? Buffer.from(json) : Buffer.concat([Buffer.of(0, 0, 0, 0, 1), codec.encode(json)]);
-  const fields = names.map((name) => maskedFieldOf(flag, name));
+  const fields = names.map((name) => parseMaskedField(flag, name));
   const copier = new RecordCopier({
     fields,
-    masks: new Masks(Buffer.from(String(SEED))),
-    schemas: { find: () => Promise.resolve({ schema, codec }) } as unknown as RecordSchemas,
-    targetSchemas: () => Promise.resolve({ idOf: (id) => Promise.resolve(id) }),
+    masks: new ValueMasker(Buffer.from(String(SEED))),
+    schemas: { findSchema: () => Promise.resolve({ schema, codec }) } as unknown as RecordSchemas,
+    getTargetSchemas: () => Promise.resolve({ resolveTargetId: (id) => Promise.resolve(id) }),
   });
   const record = {
     offset: 0,
@@ -34,14 +34,14 @@ async function copyOf({ value, key = 'k', header = 'h', schema }: Given, flag: '
     value: bytes,
     headers: [{ key: 'from', value: Buffer.from(header) }],
   };
-  const { copy, traces } = await copier.copied({ topic: 't', partition: 0, record });
+  const { copy, traces } = await copier.copyRecord({ topic: 't', partition: 0, record });
   const report = new MaskReport('t', fields);
   report.add(traces);
   const data = copy.value ?? Buffer.alloc(0);
   return {
     all: [copy.key, data, ...copy.headers.flat()].join('\n'),
     value: JSON.parse(codec?.decode(data.subarray(5), { isReadable: true }) ?? data.toString()) as Record<string, unknown>,
-    warnings: report.warnings(),
+    warnings: report.formatWarnings(),
   };
 }
 

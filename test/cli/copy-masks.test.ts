@@ -1,10 +1,10 @@
 /** The masks of `blumfeld copy`. */
 import { expect } from 'chai';
-import { Masks } from '../../src/cli/copy/masks.ts';
+import { ValueMasker } from '../../src/cli/copy/masks.ts';
 
 describe('masks', () => {
-  const masks = new Masks(Buffer.from('a key'));
-  const others = new Masks(Buffer.from('another key'));
+  const masks = new ValueMasker(Buffer.from('a key'));
+  const others = new ValueMasker(Buffer.from('another key'));
 
   it('have the form of the value', () => {
     const forms: [text: string, form: RegExp][] = [
@@ -19,24 +19,24 @@ describe('masks', () => {
       ['***', /^[a-z]{3}$/],
       ['', /^$/],
     ];
-    for (const [text, form] of forms) expect(masks.text(text), text).to.match(form);
-    for (const [text] of forms.slice(0, 5)) expect(masks.text(text)).to.not.equal(text);
+    for (const [text, form] of forms) expect(masks.maskText(text), text).to.match(form);
+    for (const [text] of forms.slice(0, 5)) expect(masks.maskText(text)).to.not.equal(text);
   });
 
   it('are equal for equal values, and different for different values or keys', () => {
     const ids = Array.from({ length: 900 }, (_unused, i) => String(100 + i));
-    const masked = ids.map((id) => masks.text(id));
+    const masked = ids.map((id) => masks.maskText(id));
     expect([...masked].sort()).to.deep.equal(ids);
-    expect(ids.map((id) => masks.text(id))).to.deep.equal(masked);
+    expect(ids.map((id) => masks.maskText(id))).to.deep.equal(masked);
     expect(masked).to.not.deep.equal(ids);
-    expect(ids.map((id) => others.text(id))).to.not.deep.equal(masked);
-    const codes = ids.map((id) => masks.text(`C-${id}`));
+    expect(ids.map((id) => others.maskText(id))).to.not.deep.equal(masked);
+    const codes = ids.map((id) => masks.maskText(`C-${id}`));
     expect(new Set(codes).size).to.equal(ids.length);
   });
 
   it('change every single character, and not by one amount', () => {
     for (const alphabet of ['0123456789', 'ABCDEFGHIJKLMNOPQRSTUVWXYZ']) {
-      const masked = alphabet.split('').map((character) => masks.text(character));
+      const masked = alphabet.split('').map((character) => masks.maskText(character));
       const shifts = masked.map((character, i) => (alphabet.indexOf(character) - i + alphabet.length) % alphabet.length);
       expect(masked.toSorted().join('')).to.equal(alphabet);
       expect(shifts).to.not.include(0);
@@ -48,20 +48,20 @@ describe('masks', () => {
     for (const number of [4711, -4711, 0, 2 ** 31 - 1, -(2 ** 31)]) {
       const long = Buffer.alloc(8);
       long.writeBigInt64BE(BigInt(number));
-      const binary = [masks.bytes(long).readBigInt64BE(), masks.bytes(long.subarray(4)).readInt32BE()];
-      expect(binary.map(String)).to.deep.equal([masks.text(String(number)), masks.text(String(number))]);
+      const binary = [masks.maskBytes(long).readBigInt64BE(), masks.maskBytes(long.subarray(4)).readInt32BE()];
+      expect(binary.map(String)).to.deep.equal([masks.maskText(String(number)), masks.maskText(String(number))]);
     }
     const digits = Array.from({ length: 19 }, (_unused, i) => i - 9);
-    expect(digits.map((digit) => Number(masks.text(String(digit))) + 0)).to.have.members(digits);
+    expect(digits.map((digit) => Number(masks.maskText(String(digit))) + 0)).to.have.members(digits);
   });
 
   it('fit into the type of the number', () => {
     for (const limit of [2n ** 31n - 1n, 2n ** 32n - 1n, 2n ** 63n - 1n, 2n ** 64n - 1n])
       for (let below = 0n; below < 20n; below++) {
-        const masked = BigInt(masks.text(String(limit - below)));
+        const masked = BigInt(masks.maskText(String(limit - below)));
         expect(masked <= limit, String(masked)).to.equal(true);
       }
-    const binary = masks.bytes(Buffer.from([0, 0, 0, 0, 0, 0, 4, 210]));
+    const binary = masks.maskBytes(Buffer.from([0, 0, 0, 0, 0, 0, 4, 210]));
     expect(binary.subarray(0, 6)).to.deep.equal(Buffer.alloc(6));
     expect(binary.readBigInt64BE() > 0n && binary.readBigInt64BE() !== 1234n).to.equal(true);
   });

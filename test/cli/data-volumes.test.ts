@@ -1,6 +1,6 @@
 /** The data directory of the image, depending on mounted volumes. */
 import { expect } from 'chai';
-import { dataDirectory, volumeWarnings } from '../../src/cli/start/data-volumes.ts';
+import { findDataDirectory, buildVolumeWarnings } from '../../src/cli/start/data-volumes.ts';
 import { FilesInMemory } from '../support/files-in-memory.ts';
 
 const USUAL = '/var/lib/kafka/data';
@@ -34,20 +34,20 @@ describe('the data directory in a container', () => {
   };
   for (const [mount, directory] of Object.entries(mounted)) {
     it(`is ${directory} if a volume is mounted at ${mount}`, () => {
-      expect(dataDirectory(machine([mount]), USUAL)).to.equal(directory);
+      expect(findDataDirectory(machine([mount]), USUAL)).to.equal(directory);
     });
   }
 
   it('is on the volume that contains data', () => {
     const mounts = ['/var/lib/kafka/data', '/bitnami', '/tmp/kafka-logs'];
-    expect(dataDirectory(machine(mounts), USUAL)).to.equal(USUAL);
+    expect(findDataDirectory(machine(mounts), USUAL)).to.equal(USUAL);
     for (const directory of ['/bitnami/kafka/data', '/tmp/kafka-logs', USUAL])
-      expect(dataDirectory(machine(mounts, [directory]), USUAL)).to.equal(directory);
+      expect(findDataDirectory(machine(mounts, [directory]), USUAL)).to.equal(directory);
   });
 
   it('must be configured if several volumes contain data', () => {
     const files = machine(['/bitnami', '/tmp/kafka-logs'], ['/bitnami/kafka/data', '/tmp/kafka-logs']);
-    expect(() => dataDirectory(files, USUAL)).to.throw(
+    expect(() => findDataDirectory(files, USUAL)).to.throw(
       'several volumes contain data: /bitnami/kafka/data, /tmp/kafka-logs; set log.dirs (KAFKA_LOG_DIRS) to one of them, or unmount the others',
     );
   });
@@ -55,7 +55,7 @@ describe('the data directory in a container', () => {
   it('causes a warning if it is not on a volume', () => {
     const files = machine(['/var/lib/kafka/data', '/mnt/with\\040blank']);
     const warningsOf = (settings: Record<string, string>, on = files) =>
-      volumeWarnings(on, [{ origin: 'environment', values: new Map(Object.entries(settings)) }]).warnings;
+      buildVolumeWarnings(on, [{ origin: 'environment', values: new Map(Object.entries(settings)) }]).warnings;
     expect(warningsOf({ 'log.dirs': '/var/lib/kafka/data/a, /mnt/with blank/b' })).to.deep.equal([]);
     expect(warningsOf({ 'log.dirs': '/var/lib/kafka/data,/other', 'metadata.log.dir': '/mnt' })).to.deep.equal([
       'no volume is mounted at /other, /mnt: the data there is lost when the container is removed',

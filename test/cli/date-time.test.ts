@@ -1,8 +1,8 @@
 /** Dates and durations of the commands, on a machine with a time zone other than UTC. */
 import { expect } from 'chai';
 import { parseIsoDurationMs } from '../../src/basics/duration.ts';
-import { positionOf } from '../../src/cli/client/start-position.ts';
-import { dateTimeMs } from '../../src/cli/client/java-time.ts';
+import { parseStartPosition } from '../../src/cli/client/start-position.ts';
+import { parseDateTimeMs } from '../../src/cli/client/java-time.ts';
 
 const NOON = 1769860800000;
 const HOUR = 3_600_000;
@@ -21,7 +21,7 @@ describe('dates and durations', () => {
   });
 
   it('are in UTC in blumfeld commands, unless they have a time zone', () => {
-    const of = (text: string) => positionOf('--from', text, 0, () => undefined);
+    const of = (text: string) => parseStartPosition('--from', text, 0, () => undefined);
     for (const [text, timestamp] of [
       ['2026-01-31T12:00', NOON],
       ['2026-01-31 12:00:00', NOON],
@@ -44,7 +44,7 @@ describe('dates and durations', () => {
     const linesOf = (machine: string, text: string): string[] => {
       const lines: string[] = [];
       process.env['TZ'] = machine;
-      positionOf('--to', text, 0, (line) => void lines.push(line));
+      parseStartPosition('--to', text, 0, (line) => void lines.push(line));
       process.env['TZ'] = 'America/New_York';
       return lines;
     };
@@ -76,7 +76,7 @@ describe('dates and durations', () => {
       ['2026-1-3T1:2:3.4', 1767402123004],
       ['12026-01-31T12:00:00.000', 317339380800000],
     ] as const)
-      expect(dateTimeMs(text), text).to.equal(timestamp);
+      expect(parseDateTimeMs(text), text).to.equal(timestamp);
     for (const [text, ms] of [
       ['PT1H', HOUR],
       ['pt1h', HOUR],
@@ -98,7 +98,7 @@ describe('dates and durations', () => {
       '2026-01-31T12:00:00.-50',
       '',
     ])
-      expect(() => dateTimeMs(text), text).to.throw(/^java\.text\.ParseException: /);
+      expect(() => parseDateTimeMs(text), text).to.throw(/^java\.text\.ParseException: /);
     for (const text of ['P', 'PT', 'P1W', 'P1M', '1h', 'PT.5S', 'P1DT', 'PT1H30', 'PT1.1234567891S', ''])
       expect(() => parseIsoDurationMs(text), text).to.throw('Text cannot be parsed to a Duration');
   });

@@ -1,7 +1,7 @@
 import { expect } from 'chai';
 import { freePort } from '../../compat/free-port.ts';
 import { Broker } from '../../src/broker/broker.ts';
-import { EXPLAIN } from '../../src/cli/explain.ts';
+import { EXPLAIN_COMMAND } from '../../src/cli/explain.ts';
 import { controlOf } from '../support/control.ts';
 import { client, join } from '../support/kafkajs.ts';
 
@@ -14,7 +14,7 @@ describe('blumfeld explain', () => {
     Object.assign(process.stdout, { write: take });
     Object.assign(process.stderr, { write: take });
     try {
-      return `${await EXPLAIN.main('explain', args)}: ${written.join('')}`;
+      return `${await EXPLAIN_COMMAND.main('explain', args)}: ${written.join('')}`;
     } finally {
       Object.assign(process.stdout, { write: out });
       Object.assign(process.stderr, { write: err });

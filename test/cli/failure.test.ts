@@ -1,6 +1,6 @@
 import { expect } from 'chai';
-import { failureOf } from '../../src/cli/client/failure.ts';
-import { javaReason } from '../../src/cli/kafka-tools/java-errors.ts';
+import { toCommandFailure } from '../../src/cli/client/failure.ts';
+import { formatJavaReason } from '../../src/cli/kafka-tools/java-errors.ts';
 import { failureOf as httpFailureOf } from '../../src/control/failure.ts';
 import { ErrorCode } from '../../src/wire/generated/errors.ts';
 import { Refusal } from '../../src/wire/refusal.ts';
@@ -10,8 +10,8 @@ describe('a Refusal at the edge', () => {
     it(`keeps its message if the broker is unavailable with ${name}`, () => {
       const message = 'No Kafka broker answers at localhost:1';
       const refusal = new Refusal('unavailable', message, { what: 'broker 1', errorCode: ErrorCode[name] });
-      expect(failureOf(refusal)).to.include({ message, exitCode: 3 });
+      expect(toCommandFailure(refusal)).to.include({ message, exitCode: 3 });
       expect(httpFailureOf(refusal)).to.include({ message, code: 'unavailable' });
-      expect(javaReason(refusal)).to.equal(message);
+      expect(formatJavaReason(refusal)).to.equal(message);
     });
 });

@@ -1,6 +1,6 @@
 /** Dates for the Kafka tools, in any time zone of the machine. */
 import { expect } from 'chai';
-import { dateTimeMs } from '../../src/cli/client/java-time.ts';
+import { parseDateTimeMs } from '../../src/cli/client/java-time.ts';
 
 describe('the date parser of the Kafka tools', () => {
   const zone = process.env['TZ'];
@@ -27,16 +27,16 @@ describe('the date parser of the Kafka tools', () => {
     '2026-01-31 07:00 EST',
     '1/31/2026 12:00',
   ])
-    it(`accepts ${date}`, () => expect(dateTimeMs(date)).to.equal(Date.UTC(2026, 0, 31, 12)));
+    it(`accepts ${date}`, () => expect(parseDateTimeMs(date)).to.equal(Date.UTC(2026, 0, 31, 12)));
 
   it('accepts dates without a time', () => {
     for (const date of ['2026-01-31', '31 Jan 2026', '2026/01/31'])
-      expect(dateTimeMs(date), date).to.equal(Date.UTC(2026, 0, 31));
-    for (const date of ['2026-01', '2026']) expect(dateTimeMs(date), date).to.equal(Date.UTC(2026, 0, 1));
+      expect(parseDateTimeMs(date), date).to.equal(Date.UTC(2026, 0, 31));
+    for (const date of ['2026-01', '2026']) expect(parseDateTimeMs(date), date).to.equal(Date.UTC(2026, 0, 1));
   });
 
   it('rejects dates that do not exist', () => {
     for (const date of ['soon', '2026-02-30T12:00', '', '2026-01-31T25:00'])
-      expect(() => dateTimeMs(date), date).to.throw('ParseException');
+      expect(() => parseDateTimeMs(date), date).to.throw('ParseException');
   });
 });

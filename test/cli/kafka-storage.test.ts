@@ -4,8 +4,12 @@ import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { Broker } from '../../src/broker/broker.ts';
-import { featureDependencies, formatFeatures, versionMapping } from '../../src/cli/kafka-storage/format-features.ts';
-import { kafkaStorage } from '../../src/cli/kafka-storage/kafka-storage.ts';
+import {
+  formatFeatureDependencies,
+  computeInitialFeatureLevels,
+  formatVersionMapping,
+} from '../../src/cli/kafka-storage/format-features.ts';
+import { runKafkaStorage } from '../../src/cli/kafka-storage/kafka-storage.ts';
 
 describe('kafka-storage format', () => {
   /** The levels that Apache Kafka 4.4 writes for the same flags. */
@@ -17,7 +21,7 @@ describe('kafka-storage format', () => {
   ];
   for (const [release, features, version, levels] of LEVELS) {
     it(`sets the feature levels of ${release ?? ''} ${features.join(' ')}`, () => {
-      const found = formatFeatures({ release, features, hasListedVoters: false });
+      const found = computeInitialFeatureLevels({ release, features, hasListedVoters: false });
       expect([found.version, Object.fromEntries(found.levels)]).to.deep.equal([version, levels]);
     });
   }
@@ -26,7 +30,7 @@ describe('kafka-storage format', () => {
     const refusal =
       (release: string | undefined, ...features: string[]) =>
       () =>
-        formatFeatures({ release, features, hasListedVoters: false });
+        computeInitialFeatureLevels({ release, features, hasListedVoters: false });
     expect(refusal('9.9')).to.throw("Unknown metadata.version '9.9'. Supported metadata.version are: 3.3-IV3, 3.4-IV0");
     expect(refusal('3.9', 'metadata.version=20')).to.throw('Use --release-version instead');
     expect(refusal(undefined, 'nosuch=1')).to.throw('Unsupported feature: nosuch. Supported features are: eligible.leader');
@@ -36,14 +40,14 @@ describe('kafka-storage format', () => {
   });
 
   it('describes the features of a release like Apache Kafka', () => {
-    expect(versionMapping('4.0')).to.equal(
+    expect(formatVersionMapping('4.0')).to.equal(
       'metadata.version=25 (4.0)\nkraft.version=1\ntransaction.version=2\ngroup.version=1\neligible.leader.replicas.version=0\nshare.version=0\nstreams.version=0\n',
     );
-    expect(versionMapping(undefined)).to.match(/^metadata\.version=33 \(4\.4-IV2\)\n/);
-    expect(featureDependencies(['eligible.leader.replicas.version=1', 'metadata.version=21'])).to.equal(
+    expect(formatVersionMapping(undefined)).to.match(/^metadata\.version=33 \(4\.4-IV2\)\n/);
+    expect(formatFeatureDependencies(['eligible.leader.replicas.version=1', 'metadata.version=21'])).to.equal(
       'eligible.leader.replicas.version=1 requires:\n    metadata.version=23 (4.0-IV1)\nmetadata.version=21 (3.9-IV0) has no dependencies.\n',
     );
-    expect(() => featureDependencies(['metadata.version=99'])).to.throw('Unknown metadata.version 99');
+    expect(() => formatFeatureDependencies(['metadata.version=99'])).to.throw('Unknown metadata.version 99');
   });
 
   it('accepts any cluster id, which the broker uses with the feature levels when it first starts', async () => {
@@ -52,9 +56,9 @@ describe('kafka-storage format', () => {
       const [data, config] = [join(folder, 'data'), join(folder, 'server.properties')];
       writeFileSync(config, `node.id=1\nlog.dirs=${data}\n`);
       const clusterId = 'my cluster: #1\\ü';
-      expect(await kafkaStorage(['format', '-s', '-t', clusterId, '-c', config, '-r', '4.0', '-f', 'group.version=0'])).to.equal(
-        0,
-      );
+      expect(
+        await runKafkaStorage(['format', '-s', '-t', clusterId, '-c', config, '-r', '4.0', '-f', 'group.version=0']),
+      ).to.equal(0);
       for (let start = 0; start < 2; start++) {
         const broker = await Broker.start({ port: 0, dataDir: data, logLevel: 'error' });
         const { image, clusterId: known } = broker.services;

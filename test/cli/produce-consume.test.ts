@@ -4,8 +4,8 @@ import { existsSync } from 'node:fs';
 import { promisify } from 'node:util';
 import { expect } from 'chai';
 import { Broker } from '../../src/broker/broker.ts';
-import { shownBytes } from '../../src/cli/client/output.ts';
-import { recordFormat } from '../../src/cli/client/record-format.ts';
+import { escapeBytesForTerminal } from '../../src/cli/client/output.ts';
+import { compileRecordFormat } from '../../src/cli/client/record-format.ts';
 import { type Done, runClient, startClient } from '../support/client-command.ts';
 import { client } from '../support/kafkajs.ts';
 import { needsLinux } from '../support/linux.ts';
@@ -203,10 +203,10 @@ describe('blumfeld produce and consume', function () {
 
   it('escape control characters of records on a terminal', () => {
     const shown = '\\x1b[2J\\x1b]0;owned\\x07a\\r\\x9bb\\xff\\xfe\\x00\\xe9';
-    expect(shownBytes(HOSTILE)).to.equal(shown);
-    expect(shownBytes(Buffer.from('é\t\u202eabc\n'))).to.equal('é\t\\u202eabc\n');
+    expect(escapeBytesForTerminal(HOSTILE)).to.equal(shown);
+    expect(escapeBytesForTerminal(Buffer.from('é\t\u202eabc\n'))).to.equal('é\t\\u202eabc\n');
     const record = { offset: 1, timestamp: 2, key: null, value: HOSTILE, headers: [] };
-    const format = recordFormat('\\x1b[1m%s\\n');
+    const format = compileRecordFormat('\\x1b[1m%s\\n');
     expect(format({ topic: 't', partition: 0, record }, true).toString()).to.equal(`\u001b[1m${shown}\n`);
     expect(format({ topic: 't', partition: 0, record }, false).includes(HOSTILE)).to.equal(true);
   });

@@ -7,8 +7,8 @@ import { createAcl } from '../../src/admin/acls.ts';
 import { changeQuota } from '../../src/admin/quotas.ts';
 import { parseOlderRelease } from '../../src/api/older/release.ts';
 import { Broker } from '../../src/broker/broker.ts';
-import { clientConfig, clientOf } from '../../src/cli/client/client-config.ts';
-import { profileAt } from '../../src/cli/profile/actions.ts';
+import { loadClientConfig, createKafkaClient } from '../../src/cli/client/client-config.ts';
+import { fetchProfileWithNewClient } from '../../src/cli/profile/actions.ts';
 import type { Answer, Ask, Kafka } from '../../src/client/kafka.ts';
 import type { KafkaClient } from '../../src/client/kafka-client.ts';
 import { clusterProfile } from '../../src/profile/cluster-profile.ts';
@@ -82,7 +82,7 @@ describe('blumfeld profile', function () {
         'log.retention.hours': 2,
       },
     });
-    admin = clientOf(clientConfig({ servers: broker.bootstrapServers, file: loginOf('admin') }, {}));
+    admin = createKafkaClient(loadClientConfig({ servers: broker.bootstrapServers, file: loginOf('admin') }, {}));
     for (const acl of [ACL, { ...ACL, operation: 'DESCRIBE_CONFIGS' }, { ...ACL, resourceName: 'prices' }] as const)
       await createAcl(acl, admin);
     await changeQuota({ entity: { user: 'billing', clientId: null }, set: { producer_byte_rate: 1024 } }, admin);
@@ -102,7 +102,7 @@ describe('blumfeld profile', function () {
     await register('salaries-value', 'Salary', 'long');
     await register('orders-value', 'Order', 'Price', [{ name: 'Price', subject: 'prices-value', version: 1 }]);
     await registry.setLevel('orders-value', 'FULL', signal);
-    whole = saved('whole.json', profileText(await profileAt(admin.config, ALL)));
+    whole = saved('whole.json', profileText(await fetchProfileWithNewClient(admin.config, ALL)));
   });
 
   afterEach(async () => {
@@ -115,7 +115,7 @@ describe('blumfeld profile', function () {
     const settings = profile.acls === undefined ? {} : { 'super.users': 'User:ANONYMOUS' };
     const copy = await Broker.start({ port: 0, like, settings, logLevel: 'error' });
     others.push(copy);
-    const found = await profileAt(clientConfig({ servers: copy.bootstrapServers, file: undefined }, {}), ALL);
+    const found = await fetchProfileWithNewClient(loadClientConfig({ servers: copy.bootstrapServers, file: undefined }, {}), ALL);
     expect([found.release, [...found.topics.keys()].sort()]).to.deep.equal([profile.release, [...profile.topics.keys()].sort()]);
     expect(Object.fromEntries(found.settings)).to.include(Object.fromEntries(profile.settings));
   }
@@ -203,7 +203,7 @@ describe('blumfeld profile', function () {
     const versions = refusing.versions.bind(refusing);
     refusing.versions = (name) =>
       name === 'prices-value' ? Promise.reject(new RegistryRefusal('conflict', 'no')) : versions(name, signal);
-    const { schemas, unknown } = await profileAt(admin.config, { ...ALL, registry: refusing });
+    const { schemas, unknown } = await fetchProfileWithNewClient(admin.config, { ...ALL, registry: refusing });
     refusing.versions = versions;
     expect(schemas?.subjects).to.have.keys('salaries-value');
     expect(unknown).to.include.keys('schemas.subjects.prices-value', 'schemas.subjects.orders-value');
@@ -220,7 +220,7 @@ describe('blumfeld profile', function () {
   it('names refused requests and closed connections, and then has no result for --check', async () => {
     broker.faults.on('DescribeAcls').disconnect().everyTime();
     broker.faults.on('DescribeClientQuotas').error('INVALID_REQUEST').everyTime();
-    const { acls, unknown } = await profileAt(admin.config, ALL);
+    const { acls, unknown } = await fetchProfileWithNewClient(admin.config, ALL);
     expect([acls, unknown.get('acls'), unknown.get('quotas')]).to.deep.equal([
       undefined,
       NO_ANSWER,
@@ -262,7 +262,10 @@ describe('blumfeld profile', function () {
     const kept = await Broker.start({ port: 0, like, settings, schemaRegistry: 0, logLevel: 'error' });
     others.push(kept);
 
-    const profile = await profileAt(clientConfig({ servers: kept.bootstrapServers, file: undefined }, {}), ALL);
+    const profile = await fetchProfileWithNewClient(
+      loadClientConfig({ servers: kept.bootstrapServers, file: undefined }, {}),
+      ALL,
+    );
     const found = JSON.parse(profileText(profile)) as Record<string, object>;
     const released = JSON.parse(readFileSync(like, 'utf8')) as Record<string, object>;
     for (const name of ['release', 'features', 'topics', 'acls', 'quotas'])
@@ -286,8 +289,8 @@ describe('blumfeld profile', function () {
         settings: { ...AUTHORIZER, 'super.users': 'User:ANONYMOUS' },
       });
       others.push(older);
-      const config = clientConfig({ servers: older.bootstrapServers, file: undefined }, {});
-      const profile = await profileAt(config, ALL);
+      const config = loadClientConfig({ servers: older.bootstrapServers, file: undefined }, {});
+      const profile = await fetchProfileWithNewClient(config, ALL);
       expect([profile.release, profile.topics.get('orders'), profile.acls]).to.deep.equal([like, ORDERS, []]);
       expect([...profile.unknown.keys()].filter((what) => what !== 'quotas')).to.have.members([
         ...parsed(readFileSync(whole)).unknown.keys(),

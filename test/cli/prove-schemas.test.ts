@@ -1,7 +1,12 @@
 /** Input with the schema ids of another registry, and results with schemas. */
 import { expect } from 'chai';
 import { Broker } from '../../src/broker/broker.ts';
-import { decodedIn, plainPartsIn, SchemaMapping, WITHOUT_DATA } from '../../src/cli/prove/schemas.ts';
+import {
+  parseDecodedMember,
+  findFormatDecodedParts,
+  SchemaMapping,
+  JSON_ONLY_PLACEHOLDER_BYTES,
+} from '../../src/cli/prove/schemas.ts';
 import { produceBatch } from '../../src/client/writer/produce-request.ts';
 import { toOutputRecord } from '../../src/prove/outputs.ts';
 import type { InputRecord } from '../../src/prove/setup.ts';
@@ -51,17 +56,21 @@ describe('The schemas of a proof', () => {
 
   it('leave a value alone that has a format without a registry', async () => {
     await register('orders-value', avro(ID));
-    const plainParts = plainPartsIn('{"value":"","formats":{"value":"msgpack"}}');
+    const plainParts = findFormatDecodedParts('{"value":"","formats":{"value":"msgpack"}}');
     expect(await bytesOf(new SchemaMapping(undefined, false), { ...order(90), plainParts })).to.deep.equal([
       [0, 0, 0, 0, 90, 14],
     ]);
-    expect(() => plainPartsIn('{"formats":{"key":"long"},"decoded":{"key":1}}')).to.throw('without its bytes');
+    expect(() => findFormatDecodedParts('{"formats":{"key":"long"},"decoded":{"key":1}}')).to.throw('without its bytes');
   });
 
   it('are those of the run, by which records are encoded anew if their bytes do not fit', async () => {
     await register('orders-value', avro(ID));
     const mapping = new SchemaMapping(undefined, false);
-    const jsonOnly = { ...order(1), value: WITHOUT_DATA, decoded: decodedIn('{"decoded": {"value": {"id": 7}}}') };
+    const jsonOnly = {
+      ...order(1),
+      value: JSON_ONLY_PLACEHOLDER_BYTES,
+      decoded: parseDecodedMember('{"decoded": {"value": {"id": 7}}}'),
+    };
     const changed = { ...order(90, '{"id":7}'), value: Buffer.from([0, 0, 0, 0, 90, 2, 55]) };
     const all = await bytesOf(mapping, order(90), order(90, '{"id":7}'), jsonOnly, changed);
     expect(all).to.deep.equal(Array.from({ length: 4 }, () => [0, 0, 0, 0, 1, 14]));

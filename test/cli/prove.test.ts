@@ -3,9 +3,9 @@ import { existsSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect } from 'chai';
-import { argumentsOf } from '../../src/cli/arguments.ts';
-import { PROVE } from '../../src/cli/prove/prove.ts';
-import { proveOptions } from '../../src/cli/prove/options.ts';
+import { parseArguments } from '../../src/cli/arguments.ts';
+import { PROVE_COMMAND } from '../../src/cli/prove/prove.ts';
+import { parseProveOptions } from '../../src/cli/prove/options.ts';
 import { NodeFiles } from '../../src/world/node-files.ts';
 import { freePort } from '../../compat/free-port.ts';
 import { runCommand } from '../support/child-broker.ts';
@@ -23,11 +23,11 @@ describe('blumfeld prove', () => {
   afterEach(() => rmSync(folder, { recursive: true, force: true }));
 
   const parsed = (...args: string[]) =>
-    proveOptions(argumentsOf('prove', PROVE, [...args, '--', 'node', 'billing.js']), {}, new NodeFiles());
+    parseProveOptions(parseArguments('prove', PROVE_COMMAND, [...args, '--', 'node', 'billing.js']), {}, new NodeFiles());
 
   it('has no worst case, which would disturb the run without an event', () => {
-    const args = argumentsOf('prove', PROVE, ['--', 'node', 'billing.js']);
-    expect(proveOptions(args, { BLUMFELD_WORST_CASE: '1' }, new NodeFiles()).broker).not.to.have.property('worstCase');
+    const args = parseArguments('prove', PROVE_COMMAND, ['--', 'node', 'billing.js']);
+    expect(parseProveOptions(args, { BLUMFELD_WORST_CASE: '1' }, new NodeFiles()).broker).not.to.have.property('worstCase');
     expect(() => parsed('--worst-case')).to.throw('--worst-case');
   });
 
@@ -64,7 +64,7 @@ describe('blumfeld prove', () => {
   });
 
   it('selects events and ignored fields', () => {
-    const { events, ignored } = parsed(
+    const { events, ignoredFields } = parsed(
       '--input',
       `orders=${input}`,
       '--only',
@@ -76,7 +76,7 @@ describe('blumfeld prove', () => {
       'a.b.at',
     );
     expect(events.map(({ name }) => name)).to.deep.equal(['bad-record']);
-    expect([...ignored].map(([topic, paths]) => [topic, ...paths])).to.deep.equal([['a.b', 'value.id', 'value.at']]);
+    expect([...ignoredFields].map(([topic, paths]) => [topic, ...paths])).to.deep.equal([['a.b', 'value.id', 'value.at']]);
   });
 
   it('gives the schema registry the port of --schema-registry', () => {

@@ -1,36 +1,38 @@
 import { spawnSync } from 'node:child_process';
 import { expect } from 'chai';
-import { type ReadyFacts, readyMessage } from '../../src/cli/start/ready-message.ts';
+import { type ReadyMessageInfo, formatReadyMessage } from '../../src/cli/start/ready-message.ts';
 
-const FACTS: ReadyFacts = {
+const FACTS: ReadyMessageInfo = {
   bootstrapServers: 'localhost:9092',
   dataDirs: ['/data'],
-  sinceMs: 213,
+  startupMs: 213,
   isLikeProduction: false,
-  isOpen: true,
-  control: 'http://localhost:9080/?token=secret',
+  isOpenToNetwork: true,
+  controlUrl: 'http://localhost:9080/?token=secret',
 };
 
 describe('the ready message', () => {
   it('is a single line for programs', () => {
-    expect(readyMessage(FACTS, false)).to.match(/^blumfeld is ready on localhost:9092, data in [^\n]*; control at http:\S+\n$/);
+    expect(formatReadyMessage(FACTS, false)).to.match(
+      /^blumfeld is ready on localhost:9092, data in [^\n]*; control at http:\S+\n$/,
+    );
   });
 
   it('names the older release that the broker imitates', () => {
     for (const isTerminal of [false, true])
-      expect(readyMessage({ ...FACTS, like: 'kafka:2.8' }, isTerminal)).to.match(/ehaves like kafka:2\.8/);
-    expect(readyMessage(FACTS, false)).not.to.include('ehaves like');
+      expect(formatReadyMessage({ ...FACTS, imitatedRelease: 'kafka:2.8' }, isTerminal)).to.match(/ehaves like kafka:2\.8/);
+    expect(formatReadyMessage(FACTS, false)).not.to.include('ehaves like');
   });
 
   it('is several short lines on a terminal, with the console first and the addresses in the form that programs parse', () => {
-    const lines = readyMessage(FACTS, true).split('\n');
+    const lines = formatReadyMessage(FACTS, true).split('\n');
     expect(lines.slice(0, 3)).to.deep.equal([
       'Console: http://localhost:9080/?token=secret',
       'blumfeld is ready on localhost:9092, 213 ms after its start',
       'Data: /data',
     ]);
     expect(Math.max(...lines.map(({ length }) => length))).to.be.at.most(100);
-    expect(readyMessage({ ...FACTS, control: undefined }, true)).to.match(/^blumfeld is ready on /);
+    expect(formatReadyMessage({ ...FACTS, controlUrl: undefined }, true)).to.match(/^blumfeld is ready on /);
   });
 });
 

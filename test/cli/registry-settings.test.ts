@@ -3,21 +3,21 @@ import { expect } from 'chai';
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { loginIn } from '../../src/cli/schema-registry/login.ts';
+import { createBasicAuthAccess } from '../../src/cli/schema-registry/login.ts';
 import {
-  kafkaSettings,
-  levelIn,
-  listenerIn,
-  registrySettings,
-  tlsIn,
-  unknownSettings,
+  extractKafkaSettings,
+  parseCompatibilityLevel,
+  parseRegistryListener,
+  readRegistrySettings,
+  loadRegistryTlsSettings,
+  findUnknownSettingWarnings,
 } from '../../src/cli/schema-registry/settings.ts';
 import type { RegistryError } from '../../src/registry/errors.ts';
 import type { HttpRequest } from '../../src/world/http.ts';
 import { NodeFiles } from '../../src/world/node-files.ts';
 
 const settingsOf = (variables: Readonly<Record<string, string>>) =>
-  registrySettings(
+  readRegistrySettings(
     Object.fromEntries(Object.entries(variables).map(([name, value]) => [`SCHEMA_REGISTRY_${name}`, value] as const)),
   );
 
@@ -27,8 +27,8 @@ describe('the settings of a schema registry', () => {
   after(() => rmSync(folder, { recursive: true, force: true }));
 
   it('name the address, and whether it uses TLS', () => {
-    expect(listenerIn(settingsOf({}))).to.deep.equal({ port: '8081', host: '', usesTls: false });
-    const listeners = (text: string) => listenerIn(settingsOf({ LISTENERS: text }));
+    expect(parseRegistryListener(settingsOf({}))).to.deep.equal({ port: '8081', host: '', usesTls: false });
+    const listeners = (text: string) => parseRegistryListener(settingsOf({ LISTENERS: text }));
     expect(listeners('http://0.0.0.0:8085')).to.deep.equal({ port: '8085', host: '0.0.0.0', usesTls: false });
     expect(listeners('https://[::1]:8085/')).to.deep.equal({ port: '8085', host: '::1', usesTls: true });
     for (const wrong of ['8081', 'ftp://a:1', 'http://a:1,https://b:2', 'http://a'])
@@ -36,25 +36,34 @@ describe('the settings of a schema registry', () => {
   });
 
   it('contain the default level in any case, under its old name too', () => {
-    expect(levelIn(settingsOf({}))).to.equal(undefined);
-    expect(levelIn(settingsOf({ SCHEMA_COMPATIBILITY_LEVEL: 'full_transitive' }))).to.equal('FULL_TRANSITIVE');
-    expect(levelIn(settingsOf({ AVRO_COMPATIBILITY_LEVEL: 'NONE' }))).to.equal('NONE');
-    expect(() => levelIn(settingsOf({ SCHEMA_COMPATIBILITY_LEVEL: 'some' }))).to.throw('COMPATIBILITY_LEVEL some is not valid');
+    expect(parseCompatibilityLevel(settingsOf({}))).to.equal(undefined);
+    expect(parseCompatibilityLevel(settingsOf({ SCHEMA_COMPATIBILITY_LEVEL: 'full_transitive' }))).to.equal('FULL_TRANSITIVE');
+    expect(parseCompatibilityLevel(settingsOf({ AVRO_COMPATIBILITY_LEVEL: 'NONE' }))).to.equal('NONE');
+    expect(() => parseCompatibilityLevel(settingsOf({ SCHEMA_COMPATIBILITY_LEVEL: 'some' }))).to.throw(
+      'COMPATIBILITY_LEVEL some is not valid',
+    );
   });
 
   it('report unknown variables, but not those of the image or of Kubernetes', () => {
     const usual = { HOST_NAME: 'a', DEBUG: 'true', LOG4J_ROOT_LOGLEVEL: 'INFO', PORT_8081_TCP: 'tcp://10.0.0.1:8081' };
-    expect(unknownSettings(settingsOf({ ...usual, KAFKASTORE_TOPIC: 's', ACCESS_CONTROL_ALLOW_ORIGIN: '*' }))).to.deep.equal([
+    expect(
+      findUnknownSettingWarnings(settingsOf({ ...usual, KAFKASTORE_TOPIC: 's', ACCESS_CONTROL_ALLOW_ORIGIN: '*' })),
+    ).to.deep.equal([
       'SCHEMA_REGISTRY_ACCESS_CONTROL_ALLOW_ORIGIN has no effect: this registry has no setting access.control.allow.origin',
     ]);
-    expect([...kafkaSettings(settingsOf({ KAFKASTORE_SECURITY_PROTOCOL: 'SSL' }))]).to.deep.equal([['security.protocol', 'SSL']]);
+    expect([...extractKafkaSettings(settingsOf({ KAFKASTORE_SECURITY_PROTOCOL: 'SSL' }))]).to.deep.equal([
+      ['security.protocol', 'SSL'],
+    ]);
   });
 
   it('contain the certificate', async () => {
     const stored = { SSL_KEYSTORE_LOCATION: 'test/fixtures/stores/keytool.p12', SSL_KEYSTORE_PASSWORD: 'secret1' };
-    const terms = await tlsIn(settingsOf({ ...stored, SSL_CLIENT_AUTHENTICATION: 'REQUESTED' }), new NodeFiles());
+    const terms = await loadRegistryTlsSettings(
+      settingsOf({ ...stored, SSL_CLIENT_AUTHENTICATION: 'REQUESTED' }),
+      new NodeFiles(),
+    );
     expect([terms.identities.length, terms.clientAuth]).to.deep.equal([1, 'requested']);
-    const missing = await tlsIn(settingsOf({}), new NodeFiles()).catch((error: unknown) => error as Error);
+    const missing = await loadRegistryTlsSettings(settingsOf({}), new NodeFiles()).catch((error: unknown) => error as Error);
     expect((missing as Error).message).to.include('ssl.keystore.location');
   });
 
@@ -66,7 +75,7 @@ describe('the settings of a schema registry', () => {
       users,
       `# users\nann: secret,admin\nbob: ${hashed},admin\ncat: OBF:1v2j1uum1xtv1zej1zer1xtn1uvk1v1v,admin\ndan: x,guest\n`,
     );
-    const login = loginIn(
+    const login = createBasicAuthAccess(
       settingsOf({
         AUTHENTICATION_METHOD: 'BASIC',
         AUTHENTICATION_REALM: 'Props',
@@ -86,7 +95,9 @@ describe('the settings of a schema registry', () => {
     for (const user of ['ann:secret', 'bob:password', 'cat:password']) expect(await statusOf(user), user).to.equal(200);
     for (const user of [undefined, 'ann:', 'ann:password', 'eve:', ':', 'dan:x', `bob:${hashed}`])
       expect(await statusOf(user), user).to.equal(401);
-    expect(loginIn(settingsOf({}), new NodeFiles())).to.equal(undefined);
-    expect(() => loginIn(settingsOf({ AUTHENTICATION_METHOD: 'BASIC' }), new NodeFiles())).to.throw('SCHEMA_REGISTRY_OPTS');
+    expect(createBasicAuthAccess(settingsOf({}), new NodeFiles())).to.equal(undefined);
+    expect(() => createBasicAuthAccess(settingsOf({ AUTHENTICATION_METHOD: 'BASIC' }), new NodeFiles())).to.throw(
+      'SCHEMA_REGISTRY_OPTS',
+    );
   });
 });

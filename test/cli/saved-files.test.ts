@@ -2,9 +2,9 @@
 import { Readable } from 'node:stream';
 import { expect } from 'chai';
 import { Broker } from '../../src/broker/broker.ts';
-import { recordOfJson } from '../../src/cli/client/record-json.ts';
-import { javaLinesOf, lineText, plainLine, TextLines } from '../../src/cli/client/record-lines.ts';
-import { watched } from '../../src/cli/client/saved-form.ts';
+import { parseJsonRecord } from '../../src/cli/client/record-json.ts';
+import { splitLinesLikeJava, decodeUtf8Line, requireTextLine, TextLineSplitter } from '../../src/cli/client/record-lines.ts';
+import { detectEncodingIssues } from '../../src/cli/client/saved-form.ts';
 import { runClient } from '../support/client-command.ts';
 
 const LF = Buffer.from('\n');
@@ -47,7 +47,7 @@ const textsOf = (lines: AsyncIterable<Buffer[]>, read: (line: Buffer) => unknown
 
 async function problemsIn(input: AsyncIterable<Buffer>, delimiter = LF): Promise<string[]> {
   const problems: string[] = [];
-  await all(watched(input, delimiter, ({ problem }) => problems.push(problem)));
+  await all(detectEncodingIssues(input, delimiter, ({ problem }) => problems.push(problem)));
   return problems;
 }
 
@@ -62,14 +62,14 @@ describe('a saved file', () => {
       expect(problems).to.have.lengthOf(cause === undefined ? 0 : 1);
       if (cause !== undefined) expect(problems[0]).to.match(cause);
       for (const size of [1, 3, Infinity]) {
-        const texts = await textsOf(new TextLines(LF, 'text').ofStream(chunksOf(save(TEXT), size)), plainLine);
+        const texts = await textsOf(new TextLineSplitter(LF, 'text').readStream(chunksOf(save(TEXT), size)), requireTextLine);
         if (UNREADABLE.includes(name))
           expect(texts)
             .to.be.a('string')
             .and.match(cause as RegExp);
         else expect(texts).to.deep.equal(LINES);
-        const lines = new TextLines().ofStream(chunksOf(save(JSON_LINES), size));
-        const values = await textsOf(lines, (line) => recordOfJson(lineText(line), {}, expect.fail).value);
+        const lines = new TextLineSplitter().readStream(chunksOf(save(JSON_LINES), size));
+        const values = await textsOf(lines, (line) => parseJsonRecord(decodeUtf8Line(line), {}, expect.fail).value);
         if ([...UNREADABLE, 'CR'].includes(name))
           expect(values)
             .to.be.a('string')
@@ -79,7 +79,7 @@ describe('a saved file', () => {
     });
 
   it('has no records if it has only a byte-order mark', async () => {
-    expect(await all(new TextLines(LF, 'text').ofStream(chunksOf(utf16('\ufeff'))))).to.deep.equal([]);
+    expect(await all(new TextLineSplitter(LF, 'text').readStream(chunksOf(utf16('\ufeff'))))).to.deep.equal([]);
   });
 
   it('gets no warning for binary data, a delimiter with CR or NUL, or a character in two chunks', async () => {
@@ -91,7 +91,7 @@ describe('a saved file', () => {
 
   it("has the lines that Java's reader finds, in kafka-console-producer", async () => {
     for (const size of [1, Infinity])
-      expect(await textsOf(javaLinesOf(chunksOf('a\r\nb\rc\n\r\r\nd\r', size)), String)).to.deep.equal([
+      expect(await textsOf(splitLinesLikeJava(chunksOf('a\r\nb\rc\n\r\r\nd\r', size)), String)).to.deep.equal([
         'a',
         'b',
         'c',
@@ -105,7 +105,7 @@ describe('a saved file', () => {
 describe('a line of JSON', () => {
   const read = (line: string) => {
     const warnings: string[] = [];
-    const { key, value, headers } = recordOfJson(line, {}, (warning) => warnings.push(warning));
+    const { key, value, headers } = parseJsonRecord(line, {}, (warning) => warnings.push(warning));
     return { texts: [key, value, ...headers.flat()].map(String), warnings };
   };
 

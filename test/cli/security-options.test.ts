@@ -1,5 +1,5 @@
 import { expect } from 'chai';
-import { securityOptions } from '../../src/cli/start/security-options.ts';
+import { parseSecurityOptions } from '../../src/cli/start/security-options.ts';
 import { FilesInMemory } from '../support/files-in-memory.ts';
 
 describe('--tls and --user', () => {
@@ -8,7 +8,7 @@ describe('--tls and --user', () => {
   files.writeFile('/run/bob', '@hunter:2\n');
 
   const options = (user: readonly string[], environment = {}, tls?: string): unknown =>
-    securityOptions({ user, tls }, environment, files);
+    parseSecurityOptions({ user, tls }, environment, files);
 
   it('accept a password in the argument, a file or an environment variable', () => {
     const users = { alice: 'a:b', bob: '@hunter:2', 'carol@example.org': 'c' };

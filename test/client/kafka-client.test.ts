@@ -3,7 +3,7 @@ import type { Ask } from '../../src/client/kafka.ts';
 import { offsetsAt } from '../../src/client/partition-offsets.ts';
 import { listTopicSummaries } from '../../src/admin/topics.ts';
 import { Broker } from '../../src/broker/broker.ts';
-import { clientConfig, clientOf } from '../../src/cli/client/client-config.ts';
+import { loadClientConfig, createKafkaClient } from '../../src/cli/client/client-config.ts';
 import { Refusal } from '../../src/wire/refusal.ts';
 import { eventually } from '../support/kafkajs.ts';
 
@@ -14,7 +14,7 @@ describe('a client for any Kafka cluster', () => {
     await using first = await Broker.start({ port: 0 });
     await using second = await Broker.start({ port: 0 });
     const servers = `${first.bootstrapServers},${second.bootstrapServers}`;
-    const client = clientOf(clientConfig({ servers, file: undefined }, {}));
+    const client = createKafkaClient(loadClientConfig({ servers, file: undefined }, {}));
     const ask = async (): Promise<string | null> => {
       const { clusterId } = await client.broker(first.nodeId, 'metadata', { topics: [], allowAutoTopicCreation: false });
       return clusterId;
@@ -35,8 +35,8 @@ describe('a client for any Kafka cluster', () => {
       await using broker = await Broker.start({ port: 0 });
       fail(broker.faults.on('ApiVersions')).once();
       const properties = new Map([['request.timeout.ms', '1000']]);
-      const config = clientConfig({ servers: broker.bootstrapServers, file: undefined, properties }, {});
-      const client = clientOf(config);
+      const config = loadClientConfig({ servers: broker.bootstrapServers, file: undefined, properties }, {});
+      const client = createKafkaClient(config);
       const ask = () => client.brokerIds().catch((error: Error) => error.message);
       const answers = [await ask(), await ask()];
       client.close();

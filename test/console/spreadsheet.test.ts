@@ -1,5 +1,5 @@
 import { expect } from 'chai';
-import { csvCells, csvLine } from '../../src/cli/kafka-tools/reset-plan.ts';
+import { parseCsvLine, formatCsvLine } from '../../src/cli/kafka-tools/reset-plan.ts';
 import { table } from '../../src/console/messages/spreadsheet.ts';
 
 describe('tables for spreadsheets', () => {
@@ -22,8 +22,8 @@ describe('tables for spreadsheets', () => {
 
   it('have the same quotes in a plan of offsets, which stays readable', () => {
     const cells = ['a;=1+1', 'a\u001bb', 'orders', '0'];
-    expect(csvLine(cells)).to.equal('"a;=1+1","a\u001bb",orders,0\n');
-    expect(csvCells(csvLine(cells))).to.deep.equal(cells);
+    expect(formatCsvLine(cells)).to.equal('"a;=1+1","a\u001bb",orders,0\n');
+    expect(parseCsvLine(formatCsvLine(cells))).to.deep.equal(cells);
   });
 
   it('quote cells with commas, quotes or line breaks', () => {

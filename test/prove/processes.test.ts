@@ -5,10 +5,10 @@ import { join } from 'node:path';
 import { expect } from 'chai';
 import { freePort } from '../../compat/free-port.ts';
 import { Broker } from '../../src/broker/broker.ts';
-import { argumentsOf } from '../../src/cli/arguments.ts';
-import { proveOptions } from '../../src/cli/prove/options.ts';
-import { PROVE } from '../../src/cli/prove/prove.ts';
-import { setupOf } from '../../src/cli/prove/setup.ts';
+import { parseArguments } from '../../src/cli/arguments.ts';
+import { parseProveOptions } from '../../src/cli/prove/options.ts';
+import { PROVE_COMMAND } from '../../src/cli/prove/prove.ts';
+import { createProofSetup } from '../../src/cli/prove/setup.ts';
 import type { FaultPoint } from '../../src/lab/faults.ts';
 import { recordBaseline } from '../../src/prove/baseline.ts';
 import { type ProofEvent, PROOF_EVENTS } from '../../src/prove/events.ts';
@@ -27,9 +27,9 @@ const thorough = THOROUGH ? it : it.skip;
 
 function setupWith(...args: string[]): ProofSetup {
   const files = new NodeFiles();
-  const options = proveOptions(argumentsOf('prove', PROVE, args), {}, files);
-  const machine = { clock: new NodeClock(), files, interruption: new AbortController(), progress: () => undefined };
-  const setup = setupOf(options, machine, (sources) => Broker.startFrom(sources));
+  const options = parseProveOptions(parseArguments('prove', PROVE_COMMAND, args), {}, files);
+  const machine = { clock: new NodeClock(), files, abortController: new AbortController(), reportProgress: () => undefined };
+  const setup = createProofSetup(options, machine, (sources) => Broker.startFrom(sources));
   const number = proofs++;
   return { ...setup, settleTimeMs: 200, prepare: (run) => setup.prepare(`${number}-${run}`) };
 }

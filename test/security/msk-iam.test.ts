@@ -4,7 +4,7 @@ import * as fc from 'fast-check';
 import type { Environment } from '../../src/basics/environment.ts';
 import { Broker } from '../../src/broker/broker.ts';
 import { Cluster } from '../../src/broker/cluster.ts';
-import { clientConfig, clientOf } from '../../src/cli/client/client-config.ts';
+import { loadClientConfig, createKafkaClient } from '../../src/cli/client/client-config.ts';
 import type { ClientConfig } from '../../src/client/kafka-client.ts';
 import { LOGIN_MODULES } from '../../src/security/login-modules.ts';
 import { iamAnswers } from '../../src/security/msk-iam/answers.ts';
@@ -48,11 +48,11 @@ function configOf(form: Form, servers: string, variables: Environment = {}, opti
     ['sasl.client.callback.handler.class', handler],
   ]);
   if (form === 'OAUTHBEARER') properties.set('sasl.login.callback.handler.class', handler);
-  return clientConfig({ servers, file: undefined, properties }, { ...VARIABLES, ...variables }, (text) => expect.fail(text));
+  return loadClientConfig({ servers, file: undefined, properties }, { ...VARIABLES, ...variables }, (text) => expect.fail(text));
 }
 
 function brokerIds(config: ClientConfig): Promise<unknown> {
-  const client = clientOf(config);
+  const client = createKafkaClient(config);
   return client
     .brokerIds()
     .catch(String)

@@ -2,15 +2,15 @@
 import { CLIENT_FLAGS } from '../../src/cli/client/command.ts';
 import type { Command } from '../../src/cli/command.ts';
 import type { Flag } from '../../src/cli/flags.ts';
-import { flagDefault, flagSentence, flagUsage, listedFlags } from '../../src/cli/help.ts';
+import { formatFlagDefault, formatFlagDescription, formatFlagUsage, listVisibleFlags } from '../../src/cli/help.ts';
 import { groupBy } from '../../src/basics/grouped-by.ts';
 import { withPart } from './generated-part.ts';
 
 type Commands = ReadonlyMap<string, Command>;
 type Row = readonly [flag: string, effect: string, usual?: string | undefined];
 
-const term = ([name, flag]: [string, Flag]): string => `\`${flagUsage(name, flag)}\``;
-const rowOf = ([name, flag]: [string, Flag]): Row => [term([name, flag]), flagSentence(flag), flagDefault(flag)];
+const term = ([name, flag]: [string, Flag]): string => `\`${formatFlagUsage(name, flag)}\``;
+const rowOf = ([name, flag]: [string, Flag]): Row => [term([name, flag]), formatFlagDescription(flag), formatFlagDefault(flag)];
 
 function table(rows: readonly Row[]): string {
   const titles = rows.some(([, , usual]) => usual !== undefined) ? ['flag', 'effect', 'default'] : ['flag', 'effect'];
@@ -23,9 +23,9 @@ function table(rows: readonly Row[]): string {
 export function withCommandFlags(document: string, commands: Commands): string {
   const common = '[as for all commands for any cluster](#flags-of-the-commands-for-any-cluster)';
   const described = new Map<Flag, string>(Object.values(CLIENT_FLAGS).map((flag) => [flag, common]));
-  let text = withPart(document, 'common flags', table(listedFlags(CLIENT_FLAGS).map(rowOf)));
+  let text = withPart(document, 'common flags', table(listVisibleFlags(CLIENT_FLAGS).map(rowOf)));
   for (const [name, command] of commands) {
-    const places = groupBy(listedFlags(command.flags), ([, flag]) => described.get(flag) ?? '');
+    const places = groupBy(listVisibleFlags(command.flags), ([, flag]) => described.get(flag) ?? '');
     const own = places.get('') ?? [];
     const shared = [...places]
       .filter(([place]) => place !== '')

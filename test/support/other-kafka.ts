@@ -1,7 +1,7 @@
 /** Lets a broker of Blumfeld play the Kafka in BLUMFELD_KAFKA. */
 import { Broker, type BrokerOptions } from '../../src/broker/broker.ts';
 import { parseBrokerOptions } from '../../src/broker/options.ts';
-import { addressesOf, clientOf } from '../../src/cli/client/client-config.ts';
+import { parseBootstrapServers, createKafkaClient } from '../../src/cli/client/client-config.ts';
 import type { KafkaClient } from '../../src/client/kafka-client.ts';
 
 /** Starts a broker, whatever the variable contains. */
@@ -26,8 +26,8 @@ export const fixtureOn = (address: string, options: BrokerOptions = {}): Promise
 const TIMEOUT_MS = 30_000;
 
 export const adminOf = (address: string): KafkaClient =>
-  clientOf({
-    brokers: addressesOf(address),
+  createKafkaClient({
+    brokers: parseBootstrapServers(address),
     clientId: 'admin',
     connectTimeoutMs: TIMEOUT_MS,
     requestTimeoutMs: TIMEOUT_MS,

@@ -5,7 +5,7 @@ import { join } from 'node:path';
 import { listAcls } from '../../src/admin/acls.ts';
 import { listQuotas } from '../../src/admin/quotas.ts';
 import { listSettings } from '../../src/admin/settings.ts';
-import { clientConfig, clientOf } from '../../src/cli/client/client-config.ts';
+import { loadClientConfig, createKafkaClient } from '../../src/cli/client/client-config.ts';
 import type { Kafka } from '../../src/client/kafka.ts';
 
 const MONEY = { type: 'record', name: 'Money', fields: [{ name: 'cents', type: 'long' }] };
@@ -52,7 +52,7 @@ interface Addresses {
 }
 
 export async function withClient<T>({ bootstrapServers: servers }: Addresses, use: (kafka: Kafka) => Promise<T>): Promise<T> {
-  const kafka = clientOf(clientConfig({ servers, file: undefined }, {}));
+  const kafka = createKafkaClient(loadClientConfig({ servers, file: undefined }, {}));
   try {
     return await use(kafka);
   } finally {

@@ -7,9 +7,9 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { freePort } from '../../compat/free-port.ts';
 import { Broker } from '../../src/broker/broker.ts';
-import { argumentsOf } from '../../src/cli/arguments.ts';
-import { startOptions } from '../../src/cli/start/options.ts';
-import { START } from '../../src/cli/start/start.ts';
+import { parseArguments } from '../../src/cli/arguments.ts';
+import { parseStartOptions } from '../../src/cli/start/options.ts';
+import { START_COMMAND } from '../../src/cli/start/start.ts';
 import type { MetadataImage } from '../../src/machine/metadata/image.ts';
 import type { ApiName, ApiTypes } from '../../src/wire/generated/apis.ts';
 import { ErrorCode } from '../../src/wire/generated/errors.ts';
@@ -123,7 +123,7 @@ export class VotingCluster {
       ...(roles.includes('broker') ? [`PLAINTEXT://${HOST}:${this.port('broker', id)}`] : []),
       ...(roles.includes('controller') ? [`CONTROLLER://${this.controllerAddress(id)}`] : []),
     ];
-    const options = startOptions(argumentsOf('start', START, ['--no-control', '--data-dir', this.dataDir(id)]), {
+    const options = parseStartOptions(parseArguments('start', START_COMMAND, ['--no-control', '--data-dir', this.dataDir(id)]), {
       ...QUICK,
       KAFKA_NODE_ID: String(id),
       KAFKA_PROCESS_ROLES: roles,

@@ -21,20 +21,21 @@ import { NodeFiles } from '../../world/node-files.ts';
 import { NodeNetwork } from '../../world/node-network.ts';
 import { NodeRandom } from '../../world/node-random.ts';
 import { contextOf } from '../../world/node-tls.ts';
-import { type Properties, refused, requireOwnClasses } from './client-file.ts';
-import { EXIT, Failure } from './failure.ts';
-import { OF_CONNECTIONS, warnOfIgnored } from './ignored-configs.ts';
-import { lenientReaderOf } from './java-configs.ts';
-import { misspeltNames } from './misspelt-names.ts';
+import { type Properties, createConfigFailure, requireBuiltInClasses } from './client-file.ts';
+import { EXIT_CODE, Failure } from './failure.ts';
+import { IGNORED_CONNECTION_CONFIGS, warnAboutIgnoredConfigs } from './ignored-configs.ts';
+import { createLenientConfigReader } from './java-configs.ts';
+import { findMisspeltConfigWarnings } from './misspelt-names.ts';
 import { warn as warnOfOutage } from './output.ts';
-import { JAAS_FILE, loginOf } from './sasl-login.ts';
-import { single } from '../flags.ts';
+import { JAAS_FILE_PROPERTY, createSaslLogin } from './sasl-login.ts';
+import { valueFlag } from '../flags.ts';
 
 export const CONNECTION_FLAGS = {
-  'bootstrap-server': single('HOST:PORT', 'brokers, separated by commas', {
-    otherwise: '`bootstrap.servers` in the file of `--command-config`, else `KAFKA_BOOTSTRAP_SERVERS`, else `localhost:9092`',
+  'bootstrap-server': valueFlag('HOST:PORT', 'brokers, separated by commas', {
+    defaultDescription:
+      '`bootstrap.servers` in the file of `--command-config`, else `KAFKA_BOOTSTRAP_SERVERS`, else `localhost:9092`',
   }),
-  'command-config': single('FILE', 'properties file of a Java client, for example with `security.protocol`'),
+  'command-config': valueFlag('FILE', 'properties file of a Java client, for example with `security.protocol`'),
 };
 
 const DEFAULT_SERVERS = 'localhost:9092';
@@ -42,21 +43,21 @@ const DEFAULT_PORT = 9092;
 const DEFAULT_TIMEOUT_MS = 30_000;
 const CONNECT_TIMEOUT_MS = 10_000;
 
-const PROTOCOLS = ['PLAINTEXT', 'SSL', 'SASL_PLAINTEXT', 'SASL_SSL'];
+const SECURITY_PROTOCOLS = ['PLAINTEXT', 'SSL', 'SASL_PLAINTEXT', 'SASL_SSL'];
 
 /** The TLS versions that Java still uses. Java accepts the names of older versions, but ignores them. */
 const TLS_VERSIONS = ['TLSv1.2', 'TLSv1.3'];
-const PROTOCOLS_OF_JAVA = ['SSLv2Hello', 'SSLv3', 'TLSv1', 'TLSv1.1', ...TLS_VERSIONS];
+const JAVA_TLS_PROTOCOLS = ['SSLv2Hello', 'SSLv3', 'TLSv1', 'TLSv1.1', ...TLS_VERSIONS];
 
-const CHAIN = 'ssl.keystore.certificate.chain';
-const TLS_CLASSES = ['ssl.engine.factory.class'];
+const CERTIFICATE_CHAIN_CONFIG = 'ssl.keystore.certificate.chain';
+const TLS_CLASS_CONFIGS = ['ssl.engine.factory.class'];
 
-const SECURITY = /^(?:ssl|sasl|security)\./;
+const SECURITY_CONFIG_PATTERN = /^(?:ssl|sasl|security)\./;
 
 const warnOnStandardError = (warning: string): void => void process.stderr.write(`Warning: ${escapeMultilineText(warning)}\n`);
 
 /** Reads a properties file, and warns about values that are not read as they were meant. */
-export function propertiesIn(file: string | undefined, warn = warnOnStandardError): Properties {
+export function readPropertiesFile(file: string | undefined, warn = warnOnStandardError): Properties {
   if (file === undefined) return new Map();
   const { values, warnings = [] } = readSettingsFile(new NodeFiles(), file);
   for (const warning of warnings) warn(warning);
@@ -64,52 +65,67 @@ export function propertiesIn(file: string | undefined, warn = warnOnStandardErro
 }
 
 /** Throws a Failure that names the config. */
-export function clientConfig(
-  o: {
+export function loadClientConfig(
+  options: {
     readonly servers: string | undefined;
     readonly file: string | undefined;
     /** Additional properties. They override the file. */
     readonly properties?: Properties;
     /** An unusable timeout is an error, as in Apache Kafka's tools. */
-    readonly refusesTimeouts?: boolean;
+    readonly rejectsInvalidTimeouts?: boolean;
   },
   environment: Environment,
   warn: (warning: string) => void = warnOnStandardError,
 ): ClientConfig {
-  const found = propertiesIn(o.file, warn);
-  const where = o.file ?? 'property';
-  const system = systemPropertiesOf(environment);
-  const properties = provided(new Map([...found, ...(o.properties ?? [])]), where, environment, system);
-  for (const warning of misspeltNames(properties.keys(), where)) warn(warning);
-  warnOfIgnored(properties, OF_CONNECTIONS, warn);
+  const fileProperties = readPropertiesFile(options.file, warn);
+  const sourceName = options.file ?? 'property';
+  const systemProperties = parseSystemProperties(environment);
+  const properties = provided(
+    new Map([...fileProperties, ...(options.properties ?? [])]),
+    sourceName,
+    environment,
+    systemProperties,
+  );
+  for (const warning of findMisspeltConfigWarnings(properties.keys(), sourceName)) warn(warning);
+  warnAboutIgnoredConfigs(properties, IGNORED_CONNECTION_CONFIGS, warn);
   const protocol = properties.get('security.protocol')?.toUpperCase() ?? 'PLAINTEXT';
-  if (!PROTOCOLS.includes(protocol))
-    throw refused('security.protocol', where, `${protocol} is not one of ${PROTOCOLS.join(', ')}`);
-  const servers = o.servers ?? properties.get('bootstrap.servers') ?? (environment['KAFKA_BOOTSTRAP_SERVERS'] || DEFAULT_SERVERS);
-  const { count: ms } = lenientReaderOf(properties, warn);
-  const timeout = (name: string): number | undefined => (o.refusesTimeouts === true ? msOf(properties, name, where) : ms(name));
-  const brokers = addressesOf(servers);
+  if (!SECURITY_PROTOCOLS.includes(protocol))
+    throw createConfigFailure('security.protocol', sourceName, `${protocol} is not one of ${SECURITY_PROTOCOLS.join(', ')}`);
+  const servers =
+    options.servers ?? properties.get('bootstrap.servers') ?? (environment['KAFKA_BOOTSTRAP_SERVERS'] || DEFAULT_SERVERS);
+  const { count: readMsLeniently } = createLenientConfigReader(properties, warn);
+  const readTimeoutMs = (name: string): number | undefined =>
+    options.rejectsInvalidTimeouts === true ? readMsProperty(properties, name, sourceName) : readMsLeniently(name);
+  const brokers = parseBootstrapServers(servers);
   const hosts = brokers.map(({ host }) => host);
   return {
     clientId: properties.get('client.id') ?? 'blumfeld',
     brokers,
-    connectTimeoutMs: timeout('socket.connection.setup.timeout.ms') ?? CONNECT_TIMEOUT_MS,
-    requestTimeoutMs: timeout('request.timeout.ms') ?? DEFAULT_TIMEOUT_MS,
-    maxIdleMs: properties.get('connections.max.idle.ms')?.startsWith('-') ? Infinity : ms('connections.max.idle.ms'),
-    backoff: { firstMs: ms('retry.backoff.ms'), mostMs: ms('retry.backoff.max.ms') },
-    reconnectBackoffMs: ms('reconnect.backoff.ms'),
-    metadataMaxAgeMs: ms('metadata.max.age.ms'),
-    tls: protocol.endsWith('SSL') ? tlsOf(properties, where) : undefined,
+    connectTimeoutMs: readTimeoutMs('socket.connection.setup.timeout.ms') ?? CONNECT_TIMEOUT_MS,
+    requestTimeoutMs: readTimeoutMs('request.timeout.ms') ?? DEFAULT_TIMEOUT_MS,
+    maxIdleMs: properties.get('connections.max.idle.ms')?.startsWith('-') ? Infinity : readMsLeniently('connections.max.idle.ms'),
+    backoff: { firstMs: readMsLeniently('retry.backoff.ms'), mostMs: readMsLeniently('retry.backoff.max.ms') },
+    reconnectBackoffMs: readMsLeniently('reconnect.backoff.ms'),
+    metadataMaxAgeMs: readMsLeniently('metadata.max.age.ms'),
+    tls: protocol.endsWith('SSL') ? buildTlsClientOptions(properties, sourceName) : undefined,
     login: protocol.startsWith('SASL')
-      ? loginOf({ properties, where, environment, hosts, jaasFile: system.get(JAAS_FILE), warn, trust: termsOf })
+      ? createSaslLogin({
+          properties,
+          sourceName,
+          environment,
+          hosts,
+          jaasFile: systemProperties.get(JAAS_FILE_PROPERTY),
+          warn,
+          loadTlsSettings: loadClientTlsSettings,
+        })
       : undefined,
-    timeoutMs: timeout('default.api.timeout.ms') ?? DEFAULT_TIMEOUT_MS,
+    timeoutMs: readTimeoutMs('default.api.timeout.ms') ?? DEFAULT_TIMEOUT_MS,
     others: properties,
   };
 }
 
 /** Returns a client that uses the network and the clock of this machine. */
-export const clientOf = (config: ClientConfig): KafkaClient =>
+export const createKafkaClient = (config: ClientConfig): KafkaClient =>
   new KafkaClient(
     config,
     { network: new NodeNetwork(), clock: new NodeClock(), random: new NodeRandom(), warn: warnOfOutage },
@@ -117,7 +133,7 @@ export const clientOf = (config: ClientConfig): KafkaClient =>
   );
 
 /** The system properties in KAFKA_OPTS, which the scripts of Apache Kafka's tools pass to Java. */
-function systemPropertiesOf(environment: Environment): Properties {
+function parseSystemProperties(environment: Environment): Properties {
   const options = (environment['KAFKA_OPTS'] ?? '').matchAll(/-D([^=\s]+)=(\S*)/g);
   return new Map([...options].map(([, name = '', value = '']) => [name, value]));
 }
@@ -128,78 +144,89 @@ function systemPropertiesOf(environment: Environment): Properties {
  */
 function provided(
   properties: Properties,
-  where: string,
+  sourceName: string,
   environment: Environment,
   systemProperties: Properties,
 ): ReadonlyMap<string, string> {
-  const source: SettingsSource = { origin: where, values: properties, systemProperties };
+  const source: SettingsSource = { origin: sourceName, values: properties, systemProperties };
   const [{ values } = source] = resolveConfigProviders([source], environment, new NodeFiles(), (setting, warning) => {
     // An unresolved reference would be sent as the password.
-    if (SECURITY.test(setting)) throw new Failure(`${where}: ${warning}`, EXIT.misused);
+    if (SECURITY_CONFIG_PATTERN.test(setting)) throw new Failure(`${sourceName}: ${warning}`, EXIT_CODE.misused);
   });
   return new Map([...values].map(([name, value]) => [name, value.replaceAll(/^[\0- ]+|[\0- ]+$/g, '')]));
 }
 
-export function addressesOf(servers: string): Address[] {
+export function parseBootstrapServers(servers: string): Address[] {
   const parts = servers
     .split(',')
     .map((part) => part.trim())
     .filter((part) => part !== '');
-  if (parts.length === 0) throw new Failure('The list of brokers is empty; write HOST:PORT', EXIT.misused);
+  if (parts.length === 0) throw new Failure('The list of brokers is empty; write HOST:PORT', EXIT_CODE.misused);
   return parts.map((part) => {
-    const [, inBrackets, plain = inBrackets, port = DEFAULT_PORT] =
+    const [, ipv6Host, host = ipv6Host, port = DEFAULT_PORT] =
       /^(?:[A-Z][\w-]*:\/\/)?(?:\[([^\]]+)\]|([^\s:/[\]]+))(?::(\d+))?$/i.exec(part) ?? [];
-    if (plain === undefined || !(Number(port) >= 1 && Number(port) <= 65535))
-      throw new Failure(`${part} is not a broker address; write HOST:PORT`, EXIT.misused);
-    return { host: plain, port: Number(port) };
+    if (host === undefined || !(Number(port) >= 1 && Number(port) <= 65535))
+      throw new Failure(`${part} is not a broker address; write HOST:PORT`, EXIT_CODE.misused);
+    return { host, port: Number(port) };
   });
 }
 
-export function msOf(properties: Properties, name: string, where: string): number | undefined {
+export function readMsProperty(properties: Properties, name: string, sourceName: string): number | undefined {
   const text = properties.get(name);
   if (text === undefined) return undefined;
-  if (!/^\d+$/.test(text)) throw refused(name, where, 'is not a number of milliseconds');
+  if (!/^\d+$/.test(text)) throw createConfigFailure(name, sourceName, 'is not a number of milliseconds');
   return Number(text);
 }
 
-function tlsOf(properties: Properties, where: string): TlsCaller {
-  requireOwnClasses(TLS_CLASSES, properties, where);
-  const terms = termsOf(properties, where);
-  requireUsable(terms, where);
+function buildTlsClientOptions(properties: Properties, sourceName: string): TlsCaller {
+  requireBuiltInClasses(TLS_CLASS_CONFIGS, properties, sourceName);
+  const tlsSettings = loadClientTlsSettings(properties, sourceName);
+  validateTlsSettings(tlsSettings, sourceName);
   // As in Java, an empty ssl.endpoint.identification.algorithm disables the check of the host name.
   const checksHost = properties.get('ssl.endpoint.identification.algorithm') !== '';
-  return { terms, checksHost, isClient: true, failed: () => undefined };
+  return { terms: tlsSettings, checksHost, isClient: true, failed: () => undefined };
 }
 
 /** If a store is given both as text and as a file, uses the text. */
-function termsOf(properties: Properties, where: string): TlsTerms {
-  const protocols = protocolsOf(properties, where);
-  const used = new Map(properties);
-  if (used.has('ssl.truststore.certificates')) used.delete('ssl.truststore.location');
-  if (used.has('ssl.keystore.key')) used.set(CHAIN, used.get(CHAIN) ?? '').delete('ssl.keystore.location');
-  else used.delete(CHAIN);
+function loadClientTlsSettings(properties: Properties, sourceName: string): TlsTerms {
+  const protocols = parseEnabledTlsProtocols(properties, sourceName);
+  const effectiveProperties = new Map(properties);
+  if (effectiveProperties.has('ssl.truststore.certificates')) effectiveProperties.delete('ssl.truststore.location');
+  if (effectiveProperties.has('ssl.keystore.key'))
+    effectiveProperties
+      .set(CERTIFICATE_CHAIN_CONFIG, effectiveProperties.get(CERTIFICATE_CHAIN_CONFIG) ?? '')
+      .delete('ssl.keystore.location');
+  else effectiveProperties.delete(CERTIFICATE_CHAIN_CONFIG);
   try {
-    return { ...storedTermsOf(configsOfListener({ explicit: () => used }, ''), new NodeFiles()), protocols };
+    return { ...storedTermsOf(configsOfListener({ explicit: () => effectiveProperties }, ''), new NodeFiles()), protocols };
   } catch (error) {
-    throw error instanceof TlsConfigError ? refused(error.setting, where, error.problem) : error;
+    throw error instanceof TlsConfigError ? createConfigFailure(error.setting, sourceName, error.problem) : error;
   }
 }
 
-function requireUsable(terms: TlsTerms, where: string): void {
+function validateTlsSettings(tlsSettings: TlsTerms, sourceName: string): void {
   try {
-    contextOf(terms);
+    contextOf(tlsSettings);
   } catch (error) {
-    throw refused('ssl.keystore.location', where, `cannot be used: ${getErrorMessage(error)}`);
+    throw createConfigFailure('ssl.keystore.location', sourceName, `cannot be used: ${getErrorMessage(error)}`);
   }
 }
 
-function protocolsOf(properties: Properties, where: string): readonly string[] {
+function parseEnabledTlsProtocols(properties: Properties, sourceName: string): readonly string[] {
   const protocols = listOfText(properties.get('ssl.enabled.protocols') ?? '');
-  const unknown = protocols.find((protocol) => !PROTOCOLS_OF_JAVA.includes(protocol));
-  if (unknown !== undefined)
-    throw refused('ssl.enabled.protocols', where, `has ${unknown}; there are ${TLS_VERSIONS.join(', ')}`);
-  const usable = protocols.filter((protocol) => TLS_VERSIONS.includes(protocol));
-  if (usable.length === 0 && protocols.length > 0)
-    throw refused('ssl.enabled.protocols', where, `has only ${protocols.join(', ')}; add ${TLS_VERSIONS.join(', ')}`);
-  return usable;
+  const unknownProtocol = protocols.find((protocol) => !JAVA_TLS_PROTOCOLS.includes(protocol));
+  if (unknownProtocol !== undefined)
+    throw createConfigFailure(
+      'ssl.enabled.protocols',
+      sourceName,
+      `has ${unknownProtocol}; there are ${TLS_VERSIONS.join(', ')}`,
+    );
+  const supportedProtocols = protocols.filter((protocol) => TLS_VERSIONS.includes(protocol));
+  if (supportedProtocols.length === 0 && protocols.length > 0)
+    throw createConfigFailure(
+      'ssl.enabled.protocols',
+      sourceName,
+      `has only ${protocols.join(', ')}; add ${TLS_VERSIONS.join(', ')}`,
+    );
+  return supportedProtocols;
 }

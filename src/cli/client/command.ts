@@ -3,100 +3,109 @@ import { escapeMultilineText } from '../../basics/control-characters.ts';
 import type { Environment } from '../../basics/environment.ts';
 import type { KafkaClient } from '../../client/kafka-client.ts';
 import { getErrorMessage } from '../../basics/thrown.ts';
-import type { Arguments, Syntax } from '../arguments.ts';
-import { type Command, command } from '../command.ts';
-import { type Flags, toggle, type Values } from '../flags.ts';
-import { CONNECTION_FLAGS, clientConfig, clientOf } from './client-config.ts';
-import { EXIT, Failure, failureOf } from './failure.ts';
-import { insteadOfKcat } from './kcat-flags.ts';
-import { Output, warn } from './output.ts';
+import type { ParsedArguments, CommandSyntax } from '../arguments.ts';
+import { type Command, defineCommand } from '../command.ts';
+import { type Flags, booleanFlag, type FlagValues } from '../flags.ts';
+import { CONNECTION_FLAGS, loadClientConfig, createKafkaClient } from './client-config.ts';
+import { EXIT_CODE, Failure, toCommandFailure } from './failure.ts';
+import { suggestForKcatFlag } from './kcat-flags.ts';
+import { CommandOutput, warn } from './output.ts';
 
-export interface Session {
+export interface CommandSession {
   readonly client: KafkaClient;
-  readonly out: Output;
+  readonly output: CommandOutput;
   /** True if the command prints one JSON value per line, for programs. */
   readonly isJson: boolean;
 }
 
 /** Runs the command after its arguments were parsed. */
-export type Action = (session: Session) => Promise<void>;
+export type CommandAction = (session: CommandSession) => Promise<void>;
 
-export const CLIENT_FLAGS = { ...CONNECTION_FLAGS, json: toggle('prints one JSON value per line, for programs') };
+export const CLIENT_FLAGS = { ...CONNECTION_FLAGS, json: booleanFlag('prints one JSON value per line, for programs') };
 
 /** For servers, which accept `--json` but print no data. */
-export const WITHOUT_JSON = { json: toggle('has no effect', { isHidden: true }) };
+export const IGNORED_JSON_FLAG = { json: booleanFlag('has no effect', { isHidden: true }) };
 
-interface ClientDeclaration<F extends Flags> extends Syntax<F> {
+interface ClientCommandDeclaration<F extends Flags> extends CommandSyntax<F> {
   /** Returns Java's configs for the connection that the command takes from environment variables of its own. */
-  properties?(environment: Environment): ReadonlyMap<string, string>;
+  readEnvProperties?(environment: Environment): ReadonlyMap<string, string>;
   /** Whether a flag of another subcommand is an error. By default, it causes a warning. */
-  refuses?(subcommand: string, flag: keyof F): boolean;
+  rejectsFlag?(subcommand: string, flag: keyof F): boolean;
   /** Whether the output leaves out the data of brokers that do not answer. */
   readonly mayBePartial?: boolean;
   /** Throws an Error whose message is one sentence. */
-  action(values: Values<F> & Values<typeof CLIENT_FLAGS>, positionals: readonly string[]): Action;
+  createAction(values: FlagValues<F> & FlagValues<typeof CLIENT_FLAGS>, positionals: readonly string[]): CommandAction;
 }
 
 /** Requires a known subcommand, and reports the flags of other subcommands. */
-function checkSubcommand(name: string, declaration: ClientDeclaration<Flags>, { positionals, given }: Arguments<Flags>): void {
+function checkSubcommand(
+  name: string,
+  declaration: ClientCommandDeclaration<Flags>,
+  { positionals, givenFlags }: ParsedArguments<Flags>,
+): void {
   const [subcommands] = declaration.choices ?? [];
   if (subcommands === undefined) return;
   const [subcommand = ''] = positionals;
-  const see = `see blumfeld ${name} --help`;
-  if (!subcommands.includes(subcommand)) throw new Error(`Write blumfeld ${name} ${subcommands.join('|')}; ${see}`);
-  const others = Object.entries(declaration.flags)
-    .filter(([flag, { of = subcommand }]) => of !== subcommand && given.some((one) => one.name === flag))
-    .map(([flag, { of }]) => ({ flag, owner: `blumfeld ${name} ${of}` }));
-  const refused = others.find(({ flag }) => declaration.refuses?.(subcommand, flag));
-  if (refused !== undefined) throw new Error(`--${refused.flag} belongs to ${refused.owner}, not to ${subcommand}; ${see}`);
-  for (const { flag, owner } of others) warn(`--${flag} has no effect on ${subcommand}; it belongs to ${owner}`);
+  const helpHint = `see blumfeld ${name} --help`;
+  if (!subcommands.includes(subcommand)) throw new Error(`Write blumfeld ${name} ${subcommands.join('|')}; ${helpHint}`);
+  const misplacedFlags = Object.entries(declaration.flags)
+    .filter(
+      ([flag, { onlyForSubcommand: flagSubcommand = subcommand }]) =>
+        flagSubcommand !== subcommand && givenFlags.some((givenFlag) => givenFlag.name === flag),
+    )
+    .map(([flag, { onlyForSubcommand: flagSubcommand }]) => ({ flag, owner: `blumfeld ${name} ${flagSubcommand}` }));
+  const rejectedFlag = misplacedFlags.find(({ flag }) => declaration.rejectsFlag?.(subcommand, flag));
+  if (rejectedFlag !== undefined)
+    throw new Error(`--${rejectedFlag.flag} belongs to ${rejectedFlag.owner}, not to ${subcommand}; ${helpHint}`);
+  for (const { flag, owner } of misplacedFlags) warn(`--${flag} has no effect on ${subcommand}; it belongs to ${owner}`);
 }
 
 /** Converts `--from -10` to `--from=-10`, because Node's parser takes `-10` for a flag. */
-function withNegatives(args: readonly string[]): string[] {
-  const joined: string[] = [];
+function joinNegativeValues(args: readonly string[]): string[] {
+  const joinedArgs: string[] = [];
   for (const arg of args) {
-    const last = joined.at(-1) ?? '';
-    if (/^-\d/.test(arg) && /^--[a-z-]+$/.test(last) && last !== '--') joined[joined.length - 1] = `${last}=${arg}`;
-    else joined.push(arg);
+    const previousArg = joinedArgs.at(-1) ?? '';
+    if (/^-\d/.test(arg) && /^--[a-z-]+$/.test(previousArg) && previousArg !== '--')
+      joinedArgs[joinedArgs.length - 1] = `${previousArg}=${arg}`;
+    else joinedArgs.push(arg);
   }
-  return joined;
+  return joinedArgs;
 }
 
-export function clientCommand<F extends Flags>(declaration: ClientDeclaration<F>): Command {
-  return command({
+export function defineClientCommand<F extends Flags>(declaration: ClientCommandDeclaration<F>): Command {
+  return defineCommand({
     ...declaration,
     // The command's own flags come first, and replace shared flags with the same name.
     flags: { ...declaration.flags, ...CLIENT_FLAGS, ...declaration.flags },
-    split: (args) => ({ own: withNegatives(args) }),
-    insteadOf: insteadOfKcat,
-    complaint: (error) => ({ line: `blumfeld: ${escapeMultilineText(getErrorMessage(error))}`, exitCode: EXIT.misused }),
+    splitArgs: (args) => ({ argsToParse: joinNegativeValues(args) }),
+    suggestForShortFlag: suggestForKcatFlag,
+    describeError: (error) => ({ line: `blumfeld: ${escapeMultilineText(getErrorMessage(error))}`, exitCode: EXIT_CODE.misused }),
     run(args, name) {
       checkSubcommand(name, declaration, args);
-      const values = args.values as Values<F> & Values<typeof CLIENT_FLAGS>;
-      const action = declaration.action(values, args.positionals);
-      const properties = declaration.properties?.(process.env) ?? new Map<string, string>();
-      const config = clientConfig(
+      const values = args.values as FlagValues<F> & FlagValues<typeof CLIENT_FLAGS>;
+      const action = declaration.createAction(values, args.positionals);
+      const properties = declaration.readEnvProperties?.(process.env) ?? new Map<string, string>();
+      const config = loadClientConfig(
         { servers: values['bootstrap-server'], file: values['command-config'], properties },
         process.env,
       );
-      const session = { client: clientOf(config), out: new Output(process.stdout), isJson: values.json };
-      return perform(action, session, declaration.mayBePartial);
+      const session = { client: createKafkaClient(config), output: new CommandOutput(process.stdout), isJson: values.json };
+      return runAction(action, session, declaration.mayBePartial);
     },
   });
 }
 
 /** Returns the exit code. */
-async function perform(action: Action, session: Session, mayBePartial = false): Promise<number> {
+async function runAction(action: CommandAction, session: CommandSession, mayBePartial = false): Promise<number> {
   try {
     await action(session);
     if (mayBePartial) session.client.warnOfUnreached();
-    return EXIT.done;
-  } catch (thrown) {
-    const error = failureOf(thrown);
-    const code = error instanceof Failure ? error.exitCode : EXIT.failed;
-    if (code !== EXIT.done) process.stderr.write(`blumfeld: ${escapeMultilineText(getErrorMessage(error))}\n`);
-    return code;
+    return EXIT_CODE.done;
+  } catch (caughtError) {
+    const error = toCommandFailure(caughtError);
+    const exitCode = error instanceof Failure ? error.exitCode : EXIT_CODE.failed;
+    if (exitCode !== EXIT_CODE.done) process.stderr.write(`blumfeld: ${escapeMultilineText(getErrorMessage(error))}\n`);
+    return exitCode;
   } finally {
     session.client.close();
   }

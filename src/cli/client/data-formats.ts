@@ -6,15 +6,15 @@ import type { RecordCodec, WholeSchema } from '../../registry/records/codec.ts';
 import { type DataFormat, formatText, jsonOfText, parseFormat, textOfJson } from '../../registry/records/plain/data-format.ts';
 import type { RecordPart } from '../../registry/records/schema-id.ts';
 import { NodeFiles } from '../../world/node-files.ts';
-import { single } from '../flags.ts';
-import { EXIT, Failure } from './failure.ts';
+import { valueFlag } from '../flags.ts';
+import { EXIT_CODE, Failure } from './failure.ts';
 import { warn } from './output.ts';
 import type { TopicRecord } from './record-format.ts';
-import { adviceOnJson, type Encoder } from './record-json.ts';
-import { textIn } from './schema-file.ts';
+import { suggestJsonFix, type RecordPartEncoder } from './record-json.ts';
+import { readInputText } from './schema-file.ts';
 import { formatPartitionName } from '../../wire/topic-name.ts';
 
-function parse(text: string, flag: string): DataFormat {
+function parseFormatFlag(text: string, flag: string): DataFormat {
   try {
     return parseFormat(text);
   } catch (error) {
@@ -23,17 +23,17 @@ function parse(text: string, flag: string): DataFormat {
 }
 
 export const FORMAT_FLAGS = {
-  'key-format': single(
+  'key-format': valueFlag(
     'FORMAT',
     '[format](command.md#formats-of-keys-and-values) of keys, such as `long`, `time-window:text`, `msgpack` or `order.proto`',
-    { parse },
+    { parse: parseFormatFlag },
   ),
-  'value-format': single('FORMAT', 'the same for values', { parse }),
+  'value-format': valueFlag('FORMAT', 'the same for values', { parse: parseFormatFlag }),
 };
 
-export const PARTS = ['key', 'value'] as const;
+export const RECORD_PARTS = ['key', 'value'] as const;
 
-export type ByPart<T> = { readonly [Part in RecordPart]?: T | undefined };
+export type ByRecordPart<T> = { readonly [Part in RecordPart]?: T | undefined };
 
 export interface LoadedFormat {
   /** With the content of its files. */
@@ -44,7 +44,7 @@ export interface LoadedFormat {
 }
 
 /** Throws a Failure if the file of a schema cannot be used. */
-export async function loadFormats({ key, value }: ByPart<DataFormat>): Promise<ByPart<LoadedFormat>> {
+export async function loadFormats({ key, value }: ByRecordPart<DataFormat>): Promise<ByRecordPart<LoadedFormat>> {
   return { key: key && (await loadFormat('key', key)), value: value && (await loadFormat('value', value)) };
 }
 
@@ -54,113 +54,117 @@ async function loadFormat(part: RecordPart, format: DataFormat): Promise<LoadedF
   const { file, name } = format;
   try {
     if (file === undefined) return { format, flag, codec: await codecOfFormat(format) };
-    const schema = await textIn(file);
-    const references = name === 'protobuf' ? await importedBy(file, schema) : [];
-    const whole = { ...format, schema, references };
-    return { format: whole, flag, codec: await codecOfFormat(whole) };
+    const schema = await readInputText(file);
+    const references = name === 'protobuf' ? await loadProtoImports(file, schema) : [];
+    const formatWithSchema = { ...format, schema, references };
+    return { format: formatWithSchema, flag, codec: await codecOfFormat(formatWithSchema) };
   } catch (error) {
-    throw new Failure(`${flag}: ${getErrorMessage(error)}`, EXIT.misused);
+    throw new Failure(`${flag}: ${getErrorMessage(error)}`, EXIT_CODE.misused);
   }
 }
 
 /** Imports are relative to a root, which is the file's folder, a folder above it, or the current one. */
-async function importedBy(file: string, schema: string): Promise<WholeSchema['references']> {
+async function loadProtoImports(file: string, schema: string): Promise<WholeSchema['references']> {
   const { outlineOfProto } = await import('../../registry/records/plain/codecs.ts');
-  const roots = [...foldersAbove(resolve(file)), '.'];
+  const roots = [...listAncestorDirectories(resolve(file)), '.'];
   const files = new NodeFiles();
   const references: WholeSchema['references'][number][] = [];
-  const names = new Set((await outlineOfProto(schema)).imports);
-  for (const name of names) {
-    const path = roots.map((root) => join(root, name)).find((one) => files.stat(one) !== undefined);
+  const importNames = new Set((await outlineOfProto(schema)).imports);
+  for (const name of importNames) {
+    const path = roots.map((root) => join(root, name)).find((candidatePath) => files.stat(candidatePath) !== undefined);
     if (path === undefined) continue;
-    const text = await textIn(path);
+    const text = await readInputText(path);
     references.unshift({ name, schema: text });
     const { imports } = await outlineOfProto(text).catch((error: unknown) => {
       throw new Error(`${name}: ${getErrorMessage(error)}`, { cause: error });
     });
-    for (const next of imports) names.add(next);
+    for (const importName of imports) importNames.add(importName);
   }
   return references;
 }
 
-const foldersAbove = (path: string): readonly string[] =>
-  dirname(path) === path ? [] : [dirname(path), ...foldersAbove(dirname(path))];
+const listAncestorDirectories = (path: string): readonly string[] =>
+  dirname(path) === path ? [] : [dirname(path), ...listAncestorDirectories(dirname(path))];
 
-export function encoderOf({ format, codec, flag }: LoadedFormat): Encoder {
-  const fitting = <T>(convert: () => T, adviceOf: () => string | undefined): T => {
+export function createFormatEncoder({ format, codec, flag }: LoadedFormat): RecordPartEncoder {
+  const withFormatError = <T>(convert: () => T, getAdvice: () => string | undefined): T => {
     try {
       return convert();
     } catch (error) {
-      const advice = adviceOf();
+      const advice = getAdvice();
       throw new Error(`does not fit ${flag}: ${getErrorMessage(error)}${advice === undefined ? '' : `; ${advice}`}`, {
         cause: error,
       });
     }
   };
-  const ofJson = (json: string): Buffer =>
-    fitting(
+  const encodeJson = (json: string): Buffer =>
+    withFormatError(
       () => Buffer.from(codec.encode(json)),
-      () => adviceOnJson(json),
+      () => suggestJsonFix(json),
     );
   return {
-    ofJson,
-    ofText: (text) => ofJson(jsonOfText(format, text)),
-    check: (bytes) =>
-      void fitting(
+    encodeJson,
+    encodeText: (text) => encodeJson(jsonOfText(format, text)),
+    validateBytes: (bytes) =>
+      void withFormatError(
         () => codec.decode(bytes),
         () => '"key" and "value" are bytes, and "decoded" is encoded',
       ),
   };
 }
 
-const MOST_WARNINGS = 10;
+const MAX_WARNINGS = 10;
 
 /** Decodes records, and marks and counts those that do not fit. */
 export class FormatDecoder {
-  readonly #formats: ByPart<LoadedFormat>;
-  #misfits = 0;
+  readonly #formats: ByRecordPart<LoadedFormat>;
+  #undecodableCount = 0;
 
-  constructor(formats: ByPart<LoadedFormat>) {
+  constructor(formats: ByRecordPart<LoadedFormat>) {
     this.#formats = formats;
   }
 
-  decoded(one: TopicRecord): TopicRecord {
-    let result = one;
-    for (const part of PARTS) {
-      const loaded = this.#formats[part];
-      const bytes = one.record[part];
-      if (loaded !== undefined && bytes !== null) result = this.#withPart(result, part, bytes, loaded);
+  decode(topicRecord: TopicRecord): TopicRecord {
+    let result = topicRecord;
+    for (const part of RECORD_PARTS) {
+      const loadedFormat = this.#formats[part];
+      const bytes = topicRecord.record[part];
+      if (loadedFormat !== undefined && bytes !== null) result = this.#decodePart(result, part, bytes, loadedFormat);
     }
-    if (result.errors !== undefined && ++this.#misfits === MOST_WARNINGS)
+    if (result.errors !== undefined && ++this.#undecodableCount === MAX_WARNINGS)
       warn('Further records that do not fit are only marked in the output');
     return result;
   }
 
   /** Throws a Failure if a record did not fit. */
   end(): void {
-    if (this.#misfits > 0)
+    if (this.#undecodableCount > 0)
       throw new Failure(
-        `${formatCountWithNoun(this.#misfits, 'record')} ${pluralize(this.#misfits, 'does', 'do')} not fit the format`,
+        `${formatCountWithNoun(this.#undecodableCount, 'record')} ${pluralize(this.#undecodableCount, 'does', 'do')} not fit the format`,
       );
   }
 
-  #withPart(one: TopicRecord, part: RecordPart, bytes: Buffer, { format, codec, flag }: LoadedFormat): TopicRecord {
+  #decodePart(topicRecord: TopicRecord, part: RecordPart, bytes: Buffer, { format, codec, flag }: LoadedFormat): TopicRecord {
     try {
       const json = codec.decode(bytes);
       return {
-        ...one,
-        decoded: { ...one.decoded, [part]: json },
-        formats: { ...one.formats, [part]: formatText(format) },
-        shown: { ...one.shown, [part]: textOfJson(format, json) },
+        ...topicRecord,
+        decoded: { ...topicRecord.decoded, [part]: json },
+        formats: { ...topicRecord.formats, [part]: formatText(format) },
+        displayText: { ...topicRecord.displayText, [part]: textOfJson(format, json) },
       };
     } catch (error) {
-      const why = getErrorMessage(error);
-      if (this.#misfits < MOST_WARNINGS)
+      const reason = getErrorMessage(error);
+      if (this.#undecodableCount < MAX_WARNINGS)
         warn(
-          `The record at offset ${one.record.offset} of ${formatPartitionName(one.topic, one.partition)} does not fit ${flag}: ${why}`,
+          `The record at offset ${topicRecord.record.offset} of ${formatPartitionName(topicRecord.topic, topicRecord.partition)} does not fit ${flag}: ${reason}`,
         );
-      const mark = `<not ${formatText(format)}: ${bytes.toString('hex')}>`;
-      return { ...one, errors: { ...one.errors, [part]: why }, shown: { ...one.shown, [part]: mark } };
+      const placeholder = `<not ${formatText(format)}: ${bytes.toString('hex')}>`;
+      return {
+        ...topicRecord,
+        errors: { ...topicRecord.errors, [part]: reason },
+        displayText: { ...topicRecord.displayText, [part]: placeholder },
+      };
     }
   }
 }

@@ -3,69 +3,81 @@ import type { Environment } from '../../basics/environment.ts';
 import type { Login } from '../../client/connections/login.ts';
 import type { AwsKeys } from '../../security/msk-iam/signature.ts';
 import { NodeClock } from '../../world/node-clock.ts';
-import { type Properties, refused } from './client-file.ts';
+import { type Properties, createConfigFailure } from './client-file.ts';
 
-export interface IamSource {
+export interface IamLoginContext {
   /** The name of the file. */
-  readonly where: string;
+  readonly sourceName: string;
   readonly environment: Environment;
   /** The hosts of the bootstrap servers. */
   readonly hosts: readonly string[];
 }
 
 /** A shaded jar adds a prefix to the package. */
-export const IAM_HANDLER = /(?:^|\.)software\.amazon\.msk\.auth\.iam\.IAM(?:Client|OAuthBearerLogin)CallbackHandler$/;
+export const IAM_HANDLER_CLASS_PATTERN =
+  /(?:^|\.)software\.amazon\.msk\.auth\.iam\.IAM(?:Client|OAuthBearerLogin)CallbackHandler$/;
 
-const OTHER_IDENTITIES = ['awsRoleArn', 'awsProfileName'];
-const REGION = /\b(?:af|ap|ca|cn|eu|eusc|il|me|mx|sa|us)(?:-[a-z]+)?-(?:north|south|east|west|central)+-\d+\b/g;
+const UNSUPPORTED_IDENTITY_OPTIONS = ['awsRoleArn', 'awsProfileName'];
+const REGION_PATTERN = /\b(?:af|ap|ca|cn|eu|eusc|il|me|mx|sa|us)(?:-[a-z]+)?-(?:north|south|east|west|central)+-\d+\b/g;
 /** Matches parameters with keys, signatures, and tokens, which begin with `https://` in base64. */
-const SECRETS = /(?<=X-Amz-(?:Credential|Security-Token)(?:=|":"))[^&"\s]+|[\da-f]{64}|aHR0cHM6Ly9[\w-]+/gi;
+const SECRETS_PATTERN = /(?<=X-Amz-(?:Credential|Security-Token)(?:=|":"))[^&"\s]+|[\da-f]{64}|aHR0cHM6Ly9[\w-]+/gi;
 
-const exporting = (flags: string): string => `eval "$(aws configure export-credentials ${flags})"`;
+const formatExportCommand = (flags: string): string => `eval "$(aws configure export-credentials ${flags})"`;
 
 /** Takes the last match, because the name of a cluster may contain another region. */
-const regionIn = (host: string): string | undefined => host.toLowerCase().match(REGION)?.at(-1);
+const findRegionInHost = (host: string): string | undefined => host.toLowerCase().match(REGION_PATTERN)?.at(-1);
 
-const variable = ({ environment }: IamSource, name: string): string | undefined => environment[name]?.trim() || undefined;
+const readEnvVariable = ({ environment }: IamLoginContext, name: string): string | undefined =>
+  environment[name]?.trim() || undefined;
 
 /** `options`: those of the login module. */
-export function iamLogin(mechanism: string, options: Properties, source: IamSource): Login {
-  const keys = keysOf(options, source);
+export function createIamLogin(mechanism: string, options: Properties, context: IamLoginContext): Login {
+  const keys = readAwsKeys(options, context);
   const region =
-    source.hosts.map(regionIn).find(Boolean) ?? variable(source, 'AWS_REGION') ?? variable(source, 'AWS_DEFAULT_REGION');
+    context.hosts.map(findRegionInHost).find(Boolean) ??
+    readEnvVariable(context, 'AWS_REGION') ??
+    readEnvVariable(context, 'AWS_DEFAULT_REGION');
   if (region === undefined)
-    throw refused('sasl.mechanism', source.where, "selects IAM, but the brokers' names contain no region; set AWS_REGION");
+    throw createConfigFailure(
+      'sasl.mechanism',
+      context.sourceName,
+      "selects IAM, but the brokers' names contain no region; set AWS_REGION",
+    );
   return {
     mechanism,
     isIam: true,
     begin: async (host) => {
       const { iamAnswers } = await import('../../security/msk-iam/answers.ts');
-      return iamAnswers(mechanism, keys, host, regionIn(host) ?? region, new NodeClock().now());
+      return iamAnswers(mechanism, keys, host, findRegionInHost(host) ?? region, new NodeClock().now());
     },
     withoutSecrets: (message) => {
-      const shown = message.replaceAll(SECRETS, '[hidden]');
-      return keys.sessionToken === undefined ? shown : shown.replaceAll(keys.sessionToken, '[hidden]');
+      const redactedMessage = message.replaceAll(SECRETS_PATTERN, '[hidden]');
+      return keys.sessionToken === undefined ? redactedMessage : redactedMessage.replaceAll(keys.sessionToken, '[hidden]');
     },
   };
 }
 
-function keysOf(options: Properties, source: IamSource): AwsKeys {
+function readAwsKeys(options: Properties, context: IamLoginContext): AwsKeys {
   // The keys in the variables may belong to someone with other rights.
-  const other = OTHER_IDENTITIES.find((name) => options.has(name));
-  if (other !== undefined)
-    throw refused(
+  const unsupportedOption = UNSUPPORTED_IDENTITY_OPTIONS.find((name) => options.has(name));
+  if (unsupportedOption !== undefined)
+    throw createConfigFailure(
       'sasl.jaas.config',
-      source.where,
-      `has ${other}, but this client takes keys only from variables; remove it, and run ${exporting('--profile NAME --format env')}`,
+      context.sourceName,
+      `has ${unsupportedOption}, but this client takes keys only from variables; remove it, and run ${formatExportCommand('--profile NAME --format env')}`,
     );
-  const required = (name: string): string => {
-    const value = variable(source, name);
+  const requireEnvVariable = (name: string): string => {
+    const value = readEnvVariable(context, name);
     if (value !== undefined) return value;
-    throw refused('sasl.mechanism', source.where, `selects IAM, but ${name} is not set; run ${exporting('--format env')}`);
+    throw createConfigFailure(
+      'sasl.mechanism',
+      context.sourceName,
+      `selects IAM, but ${name} is not set; run ${formatExportCommand('--format env')}`,
+    );
   };
   return {
-    accessKeyId: required('AWS_ACCESS_KEY_ID'),
-    secretAccessKey: required('AWS_SECRET_ACCESS_KEY'),
-    sessionToken: variable(source, 'AWS_SESSION_TOKEN'),
+    accessKeyId: requireEnvVariable('AWS_ACCESS_KEY_ID'),
+    secretAccessKey: requireEnvVariable('AWS_SECRET_ACCESS_KEY'),
+    sessionToken: readEnvVariable(context, 'AWS_SESSION_TOKEN'),
   };
 }

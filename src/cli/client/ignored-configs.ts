@@ -2,10 +2,10 @@
 import type { Properties } from './client-file.ts';
 
 /** For each config, the value that asks for nothing else than what the command does, or a test for such values. */
-export type Harmless = Readonly<Record<string, string | ((value: string) => boolean)>>;
+export type NoOpConfigValues = Readonly<Record<string, string | ((value: string) => boolean)>>;
 
 /** The size of a buffer is left to the operating system. Pauses and timeouts of connection attempts do not grow. */
-export const OF_CONNECTIONS: Harmless = {
+export const IGNORED_CONNECTION_CONFIGS: NoOpConfigValues = {
   'client.dns.lookup': 'use_all_dns_ips',
   'metadata.recovery.strategy': 'rebootstrap',
   'receive.buffer.bytes': '-1',
@@ -16,11 +16,11 @@ export const OF_CONNECTIONS: Harmless = {
 };
 
 /** Warns in one line. */
-export function warnOfIgnored(configs: Properties, harmless: Harmless, warn: (text: string) => void): void {
-  const ignored = Object.entries(harmless).flatMap(([name, usual]) => {
+export function warnAboutIgnoredConfigs(configs: Properties, noOpValues: NoOpConfigValues, warn: (text: string) => void): void {
+  const ignoredConfigs = Object.entries(noOpValues).flatMap(([name, noOpValue]) => {
     const value = configs.get(name);
-    if (value === undefined || (typeof usual === 'string' ? value.toLowerCase() === usual : usual(value))) return [];
+    if (value === undefined || (typeof noOpValue === 'string' ? value.toLowerCase() === noOpValue : noOpValue(value))) return [];
     return [`${name}=${value}`];
   });
-  if (ignored.length > 0) warn(`These client configs have no effect on this command: ${ignored.join(', ')}`);
+  if (ignoredConfigs.length > 0) warn(`These client configs have no effect on this command: ${ignoredConfigs.join(', ')}`);
 }

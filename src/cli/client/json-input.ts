@@ -1,14 +1,14 @@
 /** Reads the lines of `produce --json`, and warns once of each way in which the records differ from what the lines say. */
 import { schemaIn } from '../../registry/records/schema-id.ts';
-import { PARTS } from './data-formats.ts';
+import { RECORD_PARTS } from './data-formats.ts';
 import { warn } from './output.ts';
-import { type Encoders, type JsonRecord, lineWarnings, recordOfJson } from './record-json.ts';
+import { type KeyValueEncoders, type JsonRecord, createLineWarningReporter, parseJsonRecord } from './record-json.ts';
 import type { RecordSchemas } from './record-schemas.ts';
-import type { Pieces } from './record-sender.ts';
+import type { RawRecordBatches } from './record-sender.ts';
 
 interface JsonInputOptions {
   readonly topic: string;
-  readonly encoders: Encoders;
+  readonly encoders: KeyValueEncoders;
   /** Undefined with --raw. */
   readonly schemas: RecordSchemas | undefined;
   readonly prefersDecoded: boolean;
@@ -17,46 +17,50 @@ interface JsonInputOptions {
 
 export class JsonInput {
   readonly #options: JsonInputOptions;
-  readonly #warnAt = lineWarnings(warn);
+  readonly #createWarnForLine = createLineWarningReporter(warn);
   /** The records whose schemas are still to be checked, with the numbers of their lines. */
-  readonly #unchecked: (readonly [JsonRecord, number])[] = [];
+  readonly #uncheckedRecords: (readonly [JsonRecord, number])[] = [];
 
   constructor(options: JsonInputOptions) {
     this.#options = options;
   }
 
-  read(line: string, number: number): JsonRecord {
+  read(line: string, lineNumber: number): JsonRecord {
     const { encoders, prefersDecoded, keepsTimestamps } = this.#options;
-    const record = recordOfJson(line, encoders, this.#warnAt(`Line ${number}`), prefersDecoded);
-    this.#unchecked.push([record, number]);
+    const record = parseJsonRecord(line, encoders, this.#createWarnForLine(`Line ${lineNumber}`), prefersDecoded);
+    this.#uncheckedRecords.push([record, lineNumber]);
     return keepsTimestamps ? record : { ...record, timestamp: undefined };
   }
 
   /** Checks the records of each group of lines after they were read. Schema ids differ between clusters. */
-  async *checked(input: Pieces): AsyncGenerator<readonly Buffer[]> {
-    let isWarned = false;
+  async *withSchemaChecks(input: RawRecordBatches): AsyncGenerator<readonly Buffer[]> {
+    let hasWarned = false;
     for await (const lines of input) {
       yield lines;
-      const records = this.#unchecked.splice(0);
-      isWarned ||= await this.#warnsOf(records);
+      const records = this.#uncheckedRecords.splice(0);
+      hasWarned ||= await this.#warnAboutSchemaMismatch(records);
     }
   }
 
-  async #warnsOf(records: readonly (readonly [JsonRecord, number])[]): Promise<boolean> {
+  async #warnAboutSchemaMismatch(records: readonly (readonly [JsonRecord, number])[]): Promise<boolean> {
     const { topic, schemas, prefersDecoded } = this.#options;
-    for (const [record, number] of records)
-      for (const part of PARTS) {
-        const expected = record.expected[part];
+    for (const [record, lineNumber] of records)
+      for (const part of RECORD_PARTS) {
+        const expectedJson = record.expectedJsonByPart[part];
         // Binary numbers in keys look like ids.
-        const isLeft = prefersDecoded && part === 'value' && part in record.expected;
-        if (expected === undefined && !isLeft) continue;
+        const lacksDecodedValue = prefersDecoded && part === 'value' && part in record.expectedJsonByPart;
+        if (expectedJson === undefined && !lacksDecodedValue) continue;
         const headers = record.headers.map(([key, value]) => ({ key: key.toString(), value }));
-        const named = schemaIn({ ...record, headers }, part);
-        if (named === undefined) continue;
-        const why = isLeft ? 'because the line has no "decoded"' : await schemas?.misreading(named, `${topic}-${part}`, expected);
-        if (why === undefined) continue;
-        const advice = isLeft ? 'let consume read the schemas of the source' : 'add --from-decoded to encode "decoded" instead';
-        warn(`Line ${number} has a ${part} that keeps the id of schema ${named.id}, ${why}; ${advice}`);
+        const schemaReference = schemaIn({ ...record, headers }, part);
+        if (schemaReference === undefined) continue;
+        const reason = lacksDecodedValue
+          ? 'because the line has no "decoded"'
+          : await schemas?.explainDecodeMismatch(schemaReference, `${topic}-${part}`, expectedJson);
+        if (reason === undefined) continue;
+        const advice = lacksDecodedValue
+          ? 'let consume read the schemas of the source'
+          : 'add --from-decoded to encode "decoded" instead';
+        warn(`Line ${lineNumber} has a ${part} that keeps the id of schema ${schemaReference.id}, ${reason}; ${advice}`);
         return true;
       }
     return false;

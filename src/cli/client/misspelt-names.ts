@@ -2,10 +2,10 @@
 import { findClosestName } from '../../basics/nearest-name.ts';
 import { BROKER_CONFIGS } from '../../wire/generated/configs.ts';
 
-const OF_CONNECTIONS = /^(?:bootstrap|(?:ssl|sasl|security)[._-])/i;
+const CONNECTION_CONFIG_PATTERN = /^(?:bootstrap|(?:ssl|sasl|security)[._-])/i;
 
 /** Those that only clients have. Brokers have all others as well. */
-const OF_CLIENTS = [
+const CLIENT_ONLY_CONFIGS = [
   'bootstrap.servers',
   'bootstrap.controllers',
   'security.protocol',
@@ -19,14 +19,17 @@ const OF_CLIENTS = [
 ];
 
 /** Returns a warning for each unknown name. Broker configs are valid, because people use the files of brokers for clients. */
-export function misspeltNames(names: Iterable<string>, where: string): readonly string[] {
-  const suspects = [...names].filter((name) => OF_CONNECTIONS.test(name));
-  if (suspects.length === 0) return [];
-  const known = new Set([...OF_CLIENTS, ...BROKER_CONFIGS.map(({ name }) => name).filter((name) => OF_CONNECTIONS.test(name))]);
-  return suspects
-    .filter((name) => !known.has(name))
+export function findMisspeltConfigWarnings(names: Iterable<string>, sourceName: string): readonly string[] {
+  const connectionConfigNames = [...names].filter((name) => CONNECTION_CONFIG_PATTERN.test(name));
+  if (connectionConfigNames.length === 0) return [];
+  const knownNames = new Set([
+    ...CLIENT_ONLY_CONFIGS,
+    ...BROKER_CONFIGS.map(({ name }) => name).filter((name) => CONNECTION_CONFIG_PATTERN.test(name)),
+  ]);
+  return connectionConfigNames
+    .filter((name) => !knownNames.has(name))
     .map((name) => {
-      const nearest = findClosestName(name, known);
-      return `${name} (${where}) is not a client config and has no effect${nearest === undefined ? '' : `; did you mean ${nearest}?`}`;
+      const suggestion = findClosestName(name, knownNames);
+      return `${name} (${sourceName}) is not a client config and has no effect${suggestion === undefined ? '' : `; did you mean ${suggestion}?`}`;
     });
 }

@@ -8,21 +8,21 @@ import {
   escapeMultilineText,
   escapeControlCharacters,
 } from '../../basics/control-characters.ts';
-import { EXIT, Failure } from './failure.ts';
+import { EXIT_CODE, Failure } from './failure.ts';
 
-/** The reader, such as `head`, has closed the pipe. The command ends successfully. */
+/** The reader, such as `columnNames`, has closed the pipe. The command ends successfully. */
 export class ReaderGone extends Failure {
   constructor() {
-    super('the reader is gone', EXIT.done);
+    super('the reader is gone', EXIT_CODE.done);
   }
 }
 
-type Cell = string | number | null | undefined;
+type TableCell = string | number | null | undefined;
 
 const decoder = new TextDecoder('utf-8', { fatal: true, ignoreBOM: true });
 
 /** Returns undefined if the bytes are not UTF-8. */
-export function textOf(bytes: Buffer): string | undefined {
+export function tryDecodeUtf8(bytes: Buffer): string | undefined {
   try {
     return decoder.decode(bytes);
   } catch {
@@ -31,13 +31,13 @@ export function textOf(bytes: Buffer): string | undefined {
 }
 
 /** Escapes control characters and binary data, for a terminal. */
-export const shownBytes = (bytes: Buffer): string =>
-  escapeMultilineText(textOf(bytes) ?? bytes.toString('latin1').replaceAll(/[\x80-\xff]/g, escapeCharacter));
+export const escapeBytesForTerminal = (bytes: Buffer): string =>
+  escapeMultilineText(tryDecodeUtf8(bytes) ?? bytes.toString('latin1').replaceAll(/[\x80-\xff]/g, escapeCharacter));
 
 /** The errors of writes to a closed pipe: on Unix, on a socket, and on Windows. */
-const CLOSED: ReadonlySet<string | undefined> = new Set(['EPIPE', 'ECONNRESET', 'EOF']);
+const CLOSED_PIPE_ERROR_CODES: ReadonlySet<string | undefined> = new Set(['EPIPE', 'ECONNRESET', 'EOF']);
 
-export class Output {
+export class CommandOutput {
   readonly #stream: NodeJS.WriteStream;
   #failure: Failure | undefined;
 
@@ -47,7 +47,7 @@ export class Output {
   }
 
   #fail(error: NodeJS.ErrnoException): void {
-    this.#failure ??= CLOSED.has(error.code)
+    this.#failure ??= CLOSED_PIPE_ERROR_CODES.has(error.code)
       ? new ReaderGone()
       : new Failure(`Standard output cannot be written: ${error.message}`);
   }
@@ -57,13 +57,13 @@ export class Output {
   }
 
   /** Whether a write has failed. */
-  get isGone(): boolean {
+  get hasWriteFailed(): boolean {
     return this.#failure !== undefined;
   }
 
-  /** Runs `run` once, when a write fails. */
-  onGone(run: () => void): void {
-    this.#stream.once('error', run);
+  /** Runs `listener` once, when a write fails. */
+  onWriteFailure(listener: () => void): void {
+    this.#stream.once('error', listener);
   }
 
   /**
@@ -71,33 +71,35 @@ export class Output {
    * them. Rejects with ReaderGone if the reader has closed the pipe, and with a Failure after any other error.
    */
   async write(bytes: Buffer | string): Promise<void> {
-    const shown = typeof bytes === 'string' && this.isTerminal ? escapeMultilineText(bytes) : bytes;
+    const chunk = typeof bytes === 'string' && this.isTerminal ? escapeMultilineText(bytes) : bytes;
     if (this.#failure === undefined) {
-      const error = await new Promise<Error | null | undefined>((resolve) => void this.#stream.write(shown, resolve));
+      const error = await new Promise<Error | null | undefined>((resolve) => void this.#stream.write(chunk, resolve));
       if (error) this.#fail(error);
     }
     if (this.#failure !== undefined) throw this.#failure;
   }
 
-  async json(value: unknown): Promise<void> {
+  async writeJson(value: unknown): Promise<void> {
     const json = JSON.stringify(value);
     await this.write(`${this.isTerminal ? escapeJsonControlCharacters(json) : json}\n`);
   }
 
-  async line(text: string): Promise<void> {
+  async writeLine(text: string): Promise<void> {
     await this.write(`${escapeControlCharacters(text)}\n`);
   }
 
   /** Columns of numbers are aligned to the right. */
-  async table(head: readonly string[], rows: readonly (readonly Cell[])[]): Promise<void> {
-    const texts = rows.map((row) => head.map((_name, i) => escapeControlCharacters(String(row[i] ?? '-'))));
-    const widths = head.map((name, i) => Math.max(name.length, ...texts.map((row) => (row[i] as string).length)));
-    const isNumber = head.map((_name, i) => rows.length > 0 && rows.every((row) => typeof (row[i] ?? 0) === 'number'));
-    const lineOf = (row: readonly string[]): string =>
+  async writeTable(columnNames: readonly string[], rows: readonly (readonly TableCell[])[]): Promise<void> {
+    const textRows = rows.map((row) => columnNames.map((_name, i) => escapeControlCharacters(String(row[i] ?? '-'))));
+    const widths = columnNames.map((name, i) => Math.max(name.length, ...textRows.map((row) => (row[i] as string).length)));
+    const isNumericColumn = columnNames.map(
+      (_name, i) => rows.length > 0 && rows.every((row) => typeof (row[i] ?? 0) === 'number'),
+    );
+    const formatRow = (row: readonly string[]): string =>
       row
-        .map((cell, i) => (isNumber[i] === true ? cell.padStart(widths[i] as number) : cell.padEnd(widths[i] as number)))
+        .map((cell, i) => (isNumericColumn[i] === true ? cell.padStart(widths[i] as number) : cell.padEnd(widths[i] as number)))
         .join('  ');
-    await this.write(`${[head, ...texts].map((row) => lineOf(row).trimEnd()).join('\n')}\n`);
+    await this.write(`${[columnNames, ...textRows].map((row) => formatRow(row).trimEnd()).join('\n')}\n`);
   }
 }
 

@@ -1,7 +1,7 @@
 /** Prints records in a format like kcat's: `%t [%p] at offset %o: key %k: %s\n`. */
 import type { KafkaRecord, RecordHeader } from '../../wire/record.ts';
-import { unescaped } from './escapes.ts';
-import { shownBytes } from './output.ts';
+import { parseBackslashEscapes } from './escapes.ts';
+import { escapeBytesForTerminal } from './output.ts';
 
 export interface TopicRecord {
   readonly topic: string;
@@ -10,28 +10,28 @@ export interface TopicRecord {
   /** True if the broker set the timestamp (LogAppendTime). */
   readonly isAppendTime?: boolean;
   /** JSON for data with a schema or a chosen format. */
-  readonly decoded?: TextsOfParts;
+  readonly decoded?: KeyValueTexts;
   /** The chosen formats by which the data was decoded. */
-  readonly formats?: TextsOfParts;
+  readonly formats?: KeyValueTexts;
   /** The text to print instead of that JSON. */
-  readonly shown?: TextsOfParts;
+  readonly displayText?: KeyValueTexts;
   /** Why the data does not fit its chosen format. */
-  readonly errors?: TextsOfParts;
+  readonly errors?: KeyValueTexts;
 }
 
-export interface TextsOfParts {
+export interface KeyValueTexts {
   readonly key?: string | undefined;
   readonly value?: string | undefined;
 }
 
 /** The bytes of one field. */
-type Field = (from: TopicRecord) => Buffer;
+type FieldFormatter = (topicRecord: TopicRecord) => Buffer;
 
-const text = (value: string | number): Buffer => Buffer.from(String(value));
-const NOTHING = Buffer.alloc(0);
+const toBuffer = (value: string | number): Buffer => Buffer.from(String(value));
+const EMPTY_BUFFER = Buffer.alloc(0);
 
 /** Encodes a length as a big-endian int32. */
-function int32(value: number): Buffer {
+function encodeInt32(value: number): Buffer {
   const bytes = Buffer.alloc(4);
   bytes.writeInt32BE(value);
   return bytes;
@@ -39,52 +39,52 @@ function int32(value: number): Buffer {
 
 const lengthOf = (bytes: Buffer | null): number => bytes?.length ?? -1;
 
-function joined(headers: readonly RecordHeader[]): Buffer {
-  const parts = headers.flatMap(({ key, value }, i) => [text(`${i === 0 ? '' : ','}${key}=`), value ?? text('NULL')]);
+function formatHeaders(headers: readonly RecordHeader[]): Buffer {
+  const parts = headers.flatMap(({ key, value }, i) => [toBuffer(`${i === 0 ? '' : ','}${key}=`), value ?? toBuffer('NULL')]);
   return Buffer.concat(parts);
 }
 
-const contentOf =
-  (part: 'key' | 'value'): Field =>
-  ({ record, decoded, shown }) => {
-    const content = shown?.[part] ?? decoded?.[part];
-    return content === undefined ? (record[part] ?? NOTHING) : text(content);
+const createContentFormatter =
+  (part: 'key' | 'value'): FieldFormatter =>
+  ({ record, decoded, displayText }) => {
+    const content = displayText?.[part] ?? decoded?.[part];
+    return content === undefined ? (record[part] ?? EMPTY_BUFFER) : toBuffer(content);
   };
 
-const FIELDS: Readonly<Record<string, Field>> = {
-  s: contentOf('value'),
-  v: contentOf('value'),
-  S: ({ record }) => text(lengthOf(record.value)),
-  R: ({ record }) => int32(lengthOf(record.value)),
-  k: contentOf('key'),
-  K: ({ record }) => text(lengthOf(record.key)),
-  T: ({ record }) => text(record.timestamp),
-  h: ({ record }) => joined(record.headers),
-  t: ({ topic }) => text(topic),
-  p: ({ partition }) => text(partition),
-  o: ({ record }) => text(record.offset),
+const FORMATTER_BY_LETTER: Readonly<Record<string, FieldFormatter>> = {
+  s: createContentFormatter('value'),
+  v: createContentFormatter('value'),
+  S: ({ record }) => toBuffer(lengthOf(record.value)),
+  R: ({ record }) => encodeInt32(lengthOf(record.value)),
+  k: createContentFormatter('key'),
+  K: ({ record }) => toBuffer(lengthOf(record.key)),
+  T: ({ record }) => toBuffer(record.timestamp),
+  h: ({ record }) => formatHeaders(record.headers),
+  t: ({ topic }) => toBuffer(topic),
+  p: ({ partition }) => toBuffer(partition),
+  o: ({ record }) => toBuffer(record.offset),
 };
 
-const LETTERS = Object.keys(FIELDS).join(', %');
+const SUPPORTED_LETTERS_TEXT = Object.keys(FORMATTER_BY_LETTER).join(', %');
 
 /** Prints the text of the format unchanged. On a terminal, it escapes control characters in the contents of records. */
-export type RecordFormat = (from: TopicRecord, isTerminal: boolean) => Buffer;
+export type RecordFormatter = (topicRecord: TopicRecord, isTerminal: boolean) => Buffer;
 
 /** Throws an Error that names an unknown letter. */
-export function recordFormat(format: string): RecordFormat {
-  const parts: (Buffer | Field)[] = [];
-  for (const [all, letter] of format.matchAll(/%([\s\S]?)|[^%]+/g)) {
-    if (letter === undefined) parts.push(unescaped(all));
-    else if (letter === '%') parts.push(text('%'));
-    else if (Object.hasOwn(FIELDS, letter)) parts.push(FIELDS[letter] as Field);
-    else throw new Error(`--format does not support ${all}; use %${LETTERS} and %%`);
+export function compileRecordFormat(format: string): RecordFormatter {
+  const parts: (Buffer | FieldFormatter)[] = [];
+  for (const [token, letter] of format.matchAll(/%([\s\S]?)|[^%]+/g)) {
+    if (letter === undefined) parts.push(parseBackslashEscapes(token));
+    else if (letter === '%') parts.push(toBuffer('%'));
+    else if (Object.hasOwn(FORMATTER_BY_LETTER, letter)) parts.push(FORMATTER_BY_LETTER[letter] as FieldFormatter);
+    else throw new Error(`--format does not support ${token}; use %${SUPPORTED_LETTERS_TEXT} and %%`);
   }
-  return (from, isTerminal) =>
+  return (topicRecord, isTerminal) =>
     Buffer.concat(
       parts.map((part) => {
         if (Buffer.isBuffer(part)) return part;
-        const bytes = part(from);
-        return isTerminal ? text(shownBytes(bytes)) : bytes;
+        const bytes = part(topicRecord);
+        return isTerminal ? toBuffer(escapeBytesForTerminal(bytes)) : bytes;
       }),
     );
 }

@@ -10,64 +10,79 @@ import { type RecordPart, schemaIn, type SchemaOfBytes } from '../../registry/re
 import { ErrorCode } from '../../wire/generated/errors.ts';
 import { getErrorMessage } from '../../basics/thrown.ts';
 import { formatPartitionName, SCHEMAS_TOPIC } from '../../wire/topic-name.ts';
-import { toggle, type Values } from '../flags.ts';
+import { booleanFlag, type FlagValues } from '../flags.ts';
 import type { TopicRecord } from './record-format.ts';
-import { adviceOnJson, type Encoder } from './record-json.ts';
-import { mayHaveSubjects, missingAsUndefined, namedRegistry, ownRegistry, REGISTRY_FLAGS, schemasError } from './registry.ts';
+import { suggestJsonFix, type RecordPartEncoder } from './record-json.ts';
+import {
+  mayHaveSubjects,
+  ignoreNotFound,
+  createRegistryFromFlags,
+  openBuiltInRegistry,
+  REGISTRY_FLAGS,
+  fetchSchemasTopicErrorCode,
+} from './registry.ts';
 
 export const SCHEMA_FLAGS = {
-  raw: toggle('uses bytes as they are, instead of [JSON for data with a schema](schema-registry.md#records-as-json)'),
+  raw: booleanFlag('uses bytes as they are, instead of [JSON for data with a schema](schema-registry.md#records-as-json)'),
   ...REGISTRY_FLAGS,
 };
 
 /** Returns undefined with --raw. */
-export function schemasOf(values: Values<typeof SCHEMA_FLAGS>): (client: KafkaClient) => RecordSchemas | undefined {
-  const named = namedRegistry(values, process.env);
-  return (client) => (values.raw ? undefined : new RecordSchemas(client, named));
+export function createRecordSchemasFactory(
+  values: FlagValues<typeof SCHEMA_FLAGS>,
+): (client: KafkaClient) => RecordSchemas | undefined {
+  const explicitRegistry = createRegistryFromFlags(values, process.env);
+  return (client) => (values.raw ? undefined : new RecordSchemas(client, explicitRegistry));
 }
 
 /** A schema that was not found is requested again after this time, because it may have been registered. */
-const RETRY_MS = 10_000;
+const SCHEMA_LOOKUP_RETRY_MS = 10_000;
 
-export interface KnownSchema {
+export interface ResolvedSchema {
   readonly schema: WholeSchema;
   readonly codec: RecordCodec;
 }
 
 export class RecordSchemas {
   /** Why `find` has returned undefined. */
-  whyUnknown = 'the schema registry does not have the id';
+  unknownSchemaReason = 'the schema registry does not have the id';
   readonly #client: KafkaClient;
-  readonly #named: SchemaRegistry | undefined;
+  readonly #explicitRegistry: SchemaRegistry | undefined;
   readonly #advice: string;
-  readonly #find: typeof ownRegistry;
+  readonly #findClusterRegistry: typeof openBuiltInRegistry;
   #registry: Promise<SchemaRegistry | undefined> | undefined;
   /** By id or GUID, and by subject. */
-  readonly #known = new Map<string, Promise<KnownSchema | undefined>>();
+  readonly #schemasByCacheKey = new Map<string, Promise<ResolvedSchema | undefined>>();
   /** When to ask again for schemas that the registry does not know. */
-  readonly #retryAtMs = new Map<string, number>();
+  readonly #retryAtMsByCacheKey = new Map<string, number>();
   /** Schemas whose records could not be decoded. */
-  readonly #failed = new Set<number | string>();
+  readonly #reportedSchemaIds = new Set<number | string>();
 
-  /** `named`: the registry to use instead of the one that `find` returns. `advice`: what to do if that one cannot be read. */
+  /** `explicitRegistry`: the registry to use instead of the one that `find` returns. `advice`: what to do if that one cannot be read. */
   constructor(
     client: KafkaClient,
-    named: SchemaRegistry | undefined,
+    explicitRegistry: SchemaRegistry | undefined,
     advice = 'use --schema-registry URL, or --raw for bytes',
-    find = ownRegistry,
+    findClusterRegistry = openBuiltInRegistry,
   ) {
     this.#client = client;
-    this.#named = named;
+    this.#explicitRegistry = explicitRegistry;
     this.#advice = advice;
-    this.#find = find;
+    this.#findClusterRegistry = findClusterRegistry;
   }
 
   /** Decodes only these parts of the record. */
-  async decoded(one: TopicRecord, parts: readonly RecordPart[]): Promise<TopicRecord> {
-    const key = parts.includes('key') ? schemaIn(one.record, 'key') : undefined;
-    const value = parts.includes('value') ? schemaIn(one.record, 'value') : undefined;
-    if (key === undefined && value === undefined) return one;
-    return { ...one, decoded: { key: await this.#textOf('key', key, one), value: await this.#textOf('value', value, one) } };
+  async decode(topicRecord: TopicRecord, parts: readonly RecordPart[]): Promise<TopicRecord> {
+    const keySchemaReference = parts.includes('key') ? schemaIn(topicRecord.record, 'key') : undefined;
+    const valueSchemaReference = parts.includes('value') ? schemaIn(topicRecord.record, 'value') : undefined;
+    if (keySchemaReference === undefined && valueSchemaReference === undefined) return topicRecord;
+    return {
+      ...topicRecord,
+      decoded: {
+        key: await this.#decodePart('key', keySchemaReference, topicRecord),
+        value: await this.#decodePart('value', valueSchemaReference, topicRecord),
+      },
+    };
   }
 
   /**
@@ -75,42 +90,46 @@ export class RecordSchemas {
    * schema is used. `subject` is that of the topic, and selects the context of an id. `message` is the name of a Protobuf
    * message. Returns undefined if there is no such schema.
    */
-  async encoder(schema: string, subject: string, message: string | undefined): Promise<Encoder | undefined> {
-    const registry = await this.registry();
+  async createEncoder(
+    schema: string,
+    subject: string,
+    protobufMessageName: string | undefined,
+  ): Promise<RecordPartEncoder | undefined> {
+    const registry = await this.getRegistry();
     const { signal } = new AbortController();
-    const found = await missingAsUndefined(async () => {
+    const registeredSchema = await ignoreNotFound(async () => {
       if (registry === undefined) return undefined;
       if (/^\d+$/.test(schema)) return registry.schema(Number(schema), signal, subject);
       return registry.schema((await registry.version(schema, 'latest', signal)).id, signal, schema);
     });
-    if (found === undefined) return undefined;
-    const codec = await codecFor(found);
+    if (registeredSchema === undefined) return undefined;
+    const codec = await loadSchemaCodec(registeredSchema);
     const prefix = Buffer.alloc(5);
-    prefix.writeInt32BE(found.id, 1);
-    const ofJson = (json: string): Buffer => {
+    prefix.writeInt32BE(registeredSchema.id, 1);
+    const encodeJson = (json: string): Buffer => {
       try {
-        return Buffer.concat([prefix, codec.encode(json, message)]);
+        return Buffer.concat([prefix, codec.encode(json, protobufMessageName)]);
       } catch (error) {
         if (error instanceof InvalidSchema) {
           // With --raw, broken JSON would be stored.
-          const advice = adviceOnJson(json) ?? (/^\s*["[{]/.test(json) ? error.message : '--raw writes it as it is');
-          throw new Error(`is not the JSON that schema ${found.id} (${schema}) needs; ${advice}`, { cause: error });
+          const advice = suggestJsonFix(json) ?? (/^\s*["[{]/.test(json) ? error.message : '--raw writes it as it is');
+          throw new Error(`is not the JSON that schema ${registeredSchema.id} (${schema}) needs; ${advice}`, { cause: error });
         }
-        throw new Error(`does not match schema ${found.id} (${schema}): ${getErrorMessage(error)}`, { cause: error });
+        throw new Error(`does not match schema ${registeredSchema.id} (${schema}): ${getErrorMessage(error)}`, { cause: error });
       }
     };
-    return { ofJson };
+    return { encodeJson };
   }
 
-  /** Says why readers in this cluster would not get the `expected` JSON from the data. Returns undefined if they get it. */
-  async misreading({ id, data }: SchemaOfBytes, subject: string, expected: unknown): Promise<string | undefined> {
+  /** Says why readers in this cluster would not get the `expectedJson` JSON from the data. Returns undefined if they get it. */
+  async explainDecodeMismatch({ id, data }: SchemaOfBytes, subject: string, expectedJson: unknown): Promise<string | undefined> {
     try {
-      const known = await this.find(id, subject);
-      if (known !== undefined)
-        return isDeepStrictEqual(JSON.parse(known.codec.decode(data)), expected)
+      const resolvedSchema = await this.findSchema(id, subject);
+      if (resolvedSchema !== undefined)
+        return isDeepStrictEqual(JSON.parse(resolvedSchema.codec.decode(data)), expectedJson)
           ? undefined
           : 'by which it reads here as data other than "decoded"';
-      const hasRegistry = (await this.registry()) !== undefined;
+      const hasRegistry = (await this.getRegistry()) !== undefined;
       return hasRegistry ? 'which the registry does not have' : 'which cannot be checked without --schema-registry URL';
     } catch (error) {
       return `by which it cannot be read here (${getErrorMessage(error)})`;
@@ -119,90 +138,90 @@ export class RecordSchemas {
 
   /** Returns false if the topic has neither a subject for its keys nor one for its values. */
   async mayHaveSubjects(topic: string): Promise<boolean> {
-    return this.#named !== undefined || mayHaveSubjects(this.#client, topic);
+    return this.#explicitRegistry !== undefined || mayHaveSubjects(this.#client, topic);
   }
 
-  async #textOf(part: RecordPart, schema: SchemaOfBytes | undefined, one: TopicRecord): Promise<string | undefined> {
+  async #decodePart(part: RecordPart, schema: SchemaOfBytes | undefined, topicRecord: TopicRecord): Promise<string | undefined> {
     if (schema === undefined) return undefined;
-    const note = (about: number | string, why: string): undefined => {
-      if (this.#failed.has(about)) return undefined;
-      this.#failed.add(about);
-      const where = `offset ${one.record.offset} of ${formatPartitionName(one.topic, one.partition)}`;
-      return void process.stderr.write(escapeMultilineText(`blumfeld: The record at ${where} ${why}\n`));
+    const warnOnce = (warningKey: number | string, problem: string): undefined => {
+      if (this.#reportedSchemaIds.has(warningKey)) return undefined;
+      this.#reportedSchemaIds.add(warningKey);
+      const recordLocation = `offset ${topicRecord.record.offset} of ${formatPartitionName(topicRecord.topic, topicRecord.partition)}`;
+      return void process.stderr.write(escapeMultilineText(`blumfeld: The record at ${recordLocation} ${problem}\n`));
     };
-    let known: KnownSchema | undefined;
+    let resolvedSchema: ResolvedSchema | undefined;
     try {
-      known = await this.find(schema.id, `${one.topic}-${part}`);
+      resolvedSchema = await this.findSchema(schema.id, `${topicRecord.topic}-${part}`);
     } catch (error) {
       if (error instanceof RejectedLogin || (error instanceof RegistryRefusal && error.kind === 'unavailable')) throw error;
-      return note(
+      return warnOnce(
         schema.id,
         `has schema ${schema.id}, which cannot be used, so its bytes are printed: ${getErrorMessage(error)}`,
       );
     }
     // Binary numbers in keys look like ids, and a cluster without schemas has no records that need them.
-    if (known === undefined && part === 'value' && (await this.registry()) !== undefined)
-      return note('unknown', `names schema ${schema.id}, which the registry does not have, so its bytes are printed`);
+    if (resolvedSchema === undefined && part === 'value' && (await this.getRegistry()) !== undefined)
+      return warnOnce('unknown', `names schema ${schema.id}, which the registry does not have, so its bytes are printed`);
     try {
-      return known?.codec.decode(schema.data);
+      return resolvedSchema?.codec.decode(schema.data);
     } catch (error) {
-      return note(schema.id, `does not match schema ${schema.id}, so its bytes are printed: ${getErrorMessage(error)}`);
+      return warnOnce(schema.id, `does not match schema ${schema.id}, so its bytes are printed: ${getErrorMessage(error)}`);
     }
   }
 
   /** Returns undefined if the registry does not know the schema. `subject` selects the context of an id. */
-  find(id: number | string, subject: string): Promise<KnownSchema | undefined> {
-    const place = `${id} ${subject}`;
+  findSchema(id: number | string, subject: string): Promise<ResolvedSchema | undefined> {
+    const cacheKey = `${id} ${subject}`;
     const now = this.#client.clock.monotonic();
-    const before = this.#known.get(place);
-    if (before !== undefined && now < (this.#retryAtMs.get(place) ?? Infinity)) return before;
-    this.#retryAtMs.set(place, now + RETRY_MS);
-    const found = this.#load(id, subject).then((known) => {
-      if (known !== undefined) this.#retryAtMs.delete(place);
-      return known;
+    const cachedLookup = this.#schemasByCacheKey.get(cacheKey);
+    if (cachedLookup !== undefined && now < (this.#retryAtMsByCacheKey.get(cacheKey) ?? Infinity)) return cachedLookup;
+    this.#retryAtMsByCacheKey.set(cacheKey, now + SCHEMA_LOOKUP_RETRY_MS);
+    const pendingLookup = this.#load(id, subject).then((resolvedSchema) => {
+      if (resolvedSchema !== undefined) this.#retryAtMsByCacheKey.delete(cacheKey);
+      return resolvedSchema;
     });
-    this.#known.set(place, found);
-    return found;
+    this.#schemasByCacheKey.set(cacheKey, pendingLookup);
+    return pendingLookup;
   }
 
-  async #load(id: number | string, subject: string): Promise<KnownSchema | undefined> {
-    const registry = await this.registry();
+  async #load(id: number | string, subject: string): Promise<ResolvedSchema | undefined> {
+    const registry = await this.getRegistry();
     const { signal } = new AbortController();
-    const schema = await missingAsUndefined(async () =>
+    const schema = await ignoreNotFound(async () =>
       typeof id === 'number' ? registry?.schema(id, signal, subject) : registry?.schemaWithGuid(id, signal),
     );
-    return schema && { schema, codec: await codecFor(schema) };
+    return schema && { schema, codec: await loadSchemaCodec(schema) };
   }
 
   /** Returns undefined if the cluster has no schemas. */
-  registry(): Promise<SchemaRegistry | undefined> {
-    this.#registry ??= this.#open();
+  getRegistry(): Promise<SchemaRegistry | undefined> {
+    this.#registry ??= this.#openRegistry();
     return this.#registry;
   }
 
-  async #open(): Promise<SchemaRegistry | undefined> {
-    if (this.#named !== undefined) return this.#named;
-    const errorCode = await schemasError(this.#client);
+  async #openRegistry(): Promise<SchemaRegistry | undefined> {
+    if (this.#explicitRegistry !== undefined) return this.#explicitRegistry;
+    const errorCode = await fetchSchemasTopicErrorCode(this.#client);
     if (errorCode === ErrorCode.TOPIC_AUTHORIZATION_FAILED)
-      this.whyUnknown = `you may not read topic ${SCHEMAS_TOPIC}, which has the schemas`;
-    else if (errorCode !== 0) this.whyUnknown = 'the cluster has no schemas';
+      this.unknownSchemaReason = `you may not read topic ${SCHEMAS_TOPIC}, which has the schemas`;
+    else if (errorCode !== 0) this.unknownSchemaReason = 'the cluster has no schemas';
     if (errorCode !== 0) return undefined;
     try {
-      const registry = await this.#find(this.#client);
+      const registry = await this.#findClusterRegistry(this.#client);
       // Reads the topic, so that its errors appear here.
       await registry?.level(undefined, new AbortController().signal);
       return registry;
     } catch (error) {
-      this.whyUnknown = `the schemas of the cluster cannot be read (${getErrorMessage(error)})`;
-      const why = `The schemas of this cluster cannot be read (${getErrorMessage(error)})`;
-      process.stderr.write(escapeMultilineText(`blumfeld: ${why}; ${this.#advice}\n`));
+      this.unknownSchemaReason = `the schemas of the cluster cannot be read (${getErrorMessage(error)})`;
+      const problem = `The schemas of this cluster cannot be read (${getErrorMessage(error)})`;
+      process.stderr.write(escapeMultilineText(`blumfeld: ${problem}; ${this.#advice}\n`));
       return undefined;
     }
   }
 }
 
 /** Most commands read and write no records with schemas, and start faster without this code. */
-async function codecFor(schema: WholeSchema): Promise<RecordCodec> {
+async function loadSchemaCodec(schema: WholeSchema): Promise<RecordCodec> {
   const { codecOf } = await import('../../registry/records/codecs.ts');
   return codecOf(schema);
 }

@@ -5,21 +5,21 @@ import type { KafkaClient } from '../../client/kafka-client.ts';
 import { type Failed, isAboutRecords, type Outcome } from '../../client/writer/outcome.ts';
 import { RecordWriter } from '../../client/writer/record-writer.ts';
 import type { WriterOptions } from '../../client/writer/writer-options.ts';
-import { EXIT, exitCodeOf, Failure } from './failure.ts';
-import { warnOfIgnored } from './ignored-configs.ts';
-import { lenientReaderOf } from './java-configs.ts';
+import { EXIT_CODE, exitCodeOf, Failure } from './failure.ts';
+import { warnAboutIgnoredConfigs } from './ignored-configs.ts';
+import { createLenientConfigReader } from './java-configs.ts';
 import { warn } from './output.ts';
-import { harmlessFor, producerLimits } from './producer-configs.ts';
-import type { ReadRecord } from './record-json.ts';
+import { buildIgnoredProducerConfigs, parseProducerLimits } from './producer-configs.ts';
+import type { InputRecord } from './record-json.ts';
 import { RetentionWarning } from './retention-warning.ts';
-import { type Unconfirmed, unconfirmedLines, unconfirmedRecords } from './unconfirmed.ts';
+import { type UnconfirmedRecordNumbers, formatUnconfirmedLines, formatUnconfirmedRecords } from './unconfirmed.ts';
 
 /** The first versions of Produce with record batches, and with zstd. */
-const BATCHES_VERSION = 3;
-const ZSTD_VERSION = 7;
+const MIN_PRODUCE_VERSION_FOR_BATCHES = 3;
+const MIN_PRODUCE_VERSION_FOR_ZSTD = 7;
 
 /** `copy` opens a sender for each topic, and warns only once. */
-const warned = new WeakSet<KafkaClient>();
+const warnedClients = new WeakSet<KafkaClient>();
 
 export interface SenderOptions extends WriterOptions {
   readonly topic: string;
@@ -28,147 +28,153 @@ export interface SenderOptions extends WriterOptions {
   /** Waits for the outcome of each group of pieces before it reads the next one. */
   readonly isSync?: boolean;
   /** What the command offers for records that are too old for the topic's retention. */
-  readonly remediesForOld?: readonly string[];
+  readonly retentionAdvice?: readonly string[];
   /**
    * Called with each record that a broker rejects; the other records are written. If undefined, the first rejected record causes
    * an error.
    */
-  readonly onRefused?: (record: ReadRecord, why: string) => void;
+  readonly onRejected?: (record: InputRecord, reason: string) => void;
 }
 
 /** The unparsed records of the input, grouped as they arrive. */
-export type Pieces = Iterable<readonly Buffer[]> | AsyncIterable<readonly Buffer[]>;
+export type RawRecordBatches = Iterable<readonly Buffer[]> | AsyncIterable<readonly Buffer[]>;
 
 export class RecordSender {
   readonly #writer: RecordWriter;
   readonly #options: SenderOptions;
-  readonly #retention: RetentionWarning;
-  readonly #unconfirmed: Unconfirmed = { 'not stored': [], unknown: [] };
-  #lastNumber = 0;
-  #stored = 0;
-  #mayBeDoubled = 0;
+  readonly #retentionWarning: RetentionWarning;
+  readonly #unconfirmedNumbers: UnconfirmedRecordNumbers = { 'not stored': [], unknown: [] };
+  #lastRecordNumber = 0;
+  #storedCount = 0;
+  #possibleDuplicateCount = 0;
   /** The first failure. */
-  #failed: Failed | undefined;
+  #firstFailure: Failed | undefined;
   /** Ends the wait for more input. */
-  #interrupt = (): void => undefined;
+  #interruptInputWait = (): void => undefined;
 
   private constructor(client: KafkaClient, writer: RecordWriter, options: SenderOptions) {
     this.#writer = writer;
     this.#options = options;
-    this.#retention = new RetentionWarning(client, options.topic, options.remediesForOld);
+    this.#retentionWarning = new RetentionWarning(client, options.topic, options.retentionAdvice);
   }
 
   /** Lets the broker create a missing topic, if auto.create.topics.enable allows it. */
   static async open(client: KafkaClient, options: SenderOptions): Promise<RecordSender> {
-    const { topic, partition, onRefused } = options;
-    if (!(await client.takes('produce', BATCHES_VERSION)))
+    const { topic, partition, onRejected } = options;
+    if (!(await client.takes('produce', MIN_PRODUCE_VERSION_FOR_BATCHES)))
       throw new Failure(
         'This command writes records only to Apache Kafka 0.11 and later; use a client of the same release as the cluster',
       );
-    if (options.codec === ZSTD && !(await client.takes('produce', ZSTD_VERSION)))
+    if (options.codec === ZSTD && !(await client.takes('produce', MIN_PRODUCE_VERSION_FOR_ZSTD)))
       throw new Failure('The cluster is older than Apache Kafka 2.1, and does not know zstd; choose another compression');
     const { others: configs, timeoutMs, requestTimeoutMs } = client.config;
     const writerOptions = {
-      ...producerLimits(configs),
-      blockMs: lenientReaderOf(configs).count('max.block.ms') ?? timeoutMs,
+      ...parseProducerLimits(configs),
+      blockMs: createLenientConfigReader(configs).count('max.block.ms') ?? timeoutMs,
       requestTimeoutMs,
       stopsAtFailure: true,
-      skipsInvalid: onRefused !== undefined,
+      skipsInvalid: onRejected !== undefined,
       ...options,
     };
-    if (!warned.has(client)) warnOfIgnored(configs, harmlessFor(writerOptions), warn);
-    warned.add(client);
+    if (!warnedClients.has(client)) warnAboutIgnoredConfigs(configs, buildIgnoredProducerConfigs(writerOptions), warn);
+    warnedClients.add(client);
     const writer = await RecordWriter.open(client, topic, writerOptions);
     if (partition !== undefined && partition >= writer.partitionCount)
-      throw new Failure(`Topic ${topic} has no partition ${partition}`, EXIT.missing);
+      throw new Failure(`Topic ${topic} has no partition ${partition}`, EXIT_CODE.missing);
     return new RecordSender(client, writer, options);
   }
 
   /**
-   * Parses each piece with `read` and sends the records. If `read` throws, the records before that piece are still sent.
-   * `numberOf` returns the number of a line, if the input leaves out lines.
+   * Parses each piece with `parseRecord` and sends the records. If `parseRecord` throws, the records before that piece are still sent.
+   * `getLineNumber` returns the number of a line, if the input leaves out lines.
    */
   async sendAll(
-    input: Pieces,
-    read: (piece: Buffer, number: number) => ReadRecord,
-    numberOf?: (piece: Buffer) => number | undefined,
+    input: RawRecordBatches,
+    parseRecord: (rawRecord: Buffer, recordNumber: number) => InputRecord,
+    getLineNumber?: (rawRecord: Buffer) => number | undefined,
   ): Promise<void> {
-    const groups = Symbol.asyncIterator in input ? input[Symbol.asyncIterator]() : input[Symbol.iterator]();
-    let isWhole = false;
+    const batchIterator = Symbol.asyncIterator in input ? input[Symbol.asyncIterator]() : input[Symbol.iterator]();
+    let isInputExhausted = false;
     try {
-      while (this.#failed === undefined && !isWhole) {
-        const next = await new Promise<IteratorResult<readonly Buffer[], unknown> | undefined>((resolve, reject) => {
-          this.#interrupt = () => resolve(undefined);
-          Promise.resolve(groups.next()).then(resolve, reject);
+      while (this.#firstFailure === undefined && !isInputExhausted) {
+        const nextBatch = await new Promise<IteratorResult<readonly Buffer[], unknown> | undefined>((resolve, reject) => {
+          this.#interruptInputWait = () => resolve(undefined);
+          Promise.resolve(batchIterator.next()).then(resolve, reject);
         });
-        isWhole = next?.done === true;
-        if (next === undefined || next.done === true) break;
-        for (const piece of next.value) {
-          const number = numberOf?.(piece) ?? this.#lastNumber + 1;
-          this.#write(read(piece, number), number);
+        isInputExhausted = nextBatch?.done === true;
+        if (nextBatch === undefined || nextBatch.done === true) break;
+        for (const rawRecord of nextBatch.value) {
+          const recordNumber = getLineNumber?.(rawRecord) ?? this.#lastRecordNumber + 1;
+          this.#write(parseRecord(rawRecord, recordNumber), recordNumber);
         }
         await (this.#options.isSync === true ? this.#writer.flush() : this.#writer.room());
       }
     } finally {
-      await this.#finish(() => unconfirmedLines(this.#unconfirmed, this.#stored, isWhole ? undefined : this.#lastNumber));
+      await this.#finish(() =>
+        formatUnconfirmedLines(
+          this.#unconfirmedNumbers,
+          this.#storedCount,
+          isInputExhausted ? undefined : this.#lastRecordNumber,
+        ),
+      );
     }
   }
 
   /** Resolves when the writer has room for more records. Throws a Failure if an earlier record has failed. */
-  async send(records: readonly ReadRecord[], onStored?: (record: ReadRecord) => void): Promise<void> {
-    for (const record of records) this.#write(record, this.#lastNumber + 1, onStored);
-    await (this.#failed === undefined ? this.#writer.room() : this.flush());
+  async send(records: readonly InputRecord[], onStored?: (record: InputRecord) => void): Promise<void> {
+    for (const record of records) this.#write(record, this.#lastRecordNumber + 1, onStored);
+    await (this.#firstFailure === undefined ? this.#writer.room() : this.flush());
   }
 
   /** Resolves when the brokers have acknowledged all records. Throws Failure. */
   flush(): Promise<void> {
-    return this.#finish(() => unconfirmedRecords(this.#unconfirmed, this.#stored));
+    return this.#finish(() => formatUnconfirmedRecords(this.#unconfirmedNumbers, this.#storedCount));
   }
 
   /** Waits for the outcomes of all records, but reports no failure. */
   async close(): Promise<void> {
     await this.#writer.flush();
     this.#writer.close();
-    await this.#retention.asking;
-    if (this.#mayBeDoubled > 0)
+    await this.#retentionWarning.pendingConfigRequest;
+    if (this.#possibleDuplicateCount > 0)
       warn(
-        `${this.#mayBeDoubled} of the records may be stored twice, because they were sent again without idempotence, or after a change of leader`,
+        `${this.#possibleDuplicateCount} of the records may be stored twice, because they were sent again without idempotence, or after a change of leader`,
       );
   }
 
-  #write(record: ReadRecord, number: number, onStored?: (record: ReadRecord) => void): void {
+  #write(record: InputRecord, recordNumber: number, onStored?: (record: InputRecord) => void): void {
     const { key, value, timestamp, partition = this.#options.partition } = record;
     const headers = record.headers.map(([name, content]) => ({ key: name.toString(), value: content }));
-    this.#lastNumber = number;
-    this.#retention.note(timestamp);
+    this.#lastRecordNumber = recordNumber;
+    this.#retentionWarning.observeTimestamp(timestamp);
     this.#writer.write({ key, value, headers, timestamp, partition }, (outcome) => {
-      this.#count(outcome, record, number);
+      this.#recordOutcome(outcome, record, recordNumber);
       if (outcome.status === 'stored') onStored?.(record);
     });
   }
 
-  #count(outcome: Outcome, record: ReadRecord, number: number): void {
+  #recordOutcome(outcome: Outcome, record: InputRecord, recordNumber: number): void {
     if (outcome.status === 'stored') {
-      this.#stored++;
-      if (outcome.mayBeDoubled) this.#mayBeDoubled++;
+      this.#storedCount++;
+      if (outcome.mayBeDoubled) this.#possibleDuplicateCount++;
       return;
     }
-    const { onRefused } = this.#options;
-    this.#unconfirmed[outcome.status].push(number);
-    if (onRefused !== undefined && isAboutRecords(outcome.refusal)) {
-      onRefused(record, outcome.refusal.error?.errorMessage ?? outcome.refusal.message);
+    const { onRejected } = this.#options;
+    this.#unconfirmedNumbers[outcome.status].push(recordNumber);
+    if (onRejected !== undefined && isAboutRecords(outcome.refusal)) {
+      onRejected(record, outcome.refusal.error?.errorMessage ?? outcome.refusal.message);
       return;
     }
-    this.#failed ??= outcome;
-    this.#interrupt();
+    this.#firstFailure ??= outcome;
+    this.#interruptInputWait();
   }
 
-  async #finish(report: () => string): Promise<void> {
+  async #finish(formatReport: () => string): Promise<void> {
     await this.#writer.flush();
-    if (this.#failed === undefined) return;
-    const { kind, error } = this.#failed.refusal;
+    if (this.#firstFailure === undefined) return;
+    const { kind, error } = this.#firstFailure.refusal;
     const isDeleted = error?.errorCode === ErrorCode.UNKNOWN_TOPIC_OR_PARTITION;
     const exitCode = exitCodeOf(isDeleted ? 'missing' : kind);
-    throw new Failure(`Topic ${this.#options.topic}: ${this.#failed.refusal.message}\n${report()}`, exitCode);
+    throw new Failure(`Topic ${this.#options.topic}: ${this.#firstFailure.refusal.message}\n${formatReport()}`, exitCode);
   }
 }

@@ -19,94 +19,98 @@ import type { HttpCaller } from '../../world/http.ts';
 import { NodeClock } from '../../world/node-clock.ts';
 import { httpCaller } from '../../world/node-http-caller.ts';
 import { NodeRandom } from '../../world/node-random.ts';
-import { single, type Values } from '../flags.ts';
-import { REGISTRY_CA_FLAG, registryConfigOf } from '../start/control-options.ts';
-import type { Session } from './command.ts';
+import { valueFlag, type FlagValues } from '../flags.ts';
+import { REGISTRY_CA_FLAG, parseRegistryConfig } from '../start/control-options.ts';
+import type { CommandSession } from './command.ts';
 
 export const REGISTRY_FLAGS = {
-  'schema-registry': single('URL', 'schema registry, such as `https://USER:PASSWORD@HOST:8081`', {
-    otherwise: '`BLUMFELD_SCHEMA_REGISTRY`, else the schemas in the Kafka cluster itself',
+  'schema-registry': valueFlag('URL', 'schema registry, such as `https://USER:PASSWORD@HOST:8081`', {
+    defaultDescription: '`BLUMFELD_SCHEMA_REGISTRY`, else the schemas in the Kafka cluster itself',
   }),
   'schema-registry-ca': REGISTRY_CA_FLAG,
 };
 
-export interface RegistrySession extends Session {
+export interface RegistrySession extends CommandSession {
   readonly registry: SchemaRegistry;
   readonly signal: AbortSignal;
 }
 
 /** Returns the client that the flags or the variables describe. Throws an Error if they are invalid. */
-export function namedRegistry(values: Values<typeof REGISTRY_FLAGS>, environment: Environment): SchemaRegistry | undefined {
-  return registryAt(values['schema-registry'], values['schema-registry-ca'], environment);
+export function createRegistryFromFlags(
+  values: FlagValues<typeof REGISTRY_FLAGS>,
+  environment: Environment,
+): SchemaRegistry | undefined {
+  return createRegistryFromAddress(values['schema-registry'], values['schema-registry-ca'], environment);
 }
 
-/** `given`: a URL, or a port of this machine. */
-export function registryAt(
-  given: string | undefined,
+/** `urlOrPort`: a URL, or a port of this machine. */
+export function createRegistryFromAddress(
+  urlOrPort: string | undefined,
   ca: string | undefined,
   environment: Environment = {},
 ): SchemaRegistry | undefined {
-  const address = /^\d+$/.test(given ?? '') ? `http://localhost:${given}` : given;
-  return registryOf(registryConfigOf(address, ca, environment));
+  const address = /^\d+$/.test(urlOrPort ?? '') ? `http://localhost:${urlOrPort}` : urlOrPort;
+  return createRegistryFromConfig(parseRegistryConfig(address, ca, environment));
 }
 
 /** The registry whose ids the records of another cluster contain. */
-export function sourceRegistryOf(values: {
+export function createSourceRegistry(values: {
   readonly 'from-schema-registry': string | undefined;
   readonly 'from-schema-registry-ca': string | undefined;
 }): SchemaRegistry | undefined {
   const schemaRegistry = values['from-schema-registry'];
   if (schemaRegistry !== undefined && !isRegistryAddress(schemaRegistry))
     throw new Error(`--from-schema-registry takes ${REGISTRY_ADDRESS_DESCRIPTION}`);
-  return registryOf({ schemaRegistry, schemaRegistryCa: values['from-schema-registry-ca'] });
+  return createRegistryFromConfig({ schemaRegistry, schemaRegistryCa: values['from-schema-registry-ca'] });
 }
 
 /** Returns undefined if the config contains no address. */
-function registryOf(config: RegistryConfig): SchemaRegistry | undefined {
+function createRegistryFromConfig(config: RegistryConfig): SchemaRegistry | undefined {
   if (config.schemaRegistry === undefined) return undefined;
   const retries = { clock: new NodeClock(), random: new NodeRandom() };
   return new SchemaRegistry(config.schemaRegistry, httpCaller(readRegistryCa(config)), { retries });
 }
 
 /** Reads and writes the cluster's topic of schemas. */
-export const clusterRegistry = async (client: KafkaClient): Promise<SchemaRegistry> => (await opened(client)).registry;
+export const openClusterRegistry = async (client: KafkaClient): Promise<SchemaRegistry> =>
+  (await openEmbeddedRegistry(client)).registry;
 
 /** The same, but connects only with the first request, so that the cluster may start later. */
-export function clusterRegistryLater(client: KafkaClient): SchemaRegistry {
-  let call: Promise<HttpCaller> | undefined;
-  return new SchemaRegistry(addressOf(client), async (request) => {
-    call ??= opened(client).then((one) => one.call);
-    call.catch(() => {
-      call = undefined;
+export function createLazyClusterRegistry(client: KafkaClient): SchemaRegistry {
+  let callerPromise: Promise<HttpCaller> | undefined;
+  return new SchemaRegistry(formatKafkaUrl(client), async (request) => {
+    callerPromise ??= openEmbeddedRegistry(client).then((embeddedRegistry) => embeddedRegistry.call);
+    callerPromise.catch(() => {
+      callerPromise = undefined;
     });
-    return (await call)(request);
+    return (await callerPromise)(request);
   });
 }
 
 /**
- * The same as `clusterRegistry`, but returns undefined if a registry of another vendor writes to the topic. Scripts for earlier
+ * The same as `openClusterRegistry`, but returns undefined if a registry of another vendor writes to the topic. Scripts for earlier
  * releases write and read the bytes of such records.
  */
-export async function ownRegistry(client: KafkaClient): Promise<SchemaRegistry | undefined> {
-  const { registry, isOfOther } = await opened(client);
-  return (await isOfOther()) ? undefined : registry;
+export async function openBuiltInRegistry(client: KafkaClient): Promise<SchemaRegistry | undefined> {
+  const { registry, isOfOther: isWrittenByOtherVendor } = await openEmbeddedRegistry(client);
+  return (await isWrittenByOtherVendor()) ? undefined : registry;
 }
 
-async function opened(client: KafkaClient) {
-  if ((await schemasError(client)) === ErrorCode.TOPIC_AUTHORIZATION_FAILED)
+async function openEmbeddedRegistry(client: KafkaClient) {
+  if ((await fetchSchemasTopicErrorCode(client)) === ErrorCode.TOPIC_AUTHORIZATION_FAILED)
     throw new Refusal('conflict', `You may not read topic ${SCHEMAS_TOPIC}; name the schema registry with --schema-registry URL`);
   const { openRegistry } = await import('../../registry/open-registry.ts');
-  const log = (what: string, { error }: { readonly error: unknown }): void =>
-    void process.stderr.write(`blumfeld: ${escapeMultilineText(`${what}: ${getErrorMessage(error)}`)}\n`);
-  const { handleOwn, isOfOther } = openRegistry({ kafka: client, isGuest: true, log });
-  const call = createInProcessHttpCaller(handleOwn);
-  return { registry: new SchemaRegistry(addressOf(client), call), call, isOfOther };
+  const log = (message: string, { error }: { readonly error: unknown }): void =>
+    void process.stderr.write(`blumfeld: ${escapeMultilineText(`${message}: ${getErrorMessage(error)}`)}\n`);
+  const { handleOwn, isOfOther: isWrittenByOtherVendor } = openRegistry({ kafka: client, isGuest: true, log });
+  const httpCall = createInProcessHttpCaller(handleOwn);
+  return { registry: new SchemaRegistry(formatKafkaUrl(client), httpCall), call: httpCall, isOfOther: isWrittenByOtherVendor };
 }
 
-const addressOf = ({ config }: KafkaClient): string => `kafka://${config.brokers.map(formatHostAndPort)[0]}`;
+const formatKafkaUrl = ({ config }: KafkaClient): string => `kafka://${config.brokers.map(formatHostAndPort)[0]}`;
 
 /** The error code with which the cluster describes this topic. It takes less time than to load the code that reads it. */
-export async function schemasError(client: KafkaClient): Promise<number> {
+export async function fetchSchemasTopicErrorCode(client: KafkaClient): Promise<number> {
   const request = { topics: [{ name: SCHEMAS_TOPIC }], allowAutoTopicCreation: false };
   return (await client.any('metadata', request)).topics[0]?.errorCode ?? 0;
 }
@@ -116,24 +120,24 @@ export async function schemasError(client: KafkaClient): Promise<number> {
  * that takes much less time than to open the registry.
  */
 export async function mayHaveSubjects(client: KafkaClient, topic: string): Promise<boolean> {
-  if ((await schemasError(client)) !== 0) return false;
+  if ((await fetchSchemasTopicErrorCode(client)) !== 0) return false;
   const { SchemasTopic } = await import('../../registry/topic/schemas-topic.ts');
   const subjects = [`${topic}-key"`, `${topic}-value"`];
   let isFound = false;
-  const follower = {
+  const recordHandler = {
     apply: ({ key }: { readonly key: string }) => void (isFound ||= subjects.some((subject) => key.includes(subject))),
     restart: () => undefined,
   };
   // The registry explains why the topic cannot be read.
-  return new SchemasTopic({ kafka: client, name: SCHEMAS_TOPIC }, follower).catchUp().then(
+  return new SchemasTopic({ kafka: client, name: SCHEMAS_TOPIC }, recordHandler).catchUp().then(
     () => isFound,
     () => true,
   );
 }
 
-export async function missingAsUndefined<T>(find: () => Promise<T>): Promise<T | undefined> {
+export async function ignoreNotFound<T>(lookUp: () => Promise<T>): Promise<T | undefined> {
   try {
-    return await find();
+    return await lookUp();
   } catch (error) {
     if (error instanceof RegistryRefusal && error.kind === 'missing') return undefined;
     throw error;

@@ -6,83 +6,90 @@ import { type JaasModule, jaasModuleOf, jaasSectionsOf } from '../../security/ja
 import { IAM } from '../../security/login-modules.ts';
 import { plainAnswers, scramAnswers } from '../../security/sasl-client.ts';
 import { NodeRandom } from '../../world/node-random.ts';
-import { contentOf, type Properties, refused, requireOwnClasses } from './client-file.ts';
-import { EXIT, Failure } from './failure.ts';
-import { IAM_HANDLER, iamLogin, type IamSource } from './iam-login.ts';
-import { bearerLogin, type TrustOf } from './oauth-login.ts';
+import { readConfiguredFile, type Properties, createConfigFailure, requireBuiltInClasses } from './client-file.ts';
+import { EXIT_CODE, Failure } from './failure.ts';
+import { IAM_HANDLER_CLASS_PATTERN, createIamLogin, type IamLoginContext } from './iam-login.ts';
+import { createBearerLogin, type TlsSettingsLoader } from './oauth-login.ts';
 
-interface LoginSource extends IamSource {
+interface SaslLoginContext extends IamLoginContext {
   readonly properties: Properties;
   /** The JAAS file in KAFKA_OPTS. */
   readonly jaasFile: string | undefined;
   readonly warn: (warning: string) => void;
-  readonly trust: TrustOf;
+  readonly loadTlsSettings: TlsSettingsLoader;
 }
 
-export const JAAS_FILE = 'java.security.auth.login.config';
+export const JAAS_FILE_PROPERTY = 'java.security.auth.login.config';
 const JAAS_SECTION = 'KafkaClient';
 
-const HASHES = { 'SCRAM-SHA-256': 'sha256', 'SCRAM-SHA-512': 'sha512' } as const;
-const BEARER = 'OAUTHBEARER';
-const MECHANISMS = ['PLAIN', 'SCRAM-SHA-256', 'SCRAM-SHA-512', BEARER, IAM] as const;
+const HASH_BY_SCRAM_MECHANISM = { 'SCRAM-SHA-256': 'sha256', 'SCRAM-SHA-512': 'sha512' } as const;
+const OAUTHBEARER_MECHANISM = 'OAUTHBEARER';
+const MECHANISMS = ['PLAIN', 'SCRAM-SHA-256', 'SCRAM-SHA-512', OAUTHBEARER_MECHANISM, IAM] as const;
 type Mechanism = (typeof MECHANISMS)[number];
 
-const LOGIN_HANDLER = 'sasl.login.callback.handler.class';
-const CLASSES = ['sasl.client.callback.handler.class', LOGIN_HANDLER, 'sasl.login.class'];
+const LOGIN_HANDLER_CONFIG = 'sasl.login.callback.handler.class';
+const SASL_CLASS_CONFIGS = ['sasl.client.callback.handler.class', LOGIN_HANDLER_CONFIG, 'sasl.login.class'];
 const NONCE_BYTES = 18;
 
-export function loginOf(login: LoginSource): Login {
-  const { properties, where } = login;
+export function createSaslLogin(context: SaslLoginContext): Login {
+  const { properties, sourceName } = context;
   const mechanism = (properties.get('sasl.mechanism') ?? 'GSSAPI') as Mechanism;
   if (!MECHANISMS.includes(mechanism))
-    throw refused('sasl.mechanism', where, `${mechanism} is not supported; there are ${MECHANISMS.join(', ')}`);
-  const otherClasses = CLASSES.filter((name) => !IAM_HANDLER.test(properties.get(name) ?? ''));
-  if (mechanism === IAM || (mechanism === BEARER && !otherClasses.includes(LOGIN_HANDLER))) {
-    requireOwnClasses(otherClasses, properties, where);
-    const hasModule = properties.has('sasl.jaas.config') || login.jaasFile !== undefined;
-    return iamLogin(mechanism, hasModule ? loginModule(login).options : new Map(), login);
+    throw createConfigFailure('sasl.mechanism', sourceName, `${mechanism} is not supported; there are ${MECHANISMS.join(', ')}`);
+  const nonIamClassConfigs = SASL_CLASS_CONFIGS.filter((name) => !IAM_HANDLER_CLASS_PATTERN.test(properties.get(name) ?? ''));
+  if (mechanism === IAM || (mechanism === OAUTHBEARER_MECHANISM && !nonIamClassConfigs.includes(LOGIN_HANDLER_CONFIG))) {
+    requireBuiltInClasses(nonIamClassConfigs, properties, sourceName);
+    const hasModule = properties.has('sasl.jaas.config') || context.jaasFile !== undefined;
+    return createIamLogin(mechanism, hasModule ? readLoginModule(context).options : new Map(), context);
   }
-  requireOwnClasses(CLASSES, properties, where);
-  const { options } = loginModule(login);
-  if (mechanism === BEARER) return { mechanism, begin: bearerLogin({ properties, where, options, trust: login.trust }) };
-  const of = (name: string): string => {
+  requireBuiltInClasses(SASL_CLASS_CONFIGS, properties, sourceName);
+  const { options } = readLoginModule(context);
+  if (mechanism === OAUTHBEARER_MECHANISM)
+    return { mechanism, begin: createBearerLogin({ properties, sourceName, options, loadTlsSettings: context.loadTlsSettings }) };
+  const requireOption = (name: string): string => {
     const value = options.get(name);
     if (value === undefined)
-      throw refused('sasl.jaas.config', where, `has no ${name}; write ... required username="..." password="...";`);
+      throw createConfigFailure(
+        'sasl.jaas.config',
+        sourceName,
+        `has no ${name}; write ... required username="..." password="...";`,
+      );
     return value;
   };
-  const user = { username: of('username'), password: of('password') };
+  const user = { username: requireOption('username'), password: requireOption('password') };
   if (mechanism === 'PLAIN') return { mechanism, begin: () => plainAnswers(user) };
   const isToken = options.get('tokenauth')?.toLowerCase() === 'true';
-  const nonce = (): string => new NodeRandom().bytes(NONCE_BYTES).toString('base64url');
-  return { mechanism, begin: () => scramAnswers(HASHES[mechanism], { ...user, isToken }, nonce()) };
+  const generateNonce = (): string => new NodeRandom().bytes(NONCE_BYTES).toString('base64url');
+  return { mechanism, begin: () => scramAnswers(HASH_BY_SCRAM_MECHANISM[mechanism], { ...user, isToken }, generateNonce()) };
 }
 
 /** Reads the login module from `sasl.jaas.config`, or from the section KafkaClient of the JAAS file. */
-function loginModule({ properties, where, jaasFile, warn }: LoginSource): Pick<JaasModule, 'options'> {
+function readLoginModule({ properties, sourceName, jaasFile, warn }: SaslLoginContext): Pick<JaasModule, 'options'> {
   const text = properties.get('sasl.jaas.config');
-  if (text !== undefined) return typedModule(text, `sasl.jaas.config (${where})`, warn);
+  if (text !== undefined) return parseJaasModuleLeniently(text, `sasl.jaas.config (${sourceName})`, warn);
   if (jaasFile === undefined)
-    throw refused('sasl.jaas.config', where, 'is missing; write ... required username="..." password="...";');
-  const content = decodeTextFile(contentOf(jaasFile, `KAFKA_OPTS (${JAAS_FILE})`));
+    throw createConfigFailure('sasl.jaas.config', sourceName, 'is missing; write ... required username="..." password="...";');
+  const content = decodeTextFile(readConfiguredFile(jaasFile, `KAFKA_OPTS (${JAAS_FILE_PROPERTY})`));
   const [module] = jaasSectionsOf(content, jaasFile).get(JAAS_SECTION) ?? [];
-  if (module === undefined) throw new Failure(`${jaasFile} has no login module in a section ${JAAS_SECTION}`, EXIT.misused);
+  if (module === undefined) throw new Failure(`${jaasFile} has no login module in a section ${JAAS_SECTION}`, EXIT_CODE.misused);
   return module;
 }
 
-const OPTION = /(?<![\w.])(\w+)\s*=\s*(?:"((?:[^"\\]|\\.)*)"|'((?:[^'\\]|\\.)*)'|([^\s;"]+))/g;
+const JAAS_OPTION_PATTERN = /(?<![\w.])(\w+)\s*=\s*(?:"((?:[^"\\]|\\.)*)"|'((?:[^'\\]|\\.)*)'|([^\s;"]+))/g;
 
 /** Also accepts text that Java rejects, for example without the final `;`, as long as the text contains a user and a password. */
-function typedModule(text: string, origin: string, warn: LoginSource['warn']): Pick<JaasModule, 'options'> {
+function parseJaasModuleLeniently(text: string, origin: string, warn: SaslLoginContext['warn']): Pick<JaasModule, 'options'> {
   try {
     return jaasModuleOf(text, origin);
   } catch (error) {
     if (!(error instanceof SettingsError)) throw error;
-    const found = [...text.matchAll(OPTION)].map(([, name = '', double, single, plain = '']): [string, string] => [
-      name,
-      (double ?? single)?.replaceAll(/\\(.)/g, '$1') ?? plain,
-    ]);
-    const options = new Map(found.toReversed());
+    const optionEntries = [...text.matchAll(JAAS_OPTION_PATTERN)].map(
+      ([, name = '', doubleQuotedValue, singleQuotedValue, unquotedValue = '']): [string, string] => [
+        name,
+        (doubleQuotedValue ?? singleQuotedValue)?.replaceAll(/\\(.)/g, '$1') ?? unquotedValue,
+      ],
+    );
+    const options = new Map(optionEntries.toReversed());
     if (!options.has('username') || !options.has('password')) throw error;
     warn(`${error.message}. Java clients reject this`);
     return { options };

@@ -1,37 +1,37 @@
 /** Notices text whose encoding or line ends would become part of the records, if a command keeps the bytes of its input. */
 import { isAscii } from 'node:buffer';
 
-export interface SavedForm {
+export interface EncodingIssue {
   /** Completes a sentence that begins with `The input`. */
   readonly problem: string;
   /** Whether the characters are certain. Encodings other than UTF-8 and UTF-16 could only be guessed. */
   readonly isUnicode: boolean;
 }
 
-export const CR_PROBLEM = 'has CR in its line ends, which becomes part of the records';
+export const CARRIAGE_RETURN_PROBLEM = 'has CR in its line ends, which becomes part of the records';
 
 // The patterns are for Latin-1, which has one character for each byte.
-const UTF16_MARK = /^(?:\xff\xfe|\xfe\xff)/;
-const UTF16_TEXT = /(?:[\t\n\r -~]\0){4}/;
-const UTF8_MARK = /(?:^|\n)\xef\xbb\xbf/;
+const UTF16_BOM_PATTERN = /^(?:\xff\xfe|\xfe\xff)/;
+const UTF16_TEXT_PATTERN = /(?:[\t\n\r -~]\0){4}/;
+const UTF8_BOM_PATTERN = /(?:^|\n)\xef\xbb\xbf/;
 /** The escapes of colours in logs are text, too. */
-const BINARY = /[^\t\n\f\r -\xff](?!\[[\d;]*[mK])/;
+const BINARY_DATA_PATTERN = /[^\t\n\f\r -\xff](?!\[[\d;]*[mK])/;
 
-/** Yields the chunks unchanged, and calls `onFound` at most once. Stops looking when it finds binary data. */
-export async function* watched(
+/** Yields the chunks unchanged, and calls `onIssue` at most once. Stops looking when it finds binary data. */
+export async function* detectEncodingIssues(
   input: AsyncIterable<Buffer> | Iterable<Buffer>,
   delimiter: Buffer,
-  onFound: (form: SavedForm) => void,
+  onIssue: (issue: EncodingIssue) => void,
 ): AsyncGenerator<Buffer> {
   const decoder = new TextDecoder('utf-8', { fatal: true });
-  let isFirst = true;
-  let isOver = false;
-  const found = (problems: readonly string[], isUnicode: boolean): void => {
-    const all = isUnicode ? problems : ['is not UTF-8, so readers of text get wrong characters', ...problems];
-    isOver = all.length > 0;
-    if (isOver) onFound({ problem: all.join(', and '), isUnicode });
+  let isFirstChunk = true;
+  let isDetectionDone = false;
+  const reportProblems = (problems: readonly string[], isUnicode: boolean): void => {
+    const allProblems = isUnicode ? problems : ['is not UTF-8, so readers of text get wrong characters', ...problems];
+    isDetectionDone = allProblems.length > 0;
+    if (isDetectionDone) onIssue({ problem: allProblems.join(', and '), isUnicode });
   };
-  const continuesUtf8 = (chunk?: Buffer): boolean => {
+  const isStillValidUtf8 = (chunk?: Buffer): boolean => {
     try {
       decoder.decode(chunk, { stream: chunk !== undefined });
       return true;
@@ -39,20 +39,27 @@ export async function* watched(
       return false;
     }
   };
-  const look = (chunk: Buffer): void => {
+  const inspectChunk = (chunk: Buffer): void => {
     const text = chunk.toString('latin1');
-    if ((isFirst && UTF16_MARK.test(text)) || (chunk.includes(0) && !delimiter.includes(0) && UTF16_TEXT.test(text)))
-      return found(['is UTF-16, so the records contain NUL bytes'], true);
-    isOver = BINARY.test(text);
-    if (isOver) return;
-    const isPlain = isAscii(chunk);
-    const mark = !isPlain && UTF8_MARK.test(text) ? ['has a byte-order mark, which becomes part of a record'] : [];
-    found(text.includes('\r') && !delimiter.includes('\r') ? [...mark, CR_PROBLEM] : mark, isPlain || continuesUtf8(chunk));
+    if (
+      (isFirstChunk && UTF16_BOM_PATTERN.test(text)) ||
+      (chunk.includes(0) && !delimiter.includes(0) && UTF16_TEXT_PATTERN.test(text))
+    )
+      return reportProblems(['is UTF-16, so the records contain NUL bytes'], true);
+    isDetectionDone = BINARY_DATA_PATTERN.test(text);
+    if (isDetectionDone) return;
+    const isAsciiOnly = isAscii(chunk);
+    const bomProblems =
+      !isAsciiOnly && UTF8_BOM_PATTERN.test(text) ? ['has a byte-order mark, which becomes part of a record'] : [];
+    reportProblems(
+      text.includes('\r') && !delimiter.includes('\r') ? [...bomProblems, CARRIAGE_RETURN_PROBLEM] : bomProblems,
+      isAsciiOnly || isStillValidUtf8(chunk),
+    );
   };
   for await (const chunk of input) {
-    if (!isOver) look(chunk);
-    isFirst = false;
+    if (!isDetectionDone) inspectChunk(chunk);
+    isFirstChunk = false;
     yield chunk;
   }
-  if (!isOver) found([], continuesUtf8());
+  if (!isDetectionDone) reportProblems([], isStillValidUtf8());
 }

@@ -7,28 +7,29 @@ import type { TopicPartition } from '../../client/partition-offsets.ts';
 import { offsetsForTime } from '../../client/reader/leader-offsets.ts';
 import { PartitionReader } from '../../client/reader/partition-reader.ts';
 import { EARLIEST_TIMESTAMP, LATEST_TIMESTAMP } from '../../wire/list-offsets-timestamp.ts';
-import { lacksZone, timestampOfDate } from './date-time.ts';
-import { readerLimits } from './java-configs.ts';
+import { lacksTimeZone, parseIsoDate } from './date-time.ts';
+import { parseFetchLimits } from './java-configs.ts';
 import { warn } from './output.ts';
 import { READ_UNCOMMITTED } from '../../wire/special-values.ts';
 
 /** Describes the forms of a position in the help. */
-export const POSITIONS = '`beginning`, `end`, an offset, `-10` (the last 10), `15m` (15 minutes ago) or `2026-01-31T12:00` (UTC)';
+export const POSITION_HELP_TEXT =
+  '`beginning`, `end`, an offset, `-10` (the last 10), `15m` (15 minutes ago) or `2026-01-31T12:00` (UTC)';
 
 export type StartPosition = Exclude<OffsetResetTarget, { readonly shiftBy: number }>;
 
 /** The name in `12:00 UTC` and `12:00 GMT+0200`. */
-const UTC_NAME = /\s*(?:UTC|GMT)(?=[+-]|$)/i;
+const UTC_NAME_PATTERN = /\s*(?:UTC|GMT)(?=[+-]|$)/i;
 
-/** Throws an Error that lists the valid forms. `tell` reports a date that means another time in the machine's zone. */
-export function positionOf(flag: string, value: string, now: number, tell = warn): StartPosition {
+/** Throws an Error that lists the valid forms. `reportWarning` reports a date that means another time in the machine's zone. */
+export function parseStartPosition(flag: string, value: string, now: number, reportWarning = warn): StartPosition {
   if (value === 'beginning' || value === 'earliest') return 'earliest';
   if (value === 'end' || value === 'latest') return 'latest';
   if (/^-?\d+$/.test(value)) return { offset: Number(value) };
   if (/^\d+[smhd]$/.test(value)) return { timeMs: now - parseDurationMs(value) };
-  const timeMs = /^@\d+$/.test(value) ? Number(value.slice(1)) : timestampOfDate(value.replace(UTC_NAME, ''));
+  const timeMs = /^@\d+$/.test(value) ? Number(value.slice(1)) : parseIsoDate(value.replace(UTC_NAME_PATTERN, ''));
   if (timeMs !== undefined && timeMs <= MAX_DATE_MS) {
-    if (lacksZone(value)) tellOfZone(`${flag} ${value}`, new Date(timeMs), tell);
+    if (lacksTimeZone(value)) warnAboutTimeZone(`${flag} ${value}`, new Date(timeMs), reportWarning);
     return { timeMs };
   }
   throw new Error(
@@ -36,31 +37,31 @@ export function positionOf(flag: string, value: string, now: number, tell = warn
   );
 }
 
-function tellOfZone(given: string, date: Date, tell: (text: string) => void): void {
+function warnAboutTimeZone(flagText: string, date: Date, reportWarning: (text: string) => void): void {
   const wallClock = date.toISOString().slice(0, -1);
   // JavaScript reads a time without a zone as local time.
-  const minutes = Math.round((date.getTime() - Date.parse(wallClock)) / 60_000);
-  if (minutes === 0) return;
-  const zone = `${minutes < 0 ? '-' : '+'}${new Date(Math.abs(minutes) * 60_000).toISOString().slice(11, 16)}`;
+  const zoneOffsetMinutes = Math.round((date.getTime() - Date.parse(wallClock)) / 60_000);
+  if (zoneOffsetMinutes === 0) return;
+  const zone = `${zoneOffsetMinutes < 0 ? '-' : '+'}${new Date(Math.abs(zoneOffsetMinutes) * 60_000).toISOString().slice(11, 16)}`;
   const time = wallClock.replace(/(?::00)?\.000$/, '');
-  tell(`${given} is read as UTC (${time}Z); for this machine's time zone, write ${time}${zone}`);
+  reportWarning(`${flagText} is read as UTC (${time}Z); for this machine's time zone, write ${time}${zone}`);
 }
 
 /** Returns the offset of each partition, limited to the range of its log. */
-export async function offsetsOf(
+export async function resolvePositionOffsets(
   client: KafkaClient,
   { name: topic }: Topic,
   partitions: readonly number[],
   position: StartPosition,
   isolationLevel = READ_UNCOMMITTED,
 ): Promise<Map<number, number>> {
-  const at = (timestamp: number): Promise<Map<number, number>> =>
+  const fetchOffsets = (timestamp: number): Promise<Map<number, number>> =>
     offsetsForTime(client, { topic, partitions }, timestamp, { isolationLevel, timeoutMs: client.config.timeoutMs });
-  if (typeof position === 'string') return at(position === 'earliest' ? EARLIEST_TIMESTAMP : LATEST_TIMESTAMP);
-  if ('timeMs' in position) return at(Math.max(0, position.timeMs));
-  const [starts, ends] = await Promise.all([at(EARLIEST_TIMESTAMP), at(LATEST_TIMESTAMP)]);
-  const ranges = [...ends].map(([partition, end]) => ({ topic, partition, start: starts.get(partition) ?? 0, end }));
-  if (position.offset < 0) return offsetsOfLast(client, ranges, -position.offset, isolationLevel);
+  if (typeof position === 'string') return fetchOffsets(position === 'earliest' ? EARLIEST_TIMESTAMP : LATEST_TIMESTAMP);
+  if ('timeMs' in position) return fetchOffsets(Math.max(0, position.timeMs));
+  const [startOffsets, endOffsets] = await Promise.all([fetchOffsets(EARLIEST_TIMESTAMP), fetchOffsets(LATEST_TIMESTAMP)]);
+  const ranges = [...endOffsets].map(([partition, end]) => ({ topic, partition, start: startOffsets.get(partition) ?? 0, end }));
+  if (position.offset < 0) return findOffsetsOfLastRecords(client, ranges, -position.offset, isolationLevel);
   return new Map(ranges.map(({ partition, start, end }) => [partition, Math.min(end, Math.max(start, position.offset))]));
 }
 
@@ -70,39 +71,41 @@ interface LogRange extends TopicPartition {
 }
 
 /** Reads backwards in growing steps, because markers, aborted records and compaction leave offsets without records. */
-async function offsetsOfLast(
+async function findOffsetsOfLastRecords(
   client: KafkaClient,
   ranges: readonly LogRange[],
   count: number,
   isolationLevel: number,
 ): Promise<Map<number, number>> {
-  const found = new Map(ranges.map(({ partition, start }) => [partition, start]));
-  let open = ranges.map((range) => ({ ...range, missing: count }));
+  const startOffsetByPartition = new Map(ranges.map(({ partition, start }) => [partition, start]));
+  let pendingRanges = ranges.map((range) => ({ ...range, missing: count }));
   for (
     let step = count;
-    (open = open.filter(({ start, end, missing }) => missing > 0 && end - start > missing)).length > 0;
+    (pendingRanges = pendingRanges.filter(
+      ({ start, end, missing: missingCount }) => missingCount > 0 && end - start > missingCount,
+    )).length > 0;
     step *= 2
   ) {
     const reader = new PartitionReader(client, {
-      ...readerLimits(client.config.others),
+      ...parseFetchLimits(client.config.others),
       isolationLevel,
       autoOffsetReset: 'earliest',
       timeoutMs: client.config.timeoutMs,
     });
-    const offsets = new Map(open.map(({ partition }): [number, number[]] => [partition, []]));
-    for (const range of open) {
+    const offsetsByPartition = new Map(pendingRanges.map(({ partition }): [number, number[]] => [partition, []]));
+    for (const range of pendingRanges) {
       const { topic, partition, start, end } = range;
       range.end = Math.max(start, end - step);
       reader.assign({ topic, partition, start: { offset: range.end }, endOffset: end });
     }
     for await (const { partition, records } of reader)
-      for (const { record } of records) offsets.get(partition)?.push(record.offset);
-    for (const range of open) {
-      const read = offsets.get(range.partition) ?? [];
-      const first = read.at(-range.missing);
-      if (first !== undefined) found.set(range.partition, first);
-      range.missing -= read.length;
+      for (const { record } of records) offsetsByPartition.get(partition)?.push(record.offset);
+    for (const range of pendingRanges) {
+      const recordOffsets = offsetsByPartition.get(range.partition) ?? [];
+      const firstOffset = recordOffsets.at(-range.missing);
+      if (firstOffset !== undefined) startOffsetByPartition.set(range.partition, firstOffset);
+      range.missing -= recordOffsets.length;
     }
   }
-  return found;
+  return startOffsetByPartition;
 }

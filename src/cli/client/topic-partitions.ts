@@ -6,12 +6,12 @@ export interface TopicPartitions {
   readonly partitions: readonly number[] | undefined;
 }
 
-const HIGHEST_PARTITION = 2 ** 31 - 1;
+const MAX_PARTITION = 2 ** 31 - 1;
 
 /** Parses `NAME` or `NAME:0,2`. Returns undefined if the text is neither, because a wrong partition could lose its offset. */
-export function topicPartitionsOf(text: string): TopicPartitions | undefined {
-  const [, topic, list] = /^([^:]+)(?::(\d+(?:,\d+)*))?$/.exec(text) ?? [];
-  const partitions = list?.split(',').map(Number);
-  if (topic === undefined || partitions?.some((partition) => partition > HIGHEST_PARTITION)) return undefined;
+export function parseTopicPartitions(text: string): TopicPartitions | undefined {
+  const [, topic, partitionList] = /^([^:]+)(?::(\d+(?:,\d+)*))?$/.exec(text) ?? [];
+  const partitions = partitionList?.split(',').map(Number);
+  if (topic === undefined || partitions?.some((partition) => partition > MAX_PARTITION)) return undefined;
   return { topic, partitions };
 }

@@ -3,35 +3,43 @@ import { pluralize } from '../../basics/plural.ts';
 import type { Failed } from '../../client/writer/outcome.ts';
 
 /** The numbers of the lines or records that no broker has acknowledged, in any order. */
-export type Unconfirmed = Readonly<Record<Failed['status'], number[]>>;
+export type UnconfirmedRecordNumbers = Readonly<Record<Failed['status'], number[]>>;
 
-const MOST_RANGES = 20;
+const MAX_RANGES = 20;
 
-/** `lastRead`: the last line that was read, if the input may have more. */
-export function unconfirmedLines(unconfirmed: Unconfirmed, stored: number, lastRead: number | undefined): string {
-  const { 'not stored': lost, unknown } = unconfirmed;
-  const unread = lastRead === undefined ? [] : [`any input after line ${lastRead}`];
-  const notStored = [...(lost.length === 0 ? [] : [linesText(lost)]), ...unread];
+/** `lastReadLine`: the last line that was read, if the input may have more. */
+export function formatUnconfirmedLines(
+  unconfirmedNumbers: UnconfirmedRecordNumbers,
+  storedCount: number,
+  lastReadLine: number | undefined,
+): string {
+  const { 'not stored': notStoredLines, unknown: unknownStatusNumbers } = unconfirmedNumbers;
+  const unreadInputTexts = lastReadLine === undefined ? [] : [`any input after line ${lastReadLine}`];
+  const notStoredTexts = [...(notStoredLines.length === 0 ? [] : [formatLineRanges(notStoredLines)]), ...unreadInputTexts];
   return [
-    ...(notStored.length === 0 ? [] : [`Not stored: ${notStored.join(', and ')}`]),
-    ...(unknown.length === 0 ? [] : [`Unknown whether stored: ${linesText(unknown)}`]),
-    ...(stored === 0 ? [] : [`Stored: all other lines (${stored})`]),
+    ...(notStoredTexts.length === 0 ? [] : [`Not stored: ${notStoredTexts.join(', and ')}`]),
+    ...(unknownStatusNumbers.length === 0 ? [] : [`Unknown whether stored: ${formatLineRanges(unknownStatusNumbers)}`]),
+    ...(storedCount === 0 ? [] : [`Stored: all other lines (${storedCount})`]),
   ].join('\n');
 }
 
-export const unconfirmedRecords = ({ unknown }: Unconfirmed, stored: number): string =>
-  `Records stored: ${stored}${unknown.length === 0 ? '' : `; unknown whether stored: ${unknown.length}`}; the others were not stored`;
+export const formatUnconfirmedRecords = (
+  { unknown: unknownStatusNumbers }: UnconfirmedRecordNumbers,
+  storedCount: number,
+): string =>
+  `Records stored: ${storedCount}${unknownStatusNumbers.length === 0 ? '' : `; unknown whether stored: ${unknownStatusNumbers.length}`}; the others were not stored`;
 
-function linesText(numbers: readonly number[]): string {
+function formatLineRanges(lineNumbers: readonly number[]): string {
   const ranges: { readonly first: number; last: number }[] = [];
-  for (const number of numbers.toSorted((a, b) => a - b)) {
+  for (const lineNumber of lineNumbers.toSorted((a, b) => a - b)) {
     const range = ranges.at(-1);
-    if (range?.last === number - 1) range.last = number;
-    else ranges.push({ first: number, last: number });
+    if (range?.last === lineNumber - 1) range.last = lineNumber;
+    else ranges.push({ first: lineNumber, last: lineNumber });
   }
-  const texts = ranges.slice(0, MOST_RANGES).map(({ first, last }) => (first === last ? `${first}` : `${first}-${last}`));
-  const others = ranges.slice(MOST_RANGES);
-  const count = others.reduce((sum, { first, last }) => sum + last - first + 1, 0);
-  const more = count === 0 ? '' : ` and ${count} of the lines ${others[0]?.first}-${others.at(-1)?.last}`;
-  return `${pluralize(numbers.length, 'line')} ${texts.join(', ')}${more}`;
+  const rangeTexts = ranges.slice(0, MAX_RANGES).map(({ first, last }) => (first === last ? `${first}` : `${first}-${last}`));
+  const omittedRanges = ranges.slice(MAX_RANGES);
+  const omittedCount = omittedRanges.reduce((sum, { first, last }) => sum + last - first + 1, 0);
+  const omittedSuffix =
+    omittedCount === 0 ? '' : ` and ${omittedCount} of the lines ${omittedRanges[0]?.first}-${omittedRanges.at(-1)?.last}`;
+  return `${pluralize(lineNumbers.length, 'line')} ${rangeTexts.join(', ')}${omittedSuffix}`;
 }

@@ -6,7 +6,7 @@ import { formatHostAndPort } from '../../basics/host-and-port.ts';
 import { getErrorMessage } from '../../basics/thrown.ts';
 import { NodeNetwork } from '../../world/node-network.ts';
 import type { ListeningSocket } from '../../world/network.ts';
-import type { ClusterCommand } from './options.ts';
+import type { ClusterCommandOptions } from './options.ts';
 
 const CONTROLLER_HOST = 'localhost';
 
@@ -17,7 +17,7 @@ export interface NodeAddress {
   readonly address: string;
 }
 
-interface Addresses {
+interface ClusterAddresses {
   /** Those of the brokers, followed by those of the controllers. */
   readonly addresses: readonly NodeAddress[];
   /** Never 0, so that the schema registry keeps its port when its broker restarts. */
@@ -25,38 +25,38 @@ interface Addresses {
 }
 
 /** Throws SettingsError if a port is in use. */
-export async function freeAddresses({
+export async function findFreeAddresses({
   brokers,
   controllers,
   host,
-  port: first,
+  port: firstPort,
   schemaRegistry,
-}: ClusterCommand): Promise<Addresses> {
+}: ClusterCommandOptions): Promise<ClusterAddresses> {
   const network = new NodeNetwork();
-  const reachable = isWildcard(host) ? await network.addressOf('') : host;
+  const advertisedHost = isWildcard(host) ? await network.addressOf('') : host;
   const sockets: ListeningSocket[] = [];
-  const nextPort = (): number => (first === 0 ? 0 : first + sockets.length);
-  const ofController = controllers === 1 ? 'of the controller' : 'of a controller';
+  const getNextPort = (): number => (firstPort === 0 ? 0 : firstPort + sockets.length);
+  const controllerLabel = controllers === 1 ? 'of the controller' : 'of a controller';
   try {
-    for (let i = 0; i < brokers; i++) sockets.push(await bound(network, host, nextPort(), 'of a broker'));
-    for (let i = 0; i < controllers; i++) sockets.push(await bound(network, CONTROLLER_HOST, nextPort(), ofController));
+    for (let i = 0; i < brokers; i++) sockets.push(await probePort(network, host, getNextPort(), 'of a broker'));
+    for (let i = 0; i < controllers; i++) sockets.push(await probePort(network, CONTROLLER_HOST, getNextPort(), controllerLabel));
     const addresses = sockets.map(({ port }, i) => {
       if (i >= brokers) return { listener: `${CONTROLLER_HOST}:${port}`, address: `${CONTROLLER_HOST}:${port}` };
-      return { listener: formatHostAndPort({ host, port }), address: formatHostAndPort({ host: reachable, port }) };
+      return { listener: formatHostAndPort({ host, port }), address: formatHostAndPort({ host: advertisedHost, port }) };
     });
     if (schemaRegistry?.port !== 0) return { addresses, registryPort: schemaRegistry?.port };
     for (;;) {
-      const ofRegistry = await bound(network, host, 0, 'of the schema registry');
-      const isOfNode = sockets.some(({ port }) => port === ofRegistry.port);
-      sockets.push(ofRegistry);
-      if (!isOfNode) return { addresses, registryPort: ofRegistry.port };
+      const registrySocket = await probePort(network, host, 0, 'of the schema registry');
+      const isNodePort = sockets.some(({ port }) => port === registrySocket.port);
+      sockets.push(registrySocket);
+      if (!isNodePort) return { addresses, registryPort: registrySocket.port };
     }
   } finally {
     for (const socket of sockets) await socket.close();
   }
 }
 
-async function bound(network: NodeNetwork, host: string, port: number, whose: string): Promise<ListeningSocket> {
+async function probePort(network: NodeNetwork, host: string, port: number, ownerLabel: string): Promise<ListeningSocket> {
   try {
     if (port === 0) return await reserveFreePort(network, host);
     // Clients of an earlier run may know this port, so it must not stay open while the other ports are checked.
@@ -65,7 +65,7 @@ async function bound(network: NodeNetwork, host: string, port: number, whose: st
     return socket;
   } catch (error) {
     const { code } = error as { code?: string };
-    const why = code === 'EADDRINUSE' ? 'is in use by another process' : `cannot be opened: ${code ?? getErrorMessage(error)}`;
-    throw new SettingsError(`Port ${port} (${whose}) ${why}; stop that one or choose other ports with --port`);
+    const reason = code === 'EADDRINUSE' ? 'is in use by another process' : `cannot be opened: ${code ?? getErrorMessage(error)}`;
+    throw new SettingsError(`Port ${port} (${ownerLabel}) ${reason}; stop that one or choose other ports with --port`);
   }
 }

@@ -3,23 +3,23 @@ import { isController } from '../../broker/clusters/cluster-settings.ts';
 import { SecurityProtocol } from '../../wire/security-protocol.ts';
 import { NodeClock } from '../../world/node-clock.ts';
 import type { ClusterControl } from './control.ts';
-import { CLUSTER_FLAGS, type ClusterCommand, clusterCommandOf } from './options.ts';
-import { ClusterProcesses, type Node } from './processes.ts';
-import { command } from '../command.ts';
-import { onEndOfInput, onSignals } from '../signals.ts';
-import { worstCaseNotice } from '../start/ready-message.ts';
+import { CLUSTER_FLAGS, type ClusterCommandOptions, parseClusterOptions } from './options.ts';
+import { ClusterProcesses, type NodeProcess } from './processes.ts';
+import { defineCommand } from '../command.ts';
+import { onEndOfInput, onShutdownSignals } from '../signals.ts';
+import { formatWorstCaseNotice } from '../start/ready-message.ts';
 
-export const CLUSTER = command({
+export const CLUSTER_COMMAND = defineCommand({
   usage: '[options]',
-  about: 'runs several brokers and their controllers as separate processes; `KAFKA_...` variables have no effect',
+  description: 'runs several brokers and their controllers as separate processes; `KAFKA_...` variables have no effect',
   flags: CLUSTER_FLAGS,
-  run: async (args) => run(await clusterCommandOf(args)),
+  run: async (args) => runCluster(await parseClusterOptions(args)),
 });
 
-async function run(command: ClusterCommand): Promise<number> {
+async function runCluster(command: ClusterCommandOptions): Promise<number> {
   let processes: ClusterProcesses | undefined;
-  const stopped = new Promise<'stopped'>((resolve) => {
-    onSignals(
+  const stopRequested = new Promise<'stopped'>((resolve) => {
+    onShutdownSignals(
       () => resolve('stopped'),
       () => processes?.kill(),
     );
@@ -28,51 +28,52 @@ async function run(command: ClusterCommand): Promise<number> {
   try {
     processes = await ClusterProcesses.start(command);
     const { ready, ended, control } = processes;
-    if ((await Promise.race([ready, stopped])) !== 'stopped') {
-      process.stdout.write(readyMessage(command, processes, control, process.stdout.isTTY));
+    if ((await Promise.race([ready, stopRequested])) !== 'stopped') {
+      process.stdout.write(formatReadyMessage(command, processes, control, process.stdout.isTTY));
       if (command.tls !== undefined || command.users !== undefined)
-        process.stdout.write(`\n${await settingsOfClients(command, processes)}`);
+        process.stdout.write(`\n${await formatClusterClientSettings(command, processes)}`);
     }
-    return (await Promise.race([ended, stopped])) === 'stopped' ? 0 : 1;
+    return (await Promise.race([ended, stopRequested])) === 'stopped' ? 0 : 1;
   } finally {
     await processes?.stop();
   }
 }
 
 /** The message starts like the message of `blumfeld start`, because programs parse it. */
-function readyMessage(
-  { dataDir, ofEachNode }: ClusterCommand,
+function formatReadyMessage(
+  { dataDir, nodeOptions }: ClusterCommandOptions,
   { nodes, bootstrapServers }: ClusterProcesses,
-  { address: control, registryUrl }: ClusterControl,
+  { address: controlAddress, registryUrl }: ClusterControl,
   isTerminal: boolean,
 ): string {
   const controllers = nodes.filter(({ id }) => isController(id));
-  const hasVoters = controllers.length > 1;
-  const processes = processesOf(nodes.filter(({ id }) => !isController(id)));
-  const sinceMs = Math.round(new NodeClock().processMs());
+  const hasMultipleControllers = controllers.length > 1;
+  const brokerPidsText = formatNodePids(nodes.filter(({ id }) => !isController(id)));
+  const startupMs = Math.round(new NodeClock().processMs());
   const addresses = controllers.map(({ address }) => address).join();
-  const ready = `blumfeld is ready on ${bootstrapServers}, ${hasVoters ? 'controllers' : 'controller'} on ${addresses}`;
-  const mode = worstCaseNotice(ofEachNode.worstCase, isTerminal);
+  const readyText = `blumfeld is ready on ${bootstrapServers}, ${hasMultipleControllers ? 'controllers' : 'controller'} on ${addresses}`;
+  const worstCaseText = formatWorstCaseNotice(nodeOptions.worstCase, isTerminal);
   if (isTerminal) {
-    const console = control === undefined ? '' : `Console: ${control}\n`;
-    const registry = registryUrl === undefined ? '' : `Schema registry: ${registryUrl}\n`;
-    const voters = hasVoters ? `Processes of the controllers: ${processesOf(controllers)}\n` : '';
-    return `${console}${ready}, ${sinceMs} ms after its start\nData: ${dataDir}\n${registry}Processes of the brokers: ${processes}\n${voters}${mode}`;
+    const consoleText = controlAddress === undefined ? '' : `Console: ${controlAddress}\n`;
+    const registryText = registryUrl === undefined ? '' : `Schema registry: ${registryUrl}\n`;
+    const controllerPidsText = hasMultipleControllers ? `Processes of the controllers: ${formatNodePids(controllers)}\n` : '';
+    return `${consoleText}${readyText}, ${startupMs} ms after its start\nData: ${dataDir}\n${registryText}Processes of the brokers: ${brokerPidsText}\n${controllerPidsText}${worstCaseText}`;
   }
-  const console = control === undefined ? '' : `; control at ${control}`;
-  const registry = registryUrl === undefined ? '' : `; schema registry on ${registryUrl}`;
-  const voters = hasVoters ? `; processes of the controllers: ${processesOf(controllers)}` : '';
-  return `${ready}, data in ${dataDir}, ${sinceMs} ms since the process began; processes of the brokers: ${processes}${voters}${mode}${registry}${console}\n`;
+  const consoleText = controlAddress === undefined ? '' : `; control at ${controlAddress}`;
+  const registryText = registryUrl === undefined ? '' : `; schema registry on ${registryUrl}`;
+  const controllerPidsText = hasMultipleControllers ? `; processes of the controllers: ${formatNodePids(controllers)}` : '';
+  return `${readyText}, data in ${dataDir}, ${startupMs} ms since the process began; processes of the brokers: ${brokerPidsText}${controllerPidsText}${worstCaseText}${registryText}${consoleText}\n`;
 }
 
-const processesOf = (nodes: readonly Node[]): string => nodes.map(({ id, child }) => `${id} is ${child.pid}`).join(', ');
+const formatNodePids = (nodes: readonly NodeProcess[]): string =>
+  nodes.map(({ id, child }) => `${id} is ${child.pid}`).join(', ');
 
-async function settingsOfClients(
-  { tls, users = {} }: ClusterCommand,
+async function formatClusterClientSettings(
+  { tls, users = {} }: ClusterCommandOptions,
   { bootstrapServers, security }: ClusterProcesses,
 ): Promise<string> {
-  const { clientSettings } = await import('../start/client-settings.ts');
-  const [names, transport] = [Object.keys(users), tls === undefined ? 'PLAINTEXT' : 'SSL'] as const;
-  const securityProtocol = SecurityProtocol[names.length > 0 ? (`SASL_${transport}` as const) : transport];
-  return clientSettings({ bootstrapServers, securityProtocol, caFile: security?.certificates?.caFile, users: names });
+  const { formatClientSettings } = await import('../start/client-settings.ts');
+  const [userNames, transport] = [Object.keys(users), tls === undefined ? 'PLAINTEXT' : 'SSL'] as const;
+  const securityProtocol = SecurityProtocol[userNames.length > 0 ? (`SASL_${transport}` as const) : transport];
+  return formatClientSettings({ bootstrapServers, securityProtocol, caFile: security?.certificates?.caFile, users: userNames });
 }

@@ -23,57 +23,58 @@ import { NodeClock } from '../../world/node-clock.ts';
 import { NodeFiles } from '../../world/node-files.ts';
 import { NodeRandom } from '../../world/node-random.ts';
 import { removeUnlessInUse } from '../../world/files-in-use.ts';
-import type { ClusterCommand } from './options.ts';
-import { controlAddress } from '../start/control-options.ts';
+import type { ClusterCommandOptions } from './options.ts';
+import { formatControlUrl } from '../start/control-options.ts';
 import { readNodeControl, writeNodeControl } from './node-control.ts';
 import type { Checked } from '../../control/operation.ts';
 import type { InspectionSource } from '../../lab/sources/source.ts';
 
 /** The end of a broker's ready line. */
-const CONTROL_URL = /; control at (\S+)\/$/;
-const REGISTRY_URL = /; schema registry on ([^\s;]+)/;
+const CONTROL_URL_PATTERN = /; control at (\S+)\/$/;
+const REGISTRY_URL_PATTERN = /; schema registry on ([^\s;]+)/;
 
 /** What only the process can do that started the nodes. */
-interface Processes {
+interface NodeProcessManager {
   /** `token`: the token of the fork's control interface. */
   fork(store: Snapshots, token: string | undefined): Promise<Fork>;
   restart: Restorable['restart'];
   stopNode: Restorable['stopNode'];
   /** `isAlive`: whether the process runs that this command has started last. */
-  nodeWith(nodeId: number): { readonly address: string; readonly isAlive: boolean };
+  getNode(nodeId: number): { readonly address: string; readonly isAlive: boolean };
 }
 
 /** The directory for forks is next to the data directory of the cluster. */
-export const forksOf = ({ dataDir }: Pick<ClusterCommand, 'dataDir'>): string => `${dataDir}.forks`;
+export const getForksDirectory = ({ dataDir }: Pick<ClusterCommandOptions, 'dataDir'>): string => `${dataDir}.forks`;
 
-const propertiesOf = ({ dataDir }: ClusterCommand, id: number): string => `${dataDir}/${getNodeFolderName(id)}.properties`;
+const getPropertiesPath = ({ dataDir }: ClusterCommandOptions, id: number): string =>
+  `${dataDir}/${getNodeFolderName(id)}.properties`;
 
 export class ClusterControl implements Restorable {
   /** The token for the control interfaces of the nodes and for the schema registry, which only this process uses. */
   readonly #token = new NodeRandom().bytes(16).toString('base64url');
-  readonly #urls = new Map<number, string>();
-  readonly #command: ClusterCommand;
-  readonly #processes: Processes;
+  readonly #controlUrlByNodeId = new Map<number, string>();
+  readonly #command: ClusterCommandOptions;
+  readonly #processes: NodeProcessManager;
   /** URL of the schema registry of the cluster. */
   registryUrl: string | undefined;
-  #open: ControlServer | undefined;
+  #controlServer: ControlServer | undefined;
   #snapshotStore: Promise<Snapshots> | undefined;
   #forks: Promise<Forks> | undefined;
-  #register: SchemaRegistrar | undefined;
+  #registerStartSchemas: SchemaRegistrar | undefined;
   /** The certificate of the brokers, as PEM text. */
   #ca: string | undefined;
 
-  constructor(command: ClusterCommand, processes: Processes) {
+  constructor(command: ClusterCommandOptions, processes: NodeProcessManager) {
     this.#command = command;
     this.#processes = processes;
   }
 
   get url(): string | undefined {
-    return this.#open?.url;
+    return this.#controlServer?.url;
   }
 
   get token(): string | undefined {
-    return this.#open?.token;
+    return this.#controlServer?.token;
   }
 
   /** The control flags for the process of a node. */
@@ -86,8 +87,8 @@ export class ClusterControl implements Restorable {
   }
 
   /** Writes the settings of a node, and a file through which this process finds the node after a manual restart. */
-  async write(id: number, properties: string): Promise<string> {
-    const [files, file] = [new NodeFiles(), propertiesOf(this.#command, id)];
+  async writeNodeFiles(id: number, properties: string): Promise<string> {
+    const [files, file] = [new NodeFiles(), getPropertiesPath(this.#command, id)];
     // The settings may contain passwords.
     await files.replaceFile(file, properties, 'owner');
     await writeNodeControl(files, file, { token: this.#token });
@@ -96,10 +97,10 @@ export class ClusterControl implements Restorable {
 
   /** Stores the control URL from the ready line of a node. `readyLine` is undefined once the node has ended. */
   setReadyLine(id: number, readyLine: string | undefined): void {
-    this.registryUrl = REGISTRY_URL.exec(readyLine ?? '')?.[1] ?? this.registryUrl;
-    const url = CONTROL_URL.exec(readyLine ?? '')?.[1];
-    if (url === undefined) this.#urls.delete(id);
-    else this.#urls.set(id, url);
+    this.registryUrl = REGISTRY_URL_PATTERN.exec(readyLine ?? '')?.[1] ?? this.registryUrl;
+    const url = CONTROL_URL_PATTERN.exec(readyLine ?? '')?.[1];
+    if (url === undefined) this.#controlUrlByNodeId.delete(id);
+    else this.#controlUrlByNodeId.set(id, url);
   }
 
   /** `ca`: the certificate of the brokers, as PEM text. */
@@ -107,13 +108,13 @@ export class ClusterControl implements Restorable {
     const { control } = this.#command;
     this.#ca = ca;
     if (control === undefined) return;
-    this.#open = await openControlServer(control, {
+    this.#controlServer = await openControlServer(control, {
       log: createLogger(new NodeClock(), (line) => void process.stderr.write(line)),
       random: new NodeRandom(),
       isCluster: true,
-      getActors: () => this.#actors(listBrokerIds(this.#command)),
+      getActors: () => this.#createNodeActors(listBrokerIds(this.#command)),
       cluster: this,
-      getEmbeddedRegistryClient: () => this.#registry(),
+      getEmbeddedRegistryClient: () => this.#createRegistryClient(),
       getAccessSettings: () => ({ isSecured, names: [] }),
     });
   }
@@ -123,24 +124,24 @@ export class ClusterControl implements Restorable {
     return sourceElsewhere(actors, input, { clock: new NodeClock(), random: new NodeRandom() });
   }
 
-  async #registry(): Promise<SchemaRegistry | undefined> {
+  async #createRegistryClient(): Promise<SchemaRegistry | undefined> {
     if (this.registryUrl === undefined) return undefined;
     const url = new URL(this.registryUrl);
     url.username = this.#token;
     return createRegistryClient(url.href, this.#ca);
   }
 
-  async #actors(ids: readonly number[]): Promise<readonly Actor[]> {
+  async #createNodeActors(ids: readonly number[]): Promise<readonly Actor[]> {
     const [{ actorElsewhere }, { httpCaller }] = await Promise.all([
       import('../../control/remote.ts'),
       import('../../world/node-http-caller.ts'),
     ]);
     const files = new NodeFiles();
-    const find = (id: number): { url: string; token: string } | undefined => {
-      const url = this.#urls.get(id) ?? readNodeControl(files, propertiesOf(this.#command, id))?.url;
+    const findControlEndpoint = (id: number): { url: string; token: string } | undefined => {
+      const url = this.#controlUrlByNodeId.get(id) ?? readNodeControl(files, getPropertiesPath(this.#command, id))?.url;
       return url === undefined ? undefined : { url, token: this.#token };
     };
-    return ids.map((id) => actorElsewhere(id, () => find(id), httpCaller()));
+    return ids.map((id) => actorElsewhere(id, () => findControlEndpoint(id), httpCaller()));
   }
 
   /** Resets the cluster, takes snapshots of it and restores them. */
@@ -150,20 +151,20 @@ export class ClusterControl implements Restorable {
   }
 
   async #openSnapshots(): Promise<Snapshots> {
-    const { ProcessSnapshots: Loaded } = await import('./snapshots.ts');
-    const controllers = await this.#actors(listControllerIds(this.#command));
-    const brokers = await this.#actors(listBrokerIds(this.#command));
-    const activeId = async (): Promise<number> =>
+    const { ProcessSnapshots: ProcessSnapshotsClass } = await import('./snapshots.ts');
+    const controllers = await this.#createNodeActors(listControllerIds(this.#command));
+    const brokers = await this.#createNodeActors(listBrokerIds(this.#command));
+    const getActiveControllerId = async (): Promise<number> =>
       controllers.length === 1 ? FIRST_CONTROLLER_ID : (await this.activeController()).nodeId;
-    return new Loaded(new NodeFiles(), this.#command.dataDir, { controllers, brokers, activeId });
+    return new ProcessSnapshotsClass(new NodeFiles(), this.#command.dataDir, { controllers, brokers, getActiveControllerId });
   }
 
   async controllers(): Promise<readonly ControllerState[]> {
-    const { activeEpochOf } = await import('./snapshots.ts');
-    const actors = await this.#actors(listControllerIds(this.#command));
+    const { fetchActiveEpoch } = await import('./snapshots.ts');
+    const actors = await this.#createNodeActors(listControllerIds(this.#command));
     const reports = actors.map(async (actor) => {
-      const epoch = await activeEpochOf(actor);
-      const { address, isAlive } = this.#processes.nodeWith(actor.id);
+      const epoch = await fetchActiveEpoch(actor);
+      const { address, isAlive } = this.#processes.getNode(actor.id);
       // A controller that was restarted manually is known only by its response.
       return { nodeId: actor.id, address, isRunning: isAlive || epoch !== undefined, activeEpoch: epoch ?? -1 };
     });
@@ -180,27 +181,30 @@ export class ClusterControl implements Restorable {
   }
 
   async #openForks(): Promise<Forks> {
-    const { Forks: Loaded } = await import('../../lab/snapshots/forks.ts');
+    const { Forks: ForksClass } = await import('../../lab/snapshots/forks.ts');
     // Removes forks that an earlier, killed process has left.
-    await removeUnlessInUse(new NodeFiles(), forksOf(this.#command));
-    return new Loaded(async () => this.#processes.fork(await this.snapshotStore, this.#open?.token));
+    await removeUnlessInUse(new NodeFiles(), getForksDirectory(this.#command));
+    return new ForksClass(async () => this.#processes.fork(await this.snapshotStore, this.#controlServer?.token));
   }
 
-  stopNode(...node: Parameters<Restorable['stopNode']>): Promise<void> {
-    return this.#processes.stopNode(...node);
+  stopNode(...args: Parameters<Restorable['stopNode']>): Promise<void> {
+    return this.#processes.stopNode(...args);
   }
 
-  restart(...node: Parameters<Restorable['restart']>): Promise<void> {
-    return this.#processes.restart(...node);
+  restart(...args: Parameters<Restorable['restart']>): Promise<void> {
+    return this.#processes.restart(...args);
   }
 
   /** Registers the schemas of the command, at the start and after each reset. */
   async registerSchemas(): Promise<void> {
     const { schemas } = this.#command.schemaRegistry ?? {};
-    const registry = schemas && (await this.#registry());
+    const registry = schemas && (await this.#createRegistryClient());
     if (schemas === undefined || registry === undefined) return;
-    this.#register ??= (await import('../../broker/registry/start-schemas.ts')).createSchemaRegistrar(schemas, new NodeFiles());
-    await this.#register(registry);
+    this.#registerStartSchemas ??= (await import('../../broker/registry/start-schemas.ts')).createSchemaRegistrar(
+      schemas,
+      new NodeFiles(),
+    );
+    await this.#registerStartSchemas(registry);
   }
 
   async reset(): Promise<void> {
@@ -217,13 +221,16 @@ export class ClusterControl implements Restorable {
   async close(): Promise<void> {
     if (this.#forks !== undefined) {
       await (await this.#forks).close();
-      await removeUnlessInUse(new NodeFiles(), forksOf(this.#command));
+      await removeUnlessInUse(new NodeFiles(), getForksDirectory(this.#command));
     }
-    await this.#open?.close();
+    await this.#controlServer?.close();
   }
 
   /** The URL with the token, for the ready line. */
   get address(): string | undefined {
-    return controlAddress({ controlUrl: this.#open?.url, controlToken: this.#open?.token }, this.#command.control);
+    return formatControlUrl(
+      { controlUrl: this.#controlServer?.url, controlToken: this.#controlServer?.token },
+      this.#command.control,
+    );
   }
 }

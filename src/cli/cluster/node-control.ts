@@ -4,25 +4,25 @@
  */
 import type { Files } from '../../world/files.ts';
 
-export interface NodeControl {
+export interface NodeControlEndpoint {
   /** The token that the cluster uses. */
   readonly token: string;
   /** Absent until the node is restarted manually. */
   readonly url?: string | undefined;
 }
 
-const fileOf = (properties: string): string => properties.replace(/\.properties$/, '.control');
+const getControlFilePath = (propertiesPath: string): string => propertiesPath.replace(/\.properties$/, '.control');
 
 /** Only the owner can read the file. */
-export const writeNodeControl = (files: Files, properties: string, control: NodeControl): Promise<void> =>
-  files.replaceFile(fileOf(properties), `${JSON.stringify(control)}\n`, 'owner');
+export const writeNodeControl = (files: Files, propertiesPath: string, control: NodeControlEndpoint): Promise<void> =>
+  files.replaceFile(getControlFilePath(propertiesPath), `${JSON.stringify(control)}\n`, 'owner');
 
 /** Returns undefined if the node does not belong to a cluster. */
-export function readNodeControl(files: Files, properties: string): NodeControl | undefined {
-  const file = fileOf(properties);
-  if (file === properties || files.stat(file) === undefined) return undefined;
-  return JSON.parse(files.readFile(file).toString()) as NodeControl;
+export function readNodeControl(files: Files, propertiesPath: string): NodeControlEndpoint | undefined {
+  const file = getControlFilePath(propertiesPath);
+  if (file === propertiesPath || files.stat(file) === undefined) return undefined;
+  return JSON.parse(files.readFile(file).toString()) as NodeControlEndpoint;
 }
 
 /** Tells a node how many brokers `blumfeld cluster` starts with it: 0 if the node restarts. */
-export const BROKERS_VARIABLE = 'BLUMFELD_BROKERS_OF_CLUSTER';
+export const BROKER_COUNT_ENV_VARIABLE = 'BLUMFELD_BROKERS_OF_CLUSTER';

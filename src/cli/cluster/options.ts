@@ -18,32 +18,35 @@ import { SettingsError } from '../../config/settings-error.ts';
 import { NodeFiles } from '../../world/node-files.ts';
 import { NodeRandom } from '../../world/node-random.ts';
 import { temporaryPath } from '../../world/node-temporary.ts';
-import type { Arguments } from '../arguments.ts';
-import { hostOf, portOf, single, wholeNumber } from '../flags.ts';
-import { controlConfigOf, ownRegistryOf, REGISTRY_PORT } from '../start/control-options.ts';
-import { securityOptions } from '../start/security-options.ts';
-import { isTemporaryOf, NODE_FLAGS, optionsOfFlags, sourcesOfFlags } from '../start/options.ts';
+import type { ParsedArguments } from '../arguments.ts';
+import { parseHost, parsePort, valueFlag, createIntegerParser } from '../flags.ts';
+import { parseControlConfig, parseBuiltInRegistryConfig, DEFAULT_REGISTRY_PORT } from '../start/control-options.ts';
+import { parseSecurityOptions } from '../start/security-options.ts';
+import { shouldUseTemporaryDir, NODE_FLAGS, parseNodeOptions, parseSettingFlags } from '../start/options.ts';
 import { withProfile } from '../../broker/like/like-option.ts';
 import type { BrokerSources } from '../../broker/options.ts';
 
 const DEFAULT_DATA_DIR = './cluster';
 
 export const CLUSTER_FLAGS = {
-  brokers: single('N', `number of brokers, up to ${MAX_BROKERS}`, { parse: wholeNumber(1, MAX_BROKERS), default: '3' }),
-  controllers: single('N', `number of controllers, up to ${MAX_CONTROLLERS}. With 3, any one node may fail`, {
-    parse: wholeNumber(1, MAX_CONTROLLERS),
+  brokers: valueFlag('N', `number of brokers, up to ${MAX_BROKERS}`, {
+    parse: createIntegerParser(1, MAX_BROKERS),
+    default: '3',
+  }),
+  controllers: valueFlag('N', `number of controllers, up to ${MAX_CONTROLLERS}. With 3, any one node may fail`, {
+    parse: createIntegerParser(1, MAX_CONTROLLERS),
     default: '1',
   }),
-  port: single('N', 'port of the first broker; the others and the controllers use the next ones. 0 selects free ports', {
-    parse: portOf,
+  port: valueFlag('N', 'port of the first broker; the others and the controllers use the next ones. 0 selects free ports', {
+    parse: parsePort,
     default: '9092',
   }),
-  host: single('HOST', 'address or name of this machine for all brokers', { parse: hostOf, default: 'localhost' }),
-  'data-dir': single('DIR', 'data directory, with a folder for each node', { otherwise: `\`${DEFAULT_DATA_DIR}\`` }),
+  host: valueFlag('HOST', 'address or name of this machine for all brokers', { parse: parseHost, default: 'localhost' }),
+  'data-dir': valueFlag('DIR', 'data directory, with a folder for each node', { defaultDescription: `\`${DEFAULT_DATA_DIR}\`` }),
   ...NODE_FLAGS,
 };
 
-export interface ClusterCommand extends ClusterSecurityOptions, NodeCounts {
+export interface ClusterCommandOptions extends ClusterSecurityOptions, NodeCounts {
   /** The port of the first broker. 0: use free ports. */
   readonly port: number;
   /** An address or name of this machine. The controllers always listen on localhost. */
@@ -55,7 +58,7 @@ export interface ClusterCommand extends ClusterSecurityOptions, NodeCounts {
   readonly overrides: ReadonlyMap<string, string>;
   /** One sentence for each setting that has no effect. */
   readonly warnings: readonly string[];
-  readonly ofEachNode: ReturnType<typeof optionsOfFlags>;
+  readonly nodeOptions: ReturnType<typeof parseNodeOptions>;
   readonly logLevel: string;
   readonly control: ControlConfig | undefined;
   /** The first broker has the schema registry of the cluster. */
@@ -63,32 +66,41 @@ export interface ClusterCommand extends ClusterSecurityOptions, NodeCounts {
 }
 
 /** Rejects with an Error whose message is one sentence. */
-export async function clusterCommandOf({ values, positionals }: Arguments<typeof CLUSTER_FLAGS>): Promise<ClusterCommand> {
+export async function parseClusterOptions({
+  values,
+  positionals,
+}: ParsedArguments<typeof CLUSTER_FLAGS>): Promise<ClusterCommandOptions> {
   if (positionals.length > 0)
     throw new SettingsError(`What is ${positionals.join(' ')}? Settings of a cluster are written --override KEY=VALUE`);
   const { brokers, controllers, port } = values;
-  const ofControllers = controllers === 1 ? 'their controller' : `${controllers} controllers`;
+  const controllersText = controllers === 1 ? 'their controller' : `${controllers} controllers`;
   if (port > 0 && port + brokers + controllers - 1 > 65535)
-    throw new SettingsError(`--port ${port} leaves no ports for ${brokers} brokers and ${ofControllers}; use a lower one`);
+    throw new SettingsError(`--port ${port} leaves no ports for ${brokers} brokers and ${controllersText}; use a lower one`);
   const { 'log-level': logLevel, topic: topics } = values;
-  const dataDir = isTemporaryOf(values) ? temporaryDirectory() : oneDirectory(values['data-dir'] ?? DEFAULT_DATA_DIR);
-  const [properties, overrides] = sourcesOfFlags(values);
+  const dataDir = shouldUseTemporaryDir(values)
+    ? reserveTemporaryDirectory()
+    : resolveSingleDirectory(values['data-dir'] ?? DEFAULT_DATA_DIR);
+  const [properties, overrides] = parseSettingFlags(values);
   rejectPerNodeSettings(overrides.values.keys(), overrides.origin);
-  const shared = dropPerNodeSettings(properties);
+  const sharedProperties = dropPerNodeSettings(properties);
   // Validates the topics here, so that errors are reported before any broker starts.
   for (const text of topics) parseTopicSpec(text, '--topic');
   const { host } = values;
-  const ofEachNode = optionsOfFlags(values, process.env);
-  const { like, imitation, schemaRegistry }: Pick<BrokerSources, 'like' | 'imitation' | 'schemaRegistry'> = await withProfile(
-    { ...ofEachNode, ...ownRegistryOf(values, process.env) },
-    { port: port === 0 ? 0 : REGISTRY_PORT },
+  const nodeOptions = parseNodeOptions(values, process.env);
+  const {
+    like: imitatedSystem,
+    imitation,
+    schemaRegistry,
+  }: Pick<BrokerSources, 'like' | 'imitation' | 'schemaRegistry'> = await withProfile(
+    { ...nodeOptions, ...parseBuiltInRegistryConfig(values, process.env) },
+    { port: port === 0 ? 0 : DEFAULT_REGISTRY_PORT },
   );
-  const sources = [imitation?.getSettingsNotOverridden([shared, overrides]) ?? [], shared, overrides].flat();
+  const sources = [imitation?.getSettingsNotOverridden([sharedProperties, overrides]) ?? [], sharedProperties, overrides].flat();
   // Validates the settings here, so that an error is reported once and not by each process.
-  const settings = new Settings(sources, { ...ofEachNode, like });
+  const settings = new Settings(sources, { ...nodeOptions, like: imitatedSystem });
   // These warnings depend on the listeners and the authorizer, which the cluster adds later.
-  const premature = findIneffectiveSecuritySettings(settings.explicit());
-  const people = securityOptions(values, process.env, new NodeFiles());
+  const prematureWarnings = findIneffectiveSecuritySettings(settings.explicit());
+  const security = parseSecurityOptions(values, process.env, new NodeFiles());
   return {
     brokers,
     controllers,
@@ -98,23 +110,23 @@ export async function clusterCommandOf({ values, positionals }: Arguments<typeof
     stopAtEof: values['stop-at-eof'],
     topics,
     overrides: new Map(sources.flatMap((source) => [...source.values])),
-    warnings: settings.warnings.filter((warning) => !premature.includes(warning)),
+    warnings: settings.warnings.filter((warning) => !prematureWarnings.includes(warning)),
     // A node may be restarted from another directory.
-    ofEachNode: imitation === undefined ? ofEachNode : { ...ofEachNode, like: resolve(imitation.file) },
+    nodeOptions: imitation === undefined ? nodeOptions : { ...nodeOptions, like: resolve(imitation.file) },
     logLevel,
-    control: controlConfigOf(values, process.env),
+    control: parseControlConfig(values, process.env),
     ...(schemaRegistry && { schemaRegistry }),
-    ...people,
+    ...security,
   };
 }
 
-function oneDirectory(text: string): string {
+function resolveSingleDirectory(text: string): string {
   if (createDataDirSource(text, '--data-dir', new NodeFiles()).isOnePath === true) return resolve(text);
   throw new SettingsError(`--data-dir ${text} is a list of directories, but a cluster has one; name only one`);
 }
 
 /** The exit of this process removes the directory, and the folders of its snapshots and forks. */
-function temporaryDirectory(): string {
+function reserveTemporaryDirectory(): string {
   const name = `blumfeld-${new NodeRandom().bytes(8).toString('hex')}`;
   for (const suffix of ['.snapshots', '.forks']) temporaryPath(`${name}${suffix}`);
   return temporaryPath(name);

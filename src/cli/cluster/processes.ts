@@ -28,12 +28,12 @@ import { NodeFiles } from '../../world/node-files.ts';
 import { NodeRandom } from '../../world/node-random.ts';
 import { pause } from '../../world/pause.ts';
 import { removeUnlessInUse } from '../../world/files-in-use.ts';
-import { freeAddresses, type NodeAddress } from './addresses.ts';
-import { ClusterControl, forksOf } from './control.ts';
-import type { ClusterCommand } from './options.ts';
-import { CLUSTER_NODE } from '../client-commands.ts';
+import { findFreeAddresses, type NodeAddress } from './addresses.ts';
+import { ClusterControl, getForksDirectory } from './control.ts';
+import type { ClusterCommandOptions } from './options.ts';
+import { CLUSTER_NODE_COMMAND } from '../client-commands.ts';
 import { isProfilePath } from '../../broker/like/like-option.ts';
-import { BROKERS_VARIABLE } from './node-control.ts';
+import { BROKER_COUNT_ENV_VARIABLE } from './node-control.ts';
 
 /** This broker creates the topics before it is ready. The active controller creates them again after a reset. */
 const FIRST_BROKER_ID = 1;
@@ -41,13 +41,13 @@ const FIRST_BROKER_ID = 1;
  * The controller fences a dead broker after this time. The time is longer than in tests, because a busy machine delays
  * heartbeats.
  */
-const SESSION_MS = 2000;
+const BROKER_SESSION_TIMEOUT_MS = 2000;
 const POLL_INTERVAL_MS = 50;
 
 /** The nodes do not get the settings of a single broker, such as those of Apache Kafka's images, or what their flags decide. */
-const NOT_FOR_NODES = /^KAFKA_|^CLUSTER_ID$|^BLUMFELD_(?:SCHEMA_REGISTRY|WORST_CASE)/;
+const EXCLUDED_ENV_PATTERN = /^KAFKA_|^CLUSTER_ID$|^BLUMFELD_(?:SCHEMA_REGISTRY|WORST_CASE)/;
 
-export interface Node {
+export interface NodeProcess {
   readonly id: number;
   readonly address: string;
   /** The properties file. */
@@ -59,28 +59,28 @@ export interface Node {
   /** Whether `child` has not ended yet. */
   isAlive: boolean;
   /** Resolves when the next process has started; undefined unless the node is restarting. */
-  restarting?: Promise<void> | undefined;
+  pendingRestart?: Promise<void> | undefined;
   /** Starts the next process of a stopped node. */
   endPause?: () => void;
   /** Whether the last process ended by itself. */
-  isLost?: boolean;
+  hasExitedUnexpectedly?: boolean;
 }
 
 export class ClusterProcesses {
-  readonly nodes: readonly Node[];
+  readonly nodes: readonly NodeProcess[];
   readonly control: ClusterControl;
   readonly security: ClusterSecurity | undefined;
   /** Resolves when the cluster is ready for clients. Rejects if a process ends before that. */
   readonly ready: Promise<void>;
   /** Resolves when all processes have ended. */
   readonly ended: Promise<void>;
-  readonly #command: ClusterCommand;
+  readonly #command: ClusterCommandOptions;
   readonly #unlock: () => void;
   #isStopping = false;
 
   private constructor(
-    command: ClusterCommand,
-    nodes: readonly Node[],
+    command: ClusterCommandOptions,
+    nodes: readonly NodeProcess[],
     { control, security }: Pick<ClusterProcesses, 'control' | 'security'>,
     unlock: () => void,
   ) {
@@ -89,126 +89,127 @@ export class ClusterProcesses {
     this.nodes = nodes;
     this.control = control;
     this.security = security;
-    this.ended = Promise.all(nodes.map((node) => this.#whenEnded(node))).then(() => undefined);
-    this.ready = Promise.all(nodes.map(isReady)).then(() => control.registerSchemas());
+    this.ended = Promise.all(nodes.map((node) => this.#watchNodeExit(node))).then(() => undefined);
+    this.ready = Promise.all(nodes.map(waitUntilReady)).then(() => control.registerSchemas());
     // Avoids an unhandled rejection if a signal ends the process during startup.
     this.ready.catch(() => undefined);
   }
 
-  async #whenEnded(node: Node): Promise<void> {
+  async #watchNodeExit(node: NodeProcess): Promise<void> {
     const { child } = node;
     void child.ready.then((line) => this.control.setReadyLine(node.id, line));
-    const how = await child.ended;
+    const exitStatus = await child.ended;
     if (node.child === child) node.isAlive = false;
     this.control.setReadyLine(node.id, undefined);
-    await node.restarting;
-    if (node.child !== child) return this.#whenEnded(node);
-    node.isLost = true;
-    if (!this.#isStopping && (await child.ready) !== undefined) process.stderr.write(endMessage(node, how, this.#command));
+    await node.pendingRestart;
+    if (node.child !== child) return this.#watchNodeExit(node);
+    node.hasExitedUnexpectedly = true;
+    if (!this.#isStopping && (await child.ready) !== undefined)
+      process.stderr.write(formatNodeExitMessage(node, exitStatus, this.#command));
   }
 
   /** Ends the process of a node, and starts another one with the same data. Resolves when the node is ready. */
-  async restart(nodeId: number, how: NodeRestartOptions): Promise<void> {
-    const node = this.#nodeWith(nodeId);
+  async restart(nodeId: number, restartOptions: NodeRestartOptions): Promise<void> {
+    const node = this.#getNode(nodeId);
     node.endPause?.();
-    await this.#replace(node, how);
-    await (this.#isVoter(node) ? this.#whileMajorityRuns(node) : isReady(node));
+    await this.#replaceProcess(node, restartOptions);
+    await (this.#isVoter(node) ? this.#waitForReadyWhileQuorumRuns(node) : waitUntilReady(node));
   }
 
-  #isVoter({ id }: Node): boolean {
+  #isVoter({ id }: NodeProcess): boolean {
     return isController(id) && this.#command.controllers > 1;
   }
 
   /** Waits until a controller is ready. Without a majority it cannot become ready, and the caller has to restart others. */
-  async #whileMajorityRuns(node: Node): Promise<void> {
-    const ready = isReady(node);
-    const over = ready.then(
+  async #waitForReadyWhileQuorumRuns(node: NodeProcess): Promise<void> {
+    const ready = waitUntilReady(node);
+    const readySettled = ready.then(
       () => true,
       () => true,
     );
     const clock = new NodeClock();
     do {
-      if (await Promise.race([over, sleep(clock, POLL_INTERVAL_MS).then(() => false)])) return ready;
+      if (await Promise.race([readySettled, sleep(clock, POLL_INTERVAL_MS).then(() => false)])) return ready;
     } while (isMajorityRunning(await this.control.controllers()));
     ready.catch((error: unknown) => {
-      if (!this.#isStopping && node.restarting === undefined) process.stderr.write(`${getErrorMessage(error)}\n`);
+      if (!this.#isStopping && node.pendingRestart === undefined) process.stderr.write(`${getErrorMessage(error)}\n`);
     });
   }
 
   async stopNode(nodeId: number, { kill }: Pick<NodeRestartOptions, 'kill'>): Promise<void> {
-    const node = this.#nodeWith(nodeId);
+    const node = this.#getNode(nodeId);
     const { ended } = node.child;
-    void this.#replace(node, { kill, pauseMs: Number.POSITIVE_INFINITY });
+    void this.#replaceProcess(node, { kill, pauseMs: Number.POSITIVE_INFINITY });
     await ended;
   }
 
-  #nodeWith(nodeId: number): Node {
+  #getNode(nodeId: number): NodeProcess {
     const node = this.nodes.find(({ id }) => id === nodeId);
     if (node === undefined) throw new Refusal('missing', `there is no node ${nodeId}; ${describeNodeIds(this.#command)}`);
     return node;
   }
 
-  #replace(node: Node, { pauseMs = 0, kill = false }: NodeRestartOptions): Promise<void> {
-    const replace = async (): Promise<void> => {
+  #replaceProcess(node: NodeProcess, { pauseMs = 0, kill = false }: NodeRestartOptions): Promise<void> {
+    const stopAndRespawn = async (): Promise<void> => {
       if (kill) node.child.kill();
       else node.child.stop();
       await node.child.ended;
-      const pausing = pause(new NodeClock(), this.#isStopping ? 0 : pauseMs);
-      node.endPause = pausing.end;
-      await pausing.over;
+      const restartPause = pause(new NodeClock(), this.#isStopping ? 0 : pauseMs);
+      node.endPause = restartPause.end;
+      await restartPause.over;
       delete node.endPause;
       if (this.#isStopping) return;
       node.child = node.start();
       node.isAlive = true;
-      if (node.isLost === true) void this.#whenEnded(node);
-      node.isLost = false;
+      if (node.hasExitedUnexpectedly === true) void this.#watchNodeExit(node);
+      node.hasExitedUnexpectedly = false;
     };
-    node.restarting ??= replace().finally(() => (node.restarting = undefined));
-    return node.restarting;
+    node.pendingRestart ??= stopAndRespawn().finally(() => (node.pendingRestart = undefined));
+    return node.pendingRestart;
   }
 
-  static async start(command: ClusterCommand): Promise<ClusterProcesses> {
+  static async start(command: ClusterCommandOptions): Promise<ClusterProcesses> {
     const { dataDir } = command;
     const files = new NodeFiles();
     const log = createLogger(new NodeClock(), (line) => void process.stderr.write(line));
     for (const warning of command.warnings) log.warn(warning);
     const clusterId = (await inspectClusterDirectory(files, dataDir, command)) ?? randomUuid(new NodeRandom());
-    const { addresses, registryPort } = await freeAddresses(command);
+    const { addresses, registryPort } = await findFreeAddresses(command);
     const unlock = await lockClusterDirectory(files, dataDir);
     let processes: ClusterProcesses | undefined;
-    const started = (): ClusterProcesses => {
+    const requireStarted = (): ClusterProcesses => {
       if (processes === undefined) throw new Refusal('unavailable', 'the cluster is still starting');
       return processes;
     };
     const control = new ClusterControl(command, {
-      fork: (store, token) => forkOf(command, store, token),
-      restart: async (nodeId, how) => started().restart(nodeId, how),
-      nodeWith: (nodeId) => started().#nodeWith(nodeId),
-      stopNode: async (nodeId, how) => processes?.stopNode(nodeId, how),
+      fork: (store, token) => forkCluster(command, store, token),
+      restart: async (nodeId, restartOptions) => requireStarted().restart(nodeId, restartOptions),
+      getNode: (nodeId) => requireStarted().#getNode(nodeId),
+      stopNode: async (nodeId, restartOptions) => processes?.stopNode(nodeId, restartOptions),
     });
-    const others = Object.entries(process.env).filter(([name]) => !NOT_FOR_NODES.test(name));
+    const inheritedVariables = Object.entries(process.env).filter(([name]) => !EXCLUDED_ENV_PATTERN.test(name));
     const environment = {
-      ...Object.fromEntries(others),
+      ...Object.fromEntries(inheritedVariables),
       ...control.environment,
       CLUSTER_ID: clusterId,
     };
-    const nodes: Node[] = [];
+    const nodes: NodeProcess[] = [];
     try {
-      const security = await securityOf(command, files);
+      const security = await setUpSecurity(command, files);
       await control.open(security !== undefined, security?.certificates?.ca);
-      for (const [id, { address, values }] of settingsOf(command, addresses, security)) {
+      for (const [id, { address, values }] of buildSettingsByNodeId(command, addresses, security)) {
         // A path with a comma in a properties file counts as one directory only if it exists.
         files.makeDirectory(`${dataDir}/${getNodeFolderName(id)}`);
-        const file = await control.write(id, formatProperties(values));
+        const file = await control.writeNodeFiles(id, formatProperties(values));
         const flags = [
-          ...Object.entries(command.ofEachNode).flatMap(flagOf),
+          ...Object.entries(command.nodeOptions).flatMap(optionToFlagArgs),
           ...(id === FIRST_BROKER_ID && registryPort !== undefined ? ['--schema-registry', `${registryPort}`] : []),
         ];
-        const { worstCase, like } = command.ofEachNode;
+        const { worstCase, like: imitatedSystem } = command.nodeOptions;
         // In the worst case, a broker delays the topics of which it learns after its start. With a profile, any may be first.
-        const hasTopics = id === FIRST_BROKER_ID || isController(id) || worstCase !== undefined || isProfilePath(like);
+        const hasTopics = id === FIRST_BROKER_ID || isController(id) || worstCase !== undefined || isProfilePath(imitatedSystem);
         const args = [
-          CLUSTER_NODE,
+          CLUSTER_NODE_COMMAND,
           file,
           '--log-level',
           command.logLevel,
@@ -216,12 +217,12 @@ export class ClusterProcesses {
           ...flags,
           ...(hasTopics ? command.topics.flatMap((topic) => ['--topic', topic]) : []),
         ];
-        const tell = (line: string): void => void process.stderr.write(`${getNodeFolderName(id)}: ${line}\n`);
+        const printNodeLine = (line: string): void => void process.stderr.write(`${getNodeFolderName(id)}: ${line}\n`);
         // This command reports the settings and the progress of a start itself, but only the node sees the data.
-        const isKept = (line: string): boolean =>
-          line.includes(`${dataDir}/${getNodeFolderName(id)}`) || line.includes(` profile ${like}: `);
+        const shouldForwardLine = (line: string): boolean =>
+          line.includes(`${dataDir}/${getNodeFolderName(id)}`) || line.includes(` profile ${imitatedSystem}: `);
         const start = (brokers = 0): Child =>
-          startChild(args, { ...environment, [BROKERS_VARIABLE]: String(brokers) }, tell, isKept);
+          startChild(args, { ...environment, [BROKER_COUNT_ENV_VARIABLE]: String(brokers) }, printNodeLine, shouldForwardLine);
         nodes.push({ id, address, file, flags, start, child: start(command.brokers), isAlive: true });
       }
       processes = new ClusterProcesses(command, nodes, { control, security }, unlock);
@@ -256,9 +257,9 @@ export class ClusterProcesses {
 }
 
 /** Starts a copy of the cluster. The copy's data is on the same file system as the original, so that both can share files. */
-async function forkOf(command: ClusterCommand, store: Snapshots, token: string | undefined): Promise<Fork> {
+async function forkCluster(command: ClusterCommandOptions, store: Snapshots, token: string | undefined): Promise<Fork> {
   const files = new NodeFiles();
-  const dataDir = `${forksOf(command)}/fork-${new NodeRandom().bytes(4).toString('hex')}`;
+  const dataDir = `${getForksDirectory(command)}/fork-${new NodeRandom().bytes(4).toString('hex')}`;
   let processes: ClusterProcesses | undefined;
   const stop = async (): Promise<void> => {
     await processes?.stop();
@@ -292,39 +293,43 @@ async function forkOf(command: ClusterCommand, store: Snapshots, token: string |
 }
 
 /** Stops the controllers last, because brokers need them for controlled shutdown. */
-async function stopAll(nodes: readonly Node[]): Promise<void> {
-  const end = async (some: readonly Node[]): Promise<void> => {
-    for (const { child } of some) child.stop();
-    await Promise.all(some.map(({ child }) => child.ended));
+async function stopAll(nodes: readonly NodeProcess[]): Promise<void> {
+  const stopNodes = async (nodesToStop: readonly NodeProcess[]): Promise<void> => {
+    for (const { child } of nodesToStop) child.stop();
+    await Promise.all(nodesToStop.map(({ child }) => child.ended));
   };
-  await end(nodes.filter(({ id }) => !isController(id)));
-  await end(nodes.filter(({ id }) => isController(id)));
+  await stopNodes(nodes.filter(({ id }) => !isController(id)));
+  await stopNodes(nodes.filter(({ id }) => isController(id)));
 }
 
-async function isReady({ id, child }: Node): Promise<void> {
+async function waitUntilReady({ id, child }: NodeProcess): Promise<void> {
   if ((await child.ready) !== undefined) return;
-  const why = child.complaint.trimEnd().split('\n').at(-1) ?? '';
+  const lastErrorLine = child.complaint.trimEnd().split('\n').at(-1) ?? '';
   throw new Error(
-    `${getNodeFolderName(id)} did not start: ${why.replace(/^blumfeld: /, '') || `it ended with ${await child.ended}`}`,
+    `${getNodeFolderName(id)} did not start: ${lastErrorLine.replace(/^blumfeld: /, '') || `it ended with ${await child.ended}`}`,
   );
 }
 
 /** Returns undefined for a cluster without TLS and users. */
-async function securityOf(command: ClusterCommand, files: NodeFiles): Promise<ClusterSecurity | undefined> {
+async function setUpSecurity(command: ClusterCommandOptions, files: NodeFiles): Promise<ClusterSecurity | undefined> {
   const { dataDir: folder, host, overrides } = command;
   if (!isSecured(command, overrides)) return undefined;
   const { createClusterSecurity } = await import('../../broker/clusters/cluster-security.ts');
   return createClusterSecurity(command, { files, random: new NodeRandom(), folder, host });
 }
 
-function endMessage({ id, address, file, flags }: Node, how: number | string, { controllers }: ClusterCommand): string {
-  const restart = formatShellCommand('blumfeld', 'start', file, ...flags);
-  const ofController =
+function formatNodeExitMessage(
+  { id, address, file, flags }: NodeProcess,
+  exitStatus: number | string,
+  { controllers }: ClusterCommandOptions,
+): string {
+  const restartCommand = formatShellCommand('blumfeld', 'start', file, ...flags);
+  const controllerExitEffect =
     controllers === 1
       ? 'there are no leader elections until it restarts'
       : `the other controllers continue if a majority of the ${controllers} runs`;
-  const effect = isController(id) ? ofController : 'other brokers take over its partitions';
-  return `${getNodeFolderName(id)} (${address}) ended with ${how}; ${effect}; to restart it: ${restart}\n`;
+  const effect = isController(id) ? controllerExitEffect : 'other brokers take over its partitions';
+  return `${getNodeFolderName(id)} (${address}) ended with ${exitStatus}; ${effect}; to restart it: ${restartCommand}\n`;
 }
 
 interface NodeSettings {
@@ -333,33 +338,39 @@ interface NodeSettings {
 }
 
 /** Returns the settings of each node, by its id. */
-function settingsOf(
-  command: ClusterCommand,
+function buildSettingsByNodeId(
+  command: ClusterCommandOptions,
   addresses: readonly NodeAddress[],
   security: ClusterSecurity | undefined,
 ): ReadonlyMap<number, NodeSettings> {
-  const { brokers, dataDir, overrides, ofEachNode } = command;
-  const defaults = buildClusterDefaults({ brokers, sessionTimeoutMs: ofEachNode.likeProduction ? undefined : SESSION_MS });
+  const { brokers, dataDir, overrides, nodeOptions } = command;
+  const defaults = buildClusterDefaults({
+    brokers,
+    sessionTimeoutMs: nodeOptions.likeProduction ? undefined : BROKER_SESSION_TIMEOUT_MS,
+  });
   const controllers = addresses.slice(brokers).map(({ address }) => address);
   const ids = [...listBrokerIds(command), ...listControllerIds(command)];
   const nodes = ids.map((id, i) => ({ id, ...(addresses[i] ?? { listener: '', address: '' }) }));
   return new Map(
     nodes.map(({ id, listener, address }) => {
-      const own = buildNodeSettings(id, listener, controllers);
-      const advertised = listener === address ? [] : [['advertised.listeners', `PLAINTEXT://${address}`] as const];
-      const plain = new Map([
+      const nodeSpecificSettings = buildNodeSettings(id, listener, controllers);
+      const advertisedListenerEntries = listener === address ? [] : [['advertised.listeners', `PLAINTEXT://${address}`] as const];
+      const settingsWithoutSecurity = new Map([
         ...defaults,
         ...overrides,
-        ...own,
-        ...advertised,
+        ...nodeSpecificSettings,
+        ...advertisedListenerEntries,
         ['log.dirs', `${dataDir}/${getNodeFolderName(id)}`],
       ]);
-      return [id, { address, values: new Map([...plain, ...(security?.buildSettings(plain) ?? [])]) }];
+      return [
+        id,
+        { address, values: new Map([...settingsWithoutSecurity, ...(security?.buildSettings(settingsWithoutSecurity) ?? [])]) },
+      ];
     }),
   );
 }
 
-function flagOf([option, value]: readonly [string, string | number | boolean]): string[] {
+function optionToFlagArgs([option, value]: readonly [string, string | number | boolean]): string[] {
   if (option === 'worstCase') return ['--worst-case-scale', String(value)];
   const flag = `--${option.replaceAll(/[A-Z]/g, '-$&').toLowerCase()}`;
   if (value === false) return [];

@@ -11,15 +11,15 @@ import type { Files } from '../../world/files.ts';
 interface ClusterActors {
   readonly controllers: readonly Actor[];
   readonly brokers: readonly Actor[];
-  activeId(): Promise<number>;
+  getActiveControllerId(): Promise<number>;
 }
 
 /** A controller that is silent for this time may be suspended, and the others continue without it. */
-const SILENCE_MS = 1000;
+const CONTROLLER_RESPONSE_TIMEOUT_MS = 1000;
 
 /** Returns -1 for a controller that is not active, and undefined for one that does not respond. */
-export const activeEpochOf = (controller: Actor): Promise<number | undefined> =>
-  nodeElsewhere(controller, AbortSignal.timeout(SILENCE_MS))
+export const fetchActiveEpoch = (controller: Actor): Promise<number | undefined> =>
+  nodeElsewhere(controller, AbortSignal.timeout(CONTROLLER_RESPONSE_TIMEOUT_MS))
     .activeEpoch()
     .catch(() => undefined);
 
@@ -28,16 +28,16 @@ export class ProcessSnapshots extends Snapshots {
   readonly #dataDir: string;
 
   /** `dataDir`: the directory of the whole cluster. */
-  constructor(files: Files, dataDir: string, { controllers, brokers, activeId }: ClusterActors) {
+  constructor(files: Files, dataDir: string, { controllers, brokers, getActiveControllerId }: ClusterActors) {
     super(files, [dataDir], async () => {
-      const id = await activeId();
-      const active = controllers.find((one) => one.id === id);
-      if (active === undefined) throw new Error(`node ${id} is no controller`);
-      const [standbys, running] = await Promise.all([
-        readyAmong(controllers.filter((one) => one !== active)),
-        runningAmong(brokers),
+      const id = await getActiveControllerId();
+      const activeController = controllers.find((controller) => controller.id === id);
+      if (activeController === undefined) throw new Error(`node ${id} is no controller`);
+      const [standbys, runningBrokers] = await Promise.all([
+        filterResponsiveControllers(controllers.filter((controller) => controller !== activeController)),
+        filterRunningBrokers(brokers),
       ]);
-      return { controller: nodeElsewhere(active), standbys, brokers: running };
+      return { controller: nodeElsewhere(activeController), standbys, brokers: runningBrokers };
     });
     this.#files = files;
     this.#dataDir = dataDir;
@@ -45,24 +45,24 @@ export class ProcessSnapshots extends Snapshots {
 
   /** The nodes write snapshots only next to their cluster, so a snapshot for another place is moved there. */
   override async snapshotTo([folder = '']: readonly string[]): Promise<void> {
-    const [own = ''] = resolveSnapshotFolders([this.#dataDir], basename(folder));
-    await super.snapshotTo([own]);
-    if (own === folder) return;
+    const [localFolder = ''] = resolveSnapshotFolders([this.#dataDir], basename(folder));
+    await super.snapshotTo([localFolder]);
+    if (localFolder === folder) return;
     this.#files.makeDirectory(dirname(folder));
-    this.#files.rename(own, folder);
+    this.#files.rename(localFolder, folder);
   }
 }
 
-async function readyAmong(controllers: readonly Actor[]): Promise<readonly SnapshotNode[]> {
-  const epochs = await Promise.all(controllers.map(activeEpochOf));
+async function filterResponsiveControllers(controllers: readonly Actor[]): Promise<readonly SnapshotNode[]> {
+  const epochs = await Promise.all(controllers.map(fetchActiveEpoch));
   return controllers.flatMap((controller, index) => (epochs[index] === undefined ? [] : [nodeElsewhere(controller)]));
 }
 
-async function runningAmong(brokers: readonly Actor[]): Promise<readonly SnapshotNode[]> {
-  return (await Promise.all(brokers.map((broker) => whileRunning(nodeElsewhere(broker))))).flat();
+async function filterRunningBrokers(brokers: readonly Actor[]): Promise<readonly SnapshotNode[]> {
+  return (await Promise.all(brokers.map((broker) => keepIfRunning(nodeElsewhere(broker))))).flat();
 }
 
-async function whileRunning(node: SnapshotNode): Promise<readonly SnapshotNode[]> {
+async function keepIfRunning(node: SnapshotNode): Promise<readonly SnapshotNode[]> {
   try {
     await node.metadataOffset();
     return [node];

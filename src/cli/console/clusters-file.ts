@@ -15,9 +15,9 @@ import { findClosestName } from '../../basics/nearest-name.ts';
 import { SettingsError } from '../../config/settings-error.ts';
 import type { SchemaRegistry } from '../../registry/client/schema-registry.ts';
 import { getErrorMessage } from '../../basics/thrown.ts';
-import { contentOf } from '../client/client-file.ts';
-import { addressesOf, clientConfig, clientOf } from '../client/client-config.ts';
-import { clusterRegistryLater, registryAt } from '../client/registry.ts';
+import { readConfiguredFile } from '../client/client-file.ts';
+import { parseBootstrapServers, loadClientConfig, createKafkaClient } from '../client/client-config.ts';
+import { createLazyClusterRegistry, createRegistryFromAddress } from '../client/registry.ts';
 
 export interface NamedCluster {
   readonly name: string;
@@ -28,11 +28,17 @@ export interface NamedCluster {
 }
 
 /** Settings that are not configs of Java clients. */
-const OWN = ['bootstrap.servers', 'command.config', 'schema.registry.url', 'schema.registry.ca', 'colour'] as const;
-type Own = (typeof OWN)[number];
+const CONSOLE_SETTING_NAMES = [
+  'bootstrap.servers',
+  'command.config',
+  'schema.registry.url',
+  'schema.registry.ca',
+  'colour',
+] as const;
+type ConsoleSettingName = (typeof CONSOLE_SETTING_NAMES)[number];
 
 /** The flags of the command, and other ways to write the settings. */
-const ALIASES: Readonly<Record<string, Own>> = {
+const SETTING_BY_ALIAS: Readonly<Record<string, ConsoleSettingName>> = {
   bootstrapserver: 'bootstrap.servers',
   bootstrapservers: 'bootstrap.servers',
   commandconfig: 'command.config',
@@ -44,10 +50,10 @@ const ALIASES: Readonly<Record<string, Own>> = {
 };
 
 /** Configs of Java clients whose names have no dot. */
-const WITHOUT_DOT = /^(?:acks|retries)$/;
+const DOTLESS_CONFIG_PATTERN = /^(?:acks|retries)$/;
 
 /** These are visible on a light and on a dark page. */
-const COLOURS: Readonly<Record<string, string>> = {
+const HEX_COLOUR_BY_NAME: Readonly<Record<string, string>> = {
   red: '#e5484d',
   orange: '#f76b15',
   yellow: '#e2a336',
@@ -57,7 +63,7 @@ const COLOURS: Readonly<Record<string, string>> = {
   pink: '#d6409f',
   grey: '#8b8d98',
 };
-const COLOUR = /^#(?:[\da-f]{3}|[\da-f]{6})$/i;
+const HEX_COLOUR_PATTERN = /^#(?:[\da-f]{3}|[\da-f]{6})$/i;
 
 interface Section {
   readonly name: string;
@@ -66,87 +72,95 @@ interface Section {
 }
 
 /** Throws an Error that names the line. */
-export function clustersIn(file: string, environment: Environment): readonly NamedCluster[] {
-  const sections = sectionsIn(decodeTextFile(contentOf(file, '--clusters')), file);
+export function readClustersFile(file: string, environment: Environment): readonly NamedCluster[] {
+  const sections = parseSections(decodeTextFile(readConfiguredFile(file, '--clusters')), file);
   if (sections.length === 0) throw new SettingsError(`${file} names no cluster; write a line such as [production]`);
-  return sections.map((section) => clusterOf(section, file, environment));
+  return sections.map((section) => createNamedCluster(section, file, environment));
 }
 
-const errorAt = (file: string, line: number, why: string): SettingsError => new SettingsError(`${file}, line ${line}: ${why}`);
+const createLineError = (file: string, line: number, reason: string): SettingsError =>
+  new SettingsError(`${file}, line ${line}: ${reason}`);
 
-function sectionsIn(text: string, file: string): readonly Section[] {
+function parseSections(text: string, file: string): readonly Section[] {
   const sections = new Map<string, Section>();
   let section: Section | undefined;
   for (const property of iterateProperties(text, file)) {
-    const { line, text: whole } = property;
-    if (whole.startsWith(';')) continue;
-    if (whole.startsWith('[')) {
-      const [, inside = ''] = /^\[([^\]]*)\]\s*(?:[#;].*)?$/.exec(whole) ?? [];
-      const name = unquoted(inside.trim());
-      if (name === '') throw errorAt(file, line, `a cluster begins with its name in brackets, as in [production]`);
-      if (sections.has(name)) throw errorAt(file, line, `there is another cluster ${name} in line ${sections.get(name)?.line}`);
+    const { line, text: lineText } = property;
+    if (lineText.startsWith(';')) continue;
+    if (lineText.startsWith('[')) {
+      const [, bracketContent = ''] = /^\[([^\]]*)\]\s*(?:[#;].*)?$/.exec(lineText) ?? [];
+      const name = stripQuotes(bracketContent.trim());
+      if (name === '') throw createLineError(file, line, `a cluster begins with its name in brackets, as in [production]`);
+      if (sections.has(name))
+        throw createLineError(file, line, `there is another cluster ${name} in line ${sections.get(name)?.line}`);
       section = { name, line, settings: new Map() };
       sections.set(name, section);
       continue;
     }
     if (section === undefined)
-      throw errorAt(file, line, `${property.name} belongs to no cluster; write a line such as [production] above it`);
-    const name = settingNamed(property.name, file, line);
-    const before = section.settings.get(name);
-    if (before !== undefined) throw errorAt(file, line, `${name} is already set in line ${before.line}`);
-    section.settings.set(name, { ...property, name, value: unquoted(property.value.trim()) });
+      throw createLineError(file, line, `${property.name} belongs to no cluster; write a line such as [production] above it`);
+    const name = resolveSettingName(property.name, file, line);
+    const previousSetting = section.settings.get(name);
+    if (previousSetting !== undefined)
+      throw createLineError(file, line, `${name} is already set in line ${previousSetting.line}`);
+    section.settings.set(name, { ...property, name, value: stripQuotes(property.value.trim()) });
   }
   return [...sections.values()];
 }
 
-function settingNamed(given: string, file: string, line: number): string {
-  const own = ALIASES[given.toLowerCase().replaceAll(/[-_.]/g, '')];
-  if (own !== undefined) return own;
-  const nearest = findClosestName(given, OWN);
-  if ((given.includes('.') && nearest === undefined) || WITHOUT_DOT.test(given)) return given;
-  throw errorAt(file, line, `there is no setting ${given}${nearest === undefined ? '' : `; did you mean ${nearest}?`}`);
+function resolveSettingName(rawName: string, file: string, line: number): string {
+  const settingName = SETTING_BY_ALIAS[rawName.toLowerCase().replaceAll(/[-_.]/g, '')];
+  if (settingName !== undefined) return settingName;
+  const suggestion = findClosestName(rawName, CONSOLE_SETTING_NAMES);
+  if ((rawName.includes('.') && suggestion === undefined) || DOTLESS_CONFIG_PATTERN.test(rawName)) return rawName;
+  throw createLineError(
+    file,
+    line,
+    `there is no setting ${rawName}${suggestion === undefined ? '' : `; did you mean ${suggestion}?`}`,
+  );
 }
 
 /** People put values in quotation marks, which Java would keep. */
-const unquoted = (text: string): string => /^(["'])(.*)\1$/s.exec(text)?.[2] ?? text;
+const stripQuotes = (text: string): string => /^(["'])(.*)\1$/s.exec(text)?.[2] ?? text;
 
-function clusterOf(section: Section, file: string, environment: Environment): NamedCluster {
+function createNamedCluster(section: Section, file: string, environment: Environment): NamedCluster {
   const { name, line, settings } = section;
-  const valueOf = (own: Own): string | undefined => settings.get(own)?.value;
-  /** Adds the line of the setting with which the sentence begins, or else of `own`. */
-  const located = (own: Own, why: string): SettingsError => {
-    const named = [...settings.values()].find((setting) => why.startsWith(`${setting.name} `));
-    const place = (named ?? settings.get(own))?.line ?? line;
-    return errorAt(file, place, named === undefined ? why : why.replace(/ \([^)]*\)/, ''));
+  const getSetting = (settingName: ConsoleSettingName): string | undefined => settings.get(settingName)?.value;
+  /** Adds the line of the setting with which the sentence begins, or else of `settingName`. */
+  const createSettingError = (settingName: ConsoleSettingName, reason: string): SettingsError => {
+    const mentionedSetting = [...settings.values()].find((setting) => reason.startsWith(`${setting.name} `));
+    const lineNumber = (mentionedSetting ?? settings.get(settingName))?.line ?? line;
+    return createLineError(file, lineNumber, mentionedSetting === undefined ? reason : reason.replace(/ \([^)]*\)/, ''));
   };
-  const checked = <T>(own: Own, work: () => T): T => {
+  const withSettingLocation = <T>(settingName: ConsoleSettingName, action: () => T): T => {
     try {
-      return work();
+      return action();
     } catch (error) {
-      throw located(own, getErrorMessage(error));
+      throw createSettingError(settingName, getErrorMessage(error));
     }
   };
-  const warn = (warning: string): void => void process.stderr.write(`Warning: ${located('command.config', warning).message}\n`);
-  const servers = valueOf('bootstrap.servers');
-  if (servers !== undefined) checked('bootstrap.servers', () => addressesOf(servers));
-  const other = valueOf('command.config');
+  const warn = (warning: string): void =>
+    void process.stderr.write(`Warning: ${createSettingError('command.config', warning).message}\n`);
+  const servers = getSetting('bootstrap.servers');
+  if (servers !== undefined) withSettingLocation('bootstrap.servers', () => parseBootstrapServers(servers));
+  const commandConfigPath = getSetting('command.config');
   const sources = {
     servers,
-    file: other === undefined ? undefined : resolve(dirname(file), other),
+    file: commandConfigPath === undefined ? undefined : resolve(dirname(file), commandConfigPath),
     properties: new Map([...settings.values()].map((setting) => [setting.name, setting.value])),
   };
-  const config = checked('command.config', () => clientConfig(sources, environment, warn));
-  if (!config.others.has('bootstrap.servers')) throw errorAt(file, line, `${name} has no bootstrap.servers`);
-  const client = clientOf(config);
-  const registry = checked('schema.registry.url', () =>
-    registryIn(valueOf('schema.registry.url'), valueOf('schema.registry.ca')),
+  const config = withSettingLocation('command.config', () => loadClientConfig(sources, environment, warn));
+  if (!config.others.has('bootstrap.servers')) throw createLineError(file, line, `${name} has no bootstrap.servers`);
+  const client = createKafkaClient(config);
+  const registry = withSettingLocation('schema.registry.url', () =>
+    createSectionRegistry(getSetting('schema.registry.url'), getSetting('schema.registry.ca')),
   );
-  return { name, colour: colourOf(section, file), client, registry: registry ?? clusterRegistryLater(client) };
+  return { name, colour: parseColour(section, file), client, registry: registry ?? createLazyClusterRegistry(client) };
 }
 
-function registryIn(url: string | undefined, ca: string | undefined): SchemaRegistry | undefined {
+function createSectionRegistry(url: string | undefined, ca: string | undefined): SchemaRegistry | undefined {
   try {
-    return registryAt(url, ca);
+    return createRegistryFromAddress(url, ca);
   } catch (error) {
     throw new SettingsError(
       getErrorMessage(error)
@@ -156,10 +170,14 @@ function registryIn(url: string | undefined, ca: string | undefined): SchemaRegi
   }
 }
 
-function colourOf({ settings }: Section, file: string): string | undefined {
+function parseColour({ settings }: Section, file: string): string | undefined {
   const { value, line } = settings.get('colour') ?? { value: undefined, line: 0 };
-  if (value === undefined || COLOUR.test(value)) return value;
-  const colour = COLOURS[value.toLowerCase().replace('gray', 'grey')];
+  if (value === undefined || HEX_COLOUR_PATTERN.test(value)) return value;
+  const colour = HEX_COLOUR_BY_NAME[value.toLowerCase().replace('gray', 'grey')];
   if (colour !== undefined) return colour;
-  throw errorAt(file, line, `${value} is no colour here; use ${Object.keys(COLOURS).join(', ')}, or one like #cc0033`);
+  throw createLineError(
+    file,
+    line,
+    `${value} is no colour here; use ${Object.keys(HEX_COLOUR_BY_NAME).join(', ')}, or one like #cc0033`,
+  );
 }

@@ -6,91 +6,102 @@ import { getErrorMessage } from '../../basics/thrown.ts';
 import { NodeClock } from '../../world/node-clock.ts';
 import { NodeFiles } from '../../world/node-files.ts';
 import { NodeRandom } from '../../world/node-random.ts';
-import { hostOf, single, toggle, type Values, wholeNumber } from '../flags.ts';
-import { clientCommand, WITHOUT_JSON } from '../client/command.ts';
-import { clusterRegistryLater, namedRegistry, REGISTRY_FLAGS } from '../client/registry.ts';
-import { clustersIn } from './clusters-file.ts';
-import { CONTROL_FLAGS, controlAddress, controlConfigOf } from '../start/control-options.ts';
-import { onSignals } from '../signals.ts';
+import { parseHost, valueFlag, booleanFlag, type FlagValues, createIntegerParser } from '../flags.ts';
+import { defineClientCommand, IGNORED_JSON_FLAG } from '../client/command.ts';
+import { createLazyClusterRegistry, createRegistryFromFlags, REGISTRY_FLAGS } from '../client/registry.ts';
+import { readClustersFile } from './clusters-file.ts';
+import { CONTROL_FLAGS, formatControlUrl, parseControlConfig } from '../start/control-options.ts';
+import { onShutdownSignals } from '../signals.ts';
 
-const LOOPBACK = /^(?:localhost|127\.[\d.]+|::1)$/;
+const LOOPBACK_HOST_PATTERN = /^(?:localhost|127\.[\d.]+|::1)$/;
 
 const FLAGS = {
-  'allow-changes': toggle('lets the console change the cluster. Without this flag, it only reads'),
-  clusters: single('FILE', 'shows [several clusters](console.md#several-clusters), each in a section such as `[production]`'),
-  'consumer-byte-rate': single('N', 'bytes a second that all searches together read from a cluster', {
-    parse: wholeNumber(),
+  'allow-changes': booleanFlag('lets the console change the cluster. Without this flag, it only reads'),
+  clusters: valueFlag('FILE', 'shows [several clusters](console.md#several-clusters), each in a section such as `[production]`'),
+  'consumer-byte-rate': valueFlag('N', 'bytes a second that all searches together read from a cluster', {
+    parse: createIntegerParser(),
     default: String(10 * 1024 * 1024),
   }),
-  control: { ...CONTROL_FLAGS.control, about: 'port of the console; 0 selects a free port' },
-  'control-host': { ...CONTROL_FLAGS['control-host'], about: 'another host name for the console', otherwise: 'none' },
-  host: single('HOST', 'address to listen on; `0.0.0.0` selects all. Beyond this machine, every request needs the token', {
-    parse: hostOf,
+  control: { ...CONTROL_FLAGS.control, description: 'port of the console; 0 selects a free port' },
+  'control-host': {
+    ...CONTROL_FLAGS['control-host'],
+    description: 'another host name for the console',
+    defaultDescription: 'none',
+  },
+  host: valueFlag('HOST', 'address to listen on; `0.0.0.0` selects all. Beyond this machine, every request needs the token', {
+    parse: parseHost,
     default: 'localhost',
   }),
-  'ready-file': single('FILE', 'file that exists while the console is ready, with its address'),
+  'ready-file': valueFlag('FILE', 'file that exists while the console is ready, with its address'),
   ...REGISTRY_FLAGS,
-  ...WITHOUT_JSON,
+  ...IGNORED_JSON_FLAG,
 };
 
 /** Flags that describe one cluster. */
-const OF_ONE = ['bootstrap-server', 'command-config', 'schema-registry', 'schema-registry-ca'] as const;
+const SINGLE_CLUSTER_FLAGS = ['bootstrap-server', 'command-config', 'schema-registry', 'schema-registry-ca'] as const;
 
-function placeOf(values: Values<typeof FLAGS>): ControlConfig & { readonly isReachable: boolean } {
+function parseListenConfig(values: FlagValues<typeof FLAGS>): ControlConfig & { readonly isRemotelyReachable: boolean } {
   const flags = { control: values.control, 'control-host': values['control-host'] };
-  // `namedRegistry` reads the address of the registry.
+  // `createRegistryFromFlags` reads the address of the registry.
   const environment = { ...process.env, BLUMFELD_SCHEMA_REGISTRY: undefined };
-  const { port, names, token } = controlConfigOf(flags, environment) ?? {};
+  const { port, names: hostNames, token } = parseControlConfig(flags, environment) ?? {};
   const { host } = values;
-  return { port, names, token, host: host === '0.0.0.0' ? '' : host, isReachable: !LOOPBACK.test(host) };
+  return {
+    port,
+    names: hostNames,
+    token,
+    host: host === '0.0.0.0' ? '' : host,
+    isRemotelyReachable: !LOOPBACK_HOST_PATTERN.test(host),
+  };
 }
 
-export const CONSOLE = clientCommand({
+export const CONSOLE_COMMAND = defineClientCommand({
   usage: '[options]',
-  about: 'shows any Kafka cluster in a browser',
+  description: 'shows any Kafka cluster in a browser',
   flags: FLAGS,
-  action(values, positionals) {
+  createAction(values, positionals) {
     if (positionals.length > 0) throw new Error(`What is ${positionals.join(' ')}? See blumfeld console --help`);
     const { 'allow-changes': allowsChanges, 'consumer-byte-rate': byteRate, clusters: file, 'ready-file': readyFile } = values;
-    const { isReachable, ...place } = placeOf(values);
+    const { isRemotelyReachable, ...listenConfig } = parseListenConfig(values);
     const files = new NodeFiles();
-    const other = OF_ONE.find((flag) => file !== undefined && values[flag] !== undefined);
-    if (other !== undefined) throw new Error(`--${other} is for a single cluster; write it into the file of --clusters`);
-    const named = file === undefined ? undefined : clustersIn(file, process.env);
-    const registry = namedRegistry(values, file === undefined ? process.env : {});
+    const conflictingFlag = SINGLE_CLUSTER_FLAGS.find((flag) => file !== undefined && values[flag] !== undefined);
+    if (conflictingFlag !== undefined)
+      throw new Error(`--${conflictingFlag} is for a single cluster; write it into the file of --clusters`);
+    const namedClusters = file === undefined ? undefined : readClustersFile(file, process.env);
+    const registry = createRegistryFromFlags(values, file === undefined ? process.env : {});
     return async ({ client }) => {
       // Collects garbage earlier. Lists of thousands of topics would otherwise add 30 MB.
       setFlagsFromString('--heap-growing-percent=20');
-      const clusters = named ?? [{ name: '', client, registry: registry ?? clusterRegistryLater(client) }];
-      const stopped = new Promise<void>((resolve) => onSignals(resolve));
+      const clusters = namedClusters ?? [{ name: '', client, registry: registry ?? createLazyClusterRegistry(client) }];
+      const stopRequested = new Promise<void>((resolve) => onShutdownSignals(resolve));
       // The other commands for any Kafka cluster are in the same program, and start faster without this code.
       const { openControlServer } = await import('../../broker/laboratory/control.ts');
       const log = createLogger(new NodeClock(), (line) => void process.stderr.write(line));
       const needsLogin = clusters.some(({ client: { config } }) => (config.login ?? config.tls) !== undefined);
-      const open = await openControlServer(place, {
+      const controlServer = await openControlServer(listenConfig, {
         log,
         random: new NodeRandom(),
-        handlerOf: async (common) => {
+        handlerOf: async (handlerContext) => {
           const { consoleOf } = await import('../../control/clusters.ts');
-          const shown = clusters.map(({ client: kafka, ...cluster }) => ({ ...cluster, kafka }));
-          return consoleOf(shown, { allowsChanges, byteRate }, common);
+          const consoleClusters = clusters.map(({ client: kafka, ...cluster }) => ({ ...cluster, kafka }));
+          return consoleOf(consoleClusters, { allowsChanges, byteRate }, handlerContext);
         },
         // Otherwise, the port would publish data for which the cluster demands a login.
-        getAccessSettings: () => ({ isSecured: isReachable || needsLogin, names: [] }),
+        getAccessSettings: () => ({ isSecured: isRemotelyReachable || needsLogin, names: [] }),
       });
-      if (open === undefined) throw new Error('no port is free; name one with --control');
+      if (controlServer === undefined) throw new Error('no port is free; name one with --control');
       try {
-        const address = controlAddress({ controlUrl: open.url, controlToken: open.token }, place);
-        if (readyFile !== undefined) await files.replaceFile(readyFile, `${open.url.replace('http://', '')}\n`);
+        const address = formatControlUrl({ controlUrl: controlServer.url, controlToken: controlServer.token }, listenConfig);
+        if (readyFile !== undefined) await files.replaceFile(readyFile, `${controlServer.url.replace('http://', '')}\n`);
         process.stdout.write(`blumfeld console is ready on ${address}\n`);
-        for (const { name, client: each } of clusters)
-          each
+        for (const { name, client: clusterClient } of clusters)
+          clusterClient
             .cluster()
             .catch((error: unknown) => log.warn(`${name && `${name}: `}${getErrorMessage(error)}; the console will try again`));
-        await stopped;
+        await stopRequested;
       } finally {
         if (readyFile !== undefined) files.remove(readyFile);
-        await open.close();
+        await controlServer.close();
       }
       // Streams of new messages would keep the process alive.
       process.exit();

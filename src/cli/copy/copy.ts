@@ -5,108 +5,116 @@ import { PartitionReader } from '../../client/reader/partition-reader.ts';
 import { BoundedRate } from '../../client/reader/read-rate.ts';
 import { canEncode, type DataFormat } from '../../registry/records/plain/data-format.ts';
 import { NodeClock } from '../../world/node-clock.ts';
-import { clientConfig, clientOf } from '../client/client-config.ts';
-import { clientCommand, type Session } from '../client/command.ts';
-import { type ByPart, FORMAT_FLAGS, loadFormats, PARTS } from '../client/data-formats.ts';
+import { loadClientConfig, createKafkaClient } from '../client/client-config.ts';
+import { defineClientCommand, type CommandSession } from '../client/command.ts';
+import { type ByRecordPart, FORMAT_FLAGS, loadFormats, RECORD_PARTS } from '../client/data-formats.ts';
 import { Failure } from '../client/failure.ts';
 import { warn } from '../client/output.ts';
-import { readerLimits } from '../client/java-configs.ts';
-import type { ReadRecord } from '../client/record-json.ts';
+import { parseFetchLimits } from '../client/java-configs.ts';
+import type { InputRecord } from '../client/record-json.ts';
 import { RecordSchemas } from '../client/record-schemas.ts';
 import { RecordSender } from '../client/record-sender.ts';
-import { clusterRegistry, namedRegistry, REGISTRY_FLAGS, sourceRegistryOf } from '../client/registry.ts';
-import { POSITIONS, positionOf } from '../client/start-position.ts';
-import { type TopicPartitions, topicPartitionsOf } from '../client/topic-partitions.ts';
-import { hasMasks, maskedFieldOf, Unmaskable } from './fields.ts';
-import { Masks } from './masks.ts';
-import { rangesOf, type Read, type Start } from './ranges.ts';
-import { type CopiedFormat, type CopyOptions, RecordCopier } from './records.ts';
+import { openClusterRegistry, createRegistryFromFlags, REGISTRY_FLAGS, createSourceRegistry } from '../client/registry.ts';
+import { POSITION_HELP_TEXT, parseStartPosition } from '../client/start-position.ts';
+import { type TopicPartitions, parseTopicPartitions } from '../client/topic-partitions.ts';
+import { hasMasks, parseMaskedField, Unmaskable } from './fields.ts';
+import { ValueMasker } from './masks.ts';
+import { resolveCopyRanges, type RangeReader, type CopyStart } from './ranges.ts';
+import { type MaskableFormat, type CopyOptions, RecordCopier } from './records.ts';
 import { MaskReport } from './report.ts';
-import { SchemaCopies, type TargetSchemas } from './schemas.ts';
-import { shapeOfFormat } from './shapes.ts';
-import { openTopic, planFor, requireTwo, type TopicPlan } from './topic.ts';
-import { repeated, single, toggle, type Values, wholeNumber } from '../flags.ts';
+import { SchemaCopier, type TargetSchemas } from './schemas.ts';
+import { getFormatShape } from './shapes.ts';
+import { prepareTargetTopic, planTopicCopy, requireDistinctClusters, type TopicPlan } from './topic.ts';
+import { repeatableFlag, valueFlag, booleanFlag, type FlagValues, createIntegerParser } from '../flags.ts';
 import { READ_COMMITTED } from '../../wire/special-values.ts';
 import { formatPartitionName } from '../../wire/topic-name.ts';
 
 /** With this variable, several runs create the same masks. */
-const MASK_KEY = 'BLUMFELD_MASK_KEY';
+const MASK_KEY_ENV_VARIABLE = 'BLUMFELD_MASK_KEY';
 const MASK_KEY_BYTES = 32;
 
 /** Limits the load on the source. */
-const MOST_BYTES_PER_SECOND = 16_384_000;
+const MAX_BYTES_PER_SECOND = 16_384_000;
 
 const FLAGS = {
-  from: single('HOST:PORT', 'brokers of the source, separated by commas'),
-  'from-command-config': single('FILE', 'as `--command-config`, for the source'),
-  'from-schema-registry': single('URL', 'schema registry of the source', { otherwise: 'the schemas in its Kafka cluster' }),
-  'from-schema-registry-ca': single('FILE', 'PEM file with its CA'),
-  topic: repeated('NAME[:0,2]', "topic to copy, or only these partitions; `'orders-*'` copies all topics that match"),
-  last: single('N', 'copies the N records of each topic with the latest timestamps', { parse: wholeNumber() }),
-  since: single('POSITION', `instead, copies from this position on: ${POSITIONS}`),
-  mask: repeated('FIELD', 'replaces a field: `value.customer.email`, `key.id`, `header.authorization`, `value` or `key`'),
-  'mask-all-except': repeated('FIELD', 'replaces everything in keys, values and headers, except this field'),
+  from: valueFlag('HOST:PORT', 'brokers of the source, separated by commas'),
+  'from-command-config': valueFlag('FILE', 'as `--command-config`, for the source'),
+  'from-schema-registry': valueFlag('URL', 'schema registry of the source', {
+    defaultDescription: 'the schemas in its Kafka cluster',
+  }),
+  'from-schema-registry-ca': valueFlag('FILE', 'PEM file with its CA'),
+  topic: repeatableFlag('NAME[:0,2]', "topic to copy, or only these partitions; `'orders-*'` copies all topics that match"),
+  last: valueFlag('N', 'copies the N records of each topic with the latest timestamps', { parse: createIntegerParser() }),
+  since: valueFlag('POSITION', `instead, copies from this position on: ${POSITION_HELP_TEXT}`),
+  mask: repeatableFlag('FIELD', 'replaces a field: `value.customer.email`, `key.id`, `header.authorization`, `value` or `key`'),
+  'mask-all-except': repeatableFlag('FIELD', 'replaces everything in keys, values and headers, except this field'),
   ...FORMAT_FLAGS,
-  append: toggle('also copies to topics that have records, if they have enough partitions'),
+  append: booleanFlag('also copies to topics that have records, if they have enough partitions'),
   ...REGISTRY_FLAGS,
 };
 
-export const COPY = clientCommand({
+export const COPY_COMMAND = defineClientCommand({
   usage: '--from HOST:PORT --topic NAME',
-  about: 'copies records from any Kafka cluster to a local one, to debug with real data',
+  description: 'copies records from any Kafka cluster to a local one, to debug with real data',
   flags: FLAGS,
-  action(values, others) {
-    const [other] = others;
-    if (other !== undefined) throw new Error(`blumfeld copy takes no ${other}; write --topic ${other}`);
+  createAction(values, positionals) {
+    const [unexpectedArg] = positionals;
+    if (unexpectedArg !== undefined) throw new Error(`blumfeld copy takes no ${unexpectedArg}; write --topic ${unexpectedArg}`);
     const { from: servers, 'from-command-config': file } = values;
     if (servers === undefined) throw new Error('From which cluster? Write --from HOST:PORT');
-    const config = clientConfig({ servers, file }, process.env);
-    const topics = values.topic.map(partitionsOf);
+    const config = loadClientConfig({ servers, file }, process.env);
+    const topics = values.topic.map(parseTopicFlag);
     if (topics.length === 0) throw new Error('Which topic? Write --topic NAME');
-    const start = startOf(values);
+    const start = parseCopyStart(values);
     const fields = (['mask', 'mask-all-except'] as const).flatMap((flag) =>
-      values[flag].map((text) => maskedFieldOf(flag, text)),
+      values[flag].map((text) => parseMaskedField(flag, text)),
     );
-    const named = { key: values['key-format'], value: values['value-format'] };
-    for (const part of PARTS) {
-      const format = named[part];
+    const requestedFormats = { key: values['key-format'], value: values['value-format'] };
+    for (const part of RECORD_PARTS) {
+      const format = requestedFormats[part];
       if (format !== undefined && !canEncode(format) && hasMasks(fields, part))
         throw new Error(`--${part}-format ${format.name} cannot be masked; name the schema's file, such as order.proto`);
     }
-    const registries = { from: sourceRegistryOf(values), to: namedRegistry(values, process.env) };
+    const registries = { from: createSourceRegistry(values), to: createRegistryFromFlags(values, process.env) };
     return async (session) => {
-      const formats = await formatsOf(named);
-      const source = clientOf(config);
-      const key = process.env[MASK_KEY] || source.random.bytes(MASK_KEY_BYTES);
-      const masks = new Masks(
+      const formats = await loadCopyFormats(requestedFormats);
+      const source = createKafkaClient(config);
+      const key = process.env[MASK_KEY_ENV_VARIABLE] || source.random.bytes(MASK_KEY_BYTES);
+      const masks = new ValueMasker(
         Buffer.from(key),
-        PARTS.some((part) => named[part]?.name === 'short'),
+        RECORD_PARTS.some((part) => requestedFormats[part]?.name === 'short'),
       );
       const advice = 'name the schema registry with --from-schema-registry URL';
-      const schemas = new RecordSchemas(source, registries.from, advice, clusterRegistry);
-      let copies: Promise<SchemaCopies | undefined> | undefined;
-      const openCopies = async (): Promise<SchemaCopies | undefined> => {
-        const from = await schemas.registry();
-        return from && new SchemaCopies(from, registries.to ?? (await clusterRegistry(session.client)));
+      const schemas = new RecordSchemas(source, registries.from, advice, openClusterRegistry);
+      let schemaCopier: Promise<SchemaCopier | undefined> | undefined;
+      const createSchemaCopier = async (): Promise<SchemaCopier | undefined> => {
+        const sourceRegistry = await schemas.getRegistry();
+        return sourceRegistry && new SchemaCopier(sourceRegistry, registries.to ?? (await openClusterRegistry(session.client)));
       };
-      const copier = new RecordCopier({ fields, masks, formats, schemas, targetSchemas: () => (copies ??= openCopies()) });
+      const copier = new RecordCopier({
+        fields,
+        masks,
+        formats,
+        schemas,
+        getTargetSchemas: () => (schemaCopier ??= createSchemaCopier()),
+      });
       try {
         const clusters = { source, target: session.client };
-        await requireTwo(clusters);
-        const read = readerOf(source);
-        const ranges = await rangesOf(source, topics, start, read);
+        await requireDistinctClusters(clusters);
+        const readRange = createRangeReader(source);
+        const ranges = await resolveCopyRanges(source, topics, start, readRange);
         const plans: TopicPlan[] = [];
-        for (const range of ranges) plans.push(await planFor(range, session.client, values.append));
-        await requireFields(ranges.map(read), { fields, masks, formats, schemas });
+        for (const range of ranges) plans.push(await planTopicCopy(range, session.client, values.append));
+        await requireMaskedFieldsExist(ranges.map(readRange), { fields, masks, formats, schemas });
         for (const plan of plans) {
-          const finish = await openTopic(plan, clusters);
-          await copyTopic(session, plan.topic.name, read(plan), copier, new MaskReport(plan.topic.name, fields));
-          await finish();
+          const finalizeTopic = await prepareTargetTopic(plan, clusters);
+          await copyTopic(session, plan.topic.name, readRange(plan), copier, new MaskReport(plan.topic.name, fields));
+          await finalizeTopic();
         }
-        await (await copies)?.finish();
-        if (copier.keptIds > 0)
+        await (await schemaCopier)?.finish();
+        if (copier.unmappedSchemaIdCount > 0)
           warn(
-            `The schemas of ${copier.keptIds} keys and values were not copied, because ${schemas.whyUnknown}; name the registry of the source with --from-schema-registry URL`,
+            `The schemas of ${copier.unmappedSchemaIdCount} keys and values were not copied, because ${schemas.unknownSchemaReason}; name the registry of the source with --from-schema-registry URL`,
           );
       } finally {
         source.close();
@@ -115,47 +123,49 @@ export const COPY = clientCommand({
   },
 });
 
-async function formatsOf(named: ByPart<DataFormat>): Promise<ByPart<CopiedFormat>> {
-  const { key, value } = await loadFormats(named);
+async function loadCopyFormats(requestedFormats: ByRecordPart<DataFormat>): Promise<ByRecordPart<MaskableFormat>> {
+  const { key, value } = await loadFormats(requestedFormats);
   return {
-    key: key && { ...key, shape: await shapeOfFormat(key.format) },
-    value: value && { ...value, shape: await shapeOfFormat(value.format) },
+    key: key && { ...key, shape: await getFormatShape(key.format) },
+    value: value && { ...value, shape: await getFormatShape(value.format) },
   };
 }
 
-function partitionsOf(text: string): TopicPartitions {
-  const found = topicPartitionsOf(text);
-  if (found === undefined) throw new Error(`--topic ${text} is not valid; write NAME, or NAME:0,2 for some partitions`);
-  return found;
+function parseTopicFlag(text: string): TopicPartitions {
+  const topicPartitions = parseTopicPartitions(text);
+  if (topicPartitions === undefined) throw new Error(`--topic ${text} is not valid; write NAME, or NAME:0,2 for some partitions`);
+  return topicPartitions;
 }
 
-function startOf(values: Values<typeof FLAGS>): Start {
-  const { last, since } = values;
-  if ((last === undefined) === (since === undefined))
+function parseCopyStart(values: FlagValues<typeof FLAGS>): CopyStart {
+  const { last: lastCount, since: sinceText } = values;
+  if ((lastCount === undefined) === (sinceText === undefined))
     throw new Error('How many records? Write either --last 1000, or --since 1h; --since beginning copies all');
-  return last === undefined ? positionOf('--since', since ?? '', new NodeClock().now()) : { last };
+  return lastCount === undefined ? parseStartPosition('--since', sinceText ?? '', new NodeClock().now()) : { lastCount };
 }
 
 /** Limits the load on the source, even if several topics are read in turns. */
-function readerOf(source: KafkaClient): Read {
-  const limits = readerLimits(source.config.others);
+function createRangeReader(source: KafkaClient): RangeReader {
+  const limits = parseFetchLimits(source.config.others);
   const options = {
     ...limits,
     isolationLevel: READ_COMMITTED,
     autoOffsetReset: 'earliest',
     timeoutMs: source.config.timeoutMs,
     requiresTopics: true,
-    maxBytes: Math.min(limits.maxBytes ?? Infinity, MOST_BYTES_PER_SECOND),
-    rate: new BoundedRate(MOST_BYTES_PER_SECOND, source.clock),
+    maxBytes: Math.min(limits.maxBytes ?? Infinity, MAX_BYTES_PER_SECOND),
+    rate: new BoundedRate(MAX_BYTES_PER_SECOND, source.clock),
     warn,
   } as const;
-  return async function* ({ topic: { name: topic, topicId }, from, until, offsets }) {
-    if (from.size === 0) return;
+  return async function* ({ topic: { name: topic, topicId }, startOffsets, endOffsets, selectedOffsets }) {
+    if (startOffsets.size === 0) return;
     const reader = new PartitionReader(source, options);
-    for (const [partition, offset] of from)
-      reader.assign({ topic, topicId, partition, start: { offset }, endOffset: until.get(partition) ?? 0 });
+    for (const [partition, offset] of startOffsets)
+      reader.assign({ topic, topicId, partition, start: { offset }, endOffset: endOffsets.get(partition) ?? 0 });
     for await (const { partition, records } of reader)
-      yield offsets === undefined ? records : records.filter(({ record }) => offsets.get(partition)?.has(record.offset));
+      yield selectedOffsets === undefined
+        ? records
+        : records.filter(({ record }) => selectedOffsets.get(partition)?.has(record.offset));
   };
 }
 
@@ -163,77 +173,81 @@ function readerOf(source: KafkaClient): Read {
  * Reads records until each mask has found its field, before anything is written. Throws a Failure if a mask finds none, because
  * its name may be misspelt.
  */
-async function requireFields(topics: readonly ReturnType<Read>[], options: Omit<CopyOptions, 'targetSchemas'>): Promise<void> {
-  const unused = new Set(options.fields.filter(({ isKept }) => !isKept));
-  let why = '';
-  const sameSchemas: TargetSchemas = { idOf: (id) => Promise.resolve(id) };
-  const copier = new RecordCopier({ ...options, targetSchemas: () => Promise.resolve(sameSchemas) });
+async function requireMaskedFieldsExist(
+  topics: readonly ReturnType<RangeReader>[],
+  options: Omit<CopyOptions, 'getTargetSchemas'>,
+): Promise<void> {
+  const unmatchedFields = new Set(options.fields.filter(({ staysReadable }) => !staysReadable));
+  let firstMaskError = '';
+  const identitySchemaMapping: TargetSchemas = { resolveTargetId: (id) => Promise.resolve(id) };
+  const copier = new RecordCopier({ ...options, getTargetSchemas: () => Promise.resolve(identitySchemaMapping) });
   let count = 0;
   // In turns, because the first topic may be large and have no such field.
-  for (const left = new Set(topics); left.size > 0 && unused.size > 0; ) {
-    for (const topic of left) {
-      const next = await topic.next();
-      if (next.done === true) {
-        left.delete(topic);
+  for (const remainingTopics = new Set(topics); remainingTopics.size > 0 && unmatchedFields.size > 0; ) {
+    for (const topic of remainingTopics) {
+      const nextBatch = await topic.next();
+      if (nextBatch.done === true) {
+        remainingTopics.delete(topic);
         continue;
       }
-      count += next.value.length;
-      for (const one of next.value) {
+      count += nextBatch.value.length;
+      for (const topicRecord of nextBatch.value) {
         try {
-          for (const field of (await copier.copied(one)).traces.found) unused.delete(field);
+          for (const field of (await copier.copyRecord(topicRecord)).traces.matchedFields) unmatchedFields.delete(field);
         } catch (error) {
-          requireUnmaskable(error);
-          why ||= `at offset ${one.record.offset} of ${formatPartitionName(one.topic, one.partition)}, ${error.message}`;
+          rethrowUnlessUnmaskable(error);
+          firstMaskError ||= `at offset ${topicRecord.record.offset} of ${formatPartitionName(topicRecord.topic, topicRecord.partition)}, ${error.message}`;
         }
       }
     }
   }
   for (const topic of topics) await topic.return();
-  if (count === 0 || unused.size === 0) return;
-  const names = [...unused].map(({ text }) => text).join(' or ');
-  if (why === '') throw new Failure(`No record has ${names}, so nothing was copied; check the name`);
-  throw new Failure(`No record that can be masked has ${names}, so nothing was copied: ${why}`);
+  if (count === 0 || unmatchedFields.size === 0) return;
+  const names = [...unmatchedFields].map(({ text }) => text).join(' or ');
+  if (firstMaskError === '') throw new Failure(`No record has ${names}, so nothing was copied; check the name`);
+  throw new Failure(`No record that can be masked has ${names}, so nothing was copied: ${firstMaskError}`);
 }
 
-function requireUnmaskable(error: unknown): asserts error is Unmaskable {
+function rethrowUnlessUnmaskable(error: unknown): asserts error is Unmaskable {
   if (!(error instanceof Unmaskable)) throw error;
 }
 
 async function copyTopic(
-  { client: target, out, isJson }: Session,
+  { client: target, output, isJson }: CommandSession,
   topic: string,
-  records: ReturnType<Read>,
+  records: ReturnType<RangeReader>,
   copier: RecordCopier,
   report: MaskReport,
 ): Promise<void> {
   const sender = await RecordSender.open(target, { topic, partition: undefined });
-  let [copied, leftOut] = [0, 0];
-  let why = '';
+  let [copiedCount, skippedCount] = [0, 0];
+  let firstMaskError = '';
   try {
-    for await (const some of records) {
-      const copies: ReadRecord[] = [];
-      for (const one of some) {
+    for await (const batch of records) {
+      const copiedRecords: InputRecord[] = [];
+      for (const topicRecord of batch) {
         try {
-          const { copy, traces } = await copier.copied(one);
-          copies.push(copy);
+          const { copy, traces } = await copier.copyRecord(topicRecord);
+          copiedRecords.push(copy);
           report.add(traces);
         } catch (error) {
-          requireUnmaskable(error);
-          leftOut++;
-          why ||= `at offset ${one.record.offset} of partition ${one.partition}, ${error.message}`;
+          rethrowUnlessUnmaskable(error);
+          skippedCount++;
+          firstMaskError ||= `at offset ${topicRecord.record.offset} of partition ${topicRecord.partition}, ${error.message}`;
         }
       }
-      await sender.send(copies);
-      copied += copies.length;
+      await sender.send(copiedRecords);
+      copiedCount += copiedRecords.length;
     }
     await sender.flush();
   } finally {
     await sender.close();
   }
-  if (isJson) await out.json({ topic, copied, leftOut, ...report.counts() });
+  if (isJson) await output.writeJson({ topic, copied: copiedCount, leftOut: skippedCount, ...report.toJsonCounts() });
   else
-    for (const line of [`Copied ${formatCountWithNoun(copied, 'record')} of topic ${topic}`, ...report.lines()])
-      await out.line(line);
-  for (const warning of report.warnings()) warn(warning);
-  if (leftOut > 0) warn(`Left out ${formatCountWithNoun(leftOut, 'record')} of topic ${topic} that cannot be masked: ${why}`);
+    for (const line of [`Copied ${formatCountWithNoun(copiedCount, 'record')} of topic ${topic}`, ...report.formatLines()])
+      await output.writeLine(line);
+  for (const warning of report.formatWarnings()) warn(warning);
+  if (skippedCount > 0)
+    warn(`Left out ${formatCountWithNoun(skippedCount, 'record')} of topic ${topic} that cannot be masked: ${firstMaskError}`);
 }

@@ -5,74 +5,82 @@ import { KNOWN_FILES } from '../../registry/formats/protobuf/known-files.ts';
 import { parseFile } from '../../registry/formats/protobuf/parser.ts';
 import { Scope } from '../../registry/formats/protobuf/scope.ts';
 import type { WholeSchema } from '../../registry/records/codec.ts';
-import { ANY_SHAPE, type Shape } from './fields.ts';
+import { ANY_SHAPE, type ValueShape } from './fields.ts';
 
-const BYTES: Shape = { encoding: 'base64' };
+const BYTES_SHAPE: ValueShape = { encoding: 'base64' };
 /** The only strings are `NaN` and the infinities. */
-const FLOAT: Shape = { mask: (text) => text };
+const FLOAT_SHAPE: ValueShape = { mask: (text) => text };
 /** JSON has integers of 64 bits as strings. */
-const INTEGER: Shape = { mask: (text, masks) => masks.text(text), unset: '0' };
-const STRUCT: Shape = { member: () => ['key', STRUCT], item: () => STRUCT };
+const INTEGER_SHAPE: ValueShape = { mask: (text, masks) => masks.maskText(text), unsetText: '0' };
+const STRUCT_SHAPE: ValueShape = { describeMember: () => ['key', STRUCT_SHAPE], getItemShape: () => STRUCT_SHAPE };
 
 /** Types whose JSON is not an object of their fields. */
-const SPECIAL = new Map<string, Shape>([
-  ['bytes', BYTES],
-  ['float', { ...FLOAT, unset: '0' }],
-  ['double', { ...FLOAT, unset: '0' }],
-  ...['int', 'uint', 'sint', 'fixed', 'sfixed'].flatMap((name) => [32, 64].map((bits) => [`${name}${bits}`, INTEGER] as const)),
-  ['google.protobuf.BytesValue', BYTES],
-  ['google.protobuf.FloatValue', FLOAT],
-  ['google.protobuf.DoubleValue', FLOAT],
-  ['google.protobuf.Struct', STRUCT],
-  ['google.protobuf.Value', STRUCT],
-  ['google.protobuf.ListValue', STRUCT],
-  ['google.protobuf.Duration', { mask: (text, masks) => `${masks.text(text.slice(0, -1))}s` }],
+const SPECIAL_SHAPE_BY_TYPE = new Map<string, ValueShape>([
+  ['bytes', BYTES_SHAPE],
+  ['float', { ...FLOAT_SHAPE, unsetText: '0' }],
+  ['double', { ...FLOAT_SHAPE, unsetText: '0' }],
+  ...['int', 'uint', 'sint', 'fixed', 'sfixed'].flatMap((name) =>
+    [32, 64].map((bits) => [`${name}${bits}`, INTEGER_SHAPE] as const),
+  ),
+  ['google.protobuf.BytesValue', BYTES_SHAPE],
+  ['google.protobuf.FloatValue', FLOAT_SHAPE],
+  ['google.protobuf.DoubleValue', FLOAT_SHAPE],
+  ['google.protobuf.Struct', STRUCT_SHAPE],
+  ['google.protobuf.Value', STRUCT_SHAPE],
+  ['google.protobuf.ListValue', STRUCT_SHAPE],
+  ['google.protobuf.Duration', { mask: (text, masks) => `${masks.maskText(text.slice(0, -1))}s` }],
 ]);
 
-export function protobufShapes({ schema, references }: WholeSchema): (message: string) => Shape {
-  const texts = [...Object.values({ ...DESCRIPTOR_FILES, ...KNOWN_FILES }), ...references.map((one) => one.schema), schema];
-  const types = new Scope(texts.map((text) => parseFile(text)));
+export function createProtobufShapeResolver({ schema, references }: WholeSchema): (message: string) => ValueShape {
+  const protoSources = [
+    ...Object.values({ ...DESCRIPTOR_FILES, ...KNOWN_FILES }),
+    ...references.map((reference) => reference.schema),
+    schema,
+  ];
+  const types = new Scope(protoSources.map((text) => parseFile(text)));
 
-  const any: Shape = {
-    member(name, object) {
+  const anyMessageShape: ValueShape = {
+    describeMember(name, object) {
       if (name === '@type') return ['field', { isFixed: true }];
       const url = object.get('@type');
       const type = typeof url === 'string' ? url.slice(url.lastIndexOf('/') + 1) : '';
-      const shape = named(type, '');
-      if (name === 'value' && (SPECIAL.has(type) || shape === any)) return ['field', shape];
-      return shape.member?.(name, object) ?? ['field', ANY_SHAPE];
+      const shape = resolveTypeShape(type, '');
+      if (name === 'value' && (SPECIAL_SHAPE_BY_TYPE.has(type) || shape === anyMessageShape)) return ['field', shape];
+      return shape.describeMember?.(name, object) ?? ['field', ANY_SHAPE];
     },
   };
 
-  function named(name: string, within: string): Shape {
-    const type = types.type(name, within);
-    const special = SPECIAL.get(type?.name ?? name);
-    if (type === undefined || special !== undefined) return special ?? ANY_SHAPE;
-    if (type.name === 'google.protobuf.Any') return any;
-    const { message, enum: constants } = type;
+  function resolveTypeShape(name: string, scopeName: string): ValueShape {
+    const type = types.type(name, scopeName);
+    const specialShape = SPECIAL_SHAPE_BY_TYPE.get(type?.name ?? name);
+    if (type === undefined || specialShape !== undefined) return specialShape ?? ANY_SHAPE;
+    if (type.name === 'google.protobuf.Any') return anyMessageShape;
+    const { message, enum: enumType } = type;
     if (message === undefined) {
-      const symbols = constants?.constants.map((one) => one.name) ?? [];
-      return { mask: (text, masks) => masks.item(text, symbols), unset: symbols[0] };
+      const symbols = enumType?.constants.map((constant) => constant.name) ?? [];
+      return { mask: (text, masks) => masks.maskEnumSymbol(text, symbols), unsetText: symbols[0] };
     }
     const fields = [...message.fields, ...message.oneofs.flatMap((oneof) => oneof.fields)];
     return {
-      member(member) {
-        const field = fields.find((one) => isNamed(one, member));
-        return ['field', field === undefined ? ANY_SHAPE : ofField(field, type.name)];
+      describeMember(member) {
+        const field = fields.find((candidate) => matchesJsonName(candidate, member));
+        return ['field', field === undefined ? ANY_SHAPE : resolveFieldShape(field, type.name)];
       },
     };
   }
 
-  function ofField({ type, label }: Field, within: string): Shape {
+  function resolveFieldShape({ type, label }: Field, scopeName: string): ValueShape {
     const map = mapTypes(type);
-    const shape = named(map?.value ?? type, within);
-    if (map !== undefined) return { member: () => [map.key === 'bool' ? 'field' : 'key', shape] };
-    return label === 'repeated' ? { item: () => shape } : shape;
+    const shape = resolveTypeShape(map?.value ?? type, scopeName);
+    if (map !== undefined) return { describeMember: () => [map.key === 'bool' ? 'field' : 'key', shape] };
+    return label === 'repeated' ? { getItemShape: () => shape } : shape;
   }
 
-  return (message) => named(message, '');
+  return (message) => resolveTypeShape(message, '');
 }
 
-const isNamed = ({ name, options }: Field, member: string): boolean =>
+const matchesJsonName = ({ name, options }: Field, member: string): boolean =>
   member === name ||
-  member === (optionText(options, 'json_name') ?? name.replaceAll(/_+(.?)/g, (_all, next: string) => next.toUpperCase()));
+  member ===
+    (optionText(options, 'json_name') ??
+      name.replaceAll(/_+(.?)/g, (_match, nextCharacter: string) => nextCharacter.toUpperCase()));

@@ -1,109 +1,125 @@
 /** Counts what the masks have replaced in the records of a topic, and finds what they have left readable. */
 import { unescape } from 'node:querystring';
 import { formatCountWithNoun } from '../../basics/plural.ts';
-import { isSame, type MaskedField, type Traces } from './fields.ts';
+import { isSameFieldName, type MaskedField, type MaskingTrace } from './fields.ts';
 
 /** Values of fewer bytes occur within other text by chance. They count only as whole words, and numbers only as equal values. */
-const LEAST_BYTES = 4;
+const MIN_SUBSTRING_MATCH_BYTES = 4;
 /** With fewer letters and digits, a value in another spelling is often a coincidence. */
-const LEAST_SPELT_LENGTH = 7;
+const MIN_NORMALIZED_MATCH_LENGTH = 7;
 /** Keys of maps can give a record any number of paths. */
-const MOST_PLACES = 20;
+const MAX_FINDINGS = 20;
 
 export class MaskReport {
   readonly #topic: string;
   /** The number of records in which each field was found. */
-  readonly #counts: Map<MaskedField, number>;
+  readonly #recordCountByField: Map<MaskedField, number>;
   /** The number of records for each finding. */
-  readonly #findings = new Map<string, number>();
+  readonly #recordCountByFinding = new Map<string, number>();
   #hasMoreFindings = false;
   #recordCount = 0;
   #hasMaskedKeys = false;
 
   constructor(topic: string, fields: readonly MaskedField[]) {
     this.#topic = topic;
-    this.#counts = new Map(fields.map((field) => [field, 0]));
+    this.#recordCountByField = new Map(fields.map((field) => [field, 0]));
   }
 
-  add(traces: Traces): void {
+  add(traces: MaskingTrace): void {
     this.#recordCount++;
     this.#hasMaskedKeys ||= traces.isKeyMasked;
-    for (const field of traces.found) this.#counts.set(field, (this.#counts.get(field) ?? 0) + 1);
-    for (const finding of new Set([...repeatedValues(traces), ...this.#otherPaths(traces), ...keptNames(traces)])) {
-      const count = this.#findings.get(finding);
-      if (count === undefined && this.#findings.size >= MOST_PLACES) this.#hasMoreFindings = true;
-      else this.#findings.set(finding, (count ?? 0) + 1);
+    for (const field of traces.matchedFields) this.#recordCountByField.set(field, (this.#recordCountByField.get(field) ?? 0) + 1);
+    for (const finding of new Set([
+      ...findLeakedValues(traces),
+      ...this.#findSameNamedReadablePaths(traces),
+      ...describeUnmaskedNames(traces),
+    ])) {
+      const count = this.#recordCountByFinding.get(finding);
+      if (count === undefined && this.#recordCountByFinding.size >= MAX_FINDINGS) this.#hasMoreFindings = true;
+      else this.#recordCountByFinding.set(finding, (count ?? 0) + 1);
     }
   }
 
   /** For `--json`. */
-  counts(): object {
-    const countsOf = (isKept: boolean) =>
-      [...this.#counts].filter(([field]) => field.isKept === isKept).map(([{ text }, count]) => [text, count] as const);
-    const [masked, kept] = [countsOf(false), countsOf(true)];
+  toJsonCounts(): object {
+    const listCounts = (isKept: boolean) =>
+      [...this.#recordCountByField]
+        .filter(([field]) => field.staysReadable === isKept)
+        .map(([{ text }, count]) => [text, count] as const);
+    const [maskedCounts, keptCounts] = [listCounts(false), listCounts(true)];
     return {
-      ...(masked.length > 0 && { masked: Object.fromEntries(masked) }),
-      ...(kept.length > 0 && { kept: Object.fromEntries(kept) }),
+      ...(maskedCounts.length > 0 && { masked: Object.fromEntries(maskedCounts) }),
+      ...(keptCounts.length > 0 && { kept: Object.fromEntries(keptCounts) }),
     };
   }
 
-  lines(): readonly string[] {
-    const counts = [...this.#counts].map(
-      ([{ text, isKept }, count]) =>
-        `  ${text}: ${isKept ? 'kept' : 'masked'} in ${count} of ${formatCountWithNoun(this.#recordCount, 'record')}`,
+  formatLines(): readonly string[] {
+    const countLines = [...this.#recordCountByField].map(
+      ([{ text, staysReadable }, count]) =>
+        `  ${text}: ${staysReadable ? 'kept' : 'masked'} in ${count} of ${formatCountWithNoun(this.#recordCount, 'record')}`,
     );
     return this.#hasMaskedKeys
-      ? [...counts, '  masked keys are in the partitions that a Java producer chooses for them']
-      : counts;
+      ? [...countLines, '  masked keys are in the partitions that a Java producer chooses for them']
+      : countLines;
   }
 
   /** They name places, and never values. */
-  warnings(): readonly string[] {
-    const unused = [...this.#counts].filter(([{ isKept }, count]) => !isKept && count === 0 && this.#recordCount > 0);
+  formatWarnings(): readonly string[] {
+    const unmatchedFields = [...this.#recordCountByField].filter(
+      ([{ staysReadable }, count]) => !staysReadable && count === 0 && this.#recordCount > 0,
+    );
     return [
-      ...unused.map(([{ text }]) => `No record of topic ${this.#topic} has ${text}, so this mask has changed nothing there`),
-      ...[...this.#findings].map(
+      ...unmatchedFields.map(
+        ([{ text }]) => `No record of topic ${this.#topic} has ${text}, so this mask has changed nothing there`,
+      ),
+      ...[...this.#recordCountByFinding].map(
         ([finding, count]) => `In ${formatCountWithNoun(count, 'record')} of topic ${this.#topic}, ${finding}`,
       ),
       ...(this.#hasMoreFindings ? [`Topic ${this.#topic} has more such places; use --mask-all-except`] : []),
     ];
   }
 
-  *#otherPaths({ readable }: Traces): Generator<string> {
-    for (const { text, names, isKept } of this.#counts.keys()) {
+  *#findSameNamedReadablePaths({ readableTexts }: MaskingTrace): Generator<string> {
+    for (const { text, names, staysReadable } of this.#recordCountByField.keys()) {
       const name = names.at(-1);
-      if (isKept || name === undefined) continue;
-      for (const path of readable.keys())
-        if (isSame(path.slice(path.lastIndexOf('.') + 1), name))
+      if (staysReadable || name === undefined) continue;
+      for (const path of readableTexts.keys())
+        if (isSameFieldName(path.slice(path.lastIndexOf('.') + 1), name))
           yield `${path} is readable, and has the same name as ${text}; add --mask ${path}`;
     }
   }
 }
 
-function* repeatedValues({ masked, readable, names }: Traces): Generator<string> {
-  if (masked.size === 0) return;
-  const places = [...readable, ...names].map(([path, texts]) => ({ path, contains: searchIn(texts) }));
-  for (const [source, values] of masked)
-    for (const { path, contains } of places)
+function* findLeakedValues({ maskedTexts, readableTexts, readableNames }: MaskingTrace): Generator<string> {
+  if (maskedTexts.size === 0) return;
+  const readableLocations = [...readableTexts, ...readableNames].map(([path, texts]) => ({
+    path,
+    contains: createValueMatcher(texts),
+  }));
+  for (const [source, values] of maskedTexts)
+    for (const { path, contains } of readableLocations)
       if ([...values].some(contains)) yield `a masked value of ${source} is still readable in ${path}`;
 }
 
-function searchIn(texts: ReadonlySet<string>): (value: string) => boolean {
-  const all = [...texts].join('\n');
-  const spelt = lettersOf(all.includes('%') ? unescape(all) : all);
+function createValueMatcher(texts: ReadonlySet<string>): (value: string) => boolean {
+  const joinedText = [...texts].join('\n');
+  const normalizedText = normalizeSpelling(joinedText.includes('%') ? unescape(joinedText) : joinedText);
   let words: ReadonlySet<string> | undefined;
   return (value) => {
-    if (Buffer.byteLength(value) < LEAST_BYTES)
-      return texts.has(value) || (words ??= new Set(all.match(/\p{L}{2,}/gu))).has(value);
-    const letters = lettersOf(value);
-    return all.includes(value) || (letters.length >= LEAST_SPELT_LENGTH && spelt.includes(letters));
+    if (Buffer.byteLength(value) < MIN_SUBSTRING_MATCH_BYTES)
+      return texts.has(value) || (words ??= new Set(joinedText.match(/\p{L}{2,}/gu))).has(value);
+    const normalizedValue = normalizeSpelling(value);
+    return (
+      joinedText.includes(value) ||
+      (normalizedValue.length >= MIN_NORMALIZED_MATCH_LENGTH && normalizedText.includes(normalizedValue))
+    );
   };
 }
 
 /** Removes what differs between two spellings of an address or a phone number. */
-const lettersOf = (text: string): string => text.toLowerCase().replaceAll(/[^\p{L}\p{N}\n]+/gu, '');
+const normalizeSpelling = (text: string): string => text.toLowerCase().replaceAll(/[^\p{L}\p{N}\n]+/gu, '');
 
-const keptNames = ({ withKeptNames }: Traces): readonly string[] =>
-  [...withKeptNames].map(
+const describeUnmaskedNames = ({ pathsWithReadableNames }: MaskingTrace): readonly string[] =>
+  [...pathsWithReadableNames].map(
     (path) => `the names within ${path} are not masked, because they look like fields and no schema describes them`,
   );

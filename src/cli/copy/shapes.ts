@@ -11,102 +11,104 @@ import {
 } from '../../registry/formats/json-text.ts';
 import type { WholeSchema } from '../../registry/records/codec.ts';
 import type { DataFormat } from '../../registry/records/plain/data-format.ts';
-import { ANY_SHAPE, type Shape } from './fields.ts';
+import { ANY_SHAPE, type ValueShape } from './fields.ts';
 
-const shapes = new WeakMap<WholeSchema, (message: string) => Shape>();
+const shapeResolverBySchema = new WeakMap<WholeSchema, (message: string) => ValueShape>();
 
 /** `message`: the full name of a Protobuf message. */
-export async function shapeOf(schema: WholeSchema, message = ''): Promise<Shape> {
-  const shape = shapes.get(schema) ?? (await parsedShapes(schema));
-  shapes.set(schema, shape);
-  return shape(message);
+export async function getSchemaShape(schema: WholeSchema, message = ''): Promise<ValueShape> {
+  const resolveShape = shapeResolverBySchema.get(schema) ?? (await createShapeResolver(schema));
+  shapeResolverBySchema.set(schema, resolveShape);
+  return resolveShape(message);
 }
 
-const FIXED: Shape = { isFixed: true };
-const BASE64: Shape = { encoding: 'base64' };
+const FIXED_SHAPE: ValueShape = { isFixed: true };
+const BASE64_SHAPE: ValueShape = { encoding: 'base64' };
 /** The only strings are `NaN` and the infinities. */
-const FLOAT: Shape = { mask: (text) => text };
+const FLOAT_SHAPE: ValueShape = { mask: (text) => text };
 
-const MSGPACK: Shape = {
-  item: () => MSGPACK,
-  member(name, object) {
-    const tagged = object.size === 1 ? MSGPACK_TAGS.get(name) : undefined;
-    return tagged === undefined ? ['unknown', MSGPACK] : ['branch', tagged];
+const MSGPACK_SHAPE: ValueShape = {
+  getItemShape: () => MSGPACK_SHAPE,
+  describeMember(name, object) {
+    const taggedShape = object.size === 1 ? SHAPE_BY_MSGPACK_TAG.get(name) : undefined;
+    return taggedShape === undefined ? ['unknown', MSGPACK_SHAPE] : ['branch', taggedShape];
   },
 };
-const MSGPACK_TAGS = new Map<string, Shape>([
-  ['$binary', BASE64],
+const SHAPE_BY_MSGPACK_TAG = new Map<string, ValueShape>([
+  ['$binary', BASE64_SHAPE],
   ['$timestamp', ANY_SHAPE],
-  ['$extension', { tuple: [FIXED, BASE64] }],
-  ['$float', FLOAT],
-  ['$map', { item: () => MSGPACK, opaque: 'a map whose keys are not distinct texts' }],
+  ['$extension', { tupleShapes: [FIXED_SHAPE, BASE64_SHAPE] }],
+  ['$float', FLOAT_SHAPE],
+  ['$map', { getItemShape: () => MSGPACK_SHAPE, opaqueDescription: 'a map whose keys are not distinct texts' }],
 ]);
 
 /** The times of a window stay, like the timestamp of the record. */
-export async function shapeOfFormat(format: DataFormat): Promise<Shape> {
+export async function getFormatShape(format: DataFormat): Promise<ValueShape> {
   const [wrapper, ...wrappers] = format.wrappers;
   if (wrapper !== undefined) {
-    const inner = await shapeOfFormat({ ...format, wrappers });
-    return wrapper === 'gzip' ? inner : { member: (name) => ['field', name === 'key' ? inner : FIXED] };
+    const innerShape = await getFormatShape({ ...format, wrappers });
+    return wrapper === 'gzip' ? innerShape : { describeMember: (name) => ['field', name === 'key' ? innerShape : FIXED_SHAPE] };
   }
   const { name, schema, references = [], message = '' } = format;
-  if (name === 'msgpack') return MSGPACK;
-  if (schema === undefined) return name === 'float' || name === 'double' ? FLOAT : ANY_SHAPE;
-  if (name === 'avro') return shapeOf({ schemaType: 'AVRO', schema, references });
+  if (name === 'msgpack') return MSGPACK_SHAPE;
+  if (schema === undefined) return name === 'float' || name === 'double' ? FLOAT_SHAPE : ANY_SHAPE;
+  if (name === 'avro') return getSchemaShape({ schemaType: 'AVRO', schema, references });
   const { outlineOfProto } = await import('../../registry/records/plain/codecs.ts');
   // The name may lack the package. Nested messages with the same name have longer ones.
-  const names = (await outlineOfProto(schema)).messages.filter((one) => message === '' || `.${one}`.endsWith(`.${message}`));
-  return shapeOf({ schemaType: 'PROTOBUF', schema, references }, names.toSorted((a, b) => a.length - b.length)[0]);
+  const names = (await outlineOfProto(schema)).messages.filter(
+    (messageName) => message === '' || `.${messageName}`.endsWith(`.${message}`),
+  );
+  return getSchemaShape({ schemaType: 'PROTOBUF', schema, references }, names.toSorted((a, b) => a.length - b.length)[0]);
 }
 
-async function parsedShapes(whole: WholeSchema): Promise<(message: string) => Shape> {
-  const { schemaType, schema } = whole;
-  if (schemaType === 'PROTOBUF') return (await import('./protobuf-shapes.ts')).protobufShapes(whole);
-  const references = new Map(whole.references.map((one) => [one.name, one.schema]));
+async function createShapeResolver(schemaWithReferences: WholeSchema): Promise<(message: string) => ValueShape> {
+  const { schemaType, schema } = schemaWithReferences;
+  if (schemaType === 'PROTOBUF') return (await import('./protobuf-shapes.ts')).createProtobufShapeResolver(schemaWithReferences);
+  const references = new Map(schemaWithReferences.references.map((reference) => [reference.name, reference.schema]));
   if (schemaType === 'JSON') {
     const root = parseJson(schema);
     const documents = new Map([...references].map(([name, text]) => [name, parseJson(text)]));
-    const shape = jsonShape([{ json: root, root }], documents);
+    const shape = buildJsonSchemaShape([{ json: root, root }], documents);
     return () => shape;
   }
   const { parseSchema } = await import('../../registry/formats/avro/parse.ts');
-  const shape = avroShape(parseSchema(schema, references, false).type);
+  const shape = buildAvroShape(parseSchema(schema, references, false).type);
   return () => shape;
 }
 
-function avroShape(type: AvroType | undefined): Shape {
+function buildAvroShape(type: AvroType | undefined): ValueShape {
   switch (type?.kind) {
     case 'union':
-      return { member: (name) => ['branch', avroShape(type.branches.find((branch) => branchKey(branch) === name))] };
+      return { describeMember: (name) => ['branch', buildAvroShape(type.branches.find((branch) => branchKey(branch) === name))] };
     case 'record':
-      return { member: (name) => ['field', avroShape(type.fields.find((field) => field.name === name)?.type)] };
+      return { describeMember: (name) => ['field', buildAvroShape(type.fields.find((field) => field.name === name)?.type)] };
     case 'map':
-      return { member: () => ['key', avroShape(type.values)] };
+      return { describeMember: () => ['key', buildAvroShape(type.values)] };
     case 'array':
-      return { item: () => avroShape(type.items) };
+      return { getItemShape: () => buildAvroShape(type.items) };
     case 'enum':
-      return { mask: (text, masks) => masks.item(text, type.symbols) };
+      return { mask: (text, masks) => masks.maskEnumSymbol(text, type.symbols) };
     case 'float':
     case 'double':
-      return FLOAT;
+      return FLOAT_SHAPE;
     case 'bytes':
     case 'fixed':
-      return decimalShape(type.props) ?? { encoding: 'latin1' };
+      return buildDecimalShape(type.props) ?? { encoding: 'latin1' };
     default:
       return ANY_SHAPE;
   }
 }
 
 /** Other bytes of the same length could have more digits than the precision allows. */
-function decimalShape(props: JsonObject): Shape | undefined {
-  const numberOf = (name: string): number => Number(printJson(props.get(name) ?? new JsonNumber('0')));
-  const [precision, scale] = [numberOf('precision'), numberOf('scale')];
+function buildDecimalShape(props: JsonObject): ValueShape | undefined {
+  const readNumberProp = (name: string): number => Number(printJson(props.get(name) ?? new JsonNumber('0')));
+  const [precision, scale] = [readNumberProp('precision'), readNumberProp('scale')];
   if (props.get('logicalType') !== 'decimal' || !(precision > 0 && scale >= 0 && scale <= precision)) return undefined;
   return {
     mask(text, masks) {
       const value = BigInt.asIntN(text.length * 8, BigInt(`0x0${Buffer.from(text, 'latin1').toString('hex')}`));
       const unscaled = String((value < 0n ? -value : value) % 10n ** BigInt(precision));
-      const digits = masks.text(unscaled).padStart(scale + 1, '0');
+      const digits = masks.maskText(unscaled).padStart(scale + 1, '0');
       const fraction = scale === 0 ? '' : `.${digits.slice(-scale)}`;
       return new JsonNumber(`${value < 0n ? '-' : ''}${digits.slice(0, digits.length - scale)}${fraction}`);
     },
@@ -119,39 +121,43 @@ interface Subschema {
   readonly root: Json;
 }
 
-/** `given`: all schemas that can apply to the value. */
-function jsonShape(given: readonly Subschema[], documents: ReadonlyMap<string, Json>): Shape {
-  const all = new Map<JsonObject, Json>();
-  const add = ({ json, root }: Subschema): void => {
-    if (!isObject(json) || all.has(json)) return;
-    all.set(json, root);
-    for (const one of ['allOf', 'anyOf', 'oneOf'].flatMap((name) => json.get(name) ?? [])) add({ json: one, root });
+/** `subschemas`: all schemas that can apply to the value. */
+function buildJsonSchemaShape(subschemas: readonly Subschema[], documents: ReadonlyMap<string, Json>): ValueShape {
+  const rootBySubschema = new Map<JsonObject, Json>();
+  const collectSubschema = ({ json, root }: Subschema): void => {
+    if (!isObject(json) || rootBySubschema.has(json)) return;
+    rootBySubschema.set(json, root);
+    for (const subschema of ['allOf', 'anyOf', 'oneOf'].flatMap((name) => json.get(name) ?? []))
+      collectSubschema({ json: subschema, root });
     const reference = json.get('$ref');
     if (typeof reference !== 'string') return;
     const [name = '', pointer = ''] = reference.split('#');
     const document = name === '' ? root : (documents.get(name) ?? null);
-    add({ json: pointer.split('/').slice(1).reduce<Json | undefined>(memberOf, document), root: document });
+    collectSubschema({ json: pointer.split('/').slice(1).reduce<Json | undefined>(getJsonMember, document), root: document });
   };
-  for (const one of given) add(one);
-  const at = (...path: string[]): Subschema[] =>
-    [...all]
-      .map(([json, root]) => ({ json: path.reduce<Json | undefined>(memberOf, json), root }))
+  for (const subschema of subschemas) collectSubschema(subschema);
+  const findSubschemas = (...path: string[]): Subschema[] =>
+    [...rootBySubschema]
+      .map(([json, root]) => ({ json: path.reduce<Json | undefined>(getJsonMember, json), root }))
       .filter(({ json }) => json !== undefined);
   return {
-    member(name) {
-      const declared = at('properties', name);
-      if (declared.length > 0) return ['field', jsonShape(declared, documents)];
-      const others = at('additionalProperties');
-      const isDescribed = others.length + at('properties').length + at('patternProperties').length > 0;
-      return [isDescribed ? 'key' : 'unknown', jsonShape(others, documents)];
+    describeMember(name) {
+      const propertySchemas = findSubschemas('properties', name);
+      if (propertySchemas.length > 0) return ['field', buildJsonSchemaShape(propertySchemas, documents)];
+      const additionalPropertySchemas = findSubschemas('additionalProperties');
+      const isDescribed =
+        additionalPropertySchemas.length + findSubschemas('properties').length + findSubschemas('patternProperties').length > 0;
+      return [isDescribed ? 'key' : 'unknown', buildJsonSchemaShape(additionalPropertySchemas, documents)];
     },
-    item: () => jsonShape(at('items'), documents),
+    getItemShape: () => buildJsonSchemaShape(findSubschemas('items'), documents),
     mask(text, masks) {
-      if (at('const').some(({ json }) => json === text)) return text;
-      const symbols = at('enum').flatMap(({ json }) => (isArray(json) ? json.filter((one) => typeof one === 'string') : []));
-      return symbols.includes(text) ? masks.item(text, symbols) : masks.text(text);
+      if (findSubschemas('const').some(({ json }) => json === text)) return text;
+      const symbols = findSubschemas('enum').flatMap(({ json }) =>
+        isArray(json) ? json.filter((symbol) => typeof symbol === 'string') : [],
+      );
+      return symbols.includes(text) ? masks.maskEnumSymbol(text, symbols) : masks.maskText(text);
     },
   };
 }
 
-const memberOf = (json: Json | undefined, name: string): Json | undefined => (isObject(json) ? json.get(name) : undefined);
+const getJsonMember = (json: Json | undefined, name: string): Json | undefined => (isObject(json) ? json.get(name) : undefined);

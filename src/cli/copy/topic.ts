@@ -10,32 +10,36 @@ import { ConfigResourceType, ConfigSource } from '../../wire/config-resource.ts'
 import { ErrorCode } from '../../wire/generated/errors.ts';
 import { formatHostAndPort } from '../../basics/host-and-port.ts';
 import { EARLIEST_TIMESTAMP, LATEST_TIMESTAMP } from '../../wire/list-offsets-timestamp.ts';
-import { Failure, failureFor } from '../client/failure.ts';
+import { Failure, failureFromErrorCode } from '../client/failure.ts';
 import { warn } from '../client/output.ts';
 import type { CopyRange } from './ranges.ts';
 
-const TIMESTAMP_TYPE = 'message.timestamp.type';
-const COPIED = ['cleanup.policy', 'max.message.bytes', TIMESTAMP_TYPE];
-const RETENTION = 'retention.ms';
+const TIMESTAMP_TYPE_CONFIG = 'message.timestamp.type';
+const COPIED_CONFIG_NAMES = ['cleanup.policy', 'max.message.bytes', TIMESTAMP_TYPE_CONFIG];
+const RETENTION_CONFIG = 'retention.ms';
 
 type Configs = Readonly<Record<string, string>>;
 
-export interface Clusters {
+export interface CopyClusters {
   readonly source: Kafka;
   readonly target: Kafka;
 }
 
 /** Throws a Failure if both are the same cluster. */
-export async function requireTwo({ source, target }: Clusters): Promise<void> {
-  const [from, to] = await Promise.all([addressesOf(source), addressesOf(target)]);
-  if (from.clusterId !== null && from.clusterId === to.clusterId && from.brokers === to.brokers)
+export async function requireDistinctClusters({ source, target }: CopyClusters): Promise<void> {
+  const [sourceIdentity, targetIdentity] = await Promise.all([fetchClusterIdentity(source), fetchClusterIdentity(target)]);
+  if (
+    sourceIdentity.clusterId !== null &&
+    sourceIdentity.clusterId === targetIdentity.clusterId &&
+    sourceIdentity.brokers === targetIdentity.brokers
+  )
     throw new Failure(
-      `The source and the target are the same cluster, ${to.brokers}; name the target with --bootstrap-server HOST:PORT`,
+      `The source and the target are the same cluster, ${targetIdentity.brokers}; name the target with --bootstrap-server HOST:PORT`,
     );
 }
 
 /** Clusters that were started from the same snapshot have the same id. */
-async function addressesOf(kafka: Kafka) {
+async function fetchClusterIdentity(kafka: Kafka) {
   const { clusterId, brokers } = await kafka.any('metadata', { topics: [], allowAutoTopicCreation: false });
   const addresses = brokers.map(formatHostAndPort).sort();
   return { clusterId, brokers: addresses.join(',') };
@@ -50,19 +54,19 @@ export interface TopicPlan extends CopyRange {
 }
 
 /** Changes nothing. Throws a Failure if the records cannot be copied to the target's topic. */
-export async function planFor(range: CopyRange, target: Kafka, isAppending: boolean): Promise<TopicPlan> {
-  const { topic, from } = range;
+export async function planTopicCopy(range: CopyRange, target: Kafka, isAppending: boolean): Promise<TopicPlan> {
+  const { topic, startOffsets } = range;
   const { name } = topic;
   const { topics } = await target.any('metadata', { topics: [{ name }], allowAutoTopicCreation: false });
-  const found = topics[0];
-  if (found?.errorCode === ErrorCode.UNKNOWN_TOPIC_OR_PARTITION) return { ...range, partitionCount: 0, hasRecords: false };
-  const existing = found?.partitions ?? [];
-  const partitionCount = existing.length;
-  const hasRecords = await holdsRecords(name, existing, target);
+  const targetTopic = topics[0];
+  if (targetTopic?.errorCode === ErrorCode.UNKNOWN_TOPIC_OR_PARTITION) return { ...range, partitionCount: 0, hasRecords: false };
+  const existingPartitions = targetTopic?.partitions ?? [];
+  const partitionCount = existingPartitions.length;
+  const hasRecords = await topicHasRecords(name, existingPartitions, target);
   if (hasRecords && !isAppending)
     throw new Failure(`Topic ${name} has records in the target already; add --append, or delete the topic in the target`);
   // More partitions would change which partition the keys of existing records belong to.
-  if (hasRecords && Math.max(...from.keys()) >= partitionCount)
+  if (hasRecords && Math.max(...startOffsets.keys()) >= partitionCount)
     throw new Failure(
       `Topic ${name} has records and ${formatCountWithNoun(partitionCount, 'partition')} in the target, but ${formatCountWithNoun(topic.partitions.length, 'partition')} in the source; add partitions, or delete the topic in the target`,
     );
@@ -73,58 +77,66 @@ export async function planFor(range: CopyRange, target: Kafka, isAppending: bool
  * Returns a function to call after the last record. It sets the timestamp type, because with LogAppendTime the broker would
  * replace the timestamps of the copied records.
  */
-export async function openTopic(plan: TopicPlan, { source, target }: Clusters): Promise<() => Promise<void>> {
+export async function prepareTargetTopic(plan: TopicPlan, { source, target }: CopyClusters): Promise<() => Promise<void>> {
   const { topic, partitionCount, hasRecords } = plan;
   const { name, partitions } = topic;
-  const requireDone = ({ errorCode, errorMessage }: { errorCode: number; errorMessage: string | null }): void => {
+  const throwOnError = ({ errorCode, errorMessage }: { errorCode: number; errorMessage: string | null }): void => {
     refuse(`topic ${name} in the target`, 'was not changed', errorCode, errorMessage);
   };
   const isNew = partitionCount === 0;
-  const own = isNew ? {} : await ownConfigsOf(name, target);
+  const targetConfigs = isNew ? {} : await fetchTargetTopicConfigs(name, target);
   // Old records would be deleted at once.
-  const wanted: Configs = hasRecords ? own : { [RETENTION]: '-1', ...(await configsToCopy(name, source)), ...own };
-  const set = async (before: Configs, configs: Configs): Promise<void> => {
-    const added = Object.entries(configs).filter(([config, value]) => value !== before[config]);
-    if (added.length > 0) requireDone(await alterConfigs({ type: ConfigResourceType.TOPIC, name }, { added }, target));
+  const finalConfigs: Configs = hasRecords
+    ? targetConfigs
+    : { [RETENTION_CONFIG]: '-1', ...(await fetchConfigsToCopy(name, source)), ...targetConfigs };
+  const applyConfigChanges = async (currentConfigs: Configs, configs: Configs): Promise<void> => {
+    const changedEntries = Object.entries(configs).filter(([config, value]) => value !== currentConfigs[config]);
+    if (changedEntries.length > 0)
+      throwOnError(await alterConfigs({ type: ConfigResourceType.TOPIC, name }, { added: changedEntries }, target));
   };
-  const meanwhile = { ...wanted, [TIMESTAMP_TYPE]: 'CreateTime' };
+  const configsDuringCopy = { ...finalConfigs, [TIMESTAMP_TYPE_CONFIG]: 'CreateTime' };
   if (isNew) {
-    const topics = [{ name, partitions: partitions.length, configs: meanwhile }];
-    for (const created of await createTopics(topics, target)) requireDone(created);
+    const topics = [{ name, partitions: partitions.length, configs: configsDuringCopy }];
+    for (const result of await createTopics(topics, target)) throwOnError(result);
   } else {
     if (!hasRecords && partitionCount < partitions.length)
-      for (const grown of await createPartitions([name], partitions.length, target)) requireDone(grown);
-    await set({ [TIMESTAMP_TYPE]: 'CreateTime', ...own }, meanwhile);
+      for (const result of await createPartitions([name], partitions.length, target)) throwOnError(result);
+    await applyConfigChanges({ [TIMESTAMP_TYPE_CONFIG]: 'CreateTime', ...targetConfigs }, configsDuringCopy);
   }
-  return () => set(meanwhile, wanted);
+  return () => applyConfigChanges(configsDuringCopy, finalConfigs);
 }
 
-async function holdsRecords(topic: string, partitions: Topic['partitions'], target: Kafka): Promise<boolean> {
-  const all = partitions.map(({ partitionIndex: partition }) => ({ topic, partition }));
-  const [starts, ends] = await Promise.all([
-    offsetsAt(target, all, EARLIEST_TIMESTAMP),
-    offsetsAt(target, all, LATEST_TIMESTAMP),
+async function topicHasRecords(topic: string, partitions: Topic['partitions'], target: Kafka): Promise<boolean> {
+  const topicPartitions = partitions.map(({ partitionIndex: partition }) => ({ topic, partition }));
+  const [startOffsets, endOffsets] = await Promise.all([
+    offsetsAt(target, topicPartitions, EARLIEST_TIMESTAMP),
+    offsetsAt(target, topicPartitions, LATEST_TIMESTAMP),
   ]);
-  return all.some((one) => starts.get(placeOf(one)) !== ends.get(placeOf(one)));
+  return topicPartitions.some(
+    (topicPartition) => startOffsets.get(placeOf(topicPartition)) !== endOffsets.get(placeOf(topicPartition)),
+  );
 }
 
 /** Users who may only read the topic may not be allowed to read its configs. */
-async function configsToCopy(name: string, source: Kafka): Promise<Configs> {
-  const { errorCode, configs } = await describeConfigs({ type: ConfigResourceType.TOPIC, name }, source, COPIED);
+async function fetchConfigsToCopy(name: string, source: Kafka): Promise<Configs> {
+  const { errorCode, configs } = await describeConfigs({ type: ConfigResourceType.TOPIC, name }, source, COPIED_CONFIG_NAMES);
   if (errorCode !== 0) {
-    const why = failureFor(`The configs of topic ${name} cannot be read`, errorCode).message;
-    warn(`${why}; the copy has the defaults of the target`);
+    const reason = failureFromErrorCode(`The configs of topic ${name} cannot be read`, errorCode).message;
+    warn(`${reason}; the copy has the defaults of the target`);
   }
-  return valuesOf(configs.filter(({ configSource }) => configSource !== ConfigSource.DEFAULT_CONFIG));
+  return toConfigValues(configs.filter(({ configSource }) => configSource !== ConfigSource.DEFAULT_CONFIG));
 }
 
 /** The configs that are set for the target's topic itself, and a default that would replace timestamps. */
-async function ownConfigsOf(name: string, target: Kafka): Promise<Configs> {
-  const { configs } = await describeConfigs({ type: ConfigResourceType.TOPIC, name }, target, [...COPIED, RETENTION]);
-  return valuesOf(
+async function fetchTargetTopicConfigs(name: string, target: Kafka): Promise<Configs> {
+  const { configs } = await describeConfigs({ type: ConfigResourceType.TOPIC, name }, target, [
+    ...COPIED_CONFIG_NAMES,
+    RETENTION_CONFIG,
+  ]);
+  return toConfigValues(
     configs.filter(({ configSource, value }) => configSource === ConfigSource.DYNAMIC_TOPIC_CONFIG || value === 'LogAppendTime'),
   );
 }
 
-const valuesOf = (configs: readonly { readonly name: string; readonly value: string | null }[]): Configs =>
+const toConfigValues = (configs: readonly { readonly name: string; readonly value: string | null }[]): Configs =>
   Object.fromEntries(configs.map(({ name, value }) => [name, value ?? '']));

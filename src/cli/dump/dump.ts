@@ -12,19 +12,19 @@ import { dumpOffsetIndex, dumpSnapshot, dumpTimeIndex, dumpTransactionIndex } fr
 import type { DumpItem } from './item.ts';
 import { dumpLog } from './log-file.ts';
 import { dumpJson, dumpLeaderEpochs, dumpOffsetCheckpoint, dumpProperties } from './text.ts';
-import { toggle } from '../flags.ts';
-import { command, plainComplaint } from '../command.ts';
+import { booleanFlag } from '../flags.ts';
+import { defineCommand, describeErrorWithoutPrefix } from '../command.ts';
 import { CLUSTER_METADATA_TOPIC } from '../../wire/topic-name.ts';
 import { CLEAN_SHUTDOWN_FILE } from '../../log/clean-shutdown.ts';
 import { CLEANER_CHECKPOINT_FILE, HIGH_WATERMARK_FILE, LOG_START_FILE, RECOVERY_POINT_FILE } from '../../log/checkpoints.ts';
 import { LEGACY_BOOTSTRAP_FILE } from '../../host/metadata/metadata-bootstrap.ts';
 
 /** Suffixes of files that are being written, replaced or deleted. The suffix does not change the format of the file. */
-const TEMPORARY_SUFFIX = /\.(deleted|cleaned|swap|part|tmp)$/;
+const TEMPORARY_SUFFIX_PATTERN = /\.(deleted|cleaned|swap|part|tmp)$/;
 
-type Kind = (files: Files, path: string, baseOffset: number, topic: string | undefined) => Iterable<DumpItem>;
+type FileDumper = (files: Files, path: string, baseOffset: number, topic: string | undefined) => Iterable<DumpItem>;
 
-const BY_SUFFIX: { readonly [suffix: string]: Kind } = {
+const DUMPER_BY_SUFFIX: { readonly [suffix: string]: FileDumper } = {
   '.log': (files, path, _, topic) => dumpLog(files, path, topic),
   '.checkpoint': (files, path) => dumpLog(files, path, CLUSTER_METADATA_TOPIC),
   '.index': dumpOffsetIndex,
@@ -33,7 +33,7 @@ const BY_SUFFIX: { readonly [suffix: string]: Kind } = {
   '.snapshot': (files, path) => dumpSnapshot(files, path),
 };
 
-const BY_NAME: { readonly [name: string]: Kind } = {
+const DUMPER_BY_FILE_NAME: { readonly [name: string]: FileDumper } = {
   // Written by kafka-storage before 4.4.
   [LEGACY_BOOTSTRAP_FILE]: (files, path) => dumpLog(files, path, CLUSTER_METADATA_TOPIC),
   'leader-epoch-checkpoint': dumpLeaderEpochs,
@@ -49,25 +49,28 @@ const BY_NAME: { readonly [name: string]: Kind } = {
 
 /** Throws an Error if the file is damaged or of an unknown kind. */
 export function* dumpItems(files: Files, path: string): Generator<DumpItem> {
-  const name = basename(path).replace(TEMPORARY_SUFFIX, '');
+  const name = basename(path).replace(TEMPORARY_SUFFIX_PATTERN, '');
   const offset = parseOffsetFromFileName(name.replace('-', '.'));
   const suffix = name.slice(name.lastIndexOf('.'));
-  const kind = BY_NAME[name] ?? (offset === undefined ? undefined : BY_SUFFIX[suffix]);
-  if (kind === undefined) {
-    const known = [...Object.keys(BY_SUFFIX).map((each) => `OFFSET${each}`), ...Object.keys(BY_NAME)].join(', ');
-    throw new Error(`${path} cannot be dumped; supported files: ${known}`);
+  const dumpFile = DUMPER_BY_FILE_NAME[name] ?? (offset === undefined ? undefined : DUMPER_BY_SUFFIX[suffix]);
+  if (dumpFile === undefined) {
+    const supportedFiles = [
+      ...Object.keys(DUMPER_BY_SUFFIX).map((knownSuffix) => `OFFSET${knownSuffix}`),
+      ...Object.keys(DUMPER_BY_FILE_NAME),
+    ].join(', ');
+    throw new Error(`${path} cannot be dumped; supported files: ${supportedFiles}`);
   }
   const topic = parseDirectoryName(basename(dirname(path)))?.topic;
-  yield* kind(files, path, offset ?? 0, topic);
+  yield* dumpFile(files, path, offset ?? 0, topic);
 }
 
-export const DUMP = command({
+export const DUMP_COMMAND = defineCommand({
   usage: 'FILE [--json]',
-  about: 'prints a log, index, snapshot or checkpoint file',
-  flags: { json: toggle('prints one JSON value per line, with keys and values in hexadecimal') },
-  complaint: plainComplaint,
-  async run({ values: { json: asJson }, positionals: [path, ...more] }) {
-    if (path === undefined || more.length > 0) throw new Error('blumfeld dump FILE [--json] takes one file');
+  description: 'prints a log, index, snapshot or checkpoint file',
+  flags: { json: booleanFlag('prints one JSON value per line, with keys and values in hexadecimal') },
+  describeError: describeErrorWithoutPrefix,
+  async run({ values: { json: asJson }, positionals: [path, ...extraArgs] }) {
+    if (path === undefined || extraArgs.length > 0) throw new Error('blumfeld dump FILE [--json] takes one file');
     // A reader such as `head` may close the pipe early.
     let isClosed = false;
     process.stdout.on('error', () => {
@@ -75,8 +78,8 @@ export const DUMP = command({
     });
     for (const { text, json } of dumpItems(new NodeFiles(), resolve(path))) {
       if (isClosed) return 0;
-      const shown = `${asJson ? escapeJsonControlCharacters(JSON.stringify(json)) : escapeMultilineText(text)}\n`;
-      if (!process.stdout.write(shown)) await once(process.stdout, 'drain').catch(() => undefined);
+      const outputLine = `${asJson ? escapeJsonControlCharacters(JSON.stringify(json)) : escapeMultilineText(text)}\n`;
+      if (!process.stdout.write(outputLine)) await once(process.stdout, 'drain').catch(() => undefined);
     }
     return 0;
   },

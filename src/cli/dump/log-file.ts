@@ -3,9 +3,9 @@ import { DecodeError } from '../../wire/decode-error.ts';
 import type { RecordBatch } from '../../wire/record-batch.ts';
 import { type KafkaRecord, decodeBatchRecords } from '../../wire/record.ts';
 import type { Files, OpenFile } from '../../world/files.ts';
-import { type DumpItem, line } from './item.ts';
-import { batchesOfFile } from '../file-batches.ts';
-import { recordJson, recordText } from './record.ts';
+import { type DumpItem, formatFields } from './item.ts';
+import { readFileBatches } from '../file-batches.ts';
+import { recordToJson, formatRecord } from './record.ts';
 import { decodeRecord } from '../../wire/decoded-record.ts';
 import { CODEC_NAMES } from '../../wire/compression/codec.ts';
 
@@ -13,16 +13,16 @@ import { CODEC_NAMES } from '../../wire/compression/codec.ts';
 export function* dumpLog(files: Files, path: string, topic: string | undefined): Generator<DumpItem> {
   const file = files.open(path, 'read');
   try {
-    yield* batchItems(file, topic);
+    yield* dumpBatches(file, topic);
   } finally {
     file.close();
   }
 }
 
-function* batchItems(file: OpenFile, topic: string | undefined): Generator<DumpItem> {
-  for (const { position, batch } of batchesOfFile(file)) {
+function* dumpBatches(file: OpenFile, topic: string | undefined): Generator<DumpItem> {
+  for (const { position, batch } of readFileBatches(file)) {
     if (batch !== undefined) {
-      yield batchItem(batch, position, topic);
+      yield dumpBatch(batch, position, topic);
       continue;
     }
     const size = file.size() - position;
@@ -30,7 +30,7 @@ function* batchItems(file: OpenFile, topic: string | undefined): Generator<DumpI
   }
 }
 
-function batchItem(batch: RecordBatch, position: number, topic: string | undefined): DumpItem {
+function dumpBatch(batch: RecordBatch, position: number, topic: string | undefined): DumpItem {
   const isValid = batch.isValid;
   const fields = {
     baseOffset: batch.baseOffset,
@@ -54,12 +54,13 @@ function batchItem(batch: RecordBatch, position: number, topic: string | undefin
     isValid,
   };
   const records = isValid ? readRecords(batch) : [];
-  if (typeof records === 'string') return { text: `${line(fields)}\n| ${records}`, json: { ...fields, problem: records } };
-  const decoded = records.map((record) => decodeRecord(topic, batch.isControl, record));
-  const lines = records.map((record, i) => recordText(record, decoded[i]));
+  if (typeof records === 'string')
+    return { text: `${formatFields(fields)}\n| ${records}`, json: { ...fields, problem: records } };
+  const decodedRecords = records.map((record) => decodeRecord(topic, batch.isControl, record));
+  const lines = records.map((record, i) => formatRecord(record, decodedRecords[i]));
   return {
-    text: [line(fields), ...lines].join('\n'),
-    json: { ...fields, records: records.map((record, i) => recordJson(record, decoded[i])) },
+    text: [formatFields(fields), ...lines].join('\n'),
+    json: { ...fields, records: records.map((record, i) => recordToJson(record, decodedRecords[i])) },
   };
 }
 

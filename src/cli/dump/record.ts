@@ -2,12 +2,12 @@
 import { escapeControlCharacters } from '../../basics/control-characters.ts';
 import type { DecodedRecord } from '../../wire/decoded-record.ts';
 import type { KafkaRecord } from '../../wire/record.ts';
-import { plainJson } from './item.ts';
+import { toPlainJson } from './item.ts';
 
 const decoder = new TextDecoder('utf-8', { fatal: true });
 
 /** Returns UTF-8 text unchanged, and other bytes as `0x` with hexadecimal digits. */
-function shownBytes(bytes: Buffer | null): string {
+function formatBytes(bytes: Buffer | null): string {
   if (bytes === null) return 'null';
   try {
     const text = decoder.decode(bytes);
@@ -19,23 +19,27 @@ function shownBytes(bytes: Buffer | null): string {
   return `0x${bytes.toString('hex')}`;
 }
 
-const headersOf = (record: KafkaRecord): { key: string; value: unknown }[] =>
-  record.headers.map((header) => ({ key: header.key, value: plainJson(header.value) }));
+const headersToJson = (record: KafkaRecord): { key: string; value: unknown }[] =>
+  record.headers.map((header) => ({ key: header.key, value: toPlainJson(header.value) }));
 
-export function recordJson(record: KafkaRecord, decoded: DecodedRecord | undefined): { readonly [name: string]: unknown } {
+export function recordToJson(
+  record: KafkaRecord,
+  decodedRecord: DecodedRecord | undefined,
+): { readonly [name: string]: unknown } {
   const { offset, timestamp, key, value } = record;
-  const headers = record.headers.length > 0 ? { headers: headersOf(record) } : {};
-  return decoded === undefined
-    ? { offset, timestamp, key: plainJson(key), value: plainJson(value), ...headers }
-    : { offset, timestamp, decoded: plainJson(decoded), ...headers };
+  const headers = record.headers.length > 0 ? { headers: headersToJson(record) } : {};
+  return decodedRecord === undefined
+    ? { offset, timestamp, key: toPlainJson(key), value: toPlainJson(value), ...headers }
+    : { offset, timestamp, decoded: toPlainJson(decodedRecord), ...headers };
 }
 
-export function recordText(record: KafkaRecord, decoded: DecodedRecord | undefined): string {
-  const start = `| offset: ${record.offset} timestamp: ${record.timestamp}`;
-  const headers = record.headers.map((header) => ` ${escapeControlCharacters(header.key)}=${shownBytes(header.value)}`).join('');
-  const tail = headers === '' ? '' : ` headers:${headers}`;
-  if (decoded === undefined) return `${start} key: ${shownBytes(record.key)} value: ${shownBytes(record.value)}${tail}`;
-  const { kind, key, value } = decoded;
-  const parts = [kind, ...(key === undefined ? [] : [JSON.stringify(plainJson(key))])];
-  return `${start} ${parts.join(' ')} ${value === undefined || value === null ? 'tombstone' : JSON.stringify(plainJson(value))}${tail}`;
+export function formatRecord(record: KafkaRecord, decodedRecord: DecodedRecord | undefined): string {
+  const prefix = `| offset: ${record.offset} timestamp: ${record.timestamp}`;
+  const headers = record.headers.map((header) => ` ${escapeControlCharacters(header.key)}=${formatBytes(header.value)}`).join('');
+  const headersSuffix = headers === '' ? '' : ` headers:${headers}`;
+  if (decodedRecord === undefined)
+    return `${prefix} key: ${formatBytes(record.key)} value: ${formatBytes(record.value)}${headersSuffix}`;
+  const { kind, key, value } = decodedRecord;
+  const parts = [kind, ...(key === undefined ? [] : [JSON.stringify(toPlainJson(key))])];
+  return `${prefix} ${parts.join(' ')} ${value === undefined || value === null ? 'tombstone' : JSON.stringify(toPlainJson(value))}${headersSuffix}`;
 }

@@ -12,61 +12,61 @@ import type { Random } from '../../world/random.ts';
 
 type Mechanism = (typeof SCRAM_PARAMETERS_BY_MECHANISM)[keyof typeof SCRAM_PARAMETERS_BY_MECHANISM];
 
-const PARTS: ReadonlySet<string> = new Set(['name', 'password', 'salt', 'saltedpassword', 'iterations']);
+const SCRAM_FIELD_NAMES: ReadonlySet<string> = new Set(['name', 'password', 'salt', 'saltedpassword', 'iterations']);
 const [MIN_ITERATIONS, MAX_ITERATIONS] = [4096, 16384];
-const BASE64 = /^(?:[A-Za-z0-9+/]{4})*(?:[A-Za-z0-9+/]{2,3}={0,2})?$/;
+const BASE64_PATTERN = /^(?:[A-Za-z0-9+/]{4})*(?:[A-Za-z0-9+/]{2,3}={0,2})?$/;
 
 /** Throws an Error that names the problem. */
-export function scramUser(argument: string, random: Random): MetadataRecordDraft {
-  const [, name = '', list] = /^([^=]*)=\[([\s\S]*)\]$/.exec(argument.trim()) ?? [];
-  if (list === undefined) throw new Error('--add-scram takes SCRAM-SHA-256=[name=<user>,password=<password>]');
+export function parseScramUserRecord(argument: string, random: Random): MetadataRecordDraft {
+  const [, name = '', fieldList] = /^([^=]*)=\[([\s\S]*)\]$/.exec(argument.trim()) ?? [];
+  if (fieldList === undefined) throw new Error('--add-scram takes SCRAM-SHA-256=[name=<user>,password=<password>]');
   const mechanism = new Map<string, Mechanism>(Object.entries(SCRAM_PARAMETERS_BY_MECHANISM)).get(name);
   if (mechanism === undefined) throw new Error(`The add-scram mechanism ${name} is not supported.`);
-  const parts = partsOf(list);
-  const user = parts.get('name');
+  const fields = parseScramFields(fieldList);
+  const user = fields.get('name');
   if (user === undefined) throw new Error("You must supply 'name' to add-scram");
-  const iterations = iterationsOf(parts.get('iterations'), name);
-  const salt = bytesOf('salt', parts.get('salt')) ?? random.bytes(SALT_BYTES);
-  const keys = deriveScramKeys(mechanism.hash, saltedPassword(parts, salt, iterations, mechanism));
+  const iterations = parseIterations(fields.get('iterations'), name);
+  const salt = parseBase64Field('salt', fields.get('salt')) ?? random.bytes(SALT_BYTES);
+  const keys = deriveScramKeys(mechanism.hash, resolveSaltedPassword(fields, salt, iterations, mechanism));
   const value = { name: user, mechanism: mechanism.id, salt, ...keys, iterations };
   return { kind: 'UserScramCredentialRecord', value, version: 0 };
 }
 
-function partsOf(list: string): ReadonlyMap<string, string> {
-  const parts = new Map<string, string>();
-  for (const part of list.split(',')) {
-    const [, key, quoted, plain] = /^([^=]*)=(?:"([\s\S]*)"|([\s\S]*))$/.exec(part) ?? [];
+function parseScramFields(fieldList: string): ReadonlyMap<string, string> {
+  const fields = new Map<string, string>();
+  for (const field of fieldList.split(',')) {
+    const [, key, quotedValue, unquotedValue] = /^([^=]*)=(?:"([\s\S]*)"|([\s\S]*))$/.exec(field) ?? [];
     if (key === undefined) throw new Error('a part of --add-scram has no equals sign; a password cannot have a comma');
-    if (!PARTS.has(key)) throw new Error(`Unknown SCRAM configurations: ${key}`);
-    parts.set(key, quoted ?? plain ?? '');
+    if (!SCRAM_FIELD_NAMES.has(key)) throw new Error(`Unknown SCRAM configurations: ${key}`);
+    fields.set(key, quotedValue ?? unquotedValue ?? '');
   }
-  return parts;
+  return fields;
 }
 
-function saltedPassword(
-  parts: ReadonlyMap<string, string>,
+function resolveSaltedPassword(
+  fields: ReadonlyMap<string, string>,
   salt: Buffer,
   iterations: number,
   { hash, bytes }: Mechanism,
 ): Buffer {
-  const password = parts.get('password');
+  const password = fields.get('password');
   if (password !== undefined) return pbkdf2Sync(password, salt, iterations, bytes, hash);
-  const salted = bytesOf('saltedpassword', parts.get('saltedpassword'));
-  if (salted === undefined) throw new Error("You must supply one of 'password' or 'saltedpassword' to add-scram");
-  if (!parts.has('salt')) throw new Error("You must supply 'salt' with 'saltedpassword' to add-scram");
-  return salted;
+  const givenSaltedPassword = parseBase64Field('saltedpassword', fields.get('saltedpassword'));
+  if (givenSaltedPassword === undefined) throw new Error("You must supply one of 'password' or 'saltedpassword' to add-scram");
+  if (!fields.has('salt')) throw new Error("You must supply 'salt' with 'saltedpassword' to add-scram");
+  return givenSaltedPassword;
 }
 
-function iterationsOf(text: string | undefined, mechanism: string): number {
+function parseIterations(text: string | undefined, mechanism: string): number {
   if (text === undefined) return MIN_ITERATIONS;
   if (!/^[+-]?\d+$/.test(text)) throw new Error(`Failed to parse iterations count: ${text}`);
   const iterations = Number(text);
-  const [sign, limit] = iterations < MIN_ITERATIONS ? ['>=', MIN_ITERATIONS] : ['<=', MAX_ITERATIONS];
+  const [operator, limit] = iterations < MIN_ITERATIONS ? ['>=', MIN_ITERATIONS] : ['<=', MAX_ITERATIONS];
   if (iterations >= MIN_ITERATIONS && iterations <= MAX_ITERATIONS) return iterations;
-  throw new Error(`The 'iterations' value must be ${sign} ${limit} for add-scram using ${mechanism}`);
+  throw new Error(`The 'iterations' value must be ${operator} ${limit} for add-scram using ${mechanism}`);
 }
 
-function bytesOf(name: string, text: string | undefined): Buffer | undefined {
-  if (text !== undefined && !BASE64.test(text)) throw new Error(`the ${name} of --add-scram is not in base64`);
+function parseBase64Field(name: string, text: string | undefined): Buffer | undefined {
+  if (text !== undefined && !BASE64_PATTERN.test(text)) throw new Error(`the ${name} of --add-scram is not in base64`);
   return text === undefined ? undefined : Buffer.from(text, 'base64');
 }

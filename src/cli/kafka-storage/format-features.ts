@@ -11,112 +11,128 @@ import { METADATA_VERSION } from '../../wire/special-values.ts';
 
 interface FeatureFlags {
   /** The levels of an imitated release, which apply unless the flags name a metadata.version. */
-  readonly imitated?: ReadonlyMap<string, number> | undefined;
+  readonly imitatedLevels?: ReadonlyMap<string, number> | undefined;
   readonly release: string | undefined;
   /** Each entry has the form `name=level`. */
   readonly features: readonly string[];
   readonly hasListedVoters: boolean;
 }
 
-type Levels = (typeof FEATURES)[number]['levels'];
+type FeatureLevelList = (typeof FEATURES)[number]['levels'];
 
-const ALL_VERSIONS = FEATURES.find(({ name }) => name === METADATA_VERSION)?.levels ?? [];
-const VERSIONS = ALL_VERSIONS.filter((one) => one['production'] === true);
-const OTHERS = FEATURES.filter(({ name }) => name !== METADATA_VERSION).toSorted((a, b) => (a.name < b.name ? -1 : 1));
+const ALL_METADATA_VERSIONS = FEATURES.find(({ name }) => name === METADATA_VERSION)?.levels ?? [];
+const PRODUCTION_METADATA_VERSIONS = ALL_METADATA_VERSIONS.filter((levelInfo) => levelInfo['production'] === true);
+const NON_METADATA_FEATURES = FEATURES.filter(({ name }) => name !== METADATA_VERSION).toSorted((a, b) =>
+  a.name < b.name ? -1 : 1,
+);
 
 /**
  * Returns the level of each feature, with metadata.version first, and the name of the metadata.version. Omits kraft.version and
  * features with level 0. Throws an Error with Apache Kafka's message.
  */
-export function formatFeatures({ release, features, hasListedVoters, imitated }: FeatureFlags) {
-  const given = new Map(features.map(levelOf));
-  if (release !== undefined && given.has(METADATA_VERSION))
+export function computeInitialFeatureLevels({ release, features, hasListedVoters, imitatedLevels }: FeatureFlags) {
+  const requestedLevels = new Map(features.map(parseFeatureLevel));
+  if (release !== undefined && requestedLevels.has(METADATA_VERSION))
     throw new Error('Use --release-version instead of --feature metadata.version=X to avoid ambiguity.');
-  const usual = release === undefined && !given.has(METADATA_VERSION) ? imitated : undefined;
-  const metadata = metadataVersion(release, (usual ?? given).get(METADATA_VERSION));
-  const levels = new Map([[METADATA_VERSION, metadata.level]]);
-  for (const name of given.keys()) {
-    if (name === METADATA_VERSION || OTHERS.some((one) => one.name === name)) continue;
-    throw new Error(`Unsupported feature: ${name}. Supported features are: ${OTHERS.map((one) => one.name).join(', ')}`);
+  const baseLevels = release === undefined && !requestedLevels.has(METADATA_VERSION) ? imitatedLevels : undefined;
+  const metadataVersionInfo = findMetadataVersion(release, (baseLevels ?? requestedLevels).get(METADATA_VERSION));
+  const levels = new Map([[METADATA_VERSION, metadataVersionInfo.level]]);
+  for (const name of requestedLevels.keys()) {
+    if (name === METADATA_VERSION || NON_METADATA_FEATURES.some((feature) => feature.name === name)) continue;
+    throw new Error(
+      `Unsupported feature: ${name}. Supported features are: ${NON_METADATA_FEATURES.map((feature) => feature.name).join(', ')}`,
+    );
   }
-  for (const { name, levels: known } of OTHERS) {
-    const level = given.get(name) ?? (usual ?? getDefaultFeatureLevels(metadata.level)).get(name) ?? 0;
-    const found = known.find((one) => one.level === level);
-    if (found === undefined) throw new Error(`No feature:${name} with feature level ${level}`);
+  for (const { name, levels: knownLevels } of NON_METADATA_FEATURES) {
+    const level = requestedLevels.get(name) ?? (baseLevels ?? getDefaultFeatureLevels(metadataVersionInfo.level)).get(name) ?? 0;
+    const matchingLevel = knownLevels.find((levelInfo) => levelInfo.level === level);
+    if (matchingLevel === undefined) throw new Error(`No feature:${name} with feature level ${level}`);
     if (name === KRAFT_VERSION) {
-      if (given.has(name)) checkKraftVersion(level, hasListedVoters);
+      if (requestedLevels.has(name)) checkKraftVersion(level, hasListedVoters);
       continue;
     }
-    const needed = getRequiredMetadataLevel(name, level);
-    if (needed > metadata.level)
-      throw new Error(`${name} could not be set to ${level} because it depends on ${METADATA_VERSION} level ${needed}`);
+    const requiredMetadataLevel = getRequiredMetadataLevel(name, level);
+    if (requiredMetadataLevel > metadataVersionInfo.level)
+      throw new Error(
+        `${name} could not be set to ${level} because it depends on ${METADATA_VERSION} level ${requiredMetadataLevel}`,
+      );
     if (level > 0) levels.set(name, level);
   }
-  return { levels, version: String(metadata['version']) };
+  return { levels, version: String(metadataVersionInfo['version']) };
 }
 
-const dependenciesOf = (level: Levels[number]): Readonly<Record<string, number>> => Object(level['dependencies']) as never;
+const dependenciesOf = (level: FeatureLevelList[number]): Readonly<Record<string, number>> =>
+  Object(level['dependencies']) as never;
 
 /** The default level of each feature in a release. Throws an Error for an unknown release. */
-export function levelsOf(release: string | undefined): ReadonlyMap<string, number> {
-  const { level } = release === undefined ? metadataVersion(release) : metadataVersion(release, undefined, ALL_VERSIONS);
+export function getReleaseFeatureLevels(release: string | undefined): ReadonlyMap<string, number> {
+  const { level } =
+    release === undefined ? findMetadataVersion(release) : findMetadataVersion(release, undefined, ALL_METADATA_VERSIONS);
   return getDefaultFeatureLevels(level);
 }
 
 /** The name of a metadata.version, such as 4.4-IV2. */
-export const versionName = (level: number): string | undefined =>
-  ALL_VERSIONS.find((one) => one.level === level)?.['version'] as string | undefined;
+export const getMetadataVersionName = (level: number): string | undefined =>
+  ALL_METADATA_VERSIONS.find((levelInfo) => levelInfo.level === level)?.['version'] as string | undefined;
 
 /** The output of the command `version-mapping`. */
-export const versionMapping = (release: string | undefined): string =>
-  [...levelsOf(release)]
-    .map(([name, level]) => `${name}=${level}${name === METADATA_VERSION ? ` (${release ?? versionName(level)})` : ''}\n`)
+export const formatVersionMapping = (release: string | undefined): string =>
+  [...getReleaseFeatureLevels(release)]
+    .map(
+      ([name, level]) => `${name}=${level}${name === METADATA_VERSION ? ` (${release ?? getMetadataVersionName(level)})` : ''}\n`,
+    )
     .join('');
 
 /** The output of the command `feature-dependencies`. `features` has entries like `share.version=1`. */
-export function featureDependencies(features: readonly string[]): string {
+export function formatFeatureDependencies(features: readonly string[]): string {
   if (features.length === 0) throw new Error('argument --feature is required');
-  const shown = ([name, level]: readonly [string, number]): string =>
-    `${name}=${level}${name === METADATA_VERSION ? ` (${versionName(level)})` : ''}`;
+  const formatFeatureLevel = ([name, level]: readonly [string, number]): string =>
+    `${name}=${level}${name === METADATA_VERSION ? ` (${getMetadataVersionName(level)})` : ''}`;
   return features
-    .map(levelOf)
+    .map(parseFeatureLevel)
     .map(([name, level]) => {
-      const known = FEATURES.find((one) => one.name === name)?.levels;
-      if (known === undefined) throw new Error(`Unknown feature: ${name}`);
-      const found = known.find((one) => one.level === level);
-      if (found === undefined)
+      const knownLevels = FEATURES.find((feature) => feature.name === name)?.levels;
+      if (knownLevels === undefined) throw new Error(`Unknown feature: ${name}`);
+      const matchingLevel = knownLevels.find((levelInfo) => levelInfo.level === level);
+      if (matchingLevel === undefined)
         throw new Error(
           name === METADATA_VERSION ? `Unknown ${name} ${level}` : `No feature:${name} with feature level ${level}`,
         );
-      const needed = Object.entries(dependenciesOf(found)).map((one) => `    ${shown(one)}\n`);
-      return `${shown([name, level])} ${needed.length === 0 ? 'has no dependencies.' : 'requires:'}\n${needed.join('')}`;
+      const dependencyLines = Object.entries(dependenciesOf(matchingLevel)).map(
+        (dependency) => `    ${formatFeatureLevel(dependency)}\n`,
+      );
+      return `${formatFeatureLevel([name, level])} ${dependencyLines.length === 0 ? 'has no dependencies.' : 'requires:'}\n${dependencyLines.join('')}`;
     })
     .join('');
 }
 
-export function levelOf(text: string): [string, number] {
+export function parseFeatureLevel(text: string): [string, number] {
   const [, name, level] = /^\s*([^=]*?)\s*=\s*(\d+)\s*$/.exec(text) ?? [];
   if (name === undefined) throw new Error(`Can't parse feature=level string ${text}: write it as transaction.version=2`);
   return [name, Number(level)];
 }
 
 /** A release such as 3.9 or 3.9.1 selects the last metadata.version of that release. */
-function metadataVersion(release: string | undefined, level?: number, versions: Levels = VERSIONS): Levels[number] {
+function findMetadataVersion(
+  release: string | undefined,
+  level?: number,
+  versions: FeatureLevelList = PRODUCTION_METADATA_VERSIONS,
+): FeatureLevelList[number] {
   const key = release?.split('.').slice(0, 2).join('.');
-  const found = versions.findLast(
-    (one) =>
-      (key === undefined || one['version'] === key || (one['release'] === key && one['production'] === true)) &&
-      (level === undefined || one.level === level),
+  const matchingLevel = versions.findLast(
+    (levelInfo) =>
+      (key === undefined || levelInfo['version'] === key || (levelInfo['release'] === key && levelInfo['production'] === true)) &&
+      (level === undefined || levelInfo.level === level),
   );
-  if (found !== undefined) return found;
-  const supported = versions.map((one) => one['version']).join(', ');
-  throw new Error(`Unknown metadata.version '${release ?? level}'. Supported metadata.version are: ${supported}`);
+  if (matchingLevel !== undefined) return matchingLevel;
+  const supportedVersions = versions.map((levelInfo) => levelInfo['version']).join(', ');
+  throw new Error(`Unknown metadata.version '${release ?? level}'. Supported metadata.version are: ${supportedVersions}`);
 }
 
 function checkKraftVersion(level: number, hasListedVoters: boolean): void {
   if (level > 0 === !hasListedVoters) return;
-  const [why, remedy] = hasListedVoters
+  const [condition, remedy] = hasListedVoters
     ? ['unless controller.quorum.voters is empty', 'remove controller.quorum.voters']
     : ['if controller.quorum.voters is empty', 'leave out the --feature flag for kraft.version'];
-  throw new Error(`Cannot set kraft.version to ${level} ${why}: ${remedy}`);
+  throw new Error(`Cannot set kraft.version to ${level} ${condition}: ${remedy}`);
 }

@@ -10,11 +10,11 @@ import { randomUuid, decodeUuid, ZERO_UUID } from '../../wire/uuid.ts';
 import { NodeRandom } from '../../world/node-random.ts';
 import { STORAGE_FLAGS } from '../kafka-tools/tool-flags.ts';
 import { ToolOptions } from '../kafka-tools/tool-options.ts';
-import { scramUser } from './add-scram.ts';
-import { formatFeatures } from './format-features.ts';
+import { parseScramUserRecord } from './add-scram.ts';
+import { computeInitialFeatureLevels } from './format-features.ts';
 import { METADATA_VERSION } from '../../wire/special-values.ts';
 
-const SHORT: Readonly<Record<string, string>> = {
+const LONG_FLAG_BY_SHORT_FLAG: Readonly<Record<string, string>> = {
   '-t': '--cluster-id',
   '-c': '--config',
   '-g': '--ignore-formatted',
@@ -26,43 +26,43 @@ const SHORT: Readonly<Record<string, string>> = {
   '-S': '--add-scram',
 };
 
-export const storageOptions = (args: readonly string[]): ToolOptions =>
+export const parseStorageOptions = (args: readonly string[]): ToolOptions =>
   new ToolOptions(
-    args.map((arg) => SHORT[arg] ?? arg),
+    args.map((arg) => LONG_FLAG_BY_SHORT_FLAG[arg] ?? arg),
     STORAGE_FLAGS.options,
   );
 
 /** `version` is the name of the metadata.version. `warn` gets the options that have no effect. Throws an Error for the user. */
-export function formattingOf(
+export function buildFormatPlan(
   options: ToolOptions,
   settings: BrokerConfigs,
-  warn: (sentence: string) => void,
-  imitated?: ReadonlyMap<string, number>,
+  warn: (message: string) => void,
+  imitatedLevels?: ReadonlyMap<string, number>,
 ): StorageFormatOptions & { readonly version: string } {
-  const { levels, version } = formatFeatures({
-    imitated,
+  const { levels, version } = computeInitialFeatureLevels({
+    imitatedLevels,
     release: options.value('release-version'),
     features: options.values('feature'),
     hasListedVoters: parseQuorumVoters(settings).length > 0,
   });
   const random = new NodeRandom();
-  const users = options.values('add-scram').map((argument) => scramUser(argument, random));
+  const users = options.values('add-scram').map((argument) => parseScramUserRecord(argument, random));
   if (users.length > 0 && (levels.get(METADATA_VERSION) ?? 0) < MIN_SCRAM_METADATA_VERSION)
     throw new Error('SCRAM is only supported in metadata.version 3.5-IV2 or later.');
-  const voters = votersOf(options, settings, warn);
+  const voters = resolveInitialVoters(options, settings, warn);
   const isDefault = users.length === 0 && voters === undefined && !options.has('release-version') && !options.has('feature');
   const [listenerName = 'CONTROLLER'] = settings.list('controller.listener.names');
   const records = isDefault ? [] : [...buildFeatureRecords(levels), ...users];
   return { version, records, voters, listenerName: listenerName.toUpperCase() };
 }
 
-function votersOf(
+function resolveInitialVoters(
   options: ToolOptions,
   settings: BrokerConfigs,
-  warn: (sentence: string) => void,
+  warn: (message: string) => void,
 ): StorageFormatOptions['voters'] {
-  options.exclude('initial-controllers', 'standalone', 'no-initial-controllers');
-  options.exclude('standalone', 'no-initial-controllers');
+  options.forbidTogether('initial-controllers', 'standalone', 'no-initial-controllers');
+  options.forbidTogether('standalone', 'no-initial-controllers');
   if (!settings.list('process.roles').includes('controller')) return undefined;
   const text = options.value('initial-controllers');
   if (parseQuorumVoters(settings).length > 0) {
@@ -70,35 +70,35 @@ function votersOf(
       warn('the initial controllers have no effect, since controller.quorum.voters is set; remove it for a dynamic quorum');
     return undefined;
   }
-  if (text !== undefined) return initialVoters(text);
+  if (text !== undefined) return parseInitialVoters(text);
   // With fewer bootstrap servers, a node without voters in its log makes itself the only voter anyway.
-  if (options.has('standalone') && hasMultipleControllers(settings)) return [ownVoter(settings)];
+  if (options.has('standalone') && hasMultipleControllers(settings)) return [createLocalVoter(settings)];
   const canJoin = settings.list('controller.quorum.bootstrap.servers').length > 0;
   return options.has('no-initial-controllers') && canJoin ? [] : undefined;
 }
 
-function ownVoter(settings: BrokerConfigs): InitialVoter {
+function createLocalVoter(settings: BrokerConfigs): InitialVoter {
   const { controller, advertisedByListener } = parseListenerConfigs(settings);
   const [listener] = controller;
   if (listener === undefined)
     throw new Error('--standalone needs a controller listener; add one to listeners, such as CONTROLLER://:9093');
-  const named = advertisedByListener.get(listener.name);
-  const host = named?.host || listener.host;
-  const address = { host: isWildcard(host) ? 'localhost' : host, port: named?.port || listener.port };
+  const advertisedListener = advertisedByListener.get(listener.name);
+  const host = advertisedListener?.host || listener.host;
+  const address = { host: isWildcard(host) ? 'localhost' : host, port: advertisedListener?.port || listener.port };
   return { id: settings.int('node.id'), ...address, directoryId: randomUuid(new NodeRandom()) };
 }
 
 /** Parses a list such as `1@one:9093:JEXY6aqzQY-32P5TStzaFg,2@two:9093:MvDxzVmcRsaTz33bUuRU6A`. */
-function initialVoters(text: string): readonly InitialVoter[] {
+function parseInitialVoters(text: string): readonly InitialVoter[] {
   const entries = listOfText(text).filter((entry) => entry !== '');
-  const voters = entries.map(initialVoter).sort((a, b) => a.id - b.id);
+  const voters = entries.map(parseInitialVoter).sort((a, b) => a.id - b.id);
   if (voters.length === 0) throw new Error('The list of initial controllers is empty; write ID@HOST:PORT:DIRECTORY_ID,...');
-  const repeated = voters.find(({ id }, index) => id === voters[index + 1]?.id);
-  if (repeated === undefined) return voters;
-  throw new Error(`The initial controllers name node ${repeated.id} twice; give each controller its own id`);
+  const duplicateVoter = voters.find(({ id }, index) => id === voters[index + 1]?.id);
+  if (duplicateVoter === undefined) return voters;
+  throw new Error(`The initial controllers name node ${duplicateVoter.id} twice; give each controller its own id`);
 }
 
-function initialVoter(entry: string): InitialVoter {
+function parseInitialVoter(entry: string): InitialVoter {
   const [, id, server = '', directory = ''] = /^(\d+)@(.+):([\w-]{22})(?:==)?$/.exec(entry) ?? [];
   const address = parseHostAndPort(server);
   // The last character has four unused bits, which Apache Kafka ignores as well.

@@ -2,13 +2,13 @@
 import type { NewOffset } from '../../admin/group-changes.ts';
 import type { Assigned, GroupDescription } from '../../admin/group-kinds.ts';
 import { ErrorCode } from '../../wire/generated/errors.ts';
-import { type TopicPartitions, topicPartitionsOf } from '../client/topic-partitions.ts';
-import { javaReason } from './java-errors.ts';
-import { dateTimeMs } from '../client/java-time.ts';
-import { column, tell, type ToolCall } from './tool.ts';
+import { type TopicPartitions, parseTopicPartitions } from '../client/topic-partitions.ts';
+import { formatJavaReason } from './java-errors.ts';
+import { parseDateTimeMs } from '../client/java-time.ts';
+import { padColumn, printToStderr, type ToolInvocation } from './tool.ts';
 import { type ToolOptions, UsageError } from './tool-options.ts';
 
-export const MISSING = '-';
+export const MISSING_CELL = '-';
 
 type Cell = string | number | null | undefined;
 
@@ -16,21 +16,21 @@ type Cell = string | number | null | undefined;
  * Each row starts with a line break. `widths` contains minimum widths; a column grows with its longest cell. A width of 0 means
  * no padding.
  */
-export function groupTable(
+export function formatGroupTable(
   widths: readonly number[],
   rows: readonly (readonly Cell[])[],
-  isWide = (_index: number) => true,
+  canColumnGrow = (_index: number) => true,
 ): string {
-  const texts = rows.map((row) => row.map((cell) => String(cell ?? MISSING)));
-  const wide = widths.map((width, i) =>
-    width === 0 || !isWide(i) ? width : Math.max(width, ...texts.map((row) => row[i]?.length ?? 0)),
+  const textRows = rows.map((row) => row.map((cell) => String(cell ?? MISSING_CELL)));
+  const columnWidths = widths.map((width, i) =>
+    width === 0 || !canColumnGrow(i) ? width : Math.max(width, ...textRows.map((row) => row[i]?.length ?? 0)),
   );
-  return `${texts.map((row) => `\n${row.map((cell, i) => column(cell, wide[i] ?? 0)).join(' ')}`).join('')}\n`;
+  return `${textRows.map((row) => `\n${row.map((cell, i) => padColumn(cell, columnWidths[i] ?? 0)).join(' ')}`).join('')}\n`;
 }
 
 /** Prints the state of a group. `strategy`: the assignment strategy, which only consumer groups have. */
-export async function describeState(
-  { client, options, out }: ToolCall,
+export async function printGroupState(
+  { client, options, output }: ToolInvocation,
   { groupId, state, members, groupEpoch, assignmentEpoch }: GroupDescription,
   strategy?: string,
 ): Promise<void> {
@@ -39,7 +39,7 @@ export async function describeState(
   const columns: readonly (readonly [name: string, width: number, cell: Cell])[] = [
     ['GROUP', 15, groupId],
     ['COORDINATOR (ID)', 25, `${host}:${port}  (${nodeId})`],
-    ...(isConsumer ? [['ASSIGNMENT-STRATEGY', 20, strategy || MISSING] as const] : []),
+    ...(isConsumer ? [['ASSIGNMENT-STRATEGY', 20, strategy || MISSING_CELL] as const] : []),
     ['STATE', isConsumer ? 20 : 15, state],
     ...(options.has('verbose')
       ? ([
@@ -54,97 +54,97 @@ export async function describeState(
     columns.map(([, width]) => width),
     columns.map(([, , cell]) => cell),
   ];
-  await out.write(groupTable(widths, [names, cells], (index) => index < 2));
+  await output.write(formatGroupTable(widths, [names, cells], (index) => index < 2));
 }
 
 /** Deletes each group with `remove`, and prints which ones failed. */
-export async function deleteEach(
+export async function deleteGroupsAndReport(
   groups: Iterable<string>,
-  what: 'consumer' | 'share',
-  { out }: ToolCall,
+  groupType: 'consumer' | 'share',
+  { output }: ToolInvocation,
   remove: (groupId: string) => Promise<void>,
 ): Promise<void> {
-  const [done, failed]: [string[], string[]] = [[], []];
+  const [deletedGroups, failureLines]: [string[], string[]] = [[], []];
   for (const groupId of groups)
     await remove(groupId).then(
-      () => done.push(`'${groupId}'`),
-      (error: unknown) => failed.push(`* Group '${groupId}' could not be deleted due to: ${javaReason(error)}`),
+      () => deletedGroups.push(`'${groupId}'`),
+      (error: unknown) => failureLines.push(`* Group '${groupId}' could not be deleted due to: ${formatJavaReason(error)}`),
     );
-  const names = done.join(', ');
-  if (failed.length === 0) await out.write(`Deletion of requested ${what} groups (${names}) was successful.\n`);
+  const names = deletedGroups.join(', ');
+  if (failureLines.length === 0) await output.write(`Deletion of requested ${groupType} groups (${names}) was successful.\n`);
   else {
-    await out.write(`\nError: Deletion of some ${what} groups failed:\n${failed.join('\n')}\n`);
-    if (done.length > 0) await out.write(`\nThese ${what} groups were deleted successfully: ${names}\n`);
+    await output.write(`\nError: Deletion of some ${groupType} groups failed:\n${failureLines.join('\n')}\n`);
+    if (deletedGroups.length > 0) await output.write(`\nThese ${groupType} groups were deleted successfully: ${names}\n`);
   }
 }
 
 /** Errors that concern a whole group. */
-export const GROUP_ERRORS: readonly number[] = [
+export const GROUP_ERROR_CODES: readonly number[] = [
   ErrorCode.INVALID_GROUP_ID,
   ErrorCode.GROUP_ID_NOT_FOUND,
   ErrorCode.GROUP_AUTHORIZATION_FAILED,
   ErrorCode.NON_EMPTY_GROUP,
 ];
 
-export const resetTable = (groupId: readonly string[], offsets: readonly (readonly [string, NewOffset])[]): string =>
-  groupTable(
+export const formatResetTable = (groupIds: readonly string[], offsets: readonly (readonly [string, NewOffset])[]): string =>
+  formatGroupTable(
     [15, 15, 10, 0],
     [
-      ...(groupId.length === 0 ? [] : [['GROUP', 'TOPIC', 'PARTITION', 'NEW-OFFSET']]),
+      ...(groupIds.length === 0 ? [] : [['GROUP', 'TOPIC', 'PARTITION', 'NEW-OFFSET']]),
       ...offsets.map(([group, { topic, partition, newOffset }]) => [group, topic, partition, newOffset]),
     ],
   );
 
 /** Formats an assignment as `orders:0,1;payments:2`. */
-export const assignedText = (assignment: readonly Assigned[]): string =>
+export const formatAssignment = (assignment: readonly Assigned[]): string =>
   assignment
     .map(({ topic, partitions }) => `${topic}:${partitions.toSorted((a, b) => a - b).join(',')}`)
     .toSorted()
     .join(';');
 
-export const countOf = (assignment: readonly Assigned[]): number =>
+export const countAssignedPartitions = (assignment: readonly Assigned[]): number =>
   assignment.reduce((sum, { partitions }) => sum + partitions.length, 0);
 
 /** Parses `orders`, which selects all partitions of the topic, or `orders:0,1`. Throws UsageError. */
-export function partitionsIn(text: string): TopicPartitions {
-  const found = topicPartitionsOf(text);
-  if (found === undefined) throw new UsageError(`Invalid topic arg '${text}', expected topic name and partitions`);
-  return found;
+export function parseTopicOption(text: string): TopicPartitions {
+  const topicPartitions = parseTopicPartitions(text);
+  if (topicPartitions === undefined) throw new UsageError(`Invalid topic arg '${text}', expected topic name and partitions`);
+  return topicPartitions;
 }
 
 /**
  * Parses a time. If the time is invalid, prints Java's message to standard output, and a hint instead of Java's stack trace to
  * standard error.
  */
-export function readTime(parse: (text: string) => number, text: string, example: string): number {
+export function parseTimeWithHint(parse: (text: string) => number, text: string, example: string): number {
   try {
     return parse(text);
   } catch (error) {
-    tell(`${text} cannot be read; write it as ${example}\n`);
+    printToStderr(`${text} cannot be read; write it as ${example}\n`);
     throw error;
   }
 }
 
-export const dateIn = (options: ToolOptions): number | undefined => {
+export const parseToDatetimeOption = (options: ToolOptions): number | undefined => {
   const date = options.value('to-datetime');
-  return date === undefined ? undefined : readTime(dateTimeMs, date, '2026-01-31T12:00:00.000, in UTC');
+  return date === undefined ? undefined : parseTimeWithHint(parseDateTimeMs, date, '2026-01-31T12:00:00.000, in UTC');
 };
 
 /** Returns whether a group passes the filter `--state` or `--type`. */
-export function isListed(options: ToolOptions, option: string, value: string): boolean {
-  const wanted = options.value(option);
+export function matchesListFilter(options: ToolOptions, option: string, value: string): boolean {
+  const filterText = options.value(option);
   return (
-    wanted === undefined ||
-    wanted
+    filterText === undefined ||
+    filterText
       .toLowerCase()
       .split(',')
-      .map((one) => one.trim())
+      .map((filterValue) => filterValue.trim())
       .includes(value.toLowerCase())
   );
 }
 
 /** The actions that accept these options. */
-const AVAILABLE_FOR: Readonly<Record<string, readonly string[]>> = {
+const ACTIONS_BY_OPTION: Readonly<Record<string, readonly string[]>> = {
   members: ['describe'],
   offsets: ['describe'],
   verbose: ['describe'],
@@ -154,14 +154,16 @@ const AVAILABLE_FOR: Readonly<Record<string, readonly string[]>> = {
 
 /** Validates the combination of options. Throws UsageError. */
 export function checkGroupOptions(options: ToolOptions): void {
-  const needsOne = (action: string, ...needed: readonly string[]): void => {
-    if (options.has(action) && !needed.some((name) => options.has(name)))
-      throw new UsageError(`Option [${action}] takes one of these options: ${needed.map((name) => `[${name}]`).join(', ')}`);
+  const requireOneOf = (action: string, ...requiredOptions: readonly string[]): void => {
+    if (options.has(action) && !requiredOptions.some((name) => options.has(name)))
+      throw new UsageError(
+        `Option [${action}] takes one of these options: ${requiredOptions.map((name) => `[${name}]`).join(', ')}`,
+      );
   };
-  const scopes = ['all-groups', 'group'];
-  for (const action of ['describe', 'delete']) needsOne(action, ...scopes);
-  const views = ['members', 'offsets', 'state'].filter((name) => options.has(name));
-  if (options.has('describe') && views.length > 1)
+  const scopeOptions = ['all-groups', 'group'];
+  for (const action of ['describe', 'delete']) requireOneOf(action, ...scopeOptions);
+  const viewOptions = ['members', 'offsets', 'state'].filter((name) => options.has(name));
+  if (options.has('describe') && viewOptions.length > 1)
     throw new UsageError('Option [describe] takes at most one of these options: [members], [offsets], [state]');
   if (options.has('describe') && options.value('state') !== undefined)
     throw new UsageError('Option [describe] does not take a value for [state]');
@@ -170,21 +172,23 @@ export function checkGroupOptions(options: ToolOptions): void {
   const isReadOnly = options.has('list') || options.has('describe');
   if (!isReadOnly && options.has('execute') && options.has('dry-run'))
     throw new UsageError('Option [reset-offsets] only accepts one of [execute] and [dry-run]');
-  const unavailable = Object.entries(AVAILABLE_FOR).filter(
-    ([name, of]) => options.has(name) && !of.some((one) => options.has(one)),
+  const unavailableOptions = Object.entries(ACTIONS_BY_OPTION).filter(
+    ([name, allowedActions]) => options.has(name) && !allowedActions.some((action) => options.has(action)),
   );
-  if (unavailable.length > 0)
+  if (unavailableOptions.length > 0)
     throw new UsageError(
-      `Option(s) [${unavailable.map(([name]) => name).join(', ')}] are unavailable given other options on the command line`,
+      `Option(s) [${unavailableOptions.map(([name]) => name).join(', ')}] are unavailable given other options on the command line`,
     );
-  options.values('topic').forEach(partitionsIn);
-  options.exclude('group', 'all-groups', 'list');
-  options.exclude('topic', 'list', 'describe');
+  options.values('topic').forEach(parseTopicOption);
+  options.forbidTogether('group', 'all-groups', 'list');
+  options.forbidTogether('topic', 'list', 'describe');
 }
 
-export function onlyAction(options: ToolOptions, actions: readonly string[], end = ''): string {
-  const [action, ...others] = actions.filter((name) => options.has(name));
-  if (action === undefined || others.length > 0)
-    throw new UsageError(`Command must include exactly one action: ${actions.map((name) => `--${name}`).join(', ')}${end}`);
+export function requireSingleAction(options: ToolOptions, actions: readonly string[], messageSuffix = ''): string {
+  const [action, ...otherActions] = actions.filter((name) => options.has(name));
+  if (action === undefined || otherActions.length > 0)
+    throw new UsageError(
+      `Command must include exactly one action: ${actions.map((name) => `--${name}`).join(', ')}${messageSuffix}`,
+    );
   return action;
 }

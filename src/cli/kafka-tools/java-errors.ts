@@ -6,17 +6,19 @@ import { getBrokerResponseError } from '../../wire/refusal.ts';
 import { getErrorMessage } from '../../basics/thrown.ts';
 
 /** Java treats a code that it does not know as UNKNOWN_SERVER_ERROR. */
-const factOf = (facts: ReadonlyMap<number, string>, errorCode: number): string =>
-  facts.get(errorCode) ?? facts.get(ErrorCode.UNKNOWN_SERVER_ERROR) ?? '';
+const lookUpErrorText = (textByErrorCode: ReadonlyMap<number, string>, errorCode: number): string =>
+  textByErrorCode.get(errorCode) ?? textByErrorCode.get(ErrorCode.UNKNOWN_SERVER_ERROR) ?? '';
 
-export const javaMessage = (errorCode: number, errorMessage?: string | null): string =>
-  errorMessage || factOf(ERROR_TEXTS, errorCode);
+export const getJavaErrorMessage = (errorCode: number, errorMessage?: string | null): string =>
+  errorMessage || lookUpErrorText(ERROR_TEXTS, errorCode);
 
-export const javaError = (errorCode: number, errorMessage?: string | null): string =>
-  `${factOf(JAVA_EXCEPTIONS, errorCode)}: ${javaMessage(errorCode, errorMessage)}`;
+export const formatJavaError = (errorCode: number, errorMessage?: string | null): string =>
+  `${lookUpErrorText(JAVA_EXCEPTIONS, errorCode)}: ${getJavaErrorMessage(errorCode, errorMessage)}`;
 
 /** Formats an error of one item in a list of changes. */
-export function javaReason(error: unknown): string {
-  const answered = getBrokerResponseError(error);
-  return answered === undefined ? getErrorMessage(error) : javaError(answered.errorCode, answered.errorMessage);
+export function formatJavaReason(error: unknown): string {
+  const responseError = getBrokerResponseError(error);
+  return responseError === undefined
+    ? getErrorMessage(error)
+    : formatJavaError(responseError.errorCode, responseError.errorMessage);
 }

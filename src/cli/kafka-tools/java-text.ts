@@ -1,13 +1,13 @@
 /** Apache Kafka's tools read all input as UTF-8. These tools write the same records, and warn if the file has another form. */
-import { watched } from '../client/saved-form.ts';
-import { tell } from './tool.ts';
+import { detectEncodingIssues } from '../client/saved-form.ts';
+import { printToStderr } from './tool.ts';
 
-/** `name` begins the warning. `separators`: the characters between records. */
-export const asJavaReads = (
+/** `inputName` begins the warning. `separators`: the characters between records. */
+export const withEncodingWarning = (
   input: AsyncIterable<Buffer> | Iterable<Buffer>,
-  name: string,
+  inputName: string,
   separators: string,
 ): AsyncGenerator<Buffer> =>
-  watched(input, Buffer.from(separators), ({ problem }) =>
-    tell(`Warning: ${name} ${problem}; save it as UTF-8 without a byte-order mark, and with LF as line ends\n`),
+  detectEncodingIssues(input, Buffer.from(separators), ({ problem }) =>
+    printToStderr(`Warning: ${inputName} ${problem}; save it as UTF-8 without a byte-order mark, and with LF as line ends\n`),
   );

@@ -1,24 +1,24 @@
 /** `kafka-broker-api-versions`: lists the API versions of each broker. Health checks use it to test the connection. */
 import { type ApiName, APIS } from '../../wire/generated/apis.ts';
-import type { Tool } from './tool.ts';
+import type { KafkaTool } from './tool.ts';
 
-const NAMES = new Map(Object.values(APIS).map((api) => [api.key, api]));
+const API_BY_KEY = new Map(Object.values(APIS).map((api) => [api.key, api]));
 
 /** Java clients list these APIs even if a broker does not support them. */
-const OF_CLIENTS = (Object.keys(APIS) as ApiName[])
+const CLIENT_API_KEYS = (Object.keys(APIS) as ApiName[])
   .map((name) => APIS[name])
   .filter(({ listeners }) => listeners.includes('broker'))
   .map(({ key }) => key);
 
-export const KAFKA_BROKER_API_VERSIONS: Tool = {
-  async run({ client, out }) {
+export const KAFKA_BROKER_API_VERSIONS: KafkaTool = {
+  async run({ client, output }) {
     const { brokers } = await client.cluster();
     for (const { nodeId, host, port, rack } of brokers) {
-      const ranges = await client.versions({ host, port });
-      const keys = [...new Set([...ranges.keys(), ...OF_CLIENTS])].toSorted((a, b) => a - b);
-      const lines = keys.map((key) => {
-        const api = NAMES.get(key);
-        const range = ranges.get(key);
+      const versionRanges = await client.versions({ host, port });
+      const apiKeys = [...new Set([...versionRanges.keys(), ...CLIENT_API_KEYS])].toSorted((a, b) => a - b);
+      const lines = apiKeys.map((key) => {
+        const api = API_BY_KEY.get(key);
+        const range = versionRanges.get(key);
         const name = `${api?.name ?? 'UNKNOWN'}(${key})`;
         if (range === undefined) return `${name}: UNSUPPORTED`;
         const { minVersion: min, maxVersion: max } = range;
@@ -28,7 +28,7 @@ export const KAFKA_BROKER_API_VERSIONS: Tool = {
         if (max < api.minVersion) return `${name}: ${versions} [unusable: node too old]`;
         return `${name}: ${versions} [usable: ${Math.min(api.maxVersion, max)}]`;
       });
-      await out.write(`${host}:${port} (id: ${nodeId} rack: ${rack} isFenced: false) -> (\n\t${lines.join(',\n\t')}\n)\n`);
+      await output.write(`${host}:${port} (id: ${nodeId} rack: ${rack} isFenced: false) -> (\n\t${lines.join(',\n\t')}\n)\n`);
     }
     return 0;
   },

@@ -4,10 +4,16 @@ import { listGroups } from '../../admin/groups.ts';
 import type { KafkaClient } from '../../client/kafka-client.ts';
 import { topicsOf } from '../../client/metadata.ts';
 import { ConfigResourceType, ConfigSource } from '../../wire/config-resource.ts';
-import { propertiesIn } from '../client/client-config.ts';
-import { failureFor } from '../client/failure.ts';
-import { alterQuotas, type Changes, type ConfigEntity, describeQuotas, QUOTA_TYPES } from './kafka-configs-quotas.ts';
-import { tell, type Tool, type ToolCall } from './tool.ts';
+import { readPropertiesFile } from '../client/client-config.ts';
+import { failureFromErrorCode } from '../client/failure.ts';
+import {
+  alterQuotas,
+  type EntityConfigChanges,
+  type ConfigEntity,
+  describeQuotas,
+  QUOTA_ENTITY_TYPES,
+} from './kafka-configs-quotas.ts';
+import { printToStderr, type KafkaTool, type ToolInvocation } from './tool.ts';
 import { type ToolOptions, UsageError } from './tool-options.ts';
 
 interface EntityType {
@@ -16,7 +22,7 @@ interface EntityType {
   readonly source: number | undefined;
 }
 
-const TYPES: Readonly<Record<string, EntityType>> = {
+const CONFIG_ENTITY_TYPES: Readonly<Record<string, EntityType>> = {
   topics: { resourceType: ConfigResourceType.TOPIC, source: ConfigSource.DYNAMIC_TOPIC_CONFIG },
   brokers: { resourceType: ConfigResourceType.BROKER, source: ConfigSource.DYNAMIC_BROKER_CONFIG },
   'broker-loggers': { resourceType: ConfigResourceType.BROKER_LOGGER, source: undefined },
@@ -24,83 +30,89 @@ const TYPES: Readonly<Record<string, EntityType>> = {
   groups: { resourceType: ConfigResourceType.GROUP, source: ConfigSource.GROUP_CONFIG },
 };
 
-const ALL_TYPES = ['broker-loggers', 'topics', 'clients', 'users', 'brokers', 'ips', 'client-metrics', 'groups'];
+const ALL_ENTITY_TYPES = ['broker-loggers', 'topics', 'clients', 'users', 'brokers', 'ips', 'client-metrics', 'groups'];
 /** Types with defaults for all entities. */
-const DEFAULTS = ['clients', 'users', 'brokers', 'ips'];
+const TYPES_WITH_DEFAULTS = ['clients', 'users', 'brokers', 'ips'];
 
-const SOURCE_NAMES = new Map<number, string>(Object.entries(ConfigSource).map(([name, id]) => [id, javaName(name)]));
+const SOURCE_NAMES = new Map<number, string>(Object.entries(ConfigSource).map(([name, id]) => [id, toJavaSourceName(name)]));
 
-function javaName(name: string): string {
+function toJavaSourceName(name: string): string {
   return name === 'CLIENT_METRICS_CONFIG' || name === 'GROUP_CONFIG' ? `DYNAMIC_${name}` : name;
 }
 
-export const KAFKA_CONFIGS: Tool = {
+export const KAFKA_CONFIGS: KafkaTool = {
   async run(call) {
-    const { options, out } = call;
+    const { options, output } = call;
     if (options.has('alter') === options.has('describe'))
       throw new UsageError('Command must include exactly one action: --describe, --alter');
-    options.exclude('describe', 'add-config', 'delete-config');
+    options.forbidTogether('describe', 'add-config', 'delete-config');
     if (!options.has('bootstrap-server'))
       throw new Error('Either --bootstrap-server or --bootstrap-controller must be specified.');
-    const entities = entitiesOf(options);
+    const entities = parseEntities(options);
     const [entity] = entities;
-    const isQuota = QUOTA_TYPES.includes(entity.type);
+    const isQuota = QUOTA_ENTITY_TYPES.includes(entity.type);
     if (options.has('describe')) {
-      await (isQuota ? describeQuotas(call, entities) : describe(call, entity));
+      await (isQuota ? describeQuotas(call, entities) : runDescribe(call, entity));
       return 0;
     }
     const { type, name = '' } = entity;
-    await (isQuota ? alterQuotas(call, entities, changesOf(options)) : alter(call, entity, changesOf(options)));
-    await out.write(
+    await (isQuota
+      ? alterQuotas(call, entities, parseConfigChanges(options))
+      : runAlter(call, entity, parseConfigChanges(options)));
+    await output.write(
       name === ''
         ? `Completed updating default config for ${type} in the cluster.\n`
         : `Completed updating config for ${type.slice(0, -1)} ${name}.\n`,
     );
     return 0;
   },
-  complain(message, { args, options }, isRefusal) {
+  reportError(message, { args, options }, isRefusal) {
     // The configs may be passwords.
     const configs = options.value('add-config') ?? '';
-    const shown = args.map((arg) => (configs !== '' && arg.endsWith(configs) ? `${arg.slice(0, -configs.length)}[hidden]` : arg));
-    const context = isRefusal ? `Error while executing config command with args '${shown.join(' ')}'\n` : '';
-    tell(`${context}${message}\n`);
+    const redactedArgs = args.map((arg) =>
+      configs !== '' && arg.endsWith(configs) ? `${arg.slice(0, -configs.length)}[hidden]` : arg,
+    );
+    const context = isRefusal ? `Error while executing config command with args '${redactedArgs.join(' ')}'\n` : '';
+    printToStderr(`${context}${message}\n`);
     return Promise.resolve(1);
   },
 };
 
 /** Returns the entities that the options name. Only a user and a client can be combined. */
-function entitiesOf(options: ToolOptions): readonly [ConfigEntity, ...ConfigEntity[]] {
-  const named = ALL_TYPES.flatMap((type) =>
+function parseEntities(options: ToolOptions): readonly [ConfigEntity, ...ConfigEntity[]] {
+  const namedEntities = ALL_ENTITY_TYPES.flatMap((type) =>
     options.values(type === 'client-metrics' ? type : type.slice(0, -1)).map((name) => ({ type, name })),
   );
-  const defaults = DEFAULTS.filter((type) => options.has<string>(`${type.slice(0, -1)}-defaults`)).map((type) => ({
-    type,
-    name: '',
-  }));
-  const flags = [...named, ...defaults];
-  const names = options.all('entity-name', 'entity-default');
-  const typed = options.values('entity-type').map((type, index) => ({ type, name: names[index] }));
-  const [first, ...others] = [...typed, ...flags];
-  if (first === undefined) throw new Error('At least one entity type must be specified');
-  const all = [first, ...others] as const;
-  const types = all.map(({ type }) => type);
-  const twice = types.filter((type, index) => types.indexOf(type) !== index);
-  if (twice.length > 0) throw new Error(`Duplicate entity type(s) specified: ${twice.join(',')}`);
-  const unknown = types.find((type) => !ALL_TYPES.includes(type));
-  if (unknown !== undefined)
+  const defaultEntities = TYPES_WITH_DEFAULTS.filter((type) => options.has<string>(`${type.slice(0, -1)}-defaults`)).map(
+    (type) => ({
+      type,
+      name: '',
+    }),
+  );
+  const shorthandEntities = [...namedEntities, ...defaultEntities];
+  const names = options.getValuesInOrder('entity-name', 'entity-default');
+  const explicitTypeEntities = options.values('entity-type').map((type, index) => ({ type, name: names[index] }));
+  const [firstEntity, ...otherEntities] = [...explicitTypeEntities, ...shorthandEntities];
+  if (firstEntity === undefined) throw new Error('At least one entity type must be specified');
+  const entities = [firstEntity, ...otherEntities] as const;
+  const types = entities.map(({ type }) => type);
+  const duplicateTypes = types.filter((type, index) => types.indexOf(type) !== index);
+  if (duplicateTypes.length > 0) throw new Error(`Duplicate entity type(s) specified: ${duplicateTypes.join(',')}`);
+  const unknownType = types.find((type) => !ALL_ENTITY_TYPES.includes(type));
+  if (unknownType !== undefined)
     throw new Error(
-      `Invalid entity type ${unknown}, the entity type must be one of ${ALL_TYPES.join(', ')} with a --bootstrap-server or --bootstrap-controller argument`,
+      `Invalid entity type ${unknownType}, the entity type must be one of ${ALL_ENTITY_TYPES.join(', ')} with a --bootstrap-server or --bootstrap-controller argument`,
     );
-  if (others.length > 0 && types.toSorted().join() !== 'clients,users')
+  if (otherEntities.length > 0 && types.toSorted().join() !== 'clients,users')
     throw new Error("Only 'users' and 'clients' entity types may be specified together");
-  if (flags.length > 0 && ['entity-type', 'entity-name', 'entity-default'].some((name) => options.has(name)))
+  if (shorthandEntities.length > 0 && ['entity-type', 'entity-name', 'entity-default'].some((name) => options.has(name)))
     throw new Error('--entity-{type,name,default} should not be used in conjunction with specific entity flags');
-  for (const entity of all) checkEntity(entity, options);
-  return all;
+  for (const entity of entities) checkEntity(entity, options);
+  return entities;
 }
 
 function checkEntity({ type, name }: ConfigEntity, options: ToolOptions): void {
-  const hasDefaults = DEFAULTS.includes(type);
+  const hasDefaults = TYPES_WITH_DEFAULTS.includes(type);
   // Refuses several names, like Apache Kafka for these types.
   if (type.startsWith('broker') || type === 'ips') options.value('entity-name');
   if (type.startsWith('broker') && name !== undefined && name !== '' && !/^\d+$/.test(name))
@@ -114,27 +126,27 @@ function checkEntity({ type, name }: ConfigEntity, options: ToolOptions): void {
   else if (!name && !hasDefaults) throw new Error(`An entity name must be specified with --alter of ${type}`);
 }
 
-function changesOf(options: ToolOptions): Changes {
+function parseConfigChanges(options: ToolOptions): EntityConfigChanges {
   if (options.has('add-config') && options.has('add-config-file'))
     throw new Error('Only one of --add-config or --add-config-file must be specified');
-  const added = [...new Map([...fileConfigs(options), ...typedConfigs(options.value('add-config'))])];
-  const deleted = options.values('delete-config').flatMap((text) => text.split(',').map((one) => one.trim()));
+  const added = [...new Map([...readAddConfigFile(options), ...parseInlineConfigs(options.value('add-config'))])];
+  const deleted = options.values('delete-config').flatMap((text) => text.split(',').map((configName) => configName.trim()));
   if (added.length === 0 && deleted.length === 0)
     throw new Error('At least one of --add-config, --add-config-file, or --delete-config must be specified with --alter');
   return { added, deleted };
 }
 
-async function configsOf(client: KafkaClient, type: string, name: string, isAll: boolean) {
-  const { resourceType, source } = TYPES[type] as EntityType;
-  const found = await describeConfigs({ type: resourceType, name }, client);
-  if (found.errorCode !== 0) throw failureFor(name, found.errorCode, found.errorMessage);
-  const own = type === 'brokers' && name === '' ? ConfigSource.DYNAMIC_DEFAULT_BROKER_CONFIG : source;
-  return found.configs
-    .filter(({ configSource }) => isAll || own === undefined || configSource === own)
+async function fetchEntityConfigs(client: KafkaClient, type: string, name: string, includesAllSources: boolean) {
+  const { resourceType, source } = CONFIG_ENTITY_TYPES[type] as EntityType;
+  const result = await describeConfigs({ type: resourceType, name }, client);
+  if (result.errorCode !== 0) throw failureFromErrorCode(name, result.errorCode, result.errorMessage);
+  const dynamicSource = type === 'brokers' && name === '' ? ConfigSource.DYNAMIC_DEFAULT_BROKER_CONFIG : source;
+  return result.configs
+    .filter(({ configSource }) => includesAllSources || dynamicSource === undefined || configSource === dynamicSource)
     .toSorted((a, b) => (a.name < b.name ? -1 : 1));
 }
 
-async function namesOf(client: KafkaClient, type: string): Promise<string[]> {
+async function listEntityNames(client: KafkaClient, type: string): Promise<string[]> {
   if (type === 'topics') return (await topicsOf(client)).map(({ name }) => name);
   if (type === 'groups') return (await listGroups(client)).map(({ groupId }) => groupId);
   if (type === 'client-metrics') {
@@ -149,56 +161,57 @@ async function namesOf(client: KafkaClient, type: string): Promise<string[]> {
  * Returns whether the entity exists. An entity with configs counts as existing, because a group can have configs before it has
  * members.
  */
-async function isKnown(client: KafkaClient, type: string, name: string): Promise<boolean> {
+async function entityExists(client: KafkaClient, type: string, name: string): Promise<boolean> {
   return (
-    (await namesOf(client, type)).includes(name) || (type !== 'topics' && (await configsOf(client, type, name, false)).length > 0)
+    (await listEntityNames(client, type)).includes(name) ||
+    (type !== 'topics' && (await fetchEntityConfigs(client, type, name, false)).length > 0)
   );
 }
 
-async function describe({ client, options, out }: ToolCall, { type, name }: ConfigEntity): Promise<void> {
-  const isAll = options.has('all');
-  for (const entity of name === undefined ? await namesOf(client, type) : [name]) {
-    if (name !== undefined && !type.startsWith('broker') && !(await isKnown(client, type, name))) {
-      await out.write(`The ${type.slice(0, -1)} '${name}' doesn't exist and doesn't have dynamic config.\n`);
+async function runDescribe({ client, options, output }: ToolInvocation, { type, name }: ConfigEntity): Promise<void> {
+  const includesAllSources = options.has('all');
+  for (const entity of name === undefined ? await listEntityNames(client, type) : [name]) {
+    if (name !== undefined && !type.startsWith('broker') && !(await entityExists(client, type, name))) {
+      await output.write(`The ${type.slice(0, -1)} '${name}' doesn't exist and doesn't have dynamic config.\n`);
       continue;
     }
     const title =
       entity === ''
         ? `Default configs for ${type} in the cluster`
-        : `${isAll ? 'All' : 'Dynamic'} configs for ${type.slice(0, -1)} ${entity}`;
-    const lines = (await configsOf(client, type, entity, isAll)).map((config) => {
+        : `${includesAllSources ? 'All' : 'Dynamic'} configs for ${type.slice(0, -1)} ${entity}`;
+    const lines = (await fetchEntityConfigs(client, type, entity, includesAllSources)).map((config) => {
       const synonyms = config.synonyms
-        .map((one) => `${SOURCE_NAMES.get(one.source) ?? 'UNKNOWN'}:${one.name}=${one.value}`)
+        .map((synonym) => `${SOURCE_NAMES.get(synonym.source) ?? 'UNKNOWN'}:${synonym.name}=${synonym.value}`)
         .join(', ');
       return `  ${config.name}=${config.value} sensitive=${config.isSensitive} synonyms={${synonyms}}\n`;
     });
-    await out.write(`${title} are:\n${lines.join('')}`);
+    await output.write(`${title} are:\n${lines.join('')}`);
   }
 }
 
-async function alter({ client }: ToolCall, { type, name = '' }: ConfigEntity, changes: ConfigChanges): Promise<void> {
-  const { resourceType } = TYPES[type] as EntityType;
+async function runAlter({ client }: ToolInvocation, { type, name = '' }: ConfigEntity, changes: ConfigChanges): Promise<void> {
+  const { resourceType } = CONFIG_ENTITY_TYPES[type] as EntityType;
   const { errorCode, errorMessage } = await alterConfigs({ type: resourceType, name }, changes, client);
-  if (errorCode !== 0) throw failureFor(`${type} ${name}`, errorCode, errorMessage);
+  if (errorCode !== 0) throw failureFromErrorCode(`${type} ${name}`, errorCode, errorMessage);
 }
 
-function fileConfigs(options: ToolOptions): [string, string][] {
+function readAddConfigFile(options: ToolOptions): [string, string][] {
   const file = options.value('add-config-file');
-  return [...propertiesIn(file)];
+  return [...readPropertiesFile(file)];
 }
 
 /** Parses `k1=v1,k2=[v2,v3]`. Commas in brackets belong to the value. */
-function typedConfigs(text = ''): [string, string][] {
+function parseInlineConfigs(text = ''): [string, string][] {
   const parts = text === '' ? [] : text.split(/,(?=[^\]]*(?:\[|$))/);
   return parts.map((part) => {
-    const at = part.indexOf('=');
-    if (at < 0) throw new Error('Invalid entity config: all configs to be added must be in the format "key=val".');
-    const name = part.slice(0, at).trim();
+    const equalsIndex = part.indexOf('=');
+    if (equalsIndex < 0) throw new Error('Invalid entity config: all configs to be added must be in the format "key=val".');
+    const name = part.slice(0, equalsIndex).trim();
     if (!/^[\w.$-]*$/.test(name)) throw new Error(`Invalid character found for config key: ${name}`);
     return [
       name,
       part
-        .slice(at + 1)
+        .slice(equalsIndex + 1)
         .replaceAll(/[[\]]/g, '')
         .trim(),
     ];

@@ -1,11 +1,11 @@
 /** `kafka-get-offsets`: Apache Kafka's GetOffsetShell. */
 import { topicsOf } from '../../client/metadata.ts';
 import { offsetsAt, placeOf, type TopicPartition } from '../../client/partition-offsets.ts';
-import { tell, type Tool, type ToolCall } from './tool.ts';
+import { printToStderr, type KafkaTool, type ToolInvocation } from './tool.ts';
 import type { ToolOptions } from './tool-options.ts';
 
 /** Special timestamps that select an offset, such as the end of the log. */
-const TIMES: Readonly<Record<string, number>> = {
+const TIMESTAMP_BY_NAME: Readonly<Record<string, number>> = {
   latest: -1,
   earliest: -2,
   'max-timestamp': -3,
@@ -14,39 +14,41 @@ const TIMES: Readonly<Record<string, number>> = {
   'earliest-pending-upload': -6,
 };
 
-type Filter = (partition: TopicPartition) => boolean;
+type PartitionFilter = (partition: TopicPartition) => boolean;
 
-export const KAFKA_GET_OFFSETS: Tool = {
-  async run({ client, options, out }) {
+export const KAFKA_GET_OFFSETS: KafkaTool = {
+  async run({ client, options, output }) {
     if (options.has('topic-partitions') && (options.has('topic') || options.has('partitions')))
       throw new Error('--topic-partitions cannot be used with --topic or --partitions');
-    const time = timeOf(options.value('time') ?? 'latest');
-    const isWanted = filterOf(options);
-    const wanted = (await topicsOf(client))
+    const time = parseTimeOption(options.value('time') ?? 'latest');
+    const matchesFilter = createPartitionFilter(options);
+    const selectedPartitions = (await topicsOf(client))
       .filter(({ isInternal }) => !(isInternal && options.has('exclude-internal-topics')))
       .flatMap(({ name, partitions }) => partitions.map(({ partitionIndex }) => ({ topic: name, partition: partitionIndex })))
-      .filter(isWanted);
-    if (wanted.length === 0) throw new Error('Could not match any topic-partitions with the specified filters');
-    const offsets = await offsetsAt(client, wanted, time);
-    for (const one of wanted.toSorted((a, b) => (placeOf(a) < placeOf(b) ? -1 : 1))) {
-      const offset = offsets.get(placeOf(one));
+      .filter(matchesFilter);
+    if (selectedPartitions.length === 0) throw new Error('Could not match any topic-partitions with the specified filters');
+    const offsets = await offsetsAt(client, selectedPartitions, time);
+    for (const topicPartition of selectedPartitions.toSorted((a, b) => (placeOf(a) < placeOf(b) ? -1 : 1))) {
+      const offset = offsets.get(placeOf(topicPartition));
       if (offset === undefined)
-        tell(`Skip getting offsets for topic-partition ${placeOf(one)} due to error: its leader does not answer\n`);
-      else if (offset >= 0) await out.write(`${one.topic}:${one.partition}:${offset}\n`);
+        printToStderr(
+          `Skip getting offsets for topic-partition ${placeOf(topicPartition)} due to error: its leader does not answer\n`,
+        );
+      else if (offset >= 0) await output.write(`${topicPartition.topic}:${topicPartition.partition}:${offset}\n`);
     }
     return 0;
   },
-  complain(message: string, _call: ToolCall) {
-    tell(`Error occurred: ${message}\n`);
+  reportError(message: string, _call: ToolInvocation) {
+    printToStderr(`Error occurred: ${message}\n`);
     return Promise.resolve(1);
   },
 };
 
-function timeOf(text: string): number {
-  const time = TIMES[text] ?? (/^[+-]?\d+$/.test(text) ? Number(text) : undefined);
+function parseTimeOption(text: string): number {
+  const time = TIMESTAMP_BY_NAME[text] ?? (/^[+-]?\d+$/.test(text) ? Number(text) : undefined);
   if (time === undefined)
     throw new Error(
-      `Malformed time argument ${text}. Please use ${Object.entries(TIMES)
+      `Malformed time argument ${text}. Please use ${Object.entries(TIMESTAMP_BY_NAME)
         .map(([name, value]) => `${value} or ${name}`)
         .join(' / ')}, or a specified long format timestamp`,
     );
@@ -54,7 +56,7 @@ function timeOf(text: string): number {
 }
 
 /** Parses a comma-separated list of names and regular expressions. */
-const topicFilter = (text: string): RegExp =>
+const compileTopicPattern = (text: string): RegExp =>
   new RegExp(
     `^(?:${
       text
@@ -65,26 +67,32 @@ const topicFilter = (text: string): RegExp =>
     })$`,
   );
 
-function filterOf(options: ToolOptions): Filter {
+function createPartitionFilter(options: ToolOptions): PartitionFilter {
   const rules = options.value('topic-partitions');
   if (rules !== undefined) {
-    const filters = rules.split(',').map(ruleOf);
+    const filters = rules.split(',').map(parseFilterRule);
     return (partition) => filters.some((filter) => filter(partition));
   }
   const text = options.value('partitions') ?? '';
-  const numbers = text === '' ? undefined : text.split(',').map((one) => (/^\d+$/.test(one) ? Number(one) : Number.NaN));
-  if (numbers?.some(Number.isNaN) === true)
+  const partitionIds =
+    text === ''
+      ? undefined
+      : text.split(',').map((partitionText) => (/^\d+$/.test(partitionText) ? Number(partitionText) : Number.NaN));
+  if (partitionIds?.some(Number.isNaN) === true)
     throw new Error(`--partitions expects a comma separated list of numeric partition ids, but received: ${text}`);
-  const name = topicFilter(options.value('topic') ?? '.*');
-  return ({ topic, partition }) => name.test(topic) && (numbers?.includes(partition) ?? true);
+  const topicPattern = compileTopicPattern(options.value('topic') ?? '.*');
+  return ({ topic, partition }) => topicPattern.test(topic) && (partitionIds?.includes(partition) ?? true);
 }
 
 /** Parses `TOPIC:PARTITION` and `TOPIC:FROM-TO`. Each part is optional. */
-function ruleOf(rule: string): Filter {
-  const [all, topic = '', only = '', from = '', to = ''] = /^([^:,]*)(?::(?:(\d*)|(\d*)-(\d*)))?$/.exec(rule) ?? [];
-  if (all === undefined) throw new Error(`Invalid rule specification: ${rule}`);
-  const name = topicFilter(topic || '.*');
-  const isIn = (partition: number): boolean =>
-    only === '' ? partition >= Number(from) && (to === '' || partition < Number(to)) : partition === Number(only);
-  return (one) => name.test(one.topic) && isIn(one.partition);
+function parseFilterRule(rule: string): PartitionFilter {
+  const [fullMatch, topic = '', singlePartition = '', rangeStart = '', rangeEnd = ''] =
+    /^([^:,]*)(?::(?:(\d*)|(\d*)-(\d*)))?$/.exec(rule) ?? [];
+  if (fullMatch === undefined) throw new Error(`Invalid rule specification: ${rule}`);
+  const topicPattern = compileTopicPattern(topic || '.*');
+  const matchesPartition = (partition: number): boolean =>
+    singlePartition === ''
+      ? partition >= Number(rangeStart) && (rangeEnd === '' || partition < Number(rangeEnd))
+      : partition === Number(singlePartition);
+  return (topicPartition) => topicPattern.test(topicPartition.topic) && matchesPartition(topicPartition.partition);
 }

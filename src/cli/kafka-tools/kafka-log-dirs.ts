@@ -1,28 +1,28 @@
 /** `kafka-log-dirs`: Apache Kafka's LogDirsCommand. */
 import { placeOf } from '../../client/partition-offsets.ts';
 import { ErrorCode } from '../../wire/generated/errors.ts';
-import { javaError } from './java-errors.ts';
-import type { Tool } from './tool.ts';
+import { formatJavaError } from './java-errors.ts';
+import type { KafkaTool } from './tool.ts';
 
-const listOf = (text = ''): readonly string[] => text.split(',').filter((one) => one !== '');
+const parseCommaList = (text = ''): readonly string[] => text.split(',').filter((item) => item !== '');
 
-export const KAFKA_LOG_DIRS: Tool = {
-  async run({ client, options, out }) {
-    const all = await client.brokerIds();
-    const named = listOf(options.value('broker-list')).map(Number);
-    const missing = named.filter((id) => !all.includes(id));
-    if (missing.length > 0)
+export const KAFKA_LOG_DIRS: KafkaTool = {
+  async run({ client, options, output }) {
+    const allBrokerIds = await client.brokerIds();
+    const requestedBrokerIds = parseCommaList(options.value('broker-list')).map(Number);
+    const missingBrokerIds = requestedBrokerIds.filter((id) => !allBrokerIds.includes(id));
+    if (missingBrokerIds.length > 0)
       throw new Error(
-        `ERROR: The given brokers do not exist from --broker-list: ${missing.join(',')}. Current existent brokers: ${all.join(',')}`,
+        `ERROR: The given brokers do not exist from --broker-list: ${missingBrokerIds.join(',')}. Current existent brokers: ${allBrokerIds.join(',')}`,
       );
-    const topics = listOf(options.value('topic-list'));
-    const asked = named.length === 0 ? all : named;
-    await out.write('Querying brokers for log directories information\n');
+    const topics = parseCommaList(options.value('topic-list'));
+    const queriedBrokerIds = requestedBrokerIds.length === 0 ? allBrokerIds : requestedBrokerIds;
+    await output.write('Querying brokers for log directories information\n');
     const brokers = await Promise.all(
-      asked.map(async (broker) => {
+      queriedBrokerIds.map(async (broker) => {
         const { results } = await client.broker(broker, 'describeLogDirs', { topics: null });
-        const logDirs = results.map(({ errorCode, logDir, topics: found }) => ({
-          partitions: found
+        const logDirs = results.map(({ errorCode, logDir, topics: logDirTopics }) => ({
+          partitions: logDirTopics
             .filter(({ name }) => topics.length === 0 || topics.includes(name))
             .flatMap(({ name, partitions }) =>
               partitions.map(({ partitionIndex, partitionSize, offsetLag, isFutureKey }) => ({
@@ -35,14 +35,14 @@ export const KAFKA_LOG_DIRS: Tool = {
                 isFuture: isFutureKey,
               })),
             ),
-          error: errorCode === ErrorCode.NONE ? null : javaError(errorCode).replace(/:.*/, ''),
+          error: errorCode === ErrorCode.NONE ? null : formatJavaError(errorCode).replace(/:.*/, ''),
           logDir,
         }));
         return { broker, logDirs };
       }),
     );
-    await out.write(`Received log directory information from brokers ${asked.join(',')}\n`);
-    await out.write(`${JSON.stringify({ brokers, version: 1 })}\n`);
+    await output.write(`Received log directory information from brokers ${queriedBrokerIds.join(',')}\n`);
+    await output.write(`${JSON.stringify({ brokers, version: 1 })}\n`);
     return 0;
   },
 };

@@ -3,18 +3,18 @@ import { describeCluster, describeQuorum, removeVoter, unregisterController } fr
 import type { Answer } from '../../client/kafka.ts';
 import { formatHostAndPort } from '../../basics/host-and-port.ts';
 import { ZERO_UUID } from '../../wire/uuid.ts';
-import { column, type Tool, type ToolCall } from './tool.ts';
+import { padColumn, type KafkaTool, type ToolInvocation } from './tool.ts';
 import { UsageError } from './tool-options.ts';
 
 type Quorum = Awaited<ReturnType<typeof describeQuorum>>;
 type Replica = Quorum['currentVoters'][number];
 type Nodes = Answer<'describeQuorum'>['nodes'];
 
-export const KAFKA_METADATA_QUORUM: Tool = {
-  namesExceptions: true,
+export const KAFKA_METADATA_QUORUM: KafkaTool = {
+  printsJavaExceptions: true,
   async run(call) {
     const { options } = call;
-    if (options.words[0] === 'remove-controller') return removeController(call);
+    if (options.positionals[0] === 'remove-controller') return removeController(call);
     const [hasStatus, hasReplication] = [options.has('status'), options.has('replication')];
     if (hasStatus && hasReplication)
       throw new Error('Only one of --status or --replication should be specified with describe sub-command');
@@ -30,7 +30,7 @@ export const KAFKA_METADATA_QUORUM: Tool = {
   },
 };
 
-async function removeController({ client, options, out }: ToolCall): Promise<number> {
+async function removeController({ client, options, output }: ToolInvocation): Promise<number> {
   const id = options.int('controller-id');
   const directoryId = options.value('controller-directory-id');
   if (id === undefined) throw new UsageError('argument --controller-id/-i is required');
@@ -38,35 +38,43 @@ async function removeController({ client, options, out }: ToolCall): Promise<num
   if (id < 0) throw new Error(`Invalid negative --controller-id: ${id}`);
   if (!/^[\w-]{22}$/.test(directoryId))
     throw new Error(`Failed to parse --controller-directory-id: ${directoryId} is not 22 characters of base64url`);
-  const isDry = options.has('dry-run');
-  if (!isDry) await removeVoter(id, directoryId, client);
-  await out.line(`${isDry ? 'DRY RUN of removing' : 'Removed'} KRaft controller ${id} with directory id ${directoryId}`);
+  const isDryRun = options.has('dry-run');
+  if (!isDryRun) await removeVoter(id, directoryId, client);
+  await output.writeLine(
+    `${isDryRun ? 'DRY RUN of removing' : 'Removed'} KRaft controller ${id} with directory id ${directoryId}`,
+  );
   if (!options.has('unregister')) return 0;
-  if (!isDry) await unregisterController(id, client);
-  await out.line(`${isDry ? 'DRY RUN of unregistering' : 'Unregistered'} KRaft controller ${id}`);
+  if (!isDryRun) await unregisterController(id, client);
+  await output.writeLine(`${isDryRun ? 'DRY RUN of unregistering' : 'Unregistered'} KRaft controller ${id}`);
   return 0;
 }
 
-async function describeStatus({ client, out }: ToolCall, quorum: Quorum, leader: Replica): Promise<void> {
+async function describeStatus({ client, output }: ToolInvocation, quorum: Quorum, leader: Replica): Promise<void> {
   const { clusterId } = await describeCluster(client);
-  const last = quorum.currentVoters.reduce((a, b) => (b.logEndOffset < a.logEndOffset ? b : a));
-  const isKnown = leader.lastCaughtUpTimestamp >= 0n && last.lastCaughtUpTimestamp >= 0n;
-  const lagMs = last === leader ? 0n : isKnown ? leader.lastCaughtUpTimestamp - last.lastCaughtUpTimestamp : -1n;
-  const shown = (replicas: readonly Replica[]): string => `[${replicas.map((one) => shownNode(one, quorum.nodes)).join(', ')}]`;
+  const slowestVoter = quorum.currentVoters.reduce((a, b) => (b.logEndOffset < a.logEndOffset ? b : a));
+  const hasCaughtUpTimestamps = leader.lastCaughtUpTimestamp >= 0n && slowestVoter.lastCaughtUpTimestamp >= 0n;
+  const lagMs =
+    slowestVoter === leader
+      ? 0n
+      : hasCaughtUpTimestamps
+        ? leader.lastCaughtUpTimestamp - slowestVoter.lastCaughtUpTimestamp
+        : -1n;
+  const formatReplicas = (replicas: readonly Replica[]): string =>
+    `[${replicas.map((replica) => formatReplica(replica, quorum.nodes)).join(', ')}]`;
   const lines = Object.entries({
     ClusterId: clusterId,
     LeaderId: quorum.leaderId,
     LeaderEpoch: quorum.leaderEpoch,
     HighWatermark: quorum.highWatermark,
-    MaxFollowerLag: leader.logEndOffset - last.logEndOffset,
+    MaxFollowerLag: leader.logEndOffset - slowestVoter.logEndOffset,
     MaxFollowerLagTimeMs: lagMs,
-    CurrentVoters: shown(quorum.currentVoters),
-    CurrentObservers: shown(quorum.observers),
+    CurrentVoters: formatReplicas(quorum.currentVoters),
+    CurrentObservers: formatReplicas(quorum.observers),
   });
-  await out.write(lines.map(([name, value]) => `${column(`${name}:`, 24)}${value}\n`).join(''));
+  await output.write(lines.map(([name, value]) => `${padColumn(`${name}:`, 24)}${value}\n`).join(''));
 }
 
-function shownNode({ replicaId, replicaDirectoryId }: Replica, nodes: Nodes): string {
+function formatReplica({ replicaId, replicaDirectoryId }: Replica, nodes: Nodes): string {
   const listeners = nodes.find(({ nodeId }) => nodeId === replicaId)?.listeners ?? [];
   const endpoints = listeners.map(({ name, host, port }) => `"${name}://${formatHostAndPort({ host, port })}"`);
   const parts = [
@@ -77,30 +85,30 @@ function shownNode({ replicaId, replicaDirectoryId }: Replica, nodes: Nodes): st
   return `{${parts.join(', ')}}`;
 }
 
-async function describeReplication({ client, options, out }: ToolCall, quorum: Quorum, leader: Replica): Promise<void> {
-  const shownTime = (timestamp: bigint): string => {
+async function describeReplication({ client, options, output }: ToolInvocation, quorum: Quorum, leader: Replica): Promise<void> {
+  const formatTimestamp = (timestamp: bigint): string => {
     if (timestamp < 0n) return '-1';
     return options.has('human-readable') ? `${client.clock.now() - Number(timestamp)} ms ago` : String(timestamp);
   };
-  const rowsOf = (replicas: readonly Replica[], status: string): string[][] =>
+  const buildRows = (replicas: readonly Replica[], status: string): string[][] =>
     replicas.map(({ replicaId, replicaDirectoryId, logEndOffset, lastFetchTimestamp, lastCaughtUpTimestamp }) => [
       String(replicaId),
       replicaDirectoryId,
       String(logEndOffset),
       String(leader.logEndOffset - logEndOffset),
-      shownTime(lastFetchTimestamp),
-      shownTime(lastCaughtUpTimestamp),
+      formatTimestamp(lastFetchTimestamp),
+      formatTimestamp(lastCaughtUpTimestamp),
       status,
     ]);
   const rows = [
     ['NodeId', 'DirectoryId', 'LogEndOffset', 'Lag', 'LastFetchTimestamp', 'LastCaughtUpTimestamp', 'Status'],
-    ...rowsOf([leader], 'Leader'),
-    ...rowsOf(
-      quorum.currentVoters.filter((one) => one !== leader),
+    ...buildRows([leader], 'Leader'),
+    ...buildRows(
+      quorum.currentVoters.filter((replica) => replica !== leader),
       'Follower',
     ),
-    ...rowsOf(quorum.observers, 'Observer'),
+    ...buildRows(quorum.observers, 'Observer'),
   ];
   const widths = (rows[0] ?? []).map((_name, i) => Math.max(...rows.map((row) => row[i]?.length ?? 0)));
-  await out.write(rows.map((row) => `${row.map((cell, i) => `${column(cell, widths[i] ?? 0)}\t`).join('')}\n`).join(''));
+  await output.write(rows.map((row) => `${row.map((cell, i) => `${padColumn(cell, widths[i] ?? 0)}\t`).join('')}\n`).join(''));
 }

@@ -2,51 +2,53 @@
 import { resolve } from 'node:path';
 import { NodeFiles } from '../../world/node-files.ts';
 import { pause } from '../../world/pause.ts';
-import { type ProducerConfigs, producerConfigs } from '../client/producer-configs.ts';
-import type { ReadRecord } from '../client/record-json.ts';
+import { type ProducerConfigs, parseProducerConfigs } from '../client/producer-configs.ts';
+import type { InputRecord } from '../client/record-json.ts';
 import { RecordSender } from '../client/record-sender.ts';
 import { endOfTurn } from '../../world/slices.ts';
-import { asJavaReads } from './java-text.ts';
-import { type Latencies, latencies } from './latencies.ts';
-import type { Tool, ToolCall } from './tool.ts';
+import { withEncodingWarning } from './java-text.ts';
+import { type LatencyStats, createLatencyStats } from './latencies.ts';
+import type { KafkaTool, ToolInvocation } from './tool.ts';
 import { type ToolOptions, UsageError } from './tool-options.ts';
 
-const PAYLOADS = ['record-size', 'payload-file', 'payload-monotonic'];
-const DEPRECATED = { 'producer-props': 'command-property', 'producer.config': 'command-config' };
+const PAYLOAD_OPTIONS = ['record-size', 'payload-file', 'payload-monotonic'];
+const REPLACEMENT_BY_DEPRECATED_OPTION = { 'producer-props': 'command-property', 'producer.config': 'command-config' };
 /** The defaults of Java's producer: requests of 16 KiB, five in flight. */
-const BATCH_BYTES = 16_384;
-const REQUESTS_AT_ONCE = 5;
-const [FIRST_LETTER, LETTERS] = [65, 26];
+const DEFAULT_BATCH_BYTES = 16_384;
+const DEFAULT_MAX_IN_FLIGHT_REQUESTS = 5;
+const [CHAR_CODE_A, ALPHABET_SIZE] = [65, 26];
 
-interface Plan {
+interface PerfTestPlan {
   readonly count: number;
-  readonly warmup: number;
+  readonly warmupCount: number;
   /** Records per second. A negative value means no limit. */
   readonly throughput: number;
   readonly batchBytes: number;
-  valueOf(index: number): Buffer;
+  createPayload(index: number): Buffer;
 }
 
-export const KAFKA_PRODUCER_PERF_TEST: Tool = {
+export const KAFKA_PRODUCER_PERF_TEST: KafkaTool = {
   configOptions: ['producer.config', 'command-config'],
   propertyOptions: ['producer-props', 'command-property'],
   async run(call) {
-    const { client, options, out } = call;
-    const configs = producerConfigs(client.config.others);
-    const plan = await planOf(call, configs);
-    for (const [old, now] of Object.entries(DEPRECATED))
-      if (options.has(old))
-        await out.write(`Option --${old} has been deprecated and will be removed in a future version. Use --${now} instead.\n`);
+    const { client, options, output } = call;
+    const configs = parseProducerConfigs(client.config.others);
+    const plan = await buildTestPlan(call, configs);
+    for (const [deprecatedOption, replacementOption] of Object.entries(REPLACEMENT_BY_DEPRECATED_OPTION))
+      if (options.has(deprecatedOption))
+        await output.write(
+          `Option --${deprecatedOption} has been deprecated and will be removed in a future version. Use --${replacementOption} instead.\n`,
+        );
     const topic = options.value('topic') ?? '';
     const sender = await RecordSender.open(client, {
       ...configs,
       batchBytes: plan.batchBytes,
-      requestsAtOnce: configs.requestsAtOnce ?? REQUESTS_AT_ONCE,
+      requestsAtOnce: configs.requestsAtOnce ?? DEFAULT_MAX_IN_FLIGHT_REQUESTS,
       topic,
       partition: undefined,
     });
     try {
-      await measure(call, sender, plan);
+      await runPerfTest(call, sender, plan);
     } finally {
       await sender.close();
     }
@@ -54,73 +56,79 @@ export const KAFKA_PRODUCER_PERF_TEST: Tool = {
   },
 };
 
-function numberOf(options: ToolOptions, name: string, least: number, otherwise = Number.NaN): number {
-  const count = options.long(name) ?? otherwise;
-  if (count < least) throw new UsageError(`--${name} should be greater than ${least === 1 ? 'zero' : least - 1}.`);
+function readNumberOption(options: ToolOptions, name: string, min: number, defaultValue = Number.NaN): number {
+  const count = options.long(name) ?? defaultValue;
+  if (count < min) throw new UsageError(`--${name} should be greater than ${min === 1 ? 'zero' : min - 1}.`);
   return count;
 }
 
-async function planOf(call: ToolCall, configs: ProducerConfigs): Promise<Plan> {
+async function buildTestPlan(call: ToolInvocation, configs: ProducerConfigs): Promise<PerfTestPlan> {
   const { options } = call;
-  if (!['bootstrap-server', ...Object.entries(DEPRECATED).flat()].some((name) => options.has(name)))
+  if (!['bootstrap-server', ...Object.entries(REPLACEMENT_BY_DEPRECATED_OPTION).flat()].some((name) => options.has(name)))
     throw new UsageError(
       'At least one of --bootstrap-server, --command-property, --producer-props, --producer.config or --command-config must be specified.',
     );
-  if (PAYLOADS.filter((name) => options.has(name)).length !== 1)
+  if (PAYLOAD_OPTIONS.filter((name) => options.has(name)).length !== 1)
     throw new UsageError('Note that you must provide exactly one of --record-size, --payload-file or --payload-monotonic.');
-  const count = numberOf(options, 'num-records', 1);
-  const warmup = Math.max(0, options.long('warmup-records') ?? 0);
-  if (warmup >= count)
+  const count = readNumberOption(options, 'num-records', 1);
+  const warmupCount = Math.max(0, options.long('warmup-records') ?? 0);
+  if (warmupCount >= count)
     throw new UsageError(
       'The value for --warmup-records must be strictly fewer than the number of records in the test, --num-records.',
     );
   const throughput = Number(options.value('throughput'));
   if (Number.isNaN(throughput)) throw new UsageError(`argument --throughput: could not convert '${options.value('throughput')}'`);
-  return { count, warmup, throughput, batchBytes: Math.max(1, configs.batchBytes ?? BATCH_BYTES), valueOf: await valuesOf(call) };
+  return {
+    count,
+    warmupCount,
+    throughput,
+    batchBytes: Math.max(1, configs.batchBytes ?? DEFAULT_BATCH_BYTES),
+    createPayload: await createPayloadGenerator(call),
+  };
 }
 
-async function valuesOf({ client, options, out }: ToolCall): Promise<(index: number) => Buffer> {
+async function createPayloadGenerator({ client, options, output }: ToolInvocation): Promise<(index: number) => Buffer> {
   if (options.has('payload-monotonic')) return (index) => Buffer.from(String(index));
   const file = options.value('payload-file');
   if (file === undefined) {
-    const size = numberOf(options, 'record-size', 1);
-    return () => client.random.bytes(size).map((byte) => FIRST_LETTER + (byte % LETTERS)) as Buffer;
+    const size = readNumberOption(options, 'record-size', 1);
+    return () => client.random.bytes(size).map((byte) => CHAR_CODE_A + (byte % ALPHABET_SIZE)) as Buffer;
   }
-  await out.write(`Reading payloads from: ${resolve(file)}\n`);
+  await output.write(`Reading payloads from: ${resolve(file)}\n`);
   const delimiter = options.value('payload-delimiter') ?? '\\n';
   let text = '';
-  for await (const bytes of asJavaReads([new NodeFiles().readFile(file)], file, delimiter)) text += bytes.toString();
+  for await (const bytes of withEncodingWarning([new NodeFiles().readFile(file)], file, delimiter)) text += bytes.toString();
   const parts = text.split(delimiter === '\\n' ? '\n' : delimiter);
   if (parts.at(-1) === '') parts.pop();
   if (parts.length === 0) throw new Error('File does not exist or empty file provided.');
-  await out.write(`Number of records read: ${parts.length}\n`);
+  await output.write(`Number of records read: ${parts.length}\n`);
   const values = parts.map((part) => Buffer.from(part));
   return () => values[client.random.bytes(4).readUInt32BE() % values.length] as Buffer;
 }
 
-async function measure({ client, options, out }: ToolCall, sender: RecordSender, plan: Plan): Promise<void> {
-  const { count, warmup, throughput, batchBytes, valueOf } = plan;
-  if (warmup > 0)
-    await out.write(`Warmup first ${warmup} records. Steady state results will print after the complete test summary.\n`);
+async function runPerfTest({ client, options, output }: ToolInvocation, sender: RecordSender, plan: PerfTestPlan): Promise<void> {
+  const { count, warmupCount, throughput, batchBytes, createPayload } = plan;
+  if (warmupCount > 0)
+    await output.write(`Warmup first ${warmupCount} records. Steady state results will print after the complete test summary.\n`);
   const now = (): number => client.clock.monotonic();
-  const intervalMs = numberOf(options, 'reporting-interval', 1, 5000);
+  const intervalMs = readNumberOption(options, 'reporting-interval', 1, 5000);
   const startMs = now();
-  const all = latencies(now);
-  let window = latencies(now);
-  let steady: Latencies | undefined;
-  const report = async (): Promise<void> => {
-    if (now() - window.startMs < intervalMs) return;
-    const past = window;
-    window = latencies(now);
-    await out.write(past.windowText());
+  const totalStats = createLatencyStats(now);
+  let windowStats = createLatencyStats(now);
+  let steadyStateStats: LatencyStats | undefined;
+  const reportWindowIfDue = async (): Promise<void> => {
+    if (now() - windowStats.startMs < intervalMs) return;
+    const finishedWindow = windowStats;
+    windowStats = createLatencyStats(now);
+    await output.write(finishedWindow.formatWindowReport());
   };
   for (let index = 0; index < count; ) {
-    if (index >= warmup && warmup > 0) steady ??= latencies(now);
-    const end = index < warmup ? warmup : count;
-    const records: ReadRecord[] = [];
-    const due = throughput > 0 ? ((now() - startMs) * throughput) / 1000 + 1 : Infinity;
-    for (let bytes = 0; index < Math.min(end, due) && bytes < batchBytes; index++) {
-      const value = valueOf(index);
+    if (index >= warmupCount && warmupCount > 0) steadyStateStats ??= createLatencyStats(now);
+    const phaseEndIndex = index < warmupCount ? warmupCount : count;
+    const records: InputRecord[] = [];
+    const allowedRecordCount = throughput > 0 ? ((now() - startMs) * throughput) / 1000 + 1 : Infinity;
+    for (let bytes = 0; index < Math.min(phaseEndIndex, allowedRecordCount) && bytes < batchBytes; index++) {
+      const value = createPayload(index);
       records.push({ key: null, value, headers: [], timestamp: undefined });
       bytes += value.length;
     }
@@ -129,15 +137,15 @@ async function measure({ client, options, out }: ToolCall, sender: RecordSender,
       continue;
     }
     const sentMs = now();
-    const counters = [all, ...(steady === undefined ? [] : [steady])];
+    const counters = [totalStats, ...(steadyStateStats === undefined ? [] : [steadyStateStats])];
     await sender.send(records, ({ value }) => {
-      for (const counter of counters) counter.count(now() - sentMs, value?.length ?? 0);
-      window.count(now() - sentMs, value?.length ?? 0);
+      for (const counter of counters) counter.recordLatency(now() - sentMs, value?.length ?? 0);
+      windowStats.recordLatency(now() - sentMs, value?.length ?? 0);
     });
     // The writer sends, and receives its answers, only between turns.
     await endOfTurn(client.clock);
-    await report();
+    await reportWindowIfDue();
   }
   await sender.flush();
-  await out.write(all.totalText('') + (steady?.totalText(' steady state') ?? ''));
+  await output.write(totalStats.formatTotalReport('') + (steadyStateStats?.formatTotalReport(' steady state') ?? ''));
 }

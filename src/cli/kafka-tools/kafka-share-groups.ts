@@ -11,169 +11,185 @@ import type { GroupDescription } from '../../admin/group-kinds.ts';
 import { findGroup, listGroups, fetchGroupOffsets } from '../../admin/groups.ts';
 import { ErrorCode } from '../../wire/generated/errors.ts';
 import {
-  assignedText,
+  formatAssignment,
   checkGroupOptions,
-  countOf,
-  dateIn,
-  deleteEach,
-  describeState,
-  GROUP_ERRORS,
-  groupTable,
-  isListed,
-  onlyAction,
-  partitionsIn,
-  resetTable,
+  countAssignedPartitions,
+  parseToDatetimeOption,
+  deleteGroupsAndReport,
+  printGroupState,
+  GROUP_ERROR_CODES,
+  formatGroupTable,
+  matchesListFilter,
+  requireSingleAction,
+  parseTopicOption,
+  formatResetTable,
 } from './group-tables.ts';
-import { javaError, javaMessage } from './java-errors.ts';
-import { column, tell, type Tool, type ToolCall } from './tool.ts';
+import { formatJavaError, getJavaErrorMessage } from './java-errors.ts';
+import { padColumn, printToStderr, type KafkaTool, type ToolInvocation } from './tool.ts';
 import { type ToolOptions, UsageError } from './tool-options.ts';
 
 const ACTIONS = ['list', 'describe', 'delete', 'reset-offsets', 'delete-offsets'];
-export const KAFKA_SHARE_GROUPS: Tool = {
-  namesExceptions: true,
-  optionConfigs: { timeout: 'default.api.timeout.ms' },
+export const KAFKA_SHARE_GROUPS: KafkaTool = {
+  printsJavaExceptions: true,
+  configByOption: { timeout: 'default.api.timeout.ms' },
   async run(call) {
     const { options } = call;
     checkGroupOptions(options);
     for (const scope of ['topic', 'all-topics'])
       if (options.has('delete') && options.has(scope))
         throw new UsageError(`Option [delete] does not take the option: [${scope}]`);
-    if (options.has('reset-offsets')) checkReset(options);
-    const action = onlyAction(options, ACTIONS, '.');
-    if (action === 'list') await list(call);
-    else if (action === 'describe') await describe(call);
-    else if (action === 'delete') await remove(call);
-    else if (action === 'reset-offsets') return reset(call);
+    if (options.has('reset-offsets')) checkResetOptions(options);
+    const action = requireSingleAction(options, ACTIONS, '.');
+    if (action === 'list') await runList(call);
+    else if (action === 'describe') await runDescribe(call);
+    else if (action === 'delete') await runDelete(call);
+    else if (action === 'reset-offsets') return runResetOffsets(call);
     else await removeOffsets(call);
     return 0;
   },
-  complaint: { prefix: '\nError: Executing share group command failed due to', exitCode: 0 },
+  errorFormat: { prefix: '\nError: Executing share group command failed due to', exitCode: 0 },
 };
 
-function checkReset(options: ToolOptions): void {
-  const needs = (names: readonly string[], text: string): void => {
+function checkResetOptions(options: ToolOptions): void {
+  const requireOneOf = (names: readonly string[], text: string): void => {
     if (!names.some((name) => options.has(name))) throw new UsageError(`Option [reset-offsets] takes ${text}`);
   };
-  needs(['execute', 'dry-run'], 'the option: [execute] or [dry-run]');
-  needs(['group'], 'the option: [group]');
-  needs(['topic', 'all-topics'], 'one of these options: [all-topics], [topic]');
+  requireOneOf(['execute', 'dry-run'], 'the option: [execute] or [dry-run]');
+  requireOneOf(['group'], 'the option: [group]');
+  requireOneOf(['topic', 'all-topics'], 'one of these options: [all-topics], [topic]');
   const scenarios = ['to-earliest', 'to-latest', 'to-datetime'];
-  for (const scenario of scenarios) options.exclude(scenario, ...scenarios.filter((other) => other !== scenario));
-  needs(scenarios, 'one of these options: [to-datetime], [to-earliest], [to-latest]');
+  for (const scenario of scenarios) options.forbidTogether(scenario, ...scenarios.filter((other) => other !== scenario));
+  requireOneOf(scenarios, 'one of these options: [to-datetime], [to-earliest], [to-latest]');
 }
 
-const shareGroups = async ({ client }: ToolCall) => (await listGroups(client)).filter(({ type }) => type === 'share');
+const listShareGroups = async ({ client }: ToolInvocation) => (await listGroups(client)).filter(({ type }) => type === 'share');
 
-async function list(call: ToolCall): Promise<void> {
-  const { options, out } = call;
-  const groups = (await shareGroups(call)).filter(({ state }) => isListed(options, 'state', state));
+async function runList(call: ToolInvocation): Promise<void> {
+  const { options, output } = call;
+  const groups = (await listShareGroups(call)).filter(({ state }) => matchesListFilter(options, 'state', state));
   const width = Math.max(15, ...groups.map(({ groupId }) => groupId.length));
   const rows = options.has('state')
-    ? [`${column('GROUP', width)} STATE`, ...groups.map(({ groupId, state }) => `${column(groupId, width)} ${state}`)]
+    ? [`${padColumn('GROUP', width)} STATE`, ...groups.map(({ groupId, state }) => `${padColumn(groupId, width)} ${state}`)]
     : groups.map(({ groupId }) => groupId);
-  await out.write(rows.map((row) => `${row}\n`).join(''));
+  await output.write(rows.map((row) => `${row}\n`).join(''));
 }
 
-async function describe(call: ToolCall): Promise<void> {
+async function runDescribe(call: ToolInvocation): Promise<void> {
   const { client, options } = call;
-  const all = options.has('all-groups') ? (await shareGroups(call)).map(({ groupId }) => groupId) : options.values('group');
-  for (const groupId of all.toSorted()) {
+  const groupIds = options.has('all-groups')
+    ? (await listShareGroups(call)).map(({ groupId }) => groupId)
+    : options.values('group');
+  for (const groupId of groupIds.toSorted()) {
     const group = await findGroup(groupId, client);
-    if (group?.type !== 'share') throw new Error(javaError(ErrorCode.GROUP_ID_NOT_FOUND, `Group ${groupId} not found.`));
-    const isBare = !options.has('members') && !options.has('state');
-    if (group.state === 'Empty' && !isBare) tell(`\nShare group '${groupId}' has no active members.\n`);
+    if (group?.type !== 'share') throw new Error(formatJavaError(ErrorCode.GROUP_ID_NOT_FOUND, `Group ${groupId} not found.`));
+    const isOffsetsView = !options.has('members') && !options.has('state');
+    if (group.state === 'Empty' && !isOffsetsView) printToStderr(`\nShare group '${groupId}' has no active members.\n`);
     if (options.has('members')) await describeMembers(call, group);
-    else if (options.has('state')) await describeState(call, group);
+    else if (options.has('state')) await printGroupState(call, group);
     else await describeOffsets(call, groupId);
   }
 }
 
-async function describeOffsets({ client, options, out }: ToolCall, groupId: string): Promise<void> {
+async function describeOffsets({ client, options, output }: ToolInvocation, groupId: string): Promise<void> {
   const { groups } = await client.coordinator(groupId, 'describeShareGroupOffsets', { groups: [{ groupId, topics: null }] });
   const isVerbose = options.has('verbose');
   const rows = groups
     .flatMap(({ topics }) =>
-      topics.flatMap(({ topicName, partitions }) => partitions.map((one) => ({ topic: topicName, ...one }))),
+      topics.flatMap(({ topicName, partitions }) => partitions.map((partition) => ({ topic: topicName, ...partition }))),
     )
     .toSorted((a, b) => (a.topic === b.topic ? a.partitionIndex - b.partitionIndex : a.topic < b.topic ? -1 : 1))
     .map(({ topic, partitionIndex, startOffset, leaderEpoch, lag }) => {
-      const isKnown = startOffset >= 0n;
-      const offset = isKnown ? String(startOffset) : null;
+      const hasStartOffset = startOffset >= 0n;
+      const offset = hasStartOffset ? String(startOffset) : null;
       return [
         groupId,
         topic,
         partitionIndex,
-        ...(isVerbose ? [isKnown ? leaderEpoch : null] : []),
+        ...(isVerbose ? [hasStartOffset ? leaderEpoch : null] : []),
         offset,
-        isKnown && lag >= 0n ? String(lag) : null,
+        hasStartOffset && lag >= 0n ? String(lag) : null,
       ];
     });
-  const head = ['GROUP', 'TOPIC', 'PARTITION', ...(isVerbose ? ['LEADER-EPOCH'] : []), 'START-OFFSET', 'LAG'];
-  await out.write(
+  const headerRow = ['GROUP', 'TOPIC', 'PARTITION', ...(isVerbose ? ['LEADER-EPOCH'] : []), 'START-OFFSET', 'LAG'];
+  await output.write(
     rows.length === 0
       ? `\nShare group '${groupId}' has no offset information.\n`
-      : groupTable([15, 15, 10, ...(isVerbose ? [13] : []), 13, 0], [head, ...rows], (index) => index < 2),
+      : formatGroupTable([15, 15, 10, ...(isVerbose ? [13] : []), 13, 0], [headerRow, ...rows], (index) => index < 2),
   );
 }
 
-async function describeMembers({ options, out }: ToolCall, { groupId, members }: GroupDescription): Promise<void> {
+async function describeMembers({ options, output }: ToolInvocation, { groupId, members }: GroupDescription): Promise<void> {
   if (members.length === 0) return;
   const isVerbose = options.has('verbose');
   const rows = members
     .toSorted((a, b) => (a.memberId < b.memberId ? -1 : 1))
     .map(({ memberId, clientHost, clientId, assignment, memberEpoch }) => [
-      ...[groupId, memberId, clientHost, clientId, countOf(assignment), ...(isVerbose ? [memberEpoch] : [])],
-      assignedText(assignment),
+      ...[groupId, memberId, clientHost, clientId, countAssignedPartitions(assignment), ...(isVerbose ? [memberEpoch] : [])],
+      formatAssignment(assignment),
     ]);
-  const head = ['GROUP', 'CONSUMER-ID', 'HOST', 'CLIENT-ID', '#PARTITIONS', ...(isVerbose ? ['MEMBER-EPOCH'] : []), 'ASSIGNMENT'];
-  await out.write(groupTable([15, 15, 15, 15, 12, ...(isVerbose ? [13] : []), 0], [head, ...rows], (index) => index < 4));
+  const headerRow = [
+    'GROUP',
+    'CONSUMER-ID',
+    'HOST',
+    'CLIENT-ID',
+    '#PARTITIONS',
+    ...(isVerbose ? ['MEMBER-EPOCH'] : []),
+    'ASSIGNMENT',
+  ];
+  await output.write(
+    formatGroupTable([15, 15, 15, 15, 12, ...(isVerbose ? [13] : []), 0], [headerRow, ...rows], (index) => index < 4),
+  );
 }
 
-async function remove(call: ToolCall): Promise<void> {
+async function runDelete(call: ToolInvocation): Promise<void> {
   const { client, options } = call;
-  const known = await shareGroups(call);
-  const wanted = options.has('all-groups') ? known.map(({ groupId }) => groupId) : options.values('group');
-  await deleteEach(new Set(wanted), 'share', call, async (groupId) => {
-    const state = known.find((one) => one.groupId === groupId)?.state;
-    if (state === undefined) throw new Error(javaError(ErrorCode.GROUP_ID_NOT_FOUND, `Group '${groupId}' is not a share group.`));
-    if (state !== 'Empty') throw new Error(javaError(ErrorCode.NON_EMPTY_GROUP, `Share group '${groupId}' is not EMPTY.`));
+  const existingGroups = await listShareGroups(call);
+  const requestedGroupIds = options.has('all-groups') ? existingGroups.map(({ groupId }) => groupId) : options.values('group');
+  await deleteGroupsAndReport(new Set(requestedGroupIds), 'share', call, async (groupId) => {
+    const state = existingGroups.find((group) => group.groupId === groupId)?.state;
+    if (state === undefined)
+      throw new Error(formatJavaError(ErrorCode.GROUP_ID_NOT_FOUND, `Group '${groupId}' is not a share group.`));
+    if (state !== 'Empty') throw new Error(formatJavaError(ErrorCode.NON_EMPTY_GROUP, `Share group '${groupId}' is not EMPTY.`));
     await deleteGroup(groupId, client);
   });
 }
 
-async function reset({ client, options, out }: ToolCall): Promise<number> {
+async function runResetOffsets({ client, options, output }: ToolInvocation): Promise<number> {
   const groupId = options.value('group') ?? '';
   const group = await findGroup(groupId, client);
   if (group !== undefined && group.members.length > 0) {
-    tell(`Share group '${groupId}' is not empty.\n`);
+    printToStderr(`Share group '${groupId}' is not empty.\n`);
     return 1;
   }
-  const committed = await fetchGroupOffsets({ groupId, type: 'share' }, client);
-  const wanted = options.has('topic')
-    ? await selectCommittedOffsets(options.values('topic').map(partitionsIn), committed, client)
-    : committed;
-  const timeMs = dateIn(options);
+  const currentOffsets = await fetchGroupOffsets({ groupId, type: 'share' }, client);
+  const requestedPartitions = options.has('topic')
+    ? await selectCommittedOffsets(options.values('topic').map(parseTopicOption), currentOffsets, client)
+    : currentOffsets;
+  const timeMs = parseToDatetimeOption(options);
   const position: OffsetResetTarget = timeMs === undefined ? (options.has('to-earliest') ? 'earliest' : 'latest') : { timeMs };
-  const offsets = await computeResetOffsets(wanted, position, client);
+  const offsets = await computeResetOffsets(requestedPartitions, position, client);
   if (options.has('execute')) await alterGroupOffsets({ groupId, type: 'share' }, offsets, client);
-  await out.write(
-    resetTable(
+  await output.write(
+    formatResetTable(
       [groupId],
-      offsets.map((one) => [groupId, one]),
+      offsets.map((partitionOffset) => [groupId, partitionOffset]),
     ),
   );
   return 0;
 }
 
-async function removeOffsets({ client, options, out }: ToolCall): Promise<void> {
+async function removeOffsets({ client, options, output }: ToolInvocation): Promise<void> {
   const topics = [...new Set(options.values('topic'))].toSorted();
   const { errorCode, errorMessage, responses } = await deleteShareOffsets(options.value('group') ?? '', topics, client);
-  if (GROUP_ERRORS.includes(errorCode)) await out.write(`\nError: ${javaMessage(errorCode, errorMessage)}\n`);
+  if (GROUP_ERROR_CODES.includes(errorCode)) await output.write(`\nError: ${getJavaErrorMessage(errorCode, errorMessage)}\n`);
   const rows = topics.map((topic) => {
-    const found =
+    const topicResult =
       errorCode === ErrorCode.NONE ? responses.find(({ topicName }) => topicName === topic) : { errorCode, errorMessage };
-    const isDone = found === undefined || found.errorCode === ErrorCode.NONE;
-    return [topic, isDone ? 'Successful' : `Error: ${javaMessage(found.errorCode, found.errorMessage)}`];
+    const isSuccessful = topicResult === undefined || topicResult.errorCode === ErrorCode.NONE;
+    return [
+      topic,
+      isSuccessful ? 'Successful' : `Error: ${getJavaErrorMessage(topicResult.errorCode, topicResult.errorMessage)}`,
+    ];
   });
-  await out.write(groupTable([15, 0], [['TOPIC', 'STATUS'], ...rows]));
+  await output.write(formatGroupTable([15, 0], [['TOPIC', 'STATUS'], ...rows]));
 }

@@ -6,13 +6,13 @@ import { type Topic, topicsOf } from '../../client/metadata.ts';
 import { createTopics, deleteTopics, createPartitions } from '../../admin/topic-changes.ts';
 import { ConfigResourceType, ConfigSource } from '../../wire/config-resource.ts';
 import { ErrorCode } from '../../wire/generated/errors.ts';
-import { failureFor } from '../client/failure.ts';
-import type { Tool, ToolCall } from './tool.ts';
+import { failureFromErrorCode } from '../client/failure.ts';
+import type { KafkaTool, ToolInvocation } from './tool.ts';
 import { type ToolOptions, UsageError } from './tool-options.ts';
 
 const ACTIONS = ['list', 'describe', 'create', 'alter', 'delete'];
 /** The actions that accept these options. Every action accepts the other options. */
-const ACTIONS_OF: Readonly<Record<string, readonly string[]>> = {
+const ACTIONS_BY_OPTION: Readonly<Record<string, readonly string[]>> = {
   config: ['create'],
   partitions: ['create', 'alter'],
   'replica-assignment': ['create', 'alter'],
@@ -26,11 +26,11 @@ const ACTIONS_OF: Readonly<Record<string, readonly string[]>> = {
   'unavailable-partitions': ['describe'],
   'under-min-isr-partitions': ['describe'],
 };
-const PARTITIONS_PER_ANSWER = 2000;
+const DEFAULT_PARTITIONS_PER_RESPONSE = 2000;
 
-export const KAFKA_TOPICS: Tool = {
+export const KAFKA_TOPICS: KafkaTool = {
   async run(call) {
-    const { options, out } = call;
+    const { options, output } = call;
     const actions = ACTIONS.filter((action) => options.has(action));
     if (actions.length !== 1)
       throw new UsageError('Command must include exactly one action: --list, --describe, --create, --alter or --delete');
@@ -38,39 +38,39 @@ export const KAFKA_TOPICS: Tool = {
     if (!options.has('list') && !options.has('describe') && !options.has('topic'))
       throw new UsageError('Missing required argument "[topic]"');
     if (options.has('alter') && !options.has('partitions')) throw new UsageError('Missing required argument "[partitions]"');
-    for (const [option, accepting] of Object.entries(ACTIONS_OF))
-      options.exclude(option, ...ACTIONS.filter((action) => !accepting.includes(action)));
-    if (options.has('create')) options.exclude('replica-assignment', 'partitions', 'replication-factor');
-    if (options.has('list')) await out.write(`${(await chosen(call)).map(({ name }) => name).join('\n')}\n`);
-    else if (options.has('create')) await create(call);
-    else if (options.has('describe')) await describe(call);
-    else if (options.has('alter')) await alter(call);
-    else await remove(call);
+    for (const [option, allowedActions] of Object.entries(ACTIONS_BY_OPTION))
+      options.forbidTogether(option, ...ACTIONS.filter((action) => !allowedActions.includes(action)));
+    if (options.has('create')) options.forbidTogether('replica-assignment', 'partitions', 'replication-factor');
+    if (options.has('list')) await output.write(`${(await findMatchingTopics(call)).map(({ name }) => name).join('\n')}\n`);
+    else if (options.has('create')) await runCreate(call);
+    else if (options.has('describe')) await runDescribe(call);
+    else if (options.has('alter')) await runAlter(call);
+    else await runDelete(call);
     return 0;
   },
-  complaint: { prefix: 'Error while executing topic command :', exitCode: 1 },
+  errorFormat: { prefix: 'Error while executing topic command :', exitCode: 1 },
 };
 
 /** Returns the topics whose whole name matches `--topic`, a comma-separated list of regular expressions. */
-async function chosen({ client, options }: ToolCall): Promise<Topic[]> {
+async function findMatchingTopics({ client, options }: ToolInvocation): Promise<Topic[]> {
   const pattern = options
     .value('topic')
     ?.trim()
     .replaceAll(/^["']|["']$/g, '')
     .replaceAll(',', '|')
     .replaceAll(' ', '');
-  const wanted = pattern === undefined ? undefined : new RegExp(`^(?:${pattern})$`);
+  const topicRegex = pattern === undefined ? undefined : new RegExp(`^(?:${pattern})$`);
   const id = options.has('describe') ? options.value('topic-id') : undefined;
   const topics = await topicsOf(client);
   return topics.filter(
     (topic) =>
-      (id === undefined ? (wanted?.test(topic.name) ?? true) : topic.topicId === id) &&
+      (id === undefined ? (topicRegex?.test(topic.name) ?? true) : topic.topicId === id) &&
       !(topic.isInternal && options.has('exclude-internal')),
   );
 }
 
-async function existing(call: ToolCall): Promise<Topic[]> {
-  const topics = await chosen(call);
+async function requireMatchingTopics(call: ToolInvocation): Promise<Topic[]> {
+  const topics = await findMatchingTopics(call);
   const name = call.options.value('topic');
   if (topics.length === 0 && name !== undefined && !call.options.has('if-exists'))
     throw new Error(`Topic '${name}' does not exist as expected`);
@@ -78,17 +78,17 @@ async function existing(call: ToolCall): Promise<Topic[]> {
 }
 
 /** Parses replica assignments: `1:2,2:1` lists the brokers of each partition. */
-function assignmentsOf(options: ToolOptions) {
+function parseReplicaAssignments(options: ToolOptions) {
   const text = options.value('replica-assignment') ?? '';
   if (!/^(?:\d+(?:[:,]\d+)*)?$/.test(text)) throw new Error(`Invalid replica assignment '${text}'; write 1:2,2:1`);
   const partitions = text === '' ? [] : text.split(',');
   return partitions.map((brokers, partitionIndex) => ({ partitionIndex, brokerIds: brokers.split(':').map(Number) }));
 }
 
-async function create({ client, options, out }: ToolCall): Promise<void> {
+async function runCreate({ client, options, output }: ToolInvocation): Promise<void> {
   const name = options.value('topic') ?? '';
   if (/[._]/.test(name))
-    await out.write(
+    await output.write(
       "WARNING: Due to limitations in metric names, topics with a period ('.') or underscore ('_') could collide. To avoid issues it is best to use either, but not both.\n",
     );
   const configs = options.values('config').map((text): [string, string] => {
@@ -105,72 +105,78 @@ async function create({ client, options, out }: ToolCall): Promise<void> {
     name,
     partitions,
     replicationFactor,
-    assignments: assignmentsOf(options),
+    assignments: parseReplicaAssignments(options),
     configs: Object.fromEntries(configs),
   };
-  const [made] = await createTopics([topic], client);
-  if (made?.errorCode === ErrorCode.TOPIC_ALREADY_EXISTS && options.has('if-not-exists')) return;
-  if (made !== undefined && made.errorCode !== 0) throw new Error(made.errorMessage ?? failureFor(name, made.errorCode).message);
-  await out.write(`Created topic ${name}.\n`);
+  const [result] = await createTopics([topic], client);
+  if (result?.errorCode === ErrorCode.TOPIC_ALREADY_EXISTS && options.has('if-not-exists')) return;
+  if (result !== undefined && result.errorCode !== 0)
+    throw new Error(result.errorMessage ?? failureFromErrorCode(name, result.errorCode).message);
+  await output.write(`Created topic ${name}.\n`);
 }
 
-async function alter(call: ToolCall): Promise<void> {
+async function runAlter(call: ToolInvocation): Promise<void> {
   const count = call.options.int('partitions') ?? 0;
-  const names = (await existing(call)).map(({ name }) => name);
-  for (const { name, errorCode, errorMessage } of await createPartitions(names, count, call.client, assignmentsOf(call.options)))
-    if (errorCode !== 0) throw new Error(errorMessage ?? failureFor(name, errorCode).message);
+  const names = (await requireMatchingTopics(call)).map(({ name }) => name);
+  for (const { name, errorCode, errorMessage } of await createPartitions(
+    names,
+    count,
+    call.client,
+    parseReplicaAssignments(call.options),
+  ))
+    if (errorCode !== 0) throw new Error(errorMessage ?? failureFromErrorCode(name, errorCode).message);
 }
 
-async function remove(call: ToolCall): Promise<void> {
-  const names = (await existing(call)).map(({ name }) => name);
+async function runDelete(call: ToolInvocation): Promise<void> {
+  const names = (await requireMatchingTopics(call)).map(({ name }) => name);
   if (names.length === 0) return;
   for (const { name, errorCode, errorMessage } of await deleteTopics(names, call.client))
-    if (errorCode !== 0) throw new Error(errorMessage ?? failureFor(name ?? '', errorCode).message);
+    if (errorCode !== 0) throw new Error(errorMessage ?? failureFromErrorCode(name ?? '', errorCode).message);
 }
 
 type DescribedPartition = Answer<'describeTopicPartitions'>['topics'][number]['partitions'][number];
 type Partition = Topic['partitions'][number] & Partial<Pick<DescribedPartition, 'eligibleLeaderReplicas' | 'lastKnownElr'>>;
 
-async function describe(call: ToolCall): Promise<void> {
-  const { client, options, out } = call;
-  const topics = await existing(call);
+async function runDescribe(call: ToolInvocation): Promise<void> {
+  const { client, options, output } = call;
+  const topics = await requireMatchingTopics(call);
   if (topics.length === 0) return;
-  const limit = options.int('partition-size-limit-per-response') ?? PARTITIONS_PER_ANSWER;
-  const partitions = await partitionsOf(client, topics, limit);
+  const limit = options.int('partition-size-limit-per-response') ?? DEFAULT_PARTITIONS_PER_RESPONSE;
+  const partitions = await fetchPartitionsByTopic(client, topics, limit);
   const { brokers } = await client.cluster();
-  const report = (name: string): boolean => options.has(name);
-  const isWholeReport = !['under-replicated', 'unavailable', 'under-min-isr', 'at-min-isr'].some((name) =>
-    report(`${name}-partitions`),
+  const hasOption = (name: string): boolean => options.has(name);
+  const isUnfiltered = !['under-replicated', 'unavailable', 'under-min-isr', 'at-min-isr'].some((name) =>
+    hasOption(`${name}-partitions`),
   );
   for (const topic of topics) {
     const { configs } = await describeConfigs({ type: ConfigResourceType.TOPIC, name: topic.name }, client);
-    const set = configs.filter(({ configSource }) => configSource !== ConfigSource.DEFAULT_CONFIG);
-    const own = partitions.get(topic.name) ?? [];
-    if (isWholeReport && !(report('topics-with-overrides') && set.length === 0)) {
-      const shown = set.map(({ name, value }) => `${name}=${value}`).join(',');
-      const factor = own[0]?.replicaNodes.length ?? 0;
-      await out.write(
-        `Topic: ${topic.name}\tTopicId: ${topic.topicId}\tPartitionCount: ${own.length}\tReplicationFactor: ${factor}\tConfigs: ${shown}\n`,
+    const overriddenConfigs = configs.filter(({ configSource }) => configSource !== ConfigSource.DEFAULT_CONFIG);
+    const topicPartitions = partitions.get(topic.name) ?? [];
+    if (isUnfiltered && !(hasOption('topics-with-overrides') && overriddenConfigs.length === 0)) {
+      const configsText = overriddenConfigs.map(({ name, value }) => `${name}=${value}`).join(',');
+      const replicationFactor = topicPartitions[0]?.replicaNodes.length ?? 0;
+      await output.write(
+        `Topic: ${topic.name}\tTopicId: ${topic.topicId}\tPartitionCount: ${topicPartitions.length}\tReplicationFactor: ${replicationFactor}\tConfigs: ${configsText}\n`,
       );
     }
-    if (report('topics-with-overrides')) continue;
+    if (hasOption('topics-with-overrides')) continue;
     const minIsr = Number(configs.find(({ name }) => name === 'min.insync.replicas')?.value ?? 1);
-    const isWanted = ({ leaderId, replicaNodes: replicas, isrNodes: isr }: Partition): boolean =>
-      isWholeReport ||
-      (report('under-replicated-partitions') && isr.length < replicas.length) ||
-      (report('unavailable-partitions') && !brokers.some(({ nodeId }) => nodeId === leaderId)) ||
-      (report('under-min-isr-partitions') && (leaderId < 0 || isr.length < minIsr)) ||
-      (report('at-min-isr-partitions') && isr.length === minIsr);
-    await out.write(
-      own
-        .filter(isWanted)
-        .map((partition) => lineOf(topic.name, partition))
+    const matchesFilter = ({ leaderId, replicaNodes: replicas, isrNodes: isr }: Partition): boolean =>
+      isUnfiltered ||
+      (hasOption('under-replicated-partitions') && isr.length < replicas.length) ||
+      (hasOption('unavailable-partitions') && !brokers.some(({ nodeId }) => nodeId === leaderId)) ||
+      (hasOption('under-min-isr-partitions') && (leaderId < 0 || isr.length < minIsr)) ||
+      (hasOption('at-min-isr-partitions') && isr.length === minIsr);
+    await output.write(
+      topicPartitions
+        .filter(matchesFilter)
+        .map((partition) => formatPartitionLine(topic.name, partition))
         .join(''),
     );
   }
 }
 
-function lineOf(topic: string, partition: Partition): string {
+function formatPartitionLine(topic: string, partition: Partition): string {
   const { partitionIndex, leaderId, replicaNodes, isrNodes, eligibleLeaderReplicas, lastKnownElr } = partition;
   const fields = [
     `Topic: ${topic}`,
@@ -185,15 +191,20 @@ function lineOf(topic: string, partition: Partition): string {
 }
 
 /** Uses DescribeTopicPartitions if possible, because Metadata does not return eligible leader replicas. */
-async function partitionsOf(client: KafkaClient, topics: readonly Topic[], limit: number): Promise<Map<string, Partition[]>> {
+async function fetchPartitionsByTopic(
+  client: KafkaClient,
+  topics: readonly Topic[],
+  limit: number,
+): Promise<Map<string, Partition[]>> {
   if (!(await client.takes('describeTopicPartitions'))) return new Map(topics.map(({ name, partitions }) => [name, partitions]));
-  const found = new Map<string, Partition[]>();
+  const partitionsByTopic = new Map<string, Partition[]>();
   const names = topics.map(({ name }) => ({ name }));
   for (let cursor: Answer<'describeTopicPartitions'>['nextCursor'] = null; ; ) {
-    const draft = { topics: names, responsePartitionLimit: limit, cursor };
-    const answer: Answer<'describeTopicPartitions'> = await client.any('describeTopicPartitions', draft);
-    for (const { name, partitions } of answer.topics) found.set(name ?? '', [...(found.get(name ?? '') ?? []), ...partitions]);
-    cursor = answer.nextCursor;
-    if (cursor === null) return found;
+    const request = { topics: names, responsePartitionLimit: limit, cursor };
+    const response: Answer<'describeTopicPartitions'> = await client.any('describeTopicPartitions', request);
+    for (const { name, partitions } of response.topics)
+      partitionsByTopic.set(name ?? '', [...(partitionsByTopic.get(name ?? '') ?? []), ...partitions]);
+    cursor = response.nextCursor;
+    if (cursor === null) return partitionsByTopic;
   }
 }

@@ -7,38 +7,43 @@ interface PartitionOffset extends TopicPartition {
   readonly offset: number;
 }
 
-/** Throws an Error whose message starts with `what`. */
-export const partitionsOfFile = (path: string, what: string): readonly TopicPartition[] =>
-  entriesOf(path, what, { topic: 'orders', partition: 1 });
+/** Throws an Error whose message starts with `fileLabel`. */
+export const readPartitionsFile = (path: string, fileLabel: string): readonly TopicPartition[] =>
+  readEntries(path, fileLabel, { topic: 'orders', partition: 1 });
 
-/** Like `partitionsOfFile`, for files with an offset for each partition: `{"topic": "orders", "partition": 1, "offset": 5}`. */
-export const offsetsOfFile = (path: string, what: string): readonly PartitionOffset[] =>
-  entriesOf(path, what, { topic: 'orders', partition: 1, offset: 5 });
+/** Like `readPartitionsFile`, for files with an offset for each partition: `{"topic": "orders", "partition": 1, "offset": 5}`. */
+export const readOffsetsFile = (path: string, fileLabel: string): readonly PartitionOffset[] =>
+  readEntries(path, fileLabel, { topic: 'orders', partition: 1, offset: 5 });
 
 /** Each entry needs the fields of the example, with values of the same type. */
-function entriesOf<T extends TopicPartition>(path: string, what: string, example: T): readonly T[] {
-  const { partitions } = parsed(decodeTextFile(new NodeFiles().readFile(path)), what) as { readonly partitions?: unknown };
-  if (!Array.isArray(partitions)) throw new Error(`${what} is missing "partitions" field`);
-  const found = partitions.map((one: unknown) => {
-    const entry = Object(one) as T;
+function readEntries<T extends TopicPartition>(path: string, fileLabel: string, example: T): readonly T[] {
+  const { partitions } = parseJsonObject(decodeTextFile(new NodeFiles().readFile(path)), fileLabel) as {
+    readonly partitions?: unknown;
+  };
+  if (!Array.isArray(partitions)) throw new Error(`${fileLabel} is missing "partitions" field`);
+  const entries = partitions.map((rawEntry: unknown) => {
+    const entry = Object(rawEntry) as T;
     const isValid = Object.entries(example).every(([name, value]) => {
       const field: unknown = entry[name as keyof T];
       return typeof value === 'string' ? typeof field === 'string' : Number.isSafeInteger(field);
     });
     if (!isValid || entry.partition >= 2 ** 31)
-      throw new Error(`${what} has ${JSON.stringify(one)}; write ${JSON.stringify(example).replaceAll(/([:,])/g, '$1 ')}`);
+      throw new Error(
+        `${fileLabel} has ${JSON.stringify(rawEntry)}; write ${JSON.stringify(example).replaceAll(/([:,])/g, '$1 ')}`,
+      );
     return entry;
   });
-  const places = found.map(placeOf);
-  const twice = places.filter((place, index) => places.indexOf(place) !== index);
-  if (twice.length > 0) throw new Error(`${what} contains duplicate partitions: ${[...new Set(twice)].join(',')}`);
-  return found;
+  const partitionKeys = entries.map(placeOf);
+  const duplicateKeys = partitionKeys.filter((key, index) => partitionKeys.indexOf(key) !== index);
+  if (duplicateKeys.length > 0)
+    throw new Error(`${fileLabel} contains duplicate partitions: ${[...new Set(duplicateKeys)].join(',')}`);
+  return entries;
 }
 
-function parsed(text: string, what: string): object {
+function parseJsonObject(text: string, fileLabel: string): object {
   try {
     return Object(JSON.parse(text)) as object;
   } catch (error) {
-    throw new Error(`${what} is not valid JSON`, { cause: error });
+    throw new Error(`${fileLabel} is not valid JSON`, { cause: error });
   }
 }

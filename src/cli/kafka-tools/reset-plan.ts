@@ -4,30 +4,30 @@ import { quoteCsvCell } from '../../basics/csv.ts';
 import { decodeTextFile } from '../../basics/file-text.ts';
 import { NodeFiles } from '../../world/node-files.ts';
 
-export const csvLine = (cells: readonly string[]): string => `${cells.map(quoteCsvCell).join(',')}\n`;
+export const formatCsvLine = (cells: readonly string[]): string => `${cells.map(quoteCsvCell).join(',')}\n`;
 
 /** Cells can be quoted. Quotes within a cell are doubled. */
-export const csvCells = (line: string): readonly string[] =>
+export const parseCsvLine = (line: string): readonly string[] =>
   [...line.matchAll(/(?:^|,)\s*(?:"((?:[^"]|"")*)"\s*|([^,]*))/g)].map(
-    ([, quoted, plain = '']) => quoted?.replaceAll('""', '"') ?? plain.trim(),
+    ([, quotedCell, unquotedCell = '']) => quotedCell?.replaceAll('""', '"') ?? unquotedCell.trim(),
   );
 
 /** Returns the offsets by group. Throws an Error that names the invalid line. */
-export function resetPlan(path: string, groups: readonly string[]): ReadonlyMap<string, readonly Committed[]> {
+export function readResetPlan(path: string, groups: readonly string[]): ReadonlyMap<string, readonly Committed[]> {
   const plan = new Map<string, Committed[]>();
   const lines = decodeTextFile(new NodeFiles().readFile(path)).split(/\r?\n/);
   for (const [index, line] of lines.entries()) {
     if (line.trim() === '') continue;
-    const cells = csvCells(line);
+    const cells = parseCsvLine(line);
     const [group = '', topic = '', partition = '', offset = ''] =
       cells.length === 3 && groups.length === 1 ? [groups[0], ...cells] : cells;
     if (cells.length > 4 || topic === '' || !/^\d+$/.test(partition) || !/^\d+$/.test(offset))
       throw new Error(
         `line ${index + 1} of ${path} is ${line}; write ${groups.length === 1 ? '' : 'group,'}topic,partition,offset`,
       );
-    const of = plan.get(group) ?? [];
-    plan.set(group, of);
-    of.push({ topic, partition: Number(partition), committedOffset: Number(offset), metadata: '' });
+    const groupOffsets = plan.get(group) ?? [];
+    plan.set(group, groupOffsets);
+    groupOffsets.push({ topic, partition: Number(partition), committedOffset: Number(offset), metadata: '' });
   }
   return plan;
 }

@@ -20,168 +20,191 @@ export type OptionKind =
 export type OptionKinds = Readonly<Record<string, OptionKind>>;
 
 export interface ToolFlags {
-  readonly about: string;
+  readonly description: string;
   readonly options: OptionKinds;
   /** Subcommands, with the options that only they take. */
   readonly commands?: Readonly<Record<string, readonly string[]>>;
   /** Required options. */
-  readonly required?: readonly string[];
+  readonly requiredOptions?: readonly string[];
 }
 
 /** Returns the full names of the supported options. */
-export const acceptedFlags = (options: OptionKinds): readonly string[] =>
+export const listSupportedOptions = (options: OptionKinds): readonly string[] =>
   Object.keys(options)
     .filter((name) => typeof options[name] === 'string')
     .toSorted();
 
 /** Options of every tool. */
-export const COMMON = { help: 'flag', version: 'flag' } as const;
+export const COMMON_TOOL_OPTIONS = { help: 'flag', version: 'flag' } as const;
 
-type Words<Text> = Text extends `${infer First} ${infer Rest}` ? First | Words<Rest> : Text;
+type SplitWords<Text> = Text extends `${infer First} ${infer Rest}` ? First | SplitWords<Rest> : Text;
 
 /** Options of the same kind. The names are separated by blanks. */
-const all = <Names extends string>(kind: OptionKind, names: Names) =>
-  Object.fromEntries(names.split(' ').map((name) => [name, kind])) as Record<Words<Names>, OptionKind>;
+const defineOptions = <Names extends string>(kind: OptionKind, names: Names) =>
+  Object.fromEntries(names.split(' ').map((name) => [name, kind])) as Record<SplitWords<Names>, OptionKind>;
 
-const CLIENT = all('value', 'bootstrap-server command-config');
-const NO_CONTROLLER = {
+const CLIENT_OPTIONS = defineOptions('value', 'bootstrap-server command-config');
+const UNSUPPORTED_CONTROLLER_OPTION = {
   'bootstrap-controller': { instead: '--bootstrap-server; brokers forward requests to the controller' },
 };
-const NO_TRANSACTIONS = { instead: 'a test without transactions, or the tool of Apache Kafka' };
-const GROUP_ACTIONS = {
-  ...all('flag', 'list describe delete reset-offsets delete-offsets all-groups all-topics members offsets verbose'),
-  ...all('flag', 'execute dry-run to-earliest to-latest'),
-  ...all('value', 'timeout to-datetime'),
-  ...all('repeatable', 'group topic'),
+const UNSUPPORTED_TRANSACTION_OPTION = { instead: 'a test without transactions, or the tool of Apache Kafka' };
+const GROUP_OPTIONS = {
+  ...defineOptions('flag', 'list describe delete reset-offsets delete-offsets all-groups all-topics members offsets verbose'),
+  ...defineOptions('flag', 'execute dry-run to-earliest to-latest'),
+  ...defineOptions('value', 'timeout to-datetime'),
+  ...defineOptions('repeatable', 'group topic'),
   state: 'optional',
 } as const;
 
-const LATEST_CLIENT = all('latest', 'bootstrap-server command-config');
+const LAST_WINS_CLIENT_OPTIONS = defineOptions('latest', 'bootstrap-server command-config');
 
 const TOOLS = {
   'kafka-topics': {
-    about: 'This tool helps to create, delete, describe, or change a topic.',
+    description: 'This tool helps to create, delete, describe, or change a topic.',
     options: {
-      ...CLIENT,
-      ...all('flag', 'list create delete alter describe if-exists if-not-exists exclude-internal topics-with-overrides'),
-      ...all('flag', 'under-replicated-partitions unavailable-partitions under-min-isr-partitions at-min-isr-partitions'),
-      ...all('value', 'topic partitions replication-factor replica-assignment'),
+      ...CLIENT_OPTIONS,
+      ...defineOptions(
+        'flag',
+        'list create delete alter describe if-exists if-not-exists exclude-internal topics-with-overrides',
+      ),
+      ...defineOptions(
+        'flag',
+        'under-replicated-partitions unavailable-partitions under-min-isr-partitions at-min-isr-partitions',
+      ),
+      ...defineOptions('value', 'topic partitions replication-factor replica-assignment'),
       // As in Apache Kafka, only --describe reads these, and refuses several values.
-      ...all('repeatable', 'topic-id partition-size-limit-per-response'),
+      ...defineOptions('repeatable', 'topic-id partition-size-limit-per-response'),
       config: 'repeatable',
       'delete-config': { instead: 'kafka-configs --alter --topic NAME --delete-config' },
     },
   },
   'kafka-console-producer': {
-    about: 'This tool helps to read data from standard input and publish it to Kafka.',
+    description: 'This tool helps to read data from standard input and publish it to Kafka.',
     options: {
-      ...CLIENT,
-      ...all('value', 'topic broker-list batch-size message-send-max-retries retry-backoff-ms timeout request-required-acks'),
-      ...all('value', 'request-timeout-ms metadata-expiry-ms max-block-ms max-memory-bytes max-partition-memory-bytes'),
-      ...all('value', 'line-reader socket-buffer-size reader-config producer.config'),
-      ...all('repeatable', 'property reader-property producer-property command-property'),
+      ...CLIENT_OPTIONS,
+      ...defineOptions(
+        'value',
+        'topic broker-list batch-size message-send-max-retries retry-backoff-ms timeout request-required-acks',
+      ),
+      ...defineOptions('value', 'request-timeout-ms metadata-expiry-ms max-block-ms max-memory-bytes max-partition-memory-bytes'),
+      ...defineOptions('value', 'line-reader socket-buffer-size reader-config producer.config'),
+      ...defineOptions('repeatable', 'property reader-property producer-property command-property'),
       sync: 'flag',
       'compression-codec': 'optional',
     },
-    required: ['topic'],
+    requiredOptions: ['topic'],
   },
   'kafka-console-consumer': {
-    about: 'This tool helps to read data from Kafka topics and outputs it to standard output.',
+    description: 'This tool helps to read data from Kafka topics and outputs it to standard output.',
     options: {
-      ...CLIENT,
-      ...all('value', 'topic include whitelist partition offset consumer.config formatter formatter-config max-messages'),
-      ...all('value', 'timeout-ms key-deserializer value-deserializer isolation-level group'),
-      ...all('repeatable', 'consumer-property command-property property formatter-property'),
-      ...all('flag', 'from-beginning skip-message-on-error enable-systest-events'),
+      ...CLIENT_OPTIONS,
+      ...defineOptions(
+        'value',
+        'topic include whitelist partition offset consumer.config formatter formatter-config max-messages',
+      ),
+      ...defineOptions('value', 'timeout-ms key-deserializer value-deserializer isolation-level group'),
+      ...defineOptions('repeatable', 'consumer-property command-property property formatter-property'),
+      ...defineOptions('flag', 'from-beginning skip-message-on-error enable-systest-events'),
     },
   },
   'kafka-broker-api-versions': {
-    about: 'This tool helps to retrieve broker version information.',
-    options: CLIENT,
-    required: ['bootstrap-server'],
+    description: 'This tool helps to retrieve broker version information.',
+    options: CLIENT_OPTIONS,
+    requiredOptions: ['bootstrap-server'],
   },
   'kafka-consumer-groups': {
-    about: 'This tool helps to list, describe, delete and manage the offsets of consumer groups.',
+    description: 'This tool helps to list, describe, delete and manage the offsets of consumer groups.',
     options: {
-      ...CLIENT,
-      ...GROUP_ACTIONS,
-      ...all('value', 'validate-regex from-file to-offset by-duration shift-by'),
-      ...all('flag', 'export to-current'),
+      ...CLIENT_OPTIONS,
+      ...GROUP_OPTIONS,
+      ...defineOptions('value', 'validate-regex from-file to-offset by-duration shift-by'),
+      ...defineOptions('flag', 'export to-current'),
       type: 'optional',
     },
   },
   'kafka-share-groups': {
-    about: 'This tool helps to list, describe, reset and delete share groups.',
-    options: { ...CLIENT, ...GROUP_ACTIONS },
-    required: ['bootstrap-server'],
+    description: 'This tool helps to list, describe, reset and delete share groups.',
+    options: { ...CLIENT_OPTIONS, ...GROUP_OPTIONS },
+    requiredOptions: ['bootstrap-server'],
   },
   'kafka-groups': {
-    about: 'This tool helps to list groups of all types.',
-    options: { ...CLIENT, ...all('flag', 'list consumer share streams'), ...all('value', 'group-type protocol') },
-    required: ['bootstrap-server'],
+    description: 'This tool helps to list groups of all types.',
+    options: {
+      ...CLIENT_OPTIONS,
+      ...defineOptions('flag', 'list consumer share streams'),
+      ...defineOptions('value', 'group-type protocol'),
+    },
+    requiredOptions: ['bootstrap-server'],
   },
   'kafka-configs': {
-    about:
+    description:
       'This tool helps to manipulate and describe entity config for a topic, client, user, broker, ip, client-metrics or group',
     options: {
-      ...CLIENT,
-      ...NO_CONTROLLER,
-      ...all('flag', 'alter describe all force entity-default client-defaults user-defaults broker-defaults ip-defaults'),
-      ...all('repeatable', 'entity-type entity-name delete-config'),
-      ...all('value', 'add-config add-config-file topic client user broker broker-logger ip client-metrics group'),
+      ...CLIENT_OPTIONS,
+      ...UNSUPPORTED_CONTROLLER_OPTION,
+      ...defineOptions(
+        'flag',
+        'alter describe all force entity-default client-defaults user-defaults broker-defaults ip-defaults',
+      ),
+      ...defineOptions('repeatable', 'entity-type entity-name delete-config'),
+      ...defineOptions('value', 'add-config add-config-file topic client user broker broker-logger ip client-metrics group'),
     },
   },
   'kafka-acls': {
-    about: 'This tool helps to manage acls on kafka.',
+    description: 'This tool helps to manage acls on kafka.',
     options: {
-      ...CLIENT,
-      ...NO_CONTROLLER,
-      ...all('flag', 'add remove list force producer consumer idempotent cluster'),
-      ...all('repeatable', 'topic group transactional-id delegation-token user-principal operation'),
-      ...all('repeatable', 'allow-principal deny-principal allow-host deny-host'),
+      ...CLIENT_OPTIONS,
+      ...UNSUPPORTED_CONTROLLER_OPTION,
+      ...defineOptions('flag', 'add remove list force producer consumer idempotent cluster'),
+      ...defineOptions('repeatable', 'topic group transactional-id delegation-token user-principal operation'),
+      ...defineOptions('repeatable', 'allow-principal deny-principal allow-host deny-host'),
       'resource-pattern-type': 'value',
       principal: 'optional',
     },
   },
   'kafka-get-offsets': {
-    about: 'An interactive shell for getting topic-partition offsets.',
-    options: { ...CLIENT, ...all('value', 'topic partitions topic-partitions time'), 'exclude-internal-topics': 'flag' },
-    required: ['bootstrap-server'],
+    description: 'An interactive shell for getting topic-partition offsets.',
+    options: {
+      ...CLIENT_OPTIONS,
+      ...defineOptions('value', 'topic partitions topic-partitions time'),
+      'exclude-internal-topics': 'flag',
+    },
+    requiredOptions: ['bootstrap-server'],
   },
   'kafka-metadata-quorum': {
-    about: 'This tool describes kraft metadata quorum status.',
+    description: 'This tool describes kraft metadata quorum status.',
     commands: {
       describe: ['status', 'replication', 'human-readable'],
       'remove-controller': ['controller-id', 'controller-directory-id', 'dry-run', 'unregister'],
     },
     options: {
-      ...LATEST_CLIENT,
-      ...NO_CONTROLLER,
-      ...all('flag', 'status replication human-readable dry-run unregister'),
-      ...all('latest', 'controller-id controller-directory-id'),
+      ...LAST_WINS_CLIENT_OPTIONS,
+      ...UNSUPPORTED_CONTROLLER_OPTION,
+      ...defineOptions('flag', 'status replication human-readable dry-run unregister'),
+      ...defineOptions('latest', 'controller-id controller-directory-id'),
       h: { short: 'help' },
       i: { short: 'controller-id' },
       d: { short: 'controller-directory-id' },
     },
-    required: ['bootstrap-server'],
+    requiredOptions: ['bootstrap-server'],
   },
   'kafka-cluster': {
-    about: 'The Kafka cluster tool.',
+    description: 'The Kafka cluster tool.',
     commands: { 'cluster-id': [], unregister: ['id'], 'list-endpoints': ['include-fenced-brokers'] },
     options: {
-      ...LATEST_CLIENT,
-      ...NO_CONTROLLER,
-      ...all('latest', 'config id'),
+      ...LAST_WINS_CLIENT_OPTIONS,
+      ...UNSUPPORTED_CONTROLLER_OPTION,
+      ...defineOptions('latest', 'config id'),
       b: { short: 'bootstrap-server' },
       c: { short: 'command-config' },
       C: { short: 'bootstrap-controller' },
       i: { short: 'id' },
       'include-fenced-brokers': 'flag',
     },
-    required: ['bootstrap-server'],
+    requiredOptions: ['bootstrap-server'],
   },
   'kafka-features': {
-    about: 'This tool manages feature flags in Kafka.',
+    description: 'This tool manages feature flags in Kafka.',
     commands: {
       describe: ['node-id'],
       upgrade: ['metadata', 'release-version', 'feature', 'dry-run'],
@@ -191,46 +214,46 @@ const TOOLS = {
       'feature-dependencies': ['feature'],
     },
     options: {
-      ...LATEST_CLIENT,
-      ...NO_CONTROLLER,
-      ...all('latest', 'node-id metadata release-version'),
-      ...all('flag', 'unsafe dry-run'),
+      ...LAST_WINS_CLIENT_OPTIONS,
+      ...UNSUPPORTED_CONTROLLER_OPTION,
+      ...defineOptions('latest', 'node-id metadata release-version'),
+      ...defineOptions('flag', 'unsafe dry-run'),
       feature: 'repeatable',
     },
-    required: ['bootstrap-server'],
+    requiredOptions: ['bootstrap-server'],
   },
   'kafka-leader-election': {
-    about:
+    description:
       'This tool attempts to elect a new leader for a set of topic partitions. The type of elections supported are preferred replicas and unclean replicas.',
     options: {
-      ...CLIENT,
-      ...all('value', 'admin.config election-type topic partition path-to-json-file'),
+      ...CLIENT_OPTIONS,
+      ...defineOptions('value', 'admin.config election-type topic partition path-to-json-file'),
       'all-topic-partitions': 'flag',
     },
   },
   'kafka-delete-records': {
-    about: 'This tool helps to delete records of the given partitions down to the specified offset.',
-    options: { ...CLIENT, 'offset-json-file': 'value' },
-    required: ['bootstrap-server', 'offset-json-file'],
+    description: 'This tool helps to delete records of the given partitions down to the specified offset.',
+    options: { ...CLIENT_OPTIONS, 'offset-json-file': 'value' },
+    requiredOptions: ['bootstrap-server', 'offset-json-file'],
   },
   'kafka-log-dirs': {
-    about: 'This tool helps to query log directory usage on the specified brokers.',
-    options: { ...CLIENT, describe: 'flag', ...all('value', 'topic-list broker-list') },
-    required: ['bootstrap-server', 'describe'],
+    description: 'This tool helps to query log directory usage on the specified brokers.',
+    options: { ...CLIENT_OPTIONS, describe: 'flag', ...defineOptions('value', 'topic-list broker-list') },
+    requiredOptions: ['bootstrap-server', 'describe'],
   },
   'kafka-producer-perf-test': {
-    about: 'This tool is used to verify the producer performance.',
+    description: 'This tool is used to verify the producer performance.',
     options: {
-      ...LATEST_CLIENT,
-      ...all('latest', 'topic num-records throughput warmup-records reporting-interval record-size payload-file'),
-      ...all('latest', 'payload-delimiter producer.config'),
-      ...all('values', 'producer-props command-property'),
+      ...LAST_WINS_CLIENT_OPTIONS,
+      ...defineOptions('latest', 'topic num-records throughput warmup-records reporting-interval record-size payload-file'),
+      ...defineOptions('latest', 'payload-delimiter producer.config'),
+      ...defineOptions('values', 'producer-props command-property'),
       'payload-monotonic': 'flag',
       'print-metrics': { instead: "the metrics of the broker: curl its control interface's /metrics" },
-      'transactional-id': NO_TRANSACTIONS,
-      'transaction-duration-ms': NO_TRANSACTIONS,
+      'transactional-id': UNSUPPORTED_TRANSACTION_OPTION,
+      'transaction-duration-ms': UNSUPPORTED_TRANSACTION_OPTION,
     },
-    required: ['topic', 'num-records', 'throughput'],
+    requiredOptions: ['topic', 'num-records', 'throughput'],
   },
 } satisfies Record<string, ToolFlags>;
 
@@ -238,7 +261,7 @@ export const TOOL_FLAGS: Readonly<Record<string, ToolFlags>> = TOOLS;
 
 /** `kafka-storage` works on files, not on a cluster, and prints its own usage. */
 export const STORAGE_FLAGS = {
-  about: 'The Kafka storage tool.',
+  description: 'The Kafka storage tool.',
   commands: { format: [], info: [], 'version-mapping': [], 'feature-dependencies': [], 'random-uuid': [] },
   options: {
     config: 'latest',
@@ -259,4 +282,4 @@ type OptionsOf<Tool> = Tool extends { readonly options: infer Options } ? keyof 
 type AnyOption = OptionsOf<(typeof TOOLS)[keyof typeof TOOLS] | typeof STORAGE_FLAGS>;
 
 /** A literal name compiles only if some tool has this option. Names that are computed at run time are not checked. */
-export type Declared<Name extends string> = string extends Name ? Name : Name & AnyOption;
+export type DeclaredOptionName<Name extends string> = string extends Name ? Name : Name & AnyOption;

@@ -2,7 +2,7 @@
  * Parses command lines like Apache Kafka's tools: `--name value`, `--name=value`, `-name`, and abbreviations such as `--nam`.
  */
 
-import type { Declared, OptionKind, OptionKinds } from './tool-flags.ts';
+import type { DeclaredOptionName, OptionKind, OptionKinds } from './tool-flags.ts';
 
 /** An error that is printed with the options of the tool. */
 export class UsageError extends Error {
@@ -11,75 +11,80 @@ export class UsageError extends Error {
 
 export class ToolOptions {
   /** Positional arguments. */
-  readonly words: readonly string[];
-  readonly #given = new Map<string, string[]>();
+  readonly positionals: readonly string[];
+  readonly #valuesByOption = new Map<string, string[]>();
   /** Options and their values, in the given order. */
-  readonly #order: (readonly [name: string, value: string])[] = [];
+  readonly #orderedOptions: (readonly [name: string, value: string])[] = [];
 
   /** Throws UsageError. */
   constructor(args: readonly string[], kinds: OptionKinds) {
-    const waiting = [...args];
-    const words: string[] = [];
-    for (let arg = waiting.shift(); arg !== undefined; arg = waiting.shift()) {
-      const [, written, inline] = /^--?([^=]+)(?:=([\s\S]*))?$/.exec(arg) ?? [];
-      if (written === undefined) {
-        words.push(arg);
+    const remainingArgs = [...args];
+    const positionals: string[] = [];
+    for (let arg = remainingArgs.shift(); arg !== undefined; arg = remainingArgs.shift()) {
+      const [, typedName, inlineValue] = /^--?([^=]+)(?:=([\s\S]*))?$/.exec(arg) ?? [];
+      if (typedName === undefined) {
+        positionals.push(arg);
         continue;
       }
-      const [name, kind] = optionOf(written, kinds);
-      const values = this.#given.get(name) ?? [];
-      this.#given.set(name, values);
+      const [name, kind] = resolveOption(typedName, kinds);
+      const values = this.#valuesByOption.get(name) ?? [];
+      this.#valuesByOption.set(name, values);
       const takeNext = (): string | undefined =>
-        waiting[0] !== undefined && !isOption(waiting[0], kinds) ? waiting.shift() : undefined;
-      const next = kind === 'flag' ? undefined : (inline ?? takeNext());
-      this.#order.push([name, next ?? '']);
+        remainingArgs[0] !== undefined && !isOption(remainingArgs[0], kinds) ? remainingArgs.shift() : undefined;
+      const optionValue = kind === 'flag' ? undefined : (inlineValue ?? takeNext());
+      this.#orderedOptions.push([name, optionValue ?? '']);
       if (kind === 'flag') continue;
-      if (next !== undefined) values.push(next);
+      if (optionValue !== undefined) values.push(optionValue);
       else if (kind !== 'optional') throw new UsageError(`Option ${name} requires an argument`);
-      if (kind === 'value' && values.length > 1) throw severalValues(name);
+      if (kind === 'value' && values.length > 1) throw createMultipleValuesError(name);
       if (kind === 'latest') values.splice(0, values.length - 1);
-      if (kind === 'values') for (let more = takeNext(); more !== undefined; more = takeNext()) values.push(more);
+      if (kind === 'values')
+        for (let extraValue = takeNext(); extraValue !== undefined; extraValue = takeNext()) values.push(extraValue);
     }
-    this.words = words;
+    this.positionals = positionals;
   }
 
-  has<Name extends string>(name: Declared<Name>): boolean {
-    return this.#given.has(name);
+  has<Name extends string>(name: DeclaredOptionName<Name>): boolean {
+    return this.#valuesByOption.has(name);
   }
 
-  values<Name extends string>(name: Declared<Name>): readonly string[] {
-    return this.#given.get(name) ?? [];
+  values<Name extends string>(name: DeclaredOptionName<Name>): readonly string[] {
+    return this.#valuesByOption.get(name) ?? [];
   }
 
   /** Returns the values of several options in the order of the command line. Flags have an empty value. */
-  all<Name extends string>(...names: readonly Declared<Name>[]): readonly string[] {
-    return this.#order.filter(([name]) => names.some((one) => one === name)).map(([, value]) => value);
+  getValuesInOrder<Name extends string>(...names: readonly DeclaredOptionName<Name>[]): readonly string[] {
+    return this.#orderedOptions.filter(([name]) => names.some((candidate) => candidate === name)).map(([, value]) => value);
   }
 
   /** Throws UsageError if the option `name` is combined with one of the `others`. */
-  exclude<Name extends string>(name: Declared<Name>, ...others: readonly Declared<Name>[]): void {
-    const other = this.has(name) ? others.find((one) => this.has(one)) : undefined;
-    if (other !== undefined) throw new UsageError(`Option "[${name}]" can't be used with option "[${other}]"`);
+  forbidTogether<Name extends string>(
+    name: DeclaredOptionName<Name>,
+    ...conflictingNames: readonly DeclaredOptionName<Name>[]
+  ): void {
+    const conflictingName = this.has(name) ? conflictingNames.find((candidate) => this.has(candidate)) : undefined;
+    if (conflictingName !== undefined)
+      throw new UsageError(`Option "[${name}]" can't be used with option "[${conflictingName}]"`);
   }
 
   /** The only value of the option. Throws UsageError if there are several. */
-  value<Name extends string>(name: Declared<Name>): string | undefined {
-    const [value, ...others] = this.values(name);
-    if (others.length > 0) throw severalValues(name);
+  value<Name extends string>(name: DeclaredOptionName<Name>): string | undefined {
+    const [value, ...extraValues] = this.values(name);
+    if (extraValues.length > 0) throw createMultipleValuesError(name);
     return value;
   }
 
   /** Parses an integer of 32 bits. Throws UsageError. */
-  int<Name extends string>(name: Declared<Name>): number | undefined {
-    return this.#whole(name, (value) => value >= -(2 ** 31) && value < 2 ** 31);
+  int<Name extends string>(name: DeclaredOptionName<Name>): number | undefined {
+    return this.#parseInteger(name, (value) => value >= -(2 ** 31) && value < 2 ** 31);
   }
 
   /** Parses a longer integer. Throws UsageError. */
-  long<Name extends string>(name: Declared<Name>): number | undefined {
-    return this.#whole(name, Number.isSafeInteger);
+  long<Name extends string>(name: DeclaredOptionName<Name>): number | undefined {
+    return this.#parseInteger(name, Number.isSafeInteger);
   }
 
-  #whole(name: string, isValid: (value: number) => boolean): number | undefined {
+  #parseInteger(name: string, isValid: (value: number) => boolean): number | undefined {
     const text = this.value(name);
     if (text === undefined) return undefined;
     if (!/^[+-]?\d+$/.test(text) || !isValid(Number(text)))
@@ -88,19 +93,19 @@ export class ToolOptions {
   }
 
   /** Parses options like `--property key=value`. If a key is repeated, the last value applies. */
-  pairs<Name extends string>(...names: readonly Declared<Name>[]): ReadonlyMap<string, string> {
+  getKeyValuePairs<Name extends string>(...names: readonly DeclaredOptionName<Name>[]): ReadonlyMap<string, string> {
     return new Map(
       names
         .flatMap((name) => this.values(name))
         .map((text) => {
-          const at = text.indexOf('=');
-          return at < 0 ? [text, ''] : [text.slice(0, at), text.slice(at + 1)];
+          const equalsIndex = text.indexOf('=');
+          return equalsIndex < 0 ? [text, ''] : [text.slice(0, equalsIndex), text.slice(equalsIndex + 1)];
         }),
     );
   }
 }
 
-const severalValues = (name: string): UsageError =>
+const createMultipleValuesError = (name: string): UsageError =>
   new UsageError(`Found multiple arguments for option ${name}, but you asked for only one`);
 
 /** Negative numbers are values, not options. */
@@ -108,12 +113,14 @@ const isOption = (arg: string, kinds: OptionKinds): boolean =>
   /^--[a-z]/.test(arg) || (arg.startsWith('-') && Object.hasOwn(kinds, arg.slice(1)));
 
 /** Finds an option by its name or an unambiguous abbreviation. */
-function optionOf(written: string, kinds: OptionKinds): readonly [name: string, kind: Exclude<OptionKind, object>] {
-  const names = Object.hasOwn(kinds, written) ? [written] : Object.keys(kinds).filter((each) => each.startsWith(written));
-  const [name = '', ...others] = names;
+function resolveOption(typedName: string, kinds: OptionKinds): readonly [name: string, kind: Exclude<OptionKind, object>] {
+  const names = Object.hasOwn(kinds, typedName)
+    ? [typedName]
+    : Object.keys(kinds).filter((candidate) => candidate.startsWith(typedName));
+  const [name = '', ...otherMatches] = names;
   const kind = kinds[name];
-  if (kind === undefined || others.length > 0) throw new UsageError(`${written} is not a recognized option`);
+  if (kind === undefined || otherMatches.length > 0) throw new UsageError(`${typedName} is not a recognized option`);
   if (typeof kind === 'string') return [name, kind];
-  if ('short' in kind) return optionOf(kind.short, kinds);
+  if ('short' in kind) return resolveOption(kind.short, kinds);
   throw new UsageError(`--${name} is not supported here; use ${kind.instead}`);
 }

@@ -7,37 +7,37 @@ import type { KafkaClient } from '../../client/kafka-client.ts';
 import { getBrokerResponseError } from '../../wire/refusal.ts';
 import { getErrorMessage } from '../../basics/thrown.ts';
 import { RELEASE } from '../../wire/generated/release.ts';
-import { clientConfig, clientOf, msOf } from '../client/client-config.ts';
-import { Failure, failureOf } from '../client/failure.ts';
-import { Output, ReaderGone } from '../client/output.ts';
-import { javaError } from './java-errors.ts';
-import { acceptedFlags, COMMON, type OptionKinds, TOOL_FLAGS, type ToolFlags } from './tool-flags.ts';
+import { loadClientConfig, createKafkaClient, readMsProperty } from '../client/client-config.ts';
+import { Failure, toCommandFailure } from '../client/failure.ts';
+import { CommandOutput, ReaderGone } from '../client/output.ts';
+import { formatJavaError } from './java-errors.ts';
+import { listSupportedOptions, COMMON_TOOL_OPTIONS, type OptionKinds, TOOL_FLAGS, type ToolFlags } from './tool-flags.ts';
 import { ToolOptions, UsageError } from './tool-options.ts';
 
-export interface Tool {
+export interface KafkaTool {
   /** Options that name a client's properties file. If several are given, the last one applies. */
   readonly configOptions?: readonly string[];
   /** Options that set client properties. */
   readonly propertyOptions?: readonly string[];
   /** The client config that each of these options sets. */
-  readonly optionConfigs?: Readonly<Record<string, string>>;
+  readonly configByOption?: Readonly<Record<string, string>>;
   /** Whether protocol errors are printed with Java's class and message. */
-  readonly namesExceptions?: boolean;
+  readonly printsJavaExceptions?: boolean;
   /** Returns the exit code. If this function throws, the exit code is 1. */
-  run(call: ToolCall): Promise<number>;
+  run(call: ToolInvocation): Promise<number>;
   /** Errors are printed to standard output after this prefix. */
-  readonly complaint?: { readonly prefix: string; readonly exitCode: number };
+  readonly errorFormat?: { readonly prefix: string; readonly exitCode: number };
   /**
-   * Prints an error in the format of this tool, and returns the exit code. `isRefusal`: a broker returned the error. Default:
+   * Prints an error in the format of this tool, and returns the exit code. `isBrokerError`: a broker returned the error. Default:
    * prints the message to standard error, and returns 1.
    */
-  complain?(message: string, call: ToolCall, isRefusal: boolean): Promise<number>;
+  reportError?(message: string, call: ToolInvocation, isBrokerError: boolean): Promise<number>;
 }
 
-export interface ToolCall {
+export interface ToolInvocation {
   readonly options: ToolOptions;
   readonly client: KafkaClient;
-  readonly out: Output;
+  readonly output: CommandOutput;
   readonly args: readonly string[];
 }
 
@@ -45,60 +45,61 @@ export interface ToolCall {
 const TIMEOUT_MS = 60_000;
 
 /** Returns the exit code. */
-export async function runTool(name: string, tool: Tool, args: readonly string[]): Promise<number> {
-  const out = new Output(process.stdout);
+export async function runTool(name: string, tool: KafkaTool, args: readonly string[]): Promise<number> {
+  const output = new CommandOutput(process.stdout);
   const flags = TOOL_FLAGS[name] as ToolFlags;
-  const kinds = { ...flags.options, ...COMMON };
+  const optionKinds = { ...flags.options, ...COMMON_TOOL_OPTIONS };
   let client: KafkaClient | undefined;
   try {
-    const options = new ToolOptions(args, kinds);
+    const options = new ToolOptions(args, optionKinds);
     if (options.has('version')) {
-      await out.line(`${RELEASE}.0`);
+      await output.writeLine(`${RELEASE}.0`);
       return 0;
     }
-    if (args.length === 0 || options.has('help')) throw new UsageError(flags.about);
+    if (args.length === 0 || options.has('help')) throw new UsageError(flags.description);
     if (flags.commands !== undefined) checkCommand(name, flags.commands, options);
-    for (const one of flags.required ?? []) if (!options.has(one)) throw new UsageError(`Missing required argument "[${one}]"`);
+    for (const optionName of flags.requiredOptions ?? [])
+      if (!options.has(optionName)) throw new UsageError(`Missing required argument "[${optionName}]"`);
     const file = (tool.configOptions ?? ['command-config'])
-      .map((one) => options.value(one))
+      .map((optionName) => options.value(optionName))
       .findLast((path) => path !== undefined);
     const servers = options.value('bootstrap-server') ?? options.value('broker-list');
-    const configs = Object.entries(tool.optionConfigs ?? {}).flatMap(([option, config]) => {
+    const configs = Object.entries(tool.configByOption ?? {}).flatMap(([option, config]) => {
       const value = options.value(option);
       return value === undefined ? [] : [[config, value] as const];
     });
-    const properties = new Map([...options.pairs(...(tool.propertyOptions ?? [])), ...configs]);
-    const config = clientConfig(
-      { servers, file, properties, refusesTimeouts: true },
+    const properties = new Map([...options.getKeyValuePairs(...(tool.propertyOptions ?? [])), ...configs]);
+    const config = loadClientConfig(
+      { servers, file, properties, rejectsInvalidTimeouts: true },
       { ...process.env, KAFKA_BOOTSTRAP_SERVERS: undefined },
     );
     // Other clients ignore this config, which a shared file may contain.
-    const maxBlockMs = name.includes('producer') ? msOf(config.others, 'max.block.ms', file ?? 'property') : undefined;
-    const waits = { patienceMs: maxBlockMs ?? TIMEOUT_MS, timeoutMs: maxBlockMs ?? config.timeoutMs };
-    client = clientOf({ ...config, ...waits });
-    const call = { options, client, out, args };
+    const maxBlockMs = name.includes('producer') ? readMsProperty(config.others, 'max.block.ms', file ?? 'property') : undefined;
+    const timeouts = { patienceMs: maxBlockMs ?? TIMEOUT_MS, timeoutMs: maxBlockMs ?? config.timeoutMs };
+    client = createKafkaClient({ ...config, ...timeouts });
+    const call = { options, client, output, args };
     try {
       const exitCode = await tool.run(call);
       client.warnOfUnreached();
       return exitCode;
-    } catch (thrown) {
-      const error = failureOf(thrown);
+    } catch (caughtError) {
+      const error = toCommandFailure(caughtError);
       if (error instanceof UsageError || error instanceof ReaderGone) throw error;
-      const cause = tool.namesExceptions === true ? getBrokerResponseError(thrown) : undefined;
-      const message = cause === undefined ? getErrorMessage(error) : javaError(cause.errorCode, cause.errorMessage);
-      if (tool.complaint !== undefined) {
-        await out.write(`${tool.complaint.prefix} ${message}\n`);
-        return tool.complaint.exitCode;
+      const cause = tool.printsJavaExceptions === true ? getBrokerResponseError(caughtError) : undefined;
+      const message = cause === undefined ? getErrorMessage(error) : formatJavaError(cause.errorCode, cause.errorMessage);
+      if (tool.errorFormat !== undefined) {
+        await output.write(`${tool.errorFormat.prefix} ${message}\n`);
+        return tool.errorFormat.exitCode;
       }
-      if (tool.complain !== undefined) return await tool.complain(message, call, error instanceof Failure);
-      tell(`${message}\n`);
+      if (tool.reportError !== undefined) return await tool.reportError(message, call, error instanceof Failure);
+      printToStderr(`${message}\n`);
       return 1;
     }
-  } catch (thrown) {
-    const error = failureOf(thrown);
+  } catch (caughtError) {
+    const error = toCommandFailure(caughtError);
     if (error instanceof ReaderGone) return 0;
-    tell(`${getErrorMessage(error)}\n`);
-    if (error instanceof UsageError) tell(`${usageOf(kinds)}\n`);
+    printToStderr(`${getErrorMessage(error)}\n`);
+    if (error instanceof UsageError) printToStderr(`${formatUsage(optionKinds)}\n`);
     return 1;
   } finally {
     client?.close();
@@ -106,23 +107,25 @@ export async function runTool(name: string, tool: Tool, args: readonly string[])
 }
 
 function checkCommand(name: string, commands: NonNullable<ToolFlags['commands']>, options: ToolOptions): void {
-  const [command = '', ...others] = options.words;
-  const own = commands[command];
-  if (own === undefined) throw new UsageError(`${name} takes one of these commands: ${Object.keys(commands).join(', ')}`);
-  const known = new Set(Object.values(commands).flat());
-  for (const option of known) if (options.has(option) && !own.includes(option)) others.push(`--${option}`);
-  if (others.length > 0) throw new UsageError(`unrecognized arguments: '${others.join(' ')}'`);
+  const [command = '', ...unrecognizedArgs] = options.positionals;
+  const commandOptions = commands[command];
+  if (commandOptions === undefined)
+    throw new UsageError(`${name} takes one of these commands: ${Object.keys(commands).join(', ')}`);
+  const allCommandOptions = new Set(Object.values(commands).flat());
+  for (const option of allCommandOptions)
+    if (options.has(option) && !commandOptions.includes(option)) unrecognizedArgs.push(`--${option}`);
+  if (unrecognizedArgs.length > 0) throw new UsageError(`unrecognized arguments: '${unrecognizedArgs.join(' ')}'`);
 }
 
-const AFTER: Readonly<Record<string, string>> = { flag: '', values: ' <value>...' };
+const VALUE_HINT_BY_KIND: Readonly<Record<string, string>> = { flag: '', values: ' <value>...' };
 
-const usageOf = (kinds: OptionKinds): string =>
-  `Options:\n${acceptedFlags(kinds)
-    .map((name) => `  --${name}${AFTER[kinds[name] as string] ?? ' <value>'}`)
+const formatUsage = (optionKinds: OptionKinds): string =>
+  `Options:\n${listSupportedOptions(optionKinds)
+    .map((name) => `  --${name}${VALUE_HINT_BY_KIND[optionKinds[name] as string] ?? ' <value>'}`)
     .join('\n')}`;
 
 /** Writes to standard error, and escapes control characters, because the text may contain untrusted names. */
-export const tell = (text: string): void => void process.stderr.write(escapeMultilineText(text));
+export const printToStderr = (text: string): void => void process.stderr.write(escapeMultilineText(text));
 
 /** Pads a text like Java's `%-15s`. */
-export const column = (text: string | number, width: number): string => String(text).padEnd(width);
+export const padColumn = (text: string | number, width: number): string => String(text).padEnd(width);

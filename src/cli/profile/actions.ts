@@ -13,16 +13,16 @@ import { MAX_PROFILE_BYTES, MAX_PROFILE_MIB, readProfile } from '../../profile/p
 import { profileText } from '../../profile/profile-text.ts';
 import { findPatternError } from '../../wire/re2-pattern.ts';
 import { NodeFiles } from '../../world/node-files.ts';
-import { clientOf } from '../client/client-config.ts';
-import type { Session } from '../client/command.ts';
-import { EXIT, Failure, failureOf } from '../client/failure.ts';
+import { createKafkaClient } from '../client/client-config.ts';
+import type { CommandSession } from '../client/command.ts';
+import { EXIT_CODE, Failure, toCommandFailure } from '../client/failure.ts';
 import { ReaderGone, warn } from '../client/output.ts';
 
-const SHOWN_LENGTH = 200;
+const MAX_VALUE_DISPLAY_LENGTH = 200;
 
 /** Has its own client, because releases before 2.0 describe configs or ACLs only in versions that Apache Kafka 4 lacks. */
-export async function profileAt(config: ClientConfig, selection: Selection): Promise<Profile> {
-  const kafka = clientOf({ ...config, apis: APIS_WITH_ALL_VERSIONS });
+export async function fetchProfileWithNewClient(config: ClientConfig, selection: Selection): Promise<Profile> {
+  const kafka = createKafkaClient({ ...config, apis: APIS_WITH_ALL_VERSIONS });
   try {
     return await clusterProfile({ kafka, isIam: config.login?.isIam === true, imitationOf: parseOlderRelease }, selection);
   } finally {
@@ -31,47 +31,59 @@ export async function profileAt(config: ClientConfig, selection: Selection): Pro
   }
 }
 
-export const printJsonSchema = ({ out }: Session): Promise<void> => out.write(jsonSchemaText());
+export const printJsonSchema = ({ output }: CommandSession): Promise<void> => output.write(jsonSchemaText());
 
-export async function printProfile({ client, out }: Session, selection: Selection): Promise<void> {
-  const profile = await profileAt(client.config, selection);
+export async function printProfile({ client, output }: CommandSession, selection: Selection): Promise<void> {
+  const profile = await fetchProfileWithNewClient(client.config, selection);
   const text = profileText(profile);
   if (text.length > MAX_PROFILE_BYTES)
     throw new Failure(`The profile has more than ${MAX_PROFILE_MIB} MiB; select fewer topics with --topics`);
-  await out.write(text);
+  await output.write(text);
   if (profile.topics.size === 0) warn(`no topic matches ${selection.topicPattern} with its whole name`);
   for (const line of gapLines(openGaps(profile))) warn(`unknown: ${line}`);
 }
 
 /** The exit code 1 always means a change. */
 export async function checkProfile(
-  { client, out, isJson }: Session,
+  { client, output, isJson }: CommandSession,
   file: string,
   registry: Selection['registry'],
 ): Promise<void> {
-  const expected = await failingWith(EXIT.misused, async () => expectedIn(file));
-  const { changes, notCompared, isInterrupted } = await failingWith(EXIT.unreachable, async () =>
-    differencesOf(expected, await profileAt(client.config, { topicPattern: expected.topicPattern, expected, registry })),
+  const expectedProfile = await withFailureExitCode(EXIT_CODE.misused, async () => readExpectedProfile(file));
+  const {
+    changes,
+    notCompared: skipReasonBySubject,
+    isInterrupted,
+  } = await withFailureExitCode(EXIT_CODE.unreachable, async () =>
+    differencesOf(
+      expectedProfile,
+      await fetchProfileWithNewClient(client.config, {
+        topicPattern: expectedProfile.topicPattern,
+        expected: expectedProfile,
+        registry,
+      }),
+    ),
   );
   try {
-    for (const change of changes) await (isJson ? out.json(change) : out.line(lineOf(change)));
-    if (isJson) for (const [what, reason] of notCompared) await out.json({ what, notCompared: reason });
+    for (const change of changes) await (isJson ? output.writeJson(change) : output.writeLine(formatChange(change)));
+    if (isJson)
+      for (const [subject, reason] of skipReasonBySubject) await output.writeJson({ what: subject, notCompared: reason });
   } catch (error) {
     if (!(error instanceof ReaderGone)) warn(getErrorMessage(error));
   }
-  for (const line of gapLines(notCompared)) warn(`not compared: ${line}`);
+  for (const line of gapLines(skipReasonBySubject)) warn(`not compared: ${line}`);
   if (changes.length > 0)
     throw new Failure(`The cluster differs from ${file} in ${formatCountWithNoun(changes.length, 'place')}`);
-  if (isInterrupted) throw new Failure(`The cluster did not answer for all parts of ${file}; try again`, EXIT.unreachable);
-  warn(`The cluster matches ${file}${notCompared.size > 0 ? ', as far as it was compared' : ''}`);
+  if (isInterrupted) throw new Failure(`The cluster did not answer for all parts of ${file}; try again`, EXIT_CODE.unreachable);
+  warn(`The cluster matches ${file}${skipReasonBySubject.size > 0 ? ', as far as it was compared' : ''}`);
 }
 
-const failingWith = <T>(exitCode: number, run: () => Promise<T>): Promise<T> =>
+const withFailureExitCode = <T>(exitCode: number, run: () => Promise<T>): Promise<T> =>
   run().catch((error: unknown) => {
-    throw new Failure(getErrorMessage(failureOf(error)), exitCode);
+    throw new Failure(getErrorMessage(toCommandFailure(error)), exitCode);
   });
 
-function expectedIn(file: string): Profile {
+function readExpectedProfile(file: string): Profile {
   const { profile, errorAt } = readProfile(file, new NodeFiles());
   const problem = findPatternError(profile.topicPattern ?? '');
   if (problem !== undefined) throw errorAt(['topicPattern'], `this is not a regular expression: ${problem}`);
@@ -82,7 +94,8 @@ function expectedIn(file: string): Profile {
   }
 }
 
-function lineOf({ what, file, cluster }: Change): string {
-  const shown = (value: Change['file']): string => truncateText(String(value ?? 'absent'), SHOWN_LENGTH) || 'empty';
-  return `${what}: ${shown(file)} in the file, ${shown(cluster)} in the cluster`;
+function formatChange({ what: subject, file: fileValue, cluster: clusterValue }: Change): string {
+  const formatValue = (value: Change['file']): string =>
+    truncateText(String(value ?? 'absent'), MAX_VALUE_DISPLAY_LENGTH) || 'empty';
+  return `${subject}: ${formatValue(fileValue)} in the file, ${formatValue(clusterValue)} in the cluster`;
 }

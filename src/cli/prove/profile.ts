@@ -3,11 +3,14 @@ import type { BrokerSources } from '../../broker/broker.ts';
 import { withProfile } from '../../broker/like/like-option.ts';
 import { parseTopicSpec } from '../../broker/settings/environment.ts';
 
-/** The input does not decide their number of partitions, but `flags`, the values of `--topic`, do. */
-export async function withProfileOfProof(given: BrokerSources, flags: readonly string[]): Promise<BrokerSources> {
-  const sources = await withProfile(given);
-  const own = sources.imitation?.profile.topics;
-  if (own === undefined) return sources;
-  const named = new Set(flags.map((text) => parseTopicSpec(text, '--topic').name));
-  return { ...sources, topics: sources.topics.filter(({ name }) => named.has(name) || !own.has(name)) };
+/** The input does not decide their number of partitions, but `topicFlagValues`, the values of `--topic`, do. */
+export async function applyProfileForProof(
+  baseSources: BrokerSources,
+  topicFlagValues: readonly string[],
+): Promise<BrokerSources> {
+  const sources = await withProfile(baseSources);
+  const profileTopics = sources.imitation?.profile.topics;
+  if (profileTopics === undefined) return sources;
+  const explicitTopicNames = new Set(topicFlagValues.map((text) => parseTopicSpec(text, '--topic').name));
+  return { ...sources, topics: sources.topics.filter(({ name }) => explicitTopicNames.has(name) || !profileTopics.has(name)) };
 }

@@ -4,9 +4,9 @@ import type { Clock } from '../../world/clock.ts';
 import { formatWholeSeconds } from '../../prove/waiting.ts';
 
 /** Half of the ten seconds that the manual promises, because timers are late on a busy machine. */
-const EVERY_MS = 5000;
+const REPORT_INTERVAL_MS = 5000;
 
-export class Progress {
+export class ProgressReporter {
   readonly #clock: Clock;
   readonly #write: (text: string) => void;
   #step = '';
@@ -23,21 +23,21 @@ export class Progress {
   begin(step: string): void {
     this.#step = step;
     this.#startedMs = this.#clock.monotonic();
-    if (this.#timer === undefined) this.#wait();
+    if (this.#timer === undefined) this.#scheduleReport();
   }
 
   show(line: string): void {
     this.#write(escapeMultilineText(`${line}\n`));
-    this.#wait();
+    this.#scheduleReport();
   }
 
   end(): void {
     this.#timer?.cancel();
   }
 
-  #wait(): void {
+  #scheduleReport(): void {
     this.#timer?.cancel();
-    this.#timer = this.#clock.after(EVERY_MS, () =>
+    this.#timer = this.#clock.after(REPORT_INTERVAL_MS, () =>
       this.show(`    ...  ${this.#step}, ${formatWholeSeconds(this.#clock.monotonic() - this.#startedMs)}: ${this.state}`),
     );
   }

@@ -22,46 +22,46 @@ import { getErrorMessage } from '../../basics/thrown.ts';
 import { NodeClock } from '../../world/node-clock.ts';
 import { NodeFiles } from '../../world/node-files.ts';
 import type { Files } from '../../world/files.ts';
-import { command } from '../command.ts';
+import { defineCommand } from '../command.ts';
 import { splitAtCommand } from '../run/options.ts';
-import { Progress } from './progress.ts';
-import { setupOf } from './setup.ts';
-import { PROVE_FLAGS, proveOptions, type ProveOptions } from './options.ts';
-import { onSignals } from '../signals.ts';
-import { withProfileOfProof } from './profile.ts';
+import { ProgressReporter } from './progress.ts';
+import { createProofSetup } from './setup.ts';
+import { PROVE_FLAGS, parseProveOptions, type ProveOptions } from './options.ts';
+import { onShutdownSignals } from '../signals.ts';
+import { applyProfileForProof } from './profile.ts';
 
-export const PROVE = command({
+export const PROVE_COMMAND = defineCommand({
   usage: '[options] -- COMMAND',
-  about:
+  description:
     'runs an application again and again, each time with one event of production, and reports what was lost, doubled or wrong',
   flags: PROVE_FLAGS,
-  split: splitAtCommand,
-  complaint: (error) => ({ line: `blumfeld: ${getErrorMessage(error)}`, exitCode: PROVE_EXIT_CODES.unusable }),
+  splitArgs: splitAtCommand,
+  describeError: (error) => ({ line: `blumfeld: ${getErrorMessage(error)}`, exitCode: PROVE_EXIT_CODES.unusable }),
   async run(args) {
     if (args.values.list) {
       process.stdout.write(PROOF_EVENTS.map(({ name, description }) => `${name.padEnd(17)}${description}\n`).join(''));
       return PROVE_EXIT_CODES.survived;
     }
     const files = new NodeFiles();
-    const given = proveOptions(args, process.env, files);
-    const options = { ...given, broker: await withProfileOfProof(given.broker, args.values.topic) };
-    const interruption = new AbortController();
+    const parsedOptions = parseProveOptions(args, process.env, files);
+    const options = { ...parsedOptions, broker: await applyProfileForProof(parsedOptions.broker, args.values.topic) };
+    const abortController = new AbortController();
     // Node.js would end with exit code 1, which says that the application has failed.
-    onSignals(
-      () => interruption.abort(new Error('interrupted')),
+    onShutdownSignals(
+      () => abortController.abort(new Error('interrupted')),
       () => process.exit(PROVE_EXIT_CODES.unusable),
     );
     process.on('uncaughtException', (error) => {
       process.exitCode = PROVE_EXIT_CODES.unusable;
-      interruption.abort(new Error(`not judged, because prove itself has failed: ${getErrorMessage(error)}`));
+      abortController.abort(new Error(`not judged, because prove itself has failed: ${getErrorMessage(error)}`));
     });
     const clock = new NodeClock();
-    const progress = new Progress(clock, (text) => process.stderr.write(text));
-    const machine = { clock, files, interruption, progress: (state: string) => void (progress.state = state) };
+    const progress = new ProgressReporter(clock, (text) => process.stderr.write(text));
+    const machine = { clock, files, abortController, reportProgress: (state: string) => void (progress.state = state) };
     try {
       return await proveAll(
         options,
-        setupOf(options, machine, (sources) => Broker.startFrom(sources)),
+        createProofSetup(options, machine, (sources) => Broker.startFrom(sources)),
         files,
         progress,
       );
@@ -71,15 +71,15 @@ export const PROVE = command({
   },
 });
 
-async function proveAll(options: ProveOptions, setup: ProofSetup, files: Files, progress: Progress): Promise<number> {
-  const { json, junit, accepted, command, again } = options;
-  if (junit !== undefined) files.makeDirectory(dirname(junit));
+async function proveAll(options: ProveOptions, setup: ProofSetup, files: Files, progress: ProgressReporter): Promise<number> {
+  const { json, junitFile, acceptedFindings, command, formatRerunCommand } = options;
+  if (junitFile !== undefined) files.makeDirectory(dirname(junitFile));
   const startedMs = setup.clock.monotonic();
   progress.begin('without an event');
   if (!json) progress.show('Two runs without an event');
   const baseline = await recordBaseline(setup, options.isExactlyOnce);
   const outcomes: EventOutcome[] = [];
-  for (const event of baseline.stats.kind === 'tests' ? eventsForTests(options) : options.events) {
+  for (const event of baseline.stats.kind === 'tests' ? selectEventsForTests(options) : options.events) {
     progress.begin(event.name);
     const outcome = await proveEvent(setup, event, baseline);
     outcomes.push(outcome);
@@ -87,18 +87,20 @@ async function proveAll(options: ProveOptions, setup: ProofSetup, files: Files, 
     else progress.show(formatProgressLine(outcome));
   }
   const totalMs = setup.clock.monotonic() - startedMs;
-  const isKnown = (outcome: EventOutcome): boolean => isAcceptedFailure(outcome, accepted);
-  const proof = { baseline, outcomes, totalMs, seed: setup.seed, isKnownFailure: isKnown, formatRerunCommand: again };
+  const isAcceptedOutcome = (outcome: EventOutcome): boolean => isAcceptedFailure(outcome, acceptedFindings);
+  const proof = { baseline, outcomes, totalMs, seed: setup.seed, isKnownFailure: isAcceptedOutcome, formatRerunCommand };
   if (!json) process.stdout.write(escapeMultilineText(formatProofReport(proof)));
-  if (junit !== undefined) files.writeFile(junit, formatJunitReport(command.join(' '), proof));
+  if (junitFile !== undefined) files.writeFile(junitFile, formatJunitReport(command.join(' '), proof));
   setup.signal.throwIfAborted();
   return getProofExitCode(proof);
 }
 
 /** Leaves out the events that end the process, because tests cannot continue where they were. */
-function eventsForTests({ events, isChosen }: ProveOptions): readonly ProofEvent[] {
-  const stopping = events.find(({ stopSignal }) => stopSignal !== undefined);
-  if (isChosen && stopping !== undefined)
-    throw new Error(`--only ${stopping.name} needs a producer, or a service with --input TOPIC=FILE; this command runs tests`);
+function selectEventsForTests({ events, hasExplicitEvents }: ProveOptions): readonly ProofEvent[] {
+  const processStoppingEvent = events.find(({ stopSignal }) => stopSignal !== undefined);
+  if (hasExplicitEvents && processStoppingEvent !== undefined)
+    throw new Error(
+      `--only ${processStoppingEvent.name} needs a producer, or a service with --input TOPIC=FILE; this command runs tests`,
+    );
   return events.filter(({ stopSignal }) => stopSignal === undefined);
 }

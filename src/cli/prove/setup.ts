@@ -8,63 +8,75 @@ import type { Files } from '../../world/files.ts';
 import { NodeNetwork } from '../../world/node-network.ts';
 import { runBeside } from '../../world/node-program.ts';
 import { removeTemporary, temporaryPath } from '../../world/node-temporary.ts';
-import { lastLines, rowsOf, runBetween } from './user-commands.ts';
+import { readLastLines, runCheckCommand, runBetweenCommand } from './user-commands.ts';
 import type { ProveOptions } from './options.ts';
-import { environmentFor } from '../run/environment.ts';
+import { buildCommandEnvironment } from '../run/environment.ts';
 
-const OUTPUT = { 1: 'output.log', 2: 'output-2.log' };
-const SETTLED_MS = 1500;
+const OUTPUT_FILE_BY_INSTANCE = { 1: 'output.log', 2: 'output-2.log' };
+const SETTLE_TIME_MS = 1500;
 /** Longer than the commit interval of Kafka Streams, and than the session of a member that has gone. */
-const STUCK_MS = 60_000;
+const STUCK_TIMEOUT_MS = 60_000;
 /** A word of a command line that runs tests: `npm test`, `pytest`, `mvn verify`, `orders.spec.js`. */
-const OF_TESTS =
+const TEST_COMMAND_PATTERN =
   /(?:^|[^a-z])(?:tests?|specs?|e2e|verify|pytest|unittest|jest|vitest|mocha|rspec|phpunit|ctest|tox)(?:$|[^a-z])/i;
-const DEFAULTS = { origin: 'default', values: new Map(Object.entries(BROKER_SETTINGS)) };
+const DEFAULT_SETTINGS_SOURCE = { origin: 'default', values: new Map(Object.entries(BROKER_SETTINGS)) };
 
 /** Hidden, because `--check` may list the folder of the run. */
-const directoryOf = (folder: string, instance: InstanceNumber): string => resolve(folder, `.instance-${instance}`);
+const getInstanceDirectory = (folder: string, instance: InstanceNumber): string => resolve(folder, `.instance-${instance}`);
 
-interface Machine {
+interface MachineContext {
   readonly clock: Clock;
   readonly files: Files;
-  readonly progress: ProofSetup['reportProgress'];
+  readonly reportProgress: ProofSetup['reportProgress'];
   /** Stops the proof for a reason. */
-  readonly interruption: AbortController;
+  readonly abortController: AbortController;
 }
 
-export function setupOf(
+export function createProofSetup(
   options: ProveOptions,
-  { clock, files, interruption, progress }: Machine,
+  { clock, files, abortController, reportProgress }: MachineContext,
   startBroker: (sources: BrokerSources) => Promise<Broker>,
 ): ProofSetup {
-  const { command, input, ignored, unordered, chosen, seed, strikes, at, keep, between, check } = options;
-  const machine = { clock, files, signal: interruption.signal };
+  const {
+    command,
+    input,
+    ignoredFields,
+    unorderedTopics,
+    compareModeByTopic,
+    seed,
+    strikeCount,
+    strikeAtFraction,
+    keepDir,
+    betweenCommand,
+    checkCommand,
+  } = options;
+  const machine = { clock, files, signal: abortController.signal };
   const portsByFolder = new Map<string, readonly number[]>();
-  const variables = (folder: string, instance: InstanceNumber = 1) => ({
+  const buildRunEnvironment = (folder: string, instance: InstanceNumber = 1) => ({
     ...process.env,
     BLUMFELD_RUN_DIR: folder,
-    BLUMFELD_INSTANCE_DIR: directoryOf(folder, instance),
+    BLUMFELD_INSTANCE_DIR: getInstanceDirectory(folder, instance),
     BLUMFELD_INSTANCE_PORT: portsByFolder.get(folder)?.[instance - 1]?.toString(),
   });
   return {
     input,
     schemas: options.schemas,
-    ignoredFields: ignored,
-    unorderedTopics: unordered,
-    comparisonModeByTopic: chosen,
+    ignoredFields,
+    unorderedTopics,
+    comparisonModeByTopic: compareModeByTopic,
     seed,
-    strikeCount: strikes,
-    strikeAtFraction: at,
-    settleTimeMs: SETTLED_MS,
-    stuckTimeoutMs: STUCK_MS,
-    isTestCommand: command.some((word) => OF_TESTS.test(basename(word))),
+    strikeCount,
+    strikeAtFraction,
+    settleTimeMs: SETTLE_TIME_MS,
+    stuckTimeoutMs: STUCK_TIMEOUT_MS,
+    isTestCommand: command.some((arg) => TEST_COMMAND_PATTERN.test(basename(arg))),
     clock,
-    reportProgress: progress,
-    signal: interruption.signal,
+    reportProgress,
+    signal: abortController.signal,
     async startBroker(worstCase = false) {
       const broker = await startBroker({
         ...options.broker,
-        sources: [DEFAULTS, ...options.broker.sources],
+        sources: [DEFAULT_SETTINGS_SOURCE, ...options.broker.sources],
         requests: true,
         worstCase,
       });
@@ -76,26 +88,32 @@ export function setupOf(
       }
       return broker;
     },
-    async prepare(run) {
-      const folder = keep === undefined ? temporaryPath(`blumfeld-prove-${process.pid}-${run}`) : join(keep, run);
+    async prepare(runName) {
+      const folder = keepDir === undefined ? temporaryPath(`blumfeld-prove-${process.pid}-${runName}`) : join(keepDir, runName);
       await files.removeLater(folder);
-      for (const instance of INSTANCE_NUMBERS) files.makeDirectory(directoryOf(folder, instance));
+      for (const instance of INSTANCE_NUMBERS) files.makeDirectory(getInstanceDirectory(folder, instance));
       portsByFolder.set(folder, await findFreePorts(new NodeNetwork(), '127.0.0.1', INSTANCE_NUMBERS.length));
-      if (between !== undefined) await runBetween(between, variables(folder), folder, machine);
+      if (betweenCommand !== undefined) await runBetweenCommand(betweenCommand, buildRunEnvironment(folder), folder, machine);
       return folder;
     },
     launch: (broker, folder, instance = 1) =>
-      runBeside(command, environmentFor(broker, options, variables(folder, instance)), join(folder, OUTPUT[instance]), (code) => {
-        interruption.abort(new Error(`${command[0]} ${code === 'ENOENT' ? 'is not a command' : `cannot be run: ${code}`}`));
-      }),
+      runBeside(
+        command,
+        buildCommandEnvironment(broker, options, buildRunEnvironment(folder, instance)),
+        join(folder, OUTPUT_FILE_BY_INSTANCE[instance]),
+        (code) => {
+          abortController.abort(new Error(`${command[0]} ${code === 'ENOENT' ? 'is not a command' : `cannot be run: ${code}`}`));
+        },
+      ),
     check:
-      check === undefined
+      checkCommand === undefined
         ? undefined
-        : (broker, folder) => rowsOf(check, environmentFor(broker, options, variables(folder)), folder, machine),
-    readOutputTail: (folder, instance = 1) => lastLines(files, join(folder, OUTPUT[instance])),
-    getOutputSizeBytes: (folder) => files.stat(join(folder, OUTPUT[1]))?.size ?? 0,
+        : (broker, folder) =>
+            runCheckCommand(checkCommand, buildCommandEnvironment(broker, options, buildRunEnvironment(folder)), folder, machine),
+    readOutputTail: (folder, instance = 1) => readLastLines(files, join(folder, OUTPUT_FILE_BY_INSTANCE[instance])),
+    getOutputSizeBytes: (folder) => files.stat(join(folder, OUTPUT_FILE_BY_INSTANCE[1]))?.size ?? 0,
     async removeRunFolder(folder) {
-      if (keep === undefined) await removeTemporary(files, folder);
+      if (keepDir === undefined) await removeTemporary(files, folder);
     },
   };
 }

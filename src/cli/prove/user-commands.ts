@@ -9,50 +9,55 @@ import type { Files } from '../../world/files.ts';
 import { type Program, runBeside } from '../../world/node-program.ts';
 
 /** Enough for the summary of a test runner. */
-const KEPT_LINES = 300;
-const SHOWN_LINES = 12;
-const CHECK_SECONDS = 60;
+const DEFAULT_TAIL_LINES = 300;
+const ERROR_TAIL_LINES = 12;
+const CHECK_TIMEOUT_SECONDS = 60;
 const MS_PER_SECOND = 1000;
-const MOST_MEBIBYTES = 16;
-const MOST_BYTES = MOST_MEBIBYTES * 1024 * 1024;
-const TICK_MS = 20;
+const MAX_OUTPUT_MEBIBYTES = 16;
+const MAX_OUTPUT_BYTES = MAX_OUTPUT_MEBIBYTES * 1024 * 1024;
+const POLL_INTERVAL_MS = 20;
 
-interface Machine {
+interface MachineContext {
   readonly clock: Clock;
   readonly files: Files;
   readonly signal: AbortSignal;
 }
 
 /** Throws an Error if the command fails. */
-export async function runBetween(command: string, variables: Environment, folder: string, machine: Machine): Promise<void> {
+export async function runBetweenCommand(
+  command: string,
+  environment: Environment,
+  folder: string,
+  machine: MachineContext,
+): Promise<void> {
   const path = join(folder, 'between.log');
-  const program = runBeside(command, variables, path, () => undefined);
-  const status = await statusOf(program, machine);
+  const program = runBeside(command, environment, path, () => undefined);
+  const status = await waitForExitCode(program, machine);
   if (status !== 0)
-    throw new Error(`--between ${command} ended with exit code ${status}\n${lastLines(machine.files, path)}`.trimEnd());
+    throw new Error(`--between ${command} ended with exit code ${status}\n${readLastLines(machine.files, path)}`.trimEnd());
 }
 
 /** Returns the lines of standard output. Returns an Error if the command fails, and throws one if it exceeds a limit. */
-export async function rowsOf(
+export async function runCheckCommand(
   command: string,
-  variables: Environment,
+  environment: Environment,
   folder: string,
-  machine: Machine,
+  machine: MachineContext,
 ): Promise<string[] | Error> {
   const { clock, files } = machine;
   const paths = { output: join(folder, 'check.txt'), errors: join(folder, 'check.log') };
   for (const path of Object.values(paths)) files.writeFile(path, '');
-  const deadlineMs = clock.monotonic() + CHECK_SECONDS * MS_PER_SECOND;
-  const program = runBeside(command, variables, paths, () => undefined);
-  const status = await statusOf(program, machine, () => {
-    if (Object.values(paths).some((path) => (files.stat(path)?.size ?? 0) > MOST_BYTES))
-      throw new Error(`--check ${command} prints more than ${MOST_MEBIBYTES} MiB; select only the rows of this run`);
+  const deadlineMs = clock.monotonic() + CHECK_TIMEOUT_SECONDS * MS_PER_SECOND;
+  const program = runBeside(command, environment, paths, () => undefined);
+  const status = await waitForExitCode(program, machine, () => {
+    if (Object.values(paths).some((path) => (files.stat(path)?.size ?? 0) > MAX_OUTPUT_BYTES))
+      throw new Error(`--check ${command} prints more than ${MAX_OUTPUT_MEBIBYTES} MiB; select only the rows of this run`);
     if (clock.monotonic() > deadlineMs)
-      throw new Error(`--check ${command} has not ended after ${CHECK_SECONDS} s; it has to print the rows and end`);
+      throw new Error(`--check ${command} has not ended after ${CHECK_TIMEOUT_SECONDS} s; it has to print the rows and end`);
   });
   if (status !== 0)
     return new Error(
-      `--check ${command} ended with exit code ${status}\n${lastLines(files, paths.errors, SHOWN_LINES)}`.trimEnd(),
+      `--check ${command} ended with exit code ${status}\n${readLastLines(files, paths.errors, ERROR_TAIL_LINES)}`.trimEnd(),
     );
   return decodeTextFile(files.readFile(paths.output))
     .split(/\r?\n/)
@@ -60,10 +65,10 @@ export async function rowsOf(
 }
 
 /** Waits until the program has ended. Kills it if the proof is interrupted, or if `checkLimits` throws. */
-async function statusOf(program: Program, { clock, signal }: Machine, checkLimits?: () => void): Promise<number> {
+async function waitForExitCode(program: Program, { clock, signal }: MachineContext, checkLimits?: () => void): Promise<number> {
   try {
     for (;;) {
-      const status = await Promise.race([program.status, sleep(clock, TICK_MS)]);
+      const status = await Promise.race([program.status, sleep(clock, POLL_INTERVAL_MS)]);
       signal.throwIfAborted();
       checkLimits?.();
       if (typeof status === 'number') return status;
@@ -74,7 +79,7 @@ async function statusOf(program: Program, { clock, signal }: Machine, checkLimit
   }
 }
 
-export function lastLines(files: Files, path: string, count = KEPT_LINES): string {
+export function readLastLines(files: Files, path: string, count = DEFAULT_TAIL_LINES): string {
   if (files.stat(path) === undefined) return '';
   return stripVTControlCharacters(files.readFile(path).toString()).trimEnd().split('\n').slice(-count).join('\n');
 }

@@ -1,19 +1,24 @@
 /** The cluster of `blumfeld run --brokers`: the processes of `blumfeld cluster`, with temporary data. */
-import { argumentsOf } from '../arguments.ts';
-import { CLUSTER_FLAGS, clusterCommandOf } from '../cluster/options.ts';
+import { parseArguments } from '../arguments.ts';
+import { CLUSTER_FLAGS, parseClusterOptions } from '../cluster/options.ts';
 import { ClusterProcesses } from '../cluster/processes.ts';
-import type { Values } from '../flags.ts';
-import type { Started } from './environment.ts';
+import type { FlagValues } from '../flags.ts';
+import type { RunningKafka } from './environment.ts';
 import type { RUN_FLAGS } from './options.ts';
 
-const FIXED = ['--temporary', '--host', '127.0.0.1', '--schema-registry', '0'];
+const FIXED_CLUSTER_ARGS = ['--temporary', '--host', '127.0.0.1', '--schema-registry', '0'];
 
 /** Resolves when the cluster is ready for clients. */
-export async function startCluster(given: Values<typeof RUN_FLAGS>): Promise<Started> {
-  const fixed = argumentsOf('run', { usage: '', about: '', flags: CLUSTER_FLAGS }, FIXED);
-  const { brokers = fixed.values.brokers, controllers = fixed.values.controllers, port = 0, control } = given;
-  const values = { ...fixed.values, ...given, brokers, controllers, port, 'no-control': control === undefined };
-  const processes = await ClusterProcesses.start(await clusterCommandOf({ ...fixed, values }));
+export async function startCluster(runFlagValues: FlagValues<typeof RUN_FLAGS>): Promise<RunningKafka> {
+  const fixedArguments = parseArguments('run', { usage: '', description: '', flags: CLUSTER_FLAGS }, FIXED_CLUSTER_ARGS);
+  const {
+    brokers = fixedArguments.values.brokers,
+    controllers = fixedArguments.values.controllers,
+    port = 0,
+    control,
+  } = runFlagValues;
+  const values = { ...fixedArguments.values, ...runFlagValues, brokers, controllers, port, 'no-control': control === undefined };
+  const processes = await ClusterProcesses.start(await parseClusterOptions({ ...fixedArguments, values }));
   try {
     await processes.ready;
   } catch (error) {

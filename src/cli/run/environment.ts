@@ -4,24 +4,24 @@ import type { Broker } from '../../broker/broker.ts';
 import type { RunOptions } from './options.ts';
 
 /** A running broker or cluster. */
-export type Started = Pick<
+export type RunningKafka = Pick<
   Broker,
   'bootstrapServers' | 'ca' | 'caFile' | 'controlUrl' | 'controlToken' | 'schemaRegistryUrl' | 'stop'
 >;
 
 /** Adds the variables to those of this process. */
-export function environmentFor(
-  broker: Started,
-  { variables, broker: { users } }: Pick<RunOptions, 'variables' | 'broker'>,
+export function buildCommandEnvironment(
+  broker: RunningKafka,
+  { addressVariables, broker: { users } }: Pick<RunOptions, 'addressVariables' | 'broker'>,
   environment: Environment,
 ): Environment {
   return {
     // A registry that the user has already chosen keeps its address.
-    ...registryVariables(broker),
+    ...buildRegistryVariables(broker),
     ...environment,
-    ...Object.fromEntries(variables.map((name) => [name, broker.bootstrapServers])),
-    ...loginVariables(broker, users),
-    ...controlVariables(broker),
+    ...Object.fromEntries(addressVariables.map((name) => [name, broker.bootstrapServers])),
+    ...buildLoginVariables(broker, users),
+    ...buildControlVariables(broker),
   };
 }
 
@@ -29,7 +29,7 @@ export function environmentFor(
  * Environment variables for a secured broker: its CA certificate, which Node.js reads from a variable of its own, and the first
  * user.
  */
-function loginVariables({ ca, caFile }: Started, users: Readonly<Record<string, string>> = {}): Record<string, string> {
+function buildLoginVariables({ ca, caFile }: RunningKafka, users: Readonly<Record<string, string>> = {}): Record<string, string> {
   const [user] = Object.entries(users);
   if (ca === undefined && user === undefined) return {};
   return {
@@ -41,8 +41,8 @@ function loginVariables({ ca, caFile }: Started, users: Readonly<Record<string, 
   };
 }
 
-const controlVariables = ({ controlUrl, controlToken }: Started): Record<string, string | undefined> =>
+const buildControlVariables = ({ controlUrl, controlToken }: RunningKafka): Record<string, string | undefined> =>
   controlUrl === undefined ? {} : { BLUMFELD_CONTROL: controlUrl, BLUMFELD_CONTROL_TOKEN: controlToken };
 
-const registryVariables = ({ schemaRegistryUrl }: Started): Record<string, string> =>
+const buildRegistryVariables = ({ schemaRegistryUrl }: RunningKafka): Record<string, string> =>
   schemaRegistryUrl === undefined ? {} : { SCHEMA_REGISTRY_URL: schemaRegistryUrl };

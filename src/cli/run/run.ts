@@ -4,56 +4,58 @@
  */
 import { Broker } from '../../broker/broker.ts';
 import { type Program, runProgram, statusOf } from '../../world/node-program.ts';
-import { command } from '../command.ts';
-import { environmentFor, type Started } from './environment.ts';
-import { optionsFor, RUN_FLAGS, type RunOptions, splitAtCommand } from './options.ts';
+import { defineCommand } from '../command.ts';
+import { buildCommandEnvironment, type RunningKafka } from './environment.ts';
+import { parseRunOptions, RUN_FLAGS, type RunOptions, splitAtCommand } from './options.ts';
 
 /** This process forwards these signals to the command. */
-const FOR_COMMAND = ['SIGTERM', 'SIGHUP'] as const;
+const FORWARDED_SIGNALS = ['SIGTERM', 'SIGHUP'] as const;
 /** A terminal sends these signals to both processes. So this process forwards them only if it has no terminal. */
-const OF_KEYBOARD = ['SIGINT', 'SIGQUIT'] as const;
+const KEYBOARD_SIGNALS = ['SIGINT', 'SIGQUIT'] as const;
 
-export const RUN = command({
+export const RUN_COMMAND = defineCommand({
   usage: '[options] -- COMMAND',
-  about:
+  description:
     "runs a command together with a temporary broker or cluster. `KAFKA_BOOTSTRAP_SERVERS` contains the broker's address, and " +
     '`SCHEMA_REGISTRY_URL` the URL of its schema registry. `KAFKA_SECURITY_PROTOCOL`, `KAFKA_SSL_CA_LOCATION` and ' +
     '`KAFKA_SASL_USERNAME`, `_PASSWORD` and `_MECHANISM` contain the login',
   flags: RUN_FLAGS,
-  split: splitAtCommand,
+  splitArgs: splitAtCommand,
   run({ values, positionals }, name) {
-    const options = optionsFor(name, values, positionals, process.env);
-    if (values.brokers === undefined && values.controllers === undefined) return run(options, () => startBroker(options));
-    return run(options, async () => (await import('./cluster.ts')).startCluster(values));
+    const options = parseRunOptions(name, values, positionals, process.env);
+    if (values.brokers === undefined && values.controllers === undefined)
+      return runWithBroker(options, () => startBroker(options));
+    return runWithBroker(options, async () => (await import('./cluster.ts')).startCluster(values));
   },
 });
 
-const startBroker = ({ broker }: RunOptions): Promise<Started> =>
+const startBroker = ({ broker }: RunOptions): Promise<RunningKafka> =>
   Broker.startFrom({
     ...broker,
     onFatal: (reason) => void process.stderr.write(`blumfeld: the broker failed: ${reason.message}\n`),
   });
 
 /** Returns the exit code of the command. */
-async function run(options: RunOptions, start: () => Promise<Started>): Promise<number> {
-  let broker: Started | undefined;
+async function runWithBroker(options: RunOptions, start: () => Promise<RunningKafka>): Promise<number> {
+  let broker: RunningKafka | undefined;
   let program: Program | undefined;
-  let early: NodeJS.Signals | undefined;
-  const pass = (signal: NodeJS.Signals): void => {
-    if (program === undefined) early = signal;
+  let signalDuringStartup: NodeJS.Signals | undefined;
+  const forwardSignal = (signal: NodeJS.Signals): void => {
+    if (program === undefined) signalDuringStartup = signal;
     else program.signal(signal);
   };
   try {
     const isOnTerminal = process.stdin.isTTY || process.stdout.isTTY || process.stderr.isTTY;
-    for (const signal of FOR_COMMAND) process.on(signal, pass);
-    for (const signal of OF_KEYBOARD) process.on(signal, (name) => void (isOnTerminal && program !== undefined ? 0 : pass(name)));
+    for (const signal of FORWARDED_SIGNALS) process.on(signal, forwardSignal);
+    for (const signal of KEYBOARD_SIGNALS)
+      process.on(signal, (name) => void (isOnTerminal && program !== undefined ? 0 : forwardSignal(name)));
     if (process.env['BLUMFELD_KAFKA']?.trim())
       process.stderr.write('blumfeld: run starts Blumfeld; BLUMFELD_KAFKA applies only to the libraries for tests\n');
     broker = await start();
     // If a signal arrives during startup, the command does not run.
-    if (early !== undefined) return statusOf(early);
+    if (signalDuringStartup !== undefined) return statusOf(signalDuringStartup);
     const [name] = options.command;
-    program = runProgram(options.command, environmentFor(broker, options, process.env), (code) => {
+    program = runProgram(options.command, buildCommandEnvironment(broker, options, process.env), (code) => {
       process.stderr.write(`blumfeld: ${name} ${code === 'ENOENT' ? 'is not a command' : `cannot be run: ${code}`}\n`);
     });
     return await program.status;

@@ -12,11 +12,11 @@ import { getErrorMessage } from '../../basics/thrown.ts';
 import type { Files } from '../../world/files.ts';
 import type { RegistrySettings } from './settings.ts';
 
-const OPTIONS = 'SCHEMA_REGISTRY_OPTS';
-const JAAS_OPTION = /-Djava\.security\.auth\.login\.config=(\S+)/;
-const MODULE = /\.PropertyFileLoginModule$/;
-const USER = /^\s*([^#!\s:=][^:=]*?)\s*[:=]\s*(.*?)\s*$/;
-const HIDDEN = /^(?:CRYPT|BCRYPT):/;
+const JAVA_OPTS_VARIABLE = 'SCHEMA_REGISTRY_OPTS';
+const JAAS_OPTION_PATTERN = /-Djava\.security\.auth\.login\.config=(\S+)/;
+const LOGIN_MODULE_PATTERN = /\.PropertyFileLoginModule$/;
+const USER_LINE_PATTERN = /^\s*([^#!\s:=][^:=]*?)\s*[:=]\s*(.*?)\s*$/;
+const ENCRYPTED_PASSWORD_PATTERN = /^(?:CRYPT|BCRYPT):/;
 
 interface User {
   readonly password: string;
@@ -24,51 +24,53 @@ interface User {
 }
 
 /** Returns undefined if clients do not have to log in. Throws SettingsError. */
-export function loginIn(settings: RegistrySettings, files: Files): Access | undefined {
+export function createBasicAuthAccess(settings: RegistrySettings, files: Files): Access | undefined {
   const method = settings.get('authentication.method')?.toUpperCase() ?? 'NONE';
   if (method === 'NONE') return undefined;
   if (method !== 'BASIC') throw new SettingsError(`SCHEMA_REGISTRY_AUTHENTICATION_METHOD ${method} is not supported; use BASIC`);
   const roles = (settings.get('authentication.roles') ?? '*').split(',').map((role) => role.trim());
-  const users = usersIn(settings, files);
+  const users = loadUsers(settings, files);
   const isAllowed = (user: User): boolean => roles.some((role) => role === '*' || role === '**' || user.roles.includes(role));
   return {
     clientOf: ({ headers }) => {
-      const encoded = /^Basic\s+(\S+)$/i.exec(headers['authorization'] ?? '')?.[1] ?? '';
-      const [, name = '', password = ''] = /^([^:]*):([\s\S]*)$/.exec(Buffer.from(encoded, 'base64').toString()) ?? [];
+      const encodedCredentials = /^Basic\s+(\S+)$/i.exec(headers['authorization'] ?? '')?.[1] ?? '';
+      const [, name = '', password = ''] = /^([^:]*):([\s\S]*)$/.exec(Buffer.from(encodedCredentials, 'base64').toString()) ?? [];
       const user = users.get(name);
-      const isRight = matches(password, user?.password ?? '');
-      return user !== undefined && isRight && isAllowed(user) ? Promise.resolve(() => true) : Promise.reject(clientRefused());
+      const isPasswordCorrect = matchesPassword(password, user?.password ?? '');
+      return user !== undefined && isPasswordCorrect && isAllowed(user)
+        ? Promise.resolve(() => true)
+        : Promise.reject(clientRefused());
     },
   };
 }
 
-function usersIn(settings: RegistrySettings, files: Files): ReadonlyMap<string, User> {
-  const [, file] = JAAS_OPTION.exec(settings.get('opts') ?? '') ?? [];
+function loadUsers(settings: RegistrySettings, files: Files): ReadonlyMap<string, User> {
+  const [, file] = JAAS_OPTION_PATTERN.exec(settings.get('opts') ?? '') ?? [];
   if (file === undefined)
-    throw new SettingsError(`${OPTIONS} names no users; add -Djava.security.auth.login.config=FILE, a JAAS file`);
+    throw new SettingsError(`${JAVA_OPTS_VARIABLE} names no users; add -Djava.security.auth.login.config=FILE, a JAAS file`);
   const realm = settings.get('authentication.realm') ?? '';
-  const module = jaasSectionsOf(textOf(file, OPTIONS, files), file)
+  const module = jaasSectionsOf(readTextFile(file, JAVA_OPTS_VARIABLE, files), file)
     .get(realm)
-    ?.find(({ className }) => MODULE.test(className));
-  const users = module?.options.get('file');
-  if (users === undefined)
+    ?.find(({ className }) => LOGIN_MODULE_PATTERN.test(className));
+  const usersFile = module?.options.get('file');
+  if (usersFile === undefined)
     throw new SettingsError(
       `${file} has no PropertyFileLoginModule with an option file in a section ${realm}, which SCHEMA_REGISTRY_AUTHENTICATION_REALM names`,
     );
-  const lines = textOf(users, file, files).split(/\r?\n/);
-  return new Map(lines.flatMap((line) => userIn(line, users)));
+  const lines = readTextFile(usersFile, file, files).split(/\r?\n/);
+  return new Map(lines.flatMap((line) => parseUserLine(line, usersFile)));
 }
 
-function userIn(line: string, file: string): readonly (readonly [string, User])[] {
-  const [, name, value = ''] = USER.exec(line) ?? [];
+function parseUserLine(line: string, file: string): readonly (readonly [string, User])[] {
+  const [, name, value = ''] = USER_LINE_PATTERN.exec(line) ?? [];
   if (name === undefined) return [];
   const [password = '', ...roles] = value.split(',').map((part) => part.trim());
-  if (HIDDEN.test(password))
+  if (ENCRYPTED_PASSWORD_PATTERN.test(password))
     throw new SettingsError(`${file}: the password of ${name} is encrypted; write it as plain text, MD5: or OBF:`);
-  return [[name, { password: password.startsWith('OBF:') ? revealed(password.slice(4)) : password, roles }]];
+  return [[name, { password: password.startsWith('OBF:') ? deobfuscateJettyPassword(password.slice(4)) : password, roles }]];
 }
 
-function textOf(path: string, origin: string, files: Files): string {
+function readTextFile(path: string, origin: string, files: Files): string {
   try {
     return decodeTextFile(files.readFile(path));
   } catch (error) {
@@ -80,7 +82,7 @@ function textOf(path: string, origin: string, files: Files): string {
  * Decodes a password that Jetty obfuscated. Four digits in base 36 combine a byte and the byte at the same distance from the
  * other end.
  */
-function revealed(text: string): string {
+function deobfuscateJettyPassword(text: string): string {
   const bytes = (text.match(/U?[\da-z]{4}/g) ?? []).map((part) => {
     const number = Number.parseInt(part.replace('U', ''), 36);
     return part.startsWith('U') ? number >> 8 : ((number >> 8) + (number & 255) - 254) / 2;
@@ -88,11 +90,14 @@ function revealed(text: string): string {
   return Buffer.from(bytes).toString();
 }
 
-const digest = (text: string, algorithm = 'sha256'): Buffer => createHash(algorithm).update(text).digest();
+const computeDigest = (text: string, algorithm = 'sha256'): Buffer => createHash(algorithm).update(text).digest();
 
 /** All digests have the same length, so that the comparison does not reveal the length of the password. */
-function matches(given: string, expected: string): boolean {
-  const isHashed = expected.startsWith('MD5:');
-  const wanted = isHashed ? expected.slice(4).toLowerCase() : expected;
-  return timingSafeEqual(digest(isHashed ? digest(given, 'md5').toString('hex') : given), digest(wanted));
+function matchesPassword(suppliedPassword: string, storedPassword: string): boolean {
+  const isHashed = storedPassword.startsWith('MD5:');
+  const expectedValue = isHashed ? storedPassword.slice(4).toLowerCase() : storedPassword;
+  return timingSafeEqual(
+    computeDigest(isHashed ? computeDigest(suppliedPassword, 'md5').toString('hex') : suppliedPassword),
+    computeDigest(expectedValue),
+  );
 }

@@ -9,65 +9,69 @@ import { workerThreads } from '../../broker/storage/worker-threads.ts';
 import { getErrorMessage } from '../../basics/thrown.ts';
 import { NodeClock } from '../../world/node-clock.ts';
 import { NodeFiles } from '../../world/node-files.ts';
-import { hostOf, portOf, single, type Values } from '../flags.ts';
-import { clientCommand, WITHOUT_JSON } from '../client/command.ts';
-import { loginIn } from './login.ts';
+import { parseHost, parsePort, valueFlag, type FlagValues } from '../flags.ts';
+import { defineClientCommand, IGNORED_JSON_FLAG } from '../client/command.ts';
+import { createBasicAuthAccess } from './login.ts';
 import {
-  kafkaSettings,
-  levelIn,
-  listenerIn,
+  extractKafkaSettings,
+  parseCompatibilityLevel,
+  parseRegistryListener,
   type RegistrySettings,
-  registrySettings,
-  tlsIn,
-  unknownSettings,
+  readRegistrySettings,
+  loadRegistryTlsSettings,
+  findUnknownSettingWarnings,
 } from './settings.ts';
-import { onSignals } from '../signals.ts';
+import { onShutdownSignals } from '../signals.ts';
 
 const FLAGS = {
-  port: single('N', 'port of the registry; 0 selects a free port', { parse: portOf, otherwise: '8081' }),
-  host: single('HOST', 'address to listen on', { parse: hostOf, otherwise: 'all addresses of this machine' }),
-  topic: single('NAME', 'topic that stores the schemas', { otherwise: '`_schemas`' }),
-  'ready-file': single('FILE', 'file that exists while the registry is ready, with its address'),
-  ...WITHOUT_JSON,
+  port: valueFlag('N', 'port of the registry; 0 selects a free port', { parse: parsePort, defaultDescription: '8081' }),
+  host: valueFlag('HOST', 'address to listen on', { parse: parseHost, defaultDescription: 'all addresses of this machine' }),
+  topic: valueFlag('NAME', 'topic that stores the schemas', { defaultDescription: '`_schemas`' }),
+  'ready-file': valueFlag('FILE', 'file that exists while the registry is ready, with its address'),
+  ...IGNORED_JSON_FLAG,
 };
 
 /** Flags override the variables. */
-function placeOf(values: Values<typeof FLAGS>, settings: RegistrySettings) {
-  const listener = listenerIn(settings);
+function resolveListenAddress(values: FlagValues<typeof FLAGS>, settings: RegistrySettings) {
+  const listener = parseRegistryListener(settings);
   const host = values.host ?? listener.host;
-  return { port: values.port ?? portOf(listener.port), host: host === '0.0.0.0' ? '' : host };
+  return { port: values.port ?? parsePort(listener.port), host: host === '0.0.0.0' ? '' : host };
 }
 
-export const SCHEMA_REGISTRY = clientCommand({
+export const SCHEMA_REGISTRY_COMMAND = defineClientCommand({
   usage: '[options]',
-  about: 'runs a schema registry for any Kafka cluster until SIGTERM, SIGINT or SIGHUP',
+  description: 'runs a schema registry for any Kafka cluster until SIGTERM, SIGINT or SIGHUP',
   flags: FLAGS,
-  properties: (environment) => kafkaSettings(registrySettings(environment)),
-  action(values, positionals) {
+  readEnvProperties: (environment) => extractKafkaSettings(readRegistrySettings(environment)),
+  createAction(values, positionals) {
     if (positionals.length > 0) throw new Error(`What is ${positionals.join(' ')}? See blumfeld schema-registry --help`);
-    const settings = registrySettings(process.env);
-    const [place, { usesTls }, defaultLevel] = [placeOf(values, settings), listenerIn(settings), levelIn(settings)];
-    const topic = values.topic ?? kafkaSettings(settings).get('topic');
+    const settings = readRegistrySettings(process.env);
+    const [listenAddress, { usesTls }, defaultLevel] = [
+      resolveListenAddress(values, settings),
+      parseRegistryListener(settings),
+      parseCompatibilityLevel(settings),
+    ];
+    const topic = values.topic ?? extractKafkaSettings(settings).get('topic');
     const [readyFile, files] = [values['ready-file'], new NodeFiles()];
     return async ({ client }) => {
-      const stopped = new Promise<void>((resolve) => onSignals(resolve));
+      const stopRequested = new Promise<void>((resolve) => onShutdownSignals(resolve));
       // The other commands for any Kafka cluster are in the same program, and start faster without this code.
       const { openRegistry } = await import('../../registry/open-registry.ts');
       const logger = createLogger(new NodeClock(), (line) => void process.stderr.write(line));
-      const log = (sentence: string, facts: { readonly error: unknown }): void => logger.error(sentence, facts);
-      for (const warning of unknownSettings(settings)) logger.warn(warning);
-      const terms = usesTls ? await tlsIn(settings, files) : undefined;
-      const access = loginIn(settings, files);
+      const log = (message: string, logFields: { readonly error: unknown }): void => logger.error(message, logFields);
+      for (const warning of findUnknownSettingWarnings(settings)) logger.warn(warning);
+      const tlsSettings = usesTls ? await loadRegistryTlsSettings(settings, files) : undefined;
+      const access = createBasicAuthAccess(settings, files);
       // Health checks open connections without a handshake.
-      const failed = createHandshakeFailureLogger({ ...logger, debug: () => undefined }, 'schema-registry');
-      const tls = terms && (() => Promise.resolve({ terms, failed }));
+      const onHandshakeFailure = createHandshakeFailureLogger({ ...logger, debug: () => undefined }, 'schema-registry');
+      const tls = tlsSettings && (() => Promise.resolve({ terms: tlsSettings, failed: onHandshakeFailure }));
       const registry = openRegistry({ kafka: client, topic, access, log, defaultLevel, threads: workerThreads() });
-      const server = await openRegistryServer({ ...place, tls }, () => Promise.resolve(registry.handle));
+      const server = await openRegistryServer({ ...listenAddress, tls }, () => Promise.resolve(registry.handle));
       try {
         if (readyFile !== undefined) await files.replaceFile(readyFile, `${server.url.replace(/^https?:\/\//, '')}\n`);
         process.stdout.write(`blumfeld schema registry is ready on ${server.url}\n`);
         client.cluster().catch((error: unknown) => logger.warn(`${getErrorMessage(error)}; requests will try again`));
-        await stopped;
+        await stopRequested;
       } finally {
         if (readyFile !== undefined) files.remove(readyFile);
         await server.close();

@@ -4,45 +4,50 @@ import { configsOfListener } from '../../config/listener-configs.ts';
 import { type Level, LEVELS } from '../../registry/entities.ts';
 import type { TlsServerTerms } from '../../world/network.ts';
 import type { Files } from '../../world/files.ts';
-import { REGISTRY_PORT } from '../start/control-options.ts';
+import { DEFAULT_REGISTRY_PORT } from '../start/control-options.ts';
 
-const PREFIX = 'SCHEMA_REGISTRY_';
-const OF_KAFKA = 'kafkastore.';
-const LEVEL_NAMES = ['schema.compatibility.level', 'avro.compatibility.level'];
-const SEPARATORS: Readonly<Record<string, string>> = { _: '.', __: '_', ___: '-' };
+const ENV_PREFIX = 'SCHEMA_REGISTRY_';
+const KAFKA_SETTING_PREFIX = 'kafkastore.';
+const COMPATIBILITY_SETTING_NAMES = ['schema.compatibility.level', 'avro.compatibility.level'];
+const SEPARATOR_BY_UNDERSCORES: Readonly<Record<string, string>> = { _: '.', __: '_', ___: '-' };
 
 /** Settings that this registry uses, or can ignore without a warning. `port` and `service` are variables that Kubernetes sets. */
-const KNOWN =
+const KNOWN_SETTING_PATTERN =
   /^(?:listeners|kafkastore\..*|ssl\..*|authentication\..*|host\.name|debug|url|opts|heap\.opts|jvm\..*|jmx\..*|log4j\..*|(?:leader|master)\.eligibility|schema\.registry\..*|inter\.instance\..*|port.*|service\..*)$/;
 
 export type RegistrySettings = ReadonlyMap<string, string>;
 
 /** The image derives the names of settings from variables: `SCHEMA_REGISTRY_HOST_NAME` is `host.name`. */
-export function registrySettings(environment: Environment): RegistrySettings {
-  const nameOf = (variable: string): string =>
+export function readRegistrySettings(environment: Environment): RegistrySettings {
+  const toSettingName = (variable: string): string =>
     variable
-      .slice(PREFIX.length)
+      .slice(ENV_PREFIX.length)
       .toLowerCase()
-      .replaceAll(/_{1,3}/g, (one) => SEPARATORS[one] ?? one);
+      .replaceAll(/_{1,3}/g, (underscores) => SEPARATOR_BY_UNDERSCORES[underscores] ?? underscores);
   return new Map(
     Object.entries(environment).flatMap(([name, value]) =>
-      name.startsWith(PREFIX) && value ? [[nameOf(name), value] as const] : [],
+      name.startsWith(ENV_PREFIX) && value ? [[toSettingName(name), value] as const] : [],
     ),
   );
 }
 
-const variableOf = (name: string): string =>
-  PREFIX + name.replaceAll(/[._-]/g, (one) => ({ '.': '_', _: '__', '-': '___' })[one] ?? one).toUpperCase();
+const toVariableName = (name: string): string =>
+  ENV_PREFIX +
+  name.replaceAll(/[._-]/g, (separator) => ({ '.': '_', _: '__', '-': '___' })[separator] ?? separator).toUpperCase();
 
 /** Configs of the connection to Kafka. */
-export const kafkaSettings = (settings: RegistrySettings): ReadonlyMap<string, string> =>
-  new Map([...settings].flatMap(([name, value]) => (name.startsWith(OF_KAFKA) ? [[name.slice(OF_KAFKA.length), value]] : [])));
+export const extractKafkaSettings = (settings: RegistrySettings): ReadonlyMap<string, string> =>
+  new Map(
+    [...settings].flatMap(([name, value]) =>
+      name.startsWith(KAFKA_SETTING_PREFIX) ? [[name.slice(KAFKA_SETTING_PREFIX.length), value]] : [],
+    ),
+  );
 
 /** One sentence for each variable that has no effect. */
-export const unknownSettings = (settings: RegistrySettings): readonly string[] =>
+export const findUnknownSettingWarnings = (settings: RegistrySettings): readonly string[] =>
   [...settings.keys()]
-    .filter((name) => !KNOWN.test(name) && !LEVEL_NAMES.includes(name))
-    .map((name) => `${variableOf(name)} has no effect: this registry has no setting ${name}`);
+    .filter((name) => !KNOWN_SETTING_PATTERN.test(name) && !COMPATIBILITY_SETTING_NAMES.includes(name))
+    .map((name) => `${toVariableName(name)} has no effect: this registry has no setting ${name}`);
 
 export interface RegistryListener {
   readonly port: string;
@@ -52,27 +57,30 @@ export interface RegistryListener {
 }
 
 /** Throws an Error unless there is exactly one listener. */
-export function listenerIn(settings: RegistrySettings): RegistryListener {
+export function parseRegistryListener(settings: RegistrySettings): RegistryListener {
   const listeners = settings.get('listeners');
-  if (listeners === undefined) return { port: `${REGISTRY_PORT}`, host: '', usesTls: false };
+  if (listeners === undefined) return { port: `${DEFAULT_REGISTRY_PORT}`, host: '', usesTls: false };
   const [, scheme, host = '', port = ''] = /^\s*(https?):\/\/(\[[^\]]+\]|[^:/,]*):(\d+)\/?\s*$/i.exec(listeners) ?? [];
   if (scheme === undefined)
-    throw new Error(`${variableOf('listeners')} ${listeners} is not supported; write one address, such as http://0.0.0.0:8081`);
+    throw new Error(
+      `${toVariableName('listeners')} ${listeners} is not supported; write one address, such as http://0.0.0.0:8081`,
+    );
   return { port, host: host.replace(/^\[(.*)\]$/, '$1'), usesTls: scheme.toLowerCase() === 'https' };
 }
 
 /** The compatibility level of subjects without a config. */
-export function levelIn(settings: RegistrySettings): Level | undefined {
-  const name = LEVEL_NAMES.find((one) => settings.has(one));
+export function parseCompatibilityLevel(settings: RegistrySettings): Level | undefined {
+  const name = COMPATIBILITY_SETTING_NAMES.find((candidate) => settings.has(candidate));
   if (name === undefined) return undefined;
-  const given = settings.get(name);
-  const level = LEVELS.find((one) => one === given?.toUpperCase());
-  if (level === undefined) throw new Error(`${variableOf(name)} ${given} is not valid; use ${LEVELS.join(', ').toLowerCase()}`);
+  const levelText = settings.get(name);
+  const level = LEVELS.find((candidate) => candidate === levelText?.toUpperCase());
+  if (level === undefined)
+    throw new Error(`${toVariableName(name)} ${levelText} is not valid; use ${LEVELS.join(', ').toLowerCase()}`);
   return level;
 }
 
 /** Reads the certificate of the registry. Throws SettingsError. */
-export async function tlsIn(settings: RegistrySettings, files: Files): Promise<TlsServerTerms> {
+export async function loadRegistryTlsSettings(settings: RegistrySettings, files: Files): Promise<TlsServerTerms> {
   const { serverTermsOf } = await import('../../security/tls-configs.ts');
   const isRequired = settings.get('ssl.client.auth')?.toLowerCase() === 'true';
   const clientAuth = settings.get('ssl.client.authentication')?.toLowerCase() ?? (isRequired ? 'required' : 'none');

@@ -3,62 +3,65 @@ import type { NewSchema } from '../../registry/client/schema-registry.ts';
 import { comparedLines, type Line, readable } from '../../registry/schema-text.ts';
 import { Failure } from '../client/failure.ts';
 import type { RegistrySession } from '../client/registry.ts';
-import { type FileValues, schemaIn } from '../client/schema-file.ts';
+import { type SchemaFileFlagValues, readSchemaFile } from '../client/schema-file.ts';
 
 /** Unchanged lines around each change. */
-const CONTEXT = 3;
+const CONTEXT_LINES = 3;
 
-interface Compared {
+interface DiffSide {
   readonly name: string;
   readonly schema: Pick<NewSchema, 'schemaType' | 'schema'>;
 }
 
 /** Compares the last two versions, or the given ones. A single version or file is compared with the latest version. */
-export async function diff(
-  call: RegistrySession,
-  [subject = '', ...given]: readonly string[],
-  values: FileValues,
+export async function printSchemaDiff(
+  session: RegistrySession,
+  [subject = '', ...versionsOrFiles]: readonly string[],
+  values: SchemaFileFlagValues,
 ): Promise<void> {
-  const { registry, signal, out, isJson } = call;
-  const compared = async (text: string): Promise<Compared> => {
-    if (!/^(?:\d+|latest)$/.test(text)) return { name: text, schema: await schemaIn(text, values, call) };
+  const { registry, signal, output, isJson } = session;
+  const loadSide = async (text: string): Promise<DiffSide> => {
+    if (!/^(?:\d+|latest)$/.test(text)) return { name: text, schema: await readSchemaFile(text, values, session) };
     const schema = await registry.version(subject, text === 'latest' ? text : Number(text), signal);
     return { name: `version ${schema.version}`, schema };
   };
-  const [before, after] = await Promise.all((await sidesOf(call, subject, given)).map(compared));
-  if (before === undefined || after === undefined)
+  const [oldSide, newSide] = await Promise.all((await resolveDiffSides(session, subject, versionsOrFiles)).map(loadSide));
+  if (oldSide === undefined || newSide === undefined)
     throw new Failure(`${subject} has only one version; name a file to compare it with`);
-  const { schemaType, schema } = after.schema;
-  const lines = comparedLines(readable(before.schema.schemaType, before.schema.schema, schema), readable(schemaType, schema));
+  const { schemaType, schema } = newSide.schema;
+  const lines = comparedLines(readable(oldSide.schema.schemaType, oldSide.schema.schema, schema), readable(schemaType, schema));
   const changes = lines.filter(({ change }) => change !== undefined);
-  if (isJson) await out.json({ subject, from: before.name, to: after.name, changes });
-  else if (changes.length === 0) await out.line(`${before.name} and ${after.name} of ${subject} have no differences`);
-  else await out.write(`--- ${subject}, ${before.name}\n+++ ${subject}, ${after.name}\n${withContext(lines)}`);
+  if (isJson) await output.writeJson({ subject, from: oldSide.name, to: newSide.name, changes });
+  else if (changes.length === 0) await output.writeLine(`${oldSide.name} and ${newSide.name} of ${subject} have no differences`);
+  else await output.write(`--- ${subject}, ${oldSide.name}\n+++ ${subject}, ${newSide.name}\n${formatDiffWithContext(lines)}`);
 }
 
-async function sidesOf(
+async function resolveDiffSides(
   { registry, signal }: RegistrySession,
   subject: string,
-  given: readonly string[],
+  versionsOrFiles: readonly string[],
 ): Promise<readonly string[]> {
-  if (given.length === 2) return given;
+  if (versionsOrFiles.length === 2) return versionsOrFiles;
   // A file is newer than all versions.
-  if (given.length === 1) return /^\d+$/.test(given[0] ?? '') ? [...given, 'latest'] : ['latest', ...given];
+  if (versionsOrFiles.length === 1)
+    return /^\d+$/.test(versionsOrFiles[0] ?? '') ? [...versionsOrFiles, 'latest'] : ['latest', ...versionsOrFiles];
   const versions = (await registry.versions(subject, signal)).filter(({ isDeleted }) => !isDeleted);
   return versions.slice(-2).map(({ version }) => String(version));
 }
 
-const MARKS = { added: '+', removed: '-' };
+const MARKER_BY_CHANGE = { added: '+', removed: '-' };
 
-function withContext(lines: readonly Line[]): string {
-  const changed = lines.flatMap(({ change }, index) => (change === undefined ? [] : [index]));
-  const shown = new Set(
-    changed.flatMap((index) => Array.from({ length: 2 * CONTEXT + 1 }, (_unused, offset) => index - CONTEXT + offset)),
+function formatDiffWithContext(lines: readonly Line[]): string {
+  const changedIndexes = lines.flatMap(({ change }, index) => (change === undefined ? [] : [index]));
+  const visibleIndexes = new Set(
+    changedIndexes.flatMap((index) =>
+      Array.from({ length: 2 * CONTEXT_LINES + 1 }, (_unused, offset) => index - CONTEXT_LINES + offset),
+    ),
   );
   return lines
     .map(({ text, change }, index) => {
-      if (shown.has(index)) return `${change === undefined ? ' ' : MARKS[change]} ${text}\n`;
-      return shown.has(index - 1) || index === 0 ? '  …\n' : '';
+      if (visibleIndexes.has(index)) return `${change === undefined ? ' ' : MARKER_BY_CHANGE[change]} ${text}\n`;
+      return visibleIndexes.has(index - 1) || index === 0 ? '  …\n' : '';
     })
     .join('');
 }

@@ -12,48 +12,54 @@ export interface SecuredBroker {
 const MECHANISM = 'SCRAM-SHA-512';
 const LOGIN_MODULE = 'org.apache.kafka.common.security.scram.ScramLoginModule';
 /** Placeholder for the password. */
-const PASSWORD = '...';
+const PASSWORD_PLACEHOLDER = '...';
 
-export function clientSettings(broker: SecuredBroker): string {
+export function formatClientSettings(broker: SecuredBroker): string {
   const { securityProtocol, caFile, users } = broker;
   const [name] = Object.entries(SecurityProtocol).find(([, id]) => id === securityProtocol) as [SecurityProtocolName, number];
-  const trust = usesTls(securityProtocol) && caFile !== undefined ? [`trust ${caFile}`] : [];
-  const login =
-    usesSasl(securityProtocol) && users.length > 0 ? [`log in as ${users.join(' or ')} (${PASSWORD} is the password)`] : [];
-  const user = login.length > 0 ? users[0] : undefined;
-  const common = [`bootstrap.servers=${broker.bootstrapServers}`, `security.protocol=${name}`];
-  const java = [
+  const trustHints = usesTls(securityProtocol) && caFile !== undefined ? [`trust ${caFile}`] : [];
+  const loginHints =
+    usesSasl(securityProtocol) && users.length > 0
+      ? [`log in as ${users.join(' or ')} (${PASSWORD_PLACEHOLDER} is the password)`]
+      : [];
+  const user = loginHints.length > 0 ? users[0] : undefined;
+  const commonLines = [`bootstrap.servers=${broker.bootstrapServers}`, `security.protocol=${name}`];
+  const javaLines = [
     '# Java and the tools of Apache Kafka',
-    ...common,
-    ...(trust.length > 0 ? ['ssl.truststore.type=PEM', `ssl.truststore.location=${inProperties(caFile ?? '')}`] : []),
+    ...commonLines,
+    ...(trustHints.length > 0 ? ['ssl.truststore.type=PEM', `ssl.truststore.location=${escapeForProperties(caFile ?? '')}`] : []),
     ...(user === undefined
       ? []
       : [
           `sasl.mechanism=${MECHANISM}`,
-          `sasl.jaas.config=${inProperties(`${LOGIN_MODULE} required username=${JSON.stringify(user)} password="${PASSWORD}";`)}`,
+          `sasl.jaas.config=${escapeForProperties(`${LOGIN_MODULE} required username=${JSON.stringify(user)} password="${PASSWORD_PLACEHOLDER}";`)}`,
         ]),
   ];
-  const librdkafka = [
+  const librdkafkaLines = [
     '# librdkafka: Python, Go, .NET, C',
-    ...common,
-    ...(trust.length > 0 ? [`ssl.ca.location=${caFile}`] : []),
-    ...(user === undefined ? [] : [`sasl.mechanism=${MECHANISM}`, `sasl.username=${user}`, `sasl.password=${PASSWORD}`]),
-  ];
-  const kafkajs = [
-    '// kafkajs',
-    'new Kafka({',
-    `  brokers: [${broker.bootstrapServers.split(',').map(inJavaScript).join(', ')}],`,
-    ...(trust.length > 0 ? [`  ssl: { ca: fs.readFileSync(${inJavaScript(caFile ?? '')}, 'utf8') },`] : []),
+    ...commonLines,
+    ...(trustHints.length > 0 ? [`ssl.ca.location=${caFile}`] : []),
     ...(user === undefined
       ? []
-      : [`  sasl: { mechanism: '${MECHANISM.toLowerCase()}', username: ${inJavaScript(user)}, password: '${PASSWORD}' },`]),
+      : [`sasl.mechanism=${MECHANISM}`, `sasl.username=${user}`, `sasl.password=${PASSWORD_PLACEHOLDER}`]),
+  ];
+  const kafkajsLines = [
+    '// kafkajs',
+    'new Kafka({',
+    `  brokers: [${broker.bootstrapServers.split(',').map(quoteForJavaScript).join(', ')}],`,
+    ...(trustHints.length > 0 ? [`  ssl: { ca: fs.readFileSync(${quoteForJavaScript(caFile ?? '')}, 'utf8') },`] : []),
+    ...(user === undefined
+      ? []
+      : [
+          `  sasl: { mechanism: '${MECHANISM.toLowerCase()}', username: ${quoteForJavaScript(user)}, password: '${PASSWORD_PLACEHOLDER}' },`,
+        ]),
     '})',
   ];
-  const parts = [[`Clients ${[...trust, ...login].join(' and ')}:`], java, librdkafka, kafkajs];
-  return parts.map((lines) => `${lines.join('\n')}\n`).join('\n');
+  const sections = [[`Clients ${[...trustHints, ...loginHints].join(' and ')}:`], javaLines, librdkafkaLines, kafkajsLines];
+  return sections.map((lines) => `${lines.join('\n')}\n`).join('\n');
 }
 
 /** Backslashes start an escape sequence in Java properties. */
-const inProperties = (text: string): string => text.replaceAll('\\', '\\\\');
+const escapeForProperties = (text: string): string => text.replaceAll('\\', '\\\\');
 
-const inJavaScript = (text: string): string => `'${text.replaceAll(/['\\]/g, '\\$&')}'`;
+const quoteForJavaScript = (text: string): string => `'${text.replaceAll(/['\\]/g, '\\$&')}'`;

@@ -6,7 +6,7 @@ import type { PublishedAddress } from '../../world/node-addresses.ts';
  * Lines of Apache Kafka's log that test suites and scripts wait for. KRaft brokers, the KRaft server and brokers with ZooKeeper
  * log different lines.
  */
-export function kafkaReadyLines(nodeId: number, now: Date): string {
+export function formatKafkaReadyLines(nodeId: number, now: Date): string {
   const time = now.toISOString().replace('T', ' ').replace('.', ',').replace('Z', '');
   return [
     `[BrokerLifecycleManager id=${nodeId}] The broker has been unfenced. Transitioning from RECOVERY to RUNNING. (kafka.server.BrokerLifecycleManager)`,
@@ -18,9 +18,9 @@ export function kafkaReadyLines(nodeId: number, now: Date): string {
 }
 
 /** Parses `--published HOST[:PORT]`. */
-export function publishedOf(text: string): PublishedAddress {
-  const [, inBrackets, plain, port] = /^(?:\[([\da-fA-F:.]+)\]|([\w.-]+))(?::(\d+))?$/.exec(text) ?? [];
-  const host = inBrackets ?? plain;
+export function parsePublishedAddress(text: string): PublishedAddress {
+  const [, ipv6Host, plainHost, port] = /^(?:\[([\da-fA-F:.]+)\]|([\w.-]+))(?::(\d+))?$/.exec(text) ?? [];
+  const host = ipv6Host ?? plainHost;
   if (host === undefined || Number(port ?? 1) > 65535 || Number(port ?? 1) < 1)
     throw new SettingsError(
       `--published ${text} is not an address; write HOST or HOST:PORT as clients outside the container use it`,

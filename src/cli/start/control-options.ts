@@ -5,104 +5,106 @@ import { isRegistryAddress, REGISTRY_ADDRESS_DESCRIPTION } from '../../broker/la
 import type { OwnRegistryConfig } from '../../broker/registry/own-registry-config.ts';
 import { SettingsError } from '../../config/settings-error.ts';
 import type { PublishedAddress } from '../../world/node-addresses.ts';
-import { portOf, repeated, single, toggle, type Values } from '../flags.ts';
+import { parsePort, repeatableFlag, valueFlag, booleanFlag, type FlagValues } from '../flags.ts';
 
-export const REGISTRY_CA_FLAG = single('FILE', 'PEM file with the CA of a registry that uses https', {
-  otherwise: '`BLUMFELD_SCHEMA_REGISTRY_CA`, else the CAs that Node.js trusts',
+export const REGISTRY_CA_FLAG = valueFlag('FILE', 'PEM file with the CA of a registry that uses https', {
+  defaultDescription: '`BLUMFELD_SCHEMA_REGISTRY_CA`, else the CAs that Node.js trusts',
 });
 
 export const CONTROL_FLAGS = {
-  control: single('PORT', 'port of [the control interface](console.md#the-control-interface); 0 selects a free port', {
-    parse: portOf,
-    otherwise: '9080, or the next free port',
+  control: valueFlag('PORT', 'port of [the control interface](console.md#the-control-interface); 0 selects a free port', {
+    parse: parsePort,
+    defaultDescription: '9080, or the next free port',
   }),
-  'no-control': toggle('disables the control interface'),
-  'control-host': repeated('NAME', 'another host name for the control interface', {
-    otherwise: '`localhost` and the hosts in `advertised.listeners`',
+  'no-control': booleanFlag('disables the control interface'),
+  'control-host': repeatableFlag('NAME', 'another host name for the control interface', {
+    defaultDescription: '`localhost` and the hosts in `advertised.listeners`',
   }),
-  'schema-registry': single('PORT', "port of the broker's own registry (0: a free one), or the URL of one for the console", {
-    otherwise: '`BLUMFELD_SCHEMA_REGISTRY`, else 8081 with `--schema` or in a container',
+  'schema-registry': valueFlag('PORT', "port of the broker's own registry (0: a free one), or the URL of one for the console", {
+    defaultDescription: '`BLUMFELD_SCHEMA_REGISTRY`, else 8081 with `--schema` or in a container',
   }),
   'schema-registry-ca': REGISTRY_CA_FLAG,
-  schema: repeated('SUBJECT=FILE', 'registers [this .avsc, .proto or .json file](schema-registry.md#schemas-from-files)'),
+  schema: repeatableFlag('SUBJECT=FILE', 'registers [this .avsc, .proto or .json file](schema-registry.md#schemas-from-files)'),
 };
 
-type Flags = Values<typeof CONTROL_FLAGS>;
+type ControlFlagValues = FlagValues<typeof CONTROL_FLAGS>;
 
 interface ContainerOptions {
   /** Whether the control interface and the registry listen on all addresses, so that their ports can be published. */
   readonly isExposed?: boolean;
   readonly isInContainer?: boolean;
-  readonly published?: PublishedAddress | undefined;
+  readonly publishedAddress?: PublishedAddress | undefined;
 }
 
 /** This environment variable sets the token, for programs that cannot read the ready line. */
-const TOKEN = 'BLUMFELD_CONTROL_TOKEN';
-const REGISTRY = 'BLUMFELD_SCHEMA_REGISTRY';
-const REGISTRY_CA = 'BLUMFELD_SCHEMA_REGISTRY_CA';
+const CONTROL_TOKEN_VARIABLE = 'BLUMFELD_CONTROL_TOKEN';
+const REGISTRY_VARIABLE = 'BLUMFELD_SCHEMA_REGISTRY';
+const REGISTRY_CA_VARIABLE = 'BLUMFELD_SCHEMA_REGISTRY_CA';
 /** The port that clients of Confluent's registry expect. */
-export const REGISTRY_PORT = 8081;
+export const DEFAULT_REGISTRY_PORT = 8081;
 
 /** Returns undefined if the control interface is disabled. */
-export function controlConfigOf(
-  flags: Partial<Flags>,
+export function parseControlConfig(
+  flags: Partial<ControlFlagValues>,
   environment: Environment,
-  { isExposed = false, published }: ContainerOptions = {},
+  { isExposed = false, publishedAddress }: ContainerOptions = {},
 ): ControlConfig | undefined {
   if (flags['no-control'] === true) return undefined;
-  const token = environment[TOKEN] || undefined;
+  const token = environment[CONTROL_TOKEN_VARIABLE] || undefined;
   if (token !== undefined && !/^[\w.~+/=-]{16,}$/.test(token))
-    throw new SettingsError(`${TOKEN} takes at least 16 letters, digits and -._~+/=; leave it out for a new one with each start`);
+    throw new SettingsError(
+      `${CONTROL_TOKEN_VARIABLE} takes at least 16 letters, digits and -._~+/=; leave it out for a new one with each start`,
+    );
   return {
     port: flags.control,
     host: isExposed ? '' : undefined,
     names: [
       ...(flags['control-host'] ?? []).flatMap((names) => names.split(',')),
-      ...(published === undefined ? [] : [published.host]),
+      ...(publishedAddress === undefined ? [] : [publishedAddress.host]),
     ],
     token,
-    ...registryConfigOf(flags['schema-registry'], flags['schema-registry-ca'], environment),
+    ...parseRegistryConfig(flags['schema-registry'], flags['schema-registry-ca'], environment),
   };
 }
 
 /** A registry other than the broker's own. */
-export const registryConfigOf = (
+export const parseRegistryConfig = (
   address: string | undefined,
   ca: string | undefined,
   environment: Environment,
 ): RegistryConfig => ({
-  schemaRegistry: registryOf(address, environment),
-  schemaRegistryCa: ca ?? (environment[REGISTRY_CA] || undefined),
+  schemaRegistry: parseExternalRegistryUrl(address, environment),
+  schemaRegistryCa: ca ?? (environment[REGISTRY_CA_VARIABLE] || undefined),
 });
 
 /** Returns the name and the value of the flag or the variable. */
-const registryGiven = (flag: string | undefined, environment: Environment): readonly [name: string, value: string] =>
-  flag === undefined ? [REGISTRY, environment[REGISTRY] ?? ''] : ['--schema-registry', flag];
+const readRegistrySetting = (flag: string | undefined, environment: Environment): readonly [name: string, value: string] =>
+  flag === undefined ? [REGISTRY_VARIABLE, environment[REGISTRY_VARIABLE] ?? ''] : ['--schema-registry', flag];
 
 /** A URL stands for another registry. Errors do not show it, because it may contain a password. */
-function registryOf(flag: string | undefined, environment: Environment): string | undefined {
-  const [name, address] = registryGiven(flag, environment);
+function parseExternalRegistryUrl(flag: string | undefined, environment: Environment): string | undefined {
+  const [name, address] = readRegistrySetting(flag, environment);
   if (address === '' || /^\d+$/.test(address)) return undefined;
   if (isRegistryAddress(address)) return address;
   throw new SettingsError(`${name} takes ${REGISTRY_ADDRESS_DESCRIPTION}, or a port for the broker's own schema registry`);
 }
 
 /** A number is the port of the broker's own registry. In a container or with `--schema`, there is one by default. */
-export function ownRegistryOf(
-  { 'schema-registry': flag, schema: files }: Pick<Flags, 'schema-registry' | 'schema'>,
+export function parseBuiltInRegistryConfig(
+  { 'schema-registry': flag, schema: files }: Pick<ControlFlagValues, 'schema-registry' | 'schema'>,
   environment: Environment,
   { isInContainer = false, isExposed = false }: ContainerOptions = {},
 ): { readonly schemaRegistry?: OwnRegistryConfig } {
-  const [name, port] = registryGiven(flag, environment);
-  const schemas = schemasOf(files);
-  const place = isExposed ? { host: '', schemas } : { schemas };
-  if (/^\d+$/.test(port)) return { schemaRegistry: { ...place, port: portOf(port, name) } };
-  if (schemas !== undefined) return { schemaRegistry: { ...place, port: REGISTRY_PORT } };
-  return isInContainer && port === '' ? { schemaRegistry: { ...place, port: REGISTRY_PORT, isOptional: true } } : {};
+  const [name, port] = readRegistrySetting(flag, environment);
+  const schemas = parseSchemaFlags(files);
+  const baseConfig = isExposed ? { host: '', schemas } : { schemas };
+  if (/^\d+$/.test(port)) return { schemaRegistry: { ...baseConfig, port: parsePort(port, name) } };
+  if (schemas !== undefined) return { schemaRegistry: { ...baseConfig, port: DEFAULT_REGISTRY_PORT } };
+  return isInContainer && port === '' ? { schemaRegistry: { ...baseConfig, port: DEFAULT_REGISTRY_PORT, isOptional: true } } : {};
 }
 
 /** Parses the values of `--schema`. Returns the paths of the files by subject, and undefined if there are none. */
-export function schemasOf(texts: readonly string[]): Readonly<Record<string, string>> | undefined {
+export function parseSchemaFlags(texts: readonly string[]): Readonly<Record<string, string>> | undefined {
   if (texts.length === 0) return undefined;
   return Object.fromEntries(
     texts.map((text) => {
@@ -115,10 +117,10 @@ export function schemasOf(texts: readonly string[]): Readonly<Record<string, str
 }
 
 /** Returns the URL for the ready line. It contains the token, unless the user has set one and thus knows it. */
-export function controlAddress(
+export function formatControlUrl(
   { controlUrl, controlToken }: { readonly controlUrl: string | undefined; readonly controlToken: string | undefined },
-  place: ControlConfig | undefined,
+  controlConfig: ControlConfig | undefined,
 ): string | undefined {
   if (controlUrl === undefined) return undefined;
-  return `${controlUrl}/${place?.token === undefined ? `?token=${controlToken}` : ''}`;
+  return `${controlUrl}/${controlConfig?.token === undefined ? `?token=${controlToken}` : ''}`;
 }

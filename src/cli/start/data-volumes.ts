@@ -27,50 +27,55 @@ interface Mount {
 }
 
 /**
- * Returns the data directory on a mounted volume, or `usual` if no volume is mounted. Throws SettingsError if several volumes
+ * Returns the data directory on a mounted volume, or `defaultDirectory` if no volume is mounted. Throws SettingsError if several volumes
  * have data.
  */
-export function dataDirectory(files: Files, usual: string): string {
-  const mounts = mountsOf(files);
-  const onVolumes = [...new Set([usual, ...DATA_DIRECTORIES])].filter((path) => isOnVolume(path, mounts));
-  const withData = onVolumes.filter((path) => holdsData(files, path));
-  if (withData.length > 1) {
+export function findDataDirectory(files: Files, defaultDirectory: string): string {
+  const mounts = readMounts(files);
+  const directoriesOnVolumes = [...new Set([defaultDirectory, ...DATA_DIRECTORIES])].filter((path) => isOnVolume(path, mounts));
+  const directoriesWithData = directoriesOnVolumes.filter((path) => hasKafkaData(files, path));
+  if (directoriesWithData.length > 1) {
     throw new SettingsError(
-      `several volumes contain data: ${withData.join(', ')}; set log.dirs (KAFKA_LOG_DIRS) to one of them, or unmount the others`,
+      `several volumes contain data: ${directoriesWithData.join(', ')}; set log.dirs (KAFKA_LOG_DIRS) to one of them, or unmount the others`,
     );
   }
-  return withData[0] ?? onVolumes[0] ?? usual;
+  return directoriesWithData[0] ?? directoriesOnVolumes[0] ?? defaultDirectory;
 }
 
 /** Warns about data directories that are not on a volume. The returned source contains the warnings and no settings. */
-export function volumeWarnings(files: Files, sources: readonly SettingsSource[]): SettingsSource {
-  const mounts = mountsOf(files);
-  const lost = mounts.length === 0 ? [] : directoriesOf(sources).filter((path) => !isOnVolume(path, mounts));
+export function buildVolumeWarnings(files: Files, sources: readonly SettingsSource[]): SettingsSource {
+  const mounts = readMounts(files);
+  const unmountedDirectories =
+    mounts.length === 0 ? [] : listDataDirectories(sources).filter((path) => !isOnVolume(path, mounts));
   const warnings =
-    lost.length === 0 ? [] : [`no volume is mounted at ${lost.join(', ')}: the data there is lost when the container is removed`];
+    unmountedDirectories.length === 0
+      ? []
+      : [`no volume is mounted at ${unmountedDirectories.join(', ')}: the data there is lost when the container is removed`];
   return { origin: 'container', values: new Map(), warnings };
 }
 
 /** The directories of partitions and of the metadata log. */
-function directoriesOf(sources: readonly SettingsSource[]): readonly string[] {
-  const listOf = (name: string): readonly string[] => {
+function listDataDirectories(sources: readonly SettingsSource[]): readonly string[] {
+  const readListSetting = (name: string): readonly string[] => {
     const source = sources.findLast(({ values }) => values.has(name));
     const text = source?.values.get(name) ?? '';
     return source?.isOnePath === true ? [text] : listOfText(text);
   };
-  const logs = listOf('log.dirs');
-  const all = [...(logs.length > 0 ? logs : listOf('log.dir')), ...listOf('metadata.log.dir')];
-  return [...new Set(all.map((path) => resolve(path)))];
+  const logDirs = readListSetting('log.dirs');
+  const directories = [...(logDirs.length > 0 ? logDirs : readListSetting('log.dir')), ...readListSetting('metadata.log.dir')];
+  return [...new Set(directories.map((path) => resolve(path)))];
 }
 
 /** Returns the mounted file systems. The list is empty on systems other than Linux. */
-function mountsOf(files: Files): Mount[] {
+function readMounts(files: Files): Mount[] {
   if (files.stat(MOUNTS_FILE) === undefined) return [];
   const lines = files.readFile(MOUNTS_FILE).toString().trimEnd().split('\n');
   return lines.map((line) => {
     const [, path = '', type] = line.split(' ');
-    const unescaped = path.replaceAll(/\\([0-7]{3})/g, (_all, code: string) => String.fromCharCode(Number.parseInt(code, 8)));
-    return { path: unescaped, isInMemory: type === 'tmpfs' };
+    const unescapedPath = path.replaceAll(/\\([0-7]{3})/g, (_match, code: string) =>
+      String.fromCharCode(Number.parseInt(code, 8)),
+    );
+    return { path: unescapedPath, isInMemory: type === 'tmpfs' };
   });
 }
 
@@ -88,7 +93,7 @@ function isOnVolume(directory: string, mounts: readonly Mount[]): boolean {
  * Also returns true if the directory cannot be read, because it may contain data that the broker would ignore in another
  * directory.
  */
-function holdsData(files: Files, directory: string): boolean {
+function hasKafkaData(files: Files, directory: string): boolean {
   try {
     if (files.stat(directory) === undefined) return false;
     return files.list(directory).some(({ name }) => name === META_PROPERTIES_FILE || parseDirectoryName(name) !== undefined);

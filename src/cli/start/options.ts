@@ -19,38 +19,38 @@ import { SettingsError } from '../../config/settings-error.ts';
 import { bracketIpv6Host } from '../../basics/host-and-port.ts';
 import { NodeClock } from '../../world/node-clock.ts';
 import { NodeFiles } from '../../world/node-files.ts';
-import type { Arguments } from '../arguments.ts';
-import { hostOf, oneOf, portOf, repeated, single, toggle, type Values } from '../flags.ts';
-import { publishedOf } from './container.ts';
-import { CONTROL_FLAGS, controlConfigOf, ownRegistryOf } from './control-options.ts';
-import { dataDirectory, volumeWarnings } from './data-volumes.ts';
+import type { ParsedArguments } from '../arguments.ts';
+import { parseHost, createChoiceParser, parsePort, repeatableFlag, valueFlag, booleanFlag, type FlagValues } from '../flags.ts';
+import { parsePublishedAddress } from './container.ts';
+import { CONTROL_FLAGS, parseControlConfig, parseBuiltInRegistryConfig } from './control-options.ts';
+import { findDataDirectory, buildVolumeWarnings } from './data-volumes.ts';
 import { readNodeControl } from '../cluster/node-control.ts';
-import { formattingOfEnvironment } from './format-variables.ts';
-import { SECURITY_FLAGS, securityOptions } from './security-options.ts';
+import { readFormatOptionsFromEnv } from './format-variables.ts';
+import { SECURITY_FLAGS, parseSecurityOptions } from './security-options.ts';
 
 const DEFAULT_DATA_DIR = './data';
 
 /** Flags of all commands that start brokers. */
 export const BROKER_FLAGS = {
-  topic: repeated('NAME[:PARTITIONS]', 'creates this topic at startup, if it does not exist'),
-  override: repeated('KEY=VALUE', "sets one of Apache Kafka's settings"),
-  like: single(
+  topic: repeatableFlag('NAME[:PARTITIONS]', 'creates this topic at startup, if it does not exist'),
+  override: repeatableFlag('KEY=VALUE', "sets one of Apache Kafka's settings"),
+  like: valueFlag(
     'FILE',
     'behaves like the cluster of [this profile](profile.md), or like [a release](older-releases.md) from `kafka:0.11` to `kafka:4.4`',
     {
-      otherwise: '`BLUMFELD_LIKE`, else Apache Kafka 4.4',
+      defaultDescription: '`BLUMFELD_LIKE`, else Apache Kafka 4.4',
     },
   ),
-  'like-production': toggle("uses Apache Kafka's defaults instead of [those for development](settings.md)"),
+  'like-production': booleanFlag("uses Apache Kafka's defaults instead of [those for development](settings.md)"),
   ...SECURITY_FLAGS,
 };
 
 /** `blumfeld prove` lacks these flags. */
 export const WORST_CASE_FLAGS = {
-  'worst-case': toggle('takes each step as late as Apache Kafka may, so that races show every time', {
-    otherwise: '`BLUMFELD_WORST_CASE`',
+  'worst-case': booleanFlag('takes each step as late as Apache Kafka may, so that races show every time', {
+    defaultDescription: '`BLUMFELD_WORST_CASE`',
   }),
-  'worst-case-scale': single(
+  'worst-case-scale': valueFlag(
     'FACTOR',
     `like \`--worst-case\`, and multiplies its delays by up to ${MAX_WORST_CASE_SCALE}; 0 turns it off`,
     { parse: parseWorstCaseScale },
@@ -59,42 +59,56 @@ export const WORST_CASE_FLAGS = {
 
 /** Flags of `blumfeld start` and `blumfeld cluster`. */
 export const NODE_FLAGS = {
-  temporary: toggle('keeps the data in a new temporary directory, and deletes it at the end'),
-  'stop-at-eof': toggle('also stops when standard input ends, and so with the program that started it'),
-  requests: toggle('[records requests](testing.md#requests) from startup on, instead of from the first call that returns them'),
+  temporary: booleanFlag('keeps the data in a new temporary directory, and deletes it at the end'),
+  'stop-at-eof': booleanFlag('also stops when standard input ends, and so with the program that started it'),
+  requests: booleanFlag(
+    '[records requests](testing.md#requests) from startup on, instead of from the first call that returns them',
+  ),
   ...BROKER_FLAGS,
   ...WORST_CASE_FLAGS,
-  property: repeated('KEY=VALUE', 'like a line of a properties file: an unknown setting causes only a warning'),
-  'log-level': single('LEVEL', '`error`, `warn`, `info` or `debug`', { parse: oneOf(LOG_LEVELS), default: 'warn' }),
+  property: repeatableFlag('KEY=VALUE', 'like a line of a properties file: an unknown setting causes only a warning'),
+  'log-level': valueFlag('LEVEL', '`error`, `warn`, `info` or `debug`', {
+    parse: createChoiceParser(LOG_LEVELS),
+    default: 'warn',
+  }),
   ...CONTROL_FLAGS,
 };
 
 /** The options of `Broker.start` that a flag of the same name sets. `blumfeld cluster` passes them on to its nodes. */
-export function optionsOfFlags(
-  values: Values<typeof BROKER_FLAGS> & Partial<Values<typeof WORST_CASE_FLAGS>> & { readonly requests?: boolean },
+export function parseNodeOptions(
+  values: FlagValues<typeof BROKER_FLAGS> & Partial<FlagValues<typeof WORST_CASE_FLAGS>> & { readonly requests?: boolean },
   environment: Environment,
 ) {
   // The variable is for the container image, whose users seldom set flags.
-  const like = values.like ?? environment['BLUMFELD_LIKE'] ?? '';
+  const imitatedSystem = values.like ?? environment['BLUMFELD_LIKE'] ?? '';
   return {
     likeProduction: values['like-production'],
-    ...(like === '' ? {} : { like }),
+    ...(imitatedSystem === '' ? {} : { like: imitatedSystem }),
     ...resolveWorstCaseOption(values['worst-case-scale'] ?? (values['worst-case'] || undefined), environment),
     requests: values.requests === true,
   };
 }
 
 export const START_FLAGS = {
-  port: single('N', 'port of the first listener; 0 selects a free port', { parse: portOf, otherwise: '`listeners`, else 9092' }),
-  host: single('HOST', 'address or name of this machine for all listeners', { otherwise: '`listeners`, else all addresses' }),
-  'data-dir': single('DIR', 'data directory', { otherwise: `\`log.dirs\` or \`log.dir\`, else \`${DEFAULT_DATA_DIR}\`` }),
-  ...NODE_FLAGS,
-  'ready-file': single('FILE', 'file that exists while the broker serves clients, with its addresses'),
-  'in-container': toggle('behaves like [the image](image.md): variables override the file, and outside clients get `localhost`'),
-  published: single('HOST[:PORT]', 'address to advertise to clients that connect through a published port of the container', {
-    otherwise: '`localhost`, and the port to which the client connected',
+  port: valueFlag('N', 'port of the first listener; 0 selects a free port', {
+    parse: parsePort,
+    defaultDescription: '`listeners`, else 9092',
   }),
-  'write-settings': single('FILE', 'writes all settings to this properties file instead of starting a broker'),
+  host: valueFlag('HOST', 'address or name of this machine for all listeners', {
+    defaultDescription: '`listeners`, else all addresses',
+  }),
+  'data-dir': valueFlag('DIR', 'data directory', {
+    defaultDescription: `\`log.dirs\` or \`log.dir\`, else \`${DEFAULT_DATA_DIR}\``,
+  }),
+  ...NODE_FLAGS,
+  'ready-file': valueFlag('FILE', 'file that exists while the broker serves clients, with its addresses'),
+  'in-container': booleanFlag(
+    'behaves like [the image](image.md): variables override the file, and outside clients get `localhost`',
+  ),
+  published: valueFlag('HOST[:PORT]', 'address to advertise to clients that connect through a published port of the container', {
+    defaultDescription: '`localhost`, and the port to which the client connected',
+  }),
+  'write-settings': valueFlag('FILE', 'writes all settings to this properties file instead of starting a broker'),
 };
 
 export type StartOptions = BrokerSources & {
@@ -113,87 +127,95 @@ export type StartOptions = BrokerSources & {
 };
 
 /** Throws an Error whose message is one sentence. */
-export function startOptions({ values, positionals }: Arguments<typeof START_FLAGS>, environment: Environment): StartOptions {
+export function parseStartOptions(
+  { values, positionals }: ParsedArguments<typeof START_FLAGS>,
+  environment: Environment,
+): StartOptions {
   const { 'log-level': logLevel, 'like-production': likeProduction, port, 'in-container': isInContainer } = values;
   const files = new NodeFiles();
-  const written = sourcesOf(environment, positionals, values, isInContainer);
-  const given = resolveConfigProviders(written, environment, files);
-  const sources = [...withContainerImageSecurity(withDerivedListeners(given, port), environment, files)];
-  if (values.host !== undefined) sources.push(onHost(values.host, sources));
-  const isTemporary = isTemporaryOf(values);
-  const dataDir = isTemporary ? undefined : (values['data-dir'] ?? defaultDataDir(sources, likeProduction, isInContainer));
+  const rawSources = collectSettingsSources(environment, positionals, values, isInContainer);
+  const resolvedSources = resolveConfigProviders(rawSources, environment, files);
+  const sources = [...withContainerImageSecurity(withDerivedListeners(resolvedSources, port), environment, files)];
+  if (values.host !== undefined) sources.push(createHostOverride(values.host, sources));
+  const isTemporary = shouldUseTemporaryDir(values);
+  const dataDir = isTemporary ? undefined : (values['data-dir'] ?? resolveDefaultDataDir(sources, likeProduction, isInContainer));
   if (dataDir !== undefined) sources.push(createDataDirSource(dataDir, '--data-dir', files));
-  if (isInContainer) sources.push(volumeWarnings(files, sources));
+  if (isInContainer) sources.push(buildVolumeWarnings(files, sources));
   const clusterId = ['CLUSTER_ID', 'KAFKA_CLUSTER_ID', 'KAFKA_KRAFT_CLUSTER_ID'].map((name) => environment[name]).find(Boolean);
-  const published = isInContainer || values.published !== undefined ? publishedOf(values.published ?? 'localhost') : undefined;
+  const publishedAddress =
+    isInContainer || values.published !== undefined ? parsePublishedAddress(values.published ?? 'localhost') : undefined;
   const isExposed = isInContainer && !isLoopback(values.host ?? '');
-  const control = controlConfigOf(values, environment, { isExposed, published });
+  const control = parseControlConfig(values, environment, { isExposed, publishedAddress });
   const [file] = positionals;
-  const node = file === undefined ? undefined : readNodeControl(files, file);
-  const { schemaRegistry } = ownRegistryOf(values, environment, { isInContainer, isExposed });
+  const nodeControl = file === undefined ? undefined : readNodeControl(files, file);
+  const { schemaRegistry } = parseBuiltInRegistryConfig(values, environment, { isInContainer, isExposed });
   // A manually restarted node of `blumfeld cluster` uses the token of the cluster.
-  const ofCluster = control === undefined || control.token !== undefined ? undefined : node;
+  const clusterNodeControl = control === undefined || control.token !== undefined ? undefined : nodeControl;
   return {
     sources: isTemporary ? sources.map(withoutDataDir) : sources,
     topics: [...parseTopicsFromEnvironment(environment), ...values.topic.map((text) => parseTopicSpec(text, '--topic'))],
     clock: new NodeClock(),
     logLevel,
-    ...optionsOfFlags(values, environment),
+    ...parseNodeOptions(values, environment),
     readyFile: values['ready-file'],
     isInContainer,
     stopAtEof: values['stop-at-eof'],
     settingsFile: values['write-settings'],
-    formatting: formattingOfEnvironment(environment),
-    ...securityOptions(values, environment, files),
-    ...(schemaRegistry && { schemaRegistry: { ...schemaRegistry, ...(node && { token: node.token }) } }),
-    ...(published === undefined ? {} : { published }),
+    formatting: readFormatOptionsFromEnv(environment),
+    ...parseSecurityOptions(values, environment, files),
+    ...(schemaRegistry && { schemaRegistry: { ...schemaRegistry, ...(nodeControl && { token: nodeControl.token }) } }),
+    ...(publishedAddress === undefined ? {} : { published: publishedAddress }),
     ...(port === undefined ? {} : { port }),
-    ...(control === undefined ? {} : { control: ofCluster === undefined ? control : { ...control, token: ofCluster.token } }),
-    clusterFile: ofCluster === undefined ? undefined : file,
+    ...(control === undefined
+      ? {}
+      : { control: clusterNodeControl === undefined ? control : { ...control, token: clusterNodeControl.token } }),
+    clusterFile: clusterNodeControl === undefined ? undefined : file,
     ...(clusterId === undefined ? {} : { clusterId }),
   };
 }
 
-function sourcesOf(
+function collectSettingsSources(
   environment: Environment,
   positionals: readonly string[],
   flags: SettingFlags,
   isInContainer: boolean,
 ): SettingsSource[] {
   // Parses the overrides first, because a stray argument may be part of a secret, which error messages must not show.
-  const typed = sourcesOfFlags(flags);
+  const flagSources = parseSettingFlags(flags);
   const files = new NodeFiles();
   const setting = positionals.find((text) => /^[a-z.]+=/.test(text) && files.stat(text) === undefined)?.split('=')[0];
   if (setting !== undefined) throw new SettingsError(`${setting} is not a properties file; write --override ${setting}=VALUE`);
-  const [file, ...more] = positionals;
-  if (more.length > 0) throw new SettingsError(`One properties file is enough; what is ${more.join(' ')}?`);
-  const read = file === undefined ? [] : [readSettingsFile(files, file)];
-  const variables = readEnvironmentSettings(environment);
+  const [file, ...extraArgs] = positionals;
+  if (extraArgs.length > 0) throw new SettingsError(`One properties file is enough; what is ${extraArgs.join(' ')}?`);
+  const fileSources = file === undefined ? [] : [readSettingsFile(files, file)];
+  const environmentSource = readEnvironmentSettings(environment);
   // In images of Apache Kafka the variables override the mounted file.
-  return isInContainer ? [...read, variables, ...typed] : [variables, ...read, ...typed];
+  return isInContainer
+    ? [...fileSources, environmentSource, ...flagSources]
+    : [environmentSource, ...fileSources, ...flagSources];
 }
 
-type SettingFlags = Pick<Values<typeof NODE_FLAGS>, 'property' | 'override'>;
+type SettingFlags = Pick<FlagValues<typeof NODE_FLAGS>, 'property' | 'override'>;
 
-export function sourcesOfFlags({ property, override }: SettingFlags): [properties: SettingsSource, overrides: SettingsSource] {
-  return [{ ...sourceOfFlag('--property', property), isFound: true }, sourceOfFlag('--override', override)];
+export function parseSettingFlags({ property, override }: SettingFlags): [properties: SettingsSource, overrides: SettingsSource] {
+  return [{ ...parseFlagSettingsSource('--property', property), isFound: true }, parseFlagSettingsSource('--override', override)];
 }
 
-export const sourceOfFlag = (flag: string, texts: readonly string[]): SettingsSource => ({
+export const parseFlagSettingsSource = (flag: string, texts: readonly string[]): SettingsSource => ({
   origin: flag,
-  values: new Map(texts.map((text) => settingOf(text, flag))),
+  values: new Map(texts.map((text) => parseSetting(text, flag))),
 });
 
 /** A malformed setting may contain a secret, so the error shows only its name. */
-function settingOf(text: string, flag: string): [string, string] {
-  const at = text.indexOf('=');
-  if (at > 0) return [text.slice(0, at).trim(), text.slice(at + 1)];
+function parseSetting(text: string, flag: string): [string, string] {
+  const equalsIndex = text.indexOf('=');
+  if (equalsIndex > 0) return [text.slice(0, equalsIndex).trim(), text.slice(equalsIndex + 1)];
   const name = /^[a-z]+(?:\.[a-z]+)+/.exec(text)?.[0];
   throw new SettingsError(`${flag} ${name === undefined ? '' : `${name} `}is not a setting; write KEY=VALUE`);
 }
 
 /** Whether the data goes to a temporary directory. */
-export function isTemporaryOf(values: { readonly temporary: boolean; readonly 'data-dir': string | undefined }): boolean {
+export function shouldUseTemporaryDir(values: { readonly temporary: boolean; readonly 'data-dir': string | undefined }): boolean {
   if (values.temporary && values['data-dir'] !== undefined)
     throw new SettingsError(`--temporary deletes the data at the end; leave it out to keep the data in ${values['data-dir']}`);
   return values.temporary;
@@ -206,9 +228,9 @@ const withoutDataDir = (source: SettingsSource): SettingsSource => ({
 });
 
 /** Moves all listeners to one address. */
-function onHost(host: string, sources: readonly SettingsSource[]): SettingsSource {
+function createHostOverride(host: string, sources: readonly SettingsSource[]): SettingsSource {
   const listeners = sources.findLast(({ values }) => values.has('listeners'))?.values.get('listeners') ?? 'PLAINTEXT://:9092';
-  const address = bracketIpv6Host(hostOf(host));
+  const address = bracketIpv6Host(parseHost(host));
   const values = new Map([['listeners', listeners.replaceAll(/:\/\/(?:\[[^\]]*\]|[^:,[]*):/g, () => `://${address}:`)]]);
   return { origin: '--host', values };
 }
@@ -217,8 +239,12 @@ function onHost(host: string, sources: readonly SettingsSource[]): SettingsSourc
  * Returns the default data directory, or undefined if the settings contain one. With --like-production, the default is Apache
  * Kafka's.
  */
-function defaultDataDir(sources: readonly SettingsSource[], likeProduction: boolean, isInContainer: boolean): string | undefined {
+function resolveDefaultDataDir(
+  sources: readonly SettingsSource[],
+  likeProduction: boolean,
+  isInContainer: boolean,
+): string | undefined {
   if (sources.some(({ values }) => values.has('log.dirs') || values.has('log.dir'))) return undefined;
-  const usual = likeProduction ? (new Settings([]).list('log.dir')[0] ?? DEFAULT_DATA_DIR) : DEFAULT_DATA_DIR;
-  return isInContainer ? dataDirectory(new NodeFiles(), resolve(usual)) : usual;
+  const defaultDirectory = likeProduction ? (new Settings([]).list('log.dir')[0] ?? DEFAULT_DATA_DIR) : DEFAULT_DATA_DIR;
+  return isInContainer ? findDataDirectory(new NodeFiles(), resolve(defaultDirectory)) : defaultDirectory;
 }

@@ -10,13 +10,13 @@ import { SecurityProtocol, usesSasl } from '../../wire/security-protocol.ts';
 import type { Timer } from '../../world/clock.ts';
 import { NodeFiles } from '../../world/node-files.ts';
 import { NodeNetwork } from '../../world/node-network.ts';
-import { kafkaReadyLines } from './container.ts';
-import { controlAddress, REGISTRY_PORT } from './control-options.ts';
-import { command } from '../command.ts';
-import { BROKERS_VARIABLE, writeNodeControl } from '../cluster/node-control.ts';
-import { type ReadyFacts, readyMessage } from './ready-message.ts';
-import { onEndOfInput, onSignals } from '../signals.ts';
-import { START_FLAGS, type StartOptions, startOptions } from './options.ts';
+import { formatKafkaReadyLines } from './container.ts';
+import { formatControlUrl, DEFAULT_REGISTRY_PORT } from './control-options.ts';
+import { defineCommand } from '../command.ts';
+import { BROKER_COUNT_ENV_VARIABLE, writeNodeControl } from '../cluster/node-control.ts';
+import { type ReadyMessageInfo, formatReadyMessage } from './ready-message.ts';
+import { onEndOfInput, onShutdownSignals } from '../signals.ts';
+import { START_FLAGS, type StartOptions, parseStartOptions } from './options.ts';
 import { withProfile } from '../../broker/like/like-option.ts';
 
 /**
@@ -25,26 +25,26 @@ import { withProfile } from '../../broker/like/like-option.ts';
  */
 const START_GRACE_MS = 1000;
 
-export const START = command({
+export const START_COMMAND = defineCommand({
   usage: '[server.properties] [options]',
-  about: 'runs a broker until SIGTERM, SIGINT or SIGHUP',
+  description: 'runs a broker until SIGTERM, SIGINT or SIGHUP',
   note:
     'Settings come from environment variables (KAFKA_LOG_RETENTION_MS, KAFKA_CFG_..., KAFKA_CREATE_TOPICS), then the ' +
     'properties file, then the options; later ones override earlier ones.',
   flags: START_FLAGS,
   async run(args) {
-    const given = startOptions(args, process.env);
-    const brokers = given.clusterFile === undefined ? process.env[BROKERS_VARIABLE] : '0';
-    const options = await (brokers === undefined
-      ? withProfile(given, { port: REGISTRY_PORT, isOptional: true })
-      : withProfile({ ...given, brokersOfCluster: Number(brokers) }));
+    const parsedOptions = parseStartOptions(args, process.env);
+    const brokerCountText = parsedOptions.clusterFile === undefined ? process.env[BROKER_COUNT_ENV_VARIABLE] : '0';
+    const options = await (brokerCountText === undefined
+      ? withProfile(parsedOptions, { port: DEFAULT_REGISTRY_PORT, isOptional: true })
+      : withProfile({ ...parsedOptions, brokersOfCluster: Number(brokerCountText) }));
     if (options.settingsFile !== undefined) {
       const values = new Map(options.sources.flatMap((source) => [...source.values]));
       await new NodeFiles().replaceFile(options.settingsFile, formatProperties(values), 'owner');
       return 0;
     }
-    const { promise: failed, resolve: fail } = promiseOf<number>();
-    const { promise: stopRequested, resolve: requestStop } = promiseOf<number>();
+    const { promise: fatalExit, resolve: signalFatalExit } = createDeferred<number>();
+    const { promise: stopRequested, resolve: requestStop } = createDeferred<number>();
     let isStarted = false;
     let graceTimer: Timer | undefined;
     // Registered before the ready line is printed, because other programs may send signals as soon as they read that line.
@@ -52,20 +52,20 @@ export const START = command({
       if (!isStarted) graceTimer ??= options.clock.after(START_GRACE_MS, () => process.exit(0));
       requestStop(0);
     };
-    onSignals(stop);
+    onShutdownSignals(stop);
     if (options.stopAtEof) onEndOfInput(stop);
     const sources = await replaceUnresolvableHosts(options.sources, (host) => new NodeNetwork().addressOf(host), options.like);
     const onFatal = (): void => {
       // After a disk failure, the startup may wait forever for a write.
       if (!isStarted) graceTimer ??= options.clock.after(START_GRACE_MS, () => process.exit(1));
-      fail(1);
+      signalFatalExit(1);
     };
     const broker = await Broker.startFrom({ ...options, sources, onFatal, ownsProcess: true });
     isStarted = true;
     graceTimer?.cancel();
     try {
       if (graceTimer === undefined) await reportReady(broker, options);
-      return await Promise.race([failed, stopRequested]);
+      return await Promise.race([fatalExit, stopRequested]);
     } finally {
       if (options.readyFile !== undefined) new NodeFiles().remove(options.readyFile);
       await broker.stop();
@@ -73,7 +73,7 @@ export const START = command({
   },
 });
 
-function promiseOf<T>(): { readonly promise: Promise<T>; readonly resolve: (value: T) => void } {
+function createDeferred<T>(): { readonly promise: Promise<T>; readonly resolve: (value: T) => void } {
   let resolve: (value: T) => void = () => undefined;
   const promise = new Promise<T>((resolvePromise) => {
     resolve = resolvePromise;
@@ -86,29 +86,31 @@ async function reportReady(broker: Broker, options: StartOptions): Promise<void>
   const { controlUrl: url, controlToken: token } = broker;
   if (clusterFile !== undefined && token !== undefined) await writeNodeControl(new NodeFiles(), clusterFile, { token, url });
   if (readyFile !== undefined) await new NodeFiles().replaceFile(readyFile, `${broker.bootstrapServers}\n`);
-  process.stdout.write(readyMessage(readyFacts(broker, options), process.stdout.isTTY));
-  if (isInContainer) process.stdout.write(kafkaReadyLines(broker.settings.int('node.id'), new Date(clock.now())));
+  process.stdout.write(formatReadyMessage(collectReadyInfo(broker, options), process.stdout.isTTY));
+  if (isInContainer) process.stdout.write(formatKafkaReadyLines(broker.settings.int('node.id'), new Date(clock.now())));
   if (tls === undefined && users === undefined) return;
-  const { clientSettings } = await import('./client-settings.ts');
+  const { formatClientSettings } = await import('./client-settings.ts');
   const [listener] = parseListenerConfigs(broker.settings).client;
   const { bootstrapServers, caFile } = broker;
   const securityProtocol = listener?.securityProtocol ?? SecurityProtocol.PLAINTEXT;
-  process.stdout.write(`\n${clientSettings({ bootstrapServers, securityProtocol, caFile, users: Object.keys(users ?? {}) })}`);
+  process.stdout.write(
+    `\n${formatClientSettings({ bootstrapServers, securityProtocol, caFile, users: Object.keys(users ?? {}) })}`,
+  );
 }
 
-function readyFacts(broker: Broker, options: StartOptions): ReadyFacts {
-  const { client } = parseListenerConfigs(broker.settings);
+function collectReadyInfo(broker: Broker, options: StartOptions): ReadyMessageInfo {
+  const { client: clientListeners } = parseListenerConfigs(broker.settings);
   return {
     bootstrapServers: broker.bootstrapServers,
     dataDirs: broker.dataDirs,
-    sinceMs: Math.round(options.clock.processMs()),
+    startupMs: Math.round(options.clock.processMs()),
     isLikeProduction: options.likeProduction === true,
     isReplicated: broker.settings.int('offsets.topic.replication.factor') > 1,
-    delaysGroups: broker.settings.int('group.initial.rebalance.delay.ms') > 0,
-    like: options.like,
+    delaysInitialRebalance: broker.settings.int('group.initial.rebalance.delay.ms') > 0,
+    imitatedRelease: options.like,
     worstCase: options.worstCase,
-    isOpen: client.some(({ host, securityProtocol }) => isWildcard(host) && !usesSasl(securityProtocol)),
-    control: controlAddress(broker, options.control),
-    schemaRegistry: broker.schemaRegistryUrl,
+    isOpenToNetwork: clientListeners.some(({ host, securityProtocol }) => isWildcard(host) && !usesSasl(securityProtocol)),
+    controlUrl: formatControlUrl(broker, options.control),
+    schemaRegistryUrl: broker.schemaRegistryUrl,
   };
 }

@@ -10,8 +10,8 @@ export interface Finding {
   readonly isHarmless: boolean;
 }
 
-export class Findings {
-  readonly all: Finding[] = [];
+export class VerifyFindings {
+  readonly entries: Finding[] = [];
   /** Number of files read. */
   fileCount = 0;
   readonly #root: string;
@@ -20,20 +20,20 @@ export class Findings {
     this.#root = root;
   }
 
-  wrong(path: string, what: string, position?: number): void {
-    this.#add(path, what, position, false);
+  addError(path: string, message: string, position?: number): void {
+    this.#add(path, message, position, false);
   }
 
-  note(path: string, what: string, position?: number): void {
-    this.#add(path, what, position, true);
+  addNote(path: string, message: string, position?: number): void {
+    this.#add(path, message, position, true);
   }
 
-  #add(path: string, what: string, position: number | undefined, isHarmless: boolean): void {
-    const relative = path.startsWith(`${this.#root}/`) ? path.slice(this.#root.length + 1) : path;
-    this.all.push({ path: relative, position, what, isHarmless });
+  #add(path: string, message: string, position: number | undefined, isHarmless: boolean): void {
+    const relativePath = path.startsWith(`${this.#root}/`) ? path.slice(this.#root.length + 1) : path;
+    this.entries.push({ path: relativePath, position, what: message, isHarmless });
   }
 
-  get wrongCount(): number {
-    return this.all.filter(({ isHarmless }) => !isHarmless).length;
+  get errorCount(): number {
+    return this.entries.filter(({ isHarmless }) => !isHarmless).length;
   }
 }

@@ -10,61 +10,70 @@ import { PARTITION_METADATA_FILE, readPartitionMetadata } from '../../log/partit
 import type { MetadataImage } from '../../machine/metadata/image.ts';
 import type { RecordBatch } from '../../wire/record-batch.ts';
 import type { Files } from '../../world/files.ts';
-import type { Findings } from './findings.ts';
+import type { VerifyFindings } from './findings.ts';
 import { verifyPartition } from './partition.ts';
 import { getErrorMessage } from '../../basics/thrown.ts';
 
 /** Returns undefined if the metadata cannot be loaded, and reports the reason as a finding. */
-export function verifyMetadata(files: Files, directory: string, isClean: boolean, findings: Findings): MetadataImage | undefined {
+export function verifyMetadata(
+  files: Files,
+  directory: string,
+  isCleanShutdown: boolean,
+  findings: VerifyFindings,
+): MetadataImage | undefined {
   const state = new MetadataState();
-  const from = loadSnapshots(files, directory, state, findings);
-  let problem = from === undefined;
-  const load = (batch: RecordBatch): void => {
-    if (problem || batch.lastOffset < (from ?? 0)) return;
+  const snapshotEndOffset = loadSnapshots(files, directory, state, findings);
+  let hasLoadFailed = snapshotEndOffset === undefined;
+  const loadBatch = (batch: RecordBatch): void => {
+    if (hasLoadFailed || batch.lastOffset < (snapshotEndOffset ?? 0)) return;
     try {
-      state.load(batch, from ?? 0);
+      state.load(batch, snapshotEndOffset ?? 0);
     } catch (error) {
-      problem = true;
-      findings.wrong(directory, `the log cannot be read at offset ${batch.baseOffset}: ${getErrorMessage(error)}`);
+      hasLoadFailed = true;
+      findings.addError(directory, `the log cannot be read at offset ${batch.baseOffset}: ${getErrorMessage(error)}`);
     }
   };
-  const { firstOffset, endOffset } = verifyPartition(files, { path: directory, isClean, isMetadata: true, each: load }, findings);
-  if (from !== undefined && firstOffset > from)
-    findings.wrong(directory, `the log starts at ${firstOffset}, and no snapshot covers the offsets before`);
-  if (from !== undefined && endOffset < from)
-    findings.wrong(directory, `the log ends at ${endOffset}, before its snapshot at ${from}`);
+  const { firstOffset, endOffset } = verifyPartition(
+    files,
+    { path: directory, isCleanShutdown, isMetadata: true, onBatch: loadBatch },
+    findings,
+  );
+  if (snapshotEndOffset !== undefined && firstOffset > snapshotEndOffset)
+    findings.addError(directory, `the log starts at ${firstOffset}, and no snapshot covers the offsets before`);
+  if (snapshotEndOffset !== undefined && endOffset < snapshotEndOffset)
+    findings.addError(directory, `the log ends at ${endOffset}, before its snapshot at ${snapshotEndOffset}`);
   const partitionMetadata = `${directory}/${PARTITION_METADATA_FILE}`;
   if (files.stat(partitionMetadata) !== undefined && readPartitionMetadata(files, directory) !== METADATA_TOPIC_ID)
-    findings.wrong(partitionMetadata, `the topic id is not ${METADATA_TOPIC_ID}, the fixed id of the metadata topic`);
+    findings.addError(partitionMetadata, `the topic id is not ${METADATA_TOPIC_ID}, the fixed id of the metadata topic`);
   try {
     readQuorumState(files, directory);
   } catch (error) {
-    findings.wrong(`${directory}/quorum-state`, getErrorMessage(error));
+    findings.addError(`${directory}/quorum-state`, getErrorMessage(error));
   }
-  return problem ? undefined : state.committedImage;
+  return hasLoadFailed ? undefined : state.committedImage;
 }
 
 /**
  * Loads the newest snapshot and returns its end offset. Returns 0 if there are no snapshots, and undefined if the newest one
  * cannot be read.
  */
-function loadSnapshots(files: Files, directory: string, state: MetadataState, findings: Findings): number | undefined {
-  const ids = listSnapshots(files, directory);
-  const newest = ids.at(-1);
-  for (const id of ids) {
-    const isLoaded = loadSnapshot(files, directory, id, id === newest ? state : new MetadataState(), findings);
-    if (id === newest && !isLoaded) return undefined;
+function loadSnapshots(files: Files, directory: string, state: MetadataState, findings: VerifyFindings): number | undefined {
+  const snapshotIds = listSnapshots(files, directory);
+  const newestId = snapshotIds.at(-1);
+  for (const id of snapshotIds) {
+    const isLoaded = loadSnapshot(files, directory, id, id === newestId ? state : new MetadataState(), findings);
+    if (id === newestId && !isLoaded) return undefined;
   }
-  return newest?.endOffset ?? 0;
+  return newestId?.endOffset ?? 0;
 }
 
-function loadSnapshot(files: Files, directory: string, id: SnapshotId, state: MetadataState, findings: Findings): boolean {
+function loadSnapshot(files: Files, directory: string, id: SnapshotId, state: MetadataState, findings: VerifyFindings): boolean {
   const isBootstrap = id.endOffset === 0;
   try {
     for (const batch of readSnapshot(files, directory, id)) if (!isBootstrap || batch.isControl) state.load(batch, 0);
     return true;
   } catch (error) {
-    findings.wrong(`${directory}/${formatSnapshotName(id)}`, getErrorMessage(error));
+    findings.addError(`${directory}/${formatSnapshotName(id)}`, getErrorMessage(error));
     return false;
   }
 }

@@ -12,23 +12,23 @@ import { parseOffsetFromFileName, formatOffsetPrefix, SNAPSHOT_SUFFIX } from '..
 import type { AbortedTransaction } from '../../log/transaction-index.ts';
 import type { RecordBatch } from '../../wire/record-batch.ts';
 import type { Files } from '../../world/files.ts';
-import type { Findings } from './findings.ts';
+import type { VerifyFindings } from './findings.ts';
 import { type SegmentFile, verifySegment, verifyTransactionIndex } from './segment.ts';
 
-const KNOWN = /^\d{20}\.(log|index|timeindex|txnindex|snapshot)$|^(leader-epoch-checkpoint|partition\.metadata)$/;
+const KNOWN_FILE_PATTERN = /^\d{20}\.(log|index|timeindex|txnindex|snapshot)$|^(leader-epoch-checkpoint|partition\.metadata)$/;
 /** Additional files that only the metadata log has. */
-const KNOWN_METADATA = /^\d{20}-\d{10}\.checkpoint$|^quorum-state$/;
-const LEFTOVER = /\.(deleted|cleaned|swap|tmp|part)$/;
+const METADATA_FILE_PATTERN = /^\d{20}-\d{10}\.checkpoint$|^quorum-state$/;
+const TEMPORARY_FILE_PATTERN = /\.(deleted|cleaned|swap|tmp|part)$/;
 
 export interface PartitionOptions {
   readonly path: string;
   /** Whether the data directory was shut down cleanly. */
-  readonly isClean: boolean;
+  readonly isCleanShutdown: boolean;
   readonly isMetadata: boolean;
   /** The offset in the checkpoint file, if there is one. */
   readonly recoveryPoint?: number | undefined;
   /** Called with each valid batch. */
-  each?(batch: RecordBatch): void;
+  onBatch?(batch: RecordBatch): void;
 }
 
 export interface VerifiedPartition {
@@ -36,75 +36,75 @@ export interface VerifiedPartition {
   readonly endOffset: number;
 }
 
-export function verifyPartition(files: Files, o: PartitionOptions, findings: Findings): VerifiedPartition {
-  const { path } = o;
-  const names = namesIn(files, o, findings);
-  const segments = segmentsOf(o, names);
-  const replay = new Replay(files, path, segments, findings);
+export function verifyPartition(files: Files, options: PartitionOptions, findings: VerifyFindings): VerifiedPartition {
+  const { path } = options;
+  const names = listKnownFiles(files, options, findings);
+  const segments = listSegments(options, names);
+  const replay = new LogReplay(files, path, segments, findings);
   let endOffset = segments[0]?.baseOffset ?? 0;
   for (const segment of segments) {
-    const next = verifySegment(files, segment, findings, (batch, file, position) => {
-      replay.take(batch, file, position);
-      o.each?.(batch);
+    const segmentEndOffset = verifySegment(files, segment, findings, (batch, file, position) => {
+      replay.applyBatch(batch, file, position);
+      options.onBatch?.(batch);
     });
-    verifyTransactionIndex(files, segment, replay.takeAborted(), findings);
-    endOffset = Math.max(endOffset, next);
+    verifyTransactionIndex(files, segment, replay.drainAbortedTransactions(), findings);
+    endOffset = Math.max(endOffset, segmentEndOffset);
   }
   replay.end(endOffset);
   for (const name of names) {
     const offset = parseOffsetFromFileName(name);
     const isOrphan = /\.(index|timeindex|txnindex)$/.test(name) && !segments.some(({ baseOffset }) => baseOffset === offset);
-    if (isOrphan) findings.wrong(`${path}/${name}`, 'an index without a log file');
+    if (isOrphan) findings.addError(`${path}/${name}`, 'an index without a log file');
   }
-  if (segments.length === 0) findings.wrong(path, 'no log file: the next start creates an empty log');
+  if (segments.length === 0) findings.addError(path, 'no log file: the next start creates an empty log');
   return { firstOffset: segments[0]?.baseOffset ?? 0, endOffset };
 }
 
-function namesIn(files: Files, { path, isMetadata }: PartitionOptions, findings: Findings): string[] {
+function listKnownFiles(files: Files, { path, isMetadata }: PartitionOptions, findings: VerifyFindings): string[] {
   const names: string[] = [];
   for (const { name, directory } of files.list(path)) {
-    const isKnown = !directory && (KNOWN.test(name) || (isMetadata && KNOWN_METADATA.test(name)));
+    const isKnown = !directory && (KNOWN_FILE_PATTERN.test(name) || (isMetadata && METADATA_FILE_PATTERN.test(name)));
     if (isKnown) names.push(name);
-    else if (!directory && LEFTOVER.test(name))
-      findings.note(`${path}/${name}`, 'a temporary file of an interrupted change: the next start cleans it up');
-    else findings.wrong(`${path}/${name}`, `an unknown ${directory ? 'directory' : 'file'}`);
+    else if (!directory && TEMPORARY_FILE_PATTERN.test(name))
+      findings.addNote(`${path}/${name}`, 'a temporary file of an interrupted change: the next start cleans it up');
+    else findings.addError(`${path}/${name}`, `an unknown ${directory ? 'directory' : 'file'}`);
   }
   findings.fileCount += names.length;
   return names;
 }
 
-function segmentsOf({ path, isClean, recoveryPoint = 0 }: PartitionOptions, names: readonly string[]): SegmentFile[] {
-  const logs = names.filter((name) => name.endsWith('.log')).toSorted();
-  const endOf = (i: number): number => parseOffsetFromFileName(logs[i + 1] ?? '') ?? Number.MAX_SAFE_INTEGER;
-  return logs.map((name, i) => ({
-    prefix: `${path}/${name.slice(0, -'.log'.length)}`,
+function listSegments({ path, isCleanShutdown, recoveryPoint = 0 }: PartitionOptions, names: readonly string[]): SegmentFile[] {
+  const logFileNames = names.filter((name) => name.endsWith('.log')).toSorted();
+  const getEndOffset = (i: number): number => parseOffsetFromFileName(logFileNames[i + 1] ?? '') ?? Number.MAX_SAFE_INTEGER;
+  return logFileNames.map((name, i) => ({
+    pathPrefix: `${path}/${name.slice(0, -'.log'.length)}`,
     baseOffset: parseOffsetFromFileName(name) ?? 0,
-    endOffset: endOf(i),
-    mayBeTorn: !isClean && i === logs.length - 1,
-    willBeRecovered: !isClean && endOf(i) > recoveryPoint,
+    endOffset: getEndOffset(i),
+    mayBeTorn: !isCleanShutdown && i === logFileNames.length - 1,
+    willBeRecovered: !isCleanShutdown && getEndOffset(i) > recoveryPoint,
   }));
 }
 
 /** Replays the batches to compare epochs, producers and transactions with the files that record them. */
-class Replay {
+class LogReplay {
   readonly #path: string;
-  readonly #findings: Findings;
+  readonly #findings: VerifyFindings;
   readonly #state: ProducerState;
   readonly #snapshots = new Map<number, readonly ProducerEntry[]>();
   readonly #epochs: readonly { readonly epoch: number; readonly startOffset: number }[];
-  #aborted: AbortedTransaction[] = [];
+  #abortedTransactions: AbortedTransaction[] = [];
   /** True if the replay has no gap since offset 0. Only then is the state of producers and transactions complete. */
   #isComplete: boolean;
   #nextOffset: number;
-  #epochsDiffer = false;
+  #hasEpochMismatch = false;
 
-  constructor(files: Files, path: string, segments: readonly SegmentFile[], findings: Findings) {
+  constructor(files: Files, path: string, segments: readonly SegmentFile[], findings: VerifyFindings) {
     this.#path = path;
     this.#findings = findings;
     this.#nextOffset = segments[0]?.baseOffset ?? 0;
     this.#isComplete = this.#nextOffset === 0;
     this.#state = new ProducerState({ files, directory: path, partitionName: path, expirationMs: Number.MAX_SAFE_INTEGER });
-    this.#epochs = epochsIn(files, path, findings);
+    this.#epochs = readLeaderEpochs(files, path, findings);
     for (const { name } of files.list(path)) if (name.endsWith('.snapshot')) this.#readSnapshot(files, name);
   }
 
@@ -112,44 +112,44 @@ class Replay {
     const path = `${this.#path}/${name}`;
     const entries = parseProducerSnapshot(files.readFile(path));
     if (entries === undefined)
-      this.#findings.wrong(path, 'its version is unknown or its checksum does not match: producers are read from the log');
+      this.#findings.addError(path, 'its version is unknown or its checksum does not match: producers are read from the log');
     else this.#snapshots.set(parseOffsetFromFileName(name) ?? 0, entries);
   }
 
-  take(batch: RecordBatch, path: string, position: number): void {
+  applyBatch(batch: RecordBatch, path: string, position: number): void {
     if (batch.magic >= 2 && batch.baseOffset > this.#nextOffset) this.#isComplete = false;
     this.#compareSnapshot(batch.baseOffset);
     this.#nextOffset = batch.lastOffset + 1;
     if (batch.magic < 2) return;
     this.#compareEpoch(batch, path, position);
     this.#state.replay(batch, (transaction, lastStableOffset) => {
-      if (transaction.isAborted) this.#aborted.push({ ...transaction, lastStableOffset });
+      if (transaction.isAborted) this.#abortedTransactions.push({ ...transaction, lastStableOffset });
     });
   }
 
   /** Returns the transactions that were aborted since the last call, or undefined if the replay is incomplete. */
-  takeAborted(): readonly AbortedTransaction[] | undefined {
-    const aborted = this.#aborted;
-    this.#aborted = [];
-    return this.#isComplete ? aborted : undefined;
+  drainAbortedTransactions(): readonly AbortedTransaction[] | undefined {
+    const abortedTransactions = this.#abortedTransactions;
+    this.#abortedTransactions = [];
+    return this.#isComplete ? abortedTransactions : undefined;
   }
 
   end(endOffset: number): void {
     this.#compareSnapshot(endOffset);
     for (const offset of this.#snapshots.keys()) {
       if (offset > endOffset)
-        this.#findings.wrong(this.#snapshotPath(offset), `a snapshot beyond the end of the log, ${endOffset}`);
+        this.#findings.addError(this.#getSnapshotPath(offset), `a snapshot beyond the end of the log, ${endOffset}`);
     }
     for (const { epoch, startOffset } of this.#epochs) {
       if (startOffset > endOffset)
-        this.#findings.wrong(
+        this.#findings.addError(
           `${this.#path}/${LEADER_EPOCH_FILE}`,
           `epoch ${epoch} begins at ${startOffset}, beyond the end of the log, ${endOffset}`,
         );
     }
   }
 
-  #snapshotPath(offset: number): string {
+  #getSnapshotPath(offset: number): string {
     return `${this.#path}/${formatOffsetPrefix(offset)}${SNAPSHOT_SUFFIX}`;
   }
 
@@ -158,68 +158,69 @@ class Replay {
     const entries = this.#snapshots.get(offset);
     if (entries === undefined || !this.#isComplete) return;
     for (const entry of entries) {
-      const known = this.#state.get(entry.producerId);
-      if (known !== undefined && shown(known) === shown(entry)) continue;
-      const replayed = known === undefined ? 'does not contain it' : `has ${shown(known)}`;
-      this.#findings.wrong(
-        this.#snapshotPath(offset),
-        `producer ${entry.producerId} with ${shown(entry)}, but the log ${replayed}`,
+      const replayedEntry = this.#state.get(entry.producerId);
+      if (replayedEntry !== undefined && formatProducerEntry(replayedEntry) === formatProducerEntry(entry)) continue;
+      const replayedText = replayedEntry === undefined ? 'does not contain it' : `has ${formatProducerEntry(replayedEntry)}`;
+      this.#findings.addError(
+        this.#getSnapshotPath(offset),
+        `producer ${entry.producerId} with ${formatProducerEntry(entry)}, but the log ${replayedText}`,
       );
       return;
     }
   }
 
   #compareEpoch(batch: RecordBatch, path: string, position: number): void {
-    const [earliest] = this.#epochs;
+    const [earliestEpoch] = this.#epochs;
     // The checkpoint has no entries for records that are deleted or due for deletion.
-    if (earliest === undefined || batch.baseOffset < earliest.startOffset || this.#epochsDiffer) return;
+    if (earliestEpoch === undefined || batch.baseOffset < earliestEpoch.startOffset || this.#hasEpochMismatch) return;
     const entry = this.#epochs.findLast(({ startOffset }) => startOffset <= batch.baseOffset);
     if (entry?.epoch === batch.partitionLeaderEpoch || batch.partitionLeaderEpoch < 0) return;
-    this.#epochsDiffer = true;
+    this.#hasEpochMismatch = true;
     const file = `${this.#path}/${LEADER_EPOCH_FILE}`;
-    const recorded = entry === undefined ? 'none' : `${entry.epoch}`;
-    this.#findings.wrong(
+    const recordedEpochText = entry === undefined ? 'none' : `${entry.epoch}`;
+    this.#findings.addError(
       file,
-      `the batch at offset ${batch.baseOffset} (position ${position} of ${path.slice(this.#path.length + 1)}) has leader epoch ${batch.partitionLeaderEpoch}, but this file has ${recorded}`,
+      `the batch at offset ${batch.baseOffset} (position ${position} of ${path.slice(this.#path.length + 1)}) has leader epoch ${batch.partitionLeaderEpoch}, but this file has ${recordedEpochText}`,
     );
   }
 }
 
-const shown = (entry: ProducerEntry): string =>
+const formatProducerEntry = (entry: ProducerEntry): string =>
   `epoch ${entry.producerEpoch}, last sequence ${entry.lastSequence} at ${entry.lastBatch?.lastOffset ?? -1}, transaction from ${entry.currentTxnFirstOffset}, coordinator epoch ${entry.coordinatorEpoch}`;
 
-function epochsIn(
+function readLeaderEpochs(
   files: Files,
   directory: string,
-  findings: Findings,
+  findings: VerifyFindings,
 ): { readonly epoch: number; readonly startOffset: number }[] {
   const path = `${directory}/${LEADER_EPOCH_FILE}`;
-  const sizeBytes = (file: string): number => files.stat(file)?.size ?? 0;
+  const getFileSize = (file: string): number => files.stat(file)?.size ?? 0;
   // Apache Kafka creates the file empty, and writes to it with the first record.
-  const hasRecords = files.list(directory).some(({ name }) => name.endsWith('.log') && sizeBytes(`${directory}/${name}`) > 0);
-  if (files.stat(path) === undefined || (sizeBytes(path) === 0 && !hasRecords)) return [];
+  const hasRecords = files.list(directory).some(({ name }) => name.endsWith('.log') && getFileSize(`${directory}/${name}`) > 0);
+  if (files.stat(path) === undefined || (getFileSize(path) === 0 && !hasRecords)) return [];
   const lines = readCheckpoint(files, path);
   if (lines === undefined) {
-    findings.wrong(path, 'its version is not 0, or the number of lines does not match');
+    findings.addError(path, 'its version is not 0, or the number of lines does not match');
     return [];
   }
   const entries = lines.map(([epoch, startOffset]) => ({ epoch: Number(epoch), startOffset: Number(startOffset) }));
   for (const [i, { epoch, startOffset }] of entries.entries()) {
     const previous = entries[i - 1];
-    const rises = previous === undefined || (epoch > previous.epoch && startOffset > previous.startOffset);
-    if (Number.isSafeInteger(epoch) && Number.isSafeInteger(startOffset) && epoch >= 0 && startOffset >= 0 && rises) continue;
-    findings.wrong(path, `line ${i + 3} is out of order or invalid: ${lines[i]?.join(' ')}`);
+    const isAscending = previous === undefined || (epoch > previous.epoch && startOffset > previous.startOffset);
+    if (Number.isSafeInteger(epoch) && Number.isSafeInteger(startOffset) && epoch >= 0 && startOffset >= 0 && isAscending)
+      continue;
+    findings.addError(path, `line ${i + 3} is out of order or invalid: ${lines[i]?.join(' ')}`);
     return [];
   }
   return entries;
 }
 
 /** Returns the topic id in partition.metadata. If the file contains no id, reports a finding and returns undefined. */
-export function verifyPartitionMetadata(files: Files, directory: string, findings: Findings): string | undefined {
+export function verifyPartitionMetadata(files: Files, directory: string, findings: VerifyFindings): string | undefined {
   const path = `${directory}/${PARTITION_METADATA_FILE}`;
   const topicId = readPartitionMetadata(files, directory);
   if (topicId === undefined)
-    findings.wrong(
+    findings.addError(
       path,
       files.stat(path) === undefined ? 'missing: Apache Kafka would treat this directory as stray' : 'no topic id in it',
     );

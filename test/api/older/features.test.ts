@@ -7,7 +7,7 @@ import { parseOlderRelease } from '../../../src/api/older/release.ts';
 import { Broker } from '../../../src/broker/broker.ts';
 import { Cluster } from '../../../src/broker/cluster.ts';
 import type { BrokerOptions } from '../../../src/broker/options.ts';
-import { formatFeatures } from '../../../src/cli/kafka-storage/format-features.ts';
+import { computeInitialFeatureLevels } from '../../../src/cli/kafka-storage/format-features.ts';
 import { ConfigResourceType } from '../../../src/wire/config-resource.ts';
 import { address, PlainClient } from '../../support/plain-client.ts';
 import { configsOf, heartbeatErrors, newTopicError, setConfig, upgrade, versionsOf } from '../../support/release-questions.ts';
@@ -102,11 +102,11 @@ describe('A broker like a release of Apache Kafka 4', () => {
     const flags = {
       features: ['group.version=0'],
       hasListedVoters: false,
-      imitated: parseOlderRelease('kafka:4.0').initialFeatures,
+      imitatedLevels: parseOlderRelease('kafka:4.0').initialFeatures,
     };
-    const { levels } = formatFeatures({ ...flags, release: undefined });
+    const { levels } = computeInitialFeatureLevels({ ...flags, release: undefined });
     expect(Object.fromEntries(levels)).to.deep.equal({ 'metadata.version': 25, 'transaction.version': 2 });
-    expect(formatFeatures({ ...flags, release: '3.9' }).version).to.equal('3.9-IV0');
+    expect(computeInitialFeatureLevels({ ...flags, release: '3.9' }).version).to.equal('3.9-IV0');
   });
 
   it('refuses a topic that is named twice, even if one entry has an unknown config', () =>

@@ -5,7 +5,7 @@ import { join } from 'node:path';
 import { expect } from 'chai';
 import { Broker } from '../../../src/broker/broker.ts';
 import { Cluster } from '../../../src/broker/cluster.ts';
-import { controlConfigOf } from '../../../src/cli/start/control-options.ts';
+import { parseControlConfig } from '../../../src/cli/start/control-options.ts';
 import { certify } from '../../../src/security/auto/certificates.ts';
 import { controlOf } from '../../support/control.ts';
 import { startRegistry, type TestRegistry } from '../../support/schema-registry.ts';
@@ -54,8 +54,8 @@ describe('A schema registry with TLS', () => {
   it('can be configured by flags and by environment variables', () => {
     const named = { 'schema-registry': schemaRegistry, 'schema-registry-ca': schemaRegistryCa };
     const variables = { BLUMFELD_SCHEMA_REGISTRY: schemaRegistry, BLUMFELD_SCHEMA_REGISTRY_CA: schemaRegistryCa };
-    expect(controlConfigOf(named, {})).to.include({ schemaRegistry, schemaRegistryCa });
-    expect(controlConfigOf({}, variables)).to.include({ schemaRegistry, schemaRegistryCa });
+    expect(parseControlConfig(named, {})).to.include({ schemaRegistry, schemaRegistryCa });
+    expect(parseControlConfig({}, variables)).to.include({ schemaRegistry, schemaRegistryCa });
   });
 
   const WRONG: readonly (readonly [string, () => object, string])[] = [

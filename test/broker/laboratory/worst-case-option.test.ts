@@ -1,11 +1,11 @@
 import { expect } from 'chai';
 import { resolveWorstCaseOption } from '../../../src/broker/laboratory/worst-case-option.ts';
-import { argumentsOf } from '../../../src/cli/arguments.ts';
-import { NODE_FLAGS, optionsOfFlags } from '../../../src/cli/start/options.ts';
+import { parseArguments } from '../../../src/cli/arguments.ts';
+import { NODE_FLAGS, parseNodeOptions } from '../../../src/cli/start/options.ts';
 
 function scaleOf(variable: string | undefined, ...args: string[]): number | undefined {
-  const { values } = argumentsOf('start', { usage: '', about: '', flags: NODE_FLAGS }, args);
-  return optionsOfFlags(values, { BLUMFELD_WORST_CASE: variable }).worstCase;
+  const { values } = parseArguments('start', { usage: '', description: '', flags: NODE_FLAGS }, args);
+  return parseNodeOptions(values, { BLUMFELD_WORST_CASE: variable }).worstCase;
 }
 
 describe('BLUMFELD_WORST_CASE', () => {

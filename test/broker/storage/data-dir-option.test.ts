@@ -3,11 +3,11 @@ import { mkdirSync, mkdtempSync, realpathSync, rmSync, writeFileSync } from 'nod
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect } from 'chai';
-import { argumentsOf } from '../../../src/cli/arguments.ts';
-import { START } from '../../../src/cli/start/start.ts';
+import { parseArguments } from '../../../src/cli/arguments.ts';
+import { START_COMMAND } from '../../../src/cli/start/start.ts';
 import { createDataDirSource } from '../../../src/broker/storage/data-dir-option.ts';
 import { Settings } from '../../../src/broker/settings/settings.ts';
-import { startOptions } from '../../../src/cli/start/options.ts';
+import { parseStartOptions } from '../../../src/cli/start/options.ts';
 import { NodeFiles } from '../../../src/world/node-files.ts';
 
 describe('The option for data directories', () => {
@@ -29,7 +29,9 @@ describe('The option for data directories', () => {
   /** Returns the directories that the library derives from the text. The command has to derive the same directories. */
   const directoriesOf = (text: string): readonly string[] => {
     const ofLibrary = new Settings([createDataDirSource(text, 'options', new NodeFiles())]).list('log.dirs');
-    const ofCommand = new Settings(startOptions(argumentsOf('start', START, ['--data-dir', text]), {}).sources).list('log.dirs');
+    const ofCommand = new Settings(
+      parseStartOptions(parseArguments('start', START_COMMAND, ['--data-dir', text]), {}).sources,
+    ).list('log.dirs');
     expect(ofCommand).to.deep.equal(ofLibrary);
     return ofLibrary;
   };

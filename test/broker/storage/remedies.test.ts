@@ -2,7 +2,7 @@
 import { readFileSync, renameSync, rmSync, writeFileSync } from 'node:fs';
 import { expect } from 'chai';
 import { getErrorMessage } from '../../../src/basics/thrown.ts';
-import { kafkaStorage } from '../../../src/cli/kafka-storage/kafka-storage.ts';
+import { runKafkaStorage } from '../../../src/cli/kafka-storage/kafka-storage.ts';
 import { found, type Layout, VotingCluster } from '../../support/voting-cluster.ts';
 
 const SINGLE: Layout = { roles: { 1: 'broker,controller' }, variables: () => ({}) };
@@ -31,7 +31,9 @@ describe('The remedy', () => {
     const file = `${cluster.folder}/server.properties`;
     writeFileSync(file, `node.id=1\nlog.dirs=${cluster.dataDir(1)}\n`);
     const [, command = ''] = /`blumfeld kafka-storage (.+?)`/.exec(message) ?? expect.fail(`no command in: ${message}`);
-    expect(await kafkaStorage(command.split(' ').map((word) => (word === 'FILE' ? file : (values[word] ?? word))))).to.equal(0);
+    expect(await runKafkaStorage(command.split(' ').map((word) => (word === 'FILE' ? file : (values[word] ?? word))))).to.equal(
+      0,
+    );
   }
 
   const dynamic: Layout = {

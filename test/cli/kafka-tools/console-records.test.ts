@@ -5,12 +5,12 @@ import { join } from 'node:path';
 import { expect } from 'chai';
 import type { KafkaClient } from '../../../src/client/kafka-client.ts';
 import { Broker } from '../../../src/broker/broker.ts';
-import { clientConfig, clientOf } from '../../../src/cli/client/client-config.ts';
+import { loadClientConfig, createKafkaClient } from '../../../src/cli/client/client-config.ts';
 import { GroupMember } from '../../../src/client/member/group-member.ts';
-import { consumerConfigs } from '../../../src/cli/client/java-configs.ts';
-import { producerConfigs } from '../../../src/cli/client/producer-configs.ts';
-import { type Pieces, RecordSender, type SenderOptions } from '../../../src/cli/client/record-sender.ts';
-import { recordFormatter } from '../../../src/cli/kafka-tools/record-formatter.ts';
+import { parseConsumerConfigs } from '../../../src/cli/client/java-configs.ts';
+import { parseProducerConfigs } from '../../../src/cli/client/producer-configs.ts';
+import { type RawRecordBatches, RecordSender, type SenderOptions } from '../../../src/cli/client/record-sender.ts';
+import { createRecordFormatter } from '../../../src/cli/kafka-tools/record-formatter.ts';
 import { TOOL_FLAGS } from '../../../src/cli/kafka-tools/tool-flags.ts';
 import { TOOLS } from '../../../src/cli/client.ts';
 import { CODEC_NAMES } from '../../../src/wire/compression/codec.ts';
@@ -25,8 +25,8 @@ describe('the console tools of Kafka', () => {
 
   before(async () => {
     broker = await Broker.start({ port: 0 });
-    const config = clientConfig({ servers: broker.bootstrapServers, file: undefined }, {});
-    client = clientOf(config);
+    const config = loadClientConfig({ servers: broker.bootstrapServers, file: undefined }, {});
+    client = createKafkaClient(config);
   });
 
   after(async () => {
@@ -44,9 +44,13 @@ describe('the console tools of Kafka', () => {
   };
 
   /** Returns the batches that a producer with these configs writes. */
-  const written = async (configs: Readonly<Record<string, string>>, input: Pieces, more: Partial<SenderOptions> = {}) => {
+  const written = async (
+    configs: Readonly<Record<string, string>>,
+    input: RawRecordBatches,
+    more: Partial<SenderOptions> = {},
+  ) => {
     const topic = `t${topics++}`;
-    const options = { ...producerConfigs(new Map(Object.entries(configs))), topic, partition: undefined, ...more };
+    const options = { ...parseProducerConfigs(new Map(Object.entries(configs))), topic, partition: undefined, ...more };
     const sender = await RecordSender.open(client, options);
     try {
       await sender.sendAll(input, (value) => ({ key: null, value, headers: [], timestamp: undefined }));
@@ -117,10 +121,10 @@ describe('the console tools of Kafka', () => {
 
   it('reject records above max.request.size and buffer.memory, and write the others', async () => {
     const refused: string[] = [];
-    const onRefused: SenderOptions['onRefused'] = (_record, why) => void refused.push(why);
+    const onRefused: SenderOptions['onRejected'] = (_record, why) => void refused.push(why);
     const input = [[Buffer.from('a'), Buffer.alloc(200), Buffer.from('b')]];
     for (const name of ['max.request.size', 'buffer.memory'])
-      expect(countsOf(await written({ [name]: '150' }, input, { onRefused })), name).to.deep.equal([2]);
+      expect(countsOf(await written({ [name]: '150' }, input, { onRejected: onRefused })), name).to.deep.equal([2]);
     expect(refused).to.have.length(2);
     expect(refused[0]).to.include('larger than 150');
   });
@@ -134,12 +138,12 @@ describe('the console tools of Kafka', () => {
       ['partitioner.class', 'com.example.Mine', 'RoundRobinPartitioner is supported'],
       ['transactional.id', 'x', 'the tool does not start transactions'],
     ] as const)
-      expect(() => producerConfigs(new Map([[name, value]])), name).to.throw(why);
-    expect(() => consumerConfigs(new Map([['isolation.level', 'x']]))).to.throw('one of: read_committed, read_uncommitted');
+      expect(() => parseProducerConfigs(new Map([[name, value]])), name).to.throw(why);
+    expect(() => parseConsumerConfigs(new Map([['isolation.level', 'x']]))).to.throw('one of: read_committed, read_uncommitted');
   });
 
   it('accept every value that Java accepts', () => {
-    const consumer = consumerConfigs(
+    const consumer = parseConsumerConfigs(
       new Map([
         ['enable.auto.commit', 'False'],
         ['group.protocol', 'CONSUMER'],
@@ -149,7 +153,8 @@ describe('the console tools of Kafka', () => {
     expect([consumer.commitIntervalMs, consumer.protocol]).to.deep.equal([Infinity, 'consumer']);
     expect(consumer.reader.autoOffsetReset).to.deep.equal({ agoMs: 3_600_000 });
     const internals = 'org.apache.kafka.clients.producer.internals';
-    const ignoresKeys = (name: string) => producerConfigs(new Map([['partitioner.class', `${internals}.${name}`]])).ignoresKeys;
+    const ignoresKeys = (name: string) =>
+      parseProducerConfigs(new Map([['partitioner.class', `${internals}.${name}`]])).ignoresKeys;
     expect([ignoresKeys('DefaultPartitioner'), ignoresKeys('UniformStickyPartitioner')]).to.deep.equal([undefined, true]);
   });
 
@@ -162,7 +167,7 @@ describe('the console tools of Kafka', () => {
       { 'max.poll.interval.ms': '5000', 'group.protocol': 'consumer' },
     ];
     for (const [index, combination] of combinations.entries()) {
-      const configs = consumerConfigs(new Map(Object.entries({ ...combination, 'auto.offset.reset': 'earliest' })));
+      const configs = parseConsumerConfigs(new Map(Object.entries({ ...combination, 'auto.offset.reset': 'earliest' })));
       expect(await firstValueOf(new GroupMember(client, { ...configs, groupId: `g${index}`, topics: ['timeouts'] }))).to.equal(
         'one',
       );
@@ -179,13 +184,13 @@ describe('the console tools of Kafka', () => {
   }
 
   it('start a group by_duration, where it has no committed offsets', async () => {
-    const sender = await RecordSender.open(client, { ...producerConfigs(new Map()), topic: 'times', partition: undefined });
+    const sender = await RecordSender.open(client, { ...parseProducerConfigs(new Map()), topic: 'times', partition: undefined });
     const now = Date.now();
     await sender.send(
       [7_200_000, 60_000].map((ago) => ({ key: null, value: Buffer.from(`${ago}`), headers: [], timestamp: now - ago })),
     );
     await sender.close();
-    const configs = consumerConfigs(new Map([['auto.offset.reset', 'by_duration:PT1H']]));
+    const configs = parseConsumerConfigs(new Map([['auto.offset.reset', 'by_duration:PT1H']]));
     const reader = new GroupMember(client, { ...configs, groupId: 'timed', topics: ['times'] });
     expect(await firstValueOf(reader)).to.equal('60000');
   });
@@ -197,7 +202,7 @@ describe('the console tools of Kafka', () => {
     });
     const now = Date.now();
     for (const partition of [0, 1]) {
-      const sender = await RecordSender.open(client, { ...producerConfigs(new Map()), topic: 'shared', partition });
+      const sender = await RecordSender.open(client, { ...parseProducerConfigs(new Map()), topic: 'shared', partition });
       const records = [7_200_000, 60_000].map((ago) => ({ value: Buffer.from(`${ago}`), timestamp: now - ago }));
       await sender.send(records.map((one) => ({ key: null, headers: [], ...one })));
       await sender.close();
@@ -205,7 +210,7 @@ describe('the console tools of Kafka', () => {
     const readerOf = (reset: string) => {
       // As in Java, a member also commits the offset that it has started at.
       const own = { 'auto.offset.reset': reset, 'heartbeat.interval.ms': '100', 'enable.auto.commit': 'false' };
-      const configs = consumerConfigs(new Map(Object.entries(own)));
+      const configs = parseConsumerConfigs(new Map(Object.entries(own)));
       return new GroupMember(client, { ...configs, groupId: 'sharing', topics: ['shared'] });
     };
     const first = readerOf('latest');
@@ -237,20 +242,22 @@ describe('the console tools of Kafka', () => {
     const configs = new Map([
       ['interceptor.classes', 'io.confluent.monitoring.clients.interceptor.MonitoringProducerInterceptor'],
     ]);
-    expect(producerConfigs(configs)).to.deep.equal(producerConfigs(new Map()));
-    expect(consumerConfigs(configs)).to.deep.equal(consumerConfigs(new Map()));
+    expect(parseProducerConfigs(configs)).to.deep.equal(parseProducerConfigs(new Map()));
+    expect(parseConsumerConfigs(configs)).to.deep.equal(parseConsumerConfigs(new Map()));
   });
 
   it('pass every tuning flag of the producer to the config of the same meaning', () => {
     const others = ['topic', 'bootstrap-server', 'broker-list', 'sync', 'compression-codec', 'line-reader', 'property'];
     others.push('reader-property', 'reader-config', 'producer-property', 'command-property', 'producer.config', 'command-config');
     const { options = {} } = TOOL_FLAGS['kafka-console-producer'] ?? {};
-    const tuned = Object.keys(TOOLS['kafka-console-producer']?.optionConfigs ?? {});
+    const tuned = Object.keys(TOOLS['kafka-console-producer']?.configByOption ?? {});
     expect([...others, ...tuned].toSorted()).to.deep.equal(Object.keys(options).toSorted());
   });
 
   it('read every value with the size of its deserializer', () => {
-    const format = recordFormatter(new Map([['value.deserializer', 'org.apache.kafka.common.serialization.LongDeserializer']]));
+    const format = createRecordFormatter(
+      new Map([['value.deserializer', 'org.apache.kafka.common.serialization.LongDeserializer']]),
+    );
     const record = { offset: 0, timestamp: 0, key: null, headers: [] };
     expect(format({ topic: 't', partition: 0, record: { ...record, value: Buffer.alloc(8) } }).toString()).to.equal('0\n');
     expect(() => format({ topic: 't', partition: 0, record: { ...record, value: Buffer.alloc(9) } })).to.throw('is not 8');

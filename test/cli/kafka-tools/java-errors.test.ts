@@ -1,12 +1,12 @@
 /** The Kafka tools name the exceptions of Apache Kafka's Java client. */
 import { expect } from 'chai';
-import { javaError } from '../../../src/cli/kafka-tools/java-errors.ts';
+import { formatJavaError } from '../../../src/cli/kafka-tools/java-errors.ts';
 import { ErrorCode } from '../../../src/wire/generated/errors.ts';
 
 describe('the exceptions that the Kafka tools print', () => {
   it("have Java's classes, also where the name of the error differs", () => {
     const codes = [ErrorCode.MESSAGE_TOO_LARGE, ErrorCode.INVALID_CONFIG, ErrorCode.INVALID_RECORD, 9999];
-    expect(codes.map((code) => javaError(code, 'why'))).to.deep.equal([
+    expect(codes.map((code) => formatJavaError(code, 'why'))).to.deep.equal([
       'org.apache.kafka.common.errors.RecordTooLargeException: why',
       'org.apache.kafka.common.errors.InvalidConfigurationException: why',
       'org.apache.kafka.common.InvalidRecordException: why',
@@ -15,7 +15,7 @@ describe('the exceptions that the Kafka tools print', () => {
   });
 
   it("have Java's default text if the response has no message", () => {
-    expect([ErrorCode.NOT_COORDINATOR, 9999].map((code) => javaError(code, null))).to.deep.equal([
+    expect([ErrorCode.NOT_COORDINATOR, 9999].map((code) => formatJavaError(code, null))).to.deep.equal([
       'org.apache.kafka.common.errors.NotCoordinatorException: This is not the correct coordinator.',
       'org.apache.kafka.common.errors.UnknownServerException: The server experienced an unexpected error when processing the request.',
     ]);

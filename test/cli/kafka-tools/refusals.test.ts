@@ -5,7 +5,7 @@ import { join } from 'node:path';
 import { expect } from 'chai';
 import type { KafkaClient } from '../../../src/client/kafka-client.ts';
 import { TOOLS } from '../../../src/cli/client.ts';
-import type { Output } from '../../../src/cli/client/output.ts';
+import type { CommandOutput } from '../../../src/cli/client/output.ts';
 import { TOOL_FLAGS } from '../../../src/cli/kafka-tools/tool-flags.ts';
 import { ToolOptions } from '../../../src/cli/kafka-tools/tool-options.ts';
 import { NodeRandom } from '../../../src/world/node-random.ts';
@@ -34,11 +34,11 @@ async function ran(line: string, answers: Readonly<Record<string, unknown>> = {}
     random: new NodeRandom(),
     brokerIds: () => Promise.resolve([1]),
   } as unknown as KafkaClient;
-  const out = { write: (text: string) => Promise.resolve(void (printed += text)) } as unknown as Output;
+  const out = { write: (text: string) => Promise.resolve(void (printed += text)) } as unknown as CommandOutput;
   let problem = '';
   try {
     const options = new ToolOptions(args, TOOL_FLAGS[name]?.options ?? {});
-    await TOOLS[name]?.run({ options, client, out, args });
+    await TOOLS[name]?.run({ options, client, output: out, args });
   } catch (error) {
     problem = (error as Error).message;
   }

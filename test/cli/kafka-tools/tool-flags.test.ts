@@ -1,13 +1,13 @@
 /** The table of the tools' flags. */
 import { expect } from 'chai';
-import { KAFKA_TOOLS } from '../../../src/cli/client-commands.ts';
-import { csvCells, csvLine } from '../../../src/cli/kafka-tools/reset-plan.ts';
+import { KAFKA_TOOL_NAMES } from '../../../src/cli/client-commands.ts';
+import { parseCsvLine, formatCsvLine } from '../../../src/cli/kafka-tools/reset-plan.ts';
 import { TOOL_FLAGS } from '../../../src/cli/kafka-tools/tool-flags.ts';
 import { ToolOptions } from '../../../src/cli/kafka-tools/tool-options.ts';
 
 describe('the flags of the Kafka tools', () => {
   it('are defined for each tool', () => {
-    expect(Object.keys(TOOL_FLAGS).toSorted()).to.deep.equal([...KAFKA_TOOLS].toSorted());
+    expect(Object.keys(TOOL_FLAGS).toSorted()).to.deep.equal([...KAFKA_TOOL_NAMES].toSorted());
   });
 
   const parsed = (name: string, line: string) => new ToolOptions(line.split(' '), TOOL_FLAGS[name]?.options ?? {});
@@ -25,9 +25,9 @@ describe('the flags of the Kafka tools', () => {
 
   it('can have short names and several values', () => {
     const cluster = parsed('kafka-cluster', 'unregister -b a:1 -i 7');
-    expect([cluster.words, cluster.value('bootstrap-server'), cluster.int('id')]).to.deep.equal([['unregister'], 'a:1', 7]);
+    expect([cluster.positionals, cluster.value('bootstrap-server'), cluster.int('id')]).to.deep.equal([['unregister'], 'a:1', 7]);
     const test = parsed('kafka-producer-perf-test', '--producer-props acks=1 linger.ms=5 --topic p');
-    expect([...test.pairs('producer-props')]).to.deep.equal([
+    expect([...test.getKeyValuePairs('producer-props')]).to.deep.equal([
       ['acks', '1'],
       ['linger.ms', '5'],
     ]);
@@ -36,7 +36,7 @@ describe('the flags of the Kafka tools', () => {
 
   it('keep the order of --entity-name and --entity-default', () => {
     const options = parsed('kafka-configs', '--entity-type users --entity-default --entity-type clients --entity-name app');
-    expect(options.all('entity-name', 'entity-default')).to.deep.equal(['', 'app']);
+    expect(options.getValuesInOrder('entity-name', 'entity-default')).to.deep.equal(['', 'app']);
   });
 
   it('include --from-file, which reads the lines that --export writes', () => {
@@ -44,6 +44,6 @@ describe('the flags of the Kafka tools', () => {
       ['group', 'topic', '0', '17'],
       ['a "quoted" group', 'with,comma', '1', '2'],
     ])
-      expect(csvCells(csvLine(cells).trimEnd())).to.deep.equal(cells);
+      expect(parseCsvLine(formatCsvLine(cells).trimEnd())).to.deep.equal(cells);
   });
 });

@@ -2,7 +2,7 @@
 import { createServer, type AddressInfo } from 'node:net';
 import { expect } from 'chai';
 import { Broker } from '../../../src/broker/broker.ts';
-import { clientConfig, clientOf } from '../../../src/cli/client/client-config.ts';
+import { loadClientConfig, createKafkaClient } from '../../../src/cli/client/client-config.ts';
 import { KafkaClient } from '../../../src/client/kafka-client.ts';
 import { isTransient } from '../../../src/client/retries.ts';
 import { ErrorCode } from '../../../src/wire/generated/errors.ts';
@@ -38,9 +38,9 @@ describe('the connections of a client', () => {
   let broker: Broker;
   let client: KafkaClient;
   const configOf = (servers: string, properties: Record<string, string>) =>
-    clientConfig({ servers, file: undefined, properties: new Map(Object.entries(properties)) }, {});
+    loadClientConfig({ servers, file: undefined, properties: new Map(Object.entries(properties)) }, {});
   const clientTo = (servers: string, properties: Record<string, string> = {}): KafkaClient =>
-    clientOf(configOf(servers, properties));
+    createKafkaClient(configOf(servers, properties));
   /** Replaces the client by one whose timeouts do not depend on the speed of the machine. */
   const withVirtualClock = (properties: Record<string, string>): VirtualClock => {
     const clock = new VirtualClock();

@@ -1,7 +1,7 @@
 /** Members of a group, in both protocols, with a broker in this process. */
 import { expect } from 'chai';
 import { Broker } from '../../../src/broker/broker.ts';
-import { clientConfig, clientOf } from '../../../src/cli/client/client-config.ts';
+import { loadClientConfig, createKafkaClient } from '../../../src/cli/client/client-config.ts';
 import type { KafkaClient } from '../../../src/client/kafka-client.ts';
 import { GroupMember, type MemberOptions } from '../../../src/client/member/group-member.ts';
 import { placeOf } from '../../../src/client/partition-offsets.ts';
@@ -30,7 +30,7 @@ for (const protocol of ['classic', 'consumer'] as const) {
     let name: string;
     let ends: (() => Promise<unknown>)[] = [];
 
-    const connect = () => clientOf(clientConfig({ servers: broker.bootstrapServers, file: undefined }, {}));
+    const connect = () => createKafkaClient(loadClientConfig({ servers: broker.bootstrapServers, file: undefined }, {}));
 
     const create = (topic: string, numPartitions: number) =>
       admin.any('createTopics', {

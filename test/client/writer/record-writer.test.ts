@@ -2,7 +2,7 @@
 import { expect } from 'chai';
 import { until } from '../../../compat/until.ts';
 import { Broker } from '../../../src/broker/broker.ts';
-import { clientConfig, clientOf } from '../../../src/cli/client/client-config.ts';
+import { loadClientConfig, createKafkaClient } from '../../../src/cli/client/client-config.ts';
 import type { KafkaClient } from '../../../src/client/kafka-client.ts';
 import type { Answer } from '../../../src/client/kafka.ts';
 import type { Outcome } from '../../../src/client/writer/outcome.ts';
@@ -21,7 +21,8 @@ describe('the writer', function () {
   let topics = 0;
 
   const properties = new Map([['retry.backoff.ms', '1']]);
-  const connect = () => clientOf(clientConfig({ servers: broker.bootstrapServers, file: undefined, properties }, {}));
+  const connect = () =>
+    createKafkaClient(loadClientConfig({ servers: broker.bootstrapServers, file: undefined, properties }, {}));
 
   before(async () => {
     broker = await Broker.start({ port: 0, settings: { 'message.max.bytes': '300' } });
@@ -194,7 +195,7 @@ describe('the writer', function () {
 
   it('knows that a record is not stored if the broker could not be reached', async () => {
     const gone = await Broker.start({ port: 0 });
-    const own = clientOf(clientConfig({ servers: gone.bootstrapServers, file: undefined }, {}));
+    const own = createKafkaClient(loadClientConfig({ servers: gone.bootstrapServers, file: undefined }, {}));
     const writer = await RecordWriter.open(own, topic, { retries: 0 });
     await gone.stop();
     // A stopped broker answers on open connections for a moment.

@@ -2,7 +2,7 @@ import { setFlagsFromString } from 'node:v8';
 import { runInNewContext } from 'node:vm';
 import { expect } from 'chai';
 import { createInProcessHttpCaller } from '../../../src/broker/registry/own-caller.ts';
-import { controlConfigOf } from '../../../src/cli/start/control-options.ts';
+import { parseControlConfig } from '../../../src/cli/start/control-options.ts';
 import { SchemaRegistry } from '../../../src/registry/client/schema-registry.ts';
 import type { HttpCaller } from '../../../src/world/http.ts';
 import { httpCaller } from '../../../src/world/node-http-caller.ts';
@@ -145,7 +145,7 @@ describe('the client for a schema registry', () => {
   });
 
   it('takes its address from the environment, and rejects invalid addresses', () => {
-    const placed = (address: string) => controlConfigOf({}, { BLUMFELD_SCHEMA_REGISTRY: address })?.schemaRegistry;
+    const placed = (address: string) => parseControlConfig({}, { BLUMFELD_SCHEMA_REGISTRY: address })?.schemaRegistry;
     expect(placed('https://alice:secret@registry.example/base')).to.equal('https://alice:secret@registry.example/base');
     expect(placed('')).to.equal(undefined);
     expect(() => placed('ftp://alice:secret@registry'))
