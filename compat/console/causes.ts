@@ -95,7 +95,7 @@ const CASES: Readonly<Record<string, Case>> = {
       const { kafka } = await broker.laboratory;
       const entity = [{ entityType: 'client-id', entityName: null }];
       const ops = [{ key: 'consumer_byte_rate', value: 1000, remove: false }];
-      await kafka.controller('alterClientQuotas', { entries: [{ entity, ops }], validateOnly: false });
+      await kafka.sendToController('alterClientQuotas', { entries: [{ entity, ops }], validateOnly: false });
       await write(broker, 'x'.repeat(60_000));
       await hasPartition(consume());
     },
@@ -139,7 +139,7 @@ const CASES: Readonly<Record<string, Case>> = {
     play: async ({ broker, join: consume }) => {
       const { kafka } = await broker.laboratory;
       const acl = { resourceType: 2, resourceName: 'orders', resourcePatternType: 3, principal: 'User:alice', host: '*' };
-      await kafka.controller('createAcls', { creations: [{ ...acl, operation: 3, permissionType: 3 }] });
+      await kafka.sendToController('createAcls', { creations: [{ ...acl, operation: 3, permissionType: 3 }] });
       const member = consume();
       await until('the broker refuses the topic', () => member.lines.some(({ op }) => op === 'error'));
     },

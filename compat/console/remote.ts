@@ -6,8 +6,8 @@
 import { join as joined } from 'node:path';
 import { isDeepStrictEqual } from 'node:util';
 import type { Browser } from 'playwright-core';
-import { topicsOf } from '../../src/client/metadata.ts';
-import { offsetsAt } from '../../src/client/partition-offsets.ts';
+import { fetchTopics } from '../../src/client/metadata.ts';
+import { listOffsetsAtTimestamp } from '../../src/client/partition-offsets.ts';
 import { loadClientConfig, createKafkaClient } from '../../src/cli/client/client-config.ts';
 import type { ReadCluster } from '../../src/control/reading.ts';
 import type { TopicSummary } from '../../src/control/operations/topics.ts';
@@ -55,10 +55,10 @@ async function fill({ ownServers }: RemoteCluster): Promise<Member> {
 async function endsOf({ ownServers }: RemoteCluster): Promise<string> {
   const kafka = createKafkaClient(loadClientConfig({ servers: ownServers, file: undefined }, {}));
   try {
-    const partitions = (await topicsOf(kafka)).flatMap(({ name: topic, partitions: all }) =>
+    const partitions = (await fetchTopics(kafka)).flatMap(({ name: topic, partitions: all }) =>
       all.map(({ partitionIndex: partition }) => ({ topic, partition })),
     );
-    const ends = await offsetsAt(kafka, partitions, LATEST_TIMESTAMP);
+    const ends = await listOffsetsAtTimestamp(kafka, partitions, LATEST_TIMESTAMP);
     return [...ends]
       .map(([partition, end]) => `${partition} ends at ${end}`)
       .sort()

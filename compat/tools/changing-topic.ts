@@ -26,7 +26,7 @@ export async function followChanges(comparison: Comparison): Promise<void> {
     await comparison.check('a topic gets another partition', async () => {
       await until('both consumers have read the first partition', async () => {
         const request = { groupId: GROUP, topics: [{ name: TOPIC, partitionIndexes: [0] }] };
-        const { topics } = await client.coordinator(GROUP, 'offsetFetch', request);
+        const { topics } = await client.sendToCoordinator(GROUP, 'offsetFetch', request);
         return Number(topics[0]?.partitions[0]?.committedOffset) === 3 && printed.includes('c');
       });
       await run('kafka-topics', '--alter', '--topic', TOPIC, '--partitions', '2');

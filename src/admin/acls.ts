@@ -12,7 +12,7 @@ import {
 } from '../wire/acl.ts';
 import { ErrorCode } from '../wire/generated/errors.ts';
 import type { Kafka } from '../client/kafka.ts';
-import { refuse } from '../client/refused.ts';
+import { throwOnErrorCode } from '../client/refused.ts';
 import { Refusal } from '../wire/refusal.ts';
 
 const OPERATIONS = { ALL: ALL_OPERATIONS, ...AclOperation };
@@ -41,10 +41,12 @@ export interface NamedAcl {
 
 /** Returns undefined if the cluster has no authorizer. */
 export async function listAcls(kafka: Kafka) {
-  const patternType = (await kafka.takes('describeAcls', FIRST_VERSION_WITH_PATTERNS)) ? ACL_FILTER_ANY : PatternType.LITERAL;
-  const { errorCode, errorMessage, resources } = await kafka.any('describeAcls', toRequestFilter({ patternType }));
+  const patternType = (await kafka.supportsApi('describeAcls', FIRST_VERSION_WITH_PATTERNS))
+    ? ACL_FILTER_ANY
+    : PatternType.LITERAL;
+  const { errorCode, errorMessage, resources } = await kafka.sendToAnyBroker('describeAcls', toRequestFilter({ patternType }));
   if (errorCode === ErrorCode.SECURITY_DISABLED) return undefined;
-  refuse('ACLs', 'cannot be listed', errorCode, errorMessage);
+  throwOnErrorCode('ACLs', 'cannot be listed', errorCode, errorMessage);
   const allAcls = resources.flatMap(({ acls, ...resource }) => acls.map((acl): Acl => ({ ...resource, ...acl })));
   return allAcls.sort(compareAcls).map((acl) => ({
     resourceType: findEnumName(ResourceType, acl.resourceType),
@@ -86,17 +88,17 @@ const toRequestFilter = ({ resourceType, resourceName, patternType, principal, h
   permissionType: permissionType ?? ACL_FILTER_ANY,
 });
 
-export async function listMatchingAcls(filter: AclFilter, kafka: Pick<Kafka, 'any'>): Promise<readonly Acl[]> {
-  const { errorCode, errorMessage, resources } = await kafka.any('describeAcls', toRequestFilter(filter));
-  refuse('ACLs', 'cannot be listed', errorCode, errorMessage);
+export async function listMatchingAcls(filter: AclFilter, kafka: Pick<Kafka, 'sendToAnyBroker'>): Promise<readonly Acl[]> {
+  const { errorCode, errorMessage, resources } = await kafka.sendToAnyBroker('describeAcls', toRequestFilter(filter));
+  throwOnErrorCode('ACLs', 'cannot be listed', errorCode, errorMessage);
   return resources.flatMap(({ acls, ...resource }) => acls.map((acl): Acl => ({ ...resource, ...acl }))).sort(compareAcls);
 }
 
 export async function createAcls(acls: readonly Acl[], kafka: Kafka): Promise<void> {
   const creations = acls.map(({ patternType, ...acl }) => ({ ...acl, resourcePatternType: patternType }));
-  const { results } = await kafka.controller('createAcls', { creations });
+  const { results } = await kafka.sendToController('createAcls', { creations });
   for (const [index, { errorCode, errorMessage }] of results.entries())
-    refuse(`the ACL for ${acls[index]?.principal}`, 'was not created', errorCode, errorMessage);
+    throwOnErrorCode(`the ACL for ${acls[index]?.principal}`, 'was not created', errorCode, errorMessage);
 }
 
 /** Returns the number of deleted ACLs. */
@@ -106,10 +108,10 @@ export async function deleteMatchingAcls(
   subject = 'ACLs',
   failureText = 'were not deleted',
 ): Promise<number> {
-  const { filterResults } = await kafka.controller('deleteAcls', { filters: filters.map(toRequestFilter) });
+  const { filterResults } = await kafka.sendToController('deleteAcls', { filters: filters.map(toRequestFilter) });
   for (const { errorCode, errorMessage, matchingAcls } of filterResults)
     for (const result of [{ errorCode, errorMessage }, ...matchingAcls])
-      refuse(subject, failureText, result.errorCode, result.errorMessage);
+      throwOnErrorCode(subject, failureText, result.errorCode, result.errorMessage);
   return filterResults.flatMap(({ matchingAcls }) => matchingAcls).length;
 }
 

@@ -1,7 +1,7 @@
 /** Lists the brokers of a cluster with the number and size of their replicas. */
 import { CLUSTER_METADATA_TOPIC } from '../wire/topic-name.ts';
 import type { Kafka } from '../client/kafka.ts';
-import { topicsOf } from '../client/metadata.ts';
+import { fetchTopics } from '../client/metadata.ts';
 import { fetchReplicaSizes } from './replica-sizes.ts';
 
 /**
@@ -13,7 +13,7 @@ export async function summarizeCluster(kafka: Kafka) {
   const leaderCounts = new Map<number, number>();
   const replicaCounts = new Map<number, number>();
   const increment = (counts: Map<number, number>, id: number): void => void counts.set(id, (counts.get(id) ?? 0) + 1);
-  for (const { partitions } of await topicsOf(kafka)) {
+  for (const { partitions } of await fetchTopics(kafka)) {
     for (const { leaderId, replicaNodes } of partitions) {
       increment(leaderCounts, leaderId);
       for (const id of replicaNodes) increment(replicaCounts, id);
@@ -41,12 +41,12 @@ export async function summarizeCluster(kafka: Kafka) {
 /** Supports older clusters, which have no fenced brokers and no quorum, and whose controller is a broker. */
 async function fetchClusterInfo(kafka: Kafka) {
   const metadataRequest = { topics: [], allowAutoTopicCreation: false };
-  if (!(await kafka.takes('describeCluster'))) {
-    const { clusterId, controllerId, brokers } = await kafka.any('metadata', metadataRequest);
+  if (!(await kafka.supportsApi('describeCluster'))) {
+    const { clusterId, controllerId, brokers } = await kafka.sendToAnyBroker('metadata', metadataRequest);
     return { clusterId: clusterId ?? '', controllerId, brokers: brokers.map((broker) => ({ ...broker, isFenced: false })) };
   }
   const request = { includeClusterAuthorizedOperations: false };
-  const response = await kafka.any('describeCluster', request);
+  const response = await kafka.sendToAnyBroker('describeCluster', request);
   const brokers = response.brokers.map(({ brokerId, ...broker }) => ({ ...broker, nodeId: brokerId }));
   return { clusterId: response.clusterId, controllerId: (await findQuorumLeader(kafka)) ?? response.controllerId, brokers };
 }
@@ -56,7 +56,7 @@ async function fetchClusterInfo(kafka: Kafka) {
  * function asks the metadata quorum for its leader.
  */
 async function findQuorumLeader(kafka: Kafka): Promise<number | undefined> {
-  if (!(await kafka.takes('describeQuorum'))) return undefined;
+  if (!(await kafka.supportsApi('describeQuorum'))) return undefined;
   const topics = [{ topicName: CLUSTER_METADATA_TOPIC, partitions: [{ partitionIndex: 0 }] }];
-  return (await kafka.any('describeQuorum', { topics })).topics[0]?.partitions[0]?.leaderId;
+  return (await kafka.sendToAnyBroker('describeQuorum', { topics })).topics[0]?.partitions[0]?.leaderId;
 }

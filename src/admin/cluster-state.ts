@@ -1,6 +1,6 @@
 /** Finds out which nodes of a cluster run, and which partitions lack a leader or replicas, as far as Kafka's protocol tells. */
 import { formatHostAndPort } from '../basics/host-and-port.ts';
-import type { Answer, Kafka } from '../client/kafka.ts';
+import type { ApiResponse, Kafka } from '../client/kafka.ts';
 import { NO_ACTIVE_CONTROLLER_MESSAGE } from '../wire/controller-outage.ts';
 import { ErrorCode } from '../wire/generated/errors.ts';
 import { errorCodeOf, Refusal } from '../wire/refusal.ts';
@@ -32,10 +32,12 @@ const MAX_LISTED_TOPICS = 20;
  * it counts as a request between brokers, so it triggers no fault of a test and is not recorded.
  */
 export const pingBroker = (nodeId: number, kafka: Kafka): Promise<boolean> =>
-  kafka.broker(nodeId, 'listOffsets', { replicaId: nodeId, isolationLevel: 0, topics: [] }, { lane: 'sign of life' }).then(
-    () => true,
-    () => false,
-  );
+  kafka
+    .sendToBroker(nodeId, 'listOffsets', { replicaId: nodeId, isolationLevel: 0, topics: [] }, { connectionKey: 'sign of life' })
+    .then(
+      () => true,
+      () => false,
+    );
 
 export async function fetchClusterState(kafka: Kafka) {
   const [{ metadata, brokers }, quorum] = await Promise.all([probeBrokers(kafka), fetchQuorumState(kafka)]);
@@ -76,7 +78,7 @@ export const createPlaceholderNode = (nodeId: number): ClusterNode => ({
 
 /** The metadata still lists a dead broker until a controller fences it, so each broker is asked. */
 async function probeBrokers(kafka: Kafka) {
-  const metadata = await kafka.any('metadata', { topics: null, allowAutoTopicCreation: false });
+  const metadata = await kafka.sendToAnyBroker('metadata', { topics: null, allowAutoTopicCreation: false });
   const [fencedBrokers, pingResults] = await Promise.all([
     listFencedBrokers(kafka),
     Promise.all(metadata.brokers.map(({ nodeId }) => pingBroker(nodeId, kafka))),
@@ -115,7 +117,7 @@ async function probeBrokers(kafka: Kafka) {
 }
 
 async function listFencedBrokers(kafka: Kafka) {
-  if (!(await kafka.takes('describeCluster', FIRST_VERSION_WITH_FENCED_BROKERS))) return [];
+  if (!(await kafka.supportsApi('describeCluster', FIRST_VERSION_WITH_FENCED_BROKERS))) return [];
   return (await describeCluster(kafka, true)).brokers.filter(({ isFenced }) => isFenced);
 }
 
@@ -136,7 +138,7 @@ const NO_LEADER_MESSAGE_BY_ERROR_CODE: ReadonlyMap<number, string> = new Map([
 
 /** Undefined for a cluster with ZooKeeper. */
 async function fetchQuorumState(kafka: Kafka): Promise<QuorumState | undefined> {
-  if (!(await kafka.takes('describeQuorum'))) return undefined;
+  if (!(await kafka.supportsApi('describeQuorum'))) return undefined;
   try {
     return toQuorumState(await describeQuorum(kafka));
   } catch (error) {
@@ -170,7 +172,7 @@ function toQuorumState({ leaderId, currentVoters, nodes }: Awaited<ReturnType<ty
 }
 
 /** Without an active controller, a dead broker stays a leader and stays in the ISR. So only running brokers count. */
-function summarizePartitionHealth(metadata: Answer<'metadata'>, runningIds: ReadonlySet<number>) {
+function summarizePartitionHealth(metadata: ApiResponse<'metadata'>, runningIds: ReadonlySet<number>) {
   const topics = metadata.topics.map(({ name, partitions }) => {
     const partitionsWithLeader = partitions.filter(({ leaderId }) => runningIds.has(leaderId));
     const underReplicatedPartitions = partitionsWithLeader.filter(

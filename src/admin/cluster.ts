@@ -4,42 +4,49 @@ import { Refusal } from '../wire/refusal.ts';
 import { computeCoordinatorPartition } from '../wire/java-hash.ts';
 import { CLUSTER_METADATA_TOPIC, OFFSETS_TOPIC, formatPartitionName, TRANSACTION_TOPIC } from '../wire/topic-name.ts';
 import type { Kafka } from '../client/kafka.ts';
-import { topicOf } from '../client/metadata.ts';
-import { byTopic, type TopicPartition } from '../client/partition-offsets.ts';
-import { refuse } from '../client/refused.ts';
+import { fetchTopic } from '../client/metadata.ts';
+import { groupByTopic, type TopicPartition } from '../client/partition-offsets.ts';
+import { throwOnErrorCode } from '../client/refused.ts';
 
 const TIMEOUT_MS = 30_000;
 export const ELECTION_TYPES = { PREFERRED: 0, UNCLEAN: 1 } as const;
 
 export async function describeCluster(kafka: Kafka, includeFencedBrokers = false) {
-  const response = await kafka.any('describeCluster', { includeClusterAuthorizedOperations: false, includeFencedBrokers });
-  refuse('the cluster', 'cannot be described', response.errorCode, response.errorMessage);
+  const response = await kafka.sendToAnyBroker('describeCluster', {
+    includeClusterAuthorizedOperations: false,
+    includeFencedBrokers,
+  });
+  throwOnErrorCode('the cluster', 'cannot be described', response.errorCode, response.errorMessage);
   return response;
 }
 
 export async function unregisterBroker(brokerId: number, kafka: Kafka): Promise<void> {
-  const { errorCode, errorMessage } = await kafka.controller('unregisterBroker', { brokerId });
-  refuse(`broker ${brokerId}`, 'is still registered', errorCode, errorMessage);
+  const { errorCode, errorMessage } = await kafka.sendToController('unregisterBroker', { brokerId });
+  throwOnErrorCode(`broker ${brokerId}`, 'is still registered', errorCode, errorMessage);
 }
 
 export async function removeVoter(voterId: number, voterDirectoryId: string, kafka: Kafka): Promise<void> {
-  const { errorCode, errorMessage } = await kafka.any('removeRaftVoter', { clusterId: null, voterId, voterDirectoryId });
-  refuse(`controller ${voterId}`, 'cannot be removed from the voters', errorCode, errorMessage);
+  const { errorCode, errorMessage } = await kafka.sendToAnyBroker('removeRaftVoter', {
+    clusterId: null,
+    voterId,
+    voterDirectoryId,
+  });
+  throwOnErrorCode(`controller ${voterId}`, 'cannot be removed from the voters', errorCode, errorMessage);
 }
 
 export async function unregisterController(controllerId: number, kafka: Kafka): Promise<void> {
-  const { errorCode, errorMessage } = await kafka.controller('unregisterController', { controllerId });
-  refuse(`controller ${controllerId}`, 'is still registered', errorCode, errorMessage);
+  const { errorCode, errorMessage } = await kafka.sendToController('unregisterController', { controllerId });
+  throwOnErrorCode(`controller ${controllerId}`, 'is still registered', errorCode, errorMessage);
 }
 
 /** Returns the leader, the voters and the observers of the metadata quorum. */
 export async function describeQuorum(kafka: Kafka) {
   const topics = [{ topicName: CLUSTER_METADATA_TOPIC, partitions: [{ partitionIndex: 0 }] }];
-  const { errorCode, errorMessage, topics: topicResponses, nodes } = await kafka.any('describeQuorum', { topics });
-  refuse('the quorum', 'cannot be described', errorCode, errorMessage);
+  const { errorCode, errorMessage, topics: topicResponses, nodes } = await kafka.sendToAnyBroker('describeQuorum', { topics });
+  throwOnErrorCode('the quorum', 'cannot be described', errorCode, errorMessage);
   const [quorum] = topicResponses[0]?.partitions ?? [];
   if (quorum === undefined) throw new Refusal('unavailable', 'the broker did not describe the quorum');
-  refuse('the quorum', 'cannot be described', quorum.errorCode, quorum.errorMessage);
+  throwOnErrorCode('the quorum', 'cannot be described', quorum.errorCode, quorum.errorMessage);
   return { ...quorum, nodes };
 }
 
@@ -55,14 +62,14 @@ export async function electLeaders(
   partitions: readonly TopicPartition[] | undefined,
   kafka: Kafka,
 ): Promise<readonly LeaderElectionResult[]> {
-  const partitionsByTopic = partitions === undefined ? undefined : byTopic(partitions);
+  const partitionsByTopic = partitions === undefined ? undefined : groupByTopic(partitions);
   const topicPartitions =
     partitionsByTopic?.map(([topic, requestedPartitions]) => ({
       topic,
       partitions: requestedPartitions.map(({ partition }) => partition),
     })) ?? null;
-  const response = await kafka.controller('electLeaders', { electionType, topicPartitions, timeoutMs: TIMEOUT_MS });
-  if (response.errorCode !== ErrorCode.NONE) refuse('leaders', 'were not elected', response.errorCode);
+  const response = await kafka.sendToController('electLeaders', { electionType, topicPartitions, timeoutMs: TIMEOUT_MS });
+  if (response.errorCode !== ErrorCode.NONE) throwOnErrorCode('leaders', 'were not elected', response.errorCode);
   return response.replicaElectionResults.flatMap(({ topic, partitionResult }) =>
     partitionResult.map(({ partitionId, errorCode, errorMessage }) => ({
       topic,
@@ -85,9 +92,9 @@ export async function moveCoordinator({ group, transactionalId }: Coordinated, b
   if (key === undefined || (group !== undefined && transactionalId !== undefined))
     throw new Refusal('invalid', 'a coordinator belongs to either a group or a transactionalId; give one of them');
   // Creates the topic if this is its first use.
-  await kafka.any('findCoordinator', { key, keyType: group === undefined ? 1 : 0 });
+  await kafka.sendToAnyBroker('findCoordinator', { key, keyType: group === undefined ? 1 : 0 });
   const topic = group === undefined ? TRANSACTION_TOPIC : OFFSETS_TOPIC;
-  const { partitions } = await topicOf(kafka, topic);
+  const { partitions } = await fetchTopic(kafka, topic);
   await moveLeader({ topic, partition: computeCoordinatorPartition(key, partitions.length) }, brokerId, kafka);
   return topic;
 }
@@ -95,7 +102,7 @@ export async function moveCoordinator({ group, transactionalId }: Coordinated, b
 /** Makes the broker the preferred leader of the partition, and elects it. */
 export async function moveLeader({ topic, partition }: TopicPartition, brokerId: number, kafka: Kafka): Promise<void> {
   const partitionLabel = formatPartitionName(topic, partition);
-  const { topics } = await kafka.any('metadata', { topics: [{ name: topic }], allowAutoTopicCreation: false });
+  const { topics } = await kafka.sendToAnyBroker('metadata', { topics: [{ name: topic }], allowAutoTopicCreation: false });
   const partitionMetadata = topics[0]?.partitions.find(({ partitionIndex }) => partitionIndex === partition);
   if (partitionMetadata === undefined) throw new Refusal('missing', `there is no partition ${partitionLabel}`);
   const { replicaNodes, isrNodes } = partitionMetadata;
@@ -105,7 +112,7 @@ export async function moveLeader({ topic, partition }: TopicPartition, brokerId:
       `broker ${brokerId} has no replica of ${partitionLabel}; brokers ${replicaNodes.join(', ')} have one`,
     );
   const reassignReplicas = (replicas: readonly number[]) =>
-    kafka.controller('alterPartitionReassignments', {
+    kafka.sendToController('alterPartitionReassignments', {
       timeoutMs: TIMEOUT_MS,
       allowReplicationFactorChange: false,
       topics: [{ name: topic, partitions: [{ partitionIndex: partition, replicas }] }],

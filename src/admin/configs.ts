@@ -1,7 +1,7 @@
 /** Describes and alters the configs of one resource, such as a topic, broker or group. */
 import { ConfigOperation, ConfigResourceType, ConfigSource } from '../wire/config-resource.ts';
 import { ErrorCode } from '../wire/generated/errors.ts';
-import type { Ask, Kafka } from '../client/kafka.ts';
+import type { SendRequest, Kafka } from '../client/kafka.ts';
 
 export interface ConfigResource {
   /** The type of the resource, from ConfigResourceType. */
@@ -14,15 +14,15 @@ const BROKER_RESOURCE_TYPES: readonly number[] = [ConfigResourceType.BROKER, Con
 const FIRST_VERSION_WITH_DOCUMENTATION = 3;
 
 /** Only a broker itself can describe and validate its configs. Any broker can do this for other resources. */
-const selectRequestSender = ({ type, name }: ConfigResource, kafka: Kafka): Ask =>
+const selectRequestSender = ({ type, name }: ConfigResource, kafka: Kafka): SendRequest =>
   BROKER_RESOURCE_TYPES.includes(type) && /^\d+$/.test(name)
-    ? (api, request) => kafka.broker(Number(name), api, request)
-    : kafka.any;
+    ? (api, request) => kafka.sendToBroker(Number(name), api, request)
+    : kafka.sendToAnyBroker;
 
 /** Returns protocol errors in the result. `names` selects the configs; null selects all. */
 export async function describeConfigs(resource: ConfigResource, kafka: Kafka, names: readonly string[] | null = null) {
   const resources = [{ resourceType: resource.type, resourceName: resource.name, configurationKeys: names }];
-  const supportsDocumentation = await kafka.takes('describeConfigs', FIRST_VERSION_WITH_DOCUMENTATION);
+  const supportsDocumentation = await kafka.supportsApi('describeConfigs', FIRST_VERSION_WITH_DOCUMENTATION);
   const documentation = supportsDocumentation ? { includeDocumentation: true } : {};
   const { results } = await selectRequestSender(resource, kafka)('describeConfigs', {
     resources,
@@ -58,7 +58,7 @@ export async function alterConfigs(
   kafka: Kafka,
   validateOnly = false,
 ): Promise<AlterConfigsResult> {
-  const alter = (await kafka.takes('incrementalAlterConfigs')) ? alterIncrementally : replaceAllConfigs;
+  const alter = (await kafka.supportsApi('incrementalAlterConfigs')) ? alterIncrementally : replaceAllConfigs;
   const [result] = await alter(resource, changes, kafka, validateOnly);
   if (result === undefined) throw new Error(`no broker has answered for the configs of ${resource.name}`);
   return result;

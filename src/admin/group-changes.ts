@@ -4,9 +4,16 @@ import { Refusal } from '../wire/refusal.ts';
 import type { Committed } from './group-kinds.ts';
 import { findGroup, createMissingGroupError, fetchGroupOffsets, fetchGroupProgress } from './groups.ts';
 import type { Kafka } from '../client/kafka.ts';
-import { missingPartition, topicOf } from '../client/metadata.ts';
-import { byPlace, byTopic, type End, offsetsAt, placeOf, type TopicPartition } from '../client/partition-offsets.ts';
-import { refuse } from '../client/refused.ts';
+import { createMissingPartitionError, fetchTopic } from '../client/metadata.ts';
+import {
+  compareTopicPartitions,
+  groupByTopic,
+  type EndOffsetKind,
+  listOffsetsAtTimestamp,
+  toPartitionKey,
+  type TopicPartition,
+} from '../client/partition-offsets.ts';
+import { throwOnErrorCode } from '../client/refused.ts';
 
 /** The end of the time that JavaScript's dates can have. */
 export const MAX_DATE_MS = 8.64e15;
@@ -39,7 +46,7 @@ const NON_MEMBER_IDENTITY = { memberId: '', generationIdOrMemberEpoch: -1 };
 export async function resetOffsets(groupId: string, options: OffsetResetOptions, kafka: Kafka): Promise<readonly NewOffset[]> {
   const { topic, partitions, to: target, validateOnly } = options;
   // The first FindCoordinator request creates the topic __consumer_offsets.
-  await kafka.any('findCoordinator', { key: groupId, keyType: 0 });
+  await kafka.sendToAnyBroker('findCoordinator', { key: groupId, keyType: 0 });
   const group = await findGroup(groupId, kafka);
   if (group === undefined && topic === undefined) throw createMissingGroupError(groupId);
   if (group !== undefined && group.members.length > 0)
@@ -66,9 +73,9 @@ export async function selectCommittedOffsets(
   kafka: Kafka,
 ): Promise<readonly Committed[]> {
   const offsetsPerTopic = requestedTopics.map(async ({ topic, partitions }) => {
-    const existingPartitions = (await topicOf(kafka, topic)).partitions.map(({ partitionIndex }) => partitionIndex);
+    const existingPartitions = (await fetchTopic(kafka, topic)).partitions.map(({ partitionIndex }) => partitionIndex);
     return [...new Set(partitions ?? existingPartitions)].map((partition) => {
-      if (!existingPartitions.includes(partition)) throw missingPartition(topic, partition, existingPartitions.length);
+      if (!existingPartitions.includes(partition)) throw createMissingPartitionError(topic, partition, existingPartitions.length);
       const currentOffset = committedOffsets.find((entry) => entry.topic === topic && entry.partition === partition);
       return currentOffset ?? { topic, partition, committedOffset: -1, metadata: '' };
     });
@@ -81,16 +88,16 @@ export async function computeResetOffsets(
   partitionsToReset: readonly Pick<Committed, 'topic' | 'partition' | 'committedOffset'>[],
   target: OffsetResetTarget,
   kafka: Kafka,
-  endOffsetKind?: End,
+  endOffsetKind?: EndOffsetKind,
 ): Promise<readonly NewOffset[]> {
   const isTime = typeof target === 'object' && 'timeMs' in target;
   const [startOffsets, endOffsets, offsetsAtTime] = await Promise.all([
-    offsetsAt(kafka, partitionsToReset, EARLIEST_TIMESTAMP),
-    offsetsAt(kafka, partitionsToReset, LATEST_TIMESTAMP, endOffsetKind),
-    isTime ? offsetsAt(kafka, partitionsToReset, target.timeMs) : undefined,
+    listOffsetsAtTimestamp(kafka, partitionsToReset, EARLIEST_TIMESTAMP),
+    listOffsetsAtTimestamp(kafka, partitionsToReset, LATEST_TIMESTAMP, endOffsetKind),
+    isTime ? listOffsetsAtTimestamp(kafka, partitionsToReset, target.timeMs) : undefined,
   ]);
-  return [...partitionsToReset].sort(byPlace).map(({ topic, partition, committedOffset }) => {
-    const key = placeOf({ topic, partition });
+  return [...partitionsToReset].sort(compareTopicPartitions).map(({ topic, partition, committedOffset }) => {
+    const key = toPartitionKey({ topic, partition });
     const [start, endOffset, offsetAtTime] = [startOffsets, endOffsets, offsetsAtTime ?? endOffsets].map((offsets) =>
       offsets.get(key),
     );
@@ -129,19 +136,20 @@ export async function alterGroupOffsets(
   kafka: Kafka,
 ): Promise<void> {
   if (offsets.length === 0) return;
-  const checkErrorCode = (errorCode: number): void => refuse(`offsets of group ${groupId}`, 'were not reset', errorCode);
+  const checkErrorCode = (errorCode: number): void =>
+    throwOnErrorCode(`offsets of group ${groupId}`, 'were not reset', errorCode);
   if (type === 'share') {
-    const topics = byTopic(offsets).map(([topicName, partitions]) => ({
+    const topics = groupByTopic(offsets).map(([topicName, partitions]) => ({
       topicName,
       partitions: partitions.map(({ partition, newOffset }) => ({ partitionIndex: partition, startOffset: newOffset })),
     }));
-    const { errorCode, responses } = await kafka.coordinator(groupId, 'alterShareGroupOffsets', { groupId, topics });
+    const { errorCode, responses } = await kafka.sendToCoordinator(groupId, 'alterShareGroupOffsets', { groupId, topics });
     checkErrorCode(errorCode);
     for (const { partitions } of responses)
       for (const partitionResponse of partitions) checkErrorCode(partitionResponse.errorCode);
     return;
   }
-  const topics = byTopic(offsets).map(([name, partitions]) => ({
+  const topics = groupByTopic(offsets).map(([name, partitions]) => ({
     name,
     partitions: partitions.map(({ partition, newOffset }) => ({
       partitionIndex: partition,
@@ -149,43 +157,45 @@ export async function alterGroupOffsets(
       committedMetadata: '',
     })),
   }));
-  const response = await kafka.coordinator(groupId, 'offsetCommit', { groupId, ...NON_MEMBER_IDENTITY, topics });
+  const response = await kafka.sendToCoordinator(groupId, 'offsetCommit', { groupId, ...NON_MEMBER_IDENTITY, topics });
   for (const { partitions } of response.topics) for (const { errorCode } of partitions) checkErrorCode(errorCode);
 }
 
 /** Deletes the offsets of a group in a topic. Afterwards, the group reads the topic like a new group. */
 export async function deleteOffsets(groupId: string, topic: string, kafka: Kafka): Promise<void> {
-  const partitionsToDelete = (await topicOf(kafka, topic)).partitions.map(({ partitionIndex }) => ({
+  const partitionsToDelete = (await fetchTopic(kafka, topic)).partitions.map(({ partitionIndex }) => ({
     topic,
     partition: partitionIndex,
   }));
   const { errorCode, partitions } = await deletePartitionOffsets(groupId, partitionsToDelete, kafka);
   for (const code of [errorCode, ...partitions.values()])
-    refuse(`offsets of group ${groupId} in ${topic}`, 'were not deleted', code);
+    throwOnErrorCode(`offsets of group ${groupId} in ${topic}`, 'were not deleted', code);
 }
 
-/** Returns the error code of the group and the error code of each partition. The keys of the map come from `placeOf`. */
+/** Returns the error code of the group and the error code of each partition. The keys of the map come from `toPartitionKey`. */
 export async function deletePartitionOffsets(
   groupId: string,
   partitionsToDelete: readonly TopicPartition[],
   kafka: Kafka,
 ): Promise<{ readonly errorCode: number; readonly partitions: ReadonlyMap<string, number> }> {
-  const topics = byTopic(partitionsToDelete).map(([name, topicPartitions]) => ({
+  const topics = groupByTopic(partitionsToDelete).map(([name, topicPartitions]) => ({
     name,
     partitions: topicPartitions.map(({ partition }) => ({ partitionIndex: partition })),
   }));
-  const response = await kafka.coordinator(groupId, 'offsetDelete', { groupId, topics });
+  const response = await kafka.sendToCoordinator(groupId, 'offsetDelete', { groupId, topics });
   const errorCodeEntries = response.topics.flatMap(({ name, partitions }) =>
-    partitions.map(({ partitionIndex, errorCode }) => [placeOf({ topic: name, partition: partitionIndex }), errorCode] as const),
+    partitions.map(
+      ({ partitionIndex, errorCode }) => [toPartitionKey({ topic: name, partition: partitionIndex }), errorCode] as const,
+    ),
   );
   return { errorCode: response.errorCode, partitions: new Map(errorCodeEntries) };
 }
 
 /** Share groups can only delete the offsets of whole topics. */
 export const deleteShareOffsets = (groupId: string, topics: readonly string[], kafka: Kafka) =>
-  kafka.coordinator(groupId, 'deleteShareGroupOffsets', { groupId, topics: topics.map((topicName) => ({ topicName })) });
+  kafka.sendToCoordinator(groupId, 'deleteShareGroupOffsets', { groupId, topics: topics.map((topicName) => ({ topicName })) });
 
 export async function deleteGroup(groupId: string, kafka: Kafka): Promise<void> {
-  const { results } = await kafka.coordinator(groupId, 'deleteGroups', { groupsNames: [groupId] });
-  for (const { errorCode } of results) refuse(`group ${groupId}`, 'was not deleted', errorCode);
+  const { results } = await kafka.sendToCoordinator(groupId, 'deleteGroups', { groupsNames: [groupId] });
+  for (const { errorCode } of results) throwOnErrorCode(`group ${groupId}`, 'was not deleted', errorCode);
 }

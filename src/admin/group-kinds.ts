@@ -5,7 +5,7 @@ import { decodeAssignment, decodeSubscribedTopics } from '../wire/consumer-proto
 import type { ApiName } from '../wire/generated/apis.ts';
 import { ErrorCode } from '../wire/generated/errors.ts';
 import type { StreamsGroupDescribeResponseTopology } from '../wire/generated/streams-group-describe.ts';
-import type { Ask, Kafka } from '../client/kafka.ts';
+import type { SendRequest, Kafka } from '../client/kafka.ts';
 import type { TopicPartition } from '../client/partition-offsets.ts';
 
 export type GroupType = 'classic' | 'consumer' | 'share' | 'streams';
@@ -72,7 +72,11 @@ interface GroupDescriber {
   /** The API that describes groups of this type. A broker that does not support the API has no such groups. */
   readonly api: ApiName;
   /** Describes the groups of this type, and omits all others. Calls `onGroupError` for other errors. */
-  describe(groupIds: readonly string[], sendRequest: Ask, onGroupError: GroupErrorHandler): Promise<readonly GroupDescription[]>;
+  describe(
+    groupIds: readonly string[],
+    sendRequest: SendRequest,
+    onGroupError: GroupErrorHandler,
+  ): Promise<readonly GroupDescription[]>;
 }
 
 /** The fields that `createGroupDescriber` sets for all types of groups. */
@@ -88,7 +92,7 @@ const isFailure = (errorCode: number): boolean => errorCode !== ErrorCode.NONE &
 function createGroupDescriber<D extends DescribedGroupBase>(
   type: GroupType,
   api: ApiName,
-  describe: (groupIds: readonly string[], sendRequest: Ask) => Promise<{ readonly groups: readonly D[] }>,
+  describe: (groupIds: readonly string[], sendRequest: SendRequest) => Promise<{ readonly groups: readonly D[] }>,
   extractTypeSpecificFields: (describedGroup: D) => Omit<GroupDescription, CommonGroupField>,
 ): GroupDescriber {
   return {
@@ -232,8 +236,8 @@ function convertTasksToPartitions(
 /** Describes groups, and omits missing ones. If the `type` of a group is not given, tries all types. */
 export async function describeGroups(
   requestedGroups: readonly { readonly groupId: string; readonly type?: string }[],
-  kafka: Pick<Kafka, 'takes'>,
-  sendRequest: Ask,
+  kafka: Pick<Kafka, 'supportsApi'>,
+  sendRequest: SendRequest,
   onGroupError: GroupErrorHandler = () => undefined,
 ): Promise<readonly GroupDescription[]> {
   const groupsById = new Map<string, GroupDescription>();
@@ -241,7 +245,7 @@ export async function describeGroups(
     const remainingGroupIds = requestedGroups
       .filter((group) => !groupsById.has(group.groupId) && (group.type || type) === type)
       .map(({ groupId }) => groupId);
-    if (remainingGroupIds.length === 0 || !(await kafka.takes(api))) continue;
+    if (remainingGroupIds.length === 0 || !(await kafka.supportsApi(api))) continue;
     for (const group of await describe(remainingGroupIds, sendRequest, onGroupError)) groupsById.set(group.groupId, group);
   }
   return [...groupsById.values()];
@@ -251,7 +255,7 @@ export async function describeGroups(
 export async function fetchCommittedOffsets(
   groupId: string,
   type: string,
-  sendRequest: Ask,
+  sendRequest: SendRequest,
   onGroupError: GroupErrorHandler,
 ): Promise<readonly Committed[]> {
   if (type === 'share') {

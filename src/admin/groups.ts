@@ -4,9 +4,15 @@ import { ErrorCode } from '../wire/generated/errors.ts';
 import { EARLIEST_TIMESTAMP, LATEST_TIMESTAMP } from '../wire/list-offsets-timestamp.ts';
 import { getBrokerResponseError, Refusal } from '../wire/refusal.ts';
 import { type Committed, fetchCommittedOffsets, describeGroups, type GroupDescription } from './group-kinds.ts';
-import type { Ask, Kafka } from '../client/kafka.ts';
-import { byPlace, type End, offsetsOfLeaders, placeOf, type TopicPartition } from '../client/partition-offsets.ts';
-import { askEachBroker, missing, refusalFor, refuse } from '../client/refused.ts';
+import type { SendRequest, Kafka } from '../client/kafka.ts';
+import {
+  compareTopicPartitions,
+  type EndOffsetKind,
+  listOffsetsFromLeaders,
+  toPartitionKey,
+  type TopicPartition,
+} from '../client/partition-offsets.ts';
+import { requestFromEachBroker, createNotFoundError, createProtocolRefusal, throwOnErrorCode } from '../client/refused.ts';
 import { GROUP_KEY_TYPE } from '../wire/special-values.ts';
 import { giveWay } from '../world/slices.ts';
 
@@ -21,19 +27,20 @@ export interface ListedGroup {
 /** Number of groups that are described in one turn of the event loop. */
 const GROUP_BATCH_SIZE = 50;
 
-export const createMissingGroupError = (groupId: string) => missing(`group ${groupId}`, 'groups', ErrorCode.GROUP_ID_NOT_FOUND);
+export const createMissingGroupError = (groupId: string) =>
+  createNotFoundError(`group ${groupId}`, 'groups', ErrorCode.GROUP_ID_NOT_FOUND);
 
 const throwOnOffsetFetchError = (groupId: string, errorCode: number, errorMessage: string | null): void =>
-  refuse(`offsets of group ${groupId}`, 'cannot be read', errorCode, errorMessage);
+  throwOnErrorCode(`offsets of group ${groupId}`, 'cannot be read', errorCode, errorMessage);
 
 const throwOnDescribeError = (groupId: string, errorCode: number, errorMessage: string | null): void =>
-  refuse(`group ${groupId}`, 'cannot be described', errorCode, errorMessage);
+  throwOnErrorCode(`group ${groupId}`, 'cannot be described', errorCode, errorMessage);
 
 const compareByGroupId = (a: ListedGroup, b: ListedGroup): number => (a.groupId < b.groupId ? -1 : 1);
 
 async function listGroupsOnBroker(nodeId: number, kafka: Kafka): Promise<readonly ListedGroup[]> {
-  const { errorCode, groups } = await kafka.broker(nodeId, 'listGroups', {});
-  refuse(`groups of broker ${nodeId}`, 'cannot be listed', errorCode);
+  const { errorCode, groups } = await kafka.sendToBroker(nodeId, 'listGroups', {});
+  throwOnErrorCode(`groups of broker ${nodeId}`, 'cannot be listed', errorCode);
   return groups.map(({ groupId, groupType, groupState: state, protocolType }) => {
     return { groupId, type: groupType.toLowerCase(), state, protocolType };
   });
@@ -41,7 +48,7 @@ async function listGroupsOnBroker(nodeId: number, kafka: Kafka): Promise<readonl
 
 /** Combines the lists of all brokers, because each broker lists only the groups that it coordinates. */
 export async function listGroups(kafka: Kafka): Promise<readonly ListedGroup[]> {
-  const lists = await Promise.all((await kafka.brokerIds()).map((nodeId) => listGroupsOnBroker(nodeId, kafka)));
+  const lists = await Promise.all((await kafka.listBrokerIds()).map((nodeId) => listGroupsOnBroker(nodeId, kafka)));
   return lists.flat().sort(compareByGroupId);
 }
 
@@ -50,7 +57,9 @@ export async function listGroups(kafka: Kafka): Promise<readonly ListedGroup[]> 
  * this creates no topic.
  */
 export async function hasGroups(kafka: Kafka): Promise<boolean> {
-  const { answers, refusals } = await askEachBroker(await kafka.brokerIds(), (nodeId) => listGroupsOnBroker(nodeId, kafka));
+  const { answers, refusals } = await requestFromEachBroker(await kafka.listBrokerIds(), (nodeId) =>
+    listGroupsOnBroker(nodeId, kafka),
+  );
   if (answers.some((groups) => groups.length > 0)) return true;
   const [refusal] = refusals.values();
   if (refusal !== undefined) throw refusal;
@@ -61,8 +70,8 @@ export async function hasGroups(kafka: Kafka): Promise<boolean> {
 export async function listGroupSummaries(kafka: Kafka, topic?: string) {
   // The right to describe the cluster is enough to list all groups, but not to describe them.
   const deniedGroupIds = new Set<string>();
-  const { answers, refusals } = await askEachBroker(await kafka.brokerIds(), async (nodeId) => {
-    const sendRequest: Ask = (name, request) => kafka.broker(nodeId, name, request);
+  const { answers, refusals } = await requestFromEachBroker(await kafka.listBrokerIds(), async (nodeId) => {
+    const sendRequest: SendRequest = (name, request) => kafka.sendToBroker(nodeId, name, request);
     const listedGroups = await listGroupsOnBroker(nodeId, kafka);
     const summaries: Awaited<ReturnType<typeof summarizeGroups>> = [];
     for (let batchStart = 0; batchStart < listedGroups.length; batchStart += GROUP_BATCH_SIZE) {
@@ -86,7 +95,7 @@ export async function listGroupSummaries(kafka: Kafka, topic?: string) {
     .map(([nodeId, refusal]) => {
       const subject = `The groups of broker ${nodeId}`;
       const error = getBrokerResponseError(refusal);
-      return error === undefined ? `${subject}: ${refusal.message}` : refusalFor(subject, error).message;
+      return error === undefined ? `${subject}: ${refusal.message}` : createProtocolRefusal(subject, error).message;
     });
   const { size } = deniedGroupIds;
   if (size > 0) omissionNotes.push(`${formatCountWithNoun(size, 'group')} that the user of this connection may not describe`);
@@ -97,7 +106,7 @@ export async function listGroupSummaries(kafka: Kafka, topic?: string) {
 async function summarizeGroups(
   listedGroups: readonly ListedGroup[],
   kafka: Kafka,
-  sendRequest: Ask,
+  sendRequest: SendRequest,
   topic: string | undefined,
   deniedGroupIds: Set<string>,
 ) {
@@ -131,7 +140,7 @@ async function summarizeGroups(
 
 /** Returns undefined for a missing group. */
 export async function findGroup(groupId: string, kafka: Kafka): Promise<GroupDescription | undefined> {
-  const sendRequest: Ask = (name, request) => kafka.coordinator(groupId, name, request);
+  const sendRequest: SendRequest = (name, request) => kafka.sendToCoordinator(groupId, name, request);
   try {
     return (await describeGroups([{ groupId }], kafka, sendRequest, throwOnDescribeError))[0];
   } catch (error) {
@@ -151,7 +160,7 @@ export function fetchGroupOffsets(
   return fetchCommittedOffsets(
     groupId,
     type,
-    (name, request) => kafka.coordinator(groupId, name, request),
+    (name, request) => kafka.sendToCoordinator(groupId, name, request),
     throwOnOffsetFetchError,
   );
 }
@@ -159,7 +168,7 @@ export function fetchGroupOffsets(
 export async function describeGroupWithOffsets(groupId: string, kafka: Kafka) {
   const group = await findGroup(groupId, kafka);
   if (group === undefined) throw createMissingGroupError(groupId);
-  const { nodeId: coordinator } = await kafka.any('findCoordinator', { key: groupId, keyType: GROUP_KEY_TYPE });
+  const { nodeId: coordinator } = await kafka.sendToAnyBroker('findCoordinator', { key: groupId, keyType: GROUP_KEY_TYPE });
   return { ...group, coordinator, offsets: await fetchGroupProgress(group, kafka) };
 }
 
@@ -181,7 +190,7 @@ interface GroupWithOffsets {
 export async function fetchGroupProgress(
   group: GroupDescription,
   kafka: Kafka,
-  endOffsetKind?: End,
+  endOffsetKind?: EndOffsetKind,
 ): Promise<readonly Progress[]> {
   const [progress = []] = await fetchProgressOfGroups(
     [{ group, committedOffsets: await fetchGroupOffsets(group, kafka) }],
@@ -202,12 +211,12 @@ export const sumLag = (progress: readonly Progress[]): number | null =>
 async function fetchProgressOfGroups(
   groups: readonly GroupWithOffsets[],
   kafka: Kafka,
-  endOffsetKind?: End,
+  endOffsetKind?: EndOffsetKind,
 ): Promise<readonly (readonly Progress[])[]> {
   const topicNames = new Set(groups.flatMap(listConsumedTopics));
   if (topicNames.size === 0) return groups.map(() => []);
   const requestedTopics = [...topicNames].map((name) => ({ name }));
-  const { topics } = await kafka.any('metadata', { topics: requestedTopics, allowAutoTopicCreation: false });
+  const { topics } = await kafka.sendToAnyBroker('metadata', { topics: requestedTopics, allowAutoTopicCreation: false });
   const partitionsByTopic = new Map(topics.map(({ name, partitions }) => [name, partitions]));
   const partitionsPerGroup = groups.map((groupWithOffsets) =>
     listConsumedPartitions(groupWithOffsets, (topic) =>
@@ -216,20 +225,23 @@ async function fetchProgressOfGroups(
   );
   const leaderByPartition = new Map(
     topics.flatMap(({ name, partitions }) =>
-      partitions.map(({ partitionIndex, leaderId }) => [placeOf({ topic: name ?? '', partition: partitionIndex }), leaderId]),
+      partitions.map(({ partitionIndex, leaderId }) => [
+        toPartitionKey({ topic: name ?? '', partition: partitionIndex }),
+        leaderId,
+      ]),
     ),
   );
-  const leaderOf = (topicPartition: TopicPartition): number => leaderByPartition.get(placeOf(topicPartition)) ?? -1;
+  const leaderOf = (topicPartition: TopicPartition): number => leaderByPartition.get(toPartitionKey(topicPartition)) ?? -1;
   const allPartitions = partitionsPerGroup.flat();
   const [startOffsets, endOffsets] = await Promise.all([
-    offsetsOfLeaders(kafka, allPartitions, leaderOf, EARLIEST_TIMESTAMP, 'read_uncommitted'),
-    offsetsOfLeaders(kafka, allPartitions, leaderOf, LATEST_TIMESTAMP, endOffsetKind ?? 'read_uncommitted'),
+    listOffsetsFromLeaders(kafka, allPartitions, leaderOf, EARLIEST_TIMESTAMP, 'read_uncommitted'),
+    listOffsetsFromLeaders(kafka, allPartitions, leaderOf, LATEST_TIMESTAMP, endOffsetKind ?? 'read_uncommitted'),
   ]);
   return partitionsPerGroup.map((partitions) =>
     partitions.map((partitionOffset) => {
       const [startOffset = null, endOffset = null] = [
-        startOffsets.get(placeOf(partitionOffset)),
-        endOffsets.get(placeOf(partitionOffset)),
+        startOffsets.get(toPartitionKey(partitionOffset)),
+        endOffsets.get(toPartitionKey(partitionOffset)),
       ];
       const nextOffset = partitionOffset.committedOffset < 0 ? startOffset : partitionOffset.committedOffset;
       const lag = endOffset === null || nextOffset === null ? null : Math.max(0, endOffset - nextOffset);
@@ -260,19 +272,22 @@ function listConsumedPartitions(
   const isSubscribed = group.protocolType !== '' && group.type !== 'share';
   for (const topic of isSubscribed ? new Set(listConsumedTopics(groupWithOffsets)) : [])
     for (const partition of partitionsOf(topic) ?? [])
-      offsetsByPartition.set(placeOf({ topic, partition }), { topic, partition, committedOffset: -1, metadata: '' });
-  for (const partitionOffset of committedOffsets) offsetsByPartition.set(placeOf(partitionOffset), partitionOffset);
+      offsetsByPartition.set(toPartitionKey({ topic, partition }), { topic, partition, committedOffset: -1, metadata: '' });
+  for (const partitionOffset of committedOffsets) offsetsByPartition.set(toPartitionKey(partitionOffset), partitionOffset);
   const memberIdByPartition = new Map<string, string>();
   for (const { memberId, assignment } of group.members)
     for (const { topic, partitions } of assignment)
       for (const partition of partitions) {
-        const key = placeOf({ topic, partition });
+        const key = toPartitionKey({ topic, partition });
         memberIdByPartition.set(key, memberId);
         // By default, share groups start at the end (share.auto.offset.reset).
         if (!offsetsByPartition.has(key))
           offsetsByPartition.set(key, { topic, partition, committedOffset: -1, metadata: '', lag: 0 });
       }
   return [...offsetsByPartition.values()]
-    .sort(byPlace)
-    .map((partitionOffset) => ({ ...partitionOffset, memberId: memberIdByPartition.get(placeOf(partitionOffset)) ?? null }));
+    .sort(compareTopicPartitions)
+    .map((partitionOffset) => ({
+      ...partitionOffset,
+      memberId: memberIdByPartition.get(toPartitionKey(partitionOffset)) ?? null,
+    }));
 }

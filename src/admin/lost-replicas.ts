@@ -2,7 +2,7 @@
 import { formatTruncatedList } from '../basics/shortened.ts';
 import type { Kafka } from '../client/kafka.ts';
 import type { Topic } from '../client/metadata.ts';
-import { placeOf } from '../client/partition-offsets.ts';
+import { toPartitionKey } from '../client/partition-offsets.ts';
 import {
   formatBrokerList,
   type LostReplicasDiagnosis,
@@ -19,7 +19,7 @@ export async function findLostReplicas(
 ): Promise<LostReplicasDiagnosis | undefined> {
   const leaderlessPartitions = partitions.filter(({ leaderId, replicaNodes }) => leaderId < 0 && replicaNodes.length > 1);
   if (leaderlessPartitions.length === 0) return undefined;
-  const { brokers } = await kafka.any('metadata', { topics: [], allowAutoTopicCreation: false });
+  const { brokers } = await kafka.sendToAnyBroker('metadata', { topics: [], allowAutoTopicCreation: false });
   const lostReplicas = diagnoseLostReplicas(name, leaderlessPartitions, brokers, '');
   if (lostReplicas === undefined) return undefined;
   const partitionsAwaitingElection = leaderlessPartitions.filter(({ partitionIndex }) =>
@@ -46,7 +46,9 @@ function buildDataLossWarning(
   const laggingCandidateByPartition = new Map<string, number>();
   for (const { partitionIndex: partition, replicaNodes, offlineReplicas } of partitionsAwaitingElection) {
     const intactReplicas = replicaNodes.filter((id) => !offlineReplicas.includes(id));
-    const replicaSizesBytes = intactReplicas.map((id) => sizesByBroker.get(id)?.get(placeOf({ topic, partition })) ?? Number.NaN);
+    const replicaSizesBytes = intactReplicas.map(
+      (id) => sizesByBroker.get(id)?.get(toPartitionKey({ topic, partition })) ?? Number.NaN,
+    );
     if (replicaSizesBytes.some(Number.isNaN))
       return 'The sizes of the replicas cannot be read: stop the brokers that were out of sync first';
     if (Math.max(...replicaSizesBytes) > (replicaSizesBytes[0] ?? 0))

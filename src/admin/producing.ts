@@ -1,7 +1,7 @@
 /** Produces a record, which the broker validates like the records of any client. */
 import type { Kafka } from '../client/kafka.ts';
-import { missingPartition, topicOf } from '../client/metadata.ts';
-import { partitionOf } from '../client/partitioner.ts';
+import { createMissingPartitionError, fetchTopic } from '../client/metadata.ts';
+import { hashKeyToPartition } from '../client/partitioner.ts';
 import { type NewRecord, produceBatch } from '../client/writer/produce-request.ts';
 
 export interface ProducedRecordMetadata {
@@ -18,10 +18,10 @@ export async function produce(
   { partition, ...record }: NewRecord & { readonly partition?: number | undefined },
   kafka: Kafka,
 ): Promise<ProducedRecordMetadata> {
-  const { partitions } = await topicOf(kafka, topicName);
-  const targetPartition = partition ?? partitionOf(record.key, partitions.length);
+  const { partitions } = await fetchTopic(kafka, topicName);
+  const targetPartition = partition ?? hashKeyToPartition(record.key, partitions.length);
   const leader = partitions.find(({ partitionIndex }) => partitionIndex === targetPartition)?.leaderId;
-  if (leader === undefined) throw missingPartition(topicName, targetPartition, partitions.length);
+  if (leader === undefined) throw createMissingPartitionError(topicName, targetPartition, partitions.length);
   const target = { topic: topicName, partition: targetPartition, leader, awaitsLeader: true };
   return { partition: targetPartition, offset: await produceBatch(target, [record], kafka) };
 }

@@ -1,6 +1,6 @@
 /** Lists and changes quotas of users, client ids and IP addresses. */
-import type { Draft, Kafka } from '../client/kafka.ts';
-import { refuse } from '../client/refused.ts';
+import type { ApiRequest, Kafka } from '../client/kafka.ts';
+import { throwOnErrorCode } from '../client/refused.ts';
 
 /** A null name means the default quota, which applies to all entities without their own quota. */
 export interface QuotaEntity {
@@ -32,9 +32,9 @@ export const listMatchingQuotas = (entity: QuotaEntity, kafka: Kafka) =>
     kafka,
   );
 
-async function describeQuotas(components: Draft<'describeClientQuotas'>['components'], strict: boolean, kafka: Kafka) {
-  const { errorCode, errorMessage, entries } = await kafka.any('describeClientQuotas', { components, strict });
-  refuse('quotas', 'cannot be listed', errorCode, errorMessage);
+async function describeQuotas(components: ApiRequest<'describeClientQuotas'>['components'], strict: boolean, kafka: Kafka) {
+  const { errorCode, errorMessage, entries } = await kafka.sendToAnyBroker('describeClientQuotas', { components, strict });
+  throwOnErrorCode('quotas', 'cannot be listed', errorCode, errorMessage);
   return (entries ?? []).map(({ entity, values }) => ({
     entity: Object.fromEntries(
       ENTITY_FIELDS.flatMap((field) => {
@@ -65,11 +65,11 @@ export async function changeQuota({ entity, set = {}, remove = [] }: QuotaChange
     ...Object.entries(set).map(([key, value]) => ({ key, value, remove: false })),
     ...remove.map((key) => ({ key, value: 0, remove: true })),
   ];
-  const { entries } = await kafka.controller('alterClientQuotas', {
+  const { entries } = await kafka.sendToController('alterClientQuotas', {
     entries: [{ entity: components, ops }],
     validateOnly: false,
   });
   const entityLabel = components.map(({ entityType, entityName }) => `${entityType} ${entityName ?? '(default)'}`).join(', ');
   for (const { errorCode, errorMessage } of entries)
-    refuse(`the quota of ${entityLabel}`, 'was not changed', errorCode, errorMessage);
+    throwOnErrorCode(`the quota of ${entityLabel}`, 'was not changed', errorCode, errorMessage);
 }

@@ -1,11 +1,11 @@
 /** Reads the sizes of replicas on the disks of their brokers. */
 import type { Kafka } from '../client/kafka.ts';
 import type { Topic } from '../client/metadata.ts';
-import { placeOf } from '../client/partition-offsets.ts';
-import { askEachBroker } from '../client/refused.ts';
+import { toPartitionKey } from '../client/partition-offsets.ts';
+import { requestFromEachBroker } from '../client/refused.ts';
 
 /**
- * Returns the size of each replica of the topics in bytes: a map by broker id, then by `placeOf`. Omits brokers that do not
+ * Returns the size of each replica of the topics in bytes: a map by broker id, then by `toPartitionKey`. Omits brokers that do not
  * respond, or whose ACLs do not allow it. Default: all topics.
  */
 export async function fetchReplicaSizes(
@@ -18,8 +18,8 @@ export async function fetchReplicaSizes(
       partitions: partitions.map(({ partitionIndex }) => partitionIndex),
     })) ?? null;
   const sizesByBroker = new Map<number, ReadonlyMap<string, number>>();
-  await askEachBroker(await kafka.brokerIds(), async (nodeId) => {
-    const { results } = await kafka.broker(nodeId, 'describeLogDirs', { topics });
+  await requestFromEachBroker(await kafka.listBrokerIds(), async (nodeId) => {
+    const { results } = await kafka.sendToBroker(nodeId, 'describeLogDirs', { topics });
     // Before version 3, a refused request has no error code, and only no log directories.
     if (results.length === 0) return;
     const sizeEntries = results.flatMap(({ topics: logDirTopics }) =>
@@ -27,7 +27,7 @@ export async function fetchReplicaSizes(
         partitions
           .filter(({ isFutureKey }) => !isFutureKey)
           .map(({ partitionIndex, partitionSize }): [string, number] => [
-            placeOf({ topic: name, partition: partitionIndex }),
+            toPartitionKey({ topic: name, partition: partitionIndex }),
             Number(partitionSize),
           ]),
       ),

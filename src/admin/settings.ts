@@ -7,7 +7,7 @@ import { ConfigResourceType, ConfigSource, ConfigType } from '../wire/config-res
 import { CLIENT_METRICS_CONFIGS, type ConfigFact, GROUP_CONFIGS } from '../wire/generated/configs.ts';
 import { alterConfigs, describeConfigs } from './configs.ts';
 import type { Kafka } from '../client/kafka.ts';
-import { refuse } from '../client/refused.ts';
+import { throwOnErrorCode } from '../client/refused.ts';
 
 export const SETTINGS_KINDS = ['topics', 'brokers', 'groups', 'client-metrics', 'loggers'] as const;
 export type SettingsKind = (typeof SETTINGS_KINDS)[number];
@@ -31,7 +31,7 @@ const RESOURCE_KINDS: Readonly<Record<SettingsKind, ConfigResourceKind>> = {
 export async function listSettings(kind: SettingsKind, name: string, kafka: Kafka) {
   const { type, definitions } = RESOURCE_KINDS[kind];
   const { errorCode, errorMessage, configs } = await describeConfigs({ type, name }, kafka);
-  refuse(`the settings of ${formatResourceName(kind, name)}`, 'cannot be read', errorCode, errorMessage);
+  throwOnErrorCode(`the settings of ${formatResourceName(kind, name)}`, 'cannot be read', errorCode, errorMessage);
   const sortedConfigs = configs.toSorted((a, b) => (a.name < b.name ? -1 : 1));
   return sortedConfigs.map((config) => {
     const definition = definitions.get(config.name);
@@ -69,7 +69,7 @@ export async function changeSettings(
 ): Promise<void> {
   const changes = { added: Object.entries(set), deleted: remove };
   const { errorCode, errorMessage } = await alterConfigs({ type: RESOURCE_KINDS[kind].type, name }, changes, kafka, validateOnly);
-  refuse(`the settings of ${formatResourceName(kind, name)}`, 'were not changed', errorCode, errorMessage);
+  throwOnErrorCode(`the settings of ${formatResourceName(kind, name)}`, 'were not changed', errorCode, errorMessage);
 }
 
 function formatResourceName(kind: SettingsKind, name: string): string {

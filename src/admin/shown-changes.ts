@@ -3,11 +3,11 @@
  *
  * The change is stored either way. So the wait is short, and ends for a broker that is unavailable or refuses the question.
  */
-import type { Answer, Ask, Draft, Kafka } from '../client/kafka.ts';
-import { type AfterAnswer, CLIENT_SOFTWARE } from '../client/kafka-client.ts';
-import { offsetsOfLeaders } from '../client/partition-offsets.ts';
-import { askEachBroker } from '../client/refused.ts';
-import { Retries } from '../client/retries.ts';
+import type { ApiResponse, SendRequest, ApiRequest, Kafka } from '../client/kafka.ts';
+import { type ResponseHook, CLIENT_SOFTWARE } from '../client/kafka-client.ts';
+import { listOffsetsFromLeaders } from '../client/partition-offsets.ts';
+import { requestFromEachBroker } from '../client/refused.ts';
+import { RetryBackoff } from '../client/retries.ts';
 import { PatternType } from '../wire/acl.ts';
 import { ConfigOperation, ConfigResourceType } from '../wire/config-resource.ts';
 import type { ApiName } from '../wire/generated/apis.ts';
@@ -22,12 +22,12 @@ const TIMEOUT_MS = 3000;
 const INITIAL_BACKOFF_MS = 10;
 
 /** Whether one broker shows the change. */
-type PropagationCheck = (sendRequest: Ask, nodeId: number, kafka: Kafka) => Promise<boolean>;
+type PropagationCheck = (sendRequest: SendRequest, nodeId: number, kafka: Kafka) => Promise<boolean>;
 
 const isSuccess = (result: { readonly errorCode: number } | undefined): boolean => result?.errorCode === ErrorCode.NONE;
 
 const CHECK_FACTORIES_BY_API: {
-  readonly [N in ApiName]?: (request: Draft<N>, response: Answer<N>) => readonly PropagationCheck[];
+  readonly [N in ApiName]?: (request: ApiRequest<N>, response: ApiResponse<N>) => readonly PropagationCheck[];
 } = {
   createTopics: (_request, { topics }) => createTopicChecks(topics, () => 1),
   deleteTopics: (_request, { responses }) => createTopicChecks(responses, () => 0),
@@ -53,18 +53,18 @@ const CHECK_FACTORIES_BY_API: {
     [response, ...response.results].every(isSuccess) ? featureUpdates.map(createFeatureCheck) : [],
 };
 
-export const waitForPropagation: AfterAnswer = async (kafka, name, request, response) => {
+export const waitForPropagation: ResponseHook = async (kafka, name, request, response) => {
   const checks =
     'validateOnly' in request && request.validateOnly ? [] : (CHECK_FACTORIES_BY_API[name]?.(request, response) ?? []);
   if (checks.length === 0) return;
   const waitForBroker = async (nodeId: number): Promise<void> => {
-    const retries = new Retries(kafka, TIMEOUT_MS, INITIAL_BACKOFF_MS);
-    const sendRequest: Ask = (api, checkRequest) => kafka.broker(nodeId, api, checkRequest);
+    const retries = new RetryBackoff(kafka, TIMEOUT_MS, INITIAL_BACKOFF_MS);
+    const sendRequest: SendRequest = (api, checkRequest) => kafka.sendToBroker(nodeId, api, checkRequest);
     for (const isChangeVisible of checks)
-      while (!(await isChangeVisible(sendRequest, nodeId, kafka)) && !retries.isOver) await retries.pause();
+      while (!(await isChangeVisible(sendRequest, nodeId, kafka)) && !retries.isExpired) await retries.pause();
   };
-  const propagation = kafka.brokerIds().then(
-    (nodeIds) => askEachBroker(nodeIds, waitForBroker),
+  const propagation = kafka.listBrokerIds().then(
+    (nodeIds) => requestFromEachBroker(nodeIds, waitForBroker),
     () => undefined,
   );
   await within(kafka.clock, TIMEOUT_MS, propagation, undefined);
@@ -76,7 +76,7 @@ function createTopicChecks(
   getExpectedPartitionCount: (topic: string | null) => number,
 ): readonly PropagationCheck[] {
   const names = results.filter(isSuccess).map(({ name }) => ({ name }));
-  const isTopicUpToDate = ({ name, errorCode, partitions }: Answer<'metadata'>['topics'][number]): boolean =>
+  const isTopicUpToDate = ({ name, errorCode, partitions }: ApiResponse<'metadata'>['topics'][number]): boolean =>
     getExpectedPartitionCount(name) === 0
       ? partitions.length === 0
       : partitions.length >= getExpectedPartitionCount(name) || errorCode === ErrorCode.TOPIC_AUTHORIZATION_FAILED;
@@ -89,7 +89,7 @@ function createTopicChecks(
       ),
     );
     // This request waits until the broker has taken over its partitions.
-    await offsetsOfLeaders(kafka, leaderPartitions, () => nodeId, EARLIEST_TIMESTAMP, 'read_uncommitted');
+    await listOffsetsFromLeaders(kafka, leaderPartitions, () => nodeId, EARLIEST_TIMESTAMP, 'read_uncommitted');
     return true;
   };
   return names.length === 0 ? [] : [check];
@@ -98,7 +98,7 @@ function createTopicChecks(
 type ElementOf<List> = NonNullable<List> extends readonly (infer T)[] ? T : never;
 
 const createConfigsCheck =
-  ({ resourceType, resourceName, configs }: ElementOf<Draft<'incrementalAlterConfigs'>['resources']>): PropagationCheck =>
+  ({ resourceType, resourceName, configs }: ElementOf<ApiRequest<'incrementalAlterConfigs'>['resources']>): PropagationCheck =>
   async (sendRequest, nodeId) => {
     const isForOtherBroker = resourceType === ConfigResourceType.BROKER && !['', String(nodeId)].includes(resourceName);
     if (isForOtherBroker || resourceType === ConfigResourceType.BROKER_LOGGER) return true;
@@ -127,10 +127,10 @@ function normalizeConfigValue(text: string): string | number {
 const createAclCheck =
   (acl: AclFilter, shouldExist: boolean): PropagationCheck =>
   async (sendRequest) =>
-    (await listMatchingAcls(acl, { any: sendRequest })).length > 0 === shouldExist;
+    (await listMatchingAcls(acl, { sendToAnyBroker: sendRequest })).length > 0 === shouldExist;
 
 const createQuotaCheck =
-  ({ entity, ops }: ElementOf<Draft<'alterClientQuotas'>['entries']>): PropagationCheck =>
+  ({ entity, ops }: ElementOf<ApiRequest<'alterClientQuotas'>['entries']>): PropagationCheck =>
   async (sendRequest) => {
     const components = entity.map(({ entityType, entityName: match }) => ({
       entityType,
@@ -150,7 +150,7 @@ const createCredentialCheck =
     name = '',
     mechanism,
     iterations,
-  }: Partial<ElementOf<Draft<'alterUserScramCredentials'>['upsertions']>>): PropagationCheck =>
+  }: Partial<ElementOf<ApiRequest<'alterUserScramCredentials'>['upsertions']>>): PropagationCheck =>
   async (sendRequest) => {
     const response = await sendRequest('describeUserScramCredentials', { users: [{ name }] });
     const credential = response.results[0]?.credentialInfos.find((candidate) => candidate.mechanism === mechanism);
@@ -158,7 +158,7 @@ const createCredentialCheck =
   };
 
 const createFeatureCheck =
-  ({ feature, maxVersionLevel }: ElementOf<Draft<'updateFeatures'>['featureUpdates']>): PropagationCheck =>
+  ({ feature, maxVersionLevel }: ElementOf<ApiRequest<'updateFeatures'>['featureUpdates']>): PropagationCheck =>
   async (sendRequest) => {
     const { finalizedFeatures } = await sendRequest('apiVersions', CLIENT_SOFTWARE);
     return (finalizedFeatures.find(({ name }) => name === feature)?.maxVersionLevel ?? 0) === maxVersionLevel;

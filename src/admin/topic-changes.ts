@@ -3,8 +3,8 @@ import { ConfigResourceType } from '../wire/config-resource.ts';
 import { Refusal } from '../wire/refusal.ts';
 import { describeConfigs } from './configs.ts';
 import type { Kafka } from '../client/kafka.ts';
-import { missingPartition, topicOf } from '../client/metadata.ts';
-import { refuse } from '../client/refused.ts';
+import { createMissingPartitionError, fetchTopic } from '../client/metadata.ts';
+import { throwOnErrorCode } from '../client/refused.ts';
 import { formatPartitionName } from '../wire/topic-name.ts';
 
 const TIMEOUT_MS = 30_000;
@@ -31,7 +31,7 @@ interface ReplicaAssignment {
 
 /** Creates all topics with one request. The response contains an error code for each topic. */
 export async function createTopics(newTopics: readonly NewTopic[], kafka: Kafka) {
-  if (await kafka.takes('createTopics', FIRST_VERSION_WITH_DEFAULTS)) return sendCreateTopics(newTopics, kafka);
+  if (await kafka.supportsApi('createTopics', FIRST_VERSION_WITH_DEFAULTS)) return sendCreateTopics(newTopics, kafka);
   const topicsWithDefaults = await withDefaults(newTopics, kafka);
   const topicsByName = new Map(topicsWithDefaults.map((topic) => [topic.name, topic]));
   return (await sendCreateTopics(topicsWithDefaults, kafka)).map((result) => {
@@ -49,15 +49,15 @@ async function withDefaults(newTopics: readonly NewTopic[], kafka: Kafka): Promi
   const isComplete = ({ partitions, replicationFactor, assignments = [] }: NewTopic): boolean =>
     assignments.length > 0 || (partitions !== undefined && replicationFactor !== undefined);
   if (newTopics.every(isComplete)) return newTopics;
-  if (!(await kafka.takes('describeConfigs', MIN_DESCRIBE_CONFIGS_VERSION)))
+  if (!(await kafka.supportsApi('describeConfigs', MIN_DESCRIBE_CONFIGS_VERSION)))
     throw new Refusal(
       'invalid',
       'This release of Kafka has no defaults for new topics; give the numbers of partitions and replicas',
     );
   const names = ['num.partitions', 'default.replication.factor'];
-  const [nodeId] = await kafka.brokerIds();
+  const [nodeId] = await kafka.listBrokerIds();
   const { errorCode, configs } = await describeConfigs({ type: ConfigResourceType.BROKER, name: String(nodeId) }, kafka, names);
-  refuse('this release needs the numbers of partitions and replicas, and their defaults', 'cannot be read', errorCode);
+  throwOnErrorCode('this release needs the numbers of partitions and replicas, and their defaults', 'cannot be read', errorCode);
   const [partitions, replicas] = names.map((name) => Number(configs.find((config) => config.name === name)?.value ?? 1));
   return newTopics.map((topic) =>
     isComplete(topic)
@@ -79,25 +79,25 @@ async function sendCreateTopics(newTopics: readonly NewTopic[], kafka: Kafka) {
       })),
     }),
   );
-  return (await kafka.controller('createTopics', { topics, timeoutMs: TIMEOUT_MS, validateOnly: false })).topics;
+  return (await kafka.sendToController('createTopics', { topics, timeoutMs: TIMEOUT_MS, validateOnly: false })).topics;
 }
 
 export async function createTopic(topic: NewTopic, kafka: Kafka) {
   const [result] = await createTopics([topic], kafka);
   if (result === undefined) throw new Error(`the broker did not answer for topic ${topic.name}`);
   const { name, topicId, errorCode, errorMessage, numPartitions: partitions, replicationFactor } = result;
-  refuse(`topic ${name}`, 'was not created', errorCode, errorMessage);
+  throwOnErrorCode(`topic ${name}`, 'was not created', errorCode, errorMessage);
   return { name, topicId, partitions, replicationFactor };
 }
 
 /** Deletes all topics with one request. The response contains an error code for each topic. */
 export async function deleteTopics(names: readonly string[], kafka: Kafka) {
-  return (await kafka.controller('deleteTopics', { topicNames: names, timeoutMs: TIMEOUT_MS })).responses;
+  return (await kafka.sendToController('deleteTopics', { topicNames: names, timeoutMs: TIMEOUT_MS })).responses;
 }
 
 export async function deleteTopic(name: string, kafka: Kafka): Promise<void> {
   for (const { errorCode, errorMessage } of await deleteTopics([name], kafka))
-    refuse(`topic ${name}`, 'was not deleted', errorCode, errorMessage);
+    throwOnErrorCode(`topic ${name}`, 'was not deleted', errorCode, errorMessage);
 }
 
 /**
@@ -111,12 +111,12 @@ export async function createPartitions(
   assignments: readonly Pick<ReplicaAssignment, 'brokerIds'>[] = [],
 ) {
   const topics = names.map((name) => ({ name, count, assignments: assignments.length > 0 ? assignments : null }));
-  return (await kafka.controller('createPartitions', { topics, timeoutMs: TIMEOUT_MS, validateOnly: false })).results;
+  return (await kafka.sendToController('createPartitions', { topics, timeoutMs: TIMEOUT_MS, validateOnly: false })).results;
 }
 
 export async function addPartitions(name: string, count: number, kafka: Kafka): Promise<void> {
   for (const { errorCode, errorMessage } of await createPartitions([name], count, kafka))
-    refuse(`topic ${name}`, 'got no partitions', errorCode, errorMessage);
+    throwOnErrorCode(`topic ${name}`, 'got no partitions', errorCode, errorMessage);
 }
 
 export interface RecordsToDelete {
@@ -127,19 +127,19 @@ export interface RecordsToDelete {
 
 /** Deletes records in the partitions whose leaders are available. */
 export async function deleteRecords(name: string, offsets: readonly RecordsToDelete[], kafka: Kafka) {
-  const { partitions } = await topicOf(kafka, name);
+  const { partitions } = await fetchTopic(kafka, name);
   const leaderByPartition = new Map(partitions.map(({ partitionIndex, leaderId }) => [partitionIndex, leaderId]));
   const unknownPartition = offsets.find(({ partition }) => !leaderByPartition.has(partition));
-  if (unknownPartition !== undefined) throw missingPartition(name, unknownPartition.partition, leaderByPartition.size);
-  const deletions = (await kafka.brokerIds()).map(async (leader) => {
+  if (unknownPartition !== undefined) throw createMissingPartitionError(name, unknownPartition.partition, leaderByPartition.size);
+  const deletions = (await kafka.listBrokerIds()).map(async (leader) => {
     const offsetsOnLeader = offsets.filter(({ partition }) => leaderByPartition.get(partition) === leader);
     if (offsetsOnLeader.length === 0) return [];
     const partitionRequests = offsetsOnLeader.map(({ partition, offset }) => ({ partitionIndex: partition, offset }));
     const request = { topics: [{ name, partitions: partitionRequests }], timeoutMs: TIMEOUT_MS };
-    const { topics } = await kafka.broker(leader, 'deleteRecords', request, { awaitsLeader: true });
+    const { topics } = await kafka.sendToBroker(leader, 'deleteRecords', request, { awaitsLeader: true });
     return topics.flatMap((topic) =>
       topic.partitions.map(({ partitionIndex: partition, errorCode, lowWatermark }) => {
-        refuse(`records of ${formatPartitionName(name, partition)}`, 'were not deleted', errorCode);
+        throwOnErrorCode(`records of ${formatPartitionName(name, partition)}`, 'were not deleted', errorCode);
         return { partition, startOffset: Number(lowWatermark) };
       }),
     );

@@ -3,8 +3,8 @@ import { groupBy } from '../basics/grouped-by.ts';
 import { ConfigResourceType } from '../wire/config-resource.ts';
 import { EARLIEST_TIMESTAMP, LATEST_TIMESTAMP } from '../wire/list-offsets-timestamp.ts';
 import type { Kafka } from '../client/kafka.ts';
-import { type Topic, topicOf, topicsOf } from '../client/metadata.ts';
-import { type End, offsetsOfLeaders, placeOf, type TopicPartition } from '../client/partition-offsets.ts';
+import { type Topic, fetchTopic, fetchTopics } from '../client/metadata.ts';
+import { type EndOffsetKind, listOffsetsFromLeaders, toPartitionKey, type TopicPartition } from '../client/partition-offsets.ts';
 import { giveWay } from '../world/slices.ts';
 import { fetchReplicaSizes } from './replica-sizes.ts';
 
@@ -12,7 +12,7 @@ import { fetchReplicaSizes } from './replica-sizes.ts';
 const TOPIC_BATCH_SIZE = 100;
 
 export async function listTopicSummaries(kafka: Kafka) {
-  const topics = await topicsOf(kafka);
+  const topics = await fetchTopics(kafka);
   const leaderLookup = await createLeaderLookup(kafka);
   const pendingBatches: Promise<ReturnType<typeof summarizeTopics>>[] = [];
   for (let batchStart = 0; batchStart < topics.length; batchStart += TOPIC_BATCH_SIZE) {
@@ -31,10 +31,10 @@ export async function listTopicSummaries(kafka: Kafka) {
 
 /** Offsets and sizes of partitions are null if the leader is unavailable. */
 export async function describeTopicWithOffsets(name: string, kafka: Kafka) {
-  const topic = await topicOf(kafka, name);
+  const topic = await fetchTopic(kafka, name);
   const leaderLookup = await createLeaderLookup(kafka, [topic]);
   const partitionsWithLeader = leaderLookup.partitionsOf([topic]);
-  const fetchOffsetsAt = (timestamp: number, endOffsetKind?: End) =>
+  const fetchOffsetsAt = (timestamp: number, endOffsetKind?: EndOffsetKind) =>
     fetchOffsets(partitionsWithLeader, timestamp, kafka, endOffsetKind);
   const [startOffsetByPartition, highWatermarks, lastStableOffsets, endOffsetByPartition] = await Promise.all([
     fetchOffsetsAt(EARLIEST_TIMESTAMP),
@@ -49,7 +49,7 @@ export async function describeTopicWithOffsets(name: string, kafka: Kafka) {
   });
   if (summary === undefined) throw new Error(`topic ${name} has no summary`);
   const partitions = topic.partitions.map(({ partitionIndex: partition, leaderId, leaderEpoch, replicaNodes, isrNodes }) => {
-    const key = placeOf({ topic: name, partition });
+    const key = toPartitionKey({ topic: name, partition });
     return {
       partition,
       leader: leaderId,
@@ -68,7 +68,7 @@ export async function describeTopicWithOffsets(name: string, kafka: Kafka) {
 
 /** Asks each replica for its end offset. Offsets are null if their broker does not respond. */
 export async function fetchReplicaOffsets(topic: string, kafka: Kafka) {
-  const { partitions } = await topicOf(kafka, topic);
+  const { partitions } = await fetchTopic(kafka, topic);
   const partitionsWithLeader = partitions.map(({ partitionIndex, leaderId }) => ({
     topic,
     partition: partitionIndex,
@@ -81,12 +81,12 @@ export async function fetchReplicaOffsets(topic: string, kafka: Kafka) {
   const highWatermarks = await fetchOffsets(partitionsWithLeader, LATEST_TIMESTAMP, kafka, 'read_uncommitted');
   const followerRequests = [...groupBy(followerReplicas, ({ nodeId }) => nodeId)].map(
     async ([nodeId, brokerReplicas]) =>
-      [nodeId, await offsetsOfLeaders(kafka, brokerReplicas, () => nodeId, LATEST_TIMESTAMP, 'log_end')] as const,
+      [nodeId, await listOffsetsFromLeaders(kafka, brokerReplicas, () => nodeId, LATEST_TIMESTAMP, 'log_end')] as const,
   );
   const endOffsetsByFollower = new Map(await Promise.all(followerRequests));
   const leaderEndOffsets = await fetchOffsets(partitionsWithLeader, LATEST_TIMESTAMP, kafka);
   return partitions.map(({ partitionIndex: partition, leaderId: leader, leaderEpoch, replicaNodes, isrNodes }) => {
-    const key = placeOf({ topic, partition });
+    const key = toPartitionKey({ topic, partition });
     const replicas = replicaNodes.map((nodeId) => ({
       nodeId,
       isInSync: isrNodes.includes(nodeId),
@@ -105,7 +105,7 @@ type LeaderLookup = Awaited<ReturnType<typeof createLeaderLookup>>;
 /** Default: all topics. */
 async function createLeaderLookup(kafka: Kafka, topics?: readonly Topic[]) {
   const sizes = await fetchReplicaSizes(kafka, topics);
-  const availableBrokerIds = new Set(await kafka.brokerIds());
+  const availableBrokerIds = new Set(await kafka.listBrokerIds());
   return {
     /** The partitions with an available leader. */
     partitionsOf: (topics: readonly Topic[]): readonly PartitionWithLeader[] =>
@@ -123,8 +123,8 @@ const fetchOffsets = (
   partitionsWithLeader: readonly PartitionWithLeader[],
   timestamp: number,
   kafka: Kafka,
-  endOffsetKind: End = 'log_end',
-) => offsetsOfLeaders(kafka, partitionsWithLeader, ({ leader }) => leader, timestamp, endOffsetKind);
+  endOffsetKind: EndOffsetKind = 'log_end',
+) => listOffsetsFromLeaders(kafka, partitionsWithLeader, ({ leader }) => leader, timestamp, endOffsetKind);
 
 interface TopicStats {
   readonly startOffsetByPartition: ReadonlyMap<string, number>;
@@ -140,7 +140,9 @@ async function fetchTopicStats(topics: readonly Topic[], leaderLookup: LeaderLoo
   ]);
   // Skips partitions that end at offset 0, because they also start there. This saves requests, since the console lists all topics
   // every two seconds.
-  const partitionsWithWrites = partitionsWithLeader.filter((partition) => endOffsetByPartition.get(placeOf(partition)) !== 0);
+  const partitionsWithWrites = partitionsWithLeader.filter(
+    (partition) => endOffsetByPartition.get(toPartitionKey(partition)) !== 0,
+  );
   return {
     endOffsetByPartition,
     retentionConfigsByTopic,
@@ -158,14 +160,14 @@ function summarizeTopics(
     for (const { partitionIndex, leaderId, isrNodes, replicaNodes } of partitions) {
       if (leaderId < 0) leaderless++;
       if (isrNodes.length < replicaNodes.length) underReplicated++;
-      const key = placeOf({ topic: name, partition: partitionIndex });
+      const key = toPartitionKey({ topic: name, partition: partitionIndex });
       const endOffset = endOffsetByPartition.get(key) ?? 0;
       records += endOffset - (startOffsetByPartition.get(key) ?? endOffset);
       endOffsetSum += endOffset;
       bytes += leaderLookup.bytesOf(leaderId, key) ?? 0;
     }
     const partitionsWithoutEndOffset = partitions.filter(
-      ({ partitionIndex }) => !endOffsetByPartition.has(placeOf({ topic: name, partition: partitionIndex })),
+      ({ partitionIndex }) => !endOffsetByPartition.has(toPartitionKey({ topic: name, partition: partitionIndex })),
     ).length;
     const configs = retentionConfigsByTopic.get(name);
     const replicationFactor = partitions[0]?.replicaNodes.length ?? 0;
@@ -194,7 +196,7 @@ async function fetchRetentionConfigs(
 ): Promise<ReadonlyMap<string, ReadonlyMap<string, string>>> {
   const configurationKeys = ['cleanup.policy', 'retention.ms'];
   const resources = topics.map(({ name }) => ({ resourceType: ConfigResourceType.TOPIC, resourceName: name, configurationKeys }));
-  const { results } = await kafka.any('describeConfigs', { resources });
+  const { results } = await kafka.sendToAnyBroker('describeConfigs', { resources });
   return new Map(
     results.map(({ resourceName, configs }) => [resourceName, new Map(configs.map(({ name, value }) => [name, value ?? '']))]),
   );

@@ -3,9 +3,9 @@ import { ErrorCode } from '../wire/generated/errors.ts';
 import { groupBy } from '../basics/grouped-by.ts';
 import { LATEST_TIMESTAMP } from '../wire/list-offsets-timestamp.ts';
 import type { Kafka } from '../client/kafka.ts';
-import { topicsOf } from '../client/metadata.ts';
-import { byTopic, offsetsAt, placeOf, type TopicPartition } from '../client/partition-offsets.ts';
-import { askEachBroker, refuse } from '../client/refused.ts';
+import { fetchTopics } from '../client/metadata.ts';
+import { groupByTopic, listOffsetsAtTimestamp, toPartitionKey, type TopicPartition } from '../client/partition-offsets.ts';
+import { requestFromEachBroker, throwOnErrorCode } from '../client/refused.ts';
 
 const OPEN_TRANSACTION_STATES = new Set(['Ongoing', 'PrepareCommit', 'PrepareAbort', 'PrepareEpochFence']);
 
@@ -17,8 +17,8 @@ export const isTransactionOpen = ({ transactionState }: { readonly transactionSt
  * __transaction_state.
  */
 export async function findTransaction(transactionalId: string, kafka: Kafka, brokerIds?: readonly number[]) {
-  for (const nodeId of brokerIds ?? (await kafka.brokerIds())) {
-    const response = await kafka.broker(nodeId, 'describeTransactions', { transactionalIds: [transactionalId] });
+  for (const nodeId of brokerIds ?? (await kafka.listBrokerIds())) {
+    const response = await kafka.sendToBroker(nodeId, 'describeTransactions', { transactionalIds: [transactionalId] });
     const transaction = response.transactionStates.find(({ errorCode }) => errorCode === ErrorCode.NONE);
     if (transaction !== undefined) return { ...transaction, coordinator: nodeId };
   }
@@ -37,11 +37,11 @@ export async function findBlockedPartitions(
   kafka: Kafka,
 ): Promise<readonly BlockedPartition[]> {
   const [lastStableOffsets, endOffsets] = await Promise.all([
-    offsetsAt(kafka, partitions, LATEST_TIMESTAMP, 'read_committed'),
-    offsetsAt(kafka, partitions, LATEST_TIMESTAMP),
+    listOffsetsAtTimestamp(kafka, partitions, LATEST_TIMESTAMP, 'read_committed'),
+    listOffsetsAtTimestamp(kafka, partitions, LATEST_TIMESTAMP),
   ]);
   return partitions.flatMap(({ topic, partition }) => {
-    const key = placeOf({ topic, partition });
+    const key = toPartitionKey({ topic, partition });
     const [stableOffset, endOffset] = [lastStableOffsets.get(key), endOffsets.get(key)];
     if (stableOffset === undefined || endOffset === undefined || stableOffset >= endOffset) return [];
     return [{ topic, partition, stableOffset, endOffset }];
@@ -63,7 +63,7 @@ export async function findBlockingTransactions(
   if (blockedPartitions.length === 0) return [];
   const producerIdByPartition = await findBlockingProducers(blockedPartitions, kafka);
   const partitionsByProducer = groupBy(blockedPartitions, (blockedPartition) =>
-    producerIdByPartition.get(placeOf(blockedPartition)),
+    producerIdByPartition.get(toPartitionKey(blockedPartition)),
   );
   return Promise.all(
     [...partitionsByProducer].map(async ([producerId, producerPartitions]) => {
@@ -73,29 +73,29 @@ export async function findBlockingTransactions(
   );
 }
 
-/** Producers of the oldest open transactions, by `placeOf`. Omits leaders that do not respond. */
+/** Producers of the oldest open transactions, by `toPartitionKey`. Omits leaders that do not respond. */
 async function findBlockingProducers(
   blockedPartitions: readonly BlockedPartition[],
   kafka: Kafka,
 ): Promise<ReadonlyMap<string, bigint>> {
-  const topics = await topicsOf(kafka, [...new Set(blockedPartitions.map(({ topic }) => topic))]);
+  const topics = await fetchTopics(kafka, [...new Set(blockedPartitions.map(({ topic }) => topic))]);
   const leaderOf = ({ topic, partition }: BlockedPartition): number =>
     topics.find(({ name }) => name === topic)?.partitions.find((candidate) => candidate.partitionIndex === partition)?.leaderId ??
     -1;
   const producerIdByPartition = new Map<string, bigint>();
   const partitionsByLeader = groupBy(blockedPartitions, leaderOf);
-  await askEachBroker(partitionsByLeader.keys(), async (leader) => {
+  await requestFromEachBroker(partitionsByLeader.keys(), async (leader) => {
     const leaderPartitions = partitionsByLeader.get(leader) ?? [];
-    const requestedTopics = byTopic(leaderPartitions).map(([name, topicPartitions]) => ({
+    const requestedTopics = groupByTopic(leaderPartitions).map(([name, topicPartitions]) => ({
       name,
       partitionIndexes: topicPartitions.map(({ partition }) => partition),
     }));
-    const response = await kafka.broker(leader, 'describeProducers', { topics: requestedTopics });
+    const response = await kafka.sendToBroker(leader, 'describeProducers', { topics: requestedTopics });
     for (const { name, partitions } of response.topics)
       for (const { partitionIndex, activeProducers } of partitions) {
-        const key = placeOf({ topic: name, partition: partitionIndex });
+        const key = toPartitionKey({ topic: name, partition: partitionIndex });
         const lastStableOffset =
-          leaderPartitions.find((blockedPartition) => placeOf(blockedPartition) === key)?.stableOffset ?? -1;
+          leaderPartitions.find((blockedPartition) => toPartitionKey(blockedPartition) === key)?.stableOffset ?? -1;
         // If the first records of a transaction were deleted, it starts before the last stable offset.
         const blockingProducer = activeProducers.find(
           ({ currentTxnStartOffset: start }) => start >= 0 && start <= lastStableOffset,
@@ -108,10 +108,10 @@ async function findBlockingProducers(
 
 /** Asks all brokers of the cluster, since any of them may coordinate the transaction. Omits brokers that do not respond. */
 async function findTransactionOfProducer(producerId: bigint, kafka: Kafka) {
-  const { brokers } = await kafka.any('metadata', { topics: [] });
+  const { brokers } = await kafka.sendToAnyBroker('metadata', { topics: [] });
   const filters = { stateFilters: [], producerIdFilters: [producerId] };
   for (const { nodeId } of brokers) {
-    const response = await kafka.broker(nodeId, 'listTransactions', filters).catch(() => undefined);
+    const response = await kafka.sendToBroker(nodeId, 'listTransactions', filters).catch(() => undefined);
     const [listedTransaction] = response?.transactionStates ?? [];
     if (listedTransaction !== undefined) return findTransaction(listedTransaction.transactionalId, kafka, [nodeId]);
   }
@@ -126,9 +126,9 @@ export async function abortTransaction(transactionalId: string, kafka: Kafka): P
   const transaction = await findTransaction(transactionalId, kafka);
   if (transaction === undefined || !isTransactionOpen(transaction)) return false;
   const request = { transactionalId, transactionTimeoutMs: 1, producerId: -1n, producerEpoch: -1 };
-  const { errorCode } = await kafka.broker(transaction.coordinator, 'initProducerId', request);
+  const { errorCode } = await kafka.sendToBroker(transaction.coordinator, 'initProducerId', request);
   // The coordinator writes the abort markers after this response.
   if (errorCode !== ErrorCode.CONCURRENT_TRANSACTIONS)
-    refuse(`the transaction of ${transactionalId}`, 'was not aborted', errorCode);
+    throwOnErrorCode(`the transaction of ${transactionalId}`, 'was not aborted', errorCode);
   return true;
 }

@@ -3,7 +3,7 @@ import { pbkdf2 } from 'node:crypto';
 import { promisify } from 'node:util';
 import { ErrorCode } from '../wire/generated/errors.ts';
 import type { Kafka } from '../client/kafka.ts';
-import { refuse } from '../client/refused.ts';
+import { throwOnErrorCode } from '../client/refused.ts';
 
 export const SCRAM_MECHANISM_NAMES = ['SCRAM-SHA-256', 'SCRAM-SHA-512'] as const;
 type Mechanism = (typeof SCRAM_MECHANISM_NAMES)[number];
@@ -22,8 +22,10 @@ const deriveKey = promisify(pbkdf2);
 /** Returns the given users, or all users if `names` is undefined. Omits users without a password. */
 export async function listScramUsers(kafka: Kafka, names?: readonly string[]) {
   const requestedUsers = names?.map((name) => ({ name })) ?? null;
-  const { errorCode, errorMessage, results } = await kafka.any('describeUserScramCredentials', { users: requestedUsers });
-  refuse('users', 'cannot be listed', errorCode, errorMessage);
+  const { errorCode, errorMessage, results } = await kafka.sendToAnyBroker('describeUserScramCredentials', {
+    users: requestedUsers,
+  });
+  throwOnErrorCode('users', 'cannot be listed', errorCode, errorMessage);
   const existingUsers = results.filter((result) => result.errorCode !== ErrorCode.RESOURCE_NOT_FOUND);
   const users = existingUsers.map(({ user, credentialInfos }) => ({
     name: user,
@@ -62,8 +64,8 @@ export async function alterPasswords(
       return { name, mechanism: id, iterations, salt, saltedPassword };
     }),
   );
-  const { results } = await kafka.controller('alterUserScramCredentials', { deletions, upsertions });
-  for (const { errorCode, errorMessage } of results) refuse(`user ${name}`, failureText, errorCode, errorMessage);
+  const { results } = await kafka.sendToController('alterUserScramCredentials', { deletions, upsertions });
+  for (const { errorCode, errorMessage } of results) throwOnErrorCode(`user ${name}`, failureText, errorCode, errorMessage);
 }
 
 export const setPassword = ({ name, ...password }: NewPassword & { readonly name: string }, kafka: Kafka): Promise<void> =>

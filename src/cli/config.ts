@@ -1,7 +1,7 @@
 /** `blumfeld config`: shows and changes configs of topics, brokers and groups in any Kafka cluster. */
 import { alterConfigs, type ConfigChanges, describeConfigs } from '../admin/configs.ts';
 import type { Kafka } from '../client/kafka.ts';
-import { refuse } from '../client/refused.ts';
+import { throwOnErrorCode } from '../client/refused.ts';
 import { ConfigResourceType, ConfigSource } from '../wire/config-resource.ts';
 import { defineClientCommand, type CommandSession } from './client/command.ts';
 import { booleanFlag } from './flags.ts';
@@ -60,7 +60,7 @@ async function printConfigs(
 ): Promise<void> {
   const configResource = { type: resource.resourceType, name: resource.name };
   const result = await describeConfigs(configResource, client, names.length > 0 ? names : null);
-  refuse(formatResourceTitle(resource), 'was not described', result.errorCode, result.errorMessage);
+  throwOnErrorCode(formatResourceTitle(resource), 'was not described', result.errorCode, result.errorMessage);
   const rows = result.configs
     .filter(({ configSource }) => includesDefaults || names.length > 0 || configSource !== ConfigSource.DEFAULT_CONFIG)
     .map(({ name: config, value, configSource, isSensitive }) => ({
@@ -85,5 +85,5 @@ async function printConfigs(
 async function applyConfigChanges(kafka: Kafka, resource: Resource, changes: ConfigChanges): Promise<void> {
   const configResource = { type: resource.resourceType, name: resource.name };
   const { errorCode, errorMessage } = await alterConfigs(configResource, changes, kafka);
-  refuse(formatResourceTitle(resource), 'was not changed', errorCode, errorMessage);
+  throwOnErrorCode(formatResourceTitle(resource), 'was not changed', errorCode, errorMessage);
 }

@@ -1,7 +1,7 @@
 /** `blumfeld consume`: prints the records of a topic in any Kafka cluster, up to its end or continuously. */
 import { escapeJsonControlCharacters } from '../basics/control-characters.ts';
 import { GroupMember } from '../client/member/group-member.ts';
-import { type Topic, topicsOf } from '../client/metadata.ts';
+import { type Topic, fetchTopics } from '../client/metadata.ts';
 import type { ReaderOptions } from '../client/reader/assigned-partition.ts';
 import { PartitionReader } from '../client/reader/partition-reader.ts';
 import { NodeClock } from '../world/node-clock.ts';
@@ -50,7 +50,7 @@ export const CONSUME_COMMAND = defineClientCommand({
       (readRecords: (session: CommandSession, printer: Printer) => Promise<void>): CommandAction =>
       async (session) => {
         warnAboutIgnoredConfigs(
-          session.client.config.others,
+          session.client.config.properties,
           buildIgnoredConsumerConfigs(values.group, startPosition, values.uncommitted),
           warn,
         );
@@ -147,7 +147,7 @@ interface ConsumeOptions {
 }
 
 async function consume({ client }: CommandSession, name: string, options: ConsumeOptions, printer: Printer): Promise<void> {
-  const [topic] = (await topicsOf(client, [name])) as [Topic];
+  const [topic] = (await fetchTopics(client, [name])) as [Topic];
   const existingPartitions = topic.partitions.map(({ partitionIndex }) => partitionIndex);
   const missingPartition = options.partitions.find((partition) => !existingPartitions.includes(partition));
   if (missingPartition !== undefined) throw new Failure(`Topic ${name} has no partition ${missingPartition}`, EXIT_CODE.missing);
@@ -162,7 +162,7 @@ async function consume({ client }: CommandSession, name: string, options: Consum
   ]);
   const timeoutMs = isFollowing ? Infinity : client.config.timeoutMs;
   const reader = new PartitionReader(client, {
-    ...parseFetchLimits(client.config.others),
+    ...parseFetchLimits(client.config.properties),
     isolationLevel,
     autoOffsetReset: 'earliest',
     timeoutMs,
@@ -171,7 +171,7 @@ async function consume({ client }: CommandSession, name: string, options: Consum
   });
   for (const [partition, offset] of startOffsets)
     reader.assign({ topic: name, topicId: topic.topicId, partition, start: { offset }, endOffset: endOffsets?.get(partition) });
-  if (isFollowing && options.partitions.length === 0) reader.assignAdded(name, existingPartitions.length);
+  if (isFollowing && options.partitions.length === 0) reader.watchForNewPartitions(name, existingPartitions.length);
   for await (const { records } of reader) {
     if (records.length > 0) await printer.print(records);
     if (printer.hasReachedLimit) return;
@@ -185,8 +185,8 @@ async function consumeAsMember(
   readerOptions: ReaderOptions,
   printer: Printer,
 ): Promise<void> {
-  await topicsOf(client, [topic]);
-  const { others: configs, timeoutMs } = client.config;
+  await fetchTopics(client, [topic]);
+  const { properties: configs, timeoutMs } = client.config;
   const member = new GroupMember(client, {
     ...parseGroupMemberLimits(configs),
     groupId,

@@ -76,7 +76,7 @@ async function fetchExplanation(question: Question, flagValues: FlagValues<typeo
     return fetchControlExplanation(controlUrl ?? DEFAULT_CONTROL_URL, question);
   const client = createKafkaClient(loadClientConfig({ servers, file }, env));
   try {
-    const { clusterId } = await client.cluster();
+    const { clusterId } = await client.getClusterMetadata();
     const queriedServer = `${formatBootstrapServers(client)}, cluster ${clusterId}`;
     if (controlUrl === undefined) return { ...(await explainWithKafka(question, client)), asked: queriedServer };
     const controlClusterId = await fetchControlClusterId(controlUrl);

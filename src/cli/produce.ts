@@ -1,6 +1,6 @@
 /** `blumfeld produce`: writes lines of standard input or arguments as records to a topic in any Kafka cluster. */
 import type { KafkaClient } from '../client/kafka-client.ts';
-import { topicsOf } from '../client/metadata.ts';
+import { fetchTopics } from '../client/metadata.ts';
 import { findClosestName } from '../basics/nearest-name.ts';
 import { defineClientCommand, type CommandSession } from './client/command.ts';
 import { createFormatEncoder, FORMAT_FLAGS, loadFormats, RECORD_PARTS } from './client/data-formats.ts';
@@ -152,7 +152,7 @@ async function produce(
   lineSplitter?: TextLineSplitter,
 ): Promise<void> {
   const onMissing = (): Promise<void> => warnOfMissingTopic(client, options.topic);
-  const sender = await RecordSender.open(client, { ...options, onMissing });
+  const sender = await RecordSender.open(client, { ...options, onMissingTopic: onMissing });
   try {
     await sender.sendAll(input, parseRecord, (line) => lineSplitter?.getLineNumber(line));
   } catch (error) {
@@ -168,7 +168,7 @@ async function produce(
 async function warnOfMissingTopic(client: KafkaClient, topic: string): Promise<void> {
   const suggestion = findClosestName(
     topic,
-    (await topicsOf(client)).map(({ name }) => name),
+    (await fetchTopics(client)).map(({ name }) => name),
   );
   const hint = suggestion === undefined ? '' : `; did you mean ${suggestion}?`;
   warn(`Topic ${topic} does not exist, so the broker is asked to create it${hint}`);

@@ -1,11 +1,11 @@
 /** `blumfeld topic`: lists, creates, describes and deletes topics in any Kafka cluster. */
 import { describeConfigs } from '../admin/configs.ts';
 import { findLostReplicas } from '../admin/lost-replicas.ts';
-import { type Topic, topicsOf } from '../client/metadata.ts';
-import { offsetsAt, placeOf } from '../client/partition-offsets.ts';
+import { type Topic, fetchTopics } from '../client/metadata.ts';
+import { listOffsetsAtTimestamp, toPartitionKey } from '../client/partition-offsets.ts';
 import { createTopics, deleteTopics } from '../admin/topic-changes.ts';
 import { MAX_PARTITIONS, MAX_REPLICAS, parseTopicSpec } from '../broker/settings/environment.ts';
-import { refuse } from '../client/refused.ts';
+import { throwOnErrorCode } from '../client/refused.ts';
 import { ConfigResourceType, ConfigSource } from '../wire/config-resource.ts';
 import { ErrorCode } from '../wire/generated/errors.ts';
 import { EARLIEST_TIMESTAMP, LATEST_TIMESTAMP } from '../wire/list-offsets-timestamp.ts';
@@ -48,7 +48,7 @@ export const TOPIC_COMMAND = defineClientCommand({
 });
 
 async function printTopicList({ client, output, isJson }: CommandSession, includesInternal: boolean): Promise<void> {
-  const rows = (await topicsOf(client))
+  const rows = (await fetchTopics(client))
     .filter(({ isInternal }) => includesInternal || !isInternal)
     .map(({ name, partitions }) => ({
       topic: name,
@@ -78,7 +78,7 @@ function buildCreateAction(values: FlagValues<typeof FLAGS>, names: readonly str
   return async ({ client, output, isJson }) => {
     for (const { name, errorCode, errorMessage, ...createdTopic } of await createTopics(topics, client)) {
       const exists = errorCode === ErrorCode.TOPIC_ALREADY_EXISTS;
-      if (!(exists && values['if-not-exists'])) refuse(`topic ${name}`, 'was not created', errorCode, errorMessage);
+      if (!(exists && values['if-not-exists'])) throwOnErrorCode(`topic ${name}`, 'was not created', errorCode, errorMessage);
       const sizeFields = exists ? {} : { partitions: createdTopic.numPartitions, replicas: createdTopic.replicationFactor };
       if (isJson) await output.writeJson({ topic: name, created: !exists, ...sizeFields });
       else await output.writeLine(exists ? `Topic ${name} exists` : `Created topic ${name}`);
@@ -96,7 +96,7 @@ export function parseConfigEntry(text: string): [string, string] {
 async function runDelete({ client, output, isJson }: CommandSession, names: readonly string[], ifExists: boolean): Promise<void> {
   for (const { name, errorCode, errorMessage } of await deleteTopics(names, client)) {
     const isMissing = errorCode === ErrorCode.UNKNOWN_TOPIC_OR_PARTITION;
-    if (!(isMissing && ifExists)) refuse(`topic ${name}`, 'was not deleted', errorCode, errorMessage);
+    if (!(isMissing && ifExists)) throwOnErrorCode(`topic ${name}`, 'was not deleted', errorCode, errorMessage);
     if (isJson) await output.writeJson({ topic: name, deleted: !isMissing });
     else await output.writeLine(isMissing ? `Topic ${name} does not exist` : `Deleted topic ${name}`);
   }
@@ -104,7 +104,7 @@ async function runDelete({ client, output, isJson }: CommandSession, names: read
 
 async function runDescribe(session: CommandSession, names: readonly string[]): Promise<void> {
   const { client, output, isJson } = session;
-  for (const topic of await topicsOf(client, names)) {
+  for (const topic of await fetchTopics(client, names)) {
     const configs = await fetchTopicOverrides(session, topic.name);
     const rows = await fetchPartitionRows(session, topic);
     const lostReplicas = await findLostReplicas(topic, client);
@@ -132,16 +132,16 @@ async function runDescribe(session: CommandSession, names: readonly string[]): P
 async function fetchPartitionRows({ client }: CommandSession, { name: topic, partitions }: Topic) {
   const topicPartitions = partitions.map(({ partitionIndex: partition }) => ({ topic, partition }));
   const [startOffsets, endOffsets] = await Promise.all([
-    offsetsAt(client, topicPartitions, EARLIEST_TIMESTAMP),
-    offsetsAt(client, topicPartitions, LATEST_TIMESTAMP),
+    listOffsetsAtTimestamp(client, topicPartitions, EARLIEST_TIMESTAMP),
+    listOffsetsAtTimestamp(client, topicPartitions, LATEST_TIMESTAMP),
   ]);
   return partitions.map(({ partitionIndex: partition, leaderId, replicaNodes, isrNodes }) => ({
     partition,
     leader: leaderId < 0 ? null : leaderId,
     replicas: replicaNodes,
     inSync: isrNodes,
-    start: startOffsets.get(placeOf({ topic, partition })) ?? null,
-    end: endOffsets.get(placeOf({ topic, partition })) ?? null,
+    start: startOffsets.get(toPartitionKey({ topic, partition })) ?? null,
+    end: endOffsets.get(toPartitionKey({ topic, partition })) ?? null,
   }));
 }
 

@@ -12,46 +12,51 @@ import { CLUSTER_METADATA_TOPIC } from '../wire/topic-name.ts';
 import type { Clock } from '../world/clock.ts';
 import type { PortNotices } from '../world/network.ts';
 import type { Channel } from './connections/channel.ts';
-import { ConnectionFailure, NOTHING_LISTENS } from './connections/connection-failure.ts';
+import { ConnectionFailure, CONNECTION_REFUSED_REASON } from './connections/connection-failure.ts';
 
-const DESCRIBE_QUORUM = { topics: [{ topicName: CLUSTER_METADATA_TOPIC, partitions: [{ partitionIndex: 0 }] }] };
+const DESCRIBE_QUORUM_REQUEST = { topics: [{ topicName: CLUSTER_METADATA_TOPIC, partitions: [{ partitionIndex: 0 }] }] };
 
-const ASK_AFTER_MS = 1000;
+const QUORUM_PROBE_INTERVAL_MS = 1000;
 
 /** A broker gets producer ids from the controller, and lets it create the topics of the coordinators. */
-const INDIRECT: readonly ApiName[] = ['initProducerId', 'findCoordinator'];
+const CONTROLLER_DEPENDENT_APIS: readonly ApiName[] = ['initProducerId', 'findCoordinator'];
 
-/** Settles like `work`, or rejects as soon as the broker reports an outage. `channel` must not be the one that `work` uses. */
-export function unlessOutage<T>(name: ApiName, work: Promise<T>, channel: () => Channel<ApiName>, clock: Clock): Promise<T> {
+/** Settles like `pendingResponse`, or rejects as soon as the broker reports an outage. `getProbeChannel` must not be the one that `pendingResponse` uses. */
+export function rejectOnControllerOutage<T>(
+  name: ApiName,
+  pendingResponse: Promise<T>,
+  getProbeChannel: () => Channel<ApiName>,
+  clock: Clock,
+): Promise<T> {
   const isForwarded = name !== 'describeQuorum' && FORWARDABLE.has(APIS[name].key);
-  if (!isForwarded && !INDIRECT.includes(name)) return work;
-  const doubt = isForwarded ? `; ${MAY_TAKE_EFFECT_MESSAGE}` : '';
-  let isOver = false;
+  if (!isForwarded && !CONTROLLER_DEPENDENT_APIS.includes(name)) return pendingResponse;
+  const caveat = isForwarded ? `; ${MAY_TAKE_EFFECT_MESSAGE}` : '';
+  let isSettled = false;
   return new Promise<T>((resolve, reject) => {
-    const ask = async (): Promise<void> => {
-      const answer = await channel().request('describeQuorum', DESCRIBE_QUORUM);
+    const probeQuorum = async (): Promise<void> => {
+      const response = await getProbeChannel().request('describeQuorum', DESCRIBE_QUORUM_REQUEST);
       // Without an error code, the refusal is not retried.
-      if (answer.errorMessage?.startsWith(NO_ACTIVE_CONTROLLER_MESSAGE))
-        reject(new Refusal('unavailable', `The broker on ${channel().name} has ${answer.errorMessage}${doubt}`));
-      else if (answer.errorCode === ErrorCode.NONE && !isOver) timer = later();
+      if (response.errorMessage?.startsWith(NO_ACTIVE_CONTROLLER_MESSAGE))
+        reject(new Refusal('unavailable', `The broker on ${getProbeChannel().name} has ${response.errorMessage}${caveat}`));
+      else if (response.errorCode === ErrorCode.NONE && !isSettled) timer = scheduleProbe();
     };
     // If the question fails, the request waits for its own timeout.
-    const later = () => clock.after(ASK_AFTER_MS, () => void ask().catch(() => undefined));
-    let timer = later();
-    void work.then(resolve, reject).finally(() => {
-      isOver = true;
+    const scheduleProbe = () => clock.after(QUORUM_PROBE_INTERVAL_MS, () => void probeQuorum().catch(() => undefined));
+    let timer = scheduleProbe();
+    void pendingResponse.then(resolve, reject).finally(() => {
+      isSettled = true;
       timer.cancel();
     });
   });
 }
 
 /** A starting node refuses connections like a machine without a broker. Only the notice of its port tells them apart. */
-export async function explainRefusal(
+export async function explainConnectionRefused(
   failure: ConnectionFailure,
   { name, address }: Channel<ApiName>,
   notices: PortNotices | undefined,
 ): Promise<ConnectionFailure> {
-  const notice = failure.reason.includes(NOTHING_LISTENS) ? await notices?.read(address.host, address.port) : undefined;
+  const notice = failure.reason.includes(CONNECTION_REFUSED_REASON) ? await notices?.read(address.host, address.port) : undefined;
   if (notice === undefined) return failure;
   return new ConnectionFailure(
     name,

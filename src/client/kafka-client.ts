@@ -6,18 +6,18 @@ import { Refusal } from '../wire/refusal.ts';
 import type { Clock } from '../world/clock.ts';
 import type { Random } from '../world/random.ts';
 import { pause } from '../world/pause.ts';
-import { abortable } from './connections/abortable.ts';
+import { withAbortSignal } from './connections/abortable.ts';
 import type { Address } from './connections/broker-connection.ts';
 import { Channel, type ChannelOptions } from './connections/channel.ts';
-import { ConnectionFailure, REJECTED } from './connections/connection-failure.ts';
-import { Outages } from './connections/outages.ts';
-import type { Versions } from './connections/versions.ts';
-import { explainRefusal, unlessOutage } from './controller-outage.ts';
-import { type Answer, type Draft, type Kafka, NotSent, type RequestOptions, versionOf } from './kafka.ts';
+import { ConnectionFailure, AUTH_REJECTED_ERROR_CODE } from './connections/connection-failure.ts';
+import { OutageReporter } from './connections/outages.ts';
+import type { ApiVersionRanges } from './connections/versions.ts';
+import { explainConnectionRefused, rejectOnControllerOutage } from './controller-outage.ts';
+import { type ApiResponse, type ApiRequest, type Kafka, NotSent, type RequestOptions, capApiVersion } from './kafka.ts';
 import { METADATA_MAX_AGE_MS } from './metadata.ts';
-import { type LeaderAnswer, untilLeading } from './new-leader.ts';
-import { refuse } from './refused.ts';
-import { isRetriable, Retries } from './retries.ts';
+import { type LeaderResponse, retryUntilLeaderReady } from './new-leader.ts';
+import { throwOnErrorCode } from './refused.ts';
+import { isRetriable, RetryBackoff } from './retries.ts';
 import { GROUP_KEY_TYPE } from '../wire/special-values.ts';
 
 export interface ClientConfig
@@ -26,34 +26,39 @@ export interface ClientConfig
   /** How long to retry while a broker is not ready for a request. */
   readonly timeoutMs: number;
   /** How long to retry while no broker can be reached. Default: one attempt for each broker. */
-  readonly patienceMs?: number;
+  readonly unreachableTimeoutMs?: number;
   readonly backoff?: Kafka['backoff'];
   readonly reconnectBackoffMs?: number | undefined;
   readonly metadataMaxAgeMs?: number | undefined;
   /** Replaces the codecs, for versions that only older releases serve. */
   readonly apis?: typeof APIS;
   /** Other properties in the file: producer and consumer configs with Java's names. */
-  readonly others: ReadonlyMap<string, string>;
+  readonly properties: ReadonlyMap<string, string>;
 }
 
 export interface ClientWorld extends Pick<ChannelOptions, 'network' | 'clock'> {
   readonly random: Random;
   /** Gets a sentence about each address that stays unreachable for some seconds. */
-  readonly warn?: (sentence: string) => void;
+  readonly warn?: (message: string) => void;
 }
 
 /** The caller of a request gets the answer when this function has resolved. */
-export type AfterAnswer = <N extends ApiName>(kafka: Kafka, name: N, request: Draft<N>, answer: Answer<N>) => Promise<void>;
+export type ResponseHook = <N extends ApiName>(
+  kafka: Kafka,
+  name: N,
+  request: ApiRequest<N>,
+  response: ApiResponse<N>,
+) => Promise<void>;
 
 /** Brokers reject ApiVersions requests without a name. The name `blumfeld` is reserved for the nodes of a cluster. */
 export const CLIENT_SOFTWARE = { clientSoftwareName: 'blumfeld-client', clientSoftwareVersion: '1' };
-const CLIENT = { apis: APIS, software: CLIENT_SOFTWARE, isClient: true };
+const CLIENT_ROLE = { apis: APIS, software: CLIENT_SOFTWARE, isClient: true };
 
 /** The coordinator has moved, or is being elected. */
-const MOVED: readonly number[] = [ErrorCode.COORDINATOR_NOT_AVAILABLE, ErrorCode.NOT_COORDINATOR];
+const COORDINATOR_MOVED_ERRORS: readonly number[] = [ErrorCode.COORDINATOR_NOT_AVAILABLE, ErrorCode.NOT_COORDINATOR];
 
-const STALE: readonly number[] = [
-  ...MOVED,
+const STALE_METADATA_ERRORS: readonly number[] = [
+  ...COORDINATOR_MOVED_ERRORS,
   ErrorCode.NOT_LEADER_OR_FOLLOWER,
   ErrorCode.FENCED_LEADER_EPOCH,
   ErrorCode.UNKNOWN_TOPIC_ID,
@@ -61,15 +66,15 @@ const STALE: readonly number[] = [
   ErrorCode.NOT_CONTROLLER,
   ErrorCode.REQUEST_TIMED_OUT,
 ];
-const isSignOfStaleMetadata = (errorCode: number): boolean => STALE.includes(errorCode);
+const isSignOfStaleMetadata = (errorCode: number): boolean => STALE_METADATA_ERRORS.includes(errorCode);
 
 /** The default of reconnect.backoff.ms. */
 const RECONNECT_BACKOFF_MS = 50;
 
 /** These requests change nothing, so they can be repeated after a lost connection. */
-const READ_ONLY = /^(?:metadata$|apiVersions$|findCoordinator$|offsetFetch$|describe|list)|Describe$/;
+const READ_ONLY_API_PATTERN = /^(?:metadata$|apiVersions$|findCoordinator$|offsetFetch$|describe|list)|Describe$/;
 
-type Cluster = Answer<'metadata'>;
+type ClusterMetadata = ApiResponse<'metadata'>;
 type ClientChannel = Channel<ApiName>;
 
 export class KafkaClient implements Kafka {
@@ -78,116 +83,140 @@ export class KafkaClient implements Kafka {
   readonly random: Random;
   readonly backoff: Kafka['backoff'];
   readonly #network: ClientWorld['network'];
-  readonly #afterAnswer: AfterAnswer | undefined;
-  readonly #outages: Outages | undefined;
+  readonly #onResponse: ResponseHook | undefined;
+  readonly #outageReporter: OutageReporter | undefined;
   /** By address and lane. */
   readonly #channels = new Map<string, ClientChannel>();
   /** The searches for brokers that are in progress, by node id and lane. */
-  readonly #searches = new Map<string, Promise<ClientChannel>>();
-  readonly #coordinators = new Map<string, Address>();
+  readonly #pendingBrokerLookups = new Map<string, Promise<ClientChannel>>();
+  readonly #coordinatorByGroupId = new Map<string, Address>();
   /** Requests for any broker go to the address that has been without doubts for the longest time. */
-  readonly #doubted = new Set<string>();
-  readonly #closing = new AbortController();
-  #cluster: Cluster | undefined;
-  #clusterEndMs = 0;
+  readonly #suspectAddresses = new Set<string>();
+  readonly #closeController = new AbortController();
+  #cluster: ClusterMetadata | undefined;
+  #metadataExpiresAtMs = 0;
   /** True once it is known that the brokers do not require a login that the config lacks. */
-  #isAdmitted: boolean;
+  #isLoginRequirementMet: boolean;
   #hasFoundCoordinator = false;
 
-  constructor(config: ClientConfig, { network, clock, random, warn }: ClientWorld, afterAnswer?: AfterAnswer) {
-    this.#afterAnswer = afterAnswer;
+  constructor(config: ClientConfig, { network, clock, random, warn }: ClientWorld, onResponse?: ResponseHook) {
+    this.#onResponse = onResponse;
     this.config = config;
     this.clock = clock;
     this.random = random;
     this.backoff = config.backoff;
     this.#network = network;
-    this.#outages = warn && new Outages(clock, (address, reason) => warn(outageSentence(config, address, reason)));
-    this.#isAdmitted = config.login !== undefined;
+    this.#outageReporter =
+      warn && new OutageReporter(clock, (address, reason) => warn(formatOutageMessage(config, address, reason)));
+    this.#isLoginRequirementMet = config.login !== undefined;
   }
 
-  readonly any = async <N extends ApiName>(name: N, draft: Draft<N>): Promise<Answer<N>> => {
-    const answer = await this.#withAnyBroker(READ_ONLY.test(name), (channel) => this.#request(channel, name, draft));
-    if (name === 'metadata') this.#remember(answer as Cluster);
-    return answer;
+  readonly sendToAnyBroker = async <N extends ApiName>(name: N, request: ApiRequest<N>): Promise<ApiResponse<N>> => {
+    const response = await this.#withAnyBroker(READ_ONLY_API_PATTERN.test(name), (channel) =>
+      this.#request(channel, name, request),
+    );
+    if (name === 'metadata') this.#cacheMetadata(response as ClusterMetadata);
+    return response;
   };
 
-  async broker<N extends ApiName>(nodeId: number, name: N, draft: Draft<N>, o: RequestOptions = {}): Promise<Answer<N>> {
-    if (o.awaitsLeader === true) {
-      const once = () => this.broker(nodeId, name, draft, { ...o, awaitsLeader: false }) as Promise<Answer<N> & LeaderAnswer>;
-      return untilLeading(this, nodeId, once);
+  async sendToBroker<N extends ApiName>(
+    nodeId: number,
+    name: N,
+    request: ApiRequest<N>,
+    options: RequestOptions = {},
+  ): Promise<ApiResponse<N>> {
+    if (options.awaitsLeader === true) {
+      const sendOnce = () =>
+        this.sendToBroker(nodeId, name, request, { ...options, awaitsLeader: false }) as Promise<ApiResponse<N> & LeaderResponse>;
+      return retryUntilLeaderReady(this, nodeId, sendOnce);
     }
     let isSent = false;
-    const send = async (channel: ClientChannel): Promise<Answer<N>> => {
+    const send = async (channel: ClientChannel): Promise<ApiResponse<N>> => {
       isSent = true;
       try {
-        const answer = await this.#request(channel, name, draft, o);
-        if (errorsIn(answer).some(isSignOfStaleMetadata)) this.doubtMetadata();
-        return answer;
+        const response = await this.#request(channel, name, request, options);
+        if (collectErrorCodes(response).some(isSignOfStaleMetadata)) this.markMetadataSuspect();
+        return response;
       } catch (error) {
-        if (error instanceof ConnectionFailure) this.doubtMetadata(channel);
+        if (error instanceof ConnectionFailure) this.markMetadataSuspect(channel);
         throw error;
       }
     };
-    const ask = (): Promise<Answer<N>> => abortable(this.#search(nodeId, o.lane).then(send), o.signal);
+    const findAndSend = (): Promise<ApiResponse<N>> =>
+      withAbortSignal(this.#findBrokerChannel(nodeId, options.connectionKey).then(send), options.signal);
     try {
-      return await ask().catch((error: unknown) => {
-        if (isSent && isLost(error) && READ_ONLY.test(name)) return ask();
+      return await findAndSend().catch((error: unknown) => {
+        if (isSent && isConnectionLost(error) && READ_ONLY_API_PATTERN.test(name)) return findAndSend();
         throw error;
       });
     } catch (error) {
-      const thrown = inWords(error);
-      throw thrown instanceof Refusal && !isSent ? new NotSent(thrown.kind, thrown.message, thrown.error) : thrown;
+      const clientError = toClientError(error);
+      throw clientError instanceof Refusal && !isSent
+        ? new NotSent(clientError.kind, clientError.message, clientError.error)
+        : clientError;
     }
   }
 
-  readonly controller = async <N extends ApiName>(name: N, draft: Draft<N>): Promise<Answer<N>> => {
-    const ask = async (cluster: Cluster): Promise<Answer<N>> =>
-      cluster.controllerId < 0 ? this.any(name, draft) : this.broker(cluster.controllerId, name, draft);
-    const answer = await ask(await this.cluster()).catch((error: unknown) => {
+  readonly sendToController = async <N extends ApiName>(name: N, request: ApiRequest<N>): Promise<ApiResponse<N>> => {
+    const sendWithMetadata = async (cluster: ClusterMetadata): Promise<ApiResponse<N>> =>
+      cluster.controllerId < 0 ? this.sendToAnyBroker(name, request) : this.sendToBroker(cluster.controllerId, name, request);
+    const response = await sendWithMetadata(await this.getClusterMetadata()).catch((error: unknown) => {
       // The next request has to look for the controller again.
-      this.#clusterEndMs = Number.NEGATIVE_INFINITY;
+      this.#metadataExpiresAtMs = Number.NEGATIVE_INFINITY;
       throw error;
     });
-    return errorsIn(answer).includes(ErrorCode.NOT_CONTROLLER) ? ask(await this.#refreshed()) : answer;
+    return collectErrorCodes(response).includes(ErrorCode.NOT_CONTROLLER)
+      ? sendWithMetadata(await this.#refreshMetadata())
+      : response;
   };
 
-  async brokerIds(): Promise<readonly number[]> {
-    return (await this.cluster()).brokers.map(({ nodeId }) => nodeId);
+  async listBrokerIds(): Promise<readonly number[]> {
+    return (await this.getClusterMetadata()).brokers.map(({ nodeId }) => nodeId);
   }
 
   /** Retries while the coordinator is loading, moving or unreachable. Does not repeat a change whose response is lost. */
-  async coordinator<N extends ApiName>(groupId: string, name: N, draft: Draft<N>, o: RequestOptions = {}): Promise<Answer<N>> {
-    const retries = new Retries(this, this.config.timeoutMs);
-    for (; ; await this.#pause(retries, o.signal)) {
-      o.signal?.throwIfAborted();
-      const address = this.#coordinators.get(groupId) ?? (await abortable(this.#findCoordinator(groupId, retries), o.signal));
+  async sendToCoordinator<N extends ApiName>(
+    groupId: string,
+    name: N,
+    request: ApiRequest<N>,
+    options: RequestOptions = {},
+  ): Promise<ApiResponse<N>> {
+    const retries = new RetryBackoff(this, this.config.timeoutMs);
+    for (; ; await this.#pause(retries, options.signal)) {
+      options.signal?.throwIfAborted();
+      const address =
+        this.#coordinatorByGroupId.get(groupId) ??
+        (await withAbortSignal(this.#findCoordinator(groupId, retries), options.signal));
       if (address === undefined) continue;
-      const channel = this.#channel(address, o.lane);
+      const channel = this.#getChannel(address, options.connectionKey);
       let isRepeatable = true;
       try {
-        await abortable(channel.versions(), o.signal);
-        isRepeatable = READ_ONLY.test(name);
-        const answer = await this.#request(channel, name, draft, o);
-        const errors = errorsIn(answer);
-        const hasMoved = errors.some((errorCode) => MOVED.includes(errorCode));
-        if (hasMoved) this.#coordinators.delete(groupId);
-        if (errors.some(isSignOfStaleMetadata)) this.doubtMetadata();
-        if (retries.isOver || !(hasMoved || errors.includes(ErrorCode.COORDINATOR_LOAD_IN_PROGRESS))) return answer;
+        await withAbortSignal(channel.getApiVersions(), options.signal);
+        isRepeatable = READ_ONLY_API_PATTERN.test(name);
+        const response = await this.#request(channel, name, request, options);
+        const errors = collectErrorCodes(response);
+        const hasMoved = errors.some((errorCode) => COORDINATOR_MOVED_ERRORS.includes(errorCode));
+        if (hasMoved) this.#coordinatorByGroupId.delete(groupId);
+        if (errors.some(isSignOfStaleMetadata)) this.markMetadataSuspect();
+        if (retries.isExpired || !(hasMoved || errors.includes(ErrorCode.COORDINATOR_LOAD_IN_PROGRESS))) return response;
       } catch (error) {
         if (!(error instanceof ConnectionFailure)) throw error;
-        this.#coordinators.delete(groupId);
-        this.doubtMetadata(channel);
-        if (!isRepeatable || !isRetriable(error.errorCode) || retries.isOver) throw inWords(error);
+        this.#coordinatorByGroupId.delete(groupId);
+        this.markMetadataSuspect(channel);
+        if (!isRepeatable || !isRetriable(error.errorCode) || retries.isExpired) throw toClientError(error);
       }
     }
   }
 
   /** Returns undefined if the group has no coordinator yet. */
-  async #findCoordinator(groupId: string, retries: Retries): Promise<Address | undefined> {
-    const { errorCode, errorMessage, host, port } = await this.any('findCoordinator', { key: groupId, keyType: GROUP_KEY_TYPE });
-    if (isRetriable(errorCode) && !retries.isOver) return undefined;
-    refuse(`coordinator of group ${groupId}`, 'cannot be found', errorCode, errorMessage);
-    this.#coordinators.set(groupId, { host, port });
+  async #findCoordinator(groupId: string, retries: RetryBackoff): Promise<Address | undefined> {
+    const { errorCode, errorMessage, host, port } = await this.sendToAnyBroker('findCoordinator', {
+      key: groupId,
+      keyType: GROUP_KEY_TYPE,
+    });
+    if (isRetriable(errorCode) && !retries.isExpired) return undefined;
+    throwOnErrorCode(`coordinator of group ${groupId}`, 'cannot be found', errorCode, errorMessage);
+    this.#coordinatorByGroupId.set(groupId, { host, port });
     this.#hasFoundCoordinator = true;
     return { host, port };
   }
@@ -196,177 +225,187 @@ export class KafkaClient implements Kafka {
    * Returns the brokers and the controller, without topics. Refreshes the list after a while, because brokers are added, removed
    * and moved.
    */
-  async cluster(): Promise<Cluster> {
-    return this.#cluster === undefined || this.clock.monotonic() > this.#clusterEndMs ? this.#refreshed() : this.#cluster;
+  async getClusterMetadata(): Promise<ClusterMetadata> {
+    return this.#cluster === undefined || this.clock.monotonic() > this.#metadataExpiresAtMs
+      ? this.#refreshMetadata()
+      : this.#cluster;
   }
 
-  async #refreshed(): Promise<Cluster> {
-    return this.#remember(await this.any('metadata', { topics: [], allowAutoTopicCreation: false }));
+  async #refreshMetadata(): Promise<ClusterMetadata> {
+    return this.#cacheMetadata(await this.sendToAnyBroker('metadata', { topics: [], allowAutoTopicCreation: false }));
   }
 
   /** Every response with metadata names all brokers. */
-  #remember(answer: Cluster): Cluster {
-    this.#cluster = { ...answer, topics: [] };
-    this.#clusterEndMs = this.clock.monotonic() + (this.config.metadataMaxAgeMs ?? METADATA_MAX_AGE_MS);
+  #cacheMetadata(response: ClusterMetadata): ClusterMetadata {
+    this.#cluster = { ...response, topics: [] };
+    this.#metadataExpiresAtMs = this.clock.monotonic() + (this.config.metadataMaxAgeMs ?? METADATA_MAX_AGE_MS);
     return this.#cluster;
   }
 
-  async takes(name: ApiName, version = 0): Promise<boolean> {
-    const range = (await this.versions()).get(APIS[name].key);
+  async supportsApi(name: ApiName, version = 0): Promise<boolean> {
+    const range = (await this.getApiVersions()).get(APIS[name].key);
     return range !== undefined && range.maxVersion >= version;
   }
 
   /** Returns the API versions that a broker supports. Default: any broker. */
-  async versions(broker?: Address): Promise<Versions> {
-    if (broker === undefined) return this.#withAnyBroker(true, (channel) => channel.versions());
+  async getApiVersions(broker?: Address): Promise<ApiVersionRanges> {
+    if (broker === undefined) return this.#withAnyBroker(true, (channel) => channel.getApiVersions());
     try {
-      return await this.#channel(broker).versions();
+      return await this.#getChannel(broker).getApiVersions();
     } catch (error) {
-      throw inWords(error);
+      throw toClientError(error);
     }
   }
 
   /** For callers that leave out the brokers that do not answer, instead of retrying. */
-  warnOfUnreached(): void {
-    for (const broker of this.#cluster?.brokers ?? []) this.#outages?.reportNow(formatHostAndPort(broker));
+  warnAboutUnreachableBrokers(): void {
+    for (const broker of this.#cluster?.brokers ?? []) this.#outageReporter?.reportNow(formatHostAndPort(broker));
   }
 
   /** Pending and later requests fail, with an error that is not retriable. */
   close(): void {
-    this.#closing.abort();
+    this.#closeController.abort();
     for (const channel of this.#channels.values()) channel.close();
   }
 
-  #channel({ host, port }: Address, lane = ''): ClientChannel {
-    const key = `${host}:${port} ${lane}`;
-    const known = this.#channels.get(key);
-    if (known !== undefined) return known;
-    const { reconnectBackoffMs: backoffMs = RECONNECT_BACKOFF_MS, apis = CLIENT.apis } = this.config;
-    const options = { ...this.config, network: this.#network, clock: this.clock, backoffMs, outages: this.#outages };
-    const channel = new Channel<ApiName>({ ...options, address: { host, port } }, { ...CLIENT, apis });
-    if (this.#closing.signal.aborted) channel.close();
+  #getChannel({ host, port }: Address, connectionKey = ''): ClientChannel {
+    const key = `${host}:${port} ${connectionKey}`;
+    const cachedChannel = this.#channels.get(key);
+    if (cachedChannel !== undefined) return cachedChannel;
+    const { reconnectBackoffMs: backoffMs = RECONNECT_BACKOFF_MS, apis = CLIENT_ROLE.apis } = this.config;
+    const options = {
+      ...this.config,
+      network: this.#network,
+      clock: this.clock,
+      backoffMs,
+      outageReporter: this.#outageReporter,
+    };
+    const channel = new Channel<ApiName>({ ...options, address: { host, port } }, { ...CLIENT_ROLE, apis });
+    if (this.#closeController.signal.aborted) channel.close();
     this.#channels.set(key, channel);
     return channel;
   }
 
   /** Tries the bootstrap servers, and then the other brokers, until one of them responds. */
-  async #withAnyBroker<T>(isRepeatable: boolean, use: (channel: ClientChannel) => Promise<T>): Promise<T> {
-    const { brokers, patienceMs = 0, timeoutMs } = this.config;
-    const patience = new Retries(this, patienceMs);
-    const repetitions = new Retries(this, timeoutMs);
-    for (; ; await this.#pause(patience)) {
+  async #withAnyBroker<T>(isRepeatable: boolean, action: (channel: ClientChannel) => Promise<T>): Promise<T> {
+    const { brokers, unreachableTimeoutMs = 0, timeoutMs } = this.config;
+    const connectRetries = new RetryBackoff(this, unreachableTimeoutMs);
+    const requestRetries = new RetryBackoff(this, timeoutMs);
+    for (; ; await this.#pause(connectRetries)) {
       const failures = new Map<ClientChannel, ConnectionFailure>();
-      for (const channel of this.#candidates()) {
+      for (const channel of this.#listCandidateChannels()) {
         // Only a lost connection gets a second attempt, because the broker may have closed it while it was idle.
-        if (failures.has(channel) && !isLost(failures.get(channel))) continue;
+        if (failures.has(channel) && !isConnectionLost(failures.get(channel))) continue;
         let isSent = false;
         try {
-          await channel.versions();
+          await channel.getApiVersions();
           isSent = true;
-          return await use(channel);
+          return await action(channel);
         } catch (error) {
           if (!(error instanceof ConnectionFailure)) throw error;
-          this.#doubt(channel);
-          const isFinal = isSent && (!isRepeatable || !isRetriable(error.errorCode) || repetitions.isOver);
-          if (isFinal || error.errorCode === REJECTED) throw inWords(error);
+          this.#markSuspect(channel);
+          const isFinal = isSent && (!isRepeatable || !isRetriable(error.errorCode) || requestRetries.isExpired);
+          if (isFinal || error.errorCode === AUTH_REJECTED_ERROR_CODE) throw toClientError(error);
           failures.set(channel, error);
         }
       }
-      if (!patience.isOver && [...failures.values()].some(({ errorCode }) => isRetriable(errorCode))) continue;
+      if (!connectRetries.isExpired && [...failures.values()].some(({ errorCode }) => isRetriable(errorCode))) continue;
       const causes = brokers.map(async (address) => {
-        const channel = this.#channel(address);
+        const channel = this.#getChannel(address);
         const failure = failures.get(channel);
-        return failure === undefined ? [] : explainRefusal(failure, channel, this.#network.notices);
+        return failure === undefined ? [] : explainConnectionRefused(failure, channel, this.#network.notices);
       });
-      throw unavailable((await Promise.all(causes)).flat());
+      throw createUnavailableError((await Promise.all(causes)).flat());
     }
   }
 
   /** The first channel is listed twice if it is open. */
-  #candidates(): ClientChannel[] {
+  #listCandidateChannels(): ClientChannel[] {
     const addresses = [...this.config.brokers, ...(this.#cluster?.brokers ?? [])];
-    const doubted = [...this.#doubted];
-    const channels = [...new Set(addresses.map((address) => this.#channel(address)))];
-    channels.sort((a, b) => doubted.indexOf(a.name) - doubted.indexOf(b.name));
+    const suspectAddresses = [...this.#suspectAddresses];
+    const channels = [...new Set(addresses.map((address) => this.#getChannel(address)))];
+    channels.sort((a, b) => suspectAddresses.indexOf(a.name) - suspectAddresses.indexOf(b.name));
     return channels[0]?.isOpen ? [channels[0], ...channels] : channels;
   }
 
-  #doubt(channel: ClientChannel | undefined): void {
+  #markSuspect(channel: ClientChannel | undefined): void {
     if (channel === undefined) return;
-    this.#doubted.delete(channel.name);
-    this.#doubted.add(channel.name);
+    this.#suspectAddresses.delete(channel.name);
+    this.#suspectAddresses.add(channel.name);
   }
 
-  doubtMetadata(failed?: ClientChannel): void {
-    this.#doubt(this.#candidates()[0]);
-    this.#doubt(failed);
+  markMetadataSuspect(failedChannel?: ClientChannel): void {
+    this.#markSuspect(this.#listCandidateChannels()[0]);
+    this.#markSuspect(failedChannel);
   }
 
   /** Ends early when the client is closed. */
-  async #pause(retries: Retries, signal?: AbortSignal): Promise<void> {
-    const { over, end } = pause(this.clock, retries.nextPauseMs());
-    await abortable(abortable(over, signal, end), this.#closing.signal, end).catch(() => undefined);
+  async #pause(retries: RetryBackoff, signal?: AbortSignal): Promise<void> {
+    const { over: pauseEnded, end: endPause } = pause(this.clock, retries.nextPauseMs());
+    await withAbortSignal(withAbortSignal(pauseEnded, signal, endPause), this.#closeController.signal, endPause).catch(
+      () => undefined,
+    );
   }
 
   /** Concurrent requests share one search, which keeps them in order. */
-  #search(nodeId: number, lane = ''): Promise<ClientChannel> {
-    const key = `${nodeId} ${lane}`;
-    const running = this.#searches.get(key);
-    if (running !== undefined) return running;
-    const search = this.#connectedTo(nodeId, lane);
-    const forget = (): void => void this.#searches.delete(key);
-    this.#searches.set(key, search);
-    search.then(forget, forget);
-    return search;
+  #findBrokerChannel(nodeId: number, connectionKey = ''): Promise<ClientChannel> {
+    const key = `${nodeId} ${connectionKey}`;
+    const pendingLookup = this.#pendingBrokerLookups.get(key);
+    if (pendingLookup !== undefined) return pendingLookup;
+    const lookup = this.#connectToBroker(nodeId, connectionKey);
+    const removeLookup = (): void => void this.#pendingBrokerLookups.delete(key);
+    this.#pendingBrokerLookups.set(key, lookup);
+    lookup.then(removeLookup, removeLookup);
+    return lookup;
   }
 
   /** Refreshes the list of brokers if the broker is not in it or does not respond, because the broker may have a new address. */
-  async #connectedTo(nodeId: number, lane: string): Promise<ClientChannel> {
-    const channelIn = (cluster: Cluster | undefined): ClientChannel | undefined => {
+  async #connectToBroker(nodeId: number, connectionKey: string): Promise<ClientChannel> {
+    const findChannel = (cluster: ClusterMetadata | undefined): ClientChannel | undefined => {
       const address = cluster?.brokers.find((broker) => broker.nodeId === nodeId);
-      return address && this.#channel(address, lane);
+      return address && this.#getChannel(address, connectionKey);
     };
-    const known = channelIn(this.#cluster);
+    const cachedChannel = findChannel(this.#cluster);
     let failure: ConnectionFailure | undefined;
     try {
-      await known?.versions();
-      if (known !== undefined) return known;
+      await cachedChannel?.getApiVersions();
+      if (cachedChannel !== undefined) return cachedChannel;
     } catch (error) {
-      if (!(error instanceof ConnectionFailure) || error.errorCode === REJECTED) throw error;
+      if (!(error instanceof ConnectionFailure) || error.errorCode === AUTH_REJECTED_ERROR_CODE) throw error;
       failure = error;
-      this.doubtMetadata(known);
+      this.markMetadataSuspect(cachedChannel);
     }
-    const found = channelIn(await this.#refreshed());
-    if (found === undefined) {
+    const refreshedChannel = findChannel(await this.#refreshMetadata());
+    if (refreshedChannel === undefined) {
       const error = { what: `broker ${nodeId}`, errorCode: ErrorCode.NETWORK_EXCEPTION };
       throw failure ?? new Refusal('missing', `Broker ${nodeId} does not exist, or is not running`, error);
     }
-    if (found === known && failure !== undefined) throw failure;
-    await found.versions();
-    return found;
+    if (refreshedChannel === cachedChannel && failure !== undefined) throw failure;
+    await refreshedChannel.getApiVersions();
+    return refreshedChannel;
   }
 
   async #request<N extends ApiName>(
     channel: ClientChannel,
     name: N,
-    draft: Draft<N>,
-    o: RequestOptions = {},
-  ): Promise<Answer<N>> {
-    const { waitsMs = 0, signal, highestVersion = versionOf(name, APIS[name].maxVersion) } = o;
-    const timeout = waitsMs > 0 ? { timeoutMs: this.config.requestTimeoutMs + waitsMs } : {};
+    request: ApiRequest<N>,
+    options: RequestOptions = {},
+  ): Promise<ApiResponse<N>> {
+    const { brokerWaitMs = 0, signal, highestVersion = capApiVersion(name, APIS[name].maxVersion) } = options;
+    const timeout = brokerWaitMs > 0 ? { timeoutMs: this.config.requestTimeoutMs + brokerWaitMs } : {};
     try {
-      const asking = channel.request(name, draft, { highestVersion, signal, ...timeout });
+      const pendingResponse = channel.request(name, request, { highestVersion, signal, ...timeout });
       // Only the first group of a cluster needs the controller. A running member must not end because its request is slow.
-      const answer = await (name === 'findCoordinator' && this.#hasFoundCoordinator
-        ? asking
-        : unlessOutage(name, asking, () => this.#channel(channel.address, 'quorum'), this.clock));
-      if (name !== 'apiVersions') this.#isAdmitted = true;
-      if (this.#afterAnswer !== undefined) await this.#afterAnswer(this, name, draft, answer);
-      return answer;
+      const response = await (name === 'findCoordinator' && this.#hasFoundCoordinator
+        ? pendingResponse
+        : rejectOnControllerOutage(name, pendingResponse, () => this.#getChannel(channel.address, 'quorum'), this.clock));
+      if (name !== 'apiVersions') this.#isLoginRequirementMet = true;
+      if (this.#onResponse !== undefined) await this.#onResponse(this, name, request, response);
+      return response;
     } catch (error) {
       if (error instanceof ConnectionFailure && error.errorCode === ErrorCode.UNSUPPORTED_VERSION)
         throw new Refusal('conflict', `This release of Kafka does not support ${APIS[name].name} requests`);
-      if (!this.#isAdmitted && isLost(error)) await this.#requireNoLogin(channel.address);
+      if (!this.#isLoginRequirementMet && isConnectionLost(error)) await this.#assertLoginNotRequired(channel.address);
       throw error;
     }
   }
@@ -375,43 +414,45 @@ export class KafkaClient implements Kafka {
    * A listener with SASL closes the connection of a client that does not authenticate, without a reason. Its response to a
    * handshake tells this case from a lost connection.
    */
-  async #requireNoLogin(address: Address): Promise<void> {
-    const channel = this.#channel(address, 'handshake');
-    const answer = await channel.request('saslHandshake', { mechanism: '' }).catch(() => undefined);
-    channel.hangUp();
-    if (answer?.errorCode !== ErrorCode.UNSUPPORTED_SASL_MECHANISM) return;
+  async #assertLoginNotRequired(address: Address): Promise<void> {
+    const channel = this.#getChannel(address, 'handshake');
+    const response = await channel.request('saslHandshake', { mechanism: '' }).catch(() => undefined);
+    channel.disconnect();
+    if (response?.errorCode !== ErrorCode.UNSUPPORTED_SASL_MECHANISM) return;
     const protocol = this.config.tls === undefined ? 'SASL_PLAINTEXT' : 'SASL_SSL';
     const remedy = `set security.protocol=${protocol}, sasl.mechanism and sasl.jaas.config`;
     throw new ConnectionFailure(
       formatHostAndPort(address),
-      `it requires a login (${answer.mechanisms.join(', ')}); ${remedy}`,
-      REJECTED,
+      `it requires a login (${response.mechanisms.join(', ')}); ${remedy}`,
+      AUTH_REJECTED_ERROR_CODE,
     );
   }
 }
 
-function outageSentence({ brokers }: ClientConfig, address: string, reason: string): string {
+function formatOutageMessage({ brokers }: ClientConfig, address: string, reason: string): string {
   const { message } = new ConnectionFailure(address, reason);
   if (brokers.map(formatHostAndPort).includes(address)) return message;
   return `${message}. The cluster advertises this address; if its broker runs, check advertised.listeners`;
 }
 
-const isLost = (error: unknown): boolean => error instanceof ConnectionFailure && error.errorCode === ErrorCode.NETWORK_EXCEPTION;
+const isConnectionLost = (error: unknown): boolean =>
+  error instanceof ConnectionFailure && error.errorCode === ErrorCode.NETWORK_EXCEPTION;
 
 /** Returns all error codes in a response, which may have one for each group or partition. */
-function errorsIn(answer: unknown): readonly number[] {
-  if (typeof answer !== 'object' || answer === null || ArrayBuffer.isView(answer)) return [];
-  return Object.entries(answer).flatMap(([name, value]) => (name === 'errorCode' ? [Number(value)] : errorsIn(value)));
+function collectErrorCodes(response: unknown): readonly number[] {
+  if (typeof response !== 'object' || response === null || ArrayBuffer.isView(response)) return [];
+  return Object.entries(response).flatMap(([name, value]) => (name === 'errorCode' ? [Number(value)] : collectErrorCodes(value)));
 }
 
-const inWords = (error: unknown): unknown => (error instanceof ConnectionFailure ? unavailable([error]) : error);
+const toClientError = (error: unknown): unknown => (error instanceof ConnectionFailure ? createUnavailableError([error]) : error);
 
 /** The error is retriable if one of the failures is. */
-function unavailable(failures: readonly ConnectionFailure[]): Refusal {
-  const what = failures.map(({ error }) => error?.what).join(', ');
+function createUnavailableError(failures: readonly ConnectionFailure[]): Refusal {
+  const addresses = failures.map(({ error }) => error?.what).join(', ');
   const reasons = [...new Set(failures.map(({ reason }) => reason))].join('; ');
   const errorCodes = failures.map(({ errorCode }) => errorCode);
   const errorCode = errorCodes.find(isRetriable) ?? errorCodes[0] ?? ErrorCode.NETWORK_EXCEPTION;
-  const sentence = errorCode === REJECTED ? `${what} rejected this client` : `No Kafka broker answers on ${what}`;
-  return new Refusal('unavailable', `${sentence}: ${reasons}`, { what, errorCode });
+  const message =
+    errorCode === AUTH_REJECTED_ERROR_CODE ? `${addresses} rejected this client` : `No Kafka broker answers on ${addresses}`;
+  return new Refusal('unavailable', `${message}: ${reasons}`, { what: addresses, errorCode });
 }

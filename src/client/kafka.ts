@@ -9,31 +9,31 @@ import type { Clock } from '../world/clock.ts';
 import type { Random } from '../world/random.ts';
 
 /** Each reader waits for its turn, and then adds what it has read. */
-export interface ReadRate {
-  turn(): Promise<void>;
+export interface ReadRateLimiter {
+  waitForTurn(): Promise<void>;
   add(bytes: number): void;
 }
 
-export type Draft<N extends ApiName> = ApiTypes[N]['requestDraft'];
-export type Answer<N extends ApiName> = ApiTypes[N]['response'];
+export type ApiRequest<N extends ApiName> = ApiTypes[N]['requestDraft'];
+export type ApiResponse<N extends ApiName> = ApiTypes[N]['response'];
 
 /** Sends a request. Protocol errors are part of the response. */
-export type Ask = <N extends ApiName>(name: N, request: Draft<N>) => Promise<Answer<N>>;
+export type SendRequest = <N extends ApiName>(name: N, request: ApiRequest<N>) => Promise<ApiResponse<N>>;
 
 /** `Kafka.broker` rejects with this if it could not connect, so that the broker has certainly not got the request. */
 export class NotSent extends Refusal {}
 
 export interface RequestOptions {
   /** How long the broker may hold the request, as it does with Fetch and JoinGroup. The request timeout grows by this time. */
-  readonly waitsMs?: number;
+  readonly brokerWaitMs?: number;
   /**
    * Requests with a lane have their own connection to the broker. Brokers respond in order, so a request that waits would delay
    * all others on its connection.
    */
-  readonly lane?: string;
+  readonly connectionKey?: string;
   /** Rejects the request at once. The broker may still process it. */
   readonly signal?: AbortSignal;
-  /** Replaces the limit of `versionOf`, for a request that has topic ids as well as names. */
+  /** Replaces the limit of `capApiVersion`, for a request that has topic ids as well as names. */
   readonly highestVersion?: number;
   /** For ListOffsets, DeleteRecords, and Produce with one batch: repeats the request while a new leader is not ready. */
   readonly awaitsLeader?: boolean | undefined;
@@ -43,37 +43,47 @@ export interface Kafka {
   readonly clock: Clock;
   readonly random: Random;
   /** Sends a request to any broker. */
-  readonly any: Ask;
+  readonly sendToAnyBroker: SendRequest;
   /** Sends a request to the controller. */
-  readonly controller: Ask;
+  readonly sendToController: SendRequest;
   /**
    * Sends a request once to one broker, such as the leader of a partition. Each lane sends in the order of the calls.
    * Rejects with a Refusal if the broker is unavailable; `isTransient` tells whether another attempt can succeed.
    */
-  broker<N extends ApiName>(nodeId: number, name: N, request: Draft<N>, options?: RequestOptions): Promise<Answer<N>>;
+  sendToBroker<N extends ApiName>(
+    nodeId: number,
+    name: N,
+    request: ApiRequest<N>,
+    options?: RequestOptions,
+  ): Promise<ApiResponse<N>>;
   /** Sends a request to the coordinator of a group. Rejects with a Refusal if the coordinator is unavailable. */
-  coordinator<N extends ApiName>(groupId: string, name: N, request: Draft<N>, options?: RequestOptions): Promise<Answer<N>>;
+  sendToCoordinator<N extends ApiName>(
+    groupId: string,
+    name: N,
+    request: ApiRequest<N>,
+    options?: RequestOptions,
+  ): Promise<ApiResponse<N>>;
   /**
    * The ids of the brokers to ask for data that is spread over all brokers, such as groups or log directories. Within a broker's
    * process, this is only the broker itself, because the control interface runs the operation on every broker and merges the
    * results.
    */
-  brokerIds(): Promise<readonly number[]>;
-  /** Sends the next requests of `any` to another broker, because an isolated broker stays out of date. */
-  doubtMetadata?(): void;
+  listBrokerIds(): Promise<readonly number[]>;
+  /** Sends the next requests of `sendToAnyBroker` to another broker, because an isolated broker stays out of date. */
+  markMetadataSuspect?(): void;
   /** `retry.backoff.ms` and `retry.backoff.max.ms`. */
-  readonly backoff?: { readonly firstMs: number | undefined; readonly mostMs: number | undefined } | undefined;
+  readonly backoff?: { readonly initialMs: number | undefined; readonly maxMs: number | undefined } | undefined;
   /** Limits the bytes of records that are read. Undefined: no limit. */
-  readonly readRate?: ReadRate;
+  readonly readRate?: ReadRateLimiter;
   /** Whether the brokers support this API in at least the given version. */
-  takes(name: ApiName, version?: number): Promise<boolean>;
+  supportsApi(name: ApiName, version?: number): Promise<boolean>;
 }
 
 /**
  * The highest API versions to use. Later versions use topic ids, or several groups in one request, which not all releases
  * support.
  */
-const HIGHEST: { readonly [N in ApiName]?: number } = {
+const MAX_VERSION_BY_API: { readonly [N in ApiName]?: number } = {
   produce: 12,
   fetch: 12,
   offsetFetch: 7,
@@ -83,4 +93,5 @@ const HIGHEST: { readonly [N in ApiName]?: number } = {
 };
 
 /** The version for a broker that supports versions up to `maxVersion`. */
-export const versionOf = (name: ApiName, maxVersion: number): number => Math.min(maxVersion, HIGHEST[name] ?? maxVersion);
+export const capApiVersion = (name: ApiName, maxVersion: number): number =>
+  Math.min(maxVersion, MAX_VERSION_BY_API[name] ?? maxVersion);

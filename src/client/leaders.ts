@@ -9,13 +9,13 @@
  * has read from, also after a seek and for its next reader.
  */
 import { ZERO_UUID } from '../wire/uuid.ts';
-import type { Answer, Ask, Kafka } from './kafka.ts';
+import type { ApiResponse, SendRequest, Kafka } from './kafka.ts';
 
 /** Before Apache Kafka 2.4, the leader epochs in metadata may be stale during a reassignment. */
 const RELIABLE_EPOCHS_VERSION = 9;
-const CONSUMERS_EPOCH_VERSION = 3;
+const MIN_OFFSET_FOR_LEADER_EPOCH_VERSION = 3;
 
-export interface Leader {
+export interface PartitionLeader {
   /** -1 if the partition has no leader. */
   readonly nodeId: number;
   /** -1 if the cluster has no reliable epochs. */
@@ -24,51 +24,62 @@ export interface Leader {
   readonly topicId: string;
 }
 
-export type KnownLeader = Omit<Leader, 'nodeId'>;
+export type KnownLeader = Omit<PartitionLeader, 'nodeId'>;
 
-const seenByClient = new WeakMap<Kafka, Map<string, KnownLeader>>();
+const seenLeadersByClient = new WeakMap<Kafka, Map<string, KnownLeader>>();
 
 /**
  * The last leaders that this client has read from, by `placeOf`. They outlast a seek and a reader, because an offset from one
  * leader may be out of range at a former one. Source: `lastSeenLeaderEpochs` in Java's Metadata.
  */
-export function seenLeaders(kafka: Kafka): Map<string, KnownLeader> {
-  const seen = seenByClient.get(kafka) ?? new Map<string, KnownLeader>();
-  seenByClient.set(kafka, seen);
-  return seen;
+export function getLastSeenLeaders(kafka: Kafka): Map<string, KnownLeader> {
+  const leaderByPartition = seenLeadersByClient.get(kafka) ?? new Map<string, KnownLeader>();
+  seenLeadersByClient.set(kafka, leaderByPartition);
+  return leaderByPartition;
 }
 
 /** Returns the leader of each partition, by its index. */
-export async function leadersIn(kafka: Kafka, { topicId, partitions }: Answer<'metadata'>['topics'][number]): Promise<Leader[]> {
+export async function extractPartitionLeaders(
+  kafka: Kafka,
+  { topicId, partitions }: ApiResponse<'metadata'>['topics'][number],
+): Promise<PartitionLeader[]> {
   const hasEpochs =
-    (await kafka.takes('metadata', RELIABLE_EPOCHS_VERSION)) &&
-    (await kafka.takes('offsetForLeaderEpoch', CONSUMERS_EPOCH_VERSION));
-  const leaders: Leader[] = [];
+    (await kafka.supportsApi('metadata', RELIABLE_EPOCHS_VERSION)) &&
+    (await kafka.supportsApi('offsetForLeaderEpoch', MIN_OFFSET_FOR_LEADER_EPOCH_VERSION));
+  const leaders: PartitionLeader[] = [];
   for (const { partitionIndex, leaderId: nodeId, leaderEpoch } of partitions)
     leaders[partitionIndex] = { nodeId, epoch: hasEpochs ? leaderEpoch : -1, topicId };
-  return Array.from(leaders, (leader?: Leader) => leader ?? { nodeId: -1, epoch: -1, topicId });
+  return Array.from(leaders, (leader?: PartitionLeader) => leader ?? { nodeId: -1, epoch: -1, topicId });
 }
 
 /** A topic gets its first id in an upgrade, during which some brokers tell the id and others do not. */
-export const mayBeSameTopic = (id: string, other: string): boolean => id === other || id === ZERO_UUID || other === ZERO_UUID;
+export const mayBeSameTopic = (id: string, otherId: string): boolean =>
+  id === otherId || id === ZERO_UUID || otherId === ZERO_UUID;
 
-export const isSameTopic = (id: string, other: string): boolean => id === other && id !== ZERO_UUID;
+export const isSameTopic = (id: string, otherId: string): boolean => id === otherId && id !== ZERO_UUID;
 
-export const isBefore = ({ epoch }: Leader, laterEpoch: number): boolean => epoch >= 0 && epoch < laterEpoch;
+export const hasOlderEpoch = ({ epoch }: PartitionLeader, laterEpoch: number): boolean => epoch >= 0 && epoch < laterEpoch;
 
-/** Whether `told` cannot be a later state of the same partition. */
-export const contradicts = (told: Leader, known: KnownLeader | undefined): boolean =>
-  known !== undefined && (!mayBeSameTopic(told.topicId, known.topicId) || isBefore(told, known.epoch));
+/** Whether `reportedLeader` cannot be a later state of the same partition. */
+export const contradictsKnownLeader = (reportedLeader: PartitionLeader, knownLeader: KnownLeader | undefined): boolean =>
+  knownLeader !== undefined &&
+  (!mayBeSameTopic(reportedLeader.topicId, knownLeader.topicId) || hasOlderEpoch(reportedLeader, knownLeader.epoch));
 
-export const isStale = (told: Leader, known: KnownLeader | undefined): boolean =>
-  known !== undefined && isSameTopic(told.topicId, known.topicId) && isBefore(told, known.epoch);
+export const isStaleLeader = (reportedLeader: PartitionLeader, knownLeader: KnownLeader | undefined): boolean =>
+  knownLeader !== undefined &&
+  isSameTopic(reportedLeader.topicId, knownLeader.topicId) &&
+  hasOlderEpoch(reportedLeader, knownLeader.epoch);
 
 /** Asks the brokers that the last metadata names. False as soon as one of them disagrees, or cannot be reached. */
-export async function allBrokersConfirm(kafka: Kafka, confirms: (ask: Ask) => Promise<boolean>): Promise<boolean> {
-  const asking = (await kafka.brokerIds()).map(async (nodeId) => {
-    if (!(await confirms((name, request) => kafka.broker(nodeId, name, request)))) throw new Error('the brokers disagree');
+export async function confirmWithAllBrokers(
+  kafka: Kafka,
+  checkBroker: (sendRequest: SendRequest) => Promise<boolean>,
+): Promise<boolean> {
+  const confirmations = (await kafka.listBrokerIds()).map(async (nodeId) => {
+    if (!(await checkBroker((name, request) => kafka.sendToBroker(nodeId, name, request))))
+      throw new Error('the brokers disagree');
   });
-  return Promise.all(asking).then(
+  return Promise.all(confirmations).then(
     () => true,
     () => false,
   );

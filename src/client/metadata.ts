@@ -3,19 +3,20 @@ import { ErrorCode } from '../wire/generated/errors.ts';
 import type { MetadataResponseMetadataResponseTopic } from '../wire/generated/metadata.ts';
 import { Refusal } from '../wire/refusal.ts';
 import type { Kafka } from './kafka.ts';
-import { missing, refuse } from './refused.ts';
+import { createNotFoundError, throwOnErrorCode } from './refused.ts';
 
 /** The default of `metadata.max.age.ms`. A lower value than the least one would keep a consumer busy. */
 export const METADATA_MAX_AGE_MS = 300_000;
-export const LEAST_METADATA_AGE_MS = 100;
+export const MIN_METADATA_AGE_MS = 100;
 /** How often a consumer looks for new partitions, unless `metadata.max.age.ms` is set. People wait for their records. */
-export const NEW_PARTITIONS_MS = 5000;
+export const PARTITION_DISCOVERY_INTERVAL_MS = 5000;
 
 export type Topic = MetadataResponseMetadataResponseTopic & { readonly name: string };
 
-const missingTopic = (name: string) => missing(`topic ${name}`, 'topics', ErrorCode.UNKNOWN_TOPIC_OR_PARTITION);
+const createMissingTopicError = (name: string) =>
+  createNotFoundError(`topic ${name}`, 'topics', ErrorCode.UNKNOWN_TOPIC_OR_PARTITION);
 
-export const missingPartition = (topic: string, partition: number, count: number): Refusal =>
+export const createMissingPartitionError = (topic: string, partition: number, count: number): Refusal =>
   new Refusal('missing', `topic ${topic} has no partition ${partition}; it has ${count}, from 0 on`, {
     what: `partition ${partition} of topic ${topic}`,
     errorCode: ErrorCode.UNKNOWN_TOPIC_OR_PARTITION,
@@ -25,21 +26,22 @@ export const missingPartition = (topic: string, partition: number, count: number
  * Returns topics sorted by name, with their partitions in order. If `names` is undefined, returns all topics. Throws a Refusal if
  * a topic does not exist.
  */
-export async function topicsOf(kafka: Kafka, names?: readonly string[]): Promise<Topic[]> {
-  const wanted = names?.map((name) => ({ name })) ?? null;
-  const { topics } = await kafka.any('metadata', { topics: wanted, allowAutoTopicCreation: false });
+export async function fetchTopics(kafka: Kafka, names?: readonly string[]): Promise<Topic[]> {
+  const requestedTopics = names?.map((name) => ({ name })) ?? null;
+  const { topics } = await kafka.sendToAnyBroker('metadata', { topics: requestedTopics, allowAutoTopicCreation: false });
   return topics
     .map((topic) => {
       const name = topic.name ?? '';
-      if (topic.errorCode === ErrorCode.UNKNOWN_TOPIC_OR_PARTITION) throw missingTopic(name);
-      if (topic.errorCode !== ErrorCode.LEADER_NOT_AVAILABLE) refuse(`topic ${name}`, 'cannot be described', topic.errorCode);
+      if (topic.errorCode === ErrorCode.UNKNOWN_TOPIC_OR_PARTITION) throw createMissingTopicError(name);
+      if (topic.errorCode !== ErrorCode.LEADER_NOT_AVAILABLE)
+        throwOnErrorCode(`topic ${name}`, 'cannot be described', topic.errorCode);
       return { ...topic, name, partitions: topic.partitions.toSorted((a, b) => a.partitionIndex - b.partitionIndex) };
     })
     .toSorted((a, b) => (a.name < b.name ? -1 : 1));
 }
 
-export async function topicOf(kafka: Kafka, name: string): Promise<Topic> {
-  const [topic] = await topicsOf(kafka, [name]);
-  if (topic === undefined) throw missingTopic(name);
+export async function fetchTopic(kafka: Kafka, name: string): Promise<Topic> {
+  const [topic] = await fetchTopics(kafka, [name]);
+  if (topic === undefined) throw createMissingTopicError(name);
   return topic;
 }

@@ -1,38 +1,46 @@
 /** A broker names itself as the leader of a new partition before it serves that partition. */
 import { ErrorCode } from '../wire/generated/errors.ts';
-import type { Answer, Kafka } from './kafka.ts';
-import { placeOf } from './partition-offsets.ts';
-import { Retries } from './retries.ts';
+import type { ApiResponse, Kafka } from './kafka.ts';
+import { toPartitionKey } from './partition-offsets.ts';
+import { RetryBackoff } from './retries.ts';
 
 const TIMEOUT_MS = 2000;
-const FIRST_PAUSE_MS = 10;
+const INITIAL_BACKOFF_MS = 10;
 
-export type LeaderAnswer = Answer<'produce' | 'listOffsets' | 'deleteRecords'>;
+export type LeaderResponse = ApiResponse<'produce' | 'listOffsets' | 'deleteRecords'>;
 
-/** Repeats `ask` while the broker refuses a partition that it leads according to its own metadata. */
-export async function untilLeading<A extends LeaderAnswer>(kafka: Kafka, nodeId: number, ask: () => Promise<A>): Promise<A> {
-  const retries = new Retries(kafka, TIMEOUT_MS, FIRST_PAUSE_MS);
+/** Repeats `sendRequest` while the broker refuses a partition that it leads according to its own metadata. */
+export async function retryUntilLeaderReady<A extends LeaderResponse>(
+  kafka: Kafka,
+  nodeId: number,
+  sendRequest: () => Promise<A>,
+): Promise<A> {
+  const retries = new RetryBackoff(kafka, TIMEOUT_MS, INITIAL_BACKOFF_MS);
   for (; ; await retries.pause()) {
-    const answer = await ask();
-    const refused = resultsOf(answer).filter(({ errorCode }) => errorCode === ErrorCode.NOT_LEADER_OR_FOLLOWER);
-    if (refused.length === 0 || retries.isOver) return answer;
-    const places = new Set(refused.map(placeOf));
-    const names = Array.from(new Set(refused.map(({ topic }) => topic)), (name) => ({ name }));
-    const { topics } = await kafka.broker(nodeId, 'metadata', { topics: names, allowAutoTopicCreation: false });
-    const leadsOne = topics.some(({ name, partitions }) =>
+    const response = await sendRequest();
+    const notLeaderResults = listPartitionResults(response).filter(
+      ({ errorCode }) => errorCode === ErrorCode.NOT_LEADER_OR_FOLLOWER,
+    );
+    if (notLeaderResults.length === 0 || retries.isExpired) return response;
+    const rejectedKeys = new Set(notLeaderResults.map(toPartitionKey));
+    const names = Array.from(new Set(notLeaderResults.map(({ topic }) => topic)), (name) => ({ name }));
+    const { topics } = await kafka.sendToBroker(nodeId, 'metadata', { topics: names, allowAutoTopicCreation: false });
+    const leadsRejectedPartition = topics.some(({ name, partitions }) =>
       partitions.some(
-        (one) => one.leaderId === nodeId && places.has(placeOf({ topic: name ?? '', partition: one.partitionIndex })),
+        (partitionMetadata) =>
+          partitionMetadata.leaderId === nodeId &&
+          rejectedKeys.has(toPartitionKey({ topic: name ?? '', partition: partitionMetadata.partitionIndex })),
       ),
     );
-    if (!leadsOne) return answer;
+    if (!leadsRejectedPartition) return response;
   }
 }
 
-const resultsOf = (answer: LeaderAnswer) =>
-  'responses' in answer
-    ? answer.responses.flatMap(({ name: topic, partitionResponses }) =>
+const listPartitionResults = (response: LeaderResponse) =>
+  'responses' in response
+    ? response.responses.flatMap(({ name: topic, partitionResponses }) =>
         partitionResponses.map(({ index: partition, errorCode }) => ({ topic, partition, errorCode })),
       )
-    : answer.topics.flatMap(({ name: topic, partitions }) =>
+    : response.topics.flatMap(({ name: topic, partitions }) =>
         partitions.map(({ partitionIndex: partition, errorCode }) => ({ topic, partition, errorCode })),
       );

@@ -2,7 +2,7 @@
 import { ErrorCode } from '../wire/generated/errors.ts';
 import { groupBy } from '../basics/grouped-by.ts';
 import type { Kafka } from './kafka.ts';
-import { askEachBroker } from './refused.ts';
+import { requestFromEachBroker } from './refused.ts';
 import { CONSUMER_REPLICA_ID, DEBUGGING_REPLICA_ID, NO_LEADER } from '../wire/special-values.ts';
 import { formatPartitionName } from '../wire/topic-name.ts';
 
@@ -12,68 +12,81 @@ export interface TopicPartition {
 }
 
 /** The key of a partition in maps. */
-export const placeOf = ({ topic, partition }: TopicPartition): string => formatPartitionName(topic, partition);
+export const toPartitionKey = ({ topic, partition }: TopicPartition): string => formatPartitionName(topic, partition);
 
-export function byPlace(a: TopicPartition, b: TopicPartition): number {
+export function compareTopicPartitions(a: TopicPartition, b: TopicPartition): number {
   if (a.topic !== b.topic) return a.topic < b.topic ? -1 : 1;
   return a.partition - b.partition;
 }
 
 /** Groups partitions by topic, for requests. */
-export const byTopic = <P extends TopicPartition>(
+export const groupByTopic = <P extends TopicPartition>(
   partitions: readonly P[],
 ): readonly (readonly [topic: string, partitions: P[]])[] => [...groupBy(partitions, ({ topic }) => topic)];
 
 /** The kind of end offset: last stable offset, high watermark, or log end offset. */
-export type End = 'read_uncommitted' | 'read_committed' | 'log_end';
+export type EndOffsetKind = 'read_uncommitted' | 'read_committed' | 'log_end';
 
 /**
  * Returns the offset of the first record in each partition with this timestamp or a later one, or -1 if there is no such record.
- * The keys come from `placeOf`. Special timestamps select the start or end of the log. Omits partitions whose leader does not
+ * The keys come from `toPartitionKey`. Special timestamps select the start or end of the log. Omits partitions whose leader does not
  * respond.
  */
-export async function offsetsAt(
+export async function listOffsetsAtTimestamp(
   kafka: Kafka,
   partitions: readonly TopicPartition[],
   timestamp: number,
-  end: End = 'read_uncommitted',
+  endOffsetKind: EndOffsetKind = 'read_uncommitted',
 ): Promise<ReadonlyMap<string, number>> {
   if (partitions.length === 0) return new Map();
-  const names = byTopic(partitions).map(([name]) => ({ name }));
-  const { topics } = await kafka.any('metadata', { topics: names, allowAutoTopicCreation: false });
-  const leaders = new Map(
-    topics.flatMap(({ name, partitions: all }) =>
-      all.map(({ partitionIndex, leaderId }) => [placeOf({ topic: name ?? '', partition: partitionIndex }), leaderId]),
+  const names = groupByTopic(partitions).map(([name]) => ({ name }));
+  const { topics } = await kafka.sendToAnyBroker('metadata', { topics: names, allowAutoTopicCreation: false });
+  const leaderByPartition = new Map(
+    topics.flatMap(({ name, partitions: topicPartitions }) =>
+      topicPartitions.map(({ partitionIndex, leaderId }) => [
+        toPartitionKey({ topic: name ?? '', partition: partitionIndex }),
+        leaderId,
+      ]),
     ),
   );
-  return offsetsOfLeaders(kafka, partitions, (one) => leaders.get(placeOf(one)) ?? -1, timestamp, end);
+  return listOffsetsFromLeaders(
+    kafka,
+    partitions,
+    (topicPartition) => leaderByPartition.get(toPartitionKey(topicPartition)) ?? -1,
+    timestamp,
+    endOffsetKind,
+  );
 }
 
-/** Like `offsetsAt`, for callers that already have the leaders. */
-export async function offsetsOfLeaders<P extends TopicPartition>(
+/** Like `listOffsetsAtTimestamp`, for callers that already have the leaders. */
+export async function listOffsetsFromLeaders<P extends TopicPartition>(
   kafka: Kafka,
   partitions: readonly P[],
   leaderOf: (partition: P) => number,
   timestamp: number,
-  end: End,
+  endOffsetKind: EndOffsetKind,
 ): Promise<ReadonlyMap<string, number>> {
   // Brokers reject duplicate partitions in a request.
-  const led = groupBy(new Map(partitions.map((one) => [placeOf(one), one])).values(), leaderOf);
-  led.delete(NO_LEADER);
-  const found = new Map<string, number>();
-  await askEachBroker(led.keys(), async (leader) => {
+  const partitionsByLeader = groupBy(
+    new Map(partitions.map((topicPartition) => [toPartitionKey(topicPartition), topicPartition])).values(),
+    leaderOf,
+  );
+  partitionsByLeader.delete(NO_LEADER);
+  const offsetByPartition = new Map<string, number>();
+  await requestFromEachBroker(partitionsByLeader.keys(), async (leader) => {
     const request = {
-      replicaId: end === 'log_end' ? DEBUGGING_REPLICA_ID : CONSUMER_REPLICA_ID,
-      isolationLevel: end === 'read_committed' ? 1 : 0,
-      topics: byTopic(led.get(leader) ?? []).map(([name, of]) => ({
+      replicaId: endOffsetKind === 'log_end' ? DEBUGGING_REPLICA_ID : CONSUMER_REPLICA_ID,
+      isolationLevel: endOffsetKind === 'read_committed' ? 1 : 0,
+      topics: groupByTopic(partitionsByLeader.get(leader) ?? []).map(([name, topicPartitions]) => ({
         name,
-        partitions: of.map(({ partition }) => ({ partitionIndex: partition, timestamp })),
+        partitions: topicPartitions.map(({ partition }) => ({ partitionIndex: partition, timestamp })),
       })),
     };
-    const { topics } = await kafka.broker(leader, 'listOffsets', request, { awaitsLeader: true });
-    for (const { name, partitions: told } of topics)
-      for (const { partitionIndex, offset, errorCode } of told)
-        if (errorCode === ErrorCode.NONE) found.set(placeOf({ topic: name, partition: partitionIndex }), Number(offset));
+    const { topics } = await kafka.sendToBroker(leader, 'listOffsets', request, { awaitsLeader: true });
+    for (const { name, partitions: partitionResponses } of topics)
+      for (const { partitionIndex, offset, errorCode } of partitionResponses)
+        if (errorCode === ErrorCode.NONE)
+          offsetByPartition.set(toPartitionKey({ topic: name, partition: partitionIndex }), Number(offset));
   });
-  return found;
+  return offsetByPartition;
 }

@@ -7,24 +7,24 @@ import type { Random } from '../world/random.ts';
 import type { WriterOptions } from './writer/writer-options.ts';
 
 /** The default of `batch.size`. */
-export const JAVA_BATCH_BYTES = 16_384;
-const SEED = 0x9747b28c;
-const MULTIPLIER = 0x5bd1e995;
+export const JAVA_DEFAULT_BATCH_BYTES = 16_384;
+const MURMUR2_SEED = 0x9747b28c;
+const MURMUR2_MULTIPLIER = 0x5bd1e995;
 
-export function partitionOf(key: Buffer | null, partitions: number): number {
-  return key === null ? 0 : (murmur2(key) & 0x7fffffff) % partitions;
+export function hashKeyToPartition(key: Buffer | null, partitionCount: number): number {
+  return key === null ? 0 : (murmur2(key) & 0x7fffffff) % partitionCount;
 }
 
 export class Partitioner {
   readonly #random: Random;
   readonly #options: WriterOptions;
-  #count = 1;
+  #partitionCount = 1;
   /** The partitions for records without a key. */
-  #available: readonly number[] = [0];
-  #turn = 0;
-  #sticky = 0;
+  #availablePartitions: readonly number[] = [0];
+  #roundRobinCounter = 0;
+  #stickyPartition = 0;
   /** How many bytes the sticky partition still gets. */
-  #leftBytes = 0;
+  #remainingStickyBytes = 0;
 
   constructor(random: Random, options: WriterOptions) {
     this.#random = random;
@@ -33,40 +33,40 @@ export class Partitioner {
 
   /** `leaders` has the leader of each partition, or -1. */
   setLeaders(leaders: readonly number[]): void {
-    const all = [...leaders.keys()];
-    const led = all.filter((partition) => leaders[partition] !== -1);
-    this.#count = leaders.length;
-    this.#available = led.length > 0 ? led : all;
-    if (!this.#available.includes(this.#sticky)) this.#leftBytes = 0;
+    const allPartitions = [...leaders.keys()];
+    const partitionsWithLeader = allPartitions.filter((partition) => leaders[partition] !== -1);
+    this.#partitionCount = leaders.length;
+    this.#availablePartitions = partitionsWithLeader.length > 0 ? partitionsWithLeader : allPartitions;
+    if (!this.#availablePartitions.includes(this.#stickyPartition)) this.#remainingStickyBytes = 0;
   }
 
-  next(key: Buffer | null, bytes: number): number {
-    const { ignoresKeys, isRoundRobin, batchBytes = JAVA_BATCH_BYTES } = this.#options;
-    const available = this.#available;
-    if (key !== null && ignoresKeys !== true) return partitionOf(key, this.#count);
-    if (isRoundRobin === true) return available[this.#turn++ % available.length] as number;
-    if (this.#leftBytes <= 0) {
-      this.#sticky = available[this.#random.below(available.length)] as number;
-      this.#leftBytes = batchBytes;
+  choosePartition(key: Buffer | null, bytes: number): number {
+    const { ignoresKeys, isRoundRobin, batchBytes = JAVA_DEFAULT_BATCH_BYTES } = this.#options;
+    const availablePartitions = this.#availablePartitions;
+    if (key !== null && ignoresKeys !== true) return hashKeyToPartition(key, this.#partitionCount);
+    if (isRoundRobin === true) return availablePartitions[this.#roundRobinCounter++ % availablePartitions.length] as number;
+    if (this.#remainingStickyBytes <= 0) {
+      this.#stickyPartition = availablePartitions[this.#random.below(availablePartitions.length)] as number;
+      this.#remainingStickyBytes = batchBytes;
     }
-    this.#leftBytes -= bytes;
-    return this.#sticky;
+    this.#remainingStickyBytes -= bytes;
+    return this.#stickyPartition;
   }
 }
 
 function murmur2(bytes: Buffer): number {
-  let hash = SEED ^ bytes.length;
-  const whole = bytes.length - (bytes.length % 4);
-  for (let position = 0; position < whole; position += 4) {
-    let word = Math.imul(bytes.readInt32LE(position), MULTIPLIER);
-    word = Math.imul(word ^ (word >>> 24), MULTIPLIER);
-    hash = Math.imul(hash, MULTIPLIER) ^ word;
+  let hash = MURMUR2_SEED ^ bytes.length;
+  const alignedLength = bytes.length - (bytes.length % 4);
+  for (let position = 0; position < alignedLength; position += 4) {
+    let word = Math.imul(bytes.readInt32LE(position), MURMUR2_MULTIPLIER);
+    word = Math.imul(word ^ (word >>> 24), MURMUR2_MULTIPLIER);
+    hash = Math.imul(hash, MURMUR2_MULTIPLIER) ^ word;
   }
-  if (bytes.length > whole) {
-    for (let position = bytes.length - 1; position >= whole; position--)
-      hash ^= (bytes[position] ?? 0) << ((position - whole) * 8);
-    hash = Math.imul(hash, MULTIPLIER);
+  if (bytes.length > alignedLength) {
+    for (let position = bytes.length - 1; position >= alignedLength; position--)
+      hash ^= (bytes[position] ?? 0) << ((position - alignedLength) * 8);
+    hash = Math.imul(hash, MURMUR2_MULTIPLIER);
   }
-  hash = Math.imul(hash ^ (hash >>> 13), MULTIPLIER);
+  hash = Math.imul(hash ^ (hash >>> 13), MURMUR2_MULTIPLIER);
   return hash ^ (hash >>> 15);
 }

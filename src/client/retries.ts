@@ -16,39 +16,39 @@ export const isRetriable = (errorCode: number): boolean => RETRIABLE_ERRORS.has(
  * True for a Refusal with a retriable error code. As in Java's client, a lost connection has the code NETWORK_EXCEPTION, and a
  * missing response has REQUEST_TIMED_OUT.
  */
-export const isTransient = (thrown: unknown): thrown is Refusal =>
-  thrown instanceof Refusal && thrown.error !== undefined && isRetriable(thrown.error.errorCode);
+export const isTransient = (caughtError: unknown): caughtError is Refusal =>
+  caughtError instanceof Refusal && caughtError.error !== undefined && isRetriable(caughtError.error.errorCode);
 
-export type Timing = Pick<Kafka, 'clock' | 'random' | 'backoff'>;
+export type RetryTiming = Pick<Kafka, 'clock' | 'random' | 'backoff'>;
 
 /** The attempts of one operation. The pauses between them double, and none lasts beyond the deadline. */
-export class Retries {
-  readonly #timing: Timing;
-  readonly #endMs: number;
-  readonly #firstMs: number;
-  #pauses = 0;
+export class RetryBackoff {
+  readonly #timing: RetryTiming;
+  readonly #deadlineMs: number;
+  readonly #initialBackoffMs: number;
+  #pauseCount = 0;
 
   /** `timeoutMs` can be infinite. */
-  constructor(timing: Timing, timeoutMs: number, firstMs = timing.backoff?.firstMs ?? BACKOFF_MS) {
+  constructor(timing: RetryTiming, timeoutMs: number, initialBackoffMs = timing.backoff?.initialMs ?? BACKOFF_MS) {
     this.#timing = timing;
-    this.#endMs = timing.clock.monotonic() + timeoutMs;
-    this.#firstMs = Math.max(1, Math.min(firstMs, timing.backoff?.mostMs ?? Infinity));
+    this.#deadlineMs = timing.clock.monotonic() + timeoutMs;
+    this.#initialBackoffMs = Math.max(1, Math.min(initialBackoffMs, timing.backoff?.maxMs ?? Infinity));
   }
 
-  get leftMs(): number {
-    return Math.max(0, this.#endMs - this.#timing.clock.monotonic());
+  get remainingMs(): number {
+    return Math.max(0, this.#deadlineMs - this.#timing.clock.monotonic());
   }
 
-  get isOver(): boolean {
-    return this.leftMs === 0;
+  get isExpired(): boolean {
+    return this.remainingMs === 0;
   }
 
   /** The length of the next pause, for callers that wait in another way. */
   nextPauseMs(): number {
     const percent = 100 - JITTER_PERCENT + this.#timing.random.below(2 * JITTER_PERCENT + 1);
-    const longestMs = Math.max(this.#firstMs, this.#timing.backoff?.mostMs ?? MAX_BACKOFF_MS);
-    const pauseMs = (computeBackoffMs(this.#firstMs, this.#pauses++, longestMs) * percent) / 100;
-    return Math.min(Math.ceil(pauseMs), this.leftMs);
+    const maxBackoffMs = Math.max(this.#initialBackoffMs, this.#timing.backoff?.maxMs ?? MAX_BACKOFF_MS);
+    const pauseMs = (computeBackoffMs(this.#initialBackoffMs, this.#pauseCount++, maxBackoffMs) * percent) / 100;
+    return Math.min(Math.ceil(pauseMs), this.remainingMs);
   }
 
   /** Waits before the next attempt. The signal ends the pause early. */
@@ -61,10 +61,10 @@ export class Retries {
     for (;;) {
       try {
         return await attempt();
-      } catch (thrown) {
-        if (!isTransient(thrown) || this.isOver) throw thrown;
+      } catch (caughtError) {
+        if (!isTransient(caughtError) || this.isExpired) throw caughtError;
         await this.pause(signal);
-        if (signal?.aborted) throw thrown;
+        if (signal?.aborted) throw caughtError;
       }
     }
   }

@@ -4,7 +4,7 @@ import type { Kafka } from '../client/kafka.ts';
 import { carefully } from '../inspect/careful-kafka.ts';
 import { Refusal } from '../wire/refusal.ts';
 import { getErrorMessage } from '../basics/thrown.ts';
-import { BoundedRate } from '../client/reader/read-rate.ts';
+import { ByteRateLimiter } from '../client/reader/read-rate.ts';
 import { formatHostAndPort } from '../basics/host-and-port.ts';
 import type { Actor } from './acting.ts';
 import { Failure } from './failure.ts';
@@ -58,8 +58,8 @@ const OF_CLUSTER = [
       }),
     }),
     run: async (kafka): Promise<ReadCluster> => {
-      const { clusterId, brokers } = await soon(kafka.any('metadata', METADATA), kafka);
-      const taken = await Promise.all(LATER_NAMES.map((name) => kafka.takes(LATER[name])));
+      const { clusterId, brokers } = await soon(kafka.sendToAnyBroker('metadata', METADATA), kafka);
+      const taken = await Promise.all(LATER_NAMES.map((name) => kafka.supportsApi(LATER[name])));
       return {
         clusterId: clusterId ?? '',
         bootstrapServers: brokers.map(formatHostAndPort).join(','),
@@ -76,7 +76,7 @@ const OF_CLUSTER = [
     answer: Type.Object({ isReady: Type.Boolean(), reasons: Type.Array(Type.String()) }),
     run: async (kafka) => {
       try {
-        await kafka.any('metadata', METADATA);
+        await kafka.sendToAnyBroker('metadata', METADATA);
         return { isReady: true, reasons: [] };
       } catch (error) {
         return { isReady: false, reasons: [getErrorMessage(error)] };
@@ -117,7 +117,7 @@ const POLL_MS = 1000;
 
 /** `byteRate`: the maximum number of bytes that messages are read with in a second. */
 export function actorOfKafka(kafka: Kafka, byteRate: number): Actor {
-  const { careful, forget } = carefully(kafka, new BoundedRate(byteRate, kafka.clock));
+  const { careful, forget } = carefully(kafka, new ByteRateLimiter(byteRate, kafka.clock));
   return {
     id: -1,
     isElsewhere: true,

@@ -1,5 +1,5 @@
 /** The brokers of other processes as a source. Requests go through their control interfaces, past faults, ACLs and quotas. */
-import { type Ask, type Kafka, versionOf } from '../client/kafka.ts';
+import { type SendRequest, type Kafka, capApiVersion } from '../client/kafka.ts';
 import { createRequestSender } from '../lab/own-broker.ts';
 import { createMultiBrokerClient, type SingleBrokerClient, createUnavailableError } from '../lab/sources/brokers-kafka.ts';
 import { createRemoteClusterSource } from '../lab/sources/kafka-source.ts';
@@ -28,8 +28,8 @@ export function sourceElsewhere(
     endOfTurn: (run) => machine.endOfTurn(run),
     steady: machine.steady,
   };
-  const askOf = (actor: Actor, groupId?: string): Ask =>
-    createRequestSender(versionOf, async (request) => {
+  const askOf = (actor: Actor, groupId?: string): SendRequest =>
+    createRequestSender(capApiVersion, async (request) => {
       const body = { request: request.toString('base64'), groupId };
       const { response, nowMs } = (await actor.act(OWN_REQUEST, { ...input, parameters: {}, body }).catch((error: unknown) => {
         const { code, message } = failureOf(error);
@@ -41,7 +41,10 @@ export function sourceElsewhere(
     });
   const brokers = new Map<number, SingleBrokerClient>();
   for (const actor of actors)
-    brokers.set(actor.id, { any: askOf(actor), coordinator: (groupId, name, request) => askOf(actor, groupId)(name, request) });
+    brokers.set(actor.id, {
+      sendToAnyBroker: askOf(actor),
+      sendToCoordinator: (groupId, name, request) => askOf(actor, groupId)(name, request),
+    });
   const kafka = createMultiBrokerClient(() => brokers, { clock, random });
   const source = createRemoteClusterSource(kafka, { pollIntervalMs: POLL_MS, signal: input.signal });
   const topicWithResets: InspectionSource['getTopic'] = async (name, indexes) => {

@@ -36,7 +36,7 @@ export class RemoteLeader implements LeaderEndPoint {
   interrupt(): void {
     this.#isInterrupted = true;
     this.#backoff?.end();
-    this.#options.peer.hangUp();
+    this.#options.peer.disconnect();
   }
 
   async fetchOffsetRange(

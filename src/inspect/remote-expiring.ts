@@ -4,9 +4,9 @@
  */
 import { getOrAdd } from '../basics/map-entries.ts';
 import type { Kafka } from '../client/kafka.ts';
-import { type Topic, topicsOf } from '../client/metadata.ts';
-import { offsetsOfLeaders, placeOf, type TopicPartition } from '../client/partition-offsets.ts';
-import { refuse } from '../client/refused.ts';
+import { type Topic, fetchTopics } from '../client/metadata.ts';
+import { listOffsetsFromLeaders, toPartitionKey, type TopicPartition } from '../client/partition-offsets.ts';
+import { throwOnErrorCode } from '../client/refused.ts';
 import { fetchReplicaSizes } from '../admin/replica-sizes.ts';
 import { type ConfigLayers, configLayers, type ConfigsByResource } from '../config/sources.ts';
 import { topicConfigValue } from '../config/topic-configs.ts';
@@ -29,7 +29,7 @@ const EVERY_BROKER = '';
 
 export async function expiringInCluster(expiry: Expiry, kafka: Kafka) {
   const { change } = expiry;
-  const topics = await topicsOf(kafka, change?.type === TOPIC ? [change.resource] : undefined);
+  const topics = await fetchTopics(kafka, change?.type === TOPIC ? [change.resource] : undefined);
   const { configs, layersOf } = await configsOf(topics, kafka);
   const led = topics.flatMap(({ name, partitions }) =>
     partitions.map(({ partitionIndex, leaderId }) => ({ topic: name, partition: partitionIndex, leader: leaderId })),
@@ -47,7 +47,7 @@ export async function expiringInCluster(expiry: Expiry, kafka: Kafka) {
         const kept = keptMs === undefined ? undefined : await offsetsAt(keptMs);
         let records = 0;
         for (const one of partitions) {
-          const place = placeOf(one);
+          const place = toPartitionKey(one);
           const end = ends.get(place) ?? unreported(one, 'offsets');
           const start = starts.get(place) ?? end;
           if (which === 'all') records += end - start;
@@ -71,7 +71,10 @@ interface Led extends TopicPartition {
 
 /** A count without this partition would make a change look safer than it is. */
 function unreported(partition: Led, what: string): never {
-  throw new Refusal('conflict', `the leader of ${placeOf(partition)} does not report its ${what}; check the broker and the ACLs`);
+  throw new Refusal(
+    'conflict',
+    `the leader of ${toPartitionKey(partition)} does not report its ${what}; check the broker and the ACLs`,
+  );
 }
 
 /** Sends each request once, for all partitions. */
@@ -79,13 +82,13 @@ function replicasOf(led: readonly Led[], topics: readonly Topic[], kafka: Kafka)
   const offsets = new Map<number, Promise<ReadonlyMap<string, number>>>();
   const offsetsAt = (timestamp: number): Promise<ReadonlyMap<string, number>> => {
     return getOrAdd(offsets, timestamp, () =>
-      offsetsOfLeaders(kafka, led, ({ leader }) => leader, timestamp, 'read_uncommitted'),
+      listOffsetsFromLeaders(kafka, led, ({ leader }) => leader, timestamp, 'read_uncommitted'),
     );
   };
   let sizes: ReturnType<typeof fetchReplicaSizes> | undefined;
   const sizeOf = async (one: Led): Promise<number> => {
     sizes ??= fetchReplicaSizes(kafka, topics);
-    return (await sizes).get(one.leader)?.get(placeOf(one)) ?? unreported(one, 'size');
+    return (await sizes).get(one.leader)?.get(toPartitionKey(one)) ?? unreported(one, 'size');
   };
   return { offsetsAt, sizeOf };
 }
@@ -106,21 +109,21 @@ async function configsOf(topics: readonly Topic[], kafka: Kafka) {
     resourceName: name,
     configurationKeys: OF_TOPIC,
   }));
-  const { results } = await kafka.any('describeConfigs', { resources: described });
+  const { results } = await kafka.sendToAnyBroker('describeConfigs', { resources: described });
   for (const { resourceName, configs, errorCode } of results) {
-    refuse(`the configs of topic ${resourceName}`, 'cannot be read', errorCode);
+    throwOnErrorCode(`the configs of topic ${resourceName}`, 'cannot be read', errorCode);
     for (const { name, value, configSource } of configs)
       if (configSource === ConfigSource.DYNAMIC_TOPIC_CONFIG) put(`${TOPIC} ${resourceName}`, name, value);
   }
-  for (const id of await kafka.brokerIds()) {
+  for (const id of await kafka.listBrokerIds()) {
     const owners: Readonly<Record<number, string>> = {
       [ConfigSource.DYNAMIC_BROKER_CONFIG]: `${BROKER} ${id}`,
       [ConfigSource.DYNAMIC_DEFAULT_BROKER_CONFIG]: `${BROKER} ${EVERY_BROKER}`,
       [ConfigSource.STATIC_BROKER_CONFIG]: `static ${id}`,
     };
     const resources = [{ resourceType: BROKER, resourceName: String(id), configurationKeys: OF_BROKER }];
-    const { results: own } = await kafka.broker(id, 'describeConfigs', { resources, includeSynonyms: true });
-    for (const { errorCode } of own) refuse(`the configs of broker ${id}`, 'cannot be read', errorCode);
+    const { results: own } = await kafka.sendToBroker(id, 'describeConfigs', { resources, includeSynonyms: true });
+    for (const { errorCode } of own) throwOnErrorCode(`the configs of broker ${id}`, 'cannot be read', errorCode);
     for (const { name, value, source } of own.flatMap(({ configs }) => configs.flatMap(({ synonyms }) => synonyms))) {
       const owner = owners[source];
       if (owner !== undefined) put(owner, name, value);

@@ -1,6 +1,6 @@
 /** The functions with which a test controls and inspects a broker. Each feature is loaded when it is first used. */
 import type { BrokerServices } from '../api/context.ts';
-import type { Ask, Kafka } from '../client/kafka.ts';
+import type { SendRequest, Kafka } from '../client/kafka.ts';
 import { createInProcessSender, createInProcessClient, createDelegatingClient } from './own-broker.ts';
 import type { Explanation, Question } from './explain.ts';
 import type { Faults } from './faults.ts';
@@ -270,7 +270,7 @@ export class Laboratory {
   }
 
   /** Like `kafka`, but with the latest version of each API. */
-  get ask(): Ask {
+  get ask(): SendRequest {
     return createInProcessSender(this.running);
   }
 

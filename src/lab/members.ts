@@ -1,9 +1,9 @@
 /** Expels members of groups and starts rebalances. */
 import { describeGroups, type GroupDescription, type GroupMemberDescription } from '../admin/group-kinds.ts';
 import { findGroup, listGroups, createMissingGroupError } from '../admin/groups.ts';
-import type { Ask } from '../client/kafka.ts';
+import type { SendRequest } from '../client/kafka.ts';
 import { createInProcessClient } from './own-broker.ts';
-import { refuse } from '../client/refused.ts';
+import { throwOnErrorCode } from '../client/refused.ts';
 import { Refusal } from '../wire/refusal.ts';
 import { endOfTurn } from '../world/slices.ts';
 import type { RunningBroker } from './broker-access.ts';
@@ -26,14 +26,14 @@ export async function expelMembers(
     const memberListText = group.members.map(({ clientId, memberId }) => `${clientId} (${memberId})`).join(', ');
     throw new Refusal('missing', `group ${groupId} has no member ${memberSelector}; it has ${memberListText || 'no members'}`);
   }
-  await sendLeaveRequests(group, members, createInProcessClient(runningBroker).any);
+  await sendLeaveRequests(group, members, createInProcessClient(runningBroker).sendToAnyBroker);
   return members.map(({ memberId }) => memberId);
 }
 
 /** No member leaves. A rebalance that is under way continues. Returns the number of members. */
 export async function triggerRebalance(runningBroker: RunningBroker, groupId: string): Promise<number> {
   const { members } = await getGroupOrThrow(runningBroker, groupId);
-  refuse(`group ${groupId}`, 'cannot rebalance', await runningBroker.services.groups.rebalance(groupId));
+  throwOnErrorCode(`group ${groupId}`, 'cannot rebalance', await runningBroker.services.groups.rebalance(groupId));
   return members.length;
 }
 
@@ -51,8 +51,8 @@ export async function removeAllGroupMembers(runningBroker: RunningBroker): Promi
   await waitForCoordinatorsToLoad(runningBroker);
   if (!runningBroker.services.groups.topic.exists) return;
   const kafka = createInProcessClient(runningBroker);
-  for (const group of await describeGroups(await listGroups(kafka), kafka, kafka.any))
-    await sendLeaveRequests(group, group.members, kafka.any);
+  for (const group of await describeGroups(await listGroups(kafka), kafka, kafka.sendToAnyBroker))
+    await sendLeaveRequests(group, group.members, kafka.sendToAnyBroker);
 }
 
 export async function waitForCoordinatorsToLoad({ services: { clock, groups, transactions } }: RunningBroker): Promise<void> {
@@ -64,7 +64,7 @@ export async function waitForCoordinatorsToLoad({ services: { clock, groups, tra
 async function sendLeaveRequests(
   { groupId, type }: GroupDescription,
   members: readonly GroupMemberDescription[],
-  sendRequest: Ask,
+  sendRequest: SendRequest,
 ): Promise<void> {
   const classicMembers = members.filter(({ isClassic = type === 'classic' }) => isClassic);
   if (classicMembers.length > 0) await sendRequest('leaveGroup', { groupId, members: classicMembers });

@@ -19,8 +19,8 @@ import { SecurityProtocol } from '../wire/security-protocol.ts';
 import { OFFSETS_TOPIC } from '../wire/topic-name.ts';
 import { Writer } from '../wire/writer.ts';
 import type { Chunk } from '../world/files.ts';
-import { type Answer, type Ask, type Draft, type Kafka, versionOf } from '../client/kafka.ts';
-import { missing } from '../client/refused.ts';
+import { type ApiResponse, type SendRequest, type ApiRequest, type Kafka, capApiVersion } from '../client/kafka.ts';
+import { createNotFoundError } from '../client/refused.ts';
 
 export interface LocalBroker {
   readonly services: BrokerServices;
@@ -38,13 +38,13 @@ const HEADER_BYTES = 8;
 export function createInProcessClient(localBroker: LocalBroker): Kafka {
   const { services, remoteBrokers } = localBroker;
   const { clock, random, nodeId, image } = services;
-  const sendRequest = createInProcessSender(localBroker, versionOf);
+  const sendRequest = createInProcessSender(localBroker, capApiVersion);
   return {
     clock,
     random,
-    any: sendRequest,
-    controller: sendRequest,
-    async broker<N extends ApiName>(id: number, name: N, request: Draft<N>) {
+    sendToAnyBroker: sendRequest,
+    sendToController: sendRequest,
+    async sendToBroker<N extends ApiName>(id: number, name: N, request: ApiRequest<N>) {
       // For an unknown broker id, this broker returns the protocol error.
       if (id === nodeId || !image.brokers.has(id)) return sendRequest(name, request);
       const response = await sendToRemoteBroker(remoteBrokers, id, name, request);
@@ -52,16 +52,16 @@ export function createInProcessClient(localBroker: LocalBroker): Kafka {
       const error = { what: `broker ${id}`, errorCode: ErrorCode.NETWORK_EXCEPTION };
       throw createRedirectError(id, `only broker ${id} can answer this`, error);
     },
-    async coordinator(groupId, name, request) {
+    async sendToCoordinator(groupId, name, request) {
       assertIsGroupCoordinator(groupId, services);
       return sendRequest(name, request);
     },
-    brokerIds: () => Promise.resolve([nodeId]),
-    takes: isApiVersionServedLocally,
+    listBrokerIds: () => Promise.resolve([nodeId]),
+    supportsApi: isApiVersionServedLocally,
   };
 }
 
-export const isApiVersionServedLocally: Kafka['takes'] = async (name, version = 0) =>
+export const isApiVersionServedLocally: Kafka['supportsApi'] = async (name, version = 0) =>
   (getServedApi(APIS[name].key)?.maxVersion ?? -1) >= version;
 
 const createRedirectError = (brokerId: number, reason: string, error?: ProtocolError): Refusal =>
@@ -69,7 +69,7 @@ const createRedirectError = (brokerId: number, reason: string, error?: ProtocolE
 
 /** Throws if there are no groups, or if another broker coordinates this one. */
 export function assertIsGroupCoordinator(groupId: string, { groups: { topic }, image, nodeId }: BrokerServices): void {
-  if (!topic.exists) throw missing(`group ${groupId}`, 'groups', ErrorCode.GROUP_ID_NOT_FOUND);
+  if (!topic.exists) throw createNotFoundError(`group ${groupId}`, 'groups', ErrorCode.GROUP_ID_NOT_FOUND);
   const id = image.partition(OFFSETS_TOPIC, topic.partitionOf(groupId))?.leader ?? -1;
   if (id !== nodeId && id >= 0) throw createRedirectError(id, `broker ${id} coordinates group ${groupId}`);
 }
@@ -85,12 +85,12 @@ export function createDelegatingClient(findBroker: () => LocalBroker, wrapBroker
   return {
     clock,
     random,
-    any: (name, request) => getCurrentClient().any(name, request),
-    controller: (name, request) => getCurrentClient().controller(name, request),
-    broker: (id, name, request) => getCurrentClient().broker(id, name, request),
-    coordinator: (groupId, name, request) => getCurrentClient().coordinator(groupId, name, request),
-    brokerIds: () => getCurrentClient().brokerIds(),
-    takes: (name, version) => getCurrentClient().takes(name, version),
+    sendToAnyBroker: (name, request) => getCurrentClient().sendToAnyBroker(name, request),
+    sendToController: (name, request) => getCurrentClient().sendToController(name, request),
+    sendToBroker: (id, name, request) => getCurrentClient().sendToBroker(id, name, request),
+    sendToCoordinator: (groupId, name, request) => getCurrentClient().sendToCoordinator(groupId, name, request),
+    listBrokerIds: () => getCurrentClient().listBrokerIds(),
+    supportsApi: (name, version) => getCurrentClient().supportsApi(name, version),
   };
 }
 
@@ -114,18 +114,18 @@ function sendToRemoteBroker<N extends ApiName>(
   remoteBrokers: LocalBroker['remoteBrokers'],
   id: number,
   name: N,
-  request: Draft<N>,
-): Promise<Answer<N> | undefined> | undefined {
-  if (name === 'listOffsets') return remoteBrokers?.listOffsets(id, request as Draft<'listOffsets'>);
+  request: ApiRequest<N>,
+): Promise<ApiResponse<N> | undefined> | undefined {
+  if (name === 'listOffsets') return remoteBrokers?.listOffsets(id, request as ApiRequest<'listOffsets'>);
   if (!isForwardableApi(name)) return undefined;
-  return remoteBrokers?.request(id, name, request as never, versionOf(name, APIS[name].maxVersion));
+  return remoteBrokers?.request(id, name, request as never, capApiVersion(name, APIS[name].maxVersion));
 }
 
 /** Sends requests in the latest version, unless `version` selects another one. */
 export const createInProcessSender = (
   localBroker: LocalBroker,
-  selectVersion: typeof versionOf = (_name, maxVersion) => maxVersion,
-): Ask => createRequestSender(selectVersion, createFrameSender(localBroker));
+  selectVersion: typeof capApiVersion = (_name, maxVersion) => maxVersion,
+): SendRequest => createRequestSender(selectVersion, createFrameSender(localBroker));
 
 /** Takes a request without its size, and returns the frame of the response. */
 type SendFrame = (request: Buffer) => Promise<Buffer>;
@@ -142,7 +142,7 @@ export function createFrameSender({ services, getInternalDispatch }: LocalBroker
   };
 }
 
-export function createRequestSender(selectVersion: typeof versionOf, sendFrame: SendFrame): Ask {
+export function createRequestSender(selectVersion: typeof capApiVersion, sendFrame: SendFrame): SendRequest {
   return async (name, request) => {
     const api: Api<typeof name> = APIS[name];
     const apiEntry = getServedApi(api.key);

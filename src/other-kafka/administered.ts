@@ -4,7 +4,7 @@ import { alterConfigs, type ConfigChanges, type ConfigResource, describeConfigs 
 import { changeQuota, listQuotas } from '../admin/quotas.ts';
 import { deletePassword, listScramUsers } from '../admin/users.ts';
 import type { Kafka } from '../client/kafka.ts';
-import { refuse } from '../client/refused.ts';
+import { throwOnErrorCode } from '../client/refused.ts';
 import { ConfigResourceType, ConfigSource } from '../wire/config-resource.ts';
 import { NOTE_PREFIX } from './notes.ts';
 
@@ -53,7 +53,7 @@ async function aclItems(kafka: Kafka): Promise<readonly Item[]> {
 }
 
 async function userItems(kafka: Kafka): Promise<readonly Item[]> {
-  if (!(await kafka.takes('describeUserScramCredentials'))) return [];
+  if (!(await kafka.supportsApi('describeUserScramCredentials'))) return [];
   return (await listScramUsers(kafka)).flatMap(({ name, mechanisms }) =>
     mechanisms.map(({ mechanism }) => ({
       key: JSON.stringify(['user', name, mechanism]),
@@ -64,11 +64,13 @@ async function userItems(kafka: Kafka): Promise<readonly Item[]> {
 
 async function configItems(kafka: Kafka): Promise<readonly Item[]> {
   const { BROKER, GROUP } = ConfigResourceType;
-  const listsGroups = await kafka.takes('listConfigResources', FIRST_WITH_GROUP_CONFIGS);
-  const groups = listsGroups ? (await kafka.any('listConfigResources', { resourceTypes: [GROUP] })).configResources : [];
+  const listsGroups = await kafka.supportsApi('listConfigResources', FIRST_WITH_GROUP_CONFIGS);
+  const groups = listsGroups
+    ? (await kafka.sendToAnyBroker('listConfigResources', { resourceTypes: [GROUP] })).configResources
+    : [];
   const lists = await Promise.all([
     configsOf({ type: BROKER, name: '' }, ConfigSource.DYNAMIC_DEFAULT_BROKER_CONFIG, kafka),
-    ...(await kafka.brokerIds()).map((id) =>
+    ...(await kafka.listBrokerIds()).map((id) =>
       configsOf({ type: BROKER, name: String(id) }, ConfigSource.DYNAMIC_BROKER_CONFIG, kafka),
     ),
     ...groups.map(({ resourceName: name }) => configsOf({ type: GROUP, name }, ConfigSource.GROUP_CONFIG, kafka)),
@@ -80,10 +82,10 @@ async function configsOf(owner: ConfigResource, source: number, kafka: Kafka): P
   const what = `configs of ${owner.name === '' ? 'the brokers' : owner.name}`;
   const alter = async (changes: ConfigChanges): Promise<void> => {
     const { errorCode, errorMessage } = await alterConfigs(owner, changes, kafka);
-    refuse(what, 'were not reset', errorCode, errorMessage);
+    throwOnErrorCode(what, 'were not reset', errorCode, errorMessage);
   };
   const { errorCode, errorMessage, configs } = await describeConfigs(owner, kafka);
-  refuse(what, 'cannot be read', errorCode, errorMessage);
+  throwOnErrorCode(what, 'cannot be read', errorCode, errorMessage);
   return configs
     .filter(({ configSource }) => configSource === source)
     .map(({ name, value }) => ({

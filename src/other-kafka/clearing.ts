@@ -4,9 +4,9 @@ import { alterGroupOffsets } from '../admin/group-changes.ts';
 import { findGroup, sumLag, listGroups, fetchGroupProgress } from '../admin/groups.ts';
 import { deleteRecords } from '../admin/topic-changes.ts';
 import type { Kafka } from '../client/kafka.ts';
-import { byTopic, placeOf, type TopicPartition } from '../client/partition-offsets.ts';
-import { refuse } from '../client/refused.ts';
-import { Retries } from '../client/retries.ts';
+import { groupByTopic, toPartitionKey, type TopicPartition } from '../client/partition-offsets.ts';
+import { throwOnErrorCode } from '../client/refused.ts';
+import { RetryBackoff } from '../client/retries.ts';
 import { ConfigResourceType } from '../wire/config-resource.ts';
 import { SCHEMAS_TOPIC } from '../wire/topic-name.ts';
 import { topicsOfTests } from './emptying.ts';
@@ -25,15 +25,17 @@ const COMMIT_MS = 7000;
 /** Returns the sum of the new start offsets of each topic. */
 export async function clearIn(kafka: Kafka): Promise<ReadonlyMap<string, number>> {
   const groupIds = (await listGroups(kafka)).map(({ groupId }) => groupId);
-  const cleared = new Set((await endsIn(kafka)).map(placeOf));
+  const cleared = new Set((await endsIn(kafka)).map(toPartitionKey));
   await Promise.all(groupIds.map((groupId) => caughtUp(groupId, cleared, kafka)));
   // The consumers may have written records meanwhile.
   const ends = await endsIn(kafka);
-  const filled = byTopic(ends.filter(({ hasRecords }) => hasRecords));
+  const filled = groupByTopic(ends.filter(({ hasRecords }) => hasRecords));
   await Promise.all(filled.map(([topic, partitions]) => deleteRecords(topic, partitions, kafka)));
-  const offsets = new Map(ends.map((end) => [placeOf(end), end.offset]));
+  const offsets = new Map(ends.map((end) => [toPartitionKey(end), end.offset]));
   await Promise.all(groupIds.map((groupId) => moveEmptyGroup(groupId, offsets, kafka)));
-  return new Map(byTopic(ends).map(([topic, partitions]) => [topic, partitions.reduce((sum, { offset }) => sum + offset, 0)]));
+  return new Map(
+    groupByTopic(ends).map(([topic, partitions]) => [topic, partitions.reduce((sum, { offset }) => sum + offset, 0)]),
+  );
 }
 
 async function endsIn(kafka: Kafka): Promise<readonly End[]> {
@@ -41,7 +43,7 @@ async function endsIn(kafka: Kafka): Promise<readonly End[]> {
     const { errorCode, configs } = await describeConfigs({ type: ConfigResourceType.TOPIC, name: topic }, kafka, [
       'cleanup.policy',
     ]);
-    refuse(`configs of topic ${topic}`, 'cannot be read', errorCode);
+    throwOnErrorCode(`configs of topic ${topic}`, 'cannot be read', errorCode);
     const policy = configs[0]?.value ?? '';
     if (topic === SCHEMAS_TOPIC || (topic.endsWith('-changelog') && policy.includes('compact'))) return [];
     const ends = (await readablePartitions(kafka, topic)).map(({ index, log }) => {
@@ -60,12 +62,12 @@ async function endsIn(kafka: Kafka): Promise<readonly End[]> {
 
 /** Kafka does not move a group with members, so they have to reach the end themselves. */
 async function caughtUp(groupId: string, cleared: ReadonlySet<string>, kafka: Kafka): Promise<void> {
-  for (const retries = new Retries(kafka, COMMIT_MS, POLL_MS); ; await retries.pause()) {
+  for (const retries = new RetryBackoff(kafka, COMMIT_MS, POLL_MS); ; await retries.pause()) {
     const group = await findGroup(groupId, kafka);
     if (group === undefined || group.members.length === 0) return;
-    const progress = (await fetchGroupProgress(group, kafka, 'read_committed')).filter((one) => cleared.has(placeOf(one)));
+    const progress = (await fetchGroupProgress(group, kafka, 'read_committed')).filter((one) => cleared.has(toPartitionKey(one)));
     if (sumLag(await unreadBy(group, progress, kafka)) === 0) return;
-    if (retries.isOver)
+    if (retries.isExpired)
       throw new NeedsBlumfeld(
         `clearing records that the group ${groupId} has not committed`,
         'Kafka does not move a group with members',
@@ -78,7 +80,7 @@ async function moveEmptyGroup(groupId: string, ends: ReadonlyMap<string, number>
   const group = await findGroup(groupId, kafka);
   if (group === undefined || group.members.length > 0) return;
   const behind = (await fetchGroupProgress(group, kafka)).flatMap((one) => {
-    const newOffset = ends.get(placeOf(one));
+    const newOffset = ends.get(toPartitionKey(one));
     return newOffset !== undefined && one.committedOffset < newOffset ? [{ ...one, newOffset }] : [];
   });
   await alterGroupOffsets(group, behind, kafka);

@@ -4,8 +4,8 @@ import { listGroups, fetchGroupOffsets } from '../admin/groups.ts';
 import { formatCountWithNoun } from '../basics/plural.ts';
 import type { Kafka } from '../client/kafka.ts';
 import type { Topic } from '../client/metadata.ts';
-import { offsetsOfLeaders, placeOf } from '../client/partition-offsets.ts';
-import { refuse } from '../client/refused.ts';
+import { listOffsetsFromLeaders, toPartitionKey } from '../client/partition-offsets.ts';
+import { throwOnErrorCode } from '../client/refused.ts';
 import { ConfigResourceType, ConfigSource } from '../wire/config-resource.ts';
 import { ErrorCode } from '../wire/generated/errors.ts';
 import { LATEST_TIMESTAMP } from '../wire/list-offsets-timestamp.ts';
@@ -34,7 +34,13 @@ async function topicsIn(kafka: Kafka): Promise<readonly Content[]> {
   const topics = await topicsOfTests(kafka);
   const partitionsOf = ({ name, partitions }: Topic) =>
     partitions.map(({ partitionIndex, leaderId }) => ({ topic: name, partition: partitionIndex, leaderId }));
-  const all = await offsetsOfLeaders(kafka, topics.flatMap(partitionsOf), (one) => one.leaderId, LATEST_TIMESTAMP, 'log_end');
+  const all = await listOffsetsFromLeaders(
+    kafka,
+    topics.flatMap(partitionsOf),
+    (one) => one.leaderId,
+    LATEST_TIMESTAMP,
+    'log_end',
+  );
   const configsOf = await ownConfigsOfAll(
     topics.map(({ name }) => name),
     kafka,
@@ -44,8 +50,8 @@ async function topicsIn(kafka: Kafka): Promise<readonly Content[]> {
       .map((entry) => entry.join('='))
       .sort();
     const name = `topic ${topic.name}`;
-    const ends = partitionsOf(topic).map((one) => all.get(placeOf(one)) ?? -1);
-    if (ends.length === 0 || ends.includes(-1)) refuse(name, 'cannot be examined', ErrorCode.LEADER_NOT_AVAILABLE);
+    const ends = partitionsOf(topic).map((one) => all.get(toPartitionKey(one)) ?? -1);
+    if (ends.length === 0 || ends.includes(-1)) throwOnErrorCode(name, 'cannot be examined', ErrorCode.LEADER_NOT_AVAILABLE);
     const written = ends.reduce((sum, end) => sum + end, 0);
     return {
       name,
@@ -73,11 +79,12 @@ async function ownConfigsOfAll(names: readonly string[], kafka: Kafka) {
     resourceName,
     configurationKeys: null,
   }));
-  const results = names.length === 0 ? [] : (await kafka.any('describeConfigs', { resources, includeSynonyms: false })).results;
+  const results =
+    names.length === 0 ? [] : (await kafka.sendToAnyBroker('describeConfigs', { resources, includeSynonyms: false })).results;
   const byName = new Map(results.map((one) => [one.resourceName, one]));
   return (name: string): Readonly<Record<string, string>> => {
     const { errorCode = ErrorCode.UNKNOWN_TOPIC_OR_PARTITION, configs = [] } = byName.get(name) ?? {};
-    refuse(`configs of topic ${name}`, 'cannot be read', errorCode);
+    throwOnErrorCode(`configs of topic ${name}`, 'cannot be read', errorCode);
     const own = configs.filter(({ configSource }) => configSource === ConfigSource.DYNAMIC_TOPIC_CONFIG);
     return Object.fromEntries(own.map((one) => [one.name, one.value ?? '']));
   };
@@ -90,7 +97,7 @@ async function groupsIn(kafka: Kafka): Promise<readonly Content[]> {
     return {
       name,
       inWords: offsets.length === 0 ? `the ${name} (no offsets)` : `the offsets of the ${name}`,
-      states: offsets.map((one) => JSON.stringify([name, placeOf(one), one.committedOffset])),
+      states: offsets.map((one) => JSON.stringify([name, toPartitionKey(one), one.committedOffset])),
       isAutomatic: () => Promise.resolve(offsets.every(({ committedOffset }) => committedOffset === 0)),
     };
   });

@@ -6,9 +6,9 @@ import { createTopics, deleteTopics, type NewTopic } from '../admin/topic-change
 import { abortTransaction } from '../admin/transactions.ts';
 import { sleep } from '../basics/sleep.ts';
 import type { Kafka } from '../client/kafka.ts';
-import { type Topic, topicsOf } from '../client/metadata.ts';
-import { refuse } from '../client/refused.ts';
-import { isTransient, Retries } from '../client/retries.ts';
+import { type Topic, fetchTopics } from '../client/metadata.ts';
+import { throwOnErrorCode } from '../client/refused.ts';
+import { isTransient, RetryBackoff } from '../client/retries.ts';
 import { ErrorCode } from '../wire/generated/errors.ts';
 import { errorCodeOf, Refusal } from '../wire/refusal.ts';
 import { LEAVE_GROUP_MEMBER_EPOCH } from '../wire/special-values.ts';
@@ -21,14 +21,14 @@ const CHANGING: readonly number[] = [ErrorCode.NON_EMPTY_GROUP, ErrorCode.GROUP_
 const ENDING = ['PrepareCommit', 'PrepareAbort', 'PrepareEpochFence'];
 
 export const topicsOfTests = async (kafka: Kafka): Promise<readonly Topic[]> =>
-  (await topicsOf(kafka)).filter(({ isInternal }) => !isInternal);
+  (await fetchTopics(kafka)).filter(({ isInternal }) => !isInternal);
 
 async function transactionsIn(stateFilters: readonly string[], kafka: Kafka): Promise<readonly string[]> {
-  if (!(await kafka.takes('listTransactions'))) return [];
-  const lists = (await kafka.brokerIds()).map((nodeId) =>
-    new Retries(kafka, TIMEOUT_MS).run(async () => {
-      const answer = await kafka.broker(nodeId, 'listTransactions', { stateFilters, producerIdFilters: [] });
-      refuse(`transactions of broker ${nodeId}`, 'cannot be listed', answer.errorCode);
+  if (!(await kafka.supportsApi('listTransactions'))) return [];
+  const lists = (await kafka.listBrokerIds()).map((nodeId) =>
+    new RetryBackoff(kafka, TIMEOUT_MS).run(async () => {
+      const answer = await kafka.sendToBroker(nodeId, 'listTransactions', { stateFilters, producerIdFilters: [] });
+      throwOnErrorCode(`transactions of broker ${nodeId}`, 'cannot be listed', answer.errorCode);
       return answer.transactionStates.map(({ transactionalId }) => transactionalId);
     }),
   );
@@ -37,9 +37,9 @@ async function transactionsIn(stateFilters: readonly string[], kafka: Kafka): Pr
 
 /** Waits for the markers of the transactions that clients have ended by now. */
 export async function transactionsEnded(kafka: Kafka): Promise<void> {
-  const retries = new Retries(kafka, TIMEOUT_MS);
+  const retries = new RetryBackoff(kafka, TIMEOUT_MS);
   for (let ending = await transactionsIn(ENDING, kafka); ending.length > 0; ) {
-    if (retries.isOver) throw new Refusal('timeout', `Kafka has not completed the transactions of ${ending.join(', ')}`);
+    if (retries.isExpired) throw new Refusal('timeout', `Kafka has not completed the transactions of ${ending.join(', ')}`);
     await sleep(kafka.clock, POLL_MS);
     const still = await transactionsIn(ENDING, kafka);
     ending = ending.filter((id) => still.includes(id));
@@ -68,13 +68,13 @@ async function replaceTopics(wanted: readonly NewTopic[], kafka: Kafka): Promise
     (await topicsOfTests(kafka)).map(({ name }) => name),
     kafka,
   );
-  const retries = new Retries(kafka, TIMEOUT_MS, POLL_MS);
+  const retries = new RetryBackoff(kafka, TIMEOUT_MS, POLL_MS);
   for (let missing = wanted; missing.length > 0; ) {
     // The Metadata request of a connected client may have created the topic in between, with the default options.
     const taken: string[] = [];
     for (const { name, errorCode, errorMessage } of await createTopics(missing, kafka))
-      if (errorCode === ErrorCode.TOPIC_ALREADY_EXISTS && !retries.isOver) taken.push(name);
-      else refuse(`topic ${name}`, 'was not created', errorCode, errorMessage);
+      if (errorCode === ErrorCode.TOPIC_ALREADY_EXISTS && !retries.isExpired) taken.push(name);
+      else throwOnErrorCode(`topic ${name}`, 'was not created', errorCode, errorMessage);
     await removeTopics(taken, kafka);
     missing = missing.filter(({ name }) => taken.includes(name));
   }
@@ -83,12 +83,13 @@ async function replaceTopics(wanted: readonly NewTopic[], kafka: Kafka): Promise
 async function removeTopics(names: readonly string[], kafka: Kafka): Promise<void> {
   if (names.length === 0) return;
   for (const { name, errorCode, errorMessage } of await deleteTopics(names, kafka))
-    if (errorCode !== ErrorCode.UNKNOWN_TOPIC_OR_PARTITION) refuse(`topic ${name}`, 'was not deleted', errorCode, errorMessage);
+    if (errorCode !== ErrorCode.UNKNOWN_TOPIC_OR_PARTITION)
+      throwOnErrorCode(`topic ${name}`, 'was not deleted', errorCode, errorMessage);
 }
 
 /** Returns the groups that had members. Those that still run create their group anew. Default: groups of all types. */
 async function removeGroups(kafka: Kafka, type?: GroupType): Promise<readonly string[]> {
-  const listed = await new Retries(kafka, TIMEOUT_MS).run(() => listGroups(kafka));
+  const listed = await new RetryBackoff(kafka, TIMEOUT_MS).run(() => listGroups(kafka));
   const groupIds = listed.filter((group) => type === undefined || group.type === type).map(({ groupId }) => groupId);
   const hadMembers = await Promise.all(groupIds.map((groupId) => removeGroup(groupId, kafka)));
   return groupIds.filter((_, index) => hadMembers[index]);
@@ -97,7 +98,7 @@ async function removeGroups(kafka: Kafka, type?: GroupType): Promise<readonly st
 /** Returns whether the group had members. */
 async function removeGroup(groupId: string, kafka: Kafka): Promise<boolean> {
   let hadMembers = false;
-  for (const retries = new Retries(kafka, TIMEOUT_MS, POLL_MS); ; await retries.pause()) {
+  for (const retries = new RetryBackoff(kafka, TIMEOUT_MS, POLL_MS); ; await retries.pause()) {
     const group = await findGroup(groupId, kafka);
     if (group === undefined) return hadMembers;
     hadMembers ||= group.members.length > 0;
@@ -107,7 +108,7 @@ async function removeGroup(groupId: string, kafka: Kafka): Promise<boolean> {
       return hadMembers;
     } catch (error) {
       const mayPass = isTransient(error) || CHANGING.includes(errorCodeOf(error));
-      if (!mayPass || retries.isOver) throw error;
+      if (!mayPass || retries.isExpired) throw error;
     }
   }
 }
@@ -120,9 +121,9 @@ function removeMember(
 ): Promise<unknown> {
   const leaving = { groupId, memberId, memberEpoch: LEAVE_GROUP_MEMBER_EPOCH };
   if (type === 'classic' || isClassic === true)
-    return kafka.coordinator(groupId, 'leaveGroup', { groupId, members: [{ memberId, groupInstanceId }] });
-  if (type === 'share') return kafka.coordinator(groupId, 'shareGroupHeartbeat', leaving);
+    return kafka.sendToCoordinator(groupId, 'leaveGroup', { groupId, members: [{ memberId, groupInstanceId }] });
+  if (type === 'share') return kafka.sendToCoordinator(groupId, 'shareGroupHeartbeat', leaving);
   const ofInstance = { ...leaving, instanceId: groupInstanceId };
-  if (type === 'consumer') return kafka.coordinator(groupId, 'consumerGroupHeartbeat', ofInstance);
-  return kafka.coordinator(groupId, 'streamsGroupHeartbeat', { ...ofInstance, endpointInformationEpoch: 0 });
+  if (type === 'consumer') return kafka.sendToCoordinator(groupId, 'consumerGroupHeartbeat', ofInstance);
+  return kafka.sendToCoordinator(groupId, 'streamsGroupHeartbeat', { ...ofInstance, endpointInformationEpoch: 0 });
 }

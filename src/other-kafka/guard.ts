@@ -10,8 +10,8 @@ import { formatCountWithNoun } from '../basics/plural.ts';
 import { getErrorMessage } from '../basics/thrown.ts';
 import type { Address } from '../client/connections/broker-connection.ts';
 import type { Kafka } from '../client/kafka.ts';
-import { refuse } from '../client/refused.ts';
-import { Retries } from '../client/retries.ts';
+import { throwOnErrorCode } from '../client/refused.ts';
+import { RetryBackoff } from '../client/retries.ts';
 import { SettingsError } from '../config/settings-error.ts';
 import { Refusal } from '../wire/refusal.ts';
 import { notesOf } from './notes.ts';
@@ -84,13 +84,16 @@ function check({ address, clusterId, isMarked, contents }: Seen, main: Seen): vo
 async function seenAt(address: Address, connect: Connect): Promise<Seen> {
   const kafka = connect([address]);
   try {
-    if (!(await kafka.takes('alterClientQuotas')))
+    if (!(await kafka.supportsApi('alterClientQuotas')))
       throw new Refusal('conflict', `${formatHostAndPort(address)} is older than Apache Kafka 2.6, or has no client quotas`);
-    const { topics, brokers, clusterId } = await kafka.any('metadata', { topics: null, allowAutoTopicCreation: false });
+    const { topics, brokers, clusterId } = await kafka.sendToAnyBroker('metadata', {
+      topics: null,
+      allowAutoTopicCreation: false,
+    });
     const names = topics.filter(({ isInternal }) => !isInternal).map(({ name }) => name ?? '');
-    const groups = await new Retries(kafka, LOADING_MS).run(async () => {
-      const answer = await kafka.any('listGroups', {});
-      refuse(`groups of ${formatHostAndPort(address)}`, 'cannot be listed', answer.errorCode);
+    const groups = await new RetryBackoff(kafka, LOADING_MS).run(async () => {
+      const answer = await kafka.sendToAnyBroker('listGroups', {});
+      throwOnErrorCode(`groups of ${formatHostAndPort(address)}`, 'cannot be listed', answer.errorCode);
       return answer.groups.map(({ groupId }) => groupId);
     });
     const acls = (await listAcls(kafka)) ?? [];

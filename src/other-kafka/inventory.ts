@@ -10,7 +10,7 @@
 import { createHash } from 'node:crypto';
 import { listAcls } from '../admin/acls.ts';
 import type { Kafka } from '../client/kafka.ts';
-import { Retries } from '../client/retries.ts';
+import { RetryBackoff } from '../client/retries.ts';
 import { SettingsError } from '../config/settings-error.ts';
 import type { Timer } from '../world/clock.ts';
 import { type Content, contentsOf } from './contents.ts';
@@ -56,7 +56,7 @@ export class Inventory {
   /** Needs the lock. Throws SettingsError unless tests have written all contents, which the caller then has to delete. */
   static async examine(kafka: Kafka, lock: Lock, address: string, say: (sentence: string) => void): Promise<Inventory> {
     const inventory = new Inventory(kafka, lock, await notesOf(kafka));
-    const contents = await new Retries(kafka, TIMEOUT_MS).run(() => contentsOf(kafka));
+    const contents = await new RetryBackoff(kafka, TIMEOUT_MS).run(() => contentsOf(kafka));
     const foreign = await inventory.#foreignAmong(contents);
     const reasons = foreign.length === 0 ? [] : [`${listed(foreign)}, which the fixtures cannot attribute to a test`];
     if (((await listAcls(kafka)) ?? []).length > 0) reasons.push(HIDING_ACLS);

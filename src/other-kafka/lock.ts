@@ -168,7 +168,7 @@ export class Lock {
       }
       throw new Refusal('unavailable', `broker ${nodeId} of BLUMFELD_KAFKA does not receive the changes of its controller`);
     };
-    return Promise.all((await kafka.brokerIds()).map(applied));
+    return Promise.all((await kafka.listBrokerIds()).map(applied));
   }
 }
 

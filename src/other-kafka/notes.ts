@@ -3,7 +3,7 @@
  * it as a topic or group, and each broker applies the changes of all notes in the same order.
  */
 import { changeQuota, listMatchingQuotas } from '../admin/quotas.ts';
-import type { Answer, Ask, Kafka } from '../client/kafka.ts';
+import type { ApiResponse, SendRequest, Kafka } from '../client/kafka.ts';
 
 /** Whole numbers above 0. */
 export interface Note {
@@ -33,21 +33,21 @@ export async function notesOf(kafka: Kafka, nodeId?: number): Promise<Notes> {
 const sendingTo = (kafka: Kafka, nodeId: number): Kafka => ({
   clock: kafka.clock,
   random: kafka.random,
-  any: (name, request) => kafka.broker(nodeId, name, request),
-  controller: (name, request) => kafka.controller(name, request),
-  broker: (...request) => kafka.broker(...request),
-  coordinator: (...request) => kafka.coordinator(...request),
-  brokerIds: () => kafka.brokerIds(),
-  takes: (name, version) => kafka.takes(name, version),
+  sendToAnyBroker: (name, request) => kafka.sendToBroker(nodeId, name, request),
+  sendToController: (name, request) => kafka.sendToController(name, request),
+  sendToBroker: (...request) => kafka.sendToBroker(...request),
+  sendToCoordinator: (...request) => kafka.sendToCoordinator(...request),
+  listBrokerIds: () => kafka.listBrokerIds(),
+  supportsApi: (name, version) => kafka.supportsApi(name, version),
 });
 
 /** Leaves the notes out of the lists of quotas, so that no explanation suspects them. */
 export const withoutNotes =
-  (ask: Ask): Ask =>
+  (ask: SendRequest): SendRequest =>
   async (name, request) => {
     const answer = await ask(name, request);
     if (name !== 'describeClientQuotas') return answer;
-    const { entries } = answer as Answer<'describeClientQuotas'>;
+    const { entries } = answer as ApiResponse<'describeClientQuotas'>;
     const others = entries?.filter(({ entity }) => !entity.some(({ entityName }) => entityName?.startsWith(NOTE_PREFIX)));
     return { ...answer, entries: others ?? null };
   };

@@ -4,7 +4,7 @@
  */
 import type { NewTopic } from '../admin/topic-changes.ts';
 import type { Kafka } from '../client/kafka.ts';
-import { BoundedRate } from '../client/reader/read-rate.ts';
+import { ByteRateLimiter } from '../client/reader/read-rate.ts';
 import { carefully } from '../inspect/careful-kafka.ts';
 import type { Explanation } from '../inspect/explain/cause.ts';
 import type { Question } from '../inspect/explain/question.ts';
@@ -102,8 +102,8 @@ export class OtherKafka {
 
   /** Sends no request that would create a topic. */
   get reader(): Kafka {
-    const { careful } = carefully(this.kafka, new BoundedRate(Number.MAX_SAFE_INTEGER, this.kafka.clock));
-    return { ...careful, any: withoutNotes(careful.any) };
+    const { careful } = carefully(this.kafka, new ByteRateLimiter(Number.MAX_SAFE_INTEGER, this.kafka.clock));
+    return { ...careful, sendToAnyBroker: withoutNotes(careful.sendToAnyBroker) };
   }
 
   /** Waits until all brokers show what clients have been told is done. Throws if the cluster must not be changed any more. */

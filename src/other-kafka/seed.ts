@@ -6,7 +6,7 @@ import { alterGroupOffsets, type NewOffset } from '../admin/group-changes.ts';
 import { listGroups, fetchGroupOffsets } from '../admin/groups.ts';
 import type { NewTopic } from '../admin/topic-changes.ts';
 import type { Kafka } from '../client/kafka.ts';
-import { topicOf } from '../client/metadata.ts';
+import { fetchTopic } from '../client/metadata.ts';
 import type { TopicPartition } from '../client/partition-offsets.ts';
 import { type NewRecord, produceBatch } from '../client/writer/produce-request.ts';
 import { recordsIn } from '../inspect/messages/records.ts';
@@ -65,7 +65,7 @@ export const seedNeedsBlumfeld = (why: string): NeedsBlumfeld =>
 /** The topics of the seed have to be new. */
 export async function writeSeed({ batches, groups }: Seed, kafka: Kafka): Promise<void> {
   for (const { topic, partition, records } of batches) {
-    const leader = (await topicOf(kafka, topic)).partitions[partition]?.leaderId ?? -1;
+    const leader = (await fetchTopic(kafka, topic)).partitions[partition]?.leaderId ?? -1;
     await produceBatch({ topic, partition, leader }, records, kafka);
   }
   for (const group of groups)

@@ -1,7 +1,7 @@
 /** Gives another Kafka the settings of a fixture, as far as Kafka can change them while it runs. */
 import { alterConfigs, type ConfigChanges, describeConfigs } from '../admin/configs.ts';
 import type { Kafka } from '../client/kafka.ts';
-import { refuse } from '../client/refused.ts';
+import { throwOnErrorCode } from '../client/refused.ts';
 import { ConfigResourceType, ConfigSource } from '../wire/config-resource.ts';
 import { crc32c } from '../wire/crc32c.ts';
 import { ErrorCode } from '../wire/generated/errors.ts';
@@ -63,10 +63,10 @@ export async function applySettings(settings: ReadonlyMap<string, string>, kafka
   if (wanted.size === 0) return;
   const changed = new Map<string, Difference>();
   const fixed = new Map<string, Difference>();
-  for (const nodeId of await kafka.brokerIds()) {
+  for (const nodeId of await kafka.listBrokerIds()) {
     const owner = { type: ConfigResourceType.BROKER, name: String(nodeId) };
     const { errorCode, errorMessage, configs } = await describeConfigs(owner, kafka, [...wanted.keys()]);
-    refuse(`settings of broker ${nodeId}`, 'cannot be read', errorCode, errorMessage);
+    throwOnErrorCode(`settings of broker ${nodeId}`, 'cannot be read', errorCode, errorMessage);
     for (const [name, value] of wanted) {
       const now = configs.find((one) => one.name === name);
       if (comparable(now?.value) === comparable(value)) continue;
@@ -101,7 +101,7 @@ export async function removeLeftSettings(kafka: Kafka): Promise<readonly string[
   const noted = await notedSettings(kafka);
   if (noted.size === 0) return [];
   const { errorCode, errorMessage, configs } = await describeConfigs(ALL_BROKERS, kafka, [...noted.keys()]);
-  refuse('settings of the brokers', 'cannot be read', errorCode, errorMessage);
+  throwOnErrorCode('settings of the brokers', 'cannot be read', errorCode, errorMessage);
   const unchanged = configs.filter(({ name, value }) => [ANY_VALUE, checksumOf(value)].includes(noted.get(name)?.value ?? 0));
   const names = unchanged.map(({ name }) => name);
   await remove(names, noted, kafka);
@@ -115,5 +115,5 @@ async function remove(deleted: readonly string[], noted: Notes, kafka: Kafka): P
 
 async function alter(changes: ConfigChanges, kafka: Kafka): Promise<void> {
   const { errorCode, errorMessage } = await alterConfigs(ALL_BROKERS, changes, kafka);
-  refuse('settings of the brokers', 'were not changed', errorCode, errorMessage);
+  throwOnErrorCode('settings of the brokers', 'were not changed', errorCode, errorMessage);
 }

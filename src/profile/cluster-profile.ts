@@ -35,7 +35,7 @@ export async function clusterProfile(
   { kafka, isIam, imitationOf }: Source,
   { topicPattern, expected, registry }: Selection,
 ): Promise<Profile> {
-  if (!(await kafka.takes('metadata', METADATA_WITHOUT_CREATION)))
+  if (!(await kafka.supportsApi('metadata', METADATA_WITHOUT_CREATION)))
     throw new Refusal('conflict', 'A profile needs Apache Kafka 0.11 or later');
   const pattern = topicPattern === undefined ? undefined : compileRe2Pattern(topicPattern);
   const matches = (topic: string): boolean => pattern?.matches(topic) ?? false;
@@ -52,7 +52,7 @@ export async function clusterProfile(
   const acls = await readAcls(kafka, configs, isIam, unknown);
   const quotas = await readQuotas(kafka, unknown);
   // A cluster that has gone away meanwhile must not look like one that refuses requests.
-  await kafka.any('metadata', { topics: [], allowAutoTopicCreation: false });
+  await kafka.sendToAnyBroker('metadata', { topics: [], allowAutoTopicCreation: false });
   const isSelected = (subject: string): boolean => {
     if (expected?.schemas?.subjects.has(subject)) return true;
     const topic = topicOfSubject(subject);

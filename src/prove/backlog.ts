@@ -4,8 +4,8 @@ import { listGroups } from '../admin/groups.ts';
 import { findBlockedPartitions } from '../admin/transactions.ts';
 import type { Broker } from '../broker/broker.ts';
 import type { Kafka } from '../client/kafka.ts';
-import { topicsOf } from '../client/metadata.ts';
-import { placeOf } from '../client/partition-offsets.ts';
+import { fetchTopics } from '../client/metadata.ts';
+import { toPartitionKey } from '../client/partition-offsets.ts';
 import { fetchEndOffsets, type ConsumerLag, measureLag, type GroupSubscription } from './lag.ts';
 
 export interface Backlog extends ConsumerLag {
@@ -20,24 +20,24 @@ export interface Backlog extends ConsumerLag {
 }
 
 export async function measureBacklog(inputTopics: readonly string[], broker: Broker, kafka: Kafka): Promise<Backlog> {
-  const topics = (await topicsOf(kafka)).filter(({ isInternal }) => !isInternal);
+  const topics = (await fetchTopics(kafka)).filter(({ isInternal }) => !isInternal);
   const names = topics.map(({ name }) => name);
   const lag = await measureLag(names, kafka);
   const { partitions, ends: endOffsets } = await fetchEndOffsets(topics, kafka);
-  const getEndOffset = (partition: (typeof partitions)[number]): number => endOffsets.get(placeOf(partition)) ?? 0;
+  const getEndOffset = (partition: (typeof partitions)[number]): number => endOffsets.get(toPartitionKey(partition)) ?? 0;
   const lagByPartition = new Map(lag.lagByPartition);
   const laggingOtherPartitions = partitions.filter(
-    (partition) => !inputTopics.includes(partition.topic) && (lagByPartition.get(placeOf(partition)) ?? 0) > 0,
+    (partition) => !inputTopics.includes(partition.topic) && (lagByPartition.get(toPartitionKey(partition)) ?? 0) > 0,
   );
   for (const partition of laggingOtherPartitions) {
     // The markers of transactions have offsets, too, but many clients never commit past them.
-    const startOffset = Math.max(0, getEndOffset(partition) - (lagByPartition.get(placeOf(partition)) ?? 0));
+    const startOffset = Math.max(0, getEndOffset(partition) - (lagByPartition.get(toPartitionKey(partition)) ?? 0));
     lagByPartition.set(
-      placeOf(partition),
+      toPartitionKey(partition),
       (await broker.messages(partition.topic, { partition: partition.partition, from: startOffset })).length,
     );
   }
-  const groups = await describeGroups(await listGroups(kafka), kafka, kafka.any);
+  const groups = await describeGroups(await listGroups(kafka), kafka, kafka.sendToAnyBroker);
   const assignedSubscriptions = groups
     .filter(({ type }) => type !== 'share')
     .flatMap(({ groupId, members }) => members.flatMap(({ assignment }) => assignment.map(({ topic }) => ({ groupId, topic }))));
@@ -47,9 +47,9 @@ export async function measureBacklog(inputTopics: readonly string[], broker: Bro
     ...lag,
     lagByPartition,
     hasCommittedInput: partitions.some(
-      (partition) => inputTopics.includes(partition.topic) && lagByPartition.has(placeOf(partition)),
+      (partition) => inputTopics.includes(partition.topic) && lagByPartition.has(toPartitionKey(partition)),
     ),
-    hasRecordsInOtherTopics: laggingOtherPartitions.some((partition) => lagByPartition.get(placeOf(partition)) !== 0),
+    hasRecordsInOtherTopics: laggingOtherPartitions.some((partition) => lagByPartition.get(toPartitionKey(partition)) !== 0),
     uncommittedSubscriptions: assignedSubscriptions.filter(
       (subscription) => hasRecords(subscription) && !includesSubscription(lag.subscriptions, subscription),
     ),

@@ -5,7 +5,7 @@
  * The timers for batches and for commits start together, and both have round intervals. So each commit may fall on the end of
  * the work for a batch, whenever the records arrive. A suspension of the process moves the batches against the commits.
  */
-import { topicsOf } from '../client/metadata.ts';
+import { fetchTopics } from '../client/metadata.ts';
 import type { Fault } from '../lab/faults.ts';
 import type { Clock } from '../world/clock.ts';
 import { fetchEndOffsets } from './lag.ts';
@@ -73,7 +73,7 @@ export class CommitTimer {
     let repeatCount = 0;
     for (let index = firstIndex; index < leadTimesMs.length; ) {
       const leadTimeMs = leadTimesMs[index] ?? 0;
-      const { ends: endOffsets } = await fetchEndOffsets(await topicsOf(trial.kafka), trial.kafka);
+      const { ends: endOffsets } = await fetchEndOffsets(await fetchTopics(trial.kafka), trial.kafka);
       // A batch then begins halfway between the records and the commit.
       const suspensionLeadMs = 2 * SUSPENSION_MS + leadTimeMs / 2;
       const shouldSuspend = index > 0 && suspensionLeadMs < this.#intervalMs;

@@ -1,7 +1,7 @@
 /** The catalogue of events, and the places at which each one strikes. */
 import { addPartitions } from '../admin/topic-changes.ts';
-import { partitionOf } from '../client/partitioner.ts';
-import { topicsOf } from '../client/metadata.ts';
+import { hashKeyToPartition } from '../client/partitioner.ts';
+import { fetchTopics } from '../client/metadata.ts';
 import { COMMIT_APIS, OFFSET_COMMIT_APIS } from './requests.ts';
 import type { BaselineStats, RunResult } from './run.ts';
 import { verifySecondInstanceSharedWork, startSecondInstance } from './second-instance.ts';
@@ -352,7 +352,7 @@ async function forceMetadataRefresh({ broker }: Trial, topic: string, groups: re
 async function addInputPartitions(trial: Trial, recordsAfter: readonly InputRecord[]): Promise<readonly InputRecord[]> {
   const partitionCountByTopic = new Map<string, number>();
   const { groups } = await trial.measureLag();
-  for (const { name, partitions } of await topicsOf(trial.kafka, [...new Set(recordsAfter.map(({ topic }) => topic))])) {
+  for (const { name, partitions } of await fetchTopics(trial.kafka, [...new Set(recordsAfter.map(({ topic }) => topic))])) {
     partitionCountByTopic.set(name, partitions.length);
     await addPartitions(name, partitions.length + 1, trial.kafka);
     // Clients that wait for records get the error after the next ones. The run may end before.
@@ -364,9 +364,14 @@ async function addInputPartitions(trial: Trial, recordsAfter: readonly InputReco
     const [count, lastRecord] = [partitionCountByTopic.get(topic) ?? 1, lastRecordByTopic.get(topic)];
     // All records of a key move, as in clients that know the new partition.
     const shouldMove =
-      key === null ? record === lastRecord : partitionOf(key, count + 1) === count || lastRecord?.key?.equals(key) === true;
+      key === null
+        ? record === lastRecord
+        : hashKeyToPartition(key, count + 1) === count || lastRecord?.key?.equals(key) === true;
     if (shouldMove) trial.observations.recordsInNewPartitions++;
-    return { ...record, partition: shouldMove ? count : (partition ?? (key === null ? 0 : partitionOf(key, count))) % count };
+    return {
+      ...record,
+      partition: shouldMove ? count : (partition ?? (key === null ? 0 : hashKeyToPartition(key, count))) % count,
+    };
   });
 }
 

@@ -3,10 +3,10 @@ import { alterConfigs } from '../admin/configs.ts';
 import { abortTransaction, findBlockedPartitions } from '../admin/transactions.ts';
 import { groupBy } from '../basics/grouped-by.ts';
 import type { Kafka } from '../client/kafka.ts';
-import { topicsOf } from '../client/metadata.ts';
+import { fetchTopics } from '../client/metadata.ts';
 import type { TopicPartition } from '../client/partition-offsets.ts';
-import { partitionOf } from '../client/partitioner.ts';
-import { refuse } from '../client/refused.ts';
+import { hashKeyToPartition } from '../client/partitioner.ts';
+import { throwOnErrorCode } from '../client/refused.ts';
 import { produceBatch } from '../client/writer/produce-request.ts';
 import { ConfigResourceType } from '../wire/config-resource.ts';
 import { Refusal } from '../wire/refusal.ts';
@@ -25,10 +25,10 @@ export interface InputBatch extends TopicPartition {
 export async function buildInputBatches(records: readonly InputRecord[], kafka: Kafka): Promise<InputBatch[]> {
   const batches: InputBatch[] = [];
   for (const [topic, topicRecords] of groupBy(records, (record) => record.topic)) {
-    const partitions = (await topicsOf(kafka, [topic])).flatMap((topicMetadata) => topicMetadata.partitions);
+    const partitions = (await fetchTopics(kafka, [topic])).flatMap((topicMetadata) => topicMetadata.partitions);
     const partitionCount = partitions.length || 1;
     const recordsByPartition = groupBy(topicRecords, ({ partition = partitionCount, key }) =>
-      key === null || partition < partitionCount ? partition % partitionCount : partitionOf(key, partitionCount),
+      key === null || partition < partitionCount ? partition % partitionCount : hashKeyToPartition(key, partitionCount),
     );
     for (const [partition, batch] of [...recordsByPartition].sort(([, a], [, b]) => b.length - a.length)) {
       const leader = partitions.find(({ partitionIndex }) => partitionIndex === partition)?.leaderId ?? -1;
@@ -46,7 +46,7 @@ export async function setShareGroupToEarliest(groupId: string, kafka: Kafka): Pr
     { added: configsToSet },
     kafka,
   );
-  refuse(`group ${groupId}`, 'does not start at the first record', errorCode, errorMessage);
+  throwOnErrorCode(`group ${groupId}`, 'does not start at the first record', errorCode, errorMessage);
 }
 
 /** `withRetries` repeats a step while the broker refuses it. */
@@ -57,12 +57,12 @@ export async function produceAbortedTransaction(
 ): Promise<void> {
   const transactionalId = TRANSACTIONAL_ID;
   const producerState = await withRetries(async () => {
-    await kafka.any('findCoordinator', { key: transactionalId, keyType: TRANSACTION_KEY_TYPE });
-    const { errorCode, producerId, producerEpoch } = await kafka.any('initProducerId', {
+    await kafka.sendToAnyBroker('findCoordinator', { key: transactionalId, keyType: TRANSACTION_KEY_TYPE });
+    const { errorCode, producerId, producerEpoch } = await kafka.sendToAnyBroker('initProducerId', {
       transactionalId,
       transactionTimeoutMs: TRANSACTION_TIMEOUT_MS,
     });
-    refuse('the transaction for the input', 'has not begun', errorCode);
+    throwOnErrorCode('the transaction for the input', 'has not begun', errorCode);
     return { transactionalId, producerId: Number(producerId), producerEpoch, baseSequence: 0 };
   });
   for (const batch of batches) await withRetries(() => produceBatch(batch, batch.records, kafka, producerState));

@@ -1,8 +1,8 @@
 /** How much of the input the application has not committed. */
 import { listGroups, fetchGroupOffsets } from '../admin/groups.ts';
 import type { Kafka } from '../client/kafka.ts';
-import { topicsOf } from '../client/metadata.ts';
-import { offsetsAt, placeOf } from '../client/partition-offsets.ts';
+import { fetchTopics } from '../client/metadata.ts';
+import { listOffsetsAtTimestamp, toPartitionKey } from '../client/partition-offsets.ts';
 import { LATEST_TIMESTAMP } from '../wire/list-offsets-timestamp.ts';
 
 export interface GroupSubscription {
@@ -21,17 +21,17 @@ export interface ConsumerLag {
 }
 
 /** The partitions of these topics, and their end offsets by `topic-partition`. */
-export async function fetchEndOffsets(topics: Awaited<ReturnType<typeof topicsOf>>, kafka: Kafka) {
+export async function fetchEndOffsets(topics: Awaited<ReturnType<typeof fetchTopics>>, kafka: Kafka) {
   const partitions = topics.flatMap(({ name, partitions: topicPartitions }) =>
     topicPartitions.map(({ partitionIndex }) => ({ topic: name, partition: partitionIndex })),
   );
-  return { partitions, ends: await offsetsAt(kafka, partitions, LATEST_TIMESTAMP) };
+  return { partitions, ends: await listOffsetsAtTimestamp(kafka, partitions, LATEST_TIMESTAMP) };
 }
 
 /** A partition without a committed offset counts with all its records if the group reads the topic. */
 export async function measureLag(topics: readonly string[], kafka: Kafka): Promise<ConsumerLag> {
   const groups = await listGroups(kafka);
-  const topicMetadata = topics.length === 0 ? [] : await topicsOf(kafka, topics);
+  const topicMetadata = topics.length === 0 ? [] : await fetchTopics(kafka, topics);
   const { partitions, ends: endOffsets } = await fetchEndOffsets(topicMetadata, kafka);
   const lagByPartition = new Map<string, number>();
   const subscriptions: GroupSubscription[] = [];
@@ -42,9 +42,9 @@ export async function measureLag(topics: readonly string[], kafka: Kafka): Promi
       subscriptions.push(
         ...topics.filter((topic) => consumedTopics.has(topic)).map((topic) => ({ groupId: group.groupId, topic })),
       );
-    const commitByPartition = new Map(commits.map((commit) => [placeOf(commit), commit]));
+    const commitByPartition = new Map(commits.map((commit) => [toPartitionKey(commit), commit]));
     for (const partition of partitions.filter(({ topic }) => consumedTopics.has(topic))) {
-      const partitionName = placeOf(partition);
+      const partitionName = toPartitionKey(partition);
       const { committedOffset = 0, lag: reportedLag } = commitByPartition.get(partitionName) ?? {};
       // Share groups report their lag, because they also process records after their start offset.
       const lag = reportedLag ?? Math.max(0, (endOffsets.get(partitionName) ?? 0) - committedOffset);

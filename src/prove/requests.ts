@@ -1,6 +1,6 @@
 /** Reads the writes, commits and errors in recorded requests. */
 import { groupBy } from '../basics/grouped-by.ts';
-import { placeOf } from '../client/partition-offsets.ts';
+import { toPartitionKey } from '../client/partition-offsets.ts';
 import type { RecordedRequest } from '../lab/requests/recorded-request.ts';
 import { READ_COMMITTED } from '../wire/special-values.ts';
 
@@ -56,7 +56,10 @@ export function parseCommitRequest({ request, topics: names }: Pick<ObservedRequ
   const offsets = topics.flatMap(({ name, partitions = [] }, index) =>
     partitions.map(({ partitionIndex: partition, committedOffset, acknowledgementBatches }) => {
       const topic = name || (names[index] ?? '');
-      return [placeOf({ topic, partition }), committedOffset ?? (acknowledgementBatches?.at(-1)?.lastOffset ?? -1) + 1] as const;
+      return [
+        toPartitionKey({ topic, partition }),
+        committedOffset ?? (acknowledgementBatches?.at(-1)?.lastOffset ?? -1) + 1,
+      ] as const;
     }),
   );
   return { groupId, memberId, offsets: new Map(offsets) };

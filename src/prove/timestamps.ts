@@ -1,8 +1,8 @@
 /** Gives the input the same timestamps in every run, because results in windows of time depend on them. */
 import { alterConfigs } from '../admin/configs.ts';
 import type { Kafka } from '../client/kafka.ts';
-import { topicsOf } from '../client/metadata.ts';
-import { refuse } from '../client/refused.ts';
+import { fetchTopics } from '../client/metadata.ts';
+import { throwOnErrorCode } from '../client/refused.ts';
 import { ConfigResourceType } from '../wire/config-resource.ts';
 import type { InputRecord } from './setup.ts';
 
@@ -33,12 +33,17 @@ export function withTimestamps(input: readonly InputRecord[], nowMs: number): In
 export async function allowAnyTimestamps(isInput: (topic: string) => boolean, kafka: Kafka): Promise<void> {
   const setConfigs = async (type: number, name: string, configs: readonly (readonly [string, string])[]): Promise<void> => {
     const { errorCode, errorMessage } = await alterConfigs({ type, name }, { added: configs }, kafka);
-    refuse(name === '' ? 'the broker' : `topic ${name}`, 'does not accept the timestamps of the input', errorCode, errorMessage);
+    throwOnErrorCode(
+      name === '' ? 'the broker' : `topic ${name}`,
+      'does not accept the timestamps of the input',
+      errorCode,
+      errorMessage,
+    );
   };
   const buildUnlimitedConfigs = (prefix: string) =>
     TIMESTAMP_LIMIT_CONFIGS.map((limit) => [`${prefix}${limit}`, UNLIMITED] as const);
   const inputTopicConfigs = [...buildUnlimitedConfigs(''), ['message.timestamp.type', 'CreateTime'] as const];
-  const topics = (await topicsOf(kafka)).filter(({ isInternal }) => !isInternal);
+  const topics = (await fetchTopics(kafka)).filter(({ isInternal }) => !isInternal);
   await Promise.all([
     setConfigs(ConfigResourceType.BROKER, '', buildUnlimitedConfigs('log.')),
     ...topics.map(({ name }) =>

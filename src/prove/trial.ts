@@ -6,8 +6,8 @@ import { listGroups } from '../admin/groups.ts';
 import { sleep } from '../basics/sleep.ts';
 import type { Kafka } from '../client/kafka.ts';
 import { produceBatch } from '../client/writer/produce-request.ts';
-import { topicsOf } from '../client/metadata.ts';
-import { placeOf } from '../client/partition-offsets.ts';
+import { fetchTopics } from '../client/metadata.ts';
+import { toPartitionKey } from '../client/partition-offsets.ts';
 import { Refusal } from '../wire/refusal.ts';
 import type { Broker } from '../broker/broker.ts';
 import type { Laboratory } from '../lab/laboratory.ts';
@@ -97,7 +97,7 @@ export class Trial {
     // A cluster creates the topics of its coordinators only once in its life, so these races are no ordinary timing.
     if (broker.timed.worstCase !== undefined)
       for (const keyType of [GROUP_KEY_TYPE, TRANSACTION_KEY_TYPE])
-        await laboratory.kafka.any('findCoordinator', { key: name, keyType });
+        await laboratory.kafka.sendToAnyBroker('findCoordinator', { key: name, keyType });
     return new Trial(setup, folder, broker, laboratory, traffic);
   }
 
@@ -136,8 +136,8 @@ export class Trial {
 
   /** Returns the partitions of these topics that the application has not read since it started. */
   async listUnreadPartitions(topics: readonly string[]): Promise<readonly string[]> {
-    const partitionLabels = (await topicsOf(this.kafka, topics)).flatMap(({ name, partitions }) =>
-      partitions.map(({ partitionIndex }) => placeOf({ topic: name, partition: partitionIndex })),
+    const partitionLabels = (await fetchTopics(this.kafka, topics)).flatMap(({ name, partitions }) =>
+      partitions.map(({ partitionIndex }) => toPartitionKey({ topic: name, partition: partitionIndex })),
     );
     return partitionLabels.filter((partitionLabel) => !this.traffic.fetchedPartitions.has(partitionLabel));
   }
@@ -149,7 +149,7 @@ export class Trial {
   async commitInitialOffsets(subscriptions: readonly GroupSubscription[]): Promise<void> {
     for (const { groupId, topic } of subscriptions) {
       await this.#findCoordinator(groupId);
-      const partitions = (await topicsOf(this.kafka, [topic])).flatMap((topicMetadata) => topicMetadata.partitions);
+      const partitions = (await fetchTopics(this.kafka, [topic])).flatMap((topicMetadata) => topicMetadata.partitions);
       const offsets = partitions.map(({ partitionIndex: partition }) => ({
         topic,
         partition,
@@ -163,8 +163,8 @@ export class Trial {
   /** The first request for a coordinator creates the topic for offsets, which takes a moment. */
   async #findCoordinator(groupId: string): Promise<void> {
     const isReady = async (): Promise<boolean> => {
-      await this.kafka.any('findCoordinator', { key: groupId, keyType: GROUP_KEY_TYPE });
-      const { groups } = await this.kafka.any('describeGroups', { groups: [groupId] });
+      await this.kafka.sendToAnyBroker('findCoordinator', { key: groupId, keyType: GROUP_KEY_TYPE });
+      const { groups } = await this.kafka.sendToAnyBroker('describeGroups', { groups: [groupId] });
       return groups.every(({ errorCode }) => errorCode === ErrorCode.NONE || errorCode === ErrorCode.GROUP_ID_NOT_FOUND);
     };
     while (!(await isReady())) await this.pause(POLL_INTERVAL_MS);
@@ -256,7 +256,9 @@ export class Trial {
   /** The members of all groups. */
   async listGroupMembers(): Promise<readonly GroupMemberDescription[]> {
     const { kafka } = this;
-    const groups = await this.#retryWhileRefused(async () => describeGroups(await listGroups(kafka), kafka, kafka.any));
+    const groups = await this.#retryWhileRefused(async () =>
+      describeGroups(await listGroups(kafka), kafka, kafka.sendToAnyBroker),
+    );
     return groups.flatMap(({ members }) => members);
   }
 
@@ -289,7 +291,7 @@ export class Trial {
     });
     for (const batch of batches) {
       const baseOffset = await produceBatch(batch, batch.records, this.kafka);
-      for (const index of batch.records.keys()) this.#inputRecordIds.add(`${placeOf(batch)}@${baseOffset + index}`);
+      for (const index of batch.records.keys()) this.#inputRecordIds.add(`${toPartitionKey(batch)}@${baseOffset + index}`);
     }
     this.observations.extraRecords = Math.max(0, this.#inputRecordIds.size - this.setup.input.length);
     this.traffic.markActivity();
@@ -347,7 +349,9 @@ export class Trial {
   }
 
   async #listUserTopics(): Promise<string[]> {
-    return (await topicsOf(this.kafka)).flatMap(({ name, isInternal }) => (isInternal || name === SCHEMAS_TOPIC ? [] : [name]));
+    return (await fetchTopics(this.kafka)).flatMap(({ name, isInternal }) =>
+      isInternal || name === SCHEMAS_TOPIC ? [] : [name],
+    );
   }
 
   async listCompactedTopics(): Promise<ReadonlySet<string>> {

@@ -32,7 +32,7 @@ describe('administrative operations', () => {
     own = (await broker.laboratory).kafka;
     const record = { key: null, value: Buffer.from('first'), headers: [], partition: 0 };
     for (const offset of [0, 1]) expect(await produce('orders', record, client)).to.deep.equal({ partition: 0, offset });
-    await client.coordinator('billing', 'offsetCommit', {
+    await client.sendToCoordinator('billing', 'offsetCommit', {
       groupId: 'billing',
       memberId: '',
       generationIdOrMemberEpoch: -1,

@@ -1,7 +1,7 @@
 /** Changes of clusters whose release lacks the requests or the defaults of today. */
 import { expect } from 'chai';
 import type { KafkaClient } from '../../src/client/kafka-client.ts';
-import { topicOf } from '../../src/client/metadata.ts';
+import { fetchTopic } from '../../src/client/metadata.ts';
 import { changeSettings, type SettingsKind, listSettings } from '../../src/admin/settings.ts';
 import { createTopic } from '../../src/admin/topic-changes.ts';
 import { Broker } from '../../src/broker/broker.ts';
@@ -45,7 +45,7 @@ describe('the administration of release 2.1', () => {
   it('creates topics with the defaults of the broker', async () => {
     expect(await createTopic({ name: 'default' }, kafka)).to.include({ partitions: 4, replicationFactor: 1 });
     expect(await createTopic({ name: 'two', partitions: 2 }, kafka)).to.include({ partitions: 2, replicationFactor: 1 });
-    expect((await topicOf(kafka, 'default')).partitions).to.have.lengthOf(4);
+    expect((await fetchTopic(kafka, 'default')).partitions).to.have.lengthOf(4);
   });
 
   it('creates topics with assigned replicas', async () => {

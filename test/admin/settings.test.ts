@@ -3,13 +3,13 @@ import { expect } from 'chai';
 import { listSettings } from '../../src/admin/settings.ts';
 import { failureFromErrorCode } from '../../src/cli/client/failure.ts';
 import type { Kafka } from '../../src/client/kafka.ts';
-import { refusalFor } from '../../src/client/refused.ts';
+import { createProtocolRefusal } from '../../src/client/refused.ts';
 import { ErrorCode } from '../../src/wire/generated/errors.ts';
 
 const answering = (result: object): Kafka =>
   ({
-    takes: () => Promise.resolve(true),
-    any: () => Promise.resolve({ results: [{ errorCode: ErrorCode.NONE, configs: [], ...result }] }),
+    supportsApi: () => Promise.resolve(true),
+    sendToAnyBroker: () => Promise.resolve({ results: [{ errorCode: ErrorCode.NONE, configs: [], ...result }] }),
   }) as unknown as Kafka;
 
 const config = (name: string, documentation = ''): object => ({
@@ -57,7 +57,7 @@ describe("a refusal with Apache Kafka's dump of the request", () => {
   ] as const)
     it(`says only that ${reason}`, () => {
       const errorMessage = `${dump} ${end}`;
-      expect(refusalFor('ACLs cannot be listed', { what: 'ACLs', errorCode, errorMessage }).message).to.equal(
+      expect(createProtocolRefusal('ACLs cannot be listed', { what: 'ACLs', errorCode, errorMessage }).message).to.equal(
         `ACLs cannot be listed: ${reason}; allow it to the user of this connection, or add this user to super.users`,
       );
       expect(failureFromErrorCode('Broker 1', errorCode, errorMessage).message).to.equal(`Broker 1: ${reason}`);

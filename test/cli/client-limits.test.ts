@@ -6,7 +6,7 @@ import { expect } from 'chai';
 import { Broker } from '../../src/broker/broker.ts';
 import { loadClientConfig, createKafkaClient } from '../../src/cli/client/client-config.ts';
 import { KafkaClient } from '../../src/client/kafka-client.ts';
-import { Retries } from '../../src/client/retries.ts';
+import { RetryBackoff } from '../../src/client/retries.ts';
 import { NodeNetwork } from '../../src/world/node-network.ts';
 import { VirtualClock } from '../../src/world/virtual-clock.ts';
 import { SeededRandom } from '../sim/seeded-random.ts';
@@ -163,12 +163,12 @@ describe("the commands with a client's file", function () {
     const counts: number[] = [];
     for (const idleMs of [0, 1000, 1001]) {
       await clock.advance(idleMs);
-      await client.any('metadata', { topics: [] });
+      await client.sendToAnyBroker('metadata', { topics: [] });
       counts.push(connections);
     }
     client.close();
     expect(counts).to.deep.equal([1, 1, 2]);
-    const retries = new Retries(client, Infinity);
+    const retries = new RetryBackoff(client, Infinity);
     for (const ms of [2000, 3000, 3000]) expect(retries.nextPauseMs()).to.be.closeTo(ms, ms / 5);
   });
 
@@ -183,7 +183,7 @@ describe("the commands with a client's file", function () {
     await run(['produce', 'd', 'old']);
     await Promise.all(printing);
     const admin = createKafkaClient(configOf({}));
-    await admin.any('createPartitions', {
+    await admin.sendToAnyBroker('createPartitions', {
       topics: [{ name: 'd', count: 2, assignments: null }],
       timeoutMs: 30_000,
       validateOnly: false,

@@ -51,7 +51,7 @@ describe('a client with SASL', () => {
     }
   }
 
-  const brokers = (client: KafkaClient) => client.brokerIds();
+  const brokers = (client: KafkaClient) => client.listBrokerIds();
 
   it('authenticates with an unsecured token', async () => {
     expect(await loggedIn('OAUTHBEARER', `${BEARER} unsecuredLoginStringClaim_sub="ann";`, brokers)).to.deep.equal([1]);
@@ -70,7 +70,7 @@ describe('a client with SASL', () => {
   it('renews its session with a new token', async () => {
     await loggedIn('OAUTHBEARER', lasting(2), async (client) => {
       // Fetch is never repeated, so a connection that the broker closes would fail the test.
-      const fetch = () => client.broker(1, 'fetch', { replicaId: -1, maxWaitMs: 0, minBytes: 0, topics: [] });
+      const fetch = () => client.sendToBroker(1, 'fetch', { replicaId: -1, maxWaitMs: 0, minBytes: 0, topics: [] });
       await fetch();
       await pause(client.clock, 2100).over;
       const answers = await Promise.all([fetch(), fetch()]);
@@ -80,8 +80,8 @@ describe('a client with SASL', () => {
 
   it('names a login that is missing, and does not retry', async () => {
     const config = loadClientConfig({ servers: broker.bootstrapServers, file: undefined }, {});
-    const client = createKafkaClient({ ...config, patienceMs: 600_000 });
-    const refusal = await client.brokerIds().catch((error: unknown) => error);
+    const client = createKafkaClient({ ...config, unreachableTimeoutMs: 600_000 });
+    const refusal = await client.listBrokerIds().catch((error: unknown) => error);
     client.close();
     expect(String(refusal)).to.match(
       /rejected this client: it requires a login \(PLAIN, .*\); set security\.protocol=SASL_PLAINTEXT/,
@@ -92,7 +92,7 @@ describe('a client with SASL', () => {
   for (const mechanism of ['SCRAM-SHA-256', 'SCRAM-SHA-512'])
     it(`authenticates with a delegation token and ${mechanism}`, async () => {
       const { tokenId, hmac } = await loggedIn('PLAIN', `${PLAIN} username="ann" password="secret";`, (client) =>
-        client.any('createDelegationToken', { renewers: [], maxLifetimeMs: -1n }),
+        client.sendToAnyBroker('createDelegationToken', { renewers: [], maxLifetimeMs: -1n }),
       );
       const login = (password: string): string => `${SCRAM} username="${tokenId}" password="${password}" tokenauth="true";`;
       expect(await loggedIn(mechanism, login(hmac.toString('base64')), brokers)).to.deep.equal([1]);

@@ -61,9 +61,12 @@ describe('a client with Java keystores and truststores', () => {
       };
       const client = clientWith(properties, host);
       try {
-        const { brokers } = await client.cluster();
+        const { brokers } = await client.getClusterMetadata();
         expect(brokers.map((one) => one.host)).to.deep.equal([host]);
-        const { apiKeys } = await client.broker(1, 'apiVersions', { clientSoftwareName: 'test', clientSoftwareVersion: '1' });
+        const { apiKeys } = await client.sendToBroker(1, 'apiVersions', {
+          clientSoftwareName: 'test',
+          clientSoftwareVersion: '1',
+        });
         expect(apiKeys).to.not.have.length(0);
         expect(warnings).to.deep.equal([]);
       } finally {
@@ -82,7 +85,7 @@ describe('a client with Java keystores and truststores', () => {
   ] as const)
     it(`says that ${what} is missing, with an error that is not retriable`, async () => {
       const client = clientWith(properties);
-      const refusal = await client.cluster().catch((error: unknown) => error);
+      const refusal = await client.getClusterMetadata().catch((error: unknown) => error);
       client.close();
       expect(String(refusal)).to.include('rejected this client: ').and.include(message);
       expect(isTransient(refusal)).to.equal(false);
@@ -93,7 +96,7 @@ describe('a client with Java keystores and truststores', () => {
     const ask = async (properties: Record<string, string>): Promise<string> => {
       const client = clientWith({ ...stores, ...properties });
       try {
-        return (await client.cluster()).brokers.length === 1 ? 'served' : 'no broker';
+        return (await client.getClusterMetadata()).brokers.length === 1 ? 'served' : 'no broker';
       } catch (error) {
         return (error as Error).message;
       } finally {

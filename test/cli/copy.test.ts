@@ -1,7 +1,7 @@
 /** `blumfeld copy` between two brokers. */
 import { expect } from 'chai';
 import kafkajs from 'kafkajs';
-import { partitionOf } from '../../src/client/partitioner.ts';
+import { hashKeyToPartition } from '../../src/client/partitioner.ts';
 import { Broker } from '../../src/broker/broker.ts';
 import { type Done, runClient } from '../support/client-command.ts';
 import { client } from '../support/kafkajs.ts';
@@ -347,7 +347,7 @@ describe('blumfeld copy', function () {
     await copy('--topic', 'keyed', '--last', '20', '--mask', 'key');
     const copies = await read(target, 'keyed');
     expect(copies).to.have.lengthOf(20);
-    for (const { key, partition } of copies) expect(partition).to.equal(partitionOf(Buffer.from(key), 5));
+    for (const { key, partition } of copies) expect(partition).to.equal(hashKeyToPartition(Buffer.from(key), 5));
   });
 
   it('copies schemas that are in a context, soft-deleted, or have hyphens in their names', async () => {

@@ -9,7 +9,7 @@ import { parseOlderRelease } from '../../src/api/older/release.ts';
 import { Broker } from '../../src/broker/broker.ts';
 import { loadClientConfig, createKafkaClient } from '../../src/cli/client/client-config.ts';
 import { fetchProfileWithNewClient } from '../../src/cli/profile/actions.ts';
-import type { Answer, Ask, Kafka } from '../../src/client/kafka.ts';
+import type { ApiResponse, SendRequest, Kafka } from '../../src/client/kafka.ts';
 import type { KafkaClient } from '../../src/client/kafka-client.ts';
 import { clusterProfile } from '../../src/profile/cluster-profile.ts';
 import type { Profile } from '../../src/profile/profile.ts';
@@ -40,7 +40,7 @@ const { signal } = new AbortController();
 
 const parsed = (content: Buffer | string): Profile => parseProfile(Buffer.from(content), 'p.json').profile;
 
-type Rewrites = { readonly [N in ApiName]?: (answer: Answer<N>, nodeId: number) => Answer<N> };
+type Rewrites = { readonly [N in ApiName]?: (answer: ApiResponse<N>, nodeId: number) => ApiResponse<N> };
 
 describe('blumfeld profile', function () {
   this.timeout(120_000);
@@ -129,7 +129,9 @@ describe('blumfeld profile', function () {
   it('prints the same profile each time, without secrets and addresses', async () => {
     const { code, stdout } = await run('reader');
     expect([code, stdout.toString()]).to.deep.equal([0, readFileSync(whole, 'utf8')]);
-    expect(stdout.toString()).not.to.match(new RegExp(`${PASSWORD}|localhost|127\\.0|/|${(await admin.cluster()).clusterId}`));
+    expect(stdout.toString()).not.to.match(
+      new RegExp(`${PASSWORD}|localhost|127\\.0|/|${(await admin.getClusterMetadata()).clusterId}`),
+    );
     const { release, brokers, features, settings, topics, acls, quotas, unknown } = parsed(stdout);
     expect([release, brokers, features.get('group.version')]).to.deep.equal(['kafka:4.4', 1, 1]);
     expect(Object.fromEntries(settings)).to.include({
@@ -301,16 +303,19 @@ describe('blumfeld profile', function () {
   /** The broker answers for three brokers. Returns the profile as its file has it. */
   async function rewritten(rewrites: Rewrites, isIam = false): Promise<Profile> {
     const of =
-      (nodeId: number): Ask =>
+      (nodeId: number): SendRequest =>
       async (name, request) => {
-        const answer = await admin.any(name, JSON.parse(JSON.stringify(request).replace(`"${nodeId}"`, '"1"')) as typeof request);
+        const answer = await admin.sendToAnyBroker(
+          name,
+          JSON.parse(JSON.stringify(request).replace(`"${nodeId}"`, '"1"')) as typeof request,
+        );
         return rewrites[name]?.(answer, nodeId) ?? answer;
       };
     const kafka: Partial<Kafka> = {
-      any: of(1),
-      broker: (nodeId, name, request) => of(nodeId)(name, request),
-      brokerIds: async () => [1, 2, 3],
-      takes: (name, version) => admin.takes(name, version),
+      sendToAnyBroker: of(1),
+      sendToBroker: (nodeId, name, request) => of(nodeId)(name, request),
+      listBrokerIds: async () => [1, 2, 3],
+      supportsApi: (name, version) => admin.supportsApi(name, version),
     };
     return parsed(profileText(await clusterProfile({ kafka: kafka as Kafka, isIam, imitationOf: parseOlderRelease }, ALL)));
   }

@@ -8,7 +8,7 @@ import { addPartitions, createTopic, deleteRecords, deleteTopic } from '../../sr
 import { deletePassword, setPassword, listScramUsers } from '../../src/admin/users.ts';
 import { Broker } from '../../src/broker/broker.ts';
 import type { KafkaClient } from '../../src/client/kafka-client.ts';
-import { offsetsAt } from '../../src/client/partition-offsets.ts';
+import { listOffsetsAtTimestamp } from '../../src/client/partition-offsets.ts';
 import { LATEST_TIMESTAMP } from '../../src/wire/list-offsets-timestamp.ts';
 import { runCommand } from '../support/child-broker.ts';
 import { adminOf } from '../support/other-kafka.ts';
@@ -94,12 +94,13 @@ describe('In the worst case, the client of the commands', () => {
     await deletePassword('alice', 'SCRAM-SHA-256', kafka);
     expect(await listScramUsers(kafka)).to.deep.equal([]);
     const feature = 'transaction.version';
-    await kafka.controller('updateFeatures', { featureUpdates: [{ feature, maxVersionLevel: 1, upgradeType: 2 }] });
+    await kafka.sendToController('updateFeatures', { featureUpdates: [{ feature, maxVersionLevel: 1, upgradeType: 2 }] });
     expect(broker.services.image.features.get(feature)).to.equal(1);
   });
 
   const OF_LEADER: Readonly<Record<string, (topic: string) => Promise<number | undefined>>> = {
-    ListOffsets: async (topic) => (await offsetsAt(kafka, [{ topic, partition: 0 }], LATEST_TIMESTAMP)).get(`${topic}-0`),
+    ListOffsets: async (topic) =>
+      (await listOffsetsAtTimestamp(kafka, [{ topic, partition: 0 }], LATEST_TIMESTAMP)).get(`${topic}-0`),
     Produce: async (topic) => (await produce(topic, { key: null, value: null }, kafka)).offset,
     DeleteRecords: async (topic) => (await deleteRecords(topic, [{ partition: 0, offset: -1 }], kafka))[0]?.startOffset,
   };

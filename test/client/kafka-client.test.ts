@@ -1,6 +1,6 @@
 import { expect } from 'chai';
-import type { Ask } from '../../src/client/kafka.ts';
-import { offsetsAt } from '../../src/client/partition-offsets.ts';
+import type { SendRequest } from '../../src/client/kafka.ts';
+import { listOffsetsAtTimestamp } from '../../src/client/partition-offsets.ts';
 import { listTopicSummaries } from '../../src/admin/topics.ts';
 import { Broker } from '../../src/broker/broker.ts';
 import { loadClientConfig, createKafkaClient } from '../../src/cli/client/client-config.ts';
@@ -16,7 +16,7 @@ describe('a client for any Kafka cluster', () => {
     const servers = `${first.bootstrapServers},${second.bootstrapServers}`;
     const client = createKafkaClient(loadClientConfig({ servers, file: undefined }, {}));
     const ask = async (): Promise<string | null> => {
-      const { clusterId } = await client.broker(first.nodeId, 'metadata', { topics: [], allowAutoTopicCreation: false });
+      const { clusterId } = await client.sendToBroker(first.nodeId, 'metadata', { topics: [], allowAutoTopicCreation: false });
       return clusterId;
     };
     const answered = await ask();
@@ -37,7 +37,7 @@ describe('a client for any Kafka cluster', () => {
       const properties = new Map([['request.timeout.ms', '1000']]);
       const config = loadClientConfig({ servers: broker.bootstrapServers, file: undefined, properties }, {});
       const client = createKafkaClient(config);
-      const ask = () => client.brokerIds().catch((error: Error) => error.message);
+      const ask = () => client.listBrokerIds().catch((error: Error) => error.message);
       const answers = [await ask(), await ask()];
       client.close();
       expect(answers[0]).to.match(message);
@@ -50,14 +50,17 @@ describe('a client for any Kafka cluster', () => {
     await using broker = await Broker.start({ port: 0, topics });
     const { kafka } = await broker.laboratory;
     const broken = new Refusal('unavailable', 'the connection broke');
-    const any: Ask = (name, request) => (name === 'describeConfigs' ? Promise.reject(broken) : kafka.any(name, request));
-    expect(await listTopicSummaries({ ...kafka, any }).catch((error: unknown) => error)).to.equal(broken);
+    const any: SendRequest = (name, request) =>
+      name === 'describeConfigs' ? Promise.reject(broken) : kafka.sendToAnyBroker(name, request);
+    expect(await listTopicSummaries({ ...kafka, sendToAnyBroker: any }).catch((error: unknown) => error)).to.equal(broken);
   });
 
   it('does not take an internal error for an unavailable broker', async () => {
     await using broker = await Broker.start({ port: 0, topics: { orders: 1 } });
     const { kafka } = await broker.laboratory;
-    const failure = await offsetsAt(kafka, [{ topic: 'orders', partition: 0 }], 1e18).catch((error: Error) => error.message);
+    const failure = await listOffsetsAtTimestamp(kafka, [{ topic: 'orders', partition: 0 }], 1e18).catch(
+      (error: Error) => error.message,
+    );
     expect(failure).to.match(/is not a safe integer$/);
   });
 });

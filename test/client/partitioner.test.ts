@@ -1,14 +1,14 @@
 import { expect } from 'chai';
 import { Broker } from '../../src/broker/broker.ts';
-import { partitionOf } from '../../src/client/partitioner.ts';
+import { hashKeyToPartition } from '../../src/client/partitioner.ts';
 
 describe('a record that is produced over HTTP', () => {
   it("goes to the partition that Kafka's clients choose for its key", () => {
     // Hashes of org.apache.kafka.common.utils.UtilsTest.
     const hashes = { 21: -973932308, foobar: -790332482, 'a-little-bit-long-string': -985981536, abc: 479470107 };
     for (const [key, hash] of Object.entries(hashes))
-      expect(partitionOf(Buffer.from(key), 1000), key).to.equal((hash & 0x7fffffff) % 1000);
-    expect(partitionOf(null, 1000)).to.equal(0);
+      expect(hashKeyToPartition(Buffer.from(key), 1000), key).to.equal((hash & 0x7fffffff) % 1000);
+    expect(hashKeyToPartition(null, 1000)).to.equal(0);
   });
 
   it('is stored with exactly the given bytes', async () => {

@@ -390,7 +390,10 @@ for (const { name, start, hasLibrary } of COLUMNS)
         await send(topic, [0, 0, value], [1, 0, value], [2, 0, value]);
         const entity = [{ entityType: 'client-id', entityName: null }];
         const ops = [{ key: 'consumer_byte_rate', value: 1, remove: false }];
-        const { entries } = await admin.controller('alterClientQuotas', { entries: [{ entity, ops }], validateOnly: false });
+        const { entries } = await admin.sendToController('alterClientQuotas', {
+          entries: [{ entity, ops }],
+          validateOnly: false,
+        });
         expect(entries[0]?.errorCode).to.equal(0);
         await control.ask('POST', 'faults', { api: 'ListOffsets', effect: 'silence' });
         await all((way) => way.messages(topic).then(valuesOf), [value, value, value].join(' '));

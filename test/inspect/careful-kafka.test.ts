@@ -1,21 +1,21 @@
 import { expect } from 'chai';
-import type { Kafka, ReadRate } from '../../src/client/kafka.ts';
+import type { Kafka, ReadRateLimiter } from '../../src/client/kafka.ts';
 import { carefully } from '../../src/inspect/careful-kafka.ts';
 
 /** A cluster whose only running broker lists no group. */
 function clusterWith(...names: readonly string[]): Kafka {
   const topics = names.map((name) => ({ name, errorCode: 0, partitions: [] }));
   const kafka = {
-    brokerIds: () => Promise.resolve([1]),
-    broker: () => Promise.resolve({ errorCode: 0, groups: [] }),
-    any: () => Promise.resolve({ topics }),
-    coordinator: () => Promise.reject(new Error('the coordinator is not available')),
+    listBrokerIds: () => Promise.resolve([1]),
+    sendToBroker: () => Promise.resolve({ errorCode: 0, groups: [] }),
+    sendToAnyBroker: () => Promise.resolve({ topics }),
+    sendToCoordinator: () => Promise.reject(new Error('the coordinator is not available')),
   };
-  return carefully(kafka as unknown as Kafka, {} as ReadRate).careful;
+  return carefully(kafka as unknown as Kafka, {} as ReadRateLimiter).careful;
 }
 
 const refusalIn = (kafka: Kafka): Promise<unknown> =>
-  kafka.coordinator('billing', 'describeGroups', { groups: ['billing'] }).catch((error: Error) => error.message);
+  kafka.sendToCoordinator('billing', 'describeGroups', { groups: ['billing'] }).catch((error: Error) => error.message);
 
 describe('a careful look at a group that no broker lists', () => {
   it('asks for no coordinator if that would create the offsets topic', async () => {

@@ -2,7 +2,7 @@
 import { expect } from 'chai';
 import { alterConfigs } from '../../src/admin/configs.ts';
 import { Broker } from '../../src/broker/broker.ts';
-import type { Ask } from '../../src/client/kafka.ts';
+import type { SendRequest } from '../../src/client/kafka.ts';
 import { ConfigResourceType } from '../../src/wire/config-resource.ts';
 import { Refusal } from '../../src/wire/refusal.ts';
 import { SHARE_STATE_TOPIC } from '../../src/wire/topic-name.ts';
@@ -84,11 +84,11 @@ describe('explain, for a share group with a delivery limit of 3', () => {
   it('says so if it cannot see whether records are dropped', async () => {
     await deliver(RELEASE, RELEASE, RELEASE);
     const { kafka } = await broker.laboratory;
-    const any: Ask = (api, request) =>
+    const any: SendRequest = (api, request) =>
       api === 'metadata' && JSON.stringify(request).includes(SHARE_STATE_TOPIC)
         ? Promise.reject(new Refusal('conflict', 'not authorized'))
-        : kafka.any(api, request);
-    const { text } = await explainRemotely(broker, GROUP, () => deliver(ACCEPT), { any });
+        : kafka.sendToAnyBroker(api, request);
+    const { text } = await explainRemotely(broker, GROUP, () => deliver(ACCEPT), { sendToAnyBroker: any });
     expect(text).to.match(/^The group keeps up [^.]*; I cannot see whether records are dropped at the delivery limit\.$/);
   });
 });

@@ -66,7 +66,7 @@ describe('share groups in the laboratory', () => {
     const { kafka } = await broker.laboratory;
     const errorCode = ErrorCode.COORDINATOR_NOT_AVAILABLE;
     const answer = { errorCode, topics: [], groups: [{ groupId: 'workers', errorCode, errorMessage: null, topics: [] }] };
-    const failing = { ...kafka, coordinator: () => Promise.resolve(answer as never) };
+    const failing = { ...kafka, sendToCoordinator: () => Promise.resolve(answer as never) };
     const reading = ['share', 'classic'].map((type) => fetchGroupOffsets({ groupId: 'workers', type }, failing));
     const results = await Promise.allSettled([findGroup('workers', failing), ...reading]);
     for (const result of results)
@@ -79,7 +79,7 @@ describe('share groups in the laboratory', () => {
     const { kafka } = await broker.laboratory;
     const partitions = [{ partitionIndex: 0, startOffset: 0n, lag: -1n, errorCode: ErrorCode.NOT_LEADER_OR_FOLLOWER }];
     const answer = { groups: [{ errorCode: ErrorCode.NONE, topics: [{ topicName: 'orders', partitions }] }] };
-    const failing = { ...kafka, coordinator: () => Promise.resolve(answer as never) };
+    const failing = { ...kafka, sendToCoordinator: () => Promise.resolve(answer as never) };
     expect(await fetchGroupOffsets({ groupId: 'workers', type: 'share' }, failing)).to.deep.equal([
       { topic: 'orders', partition: 0, committedOffset: -1, metadata: '' },
     ]);

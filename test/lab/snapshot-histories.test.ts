@@ -3,7 +3,7 @@
  */
 import { expect } from 'chai';
 import * as fc from 'fast-check';
-import type { Ask } from '../../src/client/kafka.ts';
+import type { SendRequest } from '../../src/client/kafka.ts';
 import { ConfigResourceType } from '../../src/wire/config-resource.ts';
 import { buildBatch } from '../../src/wire/record-batch-builder.ts';
 import { FakeFiles } from '../sim/fake-files.ts';
@@ -43,7 +43,7 @@ class History {
     this.world = world;
   }
 
-  get ask(): Promise<Ask> {
+  get ask(): Promise<SendRequest> {
     return this.world.broker.laboratory.then((laboratory) => laboratory.ask);
   }
 

@@ -73,7 +73,9 @@ describe('waitFor', () => {
 
   it('keeps waiting while the coordinator of a group is unavailable, and names this after a timeout', async () => {
     const { kafka: own, running } = await broker.laboratory;
-    await broker.waitFor(async () => (await own.any('findCoordinator', { key: 'billing' })).errorCode === ErrorCode.NONE);
+    await broker.waitFor(
+      async () => (await own.sendToAnyBroker('findCoordinator', { key: 'billing' })).errorCode === ErrorCode.NONE,
+    );
     running.services.groups.stop();
     expect(await failure(broker.waitFor({ group: 'billing' }, { timeoutMs: 1 }))).to.match(
       /waited 1 ms for group billing to be Stable; .*the coordinator is not available/,
@@ -212,7 +214,7 @@ describe('waitFor', () => {
         topics: [{ name: 'orders', partitions }],
       };
       await coordinator.waitFor(async () => {
-        const { topics } = await own.coordinator('billing', 'offsetCommit', offsets);
+        const { topics } = await own.sendToCoordinator('billing', 'offsetCommit', offsets);
         return topics.every((one) => one.partitions.every(({ errorCode }) => errorCode === ErrorCode.NONE));
       });
       await coordinator.waitFor({ group: 'billing', lag: 0 });

@@ -91,12 +91,12 @@ describe('a fixture on another Kafka', () => {
     await changeQuota({ entity: { clientId: 'shop' }, set: { producer_byte_rate: 1 } }, admin);
     const joining = { memberId: randomUuid(admin.random), memberEpoch: 0, subscribedTopicNames: ['orders'] };
     const ofConsumer = { ...joining, groupId: 'consumer', instanceId: 'one', rebalanceTimeoutMs: 1000, topicPartitions: [] };
-    await admin.coordinator('consumer', 'consumerGroupHeartbeat', ofConsumer);
-    await admin.coordinator('share', 'shareGroupHeartbeat', { ...joining, groupId: 'share' });
+    await admin.sendToCoordinator('consumer', 'consumerGroupHeartbeat', ofConsumer);
+    await admin.sendToCoordinator('share', 'shareGroupHeartbeat', { ...joining, groupId: 'share' });
     const protocols = [{ name: 'any', metadata: Buffer.alloc(0) }];
     const timeouts = { sessionTimeoutMs: 60_000, rebalanceTimeoutMs: 60_000 };
     const ofClassic = { ...timeouts, groupId: 'classic', memberId: '', groupInstanceId: 'one', protocolType: 'any', protocols };
-    await admin.coordinator('classic', 'joinGroup', ofClassic);
+    await admin.sendToCoordinator('classic', 'joinGroup', ofClassic);
     for (const id of ['consumer', 'share', 'classic']) expect((await findGroup(id, admin))?.members, id).to.have.length(1);
     await broker.reset();
     expect(await contents()).to.deep.equal(['orders:1']);
@@ -151,7 +151,7 @@ describe('a fixture on another Kafka', () => {
 
   it('sets the settings that Kafka can change for the time of its turn, and names the others', async () => {
     const retention = async (): Promise<unknown> => {
-      const owner = { type: ConfigResourceType.BROKER, name: String((await admin.brokerIds())[0]) };
+      const owner = { type: ConfigResourceType.BROKER, name: String((await admin.listBrokerIds())[0]) };
       return (await describeConfigs(owner, admin, ['log.retention.ms'])).configs[0]?.value;
     };
     const broker = await fixtureOn(address, { settings: { 'log.retention.hours': 1, 'auto.create.topics.enable': true } });

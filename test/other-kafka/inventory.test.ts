@@ -196,7 +196,7 @@ describe('the data in the Kafka of BLUMFELD_KAFKA', () => {
 
   it('stays in a cluster with the mark of 1.0.0, which loses the mark and is accepted when it is empty', async () => {
     await removeNotes('');
-    const { clusterId } = await admin.any('metadata', { topics: [] });
+    const { clusterId } = await admin.sendToAnyBroker('metadata', { topics: [] });
     await writeNote(`mark-${clusterId}`, { value: 1 }, admin);
     await create('orders', 1);
     expect(await refusal()).to.include('it has the topic orders (1 record), which');

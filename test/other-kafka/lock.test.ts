@@ -38,12 +38,12 @@ describe('the lock of a fixture', () => {
     const kafka: Kafka = {
       clock,
       random: admin.random,
-      any: admin.any,
-      controller: admin.controller,
-      broker: (...request) => admin.broker(...request),
-      coordinator: (...request) => admin.coordinator(...request),
-      brokerIds: () => admin.brokerIds(),
-      takes: (name) => admin.takes(name),
+      sendToAnyBroker: admin.sendToAnyBroker,
+      sendToController: admin.sendToController,
+      sendToBroker: (...request) => admin.sendToBroker(...request),
+      sendToCoordinator: (...request) => admin.sendToCoordinator(...request),
+      listBrokerIds: () => admin.listBrokerIds(),
+      supportsApi: (name) => admin.supportsApi(name),
     };
     const say = (sentence: string): void => {
       said.push(sentence);

@@ -76,8 +76,8 @@ describe('the limits of the schema registry', () => {
         endOfTurn: (run: () => void) => clock.endOfTurn(run),
         steady: clock.steady,
       },
-      controller: ((name, request) =>
-        isKilled ? new Promise<never>(() => undefined) : kafka.controller(name, request)) as typeof kafka.controller,
+      sendToController: ((name, request) =>
+        isKilled ? new Promise<never>(() => undefined) : kafka.sendToController(name, request)) as typeof kafka.sendToController,
     };
     const own = new Registry({ kafka: answers, formats: [], topic: 'other-schemas' });
     const change = () => own.change(() => ({ records: [{ key: '{}', value: null }], answer: 'written' }));

@@ -54,7 +54,7 @@ function configOf(form: Form, servers: string, variables: Environment = {}, opti
 function brokerIds(config: ClientConfig): Promise<unknown> {
   const client = createKafkaClient(config);
   return client
-    .brokerIds()
+    .listBrokerIds()
     .catch(String)
     .finally(() => client.close());
 }
@@ -309,7 +309,7 @@ describe("a client with MSK's file", () => {
         Buffer.from(tokenOf(signed()), 'base64url').toString(),
         KEYS.sessionToken,
       ])
-        expect(config.login?.withoutSecrets?.(`Access denied: ${quoted}`))
+        expect(config.login?.redactSecrets?.(`Access denied: ${quoted}`))
           .to.contain('Access denied')
           .and.not.to.match(SECRET);
     });

@@ -1,5 +1,5 @@
 /** A reader follows a topic that gets its first id, grows and is created again. It has a small limit, for every `acks`. */
-import type { Answer, Ask } from '../../src/client/kafka.ts';
+import type { ApiResponse, SendRequest } from '../../src/client/kafka.ts';
 import { PartitionReader } from '../../src/client/reader/partition-reader.ts';
 import { RecordWriter } from '../../src/client/writer/record-writer.ts';
 import { ZERO_UUID } from '../../src/wire/uuid.ts';
@@ -19,16 +19,17 @@ export async function followChanges(world: ClientWorld): Promise<void> {
   let topic = await create(1);
   const sent: number[] = [];
   const read: number[] = [];
-  const { any } = kafka;
-  const beforeUpgrade: Ask = async (name, request) => {
-    const answer = await any(name, request);
-    if (name === 'metadata') for (const one of (answer as Answer<'metadata'>).topics) Object.assign(one, { topicId: ZERO_UUID });
+  const { sendToAnyBroker } = kafka;
+  const beforeUpgrade: SendRequest = async (name, request) => {
+    const answer = await sendToAnyBroker(name, request);
+    if (name === 'metadata')
+      for (const one of (answer as ApiResponse<'metadata'>).topics) Object.assign(one, { topicId: ZERO_UUID });
     return answer;
   };
-  Object.assign(kafka, { any: beforeUpgrade });
+  Object.assign(kafka, { sendToAnyBroker: beforeUpgrade });
   const reader = new PartitionReader(kafka, { autoOffsetReset: 'earliest', metadataMaxAgeMs: 100 });
   reader.assign({ topic: NAME, partition: 0 });
-  reader.assignAdded(NAME, 1);
+  reader.watchForNewPartitions(NAME, 1);
   const reading = async (): Promise<void> => {
     for await (const { records } of reader) read.push(...records.map(({ record }) => Number(String(record.value))));
   };
@@ -45,7 +46,7 @@ export async function followChanges(world: ClientWorld): Promise<void> {
     const state = (): string => `of ${sent.length} records, ${NAME} has returned ${read.join()} before the ${change}`;
     await world.progress(state, () => sent.every((value) => read.includes(value)));
     demand(read.length === sent.length, state);
-    if (change === 'upgrade') Object.assign(kafka, { any });
+    if (change === 'upgrade') Object.assign(kafka, { sendToAnyBroker });
     else if (change === 'growth') await addPartition(admin, { topic, index: 0 });
     else await deleteTopic(admin, topic);
     if (change === 'new topic') topic = await create(topic.partitionCount);

@@ -1,5 +1,5 @@
 /** Runs PartitionReader in a simulated cluster, and compares what it returns with the logs. */
-import type { Polled } from '../../src/client/reader/fetched-records.ts';
+import type { PollResult } from '../../src/client/reader/fetched-records.ts';
 import { PartitionReader } from '../../src/client/reader/partition-reader.ts';
 import { ClientProcess, type ClientWorld, TOPIC } from './client-world.ts';
 import type { SeededRandom } from './seeded-random.ts';
@@ -16,7 +16,7 @@ export const readerOptions = (random: SeededRandom, readsCommitted: boolean) =>
 /** Checks that `polled` has exactly the records from the offset `from` up to its next offset. */
 function checkPolled(
   { world, name }: ClientProcess,
-  { partition, records, next }: Polled,
+  { partition, records, nextPosition }: PollResult,
   from: number,
   readsCommitted: boolean,
 ): void {
@@ -36,7 +36,7 @@ function checkPolled(
     position = record.offset + 1;
     world.count('record read');
   }
-  pass(next.offset);
+  pass(nextPosition.offset);
 }
 
 /** Reads random ranges of offsets until `isOver`, each with a new reader that has to end by itself. */
@@ -55,7 +55,7 @@ export async function readRanges(world: ClientWorld, isOver: () => boolean): Pro
     reader.assign({ topic: TOPIC, partition, start: { offset: position }, endOffset });
     for await (const polled of reader) {
       checkPolled(process, polled, position, readsCommitted);
-      position = polled.next.offset;
+      position = polled.nextPosition.offset;
       const isWithin = polled.records.every(({ record }) => record.offset < endOffset);
       demand(isWithin, () => `${name}: ${log.model.name} is read beyond ${endOffset}`);
     }
@@ -90,7 +90,7 @@ export class SimulatedReader {
     const { random } = process;
     for await (const polled of this.reader) {
       checkPolled(process, polled, positions[polled.partition] ?? 0, readsCommitted);
-      positions[polled.partition] = polled.next.offset;
+      positions[polled.partition] = polled.nextPosition.offset;
       if (random.oneIn(4)) await process.rest(random.oneIn(10) ? 2000 : 50);
     }
   }

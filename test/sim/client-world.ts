@@ -145,7 +145,7 @@ export class ClientProcess implements ClientEndpoint {
     this.network = new ProcessNetwork(world, this.id, this.clock, portsAbove);
     const brokers = world.brokers.map(({ id, port }) => ({ host: hostOf(id), port: port + portsAbove }));
     const login = world.usesSasl ? { mechanism: 'PLAIN', begin: () => plainAnswers(USER) } : undefined;
-    const config = { ...TIMEOUTS, clientId: CLIENT_ID, brokers, others: new Map(), login };
+    const config = { ...TIMEOUTS, clientId: CLIENT_ID, brokers, properties: new Map(), login };
     const warn = (sentence: string): void => this.note(`warns: ${sentence}`);
     this.kafka = new KafkaClient(config, { network: this.network, clock: this.clock, random: this.random.fork(), warn });
     world.processes.push(this);

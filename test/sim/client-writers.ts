@@ -1,5 +1,5 @@
 /** Runs RecordWriter in a simulated cluster, and compares what it reports with the logs. */
-import { Retries } from '../../src/client/retries.ts';
+import { RetryBackoff } from '../../src/client/retries.ts';
 import { RecordWriter } from '../../src/client/writer/record-writer.ts';
 import type { StoredLog, StoredRecord } from './client-log.ts';
 import { ClientProcess, type ClientWorld, isOutage, TOPIC } from './client-world.ts';
@@ -51,20 +51,20 @@ export class Writers {
     const options = {
       batchBytes: random.pick([200, 1000, mostBatchBytes]),
       lingerMs: random.pick([0, 5, 100]),
-      requestsAtOnce: random.pick([1, 2, 5, 5]),
+      maxInFlightRequests: random.pick([1, 2, 5, 5]),
       ...(random.oneIn(3) && { bufferBytes: 20_000 }),
-      ...(isImpatient && { deliveryMs: random.between(500, 4000) }),
+      ...(isImpatient && { deliveryTimeoutMs: random.between(500, 4000) }),
     };
     // `open` fails at once if no broker can be reached.
     const open = (): Promise<RecordWriter> =>
       RecordWriter.open(process.kafka, TOPIC, options).catch((error: Error) =>
         isOutage(error) ? open() : Promise.reject(error),
       );
-    const writer = await new Retries(process.kafka, Infinity).run(open);
+    const writer = await new RetryBackoff(process.kafka, Infinity).run(open);
     const own: Sent[] = [];
     do {
       for (let burst = random.between(1, random.oneIn(4) ? 20 : 3); burst > 0; burst--) {
-        await writer.room();
+        await writer.waitForBufferSpace();
         own.push(this.write(process, writer, own.length, isImpatient));
       }
       if (random.oneIn(20)) await writer.flush();
@@ -95,7 +95,7 @@ export class Writers {
       if (outcome.status === 'stored') {
         const log = world.logs[outcome.partition];
         const isThere = () => sent.places.some((place) => place.log === log && [place.offset, -1].includes(outcome.offset));
-        if (sent.places.filter(isKept).length > 1 && !outcome.mayBeDoubled) fail('is doubled without a warning');
+        if (sent.places.filter(isKept).length > 1 && !outcome.mayBeDuplicated) fail('is doubled without a warning');
         // A leader may fail in the step in which it commits. The model then learns of the record from the next leader.
         const where = () =>
           `${shown(value)} is acknowledged in partition ${outcome.partition} at ${outcome.offset}, and is not there`;

@@ -32,7 +32,7 @@ export const adminOf = (address: string): KafkaClient =>
     connectTimeoutMs: TIMEOUT_MS,
     requestTimeoutMs: TIMEOUT_MS,
     timeoutMs: TIMEOUT_MS,
-    others: new Map(),
+    properties: new Map(),
   });
 
 /** Resolves with the error of a call that has to fail. */

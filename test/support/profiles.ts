@@ -62,7 +62,7 @@ export async function withClient<T>({ bootstrapServers: servers }: Addresses, us
 
 export const shownBy = (broker: Addresses) =>
   withClient(broker, async (kafka) => {
-    const { topics } = await kafka.any('metadata', { topics: [{ name: 'orders' }], allowAutoTopicCreation: false });
+    const { topics } = await kafka.sendToAnyBroker('metadata', { topics: [{ name: 'orders' }], allowAutoTopicCreation: false });
     const configs = (await listSettings('topics', 'orders', kafka)).map(({ name, value }) => `${name}=${value}`);
     const schemas = ['subjects/order/versions/4', 'subjects/money/versions/1', 'config/order', 'config'].map(async (path) => {
       const found = (await (await fetch(`${broker.schemaRegistryUrl}/${path}`)).json()) as Record<string, unknown>;

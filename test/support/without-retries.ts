@@ -1,12 +1,17 @@
 /** Requests that are sent only once, so that no retry hides a race. `servers` are bootstrap servers. */
-import type { Answer, Draft } from '../../src/client/kafka.ts';
+import type { ApiResponse, ApiRequest } from '../../src/client/kafka.ts';
 import { ConfigResourceType } from '../../src/wire/config-resource.ts';
 import type { ApiName } from '../../src/wire/generated/apis.ts';
 import { address, PlainClient } from './plain-client.ts';
 import { batchOf } from './small-broker.ts';
 
 /** Asks the first of the servers. */
-export function callOnce<N extends ApiName>(servers: string, name: N, version: number, request: Draft<N>): Promise<Answer<N>> {
+export function callOnce<N extends ApiName>(
+  servers: string,
+  name: N,
+  version: number,
+  request: ApiRequest<N>,
+): Promise<ApiResponse<N>> {
   const client = new PlainClient(address(servers.split(',')[0] ?? ''));
   return client.call(name, request, version, 'careless').finally(() => client.close());
 }

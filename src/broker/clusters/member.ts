@@ -94,7 +94,7 @@ export async function discoverBrokerLocalHost(options: StorageOptions): Promise<
 /** The address at which the leader of the quorum reaches this node. */
 export async function discoverVoterLocalHost(channel: ControllerChannel): Promise<string> {
   for (;;) {
-    const localHost = await channel.requestFromLeader((peer) => peer.versions().then(() => peer.localHost ?? ''));
+    const localHost = await channel.requestFromLeader((peer) => peer.getApiVersions().then(() => peer.localHost ?? ''));
     if (localHost !== undefined || channel.isStopped) return unmapIpv4Address(localHost ?? '');
   }
 }
@@ -154,9 +154,9 @@ function withAuthFailureReporting({ login, tls }: PeerSecurity, report: (message
   return {
     login: login && {
       ...login,
-      refused: (message) => {
+      onRejected: (message) => {
         report(message);
-        login.refused?.(message);
+        login.onRejected?.(message);
       },
     },
     tls: tls && {

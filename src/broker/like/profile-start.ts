@@ -121,14 +121,14 @@ async function createAclsAndQuotas({ profile, errorAt }: LoadedProfile, localBro
   // A setting may have turned the authorizer off.
   const listMissingAcls = () => (services.authorizer === undefined ? [] : findMissingAcls(profile, image));
   for (const creations of chunkBySize(listMissingAcls(), MAX_RECORDS_PER_OPERATION, () => 1)) {
-    const { results } = await kafka.controller('createAcls', { creations });
+    const { results } = await kafka.sendToController('createAcls', { creations });
     throwIfControllerUnavailable(results);
     for (const [resultIndex, { errorCode, errorMessage }] of results.entries())
       if (errorCode !== ErrorCode.NONE)
         throw errorAt(['acls', creations[resultIndex]?.index ?? 0], errorMessage ?? `error ${errorCode}`);
   }
   for (const entries of chunkBySize(findMissingQuotas(profile, image), MAX_RECORDS_PER_OPERATION, ({ ops }) => ops.length)) {
-    const response = await kafka.controller('alterClientQuotas', { entries, validateOnly: false });
+    const response = await kafka.sendToController('alterClientQuotas', { entries, validateOnly: false });
     throwIfControllerUnavailable(response.entries);
     const failedEntry = response.entries.find(({ errorCode }) => errorCode !== ErrorCode.NONE);
     if (failedEntry === undefined) continue;

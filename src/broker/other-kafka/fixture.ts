@@ -55,7 +55,7 @@ const connect = (brokers: readonly Address[]): KafkaClient =>
       connectTimeoutMs: CONNECT_TIMEOUT_MS,
       requestTimeoutMs: TIMEOUT_MS,
       timeoutMs: TIMEOUT_MS,
-      others: new Map(),
+      properties: new Map(),
     },
     { network: new NodeNetwork(), clock: new NodeClock(), random: new NodeRandom() },
   );
@@ -123,7 +123,7 @@ export async function openFixture(envValue: string, options: BrokerSources, lock
     const announcement =
       `tests use the Kafka at ${bootstrapServers} (BLUMFELD_KAFKA) in place of Blumfeld, ` +
       'and delete everything that is written to it while they run';
-    const [nodeId = -1] = await kafka.brokerIds();
+    const [nodeId = -1] = await kafka.listBrokerIds();
     return { cluster, bootstrapServers, clusterId, nodeId, control, schemaRegistryUrl: server?.url, announcement, stop };
   } catch (error) {
     await stop().catch(() => undefined);

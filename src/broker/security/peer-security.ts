@@ -28,7 +28,7 @@ export function createPeerSecurity(
   };
   return {
     login: usesSasl(securityProtocol)
-      ? { ...nodeLogin(listenerName, mechanism, settings, world.random), refused: logThrottled }
+      ? { ...nodeLogin(listenerName, mechanism, settings, world.random), onRejected: logThrottled }
       : undefined,
     tls: usesTls(securityProtocol) ? tlsToNodes(listenerName, settings, new NodeFiles(), logThrottled) : undefined,
   };

@@ -104,7 +104,7 @@ export function loadClientConfig(
     connectTimeoutMs: readTimeoutMs('socket.connection.setup.timeout.ms') ?? CONNECT_TIMEOUT_MS,
     requestTimeoutMs: readTimeoutMs('request.timeout.ms') ?? DEFAULT_TIMEOUT_MS,
     maxIdleMs: properties.get('connections.max.idle.ms')?.startsWith('-') ? Infinity : readMsLeniently('connections.max.idle.ms'),
-    backoff: { firstMs: readMsLeniently('retry.backoff.ms'), mostMs: readMsLeniently('retry.backoff.max.ms') },
+    backoff: { initialMs: readMsLeniently('retry.backoff.ms'), maxMs: readMsLeniently('retry.backoff.max.ms') },
     reconnectBackoffMs: readMsLeniently('reconnect.backoff.ms'),
     metadataMaxAgeMs: readMsLeniently('metadata.max.age.ms'),
     tls: protocol.endsWith('SSL') ? buildTlsClientOptions(properties, sourceName) : undefined,
@@ -120,7 +120,7 @@ export function loadClientConfig(
         })
       : undefined,
     timeoutMs: readTimeoutMs('default.api.timeout.ms') ?? DEFAULT_TIMEOUT_MS,
-    others: properties,
+    properties,
   };
 }
 

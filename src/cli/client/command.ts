@@ -99,7 +99,7 @@ export function defineClientCommand<F extends Flags>(declaration: ClientCommandD
 async function runAction(action: CommandAction, session: CommandSession, mayBePartial = false): Promise<number> {
   try {
     await action(session);
-    if (mayBePartial) session.client.warnOfUnreached();
+    if (mayBePartial) session.client.warnAboutUnreachableBrokers();
     return EXIT_CODE.done;
   } catch (caughtError) {
     const error = toCommandFailure(caughtError);

@@ -1,6 +1,6 @@
 /** Reads Amazon MSK's IAM login from a client's file. The keys come only from variables, so that no command calls AWS. */
 import type { Environment } from '../../basics/environment.ts';
-import type { Login } from '../../client/connections/login.ts';
+import type { SaslLogin } from '../../client/connections/login.ts';
 import type { AwsKeys } from '../../security/msk-iam/signature.ts';
 import { NodeClock } from '../../world/node-clock.ts';
 import { type Properties, createConfigFailure } from './client-file.ts';
@@ -31,7 +31,7 @@ const readEnvVariable = ({ environment }: IamLoginContext, name: string): string
   environment[name]?.trim() || undefined;
 
 /** `options`: those of the login module. */
-export function createIamLogin(mechanism: string, options: Properties, context: IamLoginContext): Login {
+export function createIamLogin(mechanism: string, options: Properties, context: IamLoginContext): SaslLogin {
   const keys = readAwsKeys(options, context);
   const region =
     context.hosts.map(findRegionInHost).find(Boolean) ??
@@ -50,7 +50,7 @@ export function createIamLogin(mechanism: string, options: Properties, context: 
       const { iamAnswers } = await import('../../security/msk-iam/answers.ts');
       return iamAnswers(mechanism, keys, host, findRegionInHost(host) ?? region, new NodeClock().now());
     },
-    withoutSecrets: (message) => {
+    redactSecrets: (message) => {
       const redactedMessage = message.replaceAll(SECRETS_PATTERN, '[hidden]');
       return keys.sessionToken === undefined ? redactedMessage : redactedMessage.replaceAll(keys.sessionToken, '[hidden]');
     },

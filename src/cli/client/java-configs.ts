@@ -98,7 +98,7 @@ export function parseGroupMemberLimits(configs: JavaClientConfigs, { count: read
     sessionTimeoutMs: readInteger('session.timeout.ms', 0, MAX_INT32),
     rebalanceTimeoutMs: readInteger('max.poll.interval.ms', 1, MAX_INT32),
     // Released tools accept any value.
-    recordsAtOnce: createLenientConfigReader(configs).count('max.poll.records', 1),
+    maxPollRecords: createLenientConfigReader(configs).count('max.poll.records', 1),
     commitIntervalMs: readInteger('auto.commit.interval.ms'),
     metadataMaxAgeMs: readInteger('metadata.max.age.ms'),
   };

@@ -38,7 +38,7 @@ export function parseProducerConfigs(configs: JavaClientConfigs) {
     acks,
     codec: CODEC_NAMES.findIndex((name) => name === compression) as CompressionCodec,
     isIdempotent,
-    level: readInteger(`compression.${compression}.level`, -Infinity),
+    compressionLevel: readInteger(`compression.${compression}.level`, -Infinity),
     ...parseProducerLimits(configs, createConfigReader(configs)),
     ignoresKeys:
       partitioner === ROUND_ROBIN_PARTITIONER_CLASS || builtInMatch?.[1] !== undefined || readBoolean('partitioner.ignore.keys'),
@@ -57,8 +57,8 @@ export function parseProducerLimits(configs: JavaClientConfigs, { count: readInt
     maxRequestBytes: readInteger('max.request.size'),
     bufferBytes: readInteger('buffer.memory'),
     retries: readInteger('retries'),
-    requestsAtOnce: readInteger('max.in.flight.requests.per.connection', 1),
-    deliveryMs: readInteger('delivery.timeout.ms'),
+    maxInFlightRequests: readInteger('max.in.flight.requests.per.connection', 1),
+    deliveryTimeoutMs: readInteger('delivery.timeout.ms'),
     metadataMaxAgeMs: agesMs.length === 0 ? undefined : Math.min(...agesMs),
   };
 }
@@ -67,7 +67,7 @@ export function parseProducerLimits(configs: JavaClientConfigs, { count: readInt
 export function buildIgnoredProducerConfigs({
   acks = -1,
   codec = 0,
-  level,
+  compressionLevel,
   retries,
   isIdempotent,
   ignoresKeys,
@@ -75,7 +75,7 @@ export function buildIgnoredProducerConfigs({
   return {
     acks: (value) => ACKS_BY_NAME[value] === acks,
     'compression.type': CODEC_NAMES[codec],
-    [`compression.${CODEC_NAMES[codec]}.level`]: () => level !== undefined,
+    [`compression.${CODEC_NAMES[codec]}.level`]: () => compressionLevel !== undefined,
     'enable.idempotence': String(isIdempotent ?? (acks === -1 && retries !== 0)),
     'partitioner.class': (value) => ignoresKeys === true || /^$|\.DefaultPartitioner$/.test(value),
     'partitioner.ignore.keys': (value) => ignoresKeys === true || value.toLowerCase() === 'false',

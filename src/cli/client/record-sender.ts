@@ -2,7 +2,7 @@
 import { ZSTD } from '../../wire/compression/codec.ts';
 import { ErrorCode } from '../../wire/generated/errors.ts';
 import type { KafkaClient } from '../../client/kafka-client.ts';
-import { type Failed, isAboutRecords, type Outcome } from '../../client/writer/outcome.ts';
+import { type FailedOutcome, isRecordLevelError, type DeliveryOutcome } from '../../client/writer/outcome.ts';
 import { RecordWriter } from '../../client/writer/record-writer.ts';
 import type { WriterOptions } from '../../client/writer/writer-options.ts';
 import { EXIT_CODE, exitCodeOf, Failure } from './failure.ts';
@@ -48,7 +48,7 @@ export class RecordSender {
   #storedCount = 0;
   #possibleDuplicateCount = 0;
   /** The first failure. */
-  #firstFailure: Failed | undefined;
+  #firstFailure: FailedOutcome | undefined;
   /** Ends the wait for more input. */
   #interruptInputWait = (): void => undefined;
 
@@ -61,19 +61,19 @@ export class RecordSender {
   /** Lets the broker create a missing topic, if auto.create.topics.enable allows it. */
   static async open(client: KafkaClient, options: SenderOptions): Promise<RecordSender> {
     const { topic, partition, onRejected } = options;
-    if (!(await client.takes('produce', MIN_PRODUCE_VERSION_FOR_BATCHES)))
+    if (!(await client.supportsApi('produce', MIN_PRODUCE_VERSION_FOR_BATCHES)))
       throw new Failure(
         'This command writes records only to Apache Kafka 0.11 and later; use a client of the same release as the cluster',
       );
-    if (options.codec === ZSTD && !(await client.takes('produce', MIN_PRODUCE_VERSION_FOR_ZSTD)))
+    if (options.codec === ZSTD && !(await client.supportsApi('produce', MIN_PRODUCE_VERSION_FOR_ZSTD)))
       throw new Failure('The cluster is older than Apache Kafka 2.1, and does not know zstd; choose another compression');
-    const { others: configs, timeoutMs, requestTimeoutMs } = client.config;
+    const { properties: configs, timeoutMs, requestTimeoutMs } = client.config;
     const writerOptions = {
       ...parseProducerLimits(configs),
-      blockMs: createLenientConfigReader(configs).count('max.block.ms') ?? timeoutMs,
+      maxBlockMs: createLenientConfigReader(configs).count('max.block.ms') ?? timeoutMs,
       requestTimeoutMs,
       stopsAtFailure: true,
-      skipsInvalid: onRejected !== undefined,
+      skipsInvalidRecords: onRejected !== undefined,
       ...options,
     };
     if (!warnedClients.has(client)) warnAboutIgnoredConfigs(configs, buildIgnoredProducerConfigs(writerOptions), warn);
@@ -107,7 +107,7 @@ export class RecordSender {
           const recordNumber = getLineNumber?.(rawRecord) ?? this.#lastRecordNumber + 1;
           this.#write(parseRecord(rawRecord, recordNumber), recordNumber);
         }
-        await (this.#options.isSync === true ? this.#writer.flush() : this.#writer.room());
+        await (this.#options.isSync === true ? this.#writer.flush() : this.#writer.waitForBufferSpace());
       }
     } finally {
       await this.#finish(() =>
@@ -123,7 +123,7 @@ export class RecordSender {
   /** Resolves when the writer has room for more records. Throws a Failure if an earlier record has failed. */
   async send(records: readonly InputRecord[], onStored?: (record: InputRecord) => void): Promise<void> {
     for (const record of records) this.#write(record, this.#lastRecordNumber + 1, onStored);
-    await (this.#firstFailure === undefined ? this.#writer.room() : this.flush());
+    await (this.#firstFailure === undefined ? this.#writer.waitForBufferSpace() : this.flush());
   }
 
   /** Resolves when the brokers have acknowledged all records. Throws Failure. */
@@ -153,15 +153,15 @@ export class RecordSender {
     });
   }
 
-  #recordOutcome(outcome: Outcome, record: InputRecord, recordNumber: number): void {
+  #recordOutcome(outcome: DeliveryOutcome, record: InputRecord, recordNumber: number): void {
     if (outcome.status === 'stored') {
       this.#storedCount++;
-      if (outcome.mayBeDoubled) this.#possibleDuplicateCount++;
+      if (outcome.mayBeDuplicated) this.#possibleDuplicateCount++;
       return;
     }
     const { onRejected } = this.#options;
     this.#unconfirmedNumbers[outcome.status].push(recordNumber);
-    if (onRejected !== undefined && isAboutRecords(outcome.refusal)) {
+    if (onRejected !== undefined && isRecordLevelError(outcome.refusal)) {
       onRejected(record, outcome.refusal.error?.errorMessage ?? outcome.refusal.message);
       return;
     }

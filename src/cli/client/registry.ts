@@ -112,7 +112,7 @@ const formatKafkaUrl = ({ config }: KafkaClient): string => `kafka://${config.br
 /** The error code with which the cluster describes this topic. It takes less time than to load the code that reads it. */
 export async function fetchSchemasTopicErrorCode(client: KafkaClient): Promise<number> {
   const request = { topics: [{ name: SCHEMAS_TOPIC }], allowAutoTopicCreation: false };
-  return (await client.any('metadata', request)).topics[0]?.errorCode ?? 0;
+  return (await client.sendToAnyBroker('metadata', request)).topics[0]?.errorCode ?? 0;
 }
 
 /**

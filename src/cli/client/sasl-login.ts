@@ -1,5 +1,5 @@
 /** Reads the SASL mechanism and the login module from a client's properties file. */
-import type { Login } from '../../client/connections/login.ts';
+import type { SaslLogin } from '../../client/connections/login.ts';
 import { decodeTextFile } from '../../basics/file-text.ts';
 import { SettingsError } from '../../config/settings-error.ts';
 import { type JaasModule, jaasModuleOf, jaasSectionsOf } from '../../security/jaas.ts';
@@ -31,7 +31,7 @@ const LOGIN_HANDLER_CONFIG = 'sasl.login.callback.handler.class';
 const SASL_CLASS_CONFIGS = ['sasl.client.callback.handler.class', LOGIN_HANDLER_CONFIG, 'sasl.login.class'];
 const NONCE_BYTES = 18;
 
-export function createSaslLogin(context: SaslLoginContext): Login {
+export function createSaslLogin(context: SaslLoginContext): SaslLogin {
   const { properties, sourceName } = context;
   const mechanism = (properties.get('sasl.mechanism') ?? 'GSSAPI') as Mechanism;
   if (!MECHANISMS.includes(mechanism))

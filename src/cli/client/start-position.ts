@@ -4,7 +4,7 @@ import { MAX_DATE_MS, type OffsetResetTarget } from '../../admin/group-changes.t
 import type { KafkaClient } from '../../client/kafka-client.ts';
 import type { Topic } from '../../client/metadata.ts';
 import type { TopicPartition } from '../../client/partition-offsets.ts';
-import { offsetsForTime } from '../../client/reader/leader-offsets.ts';
+import { fetchOffsetsForTime } from '../../client/reader/leader-offsets.ts';
 import { PartitionReader } from '../../client/reader/partition-reader.ts';
 import { EARLIEST_TIMESTAMP, LATEST_TIMESTAMP } from '../../wire/list-offsets-timestamp.ts';
 import { lacksTimeZone, parseIsoDate } from './date-time.ts';
@@ -56,7 +56,7 @@ export async function resolvePositionOffsets(
   isolationLevel = READ_UNCOMMITTED,
 ): Promise<Map<number, number>> {
   const fetchOffsets = (timestamp: number): Promise<Map<number, number>> =>
-    offsetsForTime(client, { topic, partitions }, timestamp, { isolationLevel, timeoutMs: client.config.timeoutMs });
+    fetchOffsetsForTime(client, { topic, partitions }, timestamp, { isolationLevel, timeoutMs: client.config.timeoutMs });
   if (typeof position === 'string') return fetchOffsets(position === 'earliest' ? EARLIEST_TIMESTAMP : LATEST_TIMESTAMP);
   if ('timeMs' in position) return fetchOffsets(Math.max(0, position.timeMs));
   const [startOffsets, endOffsets] = await Promise.all([fetchOffsets(EARLIEST_TIMESTAMP), fetchOffsets(LATEST_TIMESTAMP)]);
@@ -87,7 +87,7 @@ async function findOffsetsOfLastRecords(
     step *= 2
   ) {
     const reader = new PartitionReader(client, {
-      ...parseFetchLimits(client.config.others),
+      ...parseFetchLimits(client.config.properties),
       isolationLevel,
       autoOffsetReset: 'earliest',
       timeoutMs: client.config.timeoutMs,

@@ -1,9 +1,9 @@
 /** Tells which part of a command's input was stored before a failure, so that users know what to send again. */
 import { pluralize } from '../../basics/plural.ts';
-import type { Failed } from '../../client/writer/outcome.ts';
+import type { FailedOutcome } from '../../client/writer/outcome.ts';
 
 /** The numbers of the lines or records that no broker has acknowledged, in any order. */
-export type UnconfirmedRecordNumbers = Readonly<Record<Failed['status'], number[]>>;
+export type UnconfirmedRecordNumbers = Readonly<Record<FailedOutcome['status'], number[]>>;
 
 const MAX_RANGES = 20;
 

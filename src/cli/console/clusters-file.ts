@@ -150,7 +150,7 @@ function createNamedCluster(section: Section, file: string, environment: Environ
     properties: new Map([...settings.values()].map((setting) => [setting.name, setting.value])),
   };
   const config = withSettingLocation('command.config', () => loadClientConfig(sources, environment, warn));
-  if (!config.others.has('bootstrap.servers')) throw createLineError(file, line, `${name} has no bootstrap.servers`);
+  if (!config.properties.has('bootstrap.servers')) throw createLineError(file, line, `${name} has no bootstrap.servers`);
   const client = createKafkaClient(config);
   const registry = withSettingLocation('schema.registry.url', () =>
     createSectionRegistry(getSetting('schema.registry.url'), getSetting('schema.registry.ca')),

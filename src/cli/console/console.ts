@@ -96,7 +96,7 @@ export const CONSOLE_COMMAND = defineClientCommand({
         process.stdout.write(`blumfeld console is ready on ${address}\n`);
         for (const { name, client: clusterClient } of clusters)
           clusterClient
-            .cluster()
+            .getClusterMetadata()
             .catch((error: unknown) => log.warn(`${name && `${name}: `}${getErrorMessage(error)}; the console will try again`));
         await stopRequested;
       } finally {

@@ -2,7 +2,7 @@
 import { formatCountWithNoun } from '../../basics/plural.ts';
 import type { KafkaClient } from '../../client/kafka-client.ts';
 import { PartitionReader } from '../../client/reader/partition-reader.ts';
-import { BoundedRate } from '../../client/reader/read-rate.ts';
+import { ByteRateLimiter } from '../../client/reader/read-rate.ts';
 import { canEncode, type DataFormat } from '../../registry/records/plain/data-format.ts';
 import { NodeClock } from '../../world/node-clock.ts';
 import { loadClientConfig, createKafkaClient } from '../client/client-config.ts';
@@ -146,7 +146,7 @@ function parseCopyStart(values: FlagValues<typeof FLAGS>): CopyStart {
 
 /** Limits the load on the source, even if several topics are read in turns. */
 function createRangeReader(source: KafkaClient): RangeReader {
-  const limits = parseFetchLimits(source.config.others);
+  const limits = parseFetchLimits(source.config.properties);
   const options = {
     ...limits,
     isolationLevel: READ_COMMITTED,
@@ -154,7 +154,7 @@ function createRangeReader(source: KafkaClient): RangeReader {
     timeoutMs: source.config.timeoutMs,
     requiresTopics: true,
     maxBytes: Math.min(limits.maxBytes ?? Infinity, MAX_BYTES_PER_SECOND),
-    rate: new BoundedRate(MAX_BYTES_PER_SECOND, source.clock),
+    rateLimiter: new ByteRateLimiter(MAX_BYTES_PER_SECOND, source.clock),
     warn,
   } as const;
   return async function* ({ topic: { name: topic, topicId }, startOffsets, endOffsets, selectedOffsets }) {

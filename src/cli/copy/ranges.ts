@@ -1,6 +1,6 @@
 /** Finds the topics to copy, and the first and the last record to copy in each partition. */
 import type { KafkaClient } from '../../client/kafka-client.ts';
-import { type Topic, topicOf, topicsOf } from '../../client/metadata.ts';
+import { type Topic, fetchTopic, fetchTopics } from '../../client/metadata.ts';
 import { matchesWildcard } from '../../lab/faults/pattern.ts';
 import { EXIT_CODE, Failure } from '../client/failure.ts';
 import type { TopicRecord } from '../client/record-format.ts';
@@ -50,12 +50,12 @@ async function resolveTopicPartitions(
   selectors: readonly TopicPartitions[],
 ): Promise<Map<Topic, readonly number[]>> {
   const isPattern = ({ topic }: TopicPartitions): boolean => topic.includes('*');
-  const allTopics = selectors.some(isPattern) ? await topicsOf(source) : [];
+  const allTopics = selectors.some(isPattern) ? await fetchTopics(source) : [];
   const selectionByTopic = new Map<string, { readonly topic: Topic; readonly partitions: Set<number> }>();
   for (const selector of selectors) {
     const topics = isPattern(selector)
       ? allTopics.filter((topic) => isSelected(topic, selector.topic))
-      : [await topicOf(source, selector.topic)];
+      : [await fetchTopic(source, selector.topic)];
     if (topics.length === 0) throw new Failure(`No topic of the source matches ${selector.topic}`, EXIT_CODE.missing);
     for (const topic of topics) {
       const { partitions } = selectionByTopic.get(topic.name) ?? { partitions: new Set<number>() };

@@ -3,9 +3,9 @@ import { formatCountWithNoun } from '../../basics/plural.ts';
 import { alterConfigs, describeConfigs } from '../../admin/configs.ts';
 import type { Kafka } from '../../client/kafka.ts';
 import type { Topic } from '../../client/metadata.ts';
-import { offsetsAt, placeOf } from '../../client/partition-offsets.ts';
+import { listOffsetsAtTimestamp, toPartitionKey } from '../../client/partition-offsets.ts';
 import { createTopics, createPartitions } from '../../admin/topic-changes.ts';
-import { refuse } from '../../client/refused.ts';
+import { throwOnErrorCode } from '../../client/refused.ts';
 import { ConfigResourceType, ConfigSource } from '../../wire/config-resource.ts';
 import { ErrorCode } from '../../wire/generated/errors.ts';
 import { formatHostAndPort } from '../../basics/host-and-port.ts';
@@ -40,7 +40,7 @@ export async function requireDistinctClusters({ source, target }: CopyClusters):
 
 /** Clusters that were started from the same snapshot have the same id. */
 async function fetchClusterIdentity(kafka: Kafka) {
-  const { clusterId, brokers } = await kafka.any('metadata', { topics: [], allowAutoTopicCreation: false });
+  const { clusterId, brokers } = await kafka.sendToAnyBroker('metadata', { topics: [], allowAutoTopicCreation: false });
   const addresses = brokers.map(formatHostAndPort).sort();
   return { clusterId, brokers: addresses.join(',') };
 }
@@ -57,7 +57,7 @@ export interface TopicPlan extends CopyRange {
 export async function planTopicCopy(range: CopyRange, target: Kafka, isAppending: boolean): Promise<TopicPlan> {
   const { topic, startOffsets } = range;
   const { name } = topic;
-  const { topics } = await target.any('metadata', { topics: [{ name }], allowAutoTopicCreation: false });
+  const { topics } = await target.sendToAnyBroker('metadata', { topics: [{ name }], allowAutoTopicCreation: false });
   const targetTopic = topics[0];
   if (targetTopic?.errorCode === ErrorCode.UNKNOWN_TOPIC_OR_PARTITION) return { ...range, partitionCount: 0, hasRecords: false };
   const existingPartitions = targetTopic?.partitions ?? [];
@@ -81,7 +81,7 @@ export async function prepareTargetTopic(plan: TopicPlan, { source, target }: Co
   const { topic, partitionCount, hasRecords } = plan;
   const { name, partitions } = topic;
   const throwOnError = ({ errorCode, errorMessage }: { errorCode: number; errorMessage: string | null }): void => {
-    refuse(`topic ${name} in the target`, 'was not changed', errorCode, errorMessage);
+    throwOnErrorCode(`topic ${name} in the target`, 'was not changed', errorCode, errorMessage);
   };
   const isNew = partitionCount === 0;
   const targetConfigs = isNew ? {} : await fetchTargetTopicConfigs(name, target);
@@ -109,11 +109,11 @@ export async function prepareTargetTopic(plan: TopicPlan, { source, target }: Co
 async function topicHasRecords(topic: string, partitions: Topic['partitions'], target: Kafka): Promise<boolean> {
   const topicPartitions = partitions.map(({ partitionIndex: partition }) => ({ topic, partition }));
   const [startOffsets, endOffsets] = await Promise.all([
-    offsetsAt(target, topicPartitions, EARLIEST_TIMESTAMP),
-    offsetsAt(target, topicPartitions, LATEST_TIMESTAMP),
+    listOffsetsAtTimestamp(target, topicPartitions, EARLIEST_TIMESTAMP),
+    listOffsetsAtTimestamp(target, topicPartitions, LATEST_TIMESTAMP),
   ]);
   return topicPartitions.some(
-    (topicPartition) => startOffsets.get(placeOf(topicPartition)) !== endOffsets.get(placeOf(topicPartition)),
+    (topicPartition) => startOffsets.get(toPartitionKey(topicPartition)) !== endOffsets.get(toPartitionKey(topicPartition)),
   );
 }
 

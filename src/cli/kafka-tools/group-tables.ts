@@ -34,7 +34,7 @@ export async function printGroupState(
   { groupId, state, members, groupEpoch, assignmentEpoch }: GroupDescription,
   strategy?: string,
 ): Promise<void> {
-  const { nodeId, host, port } = await client.any('findCoordinator', { key: groupId, keyType: 0 });
+  const { nodeId, host, port } = await client.sendToAnyBroker('findCoordinator', { key: groupId, keyType: 0 });
   const isConsumer = strategy !== undefined;
   const columns: readonly (readonly [name: string, width: number, cell: Cell])[] = [
     ['GROUP', 15, groupId],

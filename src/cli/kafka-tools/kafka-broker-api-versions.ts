@@ -12,9 +12,9 @@ const CLIENT_API_KEYS = (Object.keys(APIS) as ApiName[])
 
 export const KAFKA_BROKER_API_VERSIONS: KafkaTool = {
   async run({ client, output }) {
-    const { brokers } = await client.cluster();
+    const { brokers } = await client.getClusterMetadata();
     for (const { nodeId, host, port, rack } of brokers) {
-      const versionRanges = await client.versions({ host, port });
+      const versionRanges = await client.getApiVersions({ host, port });
       const apiKeys = [...new Set([...versionRanges.keys(), ...CLIENT_API_KEYS])].toSorted((a, b) => a - b);
       const lines = apiKeys.map((key) => {
         const api = API_BY_KEY.get(key);

@@ -2,7 +2,7 @@
 import { alterConfigs, type ConfigChanges, describeConfigs } from '../../admin/configs.ts';
 import { listGroups } from '../../admin/groups.ts';
 import type { KafkaClient } from '../../client/kafka-client.ts';
-import { topicsOf } from '../../client/metadata.ts';
+import { fetchTopics } from '../../client/metadata.ts';
 import { ConfigResourceType, ConfigSource } from '../../wire/config-resource.ts';
 import { readPropertiesFile } from '../client/client-config.ts';
 import { failureFromErrorCode } from '../client/failure.ts';
@@ -147,13 +147,15 @@ async function fetchEntityConfigs(client: KafkaClient, type: string, name: strin
 }
 
 async function listEntityNames(client: KafkaClient, type: string): Promise<string[]> {
-  if (type === 'topics') return (await topicsOf(client)).map(({ name }) => name);
+  if (type === 'topics') return (await fetchTopics(client)).map(({ name }) => name);
   if (type === 'groups') return (await listGroups(client)).map(({ groupId }) => groupId);
   if (type === 'client-metrics') {
-    const { configResources } = await client.any('listConfigResources', { resourceTypes: [ConfigResourceType.CLIENT_METRICS] });
+    const { configResources } = await client.sendToAnyBroker('listConfigResources', {
+      resourceTypes: [ConfigResourceType.CLIENT_METRICS],
+    });
     return configResources.map(({ resourceName }) => resourceName);
   }
-  const { brokers } = await client.cluster();
+  const { brokers } = await client.getClusterMetadata();
   return [...brokers.map(({ nodeId }) => String(nodeId)), ''];
 }
 

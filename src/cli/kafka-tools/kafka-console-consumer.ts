@@ -3,7 +3,7 @@
  * joins a new group with a random name instead.
  */
 import { GroupMember } from '../../client/member/group-member.ts';
-import { type Topic, topicsOf } from '../../client/metadata.ts';
+import { type Topic, fetchTopics } from '../../client/metadata.ts';
 import type { Assignment } from '../../client/reader/assigned-partition.ts';
 import { PartitionReader } from '../../client/reader/partition-reader.ts';
 import { ErrorCode } from '../../wire/generated/errors.ts';
@@ -40,17 +40,17 @@ export const KAFKA_CONSOLE_CONSUMER: KafkaTool = {
     if (!options.has('bootstrap-server')) throw new UsageError('Missing required argument "[bootstrap-server]"');
     if (options.has('offset') && !options.has('partition'))
       throw new UsageError('The partition is required when offset is specified.');
-    const offsetResetPolicy = client.config.others.get('auto.offset.reset');
+    const offsetResetPolicy = client.config.properties.get('auto.offset.reset');
     if (options.has('from-beginning') && offsetResetPolicy !== undefined && offsetResetPolicy !== 'earliest')
       throw new Error(
         `Can't simultaneously specify --from-beginning and 'auto.offset.reset=${offsetResetPolicy}', please remove one option`,
       );
     const fromBeginning = options.has('from-beginning') ? [['auto.offset.reset', 'earliest'] as const] : [];
-    const configs = parseConsumerConfigs(new Map([...client.config.others, ...fromBeginning]));
-    const group = options.value('group') ?? client.config.others.get('group.id');
+    const configs = parseConsumerConfigs(new Map([...client.config.properties, ...fromBeginning]));
+    const group = options.value('group') ?? client.config.properties.get('group.id');
     if (group !== undefined && options.has('partition'))
       throw new UsageError('Options group and partition cannot be specified together.');
-    warnAboutIgnoredConfigs(client.config.others, IGNORED_CONSUMER_CONFIGS, warn);
+    warnAboutIgnoredConfigs(client.config.properties, IGNORED_CONSUMER_CONFIGS, warn);
     const printer = new Printer(call, createFormatter(options));
     try {
       if (group === undefined && includePattern === undefined) await readPartitions(call, printer, configs);
@@ -179,7 +179,7 @@ async function readPartitions({ client, options }: ToolInvocation, printer: Prin
   const start = parseStartOffset(options, configs);
   const reader = new PartitionReader(client, { ...configs.reader, warn });
   for (const partitionIndex of partitions) reader.assign({ topic: topic.name, partition: partitionIndex, start });
-  if (partition === undefined) reader.assignAdded(topic.name, partitions.length);
+  if (partition === undefined) reader.watchForNewPartitions(topic.name, partitions.length);
   printer.onStop(() => reader.close());
   for await (const { records } of reader) {
     await printer.print(records);
@@ -198,9 +198,9 @@ async function awaitTopic(
   { createsTopics }: ConsumerConfigs,
 ): Promise<Topic | undefined> {
   for (let isFirstAttempt = true; ; isFirstAttempt = false) {
-    const { topics } = await client.any('metadata', { topics: [{ name }], allowAutoTopicCreation: createsTopics });
+    const { topics } = await client.sendToAnyBroker('metadata', { topics: [{ name }], allowAutoTopicCreation: createsTopics });
     const error = topics[0]?.errorCode ?? 0;
-    if (error === 0) return (await topicsOf(client, [name]))[0];
+    if (error === 0) return (await fetchTopics(client, [name]))[0];
     if (error !== ErrorCode.UNKNOWN_TOPIC_OR_PARTITION && error !== ErrorCode.LEADER_NOT_AVAILABLE)
       throw failureFromErrorCode(`Topic ${name}`, error);
     if (isFirstAttempt) printToStderr(`Topic ${name} does not exist yet\n`);
@@ -231,7 +231,7 @@ async function readAsMember(
   const topics =
     includePattern === undefined ? options.values('topic') : new RegExp(`^(?:${includePattern.replaceAll(',', '|')})$`);
   // The member waits for a cluster without a limit, so a wrong address has to fail here.
-  if (topics instanceof RegExp) await topicsOf(client, []);
+  if (topics instanceof RegExp) await fetchTopics(client, []);
   else if ((await awaitTopic(client, topics[0] ?? '', printer, configs)) === undefined) return;
   const reader = { ...configs.reader, warn };
   const member = new GroupMember(client, { ...configs, groupId, topics, reader, timeoutMs: client.config.timeoutMs, warn });

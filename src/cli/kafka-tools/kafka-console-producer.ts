@@ -41,7 +41,7 @@ export const KAFKA_CONSOLE_PRODUCER: KafkaTool = {
     // As in Apache Kafka, only the option selects a codec, and not the config.
     const codec = options.has('compression-codec') ? (options.value('compression-codec') ?? 'gzip') : 'none';
     const sender = await RecordSender.open(client, {
-      ...parseProducerConfigs(new Map([...client.config.others, ['compression.type', codec]])),
+      ...parseProducerConfigs(new Map([...client.config.properties, ['compression.type', codec]])),
       topic,
       partition: undefined,
       ...(options.has('sync') ? { isSync: true } : { onRejected: (record, reason) => logRejectedRecord(topic, record, reason) }),

@@ -11,8 +11,8 @@ import {
 import type { Committed, GroupDescription, GroupMemberDescription } from '../../admin/group-kinds.ts';
 import { findGroup, listGroups, fetchGroupOffsets, fetchGroupProgress } from '../../admin/groups.ts';
 import type { Kafka } from '../../client/kafka.ts';
-import { topicOf } from '../../client/metadata.ts';
-import { byPlace, placeOf, type TopicPartition } from '../../client/partition-offsets.ts';
+import { fetchTopic } from '../../client/metadata.ts';
+import { compareTopicPartitions, toPartitionKey, type TopicPartition } from '../../client/partition-offsets.ts';
 import { ErrorCode } from '../../wire/generated/errors.ts';
 import { findPatternError } from '../../wire/re2-pattern.ts';
 import { Refusal } from '../../wire/refusal.ts';
@@ -233,27 +233,27 @@ async function removeOffsets({ client, options, output }: ToolInvocation): Promi
     }
     try {
       requestedPartitions.push(
-        ...(await topicOf(client, text)).partitions.map(({ partitionIndex }) => ({ topic: text, partition: partitionIndex })),
+        ...(await fetchTopic(client, text)).partitions.map(({ partitionIndex }) => ({ topic: text, partition: partitionIndex })),
       );
     } catch (error) {
       if (!(error instanceof Refusal) || error.kind !== 'missing') throw error;
       unknownTopics.push({ topic: text, partition: -1 });
-      errorCodeByPartition.set(placeOf({ topic: text, partition: -1 }), ErrorCode.UNKNOWN_TOPIC_OR_PARTITION);
+      errorCodeByPartition.set(toPartitionKey({ topic: text, partition: -1 }), ErrorCode.UNKNOWN_TOPIC_OR_PARTITION);
     }
   }
   const response = await deletePartitionOffsets(group, requestedPartitions, client);
   for (const topicPartition of requestedPartitions)
     errorCodeByPartition.set(
-      placeOf(topicPartition),
-      response.errorCode || (response.partitions.get(placeOf(topicPartition)) ?? ErrorCode.NONE),
+      toPartitionKey(topicPartition),
+      response.errorCode || (response.partitions.get(toPartitionKey(topicPartition)) ?? ErrorCode.NONE),
     );
   const firstErrorCode =
     response.errorCode || ([...response.partitions.values()].find((code) => code !== ErrorCode.NONE) ?? ErrorCode.NONE);
   if (firstErrorCode === ErrorCode.NONE) await output.write(`Request succeeded for deleting offsets from group ${group}.\n`);
   else if (GROUP_ERROR_CODES.includes(firstErrorCode)) await output.write(`\nError: ${getJavaErrorMessage(firstErrorCode)}\n`);
   else await output.write('\nError: Encountered some partition-level error, see the follow-up details.\n');
-  const rows = [...requestedPartitions, ...unknownTopics].sort(byPlace).map(({ topic, partition }) => {
-    const code = errorCodeByPartition.get(placeOf({ topic, partition })) ?? ErrorCode.NONE;
+  const rows = [...requestedPartitions, ...unknownTopics].sort(compareTopicPartitions).map(({ topic, partition }) => {
+    const code = errorCodeByPartition.get(toPartitionKey({ topic, partition })) ?? ErrorCode.NONE;
     return [
       topic,
       partition < 0 ? MISSING_CELL : partition,
@@ -306,7 +306,7 @@ async function offsetsToReset({ client, options, output }: ToolInvocation, group
   const uncommittedPartition = requestedPartitions.find(lacksCommittedOffset);
   if (options.has('shift-by') && uncommittedPartition !== undefined)
     throw new UsageError(
-      `Cannot shift offset for partition ${placeOf(uncommittedPartition)} since there is no current committed offset`,
+      `Cannot shift offset for partition ${toPartitionKey(uncommittedPartition)} since there is no current committed offset`,
     );
   if (!options.has('to-current')) return computeResetOffsets(requestedPartitions, position, client);
   const unchangedOffsets = await computeResetOffsets(

@@ -1,5 +1,5 @@
 /** `kafka-delete-records`: Apache Kafka's DeleteRecordsCommand. */
-import { byTopic, placeOf } from '../../client/partition-offsets.ts';
+import { groupByTopic, toPartitionKey } from '../../client/partition-offsets.ts';
 import { deleteRecords } from '../../admin/topic-changes.ts';
 import { ErrorCode } from '../../wire/generated/errors.ts';
 import { formatJavaError, formatJavaReason } from './java-errors.ts';
@@ -11,9 +11,9 @@ export const KAFKA_DELETE_RECORDS: KafkaTool = {
     const partitions = readOffsetsFile(options.value('offset-json-file') ?? '', 'Offset json file');
     await output.write('Executing records delete operation\n');
     const lines: string[] = [];
-    for (const [topic, partitionOffsets] of byTopic(partitions))
+    for (const [topic, partitionOffsets] of groupByTopic(partitions))
       for (const { partition, offset } of partitionOffsets) {
-        const partitionLabel = placeOf({ topic, partition });
+        const partitionLabel = toPartitionKey({ topic, partition });
         try {
           const [deletion] = await deleteRecords(topic, [{ partition, offset }], client);
           const result =

@@ -31,8 +31,8 @@ export const KAFKA_FEATURES: KafkaTool = {
 async function describeFeatures({ client, options, output }: ToolInvocation): Promise<void> {
   const node = options.int('node-id');
   const { supportedFeatures, finalizedFeatures, finalizedFeaturesEpoch } = await (node === undefined
-    ? client.any('apiVersions', CLIENT_SOFTWARE)
-    : client.broker(node, 'apiVersions', CLIENT_SOFTWARE));
+    ? client.sendToAnyBroker('apiVersions', CLIENT_SOFTWARE)
+    : client.sendToBroker(node, 'apiVersions', CLIENT_SOFTWARE));
   for (const { name, minVersion, maxVersion } of supportedFeatures.toSorted((a, b) => (a.name < b.name ? -1 : 1))) {
     const level = finalizedFeatures.find((feature) => feature.name === name)?.maxVersionLevel ?? 0;
     const [min, max, finalizedCell] = [minVersion, maxVersion, level].map((versionLevel) =>
@@ -55,7 +55,11 @@ async function updateFeatures(command: string, { client, options, output }: Tool
   const upgradeType = command === 'upgrade' ? UPGRADE : options.has('unsafe') ? UNSAFE_DOWNGRADE : SAFE_DOWNGRADE;
   const featureUpdates = [...levels].map(([feature, maxVersionLevel]) => ({ feature, maxVersionLevel, upgradeType }));
   const isDryRun = options.has('dry-run');
-  const response = await client.controller('updateFeatures', { timeoutMs: TIMEOUT_MS, featureUpdates, validateOnly: isDryRun });
+  const response = await client.sendToController('updateFeatures', {
+    timeoutMs: TIMEOUT_MS,
+    featureUpdates,
+    validateOnly: isDryRun,
+  });
   let failures = 0;
   for (const [name, level] of [...levels].toSorted(([a], [b]) => (a < b ? -1 : 1))) {
     const featureResult = response.errorCode === 0 ? response.results.find(({ feature }) => feature === name) : response;

@@ -1,6 +1,6 @@
 /** `kafka-get-offsets`: Apache Kafka's GetOffsetShell. */
-import { topicsOf } from '../../client/metadata.ts';
-import { offsetsAt, placeOf, type TopicPartition } from '../../client/partition-offsets.ts';
+import { fetchTopics } from '../../client/metadata.ts';
+import { listOffsetsAtTimestamp, toPartitionKey, type TopicPartition } from '../../client/partition-offsets.ts';
 import { printToStderr, type KafkaTool, type ToolInvocation } from './tool.ts';
 import type { ToolOptions } from './tool-options.ts';
 
@@ -22,17 +22,17 @@ export const KAFKA_GET_OFFSETS: KafkaTool = {
       throw new Error('--topic-partitions cannot be used with --topic or --partitions');
     const time = parseTimeOption(options.value('time') ?? 'latest');
     const matchesFilter = createPartitionFilter(options);
-    const selectedPartitions = (await topicsOf(client))
+    const selectedPartitions = (await fetchTopics(client))
       .filter(({ isInternal }) => !(isInternal && options.has('exclude-internal-topics')))
       .flatMap(({ name, partitions }) => partitions.map(({ partitionIndex }) => ({ topic: name, partition: partitionIndex })))
       .filter(matchesFilter);
     if (selectedPartitions.length === 0) throw new Error('Could not match any topic-partitions with the specified filters');
-    const offsets = await offsetsAt(client, selectedPartitions, time);
-    for (const topicPartition of selectedPartitions.toSorted((a, b) => (placeOf(a) < placeOf(b) ? -1 : 1))) {
-      const offset = offsets.get(placeOf(topicPartition));
+    const offsets = await listOffsetsAtTimestamp(client, selectedPartitions, time);
+    for (const topicPartition of selectedPartitions.toSorted((a, b) => (toPartitionKey(a) < toPartitionKey(b) ? -1 : 1))) {
+      const offset = offsets.get(toPartitionKey(topicPartition));
       if (offset === undefined)
         printToStderr(
-          `Skip getting offsets for topic-partition ${placeOf(topicPartition)} due to error: its leader does not answer\n`,
+          `Skip getting offsets for topic-partition ${toPartitionKey(topicPartition)} due to error: its leader does not answer\n`,
         );
       else if (offset >= 0) await output.write(`${topicPartition.topic}:${topicPartition.partition}:${offset}\n`);
     }

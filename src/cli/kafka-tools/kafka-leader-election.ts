@@ -1,6 +1,6 @@
 /** `kafka-leader-election`: Apache Kafka's LeaderElectionCommand. */
 import { ELECTION_TYPES, electLeaders, type LeaderElectionResult } from '../../admin/cluster.ts';
-import { placeOf, type TopicPartition } from '../../client/partition-offsets.ts';
+import { toPartitionKey, type TopicPartition } from '../../client/partition-offsets.ts';
 import { ErrorCode } from '../../wire/generated/errors.ts';
 import { formatJavaError } from './java-errors.ts';
 import { readPartitionsFile } from './partitions-file.ts';
@@ -35,13 +35,13 @@ export const KAFKA_LEADER_ELECTION: KafkaTool = {
     );
     if (successfulElections.length > 0)
       await output.write(
-        `Successfully completed leader election (${type}) for partitions ${successfulElections.map(placeOf).join(', ')}\n`,
+        `Successfully completed leader election (${type}) for partitions ${successfulElections.map(toPartitionKey).join(', ')}\n`,
       );
     if (unneededElections.length > 0)
-      await output.write(`Valid replica already elected for partitions ${unneededElections.map(placeOf).join(', ')}\n`);
+      await output.write(`Valid replica already elected for partitions ${unneededElections.map(toPartitionKey).join(', ')}\n`);
     for (const result of failedElections)
       await output.write(
-        `Error completing leader election (${type}) for partition: ${placeOf(result)}: ${formatJavaError(result.errorCode, result.errorMessage)}\n`,
+        `Error completing leader election (${type}) for partition: ${toPartitionKey(result)}: ${formatJavaError(result.errorCode, result.errorMessage)}\n`,
       );
     if (failedElections.length > 0) throw new Error(`${failedElections.length} replica(s) could not be elected`);
     return 0;

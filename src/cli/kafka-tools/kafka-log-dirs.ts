@@ -1,5 +1,5 @@
 /** `kafka-log-dirs`: Apache Kafka's LogDirsCommand. */
-import { placeOf } from '../../client/partition-offsets.ts';
+import { toPartitionKey } from '../../client/partition-offsets.ts';
 import { ErrorCode } from '../../wire/generated/errors.ts';
 import { formatJavaError } from './java-errors.ts';
 import type { KafkaTool } from './tool.ts';
@@ -8,7 +8,7 @@ const parseCommaList = (text = ''): readonly string[] => text.split(',').filter(
 
 export const KAFKA_LOG_DIRS: KafkaTool = {
   async run({ client, options, output }) {
-    const allBrokerIds = await client.brokerIds();
+    const allBrokerIds = await client.listBrokerIds();
     const requestedBrokerIds = parseCommaList(options.value('broker-list')).map(Number);
     const missingBrokerIds = requestedBrokerIds.filter((id) => !allBrokerIds.includes(id));
     if (missingBrokerIds.length > 0)
@@ -20,13 +20,13 @@ export const KAFKA_LOG_DIRS: KafkaTool = {
     await output.write('Querying brokers for log directories information\n');
     const brokers = await Promise.all(
       queriedBrokerIds.map(async (broker) => {
-        const { results } = await client.broker(broker, 'describeLogDirs', { topics: null });
+        const { results } = await client.sendToBroker(broker, 'describeLogDirs', { topics: null });
         const logDirs = results.map(({ errorCode, logDir, topics: logDirTopics }) => ({
           partitions: logDirTopics
             .filter(({ name }) => topics.length === 0 || topics.includes(name))
             .flatMap(({ name, partitions }) =>
               partitions.map(({ partitionIndex, partitionSize, offsetLag, isFutureKey }) => ({
-                partition: placeOf({
+                partition: toPartitionKey({
                   topic: name,
                   partition: partitionIndex,
                 }),

@@ -1,6 +1,6 @@
 /** `kafka-metadata-quorum`: Apache Kafka's MetadataQuorumCommand. */
 import { describeCluster, describeQuorum, removeVoter, unregisterController } from '../../admin/cluster.ts';
-import type { Answer } from '../../client/kafka.ts';
+import type { ApiResponse } from '../../client/kafka.ts';
 import { formatHostAndPort } from '../../basics/host-and-port.ts';
 import { ZERO_UUID } from '../../wire/uuid.ts';
 import { padColumn, type KafkaTool, type ToolInvocation } from './tool.ts';
@@ -8,7 +8,7 @@ import { UsageError } from './tool-options.ts';
 
 type Quorum = Awaited<ReturnType<typeof describeQuorum>>;
 type Replica = Quorum['currentVoters'][number];
-type Nodes = Answer<'describeQuorum'>['nodes'];
+type Nodes = ApiResponse<'describeQuorum'>['nodes'];
 
 export const KAFKA_METADATA_QUORUM: KafkaTool = {
   printsJavaExceptions: true,

@@ -32,7 +32,7 @@ export const KAFKA_PRODUCER_PERF_TEST: KafkaTool = {
   propertyOptions: ['producer-props', 'command-property'],
   async run(call) {
     const { client, options, output } = call;
-    const configs = parseProducerConfigs(client.config.others);
+    const configs = parseProducerConfigs(client.config.properties);
     const plan = await buildTestPlan(call, configs);
     for (const [deprecatedOption, replacementOption] of Object.entries(REPLACEMENT_BY_DEPRECATED_OPTION))
       if (options.has(deprecatedOption))
@@ -43,7 +43,7 @@ export const KAFKA_PRODUCER_PERF_TEST: KafkaTool = {
     const sender = await RecordSender.open(client, {
       ...configs,
       batchBytes: plan.batchBytes,
-      requestsAtOnce: configs.requestsAtOnce ?? DEFAULT_MAX_IN_FLIGHT_REQUESTS,
+      maxInFlightRequests: configs.maxInFlightRequests ?? DEFAULT_MAX_IN_FLIGHT_REQUESTS,
       topic,
       partition: undefined,
     });

@@ -91,7 +91,9 @@ async function runDescribe(call: ToolInvocation): Promise<void> {
 }
 
 async function describeOffsets({ client, options, output }: ToolInvocation, groupId: string): Promise<void> {
-  const { groups } = await client.coordinator(groupId, 'describeShareGroupOffsets', { groups: [{ groupId, topics: null }] });
+  const { groups } = await client.sendToCoordinator(groupId, 'describeShareGroupOffsets', {
+    groups: [{ groupId, topics: null }],
+  });
   const isVerbose = options.has('verbose');
   const rows = groups
     .flatMap(({ topics }) =>

@@ -1,8 +1,8 @@
 /** `kafka-topics`: Apache Kafka's TopicCommand. */
 import { describeConfigs } from '../../admin/configs.ts';
-import type { Answer } from '../../client/kafka.ts';
+import type { ApiResponse } from '../../client/kafka.ts';
 import type { KafkaClient } from '../../client/kafka-client.ts';
-import { type Topic, topicsOf } from '../../client/metadata.ts';
+import { type Topic, fetchTopics } from '../../client/metadata.ts';
 import { createTopics, deleteTopics, createPartitions } from '../../admin/topic-changes.ts';
 import { ConfigResourceType, ConfigSource } from '../../wire/config-resource.ts';
 import { ErrorCode } from '../../wire/generated/errors.ts';
@@ -61,7 +61,7 @@ async function findMatchingTopics({ client, options }: ToolInvocation): Promise<
     .replaceAll(' ', '');
   const topicRegex = pattern === undefined ? undefined : new RegExp(`^(?:${pattern})$`);
   const id = options.has('describe') ? options.value('topic-id') : undefined;
-  const topics = await topicsOf(client);
+  const topics = await fetchTopics(client);
   return topics.filter(
     (topic) =>
       (id === undefined ? (topicRegex?.test(topic.name) ?? true) : topic.topicId === id) &&
@@ -134,7 +134,7 @@ async function runDelete(call: ToolInvocation): Promise<void> {
     if (errorCode !== 0) throw new Error(errorMessage ?? failureFromErrorCode(name ?? '', errorCode).message);
 }
 
-type DescribedPartition = Answer<'describeTopicPartitions'>['topics'][number]['partitions'][number];
+type DescribedPartition = ApiResponse<'describeTopicPartitions'>['topics'][number]['partitions'][number];
 type Partition = Topic['partitions'][number] & Partial<Pick<DescribedPartition, 'eligibleLeaderReplicas' | 'lastKnownElr'>>;
 
 async function runDescribe(call: ToolInvocation): Promise<void> {
@@ -143,7 +143,7 @@ async function runDescribe(call: ToolInvocation): Promise<void> {
   if (topics.length === 0) return;
   const limit = options.int('partition-size-limit-per-response') ?? DEFAULT_PARTITIONS_PER_RESPONSE;
   const partitions = await fetchPartitionsByTopic(client, topics, limit);
-  const { brokers } = await client.cluster();
+  const { brokers } = await client.getClusterMetadata();
   const hasOption = (name: string): boolean => options.has(name);
   const isUnfiltered = !['under-replicated', 'unavailable', 'under-min-isr', 'at-min-isr'].some((name) =>
     hasOption(`${name}-partitions`),
@@ -196,12 +196,13 @@ async function fetchPartitionsByTopic(
   topics: readonly Topic[],
   limit: number,
 ): Promise<Map<string, Partition[]>> {
-  if (!(await client.takes('describeTopicPartitions'))) return new Map(topics.map(({ name, partitions }) => [name, partitions]));
+  if (!(await client.supportsApi('describeTopicPartitions')))
+    return new Map(topics.map(({ name, partitions }) => [name, partitions]));
   const partitionsByTopic = new Map<string, Partition[]>();
   const names = topics.map(({ name }) => ({ name }));
-  for (let cursor: Answer<'describeTopicPartitions'>['nextCursor'] = null; ; ) {
+  for (let cursor: ApiResponse<'describeTopicPartitions'>['nextCursor'] = null; ; ) {
     const request = { topics: names, responsePartitionLimit: limit, cursor };
-    const response: Answer<'describeTopicPartitions'> = await client.any('describeTopicPartitions', request);
+    const response: ApiResponse<'describeTopicPartitions'> = await client.sendToAnyBroker('describeTopicPartitions', request);
     for (const { name, partitions } of response.topics)
       partitionsByTopic.set(name ?? '', [...(partitionsByTopic.get(name ?? '') ?? []), ...partitions]);
     cursor = response.nextCursor;

@@ -1,5 +1,5 @@
 /** Reads a list of partitions from a JSON file: `{"partitions": [{"topic": "orders", "partition": 1}]}`. */
-import { placeOf, type TopicPartition } from '../../client/partition-offsets.ts';
+import { toPartitionKey, type TopicPartition } from '../../client/partition-offsets.ts';
 import { decodeTextFile } from '../../basics/file-text.ts';
 import { NodeFiles } from '../../world/node-files.ts';
 
@@ -33,7 +33,7 @@ function readEntries<T extends TopicPartition>(path: string, fileLabel: string, 
       );
     return entry;
   });
-  const partitionKeys = entries.map(placeOf);
+  const partitionKeys = entries.map(toPartitionKey);
   const duplicateKeys = partitionKeys.filter((key, index) => partitionKeys.indexOf(key) !== index);
   if (duplicateKeys.length > 0)
     throw new Error(`${fileLabel} contains duplicate partitions: ${[...new Set(duplicateKeys)].join(',')}`);

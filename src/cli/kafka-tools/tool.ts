@@ -74,13 +74,15 @@ export async function runTool(name: string, tool: KafkaTool, args: readonly stri
       { ...process.env, KAFKA_BOOTSTRAP_SERVERS: undefined },
     );
     // Other clients ignore this config, which a shared file may contain.
-    const maxBlockMs = name.includes('producer') ? readMsProperty(config.others, 'max.block.ms', file ?? 'property') : undefined;
-    const timeouts = { patienceMs: maxBlockMs ?? TIMEOUT_MS, timeoutMs: maxBlockMs ?? config.timeoutMs };
+    const maxBlockMs = name.includes('producer')
+      ? readMsProperty(config.properties, 'max.block.ms', file ?? 'property')
+      : undefined;
+    const timeouts = { unreachableTimeoutMs: maxBlockMs ?? TIMEOUT_MS, timeoutMs: maxBlockMs ?? config.timeoutMs };
     client = createKafkaClient({ ...config, ...timeouts });
     const call = { options, client, output, args };
     try {
       const exitCode = await tool.run(call);
-      client.warnOfUnreached();
+      client.warnAboutUnreachableBrokers();
       return exitCode;
     } catch (caughtError) {
       const error = toCommandFailure(caughtError);

@@ -26,7 +26,7 @@ export async function fetchProfileWithNewClient(config: ClientConfig, selection:
   try {
     return await clusterProfile({ kafka, isIam: config.login?.isIam === true, imitationOf: parseOlderRelease }, selection);
   } finally {
-    kafka.warnOfUnreached();
+    kafka.warnAboutUnreachableBrokers();
     kafka.close();
   }
 }

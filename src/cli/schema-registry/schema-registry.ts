@@ -70,7 +70,7 @@ export const SCHEMA_REGISTRY_COMMAND = defineClientCommand({
       try {
         if (readyFile !== undefined) await files.replaceFile(readyFile, `${server.url.replace(/^https?:\/\//, '')}\n`);
         process.stdout.write(`blumfeld schema registry is ready on ${server.url}\n`);
-        client.cluster().catch((error: unknown) => logger.warn(`${getErrorMessage(error)}; requests will try again`));
+        client.getClusterMetadata().catch((error: unknown) => logger.warn(`${getErrorMessage(error)}; requests will try again`));
         await stopRequested;
       } finally {
         if (readyFile !== undefined) files.remove(readyFile);

@@ -1,28 +1,28 @@
 /** Each signal has one listener, because Node.js prints a warning for more than ten. */
-const waitingFor = new WeakMap<AbortSignal, Set<() => void>>();
+const abortHandlersBySignal = new WeakMap<AbortSignal, Set<() => void>>();
 
-function reactionsTo(signal: AbortSignal): Set<() => void> {
-  const known = waitingFor.get(signal);
-  if (known !== undefined) return known;
-  const reactions = new Set<() => void>();
-  waitingFor.set(signal, reactions);
+function getAbortHandlers(signal: AbortSignal): Set<() => void> {
+  const existingHandlers = abortHandlersBySignal.get(signal);
+  if (existingHandlers !== undefined) return existingHandlers;
+  const handlers = new Set<() => void>();
+  abortHandlersBySignal.set(signal, handlers);
   signal.addEventListener('abort', () => {
-    for (const react of reactions) react();
+    for (const handleAbort of handlers) handleAbort();
   });
-  return reactions;
+  return handlers;
 }
 
 /** Rejects with the reason of the signal if it aborts before `promise` settles, and then calls `aborted`. */
-export function abortable<T>(promise: Promise<T>, signal: AbortSignal | undefined, aborted?: () => void): Promise<T> {
+export function withAbortSignal<T>(promise: Promise<T>, signal: AbortSignal | undefined, onAbort?: () => void): Promise<T> {
   if (signal === undefined) return promise;
   return new Promise((resolve, reject) => {
-    const reactions = reactionsTo(signal);
-    const react = (): void => {
+    const handlers = getAbortHandlers(signal);
+    const handleAbort = (): void => {
       reject(signal.reason as Error);
-      aborted?.();
+      onAbort?.();
     };
-    if (signal.aborted) react();
-    else reactions.add(react);
-    void promise.then(resolve, reject).then(() => reactions.delete(react));
+    if (signal.aborted) handleAbort();
+    else handlers.add(handleAbort);
+    void promise.then(resolve, reject).then(() => handlers.delete(handleAbort));
   });
 }

@@ -13,72 +13,75 @@ type Resolver = Pick<Network, 'lookUp'>;
 type Addresses = readonly string[] | undefined;
 
 /** How long a result is used, whether the name was found or not. */
-const KEPT_MS = 1000;
+const CACHE_TTL_MS = 1000;
 /** How long connections wait for a look-up, before they use the previous result. */
-const TIMEOUT_MS = 200;
-const SLOW_MS = 1000;
+const STALE_FALLBACK_AFTER_MS = 200;
+const SLOW_LOOKUP_MS = 1000;
 
-interface Name {
+interface HostCacheEntry {
   /** The last look-up that has ended. */
-  settled?: Promise<Addresses>;
+  lastSettledLookup?: Promise<Addresses>;
   /** What a connection gets now. */
-  current?: Promise<Addresses>;
+  currentLookup?: Promise<Addresses>;
   /** Infinity during a look-up. */
   expiresAtMs: number;
   hasFailedSlowly: boolean;
 }
 
-class HostNames {
+class HostLookupCache {
   readonly #resolver: Resolver;
   readonly #clock: Clock;
-  readonly #names = new Map<string, Name>();
-  #lastSlow: Promise<unknown> = Promise.resolve();
+  readonly #entriesByHost = new Map<string, HostCacheEntry>();
+  #lastSlowLookup: Promise<unknown> = Promise.resolve();
 
   constructor(resolver: Resolver, clock: Clock) {
     this.#resolver = resolver;
     this.#clock = clock;
   }
 
-  async addressesOf(host: string): Promise<Addresses> {
-    const name = getOrAdd(this.#names, host, () => ({ expiresAtMs: -Infinity, hasFailedSlowly: false }));
-    if (this.#clock.monotonic() >= name.expiresAtMs) name.current = this.#renew(host, name);
-    return name.current;
+  async resolveAddresses(host: string): Promise<Addresses> {
+    const entry = getOrAdd(this.#entriesByHost, host, () => ({ expiresAtMs: -Infinity, hasFailedSlowly: false }));
+    if (this.#clock.monotonic() >= entry.expiresAtMs) entry.currentLookup = this.#renew(host, entry);
+    return entry.currentLookup;
   }
 
-  async #renew(host: string, name: Name): Promise<Addresses> {
-    const { settled, hasFailedSlowly } = name;
-    name.expiresAtMs = Infinity;
-    const result = hasFailedSlowly ? this.#lastSlow.then(() => this.#lookUp(host, name)) : this.#lookUp(host, name);
-    const { over, end } = pause(this.#clock, settled === undefined ? Infinity : TIMEOUT_MS);
+  async #renew(host: string, entry: HostCacheEntry): Promise<Addresses> {
+    const { lastSettledLookup, hasFailedSlowly } = entry;
+    entry.expiresAtMs = Infinity;
+    const result = hasFailedSlowly ? this.#lastSlowLookup.then(() => this.#lookUp(host, entry)) : this.#lookUp(host, entry);
+    const { over: pauseEnded, end: endPause } = pause(
+      this.#clock,
+      lastSettledLookup === undefined ? Infinity : STALE_FALLBACK_AFTER_MS,
+    );
     const finish = (): void => {
-      name.settled = name.current = result;
-      name.expiresAtMs = this.#clock.monotonic() + KEPT_MS;
-      end();
+      entry.lastSettledLookup = entry.currentLookup = result;
+      entry.expiresAtMs = this.#clock.monotonic() + CACHE_TTL_MS;
+      endPause();
     };
-    const finished = result.then(finish, finish);
-    if (hasFailedSlowly) this.#lastSlow = finished;
-    await over;
-    return name.settled;
+    const lookupSettled = result.then(finish, finish);
+    if (hasFailedSlowly) this.#lastSlowLookup = lookupSettled;
+    await pauseEnded;
+    return entry.lastSettledLookup;
   }
 
-  async #lookUp(host: string, name: Name): Promise<Addresses> {
+  async #lookUp(host: string, entry: HostCacheEntry): Promise<Addresses> {
     const startMs = this.#clock.monotonic();
-    name.hasFailedSlowly = false;
+    entry.hasFailedSlowly = false;
     try {
       const addresses = await this.#resolver.lookUp(host);
       return addresses.length === 0 ? undefined : addresses;
     } catch (error) {
-      name.hasFailedSlowly = this.#clock.monotonic() - startMs >= SLOW_MS;
+      entry.hasFailedSlowly = this.#clock.monotonic() - startMs >= SLOW_LOOKUP_MS;
       throw error;
     }
   }
 }
 
 /** All channels of a node or a client share their results. */
-const shared = new WeakMap<Resolver, WeakMap<Clock, HostNames>>();
+const cachesByResolver = new WeakMap<Resolver, WeakMap<Clock, HostLookupCache>>();
 
 /** Rejects with the error of the look-up. */
-export function addressesOfHost(network: Resolver, clock: Clock, host: string): Promise<Addresses> {
-  const ofNetwork = getOrAdd(shared, network, () => new WeakMap());
-  return getOrAdd(ofNetwork, clock, () => new HostNames(network, clock)).addressesOf(host);
+export function resolveHostAddresses(network: Resolver, clock: Clock, host: string): Promise<Addresses> {
+  const cacheByClock = getOrAdd(cachesByResolver, network, () => new WeakMap());
+  return getOrAdd(cacheByClock, clock, () => new HostLookupCache(network, clock)).resolveAddresses(host);
 }

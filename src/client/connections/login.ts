@@ -3,54 +3,61 @@ import type { Api } from '../../wire/generated/apis.ts';
 import { ERROR_NAMES, ErrorCode } from '../../wire/generated/errors.ts';
 import { getErrorMessage } from '../../basics/thrown.ts';
 import type { BrokerConnection } from './broker-connection.ts';
-import { ConnectionFailure, REJECTED } from './connection-failure.ts';
-import { commonVersion, type Versions } from './versions.ts';
+import { ConnectionFailure, AUTH_REJECTED_ERROR_CODE } from './connection-failure.ts';
+import { findCommonVersion, type ApiVersionRanges } from './versions.ts';
 
 /**
  * Receives each challenge and returns the response, or undefined after the last challenge. The first challenge is empty. Throws
  * if the other side does not prove its identity.
  */
-type Answers = (challenge: Buffer) => Buffer | undefined;
+type SaslResponder = (challenge: Buffer) => Buffer | undefined;
 
-export interface Login {
+export interface SaslLogin {
   readonly mechanism: string;
   /** True for Amazon MSK's IAM login, with either mechanism. On MSK, Kafka's ACLs have no effect on such a user. */
   readonly isIam?: boolean;
   /** Called for each authentication, so that it can use a new token. `host`: the name of the other side. */
-  begin(host: string): Answers | Promise<Answers>;
+  begin(host: string): SaslResponder | Promise<SaslResponder>;
   /** Hides the secrets in an error message, since the other side may quote what it has received. */
-  readonly withoutSecrets?: (message: string) => string;
+  readonly redactSecrets?: (message: string) => string;
   /** Called with an error message if the other side rejects the authentication. */
-  readonly refused?: ((sentence: string) => void) | undefined;
+  readonly onRejected?: ((message: string) => void) | undefined;
 }
 
-interface Exchange {
+interface SaslExchangeContext {
   readonly connection: BrokerConnection;
   readonly host: string;
   readonly apis: { readonly [N in 'saslHandshake' | 'saslAuthenticate']: Api<N> };
   /** Undefined for a node of the same cluster, which supports the latest versions. */
-  readonly versions: Versions | undefined;
+  readonly versions: ApiVersionRanges | undefined;
   readonly timeoutMs: number;
 }
 
 /** Resolves with the lifetime of the session; infinity if it does not expire. Rejects with a ConnectionFailure. */
-export async function logIn(login: Login, exchange: Exchange): Promise<number> {
+export async function logIn(login: SaslLogin, context: SaslExchangeContext): Promise<number> {
   try {
-    return await authenticate(login, exchange);
+    return await authenticate(login, context);
   } catch (error) {
     if (error instanceof ConnectionFailure) throw error;
     const message = getErrorMessage(error);
-    const failure = new ConnectionFailure(exchange.connection.name, login.withoutSecrets?.(message) ?? message, REJECTED);
-    login.refused?.(failure.message);
+    const failure = new ConnectionFailure(
+      context.connection.name,
+      login.redactSecrets?.(message) ?? message,
+      AUTH_REJECTED_ERROR_CODE,
+    );
+    login.onRejected?.(failure.message);
     throw failure;
   }
 }
 
-async function authenticate(login: Login, { connection, host, apis, versions, timeoutMs }: Exchange): Promise<number> {
+async function authenticate(
+  login: SaslLogin,
+  { connection, host, apis, versions, timeoutMs }: SaslExchangeContext,
+): Promise<number> {
   const { mechanism } = login;
   const api = apis.saslAuthenticate;
-  const version = versions === undefined ? api.maxVersion : commonVersion(api, versions);
-  const answerTo = await login.begin(host);
+  const version = versions === undefined ? api.maxVersion : findCommonVersion(api, versions);
+  const respondToChallenge = await login.begin(host);
   const handshake = await connection.request(apis.saslHandshake, version === undefined ? 0 : 1, { mechanism }, timeoutMs);
   if (handshake.errorCode === ErrorCode.ILLEGAL_SASL_STATE)
     throw new Error('it does not use SASL at this port; check the port and the security protocol');
@@ -60,22 +67,22 @@ async function authenticate(login: Login, { connection, host, apis, versions, ti
   }
   let lifetimeMs = 0;
   let challenge: Buffer = Buffer.alloc(0);
-  for (let authBytes = answerTo(challenge); authBytes !== undefined; authBytes = answerTo(challenge)) {
+  for (let authBytes = respondToChallenge(challenge); authBytes !== undefined; authBytes = respondToChallenge(challenge)) {
     if (version === undefined) {
-      challenge = await connection.exchange(authBytes, timeoutMs).catch(asRejection);
+      challenge = await connection.exchangeSaslToken(authBytes, timeoutMs).catch(rethrowAsRejection);
       continue;
     }
-    const answer = await connection.request(api, version, { authBytes }, timeoutMs);
-    if (answer.errorCode !== ErrorCode.NONE)
-      throw new Error(answer.errorMessage ?? ERROR_NAMES.get(answer.errorCode) ?? `error ${answer.errorCode}`);
-    lifetimeMs = Number(answer.sessionLifetimeMs);
-    challenge = answer.authBytes;
+    const response = await connection.request(api, version, { authBytes }, timeoutMs);
+    if (response.errorCode !== ErrorCode.NONE)
+      throw new Error(response.errorMessage ?? ERROR_NAMES.get(response.errorCode) ?? `error ${response.errorCode}`);
+    lifetimeMs = Number(response.sessionLifetimeMs);
+    challenge = response.authBytes;
   }
   return lifetimeMs > 0 ? lifetimeMs : Number.POSITIVE_INFINITY;
 }
 
 /** Releases without SaslAuthenticate reject a client by closing the connection. */
-function asRejection(error: unknown): never {
+function rethrowAsRejection(error: unknown): never {
   const isClosed = error instanceof ConnectionFailure && error.errorCode === ErrorCode.NETWORK_EXCEPTION;
   throw isClosed ? new Error('it closed the connection during the authentication; check the user name and the password') : error;
 }

@@ -4,33 +4,36 @@ import { RETRIABLE_ERRORS } from '../../wire/generated/retriable-errors.ts';
 import { ConnectionFailure } from './connection-failure.ts';
 
 /** A client that finds another broker within this time has nothing to report. */
-const FAILING_MS = 3000;
-const SILENT_MS = 5000;
+const REPORT_AFTER_FAILING_MS = 3000;
+const REPORT_AFTER_NO_RESPONSE_MS = 5000;
 
-type Report = (address: string, reason: string) => void;
+type OutageListener = (address: string, reason: string) => void;
 
-export class Outages {
+export class OutageReporter {
   readonly #clock: Clock;
-  readonly #report: Report;
+  readonly #report: OutageListener;
   /** By address, the time from which a failure is reported. It is infinite after the report. */
-  readonly #dueAtMs = new Map<string, number>();
+  readonly #reportDueAtMsByAddress = new Map<string, number>();
   /** By address, why the last attempt has failed, until that is reported. */
-  readonly #reasons = new Map<string, string>();
+  readonly #failureReasonByAddress = new Map<string, string>();
 
-  constructor(clock: Clock, report: Report) {
+  constructor(clock: Clock, report: OutageListener) {
     this.#clock = clock;
     this.#report = report;
   }
 
   /** Returns the outcome of an attempt to connect. */
-  async watch<T>(address: string, attempt: Promise<T>): Promise<T> {
-    if (!this.#dueAtMs.has(address)) this.#dueAtMs.set(address, this.#clock.monotonic() + FAILING_MS);
-    const timer = this.#clock.after(SILENT_MS, () => this.#reportIfDue(address, `no answer within ${SILENT_MS / 1000} s`));
+  async trackAttempt<T>(address: string, attempt: Promise<T>): Promise<T> {
+    if (!this.#reportDueAtMsByAddress.has(address))
+      this.#reportDueAtMsByAddress.set(address, this.#clock.monotonic() + REPORT_AFTER_FAILING_MS);
+    const timer = this.#clock.after(REPORT_AFTER_NO_RESPONSE_MS, () =>
+      this.#reportIfDue(address, `no answer within ${REPORT_AFTER_NO_RESPONSE_MS / 1000} s`),
+    );
     try {
-      const connected = await attempt;
-      this.#dueAtMs.delete(address);
-      this.#reasons.delete(address);
-      return connected;
+      const result = await attempt;
+      this.#reportDueAtMsByAddress.delete(address);
+      this.#failureReasonByAddress.delete(address);
+      return result;
     } catch (error) {
       if (error instanceof ConnectionFailure && RETRIABLE_ERRORS.has(error.errorCode)) this.#reportIfDue(address, error.reason);
       throw error;
@@ -41,16 +44,16 @@ export class Outages {
 
   /** Reports an outage of this address, however short it is. */
   reportNow(address: string): void {
-    const reason = this.#reasons.get(address);
+    const reason = this.#failureReasonByAddress.get(address);
     if (reason === undefined) return;
-    this.#reasons.delete(address);
-    this.#dueAtMs.set(address, Infinity);
+    this.#failureReasonByAddress.delete(address);
+    this.#reportDueAtMsByAddress.set(address, Infinity);
     this.#report(address, reason);
   }
 
   #reportIfDue(address: string, reason: string): void {
-    const dueAtMs = this.#dueAtMs.get(address) ?? Infinity;
-    if (dueAtMs < Infinity) this.#reasons.set(address, reason);
+    const dueAtMs = this.#reportDueAtMsByAddress.get(address) ?? Infinity;
+    if (dueAtMs < Infinity) this.#failureReasonByAddress.set(address, reason);
     if (this.#clock.monotonic() >= dueAtMs) this.reportNow(address);
   }
 }

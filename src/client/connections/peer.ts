@@ -7,10 +7,14 @@ import { PEER_APIS, type PeerApi } from './peer-apis.ts';
 
 export type PeerOptions = ChannelOptions;
 
-const NODE = { apis: PEER_APIS, software: { clientSoftwareName: 'blumfeld', clientSoftwareVersion: '1' }, isClient: false };
+const CLUSTER_NODE_ROLE = {
+  apis: PEER_APIS,
+  software: { clientSoftwareName: 'blumfeld', clientSoftwareVersion: '1' },
+  isClient: false,
+};
 
 export class Peer extends Channel<PeerApi> {
-  constructor(o: PeerOptions) {
-    super(o, NODE);
+  constructor(options: PeerOptions) {
+    super(options, CLUSTER_NODE_ROLE);
   }
 }

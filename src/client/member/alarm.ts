@@ -2,28 +2,28 @@
 import { pause } from '../../world/pause.ts';
 import type { Kafka } from '../kafka.ts';
 
-export class Alarm {
+export class WakeableSleeper {
   readonly #clock: Kafka['clock'];
-  #hasRung = false;
-  #end: (() => void) | undefined;
+  #isWakePending = false;
+  #endSleep: (() => void) | undefined;
 
   constructor(clock: Kafka['clock']) {
     this.#clock = clock;
   }
 
   /** Ends the current sleep, or else the next one. */
-  ring(): void {
-    this.#hasRung = true;
-    this.#end?.();
+  wake(): void {
+    this.#isWakePending = true;
+    this.#endSleep?.();
   }
 
   /** `ms` can be infinite. */
   async sleep(ms: number, signal?: AbortSignal): Promise<void> {
-    if (!this.#hasRung && !signal?.aborted) {
-      const { over, end } = pause(this.#clock, ms, signal);
-      this.#end = end;
-      await over;
+    if (!this.#isWakePending && !signal?.aborted) {
+      const { over: sleepEnded, end: endSleep } = pause(this.#clock, ms, signal);
+      this.#endSleep = endSleep;
+      await sleepEnded;
     }
-    this.#hasRung = false;
+    this.#isWakePending = false;
   }
 }

@@ -1,5 +1,5 @@
 /** The assignors of the classic protocol. The leader of a group runs the one that all members support. */
-import { byPlace, placeOf, type TopicPartition } from '../partition-offsets.ts';
+import { compareTopicPartitions, toPartitionKey, type TopicPartition } from '../partition-offsets.ts';
 
 export interface Subscriber {
   readonly memberId: string;
@@ -13,89 +13,97 @@ export interface Subscriber {
 /** The number of partitions of each topic that exists. */
 export type PartitionCounts = ReadonlyMap<string, number>;
 
-type Shares = Map<Subscriber, TopicPartition[]>;
+type PartitionsByMember = Map<Subscriber, TopicPartition[]>;
 
-const partitionsOf = (topic: string, count: number): TopicPartition[] =>
+const listTopicPartitions = (topic: string, count: number): TopicPartition[] =>
   Array.from({ length: count }, (_unused, partition) => ({ topic, partition }));
 
-const allPartitions = (counts: PartitionCounts): TopicPartition[] =>
-  [...counts].flatMap(([topic, count]) => partitionsOf(topic, count)).toSorted(byPlace);
+const listAllPartitions = (partitionCounts: PartitionCounts): TopicPartition[] =>
+  [...partitionCounts].flatMap(([topic, count]) => listTopicPartitions(topic, count)).toSorted(compareTopicPartitions);
 
-const emptyShares = (members: readonly Subscriber[]): Shares => new Map(members.map((member) => [member, []]));
+const createEmptyAssignments = (members: readonly Subscriber[]): PartitionsByMember =>
+  new Map(members.map((member) => [member, []]));
 
 /** Static members come first, by their instance ids, so that they keep their partitions when their member ids change. */
-function byIdentity(a: Subscriber, b: Subscriber): number {
+function compareMembers(a: Subscriber, b: Subscriber): number {
   if ((a.instanceId === null) !== (b.instanceId === null)) return a.instanceId === null ? 1 : -1;
   return (a.instanceId ?? a.memberId) < (b.instanceId ?? b.memberId) ? -1 : 1;
 }
 
-function assignRanges(members: readonly Subscriber[], counts: PartitionCounts): Shares {
-  const shares = emptyShares(members);
-  for (const [topic, count] of counts) {
-    const free = partitionsOf(topic, count);
+function assignRanges(members: readonly Subscriber[], partitionCounts: PartitionCounts): PartitionsByMember {
+  const assignments = createEmptyAssignments(members);
+  for (const [topic, count] of partitionCounts) {
+    const unassignedPartitions = listTopicPartitions(topic, count);
     const subscribers = members.filter(({ topics }) => topics.has(topic));
     for (const [index, member] of subscribers.entries())
-      shares.get(member)?.push(...free.splice(0, Math.ceil(free.length / (subscribers.length - index))));
+      assignments
+        .get(member)
+        ?.push(...unassignedPartitions.splice(0, Math.ceil(unassignedPartitions.length / (subscribers.length - index))));
   }
-  return shares;
+  return assignments;
 }
 
-function assignInTurn(members: readonly Subscriber[], counts: PartitionCounts): Shares {
-  const shares = emptyShares(members);
-  let turn = 0;
-  for (const one of allPartitions(counts)) {
-    for (let tried = 0; tried < members.length; tried++) {
-      const member = members[turn++ % members.length] as Subscriber;
-      if (!member.topics.has(one.topic)) continue;
-      shares.get(member)?.push(one);
+function assignRoundRobin(members: readonly Subscriber[], partitionCounts: PartitionCounts): PartitionsByMember {
+  const assignments = createEmptyAssignments(members);
+  let nextMemberIndex = 0;
+  for (const topicPartition of listAllPartitions(partitionCounts)) {
+    for (let attemptCount = 0; attemptCount < members.length; attemptCount++) {
+      const member = members[nextMemberIndex++ % members.length] as Subscriber;
+      if (!member.topics.has(topicPartition.topic)) continue;
+      assignments.get(member)?.push(topicPartition);
       break;
     }
   }
-  return shares;
+  return assignments;
 }
 
 /** Maps each place to its owner. Of several members that claim a partition, the one with the latest generation owns it. */
-function ownersOf(members: readonly Subscriber[]): Map<string, Subscriber> {
+function findOwnersByPartition(members: readonly Subscriber[]): Map<string, Subscriber> {
   const claimants = members.toSorted((a, b) => a.generationId - b.generationId);
-  return new Map(claimants.flatMap((member) => member.owned.map((one) => [placeOf(one), member] as const)));
+  return new Map(
+    claimants.flatMap((member) => member.owned.map((topicPartition) => [toPartitionKey(topicPartition), member] as const)),
+  );
 }
 
 /** Members keep their partitions, except for those that a member with at least two partitions fewer can take. */
-function assignSticky(members: readonly Subscriber[], counts: PartitionCounts): Shares {
-  const shares = emptyShares(members);
-  const shareOf = (member: Subscriber): TopicPartition[] => shares.get(member) ?? [];
-  const smallestShareFor = (topic: string): TopicPartition[] | undefined => {
-    let smallest: TopicPartition[] | undefined;
-    for (const [{ topics }, share] of shares)
-      if (topics.has(topic) && share.length < (smallest?.length ?? Infinity)) smallest = share;
-    return smallest;
+function assignSticky(members: readonly Subscriber[], partitionCounts: PartitionCounts): PartitionsByMember {
+  const assignments = createEmptyAssignments(members);
+  const getAssignment = (member: Subscriber): TopicPartition[] => assignments.get(member) ?? [];
+  const findSmallestAssignment = (topic: string): TopicPartition[] | undefined => {
+    let smallestAssignment: TopicPartition[] | undefined;
+    for (const [{ topics }, assignment] of assignments)
+      if (topics.has(topic) && assignment.length < (smallestAssignment?.length ?? Infinity)) smallestAssignment = assignment;
+    return smallestAssignment;
   };
-  const owners = ownersOf(members);
-  const free: TopicPartition[] = [];
-  for (const one of allPartitions(counts)) {
-    const owner = owners.get(placeOf(one));
-    (owner?.topics.has(one.topic) ? shareOf(owner) : free).push(one);
+  const owners = findOwnersByPartition(members);
+  const unassignedPartitions: TopicPartition[] = [];
+  for (const topicPartition of listAllPartitions(partitionCounts)) {
+    const owner = owners.get(toPartitionKey(topicPartition));
+    (owner?.topics.has(topicPartition.topic) ? getAssignment(owner) : unassignedPartitions).push(topicPartition);
   }
-  for (const one of free) smallestShareFor(one.topic)?.push(one);
+  for (const topicPartition of unassignedPartitions) findSmallestAssignment(topicPartition.topic)?.push(topicPartition);
   // The last partitions of a share move first, because the member does not own them yet.
-  const movesOneOf = (share: TopicPartition[]): boolean => {
-    const index = share.findLastIndex(({ topic }) => (smallestShareFor(topic)?.length ?? Infinity) < share.length - 1);
+  const tryMoveOnePartition = (assignment: TopicPartition[]): boolean => {
+    const index = assignment.findLastIndex(
+      ({ topic }) => (findSmallestAssignment(topic)?.length ?? Infinity) < assignment.length - 1,
+    );
     if (index < 0) return false;
-    const [moved] = share.splice(index, 1) as [TopicPartition];
-    smallestShareFor(moved.topic)?.push(moved);
+    const [movedPartition] = assignment.splice(index, 1) as [TopicPartition];
+    findSmallestAssignment(movedPartition.topic)?.push(movedPartition);
     return true;
   };
-  for (let hasMoved = true; hasMoved; ) hasMoved = [...shares.values()].toSorted((a, b) => b.length - a.length).some(movesOneOf);
-  return shares;
+  for (let hasMoved = true; hasMoved; )
+    hasMoved = [...assignments.values()].toSorted((a, b) => b.length - a.length).some(tryMoveOnePartition);
+  return assignments;
 }
 
 /** A partition that moves has no member in this generation. Its owner gives it up and starts the next rebalance. */
-function assignCooperatively(members: readonly Subscriber[], counts: PartitionCounts): Shares {
-  const owners = ownersOf(members);
+function assignCooperatively(members: readonly Subscriber[], partitionCounts: PartitionCounts): PartitionsByMember {
+  const owners = findOwnersByPartition(members);
   return new Map(
-    [...assignSticky(members, counts)].map(([member, share]) => [
+    [...assignSticky(members, partitionCounts)].map(([member, assignment]) => [
       member,
-      share.filter((one) => (owners.get(placeOf(one)) ?? member) === member),
+      assignment.filter((topicPartition) => (owners.get(toPartitionKey(topicPartition)) ?? member) === member),
     ]),
   );
 }
@@ -104,7 +112,7 @@ function assignCooperatively(members: readonly Subscriber[], counts: PartitionCo
 const ASSIGNORS = {
   range: assignRanges,
   'cooperative-sticky': assignCooperatively,
-  roundrobin: assignInTurn,
+  roundrobin: assignRoundRobin,
   sticky: assignSticky,
 } as const;
 
@@ -113,5 +121,8 @@ export type AssignorName = keyof typeof ASSIGNORS;
 export const ASSIGNOR_NAMES = Object.keys(ASSIGNORS) as readonly AssignorName[];
 
 /** Returns the partitions of every member. */
-export const assign = (name: AssignorName, members: readonly Subscriber[], counts: PartitionCounts): Shares =>
-  ASSIGNORS[name](members.toSorted(byIdentity), counts);
+export const runAssignor = (
+  name: AssignorName,
+  members: readonly Subscriber[],
+  partitionCounts: PartitionCounts,
+): PartitionsByMember => ASSIGNORS[name](members.toSorted(compareMembers), partitionCounts);

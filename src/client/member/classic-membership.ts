@@ -6,18 +6,25 @@ import { CONSUMER_PROTOCOL_TYPE } from '../../wire/consumer-protocol.ts';
 import { ErrorCode } from '../../wire/generated/errors.ts';
 import { Refusal } from '../../wire/refusal.ts';
 import { randomUuid } from '../../wire/uuid.ts';
-import type { Answer, Draft, RequestOptions } from '../kafka.ts';
+import type { ApiResponse, ApiRequest, RequestOptions } from '../kafka.ts';
 import type { TopicPartition } from '../partition-offsets.ts';
-import { refuse } from '../refused.ts';
-import { Retries } from '../retries.ts';
-import { Alarm } from './alarm.ts';
-import { assign, ASSIGNOR_NAMES, type AssignorName } from './assignors.ts';
-import { assignmentOf, metadataFor, NO_PREVIOUS, partitionsIn, type Previous, subscriberOf } from './classic-metadata.ts';
-import { type Group, HEARTBEAT_LANE, type Membership } from './group.ts';
+import { throwOnErrorCode } from '../refused.ts';
+import { RetryBackoff } from '../retries.ts';
+import { WakeableSleeper } from './alarm.ts';
+import { runAssignor, ASSIGNOR_NAMES, type AssignorName } from './assignors.ts';
+import {
+  encodeMemberAssignment,
+  encodeJoinMetadata,
+  NO_PREVIOUS_ASSIGNMENT,
+  decodeAssignedPartitions,
+  type PreviousAssignment,
+  decodeSubscriber,
+} from './classic-metadata.ts';
+import { type GroupContext, HEARTBEAT_CONNECTION_KEY, type Membership } from './group.ts';
 import type { OwnedPartitions } from './owned-partitions.ts';
 import type { Subscription } from './subscription.ts';
 
-export interface ClassicOptions {
+export interface ClassicProtocolOptions {
   /** In the order of preference. Default: all. */
   readonly assignors?: readonly AssignorName[] | undefined;
   readonly sessionTimeoutMs?: number | undefined;
@@ -31,14 +38,14 @@ const STATIC_JOIN_VERSION = 5;
 const BATCHED_LEAVE_VERSION = 3;
 
 /** After these errors, the member joins again. */
-const REJOIN: ReadonlySet<number> = new Set([
+const REJOIN_ERROR_CODES: ReadonlySet<number> = new Set([
   ErrorCode.REBALANCE_IN_PROGRESS,
   ErrorCode.ILLEGAL_GENERATION,
   ErrorCode.UNKNOWN_MEMBER_ID,
 ]);
 
 /** The responses of this protocol have no error messages. */
-const REASONS: ReadonlyMap<number, string> = new Map([
+const REASON_BY_ERROR_CODE: ReadonlyMap<number, string> = new Map([
   [ErrorCode.FENCED_INSTANCE_ID, 'another member has joined with the same group.instance.id'],
   [ErrorCode.INCONSISTENT_GROUP_PROTOCOL, 'its members are no consumers, or have no assignor in common with this member'],
   [
@@ -51,48 +58,55 @@ const REASONS: ReadonlyMap<number, string> = new Map([
 export class ClassicMembership implements Membership {
   memberId = '';
   epoch = NO_GENERATION;
-  readonly #group: Group;
-  readonly #o: ClassicOptions;
+  readonly #group: GroupContext;
+  readonly #options: ClassicProtocolOptions;
   readonly #subscription: Subscription;
-  readonly #owned: OwnedPartitions;
+  readonly #ownedPartitions: OwnedPartitions;
   /** Two members with one client must not wait behind each other. */
-  readonly #joinLane: string;
-  #previous: Previous = NO_PREVIOUS;
+  readonly #joinConnectionKey: string;
+  #previousAssignment: PreviousAssignment = NO_PREVIOUS_ASSIGNMENT;
   /** The topics in the last JoinGroup request. */
   #joinedTopics: readonly string[] = [];
   /** The partition counts that this member has used as the leader. */
-  #assignedCounts = '';
-  #rejoin: Alarm | undefined;
+  #assignedCountsFingerprint = '';
+  #rejoinTrigger: WakeableSleeper | undefined;
 
-  constructor(group: Group, o: ClassicOptions, subscription: Subscription, owned: OwnedPartitions) {
+  constructor(
+    group: GroupContext,
+    options: ClassicProtocolOptions,
+    subscription: Subscription,
+    ownedPartitions: OwnedPartitions,
+  ) {
     this.#group = group;
-    this.#o = o;
+    this.#options = options;
     this.#subscription = subscription;
-    this.#owned = owned;
-    this.#joinLane = `join ${randomUuid(group.kafka.random)}`;
+    this.#ownedPartitions = ownedPartitions;
+    this.#joinConnectionKey = `join ${randomUuid(group.kafka.random)}`;
   }
 
   async run(): Promise<void> {
     const { kafka, instanceId, signal } = this.#group;
-    const untilDone = <T>(attempt: () => Promise<T>): Promise<T> => new Retries(kafka, Infinity).run(attempt, signal);
-    if (instanceId !== null && !(await untilDone(() => kafka.takes('joinGroup', STATIC_JOIN_VERSION))))
+    const retryForever = <T>(attempt: () => Promise<T>): Promise<T> => new RetryBackoff(kafka, Infinity).run(attempt, signal);
+    if (instanceId !== null && !(await retryForever(() => kafka.supportsApi('joinGroup', STATIC_JOIN_VERSION))))
       throw new Refusal('conflict', 'group.instance.id needs Apache Kafka 2.3 or later; remove this config');
-    for (let rejoins = new Retries(kafka, Infinity); !signal.aborted; ) {
-      const partitions = await untilDone(() => this.#join());
+    for (let rejoinRetries = new RetryBackoff(kafka, Infinity); !signal.aborted; ) {
+      const partitions = await retryForever(() => this.#join());
       if (partitions === undefined) {
-        await rejoins.pause(signal);
+        await rejoinRetries.pause(signal);
         continue;
       }
-      rejoins = new Retries(kafka, Infinity);
-      this.#owned.add(partitions, this.epoch === this.#previous.generationId + 1);
-      this.#previous = { owned: partitions, generationId: this.epoch };
-      await this.#stay();
+      rejoinRetries = new RetryBackoff(kafka, Infinity);
+      this.#ownedPartitions.add(partitions, this.epoch === this.#previousAssignment.generationId + 1);
+      this.#previousAssignment = { owned: partitions, generationId: this.epoch };
+      await this.#heartbeatUntilRebalance();
     }
   }
 
   onMetadata(): void {
-    const hasChanged = this.#subscription.topics.join() !== this.#joinedTopics.join() || this.#counts !== this.#assignedCounts;
-    if (hasChanged) this.#rejoin?.ring();
+    const hasChanged =
+      this.#subscription.topics.join() !== this.#joinedTopics.join() ||
+      this.#partitionCountsFingerprint !== this.#assignedCountsFingerprint;
+    if (hasChanged) this.#rejoinTrigger?.wake();
   }
 
   /** A static member stays in the group until its session ends, so that its restart causes no rebalance. */
@@ -100,113 +114,131 @@ export class ClassicMembership implements Membership {
     const { kafka, groupId, instanceId } = this.#group;
     const { memberId } = this;
     if (memberId === '' || instanceId !== null) return;
-    const isBatched = await kafka.takes('leaveGroup', BATCHED_LEAVE_VERSION);
+    const isBatched = await kafka.supportsApi('leaveGroup', BATCHED_LEAVE_VERSION);
     const request = isBatched ? { groupId, members: [{ memberId }] } : { groupId, memberId };
-    await kafka.coordinator(groupId, 'leaveGroup', request, { lane: HEARTBEAT_LANE, signal });
+    await kafka.sendToCoordinator(groupId, 'leaveGroup', request, { connectionKey: HEARTBEAT_CONNECTION_KEY, signal });
   }
 
-  get #counts(): string {
-    return [...this.#subscription.groupCounts].join();
+  get #partitionCountsFingerprint(): string {
+    return [...this.#subscription.groupPartitionCounts].join();
   }
 
   /** The coordinator holds JoinGroup and SyncGroup until the other members are ready. */
-  get #waiting(): RequestOptions {
-    return { lane: this.#joinLane, waitsMs: this.#group.rebalanceTimeoutMs, signal: this.#group.signal };
+  get #rebalanceRequestOptions(): RequestOptions {
+    return { connectionKey: this.#joinConnectionKey, brokerWaitMs: this.#group.rebalanceTimeoutMs, signal: this.#group.signal };
   }
 
   /** Returns the member's partitions, or undefined if it has to join again. */
   async #join(): Promise<TopicPartition[] | undefined> {
     const { kafka, groupId, instanceId: groupInstanceId } = this.#group;
-    let joined = await this.#requestJoin();
-    if (joined.errorCode === ErrorCode.MEMBER_ID_REQUIRED) {
-      this.memberId = joined.memberId;
-      joined = await this.#requestJoin();
+    let joinResponse = await this.#requestJoin();
+    if (joinResponse.errorCode === ErrorCode.MEMBER_ID_REQUIRED) {
+      this.memberId = joinResponse.memberId;
+      joinResponse = await this.#requestJoin();
     }
-    if (!this.#accepts(joined.errorCode)) return undefined;
-    const { memberId, generationId, protocolName } = joined;
+    if (!this.#handleErrorCode(joinResponse.errorCode)) return undefined;
+    const { memberId, generationId, protocolName } = joinResponse;
     this.memberId = memberId;
     this.epoch = generationId;
-    const assignments = await this.#assignments(joined);
+    const assignments = await this.#computeAssignments(joinResponse);
     const protocolType = CONSUMER_PROTOCOL_TYPE;
     const request = { groupId, generationId, memberId, groupInstanceId, protocolType, protocolName, assignments };
-    const synced = await kafka.coordinator(groupId, 'syncGroup', request, this.#waiting);
-    if (!this.#accepts(synced.errorCode)) return undefined;
+    const syncResponse = await kafka.sendToCoordinator(groupId, 'syncGroup', request, this.#rebalanceRequestOptions);
+    if (!this.#handleErrorCode(syncResponse.errorCode)) return undefined;
     // The leaders of some clients assume that all members subscribe to the same topics.
     const topics = new Set(this.#joinedTopics);
-    return partitionsIn(synced.assignment).filter(({ topic }) => topics.has(topic));
+    return decodeAssignedPartitions(syncResponse.assignment).filter(({ topic }) => topics.has(topic));
   }
 
-  #requestJoin(): Promise<Answer<'joinGroup'>> {
+  #requestJoin(): Promise<ApiResponse<'joinGroup'>> {
     const { kafka, groupId, instanceId, rebalanceTimeoutMs } = this.#group;
-    const { assignors = ASSIGNOR_NAMES, heartbeatIntervalMs = HEARTBEAT_INTERVAL_MS } = this.#o;
+    const { assignors = ASSIGNOR_NAMES, heartbeatIntervalMs = HEARTBEAT_INTERVAL_MS } = this.#options;
     this.#joinedTopics = this.#subscription.topics;
     const request = {
       groupId,
-      sessionTimeoutMs: this.#o.sessionTimeoutMs ?? Math.max(SESSION_TIMEOUT_MS, 3 * heartbeatIntervalMs),
+      sessionTimeoutMs: this.#options.sessionTimeoutMs ?? Math.max(SESSION_TIMEOUT_MS, 3 * heartbeatIntervalMs),
       rebalanceTimeoutMs,
       memberId: this.memberId,
       groupInstanceId: instanceId,
       protocolType: CONSUMER_PROTOCOL_TYPE,
-      protocols: assignors.map((name) => ({ name, metadata: metadataFor(name, this.#joinedTopics, this.#previous) })),
+      protocols: assignors.map((name) => ({
+        name,
+        metadata: encodeJoinMetadata(name, this.#joinedTopics, this.#previousAssignment),
+      })),
     };
-    return kafka.coordinator(groupId, 'joinGroup', request, this.#waiting);
+    return kafka.sendToCoordinator(groupId, 'joinGroup', request, this.#rebalanceRequestOptions);
   }
 
   /** Only the leader gets the list of members. */
-  async #assignments({ members, protocolName, skipAssignment }: Answer<'joinGroup'>): Promise<Draft<'syncGroup'>['assignments']> {
+  async #computeAssignments({
+    members,
+    protocolName,
+    skipAssignment,
+  }: ApiResponse<'joinGroup'>): Promise<ApiRequest<'syncGroup'>['assignments']> {
     const assignor = protocolName as AssignorName;
-    const subscribers = members.map((member) => subscriberOf(assignor, member));
+    const subscribers = members.map((member) => decodeSubscriber(assignor, member));
     await this.#subscription.watchGroup(subscribers.flatMap(({ topics }) => [...topics]));
-    this.#assignedCounts = this.#counts;
+    this.#assignedCountsFingerprint = this.#partitionCountsFingerprint;
     if (skipAssignment || subscribers.length === 0) return [];
-    const shares = assign(assignor, subscribers, this.#subscription.groupCounts);
-    return [...shares].map(([{ memberId }, partitions]) => ({ memberId, assignment: assignmentOf(partitions) }));
+    const partitionsByMember = runAssignor(assignor, subscribers, this.#subscription.groupPartitionCounts);
+    return [...partitionsByMember].map(([{ memberId }, partitions]) => ({
+      memberId,
+      assignment: encodeMemberAssignment(partitions),
+    }));
   }
 
   /** Sends heartbeats until the next rebalance has begun and the partitions are given up. */
-  async #stay(): Promise<void> {
+  async #heartbeatUntilRebalance(): Promise<void> {
     const { kafka, signal, spawn } = this.#group;
-    const generation = new AbortController();
-    const rejoin = new Alarm(kafka.clock);
-    this.#rejoin = rejoin;
+    const generationController = new AbortController();
+    const rejoinTrigger = new WakeableSleeper(kafka.clock);
+    this.#rejoinTrigger = rejoinTrigger;
     this.onMetadata();
-    spawn(this.#sendHeartbeats(rejoin, generation.signal));
+    spawn(this.#sendHeartbeats(rejoinTrigger, generationController.signal));
     try {
-      await rejoin.sleep(Infinity, signal);
-      if (!signal.aborted) await this.#owned.revoke(this.#owned.all);
+      await rejoinTrigger.sleep(Infinity, signal);
+      if (!signal.aborted) await this.#ownedPartitions.revoke(this.#ownedPartitions.topicPartitions);
     } finally {
-      generation.abort();
+      generationController.abort();
     }
   }
 
-  async #sendHeartbeats(rejoin: Alarm, signal: AbortSignal): Promise<void> {
+  async #sendHeartbeats(rejoinTrigger: WakeableSleeper, signal: AbortSignal): Promise<void> {
     const { kafka, groupId, instanceId: groupInstanceId } = this.#group;
     const request = { groupId, generationId: this.epoch, memberId: this.memberId, groupInstanceId };
-    const interval = new Alarm(kafka.clock);
-    const isOver = (): boolean => signal.aborted || this.#group.signal.aborted;
+    const sleeper = new WakeableSleeper(kafka.clock);
+    const isAborted = (): boolean => signal.aborted || this.#group.signal.aborted;
     const send = async (): Promise<void> => {
-      const { errorCode } = await kafka.coordinator(groupId, 'heartbeat', request, { lane: HEARTBEAT_LANE, signal });
-      if (!isOver() && !this.#accepts(errorCode)) rejoin.ring();
+      const { errorCode } = await kafka.sendToCoordinator(groupId, 'heartbeat', request, {
+        connectionKey: HEARTBEAT_CONNECTION_KEY,
+        signal,
+      });
+      if (!isAborted() && !this.#handleErrorCode(errorCode)) rejoinTrigger.wake();
     };
     for (;;) {
-      await interval.sleep(this.#o.heartbeatIntervalMs ?? HEARTBEAT_INTERVAL_MS, signal);
-      if (isOver()) return;
+      await sleeper.sleep(this.#options.heartbeatIntervalMs ?? HEARTBEAT_INTERVAL_MS, signal);
+      if (isAborted()) return;
       try {
-        await new Retries(kafka, Infinity).run(send, signal);
-      } catch (thrown) {
-        if (!isOver()) throw thrown;
+        await new RetryBackoff(kafka, Infinity).run(send, signal);
+      } catch (error) {
+        if (!isAborted()) throw error;
       }
     }
   }
 
   /** Returns false if the member has to join again. Throws a Refusal for other errors. */
-  #accepts(errorCode: number): boolean {
-    if (!REJOIN.has(errorCode)) {
-      refuse(`group ${this.#group.groupId}`, 'does not accept this member', errorCode, REASONS.get(errorCode));
+  #handleErrorCode(errorCode: number): boolean {
+    if (!REJOIN_ERROR_CODES.has(errorCode)) {
+      throwOnErrorCode(
+        `group ${this.#group.groupId}`,
+        'does not accept this member',
+        errorCode,
+        REASON_BY_ERROR_CODE.get(errorCode),
+      );
       return true;
     }
     if (errorCode === ErrorCode.UNKNOWN_MEMBER_ID) this.memberId = '';
-    if (errorCode !== ErrorCode.REBALANCE_IN_PROGRESS) this.#owned.lose();
+    if (errorCode !== ErrorCode.REBALANCE_IN_PROGRESS) this.#ownedPartitions.handlePartitionsLost();
     return false;
   }
 }

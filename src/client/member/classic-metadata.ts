@@ -8,29 +8,35 @@ import {
 import { Reader } from '../../wire/reader.ts';
 import { Refusal } from '../../wire/refusal.ts';
 import { Writer } from '../../wire/writer.ts';
-import type { Answer } from '../kafka.ts';
-import { byTopic, type TopicPartition } from '../partition-offsets.ts';
+import type { ApiResponse } from '../kafka.ts';
+import { groupByTopic, type TopicPartition } from '../partition-offsets.ts';
 import type { AssignorName, Subscriber } from './assignors.ts';
 
-type Listed = readonly { readonly topic: string; readonly partitions: readonly number[] }[];
+type GroupedPartitions = readonly { readonly topic: string; readonly partitions: readonly number[] }[];
 
 /** The partitions that a member had last. */
-export type Previous = Pick<Subscriber, 'owned' | 'generationId'>;
+export type PreviousAssignment = Pick<Subscriber, 'owned' | 'generationId'>;
 
-export const NO_PREVIOUS: Previous = { owned: [], generationId: -1 };
+export const NO_PREVIOUS_ASSIGNMENT: PreviousAssignment = { owned: [], generationId: -1 };
 
-const listed = (partitions: readonly TopicPartition[]): Listed =>
-  byTopic(partitions).map(([topic, of]) => ({ topic, partitions: of.map(({ partition }) => partition) }));
+const groupPartitions = (partitions: readonly TopicPartition[]): GroupedPartitions =>
+  groupByTopic(partitions).map(([topic, topicPartitions]) => ({
+    topic,
+    partitions: topicPartitions.map(({ partition }) => partition),
+  }));
 
-const unlisted = (topics: Listed): TopicPartition[] =>
+const flattenPartitions = (topics: GroupedPartitions): TopicPartition[] =>
   topics.flatMap(({ topic, partitions }) => partitions.map((partition) => ({ topic, partition })));
 
 /** Names no owned partitions, because the member gives up all of them before it joins. */
-export const metadataFor = (assignor: AssignorName, topics: readonly string[], previous: Previous): Buffer =>
-  encodeSubscription({ topics, userData: assignor === 'sticky' ? stickyUserData(previous) : null });
+export const encodeJoinMetadata = (
+  assignor: AssignorName,
+  topics: readonly string[],
+  previousAssignment: PreviousAssignment,
+): Buffer => encodeSubscription({ topics, userData: assignor === 'sticky' ? encodeStickyUserData(previousAssignment) : null });
 
-function stickyUserData({ owned, generationId }: Previous): Buffer {
-  const topics = listed(owned);
+function encodeStickyUserData({ owned, generationId }: PreviousAssignment): Buffer {
+  const topics = groupPartitions(owned);
   const writer = new Writer();
   writer.arrayLength(topics.length);
   for (const topic of topics) writeConsumerProtocolAssignmentTopicPartition(writer, topic, 0);
@@ -39,37 +45,40 @@ function stickyUserData({ owned, generationId }: Previous): Buffer {
 }
 
 /** As in Java, a member whose user data cannot be decoded had no partitions. */
-function previousIn(userData: Buffer | null): Previous {
-  if (userData === null) return NO_PREVIOUS;
+function decodeStickyUserData(userData: Buffer | null): PreviousAssignment {
+  if (userData === null) return NO_PREVIOUS_ASSIGNMENT;
   try {
     const reader = new Reader(userData);
     const topics = Array.from({ length: reader.arrayLength() }, () => readConsumerProtocolAssignmentTopicPartition(reader, 0));
-    return { owned: unlisted(topics), generationId: reader.remaining > 0 ? reader.int32() : -1 };
+    return { owned: flattenPartitions(topics), generationId: reader.remaining > 0 ? reader.int32() : -1 };
   } catch (error) {
-    if (error instanceof DecodeError) return NO_PREVIOUS;
+    if (error instanceof DecodeError) return NO_PREVIOUS_ASSIGNMENT;
     throw error;
   }
 }
 
-export function subscriberOf(
+export function decodeSubscriber(
   assignor: AssignorName,
-  { memberId, groupInstanceId, metadata }: Answer<'joinGroup'>['members'][number],
+  { memberId, groupInstanceId, metadata }: ApiResponse<'joinGroup'>['members'][number],
 ): Subscriber {
   const subscription = decodeSubscription(metadata);
   if (subscription === null) throw new Refusal('invalid', `the subscription of member ${memberId} cannot be decoded`);
   const { topics, userData, ownedPartitions } = subscription;
   const { owned, generationId } =
-    assignor === 'sticky' ? previousIn(userData) : { owned: unlisted(ownedPartitions), generationId: subscription.generationId };
+    assignor === 'sticky'
+      ? decodeStickyUserData(userData)
+      : { owned: flattenPartitions(ownedPartitions), generationId: subscription.generationId };
   return { memberId, instanceId: groupInstanceId, topics: new Set(topics), owned, generationId };
 }
 
 /** All versions of an assignment have the same fields, and every client reads version 0. */
-export const assignmentOf = (partitions: readonly TopicPartition[]): Buffer => encodeAssignment(listed(partitions), 0);
+export const encodeMemberAssignment = (partitions: readonly TopicPartition[]): Buffer =>
+  encodeAssignment(groupPartitions(partitions), 0);
 
 /** The coordinator sends no bytes to a member that the leader has left out. */
-export function partitionsIn(assignment: Buffer): TopicPartition[] {
+export function decodeAssignedPartitions(assignment: Buffer): TopicPartition[] {
   if (assignment.length === 0) return [];
-  const decoded = decodeAssignment(assignment);
-  if (decoded === null) throw new Refusal('invalid', "the assignment from the group's leader cannot be decoded");
-  return unlisted(decoded.assignedPartitions);
+  const decodedAssignment = decodeAssignment(assignment);
+  if (decodedAssignment === null) throw new Refusal('invalid', "the assignment from the group's leader cannot be decoded");
+  return flattenPartitions(decodedAssignment.assignedPartitions);
 }

@@ -7,14 +7,14 @@ import type { Kafka } from '../kafka.ts';
 import type { TopicPartition } from '../partition-offsets.ts';
 import type { ReaderOptions } from '../reader/assigned-partition.ts';
 import { PartitionReader } from '../reader/partition-reader.ts';
-import { Alarm } from './alarm.ts';
-import { ClassicMembership, type ClassicOptions } from './classic-membership.ts';
+import { WakeableSleeper } from './alarm.ts';
+import { ClassicMembership, type ClassicProtocolOptions } from './classic-membership.ts';
 import { ConsumerMembership, type ConsumerProtocolOptions } from './consumer-membership.ts';
-import type { Group, Membership } from './group.ts';
-import { OwnedPartitions, type Write } from './owned-partitions.ts';
+import type { GroupContext, Membership } from './group.ts';
+import { OwnedPartitions, type RecordSink } from './owned-partitions.ts';
 import { Subscription, type SubscriptionOptions } from './subscription.ts';
 
-export interface MemberOptions extends SubscriptionOptions, ClassicOptions, ConsumerProtocolOptions {
+export interface GroupMemberOptions extends SubscriptionOptions, ClassicProtocolOptions, ConsumerProtocolOptions {
   readonly groupId: string;
   readonly reader: ReaderOptions;
   /** Default: classic. */
@@ -24,7 +24,7 @@ export interface MemberOptions extends SubscriptionOptions, ClassicOptions, Cons
   /** How long a rebalance waits for this member: `max.poll.interval.ms`. */
   readonly rebalanceTimeoutMs?: number | undefined;
   /** `max.poll.records`. A rebalance waits until so many records are written out. */
-  readonly recordsAtOnce?: number | undefined;
+  readonly maxPollRecords?: number | undefined;
   /** With Infinity, nothing is committed. */
   readonly commitIntervalMs?: number | undefined;
   /** How long the last commit may take. */
@@ -35,119 +35,119 @@ export interface MemberOptions extends SubscriptionOptions, ClassicOptions, Cons
 }
 
 const REBALANCE_TIMEOUT_MS = 300_000;
-const RECORDS_AT_ONCE = 500;
+const DEFAULT_MAX_POLL_RECORDS = 500;
 const CLOSE_TIMEOUT_MS = 30_000;
 /** Shorter than in Java, because people watch the lag. An offset that has not changed is not committed again. */
 const COMMIT_INTERVAL_MS = 1000;
 /** An interval of 0 would keep an idle member busy. */
-const LEAST_COMMIT_INTERVAL_MS = 50;
+const MIN_COMMIT_INTERVAL_MS = 50;
 /** How long `stop` waits for a blocked output. */
-const LAST_WRITE_MS = 3000;
+const FINAL_WRITE_TIMEOUT_MS = 3000;
 /** If the coordinator does not answer, it removes the member at the end of its session. */
-const LEAVE_MS = 3000;
+const LEAVE_TIMEOUT_MS = 3000;
 
 export class GroupMember {
-  readonly #o: MemberOptions;
-  readonly #group: Group;
+  readonly #options: GroupMemberOptions;
+  readonly #group: GroupContext;
   readonly #reader: PartitionReader;
   readonly #subscription: Subscription;
-  readonly #owned: OwnedPartitions;
+  readonly #ownedPartitions: OwnedPartitions;
   readonly #membership: Membership;
-  readonly #stopped = new AbortController();
-  readonly #ended = new AbortController();
+  readonly #stopController = new AbortController();
+  readonly #shutdownController = new AbortController();
   readonly #failures: unknown[] = [];
 
-  constructor(kafka: Kafka, o: MemberOptions) {
-    this.#o = o;
-    const group: Group = {
+  constructor(kafka: Kafka, options: GroupMemberOptions) {
+    this.#options = options;
+    const group: GroupContext = {
       kafka,
-      groupId: o.groupId,
-      instanceId: o.instanceId ?? null,
-      rebalanceTimeoutMs: o.rebalanceTimeoutMs ?? REBALANCE_TIMEOUT_MS,
-      signal: this.#ended.signal,
-      spawn: (task) => void task.catch((thrown: unknown) => this.#fail(thrown)),
-      warn: o.warn ?? (() => undefined),
+      groupId: options.groupId,
+      instanceId: options.instanceId ?? null,
+      rebalanceTimeoutMs: options.rebalanceTimeoutMs ?? REBALANCE_TIMEOUT_MS,
+      signal: this.#shutdownController.signal,
+      spawn: (task) => void task.catch((error: unknown) => this.#fail(error)),
+      warn: options.warn ?? (() => undefined),
     };
     this.#group = group;
-    this.#reader = new PartitionReader(kafka, { ...o.reader, keepsTopicIds: o.protocol === 'consumer' });
-    this.#subscription = new Subscription(group, o);
-    this.#owned = new OwnedPartitions(group, {
+    this.#reader = new PartitionReader(kafka, { ...options.reader, keepsTopicIds: options.protocol === 'consumer' });
+    this.#subscription = new Subscription(group, options);
+    this.#ownedPartitions = new OwnedPartitions(group, {
       reader: this.#reader,
-      recordsAtOnce: o.recordsAtOnce ?? RECORDS_AT_ONCE,
-      commits: o.commitIntervalMs !== Infinity,
-      membership: () => this.#membership,
-      onAssignment: o.onAssignment,
+      maxPollRecords: options.maxPollRecords ?? DEFAULT_MAX_POLL_RECORDS,
+      shouldCommit: options.commitIntervalMs !== Infinity,
+      getMembership: () => this.#membership,
+      onAssignment: options.onAssignment,
     });
-    const Protocol = o.protocol === 'consumer' ? ConsumerMembership : ClassicMembership;
-    this.#membership = new Protocol(group, o, this.#subscription, this.#owned);
+    const MembershipClass = options.protocol === 'consumer' ? ConsumerMembership : ClassicMembership;
+    this.#membership = new MembershipClass(group, options, this.#subscription, this.#ownedPartitions);
   }
 
   /** Ends `read` after the records that are being written. */
   stop(): void {
-    this.#stopped.abort();
+    this.#stopController.abort();
   }
 
   /**
    * Passes records to `write` until `stop` is called. Then commits, and leaves the group. Waits for unavailable brokers without a
    * limit. Throws what `write` throws, or a Refusal if the cluster refuses the member or the last commit.
    */
-  async read(write: Write): Promise<void> {
+  async read(write: RecordSink): Promise<void> {
     const { kafka, groupId, spawn, warn } = this.#group;
-    const { signal } = this.#stopped;
+    const { signal } = this.#stopController;
     if (signal.aborted) return;
-    spawn(this.#takePart());
+    spawn(this.#runMembership());
     spawn(this.#commitPeriodically());
-    const reading = this.#owned.read(write, signal).catch((thrown: unknown) => this.#fail(thrown));
-    void reading.then(() => this.stop());
-    await new Alarm(kafka.clock).sleep(Infinity, signal);
-    if (!(await this.#endsWithin(LAST_WRITE_MS, reading)))
+    const readTask = this.#ownedPartitions.read(write, signal).catch((error: unknown) => this.#fail(error));
+    void readTask.then(() => this.stop());
+    await new WakeableSleeper(kafka.clock).sleep(Infinity, signal);
+    if (!(await this.#settlesWithin(FINAL_WRITE_TIMEOUT_MS, readTask)))
       warn(`The output is blocked, so group ${groupId} will read the last records again`);
     this.#reader.close();
-    const { timeoutMs = CLOSE_TIMEOUT_MS } = this.#o;
-    const committing = this.#owned.commit(timeoutMs).catch((thrown: unknown) => this.#fail(thrown));
-    if (!(await this.#endsWithin(timeoutMs, committing)))
+    const { timeoutMs = CLOSE_TIMEOUT_MS } = this.#options;
+    const commitTask = this.#ownedPartitions.commit(timeoutMs).catch((error: unknown) => this.#fail(error));
+    if (!(await this.#settlesWithin(timeoutMs, commitTask)))
       this.#fail(new Refusal('unavailable', `The coordinator of group ${groupId} did not answer the last commit`));
-    this.#ended.abort();
-    const leaving = new AbortController();
-    await this.#endsWithin(LEAVE_MS, this.#membership.leave(leaving.signal));
-    leaving.abort();
+    this.#shutdownController.abort();
+    const leaveController = new AbortController();
+    await this.#settlesWithin(LEAVE_TIMEOUT_MS, this.#membership.leave(leaveController.signal));
+    leaveController.abort();
     if (this.#failures.length > 0) throw this.#failures[0];
   }
 
   /** Tasks that the end of the member interrupts have not failed. */
-  #fail(thrown: unknown): void {
-    if (!this.#ended.signal.aborted) this.#failures.push(thrown);
+  #fail(error: unknown): void {
+    if (!this.#shutdownController.signal.aborted) this.#failures.push(error);
     this.stop();
   }
 
-  async #takePart(): Promise<void> {
+  async #runMembership(): Promise<void> {
     await this.#subscription.refresh();
-    if (this.#stopped.signal.aborted) return;
+    if (this.#stopController.signal.aborted) return;
     this.#group.spawn(this.#subscription.watch(() => this.#membership.onMetadata()));
     await this.#membership.run();
   }
 
   async #commitPeriodically(): Promise<void> {
-    const { signal } = this.#stopped;
-    const intervalMs = Math.max(this.#o.commitIntervalMs ?? COMMIT_INTERVAL_MS, LEAST_COMMIT_INTERVAL_MS);
-    const interval = new Alarm(this.#group.kafka.clock);
+    const { signal } = this.#stopController;
+    const intervalMs = Math.max(this.#options.commitIntervalMs ?? COMMIT_INTERVAL_MS, MIN_COMMIT_INTERVAL_MS);
+    const sleeper = new WakeableSleeper(this.#group.kafka.clock);
     for (;;) {
-      await interval.sleep(intervalMs, signal);
+      await sleeper.sleep(intervalMs, signal);
       if (signal.aborted) return;
-      await this.#owned.tryToCommit(0);
+      await this.#ownedPartitions.tryToCommit(0);
     }
   }
 
   /** Ignores a failure of the task. */
-  async #endsWithin(ms: number, task: Promise<void>): Promise<boolean> {
-    const alarm = new Alarm(this.#group.kafka.clock);
+  async #settlesWithin(ms: number, task: Promise<void>): Promise<boolean> {
+    const sleeper = new WakeableSleeper(this.#group.kafka.clock);
     let hasEnded = false;
     const onEnd = (): void => {
       hasEnded = true;
-      alarm.ring();
+      sleeper.wake();
     };
     task.then(onEnd, onEnd);
-    await alarm.sleep(ms);
+    await sleeper.sleep(ms);
     return hasEnded;
   }
 }

@@ -1,7 +1,7 @@
 /** What the parts of a member share. */
 import type { Kafka } from '../kafka.ts';
 
-export interface Group {
+export interface GroupContext {
   readonly kafka: Kafka;
   readonly groupId: string;
   /** `group.instance.id`; null for a dynamic member. */
@@ -27,4 +27,4 @@ export interface Membership {
 }
 
 /** Heartbeats do not wait behind commits, which the coordinator answers only after their replication. */
-export const HEARTBEAT_LANE = 'heartbeat';
+export const HEARTBEAT_CONNECTION_KEY = 'heartbeat';

@@ -1,45 +1,45 @@
 /** The partitions that a member owns: passes their records on, and commits how far they were written out. */
 import { ErrorCode } from '../../wire/generated/errors.ts';
 import { errorCodeOf } from '../../wire/refusal.ts';
-import { placeOf, type TopicPartition } from '../partition-offsets.ts';
+import { toPartitionKey, type TopicPartition } from '../partition-offsets.ts';
 import type { Assignment } from '../reader/assigned-partition.ts';
-import type { ConsumerRecord, Polled } from '../reader/fetched-records.ts';
+import type { ConsumerRecord, PollResult } from '../reader/fetched-records.ts';
 import type { PartitionReader } from '../reader/partition-reader.ts';
-import { isTransient, Retries } from '../retries.ts';
-import { commitOffsets, committedOffsets, type Position } from './group-offsets.ts';
-import type { Group, Membership } from './group.ts';
+import { isTransient, RetryBackoff } from '../retries.ts';
+import { commitOffsets, fetchMemberOffsets, type CommitPosition } from './group-offsets.ts';
+import type { GroupContext, Membership } from './group.ts';
 
 /**
  * Writes records of one partition out. All of them count as written when the promise resolves, unless it calls `onWritten` with a
  * smaller number. That number also counts if it rejects. The member stops if records are left.
  */
-export type Write = (records: readonly ConsumerRecord[], onWritten: (count: number) => void) => Promise<void>;
+export type RecordSink = (records: readonly ConsumerRecord[], onWritten: (count: number) => void) => Promise<void>;
 
-export interface OwnedOptions {
+export interface OwnedPartitionsOptions {
   readonly reader: PartitionReader;
-  readonly recordsAtOnce: number;
-  readonly commits: boolean;
-  readonly membership: () => Membership;
+  readonly maxPollRecords: number;
+  readonly shouldCommit: boolean;
+  readonly getMembership: () => Membership;
   readonly onAssignment: ((partitions: readonly TopicPartition[]) => void) | undefined;
 }
 
 /** Only the protocol `consumer` assigns partitions with the id of their topic. */
-type Assigned = Pick<Assignment, 'topic' | 'topicId' | 'partition'>;
+type PartitionIdentity = Pick<Assignment, 'topic' | 'topicId' | 'partition'>;
 
-interface Owned extends Assigned {
+interface OwnedPartition extends PartitionIdentity {
   /** False from the moment in which the member begins to give the partition up. */
-  isRead: boolean;
+  isBeingRead: boolean;
   /** All records before this offset were written out. */
-  written?: Position | undefined;
-  /** The same object as `written` after its commit. An equal offset may belong to a former topic. */
-  committed?: Position | undefined;
+  writtenPosition?: CommitPosition | undefined;
+  /** The same object as `writtenPosition` after its commit. An equal offset may belong to a former topic. */
+  committedPosition?: CommitPosition | undefined;
   /** A commit without a response may still arrive, and overwrite a later one. Java's consumer always repeats its commits. */
   hasLostCommit?: boolean;
-  writing?: Promise<boolean>;
+  pendingWrite?: Promise<boolean>;
 }
 
 /** The group has moved on without this member. Its heartbeats find that out, too. */
-const OUTDATED: ReadonlySet<number> = new Set([
+const STALE_MEMBERSHIP_ERROR_CODES: ReadonlySet<number> = new Set([
   ErrorCode.REBALANCE_IN_PROGRESS,
   ErrorCode.ILLEGAL_GENERATION,
   ErrorCode.UNKNOWN_MEMBER_ID,
@@ -48,97 +48,108 @@ const OUTDATED: ReadonlySet<number> = new Set([
 ]);
 
 /** A heartbeat in flight has raised the member epoch, so the next attempt has the new one. */
-const isWorthRetry = (thrown: unknown): boolean => isTransient(thrown) || errorCodeOf(thrown) === ErrorCode.STALE_MEMBER_EPOCH;
+const isRetriableCommitError = (error: unknown): boolean =>
+  isTransient(error) || errorCodeOf(error) === ErrorCode.STALE_MEMBER_EPOCH;
 
-const isUncommitted = ({ written, committed }: Owned): boolean => written !== committed;
+const isUncommitted = ({ writtenPosition, committedPosition }: OwnedPartition): boolean => writtenPosition !== committedPosition;
 
-const isDue = (one: Owned): boolean => one.hasLostCommit === true || isUncommitted(one);
+const needsCommit = (ownedPartition: OwnedPartition): boolean =>
+  ownedPartition.hasLostCommit === true || isUncommitted(ownedPartition);
 
-/** Writes the records from `index` up to `end`. Resolves with false if `write` has left some of them. */
-async function writeSome(
-  write: Write,
-  owned: Owned,
-  { records, next, topicId }: Polled,
-  index: number,
-  end: number,
+/** Writes the records from `index` up to `endIndex`. Resolves with false if `write` has left some of them. */
+async function writeRecordSlice(
+  write: RecordSink,
+  ownedPartition: OwnedPartition,
+  { records, nextPosition, topicId }: PollResult,
+  startIndex: number,
+  endIndex: number,
 ): Promise<boolean> {
-  const some = records.slice(index, end);
+  const slice = records.slice(startIndex, endIndex);
   let writtenCount: number | undefined;
   const onWritten = (count: number): void => {
-    const left = records[index + count];
+    const firstUnwrittenRecord = records[startIndex + count];
     writtenCount = count;
-    const position = left === undefined ? next : { offset: left.record.offset, leaderEpoch: left.leaderEpoch };
-    owned.written = { ...position, topicId };
+    const position =
+      firstUnwrittenRecord === undefined
+        ? nextPosition
+        : { offset: firstUnwrittenRecord.record.offset, leaderEpoch: firstUnwrittenRecord.leaderEpoch };
+    ownedPartition.writtenPosition = { ...position, topicId };
   };
-  await write(some, onWritten);
-  if (writtenCount === undefined) onWritten(some.length);
-  return writtenCount === some.length;
+  await write(slice, onWritten);
+  if (writtenCount === undefined) onWritten(slice.length);
+  return writtenCount === slice.length;
 }
 
 export class OwnedPartitions {
-  readonly #group: Group;
-  readonly #o: OwnedOptions;
-  readonly #owned = new Map<string, Owned>();
+  readonly #group: GroupContext;
+  readonly #options: OwnedPartitionsOptions;
+  readonly #ownedByKey = new Map<string, OwnedPartition>();
   /** The partitions of the last `revoke`. */
-  #revoked = new Map<string, Owned>();
-  #commits: Promise<unknown> = Promise.resolve();
+  #lastRevokedByKey = new Map<string, OwnedPartition>();
+  #commitQueue: Promise<unknown> = Promise.resolve();
 
-  constructor(group: Group, o: OwnedOptions) {
+  constructor(group: GroupContext, options: OwnedPartitionsOptions) {
     this.#group = group;
-    this.#o = o;
+    this.#options = options;
   }
 
-  get all(): TopicPartition[] {
-    return [...this.#owned.values()].map(({ topic, partition }) => ({ topic, partition }));
+  get topicPartitions(): TopicPartition[] {
+    return [...this.#ownedByKey.values()].map(({ topic, partition }) => ({ topic, partition }));
   }
 
   /**
-   * Begins to read these partitions at their committed offsets. With `continues`, no other member has had a partition since the
+   * Begins to read these partitions at their committed offsets. With `shouldResumePositions`, no other member has had a partition since the
    * last `revoke`. Those that return then continue where they were, even if nothing was committed.
    */
-  add(partitions: readonly Assigned[], continues = false): void {
-    const added = partitions.map(({ topic, topicId, partition }): Owned => {
-      const written = continues ? this.#revoked.get(placeOf({ topic, partition }))?.written : undefined;
-      return { topic, topicId, partition, isRead: true, written };
+  add(partitions: readonly PartitionIdentity[], shouldResumePositions = false): void {
+    const addedPartitions = partitions.map(({ topic, topicId, partition }): OwnedPartition => {
+      const writtenPosition = shouldResumePositions
+        ? this.#lastRevokedByKey.get(toPartitionKey({ topic, partition }))?.writtenPosition
+        : undefined;
+      return { topic, topicId, partition, isBeingRead: true, writtenPosition };
     });
-    for (const one of added) this.#owned.set(placeOf(one), one);
-    this.#group.spawn(this.#start(added));
-    this.#revoked = new Map();
-    this.#o.onAssignment?.(this.all);
+    for (const ownedPartition of addedPartitions) this.#ownedByKey.set(toPartitionKey(ownedPartition), ownedPartition);
+    this.#group.spawn(this.#startReading(addedPartitions));
+    this.#lastRevokedByKey = new Map();
+    this.#options.onAssignment?.(this.topicPartitions);
   }
 
   /** Waits for the records that are being written, commits, and gives the partitions up. */
   async revoke(partitions: readonly TopicPartition[]): Promise<void> {
-    const revoked = partitions.flatMap((one) => this.#owned.get(placeOf(one)) ?? []);
-    if (revoked.length === 0) return;
-    for (const one of revoked) this.#stopReading(one);
-    await Promise.allSettled(revoked.flatMap(({ writing }) => writing ?? []));
+    const revokedPartitions = partitions.flatMap((topicPartition) => this.#ownedByKey.get(toPartitionKey(topicPartition)) ?? []);
+    if (revokedPartitions.length === 0) return;
+    for (const ownedPartition of revokedPartitions) this.#stopReading(ownedPartition);
+    await Promise.allSettled(revokedPartitions.flatMap(({ pendingWrite }) => pendingWrite ?? []));
     await this.tryToCommit(this.#group.rebalanceTimeoutMs);
-    const kept = revoked.filter((one) => this.#owned.get(placeOf(one)) === one);
-    this.#revoked = new Map(kept.map((one) => [placeOf(one), one]));
-    this.#drop(kept);
+    const stillOwnedPartitions = revokedPartitions.filter(
+      (ownedPartition) => this.#ownedByKey.get(toPartitionKey(ownedPartition)) === ownedPartition,
+    );
+    this.#lastRevokedByKey = new Map(
+      stillOwnedPartitions.map((ownedPartition) => [toPartitionKey(ownedPartition), ownedPartition]),
+    );
+    this.#drop(stillOwnedPartitions);
   }
 
   /** Gives up all partitions without a commit, because other members may own them already. */
-  lose(): void {
-    this.#revoked = new Map();
-    for (const one of this.#owned.values()) this.#stopReading(one);
-    this.#drop([...this.#owned.values()]);
+  handlePartitionsLost(): void {
+    this.#lastRevokedByKey = new Map();
+    for (const ownedPartition of this.#ownedByKey.values()) this.#stopReading(ownedPartition);
+    this.#drop([...this.#ownedByKey.values()]);
   }
 
   /** Passes records to `write`, until the signal aborts or `write` leaves records. */
-  async read(write: Write, signal: AbortSignal): Promise<void> {
-    const { recordsAtOnce } = this.#o;
+  async read(write: RecordSink, signal: AbortSignal): Promise<void> {
+    const { maxPollRecords } = this.#options;
     while (!signal.aborted) {
-      const polled = await this.#o.reader.poll(signal);
-      if (polled === undefined) return;
-      const owned = this.#owned.get(placeOf(polled));
-      if (owned === undefined) continue;
-      const { records, next, topicId } = polled;
-      if (records.length === 0 && owned.isRead) owned.written = { ...next, topicId };
-      for (let index = 0; index < records.length && owned.isRead && !signal.aborted; index += recordsAtOnce) {
-        owned.writing = writeSome(write, owned, polled, index, index + recordsAtOnce);
-        if (!(await owned.writing)) return;
+      const pollResult = await this.#options.reader.poll(signal);
+      if (pollResult === undefined) return;
+      const ownedPartition = this.#ownedByKey.get(toPartitionKey(pollResult));
+      if (ownedPartition === undefined) continue;
+      const { records, nextPosition, topicId } = pollResult;
+      if (records.length === 0 && ownedPartition.isBeingRead) ownedPartition.writtenPosition = { ...nextPosition, topicId };
+      for (let index = 0; index < records.length && ownedPartition.isBeingRead && !signal.aborted; index += maxPollRecords) {
+        ownedPartition.pendingWrite = writeRecordSlice(write, ownedPartition, pollResult, index, index + maxPollRecords);
+        if (!(await ownedPartition.pendingWrite)) return;
       }
     }
   }
@@ -146,16 +157,16 @@ export class OwnedPartitions {
   /** Commits what was written out. Throws a Refusal if that has not succeeded after `timeoutMs`. */
   async commit(timeoutMs: number): Promise<void> {
     const { kafka, signal } = this.#group;
-    const retries = new Retries(kafka, timeoutMs);
+    const retries = new RetryBackoff(kafka, timeoutMs);
     for (;;) {
       // One commit runs at a time, so that an earlier offset cannot overtake a later one.
-      const attempt = this.#commits.then(() => this.#commitOnce());
-      this.#commits = attempt.catch(() => undefined);
+      const attempt = this.#commitQueue.then(() => this.#commitOnce());
+      this.#commitQueue = attempt.catch(() => undefined);
       try {
         return await attempt;
-      } catch (thrown) {
-        const isDeleted = errorCodeOf(thrown) === ErrorCode.UNKNOWN_TOPIC_OR_PARTITION;
-        if (isDeleted || !isWorthRetry(thrown) || retries.isOver || signal.aborted) throw thrown;
+      } catch (error) {
+        const isDeleted = errorCodeOf(error) === ErrorCode.UNKNOWN_TOPIC_OR_PARTITION;
+        if (isDeleted || !isRetriableCommitError(error) || retries.isExpired || signal.aborted) throw error;
       }
       await retries.pause(signal);
     }
@@ -165,52 +176,61 @@ export class OwnedPartitions {
   async tryToCommit(timeoutMs: number): Promise<void> {
     try {
       await this.commit(timeoutMs);
-    } catch (thrown) {
-      if (!isWorthRetry(thrown) && !OUTDATED.has(errorCodeOf(thrown))) throw thrown;
+    } catch (error) {
+      if (!isRetriableCommitError(error) && !STALE_MEMBERSHIP_ERROR_CODES.has(errorCodeOf(error))) throw error;
     }
   }
 
   async #commitOnce(): Promise<void> {
-    const due = this.#o.commits ? [...this.#owned.values()].filter(isDue) : [];
-    if (due.length === 0) return;
-    const positions = due.map(({ written }) => written);
-    const offsets = due.map(({ topic, partition, written }) => ({ topic, partition, ...(written as Position) }));
+    const partitionsToCommit = this.#options.shouldCommit ? [...this.#ownedByKey.values()].filter(needsCommit) : [];
+    if (partitionsToCommit.length === 0) return;
+    const positions = partitionsToCommit.map(({ writtenPosition }) => writtenPosition);
+    const offsets = partitionsToCommit.map(({ topic, partition, writtenPosition }) => ({
+      topic,
+      partition,
+      ...(writtenPosition as CommitPosition),
+    }));
     try {
-      await commitOffsets(this.#group, this.#o.membership(), offsets);
-    } catch (thrown) {
-      if (isTransient(thrown)) for (const one of due) one.hasLostCommit = true;
-      throw thrown;
+      await commitOffsets(this.#group, this.#options.getMembership(), offsets);
+    } catch (error) {
+      if (isTransient(error)) for (const ownedPartition of partitionsToCommit) ownedPartition.hasLostCommit = true;
+      throw error;
     }
-    for (const [index, one] of due.entries()) one.committed = positions[index];
+    for (const [index, ownedPartition] of partitionsToCommit.entries()) ownedPartition.committedPosition = positions[index];
   }
 
-  async #start(added: readonly Owned[]): Promise<void> {
+  async #startReading(addedPartitions: readonly OwnedPartition[]): Promise<void> {
     const { kafka, signal } = this.#group;
-    const stillRead = (): Owned[] => added.filter(({ isRead }) => isRead);
-    const committed = await new Retries(kafka, Infinity).run(
-      async () => (stillRead().length === 0 ? undefined : committedOffsets(this.#group, stillRead())),
+    const listActivePartitions = (): OwnedPartition[] => addedPartitions.filter(({ isBeingRead }) => isBeingRead);
+    const committedOffsetsByKey = await new RetryBackoff(kafka, Infinity).run(
+      async () => (listActivePartitions().length === 0 ? undefined : fetchMemberOffsets(this.#group, listActivePartitions())),
       signal,
     );
-    for (const one of stillRead()) {
-      const { topic, topicId, partition, written } = one;
-      const found = committed?.get(placeOf(one));
-      if (written?.offset === found?.offset) one.committed = written;
-      this.#o.reader.assign({ topic, topicId: written?.topicId ?? topicId, partition, start: written ?? found });
+    for (const ownedPartition of listActivePartitions()) {
+      const { topic, topicId, partition, writtenPosition } = ownedPartition;
+      const committedOffset = committedOffsetsByKey?.get(toPartitionKey(ownedPartition));
+      if (writtenPosition?.offset === committedOffset?.offset) ownedPartition.committedPosition = writtenPosition;
+      this.#options.reader.assign({
+        topic,
+        topicId: writtenPosition?.topicId ?? topicId,
+        partition,
+        start: writtenPosition ?? committedOffset,
+      });
     }
   }
 
-  #stopReading(one: Owned): void {
-    one.isRead = false;
-    this.#o.reader.unassign(one);
+  #stopReading(ownedPartition: OwnedPartition): void {
+    ownedPartition.isBeingRead = false;
+    this.#options.reader.unassign(ownedPartition);
   }
 
-  #drop(partitions: readonly Owned[]): void {
+  #drop(partitions: readonly OwnedPartition[]): void {
     if (partitions.length === 0) return;
     const { groupId, signal, warn } = this.#group;
-    const places = partitions.filter(isUncommitted).map(placeOf);
-    if (this.#o.commits && places.length > 0 && !signal.aborted)
-      warn(`Group ${groupId} has taken back ${places.join(', ')} before a commit; the last records may be read again`);
-    for (const one of partitions) this.#owned.delete(placeOf(one));
-    this.#o.onAssignment?.(this.all);
+    const uncommittedKeys = partitions.filter(isUncommitted).map(toPartitionKey);
+    if (this.#options.shouldCommit && uncommittedKeys.length > 0 && !signal.aborted)
+      warn(`Group ${groupId} has taken back ${uncommittedKeys.join(', ')} before a commit; the last records may be read again`);
+    for (const ownedPartition of partitions) this.#ownedByKey.delete(toPartitionKey(ownedPartition));
+    this.#options.onAssignment?.(this.topicPartitions);
   }
 }

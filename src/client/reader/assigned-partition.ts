@@ -7,16 +7,24 @@ import { EARLIEST_TIMESTAMP, LATEST_TIMESTAMP } from '../../wire/list-offsets-ti
 import { Refusal } from '../../wire/refusal.ts';
 import { ZERO_UUID } from '../../wire/uuid.ts';
 import type { Kafka } from '../kafka.ts';
-import { contradicts, isBefore, isSameTopic, isStale, type KnownLeader, type Leader, seenLeaders } from '../leaders.ts';
-import { placeOf, type TopicPartition } from '../partition-offsets.ts';
-import { isTransient, Retries } from '../retries.ts';
-import { type FetchOptions, subjectOf, unreadable } from './fetch.ts';
+import {
+  contradictsKnownLeader,
+  hasOlderEpoch,
+  isSameTopic,
+  isStaleLeader,
+  type KnownLeader,
+  type PartitionLeader,
+  getLastSeenLeaders,
+} from '../leaders.ts';
+import { toPartitionKey, type TopicPartition } from '../partition-offsets.ts';
+import { isTransient, RetryBackoff } from '../retries.ts';
+import { type FetchOptions, formatPartitionSubject, createReadError } from './fetch.ts';
 import type { OffsetAndEpoch } from './fetched-records.ts';
-import type { FoundOffset } from './leader-offsets.ts';
+import type { OffsetResult } from './leader-offsets.ts';
 
 /** A topic that is missing for a shorter time may be about to appear. */
-const MISSING_TOPIC_MS = 1000;
-const REPLACED = 'the topic was deleted and created again';
+const MISSING_TOPIC_GRACE_MS = 1000;
+const TOPIC_RECREATED_REASON = 'the topic was deleted and created again';
 
 export type AutoOffsetReset = 'earliest' | 'latest' | 'none' | { readonly agoMs: number };
 
@@ -51,7 +59,7 @@ export interface Assignment extends TopicPartition {
 
 interface Outage {
   readonly sinceMs: number;
-  readonly retries: Retries;
+  readonly retries: RetryBackoff;
   /** Since when all attempts have failed with `errorCode`. */
   errorSinceMs: number;
   errorCode: number | undefined;
@@ -66,9 +74,9 @@ export class AssignedPartition implements TopicPartition {
   position: OffsetAndEpoch | undefined;
   resetTimestamp = LATEST_TIMESTAMP;
   /** Undefined until the next metadata arrives. */
-  leader: Leader | undefined;
+  leader: PartitionLeader | undefined;
   /** Whether a request for this partition is in flight. */
-  isBusy = false;
+  hasRequestInFlight = false;
   outage: Outage | undefined;
   /** The topic to which the position belongs; ZERO_UUID until a broker tells an id. */
   topicId: string;
@@ -83,9 +91,9 @@ export class AssignedPartition implements TopicPartition {
   #isResetDue = false;
   #isLeaderOutdated = false;
 
-  constructor(kafka: Kafka, { topic, topicId, partition, start, endOffset }: Assignment, o: ReaderOptions) {
+  constructor(kafka: Kafka, { topic, topicId, partition, start, endOffset }: Assignment, options: ReaderOptions) {
     this.#kafka = kafka;
-    this.#options = o;
+    this.#options = options;
     this.topic = topic;
     this.topicId = topicId ?? ZERO_UUID;
     this.partition = partition;
@@ -117,122 +125,128 @@ export class AssignedPartition implements TopicPartition {
   }
 
   /** Asks for new metadata before the next request. A request in flight still belongs to the present leader. */
-  forgetLeader(): void {
-    if (this.isBusy) this.#isLeaderOutdated = true;
+  invalidateLeader(): void {
+    if (this.hasRequestInFlight) this.#isLeaderOutdated = true;
     else this.leader = undefined;
   }
 
   /** Ends the request in flight. */
-  release(): void {
-    this.isBusy = false;
+  finishRequest(): void {
+    this.hasRequestInFlight = false;
     if (this.#isLeaderOutdated) this.leader = undefined;
     this.#isLeaderOutdated = false;
   }
 
   /** Handles OFFSET_OUT_OF_RANGE. Throws a Refusal if `auto.offset.reset` is `none`. */
-  leaveRange(offset: number): void {
-    this.#reset(`offset ${offset} is out of range`);
+  handleOffsetOutOfRange(offset: number): void {
+    this.#resetOffset(`offset ${offset} is out of range`);
     if (this.#validEpoch !== undefined)
-      this.#options.warn?.(`${placeOf(this)} continues at another offset, because its log no longer has offset ${offset}`);
+      this.#options.warn?.(`${toPartitionKey(this)} continues at another offset, because its log no longer has offset ${offset}`);
     // The topic may have been replaced. Finding that out later would cause a second reset.
-    this.fail(unreadable(this, ErrorCode.OFFSET_NOT_AVAILABLE, `offset ${offset} is out of range`));
+    this.fail(createReadError(this, ErrorCode.OFFSET_NOT_AVAILABLE, `offset ${offset} is out of range`));
   }
 
   /** Whether this metadata could cost the position or its epoch, so that all brokers have to confirm it. */
-  isDoubtful(told: Leader | number): boolean {
-    if (typeof told === 'number') return told === ErrorCode.UNKNOWN_TOPIC_OR_PARTITION && this.#lastEpoch !== undefined;
-    const isUnexpected = !isSameTopic(told.topicId, this.topicId) && contradicts(told, this.#seenByClient);
-    return !this.#isStale(told) && (isUnexpected || this.#isNewTopic(told) || this.#isBeforePosition(told));
+  needsConfirmation(reportedLeader: PartitionLeader | number): boolean {
+    if (typeof reportedLeader === 'number')
+      return reportedLeader === ErrorCode.UNKNOWN_TOPIC_OR_PARTITION && this.#lastEpoch !== undefined;
+    const isUnexpected =
+      !isSameTopic(reportedLeader.topicId, this.topicId) && contradictsKnownLeader(reportedLeader, this.#lastLeaderSeenByClient);
+    return (
+      !this.#isStale(reportedLeader) &&
+      (isUnexpected || this.#isNewTopic(reportedLeader) || this.#isBeforePosition(reportedLeader))
+    );
   }
 
   /** Takes the leader from new metadata, or the error code that explains why there is none. Throws a Refusal without a leader. */
-  follow(told: Leader | number): void {
-    if (typeof told === 'number') {
-      this.#wasMissing ||= this.isDoubtful(told);
-      throw unreadable(this, told);
+  updateLeader(reportedLeader: PartitionLeader | number): void {
+    if (typeof reportedLeader === 'number') {
+      this.#wasMissing ||= this.needsConfirmation(reportedLeader);
+      throw createReadError(this, reportedLeader);
     }
-    if (this.#isStale(told)) throw unreadable(this, ErrorCode.UNKNOWN_LEADER_EPOCH, 'the metadata names a former leader');
-    if (this.#isResetDue) this.#reset('it has no committed offset');
+    if (this.#isStale(reportedLeader))
+      throw createReadError(this, ErrorCode.UNKNOWN_LEADER_EPOCH, 'the metadata names a former leader');
+    if (this.#isResetDue) this.#resetOffset('it has no committed offset');
     this.#isResetDue = false;
-    if (this.#isNewTopic(told)) {
-      if (this.#options.keepsTopicIds === true) throw unreadable(this, ErrorCode.UNKNOWN_TOPIC_ID, REPLACED);
-      if (this.endOffset !== Infinity) throw this.#lost(REPLACED);
-      this.#reset(REPLACED);
+    if (this.#isNewTopic(reportedLeader)) {
+      if (this.#options.keepsTopicIds === true) throw createReadError(this, ErrorCode.UNKNOWN_TOPIC_ID, TOPIC_RECREATED_REASON);
+      if (this.endOffset !== Infinity) throw this.#createPositionLostError(TOPIC_RECREATED_REASON);
+      this.#resetOffset(TOPIC_RECREATED_REASON);
       // All its records were written after the reader had started.
       this.resetTimestamp = EARLIEST_TIMESTAMP;
-      this.#options.warn?.(`${placeOf(this)} is read anew, because ${REPLACED}`);
+      this.#options.warn?.(`${toPartitionKey(this)} is read anew, because ${TOPIC_RECREATED_REASON}`);
       this.topicId = ZERO_UUID;
-    } else if (this.#isBeforePosition(told)) {
+    } else if (this.#isBeforePosition(reportedLeader)) {
       // The commit comes from another cluster, or this cluster was restored.
       this.position &&= { offset: this.position.offset, leaderEpoch: -1 };
     }
-    if (told.topicId !== ZERO_UUID) this.topicId = told.topicId;
-    this.leader = told;
-    this.#lastEpoch = told.epoch;
+    if (reportedLeader.topicId !== ZERO_UUID) this.topicId = reportedLeader.topicId;
+    this.leader = reportedLeader;
+    this.#lastEpoch = reportedLeader.epoch;
     this.#wasMissing = false;
-    seenLeaders(this.#kafka).set(placeOf(this), this.#known);
+    getLastSeenLeaders(this.#kafka).set(toPartitionKey(this), this.#knownLeader);
   }
 
-  get #known(): KnownLeader {
+  get #knownLeader(): KnownLeader {
     return { topicId: this.topicId, epoch: this.#lastEpoch ?? -1 };
   }
 
   /** May be older than this assignment, so it does not tell to which topic the position belongs. */
-  get #seenByClient(): KnownLeader | undefined {
-    return seenLeaders(this.#kafka).get(placeOf(this));
+  get #lastLeaderSeenByClient(): KnownLeader | undefined {
+    return getLastSeenLeaders(this.#kafka).get(toPartitionKey(this));
   }
 
-  #isStale(told: Leader): boolean {
-    return isStale(told, this.#known) || isStale(told, this.#seenByClient);
+  #isStale(reportedLeader: PartitionLeader): boolean {
+    return isStaleLeader(reportedLeader, this.#knownLeader) || isStaleLeader(reportedLeader, this.#lastLeaderSeenByClient);
   }
 
   /** Without ids, the signs are a time without the topic, and a leader epoch that has begun again. */
-  #isNewTopic(told: Leader): boolean {
-    if (isSameTopic(told.topicId, this.topicId)) return false;
-    return this.#wasMissing || contradicts(told, this.#known);
+  #isNewTopic(reportedLeader: PartitionLeader): boolean {
+    if (isSameTopic(reportedLeader.topicId, this.topicId)) return false;
+    return this.#wasMissing || contradictsKnownLeader(reportedLeader, this.#knownLeader);
   }
 
-  #isBeforePosition(told: Leader): boolean {
-    return isBefore(told, this.position?.leaderEpoch ?? -1);
+  #isBeforePosition(reportedLeader: PartitionLeader): boolean {
+    return hasOlderEpoch(reportedLeader, this.position?.leaderEpoch ?? -1);
   }
 
   /** Applies `auto.offset.reset`. Throws a Refusal if it is `none`. */
-  #reset(why: string): void {
+  #resetOffset(reason: string): void {
     const { autoOffsetReset: policy } = this.#options;
-    if (policy === 'none') throw this.#lost(`${why}, and auto.offset.reset is none`);
+    if (policy === 'none') throw this.#createPositionLostError(`${reason}, and auto.offset.reset is none`);
     this.position = undefined;
     if (typeof policy === 'object') this.resetTimestamp = Math.max(0, this.#kafka.clock.now() - policy.agoMs);
     else this.resetTimestamp = policy === 'earliest' ? EARLIEST_TIMESTAMP : LATEST_TIMESTAMP;
   }
 
-  /** `end`: where the epoch of the position ends in the leader's log. Returns true if the position has moved back. */
-  validate(position: OffsetAndEpoch, end: FoundOffset): boolean {
-    if (end.offset < 0 || end.leaderEpoch < 0) {
-      this.#reset(`the log was truncated before offset ${position.offset}`);
+  /** `epochEndOffset`: where the epoch of the position ends in the leader's log. Returns true if the position has moved back. */
+  validate(position: OffsetAndEpoch, epochEndOffset: OffsetResult): boolean {
+    if (epochEndOffset.offset < 0 || epochEndOffset.leaderEpoch < 0) {
+      this.#resetOffset(`the log was truncated before offset ${position.offset}`);
       return false;
     }
-    if (end.offset >= position.offset) {
+    if (epochEndOffset.offset >= position.offset) {
       this.moveTo(position);
       return false;
     }
-    const why = `the log was truncated from offset ${position.offset} to ${end.offset}`;
-    if (this.#options.autoOffsetReset === 'none') throw this.#lost(`${why}, and auto.offset.reset is none`);
-    this.#options.warn?.(`${placeOf(this)} has lost records: ${why}`);
-    this.moveTo({ offset: end.offset, leaderEpoch: end.leaderEpoch });
+    const reason = `the log was truncated from offset ${position.offset} to ${epochEndOffset.offset}`;
+    if (this.#options.autoOffsetReset === 'none') throw this.#createPositionLostError(`${reason}, and auto.offset.reset is none`);
+    this.#options.warn?.(`${toPartitionKey(this)} has lost records: ${reason}`);
+    this.moveTo({ offset: epochEndOffset.offset, leaderEpoch: epochEndOffset.leaderEpoch });
     return true;
   }
 
-  /** Plans another attempt with new metadata. Throws `thrown` if that is useless or too late. */
-  fail(thrown: unknown): void {
-    const errorCode = thrown instanceof Refusal ? thrown.error?.errorCode : undefined;
+  /** Plans another attempt with new metadata. Throws `error` if that is useless or too late. */
+  fail(error: unknown): void {
+    const errorCode = error instanceof Refusal ? error.error?.errorCode : undefined;
     // Java's consumer differs from its other clients in these two errors.
-    const mayPass =
-      errorCode === ErrorCode.UNKNOWN_SERVER_ERROR || (errorCode !== ErrorCode.CORRUPT_MESSAGE && isTransient(thrown));
-    if (!mayPass) throw thrown;
+    const canRetry =
+      errorCode === ErrorCode.UNKNOWN_SERVER_ERROR || (errorCode !== ErrorCode.CORRUPT_MESSAGE && isTransient(error));
+    if (!canRetry) throw error;
     const nowMs = this.#kafka.clock.monotonic();
     const outage = (this.outage ??= {
       sinceMs: nowMs,
-      retries: new Retries(this.#kafka, this.#options.timeoutMs ?? Infinity),
+      retries: new RetryBackoff(this.#kafka, this.#options.timeoutMs ?? Infinity),
       errorSinceMs: nowMs,
       errorCode,
       retryAtMs: nowMs,
@@ -240,16 +254,16 @@ export class AssignedPartition implements TopicPartition {
     if (outage.errorCode !== errorCode) outage.errorSinceMs = nowMs;
     outage.errorCode = errorCode;
     const isMissing = errorCode === ErrorCode.UNKNOWN_TOPIC_OR_PARTITION && this.leader === undefined;
-    const isDeleted = isMissing && nowMs - outage.errorSinceMs >= MISSING_TOPIC_MS;
-    if (outage.retries.isOver || (isDeleted && this.#options.requiresTopics === true)) throw thrown;
+    const isDeleted = isMissing && nowMs - outage.errorSinceMs >= MISSING_TOPIC_GRACE_MS;
+    if (outage.retries.isExpired || (isDeleted && this.#options.requiresTopics === true)) throw error;
     outage.retryAtMs = nowMs + outage.retries.nextPauseMs();
     this.leader = undefined;
   }
 
   /** The position no longer exists. The message for OFFSET_OUT_OF_RANGE in general would suggest another offset. */
-  #lost(why: string): Refusal {
-    const what = subjectOf(this);
-    const error = { what, errorCode: ErrorCode.OFFSET_OUT_OF_RANGE, errorMessage: why };
-    return new Refusal('conflict', `${what} cannot be read: ${why}`, error);
+  #createPositionLostError(reason: string): Refusal {
+    const subject = formatPartitionSubject(this);
+    const error = { what: subject, errorCode: ErrorCode.OFFSET_OUT_OF_RANGE, errorMessage: reason };
+    return new Refusal('conflict', `${subject} cannot be read: ${reason}`, error);
   }
 }

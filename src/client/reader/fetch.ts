@@ -6,9 +6,9 @@ import type { FetchResponsePartitionData } from '../../wire/generated/fetch.ts';
 import { parseBatches, type RecordBatch, trimIncompleteBatch } from '../../wire/record-batch.ts';
 import { Refusal } from '../../wire/refusal.ts';
 import { ZERO_UUID } from '../../wire/uuid.ts';
-import type { Kafka, ReadRate } from '../kafka.ts';
-import { placeOf, type TopicPartition } from '../partition-offsets.ts';
-import { refusalFor, refuse } from '../refused.ts';
+import type { Kafka, ReadRateLimiter } from '../kafka.ts';
+import { toPartitionKey, type TopicPartition } from '../partition-offsets.ts';
+import { createProtocolRefusal, throwOnErrorCode } from '../refused.ts';
 import { READ_UNCOMMITTED } from '../../wire/special-values.ts';
 
 /** The defaults of `fetch.max.bytes` and `max.partition.fetch.bytes`. */
@@ -27,7 +27,7 @@ export interface FetchOptions {
   readonly partitionMaxBytes?: number | undefined;
   /** Default: true. */
   readonly checksCrcs?: boolean | undefined;
-  readonly rate?: ReadRate | undefined;
+  readonly rateLimiter?: ReadRateLimiter | undefined;
 }
 
 export interface FetchPosition extends TopicPartition {
@@ -37,7 +37,7 @@ export interface FetchPosition extends TopicPartition {
 }
 
 /** What the leader has returned for one partition. */
-export interface Fetched extends TopicPartition {
+export interface FetchedPartition extends TopicPartition {
   /** NONE or any other error. The other fields count only for NONE. */
   readonly errorCode: number;
   readonly logStartOffset: number;
@@ -45,64 +45,66 @@ export interface Fetched extends TopicPartition {
   /** The first batch may begin before the fetch offset. */
   readonly batches: readonly RecordBatch[];
   /** The batches of aborted transactions. Brokers report them only for READ_COMMITTED. */
-  readonly aborted: ReadonlySet<RecordBatch>;
+  readonly abortedBatches: ReadonlySet<RecordBatch>;
 }
 
-export const subjectOf = ({ topic, partition }: TopicPartition): string => `partition ${partition} of topic ${topic}`;
+export const formatPartitionSubject = ({ topic, partition }: TopicPartition): string =>
+  `partition ${partition} of topic ${topic}`;
 
-export function unreadable(partition: TopicPartition, errorCode: number, errorMessage?: string): Refusal {
-  const what = subjectOf(partition);
-  return refusalFor(`${what} cannot be read`, { what, errorCode, errorMessage });
+export function createReadError(partition: TopicPartition, errorCode: number, errorMessage?: string): Refusal {
+  const subject = formatPartitionSubject(partition);
+  return createProtocolRefusal(`${subject} cannot be read`, { what: subject, errorCode, errorMessage });
 }
 
-export const corrupt = (partition: TopicPartition, offset: number, why: string): Refusal =>
-  unreadable(partition, ErrorCode.CORRUPT_MESSAGE, `the batch at offset ${offset} is corrupt: ${why}`);
+export const createCorruptBatchError = (partition: TopicPartition, offset: number, reason: string): Refusal =>
+  createReadError(partition, ErrorCode.CORRUPT_MESSAGE, `the batch at offset ${offset} is corrupt: ${reason}`);
 
 /** Throws a Refusal if the checksum is wrong. */
 export function checkCrc(partition: TopicPartition, batch: RecordBatch): void {
-  if (!batch.isValid) throw corrupt(partition, batch.baseOffset, `stored CRC ${batch.crc}, computed CRC ${batch.computeCrc()}`);
+  if (!batch.isValid)
+    throw createCorruptBatchError(partition, batch.baseOffset, `stored CRC ${batch.crc}, computed CRC ${batch.computeCrc()}`);
 }
 
-/** The keys come from `placeOf`. A broker that throttles the client omits all partitions. Does not check CRCs. */
-export async function fetchFrom(
+/** The keys come from `toPartitionKey`. A broker that throttles the client omits all partitions. Does not check CRCs. */
+export async function fetchFromLeader(
   kafka: Kafka,
   leader: number,
   positions: readonly FetchPosition[],
   options: FetchOptions,
   signal?: AbortSignal,
-): Promise<ReadonlyMap<string, Fetched>> {
+): Promise<ReadonlyMap<string, FetchedPartition>> {
   const { maxWaitMs = 0, minBytes = 1, maxBytes = MAX_BYTES, partitionMaxBytes = PARTITION_MAX_BYTES } = options;
-  const { isolationLevel = READ_UNCOMMITTED, rate } = options;
-  const topics = [...groupBy(positions, ({ topic, topicId }) => `${topic} ${topicId}`).values()].map((ofTopic) => ({
-    topic: ofTopic[0]?.topic ?? '',
-    topicId: ofTopic[0]?.topicId ?? ZERO_UUID,
-    partitions: ofTopic.map(({ partition, fetchOffset, currentLeaderEpoch = -1 }) => ({
+  const { isolationLevel = READ_UNCOMMITTED, rateLimiter } = options;
+  const topics = [...groupBy(positions, ({ topic, topicId }) => `${topic} ${topicId}`).values()].map((topicPositions) => ({
+    topic: topicPositions[0]?.topic ?? '',
+    topicId: topicPositions[0]?.topicId ?? ZERO_UUID,
+    partitions: topicPositions.map(({ partition, fetchOffset, currentLeaderEpoch = -1 }) => ({
       partition,
       fetchOffset,
       currentLeaderEpoch,
       partitionMaxBytes,
     })),
   }));
-  if (rate !== undefined) await rate.turn();
+  if (rateLimiter !== undefined) await rateLimiter.waitForTurn();
   if (signal?.aborted) throw new Refusal('unavailable', 'the reader was closed');
   const request = { maxWaitMs, minBytes, maxBytes, isolationLevel, topics };
-  const { errorCode, responses } = await kafka.broker(leader, 'fetch', request, {
-    waitsMs: maxWaitMs,
-    ...(maxWaitMs > 0 && { lane: 'fetch' }),
+  const { errorCode, responses } = await kafka.sendToBroker(leader, 'fetch', request, {
+    brokerWaitMs: maxWaitMs,
+    ...(maxWaitMs > 0 && { connectionKey: 'fetch' }),
     ...(signal && { signal }),
     ...(topics.every(({ topicId }) => topicId !== ZERO_UUID) && { highestVersion: TOPIC_IDS_VERSION }),
   });
-  refuse(`topic ${topics[0]?.topic}`, 'cannot be read', errorCode);
-  const found = new Map<string, Fetched>();
-  const names = new Map(topics.map(({ topic, topicId }) => [topicId, topic]));
+  throwOnErrorCode(`topic ${topics[0]?.topic}`, 'cannot be read', errorCode);
+  const resultsByPartition = new Map<string, FetchedPartition>();
+  const topicNameById = new Map(topics.map(({ topic, topicId }) => [topicId, topic]));
   for (const { topic, topicId, partitions } of responses) {
     for (const data of partitions) {
-      rate?.add(data.records?.length ?? 0);
-      const fetched = fetchedOf(topic || (names.get(topicId) ?? ''), data);
-      found.set(placeOf(fetched), fetched);
+      rateLimiter?.add(data.records?.length ?? 0);
+      const fetchedPartition = parsePartitionData(topic || (topicNameById.get(topicId) ?? ''), data);
+      resultsByPartition.set(toPartitionKey(fetchedPartition), fetchedPartition);
     }
   }
-  return found;
+  return resultsByPartition;
 }
 
 /** Reads once from one partition. Throws a Refusal for a wrong CRC, and for any error except OFFSET_OUT_OF_RANGE. */
@@ -112,26 +114,26 @@ export async function fetchOnce(
   position: FetchPosition,
   options: FetchOptions,
   signal?: AbortSignal,
-): Promise<Fetched> {
+): Promise<FetchedPartition> {
   for (;;) {
-    const fetched = (await fetchFrom(kafka, leader, [position], options, signal)).get(placeOf(position));
+    const fetchedPartition = (await fetchFromLeader(kafka, leader, [position], options, signal)).get(toPartitionKey(position));
     // After a throttled response, the connection delays the next request.
-    if (fetched === undefined) continue;
-    const { errorCode, batches } = fetched;
-    if (errorCode !== ErrorCode.NONE && errorCode !== ErrorCode.OFFSET_OUT_OF_RANGE) throw unreadable(position, errorCode);
+    if (fetchedPartition === undefined) continue;
+    const { errorCode, batches } = fetchedPartition;
+    if (errorCode !== ErrorCode.NONE && errorCode !== ErrorCode.OFFSET_OUT_OF_RANGE) throw createReadError(position, errorCode);
     if (options.checksCrcs ?? true) for (const batch of batches) checkCrc(position, batch);
-    return fetched;
+    return fetchedPartition;
   }
 }
 
-function fetchedOf(topic: string, data: FetchResponsePartitionData): Fetched {
+function parsePartitionData(topic: string, data: FetchResponsePartitionData): FetchedPartition {
   const { partitionIndex: partition, errorCode, records } = data;
   let batches: readonly RecordBatch[] = [];
   try {
     if (records !== null) batches = parseBatches(trimIncompleteBatch(records));
-  } catch (thrown) {
-    if (!(thrown instanceof DecodeError)) throw thrown;
-    throw unreadable({ topic, partition }, ErrorCode.CORRUPT_MESSAGE, `a batch is corrupt: ${thrown.message}`);
+  } catch (error) {
+    if (!(error instanceof DecodeError)) throw error;
+    throw createReadError({ topic, partition }, ErrorCode.CORRUPT_MESSAGE, `a batch is corrupt: ${error.message}`);
   }
   return {
     topic,
@@ -140,23 +142,24 @@ function fetchedOf(topic: string, data: FetchResponsePartitionData): Fetched {
     logStartOffset: Number(data.logStartOffset),
     highWatermark: Number(data.highWatermark),
     batches,
-    aborted: abortedAmong(batches, data.abortedTransactions ?? []),
+    abortedBatches: findAbortedBatches(batches, data.abortedTransactions ?? []),
   };
 }
 
-function abortedAmong(
+function findAbortedBatches(
   batches: readonly RecordBatch[],
   transactions: NonNullable<FetchResponsePartitionData['abortedTransactions']>,
 ): ReadonlySet<RecordBatch> {
-  const aborted = new Set<RecordBatch>();
-  if (transactions.length === 0) return aborted;
-  const later = transactions.toSorted((a, b) => Number(b.firstOffset - a.firstOffset));
+  const abortedBatches = new Set<RecordBatch>();
+  if (transactions.length === 0) return abortedBatches;
+  const upcomingTransactions = transactions.toSorted((a, b) => Number(b.firstOffset - a.firstOffset));
   const producerIds = new Set<number>();
   for (const batch of batches) {
-    while (Number(later.at(-1)?.firstOffset ?? Infinity) <= batch.lastOffset) producerIds.add(Number(later.pop()?.producerId));
+    while (Number(upcomingTransactions.at(-1)?.firstOffset ?? Infinity) <= batch.lastOffset)
+      producerIds.add(Number(upcomingTransactions.pop()?.producerId));
     // Any marker ends the producer's transaction, even if compaction has left only its empty batch.
     if (batch.isControl) producerIds.delete(batch.producerId);
-    else if (batch.isTransactional && producerIds.has(batch.producerId)) aborted.add(batch);
+    else if (batch.isTransactional && producerIds.has(batch.producerId)) abortedBatches.add(batch);
   }
-  return aborted;
+  return abortedBatches;
 }

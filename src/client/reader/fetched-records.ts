@@ -2,11 +2,11 @@
 import { DecodeError } from '../../wire/decode-error.ts';
 import { iterateBatchRecords, type KafkaRecord } from '../../wire/record.ts';
 import type { TopicPartition } from '../partition-offsets.ts';
-import { checkCrc, corrupt, type Fetched } from './fetch.ts';
+import { checkCrc, createCorruptBatchError, type FetchedPartition } from './fetch.ts';
 
 /** A compressed response may expand to gigabytes, so its records are returned in parts. */
-const PART_RECORDS = 2000;
-const PART_BYTES = 1024 * 1024;
+const MAX_CHUNK_RECORDS = 2000;
+const MAX_CHUNK_BYTES = 1024 * 1024;
 
 export interface ConsumerRecord extends TopicPartition {
   readonly record: KafkaRecord;
@@ -22,35 +22,40 @@ export interface OffsetAndEpoch {
   readonly leaderEpoch: number;
 }
 
-export interface Part extends TopicPartition {
+export interface RecordChunk extends TopicPartition {
   /** Empty if only the position has moved: after a reset, or past markers, aborted records and gaps. */
   readonly records: readonly ConsumerRecord[];
-  readonly next: OffsetAndEpoch;
+  readonly nextPosition: OffsetAndEpoch;
 }
 
-export interface Polled extends Part {
+export interface PollResult extends RecordChunk {
   /** The topic to which the offsets belong; ZERO_UUID if the brokers tell no id. */
   readonly topicId: string;
 }
 
 /**
- * Yields the records from the offset `from` up to `end`, without markers and aborted records. Yields the records before a corrupt
+ * Yields the records from the offset `startOffset` up to `endPosition`, without markers and aborted records. Yields the records before a corrupt
  * batch, and then throws a Refusal.
  */
-export function* partsOf(fetched: Fetched, from: number, end: OffsetAndEpoch, checksCrcs: boolean): Generator<Part, void> {
-  const { topic, partition, batches, aborted } = fetched;
+export function* decodeRecordChunks(
+  fetchedPartition: FetchedPartition,
+  startOffset: number,
+  endPosition: OffsetAndEpoch,
+  checksCrcs: boolean,
+): Generator<RecordChunk, void> {
+  const { topic, partition, batches, abortedBatches } = fetchedPartition;
   let records: ConsumerRecord[] = [];
   let bytes = 0;
   for (const batch of batches) {
     const leaderEpoch = batch.partitionLeaderEpoch;
     const isAppendTime = batch.timestampType === 'LogAppendTime';
     try {
-      if (checksCrcs) checkCrc(fetched, batch);
-      if (batch.isControl || aborted.has(batch)) continue;
+      if (checksCrcs) checkCrc(fetchedPartition, batch);
+      if (batch.isControl || abortedBatches.has(batch)) continue;
       for (const record of iterateBatchRecords(batch)) {
-        if (record.offset < from || record.offset >= end.offset) continue;
-        if (records.length >= PART_RECORDS || bytes >= PART_BYTES) {
-          yield* ending(records);
+        if (record.offset < startOffset || record.offset >= endPosition.offset) continue;
+        if (records.length >= MAX_CHUNK_RECORDS || bytes >= MAX_CHUNK_BYTES) {
+          yield* flushChunk(records);
           records = [];
           bytes = 0;
         }
@@ -58,19 +63,19 @@ export function* partsOf(fetched: Fetched, from: number, end: OffsetAndEpoch, ch
         bytes += (record.key?.length ?? 0) + (record.value?.length ?? 0);
         for (const { value } of record.headers) bytes += value?.length ?? 0;
       }
-    } catch (thrown) {
-      yield* ending(records);
-      throw thrown instanceof DecodeError ? corrupt(fetched, batch.baseOffset, thrown.message) : thrown;
+    } catch (error) {
+      yield* flushChunk(records);
+      throw error instanceof DecodeError ? createCorruptBatchError(fetchedPartition, batch.baseOffset, error.message) : error;
     }
-    if (batch.lastOffset + 1 >= end.offset) break;
+    if (batch.lastOffset + 1 >= endPosition.offset) break;
   }
-  yield { topic, partition, records, next: end };
+  yield { topic, partition, records, nextPosition: endPosition };
 }
 
 /** Yields a part that ends after its last record, if there is one. */
-function* ending(records: readonly ConsumerRecord[]): Generator<Part, void> {
-  const last = records.at(-1);
-  if (last === undefined) return;
-  const { topic, partition, record, leaderEpoch } = last;
-  yield { topic, partition, records, next: { offset: record.offset + 1, leaderEpoch } };
+function* flushChunk(records: readonly ConsumerRecord[]): Generator<RecordChunk, void> {
+  const lastRecord = records.at(-1);
+  if (lastRecord === undefined) return;
+  const { topic, partition, record, leaderEpoch } = lastRecord;
+  yield { topic, partition, records, nextPosition: { offset: record.offset + 1, leaderEpoch } };
 }

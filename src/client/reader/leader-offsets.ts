@@ -3,99 +3,104 @@ import { ErrorCode } from '../../wire/generated/errors.ts';
 import { groupBy } from '../../basics/grouped-by.ts';
 import { LATEST_TIMESTAMP } from '../../wire/list-offsets-timestamp.ts';
 import type { Kafka } from '../kafka.ts';
-import { contradicts, type Leader, leadersIn, seenLeaders } from '../leaders.ts';
-import { byTopic, placeOf, type TopicPartition } from '../partition-offsets.ts';
-import { Retries } from '../retries.ts';
-import { unreadable } from './fetch.ts';
+import { contradictsKnownLeader, type PartitionLeader, extractPartitionLeaders, getLastSeenLeaders } from '../leaders.ts';
+import { groupByTopic, toPartitionKey, type TopicPartition } from '../partition-offsets.ts';
+import { RetryBackoff } from '../retries.ts';
+import { createReadError } from './fetch.ts';
 import { CONSUMER_REPLICA_ID } from '../../wire/special-values.ts';
 
 /** Returns a function that gives the leader of each of these partitions, or the error code that explains why it has none. */
-export async function leadersOf(
+export async function fetchLeaderLookup(
   kafka: Kafka,
   partitions: readonly TopicPartition[],
-  ask = kafka.any,
-): Promise<(partition: TopicPartition) => Leader | number> {
-  const names = byTopic(partitions).map(([name]) => ({ name }));
-  const { brokers, topics } = await ask('metadata', { topics: names, allowAutoTopicCreation: false });
+  sendRequest = kafka.sendToAnyBroker,
+): Promise<(partition: TopicPartition) => PartitionLeader | number> {
+  const names = groupByTopic(partitions).map(([name]) => ({ name }));
+  const { brokers, topics } = await sendRequest('metadata', { topics: names, allowAutoTopicCreation: false });
   // A broker that has just started knows neither brokers nor topics.
   if (brokers.length === 0) return () => ErrorCode.LEADER_NOT_AVAILABLE;
-  const found = new Map<string | null, { readonly errorCode: number; readonly leaders: readonly Leader[] }>();
-  for (const topic of topics) found.set(topic.name, { errorCode: topic.errorCode, leaders: await leadersIn(kafka, topic) });
+  const leadersByTopic = new Map<string | null, { readonly errorCode: number; readonly leaders: readonly PartitionLeader[] }>();
+  for (const topic of topics)
+    leadersByTopic.set(topic.name, { errorCode: topic.errorCode, leaders: await extractPartitionLeaders(kafka, topic) });
   return ({ topic, partition }) => {
-    const leader = found.get(topic)?.leaders[partition];
-    if (leader === undefined) return found.get(topic)?.errorCode || ErrorCode.UNKNOWN_TOPIC_OR_PARTITION;
+    const leader = leadersByTopic.get(topic)?.leaders[partition];
+    if (leader === undefined) return leadersByTopic.get(topic)?.errorCode || ErrorCode.UNKNOWN_TOPIC_OR_PARTITION;
     return leader.nodeId < 0 ? ErrorCode.LEADER_NOT_AVAILABLE : leader;
   };
 }
 
-interface OfLeader extends TopicPartition {
+interface PartitionWithEpoch extends TopicPartition {
   readonly currentLeaderEpoch: number;
 }
 
 /** `offset` and `leaderEpoch` count only if there is no error. */
-export interface FoundOffset {
+export interface OffsetResult {
   readonly errorCode: number;
   readonly offset: number;
   readonly leaderEpoch: number;
 }
 
-type FoundOffsets = (partition: TopicPartition) => FoundOffset;
+type OffsetLookup = (partition: TopicPartition) => OffsetResult;
 
-function lookupIn(found: readonly (readonly [string, FoundOffset])[]): FoundOffsets {
-  const byPlace = new Map(found);
-  const omitted = { errorCode: ErrorCode.UNKNOWN_TOPIC_OR_PARTITION, offset: -1, leaderEpoch: -1 };
-  return (partition) => byPlace.get(placeOf(partition)) ?? omitted;
+function createOffsetLookup(entries: readonly (readonly [string, OffsetResult])[]): OffsetLookup {
+  const resultByPartition = new Map(entries);
+  const missingResult = { errorCode: ErrorCode.UNKNOWN_TOPIC_OR_PARTITION, offset: -1, leaderEpoch: -1 };
+  return (partition) => resultByPartition.get(toPartitionKey(partition)) ?? missingResult;
 }
 
 /** Finds the first offset with a timestamp or a later one. A time after the last record gives the end of the partition. */
 export async function listOffsets(
   kafka: Kafka,
   leader: number,
-  wanted: readonly (OfLeader & { readonly timestamp: number })[],
+  requestedPartitions: readonly (PartitionWithEpoch & { readonly timestamp: number })[],
   isolationLevel: number,
-): Promise<FoundOffsets> {
-  const list = async (partitions: typeof wanted): Promise<FoundOffsets> => {
-    if (partitions.length === 0) return lookupIn([]);
-    const { topics } = await kafka.broker(leader, 'listOffsets', {
+): Promise<OffsetLookup> {
+  const requestOffsets = async (partitions: typeof requestedPartitions): Promise<OffsetLookup> => {
+    if (partitions.length === 0) return createOffsetLookup([]);
+    const { topics } = await kafka.sendToBroker(leader, 'listOffsets', {
       replicaId: CONSUMER_REPLICA_ID,
       isolationLevel,
-      topics: byTopic(partitions).map(([name, ofTopic]) => ({
+      topics: groupByTopic(partitions).map(([name, topicPartitions]) => ({
         name,
-        partitions: ofTopic.map((one) => ({ ...one, partitionIndex: one.partition })),
+        partitions: topicPartitions.map((topicPartition) => ({ ...topicPartition, partitionIndex: topicPartition.partition })),
       })),
     });
-    return lookupIn(
-      topics.flatMap(({ name: topic, partitions: told }) =>
-        told.map(({ partitionIndex: partition, errorCode, offset, leaderEpoch }) => [
-          placeOf({ topic, partition }),
+    return createOffsetLookup(
+      topics.flatMap(({ name: topic, partitions: partitionResponses }) =>
+        partitionResponses.map(({ partitionIndex: partition, errorCode, offset, leaderEpoch }) => [
+          toPartitionKey({ topic, partition }),
           { errorCode, offset: Number(offset), leaderEpoch },
         ]),
       ),
     );
   };
   // The ends come first: otherwise a record that arrives between the two requests would be skipped.
-  const ends = await list(wanted.flatMap((one) => (one.timestamp < 0 ? [] : [{ ...one, timestamp: LATEST_TIMESTAMP }])));
-  const found = await list(wanted);
+  const lookUpEndOffset = await requestOffsets(
+    requestedPartitions.flatMap((topicPartition) =>
+      topicPartition.timestamp < 0 ? [] : [{ ...topicPartition, timestamp: LATEST_TIMESTAMP }],
+    ),
+  );
+  const lookUpOffset = await requestOffsets(requestedPartitions);
   return (partition) => {
-    const one = found(partition);
-    return one.errorCode === ErrorCode.NONE && one.offset < 0 ? ends(partition) : one;
+    const result = lookUpOffset(partition);
+    return result.errorCode === ErrorCode.NONE && result.offset < 0 ? lookUpEndOffset(partition) : result;
   };
 }
 
 /** Finds the offset at which each `leaderEpoch` ends in the leader's log. Both results are -1 if the log has no such epoch. */
-export async function epochEnds(
+export async function fetchEpochEndOffsets(
   kafka: Kafka,
   leader: number,
-  wanted: readonly (OfLeader & { readonly leaderEpoch: number })[],
-): Promise<FoundOffsets> {
-  const { topics } = await kafka.broker(leader, 'offsetForLeaderEpoch', {
+  requestedPartitions: readonly (PartitionWithEpoch & { readonly leaderEpoch: number })[],
+): Promise<OffsetLookup> {
+  const { topics } = await kafka.sendToBroker(leader, 'offsetForLeaderEpoch', {
     replicaId: CONSUMER_REPLICA_ID,
-    topics: byTopic(wanted).map(([topic, partitions]) => ({ topic, partitions })),
+    topics: groupByTopic(requestedPartitions).map(([topic, partitions]) => ({ topic, partitions })),
   });
-  return lookupIn(
+  return createOffsetLookup(
     topics.flatMap(({ topic, partitions }) =>
       partitions.map(({ partition, errorCode, endOffset, leaderEpoch }) => [
-        placeOf({ topic, partition }),
+        toPartitionKey({ topic, partition }),
         { errorCode, offset: Number(endOffset), leaderEpoch },
       ]),
     ),
@@ -103,32 +108,33 @@ export async function epochEnds(
 }
 
 /** Like `listOffsets`, by partition of one topic. Follows the leaders until the timeout, and then throws a Refusal. */
-export async function offsetsForTime(
+export async function fetchOffsetsForTime(
   kafka: Kafka,
   { topic, partitions }: { readonly topic: string; readonly partitions: readonly number[] },
   timestamp: number,
   { isolationLevel, timeoutMs }: { readonly isolationLevel: number; readonly timeoutMs: number },
 ): Promise<Map<number, number>> {
-  const all = [...new Set(partitions)].map((partition) => ({ topic, partition }));
-  const seen = seenLeaders(kafka);
-  return new Retries(kafka, timeoutMs).run(async () => {
-    const leaderOf = await leadersOf(kafka, all);
-    const wanted = all.map((one) => {
-      const leader = leaderOf(one);
-      if (typeof leader === 'number') throw unreadable(one, leader);
-      if (!contradicts(leader, seen.get(placeOf(one)))) seen.set(placeOf(one), leader);
-      return { ...one, nodeId: leader.nodeId, currentLeaderEpoch: leader.epoch, timestamp };
+  const topicPartitions = [...new Set(partitions)].map((partition) => ({ topic, partition }));
+  const lastSeenLeaders = getLastSeenLeaders(kafka);
+  return new RetryBackoff(kafka, timeoutMs).run(async () => {
+    const leaderOf = await fetchLeaderLookup(kafka, topicPartitions);
+    const requestedPartitions = topicPartitions.map((topicPartition) => {
+      const leader = leaderOf(topicPartition);
+      if (typeof leader === 'number') throw createReadError(topicPartition, leader);
+      if (!contradictsKnownLeader(leader, lastSeenLeaders.get(toPartitionKey(topicPartition))))
+        lastSeenLeaders.set(toPartitionKey(topicPartition), leader);
+      return { ...topicPartition, nodeId: leader.nodeId, currentLeaderEpoch: leader.epoch, timestamp };
     });
     const offsets = new Map(partitions.map((partition) => [partition, -1]));
-    const answers = [...groupBy(wanted, ({ nodeId }) => nodeId)].map(async ([nodeId, led]) => {
-      const found = await listOffsets(kafka, nodeId, led, isolationLevel);
-      for (const one of led) {
-        const { errorCode, offset } = found(one);
-        if (errorCode !== ErrorCode.NONE) throw unreadable(one, errorCode);
-        offsets.set(one.partition, offset);
+    const leaderRequests = [...groupBy(requestedPartitions, ({ nodeId }) => nodeId)].map(async ([nodeId, leaderPartitions]) => {
+      const lookUpOffset = await listOffsets(kafka, nodeId, leaderPartitions, isolationLevel);
+      for (const topicPartition of leaderPartitions) {
+        const { errorCode, offset } = lookUpOffset(topicPartition);
+        if (errorCode !== ErrorCode.NONE) throw createReadError(topicPartition, errorCode);
+        offsets.set(topicPartition.partition, offset);
       }
     });
-    await Promise.all(answers);
+    await Promise.all(leaderRequests);
     return offsets;
   });
 }

@@ -8,14 +8,14 @@ import { ErrorCode } from '../../wire/generated/errors.ts';
 import { groupBy } from '../../basics/grouped-by.ts';
 import { getErrorMessage } from '../../basics/thrown.ts';
 import type { Timer } from '../../world/clock.ts';
-import type { Ask, Kafka } from '../kafka.ts';
-import { allBrokersConfirm } from '../leaders.ts';
-import { LEAST_METADATA_AGE_MS, METADATA_MAX_AGE_MS, NEW_PARTITIONS_MS, topicOf } from '../metadata.ts';
-import { placeOf, type TopicPartition } from '../partition-offsets.ts';
+import type { SendRequest, Kafka } from '../kafka.ts';
+import { confirmWithAllBrokers } from '../leaders.ts';
+import { MIN_METADATA_AGE_MS, METADATA_MAX_AGE_MS, PARTITION_DISCOVERY_INTERVAL_MS, fetchTopic } from '../metadata.ts';
+import { toPartitionKey, type TopicPartition } from '../partition-offsets.ts';
 import { AssignedPartition, type Assignment, type ReaderOptions } from './assigned-partition.ts';
-import { type Fetched, fetchFrom, unreadable } from './fetch.ts';
-import { type OffsetAndEpoch, type Part, partsOf, type Polled } from './fetched-records.ts';
-import { epochEnds, leadersOf, listOffsets } from './leader-offsets.ts';
+import { type FetchedPartition, fetchFromLeader, createReadError } from './fetch.ts';
+import { type OffsetAndEpoch, type RecordChunk, decodeRecordChunks, type PollResult } from './fetched-records.ts';
+import { fetchEpochEndOffsets, fetchLeaderLookup, listOffsets } from './leader-offsets.ts';
 import { READ_UNCOMMITTED } from '../../wire/special-values.ts';
 
 /** The default of `fetch.max.wait.ms`. */
@@ -24,73 +24,84 @@ const MAX_WAIT_MS = 500;
 const WARN_AFTER_MS = 2000;
 /** Stands for a node id, for requests that go to any broker. */
 const ANY_BROKER = -1;
-const UNCONFIRMED = 'a broker tells of a former leader or another topic, and not all brokers confirm that';
+const UNCONFIRMED_METADATA_REASON = 'a broker tells of a former leader or another topic, and not all brokers confirm that';
 
 /** A response for one partition that the caller has not received yet. */
-interface Pending {
-  readonly assigned: AssignedPartition;
+interface CompletedFetch {
+  readonly assignedPartition: AssignedPartition;
   /** The leader that has sent records. */
   readonly nodeId?: number;
   readonly topicId: string;
-  readonly parts: Iterator<Part, void>;
+  readonly chunks: Iterator<RecordChunk, void>;
 }
 
-type Positioned = AssignedPartition & { readonly position: OffsetAndEpoch };
+type PositionedPartition = AssignedPartition & { readonly position: OffsetAndEpoch };
 
-const hasPosition = (one: AssignedPartition): one is Positioned => one.position !== undefined;
+const hasPosition = (assignedPartition: AssignedPartition): assignedPartition is PositionedPartition =>
+  assignedPartition.position !== undefined;
 
 export class PartitionReader {
   readonly #kafka: Kafka;
   readonly #options: ReaderOptions;
   /** In the order of the next fetch. */
-  readonly #assigned = new Map<string, AssignedPartition>();
+  readonly #assignedPartitions = new Map<string, AssignedPartition>();
   readonly #busyNodeIds = new Set<number>();
-  readonly #closing = new AbortController();
-  #pending: Pending[] = [];
-  #current: Pending | undefined;
-  #failure: { readonly thrown: unknown } | undefined;
+  readonly #closeController = new AbortController();
+  #completedFetches: CompletedFetch[] = [];
+  #currentFetch: CompletedFetch | undefined;
+  #failure: { readonly error: unknown } | undefined;
   #retryTimer: Timer | undefined;
-  #growthTimer: Timer | undefined;
+  #partitionDiscoveryTimer: Timer | undefined;
   /** Infinite until the next metadata arrives. */
-  #metadataEndMs = Infinity;
+  #metadataExpiresAtMs = Infinity;
   #hasWarned = false;
-  #isChanged = false;
+  #hasAssignmentChanged = false;
   #wake = (): void => undefined;
 
   constructor(kafka: Kafka, options: ReaderOptions) {
     this.#kafka = kafka;
-    this.#options = { ...options, maxWaitMs: options.maxWaitMs ?? MAX_WAIT_MS, rate: options.rate ?? kafka.readRate };
+    this.#options = {
+      ...options,
+      maxWaitMs: options.maxWaitMs ?? MAX_WAIT_MS,
+      rateLimiter: options.rateLimiter ?? kafka.readRate,
+    };
   }
 
   /** Adds a partition, or moves its position. */
   assign(assignment: Assignment): void {
     this.unassign(assignment);
-    this.#assigned.set(placeOf(assignment), new AssignedPartition(this.#kafka, assignment, this.#options));
+    this.#assignedPartitions.set(toPartitionKey(assignment), new AssignedPartition(this.#kafka, assignment, this.#options));
   }
 
-  /** Watches a topic that has `count` partitions, and reads each added partition from its beginning. For one topic. */
-  assignAdded(topic: string, count: number): void {
-    const look = async (): Promise<void> => {
+  /** Watches a topic that has `knownCount` partitions, and reads each added partition from its beginning. For one topic. */
+  watchForNewPartitions(topic: string, knownCount: number): void {
+    const checkPartitionCount = async (): Promise<void> => {
       // The requests for the other partitions report what is wrong.
-      const found = (await topicOf(this.#kafka, topic).catch(() => undefined))?.partitions.length ?? 0;
-      if (this.#closing.signal.aborted) return;
-      for (let partition = count; partition < found; partition++) this.assign({ topic, partition, start: 'earliest' });
-      this.assignAdded(topic, Math.max(count, found));
+      const currentCount = (await fetchTopic(this.#kafka, topic).catch(() => undefined))?.partitions.length ?? 0;
+      if (this.#closeController.signal.aborted) return;
+      for (let partition = knownCount; partition < currentCount; partition++)
+        this.assign({ topic, partition, start: 'earliest' });
+      this.watchForNewPartitions(topic, Math.max(knownCount, currentCount));
     };
-    this.#growthTimer = this.#kafka.clock.after(this.#maxAgeMs(NEW_PARTITIONS_MS), () => void look());
+    this.#partitionDiscoveryTimer = this.#kafka.clock.after(
+      this.#getMetadataMaxAgeMs(PARTITION_DISCOVERY_INTERVAL_MS),
+      () => void checkPartitionCount(),
+    );
   }
 
-  #maxAgeMs(otherwiseMs: number): number {
-    return Math.max(this.#options.metadataMaxAgeMs ?? otherwiseMs, LEAST_METADATA_AGE_MS);
+  #getMetadataMaxAgeMs(defaultMs: number): number {
+    return Math.max(this.#options.metadataMaxAgeMs ?? defaultMs, MIN_METADATA_AGE_MS);
   }
 
   /** No later `poll` returns records of this partition, and neither does one that waits. */
   unassign(partition: TopicPartition): void {
-    const assigned = this.#assigned.get(placeOf(partition));
-    this.#assigned.delete(placeOf(partition));
-    this.#pending = this.#pending.filter((one) => one.assigned !== assigned);
-    if (this.#current?.assigned === assigned) this.#current = undefined;
-    this.#isChanged = true;
+    const assignedPartition = this.#assignedPartitions.get(toPartitionKey(partition));
+    this.#assignedPartitions.delete(toPartitionKey(partition));
+    this.#completedFetches = this.#completedFetches.filter(
+      (completedFetch) => completedFetch.assignedPartition !== assignedPartition,
+    );
+    if (this.#currentFetch?.assignedPartition === assignedPartition) this.#currentFetch = undefined;
+    this.#hasAssignmentChanged = true;
     this.#wake();
   }
 
@@ -98,16 +109,16 @@ export class PartitionReader {
    * Waits for the next records of one partition. Returns undefined after the signal, after `close`, and when all partitions have
    * reached their end offsets. Without partitions, it waits for `assign`. Throws a Refusal. Only one call may wait at a time.
    */
-  async poll(signal?: AbortSignal): Promise<Polled | undefined> {
+  async poll(signal?: AbortSignal): Promise<PollResult | undefined> {
     const wake = (): void => this.#wake();
     signal?.addEventListener('abort', wake);
     try {
-      while (signal?.aborted !== true && !this.#closing.signal.aborted) {
-        if (this.#isChanged) this.#sendRequests();
-        const polled = this.#nextPart();
-        if (polled !== undefined) return polled;
-        if (this.#failure !== undefined) throw this.#failure.thrown;
-        if (this.#assigned.size > 0 && [...this.#assigned.values()].every(({ isAtEnd }) => isAtEnd)) break;
+      while (signal?.aborted !== true && !this.#closeController.signal.aborted) {
+        if (this.#hasAssignmentChanged) this.#sendRequests();
+        const pollResult = this.#takeNextChunk();
+        if (pollResult !== undefined) return pollResult;
+        if (this.#failure !== undefined) throw this.#failure.error;
+        if (this.#assignedPartitions.size > 0 && [...this.#assignedPartitions.values()].every(({ isAtEnd }) => isAtEnd)) break;
         await new Promise<void>((resolve) => (this.#wake = resolve));
       }
       return undefined;
@@ -117,203 +128,245 @@ export class PartitionReader {
   }
 
   /** Polls until the end, and closes the reader when the loop ends. */
-  async *[Symbol.asyncIterator](): AsyncGenerator<Polled, void> {
+  async *[Symbol.asyncIterator](): AsyncGenerator<PollResult, void> {
     try {
-      for (let polled = await this.poll(); polled !== undefined; polled = await this.poll()) yield polled;
+      for (let pollResult = await this.poll(); pollResult !== undefined; pollResult = await this.poll()) yield pollResult;
     } finally {
       this.close();
     }
   }
 
   close(): void {
-    this.#closing.abort();
+    this.#closeController.abort();
     this.#retryTimer?.cancel();
-    this.#growthTimer?.cancel();
+    this.#partitionDiscoveryTimer?.cancel();
     this.#wake();
   }
 
-  #nextPart(): Polled | undefined {
+  #takeNextChunk(): PollResult | undefined {
     for (;;) {
       try {
-        const current = this.#current;
-        const part = current?.parts.next();
-        if (current !== undefined && part?.done === false) return { ...part.value, topicId: current.topicId };
-      } catch (thrown) {
+        const currentFetch = this.#currentFetch;
+        const chunk = currentFetch?.chunks.next();
+        if (currentFetch !== undefined && chunk?.done === false) return { ...chunk.value, topicId: currentFetch.topicId };
+      } catch (error) {
         // Later responses would skip the corrupt batch.
-        this.#failure = { thrown };
-        this.#pending = [];
+        this.#failure = { error };
+        this.#completedFetches = [];
       }
-      this.#current = this.#pending.shift();
-      if (this.#current === undefined) return undefined;
-      const { nodeId } = this.#current;
-      if (nodeId !== undefined && !this.#hasPendingFrom(nodeId)) this.#sendRequests();
+      this.#currentFetch = this.#completedFetches.shift();
+      if (this.#currentFetch === undefined) return undefined;
+      const { nodeId } = this.#currentFetch;
+      if (nodeId !== undefined && !this.#hasCompletedFetchFrom(nodeId)) this.#sendRequests();
     }
   }
 
-  #hasPendingFrom(nodeId: number): boolean {
-    return this.#pending.some((one) => one.nodeId === nodeId);
+  #hasCompletedFetchFrom(nodeId: number): boolean {
+    return this.#completedFetches.some((completedFetch) => completedFetch.nodeId === nodeId);
   }
 
   /** Sends every request that is possible now. */
   #sendRequests(): void {
-    this.#isChanged = false;
+    this.#hasAssignmentChanged = false;
     this.#retryTimer?.cancel();
-    if (this.#closing.signal.aborted || this.#failure !== undefined) return;
+    if (this.#closeController.signal.aborted || this.#failure !== undefined) return;
     const { clock } = this.#kafka;
     const nowMs = clock.monotonic();
-    const idle = [...this.#assigned.values()].filter(({ isAtEnd, isBusy }) => !isAtEnd && !isBusy);
+    const idlePartitions = [...this.#assignedPartitions.values()].filter(
+      ({ isAtEnd, hasRequestInFlight }) => !isAtEnd && !hasRequestInFlight,
+    );
     // An isolated leader never reports that it was replaced.
-    if (nowMs >= this.#metadataEndMs) this.#forgetLeaders();
-    const retryAtMs = ({ leader, outage }: AssignedPartition): number => (leader === undefined ? (outage?.retryAtMs ?? 0) : 0);
-    const nextMs = idle.reduce((ms, one) => (retryAtMs(one) > nowMs ? Math.min(ms, retryAtMs(one)) : ms), Infinity);
-    if (nextMs !== Infinity) this.#retryTimer = clock.after(Math.ceil(nextMs - nowMs), () => this.#sendRequests());
-    for (const [nodeId, partitions] of groupBy(idle, ({ leader }) => leader?.nodeId ?? ANY_BROKER)) {
+    if (nowMs >= this.#metadataExpiresAtMs) this.#invalidateLeaders();
+    const getRetryAtMs = ({ leader, outage }: AssignedPartition): number => (leader === undefined ? (outage?.retryAtMs ?? 0) : 0);
+    const nextRetryAtMs = idlePartitions.reduce(
+      (earliestMs, assignedPartition) =>
+        getRetryAtMs(assignedPartition) > nowMs ? Math.min(earliestMs, getRetryAtMs(assignedPartition)) : earliestMs,
+      Infinity,
+    );
+    if (nextRetryAtMs !== Infinity) this.#retryTimer = clock.after(Math.ceil(nextRetryAtMs - nowMs), () => this.#sendRequests());
+    for (const [nodeId, partitions] of groupBy(idlePartitions, ({ leader }) => leader?.nodeId ?? ANY_BROKER)) {
       if (this.#busyNodeIds.has(nodeId)) continue;
-      const unplaced = partitions.filter((one) => !hasPosition(one));
-      const placed = partitions.filter(hasPosition);
-      const unvalidated = placed.filter(({ needsValidation }) => needsValidation);
+      const partitionsWithoutPosition = partitions.filter((assignedPartition) => !hasPosition(assignedPartition));
+      const positionedPartitions = partitions.filter(hasPosition);
+      const partitionsToValidate = positionedPartitions.filter(({ needsValidation }) => needsValidation);
       if (nodeId === ANY_BROKER) {
         // One response serves all partitions without a leader, as soon as the first of them is due.
-        if (partitions.some((one) => retryAtMs(one) <= nowMs))
+        if (partitions.some((assignedPartition) => getRetryAtMs(assignedPartition) <= nowMs))
           void this.#send(nodeId, partitions, () => this.#findLeaders(partitions));
-      } else if (unplaced.length > 0) void this.#send(nodeId, unplaced, () => this.#findPositions(nodeId, unplaced));
-      else if (unvalidated.length > 0) void this.#send(nodeId, unvalidated, () => this.#validate(nodeId, unvalidated));
-      else if (!this.#hasPendingFrom(nodeId)) void this.#send(nodeId, placed, () => this.#fetch(nodeId, placed));
+      } else if (partitionsWithoutPosition.length > 0)
+        void this.#send(nodeId, partitionsWithoutPosition, () => this.#findPositions(nodeId, partitionsWithoutPosition));
+      else if (partitionsToValidate.length > 0)
+        void this.#send(nodeId, partitionsToValidate, () => this.#validate(nodeId, partitionsToValidate));
+      else if (!this.#hasCompletedFetchFrom(nodeId))
+        void this.#send(nodeId, positionedPartitions, () => this.#fetch(nodeId, positionedPartitions));
     }
   }
 
-  #forgetLeaders(): void {
-    this.#metadataEndMs = Infinity;
-    this.#kafka.doubtMetadata?.();
-    for (const one of this.#assigned.values()) one.forgetLeader();
+  #invalidateLeaders(): void {
+    this.#metadataExpiresAtMs = Infinity;
+    this.#kafka.markMetadataSuspect?.();
+    for (const assignedPartition of this.#assignedPartitions.values()) assignedPartition.invalidateLeader();
   }
 
   /** `request` resolves with a function that applies its response to one partition, or throws that partition's error. */
   async #send<P extends AssignedPartition>(
     nodeId: number,
     partitions: readonly P[],
-    request: () => Promise<(one: P) => void>,
+    request: () => Promise<(assignedPartition: P) => void>,
   ): Promise<void> {
     this.#busyNodeIds.add(nodeId);
-    for (const one of partitions) one.isBusy = true;
-    const apply = await request().catch((thrown: unknown) => () => {
-      throw thrown;
+    for (const assignedPartition of partitions) assignedPartition.hasRequestInFlight = true;
+    const applyResponse = await request().catch((error: unknown) => () => {
+      throw error;
     });
     this.#busyNodeIds.delete(nodeId);
-    if (this.#closing.signal.aborted || this.#failure !== undefined) return;
-    for (const one of partitions) {
-      if (this.#assigned.get(placeOf(one)) !== one) continue;
+    if (this.#closeController.signal.aborted || this.#failure !== undefined) return;
+    for (const assignedPartition of partitions) {
+      if (this.#assignedPartitions.get(toPartitionKey(assignedPartition)) !== assignedPartition) continue;
       try {
-        apply(one);
-      } catch (thrown) {
-        this.#fail(one, thrown);
+        applyResponse(assignedPartition);
+      } catch (error) {
+        this.#fail(assignedPartition, error);
       }
-      one.release();
+      assignedPartition.finishRequest();
     }
-    this.#hasWarned &&= [...this.#assigned.values()].some(({ outage, isAtEnd }) => outage !== undefined && !isAtEnd);
+    this.#hasWarned &&= [...this.#assignedPartitions.values()].some(({ outage, isAtEnd }) => outage !== undefined && !isAtEnd);
     this.#sendRequests();
     this.#wake();
   }
 
-  #fail(one: AssignedPartition, thrown: unknown): void {
+  #fail(assignedPartition: AssignedPartition, error: unknown): void {
     try {
-      one.fail(thrown);
+      assignedPartition.fail(error);
     } catch {
-      this.#failure ??= { thrown };
+      this.#failure ??= { error };
       return;
     }
-    if (this.#hasWarned || this.#kafka.clock.monotonic() - (one.outage?.sinceMs ?? Infinity) < WARN_AFTER_MS) return;
+    if (this.#hasWarned || this.#kafka.clock.monotonic() - (assignedPartition.outage?.sinceMs ?? Infinity) < WARN_AFTER_MS)
+      return;
     this.#hasWarned = true;
-    this.#options.warn?.(`${getErrorMessage(thrown)} (still trying)`);
+    this.#options.warn?.(`${getErrorMessage(error)} (still trying)`);
   }
 
   async #findLeaders(partitions: readonly AssignedPartition[]) {
     const kafka = this.#kafka;
-    const leaderOf = await leadersOf(kafka, partitions);
-    const doubtful = new Set(partitions.filter((one) => one.isDoubtful(leaderOf(one))));
-    const confirms = async (ask: Ask): Promise<boolean> => {
-      const toldOf = await leadersOf(kafka, [...doubtful], ask);
-      return [...doubtful].every((one) => one.isDoubtful(toldOf(one)));
+    const leaderOf = await fetchLeaderLookup(kafka, partitions);
+    const unconfirmedPartitions = new Set(
+      partitions.filter((assignedPartition) => assignedPartition.needsConfirmation(leaderOf(assignedPartition))),
+    );
+    const checkBroker = async (sendRequest: SendRequest): Promise<boolean> => {
+      const getReportedLeader = await fetchLeaderLookup(kafka, [...unconfirmedPartitions], sendRequest);
+      return [...unconfirmedPartitions].every((assignedPartition) =>
+        assignedPartition.needsConfirmation(getReportedLeader(assignedPartition)),
+      );
     };
-    if (doubtful.size > 0 && (await allBrokersConfirm(kafka, confirms))) doubtful.clear();
-    this.#metadataEndMs = Math.min(this.#metadataEndMs, kafka.clock.monotonic() + this.#maxAgeMs(METADATA_MAX_AGE_MS));
-    let isDoubted = false;
-    return (one: AssignedPartition): void => {
+    if (unconfirmedPartitions.size > 0 && (await confirmWithAllBrokers(kafka, checkBroker))) unconfirmedPartitions.clear();
+    this.#metadataExpiresAtMs = Math.min(
+      this.#metadataExpiresAtMs,
+      kafka.clock.monotonic() + this.#getMetadataMaxAgeMs(METADATA_MAX_AGE_MS),
+    );
+    let isMetadataMarkedSuspect = false;
+    return (assignedPartition: AssignedPartition): void => {
       try {
-        if (doubtful.has(one)) throw unreadable(one, ErrorCode.LEADER_NOT_AVAILABLE, UNCONFIRMED);
-        one.follow(leaderOf(one));
-      } catch (thrown) {
-        if (!isDoubted) kafka.doubtMetadata?.();
-        isDoubted = true;
-        throw thrown;
+        if (unconfirmedPartitions.has(assignedPartition))
+          throw createReadError(assignedPartition, ErrorCode.LEADER_NOT_AVAILABLE, UNCONFIRMED_METADATA_REASON);
+        assignedPartition.updateLeader(leaderOf(assignedPartition));
+      } catch (error) {
+        if (!isMetadataMarkedSuspect) kafka.markMetadataSuspect?.();
+        isMetadataMarkedSuspect = true;
+        throw error;
       }
     };
   }
 
   async #findPositions(nodeId: number, partitions: readonly AssignedPartition[]) {
-    const wanted = partitions.map((one) => ({ ...requestedOf(one), timestamp: one.resetTimestamp }));
-    const found = await listOffsets(this.#kafka, nodeId, wanted, this.#options.isolationLevel ?? READ_UNCOMMITTED);
-    return (one: AssignedPartition): void => {
-      const { errorCode, offset } = found(one);
-      if (errorCode !== ErrorCode.NONE) throw unreadable(one, errorCode);
-      const next = { offset, leaderEpoch: -1 };
-      one.moveTo(next);
-      this.#report(one, next);
+    const requestedPartitions = partitions.map((assignedPartition) => ({
+      ...toRequestPartition(assignedPartition),
+      timestamp: assignedPartition.resetTimestamp,
+    }));
+    const lookUpOffset = await listOffsets(
+      this.#kafka,
+      nodeId,
+      requestedPartitions,
+      this.#options.isolationLevel ?? READ_UNCOMMITTED,
+    );
+    return (assignedPartition: AssignedPartition): void => {
+      const { errorCode, offset } = lookUpOffset(assignedPartition);
+      if (errorCode !== ErrorCode.NONE) throw createReadError(assignedPartition, errorCode);
+      const nextPosition = { offset, leaderEpoch: -1 };
+      assignedPartition.moveTo(nextPosition);
+      this.#reportPositionChange(assignedPartition, nextPosition);
     };
   }
 
-  async #validate(nodeId: number, partitions: readonly Positioned[]) {
-    const wanted = partitions.map((one) => ({ ...requestedOf(one), leaderEpoch: one.position.leaderEpoch }));
-    const found = await epochEnds(this.#kafka, nodeId, wanted);
-    return (one: Positioned): void => {
-      const end = found(one);
-      if (end.errorCode !== ErrorCode.NONE) throw unreadable(one, end.errorCode);
-      if (one.validate(one.position, end)) this.#report(one, one.position);
+  async #validate(nodeId: number, partitions: readonly PositionedPartition[]) {
+    const requestedPartitions = partitions.map((assignedPartition) => ({
+      ...toRequestPartition(assignedPartition),
+      leaderEpoch: assignedPartition.position.leaderEpoch,
+    }));
+    const lookUpOffset = await fetchEpochEndOffsets(this.#kafka, nodeId, requestedPartitions);
+    return (assignedPartition: PositionedPartition): void => {
+      const epochEndOffset = lookUpOffset(assignedPartition);
+      if (epochEndOffset.errorCode !== ErrorCode.NONE) throw createReadError(assignedPartition, epochEndOffset.errorCode);
+      if (assignedPartition.validate(assignedPartition.position, epochEndOffset))
+        this.#reportPositionChange(assignedPartition, assignedPartition.position);
     };
   }
 
   /** Tells the caller about a position that has moved without records. */
-  #report(assigned: AssignedPartition, next: OffsetAndEpoch): void {
-    const { topic, topicId, partition } = assigned;
-    this.#pending.push({ assigned, topicId, parts: [{ topic, partition, records: [], next }].values() });
+  #reportPositionChange(assignedPartition: AssignedPartition, nextPosition: OffsetAndEpoch): void {
+    const { topic, topicId, partition } = assignedPartition;
+    this.#completedFetches.push({
+      assignedPartition,
+      topicId,
+      chunks: [{ topic, partition, records: [], nextPosition }].values(),
+    });
   }
 
-  async #fetch(nodeId: number, partitions: readonly Positioned[]) {
-    const positions = partitions.map((one) => ({
-      ...requestedOf(one),
-      topicId: one.leader?.topicId,
-      fetchOffset: one.position.offset,
+  async #fetch(nodeId: number, partitions: readonly PositionedPartition[]) {
+    const positions = partitions.map((assignedPartition) => ({
+      ...toRequestPartition(assignedPartition),
+      topicId: assignedPartition.leader?.topicId,
+      fetchOffset: assignedPartition.position.offset,
     }));
-    const response = await fetchFrom(this.#kafka, nodeId, positions, this.#options, this.#closing.signal);
+    const response = await fetchFromLeader(this.#kafka, nodeId, positions, this.#options, this.#closeController.signal);
     const isEmpty = [...response.values()].every(({ batches }) => batches.length === 0);
-    return (one: Positioned): void => {
-      const fetched = response.get(placeOf(one));
-      if (fetched === undefined) return;
-      if (fetched.errorCode === ErrorCode.OFFSET_OUT_OF_RANGE) return one.leaveRange(one.position.offset);
-      if (fetched.errorCode !== ErrorCode.NONE) throw unreadable(one, fetched.errorCode);
+    return (assignedPartition: PositionedPartition): void => {
+      const fetchedPartition = response.get(toPartitionKey(assignedPartition));
+      if (fetchedPartition === undefined) return;
+      if (fetchedPartition.errorCode === ErrorCode.OFFSET_OUT_OF_RANGE)
+        return assignedPartition.handleOffsetOutOfRange(assignedPartition.position.offset);
+      if (fetchedPartition.errorCode !== ErrorCode.NONE) throw createReadError(assignedPartition, fetchedPartition.errorCode);
       // A new leader may not know yet that the records are committed. After a truncation, they may never come.
-      if (isEmpty && one.endOffset !== Infinity) {
-        const why = `its leader has no records from offset ${one.position.offset} to ${one.endOffset}`;
-        throw unreadable(one, ErrorCode.OFFSET_NOT_AVAILABLE, why);
+      if (isEmpty && assignedPartition.endOffset !== Infinity) {
+        const reason = `its leader has no records from offset ${assignedPartition.position.offset} to ${assignedPartition.endOffset}`;
+        throw createReadError(assignedPartition, ErrorCode.OFFSET_NOT_AVAILABLE, reason);
       }
-      one.outage = undefined;
-      this.#receive(nodeId, one, fetched);
+      assignedPartition.outage = undefined;
+      this.#receive(nodeId, assignedPartition, fetchedPartition);
     };
   }
 
-  #receive(nodeId: number, assigned: Positioned, fetched: Fetched): void {
-    const last = fetched.batches.at(-1);
-    const from = assigned.position.offset;
-    if (last === undefined || last.lastOffset < from) return;
+  #receive(nodeId: number, assignedPartition: PositionedPartition, fetchedPartition: FetchedPartition): void {
+    const lastBatch = fetchedPartition.batches.at(-1);
+    const fetchOffset = assignedPartition.position.offset;
+    if (lastBatch === undefined || lastBatch.lastOffset < fetchOffset) return;
     // A batch keeps its last offset when compaction removes its last records.
-    const next = { offset: Math.min(last.lastOffset + 1, assigned.endOffset), leaderEpoch: last.partitionLeaderEpoch };
-    assigned.moveTo(next);
-    const parts = partsOf(fetched, from, next, this.#options.checksCrcs ?? true);
-    this.#pending.push({ assigned, nodeId, topicId: assigned.topicId, parts });
+    const nextPosition = {
+      offset: Math.min(lastBatch.lastOffset + 1, assignedPartition.endOffset),
+      leaderEpoch: lastBatch.partitionLeaderEpoch,
+    };
+    assignedPartition.moveTo(nextPosition);
+    const chunks = decodeRecordChunks(fetchedPartition, fetchOffset, nextPosition, this.#options.checksCrcs ?? true);
+    this.#completedFetches.push({ assignedPartition, nodeId, topicId: assignedPartition.topicId, chunks });
     // Brokers fill a response in the order of the request, so the other partitions come first next time.
-    this.#assigned.delete(placeOf(assigned));
-    this.#assigned.set(placeOf(assigned), assigned);
+    this.#assignedPartitions.delete(toPartitionKey(assignedPartition));
+    this.#assignedPartitions.set(toPartitionKey(assignedPartition), assignedPartition);
   }
 }
 
-const requestedOf = ({ topic, partition, currentLeaderEpoch }: AssignedPartition) => ({ topic, partition, currentLeaderEpoch });
+const toRequestPartition = ({ topic, partition, currentLeaderEpoch }: AssignedPartition) => ({
+  topic,
+  partition,
+  currentLeaderEpoch,
+});

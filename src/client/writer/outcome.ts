@@ -4,28 +4,32 @@ import type { Refusal } from '../../wire/refusal.ts';
 import { NotSent } from '../kafka.ts';
 import { ACKS_ALL } from '../../wire/special-values.ts';
 
-export interface Stored {
+export interface StoredOutcome {
   /** With acks=0, this only means that the record was sent. */
   readonly status: 'stored';
   readonly partition: number;
   /** -1 if the broker does not tell it. */
   readonly offset: number;
   /** The record was sent again so that the broker cannot recognize it, although an earlier attempt may have stored it. */
-  readonly mayBeDoubled: boolean;
+  readonly mayBeDuplicated: boolean;
 }
 
-export interface Failed {
+export interface FailedOutcome {
   readonly status: 'not stored' | 'unknown';
   readonly refusal: Refusal;
 }
 
-export type Outcome = Stored | Failed;
+export type DeliveryOutcome = StoredOutcome | FailedOutcome;
 
-const TOO_LARGE: readonly number[] = [ErrorCode.MESSAGE_TOO_LARGE, ErrorCode.RECORD_LIST_TOO_LARGE];
-const ABOUT_RECORDS: readonly number[] = [...TOO_LARGE, ErrorCode.INVALID_RECORD, ErrorCode.INVALID_TIMESTAMP];
+const TOO_LARGE_ERROR_CODES: readonly number[] = [ErrorCode.MESSAGE_TOO_LARGE, ErrorCode.RECORD_LIST_TOO_LARGE];
+const RECORD_LEVEL_ERROR_CODES: readonly number[] = [
+  ...TOO_LARGE_ERROR_CODES,
+  ErrorCode.INVALID_RECORD,
+  ErrorCode.INVALID_TIMESTAMP,
+];
 
-const BEFORE_APPEND: ReadonlySet<number> = new Set([
-  ...ABOUT_RECORDS,
+const PRE_APPEND_ERROR_CODES: ReadonlySet<number> = new Set([
+  ...RECORD_LEVEL_ERROR_CODES,
   ErrorCode.CORRUPT_MESSAGE,
   ErrorCode.LEADER_NOT_AVAILABLE,
   ErrorCode.INVALID_TOPIC_EXCEPTION,
@@ -41,15 +45,17 @@ const BEFORE_APPEND: ReadonlySet<number> = new Set([
   ErrorCode.UNKNOWN_PRODUCER_ID,
 ]);
 
-export const codeOf = (refusal: Refusal): number => refusal.error?.errorCode ?? ErrorCode.UNKNOWN_SERVER_ERROR;
+export const getRefusalErrorCode = (refusal: Refusal): number => refusal.error?.errorCode ?? ErrorCode.UNKNOWN_SERVER_ERROR;
 
-export const isTooLarge = (refusal: Refusal): boolean => TOO_LARGE.includes(codeOf(refusal));
+export const isTooLarge = (refusal: Refusal): boolean => TOO_LARGE_ERROR_CODES.includes(getRefusalErrorCode(refusal));
 
 /** True for errors that concern single records, so that the broker may accept the other records. */
-export const isAboutRecords = (refusal: Refusal): boolean => ABOUT_RECORDS.includes(codeOf(refusal));
+export const isRecordLevelError = (refusal: Refusal): boolean => RECORD_LEVEL_ERROR_CODES.includes(getRefusalErrorCode(refusal));
 
 /** A broker that loses the leadership while it waits for its followers has appended the batch, and the new leader may have it. */
 export function mayHaveStored(refusal: Refusal, acks = ACKS_ALL): boolean {
   if (refusal instanceof NotSent) return false;
-  return codeOf(refusal) === ErrorCode.NOT_LEADER_OR_FOLLOWER ? acks === ACKS_ALL : !BEFORE_APPEND.has(codeOf(refusal));
+  return getRefusalErrorCode(refusal) === ErrorCode.NOT_LEADER_OR_FOLLOWER
+    ? acks === ACKS_ALL
+    : !PRE_APPEND_ERROR_CODES.has(getRefusalErrorCode(refusal));
 }

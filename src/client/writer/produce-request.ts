@@ -4,7 +4,7 @@ import { buildBatch } from '../../wire/record-batch-builder.ts';
 import type { RecordHeader } from '../../wire/record.ts';
 import type { Kafka, RequestOptions } from '../kafka.ts';
 import type { TopicPartition } from '../partition-offsets.ts';
-import { refuse } from '../refused.ts';
+import { throwOnErrorCode } from '../refused.ts';
 import { ACKS_ALL } from '../../wire/special-values.ts';
 
 export interface NewRecord {
@@ -33,7 +33,7 @@ export interface ProduceTarget extends Pick<RequestOptions, 'awaitsLeader'> {
   readonly transactionalId?: string | null | undefined;
 }
 
-export interface PartitionAnswer {
+export interface PartitionProduceResult {
   readonly errorCode: number;
   readonly errorMessage?: string | null;
   /** -1 if the broker does not tell it. */
@@ -44,24 +44,24 @@ export interface PartitionAnswer {
 /** The default of `request.timeout.ms`. */
 const REQUEST_TIMEOUT_MS = 30_000;
 
-const UNACKNOWLEDGED: PartitionAnswer = { errorCode: ErrorCode.NONE, baseOffset: -1 };
-const OMITTED: PartitionAnswer = { errorCode: ErrorCode.UNKNOWN_SERVER_ERROR, baseOffset: -1 };
+const UNACKNOWLEDGED_RESULT: PartitionProduceResult = { errorCode: ErrorCode.NONE, baseOffset: -1 };
+const MISSING_PARTITION_RESULT: PartitionProduceResult = { errorCode: ErrorCode.UNKNOWN_SERVER_ERROR, baseOffset: -1 };
 
 /** Sends one batch for each partition. The result returns the answer for a partition. */
 export async function sendBatches(
   kafka: Kafka,
   { topic, leader, acks = ACKS_ALL, requestTimeoutMs = REQUEST_TIMEOUT_MS, transactionalId = null, awaitsLeader }: ProduceTarget,
   partitionData: readonly { readonly index: number; readonly records: Buffer }[],
-): Promise<(partition: number) => PartitionAnswer> {
+): Promise<(partition: number) => PartitionProduceResult> {
   const request = { transactionalId, acks, timeoutMs: requestTimeoutMs, topicData: [{ name: topic, partitionData }] };
   // A response that arrives after the close resets the connection, and the broker loses the requests that it has not read yet.
-  const lane = acks === 0 ? 'unacknowledged' : '';
+  const connectionKey = acks === 0 ? 'unacknowledged' : '';
   const response = await (leader < 0
-    ? kafka.any('produce', request)
-    : kafka.broker(leader, 'produce', request, { awaitsLeader, lane }));
-  if (acks === 0) return () => UNACKNOWLEDGED;
-  const answers = new Map(response.responses[0]?.partitionResponses.map((answer) => [answer.index, answer]));
-  return (partition) => answers.get(partition) ?? OMITTED;
+    ? kafka.sendToAnyBroker('produce', request)
+    : kafka.sendToBroker(leader, 'produce', request, { awaitsLeader, connectionKey }));
+  if (acks === 0) return () => UNACKNOWLEDGED_RESULT;
+  const resultByPartition = new Map(response.responses[0]?.partitionResponses.map((result) => [result.index, result]));
+  return (partition) => resultByPartition.get(partition) ?? MISSING_PARTITION_RESULT;
 }
 
 /** Produces all records in one batch, so that either all or none are written. Returns the offset of the first one. */
@@ -72,15 +72,15 @@ export async function produceBatch(
   state?: ProducerState,
 ): Promise<number> {
   const now = kafka.clock.now();
-  const drafts = records.map(({ timestamp = now, ...content }) => ({ ...content, timestamp }));
+  const timestampedRecords = records.map(({ timestamp = now, ...content }) => ({ ...content, timestamp }));
   const transactionalId = state?.transactionalId;
   const transactional = transactionalId !== undefined;
-  const batch = buildBatch({ baseOffset: 0, partitionLeaderEpoch: -1, records: drafts, ...state, transactional });
-  const answerFor = await sendBatches(kafka, { topic, leader, transactionalId, awaitsLeader }, [
+  const batch = buildBatch({ baseOffset: 0, partitionLeaderEpoch: -1, records: timestampedRecords, ...state, transactional });
+  const getPartitionResult = await sendBatches(kafka, { topic, leader, transactionalId, awaitsLeader }, [
     { index: partition, records: batch },
   ]);
-  const { errorCode, errorMessage, baseOffset } = answerFor(partition);
-  if (records.length === 1) refuse('the record', 'was not written', errorCode, errorMessage);
-  else refuse('the records', 'were not written', errorCode, errorMessage);
+  const { errorCode, errorMessage, baseOffset } = getPartitionResult(partition);
+  if (records.length === 1) throwOnErrorCode('the record', 'was not written', errorCode, errorMessage);
+  else throwOnErrorCode('the records', 'were not written', errorCode, errorMessage);
   return Number(baseOffset);
 }

@@ -1,7 +1,7 @@
 /** Asks the cluster for the id with which brokers recognize a producer's repeated batches. */
 import { ErrorCode } from '../../wire/generated/errors.ts';
 import type { Kafka } from '../kafka.ts';
-import { refuse } from '../refused.ts';
+import { throwOnErrorCode } from '../refused.ts';
 import type { ProducerState } from './produce-request.ts';
 import type { WriterOptions } from './writer-options.ts';
 import { ACKS_ALL } from '../../wire/special-values.ts';
@@ -12,20 +12,20 @@ export type ProducerId = Omit<ProducerState, 'baseSequence'>;
 const NO_TIMEOUT_MS = 0x7fff_ffff;
 
 /** Errors of InitProducerId and Produce after which the same records can be written without idempotence. */
-export const NO_IDEMPOTENCE: readonly number[] = [
+export const IDEMPOTENCE_UNAVAILABLE_ERRORS: readonly number[] = [
   ErrorCode.CLUSTER_AUTHORIZATION_FAILED,
   ErrorCode.UNSUPPORTED_VERSION,
   ErrorCode.UNSUPPORTED_FOR_MESSAGE_FORMAT,
 ];
 
 /** Returns undefined if the writer works without idempotence. Throws a Refusal. */
-export async function newProducerId(kafka: Kafka, options: WriterOptions): Promise<ProducerId | undefined> {
+export async function requestProducerId(kafka: Kafka, options: WriterOptions): Promise<ProducerId | undefined> {
   const { acks = ACKS_ALL, retries, isIdempotent } = options;
   if (!(isIdempotent ?? (acks === ACKS_ALL && retries !== 0))) return undefined;
-  const { errorCode, producerId, producerEpoch } = (await kafka.takes('initProducerId'))
-    ? await kafka.any('initProducerId', { transactionalId: null, transactionTimeoutMs: NO_TIMEOUT_MS })
+  const { errorCode, producerId, producerEpoch } = (await kafka.supportsApi('initProducerId'))
+    ? await kafka.sendToAnyBroker('initProducerId', { transactionalId: null, transactionTimeoutMs: NO_TIMEOUT_MS })
     : { errorCode: ErrorCode.UNSUPPORTED_VERSION, producerId: -1, producerEpoch: -1 };
-  if (isIdempotent === undefined && NO_IDEMPOTENCE.includes(errorCode)) return undefined;
-  refuse('the idempotent producer', 'got no id', errorCode);
+  if (isIdempotent === undefined && IDEMPOTENCE_UNAVAILABLE_ERRORS.includes(errorCode)) return undefined;
+  throwOnErrorCode('the idempotent producer', 'got no id', errorCode);
   return { producerId: Number(producerId), producerEpoch };
 }

@@ -10,30 +10,42 @@ import { Refusal } from '../../wire/refusal.ts';
 import { getErrorMessage } from '../../basics/thrown.ts';
 import type { Timer } from '../../world/clock.ts';
 import type { Kafka } from '../kafka.ts';
-import { METADATA_MAX_AGE_MS, missingPartition } from '../metadata.ts';
-import { JAVA_BATCH_BYTES, Partitioner } from '../partitioner.ts';
-import { isTransient, Retries } from '../retries.ts';
-import type { Outcome } from './outcome.ts';
-import { PartitionQueue, type QueuedRecord, type QueueOwner, REMEMBERED_BATCHES, stopsWriter } from './partition-queue.ts';
+import { METADATA_MAX_AGE_MS, createMissingPartitionError } from '../metadata.ts';
+import { JAVA_DEFAULT_BATCH_BYTES, Partitioner } from '../partitioner.ts';
+import { isTransient, RetryBackoff } from '../retries.ts';
+import type { DeliveryOutcome } from './outcome.ts';
+import {
+  PartitionQueue,
+  type QueuedRecord,
+  type QueueOwner,
+  MAX_IDEMPOTENT_IN_FLIGHT_BATCHES,
+  shouldStopWriter,
+} from './partition-queue.ts';
 import { type NewRecord, sendBatches } from './produce-request.ts';
-import { newProducerId, type ProducerId } from './producer-id.ts';
-import { BLOCK_MS, currentLeaders, firstLeaders, type Leaders, limitsOf } from './topic-leaders.ts';
+import { requestProducerId, type ProducerId } from './producer-id.ts';
+import {
+  DEFAULT_MAX_BLOCK_MS,
+  fetchCurrentLeaders,
+  waitForInitialLeaders,
+  type PartitionLeaders,
+  fetchTopicLimits,
+} from './topic-leaders.ts';
 import type { WriterOptions } from './writer-options.ts';
 
 /** The defaults of `buffer.memory` and `max.request.size`. */
-const BUFFER_BYTES = 32 * 1024 * 1024;
-const REQUEST_BYTES = 1024 * 1024;
+const DEFAULT_BUFFER_BYTES = 32 * 1024 * 1024;
+const DEFAULT_MAX_REQUEST_BYTES = 1024 * 1024;
 /** With acks=0, no answer tells that a partition has another leader. */
-const UNACKNOWLEDGED_MAX_AGE_MS = 1000;
+const ACKS_ZERO_METADATA_MAX_AGE_MS = 1000;
 /** The approximate memory for the objects of a waiting record. */
 const RECORD_OBJECT_BYTES = 256;
 const NO_HEADERS: NonNullable<NewRecord['headers']> = [];
 
-const refusalOf = (thrown: unknown): Refusal =>
-  thrown instanceof Refusal ? thrown : new Refusal('invalid', getErrorMessage(thrown));
+const toRefusal = (error: unknown): Refusal =>
+  error instanceof Refusal ? error : new Refusal('invalid', getErrorMessage(error));
 
-interface Opened {
-  readonly leaders: Leaders;
+interface InitialWriterState {
+  readonly leaders: PartitionLeaders;
   readonly producer: ProducerId | undefined;
   readonly maxBatchBytes: number;
 }
@@ -46,54 +58,59 @@ export class RecordWriter {
   /** The writer itself refuses larger batches. */
   readonly #maxBatchBytes: number;
   readonly #partitioner: Partitioner;
-  readonly #owner: QueueOwner;
+  readonly #queueOwner: QueueOwner;
   readonly #queues = new Map<number, PartitionQueue>();
   /** The queues with batches. Those that have waited longest for a request come first. */
-  readonly #busy = new Set<PartitionQueue>();
+  readonly #nonEmptyQueues = new Set<PartitionQueue>();
   /** The number of requests in flight to each broker. */
-  readonly #requests = new Map<number, number>();
-  #leaders: Leaders = [];
-  #leadersEndMs = 0;
+  readonly #inFlightCountByBroker = new Map<number, number>();
+  #leaders: PartitionLeaders = [];
+  #leadersExpireAtMs = 0;
   #isRefreshing = false;
   #refreshAtMs = 0;
-  #refreshBackoff: Retries | undefined;
+  #refreshBackoff: RetryBackoff | undefined;
   /** Why the last request for metadata has failed. */
-  #obstacle: Refusal | undefined;
+  #metadataError: Refusal | undefined;
   #usedBytes = 0;
   /** Callers that wait until fewer bytes are used. */
-  #waiting: { readonly belowBytes: number; readonly resolve: () => void }[] = [];
+  #bufferWaiters: { readonly thresholdBytes: number; readonly resolve: () => void }[] = [];
   #isScheduled = false;
   #timer: Timer | undefined;
   #timerAtMs = Infinity;
-  #stoppedBy: Refusal | undefined;
+  #stopReason: Refusal | undefined;
 
-  private constructor(kafka: Kafka, topic: string, options: WriterOptions, { leaders, producer, maxBatchBytes }: Opened) {
+  private constructor(
+    kafka: Kafka,
+    topic: string,
+    options: WriterOptions,
+    { leaders, producer, maxBatchBytes }: InitialWriterState,
+  ) {
     this.#kafka = kafka;
     this.#topic = topic;
     this.#options = options;
     this.#producer = producer;
     this.#maxBatchBytes = maxBatchBytes;
     this.#partitioner = new Partitioner(kafka.random, options);
-    this.#owner = {
+    this.#queueOwner = {
       timing: kafka,
       topic,
       options,
-      finished: (records) => this.#release(records),
-      stopped: (refusal) => void (this.#stoppedBy ??= refusal),
+      onBatchFinished: (records) => this.#release(records),
+      onStopped: (refusal) => void (this.#stopReason ??= refusal),
     };
     this.#setLeaders(leaders);
   }
 
   /** Lets the broker create a missing topic. Throws a Refusal. */
   static async open(kafka: Kafka, topic: string, options: WriterOptions = {}): Promise<RecordWriter> {
-    const retries = new Retries(kafka, options.blockMs ?? BLOCK_MS);
-    const leaders = await firstLeaders(kafka, topic, options);
-    const producer = await retries.run(() => newProducerId(kafka, options));
+    const retries = new RetryBackoff(kafka, options.maxBlockMs ?? DEFAULT_MAX_BLOCK_MS);
+    const leaders = await waitForInitialLeaders(kafka, topic, options);
+    const producer = await retries.run(() => requestProducerId(kafka, options));
     await prepareToCompress(options.codec ?? 0);
     if (options.acks !== 0) return new RecordWriter(kafka, topic, options, { leaders, producer, maxBatchBytes: Infinity });
     // No response would tell that a batch is too large. The broker would drop it, and the next requests with the connection.
-    const { maxBatchBytes, isUncompressed } = await limitsOf(kafka, topic);
-    const batchBytes = Math.min(options.batchBytes ?? JAVA_BATCH_BYTES, maxBatchBytes);
+    const { maxBatchBytes, isUncompressed } = await fetchTopicLimits(kafka, topic);
+    const batchBytes = Math.min(options.batchBytes ?? JAVA_DEFAULT_BATCH_BYTES, maxBatchBytes);
     // The broker checks the size that it stores.
     const codec = isUncompressed ? 0 : options.codec;
     return new RecordWriter(kafka, topic, { ...options, batchBytes, codec }, { leaders, producer, maxBatchBytes });
@@ -103,45 +120,45 @@ export class RecordWriter {
     return this.#leaders.length;
   }
 
-  /** Calls `done` once, possibly before it returns. `done` must neither throw nor call the writer. */
-  write(record: NewRecord & { readonly partition?: number | undefined }, done: (outcome: Outcome) => void): void {
+  /** Calls `onOutcome` once, possibly before it returns. `onOutcome` must neither throw nor call the writer. */
+  write(record: NewRecord & { readonly partition?: number | undefined }, onOutcome: (outcome: DeliveryOutcome) => void): void {
     const { key, value, headers = NO_HEADERS, timestamp = this.#kafka.clock.now() } = record;
-    const queued = { key, value, headers, timestamp, done };
-    const bytes = sizeOfRecord(queued, 0, 0);
-    const partition = record.partition ?? this.#partitioner.next(key, bytes);
-    const refusal = this.#stoppedBy ?? this.#refusalFor(partition, RECORDS_POSITION + bytes);
+    const queuedRecord = { key, value, headers, timestamp, onOutcome };
+    const bytes = sizeOfRecord(queuedRecord, 0, 0);
+    const partition = record.partition ?? this.#partitioner.choosePartition(key, bytes);
+    const refusal = this.#stopReason ?? this.#findRecordProblem(partition, RECORDS_POSITION + bytes);
     if (refusal !== undefined) {
-      if (stopsWriter(refusal, this.#options)) this.#stoppedBy = refusal;
-      done({ status: 'not stored', refusal });
+      if (shouldStopWriter(refusal, this.#options)) this.#stopReason = refusal;
+      onOutcome({ status: 'not stored', refusal });
       return;
     }
-    const queue = this.#queueOf(partition);
-    if (queue.isEmpty) this.#busy.add(queue);
-    queue.add(queued);
+    const queue = this.#getOrCreateQueue(partition);
+    if (queue.isEmpty) this.#nonEmptyQueues.add(queue);
+    queue.add(queuedRecord);
     this.#usedBytes += RECORD_OBJECT_BYTES + bytes;
     this.#schedule();
   }
 
   /** Resolves when the buffer is not full. Callers wait for it between their writes, to limit the memory. */
-  room(): Promise<void> {
-    return this.#drained(Math.max(1, this.#options.bufferBytes ?? BUFFER_BYTES));
+  waitForBufferSpace(): Promise<void> {
+    return this.#waitUntilUsageBelow(Math.max(1, this.#options.bufferBytes ?? DEFAULT_BUFFER_BYTES));
   }
 
   /** Sends without lingering, and resolves when all records have their outcomes. */
   flush(): Promise<void> {
-    return this.#drained(1);
+    return this.#waitUntilUsageBelow(1);
   }
 
   /** Fails all records that have no outcome yet. */
   close(): void {
-    this.#stoppedBy ??= new Refusal('conflict', `the writer for topic ${this.#topic} is closed`);
-    for (const queue of this.#busy) queue.failAll(this.#stoppedBy);
-    this.#busy.clear();
+    this.#stopReason ??= new Refusal('conflict', `the writer for topic ${this.#topic} is closed`);
+    for (const queue of this.#nonEmptyQueues) queue.failAll(this.#stopReason);
+    this.#nonEmptyQueues.clear();
     this.#wakeAt(Infinity);
   }
 
-  #refusalFor(partition: number, bytes: number): Refusal | undefined {
-    if (this.#leaders[partition] === undefined) return missingPartition(this.#topic, partition, this.partitionCount);
+  #findRecordProblem(partition: number, bytes: number): Refusal | undefined {
+    if (this.#leaders[partition] === undefined) return createMissingPartitionError(this.#topic, partition, this.partitionCount);
     const { maxRequestBytes = Infinity, bufferBytes = Infinity } = this.#options;
     const limit = Math.min(maxRequestBytes, bufferBytes);
     if (bytes <= limit) return undefined;
@@ -153,25 +170,25 @@ export class RecordWriter {
     });
   }
 
-  #queueOf(partition: number): PartitionQueue {
+  #getOrCreateQueue(partition: number): PartitionQueue {
     let queue = this.#queues.get(partition);
     if (queue === undefined) {
-      queue = new PartitionQueue(this.#owner, partition, this.#producer);
+      queue = new PartitionQueue(this.#queueOwner, partition, this.#producer);
       this.#queues.set(partition, queue);
     }
     return queue;
   }
 
-  async #drained(belowBytes: number): Promise<void> {
-    if (this.#usedBytes < belowBytes) return;
+  async #waitUntilUsageBelow(thresholdBytes: number): Promise<void> {
+    if (this.#usedBytes < thresholdBytes) return;
     this.#schedule();
-    await new Promise<void>((resolve) => void this.#waiting.push({ belowBytes, resolve }));
+    await new Promise<void>((resolve) => void this.#bufferWaiters.push({ thresholdBytes, resolve }));
   }
 
   #release(records: readonly QueuedRecord[]): void {
     for (const record of records) this.#usedBytes -= RECORD_OBJECT_BYTES + sizeOfRecord(record, 0, 0);
-    for (const { belowBytes, resolve } of this.#waiting) if (this.#usedBytes < belowBytes) resolve();
-    this.#waiting = this.#waiting.filter(({ belowBytes }) => this.#usedBytes >= belowBytes);
+    for (const { thresholdBytes, resolve } of this.#bufferWaiters) if (this.#usedBytes < thresholdBytes) resolve();
+    this.#bufferWaiters = this.#bufferWaiters.filter(({ thresholdBytes }) => this.#usedBytes >= thresholdBytes);
   }
 
   #schedule(): void {
@@ -179,23 +196,23 @@ export class RecordWriter {
     this.#isScheduled = true;
     this.#kafka.clock.endOfTurn(() => {
       this.#isScheduled = false;
-      this.#step();
+      this.#processQueues();
     });
   }
 
   /** Sends what is ready, and sets the timer for what is not. */
-  #step(): void {
+  #processQueues(): void {
     const nowMs = this.#kafka.clock.monotonic();
-    for (const queue of this.#busy) {
-      queue.expire(nowMs, this.#obstacle);
-      if (queue.isEmpty) this.#busy.delete(queue);
-      else if (this.#leaderOf(queue) < 0 || queue.needsProducerId) this.#leadersEndMs = 0;
+    for (const queue of this.#nonEmptyQueues) {
+      queue.expire(nowMs, this.#metadataError);
+      if (queue.isEmpty) this.#nonEmptyQueues.delete(queue);
+      else if (this.#leaderOf(queue) < 0 || queue.needsProducerId) this.#leadersExpireAtMs = 0;
     }
-    const wantsRefresh = this.#busy.size > 0 && !this.#isRefreshing && this.#leadersEndMs <= nowMs;
+    const wantsRefresh = this.#nonEmptyQueues.size > 0 && !this.#isRefreshing && this.#leadersExpireAtMs <= nowMs;
     if (wantsRefresh && this.#refreshAtMs <= nowMs) void this.#refresh();
     while (this.#sendReady(nowMs));
     let wakeMs = wantsRefresh && this.#refreshAtMs > nowMs ? this.#refreshAtMs : Infinity;
-    for (const queue of this.#busy) wakeMs = Math.min(wakeMs, queue.expiryMs, this.#readyAtMs(queue));
+    for (const queue of this.#nonEmptyQueues) wakeMs = Math.min(wakeMs, queue.expiryMs, this.#getReadyAtMs(queue));
     this.#wakeAt(wakeMs);
   }
 
@@ -203,23 +220,23 @@ export class RecordWriter {
     return this.#leaders[partition]?.nodeId ?? -1;
   }
 
-  #readyAtMs(queue: PartitionQueue): number {
-    const { requestsAtOnce = REMEMBERED_BATCHES, lingerMs = 0 } = this.#options;
+  #getReadyAtMs(queue: PartitionQueue): number {
+    const { maxInFlightRequests = MAX_IDEMPOTENT_IN_FLIGHT_BATCHES, lingerMs = 0 } = this.#options;
     const leader = this.#leaderOf(queue);
-    if (leader < 0 || (this.#requests.get(leader) ?? 0) >= requestsAtOnce) return Infinity;
-    return queue.readyAtMs(leader, this.#waiting.length > 0 ? 0 : lingerMs);
+    if (leader < 0 || (this.#inFlightCountByBroker.get(leader) ?? 0) >= maxInFlightRequests) return Infinity;
+    return queue.getReadyAtMs(leader, this.#bufferWaiters.length > 0 ? 0 : lingerMs);
   }
 
   /** Sends one request to each leader that has batches that are ready. Returns false if there is none. */
   #sendReady(nowMs: number): boolean {
-    const { maxRequestBytes = REQUEST_BYTES } = this.#options;
+    const { maxRequestBytes = DEFAULT_MAX_REQUEST_BYTES } = this.#options;
     const requests = new Map<number, { readonly queues: PartitionQueue[]; bytes: number }>();
-    for (const queue of this.#busy) {
-      if (this.#readyAtMs(queue) > nowMs) continue;
+    for (const queue of this.#nonEmptyQueues) {
+      if (this.#getReadyAtMs(queue) > nowMs) continue;
       const request = requests.get(this.#leaderOf(queue)) ?? { queues: [], bytes: 0 };
-      if (request.queues.length > 0 && request.bytes + queue.nextBytes > maxRequestBytes) continue;
+      if (request.queues.length > 0 && request.bytes + queue.nextBatchBytes > maxRequestBytes) continue;
       request.queues.push(queue);
-      request.bytes += queue.nextBytes;
+      request.bytes += queue.nextBatchBytes;
       requests.set(this.#leaderOf(queue), request);
     }
     for (const [leader, { queues }] of requests) void this.#send(leader, queues);
@@ -228,49 +245,51 @@ export class RecordWriter {
 
   async #send(leader: number, queues: readonly PartitionQueue[]): Promise<void> {
     const { acks, requestTimeoutMs } = this.#options;
-    const taken = queues
-      .map((queue) => ({ queue, ...queue.take(leader) }))
-      .filter(({ queue, batch, encoded }) => {
-        if (encoded.length <= this.#maxBatchBytes) return true;
-        queue.answered(batch, { errorCode: ErrorCode.MESSAGE_TOO_LARGE, baseOffset: -1 });
+    const takenBatches = queues
+      .map((queue) => ({ queue, ...queue.takeNextBatch(leader) }))
+      .filter(({ queue, batch, encodedBatch }) => {
+        if (encodedBatch.length <= this.#maxBatchBytes) return true;
+        queue.handleResponse(batch, { errorCode: ErrorCode.MESSAGE_TOO_LARGE, baseOffset: -1 });
         return false;
       });
-    if (taken.length === 0) return this.#schedule();
-    for (const queue of queues) if (this.#busy.delete(queue)) this.#busy.add(queue);
-    this.#requests.set(leader, (this.#requests.get(leader) ?? 0) + 1);
-    const batches = taken.map(({ queue, encoded }) => ({ index: queue.partition, records: encoded }));
+    if (takenBatches.length === 0) return this.#schedule();
+    for (const queue of queues) if (this.#nonEmptyQueues.delete(queue)) this.#nonEmptyQueues.add(queue);
+    this.#inFlightCountByBroker.set(leader, (this.#inFlightCountByBroker.get(leader) ?? 0) + 1);
+    const batches = takenBatches.map(({ queue, encodedBatch }) => ({ index: queue.partition, records: encodedBatch }));
     const target = { topic: this.#topic, leader, acks, requestTimeoutMs };
-    const answerFor = await sendBatches(this.#kafka, target, batches).catch((thrown: unknown) => () => refusalOf(thrown));
-    this.#requests.set(leader, (this.#requests.get(leader) ?? 0) - 1);
-    for (const { queue, batch } of taken) if (queue.answered(batch, answerFor(queue.partition))) this.#leadersEndMs = 0;
+    const getPartitionResult = await sendBatches(this.#kafka, target, batches).catch((error: unknown) => () => toRefusal(error));
+    this.#inFlightCountByBroker.set(leader, (this.#inFlightCountByBroker.get(leader) ?? 0) - 1);
+    for (const { queue, batch } of takenBatches)
+      if (queue.handleResponse(batch, getPartitionResult(queue.partition))) this.#leadersExpireAtMs = 0;
     this.#schedule();
   }
 
   /** Finds the leaders again, and replaces producer ids whose epochs are used up. */
   async #refresh(): Promise<void> {
     const kafka = this.#kafka;
-    const known = this.#leaders;
+    const previousLeaders = this.#leaders;
     this.#isRefreshing = true;
     try {
-      this.#setLeaders(await currentLeaders(kafka, this.#topic, known));
-      for (const queue of this.#busy) if (queue.needsProducerId) queue.restart(await newProducerId(kafka, this.#options));
-      this.#obstacle = undefined;
-    } catch (thrown) {
-      this.#obstacle = refusalOf(thrown);
-      if (!isTransient(thrown)) for (const queue of this.#busy) queue.failWaiting(this.#obstacle);
+      this.#setLeaders(await fetchCurrentLeaders(kafka, this.#topic, previousLeaders));
+      for (const queue of this.#nonEmptyQueues)
+        if (queue.needsProducerId) queue.resetSequences(await requestProducerId(kafka, this.#options));
+      this.#metadataError = undefined;
+    } catch (error) {
+      this.#metadataError = toRefusal(error);
+      if (!isTransient(error)) for (const queue of this.#nonEmptyQueues) queue.failWaiting(this.#metadataError);
     }
-    if (this.#leaders === known || this.#leaders.some(({ nodeId }) => nodeId < 0)) kafka.doubtMetadata?.();
-    else if (this.#obstacle === undefined) this.#refreshBackoff = undefined;
-    this.#refreshBackoff ??= new Retries(kafka, Infinity);
+    if (this.#leaders === previousLeaders || this.#leaders.some(({ nodeId }) => nodeId < 0)) kafka.markMetadataSuspect?.();
+    else if (this.#metadataError === undefined) this.#refreshBackoff = undefined;
+    this.#refreshBackoff ??= new RetryBackoff(kafka, Infinity);
     this.#refreshAtMs = kafka.clock.monotonic() + this.#refreshBackoff.nextPauseMs();
     this.#isRefreshing = false;
     this.#schedule();
   }
 
-  #setLeaders(leaders: Leaders): void {
-    const { acks, metadataMaxAgeMs = acks === 0 ? UNACKNOWLEDGED_MAX_AGE_MS : METADATA_MAX_AGE_MS } = this.#options;
+  #setLeaders(leaders: PartitionLeaders): void {
+    const { acks, metadataMaxAgeMs = acks === 0 ? ACKS_ZERO_METADATA_MAX_AGE_MS : METADATA_MAX_AGE_MS } = this.#options;
     this.#leaders = leaders;
-    this.#leadersEndMs = this.#kafka.clock.monotonic() + metadataMaxAgeMs;
+    this.#leadersExpireAtMs = this.#kafka.clock.monotonic() + metadataMaxAgeMs;
     this.#partitioner.setLeaders(leaders.map(({ nodeId }) => nodeId));
   }
 
@@ -283,7 +302,7 @@ export class RecordWriter {
     if (timeMs === Infinity) return;
     this.#timer = clock.after(Math.max(1, Math.ceil(timeMs - clock.monotonic())), () => {
       this.#timerAtMs = Infinity;
-      this.#step();
+      this.#processQueues();
     });
   }
 }

@@ -5,7 +5,7 @@ export interface WriterOptions {
   /** 0, 1, or -1 for all in-sync replicas. */
   readonly acks?: number | undefined;
   readonly codec?: CompressionCodec | undefined;
-  readonly level?: number | undefined;
+  readonly compressionLevel?: number | undefined;
   /** Default: true if `acks`, `retries` and the cluster allow it. If it is set to true, the cluster has to allow it. */
   readonly isIdempotent?: boolean | undefined;
   /** `batch.size`. Default: slightly below the default `max.message.bytes` of brokers, except with acks=0. */
@@ -17,16 +17,16 @@ export interface WriterOptions {
   /** `buffer.memory`: `room` waits while the records without an outcome need more. */
   readonly bufferBytes?: number | undefined;
   /** `max.block.ms`: how long `open` waits for the topic and the producer id. */
-  readonly blockMs?: number | undefined;
+  readonly maxBlockMs?: number | undefined;
   /** `delivery.timeout.ms`: every record has an outcome after this time. */
-  readonly deliveryMs?: number | undefined;
+  readonly deliveryTimeoutMs?: number | undefined;
   readonly requestTimeoutMs?: number | undefined;
   readonly retries?: number | undefined;
   /**
    * `max.in.flight.requests.per.connection`. Without idempotence, a retry can change the order of several batches in flight, so
    * the default then is one batch for each partition.
    */
-  readonly requestsAtOnce?: number | undefined;
+  readonly maxInFlightRequests?: number | undefined;
   readonly metadataMaxAgeMs?: number | undefined;
   /** Treats all records like those without a key. */
   readonly ignoresKeys?: boolean | undefined;
@@ -35,7 +35,7 @@ export interface WriterOptions {
   /** After a record has failed, the later records of its partition fail too, and so do all new records. */
   readonly stopsAtFailure?: boolean | undefined;
   /** Splits a batch with an invalid record until only this record fails. Such a failure does not stop the writer. */
-  readonly skipsInvalid?: boolean | undefined;
+  readonly skipsInvalidRecords?: boolean | undefined;
   /** Called if the topic does not exist, before the broker is asked to create it. */
-  readonly onMissing?: (() => Promise<void>) | undefined;
+  readonly onMissingTopic?: (() => Promise<void>) | undefined;
 }

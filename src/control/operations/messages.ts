@@ -192,7 +192,7 @@ export const MESSAGE_OPERATIONS = [
         { ...source, pollIntervalMs: 1000 / LINES_PER_SECOND },
         parameters,
         signal,
-        await source.kafka.brokerIds(),
+        await source.kafka.listBrokerIds(),
       );
     },
   }),

@@ -1,7 +1,7 @@
 /** Lists, describes, creates, changes and deletes topics. */
 import { type Static, Type } from 'typebox';
 import { moveLeader } from '../../admin/cluster.ts';
-import { topicsOf } from '../../client/metadata.ts';
+import { fetchTopics } from '../../client/metadata.ts';
 import { addPartitions, createTopic, deleteRecords, deleteTopic } from '../../admin/topic-changes.ts';
 import { describeTopicWithOffsets, listTopicSummaries } from '../../admin/topics.ts';
 import { operationOfKafka, operationOfRestorable } from '../operation.ts';
@@ -99,7 +99,7 @@ export const TOPIC_OPERATIONS = [
     changes: false,
     actsOnce: true,
     answer: TopicNames,
-    run: async (kafka) => ({ topics: (await topicsOf(kafka)).map(({ name, isInternal }) => ({ name, isInternal })) }),
+    run: async (kafka) => ({ topics: (await fetchTopics(kafka)).map(({ name, isInternal }) => ({ name, isInternal })) }),
   }),
   operationOfKafka({
     method: 'GET',

@@ -1,6 +1,6 @@
 /** Lists the open transactions that hold back the records of a topic, and aborts transactions. */
 import { type Static, Type } from 'typebox';
-import { topicOf } from '../../client/metadata.ts';
+import { fetchTopic } from '../../client/metadata.ts';
 import { abortTransaction, findBlockedPartitions, findBlockingTransactions } from '../../admin/transactions.ts';
 import { operationOfKafka } from '../operation.ts';
 
@@ -36,7 +36,7 @@ export const TRANSACTION_OPERATIONS = [
     example: { parameters: { topic: 'orders' } },
     answer: OpenTransactions,
     run: async (kafka, { parameters: { topic } }) => {
-      const found = await topicOf(kafka, topic);
+      const found = await fetchTopic(kafka, topic);
       const partitions = found.partitions.map(({ partitionIndex }) => ({ topic, partition: partitionIndex }));
       const open = await findBlockingTransactions(await findBlockedPartitions(partitions, kafka), kafka);
       return {

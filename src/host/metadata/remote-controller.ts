@@ -12,7 +12,7 @@ import type { ControllerOperation, ControllerOperations } from '../../machine/me
 import type { ApiTypes } from '../../wire/generated/apis.ts';
 import type { AlterPartitionResponse } from '../../wire/generated/alter-partition.ts';
 import { ErrorCode } from '../../wire/generated/errors.ts';
-import { abortable } from '../../client/connections/abortable.ts';
+import { withAbortSignal } from '../../client/connections/abortable.ts';
 import type { Peer } from '../../client/connections/peer.ts';
 import type { Log } from '../../log/log.ts';
 import type { DescribedConfigs } from '../../machine/metadata/config-description.ts';
@@ -121,7 +121,7 @@ export class RemoteController implements Controller, Metadata {
     if ('isNotController' in caller) {
       const getErrorCode = async (response: Buffer) =>
         (await caller.isNotController(response)) ? ErrorCode.NOT_CONTROLLER : ErrorCode.NONE;
-      return this.#request((peer) => peer.pass(requestData), getErrorCode, signal);
+      return this.#request((peer) => peer.forwardRawRequest(requestData), getErrorCode, signal);
     }
     const draft = { requestData, requestPrincipal: caller.principal, clientHostAddress: caller.address };
     const response = await this.#request((peer) => peer.request('envelope', draft, { signal }), getTopLevelErrorCode, signal);
@@ -251,7 +251,7 @@ export class RemoteController implements Controller, Metadata {
     try {
       for (;;) {
         signal?.throwIfAborted();
-        const response = await abortable(channel.requestFromLeader(send), signal);
+        const response = await withAbortSignal(channel.requestFromLeader(send), signal);
         if (response !== undefined && (await getErrorCode(response)) !== ErrorCode.NOT_CONTROLLER) return response;
         // A stopped channel returns immediately, so further attempts would block the event loop.
         if (channel.isStopped) throw new ControllerUnavailable('this broker is stopping');

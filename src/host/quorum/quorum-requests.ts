@@ -75,7 +75,7 @@ async function sendVote(
   { epoch, candidate, voter, logEnd, isPreVote }: VoteRequest,
   sender: SenderOptions,
 ): Promise<QuorumRequestResult> {
-  const supportedVersions = (await peer.versions()).get(SERVER_APIS.vote.key);
+  const supportedVersions = (await peer.getApiVersions()).get(SERVER_APIS.vote.key);
   if (isPreVote && supportedVersions !== undefined && supportedVersions.maxVersion < MIN_VERSION_WITH_PRE_VOTE)
     return { kind: 'failure', lacksPreVote: true };
   const topics = wrapInMetadataTopic({

@@ -2,7 +2,7 @@
 import { listGroups } from '../../admin/groups.ts';
 import { findClosestName } from '../../basics/nearest-name.ts';
 import { formatCountWithNoun } from '../../basics/plural.ts';
-import { placeOf } from '../../client/partition-offsets.ts';
+import { toPartitionKey } from '../../client/partition-offsets.ts';
 import { type Cause, seconds, SYMPTOMS } from './cause.ts';
 import { recentFromMs } from './history.ts';
 import type { Inquiry } from './inquiry.ts';
@@ -16,7 +16,9 @@ export function isAssignedByHand({ group, progress, history, nowMs }: Observatio
   if (group.type === 'share' || history.stays.some(({ endMs }) => endMs === undefined)) return false;
   const sinceMs = Math.max(fromMs, ...departuresIn(history, 0).map(({ endMs }) => endMs));
   return progress.some((one) => {
-    const times = (history.commits.get(placeOf(one)) ?? []).map(({ timeMs }) => timeMs).filter((timeMs) => timeMs > sinceMs);
+    const times = (history.commits.get(toPartitionKey(one)) ?? [])
+      .map(({ timeMs }) => timeMs)
+      .filter((timeMs) => timeMs > sinceMs);
     const [firstMs = 0, , lastMs = 0] = times.slice(-3);
     return advanceOf(one) > 0 || nowMs - lastMs <= Math.max(ACTIVE_MS, lastMs - firstMs);
   });

@@ -5,7 +5,7 @@ import { findLostReplicas } from '../../admin/lost-replicas.ts';
 import { listQuotas } from '../../admin/quotas.ts';
 import { formatCountWithNoun } from '../../basics/plural.ts';
 import type { Topic } from '../../client/metadata.ts';
-import { refuse } from '../../client/refused.ts';
+import { throwOnErrorCode } from '../../client/refused.ts';
 import { ConfigResourceType } from '../../wire/config-resource.ts';
 import { ErrorCode } from '../../wire/generated/errors.ts';
 import { computeCoordinatorPartition } from '../../wire/java-hash.ts';
@@ -19,7 +19,7 @@ export type Configs = ReadonlyMap<string, string>;
 async function configsOf(type: number, name: string, what: string, inquiry: Inquiry): Promise<Configs> {
   const found = await inquiry.check(`the configs of ${what}`, async () => {
     const { configs, errorCode, errorMessage } = await describeConfigs({ type, name }, inquiry.kafka);
-    refuse('they', 'cannot be read', errorCode, errorMessage);
+    throwOnErrorCode('they', 'cannot be read', errorCode, errorMessage);
     return configs;
   });
   return new Map(found?.flatMap((one) => (one.value === null ? [] : [[one.name, one.value] as const])));
@@ -32,7 +32,7 @@ export const groupConfigs = (groupId: string, inquiry: Inquiry): Promise<Configs
   configsOf(ConfigResourceType.GROUP, groupId, `the group ${groupId}`, inquiry);
 
 export async function brokerConfigs(inquiry: Inquiry): Promise<Configs> {
-  const [nodeId] = await inquiry.kafka.brokerIds();
+  const [nodeId] = await inquiry.kafka.listBrokerIds();
   return configsOf(ConfigResourceType.BROKER, String(nodeId), `broker ${nodeId}`, inquiry);
 }
 
@@ -98,7 +98,10 @@ interface Coordinator {
 /** Does not send FindCoordinator, which would create the internal topic. */
 export async function coordinatorOf(kind: keyof typeof COORDINATORS, key: string, inquiry: Inquiry): Promise<Coordinator> {
   const { topic: name, factor, effect } = COORDINATORS[kind];
-  const { brokers, topics } = await inquiry.kafka.any('metadata', { topics: [{ name }], allowAutoTopicCreation: false });
+  const { brokers, topics } = await inquiry.kafka.sendToAnyBroker('metadata', {
+    topics: [{ name }],
+    allowAutoTopicCreation: false,
+  });
   const { errorCode, partitions = [] } = topics[0] ?? {};
   if (errorCode === ErrorCode.UNKNOWN_TOPIC_OR_PARTITION) {
     const wanted = Number((await brokerConfigs(inquiry)).get(factor) ?? 0);

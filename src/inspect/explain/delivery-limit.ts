@@ -6,8 +6,8 @@ import type { GroupDescription } from '../../admin/group-kinds.ts';
 import type { Progress } from '../../admin/groups.ts';
 import { groupBy } from '../../basics/grouped-by.ts';
 import { formatCountWithNoun } from '../../basics/plural.ts';
-import { topicOf, topicsOf } from '../../client/metadata.ts';
-import { placeOf } from '../../client/partition-offsets.ts';
+import { fetchTopic, fetchTopics } from '../../client/metadata.ts';
+import { toPartitionKey } from '../../client/partition-offsets.ts';
 import { readShareRecord } from '../../wire/coordinator-record.ts';
 import { formatShareCoordinatorKey, computeCoordinatorPartition } from '../../wire/java-hash.ts';
 import { SHARE_STATE_TOPIC } from '../../wire/topic-name.ts';
@@ -70,11 +70,11 @@ function offsetsIn(ranges: readonly Archived[]): number {
 
 async function archivedIn(groupId: string, progress: readonly Progress[], inquiry: Inquiry): Promise<readonly Archived[]> {
   const { kafka } = inquiry;
-  const { partitions } = await topicOf(kafka, SHARE_STATE_TOPIC);
-  const ids = new Map((await topicsOf(kafka)).map(({ name, topicId }) => [name, topicId]));
+  const { partitions } = await fetchTopic(kafka, SHARE_STATE_TOPIC);
+  const ids = new Map((await fetchTopics(kafka)).map(({ name, topicId }) => [name, topicId]));
   const keyOf = ({ topic, partition }: Progress): string =>
     formatShareCoordinatorKey({ groupId, topicId: ids.get(topic) ?? '', partition });
-  const places = new Map(progress.map((one) => [keyOf(one), placeOf(one)]));
+  const places = new Map(progress.map((one) => [keyOf(one), toPartitionKey(one)]));
   const indexes = new Set([...places.keys()].map((key) => computeCoordinatorPartition(key, partitions.length)));
   const offsets = Math.floor(LAST_OFFSETS / Math.min(indexes.size, MOST_PARTITIONS));
   let found: Archived[] = [];
@@ -96,6 +96,6 @@ async function archivedIn(groupId: string, progress: readonly Progress[], inquir
   const fromMs = recentFromMs(inquiry);
   // A clear also resets an advanced clock, so the records of an earlier test may have later times.
   const cleared = progress.filter(({ topic }) => inquiry.removed.cleared(topic) > 0);
-  const starts = new Map(cleared.map((one) => [placeOf(one), one.startOffset ?? 0]));
+  const starts = new Map(cleared.map((one) => [toPartitionKey(one), one.startOffset ?? 0]));
   return found.filter(({ timeMs, place, lastOffset }) => timeMs > fromMs && lastOffset >= (starts.get(place) ?? 0));
 }

@@ -4,7 +4,7 @@ import { findGroup, fetchGroupProgress } from '../../admin/groups.ts';
 import { type BlockedPartition, findBlockedPartitions } from '../../admin/transactions.ts';
 import { formatCountWithNoun } from '../../basics/plural.ts';
 import { sleep } from '../../basics/sleep.ts';
-import { placeOf } from '../../client/partition-offsets.ts';
+import { toPartitionKey } from '../../client/partition-offsets.ts';
 import { unreadIn } from '../messages/unread.ts';
 import { isAssignedByHand, noMembers, unknownGroup } from './absence.ts';
 import { type Cause, seconds } from './cause.ts';
@@ -100,7 +100,7 @@ async function observe(
   inquiry: Inquiry,
 ): Promise<Observed> {
   const { kafka, insight } = inquiry;
-  const before = new Map((await fetchGroupProgress(earlier, kafka)).map((one) => [placeOf(one), one]));
+  const before = new Map((await fetchGroupProgress(earlier, kafka)).map((one) => [toPartitionKey(one), one]));
   const heldBefore = await findBlockedPartitions([...before.values()], kafka);
   const startMs = kafka.clock.monotonic();
   if (insight === undefined) await sleep(kafka.clock, leastMs);
@@ -109,12 +109,12 @@ async function observe(
   const group = (await findGroup(earlier.groupId, kafka)) ?? earlier;
   const unread = await unreadIn(group, await fetchGroupProgress(group, kafka), kafka);
   const held = (await findBlockedPartitions(heldBefore, kafka)).filter((one) =>
-    heldBefore.some((other) => placeOf(other) === placeOf(one) && other.stableOffset === one.stableOffset),
+    heldBefore.some((other) => toPartitionKey(other) === toPartitionKey(one) && other.stableOffset === one.stableOffset),
   );
   const history = (await historyOf(group.groupId, partition, inquiry)) ?? NO_HISTORY;
   const older = await olderRecords(seen.lookedUp === 'earliest' ? [] : unread, history, kafka);
   const progress = unread
-    .map((one) => ({ ...one, before: before.get(placeOf(one)) ?? one, older: older.get(placeOf(one)) ?? 0 }))
+    .map((one) => ({ ...one, before: before.get(toPartitionKey(one)) ?? one, older: older.get(toPartitionKey(one)) ?? 0 }))
     .map((one) => (waitsAtEnd(one, { seen }) ? { ...one, lag: 0 } : one));
   const paces = await pacesOf(progress, history, kafka);
   return { group, progress, watchedMs, history, paces, nowMs: kafka.clock.now(), seen, held };
@@ -170,8 +170,9 @@ async function withMembers(observed: Observed, inquiry: Inquiry): Promise<Findin
   }
   // Partitions have no member for a moment while the group rebalances.
   const stalled = isSettled(group) ? stalledIn(observed) : [];
-  const held = observed.held.filter((one) => stalled.some((other) => placeOf(other) === placeOf(one)));
-  const isHeld = (one: Watched): boolean => held.some((at) => placeOf(at) === placeOf(one) && nextOf(one) >= at.stableOffset);
+  const held = observed.held.filter((one) => stalled.some((other) => toPartitionKey(other) === toPartitionKey(one)));
+  const isHeld = (one: Watched): boolean =>
+    held.some((at) => toPartitionKey(at) === toPartitionKey(one) && nextOf(one) >= at.stableOffset);
   const orphans = stalled.filter((one) => hasNoReader(one, group));
   const open = seen.causes.length > 0 ? [] : stalled.filter((one) => !isLost(one) && !isHeld(one) && !orphans.includes(one));
   const { causes: troubles, deadlines, churn } = troublesOf(observed, open.length > 0, inquiry);

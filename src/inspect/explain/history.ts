@@ -1,7 +1,7 @@
 /** Reads what happened to a group or a transactional id from the end of its coordinator's log, which every Kafka cluster has. */
 import { appendToMultiMap } from '../../basics/map-entries.ts';
 import type { Kafka } from '../../client/kafka.ts';
-import { placeOf } from '../../client/partition-offsets.ts';
+import { toPartitionKey } from '../../client/partition-offsets.ts';
 import { CONSUMER_PROTOCOL_TYPE, decodeSubscribedTopics } from '../../wire/consumer-protocol.ts';
 import { readGroupRecord, readTransactionRecord } from '../../wire/coordinator-record.ts';
 import { Refusal } from '../../wire/refusal.ts';
@@ -37,9 +37,9 @@ export interface Commit {
 /** The lists begin with the oldest entry. */
 export interface History {
   readonly stays: readonly Stay[];
-  /** By `placeOf`. Omits commits that repeat the previous offset. */
+  /** By `toPartitionKey`. Omits commits that repeat the previous offset. */
   readonly commits: ReadonlyMap<string, readonly Commit[]>;
-  /** When committed offsets were deleted, by `placeOf`. */
+  /** When committed offsets were deleted, by `toPartitionKey`. */
   readonly deletions: ReadonlyMap<string, number>;
   /** Whether it begins with the first members of the group. */
   readonly isWhole: boolean;
@@ -82,7 +82,7 @@ export async function historyOf(groupId: string, partition: number | undefined, 
     for await (const { key, value, timeMs } of recordsAbout(groupId, OFFSETS_TOPIC, partition, inquiry.kafka)) {
       const record = readGroupRecord(key, value);
       if (record?.kind === 'OffsetCommit' && record.key.group === groupId) {
-        const place = placeOf(record.key);
+        const place = toPartitionKey(record.key);
         const offset = Number(record.value?.offset ?? -1);
         if (record.value === null) deletions.set(place, timeMs);
         if (offset < 0) commits.delete(place);

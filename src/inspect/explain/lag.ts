@@ -3,7 +3,7 @@ import { formatCountWithNoun } from '../../basics/plural.ts';
 import type { Kafka } from '../../client/kafka.ts';
 import { groupBy } from '../../basics/grouped-by.ts';
 import type { Progress } from '../../admin/groups.ts';
-import { offsetsAt, placeOf } from '../../client/partition-offsets.ts';
+import { listOffsetsAtTimestamp, toPartitionKey } from '../../client/partition-offsets.ts';
 import { type Cause, some, SYMPTOMS, times } from './cause.ts';
 import type { History } from './history.ts';
 import { recordAt } from './odd-record.ts';
@@ -34,7 +34,9 @@ export function lostOffsets({ group, progress }: Observation): readonly Cause[] 
 
 /** `read`: the partitions that the group still reads, if it exists. */
 export function deletedOffsets({ deletions }: History, fromMs: number, read?: readonly Progress[]): readonly Cause[] {
-  const recent = [...deletions].filter(([place, timeMs]) => timeMs > fromMs && read?.map(placeOf).includes(place) !== false);
+  const recent = [...deletions].filter(
+    ([place, timeMs]) => timeMs > fromMs && read?.map(toPartitionKey).includes(place) !== false,
+  );
   return recent.slice(-1).map(([, timeMs]) => ({
     basis: 'seen',
     cause: `The committed offsets of ${some(recent.map(([place]) => place))} expired or were deleted, so auto.offset.reset decides where the group continues`,
@@ -63,19 +65,19 @@ export function goingBack({ commits }: History, fromMs: number): readonly Cause[
   return [];
 }
 
-/** Returns `older` by `placeOf`. Some clients commit the end of a partition without having read a record. */
+/** Returns `older` by `toPartitionKey`. Some clients commit the end of a partition without having read a record. */
 export async function olderRecords(progress: readonly Progress[], { stays, commits, isWhole }: History, kafka: Kafka) {
   const older = new Map<string, number>();
   const stayOf = (one: Progress) => stays.findLast(({ memberId }) => memberId === (one.memberId ?? memberId));
   for (const [stay, all] of groupBy(isWhole ? progress : [], stayOf)) {
     if (stay === undefined) continue;
-    const firstCommitOf = (one: Progress) => commits.get(placeOf(one))?.[0];
+    const firstCommitOf = (one: Progress) => commits.get(toPartitionKey(one))?.[0];
     const fresh = all.filter((one) => one.committedOffset < 0 || (firstCommitOf(one)?.timeMs ?? 0) >= stay.startMs);
-    const newer = await offsetsAt(kafka, fresh, stay.startMs);
+    const newer = await listOffsetsAtTimestamp(kafka, fresh, stay.startMs);
     for (const one of fresh) {
-      const found = newer.get(placeOf(one)) ?? -1;
+      const found = newer.get(toPartitionKey(one)) ?? -1;
       const end = found < 0 ? (one.endOffset ?? 0) : found;
-      if ((firstCommitOf(one)?.offset ?? end) >= end) older.set(placeOf(one), end - (one.startOffset ?? 0));
+      if ((firstCommitOf(one)?.offset ?? end) >= end) older.set(toPartitionKey(one), end - (one.startOffset ?? 0));
     }
   }
   return older;
@@ -86,7 +88,7 @@ const isAllOlder = ({ older, startOffset, endOffset }: Watched): boolean =>
 
 /** Whether the member asked for the end of the partition, and has waited there since it joined. */
 export const waitsAtEnd = (one: Watched, { seen }: Pick<Observation, 'seen'>): boolean =>
-  seen.lookedUp === 'latest' && isAllOlder(one) && seen.positions.get(placeOf(one))?.fetchOffset === one.endOffset;
+  seen.lookedUp === 'latest' && isAllOlder(one) && seen.positions.get(toPartitionKey(one))?.fetchOffset === one.endOffset;
 
 export const AT_END = {
   cause: (places: string): string => `${SYMPTOMS.atEnd} ${places}, and no records have arrived since`,
@@ -101,7 +103,7 @@ export function beganAtEnd(observation: Observation): readonly Cause[] {
   return filled.slice(0, 1).map((one) => ({
     basis: 'seen',
     cause: AT_END.cause(placesOf(filled)),
-    evidence: `${seen.positions.get(placeOf(one))?.clientId} asked for the latest offset, and waits at offset ${one.endOffset}, although the partition already had ${formatCountWithNoun(one.older, 'record')}`,
+    evidence: `${seen.positions.get(toPartitionKey(one))?.clientId} asked for the latest offset, and waits at offset ${one.endOffset}, although the partition already had ${formatCountWithNoun(one.older, 'record')}`,
     remedy: AT_END.remedy,
     action: readingAgain(group, one.topic, progress),
   }));
@@ -109,7 +111,7 @@ export function beganAtEnd(observation: Observation): readonly Cause[] {
 
 /** Says how the group stands still in the first of the `stalled` partitions, as far as its fetches show. */
 export function standstill(one: Watched, stalled: readonly Watched[], { seen }: Observation): Cause {
-  const position = seen.positions.get(placeOf(one));
+  const position = seen.positions.get(toPartitionKey(one));
   const places = placesOf(stalled);
   const next = nextOf(one);
   const commit = one.committedOffset < 0 ? 'It has no committed offset' : `Its committed offset remained ${one.committedOffset}`;
@@ -117,21 +119,22 @@ export function standstill(one: Watched, stalled: readonly Watched[], { seen }: 
   const log = `Look in the consumer's log for an error with ${recordAt(one, next)} or one soon after it`;
   const found = {
     basis: 'seen',
-    evidence: `${commit}, and ${placeOf(one)} ends at ${one.endOffset}${fetched}`,
+    evidence: `${commit}, and ${toPartitionKey(one)} ends at ${one.endOffset}${fetched}`,
     remedy: `${log}. If there is none, check that the consumer polls and commits. If it is only slow, explain the group again later`,
   } as const;
   if (position?.isRepeated === true)
     return { ...found, cause: `A consumer reads the same records of ${places} again and again`, remedy: log };
-  if (seen.unfetched.has(placeOf(one)) && seen.isWaiting === true) {
+  if (seen.unfetched.has(toPartitionKey(one)) && seen.isWaiting === true) {
     const remedy = 'Lower fetch.min.bytes or fetch.max.wait.ms of the consumer';
     return { ...found, cause: `The consumer waits for more bytes of ${places} than have arrived`, remedy };
   }
-  if (seen.unfetched.has(placeOf(one)))
+  if (seen.unfetched.has(toPartitionKey(one)))
     return {
       ...found,
       cause: `The consumer does not fetch ${places}: it has paused, is busy with one poll, or does not get past offset ${next}`,
     };
-  if (one.committedOffset >= 0) return { ...found, cause: `The group does not get past offset ${next} of ${placeOf(one)}` };
+  if (one.committedOffset >= 0)
+    return { ...found, cause: `The group does not get past offset ${next} of ${toPartitionKey(one)}` };
   const atEnd = `The consumer is still busy with its first poll, or began at the end, after these records. In that case: ${AT_END.remedy}`;
   return {
     ...found,

@@ -5,7 +5,7 @@
 import { isUtf8 } from 'node:buffer';
 import { tryParseJsonObjectOrArray } from '../../basics/json.ts';
 import { formatShellCommand } from '../../basics/shell-command.ts';
-import { placeOf, type TopicPartition } from '../../client/partition-offsets.ts';
+import { toPartitionKey, type TopicPartition } from '../../client/partition-offsets.ts';
 import { schemaIn } from '../../registry/records/schema-id.ts';
 import { CODEC_NAMES, GZIP } from '../../wire/compression/codec.ts';
 import type { Found } from '../messages/records.ts';
@@ -44,7 +44,7 @@ export function oddRecord(around: Surroundings): readonly Cause[] {
   const ofFormat = odd.slice(0, 1).map(
     (one): Cause => ({
       basis: 'guess',
-      cause: `The consumer probably cannot deserialize or process the record at offset ${one.record.offset} of ${placeOf(around)}`,
+      cause: `The consumer probably cannot deserialize or process the record at offset ${one.record.offset} of ${toPartitionKey(around)}`,
       evidence: `The value of this record is ${formatOf(one)}, and other values nearby are ${usual}`,
       remedy: `Look in the consumer's log for an error with ${recordAt(around, one.record.offset)}, and make the consumer handle such records`,
     }),
@@ -52,7 +52,7 @@ export function oddRecord(around: Surroundings): readonly Cause[] {
   const ofCodec = compressed.slice(0, 1).map(
     ({ batch, record }): Cause => ({
       basis: 'guess',
-      cause: `The consumer probably cannot decompress the batch at offset ${record.offset} of ${placeOf(around)}, which is compressed with ${CODEC_NAMES[batch.codec]}`,
+      cause: `The consumer probably cannot decompress the batch at offset ${record.offset} of ${toPartitionKey(around)}, which is compressed with ${CODEC_NAMES[batch.codec]}`,
       evidence: 'The batch is intact, and the group has read none with this codec nearby',
       remedy: "Check the consumer's log. Add the codec to its client (kafkajs and kafka-python need a package for it)",
     }),

@@ -4,7 +4,7 @@ import type { Progress } from '../../admin/groups.ts';
 import { groupBy } from '../../basics/grouped-by.ts';
 import { formatCountWithNoun } from '../../basics/plural.ts';
 import type { Kafka } from '../../client/kafka.ts';
-import { offsetsAt, placeOf } from '../../client/partition-offsets.ts';
+import { listOffsetsAtTimestamp, toPartitionKey } from '../../client/partition-offsets.ts';
 import type { Unread } from '../messages/unread.ts';
 import { type Cause, seconds, some } from './cause.ts';
 import type { History } from './history.ts';
@@ -41,7 +41,7 @@ export const isBehind = ({ lag }: Progress): boolean => (lag ?? 0) > 0;
 export const nextOf = ({ firstUnread, committedOffset, startOffset }: Unread): number =>
   firstUnread ?? (committedOffset < 0 ? (startOffset ?? 0) : committedOffset);
 
-export const placesOf = (all: readonly Progress[]): string => some(all.map(placeOf));
+export const placesOf = (all: readonly Progress[]): string => some(all.map(toPartitionKey));
 
 const sumOf = <T>(all: readonly T[], of: (one: T) => number): number => all.reduce((sum, one) => sum + of(one), 0);
 
@@ -50,7 +50,7 @@ export const lagOf = (all: readonly Progress[]): number => sumOf(all, ({ lag }) 
 /** Whether a record was unread during the whole observation. Newer ones are merely on their way. */
 export const hasBacklog = (one: Watched): boolean => isBehind(one) && nextOf(one) < (one.before.endOffset ?? 0);
 
-export const isRepeated = (one: Progress, seen: Seen): boolean => seen.positions.get(placeOf(one))?.isRepeated === true;
+export const isRepeated = (one: Progress, seen: Seen): boolean => seen.positions.get(toPartitionKey(one))?.isRepeated === true;
 
 export const advanceOf = ({ committedOffset, before }: Watched): number =>
   Math.max(0, committedOffset - Math.max(before.committedOffset, before.startOffset ?? 0));
@@ -62,7 +62,7 @@ const OVERDUE = 2;
 
 export async function pacesOf(progress: readonly Progress[], history: History, kafka: Kafka): Promise<Observation['paces']> {
   const paces = new Map<string | null, Pace>();
-  const commitsIn = (one: Progress) => history.commits.get(placeOf(one)) ?? [];
+  const commitsIn = (one: Progress) => history.commits.get(toPartitionKey(one)) ?? [];
   for (const [memberId, own] of groupBy(progress, (one) => one.memberId)) {
     const joinedMs = history.stays.findLast((one) => one.memberId === memberId)?.startMs;
     if (joinedMs === undefined || !own.some(isBehind)) continue;
@@ -78,8 +78,8 @@ export async function pacesOf(progress: readonly Progress[], history: History, k
     const stepOf = (one: Progress): number => (commitsIn(one).at(-1)?.offset ?? 0) - previousOf(one);
     const moved = own.filter((one) => stepOf(one) > 0);
     // A member that had no records for most of that time was idle, not slow.
-    const newer = await offsetsAt(kafka, moved, Math.round(previousMs + gapMs / 2));
-    if (moved.some((one) => newer.get(placeOf(one)) !== previousOf(one)))
+    const newer = await listOffsetsAtTimestamp(kafka, moved, Math.round(previousMs + gapMs / 2));
+    if (moved.some((one) => newer.get(toPartitionKey(one)) !== previousOf(one)))
       paces.set(memberId, { gapMs, offsets: sumOf(moved, stepOf) });
   }
   return paces;
@@ -139,7 +139,7 @@ export function healthy(cause: string, { group, progress }: Observation): Cause 
     const evidence = `There are no records in ${placesOf(progress) || 'its partitions'}`;
     return { basis: 'seen', cause, evidence, remedy: 'If you expect records, explain the topic' };
   }
-  const evidence = `It is at offset ${nextOf(first)} of ${placeOf(first)}, which ends at ${first.endOffset}`;
+  const evidence = `It is at offset ${nextOf(first)} of ${toPartitionKey(first)}, which ends at ${first.endOffset}`;
   if (progress.some(isBehind)) {
     const remedy = 'If that is too slow, process records faster, or run more consumers, up to one for each partition';
     return { basis: 'seen', cause, evidence, remedy };

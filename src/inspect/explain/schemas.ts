@@ -1,8 +1,8 @@
 /** Finds records that the consumers of a group cannot decode, because the schema registry does not know their schemas. */
 import { formatCountWithNoun } from '../../basics/plural.ts';
 import type { Kafka } from '../../client/kafka.ts';
-import { topicsOf } from '../../client/metadata.ts';
-import { placeOf } from '../../client/partition-offsets.ts';
+import { fetchTopics } from '../../client/metadata.ts';
+import { toPartitionKey } from '../../client/partition-offsets.ts';
 import { type RecordPart, schemaIn } from '../../registry/records/schema-id.ts';
 import type { KafkaRecord } from '../../wire/record.ts';
 import { SCHEMAS_TOPIC } from '../../wire/topic-name.ts';
@@ -11,7 +11,7 @@ import type { Surroundings } from './samples.ts';
 
 export async function undecodable(groupId: string, all: readonly Surroundings[], kafka: Kafka): Promise<readonly Cause[]> {
   const withSchemas = all.filter(({ found }) => found.some(({ record }) => schemaIn(record, 'key') ?? schemaIn(record, 'value')));
-  if (withSchemas.length === 0 || !(await topicsOf(kafka)).some(({ name }) => name === SCHEMAS_TOPIC)) return [];
+  if (withSchemas.length === 0 || !(await fetchTopics(kafka)).some(({ name }) => name === SCHEMAS_TOPIC)) return [];
   const { RegistrySchemas } = await import('../../registry/records/registry-schemas.ts');
   const schemas = new RegistrySchemas(kafka);
   await schemas.read();
@@ -24,7 +24,7 @@ export async function undecodable(groupId: string, all: readonly Surroundings[],
       return [
         {
           basis: 'seen',
-          cause: `Consumers cannot decode the ${part} at offset ${offset} of ${placeOf(one)}: ${problem}`,
+          cause: `Consumers cannot decode the ${part} at offset ${offset} of ${toPartitionKey(one)}: ${problem}`,
           evidence: `${groupId} continues at offset ${one.next}, and ${evidence}`,
           remedy: `Correct the producer, and make the consumer handle such records. With confluent.${part}.schema.validation=true, the topic refuses them`,
         },

@@ -1,7 +1,7 @@
 /** Finds the topics that a group wants to read, also after its members have gone, and those of them that do not exist. */
 import type { GroupDescription } from '../../admin/group-kinds.ts';
 import type { Kafka } from '../../client/kafka.ts';
-import { topicsOf } from '../../client/metadata.ts';
+import { fetchTopics } from '../../client/metadata.ts';
 import type { Cause } from './cause.ts';
 import type { Stay } from './history.ts';
 import type { Inquiry } from './inquiry.ts';
@@ -20,7 +20,7 @@ export async function wantedTopics(
   const { groupId, type } = group;
   if (type !== 'streams') return subscribedBy(group);
   const request = { groupIds: [groupId], includeAuthorizedOperations: false };
-  const { groups } = await kafka.coordinator(groupId, 'streamsGroupDescribe', request);
+  const { groups } = await kafka.sendToCoordinator(groupId, 'streamsGroupDescribe', request);
   return groups[0]?.topology?.subtopologies?.flatMap(({ sourceTopics }) => sourceTopics) ?? [];
 }
 
@@ -31,7 +31,7 @@ export const isInternalTo = (groupId: string, topic: string): boolean =>
 
 export async function missingTopics(groupId: string, wanted: readonly string[], inquiry: Inquiry): Promise<readonly Cause[]> {
   if (wanted.length === 0) return [];
-  const topics = await topicsOf(inquiry.kafka);
+  const topics = await fetchTopics(inquiry.kafka);
   const missing = wanted.filter((name) => !topics.some((one) => one.name === name));
   const causes = missing.flatMap(
     (name) => inquiry.insight?.deleted(name) ?? (isInternalTo(groupId, name) ? [] : missingTopic(name, topics)),

@@ -1,9 +1,9 @@
 /** Finds out why consumers get no records from a topic, or producers cannot write to it. */
 import { formatCountWithNoun } from '../../basics/plural.ts';
-import { type Topic, topicsOf } from '../../client/metadata.ts';
+import { type Topic, fetchTopics } from '../../client/metadata.ts';
 import { findBlockedPartitions } from '../../admin/transactions.ts';
 import { findClosestName } from '../../basics/nearest-name.ts';
-import { refuse } from '../../client/refused.ts';
+import { throwOnErrorCode } from '../../client/refused.ts';
 import { ErrorCode } from '../../wire/generated/errors.ts';
 import { findTopicNameError } from '../../wire/topic-name.ts';
 import type { ReadablePartition } from '../messages/records.ts';
@@ -57,10 +57,10 @@ async function uncreatedTopic(name: string, topics: readonly Named[], inquiry: I
     const evidence = `Its name is not valid: ${invalid.replace(/\.$/, '')}`;
     return { basis: 'seen', cause: cause.cause, evidence, remedy: 'Correct the name in the client' };
   }
-  const answer = await inquiry.kafka.any('metadata', { topics: [{ name }], allowAutoTopicCreation: false });
+  const answer = await inquiry.kafka.sendToAnyBroker('metadata', { topics: [{ name }], allowAutoTopicCreation: false });
   // The list of all topics omits those that this user may not see.
   const { errorCode } = answer.topics[0] ?? {};
-  if (errorCode === ErrorCode.TOPIC_AUTHORIZATION_FAILED) refuse(`topic ${name}`, 'cannot be described', errorCode);
+  if (errorCode === ErrorCode.TOPIC_AUTHORIZATION_FAILED) throwOnErrorCode(`topic ${name}`, 'cannot be described', errorCode);
   const configs = await brokerConfigs(inquiry);
   const remedy = 'Create it, or correct its name in the client';
   if (configs.get('auto.create.topics.enable') === 'false')
@@ -78,7 +78,7 @@ async function uncreatedTopic(name: string, topics: readonly Named[], inquiry: I
 
 export async function findingsOfTopic(name: string, inquiry: Inquiry): Promise<Findings> {
   const { kafka, insight } = inquiry;
-  const topics = await topicsOf(kafka);
+  const topics = await fetchTopics(kafka);
   const topic = topics.find((one) => one.name === name);
   if (topic === undefined) return { causes: [await uncreatedTopic(name, topics, inquiry)] };
   const configs = await topicConfigs(name, inquiry);
@@ -109,7 +109,7 @@ export async function findingsOfTopic(name: string, inquiry: Inquiry): Promise<F
 
 /** Examines the existing topics that a group reads. If it `isIdle`, their records may be the reason. */
 export async function causesInTopics(names: readonly string[], isIdle: boolean, inquiry: Inquiry): Promise<readonly Cause[]> {
-  const topics = await topicsOf(inquiry.kafka);
+  const topics = await fetchTopics(inquiry.kafka);
   const existing = topics.filter(({ name }) => names.includes(name));
   const causes: Cause[] = [];
   for (const topic of existing) causes.push(...(await unavailablePartitions(topic, new Map(), inquiry)));

@@ -1,7 +1,7 @@
 /** Explains transactions: open ones that block read_committed consumers, and those that never begin or are aborted. */
 import { formatCountWithNoun } from '../../basics/plural.ts';
 import type { Kafka } from '../../client/kafka.ts';
-import { placeOf, type TopicPartition } from '../../client/partition-offsets.ts';
+import { toPartitionKey, type TopicPartition } from '../../client/partition-offsets.ts';
 import {
   type BlockedPartition,
   findBlockedPartitions,
@@ -25,14 +25,14 @@ const offsetsIn = (held: readonly BlockedPartition[]): number =>
   held.reduce((sum, { stableOffset, endOffset }) => sum + endOffset - stableOffset, 0);
 
 async function causeOf({ producerId, transaction, blockedPartitions: held }: OpenTransaction, kafka: Kafka): Promise<Cause> {
-  const began = held.map((one) => (held.length === 1 ? `${one.stableOffset}` : `${one.stableOffset} of ${placeOf(one)}`));
+  const began = held.map((one) => (held.length === 1 ? `${one.stableOffset}` : `${one.stableOffset} of ${toPartitionKey(one)}`));
   const who =
     transaction === undefined ? `Producer ${producerId ?? ''}`.trim() : `Transactional id ${transaction.transactionalId}`;
   const openFor = transaction && `, open for ${seconds(kafka.clock.now() - Number(transaction.transactionStartTimeMs))}`;
   const ends = transaction && `; the broker aborts it after transaction.timeout.ms=${transaction.transactionTimeoutMs}`;
   return {
     basis: 'seen',
-    cause: `An open transaction holds back ${some(held.map(placeOf))}`,
+    cause: `An open transaction holds back ${some(held.map(toPartitionKey))}`,
     evidence: `${who} began it at offset ${some(began)}${openFor ?? ''}, and it holds back ${formatCountWithNoun(offsetsIn(held), 'offset')} from there on`,
     remedy: `Commit or abort it${ends ?? ''}. Consumers with isolation.level=read_uncommitted do not wait`,
     ...(transaction && {
@@ -87,11 +87,11 @@ export async function findingsOfTransaction(transactionalId: string, inquiry: In
   const written = partitionsIn(found);
   const held = await findBlockedPartitions(written, kafka);
   const waiting =
-    held.length === 0 ? '' : `, and consumers with isolation.level=read_committed wait in ${some(held.map(placeOf))}`;
+    held.length === 0 ? '' : `, and consumers with isolation.level=read_committed wait in ${some(held.map(toPartitionKey))}`;
   const open: Cause = {
     basis: 'seen',
     cause: `The transaction of ${transactionalId} has been open for ${seconds(kafka.clock.now() - Number(transactionStartTimeMs))}`,
-    evidence: `${who}; it has written to ${some(written.map(placeOf)) || 'nothing yet'}${waiting}`,
+    evidence: `${who}; it has written to ${some(written.map(toPartitionKey)) || 'nothing yet'}${waiting}`,
     remedy: `Commit or abort it in the producer. The broker aborts it after transaction.timeout.ms=${transactionTimeoutMs}`,
     action: aborting(transactionalId, held),
   };

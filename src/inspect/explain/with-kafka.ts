@@ -44,10 +44,10 @@ function deniedToThisUser(error: unknown): Cause | undefined {
 /** Finds brokers whose advertised address does not respond. Clients get these addresses from their bootstrap server. */
 export async function unreachableBrokers(kafka: Kafka): Promise<readonly Cause[]> {
   const request = { topics: [], allowAutoTopicCreation: false };
-  const { brokers } = await kafka.any('metadata', request);
+  const { brokers } = await kafka.sendToAnyBroker('metadata', request);
   const causes = brokers.map(async ({ nodeId, host, port }): Promise<readonly Cause[]> => {
     try {
-      await kafka.broker(nodeId, 'metadata', request);
+      await kafka.sendToBroker(nodeId, 'metadata', request);
       return [];
     } catch (error) {
       return [

@@ -2,13 +2,13 @@
  * Reads the partitions of any Kafka cluster with Fetch requests to their leaders. Joins no group, and changes nothing in the
  * cluster.
  */
-import type { Kafka, ReadRate } from '../../client/kafka.ts';
-import { leadersIn } from '../../client/leaders.ts';
-import { type Topic, topicOf } from '../../client/metadata.ts';
-import { type End, offsetsOfLeaders, placeOf } from '../../client/partition-offsets.ts';
-import { type Fetched, fetchOnce } from '../../client/reader/fetch.ts';
-import { epochEnds } from '../../client/reader/leader-offsets.ts';
-import { refuse } from '../../client/refused.ts';
+import type { Kafka, ReadRateLimiter } from '../../client/kafka.ts';
+import { extractPartitionLeaders } from '../../client/leaders.ts';
+import { type Topic, fetchTopic } from '../../client/metadata.ts';
+import { type EndOffsetKind, listOffsetsFromLeaders, toPartitionKey } from '../../client/partition-offsets.ts';
+import { type FetchedPartition, fetchOnce } from '../../client/reader/fetch.ts';
+import { fetchEpochEndOffsets } from '../../client/reader/leader-offsets.ts';
+import { throwOnErrorCode } from '../../client/refused.ts';
 import { ErrorCode } from '../../wire/generated/errors.ts';
 import { EARLIEST_TIMESTAMP, LATEST_TIMESTAMP } from '../../wire/list-offsets-timestamp.ts';
 import type { RecordBatch } from '../../wire/record-batch.ts';
@@ -32,28 +32,30 @@ export interface Reading {
   /** Ends the reading, also in the middle of a page. */
   readonly signal: AbortSignal;
   /** Undefined: as fast as the cluster responds. */
-  readonly rate: ReadRate | undefined;
+  readonly rate: ReadRateLimiter | undefined;
 }
 
 /** Returns the partitions in `indexes`, or all partitions. Omits those whose leader does not respond. */
 export const remotePartitions = async (kafka: Kafka, topic: string, indexes: readonly number[] | undefined, reading: Reading) =>
-  partitionsOfLeaders(kafka, await topicOf(kafka, topic), indexes, reading);
+  partitionsOfLeaders(kafka, await fetchTopic(kafka, topic), indexes, reading);
 
 /** Like `remotePartitions`, for callers that already have the metadata. */
 export async function partitionsOfLeaders(kafka: Kafka, known: Topic, indexes: readonly number[] | undefined, reading: Reading) {
   const wanted = known.partitions
     .filter(({ partitionIndex }) => indexes?.includes(partitionIndex) ?? true)
     .map(({ partitionIndex, leaderId }) => ({ topic: known.name, partition: partitionIndex, leader: leaderId }));
-  const at = (timestamp: number, end: End): Promise<ReadonlyMap<string, number>> =>
-    offsetsOfLeaders(kafka, wanted, ({ leader }) => leader, timestamp, end);
+  const at = (timestamp: number, end: EndOffsetKind): Promise<ReadonlyMap<string, number>> =>
+    listOffsetsFromLeaders(kafka, wanted, ({ leader }) => leader, timestamp, end);
   const [starts, stable, ends] = await Promise.all([
     at(EARLIEST_TIMESTAMP, 'read_uncommitted'),
     at(LATEST_TIMESTAMP, 'read_committed'),
     at(LATEST_TIMESTAMP, 'read_uncommitted'),
   ]);
-  const leaderEpochs = (await leadersIn(kafka, known)).map(({ epoch }) => epoch);
+  const leaderEpochs = (await extractPartitionLeaders(kafka, known)).map(({ epoch }) => epoch);
   const partitions = wanted.flatMap((one): ReadablePartition[] => {
-    const [logStartOffset, lastStableOffset, highWatermark] = [starts, stable, ends].map((found) => found.get(placeOf(one)));
+    const [logStartOffset, lastStableOffset, highWatermark] = [starts, stable, ends].map((found) =>
+      found.get(toPartitionKey(one)),
+    );
     if (logStartOffset === undefined || lastStableOffset === undefined || highWatermark === undefined) return [];
     const leaderEpoch = leaderEpochs[one.partition] ?? -1;
     return [new PartitionOfLeader(kafka, { ...one, leaderEpoch, logStartOffset, lastStableOffset, highWatermark }, reading)];
@@ -83,8 +85,8 @@ class PartitionOfLeader implements ReadablePartition {
   async endOfEpoch(leaderEpoch: number): Promise<number> {
     const { topic, partition, leader } = this.#led;
     const wanted = { topic, partition, leaderEpoch, currentLeaderEpoch: this.leaderEpoch };
-    const { errorCode, offset } = (await epochEnds(this.#kafka, leader, [wanted]))(wanted);
-    refuse(`partition ${placeOf(wanted)}`, 'cannot be read', errorCode);
+    const { errorCode, offset } = (await fetchEpochEndOffsets(this.#kafka, leader, [wanted]))(wanted);
+    throwOnErrorCode(`partition ${toPartitionKey(wanted)}`, 'cannot be read', errorCode);
     return offset;
   }
 
@@ -106,8 +108,8 @@ class PartitionOfLeader implements ReadablePartition {
   }
 
   async #offsetAt(timestamp: number): Promise<number> {
-    const found = await offsetsOfLeaders(this.#kafka, [this.#led], ({ leader }) => leader, timestamp, 'read_uncommitted');
-    return found.get(placeOf(this.#led)) ?? -1;
+    const found = await listOffsetsFromLeaders(this.#kafka, [this.#led], ({ leader }) => leader, timestamp, 'read_uncommitted');
+    return found.get(toPartitionKey(this.#led)) ?? -1;
   }
 
   /** Yields the batches up to the high watermark. */
@@ -118,7 +120,11 @@ class PartitionOfLeader implements ReadablePartition {
       // Only responses to read_committed name the aborted transactions. They end at the last stable offset.
       const isStable = offset < this.#led.lastStableOffset;
       if (!isStable) open ??= await this.#openTransactions();
-      const { errorCode, batches, aborted } = await this.#fetch(offset, isStable ? READ_COMMITTED : READ_UNCOMMITTED);
+      const {
+        errorCode,
+        batches,
+        abortedBatches: aborted,
+      } = await this.#fetch(offset, isStable ? READ_COMMITTED : READ_UNCOMMITTED);
       if (errorCode === ErrorCode.OFFSET_OUT_OF_RANGE) {
         // The broker has deleted these records in the meantime.
         const start = await this.#offsetAt(EARLIEST_TIMESTAMP);
@@ -134,7 +140,11 @@ class PartitionOfLeader implements ReadablePartition {
   }
 
   /** Notes which batches belong to aborted or open transactions. `open`: their first offsets, by producer id. */
-  #note(batches: readonly RecordBatch[], aborted: Fetched['aborted'], open: ReadonlyMap<number, number> | undefined): void {
+  #note(
+    batches: readonly RecordBatch[],
+    aborted: FetchedPartition['abortedBatches'],
+    open: ReadonlyMap<number, number> | undefined,
+  ): void {
     for (const batch of batches) {
       if (batch.isControl || !batch.isTransactional) continue;
       if (aborted.has(batch)) this.#transactions.set(batch, 'aborted');
@@ -143,19 +153,19 @@ class PartitionOfLeader implements ReadablePartition {
     }
   }
 
-  async #fetch(fetchOffset: number, isolationLevel: number): Promise<Fetched> {
+  async #fetch(fetchOffset: number, isolationLevel: number): Promise<FetchedPartition> {
     const { topic, partition, leader } = this.#led;
     const { signal, rate } = this.#reading;
-    const options = { isolationLevel, maxBytes: MAX_BYTES, partitionMaxBytes: MAX_BYTES, rate };
+    const options = { isolationLevel, maxBytes: MAX_BYTES, partitionMaxBytes: MAX_BYTES, rateLimiter: rate };
     return fetchOnce(this.#kafka, leader, { topic, partition, fetchOffset }, options, signal);
   }
 
   /** Releases before 2.8 do not report open transactions. */
   async #openTransactions(): Promise<ReadonlyMap<number, number>> {
     const { topic, partition, leader } = this.#led;
-    if (!(await this.#kafka.takes('describeProducers'))) return new Map();
+    if (!(await this.#kafka.supportsApi('describeProducers'))) return new Map();
     const topics = [{ name: topic, partitionIndexes: [partition] }];
-    const answer = await this.#kafka.broker(leader, 'describeProducers', { topics });
+    const answer = await this.#kafka.sendToBroker(leader, 'describeProducers', { topics });
     const producers = answer.topics[0]?.partitions[0]?.activeProducers ?? [];
     const inTransaction = producers.filter(({ currentTxnStartOffset }) => currentTxnStartOffset >= 0);
     return new Map(

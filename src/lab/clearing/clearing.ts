@@ -2,8 +2,8 @@
 import { within } from '../../world/pause.ts';
 import { describeGroups, type GroupDescription } from '../../admin/group-kinds.ts';
 import { listGroups, fetchGroupProgress } from '../../admin/groups.ts';
-import { placeOf, type TopicPartition } from '../../client/partition-offsets.ts';
-import { refuse } from '../../client/refused.ts';
+import { toPartitionKey, type TopicPartition } from '../../client/partition-offsets.ts';
+import { throwOnErrorCode } from '../../client/refused.ts';
 import type { Partition } from '../../partition/partition.ts';
 import { ErrorCode } from '../../wire/generated/errors.ts';
 import { Refusal } from '../../wire/refusal.ts';
@@ -38,7 +38,7 @@ export async function collectEndOffsets(broker: BrokerAccess, brokerIds: readonl
   // Requests that a fault has held append their records in this turn.
   await endOfTurn(clock);
   const leaderPartitions = Array.from(partitions.listAll()).filter((partition) => partition.isLeader);
-  for (const { name, failure } of leaderPartitions) refuse(`partition ${name}`, 'cannot be cleared', failure);
+  for (const { name, failure } of leaderPartitions) throwOnErrorCode(`partition ${name}`, 'cannot be cleared', failure);
   const endOffsetPromises = leaderPartitions.map(async (partition) => {
     if (isExemptFromClearing(partition)) return [];
     const { topic, topicId, index, log } = partition;
@@ -52,7 +52,7 @@ export async function collectEndOffsets(broker: BrokerAccess, brokerIds: readonl
 /** `ends`: those of all brokers. */
 export async function clearUpToOffsets(broker: BrokerAccess, endOffsets: readonly PartitionEnd[]): Promise<void> {
   const runningBroker = broker.getRunningBroker();
-  const endsByPartition = new Map(endOffsets.map((partitionEnd) => [placeOf(partitionEnd), partitionEnd]));
+  const endsByPartition = new Map(endOffsets.map((partitionEnd) => [toPartitionKey(partitionEnd), partitionEnd]));
   redirectLaggingConsumers(runningBroker, endsByPartition);
   runningBroker.clientErrors.clear();
   runningBroker.worstCase?.races.clear();
@@ -60,7 +60,7 @@ export async function clearUpToOffsets(broker: BrokerAccess, endOffsets: readonl
   await waitForCoordinatorsToLoad(runningBroker);
   if (!runningBroker.services.groups.topic.exists) return;
   const kafka = createInProcessClient(runningBroker);
-  const groups = await describeGroups(await listGroups(kafka), kafka, kafka.any);
+  const groups = await describeGroups(await listGroups(kafka), kafka, kafka.sendToAnyBroker);
   await Promise.all(groups.map((group) => advanceGroupOffsets(runningBroker, group, endsByPartition)));
 }
 
@@ -88,7 +88,7 @@ async function waitForReplication(
     ErrorCode.REQUEST_TIMED_OUT,
   );
   if (error === ErrorCode.UNKNOWN_TOPIC_OR_PARTITION) return false;
-  refuse(`partition ${name}`, 'was not cleared', error);
+  throwOnErrorCode(`partition ${name}`, 'was not cleared', error);
   return true;
 }
 
@@ -100,7 +100,7 @@ async function advanceGroupOffsets(
 ): Promise<void> {
   const { groupId, type } = group;
   const laggingPartitions = (await fetchGroupProgress(group, createInProcessClient(runningBroker))).flatMap((progress) => {
-    const partitionEnd = endsByPartition.get(placeOf(progress));
+    const partitionEnd = endsByPartition.get(toPartitionKey(progress));
     return partitionEnd !== undefined && progress.committedOffset < partitionEnd.offset ? [partitionEnd] : [];
   });
   if (laggingPartitions.length === 0) return;
@@ -108,7 +108,7 @@ async function advanceGroupOffsets(
     type === 'share'
       ? laggingPartitions.map((partitionEnd) => advanceStartOffset(runningBroker, groupId, partitionEnd))
       : [runningBroker.services.groups.advanceOffsets(groupId, laggingPartitions)];
-  for (const error of await Promise.all(offsetUpdates)) refuse(`offsets of group ${groupId}`, 'were not moved', error);
+  for (const error of await Promise.all(offsetUpdates)) throwOnErrorCode(`offsets of group ${groupId}`, 'were not moved', error);
 }
 
 /** Writes what the leader of the partition would write with the next acknowledgement, so that the lag is right at once. */

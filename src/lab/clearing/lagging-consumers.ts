@@ -7,7 +7,7 @@
  */
 import type { Dispatch, MutableConnection } from '../../api/dispatching.ts';
 import { getOrAdd } from '../../basics/map-entries.ts';
-import { placeOf } from '../../client/partition-offsets.ts';
+import { toPartitionKey } from '../../client/partition-offsets.ts';
 import type { ParsedRequestHeader } from '../../wire/header.ts';
 import { EARLIEST_TIMESTAMP, LATEST_TIMESTAMP } from '../../wire/list-offsets-timestamp.ts';
 import type { Request } from '../../wire/message-types.ts';
@@ -17,7 +17,7 @@ import { isInterBrokerRequest } from '../faults/fetches.ts';
 import { annotateErrorSource } from '../requests/request-notes.ts';
 import { NO_EPOCH } from '../../wire/special-values.ts';
 
-/** By `placeOf`. */
+/** By `toPartitionKey`. */
 type EndOffsetsByPartition = ReadonlyMap<string, { readonly topicId: string; readonly offset: number }>;
 
 /** A fetch below the cleared offset, after which its client has not yet fetched from a new offset. */
@@ -54,7 +54,7 @@ export const getLastClearTimeMs = ({ services }: RunningBroker): number =>
 class LaggingConsumers {
   clearedAtMs = 0;
   readonly #runningBroker: RunningBroker;
-  /** By `placeOf`. */
+  /** By `toPartitionKey`. */
   readonly #outOfRangeFetchesByPartition = new Map<string, readonly OutOfRangeFetch[]>();
   #endOffsets: EndOffsetsByPartition = new Map();
   /** Clients that were connected. A client has several connections, and may open some of them later. */
@@ -86,7 +86,7 @@ class LaggingConsumers {
 
   /** Returns 0 for a partition that was not cleared, and for a new topic with the name of a cleared one. */
   getClearedOffset(topic: string, partition: number): number {
-    const end = this.#endOffsets.get(placeOf({ topic, partition }));
+    const end = this.#endOffsets.get(toPartitionKey({ topic, partition }));
     return end !== undefined && end.topicId === this.#runningBroker.services.image.topicsByName.get(topic)?.id ? end.offset : 0;
   }
 
@@ -99,7 +99,7 @@ class LaggingConsumers {
     if (isInterBrokerRequest(head, fields)) return;
     const { sessionId, topics } = fields as unknown as Request<'fetch'>;
     const trackPartition = (topic: string, partition: number, fetchOffset: number): void => {
-      const key = placeOf({ topic, partition });
+      const key = toPartitionKey({ topic, partition });
       const outOfRangeFetches = (this.#outOfRangeFetchesByPartition.get(key) ?? []).filter(
         ({ connection }) => connection !== client.connection && !connection.closed,
       );
@@ -142,7 +142,10 @@ class LaggingConsumers {
     const topics = request.topics.map(({ name, partitions }) => ({
       name,
       partitions: partitions.map((requestedPartition) => {
-        const wasOutOfRange = this.#isRecovering(placeOf({ topic: name, partition: requestedPartition.partitionIndex }), client);
+        const wasOutOfRange = this.#isRecovering(
+          toPartitionKey({ topic: name, partition: requestedPartition.partitionIndex }),
+          client,
+        );
         return wasOutOfRange && Number(requestedPartition.timestamp) === LATEST_TIMESTAMP
           ? { ...requestedPartition, timestamp: EARLIEST_TIMESTAMP }
           : requestedPartition;

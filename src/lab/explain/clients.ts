@@ -175,7 +175,7 @@ async function resolveSubject(
   // Members also get errors from brokers that do not coordinate their group.
   const coordinatorClient: Kafka = {
     ...kafka,
-    coordinator: (_groupId, name, request) => kafka.broker(coordinator, name, request),
+    sendToCoordinator: (_groupId, name, request) => kafka.sendToBroker(coordinator, name, request),
   };
   const describedGroup =
     group === undefined || coordinator < 0 ? undefined : await findGroup(group, coordinatorClient).catch(ignoreRefusal);

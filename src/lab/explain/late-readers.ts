@@ -1,8 +1,8 @@
 /** Finds consumers that skipped the records of a topic, in the recorded requests. These consumers may have ended. */
 import { formatCountWithNoun } from '../../basics/plural.ts';
 import type { Kafka } from '../../client/kafka.ts';
-import { topicsOf } from '../../client/metadata.ts';
-import { offsetsAt, placeOf } from '../../client/partition-offsets.ts';
+import { fetchTopics } from '../../client/metadata.ts';
+import { listOffsetsAtTimestamp, toPartitionKey } from '../../client/partition-offsets.ts';
 import { EARLIEST_TIMESTAMP, LATEST_TIMESTAMP } from '../../wire/list-offsets-timestamp.ts';
 import type { RecordedRequest } from '../requests/recorded-request.ts';
 import { type Cause, some } from '../../inspect/explain/cause.ts';
@@ -39,7 +39,7 @@ export async function explainConsumersStartedAtEnd(
   requests: readonly RecordedRequest[],
   kafka: Kafka,
 ): Promise<readonly Cause[]> {
-  const topicId = (await topicsOf(kafka)).find(({ name }) => name === topic)?.topicId;
+  const topicId = (await fetchTopics(kafka)).find(({ name }) => name === topic)?.topicId;
   const earliestFetchByPartition = new Map<number, ConsumerPosition>();
   const latestOffsetLookups = new Set<string>();
   for (const { api, topics, request, clientId } of requests) {
@@ -58,15 +58,15 @@ export async function explainConsumersStartedAtEnd(
   }
   const partitions = [...earliestFetchByPartition.keys()].map((partition) => ({ topic, partition }));
   const [startOffsets, endOffsets] = await Promise.all([
-    offsetsAt(kafka, partitions, EARLIEST_TIMESTAMP),
-    offsetsAt(kafka, partitions, LATEST_TIMESTAMP),
+    listOffsetsAtTimestamp(kafka, partitions, EARLIEST_TIMESTAMP),
+    listOffsetsAtTimestamp(kafka, partitions, LATEST_TIMESTAMP),
   ]);
   const getLogStartOffset = ({ partition }: ConsumerPosition): number =>
-    startOffsets.get(placeOf({ topic, partition })) ?? Infinity;
+    startOffsets.get(toPartitionKey({ topic, partition })) ?? Infinity;
   const positionsAtEnd = [...earliestFetchByPartition.values()].filter(
     (position) =>
       latestOffsetLookups.has(`${position.partition} ${position.clientId}`) &&
-      position.fetchOffset === endOffsets.get(placeOf({ topic, partition: position.partition })) &&
+      position.fetchOffset === endOffsets.get(toPartitionKey({ topic, partition: position.partition })) &&
       position.fetchOffset > getLogStartOffset(position),
   );
   const [firstPosition] = positionsAtEnd;
@@ -74,7 +74,7 @@ export async function explainConsumersStartedAtEnd(
   return [
     {
       basis: 'seen',
-      cause: AT_END.cause(some(positionsAtEnd.map(({ partition }) => placeOf({ topic, partition })))),
+      cause: AT_END.cause(some(positionsAtEnd.map(({ partition }) => toPartitionKey({ topic, partition })))),
       evidence: `${firstPosition.clientId} read from offset ${firstPosition.fetchOffset} on; the partition already had ${formatCountWithNoun(firstPosition.fetchOffset - getLogStartOffset(firstPosition), 'record')}`,
       remedy: AT_END.remedy,
     },

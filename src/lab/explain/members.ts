@@ -1,8 +1,8 @@
 /** Observes the members of a group for a short time: their fetches, and whether they are still connected. */
 import type { GroupDescription, GroupMemberDescription } from '../../admin/group-kinds.ts';
 import type { Kafka } from '../../client/kafka.ts';
-import { topicsOf } from '../../client/metadata.ts';
-import { offsetsAt, placeOf, type TopicPartition } from '../../client/partition-offsets.ts';
+import { fetchTopics } from '../../client/metadata.ts';
+import { listOffsetsAtTimestamp, toPartitionKey, type TopicPartition } from '../../client/partition-offsets.ts';
 import { EARLIEST_TIMESTAMP, LATEST_TIMESTAMP } from '../../wire/list-offsets-timestamp.ts';
 import { decodeRequestBody, type Struct } from '../decoding.ts';
 import { isInterBrokerRequest } from '../faults/fetches.ts';
@@ -47,16 +47,18 @@ export async function watchMembers(
   // Members of share groups do not send Fetch requests.
   const assignedPartitions = type === 'share' ? [] : members.flatMap(listAssignedPartitions);
   const [topics, stableOffsets] = await Promise.all([
-    topicsOf(kafka),
-    offsetsAt(kafka, assignedPartitions, LATEST_TIMESTAMP, 'read_committed'),
+    fetchTopics(kafka),
+    listOffsetsAtTimestamp(kafka, assignedPartitions, LATEST_TIMESTAMP, 'read_committed'),
   ]);
   const topicNamesById = new Map(topics.map(({ topicId, name }) => [topicId, name]));
   const leaderByPartition = new Map(
     topics.flatMap(({ name, partitions }) =>
-      partitions.map(({ partitionIndex, leaderId }) => [placeOf({ topic: name, partition: partitionIndex }), leaderId]),
+      partitions.map(({ partitionIndex, leaderId }) => [toPartitionKey({ topic: name, partition: partitionIndex }), leaderId]),
     ),
   );
-  const leaderPartitionKeys = assignedPartitions.map(placeOf).filter((key) => leaderByPartition.get(key) === services.nodeId);
+  const leaderPartitionKeys = assignedPartitions
+    .map(toPartitionKey)
+    .filter((key) => leaderByPartition.get(key) === services.nodeId);
   const removeInterceptor = intercept((next) => (head, connection, isLate) => {
     if (/heartbeat$/i.test(head.servedApi.name))
       heartbeatingMemberIds.add(String((decodeRequestBody(head) as { readonly memberId?: string }).memberId));
@@ -126,13 +128,13 @@ export async function watchMembers(
     const { sessionId, topics } = request as unknown as FetchRequest;
     const resolveTopicName = (topic: string, topicId: string): string => topic || (topicNamesById.get(topicId) ?? '');
     for (const { topic = '', topicId, index, fetchOffset } of services.fetchSessions.partitionsOf(sessionId)) {
-      const key = placeOf({ topic: resolveTopicName(topic, topicId), partition: index });
+      const key = toPartitionKey({ topic: resolveTopicName(topic, topicId), partition: index });
       if (!positionsByPartition.has(key))
         positionsByPartition.set(key, { clientId, fetchOffset, isRepeated: false, connectionId });
     }
     for (const { topic, topicId, partitions } of topics)
       for (const { partition, fetchOffset } of partitions) {
-        const key = placeOf({ topic: resolveTopicName(topic, topicId), partition });
+        const key = toPartitionKey({ topic: resolveTopicName(topic, topicId), partition });
         const previousPosition = positionsByPartition.get(key);
         // Some consumers close their connection to cancel a fetch, and continue with another one.
         if (
@@ -162,7 +164,7 @@ const listAssignedPartitions = ({ assignment }: GroupMemberDescription): readonl
   assignment.flatMap(({ topic, partitions }) => partitions.map((partition) => ({ topic, partition })));
 
 const listAssignedPartitionKeys = (member: GroupMemberDescription): readonly string[] =>
-  listAssignedPartitions(member).map(placeOf);
+  listAssignedPartitions(member).map(toPartitionKey);
 
 function explainDisconnectedMembers(disconnectedMembers: readonly GroupMemberDescription[]): readonly Cause[] {
   if (disconnectedMembers.length === 0) return [];

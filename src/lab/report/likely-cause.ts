@@ -2,7 +2,7 @@
 import { listGroupSummaries } from '../../admin/groups.ts';
 import { getErrorMessage } from '../../basics/thrown.ts';
 import type { Kafka } from '../../client/kafka.ts';
-import { topicsOf } from '../../client/metadata.ts';
+import { fetchTopics } from '../../client/metadata.ts';
 import type { Cause, Explanation } from '../../inspect/explain/cause.ts';
 import type { Question } from '../../inspect/explain/question.ts';
 import type { Clock } from '../../world/clock.ts';
@@ -70,7 +70,7 @@ function rankCause({ basis, cause }: Cause, { doubt, text }: Explanation, isTopi
 async function buildQuestionRounds(explainer: Explainer): Promise<readonly (readonly Question[])[]> {
   const { kafka } = explainer;
   const { groups } = await listGroupSummaries(kafka);
-  const topics = (await topicsOf(kafka))
+  const topics = (await fetchTopics(kafka))
     .filter(({ isInternal }) => !isInternal)
     .sort((a, b) => Number(explainer.isTopicUsed(b.name)) - Number(explainer.isTopicUsed(a.name)));
   return [

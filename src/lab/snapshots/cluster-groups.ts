@@ -1,7 +1,7 @@
 /** Describes groups on their coordinators. The leader of a partition has to know whether its consumers have joined again. */
 import { fetchCommittedOffsets, describeGroups, type GroupDescription } from '../../admin/group-kinds.ts';
 import { listGroups } from '../../admin/groups.ts';
-import type { Ask } from '../../client/kafka.ts';
+import type { SendRequest } from '../../client/kafka.ts';
 import { Refusal } from '../../wire/refusal.ts';
 import { OFFSETS_TOPIC } from '../../wire/topic-name.ts';
 import type { RunningBroker } from '../broker-access.ts';
@@ -12,7 +12,7 @@ export function describeLocalGroups(runningBroker: RunningBroker): Promise<reado
   const kafka = createInProcessClient(runningBroker);
   return fallBackToEmptyOnRefusal(async () => {
     const nonEmptyGroups = (await listGroups(kafka)).filter(({ state }) => state !== 'Empty');
-    return describeGroups(nonEmptyGroups, kafka, kafka.any);
+    return describeGroups(nonEmptyGroups, kafka, kafka.sendToAnyBroker);
   });
 }
 
@@ -34,12 +34,12 @@ export async function fetchOffsetsFromCoordinator(runningBroker: RunningBroker, 
     : [];
 }
 
-function createCoordinatorSender(runningBroker: RunningBroker, groupId: string): Ask | undefined {
+function createCoordinatorSender(runningBroker: RunningBroker, groupId: string): SendRequest | undefined {
   const { image, groups } = runningBroker.services;
   if (!groups.topic.exists) return undefined;
   const nodeId = image.partition(OFFSETS_TOPIC, groups.topic.partitionOf(groupId))?.leader ?? -1;
   const kafka = createInProcessClient(runningBroker);
-  return (name, request) => kafka.broker(nodeId, name, request);
+  return (name, request) => kafka.sendToBroker(nodeId, name, request);
 }
 
 async function fallBackToEmptyOnRefusal<T>(sendRequest: () => Promise<readonly T[]>): Promise<readonly T[]> {

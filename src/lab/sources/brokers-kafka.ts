@@ -1,10 +1,10 @@
 /** Joins brokers of Blumfeld into one cluster. Each answers only for itself, so no request crosses their listeners. */
-import type { Ask, Kafka } from '../../client/kafka.ts';
+import type { SendRequest, Kafka } from '../../client/kafka.ts';
 import { ErrorCode } from '../../wire/generated/errors.ts';
 import { Refusal } from '../../wire/refusal.ts';
 import { isApiVersionServedLocally } from '../own-broker.ts';
 
-export type SingleBrokerClient = Pick<Kafka, 'any' | 'coordinator'>;
+export type SingleBrokerClient = Pick<Kafka, 'sendToAnyBroker' | 'sendToCoordinator'>;
 
 export const createUnavailableError = (target: string, message = `${target} does not run`): Refusal =>
   new Refusal('unavailable', message, { what: target, errorCode: ErrorCode.NETWORK_EXCEPTION });
@@ -24,16 +24,17 @@ export function createMultiBrokerClient(
     }
     throw createUnavailableError(target);
   };
-  const sendToAnyBroker: Ask = (name, request) => sendToFirstAvailable('the cluster', (broker) => broker.any(name, request));
+  const sendToAnyBroker: SendRequest = (name, request) =>
+    sendToFirstAvailable('the cluster', (broker) => broker.sendToAnyBroker(name, request));
   return {
     ...world,
-    any: sendToAnyBroker,
-    controller: sendToAnyBroker,
-    broker: (id, name, request) =>
-      getBrokersById().get(id)?.any(name, request) ?? Promise.reject(createUnavailableError(`broker ${id}`)),
-    coordinator: (groupId, name, request) =>
-      sendToFirstAvailable('its coordinator', (broker) => broker.coordinator(groupId, name, request)),
-    brokerIds: async () => [...getBrokersById().keys()],
-    takes: isApiVersionServedLocally,
+    sendToAnyBroker,
+    sendToController: sendToAnyBroker,
+    sendToBroker: (id, name, request) =>
+      getBrokersById().get(id)?.sendToAnyBroker(name, request) ?? Promise.reject(createUnavailableError(`broker ${id}`)),
+    sendToCoordinator: (groupId, name, request) =>
+      sendToFirstAvailable('its coordinator', (broker) => broker.sendToCoordinator(groupId, name, request)),
+    listBrokerIds: async () => [...getBrokersById().keys()],
+    supportsApi: isApiVersionServedLocally,
   };
 }

@@ -1,7 +1,7 @@
 /** Any Kafka cluster as a source. Kafka reports no changes, so it is polled. */
 import type { Kafka } from '../../client/kafka.ts';
-import { topicOf, topicsOf } from '../../client/metadata.ts';
-import { Retries } from '../../client/retries.ts';
+import { fetchTopic, fetchTopics } from '../../client/metadata.ts';
+import { RetryBackoff } from '../../client/retries.ts';
 import { partitionsOfLeaders } from '../../inspect/messages/remote-partitions.ts';
 import { ErrorCode } from '../../wire/generated/errors.ts';
 import { errorCodeOf, Refusal } from '../../wire/refusal.ts';
@@ -23,10 +23,10 @@ export function createRemoteClusterSource(kafka: Kafka, options: KafkaSourceOpti
     clock: kafka.clock,
     shouldRetryDuringOutage: leaderTimeoutMs === undefined,
     getBrokers: () => [],
-    listTopicNames: async () => (await topicsOf(kafka)).map(({ name }) => name),
+    listTopicNames: async () => (await fetchTopics(kafka)).map(({ name }) => name),
     getTopic: async (name, indexes) => {
-      for (const retries = new Retries(kafka, leaderTimeoutMs ?? 0, sourceOptions.pollIntervalMs); ; await retries.pause()) {
-        const topic = await topicOf(kafka, name).catch((error: unknown) => {
+      for (const retries = new RetryBackoff(kafka, leaderTimeoutMs ?? 0, sourceOptions.pollIntervalMs); ; await retries.pause()) {
+        const topic = await fetchTopic(kafka, name).catch((error: unknown) => {
           if (!MISSING_TOPIC_ERRORS.includes(errorCodeOf(error))) throw error;
         });
         if (topic === undefined) return undefined;
@@ -36,7 +36,8 @@ export function createRemoteClusterSource(kafka: Kafka, options: KafkaSourceOpti
         });
         if (isComplete || leaderTimeoutMs === undefined)
           return { id: topic.topicId, partitionCount: topic.partitions.length, ...leaderPartitions };
-        if (retries.isOver) throw new Refusal('unavailable', `a partition of ${name} has no leader; check that all brokers run`);
+        if (retries.isExpired)
+          throw new Refusal('unavailable', `a partition of ${name} has no leader; check that all brokers run`);
       }
     },
   };

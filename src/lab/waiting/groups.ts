@@ -2,7 +2,7 @@
 import type { GroupDescription } from '../../admin/group-kinds.ts';
 import { findGroup, sumLag, type Progress, fetchGroupProgress } from '../../admin/groups.ts';
 import { formatCountWithNoun } from '../../basics/plural.ts';
-import { placeOf } from '../../client/partition-offsets.ts';
+import { toPartitionKey } from '../../client/partition-offsets.ts';
 import { unreadBy } from '../../inspect/messages/unread.ts';
 import type { CheckResult, GroupCondition, GroupView, ConditionWatcher } from './condition.ts';
 import type { InspectionSource } from '../sources/source.ts';
@@ -55,7 +55,7 @@ function formatGroupState({ state, members }: GroupDescription, progress: readon
   if (!progress.some(hasOffset)) return `${state} with ${memberCountText}, and has committed nothing`;
   const lag = sumLag(progress);
   if (lag === null) {
-    const unknownLagPartitions = progress.filter((partition) => partition.lag === null).map(placeOf);
+    const unknownLagPartitions = progress.filter((partition) => partition.lag === null).map(toPartitionKey);
     return `${state} with ${memberCountText}, and its lag is unknown, because the leader of ${unknownLagPartitions.join(', ')} does not respond`;
   }
   const summary = `${state} with ${memberCountText}, and its lag is ${lag}`;

@@ -2,7 +2,7 @@
 import { describeConfigsOfResources } from '../../admin/configs.ts';
 import { groupBy } from '../../basics/grouped-by.ts';
 import type { Kafka } from '../../client/kafka.ts';
-import { refuse } from '../../client/refused.ts';
+import { throwOnErrorCode } from '../../client/refused.ts';
 import { groupRequirementProblem } from '../../config/group-requirements.ts';
 import { shownText } from '../../config/value.ts';
 import { ConfigResourceType } from '../../wire/config-resource.ts';
@@ -17,10 +17,10 @@ export type BrokerConfigs = ReadonlyMap<string, string | null>;
 export async function readBrokers(kafka: Kafka, gaps: Gaps): Promise<readonly BrokerConfigs[]> {
   const read = async (id: number): Promise<BrokerConfigs> => {
     const [found] = await describeConfigsOfResources(ConfigResourceType.BROKER, [String(id)], kafka);
-    if (found !== undefined) refuse(`broker ${id}`, 'cannot be described', found.errorCode);
+    if (found !== undefined) throwOnErrorCode(`broker ${id}`, 'cannot be described', found.errorCode);
     return new Map(found?.configs.map(({ name, value, isSensitive }) => [name, isSensitive ? null : value]));
   };
-  const ids = (await kafka.brokerIds()).toSorted((a, b) => a - b);
+  const ids = (await kafka.listBrokerIds()).toSorted((a, b) => a - b);
   const all = await Promise.all(
     ids.map((id) => read(id).catch((error: unknown) => reasonOf(error, 'DESCRIBE_CONFIGS on the cluster'))),
   );

@@ -1,8 +1,8 @@
 /** Tells the release of a cluster by the versions of its APIs, and reads its features. */
 import { formatTruncatedList, formatListWithConjunction } from '../../basics/shortened.ts';
-import type { Answer, Kafka } from '../../client/kafka.ts';
+import type { ApiResponse, Kafka } from '../../client/kafka.ts';
 import { CLIENT_SOFTWARE } from '../../client/kafka-client.ts';
-import { askEachBroker, refuse } from '../../client/refused.ts';
+import { requestFromEachBroker, throwOnErrorCode } from '../../client/refused.ts';
 import { APIS } from '../../wire/generated/apis.ts';
 import { FEATURES } from '../../wire/generated/features.ts';
 import { OLDER_RELEASES } from '../../wire/generated/older/releases.ts';
@@ -17,7 +17,7 @@ export interface Imitation {
   readonly features: ReadonlyMap<string, { readonly max: number }>;
 }
 
-type Advertised = Answer<'apiVersions'>;
+type Advertised = ApiResponse<'apiVersions'>;
 
 /** The oldest first. */
 const CANDIDATES = OLDER_RELEASES.filter(({ release }) => release !== '0.10.2').flatMap(({ release, zooKeeper, kraft }) => [
@@ -31,13 +31,13 @@ const MOST_NAMES = 5;
 
 export async function readRelease(kafka: Kafka, imitationOf: (release: string) => Imitation, gaps: Gaps) {
   const valid = (answer: Advertised): Advertised => {
-    refuse('the versions of APIs', 'cannot be read', answer.errorCode);
+    throwOnErrorCode('the versions of APIs', 'cannot be read', answer.errorCode);
     return answer;
   };
-  const { answers } = await askEachBroker(await kafka.brokerIds(), (id) =>
-    kafka.broker(id, 'apiVersions', CLIENT_SOFTWARE).then(valid),
+  const { answers } = await requestFromEachBroker(await kafka.listBrokerIds(), (id) =>
+    kafka.sendToBroker(id, 'apiVersions', CLIENT_SOFTWARE).then(valid),
   );
-  if (answers.length === 0) answers.push(valid(await kafka.any('apiVersions', CLIENT_SOFTWARE)));
+  if (answers.length === 0) answers.push(valid(await kafka.sendToAnyBroker('apiVersions', CLIENT_SOFTWARE)));
   const all = answers.map((answer) => nearestTo(answer, imitationOf)).sort((a, b) => a.index - b.index);
   const { release, doubt, answer } = all[0] as (typeof all)[number];
   const names = [...new Set(all.map((one) => one.release.name))];

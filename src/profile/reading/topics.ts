@@ -1,7 +1,7 @@
 /** Reads the topics of a cluster with their configs, and counts its brokers. */
 import { describeConfigsOfResources } from '../../admin/configs.ts';
 import { compareStrings } from '../../basics/compare-texts.ts';
-import type { Answer, Kafka } from '../../client/kafka.ts';
+import type { ApiResponse, Kafka } from '../../client/kafka.ts';
 import { shownText } from '../../config/value.ts';
 import { ConfigResourceType, ConfigSource } from '../../wire/config-resource.ts';
 import { ErrorCode } from '../../wire/generated/errors.ts';
@@ -19,7 +19,7 @@ export interface TopicSelection {
 }
 
 /** Version 0 of DescribeConfigs has `isDefault` instead of the source. */
-type Config = Answer<'describeConfigs'>['results'][number]['configs'][number] & { readonly isDefault?: boolean };
+type Config = ApiResponse<'describeConfigs'>['results'][number]['configs'][number] & { readonly isDefault?: boolean };
 
 const TOPICS_PER_REQUEST = 200;
 const RIGHT = 'DESCRIBE_CONFIGS on the topic';
@@ -29,11 +29,13 @@ const TRANSIENT = /\.replication\.throttled\.replicas$/;
 const WITHOUT_IMITATION = /^(?:remote\..*=true|message\.format\.version=.*|message\.downconversion\.enable=false)$/;
 
 export async function readTopics(kafka: Kafka, selection: TopicSelection, release: Imitation, gaps: Gaps) {
-  const cluster = await kafka.any('metadata', { topics: null, allowAutoTopicCreation: false });
+  const cluster = await kafka.sendToAnyBroker('metadata', { topics: null, allowAutoTopicCreation: false });
   const listed = new Set(cluster.topics.map(({ name }) => name));
   const missing = [...selection.expected].filter((name) => !listed.has(name)).map((name) => ({ name }));
   const others =
-    missing.length === 0 ? [] : (await kafka.any('metadata', { topics: missing, allowAutoTopicCreation: false })).topics;
+    missing.length === 0
+      ? []
+      : (await kafka.sendToAnyBroker('metadata', { topics: missing, allowAutoTopicCreation: false })).topics;
   // A broker that is down still has its replicas.
   const brokerIds = new Set(cluster.brokers.map(({ nodeId }) => nodeId));
   const topics = new Map<string, ProfileTopic>();

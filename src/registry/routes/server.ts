@@ -23,7 +23,7 @@ export const SERVER_ROUTES: readonly Route[] = [
     method: 'GET',
     path: '/v1/metadata/id',
     async answer({ registry }) {
-      const { clusterId } = await registry.kafka.any('metadata', { topics: [], allowAutoTopicCreation: false });
+      const { clusterId } = await registry.kafka.sendToAnyBroker('metadata', { topics: [], allowAutoTopicCreation: false });
       return { scope: { path: [], clusters: { 'kafka-cluster': clusterId, 'schema-registry-cluster': GROUP } }, id: '' };
     },
   },

@@ -8,10 +8,10 @@ import { sleep } from '../../basics/sleep.ts';
 import type { Kafka } from '../../client/kafka.ts';
 import { produceBatch, type ProducerState } from '../../client/writer/produce-request.ts';
 import { createTopic } from '../../admin/topic-changes.ts';
-import { type Fetched, fetchOnce, unreadable } from '../../client/reader/fetch.ts';
-import { offsetsForTime } from '../../client/reader/leader-offsets.ts';
-import { refuse } from '../../client/refused.ts';
-import { Retries } from '../../client/retries.ts';
+import { type FetchedPartition, fetchOnce, createReadError } from '../../client/reader/fetch.ts';
+import { fetchOffsetsForTime } from '../../client/reader/leader-offsets.ts';
+import { throwOnErrorCode } from '../../client/refused.ts';
+import { RetryBackoff } from '../../client/retries.ts';
 import { ConfigResourceType } from '../../wire/config-resource.ts';
 import { ErrorCode } from '../../wire/generated/errors.ts';
 import { EARLIEST_TIMESTAMP } from '../../wire/list-offsets-timestamp.ts';
@@ -199,10 +199,12 @@ export class SchemasTopic {
   /** Returns undefined if the topic does not exist. */
   async #find(): Promise<Place | undefined> {
     const { kafka, name } = this.#options;
-    const { topics } = await this.#inTime(kafka.any('metadata', { topics: [{ name }], allowAutoTopicCreation: false }));
+    const { topics } = await this.#inTime(
+      kafka.sendToAnyBroker('metadata', { topics: [{ name }], allowAutoTopicCreation: false }),
+    );
     const [topic] = topics;
     if (topic === undefined || topic.errorCode === ErrorCode.UNKNOWN_TOPIC_OR_PARTITION) return undefined;
-    refuse(`topic ${name}`, 'cannot be read', topic.errorCode);
+    throwOnErrorCode(`topic ${name}`, 'cannot be read', topic.errorCode);
     const [partition, ...others] = topic.partitions;
     if (others.length > 0)
       throw storeFailed(`Topic ${name} has ${topic.partitions.length} partitions, but a registry needs exactly one`);
@@ -240,18 +242,18 @@ export class SchemasTopic {
   async #firstOffset(): Promise<number> {
     const { kafka, name: topic } = this.#options;
     const options = { isolationLevel: READ_UNCOMMITTED, timeoutMs: 0 };
-    return (await this.#inTime(offsetsForTime(kafka, { topic, partitions: [0] }, EARLIEST_TIMESTAMP, options))).get(0) ?? 0;
+    return (await this.#inTime(fetchOffsetsForTime(kafka, { topic, partitions: [0] }, EARLIEST_TIMESTAMP, options))).get(0) ?? 0;
   }
 
-  async #fetch(fetchOffset: number): Promise<Fetched> {
+  async #fetch(fetchOffset: number): Promise<FetchedPartition> {
     const { kafka, name: topic } = this.#options;
     const position = { topic, partition: 0, fetchOffset };
-    if (this.#leader < 0) throw unreadable(position, ErrorCode.LEADER_NOT_AVAILABLE);
+    if (this.#leader < 0) throw createReadError(position, ErrorCode.LEADER_NOT_AVAILABLE);
     return this.#inTime(fetchOnce(kafka, this.#leader, position, { maxBytes: FETCH_BYTES, partitionMaxBytes: FETCH_BYTES }));
   }
 
   /** Returns the number of batches. */
-  async #apply({ batches }: Fetched): Promise<number> {
+  async #apply({ batches }: FetchedPartition): Promise<number> {
     const { clock } = this.#options.kafka;
     const pace = new Slices(clock, { areItemsLarge: true });
     for (const batch of batches) {
@@ -270,7 +272,7 @@ export class SchemasTopic {
 
   /** Retries while the partition has no leader, or the leader is unavailable. */
   #patiently<T>(act: () => Promise<T>): Promise<T> {
-    return new Retries(this.#options.kafka, TIMEOUT_MS, RETRY_MS).run(() =>
+    return new RetryBackoff(this.#options.kafka, TIMEOUT_MS, RETRY_MS).run(() =>
       act().catch((error: unknown) => {
         this.#leader = -1;
         throw error;
@@ -293,7 +295,7 @@ export class SchemasTopic {
 
 /** Does nothing if the topic exists. */
 export async function createSchemasTopic(kafka: Kafka, name: string): Promise<void> {
-  const { brokers } = await kafka.any('metadata', { topics: [], allowAutoTopicCreation: false });
+  const { brokers } = await kafka.sendToAnyBroker('metadata', { topics: [], allowAutoTopicCreation: false });
   const replicationFactor = Math.max(1, Math.min(MOST_REPLICAS, brokers.length));
   try {
     await createTopic({ name, partitions: 1, replicationFactor, configs: { 'cleanup.policy': 'compact' } }, kafka);
@@ -302,6 +304,6 @@ export async function createSchemasTopic(kafka: Kafka, name: string): Promise<vo
   }
 }
 
-function beginsWith({ batches: [first] }: Fetched, known: Pick<RecordBatch, 'baseOffset' | 'crc'>): boolean {
+function beginsWith({ batches: [first] }: FetchedPartition, known: Pick<RecordBatch, 'baseOffset' | 'crc'>): boolean {
   return first?.baseOffset === known.baseOffset && first.crc === known.crc;
 }

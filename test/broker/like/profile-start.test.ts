@@ -25,7 +25,7 @@ async function changeEverything(broker: Broker | Cluster): Promise<void> {
     const resource = { resourceType: 'TOPIC', resourceName: '*', patternType: 'LITERAL' } as const;
     await createAcl({ ...resource, principal: 'User:other', host: '*', operation: 'ALL', permissionType: 'ALLOW' }, kafka);
     await changeQuota({ entity: { user: 'billing' }, set: { producer_byte_rate: 5 } }, kafka);
-    await kafka.controller('createPartitions', {
+    await kafka.sendToController('createPartitions', {
       topics: [{ name: 'orders', count: 4, assignments: null }],
       timeoutMs: 60_000,
       validateOnly: false,
@@ -67,7 +67,7 @@ describe('a start with a profile', () => {
     const resources = [
       { resourceType: ConfigResourceType.TOPIC, resourceName: 'configured', configs: [{ name: 'retention.ms', value: '1' }] },
     ];
-    await withClient(broker, (kafka) => kafka.any('alterConfigs', { resources, validateOnly: false }));
+    await withClient(broker, (kafka) => kafka.sendToAnyBroker('alterConfigs', { resources, validateOnly: false }));
     await broker.reset();
     expect(ids().map((id) => id && before.includes(id))).to.deep.equal([true, false, false]);
   });
@@ -120,7 +120,7 @@ describe('a start with a profile', () => {
       await withClient(broker, async (kafka) => {
         await createTopic({ name: 'default' }, kafka);
         for (const replicationFactor of [1, 2]) await createTopic({ name: `of-${replicationFactor}`, replicationFactor }, kafka);
-        const { topics } = await kafka.controller('createTopics', {
+        const { topics } = await kafka.sendToController('createTopics', {
           topics: [{ name: 'four', numPartitions: 1, replicationFactor: 4, assignments: [], configs: [] }],
         });
         expect(topics[0]?.errorMessage).to.include(tooMany);

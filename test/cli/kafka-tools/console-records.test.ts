@@ -39,7 +39,7 @@ describe('the console tools of Kafka', () => {
   const batchesIn = async (topic: string, partition = 0) => {
     const partitions = [{ partition, fetchOffset: 0, partitionMaxBytes: 1e6 }];
     const request = { maxWaitMs: 0, minBytes: 0, maxBytes: 1e6, topics: [{ topic, partitions }] };
-    const { responses } = await client.broker(1, 'fetch', request);
+    const { responses } = await client.sendToBroker(1, 'fetch', request);
     return [...parseBatches(responses[0]?.partitions[0]?.records ?? Buffer.alloc(0))];
   };
 
@@ -196,7 +196,7 @@ describe('the console tools of Kafka', () => {
   });
 
   it('start by_duration in a group that has a member already', async () => {
-    await client.any('createTopics', {
+    await client.sendToAnyBroker('createTopics', {
       topics: [{ name: 'shared', numPartitions: 2, replicationFactor: 1, assignments: [], configs: [] }],
       timeoutMs: 5000,
     });
@@ -283,7 +283,7 @@ describe('the console tools of Kafka', () => {
       [1, ''],
     ]);
     expect(read.map(({ stderr }) => /total of (\d)/.exec(stderr)?.[1])).to.deep.equal(['2', '2', '1']);
-    const { topics: committed } = await client.coordinator('g', 'offsetFetch', { groupId: 'g', topics: null });
+    const { topics: committed } = await client.sendToCoordinator('g', 'offsetFetch', { groupId: 'g', topics: null });
     expect(committed).to.deep.equal([]);
   });
 });

@@ -27,12 +27,12 @@ async function ran(line: string, answers: Readonly<Record<string, unknown>> = {}
   };
   const toNode = (_node: unknown, api: string, request: unknown): Promise<unknown> => ask(api, request);
   const client = {
-    any: ask,
-    controller: ask,
-    broker: toNode,
-    coordinator: toNode,
+    sendToAnyBroker: ask,
+    sendToController: ask,
+    sendToBroker: toNode,
+    sendToCoordinator: toNode,
     random: new NodeRandom(),
-    brokerIds: () => Promise.resolve([1]),
+    listBrokerIds: () => Promise.resolve([1]),
   } as unknown as KafkaClient;
   const out = { write: (text: string) => Promise.resolve(void (printed += text)) } as unknown as CommandOutput;
   let problem = '';

@@ -53,7 +53,8 @@ describe('the connections of a client', () => {
     return clock;
   };
   const committed = async (): Promise<unknown> =>
-    (await client.coordinator('g', 'offsetFetch', { groupId: 'g', topics: [ORDERS] })).topics[0]?.partitions[0]?.committedOffset;
+    (await client.sendToCoordinator('g', 'offsetFetch', { groupId: 'g', topics: [ORDERS] })).topics[0]?.partitions[0]
+      ?.committedOffset;
 
   beforeEach(async () => {
     broker = await Broker.start({ port: 0, topics: { orders: 1 } });
@@ -71,7 +72,7 @@ describe('the connections of a client', () => {
     const answers: Promise<unknown>[] = [];
     for (let index = 0; index < 40; index++) {
       const signal = index % 3 === 0 ? { signal: new AbortController().signal } : {};
-      const answer = client.broker(1, 'offsetCommit', commitOf(BigInt(index)), { lane: 'new', ...signal });
+      const answer = client.sendToBroker(1, 'offsetCommit', commitOf(BigInt(index)), { connectionKey: 'new', ...signal });
       answers.push(answer.then(() => order.push(index)));
       await (index % 8 === 0 ? new Promise<void>((resolve) => client.clock.endOfTurn(resolve)) : undefined);
     }
@@ -82,22 +83,26 @@ describe('the connections of a client', () => {
   it('does not delay other lanes by a request that waits, and frees the lane when it is aborted', async () => {
     const held = broker.faults.on('Fetch').hold().once();
     const stop = new AbortController();
-    const waiting = client.broker(1, 'fetch', fetchOf(600_000), { lane: 'fetch', waitsMs: 600_000, signal: stop.signal });
+    const waiting = client.sendToBroker(1, 'fetch', fetchOf(600_000), {
+      connectionKey: 'fetch',
+      brokerWaitMs: 600_000,
+      signal: stop.signal,
+    });
     await eventually(
       async () => held.hits.length,
       (count) => count === 1,
     );
-    expect((await client.any('metadata', NO_TOPICS)).brokers).to.have.length(1);
+    expect((await client.sendToAnyBroker('metadata', NO_TOPICS)).brokers).to.have.length(1);
     stop.abort();
     expect(await refusalOf(waiting)).to.equal(stop.signal.reason);
-    expect((await client.broker(1, 'fetch', fetchOf(0), { lane: 'fetch' })).responses).to.have.length(1);
+    expect((await client.sendToBroker(1, 'fetch', fetchOf(0), { connectionKey: 'fetch' })).responses).to.have.length(1);
   });
 
   it('adds the time for which a broker may hold a request to its timeout', async () => {
     const clock = withVirtualClock({ 'request.timeout.ms': '1000' });
     const answerAfter = async (ms: number, waitsMs: number) => {
       const held = broker.faults.on('Fetch').hold().once();
-      const answer = client.broker(1, 'fetch', fetchOf(0), { waitsMs });
+      const answer = client.sendToBroker(1, 'fetch', fetchOf(0), { brokerWaitMs: waitsMs });
       const late = eventually(
         async () => held.hits.length,
         (count) => count === 1,
@@ -112,16 +117,16 @@ describe('the connections of a client', () => {
   });
 
   it('expects no response to Produce with acks=0', async () => {
-    const { responses } = await client.broker(1, 'produce', { acks: 0, timeoutMs: 1000, topicData: [] });
+    const { responses } = await client.sendToBroker(1, 'produce', { acks: 0, timeoutMs: 1000, topicData: [] });
     expect(responses).to.deep.equal([]);
-    expect((await client.broker(1, 'fetch', fetchOf(0))).responses).to.have.length(1);
+    expect((await client.sendToBroker(1, 'fetch', fetchOf(0))).responses).to.have.length(1);
   });
 
   it('repeats a request that only reads after a lost connection, but never a change', async () => {
-    await client.coordinator('g', 'offsetCommit', commitOf(1n));
+    await client.sendToCoordinator('g', 'offsetCommit', commitOf(1n));
     for (const api of ['Metadata', 'OffsetFetch', 'OffsetCommit'] as const) broker.faults.on(api).disconnect().once();
-    expect((await client.any('metadata', NO_TOPICS)).brokers).to.have.length(1);
-    const { kind, error } = await refusalOf(client.coordinator('g', 'offsetCommit', commitOf(2n)));
+    expect((await client.sendToAnyBroker('metadata', NO_TOPICS)).brokers).to.have.length(1);
+    const { kind, error } = await refusalOf(client.sendToCoordinator('g', 'offsetCommit', commitOf(2n)));
     expect([kind, error?.errorCode, Number(await committed())]).to.deep.equal(['unavailable', ErrorCode.NETWORK_EXCEPTION, 1]);
   });
 
@@ -131,21 +136,21 @@ describe('the connections of a client', () => {
     await committed();
     expect(searches.hits).to.have.length(0);
     broker.faults.on('OffsetCommit').error('NOT_COORDINATOR').once();
-    await client.coordinator('g', 'offsetCommit', commitOf(7n));
+    await client.sendToCoordinator('g', 'offsetCommit', commitOf(7n));
     expect([searches.hits.length, Number(await committed())]).to.deep.equal([1, 7]);
   });
 
   it('waits while it is throttled, without counting that time towards a timeout', async () => {
     const entity = [{ entityType: 'client-id', entityName: 'slow' }];
-    await client.any('alterClientQuotas', {
+    await client.sendToAnyBroker('alterClientQuotas', {
       validateOnly: false,
       entries: [{ entity, ops: [{ key: 'producer_byte_rate', value: 1000, remove: false }] }],
     });
     const clock = withVirtualClock({ 'client.id': 'slow', 'request.timeout.ms': '1000' });
     const topicData = [{ name: 'orders', partitionData: [{ index: 0, records: Buffer.alloc(11_500) }] }];
-    const produce = (data: typeof topicData) => client.broker(1, 'produce', { acks: 1, timeoutMs: 1000, topicData: data });
+    const produce = (data: typeof topicData) => client.sendToBroker(1, 'produce', { acks: 1, timeoutMs: 1000, topicData: data });
     const throttled = produce(topicData);
-    const pipelined = client.broker(1, 'fetch', fetchOf(0));
+    const pipelined = client.sendToBroker(1, 'fetch', fetchOf(0));
     const { throttleTimeMs } = await throttled;
     expect(throttleTimeMs).to.be.above(1000);
     await clock.advance(throttleTimeMs);
@@ -153,21 +158,21 @@ describe('the connections of a client', () => {
   });
 
   it('takes a broker that is not in the metadata for unavailable', async () => {
-    expect(isTransient(await refusalOf(client.broker(7, 'metadata', NO_TOPICS)))).to.equal(true);
+    expect(isTransient(await refusalOf(client.sendToBroker(7, 'metadata', NO_TOPICS)))).to.equal(true);
   });
 
   it('says that a listener does not use SASL', async () => {
     const jaas = 'a.B required username="ann" password="secret";';
     const login = { 'security.protocol': 'SASL_PLAINTEXT', 'sasl.mechanism': 'PLAIN', 'sasl.jaas.config': jaas };
-    const { message } = await refusalOf(clientTo(broker.bootstrapServers, login).brokerIds());
+    const { message } = await refusalOf(clientTo(broker.bootstrapServers, login).listBrokerIds());
     expect(message).to.include('rejected this client: it does not use SASL at this port');
   });
 
   it('ends its requests and timers when it is closed', async () => {
-    const waiting = client.broker(1, 'fetch', fetchOf(600_000), { waitsMs: 600_000, lane: 'fetch' });
-    await client.broker(1, 'metadata', NO_TOPICS, { lane: 'other' });
+    const waiting = client.sendToBroker(1, 'fetch', fetchOf(600_000), { brokerWaitMs: 600_000, connectionKey: 'fetch' });
+    await client.sendToBroker(1, 'metadata', NO_TOPICS, { connectionKey: 'other' });
     client.close();
-    const refusals = [await refusalOf(waiting), await refusalOf(client.any('metadata', NO_TOPICS))];
+    const refusals = [await refusalOf(waiting), await refusalOf(client.sendToAnyBroker('metadata', NO_TOPICS))];
     expect([refusals.map(isTransient), (client.clock as NodeClock).timers.size]).to.deep.equal([[false, false], 0]);
   });
 
@@ -180,9 +185,9 @@ describe('the connections of a client', () => {
       const server = createServer((socket) => socket.on('error', () => undefined).once('data', () => socket.write(greeting)));
       await new Promise<void>((resolve) => void server.listen(0, '127.0.0.1', resolve));
       const address = `127.0.0.1:${(server.address() as AddressInfo).port}`;
-      const refusal = await refusalOf(clientTo(address).brokerIds());
+      const refusal = await refusalOf(clientTo(address).listBrokerIds());
       client = clientTo(`${address},${broker.bootstrapServers}`);
-      const ids = await client.brokerIds().finally(() => server.close());
+      const ids = await client.listBrokerIds().finally(() => server.close());
       expect([refusal.message, isTransient(refusal), ids]).to.deep.equal([
         `No Kafka broker answers on ${address}: ${reason}`,
         false,

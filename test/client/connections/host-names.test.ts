@@ -52,7 +52,7 @@ class Machine {
     const { network, clock } = this;
     const timeouts = { requestTimeoutMs: 2000, connectTimeoutMs: 2000, backoffMs: 0 };
     const peer = new Peer({ network, clock, address: { host, port: 9093 }, clientId: '1', ...timeouts });
-    return peer.versions().then(String, (error: { reason: string }) => error.reason);
+    return peer.getApiVersions().then(String, (error: { reason: string }) => error.reason);
   }
 
   async keepCalling(host: string): Promise<void> {

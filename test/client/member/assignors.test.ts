@@ -1,8 +1,8 @@
 /** The assignors of the classic protocol, on random groups. */
 import { expect } from 'chai';
 import * as fc from 'fast-check';
-import { assign, ASSIGNOR_NAMES, type AssignorName, type Subscriber } from '../../../src/client/member/assignors.ts';
-import { placeOf } from '../../../src/client/partition-offsets.ts';
+import { runAssignor, ASSIGNOR_NAMES, type AssignorName, type Subscriber } from '../../../src/client/member/assignors.ts';
+import { toPartitionKey } from '../../../src/client/partition-offsets.ts';
 import { checked } from '../../support/property.ts';
 
 const TOPICS = ['a', 'b', 'c'];
@@ -17,15 +17,15 @@ const groupOf = (subscriptions: readonly string[][], prefix = 'm'): Subscriber[]
   subscriptions.map((topics, index) => subscriber(`${prefix}${index}`, topics));
 
 const rebalanced = (name: AssignorName, members: readonly Subscriber[], counts: Map<string, number>): Subscriber[] =>
-  [...assign(name, members, counts)].map(([member, owned]) => ({ ...member, owned, generationId: 1 }));
+  [...runAssignor(name, members, counts)].map(([member, owned]) => ({ ...member, owned, generationId: 1 }));
 
 const shown = (members: readonly Subscriber[]): string[] =>
-  members.map(({ memberId, owned }) => `${memberId}: ${owned.map(placeOf).toSorted().join(' ')}`);
+  members.map(({ memberId, owned }) => `${memberId}: ${owned.map(toPartitionKey).toSorted().join(' ')}`);
 
 function expectComplete(members: readonly Subscriber[], counts: Map<string, number>): void {
   const wanted = [...counts].filter(([topic]) => members.some(({ topics }) => topics.has(topic)));
   const places = wanted.flatMap(([topic, count]) => Array.from({ length: count }, (_unused, index) => `${topic}-${index}`));
-  expect(members.flatMap(({ owned }) => owned.map(placeOf))).to.have.members(places);
+  expect(members.flatMap(({ owned }) => owned.map(toPartitionKey))).to.have.members(places);
   for (const { topics, owned } of members) expect(owned.filter(({ topic }) => !topics.has(topic))).to.deep.equal([]);
 }
 
@@ -60,10 +60,12 @@ describe('the assignors of a member', () => {
       let members = [...rebalanced('cooperative-sticky', groupOf(first), counts), ...groupOf(later, 'n')];
       for (let round = 0, hasRevoked = true; hasRevoked; round++) {
         expect(round).to.be.below(6);
-        const owners = new Map(members.flatMap(({ memberId, owned }) => owned.map((one) => [placeOf(one), memberId] as const)));
+        const owners = new Map(
+          members.flatMap(({ memberId, owned }) => owned.map((one) => [toPartitionKey(one), memberId] as const)),
+        );
         members = rebalanced('cooperative-sticky', members, counts);
         for (const { memberId, owned } of members) {
-          for (const place of owned.map(placeOf)) {
+          for (const place of owned.map(toPartitionKey)) {
             expect(owners.get(place) ?? memberId).to.equal(memberId);
             owners.delete(place);
           }

@@ -3,8 +3,8 @@ import { expect } from 'chai';
 import { Broker } from '../../../src/broker/broker.ts';
 import { loadClientConfig, createKafkaClient } from '../../../src/cli/client/client-config.ts';
 import type { KafkaClient } from '../../../src/client/kafka-client.ts';
-import { GroupMember, type MemberOptions } from '../../../src/client/member/group-member.ts';
-import { placeOf } from '../../../src/client/partition-offsets.ts';
+import { GroupMember, type GroupMemberOptions } from '../../../src/client/member/group-member.ts';
+import { toPartitionKey } from '../../../src/client/partition-offsets.ts';
 import { ErrorCode } from '../../../src/wire/generated/errors.ts';
 import { Refusal } from '../../../src/wire/refusal.ts';
 import { client as kafkajs } from '../../support/kafkajs.ts';
@@ -33,7 +33,7 @@ for (const protocol of ['classic', 'consumer'] as const) {
     const connect = () => createKafkaClient(loadClientConfig({ servers: broker.bootstrapServers, file: undefined }, {}));
 
     const create = (topic: string, numPartitions: number) =>
-      admin.any('createTopics', {
+      admin.sendToAnyBroker('createTopics', {
         topics: [{ name: topic, numPartitions, replicationFactor: 1, assignments: [], configs: [] }],
         timeoutMs: 30_000,
       });
@@ -66,7 +66,10 @@ for (const protocol of ['classic', 'consumer'] as const) {
       await producer.disconnect();
     }
 
-    function join(options: Partial<MemberOptions> = {}, beforeWrite: () => Promise<number | void> = () => Promise.resolve()) {
+    function join(
+      options: Partial<GroupMemberOptions> = {},
+      beforeWrite: () => Promise<number | void> = () => Promise.resolve(),
+    ) {
       const kafka = connect();
       const seen = { values: [] as string[], places: [] as string[] };
       const member = new GroupMember(kafka, {
@@ -76,7 +79,7 @@ for (const protocol of ['classic', 'consumer'] as const) {
         heartbeatIntervalMs: 50,
         commitIntervalMs: 600_000,
         reader: { autoOffsetReset: 'earliest', maxWaitMs: 50 },
-        onAssignment: (partitions) => void (seen.places = partitions.map(placeOf).toSorted()),
+        onAssignment: (partitions) => void (seen.places = partitions.map(toPartitionKey).toSorted()),
         ...options,
       });
       const done = member
@@ -100,22 +103,22 @@ for (const protocol of ['classic', 'consumer'] as const) {
 
     async function committed(): Promise<number[]> {
       const topics = [{ name, partitionIndexes: [0, 1] }];
-      const answer = await admin.coordinator(name, 'offsetFetch', { groupId: name, topics });
+      const answer = await admin.sendToCoordinator(name, 'offsetFetch', { groupId: name, topics });
       return answer.topics.flatMap(({ partitions }) => partitions.map(({ committedOffset }) => Number(committedOffset)));
     }
 
     async function memberIds(): Promise<string[]> {
       const { groups } = await (protocol === 'classic'
-        ? admin.coordinator(name, 'describeGroups', { groups: [name] })
-        : admin.coordinator(name, 'consumerGroupDescribe', { groupIds: [name], includeAuthorizedOperations: false }));
+        ? admin.sendToCoordinator(name, 'describeGroups', { groups: [name] })
+        : admin.sendToCoordinator(name, 'consumerGroupDescribe', { groupIds: [name], includeAuthorizedOperations: false }));
       return groups.flatMap(({ members }) => members.map(({ memberId }) => memberId));
     }
 
     it('commits again after an earlier commit has arrived late', async () => {
       const { kafka, seen, stop } = join({ commitIntervalMs: 20 });
-      const send = kafka.coordinator.bind(kafka);
+      const send = kafka.sendToCoordinator.bind(kafka);
       let sendLate: (() => Promise<unknown>) | undefined;
-      kafka.coordinator = (groupId, api, draft, o) => {
+      kafka.sendToCoordinator = (groupId, api, draft, o) => {
         if (api !== 'offsetCommit' || sendLate !== undefined) return send(groupId, api, draft, o);
         sendLate = () => send(groupId, api, draft);
         return Promise.reject(new Refusal('unavailable', 'no response', { what: '', errorCode: ErrorCode.REQUEST_TIMED_OUT }));
@@ -177,7 +180,7 @@ for (const protocol of ['classic', 'consumer'] as const) {
       await until(() => seen.values.length === 2);
       await create(`${name}-new`, 1);
       await until(() => seen.places.length === 3);
-      await admin.any('createPartitions', {
+      await admin.sendToAnyBroker('createPartitions', {
         topics: [{ name, count: 3, assignments: null }],
         timeoutMs: 30_000,
         validateOnly: false,
@@ -189,7 +192,7 @@ for (const protocol of ['classic', 'consumer'] as const) {
     });
 
     async function createAgain(values: readonly string[]): Promise<void> {
-      await admin.any('deleteTopics', { topicNames: [name], timeoutMs: 30_000 });
+      await admin.sendToAnyBroker('deleteTopics', { topicNames: [name], timeoutMs: 30_000 });
       await create(name, 2);
       await produce(values, name, 1);
     }
@@ -246,7 +249,10 @@ for (const protocol of ['classic', 'consumer'] as const) {
       const { seen } = join({ instanceId: 'one', commitIntervalMs: 0 });
       await broker.waitFor({ group: name, lag: 0 });
       await until(async () => (await committed()).join() === '1,1');
-      const { members } = await admin.coordinator(name, 'leaveGroup', { groupId: name, members: [{ groupInstanceId: 'one' }] });
+      const { members } = await admin.sendToCoordinator(name, 'leaveGroup', {
+        groupId: name,
+        members: [{ groupInstanceId: 'one' }],
+      });
       expect(members.map(({ errorCode }) => errorCode)).to.deep.equal([ErrorCode.NONE]);
       await until(async () => (await memberIds()).length === 1);
       await produce(['c', 'd']);

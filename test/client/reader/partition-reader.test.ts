@@ -1,7 +1,7 @@
 import { expect } from 'chai';
 import type { Assignment, ReaderOptions } from '../../../src/client/reader/assigned-partition.ts';
-import type { Polled } from '../../../src/client/reader/fetched-records.ts';
-import { offsetsForTime } from '../../../src/client/reader/leader-offsets.ts';
+import type { PollResult } from '../../../src/client/reader/fetched-records.ts';
+import { fetchOffsetsForTime } from '../../../src/client/reader/leader-offsets.ts';
 import { PartitionReader } from '../../../src/client/reader/partition-reader.ts';
 import { ErrorCode } from '../../../src/wire/generated/errors.ts';
 import { LATEST_TIMESTAMP } from '../../../src/wire/list-offsets-timestamp.ts';
@@ -37,7 +37,7 @@ type Wanted = Partial<Omit<Assignment, 'topic'>>;
 /** Reads in the background. `end` is `done`, or the message of the error. */
 function reading(cluster: ScriptedCluster, wanted: readonly Wanted[] = [{}], options: Partial<ReaderOptions> = {}) {
   const warnings: string[] = [];
-  const parts: Polled[] = [];
+  const parts: PollResult[] = [];
   const warn = (text: string): void => void warnings.push(text);
   const reader = new PartitionReader(cluster.kafka, { autoOffsetReset: 'earliest', warn, ...options });
   for (const one of wanted) reader.assign({ topic: 't', partition: 0, ...one });
@@ -70,7 +70,7 @@ describe('the reader of partitions', () => {
     const seen = reading(cluster, [{}], { isolationLevel: READ_COMMITTED });
     await cluster.pass(0);
     expect(seen.offsets()).to.deep.equal([2, 6, 7]);
-    expect(seen.parts.at(-1)?.next).to.deep.equal({ offset: 13, leaderEpoch: 0 });
+    expect(seen.parts.at(-1)?.nextPosition).to.deep.equal({ offset: 13, leaderEpoch: 0 });
   });
 
   it('starts and ends within batches of every format and codec', async () => {
@@ -78,7 +78,7 @@ describe('the reader of partitions', () => {
     const cluster = clusterWith([legacyBatch([0, 1, 2], 'gzip'), legacyBatch([3]), ...compressed]);
     const seen = reading(cluster, [{ start: { offset: 1 }, endOffset: 11 }]);
     await cluster.pass(0);
-    expect([seen.offsets(), seen.parts.at(-1)?.next.offset, seen.end]).to.deep.equal([
+    expect([seen.offsets(), seen.parts.at(-1)?.nextPosition.offset, seen.end]).to.deep.equal([
       [1, 2, 3, 4, 5, 6, 7, 8, 9, 10],
       11,
       'done',
@@ -98,7 +98,7 @@ describe('the reader of partitions', () => {
     const cluster = clusterWith([batch(0, 4500)]);
     const seen = reading(cluster, [{ start: { offset: 0 } }]);
     await cluster.pass(0);
-    expect(seen.parts.map(({ next }) => next.offset)).to.deep.equal([2000, 4000, 4500]);
+    expect(seen.parts.map(({ nextPosition }) => nextPosition.offset)).to.deep.equal([2000, 4000, 4500]);
     expect(seen.offsets()).to.deep.equal([...Array(4500).keys()]);
   });
 
@@ -121,7 +121,7 @@ describe('the reader of partitions', () => {
       const policies = ['earliest', 'latest', { agoMs: 4000 }, { agoMs: 0 }, 'none'] as const;
       const all = policies.map((autoOffsetReset) => reading(cluster, [{ start }], { autoOffsetReset }));
       await cluster.pass(300);
-      expect(all.map(({ parts }) => parts[0]?.next.offset)).to.deep.equal([1, 3, 2, 3, undefined]);
+      expect(all.map(({ parts }) => parts[0]?.nextPosition.offset)).to.deep.equal([1, 3, 2, 3, undefined]);
       expect(all.map(({ offsets }) => offsets())).to.deep.equal([[1, 2], [], [2], [], []]);
       expect(all.at(-1)?.end).to.match(/, and auto.offset.reset is none$/);
     });
@@ -206,7 +206,7 @@ describe('the reader of partitions', () => {
         const first = reading(cluster, before === 'a search for offsets' ? [] : [{ start: 'latest' }]);
         const limits = { isolationLevel: READ_COMMITTED, timeoutMs: 0 };
         if (before === 'a search for offsets')
-          await offsetsForTime(cluster.kafka, { topic: 't', partitions: [0] }, LATEST_TIMESTAMP, limits);
+          await fetchOffsetsForTime(cluster.kafka, { topic: 't', partitions: [0] }, LATEST_TIMESTAMP, limits);
         await cluster.pass(0);
         cluster.isolated = Object.assign(clusterWith([batch(0)]), { topicId: staleId });
         cluster.isSecondReachable = false;
@@ -288,7 +288,7 @@ describe('the reader of partitions', () => {
   it('reads added partitions from their beginning', async () => {
     const cluster = clusterWith([batch(0)]);
     const seen = reading(cluster, [{}], { autoOffsetReset: 'latest' });
-    seen.reader.assignAdded('t', 1);
+    seen.reader.watchForNewPartitions('t', 1);
     for (const offset of [5, 7]) {
       await cluster.pass(1000);
       cluster.partitions.push(...clusterWith([batch(offset)]).partitions);
@@ -334,7 +334,7 @@ describe('the reader of partitions', () => {
     const polled = reader.poll();
     await cluster.pass(0);
     reader.assign({ topic: 't', partition: 1, start: { offset: 0 } });
-    expect(await polled).to.deep.include({ partition: 1, next: { offset: 9, leaderEpoch: 0 } });
+    expect(await polled).to.deep.include({ partition: 1, nextPosition: { offset: 9, leaderEpoch: 0 } });
   });
 
   it('stops waiting at a signal, and when it is closed', async () => {

@@ -1,5 +1,5 @@
 import { expect } from 'chai';
-import { BoundedRate } from '../../../src/client/reader/read-rate.ts';
+import { ByteRateLimiter } from '../../../src/client/reader/read-rate.ts';
 
 describe('a bounded rate', () => {
   it('delays readers once the burst is over, and grants a new burst after a pause', async () => {
@@ -12,10 +12,10 @@ describe('a bounded rate', () => {
         return { cancel: () => undefined };
       },
     };
-    const rate = new BoundedRate(1000, clock);
+    const rate = new ByteRateLimiter(1000, clock);
     const timesMs: number[] = [];
     const read = async (bytes: number): Promise<void> => {
-      await rate.turn();
+      await rate.waitForTurn();
       timesMs.push(nowMs);
       rate.add(bytes);
     };

@@ -1,5 +1,5 @@
 /** A cluster for the reader's tests, whose logs, leaders and errors the test sets directly. It runs on a virtual clock. */
-import type { Draft, Kafka } from '../../../src/client/kafka.ts';
+import type { ApiRequest, Kafka } from '../../../src/client/kafka.ts';
 import type { ApiName } from '../../../src/wire/generated/apis.ts';
 import { ErrorCode } from '../../../src/wire/generated/errors.ts';
 import { EARLIEST_TIMESTAMP, LATEST_TIMESTAMP } from '../../../src/wire/list-offsets-timestamp.ts';
@@ -64,13 +64,13 @@ export class ScriptedCluster {
     this.kafka = {
       clock: this.clock,
       random: new SeededRandom(1),
-      any: askFirst,
-      controller: askFirst,
-      broker,
-      coordinator: (_groupId, name, request) => askFirst(name, request),
-      brokerIds: () => Promise.resolve([1, 2]),
-      doubtMetadata: () => void (this.#anyId = 3 - this.#anyId),
-      takes: () => Promise.resolve(true),
+      sendToAnyBroker: askFirst,
+      sendToController: askFirst,
+      sendToBroker: broker,
+      sendToCoordinator: (_groupId, name, request) => askFirst(name, request),
+      listBrokerIds: () => Promise.resolve([1, 2]),
+      markMetadataSuspect: () => void (this.#anyId = 3 - this.#anyId),
+      supportsApi: () => Promise.resolve(true),
     };
   }
 
@@ -90,16 +90,16 @@ export class ScriptedCluster {
     if (nodeId === 1 && this.isolated !== undefined) return this.isolated.#answer(nodeId, name, request);
     if (nodeId === 2 && !this.isSecondReachable) throw UNREACHABLE;
     if (name === 'metadata') return this.#metadata();
-    if (name === 'fetch') return this.#fetch(nodeId, request as Draft<'fetch'>);
+    if (name === 'fetch') return this.#fetch(nodeId, request as ApiRequest<'fetch'>);
     if (name === 'listOffsets') {
-      const partitions = (request as Draft<'listOffsets'>).topics[0]?.partitions.map((one) => ({
+      const partitions = (request as ApiRequest<'listOffsets'>).topics[0]?.partitions.map((one) => ({
         partitionIndex: one.partitionIndex,
         errorCode: this.at(one.partitionIndex).errorFor(nodeId, one.currentLeaderEpoch),
         offset: this.at(one.partitionIndex).offsetAt(Number(one.timestamp)),
       }));
       return { topics: [{ name: 't', partitions }] };
     }
-    const partitions = (request as Draft<'offsetForLeaderEpoch'>).topics[0]?.partitions.map((one) => {
+    const partitions = (request as ApiRequest<'offsetForLeaderEpoch'>).topics[0]?.partitions.map((one) => {
       const { batches, endOffset } = this.at(one.partition);
       return {
         partition: one.partition,
@@ -121,7 +121,7 @@ export class ScriptedCluster {
     return { brokers: [{ nodeId: 1 }, { nodeId: 2 }], topics: [{ name: 't', topicId: this.topicId, errorCode, partitions }] };
   }
 
-  async #fetch(nodeId: number, { topics, maxWaitMs }: Draft<'fetch'>) {
+  async #fetch(nodeId: number, { topics, maxWaitMs }: ApiRequest<'fetch'>) {
     const { topicId = ZERO_UUID } = topics[0] ?? {};
     const topicError = (partition: number): number => {
       if (topicId !== ZERO_UUID && topicId !== this.topicId) return ErrorCode.UNKNOWN_TOPIC_ID;

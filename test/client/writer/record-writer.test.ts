@@ -4,8 +4,8 @@ import { until } from '../../../compat/until.ts';
 import { Broker } from '../../../src/broker/broker.ts';
 import { loadClientConfig, createKafkaClient } from '../../../src/cli/client/client-config.ts';
 import type { KafkaClient } from '../../../src/client/kafka-client.ts';
-import type { Answer } from '../../../src/client/kafka.ts';
-import type { Outcome } from '../../../src/client/writer/outcome.ts';
+import type { ApiResponse } from '../../../src/client/kafka.ts';
+import type { DeliveryOutcome } from '../../../src/client/writer/outcome.ts';
 import { RecordWriter } from '../../../src/client/writer/record-writer.ts';
 import type { WriterOptions } from '../../../src/client/writer/writer-options.ts';
 import { GZIP } from '../../../src/wire/compression/codec.ts';
@@ -39,9 +39,9 @@ describe('the writer', function () {
     await broker.stop();
   });
 
-  async function write(options: WriterOptions, values = VALUES): Promise<Outcome[]> {
+  async function write(options: WriterOptions, values = VALUES): Promise<DeliveryOutcome[]> {
     const writer = await RecordWriter.open(client, topic, { batchBytes: 100, ...options });
-    const outcomes: Outcome[] = [];
+    const outcomes: DeliveryOutcome[] = [];
     for (const [index, value] of values.entries())
       writer.write({ key: null, value: Buffer.from(value) }, (outcome) => void (outcomes[index] = outcome));
     await writer.flush();
@@ -50,7 +50,8 @@ describe('the writer', function () {
   }
 
   const stored = async (): Promise<unknown[]> => (await broker.messages(topic)).map(({ value }) => value);
-  const offsetsOf = (outcomes: readonly Outcome[]) => outcomes.map((one) => (one.status === 'stored' ? one.offset : one.status));
+  const offsetsOf = (outcomes: readonly DeliveryOutcome[]) =>
+    outcomes.map((one) => (one.status === 'stored' ? one.offset : one.status));
 
   async function expectAllStored(options: WriterOptions = {}): Promise<void> {
     expect(offsetsOf(await write(options))).to.deep.equal(VALUES.map(Number));
@@ -102,7 +103,7 @@ describe('the writer', function () {
     const leaving = connect();
     const writer = await RecordWriter.open(leaving, topic, { acks: 0 });
     const fault = broker.faults.on('ListGroups').hold().once();
-    void leaving.broker(1, 'listGroups', {}).catch(() => undefined);
+    void leaving.sendToBroker(1, 'listGroups', {}).catch(() => undefined);
     await broker.waitFor(() => fault.hits.length > 0);
     for (const value of VALUES) writer.write({ key: null, value: Buffer.from(value) }, () => undefined);
     await writer.flush();
@@ -120,7 +121,7 @@ describe('the writer', function () {
   });
 
   it("uses Java's batch size with acks=0 if it may not read the topic's limit", async () => {
-    await client.any('createTopics', {
+    await client.sendToAnyBroker('createTopics', {
       topics: [
         {
           name: topic,
@@ -148,13 +149,13 @@ describe('the writer', function () {
   ] as const)
     it(`ignores metadata with ${what}`, async () => {
       const topics = [{ name: topic, numPartitions: 2, replicationFactor: 1, assignments: [], configs: [] }];
-      await client.any('createTopics', { topics, timeoutMs: 30_000 });
+      await client.sendToAnyBroker('createTopics', { topics, timeoutMs: 30_000 });
       const own = connect();
-      const { any } = own;
-      const ask = own.broker.bind(own);
+      const { sendToAnyBroker } = own;
+      const ask = own.sendToBroker.bind(own);
       let refreshes = -1;
       const edited = <T>(answer: T, isStale: boolean): T => {
-        for (const one of (answer as Partial<Answer<'metadata'>>).topics ?? []) {
+        for (const one of (answer as Partial<ApiResponse<'metadata'>>).topics ?? []) {
           const all = one.partitions.map((partition) => ({ ...partition, leaderEpoch: 5 }));
           const stale =
             later === undefined ? all.slice(0, 1) : all.map((partition) => ({ ...partition, ...later, leaderId: 99 }));
@@ -162,9 +163,10 @@ describe('the writer', function () {
         }
         return answer;
       };
-      const askAny: typeof any = async (name, draft) => edited(await any(name, draft), name === 'metadata' && ++refreshes > 0);
+      const askAny: typeof sendToAnyBroker = async (name, draft) =>
+        edited(await sendToAnyBroker(name, draft), name === 'metadata' && ++refreshes > 0);
       const askOne: typeof ask = async (id, name, draft) => edited(await ask(id, name, draft), false);
-      Object.assign(own, { any: askAny, broker: askOne });
+      Object.assign(own, { sendToAnyBroker: askAny, sendToBroker: askOne });
       const writer = await RecordWriter.open(own, topic, { metadataMaxAgeMs: 0, retries: 0 });
       const statuses = new Set<string>();
       while (refreshes < 3 && !statuses.has('not stored')) {
@@ -199,9 +201,9 @@ describe('the writer', function () {
     const writer = await RecordWriter.open(own, topic, { retries: 0 });
     await gone.stop();
     // A stopped broker answers on open connections for a moment.
-    const failure = () => own.any('metadata', { topics: [] }).then(() => undefined, String);
+    const failure = () => own.sendToAnyBroker('metadata', { topics: [] }).then(() => undefined, String);
     await until('the end of the connection', failure);
-    const outcome = await new Promise<Outcome>((resolve) => writer.write({ key: null, value: null }, resolve));
+    const outcome = await new Promise<DeliveryOutcome>((resolve) => writer.write({ key: null, value: null }, resolve));
     writer.close();
     own.close();
     expect(outcome.status).to.equal('not stored');
@@ -212,7 +214,7 @@ describe('the writer', function () {
     const writer = await RecordWriter.open(client, topic, { bufferBytes: 1000 });
     for (const value of VALUES.slice(0, 10)) writer.write({ key: null, value: Buffer.from(value) }, () => undefined);
     let hasRoom = false;
-    const room = writer.room().then(() => (hasRoom = true));
+    const room = writer.waitForBufferSpace().then(() => (hasRoom = true));
     await broker.waitFor({ fault });
     expect(hasRoom).to.equal(false);
     fault.release();
