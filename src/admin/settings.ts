@@ -1,7 +1,7 @@
 /** Lists the effective configs of topics, brokers, groups, client metrics and loggers with their sources, and changes them. */
 import { htmlToText } from '../basics/html-text.ts';
-import { BROKER_CONFIG_FACTS } from '../config/sources.ts';
-import { TOPIC_CONFIG_FACTS } from '../config/topic-configs.ts';
+import { BROKER_CONFIGS_BY_NAME } from '../config/sources.ts';
+import { TOPIC_CONFIGS_BY_NAME } from '../config/topic-configs.ts';
 import { findEnumName } from '../wire/acl.ts';
 import { ConfigResourceType, ConfigSource, ConfigType } from '../wire/config-resource.ts';
 import { CLIENT_METRICS_CONFIGS, type ConfigFact, GROUP_CONFIGS } from '../wire/generated/configs.ts';
@@ -21,8 +21,8 @@ const indexByName = (definitions: readonly ConfigFact[]): ReadonlyMap<string, Co
   new Map(definitions.map((definition) => [definition.name, definition]));
 
 const RESOURCE_KINDS: Readonly<Record<SettingsKind, ConfigResourceKind>> = {
-  topics: { type: ConfigResourceType.TOPIC, definitions: TOPIC_CONFIG_FACTS },
-  brokers: { type: ConfigResourceType.BROKER, definitions: BROKER_CONFIG_FACTS },
+  topics: { type: ConfigResourceType.TOPIC, definitions: TOPIC_CONFIGS_BY_NAME },
+  brokers: { type: ConfigResourceType.BROKER, definitions: BROKER_CONFIGS_BY_NAME },
   groups: { type: ConfigResourceType.GROUP, definitions: indexByName(GROUP_CONFIGS) },
   'client-metrics': { type: ConfigResourceType.CLIENT_METRICS, definitions: indexByName(CLIENT_METRICS_CONFIGS) },
   loggers: { type: ConfigResourceType.BROKER_LOGGER, definitions: new Map() },

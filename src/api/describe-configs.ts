@@ -11,7 +11,7 @@
  */
 import { mapStepwise } from '../basics/stepwise.ts';
 import type { EffectiveConfig } from '../config/sources.ts';
-import { documentationOf } from '../config/documentation.ts';
+import { buildConfigDocumentation } from '../config/documentation.ts';
 import { ConfigResourceType, ConfigSource, ConfigType } from '../wire/config-resource.ts';
 import { ErrorCode } from '../wire/generated/errors.ts';
 import type { RequestContext, Request, Response } from './context.ts';
@@ -83,6 +83,6 @@ function describeConfig(
     isSensitive: type === 'PASSWORD' || sensitive === true,
     synonyms: includeSynonyms ? config.synonyms : [],
     configType: config.isUnknown === true ? ConfigType.UNKNOWN : ConfigType[type],
-    documentation: includeDocumentation && config.isUnknown !== true ? documentationOf(config.fact) : null,
+    documentation: includeDocumentation && config.isUnknown !== true ? buildConfigDocumentation(config.fact) : null,
   };
 }

@@ -231,7 +231,7 @@ function appendBatch(batch: PartitionBatch, produceState: ProduceState): AppendA
 
 /** With a profile of a release that requires min.insync.replicas even of a topic with fewer replicas. */
 function lacksReplicas(partition: Partition, { settings, image }: RequestContext): boolean {
-  const replicationFactor = settings.imitatedBrokers?.factorOf?.(partition, image.brokers.size);
+  const replicationFactor = settings.imitatedBrokers?.getReplicationFactor?.(partition, image.brokers.size);
   if (replicationFactor === undefined || !partition.isLeader) return false;
   return replicationFactor < partition.log.config.minInsyncReplicas;
 }

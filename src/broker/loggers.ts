@@ -8,11 +8,11 @@ import { escapeControlCharacters } from '../basics/control-characters.ts';
 import type { LoggerLevels } from '../api/context.ts';
 import { isLoggerLevel, LOGGER_LEVELS, type LoggerLevel } from '../config/logger-levels.ts';
 import {
-  allLoggers,
+  listLoggerNames,
   isLoggerName,
   type LoggerName,
-  PART_LOGGERS,
-  partOf,
+  BLUMFELD_LOGGERS,
+  toBlumfeldLogger,
   REQUEST_CHANNEL_LOGGER,
   REQUEST_LOGGER,
   ROOT_LOGGER,
@@ -31,7 +31,10 @@ export class Loggers implements LoggerLevels {
   readonly #sink: Logger;
   readonly #explicitLevelByName = new Map<string, LoggerLevel>();
   /** The effective level of each part, as a rank. */
-  readonly #rankByComponent = Object.fromEntries(PART_LOGGERS.map((name) => [name, ERROR_RANK])) as Record<LoggerName, number>;
+  readonly #rankByComponent = Object.fromEntries(BLUMFELD_LOGGERS.map((name) => [name, ERROR_RANK])) as Record<
+    LoggerName,
+    number
+  >;
 
   /** `sink` receives every line that the levels enable. */
   constructor(sink: Logger, level: LogLevel) {
@@ -39,7 +42,7 @@ export class Loggers implements LoggerLevels {
     // In Kafka's default log configuration, request logging also has to be enabled by name.
     for (const name of [REQUEST_LOGGER, REQUEST_CHANNEL_LOGGER]) this.#explicitLevelByName.set(name, 'WARN');
     this.#explicitLevelByName.set(ROOT_LOGGER, level.toUpperCase() as LoggerLevel);
-    for (const component of PART_LOGGERS) this.#rankByComponent[component] = rankOf(this.#resolveLevel(component));
+    for (const component of BLUMFELD_LOGGERS) this.#rankByComponent[component] = rankOf(this.#resolveLevel(component));
   }
 
   /** Escapes sentences, because they contain the text of clients, and the logger of a program may print them as they are. */
@@ -64,7 +67,7 @@ export class Loggers implements LoggerLevels {
   }
 
   getLevels(): ReadonlyMap<string, string> {
-    return new Map(allLoggers().map((name) => [name, this.#resolveLevel(name)]));
+    return new Map(listLoggerNames().map((name) => [name, this.#resolveLevel(name)]));
   }
 
   setLevel(name: string, level: string | null): void {
@@ -97,11 +100,13 @@ export class Loggers implements LoggerLevels {
   #setLevel(name: string, level: LoggerLevel | null): void {
     if (level === null) this.#explicitLevelByName.delete(name);
     else this.#explicitLevelByName.set(name, level);
-    for (const component of PART_LOGGERS) this.#rankByComponent[component] = this.#computeRank(component);
+    for (const component of BLUMFELD_LOGGERS) this.#rankByComponent[component] = this.#computeRank(component);
   }
 
   #computeRank(component: LoggerName): number {
-    const explicitLevels = [...this.#explicitLevelByName].flatMap(([name, level]) => (partOf(name) === component ? [level] : []));
+    const explicitLevels = [...this.#explicitLevelByName].flatMap(([name, level]) =>
+      toBlumfeldLogger(name) === component ? [level] : [],
+    );
     return explicitLevels.length === 0 ? rankOf(this.#resolveLevel(component)) : Math.max(...explicitLevels.map(rankOf));
   }
 

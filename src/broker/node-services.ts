@@ -1,7 +1,7 @@
 /** The services that do not depend on partitions or coordinators. The handlers of a controller listener need no others. */
 import type { BrokerServices } from '../api/context.ts';
-import { ConfigsInForce } from '../config/in-force.ts';
-import { configLayers } from '../config/sources.ts';
+import { EffectiveBrokerConfigs } from '../config/in-force.ts';
+import { buildConfigLayers } from '../config/sources.ts';
 import { listSupportedFinalizedFeatures, SUPPORTED_FEATURES } from '../machine/metadata/features.ts';
 import type { StorageOptions } from './clusters/cluster-node.ts';
 import { createClientQuotas } from '../server/quotas.ts';
@@ -15,7 +15,7 @@ export function createNodeServices(
     clock: world.clock,
     random: world.random,
     settings,
-    configs: new ConfigsInForce(() => configLayers(image, nodeId, settings)),
+    configs: new EffectiveBrokerConfigs(() => buildConfigLayers(image, nodeId, settings)),
     loggers,
     clusterId,
     nodeId,

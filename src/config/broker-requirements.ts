@@ -4,57 +4,58 @@
  *
  * Source: KafkaConfig and the classes that it uses, in Apache Kafka 4.4. The order of the checks and the messages are Kafka's.
  */
-import { effectiveBrokerValue, effectiveTopicDefault } from './in-force.ts';
-import { type ConfigLayers, setBrokerConfig } from './sources.ts';
-import { connectionOverrides } from './connection-overrides.ts';
-import { cordonProblem } from './cordoned-directories.ts';
-import { groupRequirementProblem } from './group-requirements.ts';
+import { getEffectiveBrokerValue, getEffectiveTopicDefault } from './in-force.ts';
+import { type ConfigLayers, getExplicitBrokerConfig } from './sources.ts';
+import { parseConnectionOverrides } from './connection-overrides.ts';
+import { findCordonedDirsProblem } from './cordoned-directories.ts';
+import { findGroupRequirementProblem } from './group-requirements.ts';
 
 /** Apache Kafka begins most of the messages in this file with this prefix. */
-export const REQUIREMENT = 'requirement failed: ';
+export const REQUIREMENT_FAILED_PREFIX = 'requirement failed: ';
 
 const MEBIBYTE = 1024 * 1024;
-const PRINCIPAL_BUILDER = 'principal.builder.class';
+const PRINCIPAL_BUILDER_CONFIG = 'principal.builder.class';
 const DEFAULT_PRINCIPAL_BUILDER = 'org.apache.kafka.common.security.authenticator.DefaultKafkaPrincipalBuilder';
 
 /** Kafka's error message, or null when the configs are valid. The caller has checked the types of all values. */
-export function brokerRequirementProblem(layers: ConfigLayers): string | null {
-  const required = (problem: string | null): string | null => (problem === null ? null : REQUIREMENT + problem);
+export function findBrokerRequirementProblem(layers: ConfigLayers): string | null {
+  const withRequirementPrefix = (problem: string | null): string | null =>
+    problem === null ? null : REQUIREMENT_FAILED_PREFIX + problem;
   return (
-    groupRequirementProblem(layers) ??
-    required(logProblem(layers)) ??
-    cleanerProblem(layers) ??
-    required(replicaProblem(layers)) ??
-    required(cordonProblem(layers)) ??
-    required(requestMemoryProblem(layers)) ??
-    overridesProblem(layers) ??
-    required(idleProblem(layers) ?? principalProblem(layers))
+    findGroupRequirementProblem(layers) ??
+    withRequirementPrefix(findLogConfigProblem(layers)) ??
+    findCleanerProblem(layers) ??
+    withRequirementPrefix(findReplicaFetchProblem(layers)) ??
+    withRequirementPrefix(findCordonedDirsProblem(layers)) ??
+    withRequirementPrefix(findRequestMemoryProblem(layers)) ??
+    findConnectionOverridesProblem(layers) ??
+    withRequirementPrefix(findIdleTimeoutProblem(layers) ?? findPrincipalBuilderProblem(layers))
   );
 }
 
-function logProblem(layers: ConfigLayers): string | null {
-  if (effectiveTopicDefault(layers, 'segment.ms') < 1n) return 'log.roll.ms must be greater than or equal to 1';
-  const jitterMs = BigInt(setBrokerConfig(layers, 'log.roll.jitter.ms')?.trim() ?? '0');
+function findLogConfigProblem(layers: ConfigLayers): string | null {
+  if (getEffectiveTopicDefault(layers, 'segment.ms') < 1n) return 'log.roll.ms must be greater than or equal to 1';
+  const jitterMs = BigInt(getExplicitBrokerConfig(layers, 'log.roll.jitter.ms')?.trim() ?? '0');
   if (jitterMs < 0n) return 'log.roll.jitter.ms must be greater than or equal to 0';
-  return effectiveTopicDefault(layers, 'retention.ms') === 0n
+  return getEffectiveTopicDefault(layers, 'retention.ms') === 0n
     ? 'log.retention.ms must be unlimited (-1) or, greater than or equal to 1'
     : null;
 }
 
-function cleanerProblem(layers: ConfigLayers): string | null {
-  const threads = Number(effectiveBrokerValue(layers, 'log.cleaner.threads'));
+function findCleanerProblem(layers: ConfigLayers): string | null {
+  const threads = Number(getEffectiveBrokerValue(layers, 'log.cleaner.threads'));
   if (threads === 0) return '/ by zero';
-  const bytes = Number(effectiveBrokerValue(layers, 'log.cleaner.dedupe.buffer.size'));
-  if (Math.trunc(bytes / threads) > MEBIBYTE) return null;
-  return `${REQUIREMENT}log.cleaner.dedupe.buffer.size must be at least 1MB per cleaner thread.`;
+  const dedupeBufferBytes = Number(getEffectiveBrokerValue(layers, 'log.cleaner.dedupe.buffer.size'));
+  if (Math.trunc(dedupeBufferBytes / threads) > MEBIBYTE) return null;
+  return `${REQUIREMENT_FAILED_PREFIX}log.cleaner.dedupe.buffer.size must be at least 1MB per cleaner thread.`;
 }
 
-function replicaProblem(layers: ConfigLayers): string | null {
+function findReplicaFetchProblem(layers: ConfigLayers): string | null {
   const [waitMs, socketTimeoutMs, lagMs] = [
     'replica.fetch.wait.max.ms',
     'replica.socket.timeout.ms',
     'replica.lag.time.max.ms',
-  ].map((name) => Number(effectiveBrokerValue(layers, name))) as [number, number, number];
+  ].map((name) => Number(getEffectiveBrokerValue(layers, name))) as [number, number, number];
   if (waitMs > socketTimeoutMs) {
     return 'replica.socket.timeout.ms should always be at least replica.fetch.wait.max.ms to prevent unnecessary socket timeouts';
   }
@@ -63,31 +64,31 @@ function replicaProblem(layers: ConfigLayers): string | null {
     : null;
 }
 
-function requestMemoryProblem(layers: ConfigLayers): string | null {
-  const bytes = Number(effectiveBrokerValue(layers, 'queued.max.request.bytes'));
-  return bytes <= 0 || bytes >= Number(effectiveBrokerValue(layers, 'socket.request.max.bytes'))
+function findRequestMemoryProblem(layers: ConfigLayers): string | null {
+  const maxQueuedBytes = Number(getEffectiveBrokerValue(layers, 'queued.max.request.bytes'));
+  return maxQueuedBytes <= 0 || maxQueuedBytes >= Number(getEffectiveBrokerValue(layers, 'socket.request.max.bytes'))
     ? null
     : 'queued.max.request.bytes must be larger or equal to socket.request.max.bytes';
 }
 
-function overridesProblem(layers: ConfigLayers): string | null {
-  const overrides = connectionOverrides(effectiveBrokerValue(layers, 'max.connections.per.ip.overrides'));
-  const isZero = Number(effectiveBrokerValue(layers, 'max.connections.per.ip')) === 0;
-  if (overrides.ok && isZero && overrides.byHost.size === 0) {
-    return `${REQUIREMENT}max.connections.per.ip can be set to zero only if max.connections.per.ip.overrides property is set.`;
+function findConnectionOverridesProblem(layers: ConfigLayers): string | null {
+  const overrides = parseConnectionOverrides(getEffectiveBrokerValue(layers, 'max.connections.per.ip.overrides'));
+  const isPerIpLimitZero = Number(getEffectiveBrokerValue(layers, 'max.connections.per.ip')) === 0;
+  if (overrides.ok && isPerIpLimitZero && overrides.limitsByHost.size === 0) {
+    return `${REQUIREMENT_FAILED_PREFIX}max.connections.per.ip can be set to zero only if max.connections.per.ip.overrides property is set.`;
   }
   return overrides.ok ? null : overrides.problem;
 }
 
-function idleProblem(layers: ConfigLayers): string | null {
-  const [idle, delay] = ['connections.max.idle.ms', 'connection.failed.authentication.delay.ms'] as const;
-  const [idleMs, delayMs] = [effectiveBrokerValue(layers, idle), effectiveBrokerValue(layers, delay)];
+function findIdleTimeoutProblem(layers: ConfigLayers): string | null {
+  const [idleConfigName, delayConfigName] = ['connections.max.idle.ms', 'connection.failed.authentication.delay.ms'] as const;
+  const [idleMs, delayMs] = [getEffectiveBrokerValue(layers, idleConfigName), getEffectiveBrokerValue(layers, delayConfigName)];
   if (Number(idleMs) < 0 || Number(delayMs) < Number(idleMs)) return null;
-  return `${delay}=${delayMs} should always be less than ${idle}=${idleMs} to prevent failed authentication responses from timing out`;
+  return `${delayConfigName}=${delayMs} should always be less than ${idleConfigName}=${idleMs} to prevent failed authentication responses from timing out`;
 }
 
-function principalProblem(layers: ConfigLayers): string | null {
-  return effectiveBrokerValue(layers, PRINCIPAL_BUILDER) === DEFAULT_PRINCIPAL_BUILDER
+function findPrincipalBuilderProblem(layers: ConfigLayers): string | null {
+  return getEffectiveBrokerValue(layers, PRINCIPAL_BUILDER_CONFIG) === DEFAULT_PRINCIPAL_BUILDER
     ? null
-    : `${PRINCIPAL_BUILDER} must implement KafkaPrincipalSerde`;
+    : `${PRINCIPAL_BUILDER_CONFIG} must implement KafkaPrincipalSerde`;
 }

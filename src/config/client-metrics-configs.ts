@@ -2,9 +2,9 @@
 import { ConfigSource } from '../wire/config-resource.ts';
 import { CLIENT_METRICS_CONFIGS } from '../wire/generated/configs.ts';
 import { ErrorCode } from '../wire/generated/errors.ts';
-import { CLIENT_METRICS_DEFINITION, undefinedName, valueError } from './definition.ts';
+import { ORDERED_CLIENT_METRICS_CONFIGS, findUnknownConfigName, validateConfigValues } from './definition.ts';
 import { parseConfig } from './value.ts';
-import { listOfText } from './list.ts';
+import { splitCommaList } from './list.ts';
 import type { EffectiveConfig } from './sources.ts';
 import type { ApiError } from '../wire/api-error.ts';
 
@@ -17,27 +17,27 @@ const MATCH_PARAMETERS: ReadonlySet<string> = new Set([
   'client_source_port',
 ]);
 
-export function clientMetricsConfigsError(name: string, configs: ReadonlyMap<string, string>): ApiError | null {
+export function validateClientMetricsConfigs(name: string, configs: ReadonlyMap<string, string>): ApiError | null {
   if (name === '') return { error: ErrorCode.INVALID_REQUEST, message: "Subscription name can't be empty" };
-  const unknown = undefinedName(configs, CLIENT_METRICS_DEFINITION);
-  if (unknown !== undefined)
-    return { error: ErrorCode.INVALID_REQUEST, message: `Unknown client metrics configuration: ${unknown}` };
-  const wrong = valueError(configs, CLIENT_METRICS_DEFINITION);
-  if (wrong !== null) return { error: ErrorCode.INVALID_CONFIG, message: wrong };
+  const unknownName = findUnknownConfigName(configs, ORDERED_CLIENT_METRICS_CONFIGS);
+  if (unknownName !== undefined)
+    return { error: ErrorCode.INVALID_REQUEST, message: `Unknown client metrics configuration: ${unknownName}` };
+  const invalidValueMessage = validateConfigValues(configs, ORDERED_CLIENT_METRICS_CONFIGS);
+  if (invalidValueMessage !== null) return { error: ErrorCode.INVALID_CONFIG, message: invalidValueMessage };
   const interval = configs.get('interval.ms');
   if (interval !== undefined && (Number(interval) < 100 || Number(interval) > 3_600_000)) {
     const message = `Invalid value ${Number(interval)} for interval.ms, interval must be between 100 and 3600000 (1 hour)`;
     return { error: ErrorCode.INVALID_REQUEST, message };
   }
-  const illegal = listOfText(configs.get('match') ?? '').find((pattern) => !isMatchPattern(pattern));
-  return illegal === undefined
+  const illegalPattern = splitCommaList(configs.get('match') ?? '').find((pattern) => !isMatchPattern(pattern));
+  return illegalPattern === undefined
     ? null
-    : { error: ErrorCode.INVALID_CONFIG, message: `Illegal client matching pattern: ${illegal}` };
+    : { error: ErrorCode.INVALID_CONFIG, message: `Illegal client matching pattern: ${illegalPattern}` };
 }
 
 function isMatchPattern(pattern: string): boolean {
-  const [parameter, expression, ...more] = pattern.split('=');
-  if (parameter === undefined || expression === undefined || expression === '' || more.length > 0) return false;
+  const [parameter, expression, ...extraParts] = pattern.split('=');
+  if (parameter === undefined || expression === undefined || expression === '' || extraParts.length > 0) return false;
   if (!MATCH_PARAMETERS.has(parameter.trim())) return false;
   try {
     return RegExp(expression.trim()) instanceof RegExp;
@@ -47,14 +47,14 @@ function isMatchPattern(pattern: string): boolean {
 }
 
 /** All configs of a subscription, sorted by name. A subscription that does not exist has the defaults. */
-export function effectiveClientMetricsConfigs(own: ReadonlyMap<string, string>): readonly EffectiveConfig[] {
-  return CLIENT_METRICS_CONFIGS.map((fact) => {
-    const { name } = fact;
-    const set = own.get(name);
-    const parsed = set === undefined ? undefined : parseConfig(fact, set);
-    const value = parsed?.ok === true ? parsed.shown : (fact.default ?? null);
-    if (set === undefined) return { fact, name, value, source: ConfigSource.DEFAULT_CONFIG, synonyms: [] };
+export function resolveEffectiveClientMetricsConfigs(overrides: ReadonlyMap<string, string>): readonly EffectiveConfig[] {
+  return CLIENT_METRICS_CONFIGS.map((definition) => {
+    const { name } = definition;
+    const explicitValue = overrides.get(name);
+    const parseResult = explicitValue === undefined ? undefined : parseConfig(definition, explicitValue);
+    const value = parseResult?.ok === true ? parseResult.displayValue : (definition.default ?? null);
+    if (explicitValue === undefined) return { fact: definition, name, value, source: ConfigSource.DEFAULT_CONFIG, synonyms: [] };
     const source = ConfigSource.CLIENT_METRICS_CONFIG;
-    return { fact, name, value, source, synonyms: [{ name, value, source }] };
+    return { fact: definition, name, value, source, synonyms: [{ name, value, source }] };
   });
 }

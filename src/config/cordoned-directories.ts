@@ -3,33 +3,35 @@
  *
  * Source: KafkaConfig.validateValues in Apache Kafka 4.4.
  */
-import { BROKER_CONFIG_FACTS, type ConfigLayers, setBrokerConfig } from './sources.ts';
-import { listOfText } from './list.ts';
+import { BROKER_CONFIGS_BY_NAME, type ConfigLayers, getExplicitBrokerConfig } from './sources.ts';
+import { splitCommaList } from './list.ts';
 
 export const CORDONED_LOG_DIRS = 'cordoned.log.dirs';
-const ALL = '*';
+const ALL_DIRECTORIES_WILDCARD = '*';
 
-const itemsOf = (text: string | null | undefined): readonly string[] => [...new Set(listOfText(text ?? ''))];
+const parseUniqueItems = (text: string | null | undefined): readonly string[] => [...new Set(splitCommaList(text ?? ''))];
 
 /** The directories of `log.dirs`, or of `log.dir` when `log.dirs` is not set. */
-function namedDirectories({ properties }: ConfigLayers): readonly string[] {
-  const dirs = itemsOf(properties.get('log.dirs'));
-  return dirs.length > 0 ? dirs : itemsOf(properties.get('log.dir') ?? BROKER_CONFIG_FACTS.get('log.dir')?.default);
+function listConfiguredLogDirs({ properties }: ConfigLayers): readonly string[] {
+  const dirs = parseUniqueItems(properties.get('log.dirs'));
+  return dirs.length > 0 ? dirs : parseUniqueItems(properties.get('log.dir') ?? BROKER_CONFIGS_BY_NAME.get('log.dir')?.default);
 }
 
-export function cordonProblem(layers: ConfigLayers): string | null {
-  const cordoned = itemsOf(setBrokerConfig(layers, CORDONED_LOG_DIRS));
-  if (cordoned.includes(ALL)) {
-    return cordoned.length > 1 ? `When ${CORDONED_LOG_DIRS} is set to *, it must not contain other values` : null;
+export function findCordonedDirsProblem(layers: ConfigLayers): string | null {
+  const cordonedPaths = parseUniqueItems(getExplicitBrokerConfig(layers, CORDONED_LOG_DIRS));
+  if (cordonedPaths.includes(ALL_DIRECTORIES_WILDCARD)) {
+    return cordonedPaths.length > 1 ? `When ${CORDONED_LOG_DIRS} is set to *, it must not contain other values` : null;
   }
-  const named = namedDirectories(layers);
-  const missing = cordoned.filter((path) => !named.includes(path));
-  if (missing.length === 0) return null;
-  return `All entries in ${CORDONED_LOG_DIRS} must be present in log.dirs or log.dir. Missing entries : ${missing.join(', ')}`;
+  const configuredPaths = listConfiguredLogDirs(layers);
+  const unknownPaths = cordonedPaths.filter((path) => !configuredPaths.includes(path));
+  if (unknownPaths.length === 0) return null;
+  return `All entries in ${CORDONED_LOG_DIRS} must be present in log.dirs or log.dir. Missing entries : ${unknownPaths.join(', ')}`;
 }
 
 /** Whether each log directory is cordoned, in the order of `log.dirs`. */
-export function cordonedDirectories(layers: ConfigLayers): readonly boolean[] {
-  const cordoned = itemsOf(setBrokerConfig(layers, CORDONED_LOG_DIRS));
-  return namedDirectories(layers).map((path) => cordoned.includes(ALL) || cordoned.includes(path));
+export function computeCordonedFlags(layers: ConfigLayers): readonly boolean[] {
+  const cordonedPaths = parseUniqueItems(getExplicitBrokerConfig(layers, CORDONED_LOG_DIRS));
+  return listConfiguredLogDirs(layers).map(
+    (path) => cordonedPaths.includes(ALL_DIRECTORIES_WILDCARD) || cordonedPaths.includes(path),
+  );
 }

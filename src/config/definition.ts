@@ -7,20 +7,20 @@ import { CLIENT_METRICS_CONFIGS, type ConfigFact, GROUP_CONFIGS, TOPIC_CONFIGS }
 import { sortLikeJavaHashMap } from '../wire/java-hash.ts';
 import { parseConfig } from './value.ts';
 
-export type ConfigDefinition = ReadonlyMap<string, ConfigFact>;
+export type ConfigDefinitionsByName = ReadonlyMap<string, ConfigFact>;
 
-function defined(facts: readonly ConfigFact[], order: readonly string[]): ConfigDefinition {
-  const byName = new Map(facts.map((fact) => [fact.name, fact]));
+function orderDefinitions(definitions: readonly ConfigFact[], orderedNames: readonly string[]): ConfigDefinitionsByName {
+  const definitionsByName = new Map(definitions.map((configDefinition) => [configDefinition.name, configDefinition]));
   return new Map(
-    order.map((name) => {
-      const fact = byName.get(name);
-      if (fact === undefined) throw new Error(`${name} is in the order of configs, but not in protocol/configs.json`);
-      return [name, fact];
+    orderedNames.map((name) => {
+      const configDefinition = definitionsByName.get(name);
+      if (configDefinition === undefined) throw new Error(`${name} is in the order of configs, but not in protocol/configs.json`);
+      return [name, configDefinition];
     }),
   );
 }
 
-export const TOPIC_DEFINITION = defined(TOPIC_CONFIGS, [
+export const ORDERED_TOPIC_CONFIGS = orderDefinitions(TOPIC_CONFIGS, [
   'segment.bytes',
   'segment.ms',
   'segment.jitter.ms',
@@ -65,7 +65,7 @@ export const TOPIC_DEFINITION = defined(TOPIC_CONFIGS, [
   'confluent.value.subject.name.strategy',
 ]);
 
-export const GROUP_DEFINITION = defined(GROUP_CONFIGS, [
+export const ORDERED_GROUP_CONFIGS = orderDefinitions(GROUP_CONFIGS, [
   'consumer.session.timeout.ms',
   'consumer.heartbeat.interval.ms',
   'consumer.assignment.interval.ms',
@@ -95,19 +95,22 @@ export const GROUP_DEFINITION = defined(GROUP_CONFIGS, [
   'errors.deadletterqueue.copy.record.enable',
 ]);
 
-export const CLIENT_METRICS_DEFINITION = defined(CLIENT_METRICS_CONFIGS, ['metrics', 'interval.ms', 'match']);
+export const ORDERED_CLIENT_METRICS_CONFIGS = orderDefinitions(CLIENT_METRICS_CONFIGS, ['metrics', 'interval.ms', 'match']);
 
 /** The first name that is not in the definition, in the order in which a Java HashMap iterates over the names. */
-export function undefinedName(configs: ReadonlyMap<string, string>, definition: ConfigDefinition): string | undefined {
-  return sortLikeJavaHashMap([...configs.keys()], (name) => name).find((name) => !definition.has(name));
+export function findUnknownConfigName(
+  configs: ReadonlyMap<string, string>,
+  definitions: ConfigDefinitionsByName,
+): string | undefined {
+  return sortLikeJavaHashMap([...configs.keys()], (name) => name).find((name) => !definitions.has(name));
 }
 
 /** Kafka's error message for the first invalid value; null when all are valid. */
-export function valueError(configs: ReadonlyMap<string, string>, definition: ConfigDefinition): string | null {
-  for (const [name, fact] of definition) {
+export function validateConfigValues(configs: ReadonlyMap<string, string>, definitions: ConfigDefinitionsByName): string | null {
+  for (const [name, configDefinition] of definitions) {
     const text = configs.get(name);
-    const parsed = text === undefined ? undefined : parseConfig(fact, text);
-    if (parsed?.ok === false) return parsed.message;
+    const parseResult = text === undefined ? undefined : parseConfig(configDefinition, text);
+    if (parseResult?.ok === false) return parseResult.message;
   }
   return null;
 }

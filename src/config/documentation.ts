@@ -1,17 +1,20 @@
 /** Documentation of a config, as DescribeConfigs and the manual show it. */
 import type { ConfigFact } from '../wire/generated/configs.ts';
-import { BROKER_CONFIG_FACTS } from './sources.ts';
+import { BROKER_CONFIGS_BY_NAME } from './sources.ts';
 
 /** Undefined if Blumfeld does not act on the config. A group config has the effect of the broker config that it overrides. */
-export function effectOf({ does, broker }: ConfigFact): string | undefined {
-  return does ?? (typeof broker === 'string' ? BROKER_CONFIG_FACTS.get(broker)?.does : undefined);
+export function describeConfigEffect({ does: effectText, broker: brokerConfigName }: ConfigFact): string | undefined {
+  return effectText ?? (typeof brokerConfigName === 'string' ? BROKER_CONFIGS_BY_NAME.get(brokerConfigName)?.does : undefined);
 }
 
 /** If Blumfeld does not act on a config, the documentation consists of the config's type and default. */
-export function documentationOf(fact: ConfigFact): string {
-  const effect = effectOf(fact);
+export function buildConfigDocumentation(definition: ConfigFact): string {
+  const effect = describeConfigEffect(definition);
   if (effect !== undefined) return effect;
-  const { type, default: value } = fact;
-  const fallback = value === undefined || value === null ? 'No default' : `Default: ${value === '' ? 'empty' : value}`;
-  return `Type: ${type}. ${fallback}. Blumfeld checks and shows this config and does not act on it.`;
+  const { type, default: defaultValue } = definition;
+  const defaultText =
+    defaultValue === undefined || defaultValue === null
+      ? 'No default'
+      : `Default: ${defaultValue === '' ? 'empty' : defaultValue}`;
+  return `Type: ${type}. ${defaultText}. Blumfeld checks and shows this config and does not act on it.`;
 }

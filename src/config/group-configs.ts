@@ -4,23 +4,23 @@
  */
 import { ConfigSource } from '../wire/config-resource.ts';
 import { type ConfigFact, GROUP_CONFIGS } from '../wire/generated/configs.ts';
-import { GROUP_DEFINITION, undefinedName, valueError } from './definition.ts';
-import { shownText } from './value.ts';
-import { listOfText } from './list.ts';
+import { ORDERED_GROUP_CONFIGS, findUnknownConfigName, validateConfigValues } from './definition.ts';
+import { toConfigDisplayValue } from './value.ts';
+import { splitCommaList } from './list.ts';
 import {
-  BROKER_CONFIG_FACTS,
+  BROKER_CONFIGS_BY_NAME,
   type ConfigLayers,
   type ConfigSynonym,
   type EffectiveConfig,
-  brokerConfigSynonyms,
-  setBrokerConfig,
+  listBrokerConfigSynonyms,
+  getExplicitBrokerConfig,
 } from './sources.ts';
 
 /**
  * Each row contains a group config, and the broker configs that set its minimum and maximum. The limits apply only to values that
  * are set for the group itself.
  */
-const BOUNDS: readonly (readonly [string, string | null, string | null])[] = [
+const BOUNDED_CONFIGS: readonly (readonly [string, string | null, string | null])[] = [
   ['consumer.heartbeat.interval.ms', 'group.consumer.min.heartbeat.interval.ms', 'group.consumer.max.heartbeat.interval.ms'],
   ['consumer.session.timeout.ms', 'group.consumer.min.session.timeout.ms', 'group.consumer.max.session.timeout.ms'],
   ['consumer.assignment.interval.ms', 'group.consumer.min.assignment.interval.ms', 'group.consumer.max.assignment.interval.ms'],
@@ -42,95 +42,110 @@ const BOUNDS: readonly (readonly [string, string | null, string | null])[] = [
   ['streams.num.warmup.replicas', null, 'group.streams.max.warmup.replicas'],
 ];
 
-const TAGS = 'streams.rack.aware.assignment.tags';
+const ASSIGNMENT_TAGS_CONFIG = 'streams.rack.aware.assignment.tags';
 
-const TIMEOUTS: readonly (readonly [string, string])[] = [
+const SESSION_AND_HEARTBEAT_CONFIGS: readonly (readonly [string, string])[] = [
   ['consumer.session.timeout.ms', 'consumer.heartbeat.interval.ms'],
   ['share.session.timeout.ms', 'share.heartbeat.interval.ms'],
   ['streams.session.timeout.ms', 'streams.heartbeat.interval.ms'],
 ];
 
-const GROUP_CONFIG_FACTS: ReadonlyMap<string, ConfigFact> = new Map(GROUP_CONFIGS.map((fact) => [fact.name, fact]));
+const GROUP_CONFIGS_BY_NAME: ReadonlyMap<string, ConfigFact> = new Map(
+  GROUP_CONFIGS.map((definition) => [definition.name, definition]),
+);
 
-function groupConfigValue(fact: ConfigFact, own: ReadonlyMap<string, string>, layers: ConfigLayers): string | null {
-  const set = own.get(fact.name) ?? (typeof fact.broker === 'string' ? brokerValue(fact.broker, layers) : undefined);
-  return shownText(fact, set);
+function resolveGroupConfigValue(
+  definition: ConfigFact,
+  overrides: ReadonlyMap<string, string>,
+  layers: ConfigLayers,
+): string | null {
+  const configuredValue =
+    overrides.get(definition.name) ??
+    (typeof definition.broker === 'string' ? getBrokerValue(definition.broker, layers) : undefined);
+  return toConfigDisplayValue(definition, configuredValue);
 }
 
-export function groupConfigsError(configs: ReadonlyMap<string, string>, layers: ConfigLayers): string | null {
-  const unknown = undefinedName(configs, GROUP_DEFINITION);
-  if (unknown !== undefined) return `Unknown group config name: ${unknown}`;
+export function validateGroupConfigs(configs: ReadonlyMap<string, string>, layers: ConfigLayers): string | null {
+  const unknownName = findUnknownConfigName(configs, ORDERED_GROUP_CONFIGS);
+  if (unknownName !== undefined) return `Unknown group config name: ${unknownName}`;
   return (
-    tagsError(configs) ??
-    valueError(configs, GROUP_DEFINITION) ??
-    boundsError(configs, layers) ??
-    assignorError(configs, layers) ??
-    timeoutsError(configs, layers) ??
-    deadLetterError(configs)
+    validateTags(configs) ??
+    validateConfigValues(configs, ORDERED_GROUP_CONFIGS) ??
+    validateBounds(configs, layers) ??
+    validateAssignor(configs, layers) ??
+    validateTimeouts(configs, layers) ??
+    validateDeadLetterTopic(configs)
   );
 }
 
 /** Rejects duplicate tags. Kafka checks them before it parses any value. */
-function tagsError(configs: ReadonlyMap<string, string>): string | null {
-  const tags = listOfText(configs.get(TAGS) ?? '');
-  return new Set(tags).size === tags.length ? null : `${TAGS} must not contain duplicate tag keys.`;
+function validateTags(configs: ReadonlyMap<string, string>): string | null {
+  const tags = splitCommaList(configs.get(ASSIGNMENT_TAGS_CONFIG) ?? '');
+  return new Set(tags).size === tags.length ? null : `${ASSIGNMENT_TAGS_CONFIG} must not contain duplicate tag keys.`;
 }
 
-function boundsError(configs: ReadonlyMap<string, string>, layers: ConfigLayers): string | null {
-  for (const [name, min, max] of BOUNDS) {
+function validateBounds(configs: ReadonlyMap<string, string>, layers: ConfigLayers): string | null {
+  for (const [name, minConfigName, maxConfigName] of BOUNDED_CONFIGS) {
     const text = configs.get(name);
     if (text === undefined) continue;
-    const least = min === null ? null : Number(brokerValue(min, layers));
-    const most = max === null ? null : Number(brokerValue(max, layers));
+    const minValue = minConfigName === null ? null : Number(getBrokerValue(minConfigName, layers));
+    const maxValue = maxConfigName === null ? null : Number(getBrokerValue(maxConfigName, layers));
     const value = Number(text);
-    if (!(least !== null && value < least) && !(most !== null && value > most)) continue;
-    if (least === null) return `${name} must be less than or equal to ${most}`;
-    return most === null
-      ? `${name} must be greater than or equal to ${least}`
-      : `${name} must be in the range ${least} to ${most} inclusive.`;
+    if (!(minValue !== null && value < minValue) && !(maxValue !== null && value > maxValue)) continue;
+    if (minValue === null) return `${name} must be less than or equal to ${maxValue}`;
+    return maxValue === null
+      ? `${name} must be greater than or equal to ${minValue}`
+      : `${name} must be in the range ${minValue} to ${maxValue} inclusive.`;
   }
   return null;
 }
 
-function assignorError(configs: ReadonlyMap<string, string>, layers: ConfigLayers): string | null {
+function validateAssignor(configs: ReadonlyMap<string, string>, layers: ConfigLayers): string | null {
   const assignor = configs.get('streams.assignor.name');
   if (assignor === undefined) return null;
-  const registered = (brokerValue('group.streams.assignors', layers) ?? '').split(',').map((one) => one.trim());
-  if (registered.includes(assignor.trim())) return null;
-  return `streams.assignor.name '${assignor.trim()}' is not a registered task assignor. Registered assignors are: [${registered.join(', ')}].`;
+  const registeredAssignors = (getBrokerValue('group.streams.assignors', layers) ?? '').split(',').map((name) => name.trim());
+  if (registeredAssignors.includes(assignor.trim())) return null;
+  return `streams.assignor.name '${assignor.trim()}' is not a registered task assignor. Registered assignors are: [${registeredAssignors.join(', ')}].`;
 }
 
-function timeoutsError(configs: ReadonlyMap<string, string>, layers: ConfigLayers): string | null {
-  const valueOf = (name: string): number => {
-    const fact = GROUP_CONFIG_FACTS.get(name);
-    return Number(fact === undefined ? null : groupConfigValue(fact, configs, layers));
+function validateTimeouts(configs: ReadonlyMap<string, string>, layers: ConfigLayers): string | null {
+  const getNumericValue = (name: string): number => {
+    const definition = GROUP_CONFIGS_BY_NAME.get(name);
+    return Number(definition === undefined ? null : resolveGroupConfigValue(definition, configs, layers));
   };
-  for (const [session, heartbeat] of TIMEOUTS) {
-    if (!configs.has(session) && !configs.has(heartbeat)) continue;
-    if (valueOf(session) <= valueOf(heartbeat)) return `${session} must be greater than ${heartbeat}`;
+  for (const [sessionConfigName, heartbeatConfigName] of SESSION_AND_HEARTBEAT_CONFIGS) {
+    if (!configs.has(sessionConfigName) && !configs.has(heartbeatConfigName)) continue;
+    if (getNumericValue(sessionConfigName) <= getNumericValue(heartbeatConfigName))
+      return `${sessionConfigName} must be greater than ${heartbeatConfigName}`;
   }
   return null;
 }
 
-function deadLetterError(configs: ReadonlyMap<string, string>): string | null {
+function validateDeadLetterTopic(configs: ReadonlyMap<string, string>): string | null {
   const isInternal = configs.get('errors.deadletterqueue.topic.name')?.startsWith('__') === true;
   return isInternal ? "errors.deadletterqueue.topic.name: DLQ topic name must not start with '__'" : null;
 }
 
-function brokerValue(name: string, layers: ConfigLayers): string | null {
-  return setBrokerConfig(layers, name) ?? BROKER_CONFIG_FACTS.get(name)?.default ?? null;
+function getBrokerValue(name: string, layers: ConfigLayers): string | null {
+  return getExplicitBrokerConfig(layers, name) ?? BROKER_CONFIGS_BY_NAME.get(name)?.default ?? null;
 }
 
 /** All configs of a group, sorted by name. Internal configs appear only when they are set. */
-export function effectiveGroupConfigs(own: ReadonlyMap<string, string>, layers: ConfigLayers): readonly EffectiveConfig[] {
-  const shown = GROUP_CONFIGS.filter((fact) => fact.internal !== true || own.has(fact.name));
-  return shown.map((fact) => {
-    const { name } = fact;
-    const value = groupConfigValue(fact, own, layers);
-    const fallback: ConfigSynonym = { name, value: fact.default ?? null, source: ConfigSource.DEFAULT_CONFIG };
-    const builtIn = fact.default === undefined || fact.default === null ? [] : [fallback];
-    const inherited = typeof fact.broker === 'string' ? brokerConfigSynonyms(layers, fact.broker, false) : builtIn;
-    const synonyms = own.has(name) ? [{ name, value, source: ConfigSource.GROUP_CONFIG }, ...inherited] : inherited;
-    return { fact, name, value, source: synonyms[0]?.source ?? ConfigSource.DEFAULT_CONFIG, synonyms };
+export function resolveEffectiveGroupConfigs(
+  overrides: ReadonlyMap<string, string>,
+  layers: ConfigLayers,
+): readonly EffectiveConfig[] {
+  const visibleDefinitions = GROUP_CONFIGS.filter((definition) => definition.internal !== true || overrides.has(definition.name));
+  return visibleDefinitions.map((definition) => {
+    const { name } = definition;
+    const value = resolveGroupConfigValue(definition, overrides, layers);
+    const defaultSynonym: ConfigSynonym = { name, value: definition.default ?? null, source: ConfigSource.DEFAULT_CONFIG };
+    const builtInSynonyms = definition.default === undefined || definition.default === null ? [] : [defaultSynonym];
+    const inheritedSynonyms =
+      typeof definition.broker === 'string' ? listBrokerConfigSynonyms(layers, definition.broker, false) : builtInSynonyms;
+    const synonyms = overrides.has(name)
+      ? [{ name, value, source: ConfigSource.GROUP_CONFIG }, ...inheritedSynonyms]
+      : inheritedSynonyms;
+    return { fact: definition, name, value, source: synonyms[0]?.source ?? ConfigSource.DEFAULT_CONFIG, synonyms };
   });
 }

@@ -3,49 +3,52 @@
  *
  * Source: GroupCoordinatorConfig and ShareGroupConfig in Apache Kafka 4.4. Order and messages are Kafka's.
  */
-import { effectiveBrokerValue } from './in-force.ts';
-import { type ConfigLayers, setBrokerConfig } from './sources.ts';
-import { listOfText } from './list.ts';
+import { getEffectiveBrokerValue } from './in-force.ts';
+import { type ConfigLayers, getExplicitBrokerConfig } from './sources.ts';
+import { splitCommaList } from './list.ts';
 
 type Relation = 'greater than or equal to' | 'less than or equal to' | 'less than';
-type Pair = readonly [name: string, relation: Relation, other: string];
+type ConfigConstraint = readonly [name: string, relation: Relation, other: string];
 
-const HOLDS: Readonly<Record<Relation, (a: number, b: number) => boolean>> = {
+const COMPARATORS_BY_RELATION: Readonly<Record<Relation, (a: number, b: number) => boolean>> = {
   'greater than or equal to': (a, b) => a >= b,
   'less than or equal to': (a, b) => a <= b,
   'less than': (a, b) => a < b,
 };
 
 /** Requires that an interval or timeout lies between its minimum and maximum, and that the maximum is not below the minimum. */
-const bounded = (kind: string, what: string): readonly Pair[] => [
-  [`group.${kind}.max.${what}`, 'greater than or equal to', `group.${kind}.min.${what}`],
-  [`group.${kind}.${what}`, 'greater than or equal to', `group.${kind}.min.${what}`],
-  [`group.${kind}.${what}`, 'less than or equal to', `group.${kind}.max.${what}`],
+const buildRangeConstraints = (groupType: string, configSuffix: string): readonly ConfigConstraint[] => [
+  [`group.${groupType}.max.${configSuffix}`, 'greater than or equal to', `group.${groupType}.min.${configSuffix}`],
+  [`group.${groupType}.${configSuffix}`, 'greater than or equal to', `group.${groupType}.min.${configSuffix}`],
+  [`group.${groupType}.${configSuffix}`, 'less than or equal to', `group.${groupType}.max.${configSuffix}`],
 ];
 
-const times = (kind: string): readonly Pair[] => [
-  ...bounded(kind, 'heartbeat.interval.ms'),
-  ...bounded(kind, 'session.timeout.ms'),
-  [`group.${kind}.heartbeat.interval.ms`, 'less than', `group.${kind}.session.timeout.ms`],
+const buildTimingConstraints = (groupType: string): readonly ConfigConstraint[] => [
+  ...buildRangeConstraints(groupType, 'heartbeat.interval.ms'),
+  ...buildRangeConstraints(groupType, 'session.timeout.ms'),
+  [`group.${groupType}.heartbeat.interval.ms`, 'less than', `group.${groupType}.session.timeout.ms`],
 ];
 
-const limited = (what: string): readonly Pair[] => [
-  [`group.share.max.${what}`, 'greater than or equal to', `group.share.${what}`],
-  [`group.share.${what}`, 'greater than or equal to', `group.share.min.${what}`],
+const buildShareLimitConstraints = (configSuffix: string): readonly ConfigConstraint[] => [
+  [`group.share.max.${configSuffix}`, 'greater than or equal to', `group.share.${configSuffix}`],
+  [`group.share.${configSuffix}`, 'greater than or equal to', `group.share.min.${configSuffix}`],
 ];
 
-const CONSUMER: readonly Pair[] = [...times('consumer'), ...bounded('consumer', 'assignment.interval.ms')];
-const SHARE_ASSIGNMENT = bounded('share', 'assignment.interval.ms');
-const STREAMS: readonly Pair[] = [
-  ...times('streams'),
-  ...bounded('streams', 'assignment.interval.ms'),
+const CONSUMER_CONSTRAINTS: readonly ConfigConstraint[] = [
+  ...buildTimingConstraints('consumer'),
+  ...buildRangeConstraints('consumer', 'assignment.interval.ms'),
+];
+const SHARE_ASSIGNMENT_CONSTRAINTS = buildRangeConstraints('share', 'assignment.interval.ms');
+const STREAMS_CONSTRAINTS: readonly ConfigConstraint[] = [
+  ...buildTimingConstraints('streams'),
+  ...buildRangeConstraints('streams', 'assignment.interval.ms'),
   ['group.streams.num.standby.replicas', 'less than or equal to', 'group.streams.max.standby.replicas'],
   ['group.streams.task.offset.interval.ms', 'greater than or equal to', 'group.streams.min.task.offset.interval.ms'],
   ['group.streams.num.warmup.replicas', 'less than or equal to', 'group.streams.max.warmup.replicas'],
 ];
-const SHARE: readonly Pair[] = [
-  ...limited('delivery.count.limit'),
-  ...limited('partition.max.record.locks'),
+const SHARE_CONSTRAINTS: readonly ConfigConstraint[] = [
+  ...buildShareLimitConstraints('delivery.count.limit'),
+  ...buildShareLimitConstraints('partition.max.record.locks'),
   ['group.share.record.lock.duration.ms', 'greater than or equal to', 'group.share.min.record.lock.duration.ms'],
   ['group.share.max.record.lock.duration.ms', 'greater than or equal to', 'group.share.record.lock.duration.ms'],
   ['group.share.max.share.sessions', 'greater than or equal to', 'group.share.max.size'],
@@ -55,64 +58,71 @@ const SHARE: readonly Pair[] = [
  * Short names of Apache Kafka's built-in assignors. Any other value must name an Apache Kafka class, since Blumfeld loads no Java
  * plug-ins.
  */
-const ASSIGNORS: readonly (readonly [config: string, own: readonly string[]])[] = [
+const BUILT_IN_ASSIGNORS: readonly (readonly [config: string, own: readonly string[]])[] = [
   ['group.consumer.assignors', ['uniform', 'range']],
   ['group.streams.assignors', ['sticky']],
   ['group.share.assignors', ['simple']],
 ];
-const OWN_CLASS = /^org\.apache\.kafka\.[\w.$]+$/;
+const KAFKA_CLASS_PATTERN = /^org\.apache\.kafka\.[\w.$]+$/;
 
-export function groupRequirementProblem(layers: ConfigLayers): string | null {
+export function findGroupRequirementProblem(layers: ConfigLayers): string | null {
   return (
-    protocolsProblem(layers) ??
-    codecProblem(layers, 'offsets.topic.compression.codec') ??
-    assignorsProblem(layers) ??
-    pairsProblem(layers, CONSUMER) ??
-    pairsProblem(layers, times('share')) ??
-    shareAssignorsProblem(layers) ??
-    pairsProblem(layers, SHARE_ASSIGNMENT) ??
-    pairsProblem(layers, STREAMS) ??
-    tagsProblem(
+    findProtocolsProblem(layers) ??
+    findCodecProblem(layers, 'offsets.topic.compression.codec') ??
+    findAssignorsProblem(layers) ??
+    findConstraintViolation(layers, CONSUMER_CONSTRAINTS) ??
+    findConstraintViolation(layers, buildTimingConstraints('share')) ??
+    findShareAssignorsProblem(layers) ??
+    findConstraintViolation(layers, SHARE_ASSIGNMENT_CONSTRAINTS) ??
+    findConstraintViolation(layers, STREAMS_CONSTRAINTS) ??
+    findTagsProblem(
       'group.streams.rack.aware.assignment.tags',
-      setBrokerConfig(layers, 'group.streams.rack.aware.assignment.tags'),
+      getExplicitBrokerConfig(layers, 'group.streams.rack.aware.assignment.tags'),
     ) ??
-    pairsProblem(layers, SHARE) ??
-    codecProblem(layers, 'share.coordinator.state.topic.compression.codec')
+    findConstraintViolation(layers, SHARE_CONSTRAINTS) ??
+    findCodecProblem(layers, 'share.coordinator.state.topic.compression.codec')
   );
 }
 
 /** Kafka checks the tags for duplicates before it parses the list, because parsing drops duplicates at startup. */
-function tagsProblem(name: string, text: string | undefined): string | null {
-  const tags = listOfText(text ?? '');
+function findTagsProblem(name: string, text: string | undefined): string | null {
+  const tags = splitCommaList(text ?? '');
   return new Set(tags).size < tags.length ? `${name} must not contain duplicate tag keys.` : null;
 }
 
-function pairsProblem(layers: ConfigLayers, pairs: readonly Pair[]): string | null {
-  const valueOf = (name: string): number => Number(effectiveBrokerValue(layers, name));
-  const broken = pairs.find(([name, relation, other]) => !HOLDS[relation](valueOf(name), valueOf(other)));
-  return broken === undefined ? null : `${broken[0]} must be ${broken[1]} ${broken[2]}`;
+function findConstraintViolation(layers: ConfigLayers, constraints: readonly ConfigConstraint[]): string | null {
+  const getNumericValue = (name: string): number => Number(getEffectiveBrokerValue(layers, name));
+  const violatedConstraint = constraints.find(
+    ([name, relation, otherName]) => !COMPARATORS_BY_RELATION[relation](getNumericValue(name), getNumericValue(otherName)),
+  );
+  return violatedConstraint === undefined
+    ? null
+    : `${violatedConstraint[0]} must be ${violatedConstraint[1]} ${violatedConstraint[2]}`;
 }
 
-function protocolsProblem(layers: ConfigLayers): string | null {
-  const protocols = listOfText(effectiveBrokerValue(layers, 'group.coordinator.rebalance.protocols'));
+function findProtocolsProblem(layers: ConfigLayers): string | null {
+  const protocols = splitCommaList(getEffectiveBrokerValue(layers, 'group.coordinator.rebalance.protocols'));
   return protocols.includes('classic') ? null : "Disabling the 'classic' protocol is not supported.";
 }
 
-function codecProblem(layers: ConfigLayers, name: string): string | null {
-  const id = Number(effectiveBrokerValue(layers, name));
+function findCodecProblem(layers: ConfigLayers, name: string): string | null {
+  const id = Number(getEffectiveBrokerValue(layers, name));
   return id >= 0 && id <= 4 ? null : `Unknown compression type id: ${id}`;
 }
 
-function assignorsProblem(layers: ConfigLayers): string | null {
-  for (const [config, own] of ASSIGNORS) {
-    const unknown = listOfText(effectiveBrokerValue(layers, config)).find((one) => !own.includes(one) && !OWN_CLASS.test(one));
-    if (unknown !== undefined) return `Invalid value ${unknown} for configuration ${config}: Class cannot be found`;
+function findAssignorsProblem(layers: ConfigLayers): string | null {
+  for (const [config, builtInNames] of BUILT_IN_ASSIGNORS) {
+    const unknownAssignor = splitCommaList(getEffectiveBrokerValue(layers, config)).find(
+      (assignor) => !builtInNames.includes(assignor) && !KAFKA_CLASS_PATTERN.test(assignor),
+    );
+    if (unknownAssignor !== undefined)
+      return `Invalid value ${unknownAssignor} for configuration ${config}: Class cannot be found`;
   }
   return null;
 }
 
-function shareAssignorsProblem(layers: ConfigLayers): string | null {
+function findShareAssignorsProblem(layers: ConfigLayers): string | null {
   const name = 'group.share.assignors';
-  const count = listOfText(effectiveBrokerValue(layers, name)).length;
+  const count = splitCommaList(getEffectiveBrokerValue(layers, name)).length;
   return count === 1 ? null : `${name} must contain exactly one assignor, but found ${count}`;
 }

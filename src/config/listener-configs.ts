@@ -4,53 +4,53 @@
  */
 import { type BrokerConfigs, type ConfigReader, ConfigValues } from './reader.ts';
 import { SettingsError } from './settings-error.ts';
-import { BROKER_CONFIG_FACTS } from './sources.ts';
+import { BROKER_CONFIGS_BY_NAME } from './sources.ts';
 import { type ConfigValue, parseConfig } from './value.ts';
 
 /** The effective configs at the time of each call. Reading an invalid value throws SettingsError. */
-export interface ConfigsOfListener extends ConfigReader {
+export interface ListenerConfigReader extends ConfigReader {
   /** The name under which the config is set, with or without the listener prefix. Used in error messages. */
-  nameOf(name: string): string;
+  resolveName(name: string): string;
   isSet(name: string): boolean;
 }
 
-export function configsOfListener(
-  all: Pick<BrokerConfigs, 'explicit'>,
+export function createListenerConfigReader(
+  brokerConfigs: Pick<BrokerConfigs, 'explicit'>,
   listenerName: string,
   mechanism?: string,
-): ConfigsOfListener {
-  const ofMechanism = mechanism === undefined ? '' : `${mechanism.toLowerCase()}.`;
-  return new OfListener(all.explicit(), `listener.name.${listenerName.toLowerCase()}.${ofMechanism}`);
+): ListenerConfigReader {
+  const mechanismPrefix = mechanism === undefined ? '' : `${mechanism.toLowerCase()}.`;
+  return new PrefixedListenerConfigs(brokerConfigs.explicit(), `listener.name.${listenerName.toLowerCase()}.${mechanismPrefix}`);
 }
 
-class OfListener extends ConfigValues implements ConfigsOfListener {
-  readonly #set: ReadonlyMap<string, string>;
+class PrefixedListenerConfigs extends ConfigValues implements ListenerConfigReader {
+  readonly #explicitConfigs: ReadonlyMap<string, string>;
   readonly #prefix: string;
 
-  constructor(set: ReadonlyMap<string, string>, prefix: string) {
+  constructor(explicitConfigs: ReadonlyMap<string, string>, prefix: string) {
     super();
-    this.#set = set;
+    this.#explicitConfigs = explicitConfigs;
     this.#prefix = prefix;
   }
 
-  nameOf(name: string): string {
-    const own = this.#prefix + name;
-    return this.#set.has(own) ? own : name;
+  resolveName(name: string): string {
+    const prefixedName = this.#prefix + name;
+    return this.#explicitConfigs.has(prefixedName) ? prefixedName : name;
   }
 
   isSet(name: string): boolean {
-    return this.#set.has(this.nameOf(name));
+    return this.#explicitConfigs.has(this.resolveName(name));
   }
 
   protected override valueOf(name: string): ConfigValue {
-    const fact = BROKER_CONFIG_FACTS.get(name);
-    if (fact === undefined) throw new Error(`${name} is not a broker config`);
-    const text = this.#set.get(this.nameOf(name)) ?? fact.default;
+    const definition = BROKER_CONFIGS_BY_NAME.get(name);
+    if (definition === undefined) throw new Error(`${name} is not a broker config`);
+    const text = this.#explicitConfigs.get(this.resolveName(name)) ?? definition.default;
     if (text === undefined || text === null) return null;
-    const parsed = parseConfig(fact, text);
-    if (parsed.ok) return parsed.value;
+    const parseResult = parseConfig(definition, text);
+    if (parseResult.ok) return parseResult.value;
     throw new SettingsError(
-      fact.type === 'PASSWORD' ? `Invalid value [hidden] for configuration ${this.nameOf(name)}` : parsed.message,
+      definition.type === 'PASSWORD' ? `Invalid value [hidden] for configuration ${this.resolveName(name)}` : parseResult.message,
     );
   }
 }

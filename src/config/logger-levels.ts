@@ -18,33 +18,38 @@ export const isLoggerLevel = (text: string | null): text is LoggerLevel =>
 type LevelChange = Request<'incrementalAlterConfigs'>['resources'][number]['configs'][number];
 
 const { SET, DELETE, APPEND, SUBTRACT } = ConfigOperation;
-const NEVER_ALLOWED: ReadonlyMap<number, string> = new Map([
+const FORBIDDEN_OPERATION_NAMES: ReadonlyMap<number, string> = new Map([
   [APPEND, 'APPEND operation'],
   [SUBTRACT, 'SUBTRACT operation'],
 ]);
 
-export function loggerLevelsError(resourceName: string, changes: readonly LevelChange[], nodeId: number): ApiError | null {
-  const named = parseJavaInt(resourceName);
-  if (named === undefined) return createInvalidRequestError(`Node id must be an integer, but it is: ${resourceName}`);
-  if (named !== nodeId) return createInvalidRequestError(`Unexpected node id. Expected ${nodeId}, but received ${named}`);
+export function validateLoggerLevelChanges(
+  resourceName: string,
+  changes: readonly LevelChange[],
+  nodeId: number,
+): ApiError | null {
+  const requestedNodeId = parseJavaInt(resourceName);
+  if (requestedNodeId === undefined) return createInvalidRequestError(`Node id must be an integer, but it is: ${resourceName}`);
+  if (requestedNodeId !== nodeId)
+    return createInvalidRequestError(`Unexpected node id. Expected ${nodeId}, but received ${requestedNodeId}`);
   for (const change of changes) {
-    const error = levelError(change);
+    const error = validateLevelChange(change);
     if (error !== null) return error;
   }
   return null;
 }
 
-function levelError({ name, configOperation, value }: LevelChange): ApiError | null {
+function validateLevelChange({ name, configOperation, value }: LevelChange): ApiError | null {
   if (configOperation !== SET && configOperation !== DELETE) {
-    const operation = NEVER_ALLOWED.get(configOperation) ?? `Unknown operation type ${configOperation}`;
+    const operation = FORBIDDEN_OPERATION_NAMES.get(configOperation) ?? `Unknown operation type ${configOperation}`;
     return createInvalidRequestError(`${operation} is not allowed for the BROKER_LOGGER resource`);
   }
   if (!isLoggerName(name)) return createInvalidConfigError(`Logger ${name} does not exist!`);
   if (configOperation === DELETE)
     return name === ROOT_LOGGER ? createInvalidRequestError('Removing the log level of the root logger is not allowed') : null;
   if (isLoggerLevel(value)) return null;
-  const valid = [...LOGGER_LEVELS].sort().join(', ');
+  const validLevels = [...LOGGER_LEVELS].sort().join(', ');
   return createInvalidConfigError(
-    `Cannot set the log level of ${name} to ${value} as it is not a supported log level. Valid log levels are ${valid}`,
+    `Cannot set the log level of ${name} to ${value} as it is not a supported log level. Valid log levels are ${validLevels}`,
   );
 }

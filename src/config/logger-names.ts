@@ -27,10 +27,10 @@ export const REQUEST_CHANNEL_LOGGER = 'kafka.network.RequestChannel$';
 export type LoggerName = (typeof LOGGERS)[number] | typeof REQUEST_LOGGER;
 export const ROOT_LOGGER = 'root' satisfies LoggerName;
 
-export const PART_LOGGERS: readonly LoggerName[] = [...LOGGERS, REQUEST_LOGGER];
+export const BLUMFELD_LOGGERS: readonly LoggerName[] = [...LOGGERS, REQUEST_LOGGER];
 
 /** Apache Kafka's other loggers, grouped by the Blumfeld logger that covers the same work. */
-const OF_PARTS: Readonly<Partial<Record<LoggerName, string>>> = {
+const KAFKA_LOGGERS_BY_BLUMFELD_LOGGER: Readonly<Partial<Record<LoggerName, string>>> = {
   [REQUEST_LOGGER]: REQUEST_CHANNEL_LOGGER,
   'kafka.network.SocketServer': `
     kafka.network.ConnectionQuotas kafka.network.DataPlaneAcceptor kafka.network.Processor kafka.server.ControllerApis
@@ -100,7 +100,7 @@ const OF_PARTS: Readonly<Partial<Record<LoggerName, string>>> = {
 };
 
 /** Apache Kafka's loggers that have no counterpart in Blumfeld. */
-const WITHOUT_PART = `
+const UNMAPPED_KAFKA_LOGGERS = `
   LogFutureTimestampLogger com.yammer.metrics.reporting.JmxReporter kafka.server.TopicConfigHandler
   kafka.server.metadata.BrokerMetadataPublisher kafka.server.metadata.DynamicConfigPublisher
   kafka.server.share.ReplicaManagerLogReader kafka.server.share.ReplicaManagerPartitionMetadataProvider
@@ -138,25 +138,27 @@ const WITHOUT_PART = `
   org.apache.kafka.server.util.timer.SystemTimerReaper$Reaper org.apache.kafka.snapshot.Snapshots
   org.apache.kafka.timeline.SnapshotRegistry`;
 
-const wordsOf = (text: string): string[] => text.trim().split(/\s+/);
+const splitAtWhitespace = (text: string): string[] => text.trim().split(/\s+/);
 
-let parts: ReadonlyMap<string, LoggerName | undefined> | undefined;
+let cachedLoggerMapping: ReadonlyMap<string, LoggerName | undefined> | undefined;
 
 /**
  * All loggers that clients can see, each with the Blumfeld logger that covers it. Built on first use, since the logger levels of
  * most brokers never change.
  */
-function partsByName(): ReadonlyMap<string, LoggerName | undefined> {
-  parts ??= new Map([
-    ...PART_LOGGERS.map((name) => [name, name] as const),
-    ...Object.entries(OF_PARTS).flatMap(([part, names]) => wordsOf(names).map((name) => [name, part as LoggerName] as const)),
-    ...wordsOf(WITHOUT_PART).map((name) => [name, undefined] as const),
+function getLoggerMapping(): ReadonlyMap<string, LoggerName | undefined> {
+  cachedLoggerMapping ??= new Map([
+    ...BLUMFELD_LOGGERS.map((name) => [name, name] as const),
+    ...Object.entries(KAFKA_LOGGERS_BY_BLUMFELD_LOGGER).flatMap(([blumfeldLogger, names]) =>
+      splitAtWhitespace(names).map((name) => [name, blumfeldLogger as LoggerName] as const),
+    ),
+    ...splitAtWhitespace(UNMAPPED_KAFKA_LOGGERS).map((name) => [name, undefined] as const),
   ]);
-  return parts;
+  return cachedLoggerMapping;
 }
 
-export const allLoggers = (): readonly string[] => [...partsByName().keys()].sort();
-export const isLoggerName = (name: string): boolean => partsByName().has(name);
+export const listLoggerNames = (): readonly string[] => [...getLoggerMapping().keys()].sort();
+export const isLoggerName = (name: string): boolean => getLoggerMapping().has(name);
 
 /** The Blumfeld logger that the level of `name` affects; undefined if there is none. */
-export const partOf = (name: string): LoggerName | undefined => partsByName().get(name);
+export const toBlumfeldLogger = (name: string): LoggerName | undefined => getLoggerMapping().get(name);

@@ -7,30 +7,30 @@ import type { ConfigValue } from './value.ts';
 export type BrokerConfigName = keyof BrokerConfigTypes;
 
 /** Names of the configs that have one of these types. */
-type Named<Type extends string> = {
+type ConfigNameOfType<Type extends string> = {
   [Name in BrokerConfigName]: BrokerConfigTypes[Name] extends Type ? Name : never;
 }[BrokerConfigName];
 
 export interface ConfigReader {
-  int(name: Named<'INT' | 'SHORT'>): number;
+  int(name: ConfigNameOfType<'INT' | 'SHORT'>): number;
   /** Clamped to the range of safe integers. */
-  long(name: Named<'INT' | 'LONG'>): number;
-  double(name: Named<'DOUBLE'>): number;
-  boolean(name: Named<'BOOLEAN'>): boolean;
+  long(name: ConfigNameOfType<'INT' | 'LONG'>): number;
+  double(name: ConfigNameOfType<'DOUBLE'>): number;
+  boolean(name: ConfigNameOfType<'BOOLEAN'>): boolean;
   string(name: BrokerConfigName): string;
   optional(name: BrokerConfigName): string | null;
-  list(name: Named<'LIST'>): readonly string[];
+  list(name: ConfigNameOfType<'LIST'>): readonly string[];
 }
 
 /** The brokers of a profile's cluster. Only releases that do not limit min.insync.replicas need the functions. */
 export interface ImitatedBrokers {
   readonly count: number;
   /** Receives the replication factor that was requested for a new topic. */
-  noteFactor?(topic: string, topicId: string, factor: number): void;
-  /** The number of replicas that the partition would have there. `registered`: the number of brokers here. */
-  factorOf?(
+  recordReplicationFactor?(topic: string, topicId: string, replicationFactor: number): void;
+  /** The number of replicas that the partition would have there. `registeredBrokerCount`: the number of brokers here. */
+  getReplicationFactor?(
     partition: { readonly topic: string; readonly topicId: string; readonly replicas: readonly number[] },
-    registered: number,
+    registeredBrokerCount: number,
   ): number;
 }
 
@@ -54,16 +54,16 @@ export abstract class ConfigValues {
   protected abstract valueOf(name: string): ConfigValue;
 
   int(name: string): number {
-    return Number(this.#numeric(name));
+    return Number(this.#getNumericValue(name));
   }
 
   long(name: string): number {
-    const value = Number(this.#numeric(name));
+    const value = Number(this.#getNumericValue(name));
     return Math.max(-Number.MAX_SAFE_INTEGER, Math.min(Number.MAX_SAFE_INTEGER, value));
   }
 
   double(name: string): number {
-    return Number(this.#numeric(name));
+    return Number(this.#getNumericValue(name));
   }
 
   boolean(name: string): boolean {
@@ -90,7 +90,7 @@ export abstract class ConfigValues {
     return value;
   }
 
-  #numeric(name: string): bigint | number {
+  #getNumericValue(name: string): bigint | number {
     const value = this.valueOf(name);
     if (typeof value !== 'bigint' && typeof value !== 'number')
       throw new Error(`broker config ${name} is not a number: ${String(value)}`);

@@ -6,17 +6,17 @@
  * Source: DynamicBrokerConfig, DynamicThreadPool, DynamicLogConfig, SocketServer and LogCleaner.validateReconfiguration in Apache
  * Kafka 4.4.
  */
-import { brokerRequirementProblem } from './broker-requirements.ts';
-import { effectiveBrokerValue, effectiveTopicDefault } from './in-force.ts';
-import { type ConfigLayers, setBrokerConfig } from './sources.ts';
-import { listOfText } from './list.ts';
-import { listenersProblem, unchangeableListeners } from './listener-requirements.ts';
+import { findBrokerRequirementProblem } from './broker-requirements.ts';
+import { getEffectiveBrokerValue, getEffectiveTopicDefault } from './in-force.ts';
+import { type ConfigLayers, getExplicitBrokerConfig } from './sources.ts';
+import { splitCommaList } from './list.ts';
+import { findListenersProblem, findListenerChangeProblem } from './listener-requirements.ts';
 
 /**
  * Sizes of Kafka's thread pools, in the order in which Kafka validates them. Blumfeld has no such pools, so the values have no
  * effect, but the same rules apply.
  */
-const THREAD_POOLS = [
+const THREAD_POOL_CONFIGS = [
   'num.io.threads',
   'num.replica.fetchers',
   'num.recovery.threads.per.data.dir',
@@ -29,89 +29,110 @@ const THREAD_POOLS = [
 ] as const;
 
 /**
- * Kafka's error message for a dynamic update from `before` to `after`; null when it is valid. The caller has checked the types of
+ * Kafka's error message for a dynamic update from `oldLayers` to `newLayers`; null when it is valid. The caller has checked the types of
  * all values.
  */
-export function reconfigurationError(before: ConfigLayers, after: ConfigLayers): string | null {
-  const whole = listenersProblem(after) ?? brokerRequirementProblem(after);
-  if (whole !== null) return whole;
-  const step =
-    reportersProblem(after) ??
-    connectionsProblem(after) ??
-    threadsProblem(before, after) ??
-    localRetentionProblem(before, after) ??
-    unchangeableListeners(before, after);
-  return step === null ? null : dynamic(step);
+export function validateReconfiguration(oldLayers: ConfigLayers, newLayers: ConfigLayers): string | null {
+  const startupProblem = findListenersProblem(newLayers) ?? findBrokerRequirementProblem(newLayers);
+  if (startupProblem !== null) return startupProblem;
+  const updateProblem =
+    findReportersProblem(newLayers) ??
+    findConnectionLimitProblem(newLayers) ??
+    findThreadCountProblem(oldLayers, newLayers) ??
+    findLocalRetentionProblem(oldLayers, newLayers) ??
+    findListenerChangeProblem(oldLayers, newLayers);
+  return updateProblem === null ? null : formatDynamicConfigError(updateProblem);
 }
 
 /**
  * Apache Kafka fills in this message wrongly: the exception is in the place of the value, and a text in the place of the config's
  * name.
  */
-const dynamic = (problem: string): string =>
+const formatDynamicConfigError = (problem: string): string =>
   `Invalid value org.apache.kafka.common.config.ConfigException: ${problem} for configuration Invalid dynamic configuration`;
 
 /** Metrics reporters are Java classes. Only Apache Kafka's own JmxReporter is accepted. */
-function reportersProblem(after: ConfigLayers): string | null {
+function findReportersProblem(newLayers: ConfigLayers): string | null {
   const name = 'metric.reporters';
-  const own = 'org.apache.kafka.common.metrics.JmxReporter';
-  if (setBrokerConfig(after, name) === undefined) return null;
-  return listOfText(effectiveBrokerValue(after, name)).every((reporter) => reporter === own)
+  const jmxReporterClass = 'org.apache.kafka.common.metrics.JmxReporter';
+  if (getExplicitBrokerConfig(newLayers, name) === undefined) return null;
+  return splitCommaList(getEffectiveBrokerValue(newLayers, name)).every((reporter) => reporter === jmxReporterClass)
     ? null
     : `Validation of dynamic config update of Set(${name}) failed with class class kafka.server.DynamicMetricsReporters`;
 }
 
 /** A broker may start with a limit of zero, but a dynamic update to zero is refused. */
-function connectionsProblem(after: ConfigLayers): string | null {
-  const given = ['max.connections', 'max.connection.creation.rate'].find(
-    (name) => (after.perBroker.has(name) || after.clusterDefault.has(name)) && Number(effectiveBrokerValue(after, name)) <= 0,
+function findConnectionLimitProblem(newLayers: ConfigLayers): string | null {
+  const invalidConfigName = ['max.connections', 'max.connection.creation.rate'].find(
+    (name) =>
+      (newLayers.perBroker.has(name) || newLayers.clusterDefault.has(name)) &&
+      Number(getEffectiveBrokerValue(newLayers, name)) <= 0,
   );
-  return given === undefined ? null : `Invalid ${given} ${effectiveBrokerValue(after, given)}`;
+  return invalidConfigName === undefined
+    ? null
+    : `Invalid ${invalidConfigName} ${getEffectiveBrokerValue(newLayers, invalidConfigName)}`;
 }
 
-function threadsProblem(before: ConfigLayers, after: ConfigLayers): string | null {
-  for (const name of THREAD_POOLS) {
-    const [was, is] = [Number(effectiveBrokerValue(before, name)), Number(effectiveBrokerValue(after, name))];
-    const failed = `Dynamic thread count update validation failed for ${name}=${is}, value should`;
-    if (is < Math.trunc(was / 2)) return `${failed} be at least half the current value ${was}`;
-    if (is > was * 2) return `${failed} not be greater than double the current value ${was}`;
+function findThreadCountProblem(oldLayers: ConfigLayers, newLayers: ConfigLayers): string | null {
+  for (const name of THREAD_POOL_CONFIGS) {
+    const [oldCount, newCount] = [
+      Number(getEffectiveBrokerValue(oldLayers, name)),
+      Number(getEffectiveBrokerValue(newLayers, name)),
+    ];
+    const messagePrefix = `Dynamic thread count update validation failed for ${name}=${newCount}, value should`;
+    if (newCount < Math.trunc(oldCount / 2)) return `${messagePrefix} be at least half the current value ${oldCount}`;
+    if (newCount > oldCount * 2) return `${messagePrefix} not be greater than double the current value ${oldCount}`;
   }
-  return cleanerThreadsProblem(before, after);
+  return findCleanerThreadsProblem(oldLayers, newLayers);
 }
 
-function cleanerThreadsProblem(before: ConfigLayers, after: ConfigLayers): string | null {
+function findCleanerThreadsProblem(oldLayers: ConfigLayers, newLayers: ConfigLayers): string | null {
   const name = 'log.cleaner.threads';
-  if (effectiveBrokerValue(after, 'log.cleaner.enable') !== 'true') return null;
-  const [was, is] = [Number(effectiveBrokerValue(before, name)), Number(effectiveBrokerValue(after, name))];
-  if (is < Math.trunc(was / 2)) return `Log cleaner threads cannot be reduced to less than half the current value ${was}`;
-  return is > was * 2 ? `Log cleaner threads cannot be increased to more than double the current value ${was}` : null;
+  if (getEffectiveBrokerValue(newLayers, 'log.cleaner.enable') !== 'true') return null;
+  const [oldCount, newCount] = [
+    Number(getEffectiveBrokerValue(oldLayers, name)),
+    Number(getEffectiveBrokerValue(newLayers, name)),
+  ];
+  if (newCount < Math.trunc(oldCount / 2))
+    return `Log cleaner threads cannot be reduced to less than half the current value ${oldCount}`;
+  return newCount > oldCount * 2
+    ? `Log cleaner threads cannot be increased to more than double the current value ${oldCount}`
+    : null;
 }
 
 /**
  * Each row names the broker configs for total retention, local retention and remote copy lag, then the topic config for total
  * retention. The first row is for time, the second for size.
  */
-const RETENTIONS = [
+const RETENTION_CONFIG_NAMES = [
   ['log.retention.ms', 'log.local.retention.ms', 'log.remote.copy.lag.ms', 'retention.ms'],
   ['log.retention.bytes', 'log.local.retention.bytes', 'log.remote.copy.lag.bytes', 'retention.bytes'],
 ] as const;
 
 /** Checked only when a log config changes, as in Apache Kafka. A broker can start with configs that fail this check. */
-function localRetentionProblem(before: ConfigLayers, after: ConfigLayers): string | null {
-  const isChanged = (name: string): boolean => setBrokerConfig(before, name) !== setBrokerConfig(after, name);
-  if (!RETENTIONS.flat().some(isChanged)) return null;
-  for (const [all, local, , topic] of RETENTIONS) {
-    const [most, kept] = [effectiveTopicDefault(after, topic), BigInt(effectiveBrokerValue(after, local))];
-    if (most < 0n || kept === -2n) continue;
-    const refused = `Invalid value ${kept} for configuration ${local}: Value must not be`;
-    if (kept === -1n) return `${refused} -1 as ${all} value is set as ${most}.`;
-    if (kept > most) return `${refused} more than ${all} property value: ${most}`;
+function findLocalRetentionProblem(oldLayers: ConfigLayers, newLayers: ConfigLayers): string | null {
+  const isChanged = (name: string): boolean =>
+    getExplicitBrokerConfig(oldLayers, name) !== getExplicitBrokerConfig(newLayers, name);
+  if (!RETENTION_CONFIG_NAMES.flat().some(isChanged)) return null;
+  for (const [totalConfigName, localConfigName, , topicConfigName] of RETENTION_CONFIG_NAMES) {
+    const [totalRetention, localRetention] = [
+      getEffectiveTopicDefault(newLayers, topicConfigName),
+      BigInt(getEffectiveBrokerValue(newLayers, localConfigName)),
+    ];
+    if (totalRetention < 0n || localRetention === -2n) continue;
+    const messagePrefix = `Invalid value ${localRetention} for configuration ${localConfigName}: Value must not be`;
+    if (localRetention === -1n) return `${messagePrefix} -1 as ${totalConfigName} value is set as ${totalRetention}.`;
+    if (localRetention > totalRetention) return `${messagePrefix} more than ${totalConfigName} property value: ${totalRetention}`;
   }
-  for (const [, local, lag, topic] of RETENTIONS) {
-    const [own, value] = [BigInt(effectiveBrokerValue(after, local)), BigInt(effectiveBrokerValue(after, lag))];
-    const kept = own === -2n ? effectiveTopicDefault(after, topic) : own;
-    if (value <= 0n || kept < 0n || value <= kept) continue;
-    return `Invalid value ${value} for configuration ${lag}: Value must not exceed ${local} (effective value: ${kept})`;
+  for (const [, localConfigName, lagConfigName, topicConfigName] of RETENTION_CONFIG_NAMES) {
+    const [configuredLocalRetention, copyLag] = [
+      BigInt(getEffectiveBrokerValue(newLayers, localConfigName)),
+      BigInt(getEffectiveBrokerValue(newLayers, lagConfigName)),
+    ];
+    const localRetention =
+      configuredLocalRetention === -2n ? getEffectiveTopicDefault(newLayers, topicConfigName) : configuredLocalRetention;
+    if (copyLag <= 0n || localRetention < 0n || copyLag <= localRetention) continue;
+    return `Invalid value ${copyLag} for configuration ${lagConfigName}: Value must not exceed ${localConfigName} (effective value: ${localRetention})`;
   }
   return null;
 }

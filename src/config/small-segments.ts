@@ -6,38 +6,48 @@ import { parseJavaInt } from '../basics/java-int.ts';
 import { ConfigOperation } from '../wire/config-resource.ts';
 import type { ConfigFact } from '../wire/generated/configs.ts';
 
-const NAME = 'segment.bytes';
-const INTERNAL = 'internal.segment.bytes';
-const LEAST_BYTES = 1_048_576;
-export const FORMER_LEAST_SEGMENT_BYTES = 14;
+const SEGMENT_BYTES_CONFIG = 'segment.bytes';
+const INTERNAL_SEGMENT_BYTES_CONFIG = 'internal.segment.bytes';
+const MIN_SEGMENT_BYTES = 1_048_576;
+export const LEGACY_MIN_SEGMENT_BYTES = 14;
 
 /** The same fact for all configs except `segment.bytes` and `log.segment.bytes`. */
-export function withFormerLimit(fact: ConfigFact): ConfigFact {
-  return fact.name === NAME || fact.name === `log.${NAME}` ? { ...fact, valid: `[${FORMER_LEAST_SEGMENT_BYTES},...]` } : fact;
+export function withLegacyMinSegmentBytes(definition: ConfigFact): ConfigFact {
+  return definition.name === SEGMENT_BYTES_CONFIG || definition.name === `log.${SEGMENT_BYTES_CONFIG}`
+    ? { ...definition, valid: `[${LEGACY_MIN_SEGMENT_BYTES},...]` }
+    : definition;
 }
 
-interface Change {
+interface ConfigChange {
   readonly name: string;
   readonly value: string | null;
   readonly configOperation?: number;
 }
 
 /** The changes to store for those that a request makes to a topic. */
-export function storedChanges<C extends Change>(changes: readonly C[]): C[] {
-  const namesInternal = changes.some(({ name }) => name === INTERNAL);
+export function rewriteSmallSegmentChanges<C extends ConfigChange>(changes: readonly C[]): C[] {
+  const changesInternalConfig = changes.some(({ name }) => name === INTERNAL_SEGMENT_BYTES_CONFIG);
   return changes.flatMap((change) => {
-    if (change.name !== NAME) return change;
+    if (change.name !== SEGMENT_BYTES_CONFIG) return change;
     const { configOperation, value } = change;
-    const bytes = configOperation === ConfigOperation.DELETE ? 0 : (parseJavaInt(value?.trim() ?? '') ?? 0);
-    const isSmall = bytes >= FORMER_LEAST_SEGMENT_BYTES && bytes < LEAST_BYTES;
-    const valid = isSmall ? { ...change, value: String(LEAST_BYTES) } : change;
-    if (namesInternal || (!isSmall && configOperation === undefined)) return valid;
-    return [valid, { ...change, name: INTERNAL, ...(!isSmall && { configOperation: ConfigOperation.DELETE }) }];
+    const segmentBytes = configOperation === ConfigOperation.DELETE ? 0 : (parseJavaInt(value?.trim() ?? '') ?? 0);
+    const isSmall = segmentBytes >= LEGACY_MIN_SEGMENT_BYTES && segmentBytes < MIN_SEGMENT_BYTES;
+    const clampedChange = isSmall ? { ...change, value: String(MIN_SEGMENT_BYTES) } : change;
+    if (changesInternalConfig || (!isSmall && configOperation === undefined)) return clampedChange;
+    return [
+      clampedChange,
+      { ...change, name: INTERNAL_SEGMENT_BYTES_CONFIG, ...(!isSmall && { configOperation: ConfigOperation.DELETE }) },
+    ];
   });
 }
 
 /** The configs of a topic as the older release would have stored them. */
-export function formerConfigs(stored: ReadonlyMap<string, string>): ReadonlyMap<string, string> {
-  const bytes = stored.get(INTERNAL);
-  return bytes === undefined ? stored : new Map([...stored].filter(([name]) => name !== INTERNAL)).set(NAME, bytes);
+export function restoreLegacySegmentBytes(storedConfigs: ReadonlyMap<string, string>): ReadonlyMap<string, string> {
+  const segmentBytes = storedConfigs.get(INTERNAL_SEGMENT_BYTES_CONFIG);
+  return segmentBytes === undefined
+    ? storedConfigs
+    : new Map([...storedConfigs].filter(([name]) => name !== INTERNAL_SEGMENT_BYTES_CONFIG)).set(
+        SEGMENT_BYTES_CONFIG,
+        segmentBytes,
+      );
 }

@@ -50,9 +50,11 @@ const SYNONYM_GROUPS: readonly (readonly string[])[] = [
 
 const FLUSH_SYNONYMS = ['log.flush.interval.ms', 'log.flush.scheduler.interval.ms'];
 
-export const BROKER_CONFIG_FACTS: ReadonlyMap<string, ConfigFact> = new Map(BROKER_CONFIGS.map((fact) => [fact.name, fact]));
+export const BROKER_CONFIGS_BY_NAME: ReadonlyMap<string, ConfigFact> = new Map(
+  BROKER_CONFIGS.map((definition) => [definition.name, definition]),
+);
 
-export function configLayers(
+export function buildConfigLayers(
   metadata: ConfigsByResource,
   nodeId: number,
   brokerConfigs: Pick<BrokerConfigs, 'explicit' | 'isBeforeKafka4' | 'allowsSmallSegments'>,
@@ -67,14 +69,14 @@ export function configLayers(
 }
 
 /** The layers in order of precedence. */
-export const ranked = ({ perBroker, clusterDefault, properties }: ConfigLayers) => [
+export const listLayersByPrecedence = ({ perBroker, clusterDefault, properties }: ConfigLayers) => [
   { values: perBroker, source: ConfigSource.DYNAMIC_BROKER_CONFIG },
   { values: clusterDefault, source: ConfigSource.DYNAMIC_DEFAULT_BROKER_CONFIG },
   { values: properties, source: ConfigSource.STATIC_BROKER_CONFIG },
 ];
 
 /** The text set for a broker config, dynamic layers first; undefined when only the default applies. */
-export function setBrokerConfig(layers: ConfigLayers, name: string): string | undefined {
+export function getExplicitBrokerConfig(layers: ConfigLayers, name: string): string | undefined {
   return layers.perBroker.get(name) ?? layers.clusterDefault.get(name) ?? layers.properties.get(name);
 }
 
@@ -82,37 +84,40 @@ export function setBrokerConfig(layers: ConfigLayers, name: string): string | un
  * All values of a broker config and its synonyms, in order of precedence. As in Kafka, the list starts at the first value set
  * under the config's own name: `log.retention.hours` alone is no synonym of `log.retention.ms`.
  */
-export function brokerConfigSynonyms(layers: ConfigLayers, name: string, sensitive: boolean): readonly ConfigSynonym[] {
-  const names = synonymNames(name);
-  const found: ConfigSynonym[] = [];
-  for (const { values, source } of [...ranked(layers), { values: { get: defaultOf }, source: ConfigSource.DEFAULT_CONFIG }]) {
+export function listBrokerConfigSynonyms(layers: ConfigLayers, name: string, isSensitive: boolean): readonly ConfigSynonym[] {
+  const names = listSynonymNames(name);
+  const synonyms: ConfigSynonym[] = [];
+  for (const { values, source } of [
+    ...listLayersByPrecedence(layers),
+    { values: { get: getDefaultValue }, source: ConfigSource.DEFAULT_CONFIG },
+  ]) {
     for (const synonym of names) {
       const value = values.get(synonym);
-      if (value !== undefined && value !== null) found.push({ name: synonym, value: sensitive ? null : value, source });
+      if (value !== undefined && value !== null) synonyms.push({ name: synonym, value: isSensitive ? null : value, source });
     }
   }
-  const own = found.findIndex((synonym) => synonym.name === name);
-  return own === -1 ? [] : found.slice(own);
+  const firstExactMatchIndex = synonyms.findIndex((synonym) => synonym.name === name);
+  return firstExactMatchIndex === -1 ? [] : synonyms.slice(firstExactMatchIndex);
 }
 
 /** Undefined for a dynamic-only config, because Kafka does not show its default. */
-function defaultOf(name: string): string | null | undefined {
-  const fact = BROKER_CONFIG_FACTS.get(name);
-  return fact?.dynamicOnly === true ? undefined : fact?.default;
+function getDefaultValue(name: string): string | null | undefined {
+  const definition = BROKER_CONFIGS_BY_NAME.get(name);
+  return definition?.dynamicOnly === true ? undefined : definition?.default;
 }
 
-const OF_LISTENER = /^listener\.name\.[^.]*\.(.*)$/;
+const LISTENER_PREFIXED_NAME_PATTERN = /^listener\.name\.[^.]*\.(.*)$/;
 
 /**
  * The config that a listener-prefixed name such as `listener.name.internal.max.connections` overrides; undefined for other names.
  */
-export function listenerConfigBase(name: string): string | undefined {
-  return OF_LISTENER.exec(name)?.[1];
+export function getListenerConfigBaseName(name: string): string | undefined {
+  return LISTENER_PREFIXED_NAME_PATTERN.exec(name)?.[1];
 }
 
-export function synonymNames(name: string): readonly string[] {
-  const base = listenerConfigBase(name);
-  if (base !== undefined) return [name, base];
+export function listSynonymNames(name: string): readonly string[] {
+  const baseName = getListenerConfigBaseName(name);
+  if (baseName !== undefined) return [name, baseName];
   if (name === 'log.flush.interval.ms') return FLUSH_SYNONYMS;
   return SYNONYM_GROUPS.find((group) => group.includes(name)) ?? [name];
 }

@@ -4,89 +4,108 @@
  */
 import { ConfigSource } from '../wire/config-resource.ts';
 import { type ConfigFact, TOPIC_CONFIGS } from '../wire/generated/configs.ts';
-import { TOPIC_DEFINITION, undefinedName, valueError } from './definition.ts';
-import { formerConfigs, withFormerLimit } from './small-segments.ts';
-import { shownText } from './value.ts';
+import { ORDERED_TOPIC_CONFIGS, findUnknownConfigName, validateConfigValues } from './definition.ts';
+import { restoreLegacySegmentBytes, withLegacyMinSegmentBytes } from './small-segments.ts';
+import { toConfigDisplayValue } from './value.ts';
 import {
-  BROKER_CONFIG_FACTS,
+  BROKER_CONFIGS_BY_NAME,
   type ConfigLayers,
   type ConfigSynonym,
   type EffectiveConfig,
-  brokerConfigSynonyms,
-  ranked,
-  setBrokerConfig,
+  listBrokerConfigSynonyms,
+  listLayersByPrecedence,
+  getExplicitBrokerConfig,
 } from './sources.ts';
 
 /** All topic configs by name, in alphabetical order. */
-export const TOPIC_CONFIG_FACTS: ReadonlyMap<string, ConfigFact> = new Map(TOPIC_CONFIGS.map((fact) => [fact.name, fact]));
+export const TOPIC_CONFIGS_BY_NAME: ReadonlyMap<string, ConfigFact> = new Map(
+  TOPIC_CONFIGS.map((definition) => [definition.name, definition]),
+);
 
 /** The broker configs that set the default. `factor` converts their unit to the topic config's unit. */
-const fallbacksOf = ({ broker = [] }: ConfigFact) => (typeof broker === 'string' ? [] : broker);
+const listBrokerFallbacks = ({ broker: brokerFallbacks = [] }: ConfigFact) =>
+  typeof brokerFallbacks === 'string' ? [] : brokerFallbacks;
 
 /**
  * Effective configs of a topic, sorted by name, as DescribeConfigs shows them. Internal configs appear only when they are set.
- * `stored` contains the configs that are set for the topic itself.
+ * `storedConfigs` contains the configs that are set for the topic itself.
  */
-export function effectiveTopicConfigs(
-  stored: ReadonlyMap<string, string>,
+export function resolveEffectiveTopicConfigs(
+  storedConfigs: ReadonlyMap<string, string>,
   layers: ConfigLayers,
   names?: ReadonlySet<string>,
 ): readonly EffectiveConfig[] {
-  const own = layers.allowsSmallSegments ? formerConfigs(stored) : stored;
-  const facts = names === undefined ? TOPIC_CONFIGS : [...names].sort().flatMap((name) => TOPIC_CONFIG_FACTS.get(name) ?? []);
-  return facts
-    .filter((fact) => fact.internal !== true || own.has(fact.name))
-    .map((fact) => effectiveTopicConfig(fact, own, layers));
+  const overrides = layers.allowsSmallSegments ? restoreLegacySegmentBytes(storedConfigs) : storedConfigs;
+  const definitions =
+    names === undefined ? TOPIC_CONFIGS : [...names].sort().flatMap((name) => TOPIC_CONFIGS_BY_NAME.get(name) ?? []);
+  return definitions
+    .filter((definition) => definition.internal !== true || overrides.has(definition.name))
+    .map((definition) => resolveEffectiveTopicConfig(definition, overrides, layers));
 }
 
-function effectiveTopicConfig(fact: ConfigFact, own: ReadonlyMap<string, string>, layers: ConfigLayers): EffectiveConfig {
-  const name = fact.name;
-  const value = topicConfigValue(name, own, layers);
-  const main = fallbacksOf(fact)[0];
-  const inherited: readonly ConfigSynonym[] = main === undefined ? [] : brokerConfigSynonyms(layers, main.name, false);
-  const synonyms = own.has(name) ? [{ name, value, source: ConfigSource.DYNAMIC_TOPIC_CONFIG }, ...inherited] : inherited;
-  return { fact, name, value, source: synonyms[0]?.source ?? ConfigSource.DEFAULT_CONFIG, synonyms };
+function resolveEffectiveTopicConfig(
+  definition: ConfigFact,
+  overrides: ReadonlyMap<string, string>,
+  layers: ConfigLayers,
+): EffectiveConfig {
+  const name = definition.name;
+  const value = resolveTopicConfigValue(name, overrides, layers);
+  const primaryFallback = listBrokerFallbacks(definition)[0];
+  const inheritedSynonyms: readonly ConfigSynonym[] =
+    primaryFallback === undefined ? [] : listBrokerConfigSynonyms(layers, primaryFallback.name, false);
+  const synonyms = overrides.has(name)
+    ? [{ name, value, source: ConfigSource.DYNAMIC_TOPIC_CONFIG }, ...inheritedSynonyms]
+    : inheritedSynonyms;
+  return { fact: definition, name, value, source: synonyms[0]?.source ?? ConfigSource.DEFAULT_CONFIG, synonyms };
 }
 
 /** The effective value, as text in the form that DescribeConfigs shows. */
-export function topicConfigValue(name: string, own: ReadonlyMap<string, string>, layers: ConfigLayers): string | null {
-  const fact = TOPIC_CONFIG_FACTS.get(name);
-  if (fact === undefined) throw new Error(`${name} is not a topic config`);
-  const set = own.get(name);
-  if (set !== undefined) return shown(fact, set);
-  for (const fallback of fallbacksOf(fact)) {
-    const value = setBrokerConfig(layers, fallback.name) ?? BROKER_CONFIG_FACTS.get(fallback.name)?.default;
-    if (value !== undefined && value !== null) return inTopicUnit(fact, value, fallback.factor);
+export function resolveTopicConfigValue(
+  name: string,
+  overrides: ReadonlyMap<string, string>,
+  layers: ConfigLayers,
+): string | null {
+  const definition = TOPIC_CONFIGS_BY_NAME.get(name);
+  if (definition === undefined) throw new Error(`${name} is not a topic config`);
+  const overrideValue = overrides.get(name);
+  if (overrideValue !== undefined) return formatValueCached(definition, overrideValue);
+  for (const fallback of listBrokerFallbacks(definition)) {
+    const value = getExplicitBrokerConfig(layers, fallback.name) ?? BROKER_CONFIGS_BY_NAME.get(fallback.name)?.default;
+    if (value !== undefined && value !== null) return convertToTopicUnit(definition, value, fallback.factor);
   }
-  return fact.default ?? null;
+  return definition.default ?? null;
 }
 
 /** The configs that CreateTopics v5 and later returns (KIP-525). Value and source come from the first layer that has a value. */
-export function createdTopicConfigs(stored: ReadonlyMap<string, string>, layers: ConfigLayers): readonly EffectiveConfig[] {
-  const own = layers.allowsSmallSegments ? formerConfigs(stored) : stored;
+export function describeCreatedTopicConfigs(
+  storedConfigs: ReadonlyMap<string, string>,
+  layers: ConfigLayers,
+): readonly EffectiveConfig[] {
+  const overrides = layers.allowsSmallSegments ? restoreLegacySegmentBytes(storedConfigs) : storedConfigs;
   const configs: EffectiveConfig[] = [];
-  for (const fact of TOPIC_CONFIGS) {
-    if (fact.internal === true && !own.has(fact.name)) continue;
-    const { value, source } = createdValue(fact, own, layers);
-    configs.push({ fact, name: fact.name, value, source, synonyms: [] });
+  for (const definition of TOPIC_CONFIGS) {
+    if (definition.internal === true && !overrides.has(definition.name)) continue;
+    const { value, source } = resolveValueAndSource(definition, overrides, layers);
+    configs.push({ fact: definition, name: definition.name, value, source, synonyms: [] });
   }
   return configs;
 }
 
-function createdValue(
-  fact: ConfigFact,
-  own: ReadonlyMap<string, string>,
+function resolveValueAndSource(
+  definition: ConfigFact,
+  overrides: ReadonlyMap<string, string>,
   layers: ConfigLayers,
 ): { readonly value: string | null; readonly source: number } {
-  const set = own.get(fact.name);
-  if (set !== undefined) return { value: set, source: ConfigSource.DYNAMIC_TOPIC_CONFIG };
-  for (const { values, source } of ranked(layers)) {
-    for (const { name, factor } of fallbacksOf(fact)) {
+  const overrideValue = overrides.get(definition.name);
+  if (overrideValue !== undefined) return { value: overrideValue, source: ConfigSource.DYNAMIC_TOPIC_CONFIG };
+  for (const { values, source } of listLayersByPrecedence(layers)) {
+    for (const { name, factor: unitFactor } of listBrokerFallbacks(definition)) {
       const value = values.get(name);
-      if (value !== undefined) return { value: factor === undefined ? value : inTopicUnit(fact, value, factor), source };
+      if (value !== undefined)
+        return { value: unitFactor === undefined ? value : convertToTopicUnit(definition, value, unitFactor), source };
     }
   }
-  return { value: fact.default ?? null, source: ConfigSource.DEFAULT_CONFIG };
+  return { value: definition.default ?? null, source: ConfigSource.DEFAULT_CONFIG };
 }
 
 /**
@@ -94,40 +113,44 @@ function createdValue(
  * the topic's values combined with the broker's (LogConfig.validate in Kafka). Blumfeld has no tiered storage, so no topic can
  * enable it.
  */
-export function topicConfigsError(configs: ReadonlyMap<string, string>, layers: ConfigLayers): string | null {
-  const unknown = undefinedName(configs, TOPIC_DEFINITION);
-  if (unknown !== undefined) return `Unknown topic config name: ${unknown}`;
-  const wrong = valueError(configs, layers.allowsSmallSegments ? formerDefinition() : TOPIC_DEFINITION);
-  if (wrong !== null) return wrong;
-  const valueOf = (name: string): string => topicConfigValue(name, configs, layers) ?? '';
-  const minLag = valueOf('min.compaction.lag.ms');
-  const maxLag = valueOf('max.compaction.lag.ms');
+export function validateTopicConfigs(configs: ReadonlyMap<string, string>, layers: ConfigLayers): string | null {
+  const unknownName = findUnknownConfigName(configs, ORDERED_TOPIC_CONFIGS);
+  if (unknownName !== undefined) return `Unknown topic config name: ${unknownName}`;
+  const invalidValueMessage = validateConfigValues(
+    configs,
+    layers.allowsSmallSegments ? buildLegacyDefinitions() : ORDERED_TOPIC_CONFIGS,
+  );
+  if (invalidValueMessage !== null) return invalidValueMessage;
+  const getValue = (name: string): string => resolveTopicConfigValue(name, configs, layers) ?? '';
+  const minLag = getValue('min.compaction.lag.ms');
+  const maxLag = getValue('max.compaction.lag.ms');
   if (BigInt(minLag) > BigInt(maxLag)) {
     return `conflict topic config setting min.compaction.lag.ms (${minLag}) > max.compaction.lag.ms (${maxLag})`;
   }
-  if (valueOf('remote.storage.enable') === 'true') {
+  if (getValue('remote.storage.enable') === 'true') {
     return 'Tiered Storage functionality is disabled in the broker. Topic cannot be configured with remote log storage.';
   }
   return null;
 }
 
-const formerDefinition = () => new Map([...TOPIC_DEFINITION].map(([name, fact]) => [name, withFormerLimit(fact)]));
+const buildLegacyDefinitions = () =>
+  new Map([...ORDERED_TOPIC_CONFIGS].map(([name, definition]) => [name, withLegacyMinSegmentBytes(definition)]));
 
 /** The last value shown for each config. Most topics have the same values, so most values need no parsing. */
-const lastShown = new WeakMap<ConfigFact, { readonly text: string; readonly value: string | null }>();
+const lastFormattedByDefinition = new WeakMap<ConfigFact, { readonly text: string; readonly value: string | null }>();
 
-function shown(fact: ConfigFact, text: string): string | null {
-  const last = lastShown.get(fact);
-  if (last?.text === text) return last.value;
-  const value = shownText(fact, text);
-  lastShown.set(fact, { text, value });
+function formatValueCached(definition: ConfigFact, text: string): string | null {
+  const cachedEntry = lastFormattedByDefinition.get(definition);
+  if (cachedEntry?.text === text) return cachedEntry.value;
+  const value = toConfigDisplayValue(definition, text);
+  lastFormattedByDefinition.set(definition, { text, value });
   return value;
 }
 
 /** Converts a time to milliseconds. A negative time means no limit and becomes -1. */
-function inTopicUnit(fact: ConfigFact, text: string, factor: number | undefined): string | null {
-  const value = shown(fact, text);
+function convertToTopicUnit(definition: ConfigFact, text: string, unitFactor: number | undefined): string | null {
+  const value = formatValueCached(definition, text);
   if (value === null) return null;
-  if (factor !== undefined) return value.startsWith('-') ? '-1' : String(BigInt(value) * BigInt(factor));
-  return fact.name === 'retention.ms' && value.startsWith('-') ? '-1' : value;
+  if (unitFactor !== undefined) return value.startsWith('-') ? '-1' : String(BigInt(value) * BigInt(unitFactor));
+  return definition.name === 'retention.ms' && value.startsWith('-') ? '-1' : value;
 }

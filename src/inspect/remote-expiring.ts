@@ -8,8 +8,8 @@ import { type Topic, fetchTopics } from '../client/metadata.ts';
 import { listOffsetsFromLeaders, toPartitionKey, type TopicPartition } from '../client/partition-offsets.ts';
 import { throwOnErrorCode } from '../client/refused.ts';
 import { fetchReplicaSizes } from '../admin/replica-sizes.ts';
-import { type ConfigLayers, configLayers, type ConfigsByResource } from '../config/sources.ts';
-import { topicConfigValue } from '../config/topic-configs.ts';
+import { type ConfigLayers, buildConfigLayers, type ConfigsByResource } from '../config/sources.ts';
+import { resolveTopicConfigValue } from '../config/topic-configs.ts';
 import { ConfigResourceType, ConfigSource } from '../wire/config-resource.ts';
 import { groupBy } from '../basics/grouped-by.ts';
 import { EARLIEST_TIMESTAMP, LATEST_TIMESTAMP } from '../wire/list-offsets-timestamp.ts';
@@ -94,7 +94,7 @@ function replicasOf(led: readonly Led[], topics: readonly Topic[], kafka: Kafka)
 }
 
 function rulesOf(own: ReadonlyMap<string, string>, layers: ConfigLayers): Rules {
-  const [policy = '', bytes, ms] = OF_TOPIC.map((name) => topicConfigValue(name, own, layers) ?? '');
+  const [policy = '', bytes, ms] = OF_TOPIC.map((name) => resolveTopicConfigValue(name, own, layers) ?? '');
   return { cleanupPolicy: policy.split(',') as Rules['cleanupPolicy'], retentionBytes: Number(bytes), retentionMs: Number(ms) };
 }
 
@@ -132,6 +132,6 @@ async function configsOf(topics: readonly Topic[], kafka: Kafka) {
   const NONE: ReadonlyMap<string, string> = new Map();
   const configs: ConfigsByResource = { configsOf: (type, name) => set.get(`${type} ${name}`) ?? NONE };
   const layersOf = (of: ConfigsByResource, nodeId: number): ConfigLayers =>
-    configLayers(of, nodeId, { explicit: () => set.get(`static ${nodeId}`) ?? NONE });
+    buildConfigLayers(of, nodeId, { explicit: () => set.get(`static ${nodeId}`) ?? NONE });
   return { configs, layersOf };
 }

@@ -1,8 +1,8 @@
 /** The format of a profile's file. Both its validation and its JSON Schema come from these shapes. */
 import { ACL_NAMES, type NamedAcl } from '../admin/acls.ts';
 import { getOrAdd } from '../basics/map-entries.ts';
-import { BROKER_CONFIG_FACTS } from '../config/sources.ts';
-import { shownText } from '../config/value.ts';
+import { BROKER_CONFIGS_BY_NAME } from '../config/sources.ts';
+import { toConfigDisplayValue } from '../config/value.ts';
 import { LEVELS, type Reference } from '../registry/entities.ts';
 import { isObject, JsonNumber, printJson } from '../registry/formats/json-text.ts';
 import { CLUSTER_RESOURCE_NAME, WILDCARD } from '../wire/acl.ts';
@@ -50,14 +50,14 @@ const CONFIG_TEXT: Shape<string> = {
 function configsOf(facts: ConfigFacts, whyNot?: (name: string) => string | undefined) {
   const shapeOf = (fact: ConfigFact): Shape<string> => {
     const valid = checked(CONFIG_TEXT, (text) => valueProblem(fact, text));
-    const shown = converted(valid, (text) => shownText(fact, text) ?? text);
+    const shown = converted(valid, (text) => toConfigDisplayValue(fact, text) ?? text);
     return required(`${fact.type} ${fact.valid ?? ''}`.trim(), shown);
   };
   return someOf(new Map([...facts].map(([name, fact]) => [name, shapeOf(fact)])), whyNot);
 }
 
 const SETTINGS = configsOf(PROFILE_SETTINGS, (name) =>
-  BROKER_CONFIG_FACTS.has(name) || name.startsWith('listener.')
+  BROKER_CONFIGS_BY_NAME.has(name) || name.startsWith('listener.')
     ? 'a profile has only settings that clients notice; pass this one to the broker itself'
     : undefined,
 );

@@ -1,5 +1,5 @@
 /** The configs that a profile may contain. A profile comes from other people, so it sets no path, listener, URL or class. */
-import { withFormerLimit } from '../config/small-segments.ts';
+import { withLegacyMinSegmentBytes } from '../config/small-segments.ts';
 import { parseConfig } from '../config/value.ts';
 import { BROKER_CONFIGS, type ConfigFact, TOPIC_CONFIGS } from '../wire/generated/configs.ts';
 import { OLDER_BROKER_CONFIGS, OLDER_TOPIC_CONFIGS, type OlderConfig } from '../wire/generated/older/behaviour.ts';
@@ -98,7 +98,7 @@ function ofAllReleases(todays: readonly ConfigFact[], older: readonly OlderConfi
   const former = older.flatMap(({ name, type }): ConfigFact[] => (type === undefined ? [] : [{ name, type, importance: 'LOW' }]));
   const widened = todays.map((fact) => {
     const least = older.find((one) => one.name === fact.name && one.least !== undefined)?.least;
-    return least === undefined ? withFormerLimit(fact) : { ...fact, valid: `[${least},...]` };
+    return least === undefined ? withLegacyMinSegmentBytes(fact) : { ...fact, valid: `[${least},...]` };
   });
   return [...former, ...widened];
 }

@@ -1,6 +1,6 @@
 /** The SASL configuration of a listener. Its clients must authenticate before they send other requests. */
 import type { BrokerConfigs } from '../config/reader.ts';
-import { listOfText } from '../config/list.ts';
+import { splitCommaList } from '../config/list.ts';
 import { SettingsError } from '../config/settings-error.ts';
 import { sortLikeJavaHashMap } from '../wire/java-hash.ts';
 import { IAM } from './login-modules.ts';
@@ -25,7 +25,7 @@ const MAX_REAUTH = 'connections.max.reauth.ms';
 
 /** Throws SettingsError. */
 export function saslOf(listenerName: string, settings: BrokerConfigs, sources: Sources): ListenerSasl {
-  const names = listOfText(listenerConfig(settings, listenerName, ENABLED) ?? '');
+  const names = splitCommaList(listenerConfig(settings, listenerName, ENABLED) ?? '');
   // IAM has a second form, unless the listener uses OAUTHBEARER for tokens of its own.
   const hasIamTokens =
     names.includes(IAM) && !(names.includes(BEARER) && loginModule(settings, listenerName, BEARER) !== undefined);

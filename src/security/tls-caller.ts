@@ -1,5 +1,5 @@
 /** TLS to other nodes, with the stores of this node's own listener of the same name, like Apache Kafka. */
-import { configsOfListener } from '../config/listener-configs.ts';
+import { createListenerConfigReader } from '../config/listener-configs.ts';
 import type { BrokerConfigs } from '../config/reader.ts';
 import { SettingsError } from '../config/settings-error.ts';
 import type { Files } from '../world/files.ts';
@@ -13,7 +13,7 @@ export function tlsToNodes(
   files: Files,
   tell: (sentence: string) => void,
 ): TlsCaller {
-  const configs = configsOfListener(settings, listenerName);
+  const configs = createListenerConfigReader(settings, listenerName);
   let fingerprint = fingerprintOf(configs, files);
   let terms = termsOf(configs, files);
   return {

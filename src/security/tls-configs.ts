@@ -1,5 +1,5 @@
 /** Reads the `ssl.*` configs of a listener or a client, and the key stores and trust stores that they refer to. */
-import type { ConfigsOfListener } from '../config/listener-configs.ts';
+import type { ListenerConfigReader } from '../config/listener-configs.ts';
 import type { BrokerConfigName } from '../config/reader.ts';
 import { SettingsError } from '../config/settings-error.ts';
 import { sortLikeJavaHashMap } from '../wire/java-hash.ts';
@@ -24,7 +24,7 @@ const ALL = [
 ] as const satisfies readonly BrokerConfigName[];
 
 /** Text that changes whenever a config or the modification time of a store changes. */
-export function fingerprintOf(configs: ConfigsOfListener, files: Files): string {
+export function fingerprintOf(configs: ListenerConfigReader, files: Files): string {
   const values = ALL.map((name) => {
     const value = configs.optional(name) ?? '';
     return name.endsWith('.location') && value !== '' ? [value, modifiedMsOf(value, files)] : value;
@@ -60,7 +60,7 @@ interface WithEntries {
 export type ListenerTerms = TlsServerTerms & WithEntries;
 
 /** Throws SettingsError. */
-export function serverTermsOf(configs: ConfigsOfListener, files: Files, listenerName: string): ListenerTerms {
+export function serverTermsOf(configs: ListenerConfigReader, files: Files, listenerName: string): ListenerTerms {
   const terms = termsOf(configs, files);
   if (terms.identities.length === 0) {
     const store = sourceOf('keystore', configs);
@@ -73,12 +73,12 @@ export function serverTermsOf(configs: ConfigsOfListener, files: Files, listener
 }
 
 /** Reads the configs that clients and servers have in common. Throws TlsConfigError. */
-export function termsOf(configs: ConfigsOfListener, files: Files): TlsTerms & WithEntries {
+export function termsOf(configs: ListenerConfigReader, files: Files): TlsTerms & WithEntries {
   const suites = configs.list('ssl.cipher.suites');
   const ciphers = opensslCiphers(suites);
   if (ciphers === '') {
     throw new TlsConfigError(
-      configs.nameOf('ssl.cipher.suites'),
+      configs.resolveName('ssl.cipher.suites'),
       suites.join(','),
       'has no supported cipher suite; use the names of Java, such as TLS_AES_256_GCM_SHA384',
     );
@@ -109,23 +109,27 @@ const INLINE = { keystore: 'ssl.keystore.key', truststore: 'ssl.truststore.certi
 const CHAIN = 'ssl.keystore.certificate.chain';
 
 /** The store as error messages name it; undefined if none is configured. */
-function sourceOf(kind: Kind, configs: ConfigsOfListener): readonly [setting: string, path: string | null] | undefined {
+function sourceOf(kind: Kind, configs: ListenerConfigReader): readonly [setting: string, path: string | null] | undefined {
   const location = `ssl.${kind}.location` as const;
   const path = configs.optional(location);
-  if (path !== null) return [configs.nameOf(location), path];
-  return configs.optional(INLINE[kind]) === null ? undefined : [configs.nameOf(INLINE[kind]), null];
+  if (path !== null) return [configs.resolveName(location), path];
+  return configs.optional(INLINE[kind]) === null ? undefined : [configs.resolveName(INLINE[kind]), null];
 }
 
-function storeOf(kind: Kind, configs: ConfigsOfListener, files: Files): Store | undefined {
+function storeOf(kind: Kind, configs: ListenerConfigReader, files: Files): Store | undefined {
   const [inline, location] = [INLINE[kind], `ssl.${kind}.location`] as const;
   const [text, path] = [configs.optional(inline), configs.optional(location)];
   if (text !== null && path !== null)
-    throw new TlsConfigError(configs.nameOf(inline), null, `and ${configs.nameOf(location)} are both set; remove one of them`);
+    throw new TlsConfigError(
+      configs.resolveName(inline),
+      null,
+      `and ${configs.resolveName(location)} are both set; remove one of them`,
+    );
   const isKeyStore = kind === 'keystore';
   const chain = isKeyStore ? configs.optional(CHAIN) : null;
   if (isKeyStore && (chain === null) !== (text === null)) {
     const [given, missing] = chain === null ? [inline, CHAIN] : [CHAIN, inline];
-    throw new TlsConfigError(configs.nameOf(given), null, `is set, but ${missing} is not; they belong together`);
+    throw new TlsConfigError(configs.resolveName(given), null, `is set, but ${missing} is not; they belong together`);
   }
   const source = sourceOf(kind, configs);
   if (source === undefined) return undefined;
@@ -143,7 +147,7 @@ function storeOf(kind: Kind, configs: ConfigsOfListener, files: Files): Store | 
     const { message, secret } = error;
     const isOfStore = secret === 'store' || (key === undefined && store !== undefined);
     const setting = isOfStore ? (`ssl.${kind}.password` as const) : 'ssl.key.password';
-    const remedy = secret === undefined ? '' : `; ${configs.isSet(setting) ? 'see' : 'set'} ${configs.nameOf(setting)}`;
+    const remedy = secret === undefined ? '' : `; ${configs.isSet(setting) ? 'see' : 'set'} ${configs.resolveName(setting)}`;
     throw new TlsConfigError(...source, `${message}${remedy}`);
   }
 }

@@ -1,7 +1,7 @@
 /** The TLS configuration of a listener: its own certificates, and its requirements for clients' certificates. */
 import { X509Certificate } from 'node:crypto';
 import type { BrokerConfigs } from '../config/reader.ts';
-import { configsOfListener } from '../config/listener-configs.ts';
+import { createListenerConfigReader } from '../config/listener-configs.ts';
 import { ANONYMOUS_PRINCIPAL } from '../wire/principal.ts';
 import type { Principal } from '../wire/requester.ts';
 import { getErrorMessage } from '../basics/thrown.ts';
@@ -30,7 +30,7 @@ export class ListenerTls {
   constructor(listenerName: string, settings: BrokerConfigs, files: Files) {
     this.#listenerName = listenerName;
     this.#files = files;
-    const configs = configsOfListener(settings, listenerName);
+    const configs = createListenerConfigReader(settings, listenerName);
     this.#userOf = principalMapping(configs.string('ssl.principal.mapping.rules'));
     this.#allowed = { subjects: configs.boolean('ssl.allow.dn.changes'), hosts: configs.boolean('ssl.allow.san.changes') };
     this.#fingerprint = fingerprintOf(configs, files);
@@ -43,7 +43,7 @@ export class ListenerTls {
 
   /** Applies the current configs. Must be called after each config change. Reads stores again if their files have changed. */
   configure(all: Pick<BrokerConfigs, 'explicit'>): void {
-    const configs = configsOfListener(all, this.#listenerName);
+    const configs = createListenerConfigReader(all, this.#listenerName);
     const fingerprint = fingerprintOf(configs, this.#files);
     if (fingerprint === this.#fingerprint) return;
     this.#fingerprint = fingerprint;
@@ -59,7 +59,7 @@ export class ListenerTls {
 
   /** Returns Kafka's error message if these configs cannot replace the current ones. Throws SettingsError. */
   problemOf(all: Pick<BrokerConfigs, 'explicit'>): string | undefined {
-    const configs = configsOfListener(all, this.#listenerName);
+    const configs = createListenerConfigReader(all, this.#listenerName);
     const hasKeys = configs.optional('ssl.keystore.location') !== null || configs.optional('ssl.keystore.key') !== null;
     if (!hasKeys) return 'Cannot remove the SSL keystore from an existing listener for which a keystore was configured.';
     return this.#refusalOf(serverTermsOf(configs, this.#files, this.#listenerName));

@@ -7,7 +7,7 @@
  */
 import { toAddressKey } from '../basics/java-address.ts';
 import type { ConfigReader } from '../config/reader.ts';
-import { connectionOverrides } from '../config/connection-overrides.ts';
+import { parseConnectionOverrides } from '../config/connection-overrides.ts';
 import type { Network } from '../world/network.ts';
 import { SettingsError } from '../config/settings-error.ts';
 
@@ -33,10 +33,10 @@ export async function loadConnectionLimits(effectiveConfigs: ConfigReader, netwo
 
 async function resolveOverrides(text: string, network: Network): Promise<Map<string, number>> {
   const name = 'max.connections.per.ip.overrides';
-  const parseResult = connectionOverrides(text);
+  const parseResult = parseConnectionOverrides(text);
   if (!parseResult.ok) throw new SettingsError(`${name}=${text}: ${parseResult.problem}; write host:count, such as 10.0.0.1:5`);
   const overrides = new Map<string, number>();
-  for (const [host, count] of parseResult.byHost) {
+  for (const [host, count] of parseResult.limitsByHost) {
     const address = await network.addressOf(host).catch(() => undefined);
     if (address === undefined)
       throw new SettingsError(`${name}=${text} names ${host}, which cannot be resolved; write its address`);

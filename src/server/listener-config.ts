@@ -2,7 +2,7 @@
 import { toAddressKey } from '../basics/java-address.ts';
 import { appendToMultiMap } from '../basics/map-entries.ts';
 import type { BrokerConfigs } from '../config/reader.ts';
-import { listOfText } from '../config/list.ts';
+import { splitCommaList } from '../config/list.ts';
 import { SecurityProtocol, type SecurityProtocolName } from '../wire/security-protocol.ts';
 import { SettingsError } from '../config/settings-error.ts';
 
@@ -138,7 +138,9 @@ function requireKnownNames(
   const controllerNames = settings.list('controller.listener.names');
   const isKnown = (name: string): boolean =>
     controllerNames.includes(name) || allListeners.some((listener) => listener.name === name);
-  const unknownEarlyListener = listOfText(settings.explicit().get('early.start.listeners') ?? '').find((name) => !isKnown(name));
+  const unknownEarlyListener = splitCommaList(settings.explicit().get('early.start.listeners') ?? '').find(
+    (name) => !isKnown(name),
+  );
   if (unknownEarlyListener !== undefined) {
     throw new SettingsError(
       `early.start.listeners contains listener ${unknownEarlyListener}, but this is not contained in listeners or controller.listener.names`,

@@ -2,7 +2,7 @@
 import { expect } from 'chai';
 import { ConfigResourceType } from '../../src/wire/config-resource.ts';
 import { ErrorCode } from '../../src/wire/generated/errors.ts';
-import { brokerRequirementProblem } from '../../src/config/broker-requirements.ts';
+import { findBrokerRequirementProblem } from '../../src/config/broker-requirements.ts';
 import { Cluster } from '../machine/metadata/cluster.ts';
 
 const { INVALID_REQUEST } = ErrorCode;
@@ -122,7 +122,7 @@ describe('Validation of broker configs', () => {
   });
 
   const problemOf = (properties: Readonly<Record<string, string>>): string | null =>
-    brokerRequirementProblem({
+    findBrokerRequirementProblem({
       perBroker: new Map(),
       clusterDefault: new Map(),
       properties: new Map(Object.entries(properties)),

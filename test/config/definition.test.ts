@@ -1,16 +1,16 @@
 import { expect } from 'chai';
 import {
-  CLIENT_METRICS_DEFINITION,
-  type ConfigDefinition,
-  GROUP_DEFINITION,
-  TOPIC_DEFINITION,
+  ORDERED_CLIENT_METRICS_CONFIGS,
+  type ConfigDefinitionsByName,
+  ORDERED_GROUP_CONFIGS,
+  ORDERED_TOPIC_CONFIGS,
 } from '../../src/config/definition.ts';
 import { CLIENT_METRICS_CONFIGS, type ConfigFact, GROUP_CONFIGS, TOPIC_CONFIGS } from '../../src/wire/generated/configs.ts';
 
-const DEFINITIONS: readonly [string, ConfigDefinition, readonly ConfigFact[]][] = [
-  ['topics', TOPIC_DEFINITION, TOPIC_CONFIGS],
-  ['groups', GROUP_DEFINITION, GROUP_CONFIGS],
-  ['client metrics', CLIENT_METRICS_DEFINITION, CLIENT_METRICS_CONFIGS],
+const DEFINITIONS: readonly [string, ConfigDefinitionsByName, readonly ConfigFact[]][] = [
+  ['topics', ORDERED_TOPIC_CONFIGS, TOPIC_CONFIGS],
+  ['groups', ORDERED_GROUP_CONFIGS, GROUP_CONFIGS],
+  ['client metrics', ORDERED_CLIENT_METRICS_CONFIGS, CLIENT_METRICS_CONFIGS],
 ];
 
 describe('the order in which Kafka defines configs', () => {

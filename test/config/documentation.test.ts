@@ -1,9 +1,9 @@
 import { expect } from 'chai';
-import { documentationOf } from '../../src/config/documentation.ts';
+import { buildConfigDocumentation } from '../../src/config/documentation.ts';
 import { CLIENT_METRICS_CONFIGS, type ConfigFact, GROUP_CONFIGS, TOPIC_CONFIGS } from '../../src/wire/generated/configs.ts';
 
 const withoutEffect = (facts: readonly ConfigFact[]): readonly string[] =>
-  facts.filter((fact) => documentationOf(fact).includes('does not act on it')).map(({ name }) => name);
+  facts.filter((fact) => buildConfigDocumentation(fact).includes('does not act on it')).map(({ name }) => name);
 
 describe('the documentation of configs', () => {
   it('denies an effect only for the topic configs of tiered storage and preallocation', () => {
@@ -24,7 +24,7 @@ describe('the documentation of configs', () => {
 
   it('describes a group config by the broker config that it overrides', () => {
     const timeout = GROUP_CONFIGS.filter(({ name }) => name === 'consumer.session.timeout.ms');
-    expect(timeout.map(documentationOf)).to.deep.equal([
+    expect(timeout.map(buildConfigDocumentation)).to.deep.equal([
       'The coordinator removes a member of a consumer group that sends no heartbeat for this long.',
     ]);
   });

@@ -1,14 +1,16 @@
 import { expect } from 'chai';
-import { documentationOf } from '../../src/config/documentation.ts';
-import { BROKER_CONFIG_FACTS } from '../../src/config/sources.ts';
-import { TOPIC_CONFIG_FACTS } from '../../src/config/topic-configs.ts';
+import { buildConfigDocumentation } from '../../src/config/documentation.ts';
+import { BROKER_CONFIGS_BY_NAME } from '../../src/config/sources.ts';
+import { TOPIC_CONFIGS_BY_NAME } from '../../src/config/topic-configs.ts';
 import { helpOf } from '../../src/console/settings/help.ts';
 import { GROUP_CONFIGS } from '../../src/wire/generated/configs.ts';
 
 describe('the help of a setting', () => {
   it('begins with what the setting does, also if only Apache Kafka acts on it', () => {
-    const facts = [...TOPIC_CONFIG_FACTS.values(), ...BROKER_CONFIG_FACTS.values(), ...GROUP_CONFIGS];
-    const helps = facts.map((fact) => `${fact.name}: ${helpOf({ name: fact.name, documentation: documentationOf(fact) })}`);
+    const facts = [...TOPIC_CONFIGS_BY_NAME.values(), ...BROKER_CONFIGS_BY_NAME.values(), ...GROUP_CONFIGS];
+    const helps = facts.map(
+      (fact) => `${fact.name}: ${helpOf({ name: fact.name, documentation: buildConfigDocumentation(fact) })}`,
+    );
     expect(helps.filter((help) => /^\S+ (?:Type:|Only Apache Kafka)/.test(help))).to.deep.equal([]);
     expect(helps.find((help) => help.startsWith('local.retention.ms'))).to.match(/: Limits how long .* Only Apache Kafka acts/);
   });

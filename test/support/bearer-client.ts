@@ -1,7 +1,7 @@
 /** The client's side of OAUTHBEARER authentication, with tokens for tests. */
 import { MECHANISMS } from '../../src/security/sasl/mechanisms.ts';
 import type { Exchange, Mechanism, MechanismSettings, Step } from '../../src/security/sasl/mechanism.ts';
-import { BROKER_CONFIG_FACTS } from '../../src/config/sources.ts';
+import { BROKER_CONFIGS_BY_NAME } from '../../src/config/sources.ts';
 import { MetadataImage } from '../../src/machine/metadata/image.ts';
 import type { Documents } from '../../src/world/http.ts';
 import { NodeFiles } from '../../src/world/node-files.ts';
@@ -35,7 +35,7 @@ export function bearerMechanism({ options = {}, configs = {}, documents = NO_DOC
     listenerName: 'CLIENT',
     mechanism: 'OAUTHBEARER',
     module: { className, options: new Map(Object.entries(options)) },
-    config: (name) => configs[name] ?? BROKER_CONFIG_FACTS.get(name)?.default ?? undefined,
+    config: (name) => configs[name] ?? BROKER_CONFIGS_BY_NAME.get(name)?.default ?? undefined,
     systemProperty: (name) => configs[name],
     documents,
     files: new NodeFiles(),

@@ -1,5 +1,5 @@
 /** Generates the tables in docs/reference/settings.md from the configs that the broker supports. */
-import { effectOf } from '../../src/config/documentation.ts';
+import { describeConfigEffect } from '../../src/config/documentation.ts';
 import { BROKER_CONFIGS, type ConfigFact, GROUP_CONFIGS, TOPIC_CONFIGS } from '../../src/wire/generated/configs.ts';
 import { withPart } from './generated-part.ts';
 
@@ -33,7 +33,7 @@ function topicTable(): string {
 
 function groupTable(): string {
   const rows = GROUP_CONFIGS.flatMap((fact) => {
-    const effect = effectOf(fact);
+    const effect = describeConfigEffect(fact);
     if (effect === undefined || fact.internal === true) return [];
     const fallback = typeof fact.broker === 'string' ? `the broker's ${code(fact.broker)}` : defaultOf(fact);
     return [`| ${code(fact.name)} | ${fallback} | ${escaped(effect)} |`];

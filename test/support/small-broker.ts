@@ -3,7 +3,7 @@
  * clock. Node 1 is the only broker, and leads all partitions.
  */
 import type { Requester } from '../../src/wire/requester.ts';
-import { ConfigsInForce } from '../../src/config/in-force.ts';
+import { EffectiveBrokerConfigs } from '../../src/config/in-force.ts';
 import { type ConnectionInfo, type RequestContext, type Handler, NO_REPLY, type Reply } from '../../src/api/context.ts';
 import { DEFAULT_LOG_CONFIG, type LogConfig } from '../../src/log/log-config.ts';
 import type { LogDirectory } from '../../src/log/log-directory.ts';
@@ -34,7 +34,7 @@ export class SmallBroker {
   readonly topicConfigs = new Map<string, LogConfig>();
   /** Broker configs by the names in a properties file. All other configs have the defaults of protocol/configs.json. */
   readonly settings = new Map<string, string>();
-  readonly configs = new ConfigsInForce(() => ({
+  readonly configs = new EffectiveBrokerConfigs(() => ({
     properties: this.settings,
     clusterDefault: new Map(),
     perBroker: new Map(),

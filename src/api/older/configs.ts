@@ -2,9 +2,9 @@
  * The configs of an older release: defaults that differed, and topic configs that did not exist yet, or no longer exist. Topics
  * store only today's configs, so that their data can be used without the older release.
  */
-import { TOPIC_CONFIG_FACTS } from '../../config/topic-configs.ts';
-import { BROKER_CONFIG_FACTS } from '../../config/sources.ts';
-import { parseConfig, shownText } from '../../config/value.ts';
+import { TOPIC_CONFIGS_BY_NAME } from '../../config/topic-configs.ts';
+import { BROKER_CONFIGS_BY_NAME } from '../../config/sources.ts';
+import { parseConfig, toConfigDisplayValue } from '../../config/value.ts';
 import { GROUP_CONFIGS } from '../../wire/generated/configs.ts';
 import {
   BROKER_CONFIGS_ADDED,
@@ -41,7 +41,7 @@ export function buildOlderBrokerDefaults(isReleaseAtLeast: ReleaseAtLeastCheck):
 
 export function buildOlderTopicConfigs(isReleaseAtLeast: ReleaseAtLeastCheck, hasZooKeeper: boolean): OlderConfigs {
   const rows = OLDER_TOPIC_CONFIGS.filter(({ zooKeeper: needsZooKeeper = false }) => hasZooKeeper || !needsZooKeeper);
-  return buildOlderConfigs(TOPIC_CONFIG_FACTS.keys(), rows, isReleaseAtLeast);
+  return buildOlderConfigs(TOPIC_CONFIGS_BY_NAME.keys(), rows, isReleaseAtLeast);
 }
 
 export function buildOlderGroupConfigs(isReleaseAtLeast: ReleaseAtLeastCheck): OlderConfigs {
@@ -54,7 +54,7 @@ export function buildOlderBrokerConfigs(isReleaseAtLeast: ReleaseAtLeastCheck): 
     isReleaseAtLeast(release) ? [] : names,
   );
   const missingNames = new Set(namesAddedLater);
-  const currentNames = [...BROKER_CONFIG_FACTS.keys()].filter((name) => !missingNames.has(name));
+  const currentNames = [...BROKER_CONFIGS_BY_NAME.keys()].filter((name) => !missingNames.has(name));
   return buildOlderConfigs(currentNames, OLDER_BROKER_CONFIGS, isReleaseAtLeast);
 }
 
@@ -77,8 +77,8 @@ function buildOlderConfigs(
 /** Returns the error message for an invalid value of a config that no longer exists, and for a value that the release refuses. */
 export function validateOlderConfigValue({ name, value }: NamedValue, configs: OlderConfigs): string | undefined {
   const { type, without: unsupportedValues = [] }: Partial<OlderConfig> = configs.get(name) ?? {};
-  const currentDefinition = TOPIC_CONFIG_FACTS.get(name);
-  if (currentDefinition !== undefined && unsupportedValues.includes(shownText(currentDefinition, value) ?? ''))
+  const currentDefinition = TOPIC_CONFIGS_BY_NAME.get(name);
+  if (currentDefinition !== undefined && unsupportedValues.includes(toConfigDisplayValue(currentDefinition, value) ?? ''))
     return `Invalid value ${value} for configuration ${name}`;
   if (type === undefined || value === null) return undefined;
   const parseResult = parseConfig({ name, type, importance: 'MEDIUM' }, value);
@@ -97,7 +97,7 @@ export function toCurrentConfigs<C extends NamedValue>(config: C, requestConfigs
       requestConfigs.some((requestConfig) => requestConfig.name === name) ? [] : { ...config, name },
     );
   if (formerMin === undefined || config.value === null) return [config];
-  const currentMin = Number(/^\[(-?\d+)/.exec(TOPIC_CONFIG_FACTS.get(config.name)?.valid ?? '')?.[1]);
+  const currentMin = Number(/^\[(-?\d+)/.exec(TOPIC_CONFIGS_BY_NAME.get(config.name)?.valid ?? '')?.[1]);
   const parseResult = parseConfig({ name: config.name, type: 'LONG', importance: 'MEDIUM' }, config.value);
   const isBelowCurrentMin = parseResult.ok && Number(parseResult.value) >= formerMin && Number(parseResult.value) < currentMin;
   return [isBelowCurrentMin ? { ...config, value: String(currentMin) } : config];

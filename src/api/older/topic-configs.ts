@@ -1,6 +1,6 @@
 /** CreateTopics, AlterConfigs, IncrementalAlterConfigs and DescribeConfigs with the configs of an older release. */
-import { TOPIC_CONFIG_FACTS } from '../../config/topic-configs.ts';
-import { shownText } from '../../config/value.ts';
+import { TOPIC_CONFIGS_BY_NAME } from '../../config/topic-configs.ts';
+import { toConfigDisplayValue } from '../../config/value.ts';
 import { ConfigOperation, ConfigResourceType, ConfigSource, ConfigType } from '../../wire/config-resource.ts';
 import { ErrorCode } from '../../wire/generated/errors.ts';
 import type { DescribeConfigsResponseDraft } from '../../wire/generated/older/describe-configs.ts';
@@ -61,8 +61,8 @@ function createDuplicateCheck<T>(entries: readonly T[], getKey: (entry: T) => st
 
 /** Brokers with ZooKeeper return `true` for a new topic with the value `TRUE`, and those with KRaft return the given text. */
 function withParsedValue<C extends PartialDescribedConfig>(config: C): C {
-  const definition = TOPIC_CONFIG_FACTS.get(config.name ?? '');
-  return definition === undefined ? config : { ...config, value: shownText(definition, config.value) };
+  const definition = TOPIC_CONFIGS_BY_NAME.get(config.name ?? '');
+  return definition === undefined ? config : { ...config, value: toConfigDisplayValue(definition, config.value) };
 }
 
 function validateTopicCounts(topic: NewTopic, { behaviour }: OlderRelease): ValidationProblem | undefined {
@@ -261,7 +261,7 @@ function withOlderSource<C extends PartialDescribedConfig>(
   defaults: OlderRelease['defaults'],
 ): C {
   if (config.configSource !== ConfigSource.STATIC_BROKER_CONFIG) return config;
-  const brokerSynonyms = ownerType === 'topic' ? TOPIC_CONFIG_FACTS.get(config.name ?? '')?.broker : config.name;
+  const brokerSynonyms = ownerType === 'topic' ? TOPIC_CONFIGS_BY_NAME.get(config.name ?? '')?.broker : config.name;
   const name = typeof brokerSynonyms === 'object' ? brokerSynonyms[0]?.name : brokerSynonyms;
   return defaults.get(name ?? '') === config.value ? { ...config, configSource: ConfigSource.DEFAULT_CONFIG } : config;
 }

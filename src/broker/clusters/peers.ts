@@ -1,6 +1,6 @@
 /** Connects a broker to the other brokers of its cluster: for replication, transactions, share groups and offsets. */
-import { ConfigsInForce } from '../../config/in-force.ts';
-import { configLayers } from '../../config/sources.ts';
+import { EffectiveBrokerConfigs } from '../../config/in-force.ts';
+import { buildConfigLayers } from '../../config/sources.ts';
 import { RemoteCoordinator } from '../../host/transactions/remote-coordinator.ts';
 import type { Controller, Metadata } from '../../host/metadata/controller.ts';
 import { BrokerConnectionPool } from '../../host/other-brokers.ts';
@@ -115,7 +115,7 @@ export async function createPeerServices(
 /** Replication throttles from the effective configs: the broker's rates, and the throttled replicas of each topic. */
 function createReplicationThrottles(settings: Settings, image: MetadataImage, clock: Clock) {
   const nodeId = settings.int('node.id');
-  const configs = new ConfigsInForce(() => configLayers(image, nodeId, settings));
+  const configs = new EffectiveBrokerConfigs(() => buildConfigLayers(image, nodeId, settings));
   const windows = {
     count: settings.int('replication.quota.window.num'),
     sizeMs: settings.int('replication.quota.window.size.seconds') * 1000,

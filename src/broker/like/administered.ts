@@ -4,7 +4,7 @@ import { toQuotaEntityComponents } from '../../admin/quotas.ts';
 import type { BrokerServices } from '../../api/context.ts';
 import { formatCountWithNoun } from '../../basics/plural.ts';
 import { formatTruncatedList } from '../../basics/shortened.ts';
-import { synonymNames } from '../../config/sources.ts';
+import { listSynonymNames } from '../../config/sources.ts';
 import { buildAclKey } from '../../machine/metadata/acl-operations.ts';
 import { type MetadataImage, buildQuotaKey } from '../../machine/metadata/image.ts';
 import { collectConfigAndAccessRecords } from '../../machine/metadata/image-records.ts';
@@ -40,7 +40,7 @@ export function findMissingQuotas({ quotas }: Profile, image: MetadataImage) {
 export function buildProfileAdminRecords(profile: Profile, { image, settings }: Pick<BrokerServices, 'image' | 'settings'>) {
   const profileAclKeys = profile.acls && new Set(profile.acls.map((acl) => buildAclKey(toNumericAcl(acl))));
   const quotaValuesByKey = new Map(profile.quotas.map((quota) => [buildQuotaKey(toQuotaEntityComponents(quota)), quota.values]));
-  const settingNames = new Set([...profile.settings.keys()].flatMap(synonymNames));
+  const settingNames = new Set([...profile.settings.keys()].flatMap(listSynonymNames));
   const differences: string[] = [];
   const principals: string[] = [];
   const records = collectConfigAndAccessRecords(image).flatMap((record): MetadataRecordDraft[] => {

@@ -3,7 +3,7 @@ import type { OlderRelease } from '../../api/context.ts';
 import { toCurrentConfigs } from '../../api/older/configs.ts';
 import { getErrorMessage } from '../../basics/thrown.ts';
 import type { ImitatedBrokers } from '../../config/reader.ts';
-import { synonymNames } from '../../config/sources.ts';
+import { listSynonymNames } from '../../config/sources.ts';
 import type { Profile } from '../../profile/profile.ts';
 import { type ProfileFile, readProfile } from '../../profile/profile-file.ts';
 import type { Files } from '../../world/files.ts';
@@ -84,7 +84,7 @@ function getSettingsNotOverridden(
 ): ReadonlyMap<string, string> {
   const values = new Map(settings);
   if (acls !== undefined) values.set('authorizer.class.name', STANDARD_AUTHORIZER_CLASS);
-  for (const source of otherSources) for (const name of [...source.values.keys()].flatMap(synonymNames)) values.delete(name);
+  for (const source of otherSources) for (const name of [...source.values.keys()].flatMap(listSynonymNames)) values.delete(name);
   return values;
 }
 

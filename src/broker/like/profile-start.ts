@@ -6,7 +6,7 @@ import type { BrokerServices } from '../../api/context.ts';
 import { formatCountWithNoun } from '../../basics/plural.ts';
 import { formatTruncatedList } from '../../basics/shortened.ts';
 import { chunkBySize } from '../../basics/portions.ts';
-import { formerConfigs } from '../../config/small-segments.ts';
+import { restoreLegacySegmentBytes } from '../../config/small-segments.ts';
 import { ControllerUnavailable } from '../../host/metadata/controller.ts';
 import { createInProcessClient, type LocalBroker } from '../../lab/own-broker.ts';
 import { KRAFT_VERSION } from '../../machine/metadata/features.ts';
@@ -206,7 +206,7 @@ function listUnchangedTopics(topics: readonly TopicToCreate[], services: BrokerS
       topicId: topicImage?.id ?? '',
       replicas: topicImage?.partitions.get(0)?.replicas ?? [],
     };
-    const factor = settings.imitatedBrokers?.factorOf?.(placement, services.image.brokers.size) ?? replicationFactor;
+    const factor = settings.imitatedBrokers?.getReplicationFactor?.(placement, services.image.brokers.size) ?? replicationFactor;
     return difference === undefined && factor === replicationFactor ? topic.name : [];
   });
 }
@@ -220,7 +220,7 @@ function* findTopicDifferences(topics: readonly TopicToCreate[], { image, settin
     if (replicationFactor !== -1 && replicas !== Math.min(replicationFactor, image.brokers.size))
       yield `topic ${name} has ${formatCountWithNoun(replicas, 'replica')}, not ${replicationFactor}`;
     const storedConfigs = image.configsOf(ConfigResourceType.TOPIC, name);
-    const actualConfigs = settings.allowsSmallSegments === true ? formerConfigs(storedConfigs) : storedConfigs;
+    const actualConfigs = settings.allowsSmallSegments === true ? restoreLegacySegmentBytes(storedConfigs) : storedConfigs;
     for (const config of new Set([...Object.keys(configs), ...actualConfigs.keys()]))
       if (actualConfigs.get(config) !== configs[config])
         yield `topic ${name} has ${config}=${actualConfigs.get(config) ?? '(default)'}, not ${configs[config] ?? 'the default'}`;

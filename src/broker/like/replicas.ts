@@ -15,10 +15,10 @@ export function createImitatedBrokers(
   const replicationFactorByTopicId = new Map<string, number>();
   return {
     count: brokerCount,
-    noteFactor(name, topicId, factor) {
+    recordReplicationFactor(name, topicId, factor) {
       if (factor !== (topics.get(name)?.replicationFactor ?? brokerCount)) replicationFactorByTopicId.set(topicId, factor);
     },
-    factorOf({ topic, topicId, replicas: { length: replicaCount } }, registeredBrokerCount) {
+    getReplicationFactor({ topic, topicId, replicas: { length: replicaCount } }, registeredBrokerCount) {
       if (replicaCount < registeredBrokerCount || registeredBrokerCount >= brokerCount) return replicaCount;
       return replicationFactorByTopicId.get(topicId) ?? topics.get(topic)?.replicationFactor ?? brokerCount;
     },

@@ -1,5 +1,5 @@
 /** Turns the options `tls` and `users` (`--tls auto`, `--user`) into settings. Loaded only if one of them is set. */
-import { listOfText } from '../../config/list.ts';
+import { splitCommaList } from '../../config/list.ts';
 import { securedSettings } from '../../security/auto/secured-settings.ts';
 import { type StoredCertificates, storedCertificates } from '../../security/auto/stored-certificates.ts';
 import type { Files } from '../../world/files.ts';
@@ -25,7 +25,7 @@ export async function createAutoSecurity(
   files: Files,
 ): Promise<AutoSecurity> {
   const explicitSettings = new Map([['listeners', DEFAULT_LISTENERS], ...sources.flatMap(({ values }) => [...values])]);
-  const addresses = ['listeners', 'advertised.listeners'].flatMap((name) => listOfText(explicitSettings.get(name) ?? ''));
+  const addresses = ['listeners', 'advertised.listeners'].flatMap((name) => splitCommaList(explicitSettings.get(name) ?? ''));
   const listenerHosts = addresses.map((address) => LISTENER_HOST_PATTERN.exec(address)?.[1]?.replace(/^\[(.*)\]$/, '$1') ?? '');
   const hosts = new Set([
     ...ownHosts(listenerHosts.some(isWildcard)),
@@ -45,5 +45,5 @@ function getFirstDataDirectory(sources: readonly SettingsSource[]): string {
   const effectiveSource =
     sources.findLast(({ values }) => values.has('log.dirs')) ?? sources.findLast(({ values }) => values.has('log.dir'));
   const text = effectiveSource?.values.get('log.dirs') ?? effectiveSource?.values.get('log.dir') ?? '';
-  return effectiveSource?.isOnePath === true ? text : (listOfText(text)[0] ?? '');
+  return effectiveSource?.isOnePath === true ? text : (splitCommaList(text)[0] ?? '');
 }

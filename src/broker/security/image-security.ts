@@ -3,8 +3,8 @@
  * in /etc/kafka/secrets (Apache Kafka, Confluent), and the users and certificates of Bitnami's image.
  */
 import type { Environment } from '../../basics/environment.ts';
-import { listOfText } from '../../config/list.ts';
-import { listenerProtocols } from '../../config/listener-protocols.ts';
+import { splitCommaList } from '../../config/list.ts';
+import { resolveListenerProtocols } from '../../config/listener-protocols.ts';
 import { decodeTextFile } from '../../basics/file-text.ts';
 import { splitShellWords } from '../../basics/shell-words.ts';
 import { SettingsError } from '../../config/settings-error.ts';
@@ -26,7 +26,7 @@ export function withContainerImageSecurity(
   files: Files,
 ): readonly SettingsSource[] {
   const explicitSettings = new Map(sources.flatMap(({ values }) => [...values]));
-  const protocols = listenerProtocols(explicitSettings);
+  const protocols = resolveListenerProtocols(explicitSettings);
   const values = new Map<string, string>();
   const variables: VariableReader = { files, getVariable: (name) => readVariable(name, environment, files) };
   const systemProperties = parseSystemProperties(variables.getVariable('KAFKA_OPTS') ?? '');
@@ -145,7 +145,7 @@ function addUsers(
     const variablePrefix = findNodeCredentialPrefix(listener, explicitSettings);
     const [name, password] = (variablePrefix === undefined ? undefined : readCredentials(variablePrefix, variables)) ?? firstUser;
     const login = variablePrefix === undefined ? [] : [['username', name] as const, ['password', password] as const];
-    for (const mechanism of listOfText(enabledMechanisms ?? BITNAMI_MECHANISMS)) {
+    for (const mechanism of splitCommaList(enabledMechanisms ?? BITNAMI_MECHANISMS)) {
       if (!isMechanism(mechanism) || mechanism === 'OAUTHBEARER') continue;
       const text = jaasConfigOf(LOGIN_MODULES[mechanism], [...login, ...userOptions(users)]);
       values.set(`listener.name.${listener}.${mechanism.toLowerCase()}.sasl.jaas.config`, text);
@@ -184,7 +184,7 @@ function findNodeCredentialPrefix(listener: string, explicitSettings: ReadonlyMa
   const interBrokerListener =
     explicitSettings.get('inter.broker.listener.name') ?? explicitSettings.get('security.inter.broker.protocol') ?? 'PLAINTEXT';
   if (interBrokerListener.trim().toLowerCase() === listener) return 'KAFKA_INTER_BROKER';
-  const controllerListeners = listOfText((explicitSettings.get('controller.listener.names') ?? '').toLowerCase());
+  const controllerListeners = splitCommaList((explicitSettings.get('controller.listener.names') ?? '').toLowerCase());
   return controllerListeners.includes(listener) ? 'KAFKA_CONTROLLER' : undefined;
 }
 
@@ -202,7 +202,7 @@ function addJaasFile(
     const enabledMechanisms =
       explicitSettings.get(`listener.name.${listener}.sasl.enabled.mechanisms`) ??
       explicitSettings.get('sasl.enabled.mechanisms');
-    for (const mechanism of listOfText(enabledMechanisms ?? '')) {
+    for (const mechanism of splitCommaList(enabledMechanisms ?? '')) {
       const name = `listener.name.${listener}.${mechanism.toLowerCase()}.sasl.jaas.config`;
       if (modules === undefined) {
         // SCRAM credentials are stored in the metadata, so SCRAM needs no section.

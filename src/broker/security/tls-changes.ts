@@ -1,6 +1,6 @@
 /** Reads changed key stores before the configs are stored, not at the next connection. Loaded only with TLS listeners. */
 import type { RequestContext, Handler, HandlerTable } from '../../api/context.ts';
-import { configsOfListener } from '../../config/listener-configs.ts';
+import { createListenerConfigReader } from '../../config/listener-configs.ts';
 import type { BrokerConfigs } from '../../config/reader.ts';
 import { SettingsError } from '../../config/settings-error.ts';
 import type { ListenerTls } from '../../security/tls.ts';
@@ -124,9 +124,10 @@ function findKeyStoreProblem(
       if (problem !== undefined) return formatValidationError(`org.apache.kafka.common.config.ConfigException: ${problem}`);
     } catch (error) {
       if (!(error instanceof SettingsError)) throw error;
-      const listenerConfigs = configsOfListener(nextConfigs, listenerName);
+      const listenerConfigs = createListenerConfigReader(nextConfigs, listenerName);
       const store = (['keystore', 'truststore'] as const).find(
-        (storeKind) => error instanceof TlsConfigError && error.setting === listenerConfigs.nameOf(`ssl.${storeKind}.location`),
+        (storeKind) =>
+          error instanceof TlsConfigError && error.setting === listenerConfigs.resolveName(`ssl.${storeKind}.location`),
       );
       const message =
         store === undefined

@@ -6,7 +6,7 @@
 import { isAbsolute, normalize } from 'node:path';
 import type { Environment } from '../../basics/environment.ts';
 import { getOrAdd } from '../../basics/map-entries.ts';
-import { listOfText } from '../../config/list.ts';
+import { splitCommaList } from '../../config/list.ts';
 import { SettingsError } from '../../config/settings-error.ts';
 import { type GivenFiles, StorageFailure } from '../../world/files.ts';
 import { parseProperties } from './properties.ts';
@@ -32,7 +32,7 @@ export function resolveConfigProviders(
   onUnresolved?: (setting: string, warning: string) => void,
 ): readonly SettingsSource[] {
   const explicitSettings = new Map(sources.flatMap(({ values }) => [...values]));
-  const names = listOfText(explicitSettings.get(PROVIDERS_SETTING) ?? '');
+  const names = splitCommaList(explicitSettings.get(PROVIDERS_SETTING) ?? '');
   if (names.length === 0) return sources;
   const allowedClasses = sources
     .findLast(({ systemProperties }) => systemProperties?.has(ALLOWED_PROVIDERS_PROPERTY))
@@ -42,7 +42,7 @@ export function resolveConfigProviders(
       const setting = `${PROVIDERS_SETTING}.${name}.class`;
       const className = explicitSettings.get(setting);
       if (className === undefined) return [];
-      if (allowedClasses !== undefined && !listOfText(allowedClasses).includes(className))
+      if (allowedClasses !== undefined && !splitCommaList(allowedClasses).includes(className))
         throw new SettingsError(
           `${className} is not allowed. Update System property '${ALLOWED_PROVIDERS_PROPERTY}' to allow ${className}`,
         );

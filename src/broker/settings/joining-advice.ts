@@ -1,5 +1,5 @@
 /** Tells the user which settings form a cluster of brokers that were configured for ZooKeeper. */
-import { protocolMap } from '../../config/listener-protocols.ts';
+import { parseSecurityProtocolMap } from '../../config/listener-protocols.ts';
 import type { Settings, SettingsSource } from './settings.ts';
 
 /** All brokers should suggest the same port, and one of them often serves clients on Apache Kafka's usual 9093. */
@@ -21,7 +21,7 @@ function suggestClusterSettings(settings: Settings): (readonly [name: string, va
   const port = existingListener === undefined ? findUnusedPort(listeners) : parsePort(existingListener);
   const addedSettings: [string, string][] = [];
   if (existingListener === undefined) addedSettings.push(['listeners', [...listeners, `${name}://:${port}`].join()]);
-  const protocols = protocolMap(settings.explicit());
+  const protocols = parseSecurityProtocolMap(settings.explicit());
   if (protocols.size > 0 && !protocols.has(name))
     addedSettings.push([PROTOCOL_MAP_SETTING, [...protocols.set(name, 'PLAINTEXT')].map((pair) => pair.join(':')).join()]);
   return [...addedSettings, ['controller.quorum.voters', `ID@HOST:${port},ID@HOST:${port},...`]];

@@ -2,7 +2,7 @@
  * Configs and values that Apache Kafka 0.10 to 3.9 accept but 4.4 does not. Many properties files still contain them, so this
  * table lists their replacements. Source: a comparison of the config definitions of these releases.
  */
-import { FORMER_LEAST_SEGMENT_BYTES } from '../../config/small-segments.ts';
+import { LEGACY_MIN_SEGMENT_BYTES } from '../../config/small-segments.ts';
 import { parseConfig } from '../../config/value.ts';
 import type { ConfigFact } from '../../wire/generated/configs.ts';
 
@@ -71,7 +71,7 @@ export interface TranslatedValue {
 
 /** The former minimum of configs whose minimum is higher now. */
 const LEGACY_MINIMUM_BY_CONFIG: Readonly<Record<string, number>> = {
-  'log.segment.bytes': FORMER_LEAST_SEGMENT_BYTES,
+  'log.segment.bytes': LEGACY_MIN_SEGMENT_BYTES,
   'metadata.log.segment.bytes': 12,
 };
 

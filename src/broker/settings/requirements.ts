@@ -1,6 +1,6 @@
 /** Combinations of settings that are valid individually but that this broker refuses at startup, as Apache Kafka does. */
 import type { BrokerConfigs } from '../../config/reader.ts';
-import { brokerRequirementProblem, REQUIREMENT } from '../../config/broker-requirements.ts';
+import { findBrokerRequirementProblem, REQUIREMENT_FAILED_PREFIX } from '../../config/broker-requirements.ts';
 import type { ConfigLayers } from '../../config/sources.ts';
 import { SettingsError } from '../../config/settings-error.ts';
 import { hasMultipleControllers } from '../roles.ts';
@@ -13,8 +13,8 @@ export function createStartupConfigLayers(settings: BrokerConfigs): ConfigLayers
 
 /** Throws SettingsError for an invalid combination of settings. */
 export function checkRequirements(settings: BrokerConfigs): void {
-  const problem = brokerRequirementProblem(createStartupConfigLayers(settings));
-  if (problem !== null) throw new SettingsError(problem.replace(REQUIREMENT, ''));
+  const problem = findBrokerRequirementProblem(createStartupConfigLayers(settings));
+  if (problem !== null) throw new SettingsError(problem.replace(REQUIREMENT_FAILED_PREFIX, ''));
   if (settings.list('process.roles').length === 1 || hasMultipleControllers(settings)) checkClusterRequirements(settings);
 }
 

@@ -1,6 +1,6 @@
 /** Collects warnings about settings. Those with the same cause and source share a sentence. Secrets are hidden. */
 import { getOrAdd } from '../../basics/map-entries.ts';
-import { listenerProtocols } from '../../config/listener-protocols.ts';
+import { resolveListenerProtocols } from '../../config/listener-protocols.ts';
 import type { ConfigFact } from '../../wire/generated/configs.ts';
 import { findClosestName } from '../../basics/nearest-name.ts';
 
@@ -13,7 +13,7 @@ export function redactSettingValue(definition: ConfigFact, text: string): string
 
 /** As in Apache Kafka, users, certificates and ACL settings have no effect without SASL, TLS and an authorizer. */
 export function findIneffectiveSecuritySettings(explicitSettings: ReadonlyMap<string, string>): string[] {
-  const protocols = [...listenerProtocols(explicitSettings).values()];
+  const protocols = [...resolveListenerProtocols(explicitSettings).values()];
   const hasSasl = protocols.some((protocol) => protocol.startsWith('SASL'));
   const hasTls = protocols.some((protocol) => protocol.endsWith('SSL'));
   const hasAuthorizer = (explicitSettings.get('authorizer.class.name') ?? '').trim() !== '';

@@ -1,7 +1,7 @@
 /** The broker's static configs. Types, defaults, valid values and messages come from `protocol/configs.json`. */
 import { ConfigValues, type ImitatedBrokers } from '../../config/reader.ts';
-import { withFormerLimit } from '../../config/small-segments.ts';
-import { BROKER_CONFIG_FACTS } from '../../config/sources.ts';
+import { withLegacyMinSegmentBytes } from '../../config/small-segments.ts';
+import { BROKER_CONFIGS_BY_NAME } from '../../config/sources.ts';
 import { type ConfigValue, parseConfig } from '../../config/value.ts';
 import { BROKER_CONFIGS, type ConfigFact } from '../../wire/generated/configs.ts';
 import { findClosestName } from '../../basics/nearest-name.ts';
@@ -115,7 +115,7 @@ export class Settings extends ConfigValues {
     this.whyAlone = explainStandaloneMode(sources, explicitSettings);
     this.warnings = [
       ...findIneffectiveSecuritySettings(explicitSettings),
-      ...warningCollector.toMessages(BROKER_CONFIG_FACTS, (originalName) => resolveSettingName(originalName, sources)),
+      ...warningCollector.toMessages(BROKER_CONFIGS_BY_NAME, (originalName) => resolveSettingName(originalName, sources)),
     ];
     const logDirsSource = sources.findLast(({ values }) => values.has('log.dirs'));
     for (const [name, text] of explicitSettings) {
@@ -134,8 +134,8 @@ export class Settings extends ConfigValues {
   }
 
   #getDefinition(name: string): ConfigFact | undefined {
-    const definition = BROKER_CONFIG_FACTS.get(name);
-    return definition !== undefined && this.isBeforeKafka4 ? withFormerLimit(definition) : definition;
+    const definition = BROKER_CONFIGS_BY_NAME.get(name);
+    return definition !== undefined && this.isBeforeKafka4 ? withLegacyMinSegmentBytes(definition) : definition;
   }
 
   explicit(): ReadonlyMap<string, string> {
@@ -145,7 +145,7 @@ export class Settings extends ConfigValues {
   protected override valueOf(name: string): ConfigValue {
     const cachedValue = this.#values.get(name);
     if (cachedValue !== undefined) return cachedValue;
-    const definition = BROKER_CONFIG_FACTS.get(name);
+    const definition = BROKER_CONFIGS_BY_NAME.get(name);
     if (definition === undefined) throw new Error(`${name} is not a broker config`);
     const text = definition.default;
     const value = text === undefined || text === null ? null : parseOrThrow(definition, text, name);
@@ -222,7 +222,7 @@ function applySource(
   for (const warning of source.warnings ?? []) warningCollector.add(warning);
   for (const [name, text] of values) {
     const unprefixedName = LISTENER_PREFIX_PATTERN.exec(name)?.[1] ?? name;
-    const definition = BROKER_CONFIG_FACTS.get(unprefixedName);
+    const definition = BROKER_CONFIGS_BY_NAME.get(unprefixedName);
     if (definition === undefined && PLUGIN_SETTING_PATTERN.test(name)) {
       explicitSettings.set(name, text);
       continue;
@@ -263,7 +263,7 @@ function handleUnknownSetting(
   const replacement = explainRemovedConfig(name);
   if (replacement !== undefined) return warningCollector.addForSetting(name, origin, `has no effect: ${replacement}`);
   if (isLenient === true) return warningCollector.addUnknownSetting(originalName);
-  const suggestion = findClosestName(name, BROKER_CONFIG_FACTS.keys());
+  const suggestion = findClosestName(name, BROKER_CONFIGS_BY_NAME.keys());
   const hint = suggestion === undefined ? 'see the broker configs of Apache Kafka' : `did you mean ${suggestion}?`;
   throw new SettingsError(`Unknown setting ${name} (${origin}); ${hint}`);
 }

@@ -7,8 +7,8 @@
 import type { BrokerConfigs } from '../../config/reader.ts';
 import type { Controller, Metadata } from '../../host/metadata/controller.ts';
 import type { LogDirectory } from '../../log/log-directory.ts';
-import { configLayers } from '../../config/sources.ts';
-import { CORDONED_LOG_DIRS, cordonedDirectories, cordonProblem } from '../../config/cordoned-directories.ts';
+import { buildConfigLayers } from '../../config/sources.ts';
+import { CORDONED_LOG_DIRS, computeCordonedFlags, findCordonedDirsProblem } from '../../config/cordoned-directories.ts';
 import type { MetadataChange } from '../../machine/metadata/metadata-change.ts';
 import { supportsCordonedLogDirs } from '../../machine/metadata/record-versions.ts';
 import { createStartupConfigLayers } from '../settings/requirements.ts';
@@ -16,7 +16,7 @@ import { SettingsError } from '../../config/settings-error.ts';
 
 /** Throws SettingsError for values with which Apache Kafka refuses to start. */
 export function checkCordons(settings: BrokerConfigs): void {
-  const problem = cordonProblem(createStartupConfigLayers(settings));
+  const problem = findCordonedDirsProblem(createStartupConfigLayers(settings));
   if (problem !== null) throw new SettingsError(`${problem}; use the paths of log.dirs, or only * for all`);
 }
 
@@ -31,7 +31,7 @@ export function applyCordons(
 ): Promise<null> {
   const { image, nodeId } = controller;
   const isCordoningSupported = supportsCordonedLogDirs(image);
-  const cordonFlags = cordonedDirectories(configLayers(image, nodeId, settings));
+  const cordonFlags = computeCordonedFlags(buildConfigLayers(image, nodeId, settings));
   for (const [index, directory] of directories.entries())
     directory.isCordoned = isCordoningSupported && cordonFlags[index] === true;
   const onlineCordonedDirectories = directories.filter(({ isCordoned, failure }) => isCordoned && failure === undefined);

@@ -4,7 +4,7 @@
  * data.
  */
 import { isAbsolute, resolve } from 'node:path';
-import { listOfText } from '../../config/list.ts';
+import { splitCommaList } from '../../config/list.ts';
 import { META_PROPERTIES_FILE } from '../../log/meta-properties.ts';
 import type { Files } from '../../world/files.ts';
 import type { SettingsSource } from '../settings/settings.ts';
@@ -16,7 +16,7 @@ export function createDataDirSource(text: string, origin: string, files: Files):
 }
 
 function splitPaths(text: string, files: Files): readonly string[] {
-  const parts = listOfText(text);
+  const parts = splitCommaList(text);
   if (parts.length < 2 || parts.includes('') || existsAsSinglePath(text, files)) return [text];
   const isExplicitPath = (part: string): boolean => isAbsolute(part) || /^\.{1,2}(?:[\\/]|$)/.test(part);
   const hasData = (part: string): boolean => files.stat(resolve(part, META_PROPERTIES_FILE)) !== undefined;

@@ -4,9 +4,9 @@
  * Invariants: directory assignments are recorded before the broker leads any of the replicas. Directories get their clean
  * shutdown mark only if the metadata log closed cleanly.
  */
-import { ConfigsInForce } from '../../config/in-force.ts';
+import { EffectiveBrokerConfigs } from '../../config/in-force.ts';
 import type { BrokerConfigs, ConfigReader } from '../../config/reader.ts';
-import { configLayers } from '../../config/sources.ts';
+import { buildConfigLayers } from '../../config/sources.ts';
 import type { Controller, Metadata } from '../../host/metadata/controller.ts';
 import { MetadataLog } from '../../host/metadata/metadata-log.ts';
 import { ReplicaAssignments } from '../../host/metadata/replica-assignments.ts';
@@ -77,7 +77,7 @@ export async function openStorage(options: StorageOptions, nodeListeners: NodeLi
     (await import('../clusters/quorum-node.ts')).checkListedVoters(options, node.metadata);
 
   const { image, nodeId } = controller;
-  const configs = new ConfigsInForce(() => configLayers(image, nodeId, settings));
+  const configs = new EffectiveBrokerConfigs(() => buildConfigLayers(image, nodeId, settings));
   const assignments = new ReplicaAssignments(world.clock, controller, (message) => getLogManagerLogger(options).warn(message));
   const partitions = createPartitions(options, { directories, controller, assignments, configs }, node.replication);
   cleanups.push(() => partitions.stop());

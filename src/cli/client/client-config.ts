@@ -11,8 +11,8 @@ import { type ClientConfig, KafkaClient } from '../../client/kafka-client.ts';
 import { resolveConfigProviders } from '../../broker/settings/config-providers.ts';
 import { readSettingsFile } from '../../broker/settings/properties-file.ts';
 import type { SettingsSource } from '../../broker/settings/settings.ts';
-import { listOfText } from '../../config/list.ts';
-import { configsOfListener } from '../../config/listener-configs.ts';
+import { splitCommaList } from '../../config/list.ts';
+import { createListenerConfigReader } from '../../config/listener-configs.ts';
 import { termsOf as storedTermsOf, TlsConfigError } from '../../security/tls-configs.ts';
 import { getErrorMessage } from '../../basics/thrown.ts';
 import type { TlsCaller, TlsTerms } from '../../world/network.ts';
@@ -198,7 +198,10 @@ function loadClientTlsSettings(properties: Properties, sourceName: string): TlsT
       .delete('ssl.keystore.location');
   else effectiveProperties.delete(CERTIFICATE_CHAIN_CONFIG);
   try {
-    return { ...storedTermsOf(configsOfListener({ explicit: () => effectiveProperties }, ''), new NodeFiles()), protocols };
+    return {
+      ...storedTermsOf(createListenerConfigReader({ explicit: () => effectiveProperties }, ''), new NodeFiles()),
+      protocols,
+    };
   } catch (error) {
     throw error instanceof TlsConfigError ? createConfigFailure(error.setting, sourceName, error.problem) : error;
   }
@@ -213,7 +216,7 @@ function validateTlsSettings(tlsSettings: TlsTerms, sourceName: string): void {
 }
 
 function parseEnabledTlsProtocols(properties: Properties, sourceName: string): readonly string[] {
-  const protocols = listOfText(properties.get('ssl.enabled.protocols') ?? '');
+  const protocols = splitCommaList(properties.get('ssl.enabled.protocols') ?? '');
   const unknownProtocol = protocols.find((protocol) => !JAVA_TLS_PROTOCOLS.includes(protocol));
   if (unknownProtocol !== undefined)
     throw createConfigFailure(

@@ -2,7 +2,7 @@
 import { isWildcard, parseListenerConfigs } from '../../server/listener-config.ts';
 import { parseHostAndPort, parseQuorumVoters, hasMultipleControllers } from '../../broker/roles.ts';
 import type { StorageFormatOptions, InitialVoter } from '../../broker/storage/formatting.ts';
-import { listOfText } from '../../config/list.ts';
+import { splitCommaList } from '../../config/list.ts';
 import type { BrokerConfigs } from '../../config/reader.ts';
 import { buildFeatureRecords } from '../../host/metadata/metadata-bootstrap.ts';
 import { MIN_SCRAM_METADATA_VERSION } from '../../machine/metadata/record-versions.ts';
@@ -90,7 +90,7 @@ function createLocalVoter(settings: BrokerConfigs): InitialVoter {
 
 /** Parses a list such as `1@one:9093:JEXY6aqzQY-32P5TStzaFg,2@two:9093:MvDxzVmcRsaTz33bUuRU6A`. */
 function parseInitialVoters(text: string): readonly InitialVoter[] {
-  const entries = listOfText(text).filter((entry) => entry !== '');
+  const entries = splitCommaList(text).filter((entry) => entry !== '');
   const voters = entries.map(parseInitialVoter).sort((a, b) => a.id - b.id);
   if (voters.length === 0) throw new Error('The list of initial controllers is empty; write ID@HOST:PORT:DIRECTORY_ID,...');
   const duplicateVoter = voters.find(({ id }, index) => id === voters[index + 1]?.id);

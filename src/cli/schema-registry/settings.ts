@@ -1,6 +1,6 @@
 /** Settings of `blumfeld schema-registry`, with the names of Confluent's registry and of its image `cp-schema-registry`. */
 import type { Environment } from '../../basics/environment.ts';
-import { configsOfListener } from '../../config/listener-configs.ts';
+import { createListenerConfigReader } from '../../config/listener-configs.ts';
 import { type Level, LEVELS } from '../../registry/entities.ts';
 import type { TlsServerTerms } from '../../world/network.ts';
 import type { Files } from '../../world/files.ts';
@@ -85,5 +85,5 @@ export async function loadRegistryTlsSettings(settings: RegistrySettings, files:
   const isRequired = settings.get('ssl.client.auth')?.toLowerCase() === 'true';
   const clientAuth = settings.get('ssl.client.authentication')?.toLowerCase() ?? (isRequired ? 'required' : 'none');
   const configs = new Map([...settings].filter(([name]) => name.startsWith('ssl.'))).set('ssl.client.auth', clientAuth);
-  return serverTermsOf(configsOfListener({ explicit: () => configs }, 'https'), files, 'https');
+  return serverTermsOf(createListenerConfigReader({ explicit: () => configs }, 'https'), files, 'https');
 }

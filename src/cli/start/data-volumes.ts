@@ -4,7 +4,7 @@
  */
 import { resolve } from 'node:path';
 import type { SettingsSource } from '../../broker/settings/settings.ts';
-import { listOfText } from '../../config/list.ts';
+import { splitCommaList } from '../../config/list.ts';
 import { SettingsError } from '../../config/settings-error.ts';
 import { parseDirectoryName } from '../../log/partition-directory-name.ts';
 import { META_PROPERTIES_FILE } from '../../log/meta-properties.ts';
@@ -59,7 +59,7 @@ function listDataDirectories(sources: readonly SettingsSource[]): readonly strin
   const readListSetting = (name: string): readonly string[] => {
     const source = sources.findLast(({ values }) => values.has(name));
     const text = source?.values.get(name) ?? '';
-    return source?.isOnePath === true ? [text] : listOfText(text);
+    return source?.isOnePath === true ? [text] : splitCommaList(text);
   };
   const logDirs = readListSetting('log.dirs');
   const directories = [...(logDirs.length > 0 ? logDirs : readListSetting('log.dir')), ...readListSetting('metadata.log.dir')];

@@ -1,10 +1,10 @@
 /** Converts a topic's configs to the typed values that its logs use. */
 import { clampToSafeInteger } from '../../basics/safe-integer.ts';
 import type { CleanupPolicy, CompressionType, LogConfig, MessageTimestampType } from '../../log/log-config.ts';
-import { type ConfigLayers, configLayers, type ConfigsByResource } from '../../config/sources.ts';
+import { type ConfigLayers, buildConfigLayers, type ConfigsByResource } from '../../config/sources.ts';
 import type { BrokerConfigs } from '../../config/reader.ts';
 import { ConfigResourceType } from '../../wire/config-resource.ts';
-import { topicConfigValue } from '../../config/topic-configs.ts';
+import { resolveTopicConfigValue } from '../../config/topic-configs.ts';
 
 /** The effective log config of a topic. A topic that does not exist gets the broker's defaults. */
 export function resolveTopicLogConfig(
@@ -13,11 +13,11 @@ export function resolveTopicLogConfig(
   brokerConfigs: BrokerConfigs,
   topic: string,
 ): LogConfig {
-  return buildLogConfig(configs.configsOf(ConfigResourceType.TOPIC, topic), configLayers(configs, nodeId, brokerConfigs));
+  return buildLogConfig(configs.configsOf(ConfigResourceType.TOPIC, topic), buildConfigLayers(configs, nodeId, brokerConfigs));
 }
 
 function buildLogConfig(topicConfigs: ReadonlyMap<string, string>, layers: ConfigLayers): LogConfig {
-  const getString = (name: string): string => topicConfigValue(name, topicConfigs, layers) ?? '';
+  const getString = (name: string): string => resolveTopicConfigValue(name, topicConfigs, layers) ?? '';
   const getNumber = (name: string): number => clampToSafeInteger(Number(getString(name)));
   const internalSegmentBytes = getString('internal.segment.bytes');
   return {

@@ -4,15 +4,15 @@ import { ConfigResourceType } from '../../wire/config-resource.ts';
 import { ErrorCode } from '../../wire/generated/errors.ts';
 import { RESPONSE_TEXTS } from '../../wire/generated/response-texts.ts';
 import { findTopicNameError } from '../../wire/topic-name.ts';
-import { clusterDefaultConfigs, effectiveBrokerConfigs } from '../../config/broker-configs.ts';
-import { effectiveClientMetricsConfigs } from '../../config/client-metrics-configs.ts';
-import { type EffectiveConfig, configLayers } from '../../config/sources.ts';
+import { resolveClusterDefaultConfigs, resolveEffectiveBrokerConfigs } from '../../config/broker-configs.ts';
+import { resolveEffectiveClientMetricsConfigs } from '../../config/client-metrics-configs.ts';
+import { type EffectiveConfig, buildConfigLayers } from '../../config/sources.ts';
 import type { ApiError } from '../../wire/api-error.ts';
 import type { BrokerConfigs } from '../../config/reader.ts';
-import { effectiveGroupConfigs } from '../../config/group-configs.ts';
+import { resolveEffectiveGroupConfigs } from '../../config/group-configs.ts';
 import type { MetadataImage } from './image.ts';
 import type { ConfigResource } from './metadata-change.ts';
-import { effectiveTopicConfigs } from '../../config/topic-configs.ts';
+import { resolveEffectiveTopicConfigs } from '../../config/topic-configs.ts';
 
 /** Kafka's default message for INVALID_REQUEST. */
 const INVALID_REQUEST_MESSAGE = RESPONSE_TEXTS.INVALID_REQUEST;
@@ -35,28 +35,30 @@ export function describeResourceConfigs(
   brokerConfigs: BrokerConfigs,
   names?: ReadonlySet<string>,
 ): DescribedConfigs {
-  const layers = configLayers(image, nodeId, brokerConfigs);
+  const layers = buildConfigLayers(image, nodeId, brokerConfigs);
   switch (type) {
     case ConfigResourceType.TOPIC: {
       const message = findTopicNameError(name);
       if (message !== null) return { ok: false, error: { error: ErrorCode.INVALID_TOPIC_EXCEPTION, message } };
-      if (image.topicsByName.has(name)) return toSuccessResult(effectiveTopicConfigs(image.configsOf(type, name), layers, names));
+      if (image.topicsByName.has(name))
+        return toSuccessResult(resolveEffectiveTopicConfigs(image.configsOf(type, name), layers, names));
       return { ok: false, error: { error: ErrorCode.UNKNOWN_TOPIC_OR_PARTITION, message: null } };
     }
     case ConfigResourceType.BROKER:
-      if (name === '') return toSuccessResult(clusterDefaultConfigs(layers));
+      if (name === '') return toSuccessResult(resolveClusterDefaultConfigs(layers));
       return (
-        validateBrokerId(name, nodeId, `expected ${nodeId} or empty string,`) ?? toSuccessResult(effectiveBrokerConfigs(layers))
+        validateBrokerId(name, nodeId, `expected ${nodeId} or empty string,`) ??
+        toSuccessResult(resolveEffectiveBrokerConfigs(layers))
       );
     case ConfigResourceType.BROKER_LOGGER:
       if (name === '') return toInvalidRequestResult('Broker id must not be empty');
       return validateBrokerId(name, nodeId, `expected ${nodeId}`) ?? toSuccessResult([]);
     case ConfigResourceType.CLIENT_METRICS:
       if (name === '') return toInvalidRequestResult('Client metrics subscription name must not be empty');
-      return toSuccessResult(effectiveClientMetricsConfigs(image.configsOf(type, name)));
+      return toSuccessResult(resolveEffectiveClientMetricsConfigs(image.configsOf(type, name)));
     case ConfigResourceType.GROUP:
       if (name === '') return toInvalidRequestResult('Group name must not be empty');
-      return toSuccessResult(effectiveGroupConfigs(image.configsOf(type, name), layers));
+      return toSuccessResult(resolveEffectiveGroupConfigs(image.configsOf(type, name), layers));
     default:
       return toInvalidRequestResult(INVALID_REQUEST_MESSAGE);
   }

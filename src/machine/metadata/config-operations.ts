@@ -9,18 +9,18 @@ import { CLIENT_METRICS_CONFIGS, type ConfigFact, GROUP_CONFIGS } from '../../wi
 import { ErrorCode } from '../../wire/generated/errors.ts';
 import { sortLikeJavaHashMap } from '../../wire/java-hash.ts';
 import type { MetadataRecordDraft } from '../../wire/metadata-record.ts';
-import { brokerConfigsError } from '../../config/broker-configs.ts';
-import { clientMetricsConfigsError } from '../../config/client-metrics-configs.ts';
-import { storedChanges } from '../../config/small-segments.ts';
-import { BROKER_CONFIG_FACTS, configLayers } from '../../config/sources.ts';
+import { validateDynamicBrokerConfigs } from '../../config/broker-configs.ts';
+import { validateClientMetricsConfigs } from '../../config/client-metrics-configs.ts';
+import { rewriteSmallSegmentChanges } from '../../config/small-segments.ts';
+import { BROKER_CONFIGS_BY_NAME, buildConfigLayers } from '../../config/sources.ts';
 import { type ApiError, createInvalidConfigError, createInvalidRequestError } from '../../wire/api-error.ts';
 import type { ControllerResult, ControllerContext } from './decision.ts';
-import { groupConfigsError } from '../../config/group-configs.ts';
-import { loggerLevelsError } from '../../config/logger-levels.ts';
+import { validateGroupConfigs } from '../../config/group-configs.ts';
+import { validateLoggerLevelChanges } from '../../config/logger-levels.ts';
 import { fitsInResponse } from './operation-errors.ts';
-import { reconfigurationError } from '../../config/reconfiguration.ts';
+import { validateReconfiguration } from '../../config/reconfiguration.ts';
 import { isElrEnabled } from './record-versions.ts';
-import { TOPIC_CONFIG_FACTS, topicConfigsError } from '../../config/topic-configs.ts';
+import { TOPIC_CONFIGS_BY_NAME, validateTopicConfigs } from '../../config/topic-configs.ts';
 import { findTopicNameError } from '../../wire/topic-name.ts';
 
 /** The part of `ControllerContext` that a broker also has, when it validates a request before it forwards the request. */
@@ -37,8 +37,8 @@ type ConfigChange = Request<'incrementalAlterConfigs'>['resources'][number]['con
 type Resource = Request<'alterConfigs'>['resources'][number];
 
 const CONFIG_DEFINITIONS_BY_RESOURCE_TYPE: ReadonlyMap<number, ReadonlyMap<string, ConfigFact>> = new Map([
-  [ConfigResourceType.TOPIC, TOPIC_CONFIG_FACTS],
-  [ConfigResourceType.BROKER, BROKER_CONFIG_FACTS],
+  [ConfigResourceType.TOPIC, TOPIC_CONFIGS_BY_NAME],
+  [ConfigResourceType.BROKER, BROKER_CONFIGS_BY_NAME],
   [ConfigResourceType.CLIENT_METRICS, new Map(CLIENT_METRICS_CONFIGS.map((definition) => [definition.name, definition]))],
   [ConfigResourceType.GROUP, new Map(GROUP_CONFIGS.map((definition) => [definition.name, definition]))],
 ]);
@@ -49,7 +49,8 @@ export function incrementalAlterConfigs(
 ): ControllerResult<Response<'incrementalAlterConfigs'>['responses'][number][]> {
   return alterEachResource(request.resources, request.validateOnly, context, (resource) => {
     const { resourceType, resourceName, configs } = resource;
-    if (resourceType === ConfigResourceType.BROKER_LOGGER) return loggerLevelsError(resourceName, configs, context.nodeId) ?? [];
+    if (resourceType === ConfigResourceType.BROKER_LOGGER)
+      return validateLoggerLevelChanges(resourceName, configs, context.nodeId) ?? [];
     return validateResourceTarget(resource, context) ?? buildIncrementalChangeRecords(resource, configs, context);
   });
 }
@@ -92,7 +93,9 @@ function alterEachResource<R extends Resource>(
 }
 
 function toStoredConfigs({ resourceType, configs }: Resource, { brokerConfigs }: ConfigValidationContext): Resource['configs'] {
-  return brokerConfigs.allowsSmallSegments && resourceType === ConfigResourceType.TOPIC ? storedChanges(configs) : configs;
+  return brokerConfigs.allowsSmallSegments && resourceType === ConfigResourceType.TOPIC
+    ? rewriteSmallSegmentChanges(configs)
+    : configs;
 }
 
 /** An error message too long for the response makes the whole request fail. */
@@ -180,7 +183,7 @@ function computeBrokerAppendValue(
   { name, configOperation, value }: ConfigChange,
 ): string | undefined {
   if (configOperation !== ConfigOperation.APPEND) return undefined;
-  const items = splitNonEmptyItems(currentValue ?? BROKER_CONFIG_FACTS.get(name)?.default ?? '');
+  const items = splitNonEmptyItems(currentValue ?? BROKER_CONFIGS_BY_NAME.get(name)?.default ?? '');
   return [...items, ...splitLikeJava(value ?? '').filter((item) => !items.includes(item))].join(',');
 }
 
@@ -276,13 +279,13 @@ function validateResourceConfigs(
   configs: ReadonlyMap<string, string>,
   context: ConfigValidationContext,
 ): ApiError | undefined {
-  const layers = configLayers(context.image, context.nodeId, context.brokerConfigs);
+  const layers = buildConfigLayers(context.image, context.nodeId, context.brokerConfigs);
   switch (resourceType) {
     case ConfigResourceType.TOPIC: {
       if (resourceName === '') return createInvalidRequestError('Default topic resources are not allowed.');
       const nameError = findTopicNameError(resourceName);
       if (nameError !== null) return { error: ErrorCode.INVALID_TOPIC_EXCEPTION, message: nameError };
-      const message = topicConfigsError(configs, layers);
+      const message = validateTopicConfigs(configs, layers);
       return message === null ? undefined : createInvalidConfigError(message);
     }
     case ConfigResourceType.BROKER: {
@@ -290,14 +293,15 @@ function validateResourceConfigs(
       const isPerBroker = resourceName !== '';
       const updatedLayers = isPerBroker ? { ...layers, perBroker: configs } : { ...layers, clusterDefault: configs };
       const message =
-        brokerConfigsError(configs, isPerBroker, layers.isBeforeKafka4) ?? reconfigurationError(layers, updatedLayers);
+        validateDynamicBrokerConfigs(configs, isPerBroker, layers.isBeforeKafka4) ??
+        validateReconfiguration(layers, updatedLayers);
       return message === null ? undefined : createInvalidRequestError(message);
     }
     case ConfigResourceType.CLIENT_METRICS:
-      return clientMetricsConfigsError(resourceName, configs) ?? undefined;
+      return validateClientMetricsConfigs(resourceName, configs) ?? undefined;
     default: {
       if (resourceName === '') return createInvalidRequestError('Default group resources are not allowed.');
-      const message = groupConfigsError(configs, layers);
+      const message = validateGroupConfigs(configs, layers);
       return message === null ? undefined : createInvalidConfigError(message);
     }
   }

@@ -6,7 +6,7 @@ import { ConfigResourceType } from '../../wire/config-resource.ts';
 import { DIRECTORY_MIGRATING } from '../../wire/directory-id.ts';
 import type { MetadataRecordDraft } from '../../wire/metadata-record.ts';
 import { isBrokerActive } from './broker-image.ts';
-import { type ConfigLayers, configLayers } from '../../config/sources.ts';
+import { type ConfigLayers, buildConfigLayers } from '../../config/sources.ts';
 import type { ControllerContext } from './decision.ts';
 import { hasOnlineDirectory, hasLostAllDirectories, isReportedLost } from './lost-replicas.ts';
 import {
@@ -19,7 +19,7 @@ import {
 } from './partition-change-rules.ts';
 import { supportsDirectoryAssignment, isElrEnabled, bumpsEpochOnIsrShrink, getRecordVersions } from './record-versions.ts';
 import { chooseDefaultDirectory } from './replica-placement.ts';
-import { topicConfigValue } from '../../config/topic-configs.ts';
+import { resolveTopicConfigValue } from '../../config/topic-configs.ts';
 import type { PartitionImage, TopicImage } from './topic-image.ts';
 import { NO_LEADER } from '../../wire/special-values.ts';
 
@@ -182,7 +182,7 @@ function createLeaderPredicate(
 }
 
 function getConfigLayers({ image, nodeId, brokerConfigs }: ControllerContext): ConfigLayers {
-  return configLayers(image, nodeId, brokerConfigs);
+  return buildConfigLayers(image, nodeId, brokerConfigs);
 }
 
 const getDefaultElectionMode = ({ isUncleanElectionEnabled }: TopicElectionConfig): ElectionMode =>
@@ -192,7 +192,7 @@ function readTopicElectionConfig({ image }: ControllerContext, topic: TopicImage
   const topicConfigs = image.configsOf(ConfigResourceType.TOPIC, topic.name);
   const replicationFactor = topic.partitions.get(0)?.replicas.length ?? 1;
   return {
-    minInsyncReplicas: Math.min(Number(topicConfigValue('min.insync.replicas', topicConfigs, layers)), replicationFactor),
-    isUncleanElectionEnabled: topicConfigValue('unclean.leader.election.enable', topicConfigs, layers) === 'true',
+    minInsyncReplicas: Math.min(Number(resolveTopicConfigValue('min.insync.replicas', topicConfigs, layers)), replicationFactor),
+    isUncleanElectionEnabled: resolveTopicConfigValue('unclean.leader.election.enable', topicConfigs, layers) === 'true',
   };
 }

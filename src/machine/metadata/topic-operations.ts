@@ -4,7 +4,7 @@ import { ErrorCode } from '../../wire/generated/errors.ts';
 import type { MetadataRecordDraft } from '../../wire/metadata-record.ts';
 import { ZERO_UUID } from '../../wire/uuid.ts';
 import { validateNewTopicConfigs } from './config-operations.ts';
-import { configLayers } from '../../config/sources.ts';
+import { buildConfigLayers } from '../../config/sources.ts';
 import type { ApiError } from '../../wire/api-error.ts';
 import type { ControllerResult, ControllerContext } from './decision.ts';
 import {
@@ -22,7 +22,7 @@ import {
   fitsInResponse,
 } from './operation-errors.ts';
 import { buildPartitionRecord, getRecordVersions } from './record-versions.ts';
-import { createdTopicConfigs } from '../../config/topic-configs.ts';
+import { describeCreatedTopicConfigs } from '../../config/topic-configs.ts';
 import type { TopicImage } from './topic-image.ts';
 import { CLUSTER_METADATA_TOPIC, isWindowsDeviceName, findTopicNameError } from '../../wire/topic-name.ts';
 import { forEachStepwise, type StepwiseTask } from '../../basics/stepwise.ts';
@@ -103,7 +103,7 @@ function* createTopic(
 
   namesByLowerCase?.set(name.toLowerCase(), name);
   const topicId = context.generateUuid();
-  context.brokerConfigs.imitatedBrokers?.noteFactor?.(name, topicId, resolveReplicationFactor(topic, context));
+  context.brokerConfigs.imitatedBrokers?.recordReplicationFactor?.(name, topicId, resolveReplicationFactor(topic, context));
   const version = getRecordVersions(context.image).partitionRecord;
   records.push({ kind: 'TopicRecord', value: { name, topicId } }, ...configs.records);
   yield* forEachStepwise(partitions, (partition) => records.push(buildPartitionRecord(topicId, partition, version)));
@@ -115,15 +115,16 @@ function* createTopic(
     topicConfigErrorCode: ErrorCode.NONE,
     numPartitions: partitions.length,
     replicationFactor: partitions[0]?.replicas.length ?? 0,
-    configs: createdTopicConfigs(configs.configs, configLayers(context.image, context.nodeId, context.brokerConfigs)).map(
-      (config) => ({
-        name: config.name,
-        value: config.value,
-        readOnly: false,
-        configSource: config.source,
-        isSensitive: false,
-      }),
-    ),
+    configs: describeCreatedTopicConfigs(
+      configs.configs,
+      buildConfigLayers(context.image, context.nodeId, context.brokerConfigs),
+    ).map((config) => ({
+      name: config.name,
+      value: config.value,
+      readOnly: false,
+      configSource: config.source,
+      isSensitive: false,
+    })),
   };
 }
 

@@ -3,7 +3,7 @@
  *
  * Source: Apache Kafka's ClientMetricsManager and ClientMetricsConfigs.
  */
-import { listOfText } from '../../config/list.ts';
+import { splitCommaList } from '../../config/list.ts';
 import type { MetadataImage } from '../../machine/metadata/image.ts';
 import { ConfigResourceType } from '../../wire/config-resource.ts';
 import { crc32c } from '../../wire/crc32c.ts';
@@ -27,7 +27,7 @@ export function subscriptionOf(instanceId: string, traits: ClientTraits, image: 
   let pushIntervalMs = DEFAULT_INTERVAL_MS;
   for (const { resource, configs } of image.configuredResources()) {
     if (resource.type !== ConfigResourceType.CLIENT_METRICS || !matches(configs.get('match') ?? '', traits)) continue;
-    for (const name of listOfText(configs.get('metrics') ?? '')) wanted.add(name);
+    for (const name of splitCommaList(configs.get('metrics') ?? '')) wanted.add(name);
     pushIntervalMs = Math.min(pushIntervalMs, Number(configs.get('interval.ms') ?? DEFAULT_INTERVAL_MS));
   }
   const metrics = wanted.has(ALL) ? [ALL] : sortLikeJavaHashMap([...wanted], (name) => name);
@@ -38,7 +38,7 @@ export function subscriptionOf(instanceId: string, traits: ClientTraits, image: 
 /** Each selector must match the whole value. */
 function matches(match: string, traits: ClientTraits): boolean {
   const selectors = new Map(
-    listOfText(match).map((selector) => selector.split('=').map((part) => part.trim()) as [string, string]),
+    splitCommaList(match).map((selector) => selector.split('=').map((part) => part.trim()) as [string, string]),
   );
   return [...selectors].every(([name, pattern]) => new RegExp(`^(?:${pattern})$`, 's').test(traits[name] ?? ''));
 }

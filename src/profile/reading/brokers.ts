@@ -3,8 +3,8 @@ import { describeConfigsOfResources } from '../../admin/configs.ts';
 import { groupBy } from '../../basics/grouped-by.ts';
 import type { Kafka } from '../../client/kafka.ts';
 import { throwOnErrorCode } from '../../client/refused.ts';
-import { groupRequirementProblem } from '../../config/group-requirements.ts';
-import { shownText } from '../../config/value.ts';
+import { findGroupRequirementProblem } from '../../config/group-requirements.ts';
+import { toConfigDisplayValue } from '../../config/value.ts';
 import { ConfigResourceType } from '../../wire/config-resource.ts';
 import { AUTHORIZER_SETTINGS, inMilliseconds, PROFILE_SETTINGS, valueProblem } from '../settings.ts';
 import { type Gaps, NOT_IMITATED, reasonOf } from './gaps.ts';
@@ -83,7 +83,7 @@ export function settingsIn(
 function removeContradictions(settings: Map<string, string>, gaps: Gaps): void {
   for (const prefix of ['group.consumer.', 'group.share.', 'group.streams.']) {
     const properties = new Map([...settings].filter(([name]) => name.startsWith(prefix)));
-    if (groupRequirementProblem({ properties, perBroker: new Map(), clusterDefault: new Map() }) === null) continue;
+    if (findGroupRequirementProblem({ properties, perBroker: new Map(), clusterDefault: new Map() }) === null) continue;
     for (const name of properties.keys()) {
       settings.delete(name);
       gaps.set(`settings.${name}`, NOT_IMITATED);
@@ -97,7 +97,7 @@ function noticedIn(configs: BrokerConfigs, release: Imitation, gaps: Gaps): Map<
     const fact = PROFILE_SETTINGS.get(name);
     if (fact === undefined || value === null) continue;
     const exists = release.brokerConfigs.has(name) || AUTHORIZER_SETTINGS.includes(fact);
-    if (exists && valueProblem(fact, value) === undefined) settings.set(name, shownText(fact, value) ?? value);
+    if (exists && valueProblem(fact, value) === undefined) settings.set(name, toConfigDisplayValue(fact, value) ?? value);
     else gaps.set(`settings.${name}`, NOT_IMITATED);
   }
   return inMilliseconds(settings);

@@ -2,7 +2,7 @@
 import { describeConfigsOfResources } from '../../admin/configs.ts';
 import { compareStrings } from '../../basics/compare-texts.ts';
 import type { ApiResponse, Kafka } from '../../client/kafka.ts';
-import { shownText } from '../../config/value.ts';
+import { toConfigDisplayValue } from '../../config/value.ts';
 import { ConfigResourceType, ConfigSource } from '../../wire/config-resource.ts';
 import { ErrorCode } from '../../wire/generated/errors.ts';
 import { SCHEMAS_TOPIC, findTopicNameError } from '../../wire/topic-name.ts';
@@ -101,7 +101,7 @@ function ownConfigs(topic: string, configs: readonly Config[], release: Imitatio
     if (value === null || isSensitive) gaps.set(gap, 'the cluster does not show the value');
     else if (fact === undefined || valueProblem(fact, value) !== undefined || WITHOUT_IMITATION.test(`${name}=${value}`))
       gaps.set(gap, NOT_IMITATED);
-    else own.set(name, shownText(fact, value) ?? value);
+    else own.set(name, toConfigDisplayValue(fact, value) ?? value);
   }
   return own;
 }

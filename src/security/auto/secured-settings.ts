@@ -1,6 +1,6 @@
 /** Converts `--tls auto` and `--user` to Apache Kafka's own configs, for listeners without security. */
-import { listOfText } from '../../config/list.ts';
-import { protocolMap } from '../../config/listener-protocols.ts';
+import { splitCommaList } from '../../config/list.ts';
+import { parseSecurityProtocolMap } from '../../config/listener-protocols.ts';
 import { SettingsError } from '../../config/settings-error.ts';
 import { IAM, jaasConfigOf, LOGIN_MODULES, userOptions } from '../login-modules.ts';
 import type { StoredCertificates } from './stored-certificates.ts';
@@ -20,12 +20,12 @@ const PROTOCOLS: ReadonlySet<string> = new Set(['PLAINTEXT', 'SSL', 'SASL_PLAINT
 /** Returns the settings that override `given`. Throws SettingsError. */
 export function securedSettings(given: ReadonlyMap<string, string>, { certificates, users }: OneFlag): Map<string, string> {
   const secured = new Map<string, string>();
-  const protocols = protocolMap(given);
+  const protocols = parseSecurityProtocolMap(given);
   const controllers = new Set(
-    listOfText(given.get('controller.listener.names') ?? 'CONTROLLER').map((name) => name.toUpperCase()),
+    splitCommaList(given.get('controller.listener.names') ?? 'CONTROLLER').map((name) => name.toUpperCase()),
   );
   const names = new Map<string, string>();
-  for (const listener of listOfText(given.get('listeners') ?? '')) {
+  for (const listener of splitCommaList(given.get('listeners') ?? '')) {
     const name = listener.slice(0, Math.max(0, listener.indexOf(':'))).toUpperCase();
     if (name === '' || controllers.has(name)) continue;
     const protocol = protocols.get(name) ?? name;
@@ -70,7 +70,7 @@ function protocolWith(name: string, protocol: string, withTls: boolean, withUser
 
 function asksForIam(given: ReadonlyMap<string, string>, listenerNames: readonly string[]): boolean {
   const own = listenerNames.map((name) => given.get(`listener.name.${name.toLowerCase()}.${ENABLED}`)).find(Boolean);
-  return listOfText(own ?? given.get(ENABLED) ?? '').includes(IAM);
+  return splitCommaList(own ?? given.get(ENABLED) ?? '').includes(IAM);
 }
 
 function* settingsOf(name: string, { certificates, users }: OneFlag, withIam: boolean): Iterable<readonly [string, string]> {

@@ -2,8 +2,8 @@
  * The settings for signed tokens. As in Apache Kafka 4.4, keys are read only from URLs that a Java system property allows.
  * Otherwise, users who may change configs could make the broker read arbitrary files or servers.
  */
-import { listOfText } from '../../config/list.ts';
-import { configsOfListener } from '../../config/listener-configs.ts';
+import { splitCommaList } from '../../config/list.ts';
+import { createListenerConfigReader } from '../../config/listener-configs.ts';
 import { SettingsError } from '../../config/settings-error.ts';
 import type { TlsTerms } from '../../world/network.ts';
 import type { MechanismSettings } from '../sasl/mechanism.ts';
@@ -30,7 +30,7 @@ export function signedTokenSettings(settings: MechanismSettings): SignedTokenSet
     fail(settings, `${VALIDATOR} is ${validator}, which is not supported; remove it`);
   }
   const issuer = textOf(settings, ISSUER);
-  const audience = listOfText(textOf(settings, AUDIENCE));
+  const audience = splitCommaList(textOf(settings, AUDIENCE));
   const isTrue = (name: string): boolean => textOf(settings, name).toLowerCase() === 'true';
   if (audience.length === 0 && !isTrue(ANY_AUDIENCE)) {
     fail(settings, `the expected audience of tokens is not set; set ${AUDIENCE}, or ${ANY_AUDIENCE}=true to accept any`);
@@ -71,7 +71,7 @@ function tlsOfJaas(settings: MechanismSettings): TlsTerms | undefined {
   const options = settings.module?.options ?? new Map<string, string>();
   if (![...options.keys()].some((name) => name.startsWith('ssl.'))) return undefined;
   try {
-    return termsOf(configsOfListener({ explicit: () => options }, settings.listenerName), settings.files);
+    return termsOf(createListenerConfigReader({ explicit: () => options }, settings.listenerName), settings.files);
   } catch (error) {
     if (!(error instanceof SettingsError)) throw error;
     return fail(settings, `the options of its login module cannot be used: ${error.message}`);

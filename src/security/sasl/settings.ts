@@ -3,7 +3,7 @@
  * `listener.name.<listener>.<config>`, which takes precedence over the broker-wide config.
  */
 import type { BrokerConfigs } from '../../config/reader.ts';
-import { BROKER_CONFIG_FACTS } from '../../config/sources.ts';
+import { BROKER_CONFIGS_BY_NAME } from '../../config/sources.ts';
 import { type JaasModule, jaasModuleOf } from '../jaas.ts';
 import { loginModuleFor } from '../login-modules.ts';
 import type { MechanismSettings, Sources } from './mechanism.ts';
@@ -13,7 +13,9 @@ const prefixOf = (listenerName: string): string => `listener.name.${listenerName
 /** Returns the value of a config for a listener, or undefined if it has none. */
 export function listenerConfig(settings: BrokerConfigs, listenerName: string, name: string): string | undefined {
   const explicit = settings.explicit();
-  return explicit.get(prefixOf(listenerName) + name) ?? explicit.get(name) ?? BROKER_CONFIG_FACTS.get(name)?.default ?? undefined;
+  return (
+    explicit.get(prefixOf(listenerName) + name) ?? explicit.get(name) ?? BROKER_CONFIGS_BY_NAME.get(name)?.default ?? undefined
+  );
 }
 
 /** Throws SettingsError if the JAAS text is invalid. */

@@ -7,7 +7,7 @@ import {
   type ControllerOperations,
   runControllerOperation,
 } from '../../../src/machine/metadata/controller.ts';
-import { ConfigsInForce } from '../../../src/config/in-force.ts';
+import { EffectiveBrokerConfigs } from '../../../src/config/in-force.ts';
 import type { ControllerContext } from '../../../src/machine/metadata/decision.ts';
 import { BrokerSessions } from '../../../src/machine/metadata/broker-sessions.ts';
 import { SUPPORTED_FEATURES } from '../../../src/machine/metadata/features.ts';
@@ -21,7 +21,7 @@ import { violations } from './invariants.ts';
 
 const NONE: ReadonlyMap<string, string> = new Map();
 
-export class BrokerProperties extends ConfigsInForce {
+export class BrokerProperties extends EffectiveBrokerConfigs {
   constructor(set: Readonly<Record<string, string>> = {}) {
     const properties = new Map(Object.entries(set));
     super(() => ({ perBroker: NONE, clusterDefault: NONE, properties }));

@@ -1,6 +1,6 @@
 /** Cases for log levels (KIP-412). Log levels apply to the whole broker, so all cases except one only validate their changes. */
 import { LOGGER_LEVELS } from '../../../../src/config/logger-levels.ts';
-import { allLoggers } from '../../../../src/config/logger-names.ts';
+import { listLoggerNames } from '../../../../src/config/logger-names.ts';
 import { type Case, many, one } from '../case.ts';
 import { BROKER_LOGGER, describe, increment } from './configs.ts';
 
@@ -12,7 +12,7 @@ const LATER =
   /\.(?:ClassicGroup|ConfigUtils|Coordinator(?:Executor|Timer)Impl|DelayedProduce|FetchContext\$\w+|FetchMetadata|GroupCoordinatorShard|MultiRecordsSend|OffsetFetchRequest|OffsetMetadataManager|Partition|ProducerAppendInfo|ReplicaFetcherManager|SnapshottableCoordinator|TopicConfigHandler)$/;
 
 /** The loggers to compare. Excludes those that exist only in Apache Kafka's logging configuration. */
-const PARTS = allLoggers().filter(
+const PARTS = listLoggerNames().filter(
   (name) => name === 'root' || name === 'state.change.logger' || (/[A-Z]/.test(name) && !LATER.test(name)),
 );
 
