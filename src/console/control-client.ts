@@ -1,15 +1,15 @@
 /** HTTP client of the control interface, which has the same origin as the page. */
 import { signal } from '@preact/signals';
-import { base } from './served-as.ts';
+import { basePath } from './served-as.ts';
 
 /** Time of the first failed request; undefined while the broker or cluster is reachable. */
 export const unreachableSinceMs = signal<number | undefined>(undefined);
 
 /** The reason, if the server of this page responds but cannot reach its broker or cluster. */
-export const unreachableWhy = signal<string | undefined>(undefined);
+export const unreachableReason = signal<string | undefined>(undefined);
 
 /** The path of the request that shows whether the broker or cluster responds. */
-const IDENTITY = 'broker';
+const IDENTITY_PATH = 'broker';
 
 /** An error response of the broker. The console shows the message unchanged. */
 export class ControlError extends Error {
@@ -29,45 +29,45 @@ export interface RequestOptions {
   readonly body?: unknown;
   readonly signal?: AbortSignal;
   /** Gets the ids of the brokers whose data the response lacks, because they did not respond in time. */
-  onSilent?(ids: string): void;
+  onUnresponsiveBrokers?(ids: string): void;
 }
 
 /** Builds a path below `/api/` and encodes the names in it: at`topics/${name}`. */
-export function at(texts: TemplateStringsArray, ...names: readonly string[]): string {
-  return texts.map((text, index) => text + encodeURIComponent(names[index] ?? '')).join('');
+export function encodeApiPath(literals: TemplateStringsArray, ...names: readonly string[]): string {
+  return literals.map((text, index) => text + encodeURIComponent(names[index] ?? '')).join('');
 }
 
-export async function ask<T>(path: string, options: RequestOptions = {}): Promise<T> {
+export async function requestApi<T>(path: string, options: RequestOptions = {}): Promise<T> {
   const response = await send(path, options);
-  const silent = response.headers.get('blumfeld-silent');
-  if (silent !== null) options.onSilent?.(silent);
+  const unresponsiveBrokerIds = response.headers.get('blumfeld-silent');
+  if (unresponsiveBrokerIds !== null) options.onUnresponsiveBrokers?.(unresponsiveBrokerIds);
   return (await response.json()) as T;
 }
 
-async function send(path: string, { method, query = {}, body, signal: until }: RequestOptions): Promise<Response> {
-  const chosen = Object.entries(query).flatMap(([name, value]) => (value === undefined ? [] : [[name, String(value)]]));
-  const response = await reached(
-    fetch(`${base}/api/${path}${chosen.length === 0 ? '' : `?${new URLSearchParams(chosen).toString()}`}`, {
+async function send(path: string, { method, query = {}, body, signal: abortSignal }: RequestOptions): Promise<Response> {
+  const queryEntries = Object.entries(query).flatMap(([name, value]) => (value === undefined ? [] : [[name, String(value)]]));
+  const response = await trackReachability(
+    fetch(`${basePath}/api/${path}${queryEntries.length === 0 ? '' : `?${new URLSearchParams(queryEntries).toString()}`}`, {
       method: method ?? 'GET',
       // No page waits longer for a node that does not respond.
       headers: { prefer: 'wait=2', ...(body === undefined ? {} : { 'content-type': 'application/json' }) },
       ...(body === undefined ? {} : { body: JSON.stringify(body) }),
-      ...(until === undefined ? {} : { signal: until }),
+      ...(abortSignal === undefined ? {} : { signal: abortSignal }),
     }),
   );
   if (!response.ok) {
-    const refusal = await refusalOf(response);
-    if (refusal.code === 'unavailable') await noteUnavailable(path, refusal);
-    throw refusal;
+    const controlError = await parseErrorResponse(response);
+    if (controlError.code === 'unavailable') await handleUnavailable(path, controlError);
+    throw controlError;
   }
-  if (path === IDENTITY) [unreachableWhy.value, unreachableSinceMs.value] = [undefined, undefined];
+  if (path === IDENTITY_PATH) [unreachableReason.value, unreachableSinceMs.value] = [undefined, undefined];
   return response;
 }
 
 /** Other requests may fail because of a single broker, or because of the schema registry. */
-async function noteUnavailable(path: string, { message }: ControlError): Promise<void> {
-  if (path !== IDENTITY) return ask(IDENTITY).then(noop, noop);
-  unreachableWhy.value = message;
+async function handleUnavailable(path: string, { message }: ControlError): Promise<void> {
+  if (path !== IDENTITY_PATH) return requestApi(IDENTITY_PATH).then(noop, noop);
+  unreachableReason.value = message;
   unreachableSinceMs.value ??= Date.now();
 }
 
@@ -75,7 +75,7 @@ const noop = (): void => undefined;
 
 /** Opening the address with the token sets a cookie that authorizes changes from this browser. */
 export async function signIn(token: string): Promise<void> {
-  const response = await reached(fetch(`${base}/?${new URLSearchParams({ token: token.trim() }).toString()}`));
+  const response = await trackReachability(fetch(`${basePath}/?${new URLSearchParams({ token: token.trim() }).toString()}`));
   if (!response.ok)
     throw new ControlError(
       response.status,
@@ -84,20 +84,20 @@ export async function signIn(token: string): Promise<void> {
     );
 }
 
-async function reached(answer: Promise<Response>): Promise<Response> {
+async function trackReachability(pendingResponse: Promise<Response>): Promise<Response> {
   try {
-    const response = await answer;
-    if (unreachableWhy.value === undefined) unreachableSinceMs.value = undefined;
+    const response = await pendingResponse;
+    if (unreachableReason.value === undefined) unreachableSinceMs.value = undefined;
     return response;
   } catch (error) {
     if (error instanceof DOMException && error.name === 'AbortError') throw error;
-    unreachableWhy.value = undefined;
+    unreachableReason.value = undefined;
     unreachableSinceMs.value ??= Date.now();
     throw new Error('The broker is unreachable', { cause: error });
   }
 }
 
-async function refusalOf(response: Response): Promise<ControlError> {
+async function parseErrorResponse(response: Response): Promise<ControlError> {
   const text = await response.text();
   try {
     const { error } = JSON.parse(text) as { readonly error: { readonly code: string; readonly message: string } };
@@ -112,12 +112,12 @@ export async function* streamLines<T>(path: string, options: RequestOptions): As
   const response = await send(path, options);
   if (response.body === null) return;
   const reader = response.body.pipeThrough(new TextDecoderStream()).getReader();
-  let rest = '';
+  let partialLine = '';
   for (;;) {
     const { done, value } = await reader.read();
     if (done) return;
-    const lines = (rest + value).split('\n');
-    rest = lines.pop() ?? '';
+    const lines = (partialLine + value).split('\n');
+    partialLine = lines.pop() ?? '';
     for (const line of lines) if (line !== '') yield JSON.parse(line) as T;
     // Yields to the event loop, so that the page stays responsive under a fast stream.
     await new Promise((resolve) => setTimeout(resolve));

@@ -1,36 +1,37 @@
 /** The current address. Links to other pages change the address without a reload. */
 import { signal } from '@preact/signals';
-import { type Address, addressOf, type Choices, parseAddress, placeBelow } from './address.ts';
-import { base } from './served-as.ts';
+import { type PageLocation, buildPageUrl, type QueryParams, parsePageLocation, setBasePath } from './address.ts';
+import { basePath } from './served-as.ts';
 
-placeBelow(base);
+setBasePath(basePath);
 
-const current = (): Address => parseAddress(location.pathname, location.search);
+const readLocation = (): PageLocation => parsePageLocation(location.pathname, location.search);
 
-export const here = signal(current());
+export const currentLocation = signal(readLocation());
 
-export function go(address: string, options: { readonly replace?: boolean } = {}): void {
-  if (address === location.pathname + location.search) return;
-  if (options.replace === true) history.replaceState(null, '', address);
-  else history.pushState(null, '', address);
-  here.value = current();
+export function navigate(url: string, options: { readonly replace?: boolean } = {}): void {
+  if (url === location.pathname + location.search) return;
+  if (options.replace === true) history.replaceState(null, '', url);
+  else history.pushState(null, '', url);
+  currentLocation.value = readLocation();
 }
 
 /** Sets query parameters of the current address. A parameter with the value undefined is removed. */
-export function choose(changes: Choices, options: { readonly replace?: boolean } = { replace: true }): void {
-  go(addressOf(here.value.path, { ...here.value.query, ...changes }), options);
+export function updateQueryParams(changes: QueryParams, options: { readonly replace?: boolean } = { replace: true }): void {
+  navigate(buildPageUrl(currentLocation.value.path, { ...currentLocation.value.query, ...changes }), options);
 }
 
-export function followLinks(): void {
+export function installLinkNavigation(): void {
   addEventListener('popstate', () => {
-    here.value = current();
+    currentLocation.value = readLocation();
   });
   document.addEventListener('click', (event) => {
-    const isPlain = event.button === 0 && !event.metaKey && !event.ctrlKey && !event.shiftKey && !event.altKey;
+    const isUnmodifiedClick = event.button === 0 && !event.metaKey && !event.ctrlKey && !event.shiftKey && !event.altKey;
     const link = event.target instanceof Element ? event.target.closest('a') : null;
-    if (!isPlain || event.defaultPrevented || link === null || link.target !== '' || link.hasAttribute('download')) return;
+    if (!isUnmodifiedClick || event.defaultPrevented || link === null || link.target !== '' || link.hasAttribute('download'))
+      return;
     if (link.origin !== location.origin || !link.hasAttribute('data-page')) return;
     event.preventDefault();
-    go(link.pathname + link.search);
+    navigate(link.pathname + link.search);
   });
 }

@@ -1,9 +1,9 @@
 /** Identifies the broker or cluster that the console shows. */
 import type { BrokerIdentity } from '../control/operations/broker.ts';
 import type { ReadCluster } from '../control/reading.ts';
-import { useWatched, type Watched } from './watching.ts';
+import { usePolledResource, type PolledResource } from './watching.ts';
 
-export interface Identity extends Pick<BrokerIdentity, 'like' | 'hasProfile' | 'worstCase'> {
+export interface ClusterIdentity extends Pick<BrokerIdentity, 'like' | 'hasProfile' | 'worstCase'> {
   readonly clusterId: string;
   readonly isCluster: boolean;
   readonly bootstrapServers: string;
@@ -12,30 +12,32 @@ export interface Identity extends Pick<BrokerIdentity, 'like' | 'hasProfile' | '
 }
 
 /** The console of a cluster gets a response that contains the answer of each broker. */
-export type BrokerAnswer =
+export type BrokerIdentityResponse =
   | BrokerIdentity
   | ReadCluster
   | { readonly brokers: readonly { readonly broker: number; readonly answer?: BrokerIdentity }[] };
 
-const EVERY_MS = 10_000;
+const POLL_INTERVAL_MS = 10_000;
 
 /** The address of the first listener, which is the name of a broker or cluster in dialogs. Empty while it is unknown. */
-export const addressIn = (identity: Identity | undefined): string => identity?.bootstrapServers.split(',')[0] ?? '';
+export const getFirstBootstrapAddress = (identity: ClusterIdentity | undefined): string =>
+  identity?.bootstrapServers.split(',')[0] ?? '';
 
-export function useIdentity(everyMs = EVERY_MS): Omit<Watched<Identity>, 'fresh'> {
-  const watched = useWatched<BrokerAnswer>('broker', everyMs);
-  return { ...watched, value: watched.value === undefined ? undefined : identityOf(watched.value) };
+export function useIdentity(intervalMs = POLL_INTERVAL_MS): Omit<PolledResource<ClusterIdentity>, 'freshValue'> {
+  const resource = usePolledResource<BrokerIdentityResponse>('broker', intervalMs);
+  return { ...resource, value: resource.value === undefined ? undefined : toClusterIdentity(resource.value) };
 }
 
-function identityOf(answer: BrokerAnswer): Identity | undefined {
-  if ('nodeIds' in answer) return { ...answer, isCluster: false };
-  const all = 'brokers' in answer ? answer.brokers.flatMap((one) => one.answer ?? []) : [answer];
-  const [first] = all;
-  if (first === undefined) return undefined;
+function toClusterIdentity(response: BrokerIdentityResponse): ClusterIdentity | undefined {
+  if ('nodeIds' in response) return { ...response, isCluster: false };
+  const brokerIdentities =
+    'brokers' in response ? response.brokers.flatMap((brokerResult) => brokerResult.answer ?? []) : [response];
+  const [firstIdentity] = brokerIdentities;
+  if (firstIdentity === undefined) return undefined;
   return {
-    ...first,
-    isCluster: 'brokers' in answer,
+    ...firstIdentity,
+    isCluster: 'brokers' in response,
     unsupported: [],
-    bootstrapServers: all.map(({ bootstrapServers }) => bootstrapServers).join(','),
+    bootstrapServers: brokerIdentities.map(({ bootstrapServers }) => bootstrapServers).join(','),
   };
 }

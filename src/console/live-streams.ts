@@ -1,41 +1,44 @@
 /** Reads a live stream from every broker, and reopens a stream that breaks, for example when its broker restarts. */
-import { ask, type RequestOptions, streamLines, ControlError } from './control-client.ts';
-import type { BrokerAnswer } from './identity.ts';
+import { requestApi, type RequestOptions, streamLines, ControlError } from './control-client.ts';
+import type { BrokerIdentityResponse } from './identity.ts';
 
-const RETRY_MS = 1000;
+const RETRY_DELAY_MS = 1000;
 
 /** Resolves when the signal aborts. Rejects when a broker refuses the request. */
-export async function follow<T>(
+export async function streamFromAllBrokers<T>(
   path: string,
   options: RequestOptions & { readonly signal: AbortSignal },
-  take: (event: T) => void,
+  onEvent: (event: T) => void,
 ): Promise<void> {
   const { signal } = options;
-  const answer = await untilReached(() => ask<BrokerAnswer>('broker', { signal }), signal);
+  const identityResponse = await retryUntilReachable(() => requestApi<BrokerIdentityResponse>('broker', { signal }), signal);
   // A broker that is down now may lead partitions later.
-  const brokers = answer !== undefined && 'brokers' in answer ? answer.brokers.map(({ broker }) => broker) : [undefined];
+  const brokers =
+    identityResponse !== undefined && 'brokers' in identityResponse
+      ? identityResponse.brokers.map(({ broker }) => broker)
+      : [undefined];
   await Promise.all(
     brokers.map(async (broker) => {
       while (!signal.aborted) {
-        await untilReached(async () => {
-          for await (const event of streamLines<T>(path, { ...options, query: { ...options.query, broker } })) take(event);
+        await retryUntilReachable(async () => {
+          for await (const event of streamLines<T>(path, { ...options, query: { ...options.query, broker } })) onEvent(event);
         }, signal);
-        await pause();
+        await waitBeforeRetry();
       }
     }),
   );
 }
 
-const pause = (): Promise<void> => new Promise((resolve) => setTimeout(resolve, RETRY_MS));
+const waitBeforeRetry = (): Promise<void> => new Promise((resolve) => setTimeout(resolve, RETRY_DELAY_MS));
 
-async function untilReached<T>(work: () => Promise<T>, signal: AbortSignal): Promise<T | undefined> {
+async function retryUntilReachable<T>(operation: () => Promise<T>, signal: AbortSignal): Promise<T | undefined> {
   while (!signal.aborted) {
     try {
-      return await work();
+      return await operation();
     } catch (error) {
       if (error instanceof ControlError && error.status < 500) throw error;
     }
-    await pause();
+    await waitBeforeRetry();
   }
   return undefined;
 }

@@ -1,14 +1,14 @@
 /** Starts the console, which a broker serves at the address of its control interface. */
 import { render } from 'preact';
-import { followLinks } from './here.ts';
-import { listenToKeys } from './shell/keys.ts';
+import { installLinkNavigation } from './here.ts';
+import { installKeyboardShortcuts } from './shell/keys.ts';
 import { Shell } from './shell/shell.tsx';
-import { showTheme } from './shell/theme.ts';
+import { applyTheme } from './shell/theme.ts';
 import { scheduleRendering } from './rendering.ts';
 
 scheduleRendering();
-showTheme();
-followLinks();
-listenToKeys();
+applyTheme();
+installLinkNavigation();
+installKeyboardShortcuts();
 const page = document.getElementById('page');
 if (page !== null) render(<Shell />, page);

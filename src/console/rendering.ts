@@ -9,17 +9,17 @@ const USER_EVENTS = ['keydown', 'input', 'change', 'click', 'submit', 'pointermo
  * frame, and the second key must reach the dialog or row that the first key opened.
  */
 export function scheduleRendering(): void {
-  let waiting: (() => void) | undefined;
-  const show = (): void => {
-    const now = waiting;
-    waiting = undefined;
-    now?.();
+  let pendingRender: (() => void) | undefined;
+  const flushRender = (): void => {
+    const render = pendingRender;
+    pendingRender = undefined;
+    render?.();
   };
   options.debounceRendering = (render) => {
-    waiting = render;
+    pendingRender = render;
     // Browsers run no animation frames for pages in the background.
-    if (document.hidden) setTimeout(show);
-    else requestAnimationFrame(show);
+    if (document.hidden) setTimeout(flushRender);
+    else requestAnimationFrame(flushRender);
   };
-  for (const event of USER_EVENTS) addEventListener(event, show);
+  for (const event of USER_EVENTS) addEventListener(event, flushRender);
 }

@@ -2,10 +2,10 @@
 const attributes = document.documentElement.dataset;
 
 /** True if `blumfeld console` serves the page, for any Kafka cluster. The pages then hide what only Blumfeld knows. */
-export const isAnyKafka = attributes['anyKafka'] !== undefined;
+export const isExternalCluster = attributes['anyKafka'] !== undefined;
 
 /** True if the console must not change the cluster. The pages then hide all changes. */
 export const isReadOnly = attributes['readOnly'] !== undefined;
 
 /** The beginning of all paths: `/clusters/NAME` if the console shows several clusters. */
-export const base = attributes['clusters'] === undefined ? '' : location.pathname.split('/').slice(0, 3).join('/');
+export const basePath = attributes['clusters'] === undefined ? '' : location.pathname.split('/').slice(0, 3).join('/');

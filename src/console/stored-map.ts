@@ -1,7 +1,7 @@
 /** Reads a map that this browser has stored as a list of entries. A missing or damaged list gives an empty map. */
-export function storedMap<K, V>(name: string): ReadonlyMap<K, V> {
+export function loadStoredMap<K, V>(storageKey: string): ReadonlyMap<K, V> {
   try {
-    return new Map(JSON.parse(localStorage.getItem(name) ?? '[]') as [K, V][]);
+    return new Map(JSON.parse(localStorage.getItem(storageKey) ?? '[]') as [K, V][]);
   } catch {
     return new Map();
   }

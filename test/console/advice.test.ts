@@ -1,5 +1,5 @@
 import { expect } from 'chai';
-import { adviceFor } from '../../src/console/requests/advice.ts';
+import { buildClientAdvice } from '../../src/console/requests/advice.ts';
 
 const many = (api: string, everyMs: number, bytes: number) =>
   Array.from({ length: 30 }, (_, index) => ({
@@ -11,15 +11,17 @@ const many = (api: string, everyMs: number, bytes: number) =>
 
 describe('advice for clients', () => {
   it('names settings that cause data loss or load in production', () => {
-    expect(adviceFor(many('Produce', 5, 150), { request: { acks: 1 } }).join(' '))
+    expect(buildClientAdvice(many('Produce', 5, 150), { request: { acks: 1 } }).join(' '))
       .to.include('acks=all')
       .and.include('linger.ms');
-    expect(adviceFor(many('Fetch', 5, 80), undefined).join(' ')).to.include('fetch.min.bytes');
-    expect(adviceFor([], { request: { acks: 0 } }).join(' ')).to.include('acks=0');
+    expect(buildClientAdvice(many('Fetch', 5, 80), undefined).join(' ')).to.include('fetch.min.bytes');
+    expect(buildClientAdvice([], { request: { acks: 0 } }).join(' ')).to.include('acks=0');
   });
 
   it('is empty for well-configured clients and for few requests', () => {
-    expect(adviceFor([...many('Produce', 5, 5000), ...many('Fetch', 500, 80)], { request: { acks: -1 } })).to.deep.equal([]);
-    expect(adviceFor(many('Produce', 5, 150).slice(0, 5), undefined)).to.deep.equal([]);
+    expect(buildClientAdvice([...many('Produce', 5, 5000), ...many('Fetch', 500, 80)], { request: { acks: -1 } })).to.deep.equal(
+      [],
+    );
+    expect(buildClientAdvice(many('Produce', 5, 150).slice(0, 5), undefined)).to.deep.equal([]);
   });
 });

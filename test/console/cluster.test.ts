@@ -1,7 +1,7 @@
 import { expect } from 'chai';
-import { type ClusterNode, knownNodes } from '../../src/console/brokers/known-nodes.ts';
-import { BOXES, boxesBefore, scaleOf } from '../../src/console/brokers/log-boxes.ts';
-import { problemsOf } from '../../src/console/shell/health.ts';
+import { type ClusterNode, mergeKnownNodes } from '../../src/console/brokers/known-nodes.ts';
+import { BOXES_PER_REPLICA, countBoxesBefore, computeOffsetScale } from '../../src/console/brokers/log-boxes.ts';
+import { findClusterProblems } from '../../src/console/shell/health.ts';
 import type { ClusterState } from '../../src/control/operations/cluster.ts';
 
 const node = (nodeId: number, state: ClusterNode['state'], ...roles: ClusterNode['roles']): ClusterNode => ({
@@ -28,7 +28,7 @@ const clusterWith = (state: Partial<ClusterState>): ClusterState => ({
 
 describe('the problems in the header', () => {
   const textsOf = (state: Partial<ClusterState>): string[] =>
-    problemsOf(clusterWith(state)).map(({ text, level }) => `${level}: ${text}`);
+    findClusterProblems(clusterWith(state)).map(({ text, level }) => `${level}: ${text}`);
 
   it('are none if all nodes run, or if the cluster does not tell', () => {
     expect(textsOf({})).to.deep.equal([]);
@@ -59,26 +59,27 @@ describe('the nodes on the page of the cluster', () => {
   const earlier = [node(1, 'running', 'broker', 'controller'), node(9, 'running', 'controller')];
 
   it('keep their roles, but not their states, while no controller names the voters', () => {
-    expect(knownNodes(withoutVoters, earlier, [])).to.deep.equal([
+    expect(mergeKnownNodes(withoutVoters, earlier, [])).to.deep.equal([
       node(1, 'down', 'broker', 'controller'),
       node(9, 'unknown', 'controller'),
     ]);
   });
 
   it('lose a role that has moved', () => {
-    expect(knownNodes(clusterWith({}), earlier, [])).to.deep.equal([node(1, 'running', 'broker', 'controller')]);
+    expect(mergeKnownNodes(clusterWith({}), earlier, [])).to.deep.equal([node(1, 'running', 'broker', 'controller')]);
   });
 
   it('have the state that Blumfeld knows of its own controllers', () => {
     const own = { nodeId: 9, address: 'localhost:9093', isRunning: false, isActive: false };
-    expect(knownNodes(withoutVoters, earlier, [own])[1]).to.include({ nodeId: 9, state: 'down', address: own.address });
+    expect(mergeKnownNodes(withoutVoters, earlier, [own])[1]).to.include({ nodeId: 9, state: 'down', address: own.address });
     const suspended = clusterWith({ nodes: [node(9, 'down', 'controller')] });
-    expect(knownNodes(suspended, [], [{ ...own, isRunning: true }])[0]?.state).to.equal('down');
+    expect(mergeKnownNodes(suspended, [], [{ ...own, isRunning: true }])[0]?.state).to.equal('down');
   });
 });
 
 describe('the boxes of a log', () => {
-  const boxesOf = (...offsets: number[]): number[] => offsets.map((offset) => boxesBefore(offset, scaleOf(offsets)));
+  const boxesOf = (...offsets: number[]): number[] =>
+    offsets.map((offset) => countBoxesBefore(offset, computeOffsetScale(offsets)));
 
   it('are one for each record of a short log', () => {
     expect(boxesOf(5, 3, 0)).to.deep.equal([5, 3, 0]);
@@ -86,7 +87,7 @@ describe('the boxes of a log', () => {
 
   it('show both a follower that lacks one record, and one that lacks a million', () => {
     const [leader, near, far] = boxesOf(9_000_000, 8_999_999, 8_000_000);
-    expect([leader, near]).to.deep.equal([BOXES, BOXES - 1]);
-    expect(far).to.be.within(BOXES / 2, (BOXES * 3) / 4);
+    expect([leader, near]).to.deep.equal([BOXES_PER_REPLICA, BOXES_PER_REPLICA - 1]);
+    expect(far).to.be.within(BOXES_PER_REPLICA / 2, (BOXES_PER_REPLICA * 3) / 4);
   });
 });

@@ -1,23 +1,25 @@
 import { expect } from 'chai';
-import { tracksOf } from '../../src/console/parts/column-tracks.ts';
+import { computeGridTemplateColumns } from '../../src/console/parts/column-tracks.ts';
 
 describe('the columns of a list', () => {
   it('share the spare room if all contents fit', () => {
-    expect(tracksOf([{ needs: 50 }, { needs: 100, grows: 2 }], 400)).to.equal('minmax(50px, 0fr) minmax(100px, 2fr)');
+    expect(computeGridTemplateColumns([{ contentWidth: 50 }, { contentWidth: 100, growFactor: 2 }], 400)).to.equal(
+      'minmax(50px, 0fr) minmax(100px, 2fr)',
+    );
   });
 
   it('are cut only where they are widest', () => {
-    const columns = [{ needs: 170 }, { needs: 140, grows: 1 }, { needs: 3000, grows: 4 }];
-    expect(tracksOf(columns, 640)).to.equal('170px 140px 330px');
-    expect(tracksOf(columns, 370)).to.equal('170px 100px 100px');
+    const columns = [{ contentWidth: 170 }, { contentWidth: 140, growFactor: 1 }, { contentWidth: 3000, growFactor: 4 }];
+    expect(computeGridTemplateColumns(columns, 640)).to.equal('170px 140px 330px');
+    expect(computeGridTemplateColumns(columns, 370)).to.equal('170px 100px 100px');
   });
 
   it('are cut more if they are extras', () => {
     expect(
-      tracksOf(
+      computeGridTemplateColumns(
         [
-          { needs: 900, grows: 1 },
-          { needs: 900, grows: 4, isExtra: true },
+          { contentWidth: 900, growFactor: 1 },
+          { contentWidth: 900, growFactor: 4, isLowPriority: true },
         ],
         400,
       ),
@@ -26,10 +28,10 @@ describe('the columns of a list', () => {
 
   it('keep whole numbers and the beginning of each text without any room', () => {
     expect(
-      tracksOf(
+      computeGridTemplateColumns(
         [
-          { needs: 120, grows: 1, isNumber: true },
-          { needs: 900, grows: 1 },
+          { contentWidth: 120, growFactor: 1, isNumber: true },
+          { contentWidth: 900, growFactor: 1 },
         ],
         0,
       ),

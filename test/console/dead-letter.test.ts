@@ -1,5 +1,5 @@
 import { expect } from 'chai';
-import { headerText, originalHeaders, originOf } from '../../src/console/messages/dead-letter.ts';
+import { decodeHeaderValue, stripDeadLetterHeaders, findDeadLetterOrigin } from '../../src/console/messages/dead-letter.ts';
 
 const base64 = (bytes: string | readonly number[]): string => Buffer.from(bytes as string).toString('base64');
 const letter = (headers: Readonly<Record<string, string | readonly number[]>>) => ({
@@ -11,7 +11,7 @@ describe('a dead letter', () => {
     const place = { topic: 'orders', partition: 2, offset: 258 };
     for (const prefix of ['__dlq.errors.', '__streams.errors.', '__connect.errors.', 'dead-letter-']) {
       const written = { [`${prefix}topic`]: 'orders', [`${prefix}partition`]: '2', [`${prefix}offset`]: '258' };
-      expect(originOf(letter(written)), prefix).to.deep.equal(place);
+      expect(findDeadLetterOrigin(letter(written)), prefix).to.deep.equal(place);
     }
     for (const prefix of ['kafka_dlt-original-', 'x-original-']) {
       const [partition, offset] = [
@@ -19,7 +19,7 @@ describe('a dead letter', () => {
         [0, 0, 0, 0, 0, 0, 1, 2],
       ];
       const written = { [`${prefix}topic`]: 'orders', [`${prefix}partition`]: partition, [`${prefix}offset`]: offset };
-      expect(originOf(letter(written)), prefix).to.deep.equal(place);
+      expect(findDeadLetterOrigin(letter(written)), prefix).to.deep.equal(place);
     }
   });
 
@@ -34,7 +34,7 @@ describe('a dead letter', () => {
       'x-original-offset': '1234',
       other: [0, 0, 0, 0x41],
     });
-    expect(headers.map(headerText)).to.deep.equal([
+    expect(headers.map(decodeHeaderValue)).to.deep.equal([
       '1767225600000',
       '-1',
       '1767225600000',
@@ -43,14 +43,14 @@ describe('a dead letter', () => {
       '1234',
       '\0\0\0A',
     ]);
-    expect(originOf(letter({ 'x-original-topic': 'orders', 'x-original-partition': '2' }))?.partition).to.equal(2);
+    expect(findDeadLetterOrigin(letter({ 'x-original-topic': 'orders', 'x-original-partition': '2' }))?.partition).to.equal(2);
   });
 
   it('keeps its own headers, and other records have no origin', () => {
     const own = letter({ source: 'web' });
-    expect(originOf(own)).to.equal(undefined);
+    expect(findDeadLetterOrigin(own)).to.equal(undefined);
     const failed = letter({ source: 'web', 'kafka_dlt-original-topic': 'orders', 'kafka_dlt-exception-message': 'broken' });
-    expect(originalHeaders(failed)).to.deep.equal(own.headers);
-    expect(originOf(failed)).to.deep.equal({ topic: 'orders', partition: undefined, offset: undefined });
+    expect(stripDeadLetterHeaders(failed)).to.deep.equal(own.headers);
+    expect(findDeadLetterOrigin(failed)).to.deep.equal({ topic: 'orders', partition: undefined, offset: undefined });
   });
 });

@@ -1,27 +1,36 @@
 import { expect } from 'chai';
-import { payloadIn } from '../../src/console/messages/envelope.ts';
-import { columnFor, columnsIn, fieldText, titleOf } from '../../src/console/messages/field-columns.ts';
+import { extractConnectPayload } from '../../src/console/messages/envelope.ts';
+import {
+  buildColumnPath,
+  parseFieldColumns,
+  formatFieldValue,
+  buildColumnTitle,
+} from '../../src/console/messages/field-columns.ts';
 
 const textOf = (json: unknown, column: string): string | undefined => {
-  const path = columnsIn(column)[0]?.path;
-  return path === undefined ? expect.fail(`${column} is no column`) : fieldText(JSON.stringify(json), path);
+  const path = parseFieldColumns(column)[0]?.path;
+  return path === undefined ? expect.fail(`${column} is no column`) : formatFieldValue(JSON.stringify(json), path);
 };
 
 describe('a column for a field', () => {
   it('survives an address, whatever the name of the field is', () => {
     for (const name of ['total', 'ship to', 'a,b', 'say "hi", \\n', 'line\nbreak', '17', '', '__proto__', 'a.b']) {
-      const column = columnFor('value', ['outer', name]);
-      expect(columnsIn(`key.id,${column},value.last`).map(({ text }) => text)).to.deep.equal(['key.id', column, 'value.last']);
+      const column = buildColumnPath('value', ['outer', name]);
+      expect(parseFieldColumns(`key.id,${column},value.last`).map(({ text }) => text)).to.deep.equal([
+        'key.id',
+        column,
+        'value.last',
+      ]);
       expect(textOf({ outer: { [name]: 'found' } }, column), column).to.equal('found');
     }
   });
 
   it('shows the field of all items of an array', () => {
     const order = { items: [{ sku: 'A', length: 7 }, {}, { sku: 'B' }], tags: ['new', 1] };
-    expect(textOf(order, columnFor('value', ['items', 2, 'sku']))).to.equal('A, –, B');
+    expect(textOf(order, buildColumnPath('value', ['items', 2, 'sku']))).to.equal('A, –, B');
     expect(textOf(order, 'value.items.discount')).to.equal(undefined);
-    expect(textOf(order, columnFor('value', ['tags', 0]))).to.equal('["new",1]');
-    expect(textOf(order, columnFor('value', ['items', 0, 'length']))).to.equal('7');
+    expect(textOf(order, buildColumnPath('value', ['tags', 0]))).to.equal('["new",1]');
+    expect(textOf(order, buildColumnPath('value', ['items', 0, 'length']))).to.equal('7');
   });
 
   it('tells null from a missing field', () => {
@@ -33,14 +42,14 @@ describe('a column for a field', () => {
   });
 
   it('has no path if an address names something else', () => {
-    expect(columnsIn('total,offset,value.a == 1,value.,headers,headers.a.b').map(({ path }) => path)).to.deep.equal(
+    expect(parseFieldColumns('total,offset,value.a == 1,value.,headers,headers.a.b').map(({ path }) => path)).to.deep.equal(
       Array<undefined>(6).fill(undefined),
     );
   });
 
   it('has the shortest end of its path as its title that is not ambiguous', () => {
-    const columns = columnsIn('value.before.id,value.after.id,value.op,value.Time,key.id,value.key.id,headers.source');
-    expect(columns.map((one) => titleOf(one, columns, ['Time']))).to.deep.equal([
+    const columns = parseFieldColumns('value.before.id,value.after.id,value.op,value.Time,key.id,value.key.id,headers.source');
+    expect(columns.map((one) => buildColumnTitle(one, columns, ['Time']))).to.deep.equal([
       'before.id',
       'after.id',
       'op',
@@ -56,23 +65,23 @@ describe('the payload of a Kafka Connect envelope', () => {
   const envelope = '{"schema":{"name":"} \\",\\"payload\\":","default":{"a":1,"payload":2}},"payload":{"id":7}}';
 
   it('follows the whole schema', () => {
-    expect(payloadIn(envelope, true)).to.equal('{"id":7}');
-    expect(payloadIn(envelope.slice(0, -3), false)).to.equal('{"id":');
+    expect(extractConnectPayload(envelope, true)).to.equal('{"id":7}');
+    expect(extractConnectPayload(envelope.slice(0, -3), false)).to.equal('{"id":');
   });
 
   it('may come before the schema, and the schema may be null', () => {
-    expect(payloadIn(' { "payload": [1, {"a":2}] , "schema": {} }\n', true)).to.equal('[1, {"a":2}]');
-    expect(payloadIn('{"schema":null,"payload":"a, b"}', true)).to.equal('"a, b"');
-    expect(payloadIn('{"schema":null,"payload":"a, b', false)).to.equal('"a, b');
+    expect(extractConnectPayload(' { "payload": [1, {"a":2}] , "schema": {} }\n', true)).to.equal('[1, {"a":2}]');
+    expect(extractConnectPayload('{"schema":null,"payload":"a, b"}', true)).to.equal('"a, b"');
+    expect(extractConnectPayload('{"schema":null,"payload":"a, b', false)).to.equal('"a, b');
   });
 
   it('is missing in an object with a third member', () => {
-    expect(payloadIn('{"schema":{},"payload":1,"x":2}', true)).to.equal(undefined);
-    expect(payloadIn('{"schema":{},"payload":1,"x":"cu', false)).to.equal(undefined);
+    expect(extractConnectPayload('{"schema":{},"payload":1,"x":2}', true)).to.equal(undefined);
+    expect(extractConnectPayload('{"schema":{},"payload":1,"x":"cu', false)).to.equal(undefined);
   });
 
   it('is missing in other texts', () => {
     for (const text of [envelope.slice(0, 30), '{"schema":{},"other":1}', '{"payload":1}', `${envelope} and more`, ''])
-      expect(payloadIn(text, true), text).to.equal(undefined);
+      expect(extractConnectPayload(text, true), text).to.equal(undefined);
   });
 });

@@ -1,6 +1,6 @@
 import { expect } from 'chai';
 import { bytesToBase64 } from '../../src/basics/browser-base64.ts';
-import { detectFormat, hexDump } from '../../src/console/messages/format.ts';
+import { detectFormat, formatHexDump } from '../../src/console/messages/format.ts';
 
 const formatOf = (bytes: string | readonly number[]): string =>
   detectFormat(Buffer.from(bytes as string).toString('base64')).format;
@@ -49,7 +49,7 @@ describe('the bytes of a message', () => {
   });
 
   it('can be shown as a hex dump', () => {
-    expect(hexDump(Buffer.from('Blumfeld\n<b>bowls'))).to.equal(
+    expect(formatHexDump(Buffer.from('Blumfeld\n<b>bowls'))).to.equal(
       '00000000  42 6c 75 6d 66 65 6c 64 0a 3c 62 3e 62 6f 77 6c  Blumfeld.<b>bowl\n' +
         '00000010  73                                               s',
     );

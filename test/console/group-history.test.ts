@@ -1,12 +1,12 @@
 import { expect } from 'chai';
-import { lagsIn, type Sample, withSample } from '../../src/console/groups/group-history.ts';
+import { buildLagSeries, type GroupSample, appendSample } from '../../src/console/groups/group-history.ts';
 
 type Step = readonly [atMs: number, ...partitions: (readonly [committedOffset: number, endOffset: number | null])[]];
 
-const historyOf = (...steps: readonly Step[]): readonly Sample[] =>
-  steps.reduce<readonly Sample[]>(
+const historyOf = (...steps: readonly Step[]): readonly GroupSample[] =>
+  steps.reduce<readonly GroupSample[]>(
     (history, [atMs, ...partitions]) =>
-      withSample(
+      appendSample(
         history,
         atMs,
         partitions.map(([committedOffset, endOffset], partition) => {
@@ -17,7 +17,7 @@ const historyOf = (...steps: readonly Step[]): readonly Sample[] =>
     [],
   );
 
-const ratesOf = (...steps: readonly Step[]) => historyOf(...steps).map(({ written, read }) => [written, read]);
+const ratesOf = (...steps: readonly Step[]) => historyOf(...steps).map(({ writeRate, readRate }) => [writeRate, readRate]);
 
 describe('the history of a group', () => {
   it('has the rates of the last ten seconds', () => {
@@ -35,6 +35,6 @@ describe('the history of a group', () => {
 
   it('has the lags of the last ten minutes, with gaps where a partition was missing', () => {
     const history = historyOf([0, [0, 1]], [1000, [0, 2]], [601_000, [0, 3], [0, 4]]);
-    expect(Object.fromEntries(lagsIn(history))).to.deep.equal({ 'orders-0': [2, 3], 'orders-1': [null, 4] });
+    expect(Object.fromEntries(buildLagSeries(history))).to.deep.equal({ 'orders-0': [2, 3], 'orders-1': [null, 4] });
   });
 });

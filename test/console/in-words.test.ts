@@ -1,5 +1,5 @@
 import { expect } from 'chai';
-import { allowedInWords, inWords } from '../../src/console/settings/in-words.ts';
+import { describeAllowedValues, humanizeSettingValue } from '../../src/console/settings/in-words.ts';
 
 describe('settings in words', () => {
   it('spell out durations and sizes', () => {
@@ -28,17 +28,17 @@ describe('settings in words', () => {
       ['num.partitions', '86400000', undefined],
       ['cleanup.policy', 'delete', undefined],
     ];
-    for (const [name, value, words] of cases) expect(inWords(name, value), `${name}=${value}`).to.equal(words);
+    for (const [name, value, words] of cases) expect(humanizeSettingValue(name, value), `${name}=${value}`).to.equal(words);
   });
 
   it('spell out types and valid values', () => {
     expect([
-      allowedInWords('LONG', '[-1,...]'),
-      allowedInWords('DOUBLE', '[0,...,1]'),
-      allowedInWords('LIST', '[compact, delete]'),
-      allowedInWords('BOOLEAN', undefined),
-      allowedInWords('STRING', 'non-empty string'),
-      allowedInWords('UNKNOWN', undefined),
+      describeAllowedValues('LONG', '[-1,...]'),
+      describeAllowedValues('DOUBLE', '[0,...,1]'),
+      describeAllowedValues('LIST', '[compact, delete]'),
+      describeAllowedValues('BOOLEAN', undefined),
+      describeAllowedValues('STRING', 'non-empty string'),
+      describeAllowedValues('UNKNOWN', undefined),
     ]).to.deep.equal([
       'a whole number: at least -1',
       'a number: from 0 to 1',

@@ -1,8 +1,8 @@
 import { expect } from 'chai';
-import { rankedMatches } from '../../src/console/shell/ranking.ts';
+import { rankMatches } from '../../src/console/shell/ranking.ts';
 
 const names = (text: string): string[] =>
-  rankedMatches(
+  rankMatches(
     ['user-orders', 'orders', 'preorders', 'payments', 'o-r-d'].map((name) => ({ kind: 'topic', name })),
     text,
   ).map(({ name }) => name);
@@ -20,6 +20,6 @@ describe('the search', () => {
 
   it('keeps the original order for an empty text', () => {
     const names = ['Topics', 'lines', 'a'].map((name) => ({ kind: 'page', name }));
-    expect(rankedMatches(names, ' ')).to.deep.equal(names);
+    expect(rankMatches(names, ' ')).to.deep.equal(names);
   });
 });

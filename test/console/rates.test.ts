@@ -10,8 +10,8 @@ describe('rates of topics', () => {
       [300, 4000],
     ] as const)
       rates.add('orders', end, atMs);
-    expect(rates.of('orders')).to.deep.equal([100, 0]);
-    expect(rates.of('payments')).to.deep.equal([]);
+    expect(rates.getRates('orders')).to.deep.equal([100, 0]);
+    expect(rates.getRates('payments')).to.deep.equal([]);
   });
 
   it('start again when a topic is recreated', () => {
@@ -19,6 +19,6 @@ describe('rates of topics', () => {
     rates.add('orders', 100, 0);
     rates.add('orders', 200, 1000);
     rates.add('orders', 5, 2000);
-    expect(rates.of('orders')).to.deep.equal([]);
+    expect(rates.getRates('orders')).to.deep.equal([]);
   });
 });

@@ -1,23 +1,23 @@
 import { expect } from 'chai';
 import { parseCsvLine, formatCsvLine } from '../../src/cli/kafka-tools/reset-plan.ts';
-import { table } from '../../src/console/messages/spreadsheet.ts';
+import { formatCsvRows } from '../../src/console/messages/spreadsheet.ts';
 
 describe('tables for spreadsheets', () => {
   for (const formula of ['=1+1', '+1+1', '-1+1', '@SUM(A1)', '\t=1', ' =1', '＝1+1', '=HYPERLINK("http://a","b")'])
     it(`mark ${JSON.stringify(formula)} as text`, () => {
-      expect(table([[formula]])).to.match(/^"?'/);
+      expect(formatCsvRows([[formula]])).to.match(/^"?'/);
     });
 
   it('keep numbers and words unchanged', () => {
-    expect(table([['-17.5', 'plain', '']])).to.equal('-17.5,plain,\r\n');
+    expect(formatCsvRows([['-17.5', 'plain', '']])).to.equal('-17.5,plain,\r\n');
   });
 
   it('quote cells with semicolons or tabs, at which some spreadsheets split', () => {
-    expect(table([['a;=1+1', 'a\t=1+1']])).to.equal('"a;=1+1","a\t=1+1"\r\n');
+    expect(formatCsvRows([['a;=1+1', 'a\t=1+1']])).to.equal('"a;=1+1","a\t=1+1"\r\n');
   });
 
   it('escape control characters', () => {
-    expect(table([['\0=1+1', 'a\u001bb\u202e']])).to.equal('\\u0000=1+1,a\\u001bb\\u202e\r\n');
+    expect(formatCsvRows([['\0=1+1', 'a\u001bb\u202e']])).to.equal('\\u0000=1+1,a\\u001bb\\u202e\r\n');
   });
 
   it('have the same quotes in a plan of offsets, which stays readable', () => {
@@ -27,6 +27,6 @@ describe('tables for spreadsheets', () => {
   });
 
   it('quote cells with commas, quotes or line breaks', () => {
-    expect(table([['a,b', 'say "hi"', 'one\ntwo', '=1,"2"']])).to.equal('"a,b","say ""hi""","one\ntwo","\'=1,""2"""\r\n');
+    expect(formatCsvRows([['a,b', 'say "hi"', 'one\ntwo', '=1,"2"']])).to.equal('"a,b","say ""hi""","one\ntwo","\'=1,""2"""\r\n');
   });
 });

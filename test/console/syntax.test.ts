@@ -1,8 +1,8 @@
 import { expect } from 'chai';
-import { piecesOf } from '../../src/console/schemas/syntax.ts';
+import { tokenizeSchema } from '../../src/console/schemas/syntax.ts';
 
 function colouredIn(schema: string, schemaType: string): string[] {
-  const pieces = piecesOf(schema, schemaType);
+  const pieces = tokenizeSchema(schema, schemaType);
   expect(pieces.map(({ text }) => text).join('')).to.equal(schema);
   return pieces.flatMap(({ text, kind }) => (kind === undefined ? [] : [`${kind} ${text}`]));
 }

@@ -1,5 +1,5 @@
 import { expect } from 'chai';
-import { withoutFigures } from '../../src/console/groups/without-figures.ts';
+import { stripLagAndRates } from '../../src/console/groups/without-figures.ts';
 import { type Observation, progressSentence, type Watched } from '../../src/inspect/explain/progress.ts';
 
 describe('the progress of a group on its page', () => {
@@ -16,6 +16,6 @@ describe('the progress of a group on its page', () => {
       const progress: readonly Watched[] = [{ ...before, before, committedOffset: read, endOffset: read + lag, lag } as Watched];
       const paces: Observation['paces'] = new Map();
       const sentence = progressSentence({ progress, watchedMs, paces } as Observation, isStalled ? progress : []);
-      expect(withoutFigures(sentence)).to.equal(shown);
+      expect(stripLagAndRates(sentence)).to.equal(shown);
     });
 });

@@ -1,78 +1,78 @@
 /** The list that users, ACLs and quotas share, with a dialog to add an entry and the details of the selected entry. */
 import type { ComponentChildren, JSX } from 'preact';
 import { useState } from 'preact/hooks';
-import { addressOf } from '../address.ts';
+import { buildPageUrl } from '../address.ts';
 import { ControlError } from '../control-client.ts';
-import { here } from '../here.ts';
+import { currentLocation } from '../here.ts';
 import { isReadOnly } from '../served-as.ts';
 import { FilterField } from '../parts/filters.tsx';
 import { type Column, Grid } from '../parts/grid.tsx';
-import { Empty, Problem } from '../parts/states.tsx';
-import type { Watched } from '../watching.ts';
+import { EmptyState, ErrorAlert } from '../parts/states.tsx';
+import type { PolledResource } from '../watching.ts';
 
 /** Callbacks from a form or detail view to its list. */
-export interface Changing {
+export interface AccessFormCallbacks {
   onClose(): void;
   onChanged(): void;
 }
 
 interface AccessListProps<T> {
   readonly label: string;
-  readonly watched: Pick<Watched<unknown>, 'error' | 'refresh'>;
+  readonly resource: Pick<PolledResource<unknown>, 'error' | 'refresh'>;
   readonly rows: readonly T[] | undefined;
   readonly columns: readonly Column<T>[];
   /** Identifies the selected row in the page's address. */
-  idOf(row: T): string;
-  readonly filter: string;
-  readonly add: string;
-  readonly empty: { readonly title: string; readonly text?: ComponentChildren };
+  getRowId(row: T): string;
+  readonly filterLabel: string;
+  readonly addButtonLabel: string;
+  readonly emptyState: { readonly title: string; readonly text?: ComponentChildren };
   /** The dialog that adds an entry. */
-  form(changing: Changing): JSX.Element;
-  detail(row: T, onChanged: () => void): JSX.Element;
+  renderAddForm(callbacks: AccessFormCallbacks): JSX.Element;
+  renderDetail(row: T, onChanged: () => void): JSX.Element;
 }
 
 export function AccessList<T>(props: AccessListProps<T>): JSX.Element {
-  const { label, watched, rows, columns, idOf, empty } = props;
+  const { label, resource, rows, columns, getRowId, emptyState } = props;
   const [isAdding, setAdding] = useState(false);
-  const { path, query } = here.value;
-  const { filter = '', open } = query;
-  const fitting = rows?.filter((row) => idOf(row).toLowerCase().includes(filter.toLowerCase()));
-  const opened = rows?.find((row) => idOf(row) === open);
-  const isUnsupported = watched.error instanceof ControlError && watched.error.status === 409;
+  const { path, query } = currentLocation.value;
+  const { filter = '', open: selectedId } = query;
+  const matchingRows = rows?.filter((row) => getRowId(row).toLowerCase().includes(filter.toLowerCase()));
+  const selectedRow = rows?.find((row) => getRowId(row) === selectedId);
+  const isUnsupported = resource.error instanceof ControlError && resource.error.status === 409;
   return (
     <>
       <div class="filters">
-        <FilterField label={props.filter} />
+        <FilterField label={props.filterLabel} />
         <span class="room" />
         {!isReadOnly && (
           <button class="main" onClick={() => setAdding(true)}>
-            {props.add}
+            {props.addButtonLabel}
           </button>
         )}
       </div>
-      {watched.error !== undefined &&
-        (isUnsupported ? <Empty title={watched.error.message} /> : <Problem error={watched.error} />)}
+      {resource.error !== undefined &&
+        (isUnsupported ? <EmptyState title={resource.error.message} /> : <ErrorAlert error={resource.error} />)}
       <div class="split">
-        {fitting !== undefined && (
+        {matchingRows !== undefined && (
           <Grid
             label={label}
             columns={columns}
-            rows={fitting}
-            keyOf={idOf}
-            address={(row) => addressOf(path, { ...query, open: idOf(row) })}
-            selected={open}
-            empty={
+            rows={matchingRows}
+            getRowKey={getRowId}
+            getRowUrl={(row) => buildPageUrl(path, { ...query, open: getRowId(row) })}
+            selectedKey={selectedId}
+            emptyState={
               rows?.length === 0 ? (
-                <Empty title={empty.title}>{empty.text}</Empty>
+                <EmptyState title={emptyState.title}>{emptyState.text}</EmptyState>
               ) : (
-                <Empty title={`No matches for “${filter}”`} />
+                <EmptyState title={`No matches for “${filter}”`} />
               )
             }
           />
         )}
-        {opened !== undefined && props.detail(opened, watched.refresh)}
+        {selectedRow !== undefined && props.renderDetail(selectedRow, resource.refresh)}
       </div>
-      {isAdding && props.form({ onClose: () => setAdding(false), onChanged: watched.refresh })}
+      {isAdding && props.renderAddForm({ onClose: () => setAdding(false), onChanged: resource.refresh })}
     </>
   );
 }

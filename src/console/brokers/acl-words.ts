@@ -1,14 +1,14 @@
 /** Describes ACLs in sentences, and lists the operations of each resource type. */
 import type { AclList } from '../../control/operations/acls.ts';
-import { line } from '../plain.ts';
+import { sanitizeLine } from '../plain.ts';
 
 export type Acl = AclList['acls'][number];
 
 /** The only resource name of type CLUSTER. */
-export const CLUSTER = 'kafka-cluster';
+export const CLUSTER_RESOURCE_NAME = 'kafka-cluster';
 
 /** The operations that the broker accepts for each resource type. */
-export const OPERATIONS: Readonly<Record<string, readonly string[]>> = {
+export const OPERATIONS_BY_RESOURCE_TYPE: Readonly<Record<string, readonly string[]>> = {
   TOPIC: ['READ', 'WRITE', 'CREATE', 'DELETE', 'ALTER', 'DESCRIBE', 'DESCRIBE_CONFIGS', 'ALTER_CONFIGS', 'ALL'],
   GROUP: ['READ', 'DELETE', 'DESCRIBE', 'DESCRIBE_CONFIGS', 'ALTER_CONFIGS', 'ALL'],
   TRANSACTIONAL_ID: ['WRITE', 'DESCRIBE', 'TWO_PHASE_COMMIT', 'ALL'],
@@ -17,7 +17,7 @@ export const OPERATIONS: Readonly<Record<string, readonly string[]>> = {
   USER: ['CREATE_TOKENS', 'DESCRIBE_TOKENS', 'ALL'],
 };
 
-const WORDS: Readonly<Record<string, string>> = {
+const PHRASE_BY_OPERATION: Readonly<Record<string, string>> = {
   ALL: 'do anything with',
   ALTER_CONFIGS: 'alter the configs of',
   CLUSTER_ACTION: 'act as a broker of',
@@ -29,18 +29,18 @@ const WORDS: Readonly<Record<string, string>> = {
   WRITE: 'write to',
 };
 
-export const wordsOf = (name: string): string => WORDS[name] ?? name.toLowerCase().replaceAll('_', ' ');
+export const formatAclTerm = (name: string): string => PHRASE_BY_OPERATION[name] ?? name.toLowerCase().replaceAll('_', ' ');
 
-export function resourceOf({ resourceType, resourceName, patternType }: Acl): string {
+export function formatAclResource({ resourceType, resourceName, patternType }: Acl): string {
   if (resourceType === 'CLUSTER') return 'the cluster';
-  const kind = wordsOf(resourceType);
-  if (patternType === 'PREFIXED') return `any ${kind} whose name starts with ${line(resourceName)}`;
-  return resourceName === '*' ? `any ${kind}` : `${kind} ${line(resourceName)}`;
+  const kind = formatAclTerm(resourceType);
+  if (patternType === 'PREFIXED') return `any ${kind} whose name starts with ${sanitizeLine(resourceName)}`;
+  return resourceName === '*' ? `any ${kind}` : `${kind} ${sanitizeLine(resourceName)}`;
 }
 
-export function sentenceOf(acl: Acl): string {
+export function formatAclRule(acl: Acl): string {
   const isDenied = acl.permissionType === 'DENY';
-  const everyone = isDenied ? 'No user can' : 'Every user can';
-  const subject = acl.principal === 'User:*' ? everyone : `${line(acl.principal)} ${isDenied ? 'cannot' : 'can'}`;
-  return `${subject} ${wordsOf(acl.operation)} ${resourceOf(acl)}${acl.host === '*' ? '' : ` from ${line(acl.host)}`}`;
+  const wildcardSubject = isDenied ? 'No user can' : 'Every user can';
+  const subject = acl.principal === 'User:*' ? wildcardSubject : `${sanitizeLine(acl.principal)} ${isDenied ? 'cannot' : 'can'}`;
+  return `${subject} ${formatAclTerm(acl.operation)} ${formatAclResource(acl)}${acl.host === '*' ? '' : ` from ${sanitizeLine(acl.host)}`}`;
 }

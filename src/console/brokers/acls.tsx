@@ -2,69 +2,78 @@
 import type { JSX } from 'preact';
 import { useState } from 'preact/hooks';
 import type { AclList } from '../../control/operations/acls.ts';
-import { ask } from '../control-client.ts';
-import { choose } from '../here.ts';
+import { requestApi } from '../control-client.ts';
+import { updateQueryParams } from '../here.ts';
 import { ChangeForm, notify } from '../parts/change.tsx';
 import { Detail } from '../parts/detail.tsx';
 import { Dialog } from '../parts/dialog.tsx';
 import { SelectField, TextField } from '../parts/fields.tsx';
 import type { Column } from '../parts/grid.tsx';
-import { line } from '../plain.ts';
-import { useWatched } from '../watching.ts';
-import { AccessList, type Changing } from './access-list.tsx';
-import { type Acl, CLUSTER, OPERATIONS, resourceOf, sentenceOf, wordsOf } from './acl-words.ts';
+import { sanitizeLine } from '../plain.ts';
+import { usePolledResource } from '../watching.ts';
+import { AccessList, type AccessFormCallbacks } from './access-list.tsx';
+import {
+  type Acl,
+  CLUSTER_RESOURCE_NAME,
+  OPERATIONS_BY_RESOURCE_TYPE,
+  formatAclResource,
+  formatAclRule,
+  formatAclTerm,
+} from './acl-words.ts';
 
 export function Acls(): JSX.Element {
-  const watched = useWatched<AclList>('acls');
-  const { value } = watched;
-  const isEnabled = value?.isEnabled === true;
+  const aclsResource = usePolledResource<AclList>('acls');
+  const { value: aclList } = aclsResource;
+  const isEnabled = aclList?.isEnabled === true;
   return (
     <AccessList
       label="ACLs"
-      watched={watched}
-      rows={value?.acls}
+      resource={aclsResource}
+      rows={aclList?.acls}
       columns={COLUMNS}
-      idOf={(acl) => JSON.stringify(Object.values(acl))}
-      filter="Filter"
-      add="Create an ACL"
-      empty={{ title: isEnabled ? 'No ACLs: only super users have access' : OFF }}
-      form={(changing) => <CreateAcl acls={value?.acls ?? []} isEnabled={isEnabled} {...changing} />}
-      detail={(acl, onChanged) => <AclDetail acl={acl} isEnabled={isEnabled} onChanged={onChanged} />}
+      getRowId={(acl) => JSON.stringify(Object.values(acl))}
+      filterLabel="Filter"
+      addButtonLabel="Create an ACL"
+      emptyState={{ title: isEnabled ? 'No ACLs: only super users have access' : ACLS_DISABLED_MESSAGE }}
+      renderAddForm={(callbacks) => <CreateAcl acls={aclList?.acls ?? []} isEnabled={isEnabled} {...callbacks} />}
+      renderDetail={(acl, onChanged) => <AclDetail acl={acl} isEnabled={isEnabled} onChanged={onChanged} />}
     />
   );
 }
 
-const OFF = 'ACLs are disabled: every user can do anything';
+const ACLS_DISABLED_MESSAGE = 'ACLs are disabled: every user can do anything';
 
 const COLUMNS: readonly Column<Acl>[] = [
   {
     title: 'Principal',
-    grows: 1,
+    growFactor: 1,
     sortBy: ({ principal }) => principal,
-    cell: ({ principal }) => <bdi class="name">{line(principal)}</bdi>,
+    renderCell: ({ principal }) => <bdi class="name">{sanitizeLine(principal)}</bdi>,
   },
   {
     title: 'Permission',
-    grows: 1,
-    cell: ({ operation, permissionType }) => (
+    growFactor: 1,
+    renderCell: ({ operation, permissionType }) => (
       <span class={permissionType === 'DENY' ? 'bad' : undefined}>
         {permissionType === 'DENY' ? 'cannot ' : 'can '}
-        {wordsOf(operation)}
+        {formatAclTerm(operation)}
       </span>
     ),
   },
-  { title: 'Resource', grows: 2, sortBy: resourceOf, cell: (acl) => <bdi>{resourceOf(acl)}</bdi> },
-  { title: 'Host', grows: 1, isExtra: true, cell: ({ host }) => (host === '*' ? 'any' : host) },
+  { title: 'Resource', growFactor: 2, sortBy: formatAclResource, renderCell: (acl) => <bdi>{formatAclResource(acl)}</bdi> },
+  { title: 'Host', growFactor: 1, isLowPriority: true, renderCell: ({ host }) => (host === '*' ? 'any' : host) },
 ];
 
-const TYPES = Object.fromEntries(Object.keys(OPERATIONS).map((type) => [type, wordsOf(type)]));
+const RESOURCE_TYPE_LABELS = Object.fromEntries(
+  Object.keys(OPERATIONS_BY_RESOURCE_TYPE).map((type) => [type, formatAclTerm(type)]),
+);
 type Permission = 'ALLOW' | 'DENY';
 type Pattern = 'LITERAL' | 'PREFIXED';
 
-const PERMISSIONS: Readonly<Record<Permission, string>> = { ALLOW: 'allow', DENY: 'deny' };
-const PATTERNS: Readonly<Record<Pattern, string>> = { LITERAL: 'exact name', PREFIXED: 'name prefix' };
+const PERMISSION_LABELS: Readonly<Record<Permission, string>> = { ALLOW: 'allow', DENY: 'deny' };
+const PATTERN_LABELS: Readonly<Record<Pattern, string>> = { LITERAL: 'exact name', PREFIXED: 'name prefix' };
 
-interface CreateAclProps extends Changing {
+interface CreateAclProps extends AccessFormCallbacks {
   readonly acls: readonly Acl[];
   readonly isEnabled: boolean;
 }
@@ -72,60 +81,64 @@ interface CreateAclProps extends Changing {
 function CreateAcl({ acls, isEnabled, onClose, onChanged }: CreateAclProps): JSX.Element {
   const [user, setUser] = useState('');
   const [permissionType, setPermissionType] = useState<Permission>('ALLOW');
-  const [chosen, setOperation] = useState('READ');
+  const [selectedOperation, setOperation] = useState('READ');
   const [resourceType, setResourceType] = useState('TOPIC');
   const [name, setName] = useState('');
   const [patternType, setPatternType] = useState<Pattern>('LITERAL');
   const [host, setHost] = useState('');
-  const operations = OPERATIONS[resourceType] ?? [];
-  const operation = operations.includes(chosen) ? chosen : (operations[0] ?? '');
+  const operations = OPERATIONS_BY_RESOURCE_TYPE[resourceType] ?? [];
+  const operation = operations.includes(selectedOperation) ? selectedOperation : (operations[0] ?? '');
   const isCluster = resourceType === 'CLUSTER';
   const acl = {
     principal: user.includes(':') ? user : `User:${user}`,
     permissionType,
     operation,
     resourceType,
-    resourceName: isCluster ? CLUSTER : name,
+    resourceName: isCluster ? CLUSTER_RESOURCE_NAME : name,
     patternType: isCluster ? 'LITERAL' : patternType,
     host: host === '' ? '*' : host,
   };
   const isComplete = user !== '' && acl.resourceName !== '';
-  const isFirst = !acls.some((one) => one.resourceType === resourceType && one.resourceName === acl.resourceName);
+  const isFirstAclOfResource = !acls.some(
+    (existingAcl) => existingAcl.resourceType === resourceType && existingAcl.resourceName === acl.resourceName,
+  );
   const create = async (): Promise<void> => {
-    await ask('acls', { method: 'POST', body: acl });
-    notify(sentenceOf(acl));
+    await requestApi('acls', { method: 'POST', body: acl });
+    notify(formatAclRule(acl));
     onChanged();
   };
   return (
     <Dialog title="Create an ACL" class="wide" onClose={onClose}>
-      <ChangeForm label="Create" change={create} onClose={onClose} isDisabled={!isComplete}>
+      <ChangeForm label="Create" onSubmit={create} onClose={onClose} isDisabled={!isComplete}>
         <div class="fields wraps">
           <TextField label="User" value={user} onChange={setUser} required hint="A name, or * for every user" />
-          <SelectField label="Permission" value={permissionType} options={PERMISSIONS} onChange={setPermissionType} />
+          <SelectField label="Permission" value={permissionType} options={PERMISSION_LABELS} onChange={setPermissionType} />
           <SelectField
             label="Operation"
             value={operation}
-            options={operations.map((one) => [one, wordsOf(one)])}
+            options={operations.map((operationName) => [operationName, formatAclTerm(operationName)])}
             onChange={setOperation}
           />
-          <SelectField label="Resource" value={resourceType} options={TYPES} onChange={setResourceType} />
+          <SelectField label="Resource" value={resourceType} options={RESOURCE_TYPE_LABELS} onChange={setResourceType} />
           {!isCluster && (
             <>
               <TextField label="Name" value={name} onChange={setName} required hint="A name, or * for all" />
-              <SelectField label="Pattern" value={patternType} options={PATTERNS} onChange={setPatternType} />
+              <SelectField label="Pattern" value={patternType} options={PATTERN_LABELS} onChange={setPatternType} />
             </>
           )}
           <TextField label="Host" value={host} onChange={setHost} placeholder="any" />
         </div>
         {isComplete && (
           <p>
-            <strong>{sentenceOf(acl)}.</strong>
-            {isFirst &&
+            <strong>{formatAclRule(acl)}.</strong>
+            {isFirstAclOfResource &&
               isEnabled &&
               ' This is the first ACL of the resource. Other users lose the access that allow.everyone.if.no.acl.found gave them.'}
           </p>
         )}
-        {!isEnabled && <p class="warn">{OFF}. This one takes effect when the broker starts with an authorizer.</p>}
+        {!isEnabled && (
+          <p class="warn">{ACLS_DISABLED_MESSAGE}. This one takes effect when the broker starts with an authorizer.</p>
+        )}
       </ChangeForm>
     </Dialog>
   );
@@ -141,27 +154,27 @@ function AclDetail({ acl, isEnabled, onChanged }: AclDetailProps): JSX.Element {
   const [isDeleting, setDeleting] = useState(false);
   const close = (): void => setDeleting(false);
   const remove = async (): Promise<void> => {
-    await ask('acls', { method: 'DELETE', query: acl });
-    notify(`Deleted: ${sentenceOf(acl)}`);
-    choose({ open: undefined });
+    await requestApi('acls', { method: 'DELETE', query: acl });
+    notify(`Deleted: ${formatAclRule(acl)}`);
+    updateQueryParams({ open: undefined });
     onChanged();
   };
   return (
     <Detail
       label="ACL"
-      title={<bdi>{line(acl.principal)}</bdi>}
+      title={<bdi>{sanitizeLine(acl.principal)}</bdi>}
       actions={<button onClick={() => setDeleting(true)}>Delete</button>}
     >
       <div class="detail-body prose">
-        <p>{sentenceOf(acl)}.</p>
-        {!isEnabled && <p class="dim">{OFF}.</p>}
+        <p>{formatAclRule(acl)}.</p>
+        {!isEnabled && <p class="dim">{ACLS_DISABLED_MESSAGE}.</p>}
       </div>
       {isDeleting && (
         <Dialog title="Delete the ACL" onClose={close}>
-          <ChangeForm label="Delete" isDangerous change={remove} onClose={close}>
+          <ChangeForm label="Delete" isDangerous onSubmit={remove} onClose={close}>
             <p>
-              This deletes the rule “<strong>{sentenceOf(acl)}</strong>”, from the next request on. Another ACL can still have the
-              same effect.
+              This deletes the rule “<strong>{formatAclRule(acl)}</strong>”, from the next request on. Another ACL can still have
+              the same effect.
             </p>
           </ChangeForm>
         </Dialog>

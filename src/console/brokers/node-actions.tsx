@@ -1,7 +1,7 @@
 /** Stops, kills and starts a node of a cluster that Blumfeld has started. */
 import type { JSX } from 'preact';
 import { useState } from 'preact/hooks';
-import { ask, ControlError, signIn } from '../control-client.ts';
+import { requestApi, ControlError, signIn } from '../control-client.ts';
 import { ChangeForm, notify } from '../parts/change.tsx';
 import { Dialog } from '../parts/dialog.tsx';
 import { TokenField } from '../parts/token-field.tsx';
@@ -21,45 +21,45 @@ interface NodeActionsProps {
 }
 
 export function NodeActions({ node: { nodeId, roles, state }, onDone }: NodeActionsProps): JSX.Element {
-  const [running, setRunning] = useState<Action | undefined>();
-  const [unauthorized, setUnauthorized] = useState<Action | undefined>();
+  const [runningAction, setRunningAction] = useState<Action | undefined>();
+  const [unauthorizedAction, setUnauthorizedAction] = useState<Action | undefined>();
   const name = `${roles[0]} ${nodeId}`;
-  const run = async (action: Action): Promise<void> => {
-    if (running !== undefined) return;
-    const { path, kill, done } = ACTIONS[action];
-    setRunning(action);
+  const runAction = async (action: Action): Promise<void> => {
+    if (runningAction !== undefined) return;
+    const { path, kill, done: successLabel } = ACTIONS[action];
+    setRunningAction(action);
     try {
-      await ask(`brokers/${nodeId}/${path}`, { method: 'POST', body: { kill } });
-      notify(`${done} ${name}`);
+      await requestApi(`brokers/${nodeId}/${path}`, { method: 'POST', body: { kill } });
+      notify(`${successLabel} ${name}`);
       onDone(undefined);
     } catch (error) {
-      if (error instanceof ControlError && error.status === 401) setUnauthorized(action);
+      if (error instanceof ControlError && error.status === 401) setUnauthorizedAction(action);
       else onDone(error as Error);
     }
-    setRunning(undefined);
+    setRunningAction(undefined);
   };
-  const possible: readonly Action[] = state === 'down' ? ['Start'] : ['Stop', 'Kill'];
-  const offered = running === undefined ? possible : [running];
+  const availableActions: readonly Action[] = state === 'down' ? ['Start'] : ['Stop', 'Kill'];
+  const visibleActions = runningAction === undefined ? availableActions : [runningAction];
   return (
     <>
-      {offered.map((action, index) => (
+      {visibleActions.map((action, index) => (
         // The last button stays the same element, and so keeps the focus.
         <button
-          key={offered.length - index}
+          key={visibleActions.length - index}
           aria-label={`${action} ${name}`}
-          aria-disabled={running !== undefined}
+          aria-disabled={runningAction !== undefined}
           title={ACTIONS[action].title}
-          onClick={() => void run(action)}
+          onClick={() => void runAction(action)}
         >
-          {running === undefined ? action : `${ACTIONS[action].busy} …`}
+          {runningAction === undefined ? action : `${ACTIONS[action].busy} …`}
         </button>
       ))}
-      {unauthorized !== undefined && (
-        <Dialog title={`${unauthorized} ${name}`} onClose={() => setUnauthorized(undefined)}>
+      {unauthorizedAction !== undefined && (
+        <Dialog title={`${unauthorizedAction} ${name}`} onClose={() => setUnauthorizedAction(undefined)}>
           <ChangeForm
-            label={unauthorized}
-            change={(form) => signIn(String(form.get('token'))).then(() => void run(unauthorized))}
-            onClose={() => setUnauthorized(undefined)}
+            label={unauthorizedAction}
+            onSubmit={(form) => signIn(String(form.get('token'))).then(() => void runAction(unauthorizedAction))}
+            onClose={() => setUnauthorizedAction(undefined)}
           >
             <TokenField />
           </ChangeForm>

@@ -3,25 +3,25 @@ import type { JSX } from 'preact';
 import { useRef, useState } from 'preact/hooks';
 import type { BrokerList, ControllerList } from '../../control/operations/brokers.ts';
 import type { ClusterState } from '../../control/operations/cluster.ts';
-import { addressOf } from '../address.ts';
-import { bytes, count } from '../formatting.ts';
-import { orDash } from '../parts/or-dash.tsx';
-import { Problem } from '../parts/states.tsx';
-import { line } from '../plain.ts';
-import { useWatched } from '../watching.ts';
-import { type ClusterNode, knownNodes } from './known-nodes.ts';
+import { buildPageUrl } from '../address.ts';
+import { formatBytes, formatNumber } from '../formatting.ts';
+import { formatOrDash } from '../parts/or-dash.tsx';
+import { ErrorAlert } from '../parts/states.tsx';
+import { sanitizeLine } from '../plain.ts';
+import { usePolledResource } from '../watching.ts';
+import { type ClusterNode, mergeKnownNodes } from './known-nodes.ts';
 import { NodeActions } from './node-actions.tsx';
 
-const SIZES_EVERY_MS = 5000;
+const SIZE_POLL_INTERVAL_MS = 5000;
 
-const STATES: Readonly<Record<ClusterNode['state'], { readonly level: string; readonly meaning?: string }>> = {
-  running: { level: 'good' },
+const DISPLAY_BY_STATE: Readonly<Record<ClusterNode['state'], { readonly statusClass: string; readonly tooltip?: string }>> = {
+  running: { statusClass: 'good' },
   fenced: {
-    level: 'bad',
-    meaning: 'The broker is stopped, cut off from the controller, or still starting. Clients do not see it.',
+    statusClass: 'bad',
+    tooltip: 'The broker is stopped, cut off from the controller, or still starting. Clients do not see it.',
   },
-  down: { level: 'bad', meaning: 'The node does not respond.' },
-  unknown: { level: 'dim', meaning: 'The cluster does not tell whether this controller runs.' },
+  down: { statusClass: 'bad', tooltip: 'The node does not respond.' },
+  unknown: { statusClass: 'dim', tooltip: 'The cluster does not tell whether this controller runs.' },
 };
 
 interface NodesProps {
@@ -33,10 +33,11 @@ interface NodesProps {
 export function Nodes({ cluster, controllers, onChanged }: NodesProps): JSX.Element {
   const { controllerId, voters } = cluster;
   // Without an active controller, this list fails.
-  const sizes = useWatched<BrokerList>((controllerId ?? 0) < 0 ? undefined : 'brokers', SIZES_EVERY_MS).value?.brokers;
+  const brokerSummaries = usePolledResource<BrokerList>((controllerId ?? 0) < 0 ? undefined : 'brokers', SIZE_POLL_INTERVAL_MS)
+    .value?.brokers;
   const [error, setError] = useState<Error | undefined>();
   const nodes = useRef<readonly ClusterNode[]>([]);
-  nodes.current = knownNodes(cluster, nodes.current, controllers);
+  nodes.current = mergeKnownNodes(cluster, nodes.current, controllers);
   // Only the interface of a whole cluster lists controllers, and only it can stop nodes.
   const canStop = controllers.length > 0;
   const hasRacks = nodes.current.some(({ rack }) => rack !== null);
@@ -65,13 +66,13 @@ export function Nodes({ cluster, controllers, onChanged }: NodesProps): JSX.Elem
           {nodes.current.map((node) => {
             const { nodeId, roles, state, address, rack, leaders, replicas } = node;
             const isBroker = roles.includes('broker');
-            const size = sizes?.find((broker) => broker.nodeId === nodeId)?.bytes ?? null;
-            const voter = voters.find((one) => one.nodeId === nodeId);
+            const sizeBytes = brokerSummaries?.find((broker) => broker.nodeId === nodeId)?.bytes ?? null;
+            const voter = voters.find((candidate) => candidate.nodeId === nodeId);
             return (
               <tr key={nodeId}>
                 <th scope="row">
                   {isBroker ? (
-                    <a href={addressOf(['brokers', String(nodeId)])} title={`Settings of broker ${nodeId}`} data-page>
+                    <a href={buildPageUrl(['brokers', String(nodeId)])} title={`Settings of broker ${nodeId}`} data-page>
                       {nodeId}
                     </a>
                   ) : (
@@ -84,15 +85,15 @@ export function Nodes({ cluster, controllers, onChanged }: NodesProps): JSX.Elem
                     .join(', ')}
                 </td>
                 <td>
-                  <span class={`state ${STATES[state].level}`} title={STATES[state].meaning}>
+                  <span class={`state ${DISPLAY_BY_STATE[state].statusClass}`} title={DISPLAY_BY_STATE[state].tooltip}>
                     {state}
                   </span>
                 </td>
-                <td class="extra">{address === null ? DASH : line(address)}</td>
-                {hasRacks && <td class="extra">{rack === null ? DASH : line(rack)}</td>}
-                <td class="number extra">{isBroker && count(leaders)}</td>
-                <td class="number extra">{isBroker && count(replicas)}</td>
-                <td class="number extra">{isBroker && orDash(state === 'running' ? size : null, bytes)}</td>
+                <td class="extra">{address === null ? DASH : sanitizeLine(address)}</td>
+                {hasRacks && <td class="extra">{rack === null ? DASH : sanitizeLine(rack)}</td>}
+                <td class="number extra">{isBroker && formatNumber(leaders)}</td>
+                <td class="number extra">{isBroker && formatNumber(replicas)}</td>
+                <td class="number extra">{isBroker && formatOrDash(state === 'running' ? sizeBytes : null, formatBytes)}</td>
                 {voters.length > 0 && (
                   <td class={canStop ? 'extra' : undefined}>{voter && <Voter voter={voter} leaderId={controllerId} />}</td>
                 )}
@@ -106,7 +107,7 @@ export function Nodes({ cluster, controllers, onChanged }: NodesProps): JSX.Elem
           })}
         </tbody>
       </table>
-      {error !== undefined && <Problem error={error} />}
+      {error !== undefined && <ErrorAlert error={error} />}
     </section>
   );
 }
@@ -122,12 +123,12 @@ function Voter({ voter: { nodeId, endOffset, lag }, leaderId }: VoterProps): JSX
   if (nodeId === leaderId)
     return (
       <>
-        leader <span class="dim">· end offset {orDash(endOffset, count)}</span>
+        leader <span class="dim">· end offset {formatOrDash(endOffset, formatNumber)}</span>
       </>
     );
   return (
     <>
-      follower <span class="dim">· lag {lag === null ? 'unknown' : count(lag)}</span>
+      follower <span class="dim">· lag {lag === null ? 'unknown' : formatNumber(lag)}</span>
     </>
   );
 }

@@ -1,61 +1,61 @@
 /** Describes quotas, and the changes that a form makes to them. */
 import type { QuotaList } from '../../control/operations/quotas.ts';
-import { bytes, count } from '../formatting.ts';
-import { line } from '../plain.ts';
+import { formatBytes, formatNumber } from '../formatting.ts';
+import { sanitizeLine } from '../plain.ts';
 
 export type Quota = QuotaList['quotas'][number];
-export type Entity = Quota['entity'];
+export type QuotaEntity = Quota['entity'];
 
-interface Limit {
+interface QuotaLimit {
   readonly title: string;
   readonly unit: string;
-  readonly isOfAddress?: boolean;
+  readonly isIpLimit?: boolean;
 }
 
-export const LIMITS: Readonly<Record<string, Limit>> = {
+export const QUOTA_LIMITS: Readonly<Record<string, QuotaLimit>> = {
   producer_byte_rate: { title: 'Produce rate', unit: 'bytes per second on each broker' },
   consumer_byte_rate: { title: 'Fetch rate', unit: 'bytes per second on each broker' },
   request_percentage: { title: 'Request time', unit: 'percent of one core on each broker' },
   controller_mutation_rate: { title: 'Topic changes', unit: 'partitions created or deleted per second' },
-  connection_creation_rate: { title: 'New connections', unit: 'per second on each broker', isOfAddress: true },
+  connection_creation_rate: { title: 'New connections', unit: 'per second on each broker', isIpLimit: true },
 };
 
 /**
  * Returns the limits that an entity supports. IP addresses support only the limit on new connections, and other entities support
  * all other limits.
  */
-export const limitsOf = ({ ip }: Entity): (readonly [string, Limit])[] =>
-  Object.entries(LIMITS).filter(([, { isOfAddress = false }]) => isOfAddress === (ip !== undefined));
+export const getSupportedLimits = ({ ip }: QuotaEntity): (readonly [string, QuotaLimit])[] =>
+  Object.entries(QUOTA_LIMITS).filter(([, { isIpLimit = false }]) => isIpLimit === (ip !== undefined));
 
-const KINDS: readonly (readonly [keyof Entity, string])[] = [
+const ENTITY_FIELD_LABELS: readonly (readonly [keyof QuotaEntity, string])[] = [
   ['user', 'user'],
   ['clientId', 'client'],
   ['ip', 'address'],
 ];
 
-export const entityName = (entity: Entity): string =>
-  KINDS.flatMap(([part, kind]) => {
-    const name = entity[part];
-    return name === undefined ? [] : [name === null ? `every other ${kind}` : `${kind} ${line(name)}`];
+export const formatQuotaEntity = (entity: QuotaEntity): string =>
+  ENTITY_FIELD_LABELS.flatMap(([field, label]) => {
+    const name = entity[field];
+    return name === undefined ? [] : [name === null ? `every other ${label}` : `${label} ${sanitizeLine(name)}`];
   }).join(', ');
 
-export function amountOf(name: string, value: number): string {
-  if (name.endsWith('byte_rate')) return `${bytes(value)}/s`;
-  return name === 'request_percentage' ? `${value} %` : `${count(value)}/s`;
+export function formatQuotaValue(name: string, value: number): string {
+  if (name.endsWith('byte_rate')) return `${formatBytes(value)}/s`;
+  return name === 'request_percentage' ? `${value} %` : `${formatNumber(value)}/s`;
 }
 
-/** `edited` contains the texts of the edited fields. An empty text removes the limit. */
-export function changesOf(values: Quota['values'], edited: Readonly<Record<string, string>>) {
-  const changed = Object.entries(edited).filter(([name, text]) => text !== String(values[name] ?? ''));
-  const set = Object.fromEntries(changed.flatMap(([name, text]) => (text === '' ? [] : [[name, Number(text)]])));
-  const remove = changed.flatMap(([name, text]) => (text === '' ? [name] : []));
-  const sentences = changed.map(([name, text]) => {
-    const [before, title] = [values[name], LIMITS[name]?.title ?? name];
-    const [from, to] = [
-      before === undefined ? 'unlimited' : amountOf(name, before),
-      text === '' ? 'unlimited' : amountOf(name, Number(text)),
+/** `editedTexts` contains the texts of the edited fields. An empty text removes the limit. */
+export function computeQuotaChanges(values: Quota['values'], editedTexts: Readonly<Record<string, string>>) {
+  const changedEntries = Object.entries(editedTexts).filter(([name, text]) => text !== String(values[name] ?? ''));
+  const set = Object.fromEntries(changedEntries.flatMap(([name, text]) => (text === '' ? [] : [[name, Number(text)]])));
+  const remove = changedEntries.flatMap(([name, text]) => (text === '' ? [name] : []));
+  const changeDescriptions = changedEntries.map(([name, text]) => {
+    const [previousValue, title] = [values[name], QUOTA_LIMITS[name]?.title ?? name];
+    const [oldText, newText] = [
+      previousValue === undefined ? 'unlimited' : formatQuotaValue(name, previousValue),
+      text === '' ? 'unlimited' : formatQuotaValue(name, Number(text)),
     ];
-    return `${title.toLowerCase()} ${to} (was ${from})`;
+    return `${title.toLowerCase()} ${newText} (was ${oldText})`;
   });
-  return { set, remove, sentences };
+  return { set, remove, sentences: changeDescriptions };
 }

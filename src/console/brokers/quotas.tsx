@@ -2,35 +2,43 @@
 import type { JSX } from 'preact';
 import { useState } from 'preact/hooks';
 import type { QuotaList } from '../../control/operations/quotas.ts';
-import { ask } from '../control-client.ts';
-import { choose } from '../here.ts';
+import { requestApi } from '../control-client.ts';
+import { updateQueryParams } from '../here.ts';
 import { ChangeForm, notify } from '../parts/change.tsx';
 import { Detail } from '../parts/detail.tsx';
 import { Dialog } from '../parts/dialog.tsx';
 import { SelectField, TextField } from '../parts/fields.tsx';
 import type { Column } from '../parts/grid.tsx';
-import { useWatched } from '../watching.ts';
-import { AccessList, type Changing } from './access-list.tsx';
-import { amountOf, changesOf, type Entity, LIMITS, entityName, limitsOf, type Quota } from './quota-words.ts';
+import { usePolledResource } from '../watching.ts';
+import { AccessList, type AccessFormCallbacks } from './access-list.tsx';
+import {
+  formatQuotaValue,
+  computeQuotaChanges,
+  type QuotaEntity,
+  QUOTA_LIMITS,
+  formatQuotaEntity,
+  getSupportedLimits,
+  type Quota,
+} from './quota-words.ts';
 
-const idOf = ({ entity }: Pick<Quota, 'entity'>): string => JSON.stringify(entity);
+const getQuotaId = ({ entity }: Pick<Quota, 'entity'>): string => JSON.stringify(entity);
 
 export function Quotas(): JSX.Element {
-  const watched = useWatched<QuotaList>('quotas');
-  const quotas = watched.value?.quotas;
+  const quotasResource = usePolledResource<QuotaList>('quotas');
+  const quotas = quotasResource.value?.quotas;
   return (
     <AccessList
       label="Quotas"
-      watched={watched}
+      resource={quotasResource}
       rows={quotas}
       columns={COLUMNS}
-      idOf={idOf}
-      filter="Filter by name"
-      add="Set a quota"
-      empty={{ title: 'No quotas' }}
-      form={(changing) => <SetQuota quotas={quotas ?? []} {...changing} />}
-      detail={({ entity, values }: Quota, onChanged) => (
-        <Detail key={idOf({ entity })} label="Quota" title={<bdi>{entityName(entity)}</bdi>}>
+      getRowId={getQuotaId}
+      filterLabel="Filter by name"
+      addButtonLabel="Set a quota"
+      emptyState={{ title: 'No quotas' }}
+      renderAddForm={(callbacks) => <SetQuota quotas={quotas ?? []} {...callbacks} />}
+      renderDetail={({ entity, values }: Quota, onChanged) => (
+        <Detail key={getQuotaId({ entity })} label="Quota" title={<bdi>{formatQuotaEntity(entity)}</bdi>}>
           <div class="detail-body prose">
             <LimitsForm entity={entity} values={values} onChanged={onChanged} />
           </div>
@@ -43,58 +51,64 @@ export function Quotas(): JSX.Element {
 const COLUMNS: readonly Column<Quota>[] = [
   {
     title: 'Entity',
-    grows: 1,
-    sortBy: ({ entity }) => entityName(entity),
-    cell: ({ entity }) => <bdi class="name">{entityName(entity)}</bdi>,
+    growFactor: 1,
+    sortBy: ({ entity }) => formatQuotaEntity(entity),
+    renderCell: ({ entity }) => <bdi class="name">{formatQuotaEntity(entity)}</bdi>,
   },
   {
     title: 'Limits',
-    grows: 2,
-    cell: ({ values }) =>
+    growFactor: 2,
+    renderCell: ({ values }) =>
       Object.entries(values)
-        .map(([name, value]) => `${LIMITS[name]?.title ?? name} ${amountOf(name, value)}`)
+        .map(([name, value]) => `${QUOTA_LIMITS[name]?.title ?? name} ${formatQuotaValue(name, value)}`)
         .join(', '),
   },
 ];
 
-type Kind = 'user' | 'clientId' | 'both' | 'ip';
+type EntityKind = 'user' | 'clientId' | 'both' | 'ip';
 
-const KINDS: Readonly<Record<Kind, string>> = {
+const ENTITY_KIND_LABELS: Readonly<Record<EntityKind, string>> = {
   user: 'a user',
   clientId: 'a client id',
   both: 'a client id of a user',
   ip: 'an address',
 };
 
-function SetQuota({ quotas, onClose, onChanged }: Changing & { readonly quotas: readonly Quota[] }): JSX.Element {
-  const [kind, setKind] = useState<Kind>('user');
+function SetQuota({ quotas, onClose, onChanged }: AccessFormCallbacks & { readonly quotas: readonly Quota[] }): JSX.Element {
+  const [kind, setKind] = useState<EntityKind>('user');
   const [names, setNames] = useState({ user: '', clientId: '', ip: '' });
-  const parts = kind === 'both' ? (['user', 'clientId'] as const) : [kind];
+  const entityFields = kind === 'both' ? (['user', 'clientId'] as const) : [kind];
   /** An empty name means the default entity, whose quota applies to all entities without a more specific quota. */
-  const entity: Entity = Object.fromEntries(parts.map((part) => [part, names[part] === '' ? null : names[part]]));
-  const known = quotas.find((quota) => idOf(quota) === idOf({ entity }));
+  const entity: QuotaEntity = Object.fromEntries(entityFields.map((field) => [field, names[field] === '' ? null : names[field]]));
+  const existingQuota = quotas.find((quota) => getQuotaId(quota) === getQuotaId({ entity }));
   const labels = { user: 'User', clientId: 'Client id', ip: 'Address' };
   return (
     <Dialog title="Set a quota" class="wide" onClose={onClose}>
       <div class="fields wraps">
-        <SelectField label="For" value={kind} options={KINDS} onChange={setKind} />
-        {parts.map((part) => (
+        <SelectField label="For" value={kind} options={ENTITY_KIND_LABELS} onChange={setKind} />
+        {entityFields.map((field) => (
           <TextField
-            key={part}
-            label={labels[part]}
-            value={names[part]}
+            key={field}
+            label={labels[field]}
+            value={names[field]}
             placeholder="all others"
-            onChange={(name) => setNames({ ...names, [part]: name })}
+            onChange={(name) => setNames({ ...names, [field]: name })}
           />
         ))}
       </div>
-      <LimitsForm key={idOf({ entity })} entity={entity} values={known?.values ?? {}} onChanged={onChanged} onClose={onClose} />
+      <LimitsForm
+        key={getQuotaId({ entity })}
+        entity={entity}
+        values={existingQuota?.values ?? {}}
+        onChanged={onChanged}
+        onClose={onClose}
+      />
     </Dialog>
   );
 }
 
 interface LimitsFormProps {
-  readonly entity: Entity;
+  readonly entity: QuotaEntity;
   /** The current limits. */
   readonly values: Quota['values'];
   onChanged(): void;
@@ -102,19 +116,24 @@ interface LimitsFormProps {
 }
 
 function LimitsForm({ entity, values, onChanged, onClose }: LimitsFormProps): JSX.Element {
-  const [written, setWritten] = useState<Readonly<Record<string, string>>>({});
-  const { set, remove, sentences } = changesOf(values, written);
-  const change = async (): Promise<void> => {
-    await ask('quotas', { method: 'PUT', body: { entity, set, remove } });
-    notify(`Changed the quota of ${entityName(entity)}`);
-    setWritten({});
-    if (remove.length === Object.keys(values).length && Object.keys(set).length === 0) choose({ open: undefined });
+  const [editedTexts, setEditedTexts] = useState<Readonly<Record<string, string>>>({});
+  const { set, remove, sentences: changeDescriptions } = computeQuotaChanges(values, editedTexts);
+  const saveQuota = async (): Promise<void> => {
+    await requestApi('quotas', { method: 'PUT', body: { entity, set, remove } });
+    notify(`Changed the quota of ${formatQuotaEntity(entity)}`);
+    setEditedTexts({});
+    if (remove.length === Object.keys(values).length && Object.keys(set).length === 0) updateQueryParams({ open: undefined });
     onChanged();
   };
   return (
-    <ChangeForm label="Change the quota" change={change} isDisabled={sentences.length === 0} {...(onClose && { onClose })}>
+    <ChangeForm
+      label="Change the quota"
+      onSubmit={saveQuota}
+      isDisabled={changeDescriptions.length === 0}
+      {...(onClose && { onClose })}
+    >
       <div class="fields wraps">
-        {limitsOf(entity).map(([name, { title, unit }]) => (
+        {getSupportedLimits(entity).map(([name, { title, unit }]) => (
           <TextField
             key={name}
             label={title}
@@ -122,16 +141,16 @@ function LimitsForm({ entity, values, onChanged, onClose }: LimitsFormProps): JS
             min="0"
             step="any"
             placeholder="no limit"
-            value={written[name] ?? String(values[name] ?? '')}
-            onChange={(value) => setWritten({ ...written, [name]: value })}
+            value={editedTexts[name] ?? String(values[name] ?? '')}
+            onChange={(value) => setEditedTexts({ ...editedTexts, [name]: value })}
             hint={unit}
           />
         ))}
       </div>
-      {sentences.length > 0 && (
+      {changeDescriptions.length > 0 && (
         <p>
-          <bdi>{entityName(entity)}</bdi>: {sentences.join('; ')}. The broker throttles clients above a limit, and rejects
-          nothing.
+          <bdi>{formatQuotaEntity(entity)}</bdi>: {changeDescriptions.join('; ')}. The broker throttles clients above a limit, and
+          rejects nothing.
         </p>
       )}
     </ChangeForm>

@@ -2,18 +2,18 @@
 import type { JSX } from 'preact';
 import { useState } from 'preact/hooks';
 import type { UserList } from '../../control/operations/users.ts';
-import { ask } from '../control-client.ts';
-import { counted } from '../formatting.ts';
-import { choose } from '../here.ts';
+import { requestApi } from '../control-client.ts';
+import { formatCountWithNoun } from '../formatting.ts';
+import { updateQueryParams } from '../here.ts';
 import { isReadOnly } from '../served-as.ts';
 import { ChangeForm, notify } from '../parts/change.tsx';
 import { Detail } from '../parts/detail.tsx';
 import { Dialog } from '../parts/dialog.tsx';
 import { SelectField, TextField } from '../parts/fields.tsx';
 import type { Column } from '../parts/grid.tsx';
-import { line } from '../plain.ts';
-import { useWatched } from '../watching.ts';
-import { AccessList, type Changing } from './access-list.tsx';
+import { sanitizeLine } from '../plain.ts';
+import { usePolledResource } from '../watching.ts';
+import { AccessList, type AccessFormCallbacks } from './access-list.tsx';
 
 type User = UserList['users'][number];
 type Mechanism = User['mechanisms'][number]['mechanism'];
@@ -21,19 +21,22 @@ type Mechanism = User['mechanisms'][number]['mechanism'];
 const MECHANISMS: Readonly<Record<Mechanism, string>> = { 'SCRAM-SHA-256': 'SCRAM-SHA-256', 'SCRAM-SHA-512': 'SCRAM-SHA-512' };
 
 export function Users(): JSX.Element {
-  const watched = useWatched<UserList>('users');
+  const usersResource = usePolledResource<UserList>('users');
   return (
     <AccessList
       label="Users"
-      watched={watched}
-      rows={watched.value?.users}
+      resource={usersResource}
+      rows={usersResource.value?.users}
       columns={COLUMNS}
-      idOf={({ name }) => name}
-      filter="Filter by name"
-      add="Add a user"
-      empty={{ title: 'No SCRAM users', text: 'Users in the settings of the broker, such as those of --user, are not listed.' }}
-      form={(changing) => <AddUser users={watched.value?.users ?? []} {...changing} />}
-      detail={(user, onChanged) => <UserDetail key={user.name} user={user} onChanged={onChanged} />}
+      getRowId={({ name }) => name}
+      filterLabel="Filter by name"
+      addButtonLabel="Add a user"
+      emptyState={{
+        title: 'No SCRAM users',
+        text: 'Users in the settings of the broker, such as those of --user, are not listed.',
+      }}
+      renderAddForm={(callbacks) => <AddUser users={usersResource.value?.users ?? []} {...callbacks} />}
+      renderDetail={(user, onChanged) => <UserDetail key={user.name} user={user} onChanged={onChanged} />}
     />
   );
 }
@@ -41,24 +44,24 @@ export function Users(): JSX.Element {
 const COLUMNS: readonly Column<User>[] = [
   {
     title: 'User',
-    grows: 1,
+    growFactor: 1,
     sortBy: ({ name }) => name,
-    cell: ({ name }) => <bdi class="name">{line(name)}</bdi>,
+    renderCell: ({ name }) => <bdi class="name">{sanitizeLine(name)}</bdi>,
   },
   {
     title: 'Mechanisms',
-    grows: 3,
-    cell: ({ mechanisms }) => mechanisms.map(({ mechanism }) => mechanism).join(', '),
+    growFactor: 3,
+    renderCell: ({ mechanisms }) => mechanisms.map(({ mechanism }) => mechanism).join(', '),
   },
 ];
 
-function AddUser({ users, onClose, onChanged }: Changing & { readonly users: readonly User[] }): JSX.Element {
+function AddUser({ users, onClose, onChanged }: AccessFormCallbacks & { readonly users: readonly User[] }): JSX.Element {
   const [name, setName] = useState('');
   return (
     <Dialog title="Add a user" onClose={onClose}>
       <PasswordForm
         name={name}
-        known={users.find((user) => user.name === name)}
+        existingUser={users.find((user) => user.name === name)}
         label="Add"
         onClose={onClose}
         onChanged={onChanged}
@@ -72,25 +75,25 @@ function AddUser({ users, onClose, onChanged }: Changing & { readonly users: rea
 interface PasswordFormProps {
   readonly name: string;
   /** The existing user with this name. */
-  readonly known: User | undefined;
+  readonly existingUser: User | undefined;
   readonly label: string;
   onClose?(): void;
   onChanged(): void;
   readonly children?: JSX.Element;
 }
 
-function PasswordForm({ name, known, label, onClose, onChanged, children }: PasswordFormProps): JSX.Element {
+function PasswordForm({ name, existingUser, label, onClose, onChanged, children }: PasswordFormProps): JSX.Element {
   const [password, setPassword] = useState('');
-  const [mechanism, setMechanism] = useState<Mechanism>(known?.mechanisms[0]?.mechanism ?? 'SCRAM-SHA-256');
-  const isReplaced = known?.mechanisms.some((one) => one.mechanism === mechanism) === true;
-  const change = async (): Promise<void> => {
-    await ask('users', { method: 'PUT', body: { name, password, mechanism } });
+  const [mechanism, setMechanism] = useState<Mechanism>(existingUser?.mechanisms[0]?.mechanism ?? 'SCRAM-SHA-256');
+  const replacesPassword = existingUser?.mechanisms.some((credential) => credential.mechanism === mechanism) === true;
+  const savePassword = async (): Promise<void> => {
+    await requestApi('users', { method: 'PUT', body: { name, password, mechanism } });
     setPassword('');
-    notify(`Set the password of ${line(name)}`);
+    notify(`Set the password of ${sanitizeLine(name)}`);
     onChanged();
   };
   return (
-    <ChangeForm label={label} change={change} isDisabled={name === '' || password === ''} {...(onClose && { onClose })}>
+    <ChangeForm label={label} onSubmit={savePassword} isDisabled={name === '' || password === ''} {...(onClose && { onClose })}>
       {children}
       <div class="fields wraps">
         <TextField label="Password" type="password" value={password} onChange={setPassword} required />
@@ -98,8 +101,8 @@ function PasswordForm({ name, known, label, onClose, onChanged, children }: Pass
       </div>
       {name !== '' && (
         <p>
-          <bdi>{line(name)}</bdi> will log in with {mechanism} and this password
-          {isReplaced ? ', which replaces the current one.' : '.'}
+          <bdi>{sanitizeLine(name)}</bdi> will log in with {mechanism} and this password
+          {replacesPassword ? ', which replaces the current one.' : '.'}
         </p>
       )}
     </ChangeForm>
@@ -108,25 +111,25 @@ function PasswordForm({ name, known, label, onClose, onChanged, children }: Pass
 
 function UserDetail({ user, onChanged }: { readonly user: User; readonly onChanged: () => void }): JSX.Element {
   const { name, mechanisms } = user;
-  const [deleted, setDeleted] = useState<Mechanism | undefined>();
-  const others = mechanisms.filter(({ mechanism }) => mechanism !== deleted);
+  const [mechanismToDelete, setMechanismToDelete] = useState<Mechanism | undefined>();
+  const remainingMechanisms = mechanisms.filter(({ mechanism }) => mechanism !== mechanismToDelete);
   const remove = async (): Promise<void> => {
-    await ask('users', { method: 'DELETE', query: { name, mechanism: deleted } });
-    notify(`Deleted the ${deleted} password of ${line(name)}`);
-    if (others.length === 0) choose({ open: undefined });
+    await requestApi('users', { method: 'DELETE', query: { name, mechanism: mechanismToDelete } });
+    notify(`Deleted the ${mechanismToDelete} password of ${sanitizeLine(name)}`);
+    if (remainingMechanisms.length === 0) updateQueryParams({ open: undefined });
     onChanged();
   };
   return (
-    <Detail label="User" title={<bdi>{line(name)}</bdi>}>
+    <Detail label="User" title={<bdi>{sanitizeLine(name)}</bdi>}>
       <div class="detail-body prose">
-        <h3>{counted(mechanisms.length, 'password')}</h3>
+        <h3>{formatCountWithNoun(mechanisms.length, 'password')}</h3>
         <ul class="rows">
           {mechanisms.map(({ mechanism, iterations }) => (
             <li key={mechanism}>
               <span class="name">{mechanism}</span>
-              <small>{counted(iterations, 'iteration')}</small>
+              <small>{formatCountWithNoun(iterations, 'iteration')}</small>
               {!isReadOnly && (
-                <button aria-label={`Delete the ${mechanism} password`} onClick={() => setDeleted(mechanism)}>
+                <button aria-label={`Delete the ${mechanism} password`} onClick={() => setMechanismToDelete(mechanism)}>
                   Delete
                 </button>
               )}
@@ -136,17 +139,19 @@ function UserDetail({ user, onChanged }: { readonly user: User; readonly onChang
         {!isReadOnly && (
           <>
             <h3>New password</h3>
-            <PasswordForm name={name} known={user} label="Set the password" onChanged={onChanged} />
+            <PasswordForm name={name} existingUser={user} label="Set the password" onChanged={onChanged} />
           </>
         )}
       </div>
-      {deleted !== undefined && (
-        <Dialog title={`Delete a password of ${line(name)}`} onClose={() => setDeleted(undefined)}>
-          <ChangeForm label="Delete" isDangerous change={remove} onClose={() => setDeleted(undefined)}>
+      {mechanismToDelete !== undefined && (
+        <Dialog title={`Delete a password of ${sanitizeLine(name)}`} onClose={() => setMechanismToDelete(undefined)}>
+          <ChangeForm label="Delete" isDangerous onSubmit={remove} onClose={() => setMechanismToDelete(undefined)}>
             <p>
-              <bdi>{line(name)}</bdi> will no longer be able to log in with {deleted}
-              {others.length === 0 ? ' and has no other password.' : `, only with ${others[0]?.mechanism}.`} The user's ACLs and
-              quotas remain.
+              <bdi>{sanitizeLine(name)}</bdi> will no longer be able to log in with {mechanismToDelete}
+              {remainingMechanisms.length === 0
+                ? ' and has no other password.'
+                : `, only with ${remainingMechanisms[0]?.mechanism}.`}{' '}
+              The user's ACLs and quotas remain.
             </p>
           </ChangeForm>
         </Dialog>

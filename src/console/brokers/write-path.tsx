@@ -3,29 +3,32 @@ import type { JSX } from 'preact';
 import { useState } from 'preact/hooks';
 import type { ClusterState, TopicReplicas } from '../../control/operations/cluster.ts';
 import type { TopicNames } from '../../control/operations/topics.ts';
-import { at } from '../control-client.ts';
-import { count, counted } from '../formatting.ts';
-import { choose, here } from '../here.ts';
+import { encodeApiPath } from '../control-client.ts';
+import { formatNumber, formatCountWithNoun } from '../formatting.ts';
+import { updateQueryParams, currentLocation } from '../here.ts';
 import { Select } from '../parts/fields.tsx';
-import { Problem } from '../parts/states.tsx';
-import { useWatched } from '../watching.ts';
-import { isOfTool, useBusiestTopic } from './busiest-topic.ts';
-import { BOXES, boxesBefore, type Scale, scaleOf } from './log-boxes.ts';
+import { ErrorAlert } from '../parts/states.tsx';
+import { usePolledResource } from '../watching.ts';
+import { isSystemTopic, useBusiestTopic } from './busiest-topic.ts';
+import { BOXES_PER_REPLICA, countBoxesBefore, type OffsetScale, computeOffsetScale } from './log-boxes.ts';
 
 type Partition = TopicReplicas['partitions'][number];
 
-const NAMES_EVERY_MS = 10_000;
-const EVERY_MS = 1000;
-const FIRST_PARTITIONS = 50;
+const TOPIC_NAMES_POLL_INTERVAL_MS = 10_000;
+const REPLICAS_POLL_INTERVAL_MS = 1000;
+const INITIAL_PARTITION_LIMIT = 50;
 
 export function WritePath({ cluster }: { readonly cluster: ClusterState | undefined }): JSX.Element | null {
-  const topics = useWatched<TopicNames>('topic-names', NAMES_EVERY_MS).value?.topics;
-  const names = topics?.map(({ name }) => name).toSorted((a, b) => Number(isOfTool(a)) - Number(isOfTool(b)));
-  const chosen = here.value.query['topic'];
-  const busiest = useBusiestTopic(chosen === undefined);
-  const topic = chosen ?? names?.find((name) => name === busiest) ?? names?.[0];
-  const { value, error } = useWatched<TopicReplicas>(topic && at`topics/${topic}/replicas`, EVERY_MS);
-  const [most, setMost] = useState(FIRST_PARTITIONS);
+  const topics = usePolledResource<TopicNames>('topic-names', TOPIC_NAMES_POLL_INTERVAL_MS).value?.topics;
+  const names = topics?.map(({ name }) => name).toSorted((a, b) => Number(isSystemTopic(a)) - Number(isSystemTopic(b)));
+  const selectedTopic = currentLocation.value.query['topic'];
+  const busiestTopic = useBusiestTopic(selectedTopic === undefined);
+  const topic = selectedTopic ?? names?.find((name) => name === busiestTopic) ?? names?.[0];
+  const { value, error } = usePolledResource<TopicReplicas>(
+    topic && encodeApiPath`topics/${topic}/replicas`,
+    REPLICAS_POLL_INTERVAL_MS,
+  );
+  const [partitionLimit, setPartitionLimit] = useState(INITIAL_PARTITION_LIMIT);
   if (names === undefined || cluster === undefined) return null;
   // After an error, old offsets would look like current ones.
   const partitions =
@@ -39,7 +42,7 @@ export function WritePath({ cluster }: { readonly cluster: ClusterState | undefi
             aria-label="Topic"
             value={topic}
             options={[...new Set([...names, topic])].map((name) => [name, name] as const)}
-            onChange={(name) => choose({ topic: name })}
+            onChange={(name) => updateQueryParams({ topic: name })}
           />
         )}
         <p class="dim">
@@ -48,14 +51,16 @@ export function WritePath({ cluster }: { readonly cluster: ClusterState | undefi
         </p>
       </header>
       {topic === undefined && <p class="dim">There is no topic yet.</p>}
-      {error !== undefined && <Problem error={error} />}
+      {error !== undefined && <ErrorAlert error={error} />}
       <ol>
-        {partitions.slice(0, most).map((partition) => (
+        {partitions.slice(0, partitionLimit).map((partition) => (
           <Replicas key={partition.partition} partition={partition} />
         ))}
       </ol>
-      {partitions.length > most && (
-        <button onClick={() => setMost(most * 10)}>Show more of the {counted(partitions.length, 'partition')}</button>
+      {partitions.length > partitionLimit && (
+        <button onClick={() => setPartitionLimit(partitionLimit * 10)}>
+          Show more of the {formatCountWithNoun(partitions.length, 'partition')}
+        </button>
       )}
       {partitions.length > 0 && (
         <p class="legend dim">
@@ -85,7 +90,9 @@ export function WritePath({ cluster }: { readonly cluster: ClusterState | undefi
 
 function Replicas({ partition }: { readonly partition: Partition }): JSX.Element {
   const { highWatermark, leader, leaderEpoch, replicas } = partition;
-  const scale = scaleOf([highWatermark, ...replicas.map(({ endOffset }) => endOffset)].filter((offset) => offset !== null));
+  const scale = computeOffsetScale(
+    [highWatermark, ...replicas.map(({ endOffset }) => endOffset)].filter((offset) => offset !== null),
+  );
   return (
     <li aria-label={`Partition ${partition.partition}`}>
       <div class="partition">
@@ -94,7 +101,7 @@ function Replicas({ partition }: { readonly partition: Partition }): JSX.Element
           {leader < 0 ? <span class="bad">no leader</span> : leaderEpoch >= 0 && <span class="dim">epoch {leaderEpoch}</span>}
         </span>
         <span class="dim">
-          high watermark <span class="mono">{highWatermark === null ? 'unknown' : count(highWatermark)}</span>
+          high watermark <span class="mono">{highWatermark === null ? 'unknown' : formatNumber(highWatermark)}</span>
         </span>
       </div>
       <div class="replicas">
@@ -111,18 +118,18 @@ function Replicas({ partition }: { readonly partition: Partition }): JSX.Element
 interface ReplicaProps {
   readonly replica: Partition['replicas'][number];
   readonly partition: Partition;
-  readonly scale: Scale;
+  readonly scale: OffsetScale;
 }
 
 function Replica({ replica, partition: { leader, highWatermark }, scale }: ReplicaProps): JSX.Element {
   const { nodeId, endOffset, isInSync } = replica;
   const isLeader = nodeId === leader;
-  const stored = endOffset === null ? 0 : boxesBefore(endOffset, scale);
-  const watermark = highWatermark === null || endOffset === null ? undefined : boxesBefore(highWatermark, scale);
-  const kindOf = (box: number): string | undefined => {
-    if (box >= stored) return undefined;
-    if (watermark === undefined) return 'is-stored';
-    return box < watermark ? 'is-committed' : 'is-pending';
+  const storedBoxCount = endOffset === null ? 0 : countBoxesBefore(endOffset, scale);
+  const committedBoxCount = highWatermark === null || endOffset === null ? undefined : countBoxesBefore(highWatermark, scale);
+  const getBoxClass = (boxIndex: number): string | undefined => {
+    if (boxIndex >= storedBoxCount) return undefined;
+    if (committedBoxCount === undefined) return 'is-stored';
+    return boxIndex < committedBoxCount ? 'is-committed' : 'is-pending';
   };
   return (
     <div
@@ -138,14 +145,16 @@ function Replica({ replica, partition: { leader, highWatermark }, scale }: Repli
         <span class="end bad">no response</span>
       ) : (
         <span class="end mono" title="End offset">
-          {count(endOffset)}
+          {formatNumber(endOffset)}
         </span>
       )}
-      <span class="log" aria-hidden="true" title={`Each box is ${counted(scale.offsetsPerBox, 'offset')}`}>
-        {Array.from({ length: BOXES }, (_, box) => (
-          <i key={box} class={kindOf(box)} />
+      <span class="log" aria-hidden="true" title={`Each box is ${formatCountWithNoun(scale.offsetsPerBox, 'offset')}`}>
+        {Array.from({ length: BOXES_PER_REPLICA }, (_, boxIndex) => (
+          <i key={boxIndex} class={getBoxClass(boxIndex)} />
         ))}
-        {watermark !== undefined && <i class="is-watermark" style={{ left: `${(100 * watermark) / BOXES}%` }} />}
+        {committedBoxCount !== undefined && (
+          <i class="is-watermark" style={{ left: `${(100 * committedBoxCount) / BOXES_PER_REPLICA}%` }} />
+        )}
       </span>
     </div>
   );

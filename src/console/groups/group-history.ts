@@ -1,47 +1,57 @@
 /** The lag of a group, and the rates at which its partitions are written and read, sampled while the page is open. */
 import type { GroupDescription } from '../../control/operations/groups.ts';
 
-const KEPT_MS = 10 * 60_000;
+const HISTORY_RETENTION_MS = 10 * 60_000;
 /** Consumers commit every 5 seconds by default, so a rate over a shorter time would jump. */
-const RATE_MS = 10_000;
+const RATE_WINDOW_MS = 10_000;
 
-type Offsets = Pick<GroupDescription['offsets'][number], 'topic' | 'partition' | 'lag' | 'endOffset' | 'committedOffset'>;
+type PartitionOffsets = Pick<
+  GroupDescription['offsets'][number],
+  'topic' | 'partition' | 'lag' | 'endOffset' | 'committedOffset'
+>;
 
-export interface Sample {
-  readonly atMs: number;
-  readonly partitions: ReadonlyMap<string, Offsets>;
+export interface GroupSample {
+  readonly timestampMs: number;
+  readonly partitions: ReadonlyMap<string, PartitionOffsets>;
   /** Records per second. Null in the first sample, and if no partition has known offsets. */
-  readonly written: number | null;
-  readonly read: number | null;
+  readonly writeRate: number | null;
+  readonly readRate: number | null;
 }
 
 /** `resetAtMs`: the time of the last known reset. Offsets that a reset has moved forward look like records that were read. */
-export function withSample(
-  history: readonly Sample[],
-  atMs: number,
-  offsets: readonly Offsets[],
+export function appendSample(
+  history: readonly GroupSample[],
+  timestampMs: number,
+  offsets: readonly PartitionOffsets[],
   resetAtMs = -1,
-): readonly Sample[] {
-  const partitions = new Map(offsets.map((one) => [`${one.topic}-${one.partition}`, one]));
-  const earlier = history.findLast((sample) => sample.atMs <= atMs - RATE_MS) ?? history[0];
-  const rateOf = (offsetOf: (partition: Offsets) => number | null): number | null => {
-    if (earlier === undefined || earlier.atMs >= atMs) return null;
-    const gains = [...partitions].flatMap(([name, now]) => {
-      const before = earlier.partitions.get(name);
-      const [from, to] = [before === undefined ? null : offsetOf(before), offsetOf(now)];
+): readonly GroupSample[] {
+  const partitions = new Map(
+    offsets.map((partitionOffsets) => [`${partitionOffsets.topic}-${partitionOffsets.partition}`, partitionOffsets]),
+  );
+  const baselineSample = history.findLast((sample) => sample.timestampMs <= timestampMs - RATE_WINDOW_MS) ?? history[0];
+  const computeRate = (offsetOf: (partition: PartitionOffsets) => number | null): number | null => {
+    if (baselineSample === undefined || baselineSample.timestampMs >= timestampMs) return null;
+    const offsetDeltas = [...partitions].flatMap(([name, currentOffsets]) => {
+      const baselineOffsets = baselineSample.partitions.get(name);
+      const [fromOffset, toOffset] = [baselineOffsets === undefined ? null : offsetOf(baselineOffsets), offsetOf(currentOffsets)];
       // Another tool may have moved the offsets back.
-      return from === null || to === null ? [] : [Math.max(0, to - from)];
+      return fromOffset === null || toOffset === null ? [] : [Math.max(0, toOffset - fromOffset)];
     });
-    return gains.length === 0 ? null : (1000 * gains.reduce((sum, gain) => sum + gain)) / (atMs - earlier.atMs);
+    return offsetDeltas.length === 0
+      ? null
+      : (1000 * offsetDeltas.reduce((sum, delta) => sum + delta)) / (timestampMs - baselineSample.timestampMs);
   };
-  const written = rateOf(({ endOffset }) => endOffset);
-  const spansReset = earlier !== undefined && earlier.atMs <= resetAtMs;
-  const read = spansReset ? null : rateOf(({ committedOffset }) => (committedOffset < 0 ? null : committedOffset));
-  return [...history.filter((sample) => sample.atMs >= atMs - KEPT_MS), { atMs, partitions, written, read }];
+  const writeRate = computeRate(({ endOffset }) => endOffset);
+  const spansReset = baselineSample !== undefined && baselineSample.timestampMs <= resetAtMs;
+  const readRate = spansReset ? null : computeRate(({ committedOffset }) => (committedOffset < 0 ? null : committedOffset));
+  return [
+    ...history.filter((sample) => sample.timestampMs >= timestampMs - HISTORY_RETENTION_MS),
+    { timestampMs, partitions, writeRate, readRate },
+  ];
 }
 
 /** A partition that is missing in a sample has null at that time. */
-export function lagsIn(history: readonly Sample[]): ReadonlyMap<string, readonly (number | null)[]> {
+export function buildLagSeries(history: readonly GroupSample[]): ReadonlyMap<string, readonly (number | null)[]> {
   const names = new Set(history.flatMap(({ partitions }) => [...partitions.keys()]));
   return new Map([...names].map((name) => [name, history.map(({ partitions }) => partitions.get(name)?.lag ?? null)]));
 }

@@ -2,45 +2,46 @@
 import type { JSX } from 'preact';
 import type { GroupList as Groups, GroupSummary } from '../../control/operations/groups.ts';
 import { OFFSETS_TOPIC } from '../../wire/topic-name.ts';
-import { addressOf } from '../address.ts';
-import { count, counted } from '../formatting.ts';
+import { buildPageUrl } from '../address.ts';
+import { formatNumber, formatCountWithNoun } from '../formatting.ts';
 import { type Column, Grid } from '../parts/grid.tsx';
-import { orDash } from '../parts/or-dash.tsx';
-import { line } from '../plain.ts';
-import { watchedCluster } from '../shell/cluster-state.tsx';
+import { formatOrDash } from '../parts/or-dash.tsx';
+import { sanitizeLine } from '../plain.ts';
+import { polledClusterState } from '../shell/cluster-state.tsx';
 import { GroupState } from './group-state.tsx';
 
 interface GroupListProps {
   readonly label: string;
   readonly groups: readonly GroupSummary[];
-  readonly empty: JSX.Element;
+  readonly emptyState: JSX.Element;
 }
 
 /** Says which groups a list lacks. No broker lists the groups in a partition of the offsets topic that has no running leader. */
-export function omittedIn(list: Groups | undefined): readonly string[] {
-  const { leaderless = 0 } = watchedCluster.value?.value?.affectedTopics.find(({ name }) => name === OFFSETS_TOPIC) ?? {};
-  const unled = `any groups in ${counted(leaderless, 'partition')} of ${OFFSETS_TOPIC} without a running leader`;
-  return list?.omitted ?? (leaderless === 0 ? [] : [unled]);
+export function describeOmittedGroups(list: Groups | undefined): readonly string[] {
+  const { leaderless: leaderlessCount = 0 } =
+    polledClusterState.value?.value?.affectedTopics.find(({ name }) => name === OFFSETS_TOPIC) ?? {};
+  const leaderlessNote = `any groups in ${formatCountWithNoun(leaderlessCount, 'partition')} of ${OFFSETS_TOPIC} without a running leader`;
+  return list?.omitted ?? (leaderlessCount === 0 ? [] : [leaderlessNote]);
 }
 
-export function OmittedGroups({ omitted }: { readonly omitted: readonly string[] }): JSX.Element | null {
-  if (omitted.length === 0) return null;
+export function OmittedGroups({ omissionNotes }: { readonly omissionNotes: readonly string[] }): JSX.Element | null {
+  if (omissionNotes.length === 0) return null;
   return (
     <p class="notice warn" role="status">
-      Not in this list: {omitted.join('. ')}.
+      Not in this list: {omissionNotes.join('. ')}.
     </p>
   );
 }
 
-export function GroupList({ label, groups, empty }: GroupListProps): JSX.Element {
+export function GroupList({ label, groups, emptyState }: GroupListProps): JSX.Element {
   return (
     <Grid
       label={label}
       columns={COLUMNS}
       rows={groups}
-      keyOf={({ groupId }) => groupId}
-      address={({ groupId }) => addressOf(['groups', groupId])}
-      empty={empty}
+      getRowKey={({ groupId }) => groupId}
+      getRowUrl={({ groupId }) => buildPageUrl(['groups', groupId])}
+      emptyState={emptyState}
     />
   );
 }
@@ -48,29 +49,29 @@ export function GroupList({ label, groups, empty }: GroupListProps): JSX.Element
 const COLUMNS: readonly Column<GroupSummary>[] = [
   {
     title: 'Group',
-    grows: 2,
+    growFactor: 2,
     sortBy: ({ groupId }) => groupId,
-    cell: ({ groupId }) => (
+    renderCell: ({ groupId }) => (
       <bdi class="name" title={groupId}>
-        {line(groupId)}
+        {sanitizeLine(groupId)}
       </bdi>
     ),
   },
-  { title: 'State', grows: 1, sortBy: ({ state }) => state, cell: ({ state }) => <GroupState state={state} /> },
-  { title: 'Type', isExtra: true, sortBy: ({ type }) => type, cell: ({ type }) => type.toLowerCase() },
+  { title: 'State', growFactor: 1, sortBy: ({ state }) => state, renderCell: ({ state }) => <GroupState state={state} /> },
+  { title: 'Type', isLowPriority: true, sortBy: ({ type }) => type, renderCell: ({ type }) => type.toLowerCase() },
   {
     title: 'Members',
     isNumber: true,
-    isExtra: true,
+    isLowPriority: true,
     sortBy: ({ members }) => members,
-    cell: ({ members }) => count(members),
+    renderCell: ({ members }) => formatNumber(members),
   },
   {
     title: 'Lag',
-    grows: 0.8,
+    growFactor: 0.8,
     isNumber: true,
     sortBy: ({ lag }) => lag,
-    cell: ({ lag }) => orDash(lag, count),
+    renderCell: ({ lag }) => formatOrDash(lag, formatNumber),
   },
-  { title: 'Topics', grows: 2, isExtra: true, cell: ({ topics }) => topics.join(', ') },
+  { title: 'Topics', growFactor: 2, isLowPriority: true, renderCell: ({ topics }) => topics.join(', ') },
 ];

@@ -2,18 +2,18 @@
 import type { JSX } from 'preact';
 import { useMemo, useRef, useState } from 'preact/hooks';
 import type { GroupDescription } from '../../control/operations/groups.ts';
-import { addressOf } from '../address.ts';
-import { at } from '../control-client.ts';
-import { count, counted } from '../formatting.ts';
-import { Page, viewsOf } from '../parts/page.tsx';
-import { Problem } from '../parts/states.tsx';
-import { line } from '../plain.ts';
-import { useWatched } from '../watching.ts';
-import { type Sample, withSample } from './group-history.ts';
+import { buildPageUrl } from '../address.ts';
+import { encodeApiPath } from '../control-client.ts';
+import { formatNumber, formatCountWithNoun } from '../formatting.ts';
+import { Page, buildTabs } from '../parts/page.tsx';
+import { ErrorAlert } from '../parts/states.tsx';
+import { sanitizeLine } from '../plain.ts';
+import { usePolledResource } from '../watching.ts';
+import { type GroupSample, appendSample } from './group-history.ts';
 import { GroupState } from './group-state.tsx';
 import { Members } from './members.tsx';
-import { Offsets } from './offsets.tsx';
-import { Progress } from './progress.tsx';
+import { GroupOffsetsTable } from './offsets.tsx';
+import { GroupProgressCharts } from './progress.tsx';
 import { ResetOffsets } from './reset-offsets.tsx';
 import { LikelyCauses } from './likely-causes.tsx';
 
@@ -23,56 +23,56 @@ interface GroupPageProps {
 }
 
 export function GroupPage({ groupId, view }: GroupPageProps): JSX.Element {
-  const { value, fresh, error, refresh } = useWatched<GroupDescription>(at`group?group=${groupId}`);
+  const { value: group, freshValue, error, refresh } = usePolledResource<GroupDescription>(encodeApiPath`group?group=${groupId}`);
   const [isResetting, setResetting] = useState(false);
   const [resetAtMs, setResetAtMs] = useState<number>();
-  const history = useHistory(fresh, resetAtMs);
+  const history = useHistory(freshValue, resetAtMs);
   const onReset = (): void => {
     setResetAtMs(Date.now());
     refresh();
   };
-  const members = value === undefined ? 'Members' : counted(value.members.length, 'member');
+  const membersTabTitle = group === undefined ? 'Members' : formatCountWithNoun(group.members.length, 'member');
   return (
     <Page
-      title={line(groupId)}
-      above={{ title: 'Groups', address: addressOf(['groups']) }}
-      facts={
-        value !== undefined && (
+      title={sanitizeLine(groupId)}
+      parentLink={{ title: 'Groups', url: buildPageUrl(['groups']) }}
+      summary={
+        group !== undefined && (
           <>
-            <GroupState state={value.state} />
-            {value.offsets.length > 0 && <span>lag {lagOf(value)}</span>}
-            <span>{value.type.toLowerCase()} group</span>
-            {value.protocol !== '' && <span>assignor {line(value.protocol)}</span>}
+            <GroupState state={group.state} />
+            {group.offsets.length > 0 && <span>lag {formatTotalLag(group)}</span>}
+            <span>{group.type.toLowerCase()} group</span>
+            {group.protocol !== '' && <span>assignor {sanitizeLine(group.protocol)}</span>}
           </>
         )
       }
-      actions={value !== undefined && <button onClick={() => setResetting(true)}>Reset offsets</button>}
-      tabs={viewsOf(['groups', groupId], view, { '': 'Lag', members })}
+      actions={group !== undefined && <button onClick={() => setResetting(true)}>Reset offsets</button>}
+      tabs={buildTabs(['groups', groupId], view, { '': 'Lag', members: membersTabTitle })}
     >
-      {error !== undefined && <Problem error={error} />}
-      {value !== undefined && view === '' && (
+      {error !== undefined && <ErrorAlert error={error} />}
+      {group !== undefined && view === '' && (
         <div class="lag">
           <LikelyCauses key={resetAtMs} groupId={groupId} />
-          {value.offsets.length > 0 && <Progress history={history} lag={lagOf(value)} />}
-          <Offsets group={value} />
+          {group.offsets.length > 0 && <GroupProgressCharts history={history} lag={formatTotalLag(group)} />}
+          <GroupOffsetsTable group={group} />
         </div>
       )}
-      {value !== undefined && view === 'members' && <Members group={value} />}
-      {isResetting && value !== undefined && <ResetOffsets group={value} onClose={() => setResetting(false)} onReset={onReset} />}
+      {group !== undefined && view === 'members' && <Members group={group} />}
+      {isResetting && group !== undefined && <ResetOffsets group={group} onClose={() => setResetting(false)} onReset={onReset} />}
     </Page>
   );
 }
 
-function lagOf({ offsets }: GroupDescription): string {
-  const known = offsets.flatMap(({ lag }) => lag ?? []);
-  if (known.length === 0) return 'unknown';
-  return `${known.length < offsets.length ? 'at least ' : ''}${count(known.reduce((sum, lag) => sum + lag))}`;
+function formatTotalLag({ offsets }: GroupDescription): string {
+  const knownLags = offsets.flatMap(({ lag }) => lag ?? []);
+  if (knownLags.length === 0) return 'unknown';
+  return `${knownLags.length < offsets.length ? 'at least ' : ''}${formatNumber(knownLags.reduce((sum, lag) => sum + lag))}`;
 }
 
-function useHistory(group: GroupDescription | undefined, resetAtMs: number | undefined): readonly Sample[] {
-  const history = useRef<readonly Sample[]>([]);
+function useHistory(group: GroupDescription | undefined, resetAtMs: number | undefined): readonly GroupSample[] {
+  const history = useRef<readonly GroupSample[]>([]);
   return useMemo(() => {
-    if (group !== undefined) history.current = withSample(history.current, Date.now(), group.offsets, resetAtMs);
+    if (group !== undefined) history.current = appendSample(history.current, Date.now(), group.offsets, resetAtMs);
     return history.current;
   }, [group]);
 }

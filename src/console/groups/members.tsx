@@ -1,32 +1,32 @@
 /** Lists the members of a group and their assignments. */
 import type { ComponentChildren, JSX } from 'preact';
 import type { GroupDescription } from '../../control/operations/groups.ts';
-import { count } from '../formatting.ts';
+import { formatNumber } from '../formatting.ts';
 import { type Column, Grid } from '../parts/grid.tsx';
-import { Empty } from '../parts/states.tsx';
-import { line } from '../plain.ts';
+import { EmptyState } from '../parts/states.tsx';
+import { sanitizeLine } from '../plain.ts';
 
 /** Brokers write an address as Java does, with a slash before it. */
-export const hostOf = (clientHost: string): string => clientHost.replace(/^\//, '');
+export const formatClientHost = (clientHost: string): string => clientHost.replace(/^\//, '');
 
 export function Members({ group }: { readonly group: GroupDescription }): JSX.Element {
   return (
     <Grid
-      label={`Members of ${line(group.groupId)}`}
+      label={`Members of ${sanitizeLine(group.groupId)}`}
       columns={group.type === 'streams' ? [...COLUMNS, ...STREAMS_COLUMNS] : COLUMNS}
       rows={group.members}
-      keyOf={({ memberId }) => memberId}
-      empty={<Empty title="The group has no members" />}
+      getRowKey={({ memberId }) => memberId}
+      emptyState={<EmptyState title="The group has no members" />}
     />
   );
 }
 
 type GroupMember = GroupDescription['members'][number];
 
-const partitionsOf = ({ assignment }: GroupMember): number =>
+const countAssignedPartitions = ({ assignment }: GroupMember): number =>
   assignment.reduce((sum, { partitions }) => sum + partitions.length, 0);
 
-const assignmentText = (assignment: GroupMember['assignment']): ComponentChildren =>
+const renderAssignment = (assignment: GroupMember['assignment']): ComponentChildren =>
   assignment.length === 0 ? (
     <span class="dim">–</span>
   ) : (
@@ -36,43 +36,45 @@ const assignmentText = (assignment: GroupMember['assignment']): ComponentChildre
 const COLUMNS: readonly Column<GroupMember>[] = [
   {
     title: 'Client',
-    grows: 1,
+    growFactor: 1,
     sortBy: ({ clientId }) => clientId,
-    cell: ({ clientId, memberId }) => (
-      <bdi class="name" title={line(memberId)}>
-        {line(clientId)}
+    renderCell: ({ clientId, memberId }) => (
+      <bdi class="name" title={sanitizeLine(memberId)}>
+        {sanitizeLine(clientId)}
       </bdi>
     ),
   },
   {
     title: 'Address',
-    grows: 1,
-    isExtra: true,
+    growFactor: 1,
+    isLowPriority: true,
     sortBy: ({ clientHost }) => clientHost,
-    cell: ({ clientHost }) => line(hostOf(clientHost)),
+    renderCell: ({ clientHost }) => sanitizeLine(formatClientHost(clientHost)),
   },
   {
     title: 'Instance id',
-    grows: 1,
-    isExtra: true,
+    growFactor: 1,
+    isLowPriority: true,
     sortBy: ({ groupInstanceId }) => groupInstanceId,
-    cell: ({ groupInstanceId }) => (groupInstanceId === null ? <span class="dim">–</span> : <bdi>{line(groupInstanceId)}</bdi>),
+    renderCell: ({ groupInstanceId }) =>
+      groupInstanceId === null ? <span class="dim">–</span> : <bdi>{sanitizeLine(groupInstanceId)}</bdi>,
   },
   {
     title: 'Partitions',
     isNumber: true,
-    sortBy: partitionsOf,
-    cell: (member) => (partitionsOf(member) === 0 ? <span class="tag warn">none</span> : count(partitionsOf(member))),
+    sortBy: countAssignedPartitions,
+    renderCell: (member) =>
+      countAssignedPartitions(member) === 0 ? <span class="tag warn">none</span> : formatNumber(countAssignedPartitions(member)),
   },
   {
     title: 'Assigned',
-    grows: 3,
-    cell: ({ assignment }) => assignmentText(assignment),
+    growFactor: 3,
+    renderCell: ({ assignment }) => renderAssignment(assignment),
   },
 ];
 
 /** Standby and warm-up tasks, which only streams groups have. */
 const STREAMS_COLUMNS: readonly Column<GroupMember>[] = [
-  { title: 'Standby', grows: 2, isExtra: true, cell: ({ standby = [] }) => assignmentText(standby) },
-  { title: 'Warm-up', grows: 2, isExtra: true, cell: ({ warmup = [] }) => assignmentText(warmup) },
+  { title: 'Standby', growFactor: 2, isLowPriority: true, renderCell: ({ standby = [] }) => renderAssignment(standby) },
+  { title: 'Warm-up', growFactor: 2, isLowPriority: true, renderCell: ({ warmup = [] }) => renderAssignment(warmup) },
 ];

@@ -3,15 +3,15 @@ import type { JSX } from 'preact';
 import { useEffect, useReducer, useState } from 'preact/hooks';
 import { pluralize } from '../../basics/plural.ts';
 import type { GroupDescription, ResetOffsets as ResetAnswer } from '../../control/operations/groups.ts';
-import { ask, ControlError, signIn } from '../control-client.ts';
-import { count, counted } from '../formatting.ts';
+import { requestApi, ControlError, signIn } from '../control-client.ts';
+import { formatNumber, formatCountWithNoun } from '../formatting.ts';
 import { ChangeForm, notify } from '../parts/change.tsx';
 import { Dialog } from '../parts/dialog.tsx';
 import { SelectField, TextField } from '../parts/fields.tsx';
-import { LosingChange } from '../parts/losing-change.tsx';
+import { DestructiveChangeForm } from '../parts/losing-change.tsx';
 import { TokenField } from '../parts/token-field.tsx';
-import { Problem } from '../parts/states.tsx';
-import { line } from '../plain.ts';
+import { ErrorAlert } from '../parts/states.tsx';
+import { sanitizeLine } from '../plain.ts';
 
 interface ResetOffsetsProps {
   readonly group: GroupDescription;
@@ -19,46 +19,46 @@ interface ResetOffsetsProps {
   onReset(): void;
 }
 
-type Kind = 'earliest' | 'latest' | 'time' | 'offset';
+type ResetTargetKind = 'earliest' | 'latest' | 'time' | 'offset';
 
-const KINDS: Readonly<Record<Kind, string>> = {
+const RESET_TARGET_LABELS: Readonly<Record<ResetTargetKind, string>> = {
   earliest: 'earliest',
   latest: 'latest',
   time: 'a time',
   offset: 'an offset',
 };
 
-const EVERYTHING = '';
+const ALL_PARTITIONS_SCOPE = '';
 
-const scopesOf = ({ offsets }: GroupDescription): readonly (readonly [string, string])[] => [
-  [EVERYTHING, 'all partitions'],
+const listScopeOptions = ({ offsets }: GroupDescription): readonly (readonly [string, string])[] => [
+  [ALL_PARTITIONS_SCOPE, 'all partitions'],
   ...[...new Set(offsets.map(({ topic }) => topic))].map((topic) => [JSON.stringify([topic]), topic] as const),
   ...offsets.map(({ topic, partition }) => [JSON.stringify([topic, partition]), `${topic} ${partition}`] as const),
 ];
 
 export function ResetOffsets({ group, onClose, onReset }: ResetOffsetsProps): JSX.Element {
-  const [kind, setKind] = useState<Kind>('earliest');
+  const [kind, setKind] = useState<ResetTargetKind>('earliest');
   const [time, setTime] = useState('');
   const [offset, setOffset] = useState('');
-  const [place, setPlace] = useState(EVERYTHING);
+  const [scope, setScope] = useState(ALL_PARTITIONS_SCOPE);
   const [preview, setPreview] = useState<ResetAnswer | undefined>();
   const [error, setError] = useState<Error | undefined>();
-  const [entries, entered] = useReducer((times: number) => times + 1, 0);
+  const [signInCount, recordSignIn] = useReducer((previousCount: number) => previousCount + 1, 0);
 
-  const [topic, partition] = place === EVERYTHING ? [] : (JSON.parse(place) as readonly [string, number?]);
+  const [topic, partition] = scope === ALL_PARTITIONS_SCOPE ? [] : (JSON.parse(scope) as readonly [string, number?]);
   const isComplete = kind === 'time' ? time !== '' : kind === 'offset' ? offset !== '' : true;
-  const to = {
+  const resetTarget = {
     earliest: 'earliest',
     latest: 'latest',
     time: { timeMs: new Date(time).getTime() },
     offset: { offset: Number(offset) },
   }[kind];
-  const reset = (validateOnly: boolean): Promise<ResetAnswer> =>
-    ask('group/offsets', {
+  const requestReset = (validateOnly: boolean): Promise<ResetAnswer> =>
+    requestApi('group/offsets', {
       method: 'POST',
       query: { group: group.groupId },
       body: {
-        to,
+        to: resetTarget,
         validateOnly,
         ...(topic === undefined ? {} : { topic }),
         ...(partition === undefined ? {} : { partitions: [partition] }),
@@ -66,80 +66,83 @@ export function ResetOffsets({ group, onClose, onReset }: ResetOffsetsProps): JS
     });
 
   useEffect(() => {
-    let isOld = false;
+    let isStale = false;
     setError(undefined);
     if (!isComplete) setPreview(undefined);
     else
-      reset(true).then(
-        (answer) => isOld || setPreview(answer),
-        (caught: unknown) => isOld || setError(caught as Error),
+      requestReset(true).then(
+        (response) => isStale || setPreview(response),
+        (caughtError: unknown) => isStale || setError(caughtError as Error),
       );
     return () => {
-      isOld = true;
+      isStale = true;
     };
-  }, [kind, time, offset, place, entries]);
+  }, [kind, time, offset, scope, signInCount]);
 
-  const change = async (): Promise<void> => {
-    const { offsets } = await reset(false);
-    notify(`Reset ${counted(offsets.length, 'partition')} of ${line(group.groupId)}`);
+  const applyReset = async (): Promise<void> => {
+    const { offsets } = await requestReset(false);
+    notify(`Reset ${formatCountWithNoun(offsets.length, 'partition')} of ${sanitizeLine(group.groupId)}`);
     onReset();
   };
   if (error instanceof ControlError && error.status === 401)
     return (
-      <Dialog title={`Reset offsets of ${line(group.groupId)}`} onClose={onClose}>
+      <Dialog title={`Reset offsets of ${sanitizeLine(group.groupId)}`} onClose={onClose}>
         <ChangeForm
           label="Continue"
-          change={async (form) => {
+          onSubmit={async (form) => {
             await signIn(String(form.get('token')));
-            entered(undefined);
+            recordSignIn(undefined);
           }}
         >
           <TokenField />
         </ChangeForm>
       </Dialog>
     );
-  const changed = preview?.offsets.filter(({ committedOffset, newOffset }) => committedOffset !== newOffset) ?? [];
-  const skipped = changed.reduce((sum, move) => sum + skippedBy(move, group), 0);
+  const changedOffsets = preview?.offsets.filter(({ committedOffset, newOffset }) => committedOffset !== newOffset) ?? [];
+  const skippedRecords = changedOffsets.reduce((sum, offsetChange) => sum + countSkippedRecords(offsetChange, group), 0);
   return (
-    <Dialog title={`Reset offsets of ${line(group.groupId)}`} class="wide" onClose={onClose}>
+    <Dialog title={`Reset offsets of ${sanitizeLine(group.groupId)}`} class="wide" onClose={onClose}>
       {group.members.length > 0 && (
         <p class="warn">
-          The group has {counted(group.members.length, 'active member')}, whose next commit would overwrite the reset. Stop{' '}
-          {pluralize(group.members.length, 'it', 'them')} first.
+          The group has {formatCountWithNoun(group.members.length, 'active member')}, whose next commit would overwrite the reset.
+          Stop {pluralize(group.members.length, 'it', 'them')} first.
         </p>
       )}
-      <LosingChange
+      <DestructiveChangeForm
         label="Reset"
-        records={skipped}
-        isDangerous={skipped > 0}
-        name={group.groupId}
-        change={change}
+        lostRecordCount={skippedRecords}
+        isDangerous={skippedRecords > 0}
+        confirmationName={group.groupId}
+        onSubmit={applyReset}
         onClose={onClose}
-        isDisabled={changed.length === 0 || error !== undefined}
+        isDisabled={changedOffsets.length === 0 || error !== undefined}
       >
         <div class="fields">
-          <SelectField label="Reset to" value={kind} options={KINDS} onChange={setKind} />
+          <SelectField label="Reset to" value={kind} options={RESET_TARGET_LABELS} onChange={setKind} />
           {kind === 'time' && <TextField label="Time" type="datetime-local" step="1" value={time} onChange={setTime} />}
           {kind === 'offset' && <TextField label="Offset" type="number" min="0" value={offset} onChange={setOffset} />}
-          <SelectField label="Partitions" value={place} options={scopesOf(group)} onChange={setPlace} />
+          <SelectField label="Partitions" value={scope} options={listScopeOptions(group)} onChange={setScope} />
         </div>
-        {error !== undefined && <Problem error={error} />}
-        {preview !== undefined && error === undefined && <Moves preview={preview} group={group} />}
-      </LosingChange>
+        {error !== undefined && <ErrorAlert error={error} />}
+        {preview !== undefined && error === undefined && <OffsetChangeTable preview={preview} group={group} />}
+      </DestructiveChangeForm>
     </Dialog>
   );
 }
 
-type Move = ResetAnswer['offsets'][number];
+type OffsetChange = ResetAnswer['offsets'][number];
 
 /** Without a committed offset, the group may still have to read the whole partition. */
-function skippedBy({ topic, partition, committedOffset, newOffset }: Move, { offsets }: GroupDescription): number {
+function countSkippedRecords(
+  { topic, partition, committedOffset, newOffset }: OffsetChange,
+  { offsets }: GroupDescription,
+): number {
   if (committedOffset >= 0) return Math.max(0, newOffset - committedOffset);
-  const startOffset = offsets.find((one) => one.topic === topic && one.partition === partition)?.startOffset ?? 0;
+  const startOffset = offsets.find((entry) => entry.topic === topic && entry.partition === partition)?.startOffset ?? 0;
   return Math.max(0, newOffset - startOffset);
 }
 
-function Moves({ preview, group }: { readonly preview: ResetAnswer; readonly group: GroupDescription }): JSX.Element {
+function OffsetChangeTable({ preview, group }: { readonly preview: ResetAnswer; readonly group: GroupDescription }): JSX.Element {
   return (
     <div class="moves" tabIndex={0} role="region" aria-label="Preview">
       <table>
@@ -157,9 +160,9 @@ function Moves({ preview, group }: { readonly preview: ResetAnswer; readonly gro
               <td>
                 {topic} {partition}
               </td>
-              <td class="number">{committedOffset < 0 ? 'none' : count(committedOffset)}</td>
-              <td class="number">{count(newOffset)}</td>
-              <td class="number">{differenceOf({ topic, partition, committedOffset, newOffset }, group)}</td>
+              <td class="number">{committedOffset < 0 ? 'none' : formatNumber(committedOffset)}</td>
+              <td class="number">{formatNumber(newOffset)}</td>
+              <td class="number">{formatOffsetChange({ topic, partition, committedOffset, newOffset }, group)}</td>
             </tr>
           ))}
         </tbody>
@@ -168,10 +171,12 @@ function Moves({ preview, group }: { readonly preview: ResetAnswer; readonly gro
   );
 }
 
-function differenceOf(move: Move, group: GroupDescription): string {
-  const { committedOffset: from, newOffset: to } = move;
-  const skipped = skippedBy(move, group);
-  if (from < 0) return skipped === 0 ? '' : `up to ${counted(skipped, 'record')} skipped`;
-  if (from === to) return 'unchanged';
-  return to < from ? `${counted(from - to, 'record')} again` : `${counted(skipped, 'record')} skipped`;
+function formatOffsetChange(offsetChange: OffsetChange, group: GroupDescription): string {
+  const { committedOffset, newOffset } = offsetChange;
+  const skippedRecords = countSkippedRecords(offsetChange, group);
+  if (committedOffset < 0) return skippedRecords === 0 ? '' : `up to ${formatCountWithNoun(skippedRecords, 'record')} skipped`;
+  if (committedOffset === newOffset) return 'unchanged';
+  return newOffset < committedOffset
+    ? `${formatCountWithNoun(committedOffset - newOffset, 'record')} again`
+    : `${formatCountWithNoun(skippedRecords, 'record')} skipped`;
 }

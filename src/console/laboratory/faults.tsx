@@ -2,17 +2,17 @@
 import type { JSX } from 'preact';
 import { useState } from 'preact/hooks';
 import type { FaultList } from '../../control/operations/faults.ts';
-import { ask, at, type RequestOptions } from '../control-client.ts';
-import { counted, span } from '../formatting.ts';
+import { requestApi, encodeApiPath, type RequestOptions } from '../control-client.ts';
+import { formatCountWithNoun, formatDuration } from '../formatting.ts';
 import { useIdentity } from '../identity.ts';
 import { ChangeForm, notify } from '../parts/change.tsx';
 import { SelectField, TextField } from '../parts/fields.tsx';
-import { line } from '../plain.ts';
-import { useWatched } from '../watching.ts';
+import { sanitizeLine } from '../plain.ts';
+import { usePolledResource } from '../watching.ts';
 
 type Fault = FaultList['faults'][number];
 
-const EFFECTS: Readonly<Record<Fault['effect'], string>> = {
+const EFFECT_LABELS: Readonly<Record<Fault['effect'], string>> = {
   error: 'returns an error',
   delay: 'is delayed',
   hold: 'is held until you release it',
@@ -20,7 +20,7 @@ const EFFECTS: Readonly<Record<Fault['effect'], string>> = {
   disconnect: 'closes the connection',
   silence: 'gets no response',
 };
-const APIS = [
+const SUGGESTED_APIS = [
   'Produce',
   'Fetch',
   'Metadata',
@@ -32,65 +32,65 @@ const APIS = [
   'EndTxn',
 ];
 
-type Moment = 'before' | 'after';
-type Times = '1' | '3' | 'always';
+type FaultTiming = 'before' | 'after';
+type FaultRepetition = '1' | '3' | 'always';
 
-const MOMENTS: Readonly<Record<Moment, string>> = { before: 'before processing', after: 'after processing' };
-const TIMES: Readonly<Record<Times, string>> = { '1': 'once', '3': 'three times', always: 'every time' };
+const TIMING_LABELS: Readonly<Record<FaultTiming, string>> = { before: 'before processing', after: 'after processing' };
+const REPETITION_LABELS: Readonly<Record<FaultRepetition, string>> = { '1': 'once', '3': 'three times', always: 'every time' };
 
-interface Plan {
+interface FaultFormValues {
   readonly api: string;
   readonly effect: Fault['effect'];
   readonly error: string;
   readonly delayMs: string;
-  readonly when: Moment;
-  readonly often: Times;
+  readonly timing: FaultTiming;
+  readonly repetition: FaultRepetition;
   readonly topic: string;
 }
 
-const FIRST: Plan = {
+const INITIAL_FORM_VALUES: FaultFormValues = {
   api: 'Produce',
   effect: 'error',
   error: 'NOT_LEADER_OR_FOLLOWER',
   delayMs: '5000',
-  when: 'before',
-  often: '1',
+  timing: 'before',
+  repetition: '1',
   topic: '',
 };
 
 export function Faults(): JSX.Element {
-  const { value, refresh } = useWatched<FaultList>('faults');
+  const { value: faultList, refresh } = usePolledResource<FaultList>('faults');
   const isCluster = useIdentity().value?.isCluster === true;
-  const [plan, setPlan] = useState(FIRST);
-  const { api, effect, error, delayMs, when, often, topic } = plan;
-  const on =
-    <N extends keyof Plan>(name: N) =>
-    (value: Plan[N]): void =>
-      setPlan({ ...plan, [name]: value });
-  const set = async (): Promise<void> => {
-    await ask('faults', {
+  const [formValues, setFormValues] = useState(INITIAL_FORM_VALUES);
+  const { api, effect, error, delayMs, timing, repetition, topic } = formValues;
+  const createFieldSetter =
+    <N extends keyof FaultFormValues>(name: N) =>
+    (value: FaultFormValues[N]): void =>
+      setFormValues({ ...formValues, [name]: value });
+  const addFault = async (): Promise<void> => {
+    await requestApi('faults', {
       method: 'POST',
       body: {
         api: api.trim(),
         effect,
-        when,
+        when: timing,
         ...(effect === 'error' ? { error: error.trim() } : {}),
         ...(effect === 'delay' ? { delayMs: Number(delayMs) } : {}),
         ...(topic.trim() === '' ? {} : { scope: { topic: topic.trim() } }),
-        ...(often === 'always' ? { everyTime: true } : { times: Number(often) }),
+        ...(repetition === 'always' ? { everyTime: true } : { times: Number(repetition) }),
       },
     });
     notify('The fault applies from the next request on');
     refresh();
   };
   // Each broker of a cluster has its own ids.
-  const placeOf = ({ broker }: Fault): RequestOptions => (isCluster ? { query: { broker } } : {});
-  const remove = async (fault: Fault): Promise<void> => {
-    await ask(at`faults/${String(fault.id)}`, { method: 'DELETE', ...placeOf(fault) });
+  const toBrokerRequestOptions = ({ broker }: Fault): RequestOptions => (isCluster ? { query: { broker } } : {});
+  const removeFault = async (fault: Fault): Promise<void> => {
+    await requestApi(encodeApiPath`faults/${String(fault.id)}`, { method: 'DELETE', ...toBrokerRequestOptions(fault) });
     refresh();
   };
-  const end = async (fault: Fault, how: 'release' | 'drop'): Promise<void> => {
-    await ask(at`faults/${String(fault.id)}/${how}`, { method: 'POST', ...placeOf(fault) });
+  const resolveHeldRequests = async (fault: Fault, action: 'release' | 'drop'): Promise<void> => {
+    await requestApi(encodeApiPath`faults/${String(fault.id)}/${action}`, { method: 'POST', ...toBrokerRequestOptions(fault) });
     refresh();
   };
   return (
@@ -98,37 +98,51 @@ export function Faults(): JSX.Element {
       <h2>Faults</h2>
       <p class="dim">Make a request fail, before or after the broker processes it, and see how your client reacts.</p>
       <ul class="rows">
-        {(value?.faults ?? []).map((fault) => (
+        {(faultList?.faults ?? []).map((fault) => (
           <li key={`${fault.broker} ${fault.id}`} class={fault.isOver ? 'dim' : undefined}>
-            <span class="name">{sentenceOf(fault)}</span>
-            <small>{fault.hits.length === 0 ? 'no requests hit yet' : `${counted(fault.hits.length, 'request')} hit`}</small>
-            {fault.held > 0 && <ChangeForm label="Release" change={() => end(fault, 'release')} isQuiet />}
-            {fault.held > 0 && <ChangeForm label="Drop" change={() => end(fault, 'drop')} isQuiet />}
-            <ChangeForm label="Remove" change={() => remove(fault)} isQuiet />
+            <span class="name">{formatFault(fault)}</span>
+            <small>
+              {fault.hits.length === 0 ? 'no requests hit yet' : `${formatCountWithNoun(fault.hits.length, 'request')} hit`}
+            </small>
+            {fault.held > 0 && <ChangeForm label="Release" onSubmit={() => resolveHeldRequests(fault, 'release')} isSecondary />}
+            {fault.held > 0 && <ChangeForm label="Drop" onSubmit={() => resolveHeldRequests(fault, 'drop')} isSecondary />}
+            <ChangeForm label="Remove" onSubmit={() => removeFault(fault)} isSecondary />
           </li>
         ))}
       </ul>
-      <ChangeForm label="Add the fault" change={set}>
+      <ChangeForm label="Add the fault" onSubmit={addFault}>
         <div class="fields wraps">
-          <TextField label="Request" value={api} onChange={on('api')} suggestions={APIS} required />
-          <SelectField label="Effect" value={effect} options={EFFECTS} onChange={on('effect')} />
-          {effect === 'error' && <TextField label="Error" value={error} onChange={on('error')} required />}
+          <TextField label="Request" value={api} onChange={createFieldSetter('api')} suggestions={SUGGESTED_APIS} required />
+          <SelectField label="Effect" value={effect} options={EFFECT_LABELS} onChange={createFieldSetter('effect')} />
+          {effect === 'error' && <TextField label="Error" value={error} onChange={createFieldSetter('error')} required />}
           {effect === 'delay' && (
-            <TextField label="Milliseconds" type="number" min="0" value={delayMs} onChange={on('delayMs')} required />
+            <TextField
+              label="Milliseconds"
+              type="number"
+              min="0"
+              value={delayMs}
+              onChange={createFieldSetter('delayMs')}
+              required
+            />
           )}
-          <SelectField label="When" value={when} options={MOMENTS} onChange={on('when')} />
-          <SelectField label="How often" value={often} options={TIMES} onChange={on('often')} />
-          <TextField label="Topic" value={topic} onChange={on('topic')} placeholder="any" />
+          <SelectField label="When" value={timing} options={TIMING_LABELS} onChange={createFieldSetter('when')} />
+          <SelectField label="How often" value={repetition} options={REPETITION_LABELS} onChange={createFieldSetter('often')} />
+          <TextField label="Topic" value={topic} onChange={createFieldSetter('topic')} placeholder="any" />
         </div>
       </ChangeForm>
     </section>
   );
 }
 
-function sentenceOf({ api, effect, error, delayMs, when, scope }: Fault): string {
-  const what = { ...EFFECTS, error: `returns ${error}`, delay: `is delayed by ${span(delayMs ?? 0)}`, hold: 'is held' }[effect];
-  const where = Object.entries(scope).map(([name, value]) => `${name} ${value}`);
-  return line(
-    `${api} ${what}${when === 'after' ? ', after processing' : ''}${where.length === 0 ? '' : ` (${where.join(', ')})`}`,
+function formatFault({ api, effect, error, delayMs, when: timing, scope }: Fault): string {
+  const effectText = {
+    ...EFFECT_LABELS,
+    error: `returns ${error}`,
+    delay: `is delayed by ${formatDuration(delayMs ?? 0)}`,
+    hold: 'is held',
+  }[effect];
+  const scopeLabels = Object.entries(scope).map(([name, value]) => `${name} ${value}`);
+  return sanitizeLine(
+    `${api} ${effectText}${timing === 'after' ? ', after processing' : ''}${scopeLabels.length === 0 ? '' : ` (${scopeLabels.join(', ')})`}`,
   );
 }

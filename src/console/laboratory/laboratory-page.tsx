@@ -3,13 +3,13 @@ import type { JSX } from 'preact';
 import { Page } from '../parts/page.tsx';
 import { Faults } from './faults.tsx';
 import { Snapshots } from './snapshots.tsx';
-import { Time } from './time.tsx';
+import { ClockPanel } from './time.tsx';
 
 export function LaboratoryPage(): JSX.Element {
   return (
     <Page title="Laboratory">
       <div class="benches">
-        <Time />
+        <ClockPanel />
         <Snapshots />
         <Faults />
       </div>

@@ -2,16 +2,16 @@
 import type { JSX } from 'preact';
 import type { GroupList, GroupSummary } from '../../control/operations/groups.ts';
 import type { TopicList, TopicSummary } from '../../control/operations/topics.ts';
-import { ask, at } from '../control-client.ts';
-import { bytes, counted, moment } from '../formatting.ts';
-import { addressIn, useIdentity } from '../identity.ts';
+import { requestApi, encodeApiPath } from '../control-client.ts';
+import { formatBytes, formatCountWithNoun, formatDateTime } from '../formatting.ts';
+import { getFirstBootstrapAddress, useIdentity } from '../identity.ts';
 import { notify } from '../parts/change.tsx';
 import { Dialog } from '../parts/dialog.tsx';
-import { LosingChange } from '../parts/losing-change.tsx';
-import { Problem } from '../parts/states.tsx';
-import { line } from '../plain.ts';
-import { mostRecordsIn, upTo } from '../topics/record-count.tsx';
-import { useWatched } from '../watching.ts';
+import { DestructiveChangeForm } from '../parts/losing-change.tsx';
+import { ErrorAlert } from '../parts/states.tsx';
+import { sanitizeLine } from '../plain.ts';
+import { estimateMaxRecords, formatMaxRecords } from '../topics/record-count.tsx';
+import { usePolledResource } from '../watching.ts';
 
 export interface Snapshot {
   readonly name: string;
@@ -19,87 +19,93 @@ export interface Snapshot {
   readonly sizeBytes: number;
 }
 
-export type Replacement = Snapshot | 'reset' | 'clear';
+export type StateReplacement = Snapshot | 'reset' | 'clear';
 
-interface ReplaceAllProps {
-  readonly replacement: Replacement;
+interface ReplaceStateDialogProps {
+  readonly replacement: StateReplacement;
   onClose(): void;
 }
 
-function stepOf(replacement: Replacement, address: string) {
+function describeOperation(replacement: StateReplacement, address: string) {
   if (replacement === 'reset') {
-    const result =
+    const outcomeText =
       'Afterwards, the broker has only the topics of its start command, without records. Users, ACLs, quotas and settings return to their state at startup. Forks stop.';
-    return { path: 'reset', label: 'Reset', done: 'Reset', name: address, result };
+    return { path: 'reset', label: 'Reset', done: 'Reset', name: address, result: outcomeText };
   }
   if (replacement === 'clear') {
-    const result =
+    const outcomeText =
       'Afterwards, the topics have no records, and all groups are at their end. Schemas and the changelogs of Kafka Streams keep their records. Faults are removed, and forks stop.';
-    return { path: 'clear', label: 'Clear', done: 'Cleared', name: address, result };
+    return { path: 'clear', label: 'Clear', done: 'Cleared', name: address, result: outcomeText };
   }
   const { name, createdMs, sizeBytes } = replacement;
-  const result = `Afterwards, the broker has the topics and groups of the snapshot from ${moment(createdMs).slice(0, 19)} (${bytes(sizeBytes)}).`;
-  return { path: at`snapshots/${name}/restore`, label: 'Restore', done: 'Restored', name, result };
+  const outcomeText = `Afterwards, the broker has the topics and groups of the snapshot from ${formatDateTime(createdMs).slice(0, 19)} (${formatBytes(sizeBytes)}).`;
+  return { path: encodeApiPath`snapshots/${name}/restore`, label: 'Restore', done: 'Restored', name, result: outcomeText };
 }
 
-export function ReplaceAll({ replacement, onClose }: ReplaceAllProps): JSX.Element {
-  const watched = { topics: useWatched<TopicList>('topics'), groups: useWatched<GroupList>('groups') };
-  const address = addressIn(useIdentity().value);
-  const topics = watched.topics.value && userTopics(watched.topics.value);
-  const groups = watched.groups.value?.groups;
-  const error = watched.topics.error ?? watched.groups.error;
-  const step = stepOf(replacement, address);
-  const isKnown = topics !== undefined && groups !== undefined && address !== '';
+export function ReplaceStateDialog({ replacement, onClose }: ReplaceStateDialogProps): JSX.Element {
+  const resources = { topics: usePolledResource<TopicList>('topics'), groups: usePolledResource<GroupList>('groups') };
+  const address = getFirstBootstrapAddress(useIdentity().value);
+  const topics = resources.topics.value && filterUserTopics(resources.topics.value);
+  const groups = resources.groups.value?.groups;
+  const error = resources.topics.error ?? resources.groups.error;
+  const operation = describeOperation(replacement, address);
+  const isLoaded = topics !== undefined && groups !== undefined && address !== '';
 
-  const change = async (): Promise<void> => {
-    const [{ topics: now }, { groups: groupsNow }] = await Promise.all([ask<TopicList>('topics'), ask<GroupList>('groups')]);
-    const unseen = [
-      ...namesOf(userTopics({ topics: now })).filter((name) => !namesOf(topics ?? []).includes(name)),
-      ...idsOf(groupsNow).filter((id) => !idsOf(groups ?? []).includes(id)),
+  const replaceState = async (): Promise<void> => {
+    const [{ topics: currentTopics }, { groups: currentGroups }] = await Promise.all([
+      requestApi<TopicList>('topics'),
+      requestApi<GroupList>('groups'),
+    ]);
+    const newlyCreatedNames = [
+      ...toTopicNames(filterUserTopics({ topics: currentTopics })).filter((name) => !toTopicNames(topics ?? []).includes(name)),
+      ...toGroupIds(currentGroups).filter((id) => !toGroupIds(groups ?? []).includes(id)),
     ];
-    if (unseen.length > 0) {
-      for (const { refresh } of Object.values(watched)) refresh();
-      throw new Error(`Nothing was deleted, because ${unseen.map(line).join(', ')} did not exist before. Check the list again.`);
+    if (newlyCreatedNames.length > 0) {
+      for (const { refresh } of Object.values(resources)) refresh();
+      throw new Error(
+        `Nothing was deleted, because ${newlyCreatedNames.map(sanitizeLine).join(', ')} did not exist before. Check the list again.`,
+      );
     }
-    await ask(step.path, { method: 'POST' });
-    notify(`${step.done} ${line(step.name)}`);
+    await requestApi(operation.path, { method: 'POST' });
+    notify(`${operation.done} ${sanitizeLine(operation.name)}`);
   };
   return (
-    <Dialog title={`${step.label} ${line(step.name)}`} onClose={onClose}>
-      {error !== undefined && <Problem error={error} />}
-      <LosingChange
-        label={step.label}
-        records={isKnown ? mostRecordsIn(topics) : undefined}
-        name={step.name}
-        change={change}
+    <Dialog title={`${operation.label} ${sanitizeLine(operation.name)}`} onClose={onClose}>
+      {error !== undefined && <ErrorAlert error={error} />}
+      <DestructiveChangeForm
+        label={operation.label}
+        lostRecordCount={isLoaded ? estimateMaxRecords(topics) : undefined}
+        confirmationName={operation.name}
+        onSubmit={replaceState}
         onClose={onClose}
       >
-        {isKnown && <Losses topics={topics} groups={groups} />}
-        <p>{step.result} Snapshots are kept.</p>
-      </LosingChange>
+        {isLoaded && <DataLossSummary topics={topics} groups={groups} />}
+        <p>{operation.result} Snapshots are kept.</p>
+      </DestructiveChangeForm>
     </Dialog>
   );
 }
 
-const userTopics = ({ topics }: TopicList): readonly TopicSummary[] => topics.filter(({ isInternal }) => !isInternal);
-const namesOf = (topics: readonly TopicSummary[]): readonly string[] => topics.map(({ name }) => name);
-const idsOf = (groups: readonly GroupSummary[]): readonly string[] => groups.map(({ groupId }) => groupId);
+const filterUserTopics = ({ topics }: TopicList): readonly TopicSummary[] => topics.filter(({ isInternal }) => !isInternal);
+const toTopicNames = (topics: readonly TopicSummary[]): readonly string[] => topics.map(({ name }) => name);
+const toGroupIds = (groups: readonly GroupSummary[]): readonly string[] => groups.map(({ groupId }) => groupId);
 
-interface LossesProps {
+interface DataLossSummaryProps {
   readonly topics: readonly TopicSummary[];
   readonly groups: readonly GroupSummary[];
 }
 
-function Losses({ topics, groups }: LossesProps): JSX.Element {
+function DataLossSummary({ topics, groups }: DataLossSummaryProps): JSX.Element {
   if (topics.length + groups.length === 0) return <p>There are no topics and no groups, so nothing will be lost.</p>;
   return (
     <>
       <p>
         This deletes{' '}
         <strong>
-          {upTo(mostRecordsIn(topics))} in {counted(topics.length, 'topic')}
+          {formatMaxRecords(estimateMaxRecords(topics))} in {formatCountWithNoun(topics.length, 'topic')}
         </strong>{' '}
-        and the offsets of <strong>{counted(groups.length, 'group')}</strong>, including data from earlier runs of the broker.
+        and the offsets of <strong>{formatCountWithNoun(groups.length, 'group')}</strong>, including data from earlier runs of the
+        broker.
       </p>
       <div class="moves" tabIndex={0} role="region" aria-label="What will be lost">
         <table>
@@ -107,15 +113,15 @@ function Losses({ topics, groups }: LossesProps): JSX.Element {
             {topics.map((topic) => (
               <tr key={`topic ${topic.name}`}>
                 <td>{topic.name}</td>
-                <td class="number">{topic.uncounted === undefined ? counted(topic.records, 'record') : 'unknown'}</td>
+                <td class="number">{topic.uncounted === undefined ? formatCountWithNoun(topic.records, 'record') : 'unknown'}</td>
               </tr>
             ))}
-            {groups.map(({ groupId, topics: read }) => (
+            {groups.map(({ groupId, topics: consumedTopics }) => (
               <tr key={`group ${groupId}`}>
                 <td>
-                  <bdi>{line(groupId)}</bdi>
+                  <bdi>{sanitizeLine(groupId)}</bdi>
                 </td>
-                <td class="number">offsets of {counted(read.length, 'topic')}</td>
+                <td class="number">offsets of {formatCountWithNoun(consumedTopics.length, 'topic')}</td>
               </tr>
             ))}
           </tbody>

@@ -1,20 +1,20 @@
 /** Takes and restores snapshots of the broker's state. */
 import type { JSX } from 'preact';
 import { useState } from 'preact/hooks';
-import { ask, at } from '../control-client.ts';
-import { bytes, moment } from '../formatting.ts';
+import { requestApi, encodeApiPath } from '../control-client.ts';
+import { formatBytes, formatDateTime } from '../formatting.ts';
 import { ChangeForm, notify } from '../parts/change.tsx';
-import { line } from '../plain.ts';
-import { useWatched } from '../watching.ts';
-import { ReplaceAll, type Replacement, type Snapshot } from './replace-all.tsx';
+import { sanitizeLine } from '../plain.ts';
+import { usePolledResource } from '../watching.ts';
+import { ReplaceStateDialog, type StateReplacement, type Snapshot } from './replace-all.tsx';
 
 export function Snapshots(): JSX.Element {
-  const { value, refresh } = useWatched<{ readonly snapshots: readonly Snapshot[] }>('snapshots');
+  const { value: snapshotList, refresh } = usePolledResource<{ readonly snapshots: readonly Snapshot[] }>('snapshots');
   const [name, setName] = useState('');
-  const [chosen, setChosen] = useState<Replacement | undefined>();
-  const take = async (): Promise<void> => {
-    await ask(at`snapshots/${name}`, { method: 'PUT' });
-    notify(`Took the snapshot ${line(name)}`);
+  const [pendingReplacement, setPendingReplacement] = useState<StateReplacement | undefined>();
+  const takeSnapshot = async (): Promise<void> => {
+    await requestApi(encodeApiPath`snapshots/${name}`, { method: 'PUT' });
+    notify(`Took the snapshot ${sanitizeLine(name)}`);
     setName('');
     refresh();
   };
@@ -24,25 +24,25 @@ export function Snapshots(): JSX.Element {
         <h2>Snapshots</h2>
         <p class="dim">Save all topics and groups, and restore them as often as you like. Clients stay connected.</p>
         <ul class="rows">
-          {(value?.snapshots ?? []).map((one) => (
-            <li key={one.name}>
-              <bdi class="name">{line(one.name)}</bdi>
+          {(snapshotList?.snapshots ?? []).map((snapshot) => (
+            <li key={snapshot.name}>
+              <bdi class="name">{sanitizeLine(snapshot.name)}</bdi>
               <small>
-                {moment(one.createdMs).slice(0, 19)}, {bytes(one.sizeBytes)}
+                {formatDateTime(snapshot.createdMs).slice(0, 19)}, {formatBytes(snapshot.sizeBytes)}
               </small>
-              <button onClick={() => setChosen(one)}>Restore</button>
+              <button onClick={() => setPendingReplacement(snapshot)}>Restore</button>
             </li>
           ))}
           <li>
             <span class="name">Same topics and groups, without records</span>
-            <button onClick={() => setChosen('clear')}>Clear</button>
+            <button onClick={() => setPendingReplacement('clear')}>Clear</button>
           </li>
           <li>
             <span class="name">Empty broker</span>
-            <button onClick={() => setChosen('reset')}>Reset</button>
+            <button onClick={() => setPendingReplacement('reset')}>Reset</button>
           </li>
         </ul>
-        <ChangeForm label="Take a snapshot" change={take} isDisabled={name === ''}>
+        <ChangeForm label="Take a snapshot" onSubmit={takeSnapshot} isDisabled={name === ''}>
           <input
             aria-label="Name of the snapshot"
             placeholder="Name"
@@ -51,7 +51,9 @@ export function Snapshots(): JSX.Element {
           />
         </ChangeForm>
       </section>
-      {chosen !== undefined && <ReplaceAll replacement={chosen} onClose={() => setChosen(undefined)} />}
+      {pendingReplacement !== undefined && (
+        <ReplaceStateDialog replacement={pendingReplacement} onClose={() => setPendingReplacement(undefined)} />
+      )}
     </>
   );
 }

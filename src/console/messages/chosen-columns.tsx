@@ -1,31 +1,36 @@
 /** The columns that the user has chosen for a topic. The address contains them, and this browser remembers them. */
 import type { JSX } from 'preact';
 import { useLayoutEffect, useMemo } from 'preact/hooks';
-import { choose, here } from '../here.ts';
-import { line } from '../plain.ts';
-import { base } from '../served-as.ts';
-import { columnsIn, type FieldColumn } from './field-columns.ts';
+import { updateQueryParams, currentLocation } from '../here.ts';
+import { sanitizeLine } from '../plain.ts';
+import { basePath } from '../served-as.ts';
+import { parseFieldColumns, type FieldColumn } from './field-columns.ts';
 
-const storedName = (topic: string): string => `blumfeld.columns${base}.${topic}`;
+const buildStorageKey = (topic: string): string => `blumfeld.columns${basePath}.${topic}`;
 
 /** The columns of an address take precedence. */
 export function useChosenColumns(topic: string): readonly FieldColumn[] {
-  const linked = here.value.query['columns'];
-  const list = linked ?? localStorage.getItem(storedName(topic)) ?? '';
+  const columnsParam = currentLocation.value.query['columns'];
+  const columnList = columnsParam ?? localStorage.getItem(buildStorageKey(topic)) ?? '';
   useLayoutEffect(() => {
-    if (linked === undefined && list !== '') choose({ columns: list });
-  }, [linked, list]);
-  return useMemo(() => columnsIn(list), [list]);
+    if (columnsParam === undefined && columnList !== '') updateQueryParams({ columns: columnList });
+  }, [columnsParam, columnList]);
+  return useMemo(() => parseFieldColumns(columnList), [columnList]);
 }
 
-const chosenTexts = (): readonly string[] => columnsIn(here.value.query['columns'] ?? '').map(({ text }) => text);
+const getSelectedColumnPaths = (): readonly string[] =>
+  parseFieldColumns(currentLocation.value.query['columns'] ?? '').map(({ text: columnPath }) => columnPath);
 
-export const isColumn = (text: string): boolean => chosenTexts().includes(text);
+export const isColumnSelected = (columnPath: string): boolean => getSelectedColumnPaths().includes(columnPath);
 
-export function toggleColumn(topic: string, text: string): void {
-  const list = (isColumn(text) ? chosenTexts().filter((one) => one !== text) : [...chosenTexts(), text]).join();
-  localStorage.setItem(storedName(topic), list);
-  choose({ columns: list });
+export function toggleColumn(topic: string, columnPath: string): void {
+  const columnList = (
+    isColumnSelected(columnPath)
+      ? getSelectedColumnPaths().filter((selectedPath) => selectedPath !== columnPath)
+      : [...getSelectedColumnPaths(), columnPath]
+  ).join();
+  localStorage.setItem(buildStorageKey(topic), columnList);
+  updateQueryParams({ columns: columnList });
 }
 
 interface ChosenColumnsProps {
@@ -38,9 +43,13 @@ export function ChosenColumns({ topic, columns }: ChosenColumnsProps): JSX.Eleme
   return (
     <div class="notice chips" role="group" aria-label="Columns">
       <span class="dim">Columns</span>
-      {columns.map(({ text, path }) => (
-        <button key={text} aria-label={`Hide the column ${line(text)}`} onClick={() => toggleColumn(topic, text)}>
-          <bdi class="mono name">{line(text)}</bdi>
+      {columns.map(({ text: columnPath, path }) => (
+        <button
+          key={columnPath}
+          aria-label={`Hide the column ${sanitizeLine(columnPath)}`}
+          onClick={() => toggleColumn(topic, columnPath)}
+        >
+          <bdi class="mono name">{sanitizeLine(columnPath)}</bdi>
           {path === undefined && <span class="bad">is neither a field nor a header</span>}
           <span class="dim">✕</span>
         </button>

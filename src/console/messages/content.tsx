@@ -3,81 +3,87 @@ import type { JSX } from 'preact';
 import { useMemo, useRef, useState } from 'preact/hooks';
 import { formatText } from '../../registry/records/plain/data-format.ts';
 import { isTimeHeader, numberInHeader } from '../../registry/records/plain/known-headers.ts';
-import { addressOf } from '../address.ts';
-import { bytes as size, moment, zone } from '../formatting.ts';
+import { buildPageUrl } from '../address.ts';
+import { formatBytes as size, formatDateTime, getTimeZone } from '../formatting.ts';
 import { CopyButton } from '../parts/copy.tsx';
 import { useIsWide } from '../parts/width.ts';
-import { line, plain } from '../plain.ts';
-import { useDecoded } from '../schemas/decoded.ts';
-import { detectFormat, hexDump, isJson } from './format.ts';
-import type { Encoded } from './message.ts';
-import { parsed } from '../parts/exact-json.ts';
-import { FieldButton, type FieldChoice, JsonTree } from '../parts/json-tree.tsx';
-import { save } from './download.ts';
+import { sanitizeLine, sanitizeText } from '../plain.ts';
+import { useDecodedContent } from '../schemas/decoded.ts';
+import { detectFormat, formatHexDump, isJson } from './format.ts';
+import type { EncodedContent } from './message.ts';
+import { parseExactJson } from '../parts/exact-json.ts';
+import { FieldButton, type FieldSelection, JsonTree } from '../parts/json-tree.tsx';
+import { downloadFile } from './download.ts';
 
 type View = 'tree' | 'text' | 'hex';
 
-interface ContentProps {
+interface RecordContentProps {
   readonly title: string;
-  readonly encoded: Encoded;
+  readonly encoded: EncodedContent;
   /** The name of the header, for the value of a header. */
   readonly header?: string;
   /** File name for saving, without its extension. */
-  readonly name: string;
-  readonly choice: FieldChoice;
+  readonly fileName: string;
+  readonly fieldSelection: FieldSelection;
 }
 
-const ENDINGS: Readonly<Record<string, string>> = { json: 'json', text: 'txt' };
+const FILE_EXTENSION_BY_FORMAT: Readonly<Record<string, string>> = { json: 'json', text: 'txt' };
 /** The width in pixels at which a hex dump has sixteen bytes in each row instead of eight. */
-const HEX_WIDTH = 570;
-const SHOWN_LETTERS = 200_000;
-const TEXT = new TextDecoder();
+const WIDE_HEX_DUMP_MIN_WIDTH_PX = 570;
+const MAX_DISPLAYED_CHARS = 200_000;
+const UTF8_DECODER = new TextDecoder();
 
-export function Content({ title, encoded, header, name, choice }: ContentProps): JSX.Element {
+export function RecordContent({ title, encoded, header, fileName, fieldSelection }: RecordContentProps): JSX.Element {
   const section = useRef<HTMLElement>(null);
-  const isWide = useIsWide(section, HEX_WIDTH);
+  const isWide = useIsWide(section, WIDE_HEX_DUMP_MIN_WIDTH_PX);
   const { base64, schemaHeader, format } = encoded;
   const content = useMemo(() => detectFormat(base64, schemaHeader), [base64, schemaHeader]);
   const { bytes, schema } = content;
-  const number = header === undefined ? undefined : numberInHeader(header, bytes);
-  const decoded = useDecoded(number === undefined ? encoded : { base64: null }, content);
-  const readable = number ?? decoded.text ?? (content.text || undefined);
-  const isTree = useMemo(() => readable !== undefined && isJson(readable), [readable]);
-  const [chosen, setChosen] = useState<View | undefined>();
+  const numericHeaderText = header === undefined ? undefined : numberInHeader(header, bytes);
+  const decoded = useDecodedContent(numericHeaderText === undefined ? encoded : { base64: null }, content);
+  const readableText = numericHeaderText ?? decoded.text ?? (content.text || undefined);
+  const isTree = useMemo(() => readableText !== undefined && isJson(readableText), [readableText]);
+  const [selectedView, setSelectedView] = useState<View | undefined>();
   // Many binary numbers begin like the id of a schema.
   const mayHaveSchema = header === undefined || header.endsWith('_schema_id');
   const hasSchema = format === undefined && (decoded.json !== undefined || (mayHaveSchema && content.format === 'schema'));
   const views: readonly View[] = isTree ? ['tree', 'text', 'hex'] : ['text', 'hex'];
-  const view = views.find((one) => one === chosen) ?? (readable === undefined ? 'hex' : views[0]);
-  const isNothing = bytes.length === 0 && !readable;
+  const view = views.find((viewName) => viewName === selectedView) ?? (readableText === undefined ? 'hex' : views[0]);
+  const isEmpty = bytes.length === 0 && !readableText;
   const text = useMemo(
-    () => (view === 'hex' ? hexDump(bytes, isWide ? 16 : 8) : (readable ?? TEXT.decode(bytes))),
-    [view, bytes, readable, isWide],
+    () => (view === 'hex' ? formatHexDump(bytes, isWide ? 16 : 8) : (readableText ?? UTF8_DECODER.decode(bytes))),
+    [view, bytes, readableText, isWide],
   );
   const isTime = header !== undefined && isTimeHeader(header) && /^\d{1,15}$/.test(text);
   return (
     <section ref={section} class={`content${header === undefined ? '' : ' is-small'}`}>
       <header>
         <h3>
-          <bdi>{header ? <FieldButton steps={[header]} choice={choice} /> : title}</bdi>
+          <bdi>{header ? <FieldButton pathSegments={[header]} fieldSelection={fieldSelection} /> : title}</bdi>
         </h3>
-        {isNothing ? <span class="dim">{content.format}</span> : <span class="dim">{size(bytes.length)}</span>}
+        {isEmpty ? <span class="dim">{content.format}</span> : <span class="dim">{size(bytes.length)}</span>}
         {hasSchema && <SchemaTag id={schema?.id} />}
-        {format !== undefined && decoded.json !== undefined && <bdi class="dim">{line(formatText(format))}</bdi>}
-        {!isNothing && (
+        {format !== undefined && decoded.json !== undefined && <bdi class="dim">{sanitizeLine(formatText(format))}</bdi>}
+        {!isEmpty && (
           <>
             <span class="room" />
             <span class="views" role="group" aria-label={`${title} as`}>
-              {views.map((one) => (
-                <button key={one} class="quiet" aria-pressed={one === view} onClick={() => setChosen(one)}>
-                  {one}
+              {views.map((viewName) => (
+                <button key={viewName} class="quiet" aria-pressed={viewName === view} onClick={() => setSelectedView(viewName)}>
+                  {viewName}
                 </button>
               ))}
             </span>
             <CopyButton text={text} />
             <button
               class="quiet"
-              onClick={() => save(`${name}.${ENDINGS[content.format] ?? 'bin'}`, 'application/octet-stream', bytes)}
+              onClick={() =>
+                downloadFile(
+                  `${fileName}.${FILE_EXTENSION_BY_FORMAT[content.format] ?? 'bin'}`,
+                  'application/octet-stream',
+                  bytes,
+                )
+              }
             >
               Save
             </button>
@@ -86,15 +92,17 @@ export function Content({ title, encoded, header, name, choice }: ContentProps):
       </header>
       {decoded.problem !== undefined && (hasSchema || format !== undefined) && (
         <p class="dim">
-          {plain(format === undefined ? decoded.problem : `Does not fit ${formatText(format)}: ${decoded.problem}`)}
+          {sanitizeText(format === undefined ? decoded.problem : `Does not fit ${formatText(format)}: ${decoded.problem}`)}
         </p>
       )}
-      {!isNothing && view === 'tree' && <JsonTree value={parsed(text)} choice={header === undefined ? choice : undefined} />}
-      {!isNothing && view !== 'tree' && (
+      {!isEmpty && view === 'tree' && (
+        <JsonTree value={parseExactJson(text)} fieldSelection={header === undefined ? fieldSelection : undefined} />
+      )}
+      {!isEmpty && view !== 'tree' && (
         <pre tabIndex={0} dir="auto" class={view === 'hex' ? 'hex' : undefined}>
-          {plain(text.slice(0, SHOWN_LETTERS))}
-          {isTime && <span class="dim">{` (${moment(Number(text))} ${zone()})`}</span>}
-          {text.length > SHOWN_LETTERS && '\n… Save the file to see the rest'}
+          {sanitizeText(text.slice(0, MAX_DISPLAYED_CHARS))}
+          {isTime && <span class="dim">{` (${formatDateTime(Number(text))} ${getTimeZone()})`}</span>}
+          {text.length > MAX_DISPLAYED_CHARS && '\n… Save the file to see the rest'}
         </pre>
       )}
     </section>
@@ -105,7 +113,7 @@ export function Content({ title, encoded, header, name, choice }: ContentProps):
 function SchemaTag({ id }: { readonly id: number | string | undefined }): JSX.Element {
   if (typeof id !== 'number') return <span class="tag">schema {id}</span>;
   return (
-    <a class="tag" href={addressOf(['schemas'], { id })} data-page>
+    <a class="tag" href={buildPageUrl(['schemas'], { id })} data-page>
       schema {id}
     </a>
   );

@@ -2,8 +2,8 @@
 import type { ComponentChildren, JSX } from 'preact';
 import { useLayoutEffect, useRef, useState } from 'preact/hooks';
 import type { TopicDescription } from '../../control/operations/topics.ts';
-import { fromField, toField } from '../formatting.ts';
-import { choose, here } from '../here.ts';
+import { fromDateTimeInput, toDateTimeInput } from '../formatting.ts';
+import { updateQueryParams, currentLocation } from '../here.ts';
 import { isReadOnly } from '../served-as.ts';
 import { Select } from '../parts/fields.tsx';
 import { isNarrow } from '../parts/width.ts';
@@ -12,14 +12,14 @@ import type { FieldColumn } from './field-columns.ts';
 import { PartitionChoice } from './partition-choice.tsx';
 import { SaveButton } from './save-button.tsx';
 import { SavedFilters } from './saved-filters.tsx';
-import type { Choice } from './source.ts';
+import type { MessageQuery } from './source.ts';
 
 interface MessageFiltersProps {
   readonly topic: TopicDescription;
-  readonly choice: Choice;
+  readonly messageQuery: MessageQuery;
   readonly columns: readonly FieldColumn[];
   onProduce(): void;
-  onReadAgain(): void;
+  onRefresh(): void;
   readonly isPaused: boolean;
   onPause(isPaused: boolean): void;
   /** The controls that choose formats. */
@@ -27,31 +27,31 @@ interface MessageFiltersProps {
 }
 
 export function MessageFilters(props: MessageFiltersProps): JSX.Element {
-  const { topic, choice, columns, onProduce, onReadAgain, isPaused, onPause, children } = props;
-  const { from = 'newest', live } = here.value.query;
+  const { topic, messageQuery, columns, onProduce, onRefresh, isPaused, onPause, children } = props;
+  const { from = 'newest', live } = currentLocation.value.query;
   const isLive = live !== undefined;
   const [isOpen, setOpen] = useState(false);
-  const isFolded = isNarrow.value && !isOpen;
-  const active = activeFilters(choice);
+  const isCollapsed = isNarrow.value && !isOpen;
+  const activeFilterCount = countActiveFilters(messageQuery);
   return (
     <>
       {/* A style hides these controls, because a notice can open the dialog of a folded one. */}
-      <div class={`filters can-fold${isFolded ? ' is-folded' : ''}`}>
+      <div class={`filters can-fold${isCollapsed ? ' is-folded' : ''}`}>
         {isNarrow.value && (
           <button
-            class={`fold${active > 0 ? ' is-active' : ''}`}
+            class={`fold${activeFilterCount > 0 ? ' is-active' : ''}`}
             aria-expanded={isOpen}
-            data-filter={isFolded || undefined}
+            data-filter={isCollapsed || undefined}
             onClick={() => setOpen(!isOpen)}
           >
-            Filters{active > 0 && ` (${active})`}
+            Filters{activeFilterCount > 0 && ` (${activeFilterCount})`}
           </button>
         )}
-        <From from={from} isLive={isLive} />
+        <StartPositionSelect from={from} isLive={isLive} />
         {topic.partitions.length > 1 && <PartitionChoice partitions={topic.partitions} />}
         {children}
         <span class="room" />
-        <button aria-pressed={isLive} onClick={() => choose({ live: isLive ? undefined : 'yes', from: undefined })}>
+        <button aria-pressed={isLive} onClick={() => updateQueryParams({ live: isLive ? undefined : 'yes', from: undefined })}>
           <span class={`dot${isLive && !isPaused ? ' beats' : ''}`} aria-hidden="true" /> Live
         </button>
         {isLive && (
@@ -59,43 +59,43 @@ export function MessageFilters(props: MessageFiltersProps): JSX.Element {
             Pause
           </button>
         )}
-        {!isLive && <button onClick={onReadAgain}>Refresh</button>}
-        {topic.records > 0 && <SaveButton choice={choice} columns={columns} />}
+        {!isLive && <button onClick={onRefresh}>Refresh</button>}
+        {topic.records > 0 && <SaveButton messageQuery={messageQuery} columns={columns} />}
         {!isReadOnly && (
           <button class="main" onClick={onProduce}>
             Produce
           </button>
         )}
       </div>
-      <div class="filters" hidden={isFolded}>
+      <div class="filters" hidden={isCollapsed}>
         <KeyFilter />
         <Filter name="value" label="Value contains" />
         <Filter name="header" label="Header contains" />
         <Filter name="where" label="Expression" hint="Expression, such as value.total > 100" />
         <SavedFilters topic={topic.name} />
       </div>
-      {!isFolded && <ChosenColumns topic={topic.name} columns={columns} />}
+      {!isCollapsed && <ChosenColumns topic={topic.name} columns={columns} />}
     </>
   );
 }
 
-const activeFilters = ({ from, partition, key, exactKey, value, header, where }: Choice): number =>
-  [from !== 'newest', partition, key, exactKey, value, header, where].filter(Boolean).length;
+const countActiveFilters = ({ from, partition, key, exactKey, value, header, where: filterExpression }: MessageQuery): number =>
+  [from !== 'newest', partition, key, exactKey, value, header, filterExpression].filter(Boolean).length;
 
 const KEY_FILTERS = { key: 'Key contains', exactKey: 'Key is' } as const;
 
 function KeyFilter(): JSX.Element {
-  const { key, exactKey } = here.value.query;
-  const [chosen, setChosen] = useState<keyof typeof KEY_FILTERS>('key');
-  const name = exactKey !== undefined ? 'exactKey' : key !== undefined ? 'key' : chosen;
-  const change = (to: keyof typeof KEY_FILTERS): void => {
-    setChosen(to);
-    choose({ key: undefined, exactKey: undefined, [to]: key ?? exactKey });
+  const { key, exactKey } = currentLocation.value.query;
+  const [selectedKeyFilter, setSelectedKeyFilter] = useState<keyof typeof KEY_FILTERS>('key');
+  const name = exactKey !== undefined ? 'exactKey' : key !== undefined ? 'key' : selectedKeyFilter;
+  const handleChange = (newKind: keyof typeof KEY_FILTERS): void => {
+    setSelectedKeyFilter(newKind);
+    updateQueryParams({ key: undefined, exactKey: undefined, [newKind]: key ?? exactKey });
   };
   return (
     <span class="joined">
-      <Select aria-label="Compare keys" value={name} options={KEY_FILTERS} onChange={change} />
-      <Filter key={name} name={name} label={KEY_FILTERS[name]} hint="" isFirst />
+      <Select aria-label="Compare keys" value={name} options={KEY_FILTERS} onChange={handleChange} />
+      <Filter key={name} name={name} label={KEY_FILTERS[name]} hint="" isShortcutTarget />
     </span>
   );
 }
@@ -106,13 +106,13 @@ interface FilterProps {
   readonly label: string;
   /** Shown in the empty field. Default: the label. */
   readonly hint?: string;
-  readonly isFirst?: boolean;
+  readonly isShortcutTarget?: boolean;
 }
 
 /** A filter that applies when the user presses Enter or leaves the field, because each change searches the topic again. */
-function Filter({ name, label, hint = label, isFirst }: FilterProps): JSX.Element {
+function Filter({ name, label, hint = label, isShortcutTarget }: FilterProps): JSX.Element {
   const field = useRef<HTMLInputElement>(null);
-  const value = here.value.query[name] ?? '';
+  const value = currentLocation.value.query[name] ?? '';
   useLayoutEffect(() => {
     if (field.current !== null) field.current.value = value;
   }, [value]);
@@ -121,57 +121,58 @@ function Filter({ name, label, hint = label, isFirst }: FilterProps): JSX.Elemen
       ref={field}
       type="search"
       class={`filter is-${name}${value === '' ? '' : ' is-active'}`}
-      data-filter={isFirst}
+      data-filter={isShortcutTarget}
       placeholder={hint}
       aria-label={label}
       spellcheck={false}
-      onChange={(event) => choose({ [name]: event.currentTarget.value })}
+      onChange={(event) => updateQueryParams({ [name]: event.currentTarget.value })}
     />
   );
 }
 
-type Kind = 'newest' | 'earliest' | 'offset' | 'time';
+type StartPositionKind = 'newest' | 'earliest' | 'offset' | 'time';
 
-const KINDS: Readonly<Record<Kind, string>> = {
+const START_POSITION_LABELS: Readonly<Record<StartPositionKind, string>> = {
   newest: 'Newest first',
   earliest: 'From the beginning',
   offset: 'From an offset',
   time: 'From a time',
 };
 
-function kindOf(from: string): Kind {
+function classifyStartPosition(from: string): StartPositionKind {
   if (from === 'newest' || from === 'earliest') return from;
   return /^\d+$/.test(from) ? 'offset' : 'time';
 }
 
-function From({ from, isLive }: { readonly from: string; readonly isLive: boolean }): JSX.Element {
-  const [kind, setKind] = useState(kindOf(from));
-  const chosen = isLive ? 'newest' : kind;
-  const change = (to: Kind): void => {
-    setKind(to);
-    if (to === 'newest' || to === 'earliest') choose({ from: to === 'newest' ? undefined : to, live: undefined });
+function StartPositionSelect({ from, isLive }: { readonly from: string; readonly isLive: boolean }): JSX.Element {
+  const [kind, setKind] = useState(classifyStartPosition(from));
+  const selectedKind = isLive ? 'newest' : kind;
+  const handleChange = (newKind: StartPositionKind): void => {
+    setKind(newKind);
+    if (newKind === 'newest' || newKind === 'earliest')
+      updateQueryParams({ from: newKind === 'newest' ? undefined : newKind, live: undefined });
   };
   return (
     <>
-      <Select aria-label="Order" value={chosen} options={KINDS} onChange={change} />
-      {chosen === 'offset' && (
+      <Select aria-label="Order" value={selectedKind} options={START_POSITION_LABELS} onChange={handleChange} />
+      {selectedKind === 'offset' && (
         <input
           type="number"
           min="0"
           class="offset"
           aria-label="Offset"
           placeholder="Offset"
-          defaultValue={kindOf(from) === 'offset' ? from : ''}
-          onChange={(event) => choose({ from: event.currentTarget.value, live: undefined })}
+          defaultValue={classifyStartPosition(from) === 'offset' ? from : ''}
+          onChange={(event) => updateQueryParams({ from: event.currentTarget.value, live: undefined })}
         />
       )}
-      {chosen === 'time' && (
+      {selectedKind === 'time' && (
         <input
           type="datetime-local"
           step="1"
           aria-label="Time"
-          defaultValue={kindOf(from) === 'time' ? toField(from) : ''}
-          onChange={(event) => choose({ from: fromField(event.currentTarget.value), live: undefined })}
+          defaultValue={classifyStartPosition(from) === 'time' ? toDateTimeInput(from) : ''}
+          onChange={(event) => updateQueryParams({ from: fromDateTimeInput(event.currentTarget.value), live: undefined })}
         />
       )}
     </>

@@ -5,101 +5,112 @@ import { useEffect, useState } from 'preact/hooks';
 import { type DataFormat, formatText, parseFormat } from '../../registry/records/plain/data-format.ts';
 import type { RecordPart } from '../../registry/records/schema-id.ts';
 import { Select } from '../parts/fields.tsx';
-import { onDemand } from '../parts/on-demand.tsx';
-import { line } from '../plain.ts';
+import { createLazyComponent } from '../parts/on-demand.tsx';
+import { sanitizeLine } from '../plain.ts';
 import { type ChosenFormat, chooseFormat } from './chosen-formats.ts';
 import { detectFormat } from './format.ts';
-import { FORMAT_TITLES, titleOf } from './format-titles.ts';
-import type { Guesses } from './guess.ts';
-import { PARTS } from './message.ts';
+import { FORMAT_TITLES, buildFormatTitle } from './format-titles.ts';
+import type { FormatGuesses } from './guess.ts';
+import { RECORD_PARTS } from './message.ts';
 import type { MessageReader } from './message-reader.ts';
-import type { Choice } from './source.ts';
+import type { MessageQuery } from './source.ts';
 
-const FormatDialog = onDemand(async () => (await import('./format-dialog.tsx')).FormatDialog);
+const FormatDialog = createLazyComponent(async () => (await import('./format-dialog.tsx')).FormatDialog);
 
 /** The part whose dialog is open. */
-const edited = signal<RecordPart | undefined>(undefined);
+const partBeingEdited = signal<RecordPart | undefined>(undefined);
 
 const LABELS = { key: 'Key', value: 'Value' };
-const USUAL = { key: ['time-window:text', 'session-window:text'], value: ['gzip:text'] };
-const OTHER = 'other';
+const COMMON_WRAPPED_FORMATS = { key: ['time-window:text', 'session-window:text'], value: ['gzip:text'] };
+const OTHER_FORMAT_OPTION = 'other';
 
 interface FormatProps {
   readonly topic: string;
   readonly part: RecordPart;
-  readonly chosen: ChosenFormat;
+  readonly chosenFormat: ChosenFormat;
 }
 
-export function FormatChoice({ topic, part, chosen: { format, withoutFile } }: FormatProps): JSX.Element {
-  const current = format === undefined ? '' : formatText(format);
-  const texts = new Set(['', ...Object.keys(FORMAT_TITLES), ...USUAL[part], current]);
-  const isOpen = edited.value === part;
-  const close = (): void => void (edited.value = undefined);
+export function FormatChoice({ topic, part, chosenFormat: { format, formatMissingSchema } }: FormatProps): JSX.Element {
+  const currentFormatText = format === undefined ? '' : formatText(format);
+  const formatTexts = new Set(['', ...Object.keys(FORMAT_TITLES), ...COMMON_WRAPPED_FORMATS[part], currentFormatText]);
+  const isOpen = partBeingEdited.value === part;
+  const close = (): void => void (partBeingEdited.value = undefined);
   useEffect(() => close, []);
-  const change = (text: string): void => {
-    if (text === OTHER) edited.value = part;
-    else if (text !== current) chooseFormat(topic, part, text === '' ? undefined : parseFormat(text));
+  const handleChange = (text: string): void => {
+    if (text === OTHER_FORMAT_OPTION) partBeingEdited.value = part;
+    else if (text !== currentFormatText) chooseFormat(topic, part, text === '' ? undefined : parseFormat(text));
   };
   return (
     <>
       <Select
         aria-label={`Format of the ${part}s`}
-        value={isOpen ? OTHER : current}
+        value={isOpen ? OTHER_FORMAT_OPTION : currentFormatText}
         options={[
-          ...[...texts].map((text) => [text, `${LABELS[part]}: ${text ? titleOf(parseFormat(text)) : 'automatic'}`] as const),
-          [OTHER, '.proto, .avsc or other …'],
+          ...[...formatTexts].map(
+            (text) => [text, `${LABELS[part]}: ${text ? buildFormatTitle(parseFormat(text)) : 'automatic'}`] as const,
+          ),
+          [OTHER_FORMAT_OPTION, '.proto, .avsc or other …'],
         ]}
-        onChange={change}
+        onChange={handleChange}
       />
-      {isOpen && <FormatDialog topic={topic} part={part} before={format ?? withoutFile} onClose={close} />}
+      {isOpen && <FormatDialog topic={topic} part={part} initialFormat={format ?? formatMissingSchema} onClose={close} />}
     </>
   );
 }
 
 interface FormatNoticesProps {
-  readonly choice: Choice;
-  readonly chosen: Readonly<Record<RecordPart, ChosenFormat>>;
-  readonly reading: MessageReader;
+  readonly messageQuery: MessageQuery;
+  readonly chosenFormats: Readonly<Record<RecordPart, ChosenFormat>>;
+  readonly reader: MessageReader;
 }
 
-export function FormatNotices({ choice, chosen, reading }: FormatNoticesProps): JSX.Element {
-  const guesses = useGuesses(choice, reading);
-  const { topic, key, exactKey, value, where } = choice;
+export function FormatNotices({ messageQuery, chosenFormats, reader }: FormatNoticesProps): JSX.Element {
+  const guesses = useGuesses(messageQuery, reader);
+  const { topic, key, exactKey, value, where: filterExpression } = messageQuery;
   const filters = { key: key ?? exactKey, value };
-  const notices = PARTS.map((part) => {
-    const { format, withoutFile, problem } = chosen[part];
+  const notices = RECORD_PARTS.map((part) => {
+    const { format, formatMissingSchema, problem } = chosenFormats[part];
     if (format !== undefined) return null;
     const guess = guesses?.[part];
-    const isCompared = (filters[part] ?? (where?.includes(part) || undefined)) !== undefined;
-    const open = (label: string): JSX.Element => <button onClick={() => (edited.value = part)}>{label}</button>;
-    const instead = `The ${part}s are shown and searched without this format.`;
+    const isPartFiltered = (filters[part] ?? (filterExpression?.includes(part) || undefined)) !== undefined;
+    const renderDialogButton = (label: string): JSX.Element => (
+      <button onClick={() => (partBeingEdited.value = part)}>{label}</button>
+    );
+    const fallbackNote = `The ${part}s are shown and searched without this format.`;
     if (problem !== undefined)
-      return notice(part, true, `The link's format is wrong: ${problem}. ${instead}`, open('Choose a format'));
-    if (withoutFile !== undefined)
-      return notice(
+      return renderNotice(
         part,
         true,
-        `The link names ${withoutFile.file}, which this browser does not have. ${instead}`,
-        open('Choose the file'),
+        `The link's format is wrong: ${problem}. ${fallbackNote}`,
+        renderDialogButton('Choose a format'),
+      );
+    if (formatMissingSchema !== undefined)
+      return renderNotice(
+        part,
+        true,
+        `The link names ${formatMissingSchema.file}, which this browser does not have. ${fallbackNote}`,
+        renderDialogButton('Choose the file'),
       );
     if (guess === undefined) return null;
-    const asText = isCompared ? ' Without a format, filters compare their bytes as text.' : '';
+    const textComparisonNote = isPartFiltered ? ' Without a format, filters compare their bytes as text.' : '';
     if (guess.format === undefined)
-      return isCompared ? notice(part, true, `Some ${part}s are binary.${asText}`, open('Choose a format')) : null;
-    const text = `A guess: the ${part}s have the format ${titleOf(guess.format)} (the newest is ${guess.example}).${asText}`;
-    return notice(part, isCompared, text, <Use topic={topic} part={part} format={guess.format} />);
+      return isPartFiltered
+        ? renderNotice(part, true, `Some ${part}s are binary.${textComparisonNote}`, renderDialogButton('Choose a format'))
+        : null;
+    const text = `A guess: the ${part}s have the format ${buildFormatTitle(guess.format)} (the newest is ${guess.example}).${textComparisonNote}`;
+    return renderNotice(part, isPartFiltered, text, <UseFormatButton topic={topic} part={part} format={guess.format} />);
   });
   return <>{notices}</>;
 }
 
-const notice = (part: RecordPart, isWarning: boolean, text: string, action: JSX.Element): JSX.Element => (
+const renderNotice = (part: RecordPart, isWarning: boolean, text: string, action: JSX.Element): JSX.Element => (
   <div key={part} class={isWarning ? 'notice warn' : 'notice'} role="status">
-    <span>{line(text)}</span>
+    <span>{sanitizeLine(text)}</span>
     {action}
   </div>
 );
 
-function Use({
+function UseFormatButton({
   topic,
   part,
   format,
@@ -112,27 +123,31 @@ function Use({
 }
 
 /** Number of rows that show whether a topic has binary data. */
-const LOOKED = 50;
+const INSPECTED_ROW_COUNT = 50;
 
 /** Samples the topic once, when the list has binary data, or when filters may hide such data. */
-function useGuesses({ topic, formats, key, exactKey, value, where }: Choice, reading: MessageReader): Guesses | undefined {
-  const [guesses, setGuesses] = useState<Guesses | undefined>();
-  const rows = reading.rows.slice(0, LOOKED);
-  const [isWanted, setWanted] = useState(false);
+function useGuesses(
+  { topic, formats, key, exactKey, value, where: filterExpression }: MessageQuery,
+  reader: MessageReader,
+): FormatGuesses | undefined {
+  const [guesses, setGuesses] = useState<FormatGuesses | undefined>();
+  const rows = reader.rows.slice(0, INSPECTED_ROW_COUNT);
+  const [shouldGuess, setShouldGuess] = useState(false);
   useEffect(() => {
-    const open = PARTS.filter((part) => formats?.[part] === undefined);
+    const partsWithoutFormat = RECORD_PARTS.filter((part) => formats?.[part] === undefined);
     const isBinary = (base64: string | null): boolean => ['binary', 'schema'].includes(detectFormat(base64).format);
-    const isFiltered = (key ?? exactKey ?? value ?? where) !== undefined;
-    if (!isWanted && open.some((part) => isFiltered || rows.some((row) => isBinary(row[part])))) setWanted(true);
-  }, [reading, rows.length]);
+    const isFiltered = (key ?? exactKey ?? value ?? filterExpression) !== undefined;
+    if (!shouldGuess && partsWithoutFormat.some((part) => isFiltered || rows.some((row) => isBinary(row[part]))))
+      setShouldGuess(true);
+  }, [reader, rows.length]);
   useEffect(() => {
-    if (!isWanted) return;
-    const ended = new AbortController();
+    if (!shouldGuess) return;
+    const abortController = new AbortController();
     import('./guess.ts')
-      .then(({ guessesFor }) => guessesFor(topic, ended.signal))
+      .then(({ guessTopicFormats }) => guessTopicFormats(topic, abortController.signal))
       // The list reports why the topic cannot be read.
-      .then(setGuesses, () => setWanted(false));
-    return () => ended.abort();
-  }, [topic, isWanted]);
+      .then(setGuesses, () => setShouldGuess(false));
+    return () => abortController.abort();
+  }, [topic, shouldGuess]);
   return guesses;
 }

@@ -4,84 +4,98 @@ import { useEffect, useMemo, useState } from 'preact/hooks';
 import { getErrorMessage } from '../../basics/thrown.ts';
 import type { DataFormat, WrapperName } from '../../registry/records/plain/data-format.ts';
 import type { RecordPart } from '../../registry/records/schema-id.ts';
-import { count, counted } from '../formatting.ts';
+import { formatNumber, formatCountWithNoun } from '../formatting.ts';
 import { ChangeForm } from '../parts/change.tsx';
 import { Dialog } from '../parts/dialog.tsx';
 import { Field, LongTextField, SelectField } from '../parts/fields.tsx';
-import { line } from '../plain.ts';
-import { decodedContent } from '../schemas/decoded.ts';
-import { draftOf } from '../schemas/decoding.ts';
+import { sanitizeLine } from '../plain.ts';
+import { decodeContent } from '../schemas/decoded.ts';
+import { createRecordDraft } from '../schemas/decoding.ts';
 import { chooseFormat } from './chosen-formats.ts';
 import { FORMAT_TITLES, WRAPPER_TITLES } from './format-titles.ts';
-import { samplesOf } from './guess.ts';
-import type { Encoded } from './message.ts';
-import { filesOf, isProtobuf, joined, messagesOf, readFiles, referencesOf, type SchemaFile } from './schema-files.ts';
+import { fetchSamples } from './guess.ts';
+import type { EncodedContent } from './message.ts';
+import {
+  listSchemaFiles,
+  isProtobuf,
+  mergeSchemaFiles,
+  listProtobufMessages,
+  readFiles,
+  resolveSchemaReferences,
+  type SchemaFile,
+} from './schema-files.ts';
 
 interface FormatDialogProps {
   readonly topic: string;
   readonly part: RecordPart;
-  readonly before: DataFormat | undefined;
+  readonly initialFormat: DataFormat | undefined;
   onClose(): void;
 }
 
-const NAMES = { protobuf: 'Protobuf', avro: 'Avro', ...FORMAT_TITLES };
-const ENDINGS: Readonly<Record<string, string | undefined>> = { protobuf: '.proto', avro: '.avsc' };
-const SHOWN_LETTERS = 300;
+const FORMAT_LABELS = { protobuf: 'Protobuf', avro: 'Avro', ...FORMAT_TITLES };
+const FILE_EXTENSION_BY_FORMAT: Readonly<Record<string, string | undefined>> = { protobuf: '.proto', avro: '.avsc' };
+const MAX_VERDICT_CHARS = 300;
 
-interface Trial {
+interface FormatTestResult {
   /** Undefined if the format cannot be used. */
   readonly format?: DataFormat;
   readonly messages?: readonly string[];
   readonly verdict: string;
-  readonly isBad: boolean;
+  readonly isError: boolean;
 }
 
-export function FormatDialog({ topic, part, before, onClose }: FormatDialogProps): JSX.Element {
-  const [name, setName] = useState(before?.name ?? 'protobuf');
-  const [wrappers, setWrappers] = useState(before?.wrappers ?? []);
-  const [files, setFiles] = useState(() => filesOf(before));
-  const [message, setMessage] = useState(before?.message);
-  const [trial, setTrial] = useState<Trial & { readonly of?: object }>();
+export function FormatDialog({ topic, part, initialFormat, onClose }: FormatDialogProps): JSX.Element {
+  const [name, setName] = useState(initialFormat?.name ?? 'protobuf');
+  const [wrappers, setWrappers] = useState(initialFormat?.wrappers ?? []);
+  const [files, setFiles] = useState(() => listSchemaFiles(initialFormat));
+  const [message, setMessage] = useState(initialFormat?.message);
+  const [testResult, setTestResult] = useState<FormatTestResult & { readonly testedFormat?: object }>();
   const samples = useSamples(topic, part);
-  const ending = ENDINGS[name];
-  const [main, ...others] = files;
+  const extension = FILE_EXTENSION_BY_FORMAT[name];
+  const [mainFile, ...importedFiles] = files;
   // A pasted schema keeps the name in the link, so that the link works in this browser from now on.
-  const file = [main?.name, before?.file].find((one) => ending && one?.toLowerCase().endsWith(ending)) ?? `${part}${ending}`;
-  const wanted = useMemo<DataFormat>(
-    () => (ending === undefined ? { wrappers, name } : { wrappers, name, file, message, schema: main?.schema ?? '' }),
+  const file =
+    [mainFile?.name, initialFormat?.file].find((fileName) => extension && fileName?.toLowerCase().endsWith(extension)) ??
+    `${part}${extension}`;
+  const candidateFormat = useMemo<DataFormat>(
+    () => (extension === undefined ? { wrappers, name } : { wrappers, name, file, message, schema: mainFile?.schema ?? '' }),
     [name, wrappers, files, message],
   );
   useEffect(() => {
-    let isGone = false;
-    void tried(wanted, others, samples, part).then((result) => isGone || setTrial({ ...result, of: wanted }));
+    let isCancelled = false;
+    void testFormat(candidateFormat, importedFiles, samples, part).then(
+      (result) => isCancelled || setTestResult({ ...result, testedFormat: candidateFormat }),
+    );
     return () => {
-      isGone = true;
+      isCancelled = true;
     };
-  }, [wanted, samples]);
+  }, [candidateFormat, samples]);
 
-  const open = async (chosen: readonly File[]): Promise<void> => {
+  const addFiles = async (selectedFiles: readonly File[]): Promise<void> => {
     try {
-      const added = await readFiles(chosen);
-      setFiles(await joined(files, added, added.find((one) => one.name === before?.file)?.name));
-      setName(isProtobuf(added[0]) ? 'protobuf' : 'avro');
+      const addedFiles = await readFiles(selectedFiles);
+      setFiles(
+        await mergeSchemaFiles(files, addedFiles, addedFiles.find((schemaFile) => schemaFile.name === initialFormat?.file)?.name),
+      );
+      setName(isProtobuf(addedFiles[0]) ? 'protobuf' : 'avro');
     } catch (error) {
-      setTrial({ verdict: getErrorMessage(error), isBad: true });
+      setTestResult({ verdict: getErrorMessage(error), isError: true });
     }
   };
-  const format = trial?.of === wanted ? trial.format : undefined;
-  const messages = trial?.messages ?? [];
-  const shownMessage = messages.find((one) => one === message) ?? trial?.format?.message ?? '';
+  const format = testResult?.testedFormat === candidateFormat ? testResult.format : undefined;
+  const messages = testResult?.messages ?? [];
+  const shownMessage = messages.find((messageName) => messageName === message) ?? testResult?.format?.message ?? '';
   return (
     <Dialog title={`Format of the ${part}s of ${topic}`} class="wide" onClose={onClose}>
       <ChangeForm
         label="Use this format"
         isLocal
         isDisabled={format === undefined}
-        change={async () => chooseFormat(topic, part, format)}
+        onSubmit={async () => chooseFormat(topic, part, format)}
         onClose={onClose}
       >
         <div class="fields">
-          <SelectField<DataFormat['name']> label="Format" value={name} options={NAMES} onChange={setName} />
+          <SelectField<DataFormat['name']> label="Format" value={name} options={FORMAT_LABELS} onChange={setName} />
           <SelectField<WrapperName | ''>
             label="Inside"
             value={wrappers[0] ?? ''}
@@ -92,53 +106,53 @@ export function FormatDialog({ topic, part, before, onClose }: FormatDialogProps
         {messages.length > 1 && (
           <SelectField
             label="Message"
-            hint={line(shownMessage)}
+            hint={sanitizeLine(shownMessage)}
             value={shownMessage}
-            options={messages.map((one) => [one, messageTitle(one)] as const)}
+            options={messages.map((messageName) => [messageName, formatMessageName(messageName)] as const)}
             onChange={setMessage}
           />
         )}
-        {ending !== undefined && (
+        {extension !== undefined && (
           <>
             <Field
               label="Files"
               hint="The schema and the files that it imports, at once or one after another. They stay in this browser: a link contains only the name."
             >
-              {(named) => (
+              {(inputProps) => (
                 <input
-                  {...named}
+                  {...inputProps}
                   type="file"
                   multiple
                   accept=".proto,.avsc"
                   onChange={({ currentTarget }) => {
-                    if (currentTarget.files?.length) void open([...currentTarget.files]);
+                    if (currentTarget.files?.length) void addFiles([...currentTarget.files]);
                     // The list below names the files, and the same file can be chosen again after a change.
                     currentTarget.value = '';
                   }}
                 />
               )}
             </Field>
-            {files.some((one) => one.name !== '') && (
+            {files.some((schemaFile) => schemaFile.name !== '') && (
               <div class="chips" role="group" aria-label="Chosen schemas">
-                {files.map((one) => (
+                {files.map((schemaFile) => (
                   <button
-                    key={one.name}
+                    key={schemaFile.name}
                     type="button"
-                    aria-label={`Remove ${line(one.name || file)}`}
-                    onClick={() => setFiles(files.filter((other) => other !== one))}
+                    aria-label={`Remove ${sanitizeLine(schemaFile.name || file)}`}
+                    onClick={() => setFiles(files.filter((other) => other !== schemaFile))}
                   >
-                    <bdi class="mono name">{line(one.name || file)}</bdi>
+                    <bdi class="mono name">{sanitizeLine(schemaFile.name || file)}</bdi>
                     <span class="dim">✕</span>
                   </button>
                 ))}
               </div>
             )}
-            {others.length > 0 && (
+            {importedFiles.length > 0 && (
               <SelectField
                 label="Main file"
-                hint={line(file)}
+                hint={sanitizeLine(file)}
                 value="0"
-                options={files.map((one, index) => [String(index), line(one.name)] as const)}
+                options={files.map((schemaFile, index) => [String(index), sanitizeLine(schemaFile.name)] as const)}
                 onChange={(index) =>
                   setFiles(files.toSorted((a, b) => Number(b === files[+index]) - Number(a === files[+index])))
                 }
@@ -147,14 +161,14 @@ export function FormatDialog({ topic, part, before, onClose }: FormatDialogProps
             <LongTextField
               label="Schema"
               rows={10}
-              placeholder={`Or paste the content of the ${ending} file here`}
-              value={main?.schema ?? ''}
-              onChange={(schema) => setFiles([{ name: main?.name ?? '', schema }, ...others])}
+              placeholder={`Or paste the content of the ${extension} file here`}
+              value={mainFile?.schema ?? ''}
+              onChange={(schema) => setFiles([{ name: mainFile?.name ?? '', schema }, ...importedFiles])}
             />
           </>
         )}
-        <p class={trial?.isBad === true ? 'verdict error' : 'verdict'} role="status">
-          {line(trial?.verdict ?? '')}
+        <p class={testResult?.isError === true ? 'verdict error' : 'verdict'} role="status">
+          {sanitizeLine(testResult?.verdict ?? '')}
         </p>
       </ChangeForm>
     </Dialog>
@@ -162,46 +176,46 @@ export function FormatDialog({ topic, part, before, onClose }: FormatDialogProps
 }
 
 /** The name comes before the package, because a narrow field cuts off the end. */
-const messageTitle = (fullName: string): string => line(fullName.replace(/^(.*)\.(.*)$/, '$2 ($1)'));
+const formatMessageName = (fullName: string): string => sanitizeLine(fullName.replace(/^(.*)\.(.*)$/, '$2 ($1)'));
 
-const NO_SAMPLES: readonly Encoded[] = [];
+const NO_SAMPLES: readonly EncodedContent[] = [];
 
-function useSamples(topic: string, part: RecordPart): readonly Encoded[] {
+function useSamples(topic: string, part: RecordPart): readonly EncodedContent[] {
   const [samples, setSamples] = useState(NO_SAMPLES);
   useEffect(() => {
-    const ended = new AbortController();
-    samplesOf(topic, ended.signal).then(
-      (all) => setSamples(all[part]),
+    const abortController = new AbortController();
+    fetchSamples(topic, abortController.signal).then(
+      (samplesByPart) => setSamples(samplesByPart[part]),
       () => undefined,
     );
-    return () => ended.abort();
+    return () => abortController.abort();
   }, [topic, part]);
   return samples;
 }
 
-async function tried(
-  wanted: DataFormat,
-  others: readonly SchemaFile[],
-  samples: readonly Encoded[],
+async function testFormat(
+  candidateFormat: DataFormat,
+  importedFiles: readonly SchemaFile[],
+  samples: readonly EncodedContent[],
   part: RecordPart,
-): Promise<Trial> {
-  if (wanted.schema?.trim() === '') return { verdict: '', isBad: false };
+): Promise<FormatTestResult> {
+  if (candidateFormat.schema?.trim() === '') return { verdict: '', isError: false };
   let messages: readonly string[] = [];
   try {
-    messages = await messagesOf(wanted);
-    const named = messages.find((one) => `.${one}`.endsWith(`.${wanted.message}`));
-    const message = named ?? (messages.length > 1 ? messages[0] : undefined);
-    const format = { ...wanted, message, references: await referencesOf(wanted, others) };
-    await draftOf(format);
-    if (samples.length === 0) return { format, messages, verdict: '', isBad: false };
-    const decoded = await Promise.all(samples.map((sample) => decodedContent({ ...sample, format })));
-    const misfits = decoded.filter(({ problem }) => problem !== undefined);
+    messages = await listProtobufMessages(candidateFormat);
+    const matchingMessage = messages.find((messageName) => `.${messageName}`.endsWith(`.${candidateFormat.message}`));
+    const message = matchingMessage ?? (messages.length > 1 ? messages[0] : undefined);
+    const format = { ...candidateFormat, message, references: await resolveSchemaReferences(candidateFormat, importedFiles) };
+    await createRecordDraft(format);
+    if (samples.length === 0) return { format, messages, verdict: '', isError: false };
+    const decodedSamples = await Promise.all(samples.map((sample) => decodeContent({ ...sample, format })));
+    const failedSamples = decodedSamples.filter(({ problem }) => problem !== undefined);
     const verdict =
-      misfits.length === 0
-        ? `The format fits the newest ${counted(samples.length, part)}, such as ${decoded[0]?.text}`
-        : `The format does not fit ${count(misfits.length)} of the newest ${counted(samples.length, part)}: ${misfits[0]?.problem}`;
-    return { format, messages, verdict: verdict.slice(0, SHOWN_LETTERS), isBad: misfits.length > 0 };
+      failedSamples.length === 0
+        ? `The format fits the newest ${formatCountWithNoun(samples.length, part)}, such as ${decodedSamples[0]?.text}`
+        : `The format does not fit ${formatNumber(failedSamples.length)} of the newest ${formatCountWithNoun(samples.length, part)}: ${failedSamples[0]?.problem}`;
+    return { format, messages, verdict: verdict.slice(0, MAX_VERDICT_CHARS), isError: failedSamples.length > 0 };
   } catch (error) {
-    return { messages, verdict: getErrorMessage(error), isBad: true };
+    return { messages, verdict: getErrorMessage(error), isError: true };
   }
 }

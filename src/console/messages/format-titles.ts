@@ -1,6 +1,6 @@
 /** The names of formats in menus and sentences. */
 import type { DataFormat, PLAIN_NAMES, WrapperName } from '../../registry/records/plain/data-format.ts';
-import { line } from '../plain.ts';
+import { sanitizeLine } from '../plain.ts';
 
 export const FORMAT_TITLES: Readonly<Record<(typeof PLAIN_NAMES)[number], string>> = {
   text: 'text',
@@ -23,10 +23,11 @@ export const WRAPPER_TITLES: Readonly<Record<WrapperName, string>> = {
 };
 
 /** A longer name would widen its menu beyond a phone's screen. */
-const MOST_LETTERS = 24;
+const MAX_TITLE_CHARS = 24;
 
-export function titleOf({ wrappers, name, file = '', message }: DataFormat): string {
-  const inner = name === 'avro' || name === 'protobuf' ? line(message?.split('.').at(-1) ?? file) : FORMAT_TITLES[name];
-  const short = inner.length > MOST_LETTERS ? `${inner.slice(0, MOST_LETTERS)}…` : inner;
-  return [short, ...wrappers.toReversed().map((wrapper) => WRAPPER_TITLES[wrapper])].join(' in ');
+export function buildFormatTitle({ wrappers, name, file = '', message }: DataFormat): string {
+  const innerTitle =
+    name === 'avro' || name === 'protobuf' ? sanitizeLine(message?.split('.').at(-1) ?? file) : FORMAT_TITLES[name];
+  const truncatedTitle = innerTitle.length > MAX_TITLE_CHARS ? `${innerTitle.slice(0, MAX_TITLE_CHARS)}…` : innerTitle;
+  return [truncatedTitle, ...wrappers.toReversed().map((wrapper) => WRAPPER_TITLES[wrapper])].join(' in ');
 }

@@ -1,61 +1,61 @@
 /** Shows a complete record: key, value, headers and batch. */
 import type { JSX } from 'preact';
 import { useEffect, useState } from 'preact/hooks';
-import { counted, moment, zone } from '../formatting.ts';
+import { formatCountWithNoun, formatDateTime, getTimeZone } from '../formatting.ts';
 import { Detail } from '../parts/detail.tsx';
-import { type FieldChoice, JsonTree } from '../parts/json-tree.tsx';
-import { plain } from '../plain.ts';
-import { isColumn, toggleColumn } from './chosen-columns.tsx';
-import { Content } from './content.tsx';
-import { columnFor } from './field-columns.ts';
-import { encodedPart, type Formats, type Message, placeOf } from './message.ts';
-import { Produce } from './produce-dialog.ts';
-import { SendBack } from './send-back.tsx';
-import { wholeMessage } from './source.ts';
+import { type FieldSelection, JsonTree } from '../parts/json-tree.tsx';
+import { sanitizeText } from '../plain.ts';
+import { isColumnSelected, toggleColumn } from './chosen-columns.tsx';
+import { RecordContent } from './content.tsx';
+import { buildColumnPath } from './field-columns.ts';
+import { toEncodedContent, type RecordFormats, type Message, parseMessageId } from './message.ts';
+import { LazyProduceDialog } from './produce-dialog.ts';
+import { ResendDeadLetterButton } from './send-back.tsx';
+import { fetchFullMessage } from './source.ts';
 
 interface MessageDetailProps {
   readonly topic: string;
-  readonly formats: Formats;
+  readonly formats: RecordFormats;
   readonly partitions: readonly { readonly partition: number }[];
   readonly id: string;
   /** The record from the list, whose value may be truncated. */
-  readonly known: Message | undefined;
+  readonly listedMessage: Message | undefined;
 }
 
-export function MessageDetail({ topic, formats, partitions, id, known }: MessageDetailProps): JSX.Element {
-  const [message, setMessage] = useState(known);
+export function MessageDetail({ topic, formats, partitions, id, listedMessage }: MessageDetailProps): JSX.Element {
+  const [message, setMessage] = useState(listedMessage);
   const [error, setError] = useState<Error | undefined>();
   const [isProducing, setProducing] = useState(false);
-  const place = placeOf(id);
-  const isWhole = message !== undefined && message.valueSize === undefined;
+  const recordLocation = parseMessageId(id);
+  const isComplete = message !== undefined && message.valueSize === undefined;
   useEffect(() => {
-    if (place === undefined || (known !== undefined && known.valueSize === undefined)) return;
-    wholeMessage(topic, place.partition, place.offset).then(
-      (whole) => {
-        if (whole === undefined)
-          setError(new Error(`Partition ${place.partition} no longer has a record at offset ${place.offset}`));
-        else setMessage(whole);
+    if (recordLocation === undefined || (listedMessage !== undefined && listedMessage.valueSize === undefined)) return;
+    fetchFullMessage(topic, recordLocation.partition, recordLocation.offset).then(
+      (fullMessage) => {
+        if (fullMessage === undefined)
+          setError(new Error(`Partition ${recordLocation.partition} no longer has a record at offset ${recordLocation.offset}`));
+        else setMessage(fullMessage);
       },
-      (caught: unknown) => setError(caught as Error),
+      (caughtError: unknown) => setError(caughtError as Error),
     );
   }, [id]);
-  const columnsOf = (part: 'key' | 'value' | 'headers'): FieldChoice => ({
-    isChosen: (steps) => isColumn(columnFor(part, steps)),
-    toggle: (steps) => toggleColumn(topic, columnFor(part, steps)),
+  const createFieldSelection = (part: 'key' | 'value' | 'headers'): FieldSelection => ({
+    isChosen: (pathSegments) => isColumnSelected(buildColumnPath(part, pathSegments)),
+    toggle: (pathSegments) => toggleColumn(topic, buildColumnPath(part, pathSegments)),
   });
   return (
     <Detail
       label="Record"
       title={
         <>
-          {place === undefined ? id : `Partition ${place.partition}, offset ${place.offset}`}
-          {message !== undefined && <small>{`${moment(message.timestamp)} ${zone()}`}</small>}
+          {recordLocation === undefined ? id : `Partition ${recordLocation.partition}, offset ${recordLocation.offset}`}
+          {message !== undefined && <small>{`${formatDateTime(message.timestamp)} ${getTimeZone()}`}</small>}
         </>
       }
       actions={
         <>
-          {isWhole && <SendBack letter={message} formats={formats} />}
-          <button disabled={!isWhole} onClick={() => setProducing(true)}>
+          {isComplete && <ResendDeadLetterButton deadLetter={message} formats={formats} />}
+          <button disabled={!isComplete} onClick={() => setProducing(true)}>
             Produce again
           </button>
         </>
@@ -70,39 +70,39 @@ export function MessageDetail({ topic, formats, partitions, id, known }: Message
               <JsonTree value={message.decoded} />
             </section>
           )}
-          <Content
+          <RecordContent
             title="Key"
-            encoded={encodedPart(message, 'key', { topic, formats })}
-            name={`${topic}-${id}-key`}
-            choice={columnsOf('key')}
+            encoded={toEncodedContent(message, 'key', { topic, formats })}
+            fileName={`${topic}-${id}-key`}
+            fieldSelection={createFieldSelection('key')}
           />
-          <Content
+          <RecordContent
             title="Value"
-            encoded={encodedPart(message, 'value', { topic, formats })}
-            name={`${topic}-${id}`}
-            choice={columnsOf('value')}
+            encoded={toEncodedContent(message, 'value', { topic, formats })}
+            fileName={`${topic}-${id}`}
+            fieldSelection={createFieldSelection('value')}
           />
           <section>
-            <h3>{message.headers.length === 0 ? 'No headers' : counted(message.headers.length, 'header')}</h3>
+            <h3>{message.headers.length === 0 ? 'No headers' : formatCountWithNoun(message.headers.length, 'header')}</h3>
             {message.headers.map((header, index) => (
-              <Content
+              <RecordContent
                 key={index}
-                title={plain(header.key)}
+                title={sanitizeText(header.key)}
                 header={header.key}
                 encoded={{ base64: header.value }}
-                name={`${topic}-${id}-header-${index}`}
-                choice={columnsOf('headers')}
+                fileName={`${topic}-${id}-header-${index}`}
+                fieldSelection={createFieldSelection('headers')}
               />
             ))}
           </section>
-          <Facts message={message} />
+          <BatchDetails message={message} />
         </div>
       )}
       {isProducing && message !== undefined && (
-        <Produce
+        <LazyProduceDialog
           topic={{ name: topic, partitions }}
           title={`Produce this record to ${topic} again`}
-          again={message}
+          recordToCopy={message}
           formats={formats}
           onClose={() => setProducing(false)}
         />
@@ -113,9 +113,9 @@ export function MessageDetail({ topic, formats, partitions, id, known }: Message
 
 const CODECS = ['none', 'gzip', 'snappy', 'lz4', 'zstd'];
 
-function Facts({ message: { batch, transaction } }: { readonly message: Message }): JSX.Element {
+function BatchDetails({ message: { batch, transaction } }: { readonly message: Message }): JSX.Element {
   const { baseOffset, codec, leaderEpoch, producerId, producerEpoch, isTransactional } = batch;
-  const facts = {
+  const details = {
     'Base offset of the batch': baseOffset,
     Compression: CODECS[codec] ?? codec,
     'Leader epoch': leaderEpoch,
@@ -124,7 +124,7 @@ function Facts({ message: { batch, transaction } }: { readonly message: Message 
   };
   return (
     <dl class="facts-list">
-      {Object.entries(facts).map(([name, value]) => (
+      {Object.entries(details).map(([name, value]) => (
         <div key={name}>
           <dt>{name}</dt>
           <dd>{value}</dd>

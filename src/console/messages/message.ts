@@ -11,21 +11,21 @@ export interface Message extends Omit<AnyMessage, 'key' | 'value' | 'headers'> {
 }
 
 /** A record to produce. Without a partition, its key selects the partition. */
-export interface Copy extends Pick<Message, 'key' | 'value' | 'headers'> {
+export interface RecordToProduce extends Pick<Message, 'key' | 'value' | 'headers'> {
   readonly partition?: number | undefined;
 }
 
 /** The header with the schema of the key or value, as `detectFormat` expects it. */
-export const schemaHeaderOf = ({ headers }: Pick<Message, 'headers'>, part: RecordPart): string | null | undefined =>
+export const findSchemaHeader = ({ headers }: Pick<Message, 'headers'>, part: RecordPart): string | null | undefined =>
   headers.findLast(({ key }) => key === `__${part}_schema_id`)?.value;
 
-export const PARTS = ['key', 'value'] as const;
+export const RECORD_PARTS = ['key', 'value'] as const;
 
 /** The formats that the user has chosen. A part without one is detected from its bytes. */
-export type Formats = { readonly [Part in RecordPart]?: DataFormat | undefined };
+export type RecordFormats = { readonly [Part in RecordPart]?: DataFormat | undefined };
 
 /** The bytes of a key, value or header, with everything that decides how they are decoded. */
-export interface Encoded {
+export interface EncodedContent {
   readonly base64: string | null;
   readonly format?: DataFormat | undefined;
   readonly schemaHeader?: string | null | undefined;
@@ -35,22 +35,22 @@ export interface Encoded {
   readonly wholeSize?: number | undefined;
 }
 
-export interface FormattedTopic {
+export interface TopicWithFormats {
   readonly topic: string;
-  readonly formats?: Formats | undefined;
+  readonly formats?: RecordFormats | undefined;
 }
 
-export const encodedPart = (message: Message, part: RecordPart, { topic, formats }: FormattedTopic): Encoded => ({
+export const toEncodedContent = (message: Message, part: RecordPart, { topic, formats }: TopicWithFormats): EncodedContent => ({
   base64: message[part],
   format: formats?.[part],
-  schemaHeader: schemaHeaderOf(message, part),
+  schemaHeader: findSchemaHeader(message, part),
   subject: `${topic}-${part}`,
   wholeSize: part === 'value' ? message.valueSize : undefined,
 });
 
-export const idOf = ({ partition, offset }: Pick<Message, 'partition' | 'offset'>): string => `${partition}-${offset}`;
+export const toMessageId = ({ partition, offset }: Pick<Message, 'partition' | 'offset'>): string => `${partition}-${offset}`;
 
-export function placeOf(id: string): { readonly partition: number; readonly offset: number } | undefined {
-  const found = /^(\d+)-(\d+)$/.exec(id);
-  return found === null ? undefined : { partition: Number(found[1]), offset: Number(found[2]) };
+export function parseMessageId(id: string): { readonly partition: number; readonly offset: number } | undefined {
+  const match = /^(\d+)-(\d+)$/.exec(id);
+  return match === null ? undefined : { partition: Number(match[1]), offset: Number(match[2]) };
 }

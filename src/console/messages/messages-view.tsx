@@ -2,45 +2,63 @@
 import type { JSX } from 'preact';
 import { useEffect, useLayoutEffect, useMemo, useReducer, useState } from 'preact/hooks';
 import type { TopicDescription } from '../../control/operations/topics.ts';
-import { addressOf } from '../address.ts';
-import { count, counted } from '../formatting.ts';
-import { go, here } from '../here.ts';
-import { type Column, Grid, type Holding } from '../parts/grid.tsx';
-import { Moment } from '../parts/moment.tsx';
-import { Empty, Problem } from '../parts/states.tsx';
-import { Waiting } from '../parts/waiting.tsx';
-import { line } from '../plain.ts';
+import { buildPageUrl } from '../address.ts';
+import { formatNumber, formatCountWithNoun } from '../formatting.ts';
+import { navigate, currentLocation } from '../here.ts';
+import { type Column, Grid, type ListPauseReason } from '../parts/grid.tsx';
+import { Timestamp } from '../parts/moment.tsx';
+import { EmptyState, ErrorAlert } from '../parts/states.tsx';
+import { PendingRowsNotice } from '../parts/waiting.tsx';
+import { sanitizeLine } from '../plain.ts';
 import { useChosenColumns } from './chosen-columns.tsx';
 import { useChosenFormat } from './chosen-formats.ts';
-import { type FieldColumn, headerAt, titleOf } from './field-columns.ts';
+import { type FieldColumn, findHeaderByPath, buildColumnTitle } from './field-columns.ts';
 import { MessageFilters } from './filters.tsx';
 import { FormatChoice, FormatNotices } from './format-choice.tsx';
-import { encodedPart, type Formats, type FormattedTopic, idOf, type Message, PARTS } from './message.ts';
+import {
+  toEncodedContent,
+  type RecordFormats,
+  type TopicWithFormats,
+  toMessageId,
+  type Message,
+  RECORD_PARTS,
+} from './message.ts';
 import { MessageDetail } from './message-detail.tsx';
 import { FieldPreview, HeaderPreview, Preview } from './preview.tsx';
-import { Produce } from './produce-dialog.ts';
+import { LazyProduceDialog } from './produce-dialog.ts';
 import { MessageReader } from './message-reader.ts';
-import { Uncommitted } from './open-transactions.tsx';
-import { MissingFields, NotCompared, NotSearched, SearchProgress } from './search-progress.tsx';
-import type { Choice } from './source.ts';
+import { UncommittedRecordsNotice } from './open-transactions.tsx';
+import { MissingFields, UndecodableNotice, UnsearchedNotice, SearchProgress } from './search-progress.tsx';
+import type { MessageQuery } from './source.ts';
 
 export function MessagesView({ topic }: { readonly topic: TopicDescription }): JSX.Element {
-  const chosen = { key: useChosenFormat(topic.name, 'key'), value: useChosenFormat(topic.name, 'value') };
-  const formats = useMemo<Formats>(
-    () => (topic.isInternal ? {} : { key: chosen.key.format, value: chosen.value.format }),
-    [chosen.key.format, chosen.value.format],
+  const chosenFormats = { key: useChosenFormat(topic.name, 'key'), value: useChosenFormat(topic.name, 'value') };
+  const formats = useMemo<RecordFormats>(
+    () => (topic.isInternal ? {} : { key: chosenFormats.key.format, value: chosenFormats.value.format }),
+    [chosenFormats.key.format, chosenFormats.value.format],
   );
   const fields = useChosenColumns(topic.name);
-  const columns = useMemo(() => columnsOf({ topic: topic.name, formats }, fields), [topic.name, formats, fields]);
-  const { partition, from = 'newest', key, exactKey, value, header, where, uncommitted, live, open } = here.value.query;
-  const [, changed] = useReducer((version: number) => version + 1, 0);
+  const columns = useMemo(() => buildColumns({ topic: topic.name, formats }, fields), [topic.name, formats, fields]);
+  const {
+    partition,
+    from = 'newest',
+    key,
+    exactKey,
+    value,
+    header,
+    where: filterExpression,
+    uncommitted,
+    live,
+    open: selectedId,
+  } = currentLocation.value.query;
+  const [, forceRender] = useReducer((version: number) => version + 1, 0);
   const [isProducing, setProducing] = useState(false);
-  const [holding, setHolding] = useState<Holding | undefined>();
+  const [autoPauseReason, setAutoPauseReason] = useState<ListPauseReason | undefined>();
   const [isPaused, setPaused] = useState(false);
-  const [times, readAgain] = useReducer((version: number) => version + 1, 0);
+  const [reloadCount, reload] = useReducer((version: number) => version + 1, 0);
   const isLive = live !== undefined;
   const isUncommitted = uncommitted !== undefined;
-  const choice = useMemo<Choice>(
+  const messageQuery = useMemo<MessageQuery>(
     () => ({
       topic: topic.name,
       formats,
@@ -50,105 +68,125 @@ export function MessagesView({ topic }: { readonly topic: TopicDescription }): J
       exactKey,
       value,
       header,
-      where,
+      where: filterExpression,
       isUncommitted,
     }),
-    [topic.name, formats, partition, from, key, exactKey, value, header, where, isUncommitted, isLive],
+    [topic.name, formats, partition, from, key, exactKey, value, header, filterExpression, isUncommitted, isLive],
   );
-  const reading = useMemo(() => new MessageReader(choice, isLive, () => changed(undefined)), [choice, times]);
-  reading.setColumns(fields.some(({ path }) => path?.root === 'value'));
+  const reader = useMemo(
+    () => new MessageReader(messageQuery, isLive, () => forceRender(undefined)),
+    [messageQuery, reloadCount],
+  );
+  reader.setColumns(fields.some(({ path }) => path?.root === 'value'));
   useEffect(() => {
-    if (reading.hasShortValues) readAgain(undefined);
-  }, [reading, reading.hasShortValues]);
+    if (reader.hasOverTruncatedValues) reload(undefined);
+  }, [reader, reader.hasOverTruncatedValues]);
   useEffect(() => setPaused(false), [isLive]);
   useEffect(() => {
-    if (!isLive) void reading.more();
-    return () => reading.close();
-  }, [reading]);
+    if (!isLive) void reader.loadMore();
+    return () => reader.close();
+  }, [reader]);
   // A stream has only the partitions whose leaders responded when it was opened.
-  const leaders = topic.partitions.map(({ leader, endOffset }) => (endOffset === null ? '' : leader)).join();
+  const leadersKey = topic.partitions.map(({ leader, endOffset }) => (endOffset === null ? '' : leader)).join();
   useEffect(() => {
-    const ended = new AbortController();
-    if (isLive) void reading.watch(ended.signal);
-    return () => ended.abort();
-  }, [reading, leaders, reading.maxValueBytes]);
-  const missed = useMemo(() => new Set<number>(), [reading]);
-  for (const one of topic.partitions) if (one.endOffset === null) missed.add(one.partition);
-  const isLeaderBack = !isLive && topic.partitions.some((one) => one.endOffset !== null && missed.has(one.partition));
+    const abortController = new AbortController();
+    if (isLive) void reader.watch(abortController.signal);
+    return () => abortController.abort();
+  }, [reader, leadersKey, reader.maxValueBytes]);
+  const missedPartitions = useMemo(() => new Set<number>(), [reader]);
+  for (const partitionInfo of topic.partitions)
+    if (partitionInfo.endOffset === null) missedPartitions.add(partitionInfo.partition);
+  const isLeaderBack =
+    !isLive &&
+    topic.partitions.some((partitionInfo) => partitionInfo.endOffset !== null && missedPartitions.has(partitionInfo.partition));
 
-  const held = isPaused ? 'pause' : holding;
-  useLayoutEffect(() => reading.hold(held !== undefined), [reading, held]);
+  const pauseReason = isPaused ? 'pause' : autoPauseReason;
+  useLayoutEffect(() => reader.setPaused(pauseReason !== undefined), [reader, pauseReason]);
 
-  const { rows } = reading;
-  const opened = useMemo(() => rows.slice(0, rows.length).find((one) => idOf(one) === open), [open]);
-  const addressFor = (message: Message): string => addressOf(here.value.path, { ...here.value.query, open: idOf(message) });
+  const { rows } = reader;
+  const selectedMessage = useMemo(
+    () => rows.slice(0, rows.length).find((message) => toMessageId(message) === selectedId),
+    [selectedId],
+  );
+  const buildMessageUrl = (message: Message): string =>
+    buildPageUrl(currentLocation.value.path, { ...currentLocation.value.query, open: toMessageId(message) });
   return (
     <>
       <MessageFilters
         topic={topic}
         onProduce={() => setProducing(true)}
-        onReadAgain={() => readAgain(undefined)}
+        onRefresh={() => reload(undefined)}
         isPaused={isPaused}
         onPause={setPaused}
-        choice={choice}
+        messageQuery={messageQuery}
         columns={fields}
       >
         {!topic.isInternal &&
-          PARTS.map((part) => <FormatChoice key={part} topic={topic.name} part={part} chosen={chosen[part]} />)}
+          RECORD_PARTS.map((part) => (
+            <FormatChoice key={part} topic={topic.name} part={part} chosenFormat={chosenFormats[part]} />
+          ))}
       </MessageFilters>
-      {!topic.isInternal && <FormatNotices choice={choice} chosen={chosen} reading={reading} />}
-      <Uncommitted topic={topic} isShown={isUncommitted} />
-      <SearchProgress reading={reading} total={recordsIn(topic, partition)} />
-      <NotCompared undecodable={reading.undecodable} first={reading.firstUndecodable} />
-      <MissingFields fields={reading.missingFields} />
-      <NotSearched unsearched={reading.unsearched} />
-      {(isLeaderBack || (reading.silentIds !== undefined && topic.uncounted === undefined)) && (
+      {!topic.isInternal && <FormatNotices messageQuery={messageQuery} chosenFormats={chosenFormats} reader={reader} />}
+      <UncommittedRecordsNotice topic={topic} isShown={isUncommitted} />
+      <SearchProgress reader={reader} total={countRecords(topic, partition)} />
+      <UndecodableNotice undecodableCount={reader.undecodableCount} firstUndecodable={reader.firstUndecodable} />
+      <MissingFields fields={reader.missingFields} />
+      <UnsearchedNotice unsearchedCount={reader.unsearchedCount} />
+      {(isLeaderBack || (reader.unresponsiveBrokerIds !== undefined && topic.uncounted === undefined)) && (
         <p class="notice warn" role="status">
-          The list may lack records, because {isLeaderBack ? 'a leader' : `broker ${reading.silentIds}`} did not respond in time.
-          <button onClick={() => readAgain(undefined)}>Read again</button>
+          The list may lack records, because {isLeaderBack ? 'a leader' : `broker ${reader.unresponsiveBrokerIds}`} did not
+          respond in time.
+          <button onClick={() => reload(undefined)}>Read again</button>
         </p>
       )}
-      {reading.hasGap && (
+      {reader.hasGap && (
         <p class="notice warn" role="status">
           The list may lack records that arrived while the live view was interrupted. Turn off Live to read all records.
         </p>
       )}
-      {reading.error !== undefined && <Problem error={reading.error} />}
-      <div class={`split${open === undefined ? '' : ' is-open'}`}>
+      {reader.error !== undefined && <ErrorAlert error={reader.error} />}
+      <div class={`split${selectedId === undefined ? '' : ' is-open'}`}>
         <Grid
           label={`Messages of ${topic.name}`}
           columns={columns}
           rows={rows}
-          keyOf={idOf}
-          address={addressFor}
-          selected={open}
-          added={rows.added}
-          onEnd={() => void reading.more()}
-          onHold={setHolding}
-          empty={<Nothing reading={reading} topic={topic} isLive={isLive} isPartial={missed.size > 0} />}
+          getRowKey={toMessageId}
+          getRowUrl={buildMessageUrl}
+          selectedKey={selectedId}
+          prependedCount={rows.prependedCount}
+          onEndReached={() => void reader.loadMore()}
+          onPauseChange={setAutoPauseReason}
+          emptyState={<EmptyMessageList reader={reader} topic={topic} isLive={isLive} isPartial={missedPartitions.size > 0} />}
         />
-        {open !== undefined && (
-          <MessageDetail key={open} topic={topic.name} formats={formats} partitions={topic.partitions} id={open} known={opened} />
+        {selectedId !== undefined && (
+          <MessageDetail
+            key={selectedId}
+            topic={topic.name}
+            formats={formats}
+            partitions={topic.partitions}
+            id={selectedId}
+            listedMessage={selectedMessage}
+          />
         )}
       </div>
       <footer class="foot">
         <span>
-          {counted(rows.length, 'message')}
-          {reading.searched > rows.length && ` of ${count(reading.searched)} searched`}
-          {reading.skipped > 0 && `, ${count(reading.skipped)} more not shown`}
-          {reading.unsearched > 0 && `, ${count(reading.unsearched)} not searched`}
-          {reading.isFull && '. The list is full: narrow the filters, or save the messages'}
+          {formatCountWithNoun(rows.length, 'message')}
+          {reader.searchedCount > rows.length && ` of ${formatNumber(reader.searchedCount)} searched`}
+          {reader.skippedCount > 0 && `, ${formatNumber(reader.skippedCount)} more not shown`}
+          {reader.unsearchedCount > 0 && `, ${formatNumber(reader.unsearchedCount)} not searched`}
+          {reader.isFull && '. The list is full: narrow the filters, or save the messages'}
         </span>
-        <Waiting rows={rows} what="message" holding={held} />
-        {reading.isBusy && <span class="dim">reading …</span>}
+        <PendingRowsNotice rows={rows} rowNoun="message" pauseReason={pauseReason} />
+        {reader.isBusy && <span class="dim">reading …</span>}
       </footer>
       {isProducing && (
-        <Produce
+        <LazyProduceDialog
           topic={topic}
           formats={formats}
           onClose={() => setProducing(false)}
           onProduced={() => {
-            if (!isLive) readAgain(undefined);
+            if (!isLive) reload(undefined);
           }}
         />
       )}
@@ -157,86 +195,95 @@ export function MessagesView({ topic }: { readonly topic: TopicDescription }): J
 }
 
 /** Number of records in the selected partitions. */
-function recordsIn({ partitions }: TopicDescription, chosen: string | undefined): number {
-  const selected = chosen?.split(',').map(Number);
+function countRecords({ partitions }: TopicDescription, partitionFilter: string | undefined): number {
+  const selectedPartitions = partitionFilter?.split(',').map(Number);
   return partitions
-    .filter(({ partition }) => selected?.includes(partition) ?? true)
+    .filter(({ partition }) => selectedPartitions?.includes(partition) ?? true)
     .reduce((sum, { startOffset, endOffset }) => sum + (endOffset ?? 0) - (startOffset ?? 0), 0);
 }
 
-interface NothingProps {
-  readonly reading: MessageReader;
+interface EmptyMessageListProps {
+  readonly reader: MessageReader;
   readonly topic: TopicDescription;
   readonly isLive: boolean;
   /** Whether a partition has had no leader since the list was opened. */
   readonly isPartial: boolean;
 }
 
-function Nothing({ reading, topic, isLive, isPartial }: NothingProps): JSX.Element | null {
-  if (!reading.hasBegun || reading.isBusy || reading.error !== undefined) return null;
-  if (isLive) return <Empty title="Waiting for new messages" />;
-  if (isPartial && reading.searched === 0) return <Empty title="No records were read" />;
-  if (topic.records === 0) return <Empty title={`${topic.name} is empty`} />;
+function EmptyMessageList({ reader, topic, isLive, isPartial }: EmptyMessageListProps): JSX.Element | null {
+  if (!reader.hasLoadedFirstPage || reader.isBusy || reader.error !== undefined) return null;
+  if (isLive) return <EmptyState title="Waiting for new messages" />;
+  if (isPartial && reader.searchedCount === 0) return <EmptyState title="No records were read" />;
+  if (topic.records === 0) return <EmptyState title={`${topic.name} is empty`} />;
   return (
-    <Empty
+    <EmptyState
       title={
-        reading.searched > 0
-          ? `None of ${counted(reading.searched, 'record')} matches${reading.isStopped ? ' so far' : ''}`
+        reader.searchedCount > 0
+          ? `None of ${formatCountWithNoun(reader.searchedCount, 'record')} matches${reader.isStopped ? ' so far' : ''}`
           : 'No records here'
       }
     >
-      <button onClick={showAll}>Show all messages</button>
-    </Empty>
+      <button onClick={clearFilters}>Show all messages</button>
+    </EmptyState>
   );
 }
 
-function showAll(): void {
-  const { keyFormat, valueFormat, columns } = here.value.query;
-  go(addressOf(here.value.path, { keyFormat, valueFormat, columns }), { replace: true });
+function clearFilters(): void {
+  const { keyFormat, valueFormat, columns } = currentLocation.value.query;
+  navigate(buildPageUrl(currentLocation.value.path, { keyFormat, valueFormat, columns }), { replace: true });
 }
 
-const partOf = (decoded: unknown, part: 'key' | 'value'): unknown =>
+const getDecodedPart = (decoded: unknown, part: 'key' | 'value'): unknown =>
   (decoded as Readonly<Record<string, unknown>> | undefined)?.[part];
 
-const TITLES = ['Time', 'Partition', 'Offset', 'Key', 'Value'];
+const BUILT_IN_COLUMN_TITLES = ['Time', 'Partition', 'Offset', 'Key', 'Value'];
 
-const columnsOf = (topic: FormattedTopic, fields: readonly FieldColumn[]): readonly Column<Message>[] => [
+const buildColumns = (topic: TopicWithFormats, fields: readonly FieldColumn[]): readonly Column<Message>[] => [
   {
     title: 'Time',
-    cell: ({ timestamp }) => <Moment ms={timestamp} />,
+    renderCell: ({ timestamp }) => <Timestamp ms={timestamp} />,
   },
-  { title: 'Partition', isNumber: true, isExtra: true, cell: ({ partition }) => partition },
+  { title: 'Partition', isNumber: true, isLowPriority: true, renderCell: ({ partition }) => partition },
   {
     title: 'Offset',
     isNumber: true,
-    isExtra: true,
-    cell: ({ offset }) => <span class="mono">{offset}</span>,
+    isLowPriority: true,
+    renderCell: ({ offset }) => <span class="mono">{offset}</span>,
   },
   {
     title: 'Key',
-    grows: 1,
-    cell: (message) => <Preview encoded={encodedPart(message, 'key', topic)} decoded={partOf(message.decoded, 'key')} />,
+    growFactor: 1,
+    renderCell: (message) => (
+      <Preview encoded={toEncodedContent(message, 'key', topic)} decoded={getDecodedPart(message.decoded, 'key')} />
+    ),
   },
   ...fields.flatMap((field): Column<Message>[] => {
     const { path } = field;
     if (path === undefined) return [];
-    const cell = (message: Message): JSX.Element => {
-      if (path.root !== 'headers') return <FieldPreview encoded={encodedPart(message, path.root, topic)} path={path} />;
-      const header = headerAt(message.headers, path);
+    const renderCell = (message: Message): JSX.Element => {
+      if (path.root !== 'headers') return <FieldPreview encoded={toEncodedContent(message, path.root, topic)} path={path} />;
+      const header = findHeaderByPath(message.headers, path);
       return header === undefined ? <span class="dim">–</span> : <HeaderPreview header={header} />;
     };
-    return [{ title: line(titleOf(field, fields, TITLES)), hint: line(field.text), grows: 1, cell }];
+    return [
+      {
+        title: sanitizeLine(buildColumnTitle(field, fields, BUILT_IN_COLUMN_TITLES)),
+        hint: sanitizeLine(field.text),
+        growFactor: 1,
+        renderCell,
+      },
+    ];
   }),
   {
     title: 'Value',
-    grows: 4,
-    isExtra: fields.length > 0,
-    cell: (message) => (
+    growFactor: 4,
+    isLowPriority: fields.length > 0,
+    renderCell: (message) => (
       <>
         {message.transaction !== undefined && <span class="tag before">{message.transaction}</span>}
         <Preview
-          encoded={encodedPart(message, 'value', topic)}
-          decoded={partOf(message.decoded, 'value')}
+          encoded={toEncodedContent(message, 'value', topic)}
+          decoded={getDecodedPart(message.decoded, 'value')}
           isWide={fields.length === 0}
         />
       </>

@@ -6,48 +6,48 @@ import type { JSX } from 'preact';
 import { pluralize } from '../../basics/plural.ts';
 import type { OpenTransactions } from '../../control/operations/transactions.ts';
 import type { TopicDescription } from '../../control/operations/topics.ts';
-import { at } from '../control-client.ts';
-import { counted, span } from '../formatting.ts';
-import { choose } from '../here.ts';
-import { plain } from '../plain.ts';
-import { useWatched } from '../watching.ts';
+import { encodeApiPath } from '../control-client.ts';
+import { formatCountWithNoun, formatDuration } from '../formatting.ts';
+import { updateQueryParams } from '../here.ts';
+import { sanitizeText } from '../plain.ts';
+import { usePolledResource } from '../watching.ts';
 
-interface UncommittedProps {
+interface UncommittedRecordsNoticeProps {
   readonly topic: TopicDescription;
   /** Whether the list contains uncommitted records. */
   readonly isShown: boolean;
 }
 
-export function Uncommitted({ topic, isShown }: UncommittedProps): JSX.Element | null {
-  const waiting = topic.partitions.reduce(
+export function UncommittedRecordsNotice({ topic, isShown }: UncommittedRecordsNoticeProps): JSX.Element | null {
+  const blockedRecordCount = topic.partitions.reduce(
     (sum, { highWatermark, lastStableOffset }) => sum + (highWatermark ?? 0) - (lastStableOffset ?? highWatermark ?? 0),
     0,
   );
-  const path = waiting > 0 ? at`topics/${topic.name}/transactions` : undefined;
-  const { transactions = [] } = useWatched<OpenTransactions>(path).value ?? {};
-  if (waiting === 0 && !isShown) return null;
+  const path = blockedRecordCount > 0 ? encodeApiPath`topics/${topic.name}/transactions` : undefined;
+  const { transactions = [] } = usePolledResource<OpenTransactions>(path).value ?? {};
+  if (blockedRecordCount === 0 && !isShown) return null;
   return (
     <div class="notice">
       <span>
-        {waiting === 0
+        {blockedRecordCount === 0
           ? 'The list includes the records of aborted transactions'
-          : `${counted(waiting, 'record')} ${pluralize(waiting, 'waits', 'wait')} for ${plain(namesOf(transactions))}`}
+          : `${formatCountWithNoun(blockedRecordCount, 'record')} ${pluralize(blockedRecordCount, 'waits', 'wait')} for ${sanitizeText(formatTransactionList(transactions))}`}
       </span>
-      <button onClick={() => choose({ uncommitted: isShown ? undefined : 'yes' })}>
-        {isShown ? 'Show only committed records' : pluralize(waiting, 'Show it', 'Show them')}
+      <button onClick={() => updateQueryParams({ uncommitted: isShown ? undefined : 'yes' })}>
+        {isShown ? 'Show only committed records' : pluralize(blockedRecordCount, 'Show it', 'Show them')}
       </button>
     </div>
   );
 }
 
-const MOST_NAMED = 3;
+const MAX_LISTED_TRANSACTIONS = 3;
 
-function namesOf(transactions: OpenTransactions['transactions']): string {
+function formatTransactionList(transactions: OpenTransactions['transactions']): string {
   if (transactions.length === 0) return 'an open transaction';
-  const names = transactions.slice(0, MOST_NAMED).map(({ transactionalId, producerId, openForMs }) => {
+  const names = transactions.slice(0, MAX_LISTED_TRANSACTIONS).map(({ transactionalId, producerId, openForMs }) => {
     const name = transactionalId ?? (producerId === undefined ? 'an unknown producer' : `producer ${producerId}`);
-    return openForMs === undefined ? name : `${name} (open for ${span(Math.floor(openForMs / 1000) * 1000)})`;
+    return openForMs === undefined ? name : `${name} (open for ${formatDuration(Math.floor(openForMs / 1000) * 1000)})`;
   });
-  const others = transactions.length - names.length;
-  return `the open ${pluralize(transactions.length, 'transaction')} of ${names.join(', ')}${others > 0 ? ` and ${others} more` : ''}`;
+  const unlistedCount = transactions.length - names.length;
+  return `the open ${pluralize(transactions.length, 'transaction')} of ${names.join(', ')}${unlistedCount > 0 ? ` and ${unlistedCount} more` : ''}`;
 }

@@ -1,17 +1,22 @@
 /** Selects any number of partitions. */
 import type { JSX } from 'preact';
 import { pluralize } from '../../basics/plural.ts';
-import { choose, here } from '../here.ts';
+import { updateQueryParams, currentLocation } from '../here.ts';
 import { CheckField } from '../parts/fields.tsx';
 
 export function PartitionChoice({ partitions }: { readonly partitions: readonly { readonly partition: number }[] }): JSX.Element {
-  const chosen = (here.value.query['partition'] ?? '').split(',').filter((one) => one !== '');
-  const change = (partition: string, isChosen: boolean): void => {
-    const others = chosen.filter((one) => one !== partition);
-    const next = isChosen ? [...others, partition].toSorted((a, b) => Number(a) - Number(b)) : others;
-    choose({ partition: next.join(',') });
+  const selectedPartitions = (currentLocation.value.query['partition'] ?? '')
+    .split(',')
+    .filter((partitionId) => partitionId !== '');
+  const togglePartition = (partition: string, isChosen: boolean): void => {
+    const otherPartitions = selectedPartitions.filter((partitionId) => partitionId !== partition);
+    const nextSelection = isChosen ? [...otherPartitions, partition].toSorted((a, b) => Number(a) - Number(b)) : otherPartitions;
+    updateQueryParams({ partition: nextSelection.join(',') });
   };
-  const title = chosen.length === 0 ? 'All partitions' : `${pluralize(chosen.length, 'Partition')} ${chosen.join(', ')}`;
+  const title =
+    selectedPartitions.length === 0
+      ? 'All partitions'
+      : `${pluralize(selectedPartitions.length, 'Partition')} ${selectedPartitions.join(', ')}`;
   return (
     <details
       class="menu"
@@ -30,13 +35,17 @@ export function PartitionChoice({ partitions }: { readonly partitions: readonly 
         {partitions.map(({ partition }) => (
           <CheckField
             key={partition}
-            isChecked={chosen.includes(String(partition))}
-            onChange={(isChecked) => change(String(partition), isChecked)}
+            isChecked={selectedPartitions.includes(String(partition))}
+            onChange={(isChecked) => togglePartition(String(partition), isChecked)}
           >
             Partition {partition}
           </CheckField>
         ))}
-        <button class="quiet" disabled={chosen.length === 0} onClick={() => choose({ partition: undefined })}>
+        <button
+          class="quiet"
+          disabled={selectedPartitions.length === 0}
+          onClick={() => updateQueryParams({ partition: undefined })}
+        >
           All partitions
         </button>
       </div>

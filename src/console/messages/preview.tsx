@@ -4,18 +4,18 @@ import { useMemo } from 'preact/hooks';
 import type { FieldPath } from '../../inspect/filter/field-paths.ts';
 import { isText } from '../../registry/records/plain/data-format.ts';
 import { numberInHeader } from '../../registry/records/plain/known-headers.ts';
-import { bytes as size } from '../formatting.ts';
-import { line } from '../plain.ts';
-import { useDecoded } from '../schemas/decoded.ts';
-import { payloadIn } from './envelope.ts';
-import { fieldText } from './field-columns.ts';
-import { type FormattedBytes, detectFormat, hex } from './format.ts';
-import type { Encoded, Message } from './message.ts';
+import { formatBytes as size } from '../formatting.ts';
+import { sanitizeLine } from '../plain.ts';
+import { useDecodedContent } from '../schemas/decoded.ts';
+import { extractConnectPayload } from './envelope.ts';
+import { formatFieldValue } from './field-columns.ts';
+import { type DetectedContent, detectFormat, formatHex } from './format.ts';
+import type { EncodedContent, Message } from './message.ts';
 
-const SHOWN_LETTERS = 400;
+const MAX_PREVIEW_CHARS = 400;
 
 interface PreviewProps {
-  readonly encoded: Encoded;
+  readonly encoded: EncodedContent;
   /** The decoded contents of a record in an internal topic, which the broker decodes. */
   readonly decoded?: unknown;
   /** Whether the column is wide enough for a label before the payload of an envelope. */
@@ -25,7 +25,7 @@ interface PreviewProps {
 export function Preview({ encoded, decoded, isWide = false }: PreviewProps): JSX.Element {
   const { base64, schemaHeader, format } = encoded;
   const content = useMemo(() => detectFormat(base64, schemaHeader), [base64, schemaHeader]);
-  const payload = useMemo(() => payloadIn(content.text, encoded.wholeSize === undefined), [content]);
+  const payload = useMemo(() => extractConnectPayload(content.text, encoded.wholeSize === undefined), [content]);
   if (decoded !== undefined) return <Text text={JSON.stringify(decoded)} />;
   if (payload !== undefined && format === undefined)
     return (
@@ -34,16 +34,22 @@ export function Preview({ encoded, decoded, isWide = false }: PreviewProps): JSX
         <Text text={payload} />
       </span>
     );
-  if (base64 === null || (format ?? content.schema) === undefined) return <Detected content={content} />;
-  return <Decoded encoded={encoded} content={content} />;
+  if (base64 === null || (format ?? content.schema) === undefined) return <DetectedPreview content={content} />;
+  return <DecodedPreview encoded={encoded} content={content} />;
 }
 
 /** Shows one field of a key or value. */
-export function FieldPreview({ encoded, path }: { readonly encoded: Encoded; readonly path: FieldPath }): JSX.Element | null {
+export function FieldPreview({
+  encoded,
+  path,
+}: {
+  readonly encoded: EncodedContent;
+  readonly path: FieldPath;
+}): JSX.Element | null {
   const { base64, schemaHeader, format, wholeSize } = encoded;
   const content = useMemo(() => detectFormat(base64, schemaHeader), [base64, schemaHeader]);
-  const { text: json = content.text, jsonNames, problem } = useDecoded(encoded, content);
-  const text = useMemo(() => fieldText(json, path, jsonNames), [json, path]);
+  const { text: json = content.text, jsonNames, problem } = useDecodedContent(encoded, content);
+  const text = useMemo(() => formatFieldValue(json, path, jsonNames), [json, path]);
   if (text !== undefined) return <Text text={text} />;
   if (wholeSize !== undefined)
     return (
@@ -58,36 +64,42 @@ export function FieldPreview({ encoded, path }: { readonly encoded: Encoded; rea
 
 export function HeaderPreview({ header: { key, value } }: { readonly header: Message['headers'][number] }): JSX.Element {
   const content = useMemo(() => detectFormat(value), [value]);
-  const number = numberInHeader(key, content.bytes);
-  const { text = number } = useDecoded({ base64: number === undefined ? value : null }, content);
-  return text === undefined ? <Detected content={content} /> : <Text text={text} />;
+  const numericHeaderText = numberInHeader(key, content.bytes);
+  const { text = numericHeaderText } = useDecodedContent({ base64: numericHeaderText === undefined ? value : null }, content);
+  return text === undefined ? <DetectedPreview content={content} /> : <Text text={text} />;
 }
 
-const shortened = (text: string): string => line(text.slice(0, SHOWN_LETTERS));
+const truncateForPreview = (text: string): string => sanitizeLine(text.slice(0, MAX_PREVIEW_CHARS));
 
-const Text = ({ text }: { readonly text: string }): JSX.Element => <bdi class="mono">{shortened(text)}</bdi>;
+const Text = ({ text }: { readonly text: string }): JSX.Element => <bdi class="mono">{truncateForPreview(text)}</bdi>;
 
-function Detected({ content: { format, text, bytes } }: { readonly content: FormattedBytes }): JSX.Element {
+function DetectedPreview({ content: { format, text, bytes } }: { readonly content: DetectedContent }): JSX.Element {
   if (format === 'null' || format === 'empty') return <span class="mono dim">{format}</span>;
-  return text === '' ? <span class="mono dim">{hex(bytes)}</span> : <Text text={text} />;
+  return text === '' ? <span class="mono dim">{formatHex(bytes)}</span> : <Text text={text} />;
 }
 
-function Decoded({ encoded, content }: { readonly encoded: Encoded; readonly content: FormattedBytes }): JSX.Element {
-  const { text, problem } = useDecoded(encoded, content);
+function DecodedPreview({
+  encoded,
+  content,
+}: {
+  readonly encoded: EncodedContent;
+  readonly content: DetectedContent;
+}): JSX.Element {
+  const { text, problem } = useDecodedContent(encoded, content);
   const { format, wholeSize } = encoded;
   if (text) return <Text text={text} />;
   if (text === '') return <span class="mono dim">empty</span>;
-  if (format === undefined && content.format === 'binary') return <Detected content={content} />;
+  if (format === undefined && content.format === 'binary') return <DetectedPreview content={content} />;
   if (problem !== undefined) {
-    const why = shortened(problem);
+    const problemText = truncateForPreview(problem);
     return (
-      <span title={why}>
+      <span title={problemText}>
         <span class="tag before warn">{format === undefined ? `schema ${content.schema?.id}` : 'does not fit'}</span>
-        <bdi class="dim">{why}</bdi>
+        <bdi class="dim">{problemText}</bdi>
       </span>
     );
   }
   const isReadable = content.text !== '' && format !== undefined && (isText(format) || format.name === 'json');
-  if (wholeSize === undefined || isReadable) return <Detected content={content} />;
+  if (wholeSize === undefined || isReadable) return <DetectedPreview content={content} />;
   return <span class="dim">{size(wholeSize)}: open the record to decode it</span>;
 }

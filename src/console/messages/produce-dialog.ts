@@ -1,5 +1,5 @@
 /** The dialog that produces a record, which is loaded when it is first opened. */
-import { onDemand } from '../parts/on-demand.tsx';
+import { createLazyComponent } from '../parts/on-demand.tsx';
 import type { ProduceProps } from './produce.tsx';
 
-export const Produce = onDemand<ProduceProps>(async () => (await import('./produce.tsx')).Produce);
+export const LazyProduceDialog = createLazyComponent<ProduceProps>(async () => (await import('./produce.tsx')).Produce);

@@ -7,52 +7,52 @@ import { canEncode, type DataFormat } from '../../registry/records/plain/data-fo
 import { ChangeForm, notify } from '../parts/change.tsx';
 import { Dialog } from '../parts/dialog.tsx';
 import { LongTextField, Select, TextField } from '../parts/fields.tsx';
-import { onDemand } from '../parts/on-demand.tsx';
-import { partitionOptions } from '../parts/partition-options.ts';
-import { line } from '../plain.ts';
-import { useWatched } from '../watching.ts';
+import { createLazyComponent } from '../parts/on-demand.tsx';
+import { buildPartitionOptions } from '../parts/partition-options.ts';
+import { sanitizeLine } from '../plain.ts';
+import { usePolledResource } from '../watching.ts';
 import { detectFormat } from './format.ts';
-import { titleOf } from './format-titles.ts';
-import type { Copy, Formats } from './message.ts';
-import { write } from './source.ts';
+import { buildFormatTitle } from './format-titles.ts';
+import type { RecordToProduce, RecordFormats } from './message.ts';
+import { produceRecord } from './source.ts';
 
 export interface ProduceProps {
   readonly topic: { readonly name: string; readonly partitions?: readonly { readonly partition: number }[] };
-  readonly formats: Formats;
+  readonly formats: RecordFormats;
   /** The record to copy. By default, the copy goes to the same partition. */
-  readonly again?: Copy;
+  readonly recordToCopy?: RecordToProduce;
   readonly title?: string;
   onClose(): void;
   onProduced?(): void;
 }
 
-const UTF8 = new TextEncoder();
+const UTF8_ENCODER = new TextEncoder();
 
 export function Produce(props: ProduceProps): JSX.Element {
-  const { topic, formats, again, title = `Produce to ${topic.name}`, onClose, onProduced } = props;
+  const { topic, formats, recordToCopy, title = `Produce to ${topic.name}`, onClose, onProduced } = props;
   // Undefined while the JSON does not match its schema or format.
-  const [key, setKey] = useState<string | null | undefined>(again?.key ?? null);
-  const [value, setValue] = useState<string | null | undefined>(again === undefined ? '' : again.value);
-  const [headers, setHeaders] = useState(again?.headers ?? []);
-  const [partition, setPartition] = useState(String(again?.partition ?? ''));
-  const own = again?.partition === undefined ? [] : [{ partition: again.partition }];
-  const { partitions = own } = topic;
+  const [key, setKey] = useState<string | null | undefined>(recordToCopy?.key ?? null);
+  const [value, setValue] = useState<string | null | undefined>(recordToCopy === undefined ? '' : recordToCopy.value);
+  const [headers, setHeaders] = useState(recordToCopy?.headers ?? []);
+  const [partition, setPartition] = useState(String(recordToCopy?.partition ?? ''));
+  const originalPartitions = recordToCopy?.partition === undefined ? [] : [{ partition: recordToCopy.partition }];
+  const { partitions = originalPartitions } = topic;
   const produce = async (): Promise<void> => {
     if (key === undefined || value === undefined) return;
-    const chosen = partition === '' ? undefined : Number(partition);
-    const written = await write(topic.name, { key, value, headers, partition: chosen });
-    notify(`Produced to ${topic.name}, partition ${written.partition}, offset ${written.offset}`);
+    const selectedPartition = partition === '' ? undefined : Number(partition);
+    const recordMetadata = await produceRecord(topic.name, { key, value, headers, partition: selectedPartition });
+    notify(`Produced to ${topic.name}, partition ${recordMetadata.partition}, offset ${recordMetadata.offset}`);
     onProduced?.();
   };
   return (
     <Dialog title={title} class="wide" onClose={onClose}>
-      <ChangeForm label="Produce" change={produce} onClose={onClose} isDisabled={key === undefined || value === undefined}>
+      <ChangeForm label="Produce" onSubmit={produce} onClose={onClose} isDisabled={key === undefined || value === undefined}>
         <PartField
           label="Key"
           subject={`${topic.name}-key`}
           format={formats.key}
           base64={key}
-          again={again?.key}
+          originalBase64={recordToCopy?.key}
           rows={1}
           onChange={setKey}
         />
@@ -61,7 +61,7 @@ export function Produce(props: ProduceProps): JSX.Element {
           subject={`${topic.name}-value`}
           format={formats.value}
           base64={value}
-          again={again?.value}
+          originalBase64={recordToCopy?.value}
           rows={8}
           onChange={setValue}
         />
@@ -76,7 +76,7 @@ export function Produce(props: ProduceProps): JSX.Element {
               label="Header value"
               base64={header.value}
               rows={1}
-              onChange={(changed) => setHeaders(headers.with(index, { ...header, value: changed }))}
+              onChange={(newValue) => setHeaders(headers.with(index, { ...header, value: newValue }))}
             />
           </div>
         ))}
@@ -84,11 +84,11 @@ export function Produce(props: ProduceProps): JSX.Element {
           <button type="button" onClick={() => setHeaders([...headers, { key: '', value: '' }])}>
             Add a header
           </button>
-          {(partitions.length > 1 || own.length > 0) && (
+          {(partitions.length > 1 || originalPartitions.length > 0) && (
             <Select
               aria-label="Partition"
               value={partition}
-              options={partitionOptions('Partition by key', partitions)}
+              options={buildPartitionOptions('Partition by key', partitions)}
               onChange={setPartition}
             />
           )}
@@ -98,10 +98,10 @@ export function Produce(props: ProduceProps): JSX.Element {
   );
 }
 
-const RecordEditor = onDemand(async () => (await import('../schemas/record-editor.tsx')).RecordEditor);
+const RecordEditor = createLazyComponent(async () => (await import('../schemas/record-editor.tsx')).RecordEditor);
 
 const NO_SUBJECTS: readonly string[] = [];
-const MOST_SUBJECTS = 500;
+const MAX_SUBJECTS = 500;
 
 interface PartFieldProps extends Omit<BytesFieldProps, 'base64' | 'onChange'> {
   /** The subject that serializers use for this part of the topic's records. */
@@ -109,76 +109,77 @@ interface PartFieldProps extends Omit<BytesFieldProps, 'base64' | 'onChange'> {
   readonly format: DataFormat | undefined;
   readonly base64: string | null | undefined;
   /** The key or value of the record to copy. Undefined for a new record. */
-  readonly again: string | null | undefined;
+  readonly originalBase64: string | null | undefined;
   onChange(base64: string | null | undefined): void;
 }
 
 /** A key or value: text, or JSON that is written with a schema or in the chosen format. */
-function PartField({ subject, format, base64, again, onChange, ...field }: PartFieldProps): JSX.Element {
+function PartField({ subject, format, base64, originalBase64, onChange, ...field }: PartFieldProps): JSX.Element {
   const subjects = useSubjects();
-  const own = useMemo(() => detectFormat(again), [again]);
-  const isWritten = format === undefined && own.format === 'schema' && typeof own.schema?.id === 'number';
-  const [chosen, setChosen] = useState<string | undefined>();
+  const originalContent = useMemo(() => detectFormat(originalBase64), [originalBase64]);
+  const hasOriginalSchema =
+    format === undefined && originalContent.format === 'schema' && typeof originalContent.schema?.id === 'number';
+  const [selectedSchema, setSelectedSchema] = useState<string | undefined>();
   const hasFormat = format !== undefined && canEncode(format);
-  const usual = (): string => {
-    if (format !== undefined) return hasFormat && again !== null ? FORMAT : '';
-    if (isWritten) return OWN;
-    return again === undefined && subjects.includes(subject) ? subject : '';
+  const getDefaultSchema = (): string => {
+    if (format !== undefined) return hasFormat && originalBase64 !== null ? CHOSEN_FORMAT_OPTION : '';
+    if (hasOriginalSchema) return ORIGINAL_SCHEMA_OPTION;
+    return originalBase64 === undefined && subjects.includes(subject) ? subject : '';
   };
-  const schema = chosen ?? usual();
-  const isFirst = (name: string): number => Number(name === subject);
-  const names = subjects.toSorted((a, b) => isFirst(b) - isFirst(a)).slice(0, MOST_SUBJECTS);
-  const choose = (to: string): void => {
-    setChosen(to);
-    if (to === '') onChange(again === undefined || isWritten ? '' : again);
+  const schema = selectedSchema ?? getDefaultSchema();
+  const getSortPriority = (name: string): number => Number(name === subject);
+  const names = subjects.toSorted((a, b) => getSortPriority(b) - getSortPriority(a)).slice(0, MAX_SUBJECTS);
+  const selectSchema = (newSchema: string): void => {
+    setSelectedSchema(newSchema);
+    if (newSchema === '') onChange(originalBase64 === undefined || hasOriginalSchema ? '' : originalBase64);
   };
-  const select = (names.length > 0 || isWritten || hasFormat) && (
+  const schemaSelect = (names.length > 0 || hasOriginalSchema || hasFormat) && (
     <Select
       aria-label={`Schema of the ${field.label.toLowerCase()}`}
       value={schema}
       options={[
         ['', hasFormat ? 'As plain text' : 'Without a schema'],
-        ...(hasFormat ? [[FORMAT, `As ${titleOf(format)}`] as const] : []),
-        ...(isWritten ? [[OWN, `Schema ${own.schema?.id}`] as const] : []),
-        ...names.map((name) => [name, line(name)] as const),
+        ...(hasFormat ? [[CHOSEN_FORMAT_OPTION, `As ${buildFormatTitle(format)}`] as const] : []),
+        ...(hasOriginalSchema ? [[ORIGINAL_SCHEMA_OPTION, `Schema ${originalContent.schema?.id}`] as const] : []),
+        ...names.map((name) => [name, sanitizeLine(name)] as const),
       ]}
-      onChange={choose}
+      onChange={selectSchema}
     />
   );
-  const write = (changed: string | null): void => {
-    setChosen('');
-    onChange(changed);
+  const setRawValue = (newValue: string | null): void => {
+    setSelectedSchema('');
+    onChange(newValue);
   };
   if (schema !== '')
     return (
       <RecordEditor
         {...field}
         key={schema}
-        source={schema === FORMAT && format !== undefined ? format : schema}
-        base64={schema === OWN || schema === FORMAT ? (again ?? null) : null}
+        source={schema === CHOSEN_FORMAT_OPTION && format !== undefined ? format : schema}
+        base64={schema === ORIGINAL_SCHEMA_OPTION || schema === CHOSEN_FORMAT_OPTION ? (originalBase64 ?? null) : null}
         onChange={onChange}
-        onNull={() => write(null)}
+        onNull={() => setRawValue(null)}
       >
-        {select}
+        {schemaSelect}
       </RecordEditor>
     );
   const hint =
     format === undefined || hasFormat ? undefined : 'Writes plain text. To write Protobuf, choose its .proto file as the format';
   return (
     <>
-      <BytesField {...field} hint={hint} base64={base64 ?? null} onChange={write} />
-      {select && <div class="fields">{select}</div>}
+      <BytesField {...field} hint={hint} base64={base64 ?? null} onChange={setRawValue} />
+      {schemaSelect && <div class="fields">{schemaSelect}</div>}
     </>
   );
 }
 
 /** Stands for the schema of the copied record. No subject has an empty context. */
-const OWN = ':.:';
+const ORIGINAL_SCHEMA_OPTION = ':.:';
 /** Stands for the chosen format. */
-const FORMAT = '::';
+const CHOSEN_FORMAT_OPTION = '::';
 
 function useSubjects(): readonly string[] {
-  const { value } = useWatched<SubjectList>('subjects', 60_000);
+  const { value } = usePolledResource<SubjectList>('subjects', 60_000);
   return useMemo(() => value?.subjects.map(({ subject }) => subject) ?? NO_SUBJECTS, [value]);
 }
 
@@ -202,7 +203,7 @@ function BytesField({ label, hint, base64, rows, onChange }: BytesFieldProps): J
       hint={hint}
       placeholder={isText ? '' : placeholder}
       value={isText ? text : ''}
-      onChange={(changed) => onChange(bytesToBase64(UTF8.encode(changed)))}
+      onChange={(newValue) => onChange(bytesToBase64(UTF8_ENCODER.encode(newValue)))}
     >
       {format !== 'null' && (
         <button type="button" class="quiet null" onClick={() => onChange(null)}>

@@ -2,64 +2,76 @@
 import type { JSX } from 'preact';
 import { useEffect, useRef, useState } from 'preact/hooks';
 import { getErrorMessage } from '../../basics/thrown.ts';
-import { count, counted } from '../formatting.ts';
+import { formatNumber, formatCountWithNoun } from '../formatting.ts';
 import { notify } from '../parts/change.tsx';
 import { Dialog } from '../parts/dialog.tsx';
 import { Menu } from '../parts/menu.tsx';
 import type { FieldColumn } from './field-columns.ts';
-import type { FileType, Saved } from './saving.ts';
-import type { Choice } from './source.ts';
+import type { FileType, SaveMessagesResult } from './saving.ts';
+import type { MessageQuery } from './source.ts';
 
 interface SaveButtonProps {
-  readonly choice: Choice;
+  readonly messageQuery: MessageQuery;
   readonly columns: readonly FieldColumn[];
 }
 
-export function SaveButton({ choice, columns }: SaveButtonProps): JSX.Element {
-  const [saved, setSaved] = useState<number | undefined>();
-  const [incomplete, setIncomplete] = useState<Saved | undefined>();
-  const stop = useRef<AbortController | undefined>(undefined);
-  useEffect(() => () => stop.current?.abort(), [choice]);
-  const start = async (type: FileType): Promise<void> => {
-    const stopping = new AbortController();
-    stop.current = stopping;
-    setSaved(0);
+export function SaveButton({ messageQuery, columns }: SaveButtonProps): JSX.Element {
+  const [savedCount, setSavedCount] = useState<number | undefined>();
+  const [incompleteResult, setIncompleteResult] = useState<SaveMessagesResult | undefined>();
+  const abortControllerRef = useRef<AbortController | undefined>(undefined);
+  useEffect(() => () => abortControllerRef.current?.abort(), [messageQuery]);
+  const startSaving = async (type: FileType): Promise<void> => {
+    const abortController = new AbortController();
+    abortControllerRef.current = abortController;
+    setSavedCount(0);
     try {
-      const result = await (await import('./saving.ts')).saveMessages({ ...choice, columns }, type, stopping.signal, setSaved);
-      if (result.leftOut + result.undecoded > 0) setIncomplete(result);
+      const result = await (await import('./saving.ts')).saveMessages(
+        { ...messageQuery, columns },
+        type,
+        abortController.signal,
+        setSavedCount,
+      );
+      if (result.omittedCount + result.undecodedCount > 0) setIncompleteResult(result);
     } catch (error) {
-      if (!stopping.signal.aborted) notify(getErrorMessage(error));
+      if (!abortController.signal.aborted) notify(getErrorMessage(error));
     }
-    setSaved(undefined);
+    setSavedCount(undefined);
   };
   return (
     <>
       <Menu
-        title={saved === undefined ? 'Save' : `Saving (${count(saved)})`}
+        title={savedCount === undefined ? 'Save' : `Saving (${formatNumber(savedCount)})`}
         label="Save the messages"
         items={
-          saved !== undefined
-            ? [{ text: 'Stop saving', run: () => stop.current?.abort() }]
+          savedCount !== undefined
+            ? [{ text: 'Stop saving', run: () => abortControllerRef.current?.abort() }]
             : [
-                { text: 'As CSV', run: () => void start('csv') },
-                { text: 'As JSON lines', run: () => void start('jsonl') },
+                { text: 'As CSV', run: () => void startSaving('csv') },
+                { text: 'As JSON lines', run: () => void startSaving('jsonl') },
               ]
         }
       />
-      {incomplete !== undefined && <Incomplete saved={incomplete} onClose={() => setIncomplete(undefined)} />}
+      {incompleteResult !== undefined && (
+        <IncompleteSaveDialog result={incompleteResult} onClose={() => setIncompleteResult(undefined)} />
+      )}
     </>
   );
 }
 
 /** A long search ends while the user looks elsewhere, so this report stays until it is closed. */
-function Incomplete({ saved, onClose }: { readonly saved: Saved; onClose(): void }): JSX.Element {
-  const { messages, leftOut, undecoded } = saved;
+function IncompleteSaveDialog({ result, onClose }: { readonly result: SaveMessagesResult; onClose(): void }): JSX.Element {
+  const { messages, omittedCount, undecodedCount } = result;
   return (
-    <Dialog title={`Saved ${counted(messages, 'message')}`} onClose={onClose}>
+    <Dialog title={`Saved ${formatCountWithNoun(messages, 'message')}`} onClose={onClose}>
       <div class="form">
-        {leftOut > 0 && <p>The file leaves out {counted(leftOut, 'record')} that the filters could not decode.</p>}
-        {undecoded > 0 && (
-          <p>For {counted(undecoded, 'record')}, the file has only the bytes of a key or value that cannot be decoded.</p>
+        {omittedCount > 0 && (
+          <p>The file leaves out {formatCountWithNoun(omittedCount, 'record')} that the filters could not decode.</p>
+        )}
+        {undecodedCount > 0 && (
+          <p>
+            For {formatCountWithNoun(undecodedCount, 'record')}, the file has only the bytes of a key or value that cannot be
+            decoded.
+          </p>
         )}
         <div class="buttons">
           <button onClick={onClose}>Close</button>

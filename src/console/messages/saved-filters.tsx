@@ -1,60 +1,60 @@
 /** Saves the filters of a topic by name in this browser, and applies them again. */
 import type { JSX } from 'preact';
 import { useState } from 'preact/hooks';
-import { addressOf } from '../address.ts';
-import { go, here } from '../here.ts';
+import { buildPageUrl } from '../address.ts';
+import { navigate, currentLocation } from '../here.ts';
 import { ChangeForm } from '../parts/change.tsx';
 import { Dialog } from '../parts/dialog.tsx';
 import { TextField } from '../parts/fields.tsx';
 import { Menu, type MenuItem } from '../parts/menu.tsx';
-import { storedMap } from '../stored-map.ts';
+import { loadStoredMap } from '../stored-map.ts';
 
 type Filters = Readonly<Record<string, string>>;
 
-const storedName = (topic: string): string => `blumfeld.filters.${topic}`;
+const buildStorageKey = (topic: string): string => `blumfeld.filters.${topic}`;
 
-const storedFor = (topic: string): ReadonlyMap<string, Filters> => storedMap(storedName(topic));
+const loadSavedFilters = (topic: string): ReadonlyMap<string, Filters> => loadStoredMap(buildStorageKey(topic));
 
-const isSame = (a: Filters, b: Filters): boolean =>
+const areFiltersEqual = (a: Filters, b: Filters): boolean =>
   Object.keys(a).length === Object.keys(b).length && Object.entries(a).every(([name, value]) => b[name] === value);
 
 /** Hidden while there is nothing to save or to apply. */
 export function SavedFilters({ topic }: { readonly topic: string }): JSX.Element | null {
-  const [saved, setSaved] = useState(() => storedFor(topic));
+  const [filtersByName, setFiltersByName] = useState(() => loadSavedFilters(topic));
   const [isNaming, setNaming] = useState(false);
   const [name, setName] = useState('');
-  const { path, query } = here.value;
+  const { path, query } = currentLocation.value;
   // These parts of the address are not filters. They stay as they are when saved filters are applied.
   const { from, live, keyFormat, valueFormat, columns, open: _, ...filters } = query;
-  const current = [...saved.keys()].find((one) => isSame(saved.get(one) ?? {}, filters));
+  const activeName = [...filtersByName.keys()].find((savedName) => areFiltersEqual(filtersByName.get(savedName) ?? {}, filters));
   const isFiltered = Object.keys(filters).length > 0;
-  if (saved.size === 0 && !isFiltered) return null;
+  if (filtersByName.size === 0 && !isFiltered) return null;
 
-  const store = (changed: ReadonlyMap<string, Filters>): void => {
-    localStorage.setItem(storedName(topic), JSON.stringify([...changed]));
-    setSaved(changed);
+  const storeFilters = (updatedFiltersByName: ReadonlyMap<string, Filters>): void => {
+    localStorage.setItem(buildStorageKey(topic), JSON.stringify([...updatedFiltersByName]));
+    setFiltersByName(updatedFiltersByName);
   };
-  const items: MenuItem[] = [...saved].map(([text, its]) => ({
+  const items: MenuItem[] = [...filtersByName].map(([text, savedFilters]) => ({
     text,
-    isChecked: text === current,
-    run: () => go(addressOf(path, { from, live, keyFormat, valueFormat, columns, ...its })),
+    isChecked: text === activeName,
+    run: () => navigate(buildPageUrl(path, { from, live, keyFormat, valueFormat, columns, ...savedFilters })),
   }));
-  if (current !== undefined)
+  if (activeName !== undefined)
     items.push({
-      text: `Delete “${current}”`,
+      text: `Delete “${activeName}”`,
       isDangerous: true,
-      run: () => store(new Map([...saved].filter(([one]) => one !== current))),
+      run: () => storeFilters(new Map([...filtersByName].filter(([savedName]) => savedName !== activeName))),
     });
   else if (isFiltered) items.push({ text: 'Save these filters …', run: () => setNaming(true) });
   return (
     <>
-      <Menu title={current ?? 'Saved filters'} label="Saved filters" items={items} />
+      <Menu title={activeName ?? 'Saved filters'} label="Saved filters" items={items} />
       {isNaming && (
         <Dialog title="Save these filters" onClose={() => setNaming(false)}>
           <ChangeForm
             label="Save"
             isLocal
-            change={async () => store(new Map([...saved, [name, filters]]))}
+            onSubmit={async () => storeFilters(new Map([...filtersByName, [name, filters]]))}
             onClose={() => setNaming(false)}
             isDisabled={name.trim() === ''}
           >
@@ -62,7 +62,9 @@ export function SavedFilters({ topic }: { readonly topic: string }): JSX.Element
               label="Name"
               value={name}
               onChange={setName}
-              hint={saved.has(name) ? 'Replaces the saved filters with this name' : `Saved only in this browser, for ${topic}`}
+              hint={
+                filtersByName.has(name) ? 'Replaces the saved filters with this name' : `Saved only in this browser, for ${topic}`
+              }
             />
           </ChangeForm>
         </Dialog>

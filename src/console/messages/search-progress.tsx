@@ -1,82 +1,85 @@
 /** Shows the progress of a search, stops or continues it, and reports the records that it could not compare. */
 import type { JSX } from 'preact';
 import type { MissingField } from '../../inspect/filter/field-paths.ts';
-import { addressOf } from '../address.ts';
-import { count, counted } from '../formatting.ts';
-import { choose, here } from '../here.ts';
-import { line } from '../plain.ts';
-import { idOf } from './message.ts';
+import { buildPageUrl } from '../address.ts';
+import { formatNumber, formatCountWithNoun } from '../formatting.ts';
+import { updateQueryParams, currentLocation } from '../here.ts';
+import { sanitizeLine } from '../plain.ts';
+import { toMessageId } from './message.ts';
 import type { MessageReader } from './message-reader.ts';
-import type { Undecodable } from './undecided.ts';
+import type { UndecodableMessage } from './undecided.ts';
 
-const SHOWN_LETTERS = 300;
+const MAX_PROBLEM_CHARS = 300;
 
 interface SearchProgressProps {
-  readonly reading: MessageReader;
+  readonly reader: MessageReader;
   /** Number of records in the selected partitions. */
   readonly total: number;
 }
 
 /** The first page of a search is quick, so nothing appears until it has been read. */
-export function SearchProgress({ reading, total }: SearchProgressProps): JSX.Element | null {
-  const { searched, rows, isBusy, isStopped } = reading;
-  if (searched <= rows.length || !(isBusy || isStopped)) return null;
-  const most = Math.max(total, searched);
+export function SearchProgress({ reader, total }: SearchProgressProps): JSX.Element | null {
+  const { searchedCount, rows, isBusy, isStopped } = reader;
+  if (searchedCount <= rows.length || !(isBusy || isStopped)) return null;
+  const progressMax = Math.max(total, searchedCount);
   return (
     <div class="notice">
-      <progress max={most} value={searched} aria-label="Searched records" />
+      <progress max={progressMax} value={searchedCount} aria-label="Searched records" />
       <span>
-        {isStopped ? 'Stopped after' : 'Searched'} {count(searched)} of {count(most)} records
+        {isStopped ? 'Stopped after' : 'Searched'} {formatNumber(searchedCount)} of {formatNumber(progressMax)} records
       </span>
       {isStopped ? (
-        <button onClick={() => reading.continue()}>Continue</button>
+        <button onClick={() => reader.continue()}>Continue</button>
       ) : (
-        <button onClick={() => reading.stop()}>Stop</button>
+        <button onClick={() => reader.stop()}>Stop</button>
       )}
     </div>
   );
 }
 
 /** Not the reader itself: a component that reads a signal renders again only if its props have changed. */
-interface NotComparedProps {
-  readonly undecodable: number;
-  readonly first: Undecodable | undefined;
+interface UndecodableNoticeProps {
+  readonly undecodableCount: number;
+  readonly firstUndecodable: UndecodableMessage | undefined;
 }
 
-export function NotCompared({ undecodable, first }: NotComparedProps): JSX.Element | null {
-  if (first === undefined) return null;
+export function UndecodableNotice({ undecodableCount, firstUndecodable }: UndecodableNoticeProps): JSX.Element | null {
+  if (firstUndecodable === undefined) return null;
   return (
     <div class="notice warn" role="status">
       <span>
-        The search leaves out {counted(undecodable, 'record')} that cannot be decoded.{' '}
-        <a href={addressOf(here.value.path, { ...here.value.query, open: idOf(first) })} data-page>
-          The {first.part} in partition {first.partition} at offset {first.offset}
+        The search leaves out {formatCountWithNoun(undecodableCount, 'record')} that cannot be decoded.{' '}
+        <a
+          href={buildPageUrl(currentLocation.value.path, { ...currentLocation.value.query, open: toMessageId(firstUndecodable) })}
+          data-page
+        >
+          The {firstUndecodable.part} in partition {firstUndecodable.partition} at offset {firstUndecodable.offset}
         </a>
-        : <bdi>{line(first.problem).slice(0, SHOWN_LETTERS)}</bdi>
+        : <bdi>{sanitizeLine(firstUndecodable.problem).slice(0, MAX_PROBLEM_CHARS)}</bdi>
       </span>
     </div>
   );
 }
 
 export function MissingFields({ fields = [] }: { readonly fields: readonly MissingField[] | undefined }): JSX.Element {
-  const { where = '' } = here.value.query;
+  const { where: filterExpression = '' } = currentLocation.value.query;
   return (
     <>
-      {fields.map(({ field, nearest }) => {
-        const [before, after, ...more] = where.split(field);
+      {fields.map(({ field, nearest: closestField }) => {
+        const [textBefore, textAfter, ...extraSegments] = filterExpression.split(field);
         return (
           <div key={field} class="notice warn" role="status">
             <span>
-              No searched record has the field <bdi class="mono">{line(field)}</bdi>.
-              {nearest !== undefined && (
+              No searched record has the field <bdi class="mono">{sanitizeLine(field)}</bdi>.
+              {closestField !== undefined && (
                 <>
                   {' '}
-                  The nearest one is <bdi class="mono">{line(nearest)}</bdi>.
+                  The nearest one is <bdi class="mono">{sanitizeLine(closestField)}</bdi>.
                 </>
               )}
             </span>
-            {nearest !== undefined && after !== undefined && more.length === 0 && (
-              <button onClick={() => choose({ where: `${before}${nearest}${after}` })}>Use it</button>
+            {closestField !== undefined && textAfter !== undefined && extraSegments.length === 0 && (
+              <button onClick={() => updateQueryParams({ where: `${textBefore}${closestField}${textAfter}` })}>Use it</button>
             )}
           </div>
         );
@@ -85,12 +88,12 @@ export function MissingFields({ fields = [] }: { readonly fields: readonly Missi
   );
 }
 
-export function NotSearched({ unsearched }: { readonly unsearched: number }): JSX.Element | null {
-  if (unsearched === 0) return null;
+export function UnsearchedNotice({ unsearchedCount }: { readonly unsearchedCount: number }): JSX.Element | null {
+  if (unsearchedCount === 0) return null;
   return (
     <div class="notice warn" role="status">
-      The live search has not examined {counted(unsearched, 'record')} that arrived too fast, so matches may be missing. Turn off
-      Live to search all records.
+      The live search has not examined {formatCountWithNoun(unsearchedCount, 'record')} that arrived too fast, so matches may be
+      missing. Turn off Live to search all records.
     </div>
   );
 }

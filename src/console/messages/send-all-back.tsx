@@ -3,97 +3,99 @@ import type { JSX } from 'preact';
 import { useEffect, useRef, useState } from 'preact/hooks';
 import { pluralize } from '../../basics/plural.ts';
 import type { TopicDescription } from '../../control/operations/topics.ts';
-import { count, counted } from '../formatting.ts';
+import { formatNumber, formatCountWithNoun } from '../formatting.ts';
 import { ChangeForm, notify } from '../parts/change.tsx';
 import { Dialog } from '../parts/dialog.tsx';
 import { CheckField } from '../parts/fields.tsx';
-import { Problem } from '../parts/states.tsx';
-import { originOf } from './dead-letter.ts';
+import { ErrorAlert } from '../parts/states.tsx';
+import { findDeadLetterOrigin } from './dead-letter.ts';
 import type { Message } from './message.ts';
-import { LostRecord, originalOf } from './send-back.tsx';
-import { forgetSentBack, markSentBack, sentBackOf } from './sent-back.ts';
-import { pageOf, write } from './source.ts';
+import { LostRecord, restoreOriginalRecord } from './send-back.tsx';
+import { clearResendOffsets, markDeadLetterResent, loadResendOffsets } from './sent-back.ts';
+import { fetchMessagePage, produceRecord } from './source.ts';
 
 /** The letters of one dialog are kept in memory. */
-const [MOST_LETTERS, MOST_BYTES] = [10_000, 100_000_000];
-const PAGE = 500;
+const [MAX_DEAD_LETTERS, MAX_BYTES] = [10_000, 100_000_000];
+const PAGE_SIZE = 500;
 
 /** Resolves when the latest dialog has sent its last record, which may be after the dialog was closed. */
-let sending = Promise.resolve();
+let pendingSend = Promise.resolve();
 
-interface SendAllBackProps {
+interface ResendDeadLettersDialogProps {
   readonly topic: Pick<TopicDescription, 'name' | 'topicId'>;
   onClose(): void;
 }
 
-export function SendAllBack({ topic: { name, topicId }, onClose }: SendAllBackProps): JSX.Element {
-  const [found, setFound] = useState<Letters | undefined>();
-  const [isAgain, setAgain] = useState(false);
-  const [sent, setSent] = useState(0);
-  const lost = useRef(0);
+export function ResendDeadLettersDialog({ topic: { name, topicId }, onClose }: ResendDeadLettersDialogProps): JSX.Element {
+  const [searchResult, setSearchResult] = useState<DeadLetterSearchResult | undefined>();
+  const [includeAlreadySent, setIncludeAlreadySent] = useState(false);
+  const [sentCount, setSentCount] = useState(0);
+  const lostCount = useRef(0);
   const [error, setError] = useState<Error | undefined>();
-  const ended = useRef(new AbortController());
-  useEffect(() => () => ended.current.abort(), []);
+  const unmountController = useRef(new AbortController());
+  useEffect(() => () => unmountController.current.abort(), []);
   useEffect(() => {
-    const search = new AbortController();
-    const signal = AbortSignal.any([ended.current.signal, search.signal]);
-    setFound(undefined);
-    sending
-      .then(() => lettersIn(name, isAgain ? new Map() : sentBackOf(topicId), signal))
+    const searchController = new AbortController();
+    const signal = AbortSignal.any([unmountController.current.signal, searchController.signal]);
+    setSearchResult(undefined);
+    pendingSend
+      .then(() => findDeadLetters(name, includeAlreadySent ? new Map() : loadResendOffsets(topicId), signal))
       .then(
-        (letters) => signal.aborted || setFound(letters),
-        (caught: unknown) => signal.aborted || setError(caught as Error),
+        (result) => signal.aborted || setSearchResult(result),
+        (caughtError: unknown) => signal.aborted || setError(caughtError as Error),
       );
-    return () => search.abort();
-  }, [name, topicId, isAgain]);
+    return () => searchController.abort();
+  }, [name, topicId, includeAlreadySent]);
 
-  const { letters = [], isPart = false, earlier = 0 } = found ?? {};
-  const total = letters.length;
-  const sendLetters = async (): Promise<void> => {
-    if (isAgain && sent === 0) forgetSentBack(topicId);
+  const { deadLetters = [], hasMore = false, alreadySentCount = 0 } = searchResult ?? {};
+  const total = deadLetters.length;
+  const sendDeadLetters = async (): Promise<void> => {
+    if (includeAlreadySent && sentCount === 0) clearResendOffsets(topicId);
     // After an error, continues with the record that has failed.
-    for (const [index, letter] of letters.entries()) {
-      if (index < sent) continue;
-      if (ended.current.signal.aborted) return;
-      const origin = originOf(letter);
+    for (const [index, deadLetter] of deadLetters.entries()) {
+      if (index < sentCount) continue;
+      if (unmountController.current.signal.aborted) return;
+      const origin = findDeadLetterOrigin(deadLetter);
       try {
-        if (origin !== undefined) await write(origin.topic, await originalOf(letter, origin));
-      } catch (caught) {
-        if (!(caught instanceof LostRecord)) throw caught;
-        lost.current++;
+        if (origin !== undefined) await produceRecord(origin.topic, await restoreOriginalRecord(deadLetter, origin));
+      } catch (caughtError) {
+        if (!(caughtError instanceof LostRecord)) throw caughtError;
+        lostCount.current++;
       }
-      markSentBack(topicId, letter);
-      setSent(index + 1);
+      markDeadLetterResent(topicId, deadLetter);
+      setSentCount(index + 1);
     }
-    const missing =
-      lost.current === 0 ? '' : `. ${counted(lost.current, 'record')} no longer ${pluralize(lost.current, 'exists', 'exist')}`;
-    notify(`Sent ${counted(total - lost.current, 'record')} back${missing}`);
+    const lostRecordsNote =
+      lostCount.current === 0
+        ? ''
+        : `. ${formatCountWithNoun(lostCount.current, 'record')} no longer ${pluralize(lostCount.current, 'exists', 'exist')}`;
+    notify(`Sent ${formatCountWithNoun(total - lostCount.current, 'record')} back${lostRecordsNote}`);
   };
-  const change = (): Promise<void> => {
-    const work = sendLetters();
-    sending = work.catch(() => undefined);
-    return work;
+  const handleSubmit = (): Promise<void> => {
+    const sendPromise = sendDeadLetters();
+    pendingSend = sendPromise.catch(() => undefined);
+    return sendPromise;
   };
   return (
     <Dialog title={`Send the dead letters of ${name} back`} onClose={onClose}>
-      {error !== undefined && <Problem error={error} />}
+      {error !== undefined && <ErrorAlert error={error} />}
       <ChangeForm
-        label={`Send ${counted(total - sent, 'record')} back`}
+        label={`Send ${formatCountWithNoun(total - sentCount, 'record')} back`}
         isDisabled={total === 0}
-        change={change}
+        onSubmit={handleSubmit}
         onClose={onClose}
       >
-        {found === undefined && error === undefined && <p role="status">Searching for dead letters …</p>}
-        {found !== undefined && <p>{contentsOf(found)}</p>}
-        {isPart && <p>These are the first {count(total)} dead letters. Open this dialog again to send the next ones.</p>}
-        {(earlier > 0 || isAgain) && (
-          <CheckField isChecked={isAgain} isDisabled={sent > 0} onChange={setAgain}>
+        {searchResult === undefined && error === undefined && <p role="status">Searching for dead letters …</p>}
+        {searchResult !== undefined && <p>{describeSearchResult(searchResult)}</p>}
+        {hasMore && <p>These are the first {formatNumber(total)} dead letters. Open this dialog again to send the next ones.</p>}
+        {(alreadySentCount > 0 || includeAlreadySent) && (
+          <CheckField isChecked={includeAlreadySent} isDisabled={sentCount > 0} onChange={setIncludeAlreadySent}>
             Also send the records that were sent back earlier
           </CheckField>
         )}
-        {sent > 0 && (
+        {sentCount > 0 && (
           <p role="status">
-            Sent {count(sent)} of {count(total)}
+            Sent {formatNumber(sentCount)} of {formatNumber(total)}
           </p>
         )}
       </ChangeForm>
@@ -101,47 +103,57 @@ export function SendAllBack({ topic: { name, topicId }, onClose }: SendAllBackPr
   );
 }
 
-interface Letters {
-  readonly letters: readonly Message[];
+interface DeadLetterSearchResult {
+  readonly deadLetters: readonly Message[];
   /** Whether the topic may have more letters. */
-  readonly isPart: boolean;
+  readonly hasMore: boolean;
   /** Number of letters that are left out because they were sent back earlier. */
-  readonly earlier: number;
+  readonly alreadySentCount: number;
 }
 
-async function lettersIn(topic: string, sentBack: ReadonlyMap<number, number>, signal: AbortSignal): Promise<Letters> {
-  const found: Message[] = [];
-  let next: string | undefined;
-  let [bytes, earlier] = [0, 0];
+async function findDeadLetters(
+  topic: string,
+  nextOffsetByPartition: ReadonlyMap<number, number>,
+  signal: AbortSignal,
+): Promise<DeadLetterSearchResult> {
+  const deadLetters: Message[] = [];
+  let nextCursor: string | undefined;
+  let [bytes, alreadySentCount] = [0, 0];
   do {
-    const page = await pageOf({ topic, from: 'earliest' }, { limit: PAGE, next, signal, isWhole: true });
+    const page = await fetchMessagePage(
+      { topic, from: 'earliest' },
+      { limit: PAGE_SIZE, nextCursor, signal, includeFullValues: true },
+    );
     for (const message of page.messages) {
-      if (originOf(message) === undefined) continue;
-      if (message.offset < (sentBack.get(message.partition) ?? 0)) {
-        earlier++;
+      if (findDeadLetterOrigin(message) === undefined) continue;
+      if (message.offset < (nextOffsetByPartition.get(message.partition) ?? 0)) {
+        alreadySentCount++;
         continue;
       }
-      found.push(message);
+      deadLetters.push(message);
       bytes += message.value?.length ?? 0;
     }
-    next = page.next;
-  } while (next !== undefined && found.length < MOST_LETTERS && bytes < MOST_BYTES);
-  return { letters: found, isPart: next !== undefined, earlier };
+    nextCursor = page.next;
+  } while (nextCursor !== undefined && deadLetters.length < MAX_DEAD_LETTERS && bytes < MAX_BYTES);
+  return { deadLetters, hasMore: nextCursor !== undefined, alreadySentCount };
 }
 
-function contentsOf({ letters, earlier }: Letters): string {
-  const before = earlier === 0 ? '' : ` ${counted(earlier, 'record')} ${pluralize(earlier, 'was', 'were')} sent back earlier.`;
-  if (letters.length > 0)
-    return `${originsOf(letters)}. Each record goes to the partition it came from. The dead letters also stay in this topic.${before}`;
-  if (earlier > 0) return `This topic has no new dead letters.${before}`;
+function describeSearchResult({ deadLetters, alreadySentCount }: DeadLetterSearchResult): string {
+  const alreadySentNote =
+    alreadySentCount === 0
+      ? ''
+      : ` ${formatCountWithNoun(alreadySentCount, 'record')} ${pluralize(alreadySentCount, 'was', 'were')} sent back earlier.`;
+  if (deadLetters.length > 0)
+    return `${describeOrigins(deadLetters)}. Each record goes to the partition it came from. The dead letters also stay in this topic.${alreadySentNote}`;
+  if (alreadySentCount > 0) return `This topic has no new dead letters.${alreadySentNote}`;
   return 'This topic has no dead letters: no record has headers that name its original topic.';
 }
 
-function originsOf(letters: readonly Message[]): string {
-  const counts = new Map<string, number>();
-  for (const letter of letters) {
-    const topic = originOf(letter)?.topic ?? '';
-    counts.set(topic, (counts.get(topic) ?? 0) + 1);
+function describeOrigins(deadLetters: readonly Message[]): string {
+  const countByTopic = new Map<string, number>();
+  for (const deadLetter of deadLetters) {
+    const topic = findDeadLetterOrigin(deadLetter)?.topic ?? '';
+    countByTopic.set(topic, (countByTopic.get(topic) ?? 0) + 1);
   }
-  return [...counts].map(([topic, records]) => `${counted(records, 'record')} came from ${topic}`).join(', ');
+  return [...countByTopic].map(([topic, records]) => `${formatCountWithNoun(records, 'record')} came from ${topic}`).join(', ');
 }

@@ -2,32 +2,38 @@
 import type { JSX } from 'preact';
 import { useState } from 'preact/hooks';
 import { getErrorMessage } from '../../basics/thrown.ts';
-import { originalHeaders, originOf, type Origin } from './dead-letter.ts';
-import type { Copy, Formats, Message } from './message.ts';
-import { wholeMessage } from './source.ts';
-import { Produce } from './produce-dialog.ts';
+import { stripDeadLetterHeaders, findDeadLetterOrigin, type DeadLetterOrigin } from './dead-letter.ts';
+import type { RecordToProduce, RecordFormats, Message } from './message.ts';
+import { fetchFullMessage } from './source.ts';
+import { LazyProduceDialog } from './produce-dialog.ts';
 import { notify } from '../parts/change.tsx';
 
 /** Renders nothing if the record is not a dead letter. */
-export function SendBack({ letter, formats }: { readonly letter: Message; readonly formats: Formats }): JSX.Element | null {
-  const [record, setRecord] = useState<Copy | undefined>();
-  const origin = originOf(letter);
+export function ResendDeadLetterButton({
+  deadLetter,
+  formats,
+}: {
+  readonly deadLetter: Message;
+  readonly formats: RecordFormats;
+}): JSX.Element | null {
+  const [record, setRecord] = useState<RecordToProduce | undefined>();
+  const origin = findDeadLetterOrigin(deadLetter);
   if (origin === undefined) return null;
-  const open = async (): Promise<void> => {
+  const openDialog = async (): Promise<void> => {
     try {
-      setRecord(await originalOf(letter, origin));
+      setRecord(await restoreOriginalRecord(deadLetter, origin));
     } catch (error) {
       notify(getErrorMessage(error));
     }
   };
   return (
     <>
-      <button onClick={() => void open()}>Send back to {origin.topic}</button>
+      <button onClick={() => void openDialog()}>Send back to {origin.topic}</button>
       {record !== undefined && (
-        <Produce
+        <LazyProduceDialog
           topic={{ name: origin.topic }}
           title={`Send this record back to ${origin.topic}`}
-          again={record}
+          recordToCopy={record}
           formats={formats}
           onClose={() => setRecord(undefined)}
         />
@@ -40,13 +46,16 @@ export function SendBack({ letter, formats }: { readonly letter: Message; readon
 export class LostRecord extends Error {}
 
 /** Share groups write dead letters without key and value by default. Their record is still in the original topic. */
-export async function originalOf(letter: Message, { topic, partition, offset }: Origin): Promise<Copy> {
-  const headers = originalHeaders(letter);
-  const isCopy = letter.key !== null || letter.value !== null || headers.length > 0;
-  if (isCopy || partition === undefined || offset === undefined) {
-    return { ...letter, headers, partition };
+export async function restoreOriginalRecord(
+  deadLetter: Message,
+  { topic, partition, offset }: DeadLetterOrigin,
+): Promise<RecordToProduce> {
+  const headers = stripDeadLetterHeaders(deadLetter);
+  const containsRecord = deadLetter.key !== null || deadLetter.value !== null || headers.length > 0;
+  if (containsRecord || partition === undefined || offset === undefined) {
+    return { ...deadLetter, headers, partition };
   }
-  const original = await wholeMessage(topic, partition, offset);
+  const original = await fetchFullMessage(topic, partition, offset);
   if (original !== undefined) return original;
   throw new LostRecord(`The dead letter has no copy of the record, and ${topic} no longer has a record at offset ${offset}`);
 }

@@ -2,16 +2,16 @@
 import type { MessageList } from '../../control/operations/messages.ts';
 import { missingInAll } from '../../inspect/filter/field-paths.ts';
 import type { Filters } from '../../inspect/filter/message-filter.ts';
-import { ask, at } from '../control-client.ts';
-import { follow } from '../live-streams.ts';
+import { requestApi, encodeApiPath } from '../control-client.ts';
+import { streamFromAllBrokers } from '../live-streams.ts';
 import { hasRegistry } from '../schemas/registry.ts';
 import { beginsWithSchema } from './envelope.ts';
 import { detectFormat } from './format.ts';
-import { type Copy, type FormattedTopic, type Message, PARTS, schemaHeaderOf } from './message.ts';
-import type { Compared } from './undecided.ts';
+import { type RecordToProduce, type TopicWithFormats, type Message, RECORD_PARTS, findSchemaHeader } from './message.ts';
+import type { MessageFilterResult } from './undecided.ts';
 
 /** The selected topic and filters. */
-export interface Choice extends Filters, FormattedTopic {
+export interface MessageQuery extends Filters, TopicWithFormats {
   readonly partition?: string | undefined;
   /** `newest`, `earliest`, an offset, or a time in ISO 8601. A time without a zone is in the browser's time zone. */
   readonly from: string;
@@ -21,9 +21,9 @@ export interface Choice extends Filters, FormattedTopic {
   readonly hasColumns?: boolean;
 }
 
-type MessagePage = Omit<MessageList, 'messages' | 'missingFields'> & Pick<Compared, 'messages' | 'missingFields'>;
+type MessagePage = Omit<MessageList, 'messages' | 'missingFields'> & Pick<MessageFilterResult, 'messages' | 'missingFields'>;
 
-interface Bunch {
+interface MessageBatch {
   readonly messages: readonly Message[];
   /** Number of messages that the broker left out to keep the load of the live view small. */
   readonly skipped: number;
@@ -32,140 +32,157 @@ interface Bunch {
 }
 
 /** Number of bytes that fill one line of the list. */
-const SHORT_BYTES = 384;
+const PREVIEW_VALUE_BYTES = 384;
 /** Limit for topics with schemas, because truncated values cannot be decoded. */
-const WHOLE_BYTES = 8192;
+const MAX_SCHEMA_VALUE_BYTES = 8192;
 /** Limit for the pages of a chosen format, whose values may be compressed documents, and for those with columns or envelopes. */
-const FORMATTED_BYTES = 262_144;
+const MAX_FORMATTED_VALUE_BYTES = 262_144;
 const topicsWithSchemas = new Set<string>();
 const topicsWithEnvelopes = new Set<string>();
 
-const needsLongValues = ({ topic, formats, hasColumns }: Choice): boolean =>
+const needsLongValues = ({ topic, formats, hasColumns }: MessageQuery): boolean =>
   formats?.value !== undefined || hasColumns === true || topicsWithEnvelopes.has(topic);
 
-const queryOf = async (choice: Choice) => {
-  const { partition, key, exactKey, value, header, where, isUncommitted } = choice;
-  const encoded = PARTS.filter((part) => choice.formats?.[part] !== undefined);
-  const needsDecoding = (key ?? exactKey ?? value ?? where) !== undefined && (encoded.length > 0 || (await hasRegistry()));
+const buildQueryParams = async (messageQuery: MessageQuery) => {
+  const { partition, key, exactKey, value, header, where: filterExpression, isUncommitted } = messageQuery;
+  const partsWithFormat = RECORD_PARTS.filter((part) => messageQuery.formats?.[part] !== undefined);
+  const needsDecoding =
+    (key ?? exactKey ?? value ?? filterExpression) !== undefined && (partsWithFormat.length > 0 || (await hasRegistry()));
   return {
     partition,
     key,
     exactKey,
     value,
     header,
-    where,
+    where: filterExpression,
     isolation: isUncommitted === true ? 'read_uncommitted' : undefined,
     undecided: needsDecoding ? 'include' : undefined,
-    encoded: needsDecoding && encoded.length > 0 ? encoded.join() : undefined,
+    encoded: needsDecoding && partsWithFormat.length > 0 ? partsWithFormat.join() : undefined,
     bytes: 'base64',
   };
 };
 
 /** The limit can grow with each response, which may show that the topic has schemas or envelopes. */
-export function maxValueBytesOf(choice: Choice, isLive: boolean): number {
-  if (needsLongValues(choice)) return isLive ? WHOLE_BYTES : FORMATTED_BYTES;
-  return topicsWithSchemas.has(choice.topic) ? WHOLE_BYTES : SHORT_BYTES;
+export function getMaxValueBytes(messageQuery: MessageQuery, isLive: boolean): number {
+  if (needsLongValues(messageQuery)) return isLive ? MAX_SCHEMA_VALUE_BYTES : MAX_FORMATTED_VALUE_BYTES;
+  return topicsWithSchemas.has(messageQuery.topic) ? MAX_SCHEMA_VALUE_BYTES : PREVIEW_VALUE_BYTES;
 }
 
-async function matching(messages: readonly Message[], choice: Choice): Promise<Compared> {
+async function applyClientSideFilters(messages: readonly Message[], messageQuery: MessageQuery): Promise<MessageFilterResult> {
   if (!messages.some(({ isUndecided }) => isUndecided)) return { messages, undecodable: [] };
-  return (await import('./undecided.ts')).compared(messages, choice);
+  return (await import('./undecided.ts')).filterUndecidedMessages(messages, messageQuery);
 }
 
 interface PageOptions {
   readonly limit: number;
-  readonly next: string | undefined;
+  readonly nextCursor: string | undefined;
   readonly signal: AbortSignal;
   /** Returns whole values. Otherwise, long values are truncated. */
-  readonly isWhole?: boolean;
+  readonly includeFullValues?: boolean;
   /** Accepts a page without the records of brokers that do not respond. Default: such a page is an error. */
-  readonly onSilent?: (ids: string) => void;
+  readonly onUnresponsiveBrokers?: (ids: string) => void;
 }
 
-function refuseSilent(ids: string): never {
+function throwBrokersUnresponsive(ids: string): never {
   throw new Error(`Broker ${ids} does not respond, so records may be missing. Try again when it is back`);
 }
 
 /** Size of a page with whole values. */
 const PAGE_BYTES = 4_000_000;
 
-export async function pageOf(choice: Choice, options: PageOptions): Promise<MessagePage & Compared> {
-  const { topic, from } = choice;
-  const { limit, next, signal, isWhole = false } = options;
-  const place = /^\d{4}-/.test(from) ? { fromTimeMs: new Date(from).getTime() } : { from };
-  const query = await queryOf(choice);
-  const isLong = needsLongValues(choice);
-  const page = await ask<MessagePage>(at`topics/${topic}/messages`, {
+export async function fetchMessagePage(
+  messageQuery: MessageQuery,
+  options: PageOptions,
+): Promise<MessagePage & MessageFilterResult> {
+  const { topic, from } = messageQuery;
+  const { limit, nextCursor, signal, includeFullValues = false } = options;
+  const startPosition = /^\d{4}-/.test(from) ? { fromTimeMs: new Date(from).getTime() } : { from };
+  const query = await buildQueryParams(messageQuery);
+  const requestsLongValues = needsLongValues(messageQuery);
+  const page = await requestApi<MessagePage>(encodeApiPath`topics/${topic}/messages`, {
     query: {
       ...query,
-      maxValueBytes: isWhole ? undefined : maxValueBytesOf(choice, false),
+      maxValueBytes: includeFullValues ? undefined : getMaxValueBytes(messageQuery, false),
       // Values that only the console can compare with the filters are never truncated.
-      maxBytes: isWhole || isLong || query.undecided !== undefined ? PAGE_BYTES : undefined,
-      ...place,
+      maxBytes: includeFullValues || requestsLongValues || query.undecided !== undefined ? PAGE_BYTES : undefined,
+      ...startPosition,
       limit,
-      next,
+      next: nextCursor,
     },
     signal,
-    onSilent: options.onSilent ?? refuseSilent,
+    onUnresponsiveBrokers: options.onUnresponsiveBrokers ?? throwBrokersUnresponsive,
   });
-  if (!isLong && learnsOfCutValues(topic, page.messages)) return pageOf(choice, options);
-  const compared = await matching(page.messages, choice);
-  return { ...page, ...compared, missingFields: missingInAll([page.missingFields, compared.missingFields]) };
+  if (!requestsLongValues && detectUnreadableTruncation(topic, page.messages)) return fetchMessagePage(messageQuery, options);
+  const filterResult = await applyClientSideFilters(page.messages, messageQuery);
+  return { ...page, ...filterResult, missingFields: missingInAll([page.missingFields, filterResult.missingFields]) };
 }
 
 /** Notes a topic whose truncated values show nothing of their data. Returns true if that is new. */
-function learnsOfCutValues(topic: string, messages: readonly Message[]): boolean {
-  const known = topicsWithSchemas.size + topicsWithEnvelopes.size;
+function detectUnreadableTruncation(topic: string, messages: readonly Message[]): boolean {
+  const previousTopicCount = topicsWithSchemas.size + topicsWithEnvelopes.size;
   for (const message of messages) {
     if (message.valueSize === undefined) continue;
-    const { schema, text } = detectFormat(message.value, schemaHeaderOf(message, 'value'));
+    const { schema, text } = detectFormat(message.value, findSchemaHeader(message, 'value'));
     if (schema !== undefined) topicsWithSchemas.add(topic);
     else if (beginsWithSchema(text)) topicsWithEnvelopes.add(topic);
   }
-  return topicsWithSchemas.size + topicsWithEnvelopes.size > known;
+  return topicsWithSchemas.size + topicsWithEnvelopes.size > previousTopicCount;
 }
 
 /** For each partition with older records, the offset at which a page of the newest messages has stopped. */
-export const stopsIn = (next: string | undefined): ReadonlyMap<number, number> =>
-  new Map(next?.split('_').map((place) => place.split('.').map(Number) as [number, number]));
+export const parseCursorOffsets = (nextCursor: string | undefined): ReadonlyMap<number, number> =>
+  new Map(nextCursor?.split('_').map((cursorEntry) => cursorEntry.split('.').map(Number) as [number, number]));
 
-export async function wholeMessage(topic: string, partition: number, offset: number): Promise<Message | undefined> {
-  let silentIds: string | undefined;
-  const { messages } = await ask<MessagePage>(at`topics/${topic}/messages`, {
-    onSilent: (ids) => void (silentIds = ids),
+export async function fetchFullMessage(topic: string, partition: number, offset: number): Promise<Message | undefined> {
+  let unresponsiveBrokerIds: string | undefined;
+  const { messages } = await requestApi<MessagePage>(encodeApiPath`topics/${topic}/messages`, {
+    onUnresponsiveBrokers: (ids) => void (unresponsiveBrokerIds = ids),
     query: { partition, from: offset, limit: 1, bytes: 'base64', isolation: 'read_uncommitted' },
   });
-  return messages.find((message) => message.offset === offset) ?? (silentIds === undefined ? undefined : refuseSilent(silentIds));
+  return (
+    messages.find((message) => message.offset === offset) ??
+    (unresponsiveBrokerIds === undefined ? undefined : throwBrokersUnresponsive(unresponsiveBrokerIds))
+  );
 }
 
-const bytesIn = (base64: string | null): { readonly base64: string } | null => (base64 === null ? null : { base64 });
+const toBytesField = (base64: string | null): { readonly base64: string } | null => (base64 === null ? null : { base64 });
 
-export function write(
+export function produceRecord(
   topic: string,
-  { key, value, headers, partition }: Copy,
+  { key, value, headers, partition }: RecordToProduce,
 ): Promise<{ readonly partition: number; readonly offset: number }> {
-  const sent = headers.map((header) => ({ key: header.key, value: bytesIn(header.value) }));
-  const body = { key: bytesIn(key), value: bytesIn(value), headers: sent, partition };
-  return ask(at`topics/${topic}/messages`, { method: 'POST', body });
+  const encodedHeaders = headers.map((header) => ({ key: header.key, value: toBytesField(header.value) }));
+  const body = { key: toBytesField(key), value: toBytesField(value), headers: encodedHeaders, partition };
+  return requestApi(encodeApiPath`topics/${topic}/messages`, { method: 'POST', body });
 }
 
-interface LiveBunch extends Bunch, Compared {
+interface LiveMessageBatch extends MessageBatch, MessageFilterResult {
   /** Each stream begins with an empty bunch, including a stream that is reopened after a broker restart. */
   readonly isFirst: boolean;
 }
 
-export async function followMessages(choice: Choice, signal: AbortSignal, take: (bunch: LiveBunch) => void): Promise<void> {
-  const query = { ...(await queryOf(choice)), maxValueBytes: maxValueBytesOf(choice, true) };
-  const failed = new AbortController();
-  const either = AbortSignal.any([signal, failed.signal]);
-  let earlier = Promise.resolve();
-  await follow<Bunch>(at`topics/${choice.topic}/messages/live`, { query, signal: either }, (bunch) => {
-    const { messages, skipped } = bunch;
-    if (!needsLongValues(choice)) learnsOfCutValues(choice.topic, messages);
-    const isFirst = messages.length === 0 && skipped === 0;
-    earlier = earlier.then(async () => take({ ...bunch, ...(await matching(messages, choice)), isFirst }));
-    earlier.catch(() => failed.abort());
-  });
+export async function streamLiveMessages(
+  messageQuery: MessageQuery,
+  signal: AbortSignal,
+  onBatch: (batch: LiveMessageBatch) => void,
+): Promise<void> {
+  const query = { ...(await buildQueryParams(messageQuery)), maxValueBytes: getMaxValueBytes(messageQuery, true) };
+  const failureController = new AbortController();
+  const combinedSignal = AbortSignal.any([signal, failureController.signal]);
+  let processingChain = Promise.resolve();
+  await streamFromAllBrokers<MessageBatch>(
+    encodeApiPath`topics/${messageQuery.topic}/messages/live`,
+    { query, signal: combinedSignal },
+    (batch) => {
+      const { messages, skipped } = batch;
+      if (!needsLongValues(messageQuery)) detectUnreadableTruncation(messageQuery.topic, messages);
+      const isFirst = messages.length === 0 && skipped === 0;
+      processingChain = processingChain.then(async () =>
+        onBatch({ ...batch, ...(await applyClientSideFilters(messages, messageQuery)), isFirst }),
+      );
+      processingChain.catch(() => failureController.abort());
+    },
+  );
   // Rejects if messages could not be compared, so that the page shows why the live view has ended.
-  await earlier;
+  await processingChain;
 }

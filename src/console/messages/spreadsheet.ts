@@ -1,15 +1,17 @@
 /** Writes CSV. Spreadsheets run a cell that begins like a formula, so an apostrophe marks such a cell as text. */
 import { quoteCsvCell } from '../../basics/csv.ts';
-import { plain } from '../plain.ts';
+import { sanitizeText } from '../plain.ts';
 
-const FORMULA = /^\s*[=+\-@\t\r＝＋－＠]/;
+const FORMULA_PATTERN = /^\s*[=+\-@\t\r＝＋－＠]/;
 /** Negative numbers begin like a formula, but are safe. */
-const NUMBER = /^-?\d+(?:\.\d+)?$/;
+const NUMBER_PATTERN = /^-?\d+(?:\.\d+)?$/;
 
-export const table = (rows: readonly (readonly string[])[]): string =>
-  rows.map((cells) => `${cells.map(cell).join(',')}\r\n`).join('');
+export const formatCsvRows = (rows: readonly (readonly string[])[]): string =>
+  rows.map((cells) => `${cells.map(formatSafeCell).join(',')}\r\n`).join('');
 
-function cell(text: string): string {
-  const shown = plain(text);
-  return quoteCsvCell(FORMULA.test(shown) && !NUMBER.test(shown) ? `'${shown}` : shown);
+function formatSafeCell(text: string): string {
+  const sanitizedText = sanitizeText(text);
+  return quoteCsvCell(
+    FORMULA_PATTERN.test(sanitizedText) && !NUMBER_PATTERN.test(sanitizedText) ? `'${sanitizedText}` : sanitizedText,
+  );
 }

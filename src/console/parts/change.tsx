@@ -3,30 +3,30 @@ import type { ComponentChildren, JSX } from 'preact';
 import { useEffect, useRef, useState } from 'preact/hooks';
 import { ControlError, signIn } from '../control-client.ts';
 import { isReadOnly } from '../served-as.ts';
-import { note } from './note.ts';
+import { notificationText } from './note.ts';
 import { TokenField } from './token-field.tsx';
 
-const NOTE_MS = 5000;
+const NOTIFICATION_DURATION_MS = 5000;
 let timer: ReturnType<typeof setTimeout> | undefined;
 
 export function notify(text: string): void {
-  note.value = text;
+  notificationText.value = text;
   clearTimeout(timer);
   timer = setTimeout(() => {
-    note.value = undefined;
-  }, NOTE_MS);
+    notificationText.value = undefined;
+  }, NOTIFICATION_DURATION_MS);
 }
 
-interface ChangeProps {
+interface ChangeFormProps {
   /** Text of the submit button. */
   readonly label: string;
   readonly isDangerous?: boolean;
   /** Makes the button less prominent. */
-  readonly isQuiet?: boolean;
+  readonly isSecondary?: boolean;
   readonly isDisabled?: boolean;
   /** Whether the form changes only this browser. */
   readonly isLocal?: boolean;
-  change(form: FormData): Promise<void>;
+  onSubmit(form: FormData): Promise<void>;
   onClose?(): void;
   readonly children?: ComponentChildren;
 }
@@ -34,13 +34,13 @@ interface ChangeProps {
 export function ChangeForm({
   label,
   isDangerous,
-  isQuiet,
+  isSecondary,
   isDisabled,
   isLocal,
-  change,
+  onSubmit,
   onClose,
   children,
-}: ChangeProps): JSX.Element {
+}: ChangeFormProps): JSX.Element {
   const [error, setError] = useState<Error | undefined>();
   const [isBusy, setBusy] = useState(false);
   const isClosed = useRef(false);
@@ -57,13 +57,13 @@ export function ChangeForm({
     setBusy(true);
     try {
       if (needsToken) await signIn(String(form.get('token')));
-      await change(form);
+      await onSubmit(form);
       setBusy(false);
       setError(undefined);
       // After a cancellation, this would close the next dialog.
       if (!isClosed.current) onClose?.();
-    } catch (caught) {
-      setError(caught as Error);
+    } catch (caughtError) {
+      setError(caughtError as Error);
       setBusy(false);
     }
   };
@@ -89,7 +89,7 @@ export function ChangeForm({
           </button>
         )}
         <button
-          class={isDangerous === true ? 'danger' : isQuiet === true ? undefined : 'main'}
+          class={isDangerous === true ? 'danger' : isSecondary === true ? undefined : 'main'}
           disabled={isBusy || isDisabled === true}
         >
           {label}

@@ -2,7 +2,7 @@
 import type { JSX } from 'preact';
 import { useEffect, useRef } from 'preact/hooks';
 import type uPlot from 'uplot';
-import { clockTime, count } from '../formatting.ts';
+import { formatTimeOfDay, formatNumber } from '../formatting.ts';
 
 interface ChartProps {
   readonly label: string;
@@ -12,32 +12,32 @@ interface ChartProps {
 
 /** The stylesheet sets the height of a chart with its legend. */
 const LEGEND_HEIGHT = 28;
-const LEAST_SECONDS = 60;
+const MIN_TIME_RANGE_SECONDS = 60;
 /** Fits both themes, because a change of the theme does not draw the chart again. */
-const GRID = '#8883';
+const GRID_COLOUR = '#8883';
 /** Colours that are distinct in both themes. If a chart has more lines than colours, the colours repeat. */
 const COLOURS = ['#4c7cf3', '#d9822b', '#2e9e6b', '#c2489b', '#8a6fe8', '#b8921c', '#2a9db0', '#d4504f'];
 
 export function Chart({ label, timesMs, lines }: ChartProps): JSX.Element {
-  const place = useRef<HTMLDivElement>(null);
+  const containerRef = useRef<HTMLDivElement>(null);
   const chart = useRef<uPlot | undefined>(undefined);
   const names = [...lines.keys()];
   const data: uPlot.AlignedData = [timesMs.map((ms) => ms / 1000), ...[...lines.values()].map((values) => [...values])];
-  const latest = useRef(data);
-  latest.current = data;
+  const latestData = useRef(data);
+  latestData.current = data;
 
   useEffect(() => {
-    const element = place.current;
+    const element = containerRef.current;
     if (element === null) return;
-    let isGone = false;
-    const observer = new ResizeObserver(() => chart.current?.setSize(sizeOf(element)));
+    let isUnmounted = false;
+    const observer = new ResizeObserver(() => chart.current?.setSize(getPlotSize(element)));
     void import('uplot').then(({ default: UPlot }) => {
-      if (isGone) return;
-      chart.current = new UPlot(optionsOf(names, element), latest.current, element);
+      if (isUnmounted) return;
+      chart.current = new UPlot(buildPlotOptions(names, element), latestData.current, element);
       observer.observe(element);
     });
     return () => {
-      isGone = true;
+      isUnmounted = true;
       observer.disconnect();
       chart.current?.destroy();
       chart.current = undefined;
@@ -48,34 +48,45 @@ export function Chart({ label, timesMs, lines }: ChartProps): JSX.Element {
   return (
     <>
       <link rel="stylesheet" href={document.querySelector<HTMLMetaElement>('meta[name=chart]')?.content} />
-      <div ref={place} class="chart" role="img" aria-label={label} />
+      <div ref={containerRef} class="chart" role="img" aria-label={label} />
     </>
   );
 }
 
-const sizeOf = ({ clientWidth, clientHeight }: HTMLElement) => ({ width: clientWidth, height: clientHeight - LEGEND_HEIGHT });
+const getPlotSize = ({ clientWidth, clientHeight }: HTMLElement) => ({
+  width: clientWidth,
+  height: clientHeight - LEGEND_HEIGHT,
+});
 
-function optionsOf(names: readonly string[], element: HTMLElement): uPlot.Options {
+function buildPlotOptions(names: readonly string[], element: HTMLElement): uPlot.Options {
   const style = getComputedStyle(element);
   const axis: uPlot.Axis = {
     stroke: () => style.color,
-    grid: { stroke: GRID, width: 1 },
+    grid: { stroke: GRID_COLOUR, width: 1 },
     ticks: { show: false },
   };
   return {
-    ...sizeOf(element),
+    ...getPlotSize(element),
     cursor: { drag: { x: false, y: false } },
     legend: { show: names.length <= COLOURS.length },
     scales: {
       // For a single sample, the library would propose a range of many days.
       x: {
-        range: ({ data: [times] }) => [times[0] ?? 0, Math.max(times[times.length - 1] ?? 0, (times[0] ?? 0) + LEAST_SECONDS)],
+        range: ({ data: [times] }) => [
+          times[0] ?? 0,
+          Math.max(times[times.length - 1] ?? 0, (times[0] ?? 0) + MIN_TIME_RANGE_SECONDS),
+        ],
       },
-      y: { range: (_, __, most) => [0, Math.max(1, most * 1.1)] },
+      y: { range: (_, __, maxValue) => [0, Math.max(1, maxValue * 1.1)] },
     },
     axes: [
-      { ...axis, size: 28, space: 80, values: (_, splits) => splits.map((seconds) => clockTime(seconds * 1000).slice(0, 8)) },
-      { ...axis, size: 56, values: (_, splits) => splits.map((value) => (Number.isInteger(value) ? count(value) : '')) },
+      {
+        ...axis,
+        size: 28,
+        space: 80,
+        values: (_, splits) => splits.map((seconds) => formatTimeOfDay(seconds * 1000).slice(0, 8)),
+      },
+      { ...axis, size: 56, values: (_, splits) => splits.map((value) => (Number.isInteger(value) ? formatNumber(value) : '')) },
     ],
     series: [
       { value: '{HH}:{mm}:{ss}' },
@@ -85,7 +96,7 @@ function optionsOf(names: readonly string[], element: HTMLElement): uPlot.Option
         width: 1.5,
         // The first sample makes no line yet.
         points: { show: ({ data: [times] }: uPlot) => times.length === 1 },
-        value: (_: uPlot, value: number | null) => (value === null ? '' : count(value)),
+        value: (_: uPlot, value: number | null) => (value === null ? '' : formatNumber(value)),
       })),
     ],
   };

@@ -1,56 +1,60 @@
 /** Fits the columns of a list to the rows that it has shown. A column never shrinks while the user scrolls. */
 import type { RefObject } from 'preact';
 import { useLayoutEffect } from 'preact/hooks';
-import { type ColumnSize, tracksOf } from './column-tracks.ts';
+import { type ColumnSize, computeGridTemplateColumns } from './column-tracks.ts';
 
 /** A measurement lays out all visible rows, which is too slow for every frame of a scroll. */
-const PAUSE_MS = 250;
+const MEASURE_THROTTLE_MS = 250;
 
-/** Starts again with narrow columns when `contents` changes. */
-export function useColumnWidths(list: RefObject<HTMLElement | null>, columns: readonly ColumnSize[], contents: string): void {
+/** Starts again with narrow columns when `contentKey` changes. */
+export function useColumnWidths(list: RefObject<HTMLElement | null>, columns: readonly ColumnSize[], contentKey: string): void {
   useLayoutEffect(() => {
     const grid = list.current;
     const head = grid?.firstElementChild;
     if (!grid || !head) return;
-    const measured = columns.map((column) => ({ ...column, needs: 0 }));
+    const measuredColumns = columns.map((column) => ({ ...column, contentWidth: 0 }));
     let timer: ReturnType<typeof setTimeout> | undefined;
     let hasChanged = false;
 
-    const fit = (): void => {
+    const applyWidths = (): void => {
       const { paddingLeft, columnGap } = getComputedStyle(head);
-      const room = head.clientWidth - 2 * Number.parseFloat(paddingLeft) - (columns.length - 1) * Number.parseFloat(columnGap);
-      grid.style.setProperty('--columns', tracksOf(measured, room));
+      const availableWidth =
+        head.clientWidth - 2 * Number.parseFloat(paddingLeft) - (columns.length - 1) * Number.parseFloat(columnGap);
+      grid.style.setProperty('--columns', computeGridTemplateColumns(measuredColumns, availableWidth));
     };
     const measure = (): void => {
       const rows = grid.querySelectorAll('.grid-head, .grid-row');
       grid.classList.add('is-measured');
       for (const { children } of rows)
-        for (const [place, column] of measured.entries())
-          column.needs = Math.max(column.needs, Math.ceil(children[place]?.getBoundingClientRect().width ?? 0));
+        for (const [columnIndex, column] of measuredColumns.entries())
+          column.contentWidth = Math.max(
+            column.contentWidth,
+            Math.ceil(children[columnIndex]?.getBoundingClientRect().width ?? 0),
+          );
       grid.classList.remove('is-measured');
-      fit();
+      applyWidths();
       hasChanged = false;
       // The first rows are measured before they are painted.
-      timer = rows.length === 1 ? undefined : setTimeout(endPause, PAUSE_MS);
+      timer = rows.length === 1 ? undefined : setTimeout(onThrottleEnd, MEASURE_THROTTLE_MS);
     };
-    const endPause = (): void => {
+    const onThrottleEnd = (): void => {
       timer = undefined;
       if (hasChanged) measure();
     };
 
     // Cells also change without the list, for example when a key has been decoded.
-    const changes = new MutationObserver(() => {
+    const mutationObserver = new MutationObserver(() => {
       hasChanged = true;
       if (timer === undefined) measure();
     });
-    const sizes = new ResizeObserver(fit);
-    changes.observe(grid, { subtree: true, childList: true, characterData: true });
-    sizes.observe(grid);
+    const resizeObserver = new ResizeObserver(applyWidths);
+    mutationObserver.observe(grid, { subtree: true, childList: true, characterData: true });
+    resizeObserver.observe(grid);
     measure();
     return () => {
       clearTimeout(timer);
-      changes.disconnect();
-      sizes.disconnect();
+      mutationObserver.disconnect();
+      resizeObserver.disconnect();
     };
-  }, [contents]);
+  }, [contentKey]);
 }

@@ -10,7 +10,7 @@ const CONFIRMATION_MS = 1500;
 export function CopyButton({ text, label = 'Copy' }: { readonly text: string; readonly label?: string }): JSX.Element {
   const [isCopied, setCopied] = useState(false);
   const copy = async (): Promise<void> => {
-    if (!(await copied(text))) return;
+    if (!(await copyToClipboard(text))) return;
     setCopied(true);
     setTimeout(() => setCopied(false), CONFIRMATION_MS);
   };
@@ -21,16 +21,16 @@ export function CopyButton({ text, label = 'Copy' }: { readonly text: string; re
   );
 }
 
-async function copied(text: string): Promise<boolean> {
+async function copyToClipboard(text: string): Promise<boolean> {
   if (window.isSecureContext) {
     await navigator.clipboard.writeText(text);
     return true;
   }
-  const area = document.createElement('textarea');
-  area.value = text;
-  (document.querySelector('dialog[open]') ?? document.body).append(area);
-  area.select();
-  const isDone = document.execCommand('copy');
-  area.remove();
-  return isDone;
+  const textarea = document.createElement('textarea');
+  textarea.value = text;
+  (document.querySelector('dialog[open]') ?? document.body).append(textarea);
+  textarea.select();
+  const didCopy = document.execCommand('copy');
+  textarea.remove();
+  return didCopy;
 }

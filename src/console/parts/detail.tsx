@@ -2,15 +2,15 @@
 import { signal } from '@preact/signals';
 import type { ComponentChildren, JSX, RefObject } from 'preact';
 import { useRef } from 'preact/hooks';
-import { choose } from '../here.ts';
+import { updateQueryParams } from '../here.ts';
 import { isReadOnly } from '../served-as.ts';
-import { Problem } from './states.tsx';
+import { ErrorAlert } from './states.tsx';
 
-const STORED_WIDTH = 'blumfeld.detail-width';
-const KEY_STEP = 40;
+const WIDTH_STORAGE_KEY = 'blumfeld.detail-width';
+const ARROW_KEY_STEP_PX = 40;
 
 /** The width that the user selected in pixels, for the details of all lists. The stylesheet sets the limits. */
-const width = signal(Number(localStorage.getItem(STORED_WIDTH)) || undefined);
+const width = signal(Number(localStorage.getItem(WIDTH_STORAGE_KEY)) || undefined);
 
 interface DetailProps {
   /** Type of the row, for screen readers. */
@@ -27,26 +27,26 @@ export function Detail({ label, title, actions, error, children }: DetailProps):
   const pane = useRef<HTMLElement>(null);
   return (
     <aside ref={pane} class="detail" aria-label={label} style={{ '--width': width.value && `${width.value}px` }}>
-      <Edge pane={pane} />
+      <ResizeHandle pane={pane} />
       <header>
         <h2>{title}</h2>
         {!isReadOnly && actions}
-        <button class="quiet" aria-label="Close" title="Close (Esc)" onClick={() => choose({ open: undefined })}>
+        <button class="quiet" aria-label="Close" title="Close (Esc)" onClick={() => updateQueryParams({ open: undefined })}>
           ✕
         </button>
       </header>
-      {error !== undefined && <Problem error={error} />}
+      {error !== undefined && <ErrorAlert error={error} />}
       {children}
     </aside>
   );
 }
 
 /** The left edge of the details, which the user drags or moves with the arrow keys. */
-function Edge({ pane }: { readonly pane: RefObject<HTMLElement | null> }): JSX.Element {
-  const widen = (by: number): void => {
+function ResizeHandle({ pane }: { readonly pane: RefObject<HTMLElement | null> }): JSX.Element {
+  const widen = (deltaPx: number): void => {
     if (pane.current === null) return;
-    width.value = Math.round(pane.current.offsetWidth + by);
-    localStorage.setItem(STORED_WIDTH, String(width.value));
+    width.value = Math.round(pane.current.offsetWidth + deltaPx);
+    localStorage.setItem(WIDTH_STORAGE_KEY, String(width.value));
   };
   return (
     <div
@@ -62,8 +62,8 @@ function Edge({ pane }: { readonly pane: RefObject<HTMLElement | null> }): JSX.E
           widen(event.currentTarget.getBoundingClientRect().left - event.clientX);
       }}
       onKeyDown={(event) => {
-        if (event.key === 'ArrowLeft') widen(KEY_STEP);
-        else if (event.key === 'ArrowRight') widen(-KEY_STEP);
+        if (event.key === 'ArrowLeft') widen(ARROW_KEY_STEP_PX);
+        else if (event.key === 'ArrowRight') widen(-ARROW_KEY_STEP_PX);
       }}
     />
   );

@@ -9,23 +9,23 @@ interface DialogProps {
   readonly children: ComponentChildren;
 }
 
-export function Dialog({ title, class: name = '', onClose, children }: DialogProps): JSX.Element {
+export function Dialog({ title, class: className = '', onClose, children }: DialogProps): JSX.Element {
   const element = useRef<HTMLDialogElement>(null);
   const id = useId();
   // A layout effect opens the dialog before the next key event, which the dialog must receive.
   useLayoutEffect(() => {
-    const before = document.activeElement;
+    const previouslyFocusedElement = document.activeElement;
     element.current?.showModal();
     return () => {
       // Nothing outside a modal dialog can get the focus.
       element.current?.remove();
-      if (before instanceof HTMLElement) before.focus();
+      if (previouslyFocusedElement instanceof HTMLElement) previouslyFocusedElement.focus();
     };
   }, []);
   return (
     <dialog
       ref={element}
-      class={`dialog ${name}`}
+      class={`dialog ${className}`}
       aria-labelledby={id}
       onClose={onClose}
       onClick={(event) => {

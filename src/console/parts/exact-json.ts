@@ -8,17 +8,19 @@ export class ExactNumber {
   }
 }
 
-type Revive = (name: string, value: unknown, context?: { readonly source?: string }) => unknown;
+type JsonReviver = (name: string, value: unknown, context?: { readonly source?: string }) => unknown;
 
-const keepDigits: Revive = (_, value, context) =>
+const keepDigits: JsonReviver = (_, value, context) =>
   typeof value === 'number' && context?.source !== undefined ? new ExactNumber(context.source) : value;
 
-export const parsed = (text: string): unknown => JSON.parse(text, keepDigits);
+export const parseExactJson = (text: string): unknown => JSON.parse(text, keepDigits);
 
-export function printed(value: unknown): string {
+export function stringifyExactJson(value: unknown): string {
   if (value instanceof ExactNumber) return value.digits;
   if (typeof value !== 'object' || value === null) return JSON.stringify(value ?? null);
-  if (Array.isArray(value)) return `[${value.map(printed).join()}]`;
-  const members = Object.entries(value).map(([name, inner]) => `${JSON.stringify(name)}:${printed(inner)}`);
+  if (Array.isArray(value)) return `[${value.map(stringifyExactJson).join()}]`;
+  const members = Object.entries(value).map(
+    ([name, memberValue]) => `${JSON.stringify(name)}:${stringifyExactJson(memberValue)}`,
+  );
   return `{${members.join()}}`;
 }

@@ -1,11 +1,11 @@
 /** Shows how many records retention or compaction may delete after a change. */
 import type { JSX } from 'preact';
 import { ControlError } from '../control-client.ts';
-import { counted } from '../formatting.ts';
+import { formatCountWithNoun } from '../formatting.ts';
 import { isReadOnly } from '../served-as.ts';
-import { useWatched } from '../watching.ts';
+import { usePolledResource } from '../watching.ts';
 
-export interface Expiring {
+export interface ExpiringRecordsEstimate {
   /** Undefined until the broker has responded. Infinite if it cannot count the records, so that the user has to type the name. */
   readonly records: number | undefined;
   readonly note: JSX.Element | null;
@@ -16,8 +16,8 @@ interface ExpiringList {
 }
 
 /** `path` is a request to `expiring`. Undefined if the change cannot delete records. */
-export function useExpiring(path: string | undefined): Expiring {
-  const { value, error } = useWatched<ExpiringList>(isReadOnly ? undefined : path);
+export function useExpiringRecords(path: string | undefined): ExpiringRecordsEstimate {
+  const { value, error } = usePolledResource<ExpiringList>(isReadOnly ? undefined : path);
   // The broker also refuses the change itself if its value is invalid.
   const isInvalid = error instanceof ControlError && error.status === 400;
   if (path === undefined || isInvalid || isReadOnly) return { records: 0, note: null };
@@ -26,12 +26,13 @@ export function useExpiring(path: string | undefined): Expiring {
     return { records: Number.POSITIVE_INFINITY, note };
   }
   if (value === undefined) return { records: undefined, note: null };
-  const records = value.topics.reduce((sum, one) => sum + one.records, 0);
+  const records = value.topics.reduce((sum, topicEntry) => sum + topicEntry.records, 0);
   if (records === 0) return { records, note: null };
   const note = (
     <p>
-      Up to <strong>{counted(records, 'record')}</strong> may be deleted:{' '}
-      {value.topics.map((one) => `${counted(one.records, 'record')} of ${one.topic}`).join(', ')}.
+      Up to <strong>{formatCountWithNoun(records, 'record')}</strong> may be deleted:{' '}
+      {value.topics.map((topicEntry) => `${formatCountWithNoun(topicEntry.records, 'record')} of ${topicEntry.topic}`).join(', ')}
+      .
     </p>
   );
   return { records, note };

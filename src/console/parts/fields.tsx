@@ -2,19 +2,19 @@
 import type { ComponentChildren, JSX } from 'preact';
 import { useId } from 'preact/hooks';
 
-interface Labelled {
+interface LabelProps {
   readonly label: string;
   readonly hint?: ComponentChildren;
 }
 
-interface Named {
+interface ControlAttributes {
   readonly id: string;
   readonly 'aria-describedby'?: string;
 }
 
-interface FieldProps extends Labelled {
-  /** Renders the labelled element, which needs the attributes in `named`. */
-  children(named: Named): ComponentChildren;
+interface FieldProps extends LabelProps {
+  /** Renders the labelled element, which needs the attributes in `controlAttributes`. */
+  children(controlAttributes: ControlAttributes): ComponentChildren;
 }
 
 export function Field({ label, hint, children }: FieldProps): JSX.Element {
@@ -28,7 +28,7 @@ export function Field({ label, hint, children }: FieldProps): JSX.Element {
   );
 }
 
-interface TextFieldProps extends Labelled {
+interface TextFieldProps extends LabelProps {
   readonly type?: 'text' | 'number' | 'password' | 'datetime-local';
   readonly min?: number | string;
   readonly step?: string;
@@ -44,20 +44,23 @@ interface TextFieldProps extends Labelled {
 export function TextField({ label, hint, value, suggestions, onChange, ...attributes }: TextFieldProps): JSX.Element {
   return (
     <Field label={label} hint={hint}>
-      {(named) => (
+      {(controlAttributes) => (
         <>
           <input
-            {...({ ...attributes, ...(suggestions && { list: `${named.id}-list` }) } as JSX.IntrinsicElements['input'])}
-            {...named}
+            {...({
+              ...attributes,
+              ...(suggestions && { list: `${controlAttributes.id}-list` }),
+            } as JSX.IntrinsicElements['input'])}
+            {...controlAttributes}
             value={value}
             onInput={(event) => onChange(event.currentTarget.value)}
             spellcheck={false}
             autocomplete="off"
           />
           {suggestions !== undefined && (
-            <datalist id={`${named.id}-list`}>
-              {suggestions.map((one) => (
-                <option key={one} value={one} />
+            <datalist id={`${controlAttributes.id}-list`}>
+              {suggestions.map((suggestion) => (
+                <option key={suggestion} value={suggestion} />
               ))}
             </datalist>
           )}
@@ -67,7 +70,7 @@ export function TextField({ label, hint, value, suggestions, onChange, ...attrib
   );
 }
 
-interface LongTextFieldProps extends Labelled {
+interface LongTextFieldProps extends LabelProps {
   readonly rows: number;
   readonly placeholder?: string;
   readonly isDisabled?: boolean;
@@ -80,11 +83,11 @@ interface LongTextFieldProps extends Labelled {
 export function LongTextField({ label, hint, isDisabled, onChange, children, ...attributes }: LongTextFieldProps): JSX.Element {
   return (
     <Field label={label} hint={hint}>
-      {(named) => (
+      {(controlAttributes) => (
         <>
           <textarea
             {...attributes}
-            {...named}
+            {...controlAttributes}
             spellcheck={false}
             disabled={isDisabled === true}
             onInput={(event) => onChange(event.currentTarget.value)}
@@ -97,18 +100,18 @@ export function LongTextField({ label, hint, isDisabled, onChange, children, ...
 }
 
 /** The values to select from, each with its text. */
-export type Options<T extends string> = Readonly<Record<T, string>> | readonly (readonly [T, string])[];
+export type SelectOptions<T extends string> = Readonly<Record<T, string>> | readonly (readonly [T, string])[];
 
 interface SelectProps<T extends string> {
   readonly value: T;
-  readonly options: Options<T>;
+  readonly options: SelectOptions<T>;
   onChange(value: T): void;
 }
 
-export function SelectField<T extends string>({ label, hint, ...props }: Labelled & SelectProps<T>): JSX.Element {
+export function SelectField<T extends string>({ label, hint, ...props }: LabelProps & SelectProps<T>): JSX.Element {
   return (
     <Field label={label} hint={hint}>
-      {(named) => <Select {...props} {...named} />}
+      {(controlAttributes) => <Select {...props} {...controlAttributes} />}
     </Field>
   );
 }
@@ -136,14 +139,19 @@ export function CheckField({ isChecked, isDisabled = false, onChange, children }
   );
 }
 
-type SelectAttributes = Partial<Named> & { readonly 'aria-label'?: string };
+type SelectAttributes = Partial<ControlAttributes> & { readonly 'aria-label'?: string };
 
-export function Select<T extends string>({ value, options, onChange, ...named }: SelectProps<T> & SelectAttributes): JSX.Element {
-  const all = (Array.isArray(options) ? options : Object.entries(options)) as readonly (readonly [T, string])[];
+export function Select<T extends string>({
+  value,
+  options,
+  onChange,
+  ...controlAttributes
+}: SelectProps<T> & SelectAttributes): JSX.Element {
+  const optionEntries = (Array.isArray(options) ? options : Object.entries(options)) as readonly (readonly [T, string])[];
   return (
-    <select {...named} value={value} onInput={(event) => onChange(event.currentTarget.value as T)}>
-      {all.map(([one, text]) => (
-        <option key={one} value={one}>
+    <select {...controlAttributes} value={value} onInput={(event) => onChange(event.currentTarget.value as T)}>
+      {optionEntries.map(([optionValue, text]) => (
+        <option key={optionValue} value={optionValue}>
           {text}
         </option>
       ))}

@@ -1,6 +1,6 @@
 /** Filters of lists. Their values are in the page's address, which can therefore be shared. */
 import type { JSX } from 'preact';
-import { choose, here } from '../here.ts';
+import { updateQueryParams, currentLocation } from '../here.ts';
 import { CheckField } from './fields.tsx';
 
 /** Filters the list while the user types. The key `/` focuses this field. */
@@ -11,17 +11,17 @@ export function FilterField({ label }: { readonly label: string }): JSX.Element 
       data-filter
       placeholder={label}
       aria-label={label}
-      value={here.value.query['filter'] ?? ''}
-      onInput={(event) => choose({ filter: event.currentTarget.value })}
+      value={currentLocation.value.query['filter'] ?? ''}
+      onInput={(event) => updateQueryParams({ filter: event.currentTarget.value })}
     />
   );
 }
 
-export function CheckChoice({ name, label }: { readonly name: string; readonly label: string }): JSX.Element {
+export function CheckboxFilter({ name, label }: { readonly name: string; readonly label: string }): JSX.Element {
   return (
     <CheckField
-      isChecked={here.value.query[name] !== undefined}
-      onChange={(isChecked) => choose({ [name]: isChecked ? 'yes' : undefined })}
+      isChecked={currentLocation.value.query[name] !== undefined}
+      onChange={(isChecked) => updateQueryParams({ [name]: isChecked ? 'yes' : undefined })}
     >
       {label}
     </CheckField>

@@ -2,50 +2,56 @@
 import type { JSX } from 'preact';
 import { useState } from 'preact/hooks';
 import { isConnectEnvelope } from '../../inspect/filter/field-paths.ts';
-import { plain } from '../plain.ts';
+import { sanitizeText } from '../plain.ts';
 import { ExactNumber } from './exact-json.ts';
 
-const OPEN_DEPTH = 3;
-const SHOWN_CHILDREN = 200;
+const INITIAL_OPEN_DEPTH = 3;
+const INITIAL_CHILD_LIMIT = 200;
 
 /** The names of members and the indexes of arrays that lead to a value. */
-type Steps = readonly (string | number)[];
+type PathSegments = readonly (string | number)[];
 
 /** Makes the fields of a tree clickable. */
-export interface FieldChoice {
-  isChosen(steps: Steps): boolean;
-  toggle(steps: Steps): void;
+export interface FieldSelection {
+  isChosen(pathSegments: PathSegments): boolean;
+  toggle(pathSegments: PathSegments): void;
 }
 
-export function JsonTree({ value, choice }: { readonly value: unknown; readonly choice?: FieldChoice | undefined }): JSX.Element {
+export function JsonTree({
+  value,
+  fieldSelection,
+}: {
+  readonly value: unknown;
+  readonly fieldSelection?: FieldSelection | undefined;
+}): JSX.Element {
   return (
     <div class="tree mono">
-      <Node steps={[]} value={value} levels={OPEN_DEPTH} choice={choice} />
+      <Node pathSegments={[]} value={value} openDepth={INITIAL_OPEN_DEPTH} fieldSelection={fieldSelection} />
     </div>
   );
 }
 
 interface NodeProps {
-  readonly steps: Steps;
+  readonly pathSegments: PathSegments;
   readonly value: unknown;
   /** Number of levels that are open at first. */
-  readonly levels: number;
-  readonly choice: FieldChoice | undefined;
+  readonly openDepth: number;
+  readonly fieldSelection: FieldSelection | undefined;
 }
 
-function Node({ steps, value, levels, choice }: NodeProps): JSX.Element {
-  const [isOpen, setOpen] = useState(levels > 0);
-  const [most, setMost] = useState(SHOWN_CHILDREN);
-  const name = steps.length === 0 ? undefined : plain(String(steps.at(-1)));
+function Node({ pathSegments, value, openDepth, fieldSelection }: NodeProps): JSX.Element {
+  const [isOpen, setOpen] = useState(openDepth > 0);
+  const [childLimit, setChildLimit] = useState(INITIAL_CHILD_LIMIT);
+  const name = pathSegments.length === 0 ? undefined : sanitizeText(String(pathSegments.at(-1)));
   const label = name === undefined ? null : <span class="member">{name}: </span>;
   if (typeof value !== 'object' || value === null || value instanceof ExactNumber)
     return (
       <div class="leaf">
-        {choice === undefined || name === undefined ? (
+        {fieldSelection === undefined || name === undefined ? (
           label
         ) : (
           <>
-            <FieldButton steps={steps} choice={choice} />
+            <FieldButton pathSegments={pathSegments} fieldSelection={fieldSelection} />
             <span class="member">: </span>
           </>
         )}
@@ -53,20 +59,20 @@ function Node({ steps, value, levels, choice }: NodeProps): JSX.Element {
       </div>
     );
   // The envelope does not count as a level.
-  const isEnvelope = steps.length === 0 && isConnectEnvelope(value);
-  const levelsOf = (child: string): number => {
-    if (!isEnvelope) return levels - 1;
-    return child === 'schema' ? 0 : levels;
+  const isEnvelope = pathSegments.length === 0 && isConnectEnvelope(value);
+  const getChildOpenDepth = (childKey: string): number => {
+    if (!isEnvelope) return openDepth - 1;
+    return childKey === 'schema' ? 0 : openDepth;
   };
   const isList = Array.isArray(value);
   const children: readonly (readonly [string, unknown])[] = Object.entries(value);
-  const [left, right] = isList ? ['[', ']'] : ['{', '}'];
+  const [openBracket, closeBracket] = isList ? ['[', ']'] : ['{', '}'];
   if (children.length === 0)
     return (
       <div class="leaf">
         {label}
-        {left}
-        {right}
+        {openBracket}
+        {closeBracket}
       </div>
     );
   return (
@@ -74,24 +80,24 @@ function Node({ steps, value, levels, choice }: NodeProps): JSX.Element {
       <summary>
         {label}
         <span class="dim">
-          {left}
-          {isOpen ? '' : ` ${children.length} ${right}`}
+          {openBracket}
+          {isOpen ? '' : ` ${children.length} ${closeBracket}`}
         </span>
       </summary>
       {isOpen && (
         <div class="branch">
-          {children.slice(0, most).map(([child, inner]) => (
+          {children.slice(0, childLimit).map(([childKey, childValue]) => (
             <Node
-              key={child}
-              steps={[...steps, isList ? Number(child) : child]}
-              value={inner}
-              levels={levelsOf(child)}
-              choice={choice}
+              key={childKey}
+              pathSegments={[...pathSegments, isList ? Number(childKey) : childKey]}
+              value={childValue}
+              openDepth={getChildOpenDepth(childKey)}
+              fieldSelection={fieldSelection}
             />
           ))}
-          {children.length > most && (
-            <button class="quiet" onClick={() => setMost(most * 10)}>
-              {children.length - most} more
+          {children.length > childLimit && (
+            <button class="quiet" onClick={() => setChildLimit(childLimit * 10)}>
+              {children.length - childLimit} more
             </button>
           )}
         </div>
@@ -101,21 +107,27 @@ function Node({ steps, value, levels, choice }: NodeProps): JSX.Element {
 }
 
 /** The name of a field or header, which shows or hides its column. */
-export function FieldButton({ steps, choice }: { readonly steps: Steps; readonly choice: FieldChoice }): JSX.Element {
-  const isChosen = choice.isChosen(steps);
+export function FieldButton({
+  pathSegments,
+  fieldSelection,
+}: {
+  readonly pathSegments: PathSegments;
+  readonly fieldSelection: FieldSelection;
+}): JSX.Element {
+  const isChosen = fieldSelection.isChosen(pathSegments);
   return (
     <button
       class="member"
       title={isChosen ? 'Hide this column' : 'Show as a column'}
       aria-pressed={isChosen}
-      onClick={() => choice.toggle(steps)}
+      onClick={() => fieldSelection.toggle(pathSegments)}
     >
-      {plain(String(steps.at(-1)))}
+      {sanitizeText(String(pathSegments.at(-1)))}
     </button>
   );
 }
 
 function Leaf({ value }: { readonly value: unknown }): JSX.Element {
-  if (typeof value === 'string') return <span class="string">{plain(JSON.stringify(value))}</span>;
+  if (typeof value === 'string') return <span class="string">{sanitizeText(JSON.stringify(value))}</span>;
   return <span class="literal">{value instanceof ExactNumber ? value.digits : String(value)}</span>;
 }

@@ -4,40 +4,40 @@ import { useState } from 'preact/hooks';
 import { ChangeForm } from './change.tsx';
 import { TextField } from './fields.tsx';
 
-const MANY_RECORDS = 1000;
+const CONFIRMATION_THRESHOLD_RECORDS = 1000;
 
-interface LosingChangeProps {
+interface DestructiveChangeFormProps {
   /** Text of the submit button. */
   readonly label: string;
   /** Number of records that will be lost; undefined while it is unknown. */
-  readonly records: number | undefined;
+  readonly lostRecordCount: number | undefined;
   /** The name to type, for example of the topic. */
-  readonly name: string;
+  readonly confirmationName: string;
   readonly isDisabled?: boolean;
   /** Default: true. */
   readonly isDangerous?: boolean;
-  readonly isQuiet?: boolean;
-  change(): Promise<void>;
+  readonly isSecondary?: boolean;
+  onSubmit(): Promise<void>;
   onClose?(): void;
   /** Describes what will be lost, in numbers. */
   readonly children: ComponentChildren;
 }
 
-export function LosingChange({
-  records,
-  name,
+export function DestructiveChangeForm({
+  lostRecordCount,
+  confirmationName,
   isDisabled,
   isDangerous = true,
   children,
-  ...form
-}: LosingChangeProps): JSX.Element {
-  const [typed, setTyped] = useState('');
-  const needsName = records !== undefined && records >= MANY_RECORDS;
-  const isUnconfirmed = records === undefined || (needsName && typed !== name);
+  ...formProps
+}: DestructiveChangeFormProps): JSX.Element {
+  const [typedName, setTypedName] = useState('');
+  const needsName = lostRecordCount !== undefined && lostRecordCount >= CONFIRMATION_THRESHOLD_RECORDS;
+  const isUnconfirmed = lostRecordCount === undefined || (needsName && typedName !== confirmationName);
   return (
-    <ChangeForm {...form} isDangerous={isDangerous} isDisabled={isDisabled === true || isUnconfirmed}>
+    <ChangeForm {...formProps} isDangerous={isDangerous} isDisabled={isDisabled === true || isUnconfirmed}>
       {children}
-      {needsName && <TextField label={`Type ${name} to confirm`} value={typed} onChange={setTyped} />}
+      {needsName && <TextField label={`Type ${confirmationName} to confirm`} value={typedName} onChange={setTypedName} />}
     </ChangeForm>
   );
 }

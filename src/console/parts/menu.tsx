@@ -23,18 +23,18 @@ export function Menu({ title, label, items }: MenuProps): JSX.Element {
   const button = useRef<HTMLButtonElement>(null);
   const list = useRef<HTMLDivElement>(null);
   /** The index of the item with the focus; undefined while the menu is closed. */
-  const [active, setActive] = useState<number | undefined>();
+  const [activeIndex, setActiveIndex] = useState<number | undefined>();
   useLayoutEffect(() => {
-    if (active !== undefined) list.current?.querySelectorAll('button')[active]?.focus();
-  }, [active]);
+    if (activeIndex !== undefined) list.current?.querySelectorAll('button')[activeIndex]?.focus();
+  }, [activeIndex]);
   const close = (): void => {
-    setActive(undefined);
+    setActiveIndex(undefined);
     button.current?.focus();
   };
   const onKeyDown = (event: KeyboardEvent): void => {
-    const to = targetOf(event, active, items);
-    if (to !== undefined) setActive(to);
-    else if (active !== undefined && (event.key === 'Escape' || event.key === 'Tab')) close();
+    const targetIndex = getTargetIndexForKey(event, activeIndex, items);
+    if (targetIndex !== undefined) setActiveIndex(targetIndex);
+    else if (activeIndex !== undefined && (event.key === 'Escape' || event.key === 'Tab')) close();
     else return;
     if (event.key !== 'Tab') event.preventDefault();
   };
@@ -43,7 +43,7 @@ export function Menu({ title, label, items }: MenuProps): JSX.Element {
       class="menu is-of-actions"
       onKeyDown={onKeyDown}
       onFocusOut={({ currentTarget, relatedTarget }) => {
-        if (!(relatedTarget instanceof Node && currentTarget.contains(relatedTarget))) setActive(undefined);
+        if (!(relatedTarget instanceof Node && currentTarget.contains(relatedTarget))) setActiveIndex(undefined);
       }}
       // Safari gives a clicked button no focus, so the menu would close before the click.
       onMouseDown={(event) => event.preventDefault()}
@@ -52,12 +52,12 @@ export function Menu({ title, label, items }: MenuProps): JSX.Element {
         ref={button}
         aria-label={label}
         aria-haspopup="menu"
-        aria-expanded={active !== undefined}
-        onClick={() => (active === undefined ? setActive(0) : close())}
+        aria-expanded={activeIndex !== undefined}
+        onClick={() => (activeIndex === undefined ? setActiveIndex(0) : close())}
       >
         <bdi class="name">{title}</bdi>
       </button>
-      {active !== undefined && (
+      {activeIndex !== undefined && (
         <div ref={list} role="menu" aria-label={label}>
           {items.map((item, index) => (
             <button
@@ -66,7 +66,7 @@ export function Menu({ title, label, items }: MenuProps): JSX.Element {
               aria-checked={item.isChecked}
               class={item.isDangerous === true ? 'bad' : undefined}
               tabIndex={-1}
-              onPointerMove={() => setActive(index)}
+              onPointerMove={() => setActiveIndex(index)}
               onClick={() => {
                 close();
                 item.run();
@@ -81,13 +81,17 @@ export function Menu({ title, label, items }: MenuProps): JSX.Element {
   );
 }
 
-function targetOf({ key, ctrlKey, metaKey }: KeyboardEvent, active: number | undefined, items: readonly MenuItem[]) {
-  const last = items.length - 1;
-  if (key === 'ArrowDown') return active === undefined || active === last ? 0 : active + 1;
-  if (key === 'ArrowUp') return active === undefined || active === 0 ? last : active - 1;
-  if (active === undefined || ctrlKey || metaKey) return undefined;
-  if (key === 'Home' || key === 'End') return key === 'Home' ? 0 : last;
+function getTargetIndexForKey(
+  { key, ctrlKey, metaKey }: KeyboardEvent,
+  activeIndex: number | undefined,
+  items: readonly MenuItem[],
+) {
+  const lastIndex = items.length - 1;
+  if (key === 'ArrowDown') return activeIndex === undefined || activeIndex === lastIndex ? 0 : activeIndex + 1;
+  if (key === 'ArrowUp') return activeIndex === undefined || activeIndex === 0 ? lastIndex : activeIndex - 1;
+  if (activeIndex === undefined || ctrlKey || metaKey) return undefined;
+  if (key === 'Home' || key === 'End') return key === 'Home' ? 0 : lastIndex;
   if (!/^\S$/u.test(key)) return undefined;
-  const beginning = items.flatMap(({ text }, index) => (text.toLowerCase().startsWith(key.toLowerCase()) ? [index] : []));
-  return beginning.find((index) => index > active) ?? beginning[0] ?? active;
+  const matchingIndexes = items.flatMap(({ text }, index) => (text.toLowerCase().startsWith(key.toLowerCase()) ? [index] : []));
+  return matchingIndexes.find((index) => index > activeIndex) ?? matchingIndexes[0] ?? activeIndex;
 }

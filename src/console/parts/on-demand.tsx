@@ -2,9 +2,9 @@
 import { signal } from '@preact/signals';
 import type { FunctionComponent } from 'preact';
 import { useEffect } from 'preact/hooks';
-import { Problem } from './states.tsx';
+import { ErrorAlert } from './states.tsx';
 
-let styles: Promise<unknown> | undefined;
+let stylesPromise: Promise<unknown> | undefined;
 
 const loadStyles = (): Promise<unknown> =>
   new Promise((onload, onerror) => {
@@ -12,23 +12,25 @@ const loadStyles = (): Promise<unknown> =>
     document.head.append(Object.assign(document.createElement('link'), { rel: 'stylesheet', href, onload, onerror }));
   });
 
-export function onDemand<P extends object>(load: () => Promise<FunctionComponent<P>>): FunctionComponent<P> {
+export function createLazyComponent<P extends object>(load: () => Promise<FunctionComponent<P>>): FunctionComponent<P> {
   const component = signal<FunctionComponent<P> | undefined>(undefined);
   const hasFailed = signal(false);
   return (props) => {
     useEffect(() => {
       if (component.value !== undefined) return;
-      Promise.all([load(), (styles ??= loadStyles())]).then(
-        ([loaded]) => {
-          component.value = loaded;
+      Promise.all([load(), (stylesPromise ??= loadStyles())]).then(
+        ([loadedComponent]) => {
+          component.value = loadedComponent;
         },
         () => {
           hasFailed.value = true;
         },
       );
     }, []);
-    const Loaded = component.value;
-    if (Loaded !== undefined) return <Loaded {...props} />;
-    return hasFailed.value ? <Problem error={new Error('This part of the console cannot be loaded. Reload the page')} /> : null;
+    const LoadedComponent = component.value;
+    if (LoadedComponent !== undefined) return <LoadedComponent {...props} />;
+    return hasFailed.value ? (
+      <ErrorAlert error={new Error('This part of the console cannot be loaded. Reload the page')} />
+    ) : null;
   };
 }

@@ -1,47 +1,47 @@
 /** The frame of every page: title, facts, actions and tabs. */
 import type { ComponentChildren, JSX } from 'preact';
-import { addressOf, type Choices } from '../address.ts';
+import { buildPageUrl, type QueryParams } from '../address.ts';
 import { isReadOnly } from '../served-as.ts';
 
 interface Tab {
   readonly title: string;
-  readonly address: string;
-  readonly isOpen: boolean;
+  readonly url: string;
+  readonly isActive: boolean;
 }
 
 /** Returns the tabs of the page at `path`. Each key of `titles` is the last word of a tab's path. */
-export const viewsOf = (
+export const buildTabs = (
   path: readonly string[],
-  open: string,
+  activeSegment: string,
   titles: Readonly<Record<string, string>>,
-  query?: Choices,
+  query?: QueryParams,
 ): readonly Tab[] =>
-  Object.entries(titles).map(([word, title]) => ({
+  Object.entries(titles).map(([segment, title]) => ({
     title,
-    address: addressOf(word === '' ? path : [...path, word], query),
-    isOpen: word === open,
+    url: buildPageUrl(segment === '' ? path : [...path, segment], query),
+    isActive: segment === activeSegment,
   }));
 
 interface PageProps {
   readonly title: string;
   /** The list that this page belongs to. */
-  readonly above?: { readonly title: string; readonly address: string };
-  readonly facts?: ComponentChildren;
+  readonly parentLink?: { readonly title: string; readonly url: string };
+  readonly summary?: ComponentChildren;
   /** Buttons that change something. */
   readonly actions?: ComponentChildren;
   readonly tabs?: readonly Tab[];
   readonly children: ComponentChildren;
 }
 
-export function Page({ title, above, facts, actions, tabs, children }: PageProps): JSX.Element {
+export function Page({ title, parentLink, summary, actions, tabs, children }: PageProps): JSX.Element {
   return (
     <>
       <header class="page-head">
         <h1>
-          {above !== undefined && (
+          {parentLink !== undefined && (
             <>
-              <a href={above.address} data-page>
-                {above.title}
+              <a href={parentLink.url} data-page>
+                {parentLink.title}
               </a>
               <span class="slash" aria-hidden="true">
                 /
@@ -52,13 +52,13 @@ export function Page({ title, above, facts, actions, tabs, children }: PageProps
             {title}
           </span>
         </h1>
-        <div class="facts">{facts}</div>
+        <div class="facts">{summary}</div>
         <div class="actions">{!isReadOnly && actions}</div>
       </header>
       {tabs !== undefined && (
         <nav class="tabs" aria-label="Views">
           {tabs.map((tab) => (
-            <a key={tab.title} href={tab.address} data-page aria-current={tab.isOpen ? 'page' : undefined}>
+            <a key={tab.title} href={tab.url} data-page aria-current={tab.isActive ? 'page' : undefined}>
               {tab.title}
             </a>
           ))}

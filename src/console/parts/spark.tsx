@@ -3,11 +3,11 @@ import type { JSX } from 'preact';
 
 const [WIDTH, HEIGHT] = [64, 16];
 
-export function Spark({ values, label }: { readonly values: readonly number[]; readonly label: string }): JSX.Element {
-  const most = Math.max(...values, 1);
+export function Sparkline({ values, label }: { readonly values: readonly number[]; readonly label: string }): JSX.Element {
+  const maxValue = Math.max(...values, 1);
   const step = WIDTH / Math.max(1, values.length - 1);
   const points = values.map(
-    (value, index) => `${(index * step).toFixed(1)},${(HEIGHT - 1.5 - (value / most) * (HEIGHT - 3)).toFixed(1)}`,
+    (value, index) => `${(index * step).toFixed(1)},${(HEIGHT - 1.5 - (value / maxValue) * (HEIGHT - 3)).toFixed(1)}`,
   );
   return (
     <svg class="spark" width={WIDTH} height={HEIGHT} role="img" aria-label={label}>

@@ -1,7 +1,7 @@
 /** Placeholders for empty lists and errors. */
 import type { ComponentChildren, JSX } from 'preact';
 
-export function Empty({ title, children }: { readonly title: string; readonly children?: ComponentChildren }): JSX.Element {
+export function EmptyState({ title, children }: { readonly title: string; readonly children?: ComponentChildren }): JSX.Element {
   return (
     <div class="empty">
       <h2>{title}</h2>
@@ -10,7 +10,7 @@ export function Empty({ title, children }: { readonly title: string; readonly ch
   );
 }
 
-export function Problem({ error }: { readonly error: Error }): JSX.Element {
+export function ErrorAlert({ error }: { readonly error: Error }): JSX.Element {
   return (
     <p class="error" role="alert">
       {error.message}

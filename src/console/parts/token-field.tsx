@@ -5,7 +5,7 @@ import { Field } from './fields.tsx';
 export function TokenField(): JSX.Element {
   return (
     <Field label="Token" hint="The text after ?token= in the console address that the broker printed at startup">
-      {(named) => <input {...named} name="token" type="password" autocomplete="off" required />}
+      {(controlAttributes) => <input {...controlAttributes} name="token" type="password" autocomplete="off" required />}
     </Field>
   );
 }

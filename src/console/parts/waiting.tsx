@@ -1,27 +1,28 @@
 /** Shows how many new rows wait while a live list keeps its rows in place, and when they will appear. */
 import type { JSX } from 'preact';
 import { pluralize } from '../../basics/plural.ts';
-import { counted } from '../formatting.ts';
-import type { Holding } from './grid.tsx';
+import { formatCountWithNoun } from '../formatting.ts';
+import type { ListPauseReason } from './grid.tsx';
 
-interface WaitingProps {
-  readonly rows: { readonly waiting: number };
+interface PendingRowsNoticeProps {
+  readonly rows: { readonly pendingCount: number };
   /** The name of one row. */
-  readonly what: string;
-  readonly holding: Holding | undefined;
+  readonly rowNoun: string;
+  readonly pauseReason: ListPauseReason | undefined;
 }
 
-const ENDS: Readonly<Record<Holding, string>> = {
+const RESUME_CONDITION_BY_REASON: Readonly<Record<ListPauseReason, string>> = {
   pause: 'you continue',
   pointer: 'the pointer leaves the list',
   scroll: 'you scroll to the top',
 };
 
-export function Waiting({ rows: { waiting }, what, holding }: WaitingProps): JSX.Element | null {
-  if (waiting === 0 || holding === undefined) return null;
+export function PendingRowsNotice({ rows: { pendingCount }, rowNoun, pauseReason }: PendingRowsNoticeProps): JSX.Element | null {
+  if (pendingCount === 0 || pauseReason === undefined) return null;
   return (
     <span class="waiting">
-      {counted(waiting, `new ${what}`)} {pluralize(waiting, 'waits', 'wait')} until {ENDS[holding]}
+      {formatCountWithNoun(pendingCount, `new ${rowNoun}`)} {pluralize(pendingCount, 'waits', 'wait')} until{' '}
+      {RESUME_CONDITION_BY_REASON[pauseReason]}
     </span>
   );
 }

@@ -3,22 +3,22 @@ import { signal } from '@preact/signals';
 import type { RefObject } from 'preact';
 import { useLayoutEffect, useState } from 'preact/hooks';
 
-const NARROW = matchMedia('(max-width: 700px)');
+const NARROW_MEDIA_QUERY = matchMedia('(max-width: 700px)');
 
 /** True while the page is as narrow as on a phone. */
-export const isNarrow = signal(NARROW.matches);
+export const isNarrow = signal(NARROW_MEDIA_QUERY.matches);
 
-NARROW.addEventListener('change', () => {
-  isNarrow.value = NARROW.matches;
+NARROW_MEDIA_QUERY.addEventListener('change', () => {
+  isNarrow.value = NARROW_MEDIA_QUERY.matches;
 });
 
-/** Returns whether the element has at least `leastWidth` pixels. */
-export function useIsWide(element: RefObject<HTMLElement | null>, leastWidth: number): boolean {
+/** Returns whether the element has at least `minWidth` pixels. */
+export function useIsWide(element: RefObject<HTMLElement | null>, minWidth: number): boolean {
   const [isWide, setWide] = useState(false);
   useLayoutEffect(() => {
     const { current } = element;
     if (current === null) return;
-    const measure = (): void => setWide(current.clientWidth >= leastWidth);
+    const measure = (): void => setWide(current.clientWidth >= minWidth);
     measure();
     const observer = new ResizeObserver(measure);
     observer.observe(current);

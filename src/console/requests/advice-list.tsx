@@ -1,24 +1,27 @@
 /** Shows advice on the settings of a client. */
 import type { JSX } from 'preact';
 import type { RequestDetails, SeenRequest } from '../../control/operations/requests.ts';
-import { useWatched } from '../watching.ts';
-import { adviceFor } from './advice.ts';
-import { requestOf } from './request-log.ts';
+import { usePolledResource } from '../watching.ts';
+import { buildClientAdvice } from './advice.ts';
+import { toRequestKey } from './request-log.ts';
 import { useRequestPath } from './request-path.ts';
 
-const NEVER_MS = 2 ** 31 - 1;
+const NO_POLLING_INTERVAL_MS = 2 ** 31 - 1;
 
 export function AdviceList({ requests }: { readonly requests: readonly SeenRequest[] }): JSX.Element | null {
   // Examines one Produce request, because a running client rarely changes its settings. It is the oldest one, so that new
   // requests do not change the choice.
-  const produce = requests.findLast(({ api }) => api === 'Produce');
-  const { value } = useWatched<RequestDetails>(useRequestPath(produce === undefined ? undefined : requestOf(produce)), NEVER_MS);
-  const advice = adviceFor(requests, value);
+  const produceRequest = requests.findLast(({ api }) => api === 'Produce');
+  const { value: produceDetails } = usePolledResource<RequestDetails>(
+    useRequestPath(produceRequest === undefined ? undefined : toRequestKey(produceRequest)),
+    NO_POLLING_INTERVAL_MS,
+  );
+  const advice = buildClientAdvice(requests, produceDetails);
   if (advice.length === 0) return null;
   return (
     <section class="why" aria-label="Advice for production">
-      {advice.map((one) => (
-        <div key={one}>{one}</div>
+      {advice.map((adviceText) => (
+        <div key={adviceText}>{adviceText}</div>
       ))}
     </section>
   );

@@ -5,41 +5,41 @@ import { Detail } from '../parts/detail.tsx';
 import { JsonTree } from '../parts/json-tree.tsx';
 import type { RequestDetails } from '../../control/operations/requests.ts';
 import { adviceOn } from '../../inspect/explain/errors.ts';
-import { useWatched } from '../watching.ts';
+import { usePolledResource } from '../watching.ts';
 
 /** A completed request does not change. */
-const NEVER_MS = 2 ** 31 - 1;
+const NO_POLLING_INTERVAL_MS = 2 ** 31 - 1;
 
 export function RequestDetail({ id }: { readonly id: string }): JSX.Element {
-  const { value, error } = useWatched<RequestDetails>(useRequestPath(id), NEVER_MS);
-  const advice = adviceOn(value?.error ?? '');
+  const { value: details, error } = usePolledResource<RequestDetails>(useRequestPath(id), NO_POLLING_INTERVAL_MS);
+  const advice = adviceOn(details?.error ?? '');
   return (
     <Detail
       label="Request"
       title={
         <>
-          {value === undefined ? 'Request' : `${value.api} v${value.apiVersion}`}
-          {value !== undefined && <small>correlation id {value.correlationId}</small>}
+          {details === undefined ? 'Request' : `${details.api} v${details.apiVersion}`}
+          {details !== undefined && <small>correlation id {details.correlationId}</small>}
         </>
       }
       error={error}
     >
-      {value !== undefined && (
+      {details !== undefined && (
         <div class="detail-body prose">
-          {value.race !== undefined && (
+          {details.race !== undefined && (
             <p>
-              <span class="warn">Worst case</span> {value.race}
+              <span class="warn">Worst case</span> {details.race}
             </p>
           )}
-          {advice !== undefined && value.race === undefined && (
+          {advice !== undefined && details.race === undefined && (
             <p>
-              <span class="bad">{value.error}</span> {advice.cause}. {advice.remedy}.
+              <span class="bad">{details.error}</span> {advice.cause}. {advice.remedy}.
             </p>
           )}
           <h3>Request</h3>
-          <JsonTree value={value.request} />
+          <JsonTree value={details.request} />
           <h3>Response</h3>
-          <JsonTree value={value.response} />
+          <JsonTree value={details.response} />
         </div>
       )}
     </Detail>

@@ -1,156 +1,156 @@
 /** Lists client connections and their requests. The broker records requests only while this page is open. */
 import type { JSX } from 'preact';
 import { useEffect, useLayoutEffect, useMemo, useReducer, useState } from 'preact/hooks';
-import { addressOf } from '../address.ts';
-import { bytes, count, counted, span } from '../formatting.ts';
-import { here } from '../here.ts';
-import { type Column, Grid, type Holding } from '../parts/grid.tsx';
-import { Moment } from '../parts/moment.tsx';
-import { orDash } from '../parts/or-dash.tsx';
+import { buildPageUrl } from '../address.ts';
+import { formatBytes, formatNumber, formatCountWithNoun, formatDuration } from '../formatting.ts';
+import { currentLocation } from '../here.ts';
+import { type Column, Grid, type ListPauseReason } from '../parts/grid.tsx';
+import { Timestamp } from '../parts/moment.tsx';
+import { formatOrDash } from '../parts/or-dash.tsx';
 import { Page } from '../parts/page.tsx';
-import { Empty, Problem } from '../parts/states.tsx';
-import { Waiting } from '../parts/waiting.tsx';
-import { line } from '../plain.ts';
+import { EmptyState, ErrorAlert } from '../parts/states.tsx';
+import { PendingRowsNotice } from '../parts/waiting.tsx';
+import { sanitizeLine } from '../plain.ts';
 import type { SeenRequest } from '../../control/operations/requests.ts';
-import { Rows } from '../rows.ts';
+import { RowBuffer } from '../rows.ts';
 import { AdviceList } from './advice-list.tsx';
-import { type Connection, hasFailed, RequestLog, requestOf } from './request-log.ts';
+import { type Connection, hasFailed, RequestLog, toRequestKey } from './request-log.ts';
 import { RequestDetail } from './request-detail.tsx';
 import { Timeline } from './timeline.tsx';
 
-const NOTHING = new Rows<SeenRequest>(0);
+const EMPTY_ROWS = new RowBuffer<SeenRequest>(0);
 /** Number of recent requests that the timeline and the advice are based on. */
-const RECENT = 600;
-const WAITING = <Empty title="Waiting for requests" />;
+const RECENT_REQUEST_COUNT = 600;
+const WAITING_PLACEHOLDER = <EmptyState title="Waiting for requests" />;
 
 export function RequestPages(): JSX.Element {
-  const [, changed] = useReducer((version: number) => version + 1, 0);
-  const log = useMemo(() => new RequestLog(() => changed(undefined)), []);
+  const [, forceRender] = useReducer((version: number) => version + 1, 0);
+  const log = useMemo(() => new RequestLog(() => forceRender(undefined)), []);
   useEffect(() => {
     void log.watch();
     return () => log.close();
   }, [log]);
-  const [, connection] = here.value.path;
-  const [holding, setHolding] = useState<Holding | undefined>();
+  const [, connectionId] = currentLocation.value.path;
+  const [pauseReason, setPauseReason] = useState<ListPauseReason | undefined>();
   useLayoutEffect(() => {
-    if (connection === undefined) return;
-    log.hold(connection, holding !== undefined);
-    return () => log.hold(connection, false);
-  }, [log, connection, holding]);
-  const { open } = here.value.query;
-  const problem = log.error !== undefined && <Problem error={log.error} />;
-  if (connection === undefined) {
+    if (connectionId === undefined) return;
+    log.setPaused(connectionId, pauseReason !== undefined);
+    return () => log.setPaused(connectionId, false);
+  }, [log, connectionId, pauseReason]);
+  const { open: selectedRequestKey } = currentLocation.value.query;
+  const errorAlert = log.error !== undefined && <ErrorAlert error={log.error} />;
+  if (connectionId === undefined) {
     const { connections } = log;
     return (
-      <Page title="Requests" facts={connections.length > 0 && <Sums connections={connections.length} log={log} />}>
-        {problem}
+      <Page title="Requests" summary={connections.length > 0 && <RequestTotals connections={connections.length} log={log} />}>
+        {errorAlert}
         <Grid
           label="Connections"
-          columns={CONNECTIONS}
+          columns={CONNECTION_COLUMNS}
           rows={connections}
-          keyOf={({ id }) => id}
-          address={({ id }) => addressOf(['requests', id])}
-          empty={WAITING}
+          getRowKey={({ id }) => id}
+          getRowUrl={({ id }) => buildPageUrl(['requests', id])}
+          emptyState={WAITING_PLACEHOLDER}
         />
       </Page>
     );
   }
-  const rows = log.connection(connection)?.rows ?? NOTHING;
-  const { first } = rows;
+  const rows = log.getConnection(connectionId)?.rows ?? EMPTY_ROWS;
+  const { first: newestRequest } = rows;
   return (
     <Page
-      title={first === undefined ? connection : line(first.clientId)}
-      above={{ title: 'Requests', address: addressOf(['requests']) }}
-      facts={first !== undefined && <span>{first.clientAddress}</span>}
+      title={newestRequest === undefined ? connectionId : sanitizeLine(newestRequest.clientId)}
+      parentLink={{ title: 'Requests', url: buildPageUrl(['requests']) }}
+      summary={newestRequest !== undefined && <span>{newestRequest.clientAddress}</span>}
     >
-      {problem}
-      <AdviceList requests={rows.slice(0, RECENT)} />
-      <Timeline requests={rows.slice(0, RECENT)} />
+      {errorAlert}
+      <AdviceList requests={rows.slice(0, RECENT_REQUEST_COUNT)} />
+      <Timeline requests={rows.slice(0, RECENT_REQUEST_COUNT)} />
       <div class="split">
         <Grid
           label="Requests"
-          columns={REQUESTS}
+          columns={REQUEST_COLUMNS}
           rows={rows}
-          keyOf={requestOf}
-          address={(request) => addressOf(here.value.path, { open: requestOf(request) })}
-          selected={open}
-          added={rows.added}
-          onHold={setHolding}
-          empty={WAITING}
+          getRowKey={toRequestKey}
+          getRowUrl={(request) => buildPageUrl(currentLocation.value.path, { open: toRequestKey(request) })}
+          selectedKey={selectedRequestKey}
+          prependedCount={rows.prependedCount}
+          onPauseChange={setPauseReason}
+          emptyState={WAITING_PLACEHOLDER}
         />
-        {open !== undefined && <RequestDetail key={open} id={open} />}
+        {selectedRequestKey !== undefined && <RequestDetail key={selectedRequestKey} id={selectedRequestKey} />}
       </div>
       <footer class="foot">
-        <span>{counted(rows.length, 'request')}</span>
-        <Waiting rows={rows} what="request" holding={holding} />
+        <span>{formatCountWithNoun(rows.length, 'request')}</span>
+        <PendingRowsNotice rows={rows} rowNoun="request" pauseReason={pauseReason} />
       </footer>
     </Page>
   );
 }
 
-function Sums({ connections, log }: { readonly connections: number; readonly log: RequestLog }): JSX.Element {
+function RequestTotals({ connections, log }: { readonly connections: number; readonly log: RequestLog }): JSX.Element {
   return (
     <>
-      <span>{counted(connections, 'connection')}</span>
-      <span>{counted(log.requests, 'request')}</span>
+      <span>{formatCountWithNoun(connections, 'connection')}</span>
+      <span>{formatCountWithNoun(log.requests, 'request')}</span>
     </>
   );
 }
 
-const CONNECTIONS: readonly Column<Connection>[] = [
+const CONNECTION_COLUMNS: readonly Column<Connection>[] = [
   {
     title: 'Client',
-    grows: 2,
+    growFactor: 2,
     sortBy: ({ rows }) => rows.first?.clientId ?? '',
-    cell: ({ rows }) => <bdi class="name">{line(rows.first?.clientId ?? '')}</bdi>,
+    renderCell: ({ rows }) => <bdi class="name">{sanitizeLine(rows.first?.clientId ?? '')}</bdi>,
   },
   {
     title: 'Address',
-    grows: 1,
-    isExtra: true,
+    growFactor: 1,
+    isLowPriority: true,
     sortBy: ({ rows }) => rows.first?.clientAddress ?? null,
-    cell: ({ rows }) => rows.first?.clientAddress,
+    renderCell: ({ rows }) => rows.first?.clientAddress,
   },
   {
     title: 'Library',
-    grows: 1,
-    isExtra: true,
+    growFactor: 1,
+    isLowPriority: true,
     sortBy: ({ rows }) => rows.first?.clientSoftware ?? null,
-    cell: ({ rows }) => <bdi>{line(rows.first?.clientSoftware || '–')}</bdi>,
+    renderCell: ({ rows }) => <bdi>{sanitizeLine(rows.first?.clientSoftware || '–')}</bdi>,
   },
   {
     title: 'Requests',
     isNumber: true,
     sortBy: ({ requests }) => requests,
-    cell: ({ requests }) => count(requests),
+    renderCell: ({ requests }) => formatNumber(requests),
   },
   {
     title: 'Errors',
     isNumber: true,
     sortBy: ({ errors }) => errors,
-    cell: ({ errors }) => (errors === 0 ? <span class="dim">0</span> : <span class="bad">{count(errors)}</span>),
+    renderCell: ({ errors }) => (errors === 0 ? <span class="dim">0</span> : <span class="bad">{formatNumber(errors)}</span>),
   },
-  { title: 'APIs', grows: 3, isExtra: true, cell: ({ apis }) => [...apis].sort().join(', ') },
+  { title: 'APIs', growFactor: 3, isLowPriority: true, renderCell: ({ apis }) => [...apis].sort().join(', ') },
 ];
 
-const REQUESTS: readonly Column<SeenRequest>[] = [
-  { title: 'Time', cell: ({ timeMs }) => <Moment ms={timeMs} /> },
+const REQUEST_COLUMNS: readonly Column<SeenRequest>[] = [
+  { title: 'Time', renderCell: ({ timeMs }) => <Timestamp ms={timeMs} /> },
   {
     title: 'API',
-    grows: 2,
-    cell: ({ api, apiVersion }) => (
+    growFactor: 2,
+    renderCell: ({ api, apiVersion }) => (
       <>
         {api} <span class="dim">v{apiVersion}</span>
       </>
     ),
   },
-  { title: 'Request', isNumber: true, isExtra: true, cell: ({ requestBytes }) => bytes(requestBytes) },
-  { title: 'Response', isNumber: true, isExtra: true, cell: ({ responseBytes }) => bytes(responseBytes) },
-  { title: 'Duration', isNumber: true, cell: ({ durationMs = null }) => orDash(durationMs, span) },
+  { title: 'Request', isNumber: true, isLowPriority: true, renderCell: ({ requestBytes }) => formatBytes(requestBytes) },
+  { title: 'Response', isNumber: true, isLowPriority: true, renderCell: ({ responseBytes }) => formatBytes(responseBytes) },
+  { title: 'Duration', isNumber: true, renderCell: ({ durationMs = null }) => formatOrDash(durationMs, formatDuration) },
   {
     title: 'Error',
-    grows: 2,
-    isExtra: true,
-    cell: (request) => (hasFailed(request) ? <span class="bad">{request.error}</span> : <span class="dim">–</span>),
+    growFactor: 2,
+    isLowPriority: true,
+    renderCell: (request) => (hasFailed(request) ? <span class="bad">{request.error}</span> : <span class="dim">–</span>),
   },
 ];

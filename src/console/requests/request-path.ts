@@ -1,5 +1,5 @@
 /** The API path of one request. In a cluster, it names the broker that served the request. */
-import { at } from '../control-client.ts';
+import { encodeApiPath } from '../control-client.ts';
 import { useIdentity } from '../identity.ts';
 
 /** `request` is a node id and a request id, such as `1-17`. Returns undefined until the page knows whether it shows a cluster. */
@@ -7,5 +7,5 @@ export function useRequestPath(request: string | undefined): string | undefined 
   const { value: identity } = useIdentity();
   if (request === undefined || identity === undefined) return undefined;
   const [broker = '', id = ''] = request.split('-');
-  return identity.isCluster ? at`requests/watch/${id}?broker=${broker}` : at`requests/watch/${id}`;
+  return identity.isCluster ? encodeApiPath`requests/watch/${id}?broker=${broker}` : encodeApiPath`requests/watch/${id}`;
 }

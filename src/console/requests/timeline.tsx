@@ -1,6 +1,6 @@
 /** The latest requests of a connection: a lane for each API, with a bar for the duration of each request. */
 import type { JSX } from 'preact';
-import { clockTime, span } from '../formatting.ts';
+import { formatTimeOfDay, formatDuration } from '../formatting.ts';
 import type { SeenRequest } from '../../control/operations/requests.ts';
 import { hasFailed } from './request-log.ts';
 
@@ -8,33 +8,33 @@ const WINDOW_MS = 30_000;
 const LANE_HEIGHT = 18;
 
 export function Timeline({ requests }: { readonly requests: readonly SeenRequest[] }): JSX.Element | null {
-  const [latest] = requests;
-  if (latest === undefined) return null;
-  const endMs = latest.timeMs + (latest.durationMs ?? 0);
-  const visible = requests.filter(({ timeMs }) => timeMs > endMs - WINDOW_MS);
-  const lanes = [...new Set(visible.map(({ api }) => api))].sort();
-  const place = (ms: number): number => Math.max(0, 100 - ((endMs - ms) / WINDOW_MS) * 100);
+  const [latestRequest] = requests;
+  if (latestRequest === undefined) return null;
+  const endMs = latestRequest.timeMs + (latestRequest.durationMs ?? 0);
+  const visibleRequests = requests.filter(({ timeMs }) => timeMs > endMs - WINDOW_MS);
+  const lanes = [...new Set(visibleRequests.map(({ api }) => api))].sort();
+  const toXPercent = (ms: number): number => Math.max(0, 100 - ((endMs - ms) / WINDOW_MS) * 100);
   return (
-    <figure class="timeline" aria-label={`Requests of the last ${span(WINDOW_MS)}`}>
+    <figure class="timeline" aria-label={`Requests of the last ${formatDuration(WINDOW_MS)}`}>
       <div class="lanes">
         {lanes.map((api) => (
           <span key={api}>{api}</span>
         ))}
       </div>
       <svg width="100%" height={lanes.length * LANE_HEIGHT} aria-hidden="true">
-        {visible.map((request) => {
+        {visibleRequests.map((request) => {
           const { id, api, timeMs, durationMs = 0 } = request;
           return (
             <rect
               key={id}
               class={hasFailed(request) ? 'failed' : undefined}
-              x={`${place(timeMs)}%`}
+              x={`${toXPercent(timeMs)}%`}
               y={lanes.indexOf(api) * LANE_HEIGHT + 4}
               width={`${Math.max(0.15, (durationMs / WINDOW_MS) * 100)}%`}
               height={LANE_HEIGHT - 8}
               rx="1.5"
             >
-              <title>{`${api} ${clockTime(timeMs)}, ${span(durationMs)}`}</title>
+              <title>{`${api} ${formatTimeOfDay(timeMs)}, ${formatDuration(durationMs)}`}</title>
             </rect>
           );
         })}

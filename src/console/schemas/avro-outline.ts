@@ -3,7 +3,7 @@ import { undefinedNames } from '../../registry/formats/avro/parse.ts';
 import { isObject, parseJson } from '../../registry/formats/json-text.ts';
 
 /** `messages` are the full names of the types at the top level. `imports` are names as the schema writes them. */
-export function outlineOfAvro(schema: string): { messages: readonly string[]; imports: readonly string[] } {
+export function parseAvroOutline(schema: string): { messages: readonly string[]; imports: readonly string[] } {
   const types = [parseJson(schema, { comments: true })].flat().filter(isObject);
   const messages = types.flatMap((type) => {
     const name = type.get('name');

@@ -1,38 +1,41 @@
 /** Changes the compatibility level of a subject, or the default level. */
 import type { JSX } from 'preact';
 import { useState } from 'preact/hooks';
-import { ask } from '../control-client.ts';
+import { requestApi } from '../control-client.ts';
 import { ChangeForm, notify } from '../parts/change.tsx';
 import { Dialog } from '../parts/dialog.tsx';
 import { SelectField } from '../parts/fields.tsx';
-import { line } from '../plain.ts';
-import { LEVELS } from './types.ts';
+import { sanitizeLine } from '../plain.ts';
+import { COMPATIBILITY_LEVEL_LABELS } from './types.ts';
 
-interface ChangeLevelProps {
+interface CompatibilityLevelDialogProps {
   /** Undefined for the default level. */
   readonly subject?: string;
   /** The subject's own level, or null if the default level applies. */
-  readonly level: keyof typeof LEVELS | null;
+  readonly level: keyof typeof COMPATIBILITY_LEVEL_LABELS | null;
   onClose(): void;
   onChanged(): void;
 }
 
-export function ChangeLevel({ subject, level, onClose, onChanged }: ChangeLevelProps): JSX.Element {
-  const [chosen, setChosen] = useState<string>(level ?? '');
-  const what = subject === undefined ? 'Default compatibility level' : `Compatibility level of ${line(subject)}`;
-  const change = async (): Promise<void> => {
-    await ask('compatibility-level', { method: 'PUT', query: { subject }, body: { level: chosen || null } });
+export function CompatibilityLevelDialog({ subject, level, onClose, onChanged }: CompatibilityLevelDialogProps): JSX.Element {
+  const [selectedLevel, setSelectedLevel] = useState<string>(level ?? '');
+  const title = subject === undefined ? 'Default compatibility level' : `Compatibility level of ${sanitizeLine(subject)}`;
+  const saveLevel = async (): Promise<void> => {
+    await requestApi('compatibility-level', { method: 'PUT', query: { subject }, body: { level: selectedLevel || null } });
     onChanged();
-    notify(`${what}: ${chosen || 'default'}`);
+    notify(`${title}: ${selectedLevel || 'default'}`);
   };
   return (
-    <Dialog title={what} onClose={onClose}>
-      <ChangeForm label="Change" change={change} onClose={onClose} isDisabled={chosen === (level ?? '')}>
+    <Dialog title={title} onClose={onClose}>
+      <ChangeForm label="Change" onSubmit={saveLevel} onClose={onClose} isDisabled={selectedLevel === (level ?? '')}>
         <SelectField
           label="Level"
-          value={chosen}
-          options={[...(subject === undefined ? [] : [['', 'The default level'] as const]), ...Object.entries(LEVELS)]}
-          onChange={setChosen}
+          value={selectedLevel}
+          options={[
+            ...(subject === undefined ? [] : [['', 'The default level'] as const]),
+            ...Object.entries(COMPATIBILITY_LEVEL_LABELS),
+          ]}
+          onChange={setSelectedLevel}
           hint="The registry refuses new schemas that are not compatible. Registered schemas stay as they are."
         />
       </ChangeForm>

@@ -3,10 +3,10 @@ import { useEffect, useState } from 'preact/hooks';
 import { getErrorMessage } from '../../basics/thrown.ts';
 import type { JsonNames } from '../../registry/records/codec.ts';
 import { textOfJson } from '../../registry/records/plain/data-format.ts';
-import { detectFormat, type FormattedBytes } from '../messages/format.ts';
-import type { Encoded } from '../messages/message.ts';
-import { decode, numberOf } from './decoding.ts';
-import { schemaOf } from './registry.ts';
+import { detectFormat, type DetectedContent } from '../messages/format.ts';
+import type { EncodedContent } from '../messages/message.ts';
+import { decode, getCodecId } from './decoding.ts';
+import { fetchSchema } from './registry.ts';
 
 /** Empty if the bytes have neither a chosen format nor a schema. */
 export interface DecodedContent {
@@ -18,64 +18,64 @@ export interface DecodedContent {
 }
 
 /** Number of decoded values in the cache. Rows that scroll out of view and back are not decoded again. */
-const CACHED = 2000;
-const CACHED_LENGTH = 16_384;
+const MAX_CACHE_ENTRIES = 2000;
+const MAX_CACHE_ENTRY_LENGTH = 16_384;
 const cache = new Map<string, DecodedContent>();
 
-const NOTHING: DecodedContent = {};
-const TEXT = new TextDecoder();
+const EMPTY_CONTENT: DecodedContent = {};
+const UTF8_DECODER = new TextDecoder();
 
 /** Returns an empty object until the bytes are decoded. `content` is the detected format of the same bytes. */
-export function useDecoded(encoded: Encoded, content: FormattedBytes): DecodedContent {
+export function useDecodedContent(encoded: EncodedContent, content: DetectedContent): DecodedContent {
   const { base64, format, schemaHeader, subject, wholeSize } = encoded;
-  const key = `${format && numberOf(format)} ${subject} ${schemaHeader ?? ''} ${wholeSize} ${base64}`;
-  const [last, setLast] = useState<{ readonly of: string; readonly content: DecodedContent }>();
-  const found = last?.of === key ? last.content : cache.get(key);
+  const key = `${format && getCodecId(format)} ${subject} ${schemaHeader ?? ''} ${wholeSize} ${base64}`;
+  const [lastResult, setLastResult] = useState<{ readonly cacheKey: string; readonly content: DecodedContent }>();
+  const cachedContent = lastResult?.cacheKey === key ? lastResult.content : cache.get(key);
   useEffect(() => {
-    if (found !== undefined || (format ?? content.schema) === undefined) return;
-    let isGone = false;
-    void decodedContent(encoded, { content }).then((decoded) => {
-      if (decoded.json !== undefined && key.length + decoded.json.length <= CACHED_LENGTH) keep(key, decoded);
-      if (!isGone) setLast({ of: key, content: decoded });
+    if (cachedContent !== undefined || (format ?? content.schema) === undefined) return;
+    let isCancelled = false;
+    void decodeContent(encoded, { content }).then((decoded) => {
+      if (decoded.json !== undefined && key.length + decoded.json.length <= MAX_CACHE_ENTRY_LENGTH) addToCache(key, decoded);
+      if (!isCancelled) setLastResult({ cacheKey: key, content: decoded });
     });
     return () => {
-      isGone = true;
+      isCancelled = true;
     };
   }, [key]);
-  return found ?? NOTHING;
+  return cachedContent ?? EMPTY_CONTENT;
 }
 
 interface DecodingOptions {
   /** The detected format, if the caller already has it. */
-  readonly content?: FormattedBytes;
+  readonly content?: DetectedContent;
   /** False for the JSON that programs read. */
   readonly isReadable?: boolean;
 }
 
-export async function decodedContent(encoded: Encoded, options: DecodingOptions = {}): Promise<DecodedContent> {
+export async function decodeContent(encoded: EncodedContent, options: DecodingOptions = {}): Promise<DecodedContent> {
   const { base64, format, schemaHeader, subject, wholeSize } = encoded;
   const { content = detectFormat(base64, schemaHeader), isReadable = true } = options;
-  if (base64 === null) return NOTHING;
+  if (base64 === null) return EMPTY_CONTENT;
   try {
     if (format !== undefined) {
       // The beginning of a Protobuf message may look like a whole one.
-      if (wholeSize !== undefined) return NOTHING;
+      if (wholeSize !== undefined) return EMPTY_CONTENT;
       const decoded = await decode(format, content.bytes, isReadable);
       return { ...decoded, text: textOfJson(format, decoded.json) };
     }
-    if (content.schema === undefined) return NOTHING;
+    if (content.schema === undefined) return EMPTY_CONTENT;
     const { id, data } = content.schema;
-    const schema = await schemaOf(id, subject);
-    if (wholeSize !== undefined && schema.schemaType !== 'JSON') return NOTHING;
-    const decoded = schema.schemaType === 'JSON' ? { json: TEXT.decode(data) } : await decode(schema, data, isReadable);
+    const schema = await fetchSchema(id, subject);
+    if (wholeSize !== undefined && schema.schemaType !== 'JSON') return EMPTY_CONTENT;
+    const decoded = schema.schemaType === 'JSON' ? { json: UTF8_DECODER.decode(data) } : await decode(schema, data, isReadable);
     return { ...decoded, text: decoded.json };
   } catch (error) {
     return { problem: getErrorMessage(error) };
   }
 }
 
-function keep(key: string, content: DecodedContent): void {
+function addToCache(key: string, content: DecodedContent): void {
   cache.set(key, content);
-  const oldest = cache.size > CACHED ? cache.keys().next().value : undefined;
-  if (oldest !== undefined) cache.delete(oldest);
+  const oldestKey = cache.size > MAX_CACHE_ENTRIES ? cache.keys().next().value : undefined;
+  if (oldestKey !== undefined) cache.delete(oldestKey);
 }

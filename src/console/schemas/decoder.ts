@@ -14,99 +14,102 @@ import type { DataFormat } from '../../registry/records/plain/data-format.ts';
 export type Encoding = WholeSchema | DataFormat;
 
 /** The work for one record. Data begins after the schema id. */
-export type Work =
+export type CodecOperation =
   | ({ readonly decode: Uint8Array<ArrayBuffer> } & DecodeOptions)
   | { readonly encode: string; readonly message?: string | undefined }
   /** Describes how a form begins: with the data of an existing record, or with an example. */
   | { readonly draft: Uint8Array<ArrayBuffer> | undefined; readonly message?: string | undefined };
 
-export type Question =
+export type DecoderRequest =
   | {
       /** Equal for the tasks of one encoding. */
       readonly codecId: number;
       readonly encoding: Encoding;
-      readonly work: Work;
+      readonly work: CodecOperation;
     }
   /** The text of a `.proto` or `.avsc` file. */
   | { readonly outline: string; readonly isAvro: boolean };
 
-export type Task = Question & { readonly id: number };
+export type DecoderTask = DecoderRequest & { readonly id: number };
 
-export interface Decoded {
+export interface DecodedRecord {
   readonly json: string;
   readonly jsonNames: JsonNames | undefined;
 }
 
-export type Outline = Awaited<ReturnType<typeof outlineOfProto>>;
+export type SchemaOutline = Awaited<ReturnType<typeof outlineOfProto>>;
 
-export interface Draft {
+export interface RecordDraft {
   readonly json: string;
   /** The names of the Protobuf messages in the schema, and the selected one. */
   readonly messages: readonly string[];
   readonly message: string | undefined;
 }
 
-export interface Converted {
+export interface DecoderResult {
   readonly id: number;
   /** JSON for data, and data for JSON. Undefined if the content does not match the schema. */
-  readonly content?: Uint8Array<ArrayBuffer> | Decoded | Draft | Outline;
+  readonly content?: Uint8Array<ArrayBuffer> | DecodedRecord | RecordDraft | SchemaOutline;
   readonly problem?: string;
 }
 
 /** The worker reports after this time, so that the page can tell many records from one that never ends. */
-const REPORT_MS = 50;
+const REPORT_INTERVAL_MS = 50;
 
 const codecs = new Map<number, Promise<RecordCodec>>();
-const jsonNames = new Map<RecordCodec, JsonNames | undefined>();
+const jsonNamesByCodec = new Map<RecordCodec, JsonNames | undefined>();
 
-addEventListener('message', ({ data }: MessageEvent<readonly Task[]>) => {
-  void answer(data);
+addEventListener('message', ({ data }: MessageEvent<readonly DecoderTask[]>) => {
+  void processTasks(data);
 });
 
-async function answer(tasks: readonly Task[]): Promise<void> {
-  let answers: Converted[] = [];
-  let reportedMs = performance.now();
+async function processTasks(tasks: readonly DecoderTask[]): Promise<void> {
+  let results: DecoderResult[] = [];
+  let lastReportMs = performance.now();
   for (const task of tasks) {
-    answers.push(await converted(task));
-    if (performance.now() - reportedMs < REPORT_MS) continue;
-    postMessage(answers);
-    answers = [];
-    reportedMs = performance.now();
+    results.push(await runTask(task));
+    if (performance.now() - lastReportMs < REPORT_INTERVAL_MS) continue;
+    postMessage(results);
+    results = [];
+    lastReportMs = performance.now();
   }
-  postMessage(answers);
+  postMessage(results);
 }
 
-async function converted(task: Task): Promise<Converted> {
+async function runTask(task: DecoderTask): Promise<DecoderResult> {
   const { id } = task;
   try {
     if ('outline' in task) {
-      const outlineOf = task.isAvro ? (await import('./avro-outline.ts')).outlineOfAvro : outlineOfProto;
-      return { id, content: await outlineOf(task.outline) };
+      const parseOutline = task.isAvro ? (await import('./avro-outline.ts')).parseAvroOutline : outlineOfProto;
+      return { id, content: await parseOutline(task.outline) };
     }
-    const { codecId, encoding, work } = task;
-    const known = getOrAdd(codecs, codecId, () => ('wrappers' in encoding ? codecOfFormat(encoding) : codecOf(encoding)));
-    return { id, content: done(work, await known) };
+    const { codecId, encoding, work: operation } = task;
+    const codecPromise = getOrAdd(codecs, codecId, () => ('wrappers' in encoding ? codecOfFormat(encoding) : codecOf(encoding)));
+    return { id, content: runOperation(operation, await codecPromise) };
   } catch (error) {
     return { id, problem: getErrorMessage(error) };
   }
 }
 
-function done(work: Work, codec: RecordCodec): NonNullable<Converted['content']> {
-  if ('decode' in work)
-    return { json: codec.decode(work.decode, work), jsonNames: getOrAdd(jsonNames, codec, () => codec.jsonNames?.()) };
-  if ('encode' in work) return codec.encode(work.encode, work.message);
-  const { draft, message } = work;
-  const { names = [], nameIn } = codec.messages ?? {};
+function runOperation(operation: CodecOperation, codec: RecordCodec): NonNullable<DecoderResult['content']> {
+  if ('decode' in operation)
+    return {
+      json: codec.decode(operation.decode, operation),
+      jsonNames: getOrAdd(jsonNamesByCodec, codec, () => codec.jsonNames?.()),
+    };
+  if ('encode' in operation) return codec.encode(operation.encode, operation.message);
+  const { draft, message } = operation;
+  const { names = [], nameIn: readMessageName } = codec.messages ?? {};
   if (draft === undefined) return { json: codec.example(message), messages: names, message: message ?? names[0] };
-  const name = nameIn?.(draft);
-  return { json: editable(draft, codec, name), messages: names, message: name };
+  const name = readMessageName?.(draft);
+  return { json: decodeForEditing(draft, codec, name), messages: names, message: name };
 }
 
 /** The readable form of a record, unless it would be encoded as other data. */
-function editable(data: Uint8Array, codec: RecordCodec, message: string | undefined): string {
-  const readable = codec.decode(data, { isReadable: true });
+function decodeForEditing(data: Uint8Array, codec: RecordCodec, message: string | undefined): string {
+  const readableJson = codec.decode(data, { isReadable: true });
   try {
-    if (String(codec.encode(readable, message)) === String(data)) return readable;
+    if (String(codec.encode(readableJson, message)) === String(data)) return readableJson;
   } catch {
     // For example, bytes that are shown in hex.
   }

@@ -1,6 +1,15 @@
 /** Sends records to the worker that converts them, which the first record starts. */
 import { getOrAdd } from '../../basics/map-entries.ts';
-import type { Converted, Decoded, Draft, Encoding, Outline, Question, Task, Work } from './decoder.ts';
+import type {
+  DecoderResult,
+  DecodedRecord,
+  RecordDraft,
+  Encoding,
+  SchemaOutline,
+  DecoderRequest,
+  DecoderTask,
+  CodecOperation,
+} from './decoder.ts';
 
 /** The longest time without a response. Only the first record takes more than a moment, because the worker loads its library. */
 const TIMEOUT_MS = 5000;
@@ -9,72 +18,72 @@ let worker: Worker | undefined;
 let timer: ReturnType<typeof setTimeout> | undefined;
 let lastId = 0;
 /** A search decodes thousands of records at once, which share one message to the worker. */
-let unsent: Task[] = [];
-const numbers = new WeakMap<Encoding, number>();
-const waiting = new Map<number, (converted: Omit<Converted, 'id'>) => void>();
+let unsentTasks: DecoderTask[] = [];
+const codecIdByEncoding = new WeakMap<Encoding, number>();
+const resolverByTaskId = new Map<number, (result: Omit<DecoderResult, 'id'>) => void>();
 
 /** Rejects if the bytes do not match the schema or format. */
-export const decode = (encoding: Encoding, bytes: Uint8Array<ArrayBuffer>, isReadable: boolean): Promise<Decoded> =>
-  convert(encoding, { decode: bytes, isReadable }) as Promise<Decoded>;
+export const decode = (encoding: Encoding, bytes: Uint8Array<ArrayBuffer>, isReadable: boolean): Promise<DecodedRecord> =>
+  convert(encoding, { decode: bytes, isReadable }) as Promise<DecodedRecord>;
 
 /** Rejects with an error that names the wrong field. */
 export const encode = (encoding: Encoding, json: string, message?: string): Promise<Uint8Array<ArrayBuffer>> =>
   convert(encoding, { encode: json, message }) as Promise<Uint8Array<ArrayBuffer>>;
 
 /** Returns the JSON with which a form begins: that of `data`, or an example. */
-export const draftOf = (encoding: Encoding, data?: Uint8Array<ArrayBuffer>, message?: string): Promise<Draft> =>
-  convert(encoding, { draft: data, message }) as Promise<Draft>;
+export const createRecordDraft = (encoding: Encoding, data?: Uint8Array<ArrayBuffer>, message?: string): Promise<RecordDraft> =>
+  convert(encoding, { draft: data, message }) as Promise<RecordDraft>;
 
-export const outlineOf = (schema: string, isAvro = false): Promise<Outline> =>
-  answerTo({ outline: schema, isAvro }) as Promise<Outline>;
+export const parseSchemaOutline = (schema: string, isAvro = false): Promise<SchemaOutline> =>
+  sendToWorker({ outline: schema, isAvro }) as Promise<SchemaOutline>;
 
 /** The worker keeps a codec for each number. The registry's ids would not do, because each context has the same ones. */
-export const numberOf = (encoding: Encoding): number => getOrAdd(numbers, encoding, () => ++lastId);
+export const getCodecId = (encoding: Encoding): number => getOrAdd(codecIdByEncoding, encoding, () => ++lastId);
 
-const convert = (encoding: Encoding, work: Work): Promise<Converted['content']> =>
-  answerTo({ codecId: numberOf(encoding), encoding, work });
+const convert = (encoding: Encoding, operation: CodecOperation): Promise<DecoderResult['content']> =>
+  sendToWorker({ codecId: getCodecId(encoding), encoding, work: operation });
 
-async function answerTo(question: Question): Promise<Converted['content']> {
-  const { content, problem } = await new Promise<Omit<Converted, 'id'>>((resolve) => {
+async function sendToWorker(request: DecoderRequest): Promise<DecoderResult['content']> {
+  const { content, problem } = await new Promise<Omit<DecoderResult, 'id'>>((resolve) => {
     const id = ++lastId;
-    waiting.set(id, resolve);
-    if (unsent.push({ ...question, id }) === 1) queueMicrotask(send);
+    resolverByTaskId.set(id, resolve);
+    if (unsentTasks.push({ ...request, id }) === 1) queueMicrotask(flushTasks);
   });
   if (content === undefined) throw new Error(problem);
   return content;
 }
 
-function send(): void {
-  worker ??= started();
-  worker.postMessage(unsent, []);
-  unsent = [];
-  if (timer === undefined) awaitResponse();
+function flushTasks(): void {
+  worker ??= startWorker();
+  worker.postMessage(unsentTasks, []);
+  unsentTasks = [];
+  if (timer === undefined) resetResponseTimeout();
 }
 
-function awaitResponse(): void {
+function resetResponseTimeout(): void {
   clearTimeout(timer);
-  timer = waiting.size === 0 ? undefined : setTimeout(() => end('The decoder timed out'), TIMEOUT_MS);
+  timer = resolverByTaskId.size === 0 ? undefined : setTimeout(() => terminateWorker('The decoder timed out'), TIMEOUT_MS);
 }
 
-function started(): Worker {
-  const address = document.querySelector<HTMLMetaElement>('meta[name=decoder]')?.content ?? '';
-  const one = new Worker(address, { type: 'module' });
-  one.addEventListener('message', ({ data }: MessageEvent<readonly Converted[]>) => {
-    for (const converted of data) {
-      waiting.get(converted.id)?.(converted);
-      waiting.delete(converted.id);
+function startWorker(): Worker {
+  const scriptUrl = document.querySelector<HTMLMetaElement>('meta[name=decoder]')?.content ?? '';
+  const newWorker = new Worker(scriptUrl, { type: 'module' });
+  newWorker.addEventListener('message', ({ data }: MessageEvent<readonly DecoderResult[]>) => {
+    for (const result of data) {
+      resolverByTaskId.get(result.id)?.(result);
+      resolverByTaskId.delete(result.id);
     }
-    awaitResponse();
+    resetResponseTimeout();
   });
-  one.addEventListener('error', () => end('The decoder failed'));
-  return one;
+  newWorker.addEventListener('error', () => terminateWorker('The decoder failed'));
+  return newWorker;
 }
 
 /** Terminates the worker and rejects all pending records. The next record starts a new worker. */
-function end(problem: string): void {
+function terminateWorker(problem: string): void {
   worker?.terminate();
   worker = undefined;
-  for (const take of waiting.values()) take({ problem });
-  waiting.clear();
-  awaitResponse();
+  for (const resolve of resolverByTaskId.values()) resolve({ problem });
+  resolverByTaskId.clear();
+  resetResponseTimeout();
 }

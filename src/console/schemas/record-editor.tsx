@@ -6,13 +6,13 @@ import { getErrorMessage } from '../../basics/thrown.ts';
 import type { SubjectDescription, VersionDescription } from '../../control/operations/schemas.ts';
 import { type DataFormat, jsonOfText, textOfJson } from '../../registry/records/plain/data-format.ts';
 import { readable } from '../../registry/schema-text.ts';
-import { ask, at } from '../control-client.ts';
+import { requestApi, encodeApiPath } from '../control-client.ts';
 import { detectFormat, isJson } from '../messages/format.ts';
 import { LongTextField, Select } from '../parts/fields.tsx';
-import { plain } from '../plain.ts';
-import type { Draft, Encoding } from './decoder.ts';
-import { draftOf, encode } from './decoding.ts';
-import { schemaOf } from './registry.ts';
+import { sanitizeText } from '../plain.ts';
+import type { RecordDraft, Encoding } from './decoder.ts';
+import { createRecordDraft, encode } from './decoding.ts';
+import { fetchSchema } from './registry.ts';
 
 interface RecordEditorProps {
   readonly label: string;
@@ -28,73 +28,75 @@ interface RecordEditorProps {
   readonly children: ComponentChildren;
 }
 
-interface Opened extends Draft {
+interface LoadedDraft extends RecordDraft {
   /** Undefined for a format. */
   readonly id: number | undefined;
   readonly encoding: Encoding;
 }
 
 export function RecordEditor({ label, rows, source, base64, onChange, onNull, children }: RecordEditorProps): JSX.Element {
-  const [opened, setOpened] = useState<Opened | undefined>();
+  const [loadedDraft, setLoadedDraft] = useState<LoadedDraft | undefined>();
   const [text, setText] = useState('');
   const [problem, setProblem] = useState<string | undefined>();
   /** Undefined once the editor is closed, because a late result would replace what the user has chosen since. */
-  const latest = useRef<string | undefined>('');
+  const latestText = useRef<string | undefined>('');
   const format = typeof source === 'string' ? undefined : source;
 
-  const write = ({ id, encoding }: Opened, typed: string, message: string | undefined): void => {
-    setText(typed);
-    latest.current = typed;
+  const updateAndEncode = ({ id, encoding }: LoadedDraft, inputText: string, message: string | undefined): void => {
+    setText(inputText);
+    latestText.current = inputText;
     onChange(undefined);
-    const isLatest = (): boolean => latest.current === typed;
-    encode(encoding, format === undefined ? typed : jsonOfText(format, typed), message).then(
+    const isLatest = (): boolean => latestText.current === inputText;
+    encode(encoding, format === undefined ? inputText : jsonOfText(format, inputText), message).then(
       (data) => {
         if (!isLatest()) return;
         setProblem(undefined);
-        onChange(bytesToBase64(id === undefined ? data : withId(id, data)));
+        onChange(bytesToBase64(id === undefined ? data : prependSchemaId(id, data)));
       },
       (error: unknown) => {
         if (isLatest()) setProblem(getErrorMessage(error));
       },
     );
   };
-  const begin = async (message?: string): Promise<void> => {
-    const { id, encoding, written } = await encodingOf(source, base64);
-    const data = message === undefined ? written : undefined;
-    const draft = { ...(await draftOf(encoding, data, message)), id, encoding };
-    if (latest.current === undefined) return;
-    const typed = editableText(draft.json, format);
-    setOpened(draft);
-    if (data === undefined) return write(draft, typed, draft.message);
+  const loadDraft = async (message?: string): Promise<void> => {
+    const { id, encoding, existingData } = await resolveEncoding(source, base64);
+    const data = message === undefined ? existingData : undefined;
+    const draft = { ...(await createRecordDraft(encoding, data, message)), id, encoding };
+    if (latestText.current === undefined) return;
+    const inputText = toEditableText(draft.json, format);
+    setLoadedDraft(draft);
+    if (data === undefined) return updateAndEncode(draft, inputText, draft.message);
     // Until the user changes something, an existing record stays as it is, with fields that the schema does not know.
-    setText(typed);
+    setText(inputText);
     onChange(base64 ?? undefined);
   };
   useEffect(() => {
     onChange(undefined);
-    begin().catch((error: unknown) => {
-      if (latest.current === undefined) return;
-      const isKept = format !== undefined && base64 !== null;
+    loadDraft().catch((error: unknown) => {
+      if (latestText.current === undefined) return;
+      const keepsOriginalBytes = format !== undefined && base64 !== null;
       setProblem(
-        isKept ? `The bytes stay as they are, because they do not fit: ${getErrorMessage(error)}` : getErrorMessage(error),
+        keepsOriginalBytes
+          ? `The bytes stay as they are, because they do not fit: ${getErrorMessage(error)}`
+          : getErrorMessage(error),
       );
-      if (isKept) onChange(base64);
+      if (keepsOriginalBytes) onChange(base64);
     });
     return () => {
-      latest.current = undefined;
+      latestText.current = undefined;
     };
   }, []);
 
-  const { messages = [], message, id } = opened ?? {};
-  const valid = id === undefined ? 'Valid' : `Valid for schema ${id}`;
+  const { messages = [], message, id } = loadedDraft ?? {};
+  const validMessage = id === undefined ? 'Valid' : `Valid for schema ${id}`;
   return (
     <>
       <LongTextField
         label={label}
         rows={rows}
-        isDisabled={opened === undefined}
+        isDisabled={loadedDraft === undefined}
         value={text}
-        onChange={(changed) => opened !== undefined && write(opened, changed, message)}
+        onChange={(newText) => loadedDraft !== undefined && updateAndEncode(loadedDraft, newText, message)}
       >
         <button type="button" class="quiet null" onClick={onNull}>
           Set to null
@@ -106,42 +108,42 @@ export function RecordEditor({ label, rows, source, base64, onChange, onNull, ch
           <Select
             aria-label="Message"
             value={message ?? ''}
-            options={messages.map((one) => [one, one] as const)}
-            onChange={(one) => void begin(one)}
+            options={messages.map((messageName) => [messageName, messageName] as const)}
+            onChange={(messageName) => void loadDraft(messageName)}
           />
         )}
         <p class={problem === undefined ? 'verdict' : 'verdict error'} role="status">
-          {problem === undefined ? opened && valid : plain(problem)}
+          {problem === undefined ? loadedDraft && validMessage : sanitizeText(problem)}
         </p>
       </div>
     </>
   );
 }
 
-async function encodingOf(
+async function resolveEncoding(
   source: DataFormat | string,
   base64: string | null,
-): Promise<Pick<Opened, 'id' | 'encoding'> & { readonly written: Uint8Array<ArrayBuffer> | undefined }> {
+): Promise<Pick<LoadedDraft, 'id' | 'encoding'> & { readonly existingData: Uint8Array<ArrayBuffer> | undefined }> {
   const { schema, bytes } = detectFormat(base64);
-  if (typeof source !== 'string') return { id: undefined, encoding: source, written: base64 === null ? undefined : bytes };
-  const id = typeof schema?.id === 'number' ? schema.id : await latestId(source);
-  return { id, encoding: await schemaOf(id, source), written: schema?.data };
+  if (typeof source !== 'string') return { id: undefined, encoding: source, existingData: base64 === null ? undefined : bytes };
+  const id = typeof schema?.id === 'number' ? schema.id : await fetchLatestSchemaId(source);
+  return { id, encoding: await fetchSchema(id, source), existingData: schema?.data };
 }
 
 /** The formats text and JSON write the spaces that the field contains, so they get no new ones. */
-function editableText(json: string, format: DataFormat | undefined): string {
+function toEditableText(json: string, format: DataFormat | undefined): string {
   if (format === undefined) return readable('JSON', json);
-  const isLaidOut = isJson(json) && format.name !== 'json';
-  return isLaidOut ? readable('JSON', json) : textOfJson(format, json);
+  const shouldPrettyPrint = isJson(json) && format.name !== 'json';
+  return shouldPrettyPrint ? readable('JSON', json) : textOfJson(format, json);
 }
 
-async function latestId(subject: string): Promise<number> {
-  const { versions } = await ask<SubjectDescription>(at`subjects/${subject}`);
-  const latest = versions.findLast(({ isDeleted }) => !isDeleted)?.version ?? 1;
-  return (await ask<VersionDescription>(at`subjects/${subject}/versions/${String(latest)}`)).id;
+async function fetchLatestSchemaId(subject: string): Promise<number> {
+  const { versions } = await requestApi<SubjectDescription>(encodeApiPath`subjects/${subject}`);
+  const latestVersion = versions.findLast(({ isDeleted }) => !isDeleted)?.version ?? 1;
+  return (await requestApi<VersionDescription>(encodeApiPath`subjects/${subject}/versions/${String(latestVersion)}`)).id;
 }
 
-function withId(id: number, data: Uint8Array): Uint8Array {
+function prependSchemaId(id: number, data: Uint8Array): Uint8Array {
   const bytes = new Uint8Array(data.length + 5);
   new DataView(bytes.buffer).setInt32(1, id);
   bytes.set(data, 5);

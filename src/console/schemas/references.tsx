@@ -2,10 +2,10 @@
 import type { JSX } from 'preact';
 import type { VersionDescription } from '../../control/operations/schemas.ts';
 import { relativeTo } from '../../registry/subject.ts';
-import { addressOf } from '../address.ts';
+import { buildPageUrl } from '../address.ts';
 import { type Column, Grid } from '../parts/grid.tsx';
-import { Empty } from '../parts/states.tsx';
-import { line } from '../plain.ts';
+import { EmptyState } from '../parts/states.tsx';
+import { sanitizeLine } from '../plain.ts';
 
 interface Reference {
   readonly subject: string;
@@ -17,17 +17,17 @@ interface Reference {
 export function References({ version }: { readonly version: VersionDescription }): JSX.Element {
   const { subject, references, referencedBy } = version;
   const rows: readonly Reference[] = [
-    ...references.map((one) => ({ ...one, subject: relativeTo(subject, one.subject) })),
+    ...references.map((reference) => ({ ...reference, subject: relativeTo(subject, reference.subject) })),
     ...referencedBy,
   ];
   return (
     <Grid
-      label={`References of ${line(subject)}`}
+      label={`References of ${sanitizeLine(subject)}`}
       columns={COLUMNS}
       rows={rows}
-      keyOf={(one) => `${one.name ?? ''} ${one.subject} ${one.version}`}
-      address={(one) => addressOf(['schemas', one.subject], { version: one.version })}
-      empty={<Empty title={`Version ${version.version} refers to no other schema, and no schema refers to it`} />}
+      getRowKey={(reference) => `${reference.name ?? ''} ${reference.subject} ${reference.version}`}
+      getRowUrl={(reference) => buildPageUrl(['schemas', reference.subject], { version: reference.version })}
+      emptyState={<EmptyState title={`Version ${version.version} refers to no other schema, and no schema refers to it`} />}
     />
   );
 }
@@ -35,25 +35,25 @@ export function References({ version }: { readonly version: VersionDescription }
 const COLUMNS: readonly Column<Reference>[] = [
   {
     title: 'Subject',
-    grows: 3,
+    growFactor: 3,
     sortBy: ({ subject }) => subject,
-    cell: ({ subject }) => (
+    renderCell: ({ subject }) => (
       <bdi class="name" title={subject}>
-        {line(subject)}
+        {sanitizeLine(subject)}
       </bdi>
     ),
   },
-  { title: 'Version', isNumber: true, sortBy: ({ version }) => version, cell: ({ version }) => version },
+  { title: 'Version', isNumber: true, sortBy: ({ version }) => version, renderCell: ({ version }) => version },
   {
     title: 'Direction',
-    grows: 2,
+    growFactor: 2,
     sortBy: ({ name }) => (name === undefined ? 1 : 0),
-    cell: ({ name }) =>
+    renderCell: ({ name }) =>
       name === undefined ? (
         'refers to this schema'
       ) : (
         <>
-          used here as <bdi class="mono">{line(name)}</bdi>
+          used here as <bdi class="mono">{sanitizeLine(name)}</bdi>
         </>
       ),
   },

@@ -4,19 +4,19 @@ import { useEffect, useMemo, useRef, useState } from 'preact/hooks';
 import type { VersionDescription } from '../../control/operations/schemas.ts';
 import type { SchemaType } from '../../registry/formats/format.ts';
 import { readable } from '../../registry/schema-text.ts';
-import { addressOf } from '../address.ts';
-import { ask, at } from '../control-client.ts';
-import { go } from '../here.ts';
+import { buildPageUrl } from '../address.ts';
+import { requestApi, encodeApiPath } from '../control-client.ts';
+import { navigate } from '../here.ts';
 import { ChangeForm, notify } from '../parts/change.tsx';
 import { Dialog } from '../parts/dialog.tsx';
 import { Field, SelectField, TextField } from '../parts/fields.tsx';
-import { line, plain } from '../plain.ts';
+import { sanitizeLine, sanitizeText } from '../plain.ts';
 import { problemsIn } from '../../registry/schema-problems.ts';
-import { TYPES } from './types.ts';
+import { SCHEMA_TYPE_LABELS } from './types.ts';
 
-interface RegisterProps {
+interface RegisterSchemaDialogProps {
   /** The version to begin with. Undefined for a new subject. */
-  readonly latest?: VersionDescription;
+  readonly baseVersion?: VersionDescription;
   onClose(): void;
   onRegistered?(): void;
 }
@@ -27,14 +27,16 @@ interface Reference {
   readonly version: string;
 }
 
-const NO_REFERENCE: Reference = { name: '', subject: '', version: '1' };
+const EMPTY_REFERENCE: Reference = { name: '', subject: '', version: '1' };
 
-export function Register({ latest, onClose, onRegistered }: RegisterProps): JSX.Element {
-  const [subject, setSubject] = useState(latest?.subject ?? '');
-  const [schemaType, setType] = useState<SchemaType>(latest?.schemaType ?? 'AVRO');
-  const [schema, setSchema] = useState(() => (latest === undefined ? '' : readable(latest.schemaType, latest.schema)));
+export function RegisterSchemaDialog({ baseVersion, onClose, onRegistered }: RegisterSchemaDialogProps): JSX.Element {
+  const [subject, setSubject] = useState(baseVersion?.subject ?? '');
+  const [schemaType, setType] = useState<SchemaType>(baseVersion?.schemaType ?? 'AVRO');
+  const [schema, setSchema] = useState(() =>
+    baseVersion === undefined ? '' : readable(baseVersion.schemaType, baseVersion.schema),
+  );
   const [references, setReferences] = useState<readonly Reference[]>(
-    () => latest?.references.map((one) => ({ ...one, version: String(one.version) })) ?? [],
+    () => baseVersion?.references.map((reference) => ({ ...reference, version: String(reference.version) })) ?? [],
   );
   const editor = useRef<HTMLTextAreaElement>(null);
   const body = useMemo(
@@ -43,34 +45,37 @@ export function Register({ latest, onClose, onRegistered }: RegisterProps): JSX.
       schema,
       references: references
         .filter(({ name, subject }) => name !== '' && subject !== '')
-        .map((one) => ({ ...one, version: Number(one.version) })),
+        .map((reference) => ({ ...reference, version: Number(reference.version) })),
     }),
     [schemaType, schema, references],
   );
-  const check = useCheck(subject, body);
+  const check = useCompatibilityCheck(subject, body);
   const register = async (): Promise<void> => {
-    const { version } = await ask<{ readonly version: number }>(at`subjects/${subject}/versions`, { method: 'POST', body });
-    notify(`Registered version ${version} of ${line(subject)}`);
+    const { version } = await requestApi<{ readonly version: number }>(encodeApiPath`subjects/${subject}/versions`, {
+      method: 'POST',
+      body,
+    });
+    notify(`Registered version ${version} of ${sanitizeLine(subject)}`);
     onRegistered?.();
-    go(addressOf(['schemas', subject], { version }));
+    navigate(buildPageUrl(['schemas', subject], { version }));
   };
-  const select = (range: readonly [number, number]): void => {
-    const { current } = editor;
-    if (current === null) return;
-    current.focus();
-    current.setSelectionRange(...range);
-    const lines = schema.split('\n').length;
-    const before = schema.slice(0, range[0]).split('\n').length;
-    current.scrollTop = ((before - 3) / lines) * current.scrollHeight;
+  const selectRange = (range: readonly [number, number]): void => {
+    const { current: textarea } = editor;
+    if (textarea === null) return;
+    textarea.focus();
+    textarea.setSelectionRange(...range);
+    const lineCount = schema.split('\n').length;
+    const lineNumber = schema.slice(0, range[0]).split('\n').length;
+    textarea.scrollTop = ((lineNumber - 3) / lineCount) * textarea.scrollHeight;
   };
   return (
     <Dialog
-      title={latest === undefined ? 'Register a schema' : `Register a version of ${line(subject)}`}
+      title={baseVersion === undefined ? 'Register a schema' : `Register a version of ${sanitizeLine(subject)}`}
       class="wide"
       onClose={onClose}
     >
-      <ChangeForm label="Register" change={register} onClose={onClose} isDisabled={subject === '' || schema.trim() === ''}>
-        {latest === undefined && (
+      <ChangeForm label="Register" onSubmit={register} onClose={onClose} isDisabled={subject === '' || schema.trim() === ''}>
+        {baseVersion === undefined && (
           <div class="fields">
             <TextField
               label="Subject"
@@ -79,13 +84,13 @@ export function Register({ latest, onClose, onRegistered }: RegisterProps): JSX.
               required
               hint="For the values of the topic orders: orders-value"
             />
-            <SelectField label="Type" value={schemaType} options={TYPES} onChange={(type) => setType(type)} />
+            <SelectField label="Type" value={schemaType} options={SCHEMA_TYPE_LABELS} onChange={(type) => setType(type)} />
           </div>
         )}
         <Field label="Schema">
-          {(named) => (
+          {(controlAttributes) => (
             <textarea
-              {...named}
+              {...controlAttributes}
               ref={editor}
               rows={16}
               wrap="off"
@@ -95,26 +100,26 @@ export function Register({ latest, onClose, onRegistered }: RegisterProps): JSX.
             />
           )}
         </Field>
-        <Verdict check={check} schema={schema} onSelect={select} />
+        <Verdict check={check} schema={schema} onSelect={selectRange} />
         {references.map((reference, index) => {
-          const change = (changed: Partial<Reference>): void =>
-            setReferences(references.with(index, { ...reference, ...changed }));
+          const updateReference = (changes: Partial<Reference>): void =>
+            setReferences(references.with(index, { ...reference, ...changes }));
           return (
             <div class="fields" key={index}>
-              <TextField label="Name in the schema" value={reference.name} onChange={(name) => change({ name })} />
-              <TextField label="Subject" value={reference.subject} onChange={(subject) => change({ subject })} />
+              <TextField label="Name in the schema" value={reference.name} onChange={(name) => updateReference({ name })} />
+              <TextField label="Subject" value={reference.subject} onChange={(subject) => updateReference({ subject })} />
               <TextField
                 label="Version"
                 type="number"
                 min="1"
                 value={reference.version}
-                onChange={(version) => change({ version })}
+                onChange={(version) => updateReference({ version })}
               />
             </div>
           );
         })}
         <div class="fields">
-          <button type="button" onClick={() => setReferences([...references, NO_REFERENCE])}>
+          <button type="button" onClick={() => setReferences([...references, EMPTY_REFERENCE])}>
             Add a reference
           </button>
         </div>
@@ -123,34 +128,38 @@ export function Register({ latest, onClose, onRegistered }: RegisterProps): JSX.
   );
 }
 
-type Check = { readonly isCompatible: boolean; readonly messages: readonly string[] } | { readonly error: Error };
+type CompatibilityCheck = { readonly isCompatible: boolean; readonly messages: readonly string[] } | { readonly error: Error };
 
-const PAUSE_MS = 300;
+const DEBOUNCE_MS = 300;
 
 /** Asks the registry when the user pauses. Returns undefined until it has responded. */
-function useCheck(subject: string, body: { readonly schema: string }): Check | undefined {
-  const [check, setCheck] = useState<{ readonly of: object; readonly result: Check } | undefined>();
+function useCompatibilityCheck(subject: string, body: { readonly schema: string }): CompatibilityCheck | undefined {
+  const [check, setCheck] = useState<{ readonly checkedBody: object; readonly result: CompatibilityCheck } | undefined>();
   useEffect(() => {
     if (subject === '' || body.schema.trim() === '') return;
-    const ended = new AbortController();
+    const abortController = new AbortController();
     const timer = setTimeout(() => {
-      ask<Check>(at`subjects/${subject}/check`, { method: 'POST', body, signal: ended.signal }).then(
-        (result) => setCheck({ of: body, result }),
+      requestApi<CompatibilityCheck>(encodeApiPath`subjects/${subject}/check`, {
+        method: 'POST',
+        body,
+        signal: abortController.signal,
+      }).then(
+        (result) => setCheck({ checkedBody: body, result }),
         (error: unknown) => {
-          if (!ended.signal.aborted) setCheck({ of: body, result: { error: error as Error } });
+          if (!abortController.signal.aborted) setCheck({ checkedBody: body, result: { error: error as Error } });
         },
       );
-    }, PAUSE_MS);
+    }, DEBOUNCE_MS);
     return () => {
-      ended.abort();
+      abortController.abort();
       clearTimeout(timer);
     };
   }, [subject, body]);
-  return check?.of === body ? check.result : undefined;
+  return check?.checkedBody === body ? check.result : undefined;
 }
 
 interface VerdictProps {
-  readonly check: Check | undefined;
+  readonly check: CompatibilityCheck | undefined;
   readonly schema: string;
   onSelect(range: readonly [number, number]): void;
 }
@@ -161,7 +170,7 @@ function Verdict({ check, schema, onSelect }: VerdictProps): JSX.Element {
   if ('error' in check)
     return (
       <p class="error" role="status">
-        {plain(check.error.message)}
+        {sanitizeText(check.error.message)}
       </p>
     );
   if (check.isCompatible)
@@ -177,7 +186,7 @@ function Verdict({ check, schema, onSelect }: VerdictProps): JSX.Element {
       <ul class="problems">
         {problems.map(({ text, range }) => (
           <li key={text}>
-            {plain(text)}{' '}
+            {sanitizeText(text)}{' '}
             {range !== undefined && (
               <button type="button" class="quiet" onClick={() => onSelect(range)}>
                 Show line {schema.slice(0, range[0]).split('\n').length}

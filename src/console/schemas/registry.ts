@@ -3,37 +3,39 @@
  * its password.
  */
 import type { WholeSchema } from '../../registry/records/codec.ts';
-import { ask, at } from '../control-client.ts';
+import { requestApi, encodeApiPath } from '../control-client.ts';
 
-const NONE = 'To decode this data, start the broker with --schema-registry and the URL of your schema registry.';
+const NO_REGISTRY_MESSAGE = 'To decode this data, start the broker with --schema-registry and the URL of your schema registry.';
 /**
  * A failed request is repeated after this time, because the registry may have recovered, or the schema may have been registered.
  */
-const RETRY_MS = 10_000;
+const RETRY_DELAY_MS = 10_000;
 
-const known = new Map<string, Promise<WholeSchema>>();
-let registry: Promise<{ readonly registry: string | null }> | undefined;
+const schemaCache = new Map<string, Promise<WholeSchema>>();
+let registryInfo: Promise<{ readonly registry: string | null }> | undefined;
 
 /** `subject` selects the context of an id. */
-export function schemaOf(id: number | string, subject?: string): Promise<WholeSchema> {
-  const place = `${id} ${subject}`;
-  const before = known.get(place);
-  if (before !== undefined) return before;
+export function fetchSchema(id: number | string, subject?: string): Promise<WholeSchema> {
+  const cacheKey = `${id} ${subject}`;
+  const cachedSchema = schemaCache.get(cacheKey);
+  if (cachedSchema !== undefined) return cachedSchema;
   const schema = loadSchema(id, subject);
-  known.set(place, schema);
-  schema.catch(() => setTimeout(() => known.delete(place), RETRY_MS));
+  schemaCache.set(cacheKey, schema);
+  schema.catch(() => setTimeout(() => schemaCache.delete(cacheKey), RETRY_DELAY_MS));
   return schema;
 }
 
 export async function hasRegistry(): Promise<boolean> {
-  registry ??= ask('schemas');
-  registry.catch(() => {
-    registry = undefined;
+  registryInfo ??= requestApi('schemas');
+  registryInfo.catch(() => {
+    registryInfo = undefined;
   });
-  return (await registry).registry !== null;
+  return (await registryInfo).registry !== null;
 }
 
 async function loadSchema(id: number | string, subject: string | undefined): Promise<WholeSchema> {
-  if (!(await hasRegistry())) throw new Error(NONE);
-  return typeof id === 'number' ? ask(at`schemas/${String(id)}`, { query: { subject } }) : ask(at`schemas/guids/${id}`);
+  if (!(await hasRegistry())) throw new Error(NO_REGISTRY_MESSAGE);
+  return typeof id === 'number'
+    ? requestApi(encodeApiPath`schemas/${String(id)}`, { query: { subject } })
+    : requestApi(encodeApiPath`schemas/guids/${id}`);
 }

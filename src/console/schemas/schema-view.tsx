@@ -3,80 +3,89 @@ import type { JSX } from 'preact';
 import { useMemo, useState } from 'preact/hooks';
 import type { SubjectDescription, VersionDescription } from '../../control/operations/schemas.ts';
 import { comparedLines, type Line, readable } from '../../registry/schema-text.ts';
-import { at } from '../control-client.ts';
-import { counted } from '../formatting.ts';
-import { choose, here } from '../here.ts';
+import { encodeApiPath } from '../control-client.ts';
+import { formatCountWithNoun } from '../formatting.ts';
+import { updateQueryParams, currentLocation } from '../here.ts';
 import { CopyButton } from '../parts/copy.tsx';
 import { Select } from '../parts/fields.tsx';
-import { Problem } from '../parts/states.tsx';
-import { plain } from '../plain.ts';
-import { useWatched } from '../watching.ts';
-import { piecesOf } from './syntax.ts';
+import { ErrorAlert } from '../parts/states.tsx';
+import { sanitizeText } from '../plain.ts';
+import { usePolledResource } from '../watching.ts';
+import { tokenizeSchema } from './syntax.ts';
 
 interface SchemaViewProps {
   readonly subject: SubjectDescription;
-  readonly shown: VersionDescription;
+  readonly displayedVersion: VersionDescription;
 }
 
-export function SchemaView({ subject, shown }: SchemaViewProps): JSX.Element {
-  const { since = '' } = here.value.query;
-  const { value: before, error } = useWatched<VersionDescription>(
-    since === '' ? undefined : at`subjects/${subject.subject}/versions/${since}`,
+export function SchemaView({ subject, displayedVersion }: SchemaViewProps): JSX.Element {
+  const { since: baseVersionParam = '' } = currentLocation.value.query;
+  const { value: baseVersion, error } = usePolledResource<VersionDescription>(
+    baseVersionParam === '' ? undefined : encodeApiPath`subjects/${subject.subject}/versions/${baseVersionParam}`,
     60_000,
   );
-  const text = useMemo(() => readable(shown.schemaType, shown.schema), [shown.schema]);
+  const text = useMemo(() => readable(displayedVersion.schemaType, displayedVersion.schema), [displayedVersion.schema]);
   const versions = subject.versions.toReversed();
-  const nameOf = ({ version, isDeleted }: SubjectDescription['versions'][number]): string =>
+  const formatVersionLabel = ({ version, isDeleted }: SubjectDescription['versions'][number]): string =>
     `${version}${version === versions[0]?.version ? ' (latest)' : ''}${isDeleted ? ' (deleted)' : ''}`;
   return (
     <>
       <div class="filters">
         <Select
           aria-label="Version"
-          value={String(shown.version)}
-          options={versions.map((one) => [String(one.version), `Version ${nameOf(one)}`] as const)}
-          onChange={(version) => choose({ version })}
+          value={String(displayedVersion.version)}
+          options={versions.map(
+            (versionInfo) => [String(versionInfo.version), `Version ${formatVersionLabel(versionInfo)}`] as const,
+          )}
+          onChange={(version) => updateQueryParams({ version })}
         />
         {versions.length > 1 && (
           <Select
             aria-label="Compare with"
-            value={since}
+            value={baseVersionParam}
             options={[
               ['', 'Whole schema'],
               ...versions
-                .filter(({ version }) => version !== shown.version)
-                .map((one) => [String(one.version), `Changes since version ${nameOf(one)}`] as const),
+                .filter(({ version }) => version !== displayedVersion.version)
+                .map(
+                  (versionInfo) =>
+                    [String(versionInfo.version), `Changes since version ${formatVersionLabel(versionInfo)}`] as const,
+                ),
             ]}
-            onChange={(version) => choose({ since: version })}
+            onChange={(version) => updateQueryParams({ since: version })}
           />
         )}
         <span class="room" />
         <CopyButton text={text} label="Copy the schema" />
       </div>
-      {error !== undefined && <Problem error={error} />}
-      {since === '' ? (
-        <pre class="schema" tabIndex={0} role="region" aria-label={`Schema of version ${shown.version}`}>
-          <Coloured text={text} schemaType={shown.schemaType} />
+      {error !== undefined && <ErrorAlert error={error} />}
+      {baseVersionParam === '' ? (
+        <pre class="schema" tabIndex={0} role="region" aria-label={`Schema of version ${displayedVersion.version}`}>
+          <HighlightedSchema text={text} schemaType={displayedVersion.schemaType} />
         </pre>
       ) : (
-        before !== undefined && (
-          <Changes before={readable(before.schemaType, before.schema)} after={text} schemaType={shown.schemaType} />
+        baseVersion !== undefined && (
+          <SchemaDiff
+            oldText={readable(baseVersion.schemaType, baseVersion.schema)}
+            newText={text}
+            schemaType={displayedVersion.schemaType}
+          />
         )
       )}
     </>
   );
 }
 
-function Coloured({ text, schemaType }: { readonly text: string; readonly schemaType: string }): JSX.Element {
+function HighlightedSchema({ text, schemaType }: { readonly text: string; readonly schemaType: string }): JSX.Element {
   return useMemo(
     () => (
       <>
-        {piecesOf(plain(text), schemaType).map((piece, index) =>
-          piece.kind === undefined ? (
-            piece.text
+        {tokenizeSchema(sanitizeText(text), schemaType).map((token, index) =>
+          token.kind === undefined ? (
+            token.text
           ) : (
-            <span key={index} class={piece.kind}>
-              {piece.text}
+            <span key={index} class={token.kind}>
+              {token.text}
             </span>
           ),
         )}
@@ -87,62 +96,64 @@ function Coloured({ text, schemaType }: { readonly text: string; readonly schema
 }
 
 /** Number of unchanged lines around a change. */
-const CONTEXT = 3;
+const CONTEXT_LINES = 3;
 
-interface Stretch {
+interface DiffSection {
   readonly lines: readonly Line[];
   readonly isFolded: boolean;
 }
 
-interface ChangesProps {
-  readonly before: string;
-  readonly after: string;
+interface SchemaDiffProps {
+  readonly oldText: string;
+  readonly newText: string;
   readonly schemaType: string;
 }
 
-function Changes({ before, after, schemaType }: ChangesProps): JSX.Element {
-  const lines = useMemo(() => comparedLines(before, after), [before, after]);
-  const stretches = useMemo(() => stretchesOf(lines), [lines]);
-  const [added, removed] = (['added', 'removed'] as const).map((kind) => lines.filter(({ change }) => change === kind).length);
+function SchemaDiff({ oldText, newText, schemaType }: SchemaDiffProps): JSX.Element {
+  const lines = useMemo(() => comparedLines(oldText, newText), [oldText, newText]);
+  const sections = useMemo(() => splitIntoSections(lines), [lines]);
+  const [addedCount, removedCount] = (['added', 'removed'] as const).map(
+    (kind) => lines.filter(({ change }) => change === kind).length,
+  );
   return (
     <>
       <p class="notice" role="status">
-        {added === 0 && removed === 0
+        {addedCount === 0 && removedCount === 0
           ? 'The schemas are equal'
-          : `${counted(added ?? 0, 'line')} added, ${counted(removed ?? 0, 'line')} removed`}
+          : `${formatCountWithNoun(addedCount ?? 0, 'line')} added, ${formatCountWithNoun(removedCount ?? 0, 'line')} removed`}
       </p>
       <pre class="schema" tabIndex={0} role="region" aria-label="Differences">
-        {stretches.map((stretch, index) => (
-          <Lines key={`${before.length} ${after.length} ${index}`} stretch={stretch} schemaType={schemaType} />
+        {sections.map((section, index) => (
+          <DiffSectionLines key={`${oldText.length} ${newText.length} ${index}`} section={section} schemaType={schemaType} />
         ))}
       </pre>
     </>
   );
 }
 
-function Lines({
-  stretch: { lines, isFolded },
+function DiffSectionLines({
+  section: { lines, isFolded },
   schemaType,
 }: {
-  readonly stretch: Stretch;
+  readonly section: DiffSection;
   readonly schemaType: string;
 }): JSX.Element {
   const [isOpen, setOpen] = useState(!isFolded);
   if (!isOpen)
     return (
       <button class="quiet" onClick={() => setOpen(true)}>
-        … {counted(lines.length, 'unchanged line')}
+        … {formatCountWithNoun(lines.length, 'unchanged line')}
       </button>
     );
   return (
     <>
       {lines.map(({ text, change }, index) =>
         change === 'added' ? (
-          <ins key={index}>+ {plain(text)}</ins>
+          <ins key={index}>+ {sanitizeText(text)}</ins>
         ) : change === 'removed' ? (
-          <del key={index}>- {plain(text)}</del>
+          <del key={index}>- {sanitizeText(text)}</del>
         ) : (
-          <Coloured key={index} text={`  ${text}\n`} schemaType={schemaType} />
+          <HighlightedSchema key={index} text={`  ${text}\n`} schemaType={schemaType} />
         ),
       )}
     </>
@@ -150,20 +161,20 @@ function Lines({
 }
 
 /** Folds unchanged lines, except for some lines around each change. */
-function stretchesOf(lines: readonly Line[]): readonly Stretch[] {
-  const stretches: { readonly lines: Line[]; readonly isFolded: boolean }[] = [];
-  let lastChange = Number.NEGATIVE_INFINITY;
-  const nextChange: number[] = [];
-  for (let at = lines.length - 1, next = Number.POSITIVE_INFINITY; at >= 0; at--) {
-    if (lines[at]?.change !== undefined) next = at;
-    nextChange[at] = next;
+function splitIntoSections(lines: readonly Line[]): readonly DiffSection[] {
+  const sections: { readonly lines: Line[]; readonly isFolded: boolean }[] = [];
+  let lastChangeIndex = Number.NEGATIVE_INFINITY;
+  const nextChangeIndexes: number[] = [];
+  for (let index = lines.length - 1, nextChangeIndex = Number.POSITIVE_INFINITY; index >= 0; index--) {
+    if (lines[index]?.change !== undefined) nextChangeIndex = index;
+    nextChangeIndexes[index] = nextChangeIndex;
   }
-  for (const [at, one] of lines.entries()) {
-    if (one.change !== undefined) lastChange = at;
-    const isFolded = at - lastChange > CONTEXT && (nextChange[at] ?? 0) - at > CONTEXT;
-    const last = stretches.at(-1);
-    if (last?.isFolded === isFolded) last.lines.push(one);
-    else stretches.push({ lines: [one], isFolded });
+  for (const [index, diffLine] of lines.entries()) {
+    if (diffLine.change !== undefined) lastChangeIndex = index;
+    const isFolded = index - lastChangeIndex > CONTEXT_LINES && (nextChangeIndexes[index] ?? 0) - index > CONTEXT_LINES;
+    const lastSection = sections.at(-1);
+    if (lastSection?.isFolded === isFolded) lastSection.lines.push(diffLine);
+    else sections.push({ lines: [diffLine], isFolded });
   }
-  return stretches;
+  return sections;
 }

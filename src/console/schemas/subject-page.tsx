@@ -2,84 +2,91 @@
 import type { JSX } from 'preact';
 import { useEffect, useState } from 'preact/hooks';
 import type { SubjectDescription, VersionDescription } from '../../control/operations/schemas.ts';
-import { addressOf } from '../address.ts';
-import { at } from '../control-client.ts';
-import { counted, moment } from '../formatting.ts';
-import { here } from '../here.ts';
+import { buildPageUrl } from '../address.ts';
+import { encodeApiPath } from '../control-client.ts';
+import { formatCountWithNoun, formatDateTime } from '../formatting.ts';
+import { currentLocation } from '../here.ts';
 import { Menu } from '../parts/menu.tsx';
-import { Page, viewsOf } from '../parts/page.tsx';
-import { Problem } from '../parts/states.tsx';
-import { line } from '../plain.ts';
-import { useWatched } from '../watching.ts';
-import { ChangeLevel } from './change-level.tsx';
+import { Page, buildTabs } from '../parts/page.tsx';
+import { ErrorAlert } from '../parts/states.tsx';
+import { sanitizeLine } from '../plain.ts';
+import { usePolledResource } from '../watching.ts';
+import { CompatibilityLevelDialog } from './change-level.tsx';
 import { DeleteSchemas } from './delete-schemas.tsx';
 import { References } from './references.tsx';
-import { Register } from './register.tsx';
+import { RegisterSchemaDialog } from './register.tsx';
 import { SchemaView } from './schema-view.tsx';
 import { SubjectTopics } from './subject-topics.tsx';
-import { remember } from './subjects.ts';
-import { TYPES } from './types.ts';
+import { cacheSubjectDescription } from './subjects.ts';
+import { SCHEMA_TYPE_LABELS } from './types.ts';
 
 interface SubjectPageProps {
   readonly subject: string;
   readonly view: string;
 }
 
-type Change = 'register' | 'level' | 'version' | 'subject';
+type DialogKind = 'register' | 'level' | 'version' | 'subject';
 
-const EVERY_MS = 5000;
+const SUBJECT_POLL_INTERVAL_MS = 5000;
 /** Only the references to a version can change. Each of them takes a request to the registry. */
-const VERSION_EVERY_MS = 60_000;
+const VERSION_POLL_INTERVAL_MS = 60_000;
 
 export function SubjectPage({ subject, view }: SubjectPageProps): JSX.Element {
-  const { value, error, refresh } = useWatched<SubjectDescription>(at`subjects/${subject}`, EVERY_MS);
-  const { version = latestOf(value) } = here.value.query;
-  const { value: shown, error: problem } = useWatched<VersionDescription>(
-    version === undefined ? undefined : at`subjects/${subject}/versions/${version}`,
-    VERSION_EVERY_MS,
+  const {
+    value: description,
+    error,
+    refresh,
+  } = usePolledResource<SubjectDescription>(encodeApiPath`subjects/${subject}`, SUBJECT_POLL_INTERVAL_MS);
+  const { version = findLatestVersion(description) } = currentLocation.value.query;
+  const { value: displayedVersion, error: versionError } = usePolledResource<VersionDescription>(
+    version === undefined ? undefined : encodeApiPath`subjects/${subject}/versions/${version}`,
+    VERSION_POLL_INTERVAL_MS,
   );
   useEffect(() => {
-    if (value !== undefined) remember(value);
-  }, [value]);
-  const [change, setChange] = useState<Change | undefined>();
-  const close = (): void => setChange(undefined);
-  const references = shown === undefined ? 0 : shown.references.length + shown.referencedBy.length;
+    if (description !== undefined) cacheSubjectDescription(description);
+  }, [description]);
+  const [openDialog, setOpenDialog] = useState<DialogKind | undefined>();
+  const close = (): void => setOpenDialog(undefined);
+  const referenceCount =
+    displayedVersion === undefined ? 0 : displayedVersion.references.length + displayedVersion.referencedBy.length;
   const titles = {
     '': 'Schema',
-    references: references === 0 ? 'References' : counted(references, 'reference'),
+    references: referenceCount === 0 ? 'References' : formatCountWithNoun(referenceCount, 'reference'),
     topics: 'Topics',
   };
-  const tabs = viewsOf(['schemas', subject], view, titles, { version: here.value.query['version'] });
+  const tabs = buildTabs(['schemas', subject], view, titles, { version: currentLocation.value.query['version'] });
   return (
     <Page
-      title={line(subject)}
-      above={{ title: 'Schemas', address: addressOf(['schemas']) }}
-      facts={
-        value !== undefined && (
+      title={sanitizeLine(subject)}
+      parentLink={{ title: 'Schemas', url: buildPageUrl(['schemas']) }}
+      summary={
+        description !== undefined && (
           <>
-            <span>{TYPES[value.schemaType]}</span>
+            <span>{SCHEMA_TYPE_LABELS[description.schemaType]}</span>
             <span>
-              {value.level ?? 'unknown compatibility'}
-              {value.isDefaultLevel && ' by default'}
+              {description.level ?? 'unknown compatibility'}
+              {description.isDefaultLevel && ' by default'}
             </span>
-            {shown !== undefined && <span>schema id {shown.id}</span>}
-            {shown?.registeredMs !== undefined && <span>registered {moment(shown.registeredMs).slice(0, 19)}</span>}
+            {displayedVersion !== undefined && <span>schema id {displayedVersion.id}</span>}
+            {displayedVersion?.registeredMs !== undefined && (
+              <span>registered {formatDateTime(displayedVersion.registeredMs).slice(0, 19)}</span>
+            )}
           </>
         )
       }
       actions={
-        value !== undefined && (
+        description !== undefined && (
           <>
             <Menu
               title="Change"
               label="Change the subject"
               items={[
-                { text: 'Compatibility level …', run: () => setChange('level') },
-                { text: `Delete version ${version} …`, isDangerous: true, run: () => setChange('version') },
-                { text: 'Delete the subject …', isDangerous: true, run: () => setChange('subject') },
+                { text: 'Compatibility level …', run: () => setOpenDialog('level') },
+                { text: `Delete version ${version} …`, isDangerous: true, run: () => setOpenDialog('version') },
+                { text: 'Delete the subject …', isDangerous: true, run: () => setOpenDialog('subject') },
               ]}
             />
-            <button class="main" onClick={() => setChange('register')}>
+            <button class="main" onClick={() => setOpenDialog('register')}>
               Register a version
             </button>
           </>
@@ -87,27 +94,40 @@ export function SubjectPage({ subject, view }: SubjectPageProps): JSX.Element {
       }
       tabs={tabs}
     >
-      {(error ?? problem) !== undefined && <Problem error={(error ?? problem) as Error} />}
-      {value !== undefined && shown !== undefined && (
+      {(error ?? versionError) !== undefined && <ErrorAlert error={(error ?? versionError) as Error} />}
+      {description !== undefined && displayedVersion !== undefined && (
         <>
-          {view === '' && <SchemaView subject={value} shown={shown} />}
-          {view === 'references' && <References version={shown} />}
-          {view === 'topics' && <SubjectTopics version={shown} />}
-          {change === 'register' && <Register onClose={close} onRegistered={refresh} latest={shown} />}
-          {(change === 'version' || change === 'subject') && (
-            <DeleteSchemas subject={value} shown={shown} isWhole={change === 'subject'} onClose={close} onDeleted={refresh} />
+          {view === '' && <SchemaView subject={description} displayedVersion={displayedVersion} />}
+          {view === 'references' && <References version={displayedVersion} />}
+          {view === 'topics' && <SubjectTopics version={displayedVersion} />}
+          {openDialog === 'register' && (
+            <RegisterSchemaDialog onClose={close} onRegistered={refresh} baseVersion={displayedVersion} />
+          )}
+          {(openDialog === 'version' || openDialog === 'subject') && (
+            <DeleteSchemas
+              subject={description}
+              displayedVersion={displayedVersion}
+              isWholeSubject={openDialog === 'subject'}
+              onClose={close}
+              onDeleted={refresh}
+            />
           )}
         </>
       )}
-      {value !== undefined && change === 'level' && (
-        <ChangeLevel subject={subject} level={value.isDefaultLevel ? null : value.level} onClose={close} onChanged={refresh} />
+      {description !== undefined && openDialog === 'level' && (
+        <CompatibilityLevelDialog
+          subject={subject}
+          level={description.isDefaultLevel ? null : description.level}
+          onClose={close}
+          onChanged={refresh}
+        />
       )}
     </Page>
   );
 }
 
 /** The latest version that is not deleted, or else the latest one. */
-function latestOf(subject: SubjectDescription | undefined): string | undefined {
+function findLatestVersion(subject: SubjectDescription | undefined): string | undefined {
   const latest = subject?.versions.findLast(({ isDeleted }) => !isDeleted) ?? subject?.versions.at(-1);
   return latest && String(latest.version);
 }

@@ -3,90 +3,101 @@ import type { JSX } from 'preact';
 import { useEffect, useState } from 'preact/hooks';
 import type { VersionDescription } from '../../control/operations/schemas.ts';
 import type { TopicNames } from '../../control/operations/topics.ts';
-import { addressOf } from '../address.ts';
-import { ask } from '../control-client.ts';
-import { count, counted } from '../formatting.ts';
+import { buildPageUrl } from '../address.ts';
+import { requestApi } from '../control-client.ts';
+import { formatNumber, formatCountWithNoun } from '../formatting.ts';
 import { type Column, Grid } from '../parts/grid.tsx';
-import { Empty, Problem } from '../parts/states.tsx';
-import { line } from '../plain.ts';
-import { SAMPLED, type TopicUse, usesIn } from './topic-use.ts';
+import { EmptyState, ErrorAlert } from '../parts/states.tsx';
+import { sanitizeLine } from '../plain.ts';
+import { SAMPLED_RECORD_COUNT, type TopicUse, findSubjectUsesInTopic } from './topic-use.ts';
 
 /** Topics with similar names come first, so that the others seldom matter. */
-const MOST_TOPICS = 200;
-const AT_ONCE = 4;
+const MAX_TOPICS = 200;
+const SEARCH_CONCURRENCY = 4;
 
-interface Search {
+interface SearchState {
   readonly uses: readonly TopicUse[];
-  readonly searched: number;
-  readonly topics: number;
+  readonly searchedCount: number;
+  readonly topicCount: number;
   readonly error?: Error;
 }
 
-const NOTHING: Search = { uses: [], searched: 0, topics: 0 };
+const INITIAL_SEARCH_STATE: SearchState = { uses: [], searchedCount: 0, topicCount: 0 };
 
 export function SubjectTopics({ version: { subject } }: { readonly version: VersionDescription }): JSX.Element {
-  const [{ uses, searched, topics, error }, setSearch] = useState(NOTHING);
+  const [{ uses, searchedCount, topicCount, error }, setSearch] = useState(INITIAL_SEARCH_STATE);
   useEffect(() => {
-    const ended = new AbortController();
-    search(subject, ended.signal, setSearch).catch((caught: unknown) => {
-      if (!ended.signal.aborted) setSearch((before) => ({ ...before, error: caught as Error }));
+    const abortController = new AbortController();
+    searchTopics(subject, abortController.signal, setSearch).catch((caughtError: unknown) => {
+      if (!abortController.signal.aborted) setSearch((previousState) => ({ ...previousState, error: caughtError as Error }));
     });
-    return () => ended.abort();
+    return () => abortController.abort();
   }, [subject]);
-  const isDone = topics > 0 && searched === Math.min(topics, MOST_TOPICS);
+  const isDone = topicCount > 0 && searchedCount === Math.min(topicCount, MAX_TOPICS);
   return (
     <>
-      {error !== undefined && <Problem error={error} />}
+      {error !== undefined && <ErrorAlert error={error} />}
       <Grid
-        label={`Topics of ${line(subject)}`}
+        label={`Topics of ${sanitizeLine(subject)}`}
         columns={COLUMNS}
         rows={uses}
-        keyOf={({ topic, part }) => `${topic} ${part}`}
-        address={({ topic }) => addressOf(['topics', topic])}
-        empty={isDone && <Empty title="No topic uses this subject" />}
+        getRowKey={({ topic, part }) => `${topic} ${part}`}
+        getRowUrl={({ topic }) => buildPageUrl(['topics', topic])}
+        emptyState={isDone && <EmptyState title="No topic uses this subject" />}
       />
       <footer class="foot">
         <span>
-          {isDone ? 'Searched' : 'Searching'} the newest {SAMPLED} records of {counted(searched, 'topic')}
-          {searched < topics && ` of ${count(topics)}`}
+          {isDone ? 'Searched' : 'Searching'} the newest {SAMPLED_RECORD_COUNT} records of{' '}
+          {formatCountWithNoun(searchedCount, 'topic')}
+          {searchedCount < topicCount && ` of ${formatNumber(topicCount)}`}
         </span>
       </footer>
     </>
   );
 }
 
-async function search(subject: string, signal: AbortSignal, show: (change: (before: Search) => Search) => void): Promise<void> {
-  const { topics } = await ask<TopicNames>('topic-names', { signal });
+async function searchTopics(
+  subject: string,
+  signal: AbortSignal,
+  updateState: (updater: (previousState: SearchState) => SearchState) => void,
+): Promise<void> {
+  const { topics } = await requestApi<TopicNames>('topic-names', { signal });
   const names = topics.filter(({ isInternal }) => !isInternal).map(({ name }) => name);
-  const isSimilar = (name: string): number => +subject.startsWith(name);
-  const waiting = names.toSorted((a, b) => isSimilar(b) - isSimilar(a)).slice(0, MOST_TOPICS);
-  show(() => ({ ...NOTHING, topics: names.length }));
-  while (waiting.length > 0) {
-    const found = await Promise.all(waiting.splice(0, AT_ONCE).map((topic) => usesIn(topic, subject, signal)));
-    show((before) => ({ ...before, uses: [...before.uses, ...found.flat()], searched: before.searched + found.length }));
+  const scoreSimilarity = (name: string): number => +subject.startsWith(name);
+  const pendingTopics = names.toSorted((a, b) => scoreSimilarity(b) - scoreSimilarity(a)).slice(0, MAX_TOPICS);
+  updateState(() => ({ ...INITIAL_SEARCH_STATE, topicCount: names.length }));
+  while (pendingTopics.length > 0) {
+    const usesPerTopic = await Promise.all(
+      pendingTopics.splice(0, SEARCH_CONCURRENCY).map((topic) => findSubjectUsesInTopic(topic, subject, signal)),
+    );
+    updateState((previousState) => ({
+      ...previousState,
+      uses: [...previousState.uses, ...usesPerTopic.flat()],
+      searchedCount: previousState.searchedCount + usesPerTopic.length,
+    }));
   }
 }
 
 const COLUMNS: readonly Column<TopicUse>[] = [
   {
     title: 'Topic',
-    grows: 2,
+    growFactor: 2,
     sortBy: ({ topic }) => topic,
-    cell: ({ topic }) => (
+    renderCell: ({ topic }) => (
       <span class="name" title={topic}>
         {topic}
       </span>
     ),
   },
-  { title: 'Part', sortBy: ({ part }) => part, cell: ({ part }) => part },
+  { title: 'Part', sortBy: ({ part }) => part, renderCell: ({ part }) => part },
   {
     title: 'Versions in the newest records',
-    grows: 3,
-    cell: ({ versions }) =>
+    growFactor: 3,
+    renderCell: ({ versions }) =>
       versions.length === 0 ? (
         <span class="dim">none</span>
       ) : (
-        versions.map(([version, records]) => `version ${version}: ${counted(records, 'record')}`).join(' · ')
+        versions.map(([version, records]) => `version ${version}: ${formatCountWithNoun(records, 'record')}`).join(' · ')
       ),
   },
 ];

@@ -2,88 +2,97 @@
 import type { JSX } from 'preact';
 import { useState } from 'preact/hooks';
 import type { SubjectList } from '../../control/operations/schemas.ts';
-import { addressOf } from '../address.ts';
-import { counted } from '../formatting.ts';
-import { here } from '../here.ts';
-import { CheckChoice, FilterField } from '../parts/filters.tsx';
+import { buildPageUrl } from '../address.ts';
+import { formatCountWithNoun } from '../formatting.ts';
+import { currentLocation } from '../here.ts';
+import { CheckboxFilter, FilterField } from '../parts/filters.tsx';
 import { type Column, Grid } from '../parts/grid.tsx';
 import { Page } from '../parts/page.tsx';
-import { Empty, Problem } from '../parts/states.tsx';
-import { line } from '../plain.ts';
-import { useWatched } from '../watching.ts';
-import { ChangeLevel } from './change-level.tsx';
-import { Register } from './register.tsx';
-import { descriptionOf } from './subjects.ts';
-import { TYPES } from './types.ts';
+import { EmptyState, ErrorAlert } from '../parts/states.tsx';
+import { sanitizeLine } from '../plain.ts';
+import { usePolledResource } from '../watching.ts';
+import { CompatibilityLevelDialog } from './change-level.tsx';
+import { RegisterSchemaDialog } from './register.tsx';
+import { getOrLoadSubjectDescription } from './subjects.ts';
+import { SCHEMA_TYPE_LABELS } from './types.ts';
 
 type Subject = SubjectList['subjects'][number];
 
-const EVERY_MS = 5000;
+const POLL_INTERVAL_MS = 5000;
 
 export function SubjectsPage(): JSX.Element {
-  const { filter = '', deleted } = here.value.query;
-  const { value, error, refresh } = useWatched<SubjectList>(`subjects?deleted=${deleted !== undefined}`, EVERY_MS);
-  const [change, setChange] = useState<'register' | 'level' | undefined>();
-  const close = (): void => setChange(undefined);
-  const subjects = (value?.subjects ?? []).filter(({ subject }) => subject.toLowerCase().includes(filter.toLowerCase()));
-  const hasNone = value?.subjects.length === 0;
-  if (value?.registry === null)
+  const { filter = '', deleted: showDeletedParam } = currentLocation.value.query;
+  const {
+    value: subjectList,
+    error,
+    refresh,
+  } = usePolledResource<SubjectList>(`subjects?deleted=${showDeletedParam !== undefined}`, POLL_INTERVAL_MS);
+  const [openDialog, setOpenDialog] = useState<'register' | 'level' | undefined>();
+  const close = (): void => setOpenDialog(undefined);
+  const subjects = (subjectList?.subjects ?? []).filter(({ subject }) => subject.toLowerCase().includes(filter.toLowerCase()));
+  const hasNoSubjects = subjectList?.subjects.length === 0;
+  if (subjectList?.registry === null)
     return (
       <Page title="Schemas">
-        <Empty title="There is no schema registry">
+        <EmptyState title="There is no schema registry">
           <p>
             Start the broker with <code>--schema-registry 8081</code>, or with the URL of your own registry.
           </p>
-        </Empty>
+        </EmptyState>
       </Page>
     );
   return (
     <Page
       title="Schemas"
-      facts={
-        value !== undefined && (
+      summary={
+        subjectList !== undefined && (
           <>
-            <span>{counted(subjects.length, 'subject')}</span>
-            <span>{value.registry}</span>
+            <span>{formatCountWithNoun(subjects.length, 'subject')}</span>
+            <span>{subjectList.registry}</span>
           </>
         )
       }
       actions={
         <>
-          {value !== undefined && (
-            <button onClick={() => setChange('level')} title="The compatibility level of subjects without a level of their own">
-              Default: {value.level ?? 'unknown'}
+          {subjectList !== undefined && (
+            <button
+              onClick={() => setOpenDialog('level')}
+              title="The compatibility level of subjects without a level of their own"
+            >
+              Default: {subjectList.level ?? 'unknown'}
             </button>
           )}
-          <button class="main" onClick={() => setChange('register')}>
+          <button class="main" onClick={() => setOpenDialog('register')}>
             Register a schema
           </button>
         </>
       }
     >
-      {error !== undefined && <Problem error={error} />}
+      {error !== undefined && <ErrorAlert error={error} />}
       <div class="filters">
-        {!hasNone && <FilterField label="Filter by name" />}
-        <CheckChoice name="deleted" label="Deleted subjects" />
+        {!hasNoSubjects && <FilterField label="Filter by name" />}
+        <CheckboxFilter name="deleted" label="Deleted subjects" />
       </div>
-      {hasNone ? (
-        <Empty title="No schemas yet">
-          <p>Serializers register their schemas when they write the first record with the registry at {value.registry}.</p>
-        </Empty>
+      {hasNoSubjects ? (
+        <EmptyState title="No schemas yet">
+          <p>Serializers register their schemas when they write the first record with the registry at {subjectList.registry}.</p>
+        </EmptyState>
       ) : (
-        value !== undefined && (
+        subjectList !== undefined && (
           <Grid
             label="Subjects"
             columns={COLUMNS}
             rows={subjects}
-            keyOf={({ subject }) => subject}
-            address={({ subject }) => addressOf(['schemas', subject])}
-            empty={<Empty title={`No subject matches “${filter}”`} />}
+            getRowKey={({ subject }) => subject}
+            getRowUrl={({ subject }) => buildPageUrl(['schemas', subject])}
+            emptyState={<EmptyState title={`No subject matches “${filter}”`} />}
           />
         )
       )}
-      {change === 'register' && <Register onClose={close} />}
-      {change === 'level' && <ChangeLevel level={value?.level ?? null} onClose={close} onChanged={refresh} />}
+      {openDialog === 'register' && <RegisterSchemaDialog onClose={close} />}
+      {openDialog === 'level' && (
+        <CompatibilityLevelDialog level={subjectList?.level ?? null} onClose={close} onChanged={refresh} />
+      )}
     </Page>
   );
 }
@@ -91,12 +100,12 @@ export function SubjectsPage(): JSX.Element {
 const COLUMNS: readonly Column<Subject>[] = [
   {
     title: 'Subject',
-    grows: 3,
+    growFactor: 3,
     sortBy: ({ subject }) => subject,
-    cell: ({ subject, isDeleted }) => (
+    renderCell: ({ subject, isDeleted }) => (
       <>
         <bdi class="name" title={subject}>
-          {line(subject)}
+          {sanitizeLine(subject)}
         </bdi>
         {isDeleted && <span class="tag warn">deleted</span>}
       </>
@@ -104,28 +113,28 @@ const COLUMNS: readonly Column<Subject>[] = [
   },
   {
     title: 'Type',
-    grows: 1,
-    isExtra: true,
-    cell: ({ subject }) => <Described subject={subject} what="type" />,
+    growFactor: 1,
+    isLowPriority: true,
+    renderCell: ({ subject }) => <SubjectFieldCell subject={subject} field="type" />,
   },
   {
     title: 'Latest version',
     isNumber: true,
-    cell: ({ subject }) => <Described subject={subject} what="version" />,
+    renderCell: ({ subject }) => <SubjectFieldCell subject={subject} field="version" />,
   },
-  { title: 'Compatibility', grows: 1.5, cell: ({ subject }) => <Described subject={subject} what="level" /> },
+  { title: 'Compatibility', growFactor: 1.5, renderCell: ({ subject }) => <SubjectFieldCell subject={subject} field="level" /> },
 ];
 
-interface DescribedProps {
+interface SubjectFieldCellProps {
   readonly subject: string;
-  readonly what: 'type' | 'version' | 'level';
+  readonly field: 'type' | 'version' | 'level';
 }
 
-function Described({ subject, what }: DescribedProps): JSX.Element {
-  const description = descriptionOf(subject);
+function SubjectFieldCell({ subject, field }: SubjectFieldCellProps): JSX.Element {
+  const description = getOrLoadSubjectDescription(subject);
   if (description === undefined) return <span class="dim">–</span>;
   const { schemaType, versions, level, isDefaultLevel } = description;
-  if (what === 'type') return <>{TYPES[schemaType]}</>;
-  if (what === 'version') return <>{versions.at(-1)?.version}</>;
+  if (field === 'type') return <>{SCHEMA_TYPE_LABELS[schemaType]}</>;
+  if (field === 'version') return <>{versions.at(-1)?.version}</>;
   return <span class={isDefaultLevel ? 'dim' : undefined}>{level}</span>;
 }

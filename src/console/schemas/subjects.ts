@@ -2,33 +2,33 @@
 import { type Signal, signal } from '@preact/signals';
 import { getOrAdd } from '../../basics/map-entries.ts';
 import type { SubjectDescription } from '../../control/operations/schemas.ts';
-import { ask, at } from '../control-client.ts';
+import { requestApi, encodeApiPath } from '../control-client.ts';
 
-interface Loaded {
+interface CacheEntry {
   readonly description: Signal<SubjectDescription | undefined>;
-  atMs: number;
+  fetchedAtMs: number;
 }
 
 /** Each description takes several requests to the registry, which may be a busy one. */
-const FRESH_MS = 60_000;
-const known = new Map<string, Loaded>();
+const CACHE_TTL_MS = 60_000;
+const cacheBySubject = new Map<string, CacheEntry>();
 
-export function remember(description: SubjectDescription): void {
-  const loaded = loadedOf(description.subject);
-  loaded.description.value = description;
-  loaded.atMs = Date.now();
+export function cacheSubjectDescription(description: SubjectDescription): void {
+  const entry = getCacheEntry(description.subject);
+  entry.description.value = description;
+  entry.fetchedAtMs = Date.now();
 }
 
 /** Undefined until the description is loaded. */
-export function descriptionOf(subject: string): SubjectDescription | undefined {
-  const loaded = loadedOf(subject);
-  if (Date.now() - loaded.atMs > FRESH_MS) {
-    loaded.atMs = Date.now();
-    ask<SubjectDescription>(at`subjects/${subject}`).then(remember, () => {});
+export function getOrLoadSubjectDescription(subject: string): SubjectDescription | undefined {
+  const entry = getCacheEntry(subject);
+  if (Date.now() - entry.fetchedAtMs > CACHE_TTL_MS) {
+    entry.fetchedAtMs = Date.now();
+    requestApi<SubjectDescription>(encodeApiPath`subjects/${subject}`).then(cacheSubjectDescription, () => {});
   }
-  return loaded.description.value;
+  return entry.description.value;
 }
 
-function loadedOf(subject: string): Loaded {
-  return getOrAdd(known, subject, () => ({ description: signal(undefined), atMs: 0 }));
+function getCacheEntry(subject: string): CacheEntry {
+  return getOrAdd(cacheBySubject, subject, () => ({ description: signal(undefined), fetchedAtMs: 0 }));
 }

@@ -1,43 +1,48 @@
 /** Splits a schema into pieces with different colours. The text of all pieces together is the text of the schema. */
 
-export interface Piece {
+export interface SyntaxToken {
   readonly text: string;
   /** Undefined for text in the usual colour. */
   readonly kind?: string | undefined;
 }
 
-const TEXT = /"(?:[^"\\\n]|\\.)*"/.source;
-const LITERAL = /-?\b\d[\w.]*|\b(?:true|false|null)\b/.source;
-const KEYWORDS =
+const STRING_PATTERN = /"(?:[^"\\\n]|\\.)*"/.source;
+const LITERAL_PATTERN = /-?\b\d[\w.]*|\b(?:true|false|null)\b/.source;
+const PROTOBUF_KEYWORDS =
   'syntax edition package import option message enum oneof service rpc reserved extend extensions repeated optional required';
-const TYPES = /\b(?:double|float|[us]?int(?:32|64)|s?fixed(?:32|64)|bool|string|bytes|map)\b(?!\s*=)/.source;
+const PROTOBUF_TYPE_PATTERN = /\b(?:double|float|[us]?int(?:32|64)|s?fixed(?:32|64)|bool|string|bytes|map)\b(?!\s*=)/.source;
 
-const JSON_PIECES = new RegExp(`(?<member>${TEXT}(?=\\s*:))|(?<string>${TEXT})|(?<literal>${LITERAL})`, 'g');
+const JSON_TOKEN_PATTERN = new RegExp(
+  `(?<member>${STRING_PATTERN}(?=\\s*:))|(?<string>${STRING_PATTERN})|(?<literal>${LITERAL_PATTERN})`,
+  'g',
+);
 /** A keyword may also be the name of a field. */
-const PROTOBUF_PIECES = new RegExp(
+const PROTOBUF_TOKEN_PATTERN = new RegExp(
   [
     /(?<dim>\/\/.*|\/\*[\s\S]*?(?:\*\/|$))/.source,
-    `(?<string>${TEXT}|'[^'\\n]*')`,
-    `(?<member>\\b(?:${KEYWORDS.replaceAll(' ', '|')})\\b(?!\\s*=\\s*\\d))`,
-    `(?<type>${TYPES})`,
-    `(?<literal>${LITERAL})`,
+    `(?<string>${STRING_PATTERN}|'[^'\\n]*')`,
+    `(?<member>\\b(?:${PROTOBUF_KEYWORDS.replaceAll(' ', '|')})\\b(?!\\s*=\\s*\\d))`,
+    `(?<type>${PROTOBUF_TYPE_PATTERN})`,
+    `(?<literal>${LITERAL_PATTERN})`,
   ].join('|'),
   'g',
 );
 
 /** A browser would need seconds for the pieces of a longer schema. */
-const MOST_LETTERS = 200_000;
+const MAX_HIGHLIGHTED_CHARS = 200_000;
 
-export function piecesOf(text: string, schemaType: string): readonly Piece[] {
-  if (text.length > MOST_LETTERS) return [{ text }];
-  const pieces: Piece[] = [];
-  let end = 0;
-  for (const { 0: found, index, groups = {} } of text.matchAll(schemaType === 'PROTOBUF' ? PROTOBUF_PIECES : JSON_PIECES)) {
-    pieces.push(
-      { text: text.slice(end, index) },
-      { text: found, kind: Object.keys(groups).find((kind) => groups[kind] !== undefined) },
+export function tokenizeSchema(text: string, schemaType: string): readonly SyntaxToken[] {
+  if (text.length > MAX_HIGHLIGHTED_CHARS) return [{ text }];
+  const tokens: SyntaxToken[] = [];
+  let lastMatchEnd = 0;
+  for (const { 0: matchedText, index, groups = {} } of text.matchAll(
+    schemaType === 'PROTOBUF' ? PROTOBUF_TOKEN_PATTERN : JSON_TOKEN_PATTERN,
+  )) {
+    tokens.push(
+      { text: text.slice(lastMatchEnd, index) },
+      { text: matchedText, kind: Object.keys(groups).find((kind) => groups[kind] !== undefined) },
     );
-    end = index + found.length;
+    lastMatchEnd = index + matchedText.length;
   }
-  return [...pieces, { text: text.slice(end) }];
+  return [...tokens, { text: text.slice(lastMatchEnd) }];
 }

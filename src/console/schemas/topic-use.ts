@@ -1,8 +1,8 @@
 /** Finds out which versions of a subject the newest records of a topic use. */
 import type { MessageList } from '../../control/operations/messages.ts';
-import { ask, at } from '../control-client.ts';
+import { requestApi, encodeApiPath } from '../control-client.ts';
 import { detectFormat } from '../messages/format.ts';
-import { type Message, schemaHeaderOf } from '../messages/message.ts';
+import { type Message, findSchemaHeader } from '../messages/message.ts';
 
 export interface TopicUse {
   readonly topic: string;
@@ -11,7 +11,7 @@ export interface TopicUse {
   readonly versions: readonly (readonly [version: number, records: number])[];
 }
 
-export const SAMPLED = 100;
+export const SAMPLED_RECORD_COUNT = 100;
 /** Enough for the id of a schema. */
 const VALUE_BYTES = 16;
 
@@ -19,37 +19,37 @@ interface Versions {
   readonly versions: readonly { readonly subject: string; readonly version: number }[];
 }
 
-const PARTS = ['key', 'value'] as const;
+const RECORD_PARTS = ['key', 'value'] as const;
 
 /** Returns an entry for keys and one for values, if they use the subject or if its name says so. */
-export async function usesIn(topic: string, subject: string, signal: AbortSignal): Promise<readonly TopicUse[]> {
-  const { messages } = await ask<Omit<MessageList, 'messages'> & { readonly messages: readonly Message[] }>(
-    at`topics/${topic}/messages`,
-    { query: { limit: SAMPLED, maxValueBytes: VALUE_BYTES, bytes: 'base64' }, signal },
+export async function findSubjectUsesInTopic(topic: string, subject: string, signal: AbortSignal): Promise<readonly TopicUse[]> {
+  const { messages } = await requestApi<Omit<MessageList, 'messages'> & { readonly messages: readonly Message[] }>(
+    encodeApiPath`topics/${topic}/messages`,
+    { query: { limit: SAMPLED_RECORD_COUNT, maxValueBytes: VALUE_BYTES, bytes: 'base64' }, signal },
   );
-  const uses = PARTS.map(async (part): Promise<TopicUse> => {
-    const counts = new Map<number, number>();
+  const uses = RECORD_PARTS.map(async (part): Promise<TopicUse> => {
+    const recordCountByVersion = new Map<number, number>();
     for (const message of messages) {
-      const id = detectFormat(message[part], schemaHeaderOf(message, part)).schema?.id;
+      const id = detectFormat(message[part], findSchemaHeader(message, part)).schema?.id;
       if (typeof id !== 'number') continue;
-      const version = (await versionsWith(id)).find((one) => one.subject === subject)?.version;
-      if (version !== undefined) counts.set(version, (counts.get(version) ?? 0) + 1);
+      const version = (await fetchVersionsOfSchema(id)).find((candidate) => candidate.subject === subject)?.version;
+      if (version !== undefined) recordCountByVersion.set(version, (recordCountByVersion.get(version) ?? 0) + 1);
     }
-    return { topic, part, versions: [...counts].sort(([a], [b]) => b - a) };
+    return { topic, part, versions: [...recordCountByVersion].sort(([a], [b]) => b - a) };
   });
-  const isNamed = (part: TopicUse['part']): boolean => subject === `${topic}-${part}`;
-  return (await Promise.all(uses)).filter(({ part, versions }) => versions.length > 0 || isNamed(part));
+  const matchesSubjectName = (part: TopicUse['part']): boolean => subject === `${topic}-${part}`;
+  return (await Promise.all(uses)).filter(({ part, versions }) => versions.length > 0 || matchesSubjectName(part));
 }
 
-const known = new Map<number, Promise<Versions['versions']>>();
+const versionsBySchemaId = new Map<number, Promise<Versions['versions']>>();
 
-function versionsWith(id: number): Promise<Versions['versions']> {
-  const found =
-    known.get(id) ??
-    ask<Versions>(at`schemas/${String(id)}/versions`).then(
+function fetchVersionsOfSchema(id: number): Promise<Versions['versions']> {
+  const versionsPromise =
+    versionsBySchemaId.get(id) ??
+    requestApi<Versions>(encodeApiPath`schemas/${String(id)}/versions`).then(
       ({ versions }) => versions,
       () => [],
     );
-  known.set(id, found);
-  return found;
+  versionsBySchemaId.set(id, versionsPromise);
+  return versionsPromise;
 }

@@ -3,17 +3,19 @@
  * default, so this file has its purpose in Apache Kafka.
  */
 
-const WITHOUT_EFFECT = /^Type: .* does not act on it\.$/s;
+const NO_EFFECT_DOCUMENTATION_PATTERN = /^Type: .* does not act on it\.$/s;
 
-const quotaWindows = (prefix: string, what: string) => ({
-  [`${prefix}.quota.window.num`]: `Sets the number of samples from which the rate of ${what} is computed`,
-  [`${prefix}.quota.window.size.seconds`]: `Sets the length of each sample for the rate of ${what}`,
+const buildQuotaWindowHelp = (prefix: string, activity: string) => ({
+  [`${prefix}.quota.window.num`]: `Sets the number of samples from which the rate of ${activity} is computed`,
+  [`${prefix}.quota.window.size.seconds`]: `Sets the length of each sample for the rate of ${activity}`,
 });
-const purge = (what: string): string => `Sets how many finished ${what} requests may pile up before they are cleared away`;
-const claim = (what: string): string => `Sets ${what} in the assertion with which the broker gets an OAuth token`;
+const buildPurgeIntervalHelp = (apiName: string): string =>
+  `Sets how many finished ${apiName} requests may pile up before they are cleared away`;
+const buildAssertionClaimHelp = (claimName: string): string =>
+  `Sets ${claimName} in the assertion with which the broker gets an OAuth token`;
 
 /** By name. A broker's default for a topic or group setting has the prefix `log.` or `group.`, and the same purpose. */
-const PURPOSES: Readonly<Record<string, string>> = {
+const PURPOSE_BY_SETTING: Readonly<Record<string, string>> = {
   'local.retention.bytes':
     'Limits the size that a partition keeps on the local disk with tiered storage; -2 uses retention.bytes',
   'local.retention.ms': 'Limits how long segments stay on the local disk with tiered storage; -2 uses retention.ms',
@@ -30,7 +32,7 @@ const PURPOSES: Readonly<Record<string, string>> = {
   'streams.assignor.offload.enable': 'Computes the assignments of streams groups in a background thread',
   'streams.num.warmup.replicas': 'Limits the number of warm-up tasks that a streams group has at once',
   'alter.config.policy.class.name': 'Names a Java class that accepts or refuses changes of settings',
-  ...quotaWindows('alter.log.dirs.replication', 'moves between log directories'),
+  ...buildQuotaWindowHelp('alter.log.dirs.replication', 'moves between log directories'),
   'background.threads': 'Sets the number of threads for background tasks',
   'client.quota.callback.class': 'Names a Java class that decides the quotas of clients',
   'controller.performance.always.log.threshold.ms': 'Logs each event that takes the controller longer than this',
@@ -39,9 +41,9 @@ const PURPOSES: Readonly<Record<string, string>> = {
   'controller.quorum.auto.join.enable': 'Makes a new controller add itself to the voters',
   'controller.socket.timeout.ms': 'Sets the timeout of the connections between brokers and the controller',
   'create.topic.policy.class.name': 'Names a Java class that accepts or refuses new topics',
-  'delete.records.purgatory.purge.interval.requests': purge('DeleteRecords'),
+  'delete.records.purgatory.purge.interval.requests': buildPurgeIntervalHelp('DeleteRecords'),
   'early.start.listeners': 'Names the listeners that open before the authorizer has loaded its ACLs',
-  'fetch.purgatory.purge.interval.requests': purge('Fetch'),
+  'fetch.purgatory.purge.interval.requests': buildPurgeIntervalHelp('Fetch'),
   'follower.fetch.last.tiered.offset.enable': 'Lets an empty follower skip the records that are already in tiered storage',
   'group.coordinator.append.linger.ms': 'Sets how long the group coordinator collects records before it writes them',
   'group.coordinator.background.threads': 'Sets the number of threads for the background work of the group coordinator',
@@ -67,7 +69,7 @@ const PURPOSES: Readonly<Record<string, string>> = {
   'num.replica.fetchers': 'Sets the number of threads that replicate from each other broker',
   'offsets.load.buffer.size': 'Sets how many bytes of __consumer_offsets a coordinator loads at once',
   'principal.builder.class': 'Names a Java class that derives the principal of a connection',
-  'producer.purgatory.purge.interval.requests': purge('Produce'),
+  'producer.purgatory.purge.interval.requests': buildPurgeIntervalHelp('Produce'),
   'queued.max.requests': 'Limits the number of requests that wait for a thread',
   'remote.fetch.max.wait.ms': 'Limits how long a Fetch request waits for tiered storage',
   'remote.list.offsets.request.timeout.ms': 'Limits how long a ListOffsets request waits for tiered storage',
@@ -75,10 +77,10 @@ const PURPOSES: Readonly<Record<string, string>> = {
   'remote.log.index.file.cache.ttl.ms': 'Limits how long unused indexes from tiered storage stay on the disk',
   'remote.log.manager.copier.thread.pool.size': 'Sets the number of threads that copy segments to tiered storage',
   'remote.log.manager.copy.max.bytes.per.second': 'Limits the rate of copies to tiered storage',
-  ...quotaWindows('remote.log.manager.copy', 'copies to tiered storage'),
+  ...buildQuotaWindowHelp('remote.log.manager.copy', 'copies to tiered storage'),
   'remote.log.manager.expiration.thread.pool.size': 'Sets the number of threads that delete segments in tiered storage',
   'remote.log.manager.fetch.max.bytes.per.second': 'Limits the rate of reads from tiered storage',
-  ...quotaWindows('remote.log.manager.fetch', 'reads from tiered storage'),
+  ...buildQuotaWindowHelp('remote.log.manager.fetch', 'reads from tiered storage'),
   'remote.log.manager.follower.thread.pool.size': 'Sets the number of threads with which followers track tiered storage',
   'remote.log.manager.task.interval.ms': 'Sets how often the broker copies and deletes segments in tiered storage',
   'remote.log.manager.task.retry.backoff.max.ms': 'Limits the pause before a failed task of tiered storage is repeated',
@@ -114,14 +116,14 @@ const PURPOSES: Readonly<Record<string, string>> = {
   'sasl.login.refresh.window.jitter': "Varies the time at which the broker's own token is renewed",
   'sasl.login.retry.backoff.max.ms': 'Limits the pause before a failed login at the OAuth provider is repeated',
   'sasl.login.retry.backoff.ms': 'Sets the first pause before a failed login at the OAuth provider is repeated',
-  'sasl.oauthbearer.assertion.algorithm': claim('the algorithm of the signature'),
-  'sasl.oauthbearer.assertion.claim.aud': claim('the audience'),
-  'sasl.oauthbearer.assertion.claim.exp.seconds': claim('the lifetime'),
-  'sasl.oauthbearer.assertion.claim.iss': claim('the issuer'),
+  'sasl.oauthbearer.assertion.algorithm': buildAssertionClaimHelp('the algorithm of the signature'),
+  'sasl.oauthbearer.assertion.claim.aud': buildAssertionClaimHelp('the audience'),
+  'sasl.oauthbearer.assertion.claim.exp.seconds': buildAssertionClaimHelp('the lifetime'),
+  'sasl.oauthbearer.assertion.claim.iss': buildAssertionClaimHelp('the issuer'),
   'sasl.oauthbearer.assertion.claim.jti.include': 'Adds a unique id to the assertion with which the broker gets an OAuth token',
   'sasl.oauthbearer.assertion.claim.nbf.seconds':
     'Backdates the start of validity of the assertion with which the broker gets an OAuth token',
-  'sasl.oauthbearer.assertion.claim.sub': claim('the subject'),
+  'sasl.oauthbearer.assertion.claim.sub': buildAssertionClaimHelp('the subject'),
   'sasl.oauthbearer.assertion.file': 'Names a file with the assertion with which the broker gets an OAuth token',
   'sasl.oauthbearer.assertion.private.key.file': "Names the file with the key that signs the broker's OAuth assertions",
   'sasl.oauthbearer.assertion.private.key.passphrase': "Decrypts the key that signs the broker's OAuth assertions",
@@ -138,7 +140,7 @@ const PURPOSES: Readonly<Record<string, string>> = {
   'share.coordinator.cached.buffer.max.bytes': 'Limits the buffer that the share coordinator keeps for its next write',
   'share.coordinator.load.buffer.size': 'Sets how many bytes of __share_group_state a coordinator loads at once',
   'share.coordinator.threads': 'Sets the number of threads of the share coordinator',
-  'share.fetch.purgatory.purge.interval.requests': purge('ShareFetch'),
+  'share.fetch.purgatory.purge.interval.requests': buildPurgeIntervalHelp('ShareFetch'),
   'socket.connection.setup.timeout.max.ms': 'Limits how far the timeout for new connections grows after failures',
   'socket.receive.buffer.bytes': 'Sets the receive buffer of each accepted connection; -1 leaves it to the operating system',
   'socket.send.buffer.bytes': 'Sets the send buffer of each accepted connection; -1 leaves it to the operating system',
@@ -155,8 +157,8 @@ const PURPOSES: Readonly<Record<string, string>> = {
   'unstable.feature.versions.enable': 'Allows versions of features that are still in development',
 };
 
-export function helpOf({ name, documentation }: { readonly name: string; readonly documentation: string }): string {
-  if (!WITHOUT_EFFECT.test(documentation)) return documentation;
-  const purpose = PURPOSES[name] ?? PURPOSES[name.replace(/^(?:log|group)\./, '')];
+export function getSettingHelp({ name, documentation }: { readonly name: string; readonly documentation: string }): string {
+  if (!NO_EFFECT_DOCUMENTATION_PATTERN.test(documentation)) return documentation;
+  const purpose = PURPOSE_BY_SETTING[name] ?? PURPOSE_BY_SETTING[name.replace(/^(?:log|group)\./, '')];
   return `${purpose === undefined ? '' : `${purpose}. `}Only Apache Kafka acts on this setting: Blumfeld just checks and shows it.`;
 }

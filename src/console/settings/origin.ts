@@ -1,7 +1,7 @@
 /** Describes the source of a setting's value. */
 import type { Setting } from './setting.ts';
 
-const ORIGINS: Readonly<Record<string, string>> = {
+const LABEL_BY_CONFIG_SOURCE: Readonly<Record<string, string>> = {
   DYNAMIC_TOPIC_CONFIG: 'this topic',
   DYNAMIC_GROUP_CONFIG: 'this group',
   DYNAMIC_BROKER_CONFIG: 'this broker',
@@ -15,6 +15,6 @@ interface Origin {
   readonly isChanged: boolean;
 }
 
-export function originOf({ source }: Pick<Setting, 'source'>): Origin {
-  return { text: ORIGINS[source] ?? source, isChanged: source !== 'DEFAULT_CONFIG' };
+export function describeSettingOrigin({ source }: Pick<Setting, 'source'>): Origin {
+  return { text: LABEL_BY_CONFIG_SOURCE[source] ?? source, isChanged: source !== 'DEFAULT_CONFIG' };
 }

@@ -1,59 +1,69 @@
 /** Lists the settings of a topic, broker or group with value, source and documentation. */
 import type { JSX } from 'preact';
-import { addressOf } from '../address.ts';
-import { at } from '../control-client.ts';
-import { here } from '../here.ts';
-import { CheckChoice, FilterField } from '../parts/filters.tsx';
+import { buildPageUrl } from '../address.ts';
+import { encodeApiPath } from '../control-client.ts';
+import { currentLocation } from '../here.ts';
+import { CheckboxFilter, FilterField } from '../parts/filters.tsx';
 import { type Column, Grid } from '../parts/grid.tsx';
-import { Empty, Problem } from '../parts/states.tsx';
-import { line } from '../plain.ts';
+import { EmptyState, ErrorAlert } from '../parts/states.tsx';
+import { sanitizeLine } from '../plain.ts';
 import type { SettingsList } from '../../control/operations/settings.ts';
 import type { Setting } from './setting.ts';
-import { useWatched } from '../watching.ts';
-import { helpOf } from './help.ts';
-import { inWords } from './in-words.ts';
+import { usePolledResource } from '../watching.ts';
+import { getSettingHelp } from './help.ts';
+import { humanizeSettingValue } from './in-words.ts';
 import { SettingDetail } from './setting-detail.tsx';
-import { originOf } from './origin.ts';
+import { describeSettingOrigin } from './origin.ts';
 
 interface SettingsViewProps {
   readonly kind: 'topics' | 'brokers' | 'groups';
   readonly name: string;
 }
 
-const EVERY_MS = 5000;
+const POLL_INTERVAL_MS = 5000;
 
 export function SettingsView({ kind, name }: SettingsViewProps): JSX.Element {
-  const { value, error, refresh } = useWatched<SettingsList>(at`settings?kind=${kind}&name=${name}`, EVERY_MS);
-  const { filter = '', changed, open } = here.value.query;
-  const wanted = filter.toLowerCase();
-  const settings = (value?.settings ?? []).filter(
-    (one) =>
-      (changed === undefined || originOf(one).isChanged) &&
-      (one.name.includes(wanted) || helpOf(one).toLowerCase().includes(wanted)),
+  const {
+    value: settingsList,
+    error,
+    refresh,
+  } = usePolledResource<SettingsList>(encodeApiPath`settings?kind=${kind}&name=${name}`, POLL_INTERVAL_MS);
+  const { filter = '', changed: changedOnlyParam, open: selectedName } = currentLocation.value.query;
+  const lowerCaseFilter = filter.toLowerCase();
+  const settings = (settingsList?.settings ?? []).filter(
+    (setting) =>
+      (changedOnlyParam === undefined || describeSettingOrigin(setting).isChanged) &&
+      (setting.name.includes(lowerCaseFilter) || getSettingHelp(setting).toLowerCase().includes(lowerCaseFilter)),
   );
-  const opened = value?.settings.find((one) => one.name === open);
+  const selectedSetting = settingsList?.settings.find((setting) => setting.name === selectedName);
   return (
     <>
       <div class="filters">
         <FilterField label="Filter by name or description" />
-        <CheckChoice name="changed" label="Changed only" />
+        <CheckboxFilter name="changed" label="Changed only" />
       </div>
-      {error !== undefined && <Problem error={error} />}
+      {error !== undefined && <ErrorAlert error={error} />}
       <div class="split">
-        {value !== undefined && (
+        {settingsList !== undefined && (
           <Grid
             label="Settings"
             columns={COLUMNS}
             rows={settings}
-            keyOf={(one) => one.name}
-            address={(one) => addressOf(here.value.path, { ...here.value.query, open: one.name })}
-            selected={open}
-            empty={
-              <Empty title={changed === undefined ? `No setting matches “${filter}”` : 'All settings have their defaults'} />
+            getRowKey={(setting) => setting.name}
+            getRowUrl={(setting) =>
+              buildPageUrl(currentLocation.value.path, { ...currentLocation.value.query, open: setting.name })
+            }
+            selectedKey={selectedName}
+            emptyState={
+              <EmptyState
+                title={changedOnlyParam === undefined ? `No setting matches “${filter}”` : 'All settings have their defaults'}
+              />
             }
           />
         )}
-        {opened !== undefined && <SettingDetail key={open} kind={kind} of={name} setting={opened} onChanged={refresh} />}
+        {selectedSetting !== undefined && (
+          <SettingDetail key={selectedName} kind={kind} resourceName={name} setting={selectedSetting} onChanged={refresh} />
+        )}
       </div>
     </>
   );
@@ -62,38 +72,39 @@ export function SettingsView({ kind, name }: SettingsViewProps): JSX.Element {
 const COLUMNS: readonly Column<Setting>[] = [
   {
     title: 'Setting',
-    grows: 3,
+    growFactor: 3,
     sortBy: ({ name }) => name,
-    cell: ({ name }) => <span class="mono name">{name}</span>,
+    renderCell: ({ name }) => <span class="mono name">{name}</span>,
   },
   {
     title: 'Value',
-    grows: 2,
-    cell: ({ name, value, isSensitive }) =>
+    growFactor: 2,
+    renderCell: ({ name, value, isSensitive }) =>
       isSensitive ? (
         <span class="dim">secret</span>
       ) : value === null || value === '' ? (
         <span class="dim">–</span>
       ) : (
         <>
-          {inWords(name, value)} <bdi class={`mono${inWords(name, value) === undefined ? '' : ' dim'}`}>{line(value)}</bdi>
+          {humanizeSettingValue(name, value)}{' '}
+          <bdi class={`mono${humanizeSettingValue(name, value) === undefined ? '' : ' dim'}`}>{sanitizeLine(value)}</bdi>
         </>
       ),
   },
   {
     title: 'Source',
-    grows: 1,
-    isExtra: true,
-    sortBy: (setting) => originOf(setting).text,
-    cell: (setting) => {
-      const { text, isChanged } = originOf(setting);
+    growFactor: 1,
+    isLowPriority: true,
+    sortBy: (setting) => describeSettingOrigin(setting).text,
+    renderCell: (setting) => {
+      const { text, isChanged } = describeSettingOrigin(setting);
       return <span class={isChanged ? undefined : 'dim'}>{text}</span>;
     },
   },
   {
     title: 'Description',
-    grows: 4,
-    isExtra: true,
-    cell: (setting) => <span class="dim">{helpOf(setting)}</span>,
+    growFactor: 4,
+    isLowPriority: true,
+    renderCell: (setting) => <span class="dim">{getSettingHelp(setting)}</span>,
   },
 ];

@@ -2,19 +2,19 @@
 import type { JSX } from 'preact';
 import { useEffect } from 'preact/hooks';
 import type { ClusterNames } from '../../control/reading.ts';
-import { here } from '../here.ts';
-import { base } from '../served-as.ts';
-import { useWatched } from '../watching.ts';
+import { currentLocation } from '../here.ts';
+import { basePath } from '../served-as.ts';
+import { usePolledResource } from '../watching.ts';
 
-const EVERY_MS = 3_600_000;
+const POLL_INTERVAL_MS = 3_600_000;
 
-const baseOf = (name: string): string => `/clusters/${encodeURIComponent(name)}`;
+const buildClusterBasePath = (name: string): string => `/clusters/${encodeURIComponent(name)}`;
 
 /** The name of the cluster; empty if the console shows only one. */
-export const clusterName = decodeURIComponent(base.replace('/clusters/', ''));
+export const clusterName = decodeURIComponent(basePath.replace('/clusters/', ''));
 
 export function ClusterChoice(): JSX.Element {
-  const { value } = useWatched<ClusterNames>('clusters', EVERY_MS);
+  const { value } = usePolledResource<ClusterNames>('clusters', POLL_INTERVAL_MS);
   const clusters = value?.clusters ?? [{ name: clusterName }];
   const colour = clusters.find(({ name }) => name === clusterName)?.colour;
   useEffect(() => {
@@ -28,7 +28,9 @@ export function ClusterChoice(): JSX.Element {
       aria-label="Cluster"
       value={clusterName}
       // Loads the page again, because nothing that it remembers belongs to the other cluster.
-      onChange={({ currentTarget }) => location.assign(`${baseOf(currentTarget.value)}/${here.value.path[0] ?? ''}`)}
+      onChange={({ currentTarget }) =>
+        location.assign(`${buildClusterBasePath(currentTarget.value)}/${currentLocation.value.path[0] ?? ''}`)
+      }
     >
       {clusters.map(({ name }) => (
         <option key={name} value={name}>

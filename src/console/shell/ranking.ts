@@ -6,28 +6,28 @@
 export interface SearchItem {
   readonly kind: string;
   readonly name: string;
-  readonly address?: string;
+  readonly url?: string;
   run?(): void;
 }
 
-export function rankedMatches(things: readonly SearchItem[], text: string): SearchItem[] {
-  const wanted = text.trim().toLowerCase();
-  if (wanted === '') return [...things];
-  return things
-    .map((thing) => ({ thing, rank: rankOf(thing.name.toLowerCase(), wanted) }))
+export function rankMatches(items: readonly SearchItem[], text: string): SearchItem[] {
+  const searchText = text.trim().toLowerCase();
+  if (searchText === '') return [...items];
+  return items
+    .map((item) => ({ thing: item, rank: computeRank(item.name.toLowerCase(), searchText) }))
     .filter(({ rank }) => rank < Infinity)
     .sort((a, b) => a.rank - b.rank || a.thing.name.length - b.thing.name.length)
-    .map(({ thing }) => thing);
+    .map(({ thing: item }) => item);
 }
 
-function rankOf(name: string, wanted: string): number {
-  const at = name.indexOf(wanted);
-  if (at === 0) return 0;
-  if (at > 0) return /[a-z0-9]/.test(name[at - 1] ?? '') ? 2 : 1;
-  let from = 0;
-  for (const letter of wanted) {
-    from = name.indexOf(letter, from) + 1;
-    if (from === 0) return Infinity;
+function computeRank(name: string, searchText: string): number {
+  const matchIndex = name.indexOf(searchText);
+  if (matchIndex === 0) return 0;
+  if (matchIndex > 0) return /[a-z0-9]/.test(name[matchIndex - 1] ?? '') ? 2 : 1;
+  let searchStart = 0;
+  for (const letter of searchText) {
+    searchStart = name.indexOf(letter, searchStart) + 1;
+    if (searchStart === 0) return Infinity;
   }
   return 3;
 }

@@ -1,34 +1,35 @@
 /** The search dialog for topics, groups, pages and commands. */
 import type { JSX } from 'preact';
 import { useEffect, useId, useState } from 'preact/hooks';
-import { go } from '../here.ts';
+import { navigate } from '../here.ts';
 import { Dialog } from '../parts/dialog.tsx';
-import { SEARCH } from './keys.ts';
-import { type SearchItem, rankedMatches } from './ranking.ts';
-import { searchItems } from './sections.tsx';
+import { SEARCH_PROMPT } from './keys.ts';
+import { type SearchItem, rankMatches } from './ranking.ts';
+import { loadAllSearchItems } from './sections.tsx';
 
-const SHOWN = 50;
+const MAX_RESULTS = 50;
 
 export function Search({ onClose }: { readonly onClose: () => void }): JSX.Element {
-  const [things, setThings] = useState<readonly SearchItem[]>([]);
+  const [items, setItems] = useState<readonly SearchItem[]>([]);
   const [text, setText] = useState('');
-  const [active, setActive] = useState(0);
+  const [activeIndex, setActiveIndex] = useState(0);
   const id = useId();
   useEffect(() => {
-    for (const some of searchItems()) void some.then((more) => setThings((before) => [...before, ...more])).catch(() => {});
+    for (const pendingItems of loadAllSearchItems())
+      void pendingItems.then((loadedItems) => setItems((previousItems) => [...previousItems, ...loadedItems])).catch(() => {});
   }, []);
 
-  const found = rankedMatches(things, text).slice(0, SHOWN);
-  const open = (one: SearchItem | undefined): void => {
-    if (one === undefined) return;
+  const results = rankMatches(items, text).slice(0, MAX_RESULTS);
+  const openItem = (item: SearchItem | undefined): void => {
+    if (item === undefined) return;
     onClose();
-    if (one.address !== undefined) go(one.address);
-    one.run?.();
+    if (item.url !== undefined) navigate(item.url);
+    item.run?.();
   };
   const onKeyDown = (event: KeyboardEvent): void => {
-    const step = { ArrowDown: 1, ArrowUp: found.length - 1 }[event.key];
-    if (step !== undefined) setActive((active + step) % Math.max(1, found.length));
-    else if (event.key === 'Enter') open(found[active]);
+    const step = { ArrowDown: 1, ArrowUp: results.length - 1 }[event.key];
+    if (step !== undefined) setActiveIndex((activeIndex + step) % Math.max(1, results.length));
+    else if (event.key === 'Enter') openItem(results[activeIndex]);
     else return;
     event.preventDefault();
   };
@@ -39,37 +40,37 @@ export function Search({ onClose }: { readonly onClose: () => void }): JSX.Eleme
         role="combobox"
         aria-expanded="true"
         aria-controls={id}
-        aria-activedescendant={found.length === 0 ? undefined : `${id}-${active}`}
-        aria-label={SEARCH}
-        placeholder={SEARCH}
+        aria-activedescendant={results.length === 0 ? undefined : `${id}-${activeIndex}`}
+        aria-label={SEARCH_PROMPT}
+        placeholder={SEARCH_PROMPT}
         spellcheck={false}
         autocomplete="off"
         value={text}
         onInput={(event) => {
           setText(event.currentTarget.value);
-          setActive(0);
+          setActiveIndex(0);
         }}
         onKeyDown={onKeyDown}
       />
       <ul id={id} role="listbox" aria-label="Results">
-        {found.map((one, index) => (
+        {results.map((item, index) => (
           <li
-            key={`${one.kind} ${one.name}`}
+            key={`${item.kind} ${item.name}`}
             id={`${id}-${index}`}
             role="option"
-            aria-selected={index === active}
+            aria-selected={index === activeIndex}
             ref={(element) => {
-              if (index === active) element?.scrollIntoView({ block: 'nearest' });
+              if (index === activeIndex) element?.scrollIntoView({ block: 'nearest' });
             }}
-            onMouseMove={() => setActive(index)}
-            onClick={() => open(one)}
+            onMouseMove={() => setActiveIndex(index)}
+            onClick={() => openItem(item)}
           >
-            <span class="name">{one.name}</span>
-            <small>{one.kind}</small>
+            <span class="name">{item.name}</span>
+            <small>{item.kind}</small>
           </li>
         ))}
       </ul>
-      {found.length === 0 && text !== '' && <p class="nothing">No results for “{text}”</p>}
+      {results.length === 0 && text !== '' && <p class="nothing">No results for “{text}”</p>}
     </Dialog>
   );
 }

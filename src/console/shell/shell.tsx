@@ -1,35 +1,35 @@
 /** The frame around every page: header, navigation, search and notifications. */
 import type { JSX } from 'preact';
 import { useEffect } from 'preact/hooks';
-import { addressOf } from '../address.ts';
+import { buildPageUrl } from '../address.ts';
 import { unreachableSinceMs, ControlError } from '../control-client.ts';
-import { zone } from '../formatting.ts';
-import { here } from '../here.ts';
-import { type Identity, useIdentity } from '../identity.ts';
-import { note } from '../parts/note.ts';
-import { onDemand } from '../parts/on-demand.tsx';
-import { Empty } from '../parts/states.tsx';
-import { line } from '../plain.ts';
+import { getTimeZone } from '../formatting.ts';
+import { currentLocation } from '../here.ts';
+import { type ClusterIdentity, useIdentity } from '../identity.ts';
+import { notificationText } from '../parts/note.ts';
+import { createLazyComponent } from '../parts/on-demand.tsx';
+import { EmptyState } from '../parts/states.tsx';
+import { sanitizeLine } from '../plain.ts';
 import { isReadOnly } from '../served-as.ts';
 import { ClusterChoice, clusterName } from './cluster-choice.tsx';
-import { State, watchedCluster } from './cluster-state.tsx';
-import { shown } from './keys.ts';
+import { ClusterStatusBadge, polledClusterState } from './cluster-state.tsx';
+import { activeShellDialog } from './keys.ts';
 import { ConnectionWarning } from './connection-warning.tsx';
 import { Search } from './search.tsx';
-import { sections } from './sections.tsx';
+import { getVisibleSections } from './sections.tsx';
 import { switchTheme } from './theme.ts';
 
-const SignIn = onDemand(async () => (await import('./sign-in.tsx')).SignIn);
-const Shortcuts = onDemand(async () => (await import('./shortcuts.tsx')).Shortcuts);
+const SignIn = createLazyComponent(async () => (await import('./sign-in.tsx')).SignIn);
+const Shortcuts = createLazyComponent(async () => (await import('./shortcuts.tsx')).Shortcuts);
 
 export function Shell(): JSX.Element {
-  const { path } = here.value;
-  const word = path[0] ?? 'topics';
-  const section = sections().find((one) => one.word === word);
-  const isLost = unreachableSinceMs.value !== undefined;
+  const { path } = currentLocation.value;
+  const sectionSegment = path[0] ?? 'topics';
+  const section = getVisibleSections().find((navSection) => navSection.pathSegment === sectionSegment);
+  const isUnreachable = unreachableSinceMs.value !== undefined;
   const { value: identity, error } = useIdentity();
   const needsToken = error instanceof ControlError && error.status === 401;
-  const names = path.slice(1).map(line);
+  const names = path.slice(1).map(sanitizeLine);
   const title = [
     ...names.toReversed(),
     section?.title ?? 'Not found',
@@ -40,18 +40,23 @@ export function Shell(): JSX.Element {
     document.title = title;
   }, [title]);
   const close = (): void => {
-    shown.value = undefined;
+    activeShellDialog.value = undefined;
   };
   return (
-    <div class={`shell${isLost ? ' is-lost' : ''}`}>
+    <div class={`shell${isUnreachable ? ' is-lost' : ''}`}>
       <a class="skip" href="#main">
         Skip to content
       </a>
-      <Top identity={identity} />
+      <TopBar identity={identity} />
       <nav class="sections" aria-label="Sections">
-        {sections().map((one) => (
-          <a key={one.word} href={addressOf([one.word])} data-page aria-current={one === section ? 'page' : undefined}>
-            {one.title}
+        {getVisibleSections().map((navSection) => (
+          <a
+            key={navSection.pathSegment}
+            href={buildPageUrl([navSection.pathSegment])}
+            data-page
+            aria-current={navSection === section ? 'page' : undefined}
+          >
+            {navSection.title}
           </a>
         ))}
       </nav>
@@ -60,32 +65,32 @@ export function Shell(): JSX.Element {
         {needsToken ? (
           <SignIn />
         ) : section === undefined ? (
-          <Empty title="Page not found">
+          <EmptyState title="Page not found">
             <p>
-              <a href={addressOf([])} data-page>
+              <a href={buildPageUrl([])} data-page>
                 Go to Topics
               </a>
             </p>
-          </Empty>
+          </EmptyState>
         ) : (
           <section.pages />
         )}
       </main>
       <p class="note" role="status">
-        {note.value}
+        {notificationText.value}
       </p>
-      {shown.value === 'search' && <Search onClose={close} />}
-      {shown.value === 'keys' && <Shortcuts onClose={close} />}
+      {activeShellDialog.value === 'search' && <Search onClose={close} />}
+      {activeShellDialog.value === 'keys' && <Shortcuts onClose={close} />}
     </div>
   );
 }
 
-function Top({ identity }: { readonly identity: Identity | undefined }): JSX.Element {
-  const brokers = watchedCluster.value?.value?.nodes.filter(({ roles }) => roles.includes('broker')) ?? [];
-  const imitated = [identity?.hasProfile && 'a profile', identity?.like].filter(Boolean);
+function TopBar({ identity }: { readonly identity: ClusterIdentity | undefined }): JSX.Element {
+  const brokers = polledClusterState.value?.value?.nodes.filter(({ roles }) => roles.includes('broker')) ?? [];
+  const imitationLabels = [identity?.hasProfile && 'a profile', identity?.like].filter(Boolean);
   return (
     <header class="top">
-      <a class="mark" href={addressOf([])} data-page>
+      <a class="mark" href={buildPageUrl([])} data-page>
         <svg width="26" height="14" viewBox="0 0 26 14" aria-hidden="true">
           <circle cx="6" cy="5" r="4.5" />
           <circle cx="19" cy="9" r="4.5" />
@@ -93,16 +98,16 @@ function Top({ identity }: { readonly identity: Identity | undefined }): JSX.Ele
         Blumfeld
       </a>
       {clusterName !== '' && <ClusterChoice />}
-      <State />
+      <ClusterStatusBadge />
       {isReadOnly && (
         <span class="tag dim" title="This console changes nothing. Start it with --allow-changes to allow changes.">
           read-only
         </span>
       )}
       <span class="modes">
-        {imitated.length > 0 && (
+        {imitationLabels.length > 0 && (
           <span class="tag dim" title="With --like, the broker imitates a release of Apache Kafka, or the profile of a cluster.">
-            like {imitated.join(' of ')}
+            like {imitationLabels.join(' of ')}
           </span>
         )}
         {identity?.worstCase === true && (
@@ -117,13 +122,13 @@ function Top({ identity }: { readonly identity: Identity | undefined }): JSX.Ele
           {brokers.length > 1 && brokers.every(({ state }) => state === 'running') && ` · ${brokers.length} brokers`}
         </span>
       )}
-      <span class="zone" title={`The console shows all times in the time zone ${zone()}`}>
-        <span class="zone-label">Times in</span> {zone()}
+      <span class="zone" title={`The console shows all times in the time zone ${getTimeZone()}`}>
+        <span class="zone-label">Times in</span> {getTimeZone()}
       </span>
       <button
         class="search-button"
         onClick={() => {
-          shown.value = 'search';
+          activeShellDialog.value = 'search';
         }}
       >
         Search <kbd>Ctrl K</kbd>
@@ -139,7 +144,7 @@ function Top({ identity }: { readonly identity: Identity | undefined }): JSX.Ele
         aria-label="Keyboard shortcuts"
         title="Keyboard shortcuts (?)"
         onClick={() => {
-          shown.value = 'keys';
+          activeShellDialog.value = 'keys';
         }}
       >
         ?

@@ -1,10 +1,10 @@
 /** The dialog that lists the keyboard shortcuts. */
 import type { JSX } from 'preact';
 import { Dialog } from '../parts/dialog.tsx';
-import { SEARCH } from './keys.ts';
+import { SEARCH_PROMPT } from './keys.ts';
 
-const KEYS: readonly (readonly [string, string])[] = [
-  ['Ctrl K', SEARCH],
+const SHORTCUTS: readonly (readonly [string, string])[] = [
+  ['Ctrl K', SEARCH_PROMPT],
   ['/', 'Filter the list'],
   ['j  k', 'Next and previous row'],
   ['Enter', 'Open the row'],
@@ -16,12 +16,12 @@ export function Shortcuts({ onClose }: { readonly onClose: () => void }): JSX.El
   return (
     <Dialog title="Keyboard shortcuts" onClose={onClose}>
       <dl class="keys">
-        {KEYS.map(([key, does]) => (
+        {SHORTCUTS.map(([key, description]) => (
           <div key={key}>
             <dt>
               <kbd>{key}</kbd>
             </dt>
-            <dd>{does}</dd>
+            <dd>{description}</dd>
           </div>
         ))}
       </dl>

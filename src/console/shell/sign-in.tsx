@@ -12,7 +12,7 @@ export function SignIn(): JSX.Element {
   return (
     <section class="first">
       <h2>This broker requires a token</h2>
-      <ChangeForm label="Sign in" isLocal change={submit}>
+      <ChangeForm label="Sign in" isLocal onSubmit={submit}>
         <TokenField />
       </ChangeForm>
     </section>

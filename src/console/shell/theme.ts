@@ -1,27 +1,27 @@
 /** The dark or light theme. The page follows the system's theme until the user selects the other theme. */
 import { signal } from '@preact/signals';
 
-const NAME = 'blumfeld.theme';
-const SYSTEM = matchMedia('(prefers-color-scheme: dark)');
+const THEME_STORAGE_KEY = 'blumfeld.theme';
+const PREFERS_DARK_QUERY = matchMedia('(prefers-color-scheme: dark)');
 
 export type Theme = 'dark' | 'light';
 
-const chosen = localStorage.getItem(NAME);
+const storedTheme = localStorage.getItem(THEME_STORAGE_KEY);
 
 /** The selected theme; undefined to follow the system. */
-const choice = signal<Theme | undefined>(chosen === 'dark' || chosen === 'light' ? chosen : undefined);
+const selectedTheme = signal<Theme | undefined>(storedTheme === 'dark' || storedTheme === 'light' ? storedTheme : undefined);
 
-export function showTheme(): void {
-  if (choice.value === undefined) delete document.documentElement.dataset['theme'];
-  else document.documentElement.dataset['theme'] = choice.value;
+export function applyTheme(): void {
+  if (selectedTheme.value === undefined) delete document.documentElement.dataset['theme'];
+  else document.documentElement.dataset['theme'] = selectedTheme.value;
 }
 
 /** Selecting the system's theme removes the stored choice, so that the page follows the system again. */
 export function switchTheme(): void {
-  const system: Theme = SYSTEM.matches ? 'dark' : 'light';
-  const next: Theme = (choice.value ?? system) === 'dark' ? 'light' : 'dark';
-  choice.value = next === system ? undefined : next;
-  if (choice.value === undefined) localStorage.removeItem(NAME);
-  else localStorage.setItem(NAME, choice.value);
-  showTheme();
+  const systemTheme: Theme = PREFERS_DARK_QUERY.matches ? 'dark' : 'light';
+  const nextTheme: Theme = (selectedTheme.value ?? systemTheme) === 'dark' ? 'light' : 'dark';
+  selectedTheme.value = nextTheme === systemTheme ? undefined : nextTheme;
+  if (selectedTheme.value === undefined) localStorage.removeItem(THEME_STORAGE_KEY);
+  else localStorage.setItem(THEME_STORAGE_KEY, selectedTheme.value);
+  applyTheme();
 }

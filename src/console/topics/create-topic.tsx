@@ -1,9 +1,9 @@
 /** Creates a topic. Empty fields use the broker's defaults. */
 import type { JSX } from 'preact';
 import { useState } from 'preact/hooks';
-import { addressOf } from '../address.ts';
-import { ask } from '../control-client.ts';
-import { go } from '../here.ts';
+import { buildPageUrl } from '../address.ts';
+import { requestApi } from '../control-client.ts';
+import { navigate } from '../here.ts';
 import { ChangeForm, notify } from '../parts/change.tsx';
 import { Dialog } from '../parts/dialog.tsx';
 import { SelectField, TextField } from '../parts/fields.tsx';
@@ -26,7 +26,7 @@ export function CreateTopic({ onClose, onCreated }: CreateTopicProps): JSX.Eleme
   const [replicas, setReplicas] = useState('');
   const [policy, setPolicy] = useState('');
   const create = async (): Promise<void> => {
-    await ask('topics', {
+    await requestApi('topics', {
       method: 'POST',
       body: {
         name,
@@ -37,11 +37,11 @@ export function CreateTopic({ onClose, onCreated }: CreateTopicProps): JSX.Eleme
     });
     onCreated();
     notify(`Created ${name}`);
-    go(addressOf(['topics', name]));
+    navigate(buildPageUrl(['topics', name]));
   };
   return (
     <Dialog title="Create a topic" onClose={onClose}>
-      <ChangeForm label="Create" change={create} onClose={onClose} isDisabled={name === ''}>
+      <ChangeForm label="Create" onSubmit={create} onClose={onClose} isDisabled={name === ''}>
         <TextField label="Name" value={name} onChange={setName} required hint="Letters, digits, dots, underscores and hyphens" />
         <div class="fields">
           <TextField

@@ -2,52 +2,61 @@
 import type { JSX } from 'preact';
 import type { GroupList } from '../../control/operations/groups.ts';
 import type { TopicDescription } from '../../control/operations/topics.ts';
-import { addressOf } from '../address.ts';
-import { ask, at } from '../control-client.ts';
-import { bytes, counted } from '../formatting.ts';
-import { go } from '../here.ts';
+import { buildPageUrl } from '../address.ts';
+import { requestApi, encodeApiPath } from '../control-client.ts';
+import { formatBytes, formatCountWithNoun } from '../formatting.ts';
+import { navigate } from '../here.ts';
 import { notify } from '../parts/change.tsx';
 import { Dialog } from '../parts/dialog.tsx';
-import { LosingChange } from '../parts/losing-change.tsx';
-import { line } from '../plain.ts';
-import { useWatched } from '../watching.ts';
-import { mostRecordsIn } from './record-count.tsx';
+import { DestructiveChangeForm } from '../parts/losing-change.tsx';
+import { sanitizeLine } from '../plain.ts';
+import { usePolledResource } from '../watching.ts';
+import { estimateMaxRecords } from './record-count.tsx';
 
 export function DeleteTopic({ topic, onClose }: { readonly topic: TopicDescription; readonly onClose: () => void }): JSX.Element {
-  const { name, records, partitions, uncounted = 0 } = topic;
-  const { value, error } = useWatched<GroupList>('groups');
-  const groups = (value?.groups ?? []).filter(({ topics }) => topics.includes(name));
-  const unseen = error?.message ?? value?.omitted?.join('. ');
+  const { name, records, partitions, uncounted: uncountedPartitions = 0 } = topic;
+  const { value: groupList, error } = usePolledResource<GroupList>('groups');
+  const groups = (groupList?.groups ?? []).filter(({ topics }) => topics.includes(name));
+  const omittedGroupsReason = error?.message ?? groupList?.omitted?.join('. ');
   const remove = async (): Promise<void> => {
-    await ask(at`topics/${name}`, { method: 'DELETE' });
+    await requestApi(encodeApiPath`topics/${name}`, { method: 'DELETE' });
     notify(`Deleted ${name}`);
-    go(addressOf(['topics']));
+    navigate(buildPageUrl(['topics']));
   };
   return (
     <Dialog title={`Delete ${name}`} onClose={onClose}>
-      <LosingChange label="Delete the topic" records={mostRecordsIn([topic])} name={name} change={remove} onClose={onClose}>
-        {records === 0 && uncounted === 0 && <p>The topic is empty.</p>}
+      <DestructiveChangeForm
+        label="Delete the topic"
+        lostRecordCount={estimateMaxRecords([topic])}
+        confirmationName={name}
+        onSubmit={remove}
+        onClose={onClose}
+      >
+        {records === 0 && uncountedPartitions === 0 && <p>The topic is empty.</p>}
         {records > 0 && (
           <p>
-            Up to <strong>{counted(records, 'record')}</strong>
-            {topic.bytes !== null && ` (${bytes(topic.bytes)})`} in {counted(partitions.length - uncounted, 'partition')} will be
-            lost permanently.
+            Up to <strong>{formatCountWithNoun(records, 'record')}</strong>
+            {topic.bytes !== null && ` (${formatBytes(topic.bytes)})`} in{' '}
+            {formatCountWithNoun(partitions.length - uncountedPartitions, 'partition')} will be lost permanently.
           </p>
         )}
-        {uncounted > 0 && (
+        {uncountedPartitions > 0 && (
           <p>
-            The records in <strong>{counted(uncounted, records > 0 ? 'other partition' : 'partition')}</strong> will be lost. No
-            leader reports their number.
+            The records in{' '}
+            <strong>{formatCountWithNoun(uncountedPartitions, records > 0 ? 'other partition' : 'partition')}</strong> will be
+            lost. No leader reports their number.
           </p>
         )}
         {groups.length > 0 && (
           <p>
-            <strong>{counted(groups.length, 'group')}</strong> will lose the committed offsets of this topic:{' '}
-            {groups.map(({ groupId }) => line(groupId)).join(', ')}.
+            <strong>{formatCountWithNoun(groups.length, 'group')}</strong> will lose the committed offsets of this topic:{' '}
+            {groups.map(({ groupId }) => sanitizeLine(groupId)).join(', ')}.
           </p>
         )}
-        {unseen !== undefined && <p>Other groups may lose their offsets. The console cannot see all groups: {unseen}.</p>}
-      </LosingChange>
+        {omittedGroupsReason !== undefined && (
+          <p>Other groups may lose their offsets. The console cannot see all groups: {omittedGroupsReason}.</p>
+        )}
+      </DestructiveChangeForm>
     </Dialog>
   );
 }

@@ -5,14 +5,14 @@ import { useIdentity } from '../identity.ts';
 import { CopyButton } from '../parts/copy.tsx';
 import { LANGUAGES } from './languages.ts';
 
-const STORED_LANGUAGE = 'blumfeld.language';
+const LANGUAGE_STORAGE_KEY = 'blumfeld.language';
 
 export function FirstRecord(): JSX.Element {
   const { value: identity } = useIdentity();
-  const [chosen, setChosen] = useState(localStorage.getItem(STORED_LANGUAGE));
-  const language = LANGUAGES.find(({ name }) => name === chosen) ?? LANGUAGES[0];
+  const [selectedLanguage, setSelectedLanguage] = useState(localStorage.getItem(LANGUAGE_STORAGE_KEY));
+  const language = LANGUAGES.find(({ name }) => name === selectedLanguage) ?? LANGUAGES[0];
   const servers = identity?.bootstrapServers ?? `${location.hostname}:9092`;
-  const text = language?.write(servers) ?? '';
+  const text = language?.buildSnippet(servers) ?? '';
   return (
     <section class="first">
       <h2>Produce a first record</h2>
@@ -23,8 +23,8 @@ export function FirstRecord(): JSX.Element {
             key={name}
             aria-pressed={name === language?.name}
             onClick={() => {
-              localStorage.setItem(STORED_LANGUAGE, name);
-              setChosen(name);
+              localStorage.setItem(LANGUAGE_STORAGE_KEY, name);
+              setSelectedLanguage(name);
             }}
           >
             {name}
@@ -35,9 +35,9 @@ export function FirstRecord(): JSX.Element {
         <pre tabIndex={0}>{text}</pre>
         <CopyButton text={text} />
       </div>
-      {language?.needs !== undefined && (
+      {language?.dependency !== undefined && (
         <p class="dim">
-          Requires <code>{language.needs}</code>
+          Requires <code>{language.dependency}</code>
         </p>
       )}
     </section>

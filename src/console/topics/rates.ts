@@ -1,10 +1,10 @@
 /** Calculates the records per second of topics from their end offsets in successive responses. */
 
-const KEPT = 30;
+const MAX_RATE_SAMPLES = 30;
 
 interface History {
-  readonly atMs: number;
-  readonly end: number;
+  readonly sampledAtMs: number;
+  readonly endOffset: number;
   /** Records per second, oldest first. */
   readonly rates: readonly number[];
 }
@@ -12,18 +12,18 @@ interface History {
 export class Rates {
   readonly #histories = new Map<string, History>();
 
-  add(name: string, end: number, atMs: number): void {
-    const before = this.#histories.get(name);
-    if (before === undefined || end < before.end) {
-      this.#histories.set(name, { atMs, end, rates: [] });
+  add(name: string, endOffset: number, sampledAtMs: number): void {
+    const previousHistory = this.#histories.get(name);
+    if (previousHistory === undefined || endOffset < previousHistory.endOffset) {
+      this.#histories.set(name, { sampledAtMs, endOffset, rates: [] });
       return;
     }
-    if (atMs <= before.atMs) return;
-    const rate = ((end - before.end) * 1000) / (atMs - before.atMs);
-    this.#histories.set(name, { atMs, end, rates: [...before.rates, rate].slice(-KEPT) });
+    if (sampledAtMs <= previousHistory.sampledAtMs) return;
+    const rate = ((endOffset - previousHistory.endOffset) * 1000) / (sampledAtMs - previousHistory.sampledAtMs);
+    this.#histories.set(name, { sampledAtMs, endOffset, rates: [...previousHistory.rates, rate].slice(-MAX_RATE_SAMPLES) });
   }
 
-  of(name: string): readonly number[] {
+  getRates(name: string): readonly number[] {
     return this.#histories.get(name)?.rates ?? [];
   }
 }

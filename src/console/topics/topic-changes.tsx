@@ -3,14 +3,14 @@ import type { JSX } from 'preact';
 import { useState } from 'preact/hooks';
 import { pluralize } from '../../basics/plural.ts';
 import type { TopicDescription } from '../../control/operations/topics.ts';
-import { ask, at } from '../control-client.ts';
-import { counted } from '../formatting.ts';
+import { requestApi, encodeApiPath } from '../control-client.ts';
+import { formatCountWithNoun } from '../formatting.ts';
 import { ChangeForm, notify } from '../parts/change.tsx';
 import { Dialog } from '../parts/dialog.tsx';
 import { SelectField, TextField } from '../parts/fields.tsx';
-import { LosingChange } from '../parts/losing-change.tsx';
-import { partitionOptions } from '../parts/partition-options.ts';
-import { upTo } from './record-count.tsx';
+import { DestructiveChangeForm } from '../parts/losing-change.tsx';
+import { buildPartitionOptions } from '../parts/partition-options.ts';
+import { formatMaxRecords } from './record-count.tsx';
 
 interface ChangeProps {
   readonly topic: TopicDescription;
@@ -19,52 +19,64 @@ interface ChangeProps {
 
 export function DeleteRecords({ topic, onClose }: ChangeProps): JSX.Element {
   const { name, partitions } = topic;
-  const [chosen, setChosen] = useState('');
-  const [before, setBefore] = useState('');
-  const affected = partitions.filter(({ partition }) => chosen === '' || String(partition) === chosen);
+  const [selectedPartition, setSelectedPartition] = useState('');
+  const [beforeOffset, setBeforeOffset] = useState('');
+  const affectedPartitions = partitions.filter(
+    ({ partition }) => selectedPartition === '' || String(partition) === selectedPartition,
+  );
   // Records that the dialog cannot count are not deleted.
-  const ranges = affected.flatMap(({ partition, startOffset, endOffset }) => {
+  const ranges = affectedPartitions.flatMap(({ partition, startOffset, endOffset }) => {
     if (startOffset === null || endOffset === null) return [];
-    return [{ partition, startOffset, endOffset: before === '' ? endOffset : Math.min(Number(before), endOffset) }];
+    return [{ partition, startOffset, endOffset: beforeOffset === '' ? endOffset : Math.min(Number(beforeOffset), endOffset) }];
   });
-  const silent = affected.filter(({ startOffset, endOffset }) => startOffset === null || endOffset === null);
-  const lost = ranges.reduce((sum, { startOffset, endOffset }) => sum + Math.max(0, endOffset - startOffset), 0);
-  const change = async (): Promise<void> => {
-    const offsets = ranges.map(({ partition, endOffset }) => ({ partition, offset: before === '' ? -1 : endOffset }));
-    await ask(at`topics/${name}/delete-records`, { method: 'POST', body: { offsets } });
-    notify(`Deleted ${upTo(lost)} of ${name}`);
+  const unavailablePartitions = affectedPartitions.filter(
+    ({ startOffset, endOffset }) => startOffset === null || endOffset === null,
+  );
+  const lostRecordCount = ranges.reduce((sum, { startOffset, endOffset }) => sum + Math.max(0, endOffset - startOffset), 0);
+  const deleteRecords = async (): Promise<void> => {
+    const offsets = ranges.map(({ partition, endOffset }) => ({ partition, offset: beforeOffset === '' ? -1 : endOffset }));
+    await requestApi(encodeApiPath`topics/${name}/delete-records`, { method: 'POST', body: { offsets } });
+    notify(`Deleted ${formatMaxRecords(lostRecordCount)} of ${name}`);
   };
   return (
     <Dialog title={`Delete records of ${name}`} onClose={onClose}>
-      <LosingChange
+      <DestructiveChangeForm
         label="Delete the records"
-        records={lost}
-        name={name}
-        isDisabled={lost === 0}
-        change={change}
+        lostRecordCount={lostRecordCount}
+        confirmationName={name}
+        isDisabled={lostRecordCount === 0}
+        onSubmit={deleteRecords}
         onClose={onClose}
       >
         <div class="fields">
           <SelectField
             label="Partition"
-            value={chosen}
-            options={partitionOptions('All partitions', partitions)}
-            onChange={setChosen}
+            value={selectedPartition}
+            options={buildPartitionOptions('All partitions', partitions)}
+            onChange={setSelectedPartition}
           />
-          <TextField label="Before offset" type="number" min="0" placeholder="all" value={before} onChange={setBefore} />
+          <TextField
+            label="Before offset"
+            type="number"
+            min="0"
+            placeholder="all"
+            value={beforeOffset}
+            onChange={setBeforeOffset}
+          />
         </div>
         {ranges.length > 0 && (
           <p>
-            The topic remains, and permanently loses <strong>{upTo(lost)}</strong>.
+            The topic remains, and permanently loses <strong>{formatMaxRecords(lostRecordCount)}</strong>.
           </p>
         )}
-        {silent.length > 0 && (
+        {unavailablePartitions.length > 0 && (
           <p class="warn">
-            No leader responds for {pluralize(silent.length, 'partition')} {silent.map(({ partition }) => partition).join(', ')}.
-            The records there cannot be counted, and will not be deleted.
+            No leader responds for {pluralize(unavailablePartitions.length, 'partition')}{' '}
+            {unavailablePartitions.map(({ partition }) => partition).join(', ')}. The records there cannot be counted, and will
+            not be deleted.
           </p>
         )}
-      </LosingChange>
+      </DestructiveChangeForm>
     </Dialog>
   );
 }
@@ -72,13 +84,13 @@ export function DeleteRecords({ topic, onClose }: ChangeProps): JSX.Element {
 export function AddPartitions({ topic, onClose }: ChangeProps): JSX.Element {
   const { name, partitions } = topic;
   const [total, setTotal] = useState(String(partitions.length + 1));
-  const change = async (): Promise<void> => {
-    await ask(at`topics/${name}/partitions`, { method: 'POST', body: { count: Number(total) } });
-    notify(`${name} has ${counted(Number(total), 'partition')}`);
+  const addPartitions = async (): Promise<void> => {
+    await requestApi(encodeApiPath`topics/${name}/partitions`, { method: 'POST', body: { count: Number(total) } });
+    notify(`${name} has ${formatCountWithNoun(Number(total), 'partition')}`);
   };
   return (
     <Dialog title={`Add partitions to ${name}`} onClose={onClose}>
-      <ChangeForm label="Add" change={change} onClose={onClose} isDisabled={Number(total) <= partitions.length}>
+      <ChangeForm label="Add" onSubmit={addPartitions} onClose={onClose} isDisabled={Number(total) <= partitions.length}>
         <TextField
           label="New number of partitions"
           type="number"

@@ -1,12 +1,12 @@
 /** Routes the pages of topics. */
 import type { JSX } from 'preact';
-import { here } from '../here.ts';
-import { onDemand } from '../parts/on-demand.tsx';
+import { currentLocation } from '../here.ts';
+import { createLazyComponent } from '../parts/on-demand.tsx';
 import { TopicsPage } from './topics-page.tsx';
 
-const TopicPage = onDemand(async () => (await import('./topic-page.tsx')).TopicPage);
+const TopicPage = createLazyComponent(async () => (await import('./topic-page.tsx')).TopicPage);
 
 export function TopicPages(): JSX.Element {
-  const [, topic, view] = here.value.path;
+  const [, topic, view] = currentLocation.value.path;
   return topic === undefined ? <TopicsPage /> : <TopicPage key={topic} topic={topic} view={view ?? ''} />;
 }
