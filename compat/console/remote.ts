@@ -9,7 +9,7 @@ import type { Browser } from 'playwright-core';
 import { fetchTopics } from '../../src/client/metadata.ts';
 import { listOffsetsAtTimestamp } from '../../src/client/partition-offsets.ts';
 import { loadClientConfig, createKafkaClient } from '../../src/cli/client/client-config.ts';
-import type { ReadCluster } from '../../src/control/reading.ts';
+import type { ExternalClusterIdentity } from '../../src/control/reading.ts';
 import type { TopicSummary } from '../../src/control/operations/topics.ts';
 import { LATEST_TIMESTAMP } from '../../src/wire/list-offsets-timestamp.ts';
 import { startBrowser, visit } from '../../test/support/browser.ts';
@@ -35,7 +35,7 @@ async function fill({ ownServers }: RemoteCluster): Promise<Member> {
   try {
     await ask('POST', 'topics', { name: 'orders', partitions: 3 });
     await ask('PUT', 'settings?kind=topics&name=orders', { set: { 'retention.ms': '86400000' } });
-    const { unsupported } = await ask<ReadCluster>('GET', 'broker');
+    const { unsupported } = await ask<ExternalClusterIdentity>('GET', 'broker');
     if (!unsupported.includes('quotas'))
       await ask('PUT', 'quotas', { entity: { user: 'bob' }, set: { producer_byte_rate: 1_000_000 } });
     if (!unsupported.includes('users')) await ask('PUT', 'users', { name: 'bob', password: PASSWORD });
@@ -140,7 +140,7 @@ async function copies({ ownServers, servers, login }: RemoteCluster, name: strin
 async function changes({ servers, login }: RemoteCluster): Promise<string | undefined> {
   const { ask, stop } = await startConsole(servers, ...login, '--allow-changes');
   const name = 'refunds';
-  const hasQuotas = !(await ask<ReadCluster>('GET', 'broker')).unsupported.includes('quotas');
+  const hasQuotas = !(await ask<ExternalClusterIdentity>('GET', 'broker')).unsupported.includes('quotas');
   /** The part of a page after each change. */
   const seen: Record<string, unknown> = {};
   const numbersOf = async (): Promise<unknown> => {

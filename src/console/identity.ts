@@ -1,6 +1,6 @@
 /** Identifies the broker or cluster that the console shows. */
 import type { BrokerIdentity } from '../control/operations/broker.ts';
-import type { ReadCluster } from '../control/reading.ts';
+import type { ExternalClusterIdentity } from '../control/reading.ts';
 import { usePolledResource, type PolledResource } from './watching.ts';
 
 export interface ClusterIdentity extends Pick<BrokerIdentity, 'like' | 'hasProfile' | 'worstCase'> {
@@ -14,7 +14,7 @@ export interface ClusterIdentity extends Pick<BrokerIdentity, 'like' | 'hasProfi
 /** The console of a cluster gets a response that contains the answer of each broker. */
 export type BrokerIdentityResponse =
   | BrokerIdentity
-  | ReadCluster
+  | ExternalClusterIdentity
   | { readonly brokers: readonly { readonly broker: number; readonly answer?: BrokerIdentity }[] };
 
 const POLL_INTERVAL_MS = 10_000;

@@ -2,47 +2,47 @@
 import { CATCH_UP_TIMEOUT_MS } from '../api/shared/caught-up.ts';
 import type { Laboratory } from '../lab/laboratory.ts';
 import { SETTLE_TIMEOUT_MS, type SettlingScope, settleAllNodes, formatPendingWorkWarning } from '../lab/settling.ts';
-import { Failure, type FailureCode, failureOf } from './failure.ts';
+import { Failure, type FailureCode, toFailure } from './failure.ts';
 import { withSilenceTimeout } from './silent-brokers.ts';
-import type { Checked, Operation } from './operation.ts';
-import { CATCH_UP, FINISH_WORK, METADATA_OFFSET } from './operations/nodes.ts';
-import { type SilenceTimeout, Questions, waitsInVain } from './silence-timeout.ts';
+import type { ValidatedInput, Operation } from './operation.ts';
+import { CATCH_UP_OPERATION, FINISH_WORK_OPERATION, METADATA_OFFSET_OPERATION } from './operations/nodes.ts';
+import { type SilenceTimeout, SharedProbes, detectUnresponsiveNode } from './silence-timeout.ts';
 import type { ErrorFields } from '../wire/refusal.ts';
 
 /** A broker that the interface controls, in this process or another. */
-export interface Actor {
+export interface ControlledBroker {
   readonly id: number;
   /** Whether the broker runs in another process. */
-  readonly isElsewhere: boolean;
+  readonly isRemote: boolean;
   /** Rejects with a Failure. Its code is `unavailable` if the broker is not running. */
-  act(operation: Operation, input: Checked): Promise<unknown>;
+  runOperation(operation: Operation, input: ValidatedInput): Promise<unknown>;
 }
 
-export interface Acted {
+export interface BrokerResult {
   readonly broker: number;
   readonly answer?: unknown;
   readonly error?: ErrorFields & { readonly code: FailureCode; readonly message: string };
 }
 
 /** A broker in this process. `laboratory` returns undefined while the broker is not running. */
-export function actorWith(
+export function createLocalControlledBroker(
   id: number,
-  laboratory: () => Promise<Laboratory> | undefined,
-  waitsFor?: () => string | undefined,
-): Actor {
+  getLaboratory: () => Promise<Laboratory> | undefined,
+  getStartupBlocker?: () => string | undefined,
+): ControlledBroker {
   return {
     id,
-    isElsewhere: false,
-    act: async (operation, input) => {
-      const found = await laboratory();
-      if (found !== undefined) return runOnBroker(operation, found, input);
-      if (operation.whileDown !== undefined) return operation.whileDown(waitsFor?.());
+    isRemote: false,
+    runOperation: async (operation, input) => {
+      const runningLaboratory = await getLaboratory();
+      if (runningLaboratory !== undefined) return runOnBroker(operation, runningLaboratory, input);
+      if (operation.respondWhileDown !== undefined) return operation.respondWhileDown(getStartupBlocker?.());
       throw new Failure('unavailable', `broker ${id} is not running, or still starting`);
     },
   };
 }
 
-function runOnBroker(operation: Operation, laboratory: Laboratory, input: Checked): unknown {
+function runOnBroker(operation: Operation, laboratory: Laboratory, input: ValidatedInput): unknown {
   if (operation.runsOn === 'registry') throw new Error(`${operation.path} needs the schema registry, not a broker`);
   if (operation.runsOn === 'source') return operation.run(laboratory.inspectionSource, input);
   if (operation.runsOn !== 'kafka') return operation.run(laboratory, input);
@@ -50,122 +50,171 @@ function runOnBroker(operation: Operation, laboratory: Laboratory, input: Checke
 }
 
 /** A process that has been resumed answers the old question. After this time, the question is asked again. */
-const QUESTION_MS = 60_000;
+const LIVENESS_PROBE_TIMEOUT_MS = 60_000;
 
 /** A request with a limited wait treats a suspended process like one that is not running. */
-export function unlessSuspended(actor: Actor): Actor {
-  const { id } = actor;
-  const signs = new Questions<Acted>();
-  const askForSign = (): Promise<Acted> =>
-    reported(actor, METADATA_OFFSET, { parameters: {}, body: {}, signal: AbortSignal.timeout(QUESTION_MS), accept: undefined });
-  const act: Actor['act'] = async (operation, input) => {
+export function withSuspensionCheck(controlledBroker: ControlledBroker): ControlledBroker {
+  const { id } = controlledBroker;
+  const livenessProbes = new SharedProbes<BrokerResult>();
+  const probeLiveness = (): Promise<BrokerResult> =>
+    runAndCaptureResult(controlledBroker, METADATA_OFFSET_OPERATION, {
+      parameters: {},
+      body: {},
+      signal: AbortSignal.timeout(LIVENESS_PROBE_TIMEOUT_MS),
+      accept: undefined,
+    });
+  const runOperation: ControlledBroker['runOperation'] = async (operation, input) => {
     const { timeout } = input;
-    if (timeout === undefined) return actor.act(operation, input);
-    if (!signs.isOverdue(id, timeout)) {
-      const work = actor.act(operation, input);
-      if (!(await waitsInVain(work, timeout, async () => (await signs.ask(id, timeout, askForSign)) === undefined))) return work;
+    if (timeout === undefined) return controlledBroker.runOperation(operation, input);
+    if (!livenessProbes.isOverdue(id, timeout)) {
+      const pendingResponse = controlledBroker.runOperation(operation, input);
+      if (
+        !(await detectUnresponsiveNode(
+          pendingResponse,
+          timeout,
+          async () => (await livenessProbes.probe(id, timeout, probeLiveness)) === undefined,
+        ))
+      )
+        return pendingResponse;
     }
-    timeout.silentIds.add(id);
-    if (operation.whileDown !== undefined) return operation.whileDown('the broker does not respond');
+    timeout.unresponsiveBrokerIds.add(id);
+    if (operation.respondWhileDown !== undefined) return operation.respondWhileDown('the broker does not respond');
     throw new Failure('unavailable', `broker ${id} does not respond`);
   };
-  return { ...actor, act };
+  return { ...controlledBroker, runOperation };
 }
 
-/** Returns the broker with the given id, or all brokers if `named` is undefined. */
-export function actorsOf(actors: readonly Actor[], named: string | undefined): readonly Actor[] {
-  if (named === undefined) return actors;
-  const found = actors.filter(({ id }) => String(id) === named);
-  if (found.length > 0) return found;
-  throw new Failure('missing', `there is no broker ${named}; there are ${actors.map(({ id }) => id).join(', ')}`);
+/** Returns the broker with the given id, or all brokers if `requestedBrokerId` is undefined. */
+export function selectBrokers(
+  brokers: readonly ControlledBroker[],
+  requestedBrokerId: string | undefined,
+): readonly ControlledBroker[] {
+  if (requestedBrokerId === undefined) return brokers;
+  const matchingBrokers = brokers.filter(({ id }) => String(id) === requestedBrokerId);
+  if (matchingBrokers.length > 0) return matchingBrokers;
+  throw new Failure('missing', `there is no broker ${requestedBrokerId}; there are ${brokers.map(({ id }) => id).join(', ')}`);
 }
 
 /**
  * Skips brokers that are not running, but fails if no broker is running. If one broker fails, the operation fails, and the error
  * lists the result of each broker.
  */
-export async function actTogether(actors: readonly Actor[], operation: Operation, input: Checked): Promise<unknown> {
-  const { actsOnce = false } = operation;
-  const isOfEach = actsOnce === 'in each process' && actors.some(({ isElsewhere }) => isElsewhere);
-  if (actsOnce !== false && !isOfEach) return actOnce(actors, operation, input);
-  const acted = await Promise.all(actors.map((actor) => reported(actor, operation, input)));
-  const done = acted.filter(({ error }) => error === undefined);
-  const failed = acted.find(({ error }) => error !== undefined && (error.code !== 'unavailable' || done.length === 0));
-  if (failed?.error !== undefined) {
-    const { code, message } = failed.error;
-    if (acted.every(({ error }) => error?.message === message)) throw new Failure(code, message);
-    if (acted.every(({ error }) => error?.code === 'unavailable')) throw new Failure(code, whyUnavailable(acted), {}, acted);
-    throw new Failure(code, `broker ${failed.broker}: ${message}`, {}, done.length === 0 ? undefined : acted);
+export async function runOnAllBrokers(
+  brokers: readonly ControlledBroker[],
+  operation: Operation,
+  input: ValidatedInput,
+): Promise<unknown> {
+  const { runsOnce = false } = operation;
+  const runsPerProcess = runsOnce === 'in each process' && brokers.some(({ isRemote }) => isRemote);
+  if (runsOnce !== false && !runsPerProcess) return runOnFirstAvailableBroker(brokers, operation, input);
+  const results = await Promise.all(brokers.map((controlledBroker) => runAndCaptureResult(controlledBroker, operation, input)));
+  const successes = results.filter(({ error }) => error === undefined);
+  const firstFailure = results.find(
+    ({ error }) => error !== undefined && (error.code !== 'unavailable' || successes.length === 0),
+  );
+  if (firstFailure?.error !== undefined) {
+    const { code, message } = firstFailure.error;
+    if (results.every(({ error }) => error?.message === message)) throw new Failure(code, message);
+    if (results.every(({ error }) => error?.code === 'unavailable'))
+      throw new Failure(code, explainUnavailability(results), {}, results);
+    throw new Failure(code, `broker ${firstFailure.broker}: ${message}`, {}, successes.length === 0 ? undefined : results);
   }
-  if (isOfEach) return done[0]?.answer;
-  if (operation.merge === undefined) return { brokers: acted };
-  const answers = done.map(({ answer }) => answer);
-  const ids = done.map(({ broker }) => broker);
-  return operation.merge(answers, ids);
+  if (runsPerProcess) return successes[0]?.answer;
+  if (operation.merge === undefined) return { brokers: results };
+  const responses = successes.map(({ answer: response }) => response);
+  const brokerIds = successes.map(({ broker }) => broker);
+  return operation.merge(responses, brokerIds);
 }
 
 /**
  * Waits until the running brokers have all committed metadata, and returns the ids of those that have not caught up. The timeout
  * is for a broker whose process is suspended.
  */
-export async function catchUp(actors: readonly Actor[]): Promise<readonly number[]> {
+export async function waitForMetadataCatchUp(brokers: readonly ControlledBroker[]): Promise<readonly number[]> {
   const input = { parameters: {}, body: undefined, signal: AbortSignal.timeout(CATCH_UP_TIMEOUT_MS), accept: undefined };
-  const acted = await Promise.all(actors.map((actor) => reported(actor, CATCH_UP, input)));
-  return acted.filter(({ error }) => error !== undefined && error.code !== 'unavailable').map(({ broker }) => broker);
+  const results = await Promise.all(
+    brokers.map((controlledBroker) => runAndCaptureResult(controlledBroker, CATCH_UP_OPERATION, input)),
+  );
+  return results.filter(({ error }) => error !== undefined && error.code !== 'unavailable').map(({ broker }) => broker);
 }
 
-/** Resolves with a warning if work is unfinished. `isWhole`: the actors are all brokers of a cluster. */
-export async function settle(
-  actors: readonly Actor[],
-  isWhole: boolean,
+/** Resolves with a warning if work is unfinished. `isWholeCluster`: the actors are all brokers of a cluster. */
+export async function settleBrokers(
+  brokers: readonly ControlledBroker[],
+  isWholeCluster: boolean,
   topic: string | undefined,
   timeout?: SilenceTimeout,
 ): Promise<string | undefined> {
-  const ask = (actor: Actor, operation: Operation, body: object, maxWaitMs: number): Promise<Acted> =>
-    reported(actor, operation, { parameters: {}, body, signal: AbortSignal.timeout(maxWaitMs), accept: undefined, timeout });
-  const silence = ({ broker, error }: Acted): readonly string[] =>
+  const runWithTimeout = (
+    controlledBroker: ControlledBroker,
+    operation: Operation,
+    body: object,
+    maxWaitMs: number,
+  ): Promise<BrokerResult> =>
+    runAndCaptureResult(controlledBroker, operation, {
+      parameters: {},
+      body,
+      signal: AbortSignal.timeout(maxWaitMs),
+      accept: undefined,
+      timeout,
+    });
+  const describeMissingResponse = ({ broker, error }: BrokerResult): readonly string[] =>
     error?.code === 'unavailable' ? [] : [`broker ${broker} does not respond`];
-  const finish = async (actor: Actor, scope: SettlingScope): Promise<readonly string[]> => {
-    const acted = await ask(actor, FINISH_WORK, scope, SETTLE_TIMEOUT_MS + CATCH_UP_TIMEOUT_MS);
-    return (acted.answer as { readonly unfinished?: readonly string[] } | undefined)?.unfinished ?? silence(acted);
+  const finishPendingWork = async (controlledBroker: ControlledBroker, scope: SettlingScope): Promise<readonly string[]> => {
+    const result = await runWithTimeout(controlledBroker, FINISH_WORK_OPERATION, scope, SETTLE_TIMEOUT_MS + CATCH_UP_TIMEOUT_MS);
+    return (
+      (result.answer as { readonly unfinished?: readonly string[] } | undefined)?.unfinished ?? describeMissingResponse(result)
+    );
   };
-  if (!isWhole) return formatPendingWorkWarning((await Promise.all(actors.map((actor) => finish(actor, { topic })))).flat());
-  const nodes = actors.map(async (actor) => {
-    const acted = await ask(actor, METADATA_OFFSET, {}, CATCH_UP_TIMEOUT_MS);
-    if (acted.error?.code === 'unavailable') return [];
-    const { metadataOffset = 0 } = (acted.answer ?? {}) as { readonly metadataOffset?: number };
-    const settleOne = async (scope: SettlingScope) => (acted.error === undefined ? finish(actor, scope) : silence(acted));
-    return [{ id: actor.id, metadataOffset: () => metadataOffset, settle: settleOne }];
+  if (!isWholeCluster)
+    return formatPendingWorkWarning(
+      (await Promise.all(brokers.map((controlledBroker) => finishPendingWork(controlledBroker, { topic })))).flat(),
+    );
+  const nodes = brokers.map(async (controlledBroker) => {
+    const result = await runWithTimeout(controlledBroker, METADATA_OFFSET_OPERATION, {}, CATCH_UP_TIMEOUT_MS);
+    if (result.error?.code === 'unavailable') return [];
+    const { metadataOffset = 0 } = (result.answer ?? {}) as { readonly metadataOffset?: number };
+    const settleBroker = async (scope: SettlingScope) =>
+      result.error === undefined ? finishPendingWork(controlledBroker, scope) : describeMissingResponse(result);
+    return [{ id: controlledBroker.id, metadataOffset: () => metadataOffset, settle: settleBroker }];
   });
   return settleAllNodes((await Promise.all(nodes)).flat(), topic);
 }
 
 /** Runs the operation on the first available broker. */
-async function actOnce(actors: readonly Actor[], operation: Operation, input: Checked): Promise<unknown> {
-  const refused: Acted[] = [];
-  for (const actor of actors) {
-    const acted = await reported(actor, operation, input);
-    if (acted.error === undefined) return acted.answer;
-    if (acted.error.code !== 'unavailable') throw new Failure(acted.error.code, acted.error.message);
-    refused.push(acted);
+async function runOnFirstAvailableBroker(
+  brokers: readonly ControlledBroker[],
+  operation: Operation,
+  input: ValidatedInput,
+): Promise<unknown> {
+  const unavailableResults: BrokerResult[] = [];
+  for (const controlledBroker of brokers) {
+    const result = await runAndCaptureResult(controlledBroker, operation, input);
+    if (result.error === undefined) return result.answer;
+    if (result.error.code !== 'unavailable') throw new Failure(result.error.code, result.error.message);
+    unavailableResults.push(result);
   }
-  throw new Failure('unavailable', whyUnavailable(refused));
+  throw new Failure('unavailable', explainUnavailability(unavailableResults));
 }
 
 /** A broker that refers to the leader or coordinator does not know that this one is down, so both errors count. */
-function whyUnavailable(acted: readonly Acted[]): string {
-  for (const { error } of acted) {
-    const down = acted.find(({ broker }) => broker === error?.referral?.brokerId)?.error;
-    if (down !== undefined) return `${down.message}; ${error?.referral?.reason}`;
+function explainUnavailability(results: readonly BrokerResult[]): string {
+  for (const { error } of results) {
+    const referredBrokerError = results.find(({ broker }) => broker === error?.referral?.brokerId)?.error;
+    if (referredBrokerError !== undefined) return `${referredBrokerError.message}; ${error?.referral?.reason}`;
   }
-  return acted.at(-1)?.error?.message ?? 'no broker is running yet';
+  return results.at(-1)?.error?.message ?? 'no broker is running yet';
 }
 
-export async function reported(actor: Actor, operation: Operation, input: Checked): Promise<Acted> {
+export async function runAndCaptureResult(
+  controlledBroker: ControlledBroker,
+  operation: Operation,
+  input: ValidatedInput,
+): Promise<BrokerResult> {
   try {
-    return { broker: actor.id, answer: await actor.act(operation, input) };
+    return { broker: controlledBroker.id, answer: await controlledBroker.runOperation(operation, input) };
   } catch (error) {
-    const { code, message, fields } = failureOf(error);
-    return { broker: actor.id, error: { code, message, ...fields } };
+    const { code, message, fields } = toFailure(error);
+    return { broker: controlledBroker.id, error: { code, message, ...fields } };
   }
 }

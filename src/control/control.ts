@@ -8,55 +8,62 @@ import { isError } from '../basics/thrown.ts';
 import { formatPendingWorkWarning } from '../lab/settling.ts';
 import type { Restorable } from '../lab/snapshots/restorable.ts';
 import type { HttpAnswer, HttpHandler, HttpRequest } from '../world/http.ts';
-import { type Actor, actorsOf, actTogether, catchUp, settle } from './acting.ts';
-import { checkBody, checkedParameters } from './checking.ts';
-import { documentOf } from './document.ts';
-import { Failure, FAILURES, failureOf } from './failure.ts';
-import { type Access, refuseOtherNames, refuseOtherSites, requireToken, welcome } from './guard.ts';
-import { unlessSilent } from './silent-registry.ts';
-import { type Act, type Checked, type Operation, type SourceOf, type Text, worksWithAnyKafka } from './operation.ts';
-import { type AnyKafka, isPage, pageAt, type PageFiles } from './pages.ts';
-import { silenceTimeoutOf, withinShare } from './silence-timeout.ts';
-import { operationRouter } from './routing.ts';
-import { operationsOf } from './reading.ts';
+import { type ControlledBroker, selectBrokers, runOnAllBrokers, waitForMetadataCatchUp, settleBrokers } from './acting.ts';
+import { checkBody, parseParameters } from './checking.ts';
+import { buildOpenApiDocument } from './document.ts';
+import { Failure, FAILURES_BY_CODE, toFailure } from './failure.ts';
+import { type AccessPolicy, rejectUnknownHost, rejectCrossSiteRequest, requireToken, handleTokenSignIn } from './guard.ts';
+import { withRegistrySilenceTimeout } from './silent-registry.ts';
+import {
+  type BrokerRunner,
+  type ValidatedInput,
+  type Operation,
+  type ClusterSourceFactory,
+  type TextResponse,
+  worksWithAnyKafka,
+} from './operation.ts';
+import { type ExternalKafkaConsoleOptions, isPage, servePage, type ConsoleFileReader } from './pages.ts';
+import { parseSilenceTimeout, withPartialTimeout } from './silence-timeout.ts';
+import { createOperationRouter } from './routing.ts';
+import { listExternalKafkaOperations } from './reading.ts';
 import type { SchemaRegistry } from '../registry/client/schema-registry.ts';
-import { streamTogether } from './streaming.ts';
+import { streamFromAllBrokers } from './streaming.ts';
 import { NODE_OPERATIONS } from './operations/nodes.ts';
-import { OPERATIONS } from './table.ts';
+import { CONTROL_OPERATIONS } from './table.ts';
 
 /** Options that all clusters at one address share. */
-export interface CommonOptions {
-  readonly access: Access;
+export interface SharedControlOptions {
+  readonly access: AccessPolicy;
   /** The release of Blumfeld. */
   readonly version: string;
   /** The files of the console. */
-  readonly pages: PageFiles;
+  readonly readPageFile: ConsoleFileReader;
   readonly log: {
-    error(sentence: string, facts: { readonly error: unknown }): void;
-    warn(sentence: string): void;
+    error(message: string, fields: { readonly error: unknown }): void;
+    warn(message: string): void;
   };
 }
 
 /** What applies to the whole cluster: resets, snapshots, forks, messages and groups. */
 export interface ControlledCluster extends Restorable {
-  getDataSource(input: Checked, actors: readonly Actor[]): ReturnType<SourceOf>;
+  getDataSource(input: ValidatedInput, brokers: readonly ControlledBroker[]): ReturnType<ClusterSourceFactory>;
 }
 
-export interface ControlOptions extends CommonOptions {
-  readonly actors: readonly Actor[];
+export interface ControlOptions extends SharedControlOptions {
+  readonly brokers: readonly ControlledBroker[];
   /** True if the interface controls a cluster. Operations then run on all brokers, unless `?broker=` selects one. */
   readonly isCluster: boolean;
   /** For `blumfeld console`, which shows any Kafka cluster. */
-  readonly anyKafka?: AnyKafka | undefined;
+  readonly externalKafka?: ExternalKafkaConsoleOptions | undefined;
   readonly cluster?: ControlledCluster | undefined;
   readonly registry?: SchemaRegistry | undefined;
 }
 
-const ROUTED = [...OPERATIONS, ...NODE_OPERATIONS];
+const ROUTED_OPERATIONS = [...CONTROL_OPERATIONS, ...NODE_OPERATIONS];
 
 const MAX_BODY_BYTES = 1024 * 1024;
 
-const HEADERS = {
+const SECURITY_HEADERS = {
   'cache-control': 'no-store',
   'cross-origin-resource-policy': 'same-origin',
   'referrer-policy': 'no-referrer',
@@ -64,95 +71,103 @@ const HEADERS = {
   'x-frame-options': 'DENY',
 };
 
-export function control(options: ControlOptions): HttpHandler {
-  const served = servedBy(options.anyKafka);
+export function createControlHandler(options: ControlOptions): HttpHandler {
+  const routes = buildRouteTable(options.externalKafka);
   return async (request) => {
-    const { status, headers, body } = await answered(request, options, served);
-    return { status, headers: { ...HEADERS, ...headers }, body };
+    const { status, headers, body } = await handleRequest(request, options, routes);
+    return { status, headers: { ...SECURITY_HEADERS, ...headers }, body };
   };
 }
 
-async function answered(request: HttpRequest, options: ControlOptions, served: Served): Promise<HttpAnswer> {
+async function handleRequest(request: HttpRequest, options: ControlOptions, routes: RouteTable): Promise<HttpAnswer> {
   try {
-    return await answerTo(request, options, served);
+    return await routeRequest(request, options, routes);
   } catch (error) {
-    const { code, message, fields, brokers } = loggedFailure(error, request.signal, options);
-    const asks = code === 'unauthorized' ? { 'www-authenticate': 'Bearer' } : {};
-    return json(FAILURES[code].status, { error: { code, message, ...fields }, brokers }, asks);
+    const { code, message, fields, brokers } = toLoggedFailure(error, request.signal, options);
+    const challengeHeaders = code === 'unauthorized' ? { 'www-authenticate': 'Bearer' } : {};
+    return buildJsonResponse(FAILURES_BY_CODE[code].status, { error: { code, message, ...fields }, brokers }, challengeHeaders);
   }
 }
 
 /** Logs an internal error. A Failure has been logged where it arose, and an operation may end because its client has gone. */
-function loggedFailure(error: unknown, signal: AbortSignal, { log }: CommonOptions): Failure {
-  const failure = failureOf(error);
-  const isCut = isError(error) && (error.name === 'AbortError' || ('code' in error && error.code === 'ECONNRESET'));
-  const isAborted = signal.aborted && (isCut || error === signal.reason);
+function toLoggedFailure(error: unknown, signal: AbortSignal, { log }: SharedControlOptions): Failure {
+  const failure = toFailure(error);
+  const isDisconnect = isError(error) && (error.name === 'AbortError' || ('code' in error && error.code === 'ECONNRESET'));
+  const isAborted = signal.aborted && (isDisconnect || error === signal.reason);
   if (failure.code === 'failed' && failure !== error && !isAborted)
     log.error('a request to the control interface failed', { error });
   return failure;
 }
 
-async function* streamed(things: AsyncIterable<unknown>, signal: AbortSignal, options: CommonOptions): AsyncGenerator {
+async function* withStreamErrorLogging(
+  items: AsyncIterable<unknown>,
+  signal: AbortSignal,
+  options: SharedControlOptions,
+): AsyncGenerator {
   try {
-    yield* things;
+    yield* items;
   } catch (error) {
-    throw loggedFailure(error, signal, options);
+    throw toLoggedFailure(error, signal, options);
   }
 }
 
 /** Logs the internal errors of each broker, since the merged response of a cluster keeps at most their messages. */
-function logging(actor: Actor, options: CommonOptions): Actor {
-  const act: Actor['act'] = async (operation, input) => {
+function withErrorLogging(broker: ControlledBroker, options: SharedControlOptions): ControlledBroker {
+  const runOperation: ControlledBroker['runOperation'] = async (operation, input) => {
     try {
-      const answer = await actor.act(operation, input);
+      const response = await broker.runOperation(operation, input);
       // The stream of another process also fails if that process ends.
-      return operation.format === 'lines' && !actor.isElsewhere
-        ? streamed(answer as AsyncIterable<unknown>, input.signal, options)
-        : answer;
+      return operation.format === 'lines' && !broker.isRemote
+        ? withStreamErrorLogging(response as AsyncIterable<unknown>, input.signal, options)
+        : response;
     } catch (error) {
-      throw loggedFailure(error, input.signal, options);
+      throw toLoggedFailure(error, input.signal, options);
     }
   };
-  return { ...actor, act };
+  return { ...broker, runOperation };
 }
 
-async function answerTo(request: HttpRequest, options: ControlOptions, served: Served): Promise<HttpAnswer> {
-  const { access, version, isCluster, anyKafka } = options;
+async function routeRequest(request: HttpRequest, options: ControlOptions, routes: RouteTable): Promise<HttpAnswer> {
+  const { access, version, isCluster, externalKafka } = options;
   const { method, target } = request;
-  refuseOtherNames(request, access);
+  rejectUnknownHost(request, access);
   const [path = '', search = ''] = target.split(/\?(.*)/s);
   const query = new URLSearchParams(search);
   const isRead = method === 'GET' || method === 'HEAD';
-  if (isRead && query.has('token')) return welcome(request, path, query, access);
+  if (isRead && query.has('token')) return handleTokenSignIn(request, path, query, access);
   // Pages contain no data, so links from other sites may open them.
-  if (isRead && isPage(path)) return pageAt(path, options.pages, anyKafka);
-  refuseOtherSites(request);
+  if (isRead && isPage(path)) return servePage(path, options.readPageFile, externalKafka);
+  rejectCrossSiteRequest(request);
   if (access.isSecured) requireToken(request, access);
   if (isRead && path === '/openapi.json')
-    return json(
+    return buildJsonResponse(
       200,
-      documentOf(served.documented, {
+      buildOpenApiDocument(routes.documentedOperations, {
         version,
         isCluster,
         isSecured: access.isSecured,
       }),
     );
-  const { route: operation, parameters } = served.router(method, path.split('/'));
-  if (operation.changes && anyKafka?.allowsChanges === false)
+  const { route: operation, parameters } = routes.router(method, path.split('/'));
+  if (operation.isMutating && externalKafka?.allowsChanges === false)
     throw new Failure('conflict', 'this console only reads; start blumfeld console with --allow-changes to change the cluster');
-  if (operation.changes) requireToken(request, access);
-  return perform(operation, { request, parameters, query }, options);
+  if (operation.isMutating) requireToken(request, access);
+  return handleOperationRequest(operation, { request, parameters, query }, options);
 }
 
-interface Served {
+interface RouteTable {
   readonly router: Router<Operation>;
-  readonly documented: readonly Operation[];
+  readonly documentedOperations: readonly Operation[];
 }
 
-function servedBy(anyKafka: AnyKafka | undefined): Served {
-  if (anyKafka === undefined) return { router: operationRouter(ROUTED), documented: OPERATIONS };
-  const routed = operationsOf(anyKafka);
-  return { router: operationRouter(routed), documented: routed.filter(({ changes }) => anyKafka.allowsChanges || !changes) };
+function buildRouteTable(anyKafka: ExternalKafkaConsoleOptions | undefined): RouteTable {
+  if (anyKafka === undefined)
+    return { router: createOperationRouter(ROUTED_OPERATIONS), documentedOperations: CONTROL_OPERATIONS };
+  const routedOperations = listExternalKafkaOperations(anyKafka);
+  return {
+    router: createOperationRouter(routedOperations),
+    documentedOperations: routedOperations.filter(({ isMutating }) => anyKafka.allowsChanges || !isMutating),
+  };
 }
 
 interface RoutedRequest {
@@ -162,101 +177,152 @@ interface RoutedRequest {
   readonly query: URLSearchParams;
 }
 
-async function perform(
+async function handleOperationRequest(
   operation: Operation,
   { request, parameters, query }: RoutedRequest,
   options: ControlOptions,
 ): Promise<HttpAnswer> {
-  const named = options.isCluster ? (query.get('broker') ?? undefined) : undefined;
+  const requestedBrokerId = options.isCluster ? (query.get('broker') ?? undefined) : undefined;
   if (options.isCluster) query.delete('broker');
-  const checked = checkedParameters(operation.parameters ?? {}, { ...Object.fromEntries(query), ...parameters });
-  const { body, bodyWarning } = await bodyOf(operation, request);
-  const timeout = operation.method === 'GET' ? silenceTimeoutOf(request.headers['prefer'], operation.waitSeconds) : undefined;
-  const input: Checked = { parameters: checked, body, signal: request.signal, accept: request.headers['accept'], timeout };
-  const warning = (await settledFor(operation, input, named, options)) ?? bodyWarning;
-  const answer = await performed(operation, input, { request, named }, options);
-  const headers = { ...answer.headers };
+  const validatedParameters = parseParameters(operation.parameters ?? {}, { ...Object.fromEntries(query), ...parameters });
+  const { body, bodyWarning } = await readJsonBody(operation, request);
+  const timeout = operation.method === 'GET' ? parseSilenceTimeout(request.headers['prefer'], operation.waitSeconds) : undefined;
+  const input: ValidatedInput = {
+    parameters: validatedParameters,
+    body,
+    signal: request.signal,
+    accept: request.headers['accept'],
+    timeout,
+  };
+  const warning = (await settleBeforeOperation(operation, input, requestedBrokerId, options)) ?? bodyWarning;
+  const response = await dispatchOperation(operation, input, { request, requestedBrokerId }, options);
+  const headers = { ...response.headers };
   if (warning !== undefined) headers['blumfeld-warning'] = warning.replaceAll(/[^ -~]/g, '?');
-  if (timeout?.silentIds.size) headers['blumfeld-silent'] = [...timeout.silentIds].sort((a, b) => a - b).join(', ');
-  return { ...answer, headers };
+  if (timeout?.unresponsiveBrokerIds.size)
+    headers['blumfeld-silent'] = [...timeout.unresponsiveBrokerIds].sort((a, b) => a - b).join(', ');
+  return { ...response, headers };
 }
 
-function settledFor(operation: Operation, { parameters, timeout }: Checked, named: string | undefined, options: ControlOptions) {
-  const { settles = worksWithAnyKafka(operation) } = operation;
-  if (options.anyKafka !== undefined || !(typeof settles === 'boolean' ? settles : settles(parameters))) return undefined;
-  const actors = actorsOf(options.actors, named).map((actor) => logging(actor, options));
-  const { topic } = parameters as { readonly topic?: string };
-  const settling = settle(actors, options.isCluster && named === undefined, topic, timeout);
-  if (timeout === undefined) return settling;
-  return withinShare('settling', timeout, settling, formatPendingWorkWarning(['the brokers are still working on them']));
-}
-
-/** `named`: the only broker that performs the operation. */
-async function performed(
+function settleBeforeOperation(
   operation: Operation,
-  input: Checked,
-  { request, named }: { readonly request: HttpRequest; readonly named: string | undefined },
+  { parameters, timeout }: ValidatedInput,
+  requestedBrokerId: string | undefined,
+  options: ControlOptions,
+) {
+  const { waitsForPendingWork = worksWithAnyKafka(operation) } = operation;
+  if (
+    options.externalKafka !== undefined ||
+    !(typeof waitsForPendingWork === 'boolean' ? waitsForPendingWork : waitsForPendingWork(parameters))
+  )
+    return undefined;
+  const brokers = selectBrokers(options.brokers, requestedBrokerId).map((broker) => withErrorLogging(broker, options));
+  const { topic } = parameters as { readonly topic?: string };
+  const pendingWarning = settleBrokers(brokers, options.isCluster && requestedBrokerId === undefined, topic, timeout);
+  if (timeout === undefined) return pendingWarning;
+  return withPartialTimeout(
+    'settling',
+    timeout,
+    pendingWarning,
+    formatPendingWorkWarning(['the brokers are still working on them']),
+  );
+}
+
+/** `requestedBrokerId`: the only broker that performs the operation. */
+async function dispatchOperation(
+  operation: Operation,
+  input: ValidatedInput,
+  { request, requestedBrokerId }: { readonly request: HttpRequest; readonly requestedBrokerId: string | undefined },
   options: ControlOptions,
 ): Promise<HttpAnswer> {
   if (operation.runsOn === 'registry')
-    return json(200, await unlessSilent(operation.run(options.registry, input), options.registry, input.timeout));
+    return buildJsonResponse(
+      200,
+      await withRegistrySilenceTimeout(operation.run(options.registry, input), options.registry, input.timeout),
+    );
   if (options.cluster !== undefined && operation.runsOn === 'restorable') {
-    if (named !== undefined)
-      throw new Failure('conflict', `this operation applies to the whole cluster; leave out broker=${named}`);
-    return json(200, await operation.run(options.cluster, input));
+    if (requestedBrokerId !== undefined)
+      throw new Failure('conflict', `this operation applies to the whole cluster; leave out broker=${requestedBrokerId}`);
+    return buildJsonResponse(200, await operation.run(options.cluster, input));
   }
-  const all = options.actors.map((actor) => logging(actor, options));
-  const actors = actorsOf(all, named);
-  const [first] = actors;
-  const isAlone = !options.isCluster || named !== undefined;
+  const allBrokers = options.brokers.map((broker) => withErrorLogging(broker, options));
+  const brokers = selectBrokers(allBrokers, requestedBrokerId);
+  const [firstBroker] = brokers;
+  const isSingleBroker = !options.isCluster || requestedBrokerId !== undefined;
   if (operation.format === 'lines') {
-    const things =
-      isAlone && first !== undefined ? await first.act(operation, input) : await streamOfAll(actors, operation, input, options);
-    return { status: 200, headers: { 'content-type': operation.contentType }, body: lines(things as AsyncIterable<unknown>) };
+    const items =
+      isSingleBroker && firstBroker !== undefined
+        ? await firstBroker.runOperation(operation, input)
+        : await streamFromCluster(brokers, operation, input, options);
+    return {
+      status: 200,
+      headers: { 'content-type': operation.contentType },
+      body: toJsonLines(items as AsyncIterable<unknown>),
+    };
   }
-  const answer =
-    isAlone && first !== undefined ? await first.act(operation, input) : await actOfAll(actors, operation, input, options);
-  const behind = operation.changesMetadata === true && options.anyKafka === undefined ? await catchUp(all) : [];
-  for (const id of behind) {
-    const change = `${request.method} ${request.target.split('?')[0]}`;
-    options.log.warn(`broker ${id} has not caught up with ${change}; the change is stored, but its clients may not see it yet`);
+  const response =
+    isSingleBroker && firstBroker !== undefined
+      ? await firstBroker.runOperation(operation, input)
+      : await runOnCluster(brokers, operation, input, options);
+  const laggingBrokerIds =
+    operation.changesMetadata === true && options.externalKafka === undefined ? await waitForMetadataCatchUp(allBrokers) : [];
+  for (const id of laggingBrokerIds) {
+    const requestLine = `${request.method} ${request.target.split('?')[0]}`;
+    options.log.warn(
+      `broker ${id} has not caught up with ${requestLine}; the change is stored, but its clients may not see it yet`,
+    );
   }
-  if (operation.format === 'text') return written(answer as Text);
-  return json(operation.isUnavailable?.(answer) === true ? 503 : 200, answer);
+  if (operation.format === 'text') return buildTextResponse(response as TextResponse);
+  return buildJsonResponse(operation.isUnavailable?.(response) === true ? 503 : 200, response);
 }
 
-async function streamOfAll(actors: readonly Actor[], operation: Operation, input: Checked, options: ControlOptions) {
-  if (operation.together === undefined) return streamTogether(actors, operation, input);
-  return streamed((await actOfAll(actors, operation, input, options)) as AsyncIterable<unknown>, input.signal, options);
-}
-
-async function actOfAll(actors: readonly Actor[], operation: Operation, input: Checked, { cluster }: ControlOptions) {
-  const sourceOf: SourceOf = (given) => cluster?.getDataSource(given, actors) ?? Promise.reject(new Error('there is no cluster'));
-  if (operation.runsOn === 'source' && operation.together === undefined) return operation.run(await sourceOf(input), input);
-  const parameters = { ...input.parameters, ...operation.forAll?.() };
-  if (operation.together === undefined) return actTogether(actors, operation, { ...input, parameters });
-  const acts = actors.map(
-    (actor): Act =>
-      (parameters, signal) =>
-        actor.act(operation, { ...input, parameters, signal }),
+async function streamFromCluster(
+  brokers: readonly ControlledBroker[],
+  operation: Operation,
+  input: ValidatedInput,
+  options: ControlOptions,
+) {
+  if (operation.runAcrossBrokers === undefined) return streamFromAllBrokers(brokers, operation, input);
+  return withStreamErrorLogging(
+    (await runOnCluster(brokers, operation, input, options)) as AsyncIterable<unknown>,
+    input.signal,
+    options,
   );
-  return operation.together(acts, input, sourceOf);
 }
 
-function written({ contentType, pieces }: Text): HttpAnswer {
-  return { status: 200, headers: { 'content-type': contentType }, body: chunksOf(pieces) };
+async function runOnCluster(
+  brokers: readonly ControlledBroker[],
+  operation: Operation,
+  input: ValidatedInput,
+  { cluster }: ControlOptions,
+) {
+  const createSource: ClusterSourceFactory = (sourceInput) =>
+    cluster?.getDataSource(sourceInput, brokers) ?? Promise.reject(new Error('there is no cluster'));
+  if (operation.runsOn === 'source' && operation.runAcrossBrokers === undefined)
+    return operation.run(await createSource(input), input);
+  const parameters = { ...input.parameters, ...operation.createSharedParameters?.() };
+  if (operation.runAcrossBrokers === undefined) return runOnAllBrokers(brokers, operation, { ...input, parameters });
+  const brokerRunners = brokers.map(
+    (broker): BrokerRunner =>
+      (parameters, signal) =>
+        broker.runOperation(operation, { ...input, parameters, signal }),
+  );
+  return operation.runAcrossBrokers(brokerRunners, input, createSource);
+}
+
+function buildTextResponse({ contentType, pieces: chunks }: TextResponse): HttpAnswer {
+  return { status: 200, headers: { 'content-type': contentType }, body: toAsyncChunks(chunks) };
 }
 
 /** Sends a response in pieces, so that the broker can process other requests between two pieces. */
-async function* chunksOf(pieces: Iterable<string>): AsyncGenerator<string> {
-  yield* pieces;
+async function* toAsyncChunks(chunks: Iterable<string>): AsyncGenerator<string> {
+  yield* chunks;
 }
 
-async function* lines(things: AsyncIterable<unknown>): AsyncGenerator<string> {
-  for await (const thing of things) yield `${JSON.stringify(thing)}\n`;
+async function* toJsonLines(items: AsyncIterable<unknown>): AsyncGenerator<string> {
+  for await (const item of items) yield `${JSON.stringify(item)}\n`;
 }
 
-async function bodyOf(operation: Operation, request: HttpRequest): Promise<{ body: unknown; bodyWarning?: string }> {
+async function readJsonBody(operation: Operation, request: HttpRequest): Promise<{ body: unknown; bodyWarning?: string }> {
   const { maxBodyBytes = MAX_BODY_BYTES } = operation;
   const bytes = await request.body(maxBodyBytes);
   if (bytes === undefined) throw new Failure('too-large', `the body is longer than ${maxBodyBytes} bytes`);
@@ -268,13 +334,13 @@ async function bodyOf(operation: Operation, request: HttpRequest): Promise<{ bod
   return { body, bodyWarning: 'The body is not UTF-8, so some characters were replaced; send it as UTF-8' };
 }
 
-const json = (status: number, value: unknown, headers: HttpAnswer['headers'] = {}): HttpAnswer => ({
+const buildJsonResponse = (status: number, value: unknown, headers: HttpAnswer['headers'] = {}): HttpAnswer => ({
   status,
   headers: { ...headers, 'content-type': 'application/json' },
-  body: hasLongStrings(value) ? piecesOf(value) : `${JSON.stringify(value)}\n`,
+  body: hasLongStrings(value) ? toJsonChunks(value) : `${JSON.stringify(value)}\n`,
 });
 
-async function* piecesOf(value: unknown): AsyncGenerator<string> {
+async function* toJsonChunks(value: unknown): AsyncGenerator<string> {
   yield* stringifyInChunks(value);
   yield '\n';
 }

@@ -1,20 +1,20 @@
 /** The OpenAPI 3.1 document, computed from the table of operations. */
 import { type TSchema, Type } from 'typebox';
-import { strict } from './checking.ts';
-import { FAILURES } from './failure.ts';
+import { toStrictSchema } from './checking.ts';
+import { FAILURES_BY_CODE } from './failure.ts';
 import type { Operation } from './operation.ts';
-import { fullPathOf } from './routing.ts';
+import { getOperationPath } from './routing.ts';
 
-export interface About {
+export interface OpenApiOptions {
   readonly version: string;
   readonly isCluster: boolean;
   /** Whether every request needs the token, not only requests that change something. */
   readonly isSecured: boolean;
 }
 
-const PROBLEM = Type.Object({
+const PROBLEM_SCHEMA = Type.Object({
   error: Type.Object({
-    code: Type.Enum(Object.keys(FAILURES)),
+    code: Type.Enum(Object.keys(FAILURES_BY_CODE)),
     message: Type.String({ description: 'What is wrong and how to fix it, for people to read' }),
     referral: Type.Optional(Type.Object({ brokerId: Type.Integer({ description: 'The broker to ask' }), reason: Type.String() })),
     sawNothing: Type.Optional(Type.Boolean({ description: 'A wait has seen no request of the awaited API' })),
@@ -27,7 +27,7 @@ const PROBLEM = Type.Object({
   ),
 });
 
-const OF_BROKER = {
+const BROKER_PARAMETER = {
   name: 'broker',
   in: 'query',
   required: false,
@@ -35,27 +35,30 @@ const OF_BROKER = {
   schema: { type: 'integer' },
 };
 
-const descriptionOf = ({
+const buildApiDescription = ({
   isSecured,
-}: About): string => `Controls and inspects this broker. ${isSecured ? 'All requests' : 'Requests that change something'} need the token of the ready line, as a bearer token.
+}: OpenApiOptions): string => `Controls and inspects this broker. ${isSecured ? 'All requests' : 'Requests that change something'} need the token of the ready line, as a bearer token.
 Responses are JSON. Streams are NDJSON: one JSON value per line. All errors have the same schema.
 With the header \`Prefer: wait=2\`, a GET request waits at most 2 seconds for a node that does not respond. The header \`Blumfeld-Silent\` of the response then names the brokers that it has left out.`;
 
-export function documentOf(operations: readonly Operation[], about: About): object {
+export function buildOpenApiDocument(operations: readonly Operation[], options: OpenApiOptions): object {
   const paths: Record<string, Record<string, object>> = {};
   for (const operation of operations) {
-    const path = fullPathOf(operation);
-    paths[path] = { ...paths[path], [operation.method.toLowerCase()]: described(operation, about) };
+    const path = getOperationPath(operation);
+    paths[path] = { ...paths[path], [operation.method.toLowerCase()]: describeOperation(operation, options) };
   }
   return {
     openapi: '3.1.0',
-    info: { title: 'Blumfeld', version: about.version, description: descriptionOf(about) },
+    info: { title: 'Blumfeld', version: options.version, description: buildApiDescription(options) },
     servers: [{ url: '/' }],
     paths,
     components: {
-      schemas: { Problem: PROBLEM },
+      schemas: { Problem: PROBLEM_SCHEMA },
       responses: Object.fromEntries(
-        Object.entries(FAILURES).map(([code, { when }]) => [code, { description: when, content: PROBLEM_CONTENT }]),
+        Object.entries(FAILURES_BY_CODE).map(([code, { when: description }]) => [
+          code,
+          { description, content: PROBLEM_CONTENT },
+        ]),
       ),
       securitySchemes: { token: { type: 'http', scheme: 'bearer' } },
     },
@@ -64,54 +67,61 @@ export function documentOf(operations: readonly Operation[], about: About): obje
 
 const PROBLEM_CONTENT = { 'application/json': { schema: { $ref: '#/components/schemas/Problem' } } };
 
-function described(operation: Operation, { isCluster, isSecured }: About): object {
-  const { summary, description, changes, body, contentType, example } = operation;
-  const sent = { schema: strict(body), ...(example?.body === undefined ? {} : { example: example.body }) };
-  const answer = { description: 'Done', content: { [contentType]: { schema: answerOf(operation, isCluster) } } };
+function describeOperation(operation: Operation, { isCluster, isSecured }: OpenApiOptions): object {
+  const { summary, description, isMutating, body, contentType, example } = operation;
+  const requestContent = { schema: toStrictSchema(body), ...(example?.body === undefined ? {} : { example: example.body }) };
+  const successResponse = {
+    description: 'Done',
+    content: { [contentType]: { schema: buildResponseSchema(operation, isCluster) } },
+  };
   return {
-    operationId: nameOf(operation),
+    operationId: toOperationId(operation),
     summary,
     ...(description === undefined ? {} : { description }),
-    ...(changes || isSecured ? { security: [{ token: [] }] } : {}),
-    parameters: [...parametersOf(operation), ...(isCluster && operation.runsOn !== 'restorable' ? [OF_BROKER] : [])],
-    ...(body === undefined ? {} : { requestBody: { required: true, content: { 'application/json': sent } } }),
+    ...(isMutating || isSecured ? { security: [{ token: [] }] } : {}),
+    parameters: [...describeParameters(operation), ...(isCluster && operation.runsOn !== 'restorable' ? [BROKER_PARAMETER] : [])],
+    ...(body === undefined ? {} : { requestBody: { required: true, content: { 'application/json': requestContent } } }),
     responses: {
-      200: answer,
-      ...(operation.isUnavailable === undefined ? {} : { 503: answer }),
+      200: successResponse,
+      ...(operation.isUnavailable === undefined ? {} : { 503: successResponse }),
       default: { description: 'The operation failed', content: PROBLEM_CONTENT },
     },
   };
 }
 
 /** The schema of the response. A cluster lists the responses of its brokers, unless the operation merges them. */
-function answerOf({ answer, format, merge, actsOnce, runsOn, together }: Operation, isCluster: boolean): TSchema {
-  if (isCluster && format === 'lines') return Type.Intersect([answer, Type.Object({ broker: Type.Optional(Type.Integer()) })]);
+function buildResponseSchema(
+  { responseSchema, format, merge, runsOnce, runsOn, runAcrossBrokers }: Operation,
+  isCluster: boolean,
+): TSchema {
+  if (isCluster && format === 'lines')
+    return Type.Intersect([responseSchema, Type.Object({ broker: Type.Optional(Type.Integer()) })]);
   if (
     !isCluster ||
     runsOn === 'restorable' ||
     runsOn === 'source' ||
-    together !== undefined ||
+    runAcrossBrokers !== undefined ||
     merge !== undefined ||
-    (actsOnce ?? false) !== false ||
+    (runsOnce ?? false) !== false ||
     format === 'text'
   )
-    return answer;
-  const error = Type.Optional(PROBLEM.properties.error);
-  const each = Type.Object({ broker: Type.Integer(), answer: Type.Optional(answer), error });
-  return Type.Union([Type.Object({ brokers: Type.Array(each) }), answer]);
+    return responseSchema;
+  const error = Type.Optional(PROBLEM_SCHEMA.properties.error);
+  const brokerResultSchema = Type.Object({ broker: Type.Integer(), answer: Type.Optional(responseSchema), error });
+  return Type.Union([Type.Object({ brokers: Type.Array(brokerResultSchema) }), responseSchema]);
 }
 
-function parametersOf({ path, parameters = {}, example }: Operation): object[] {
+function describeParameters({ path, parameters = {}, example }: Operation): object[] {
   const examples: Readonly<Record<string, unknown>> = example?.parameters ?? {};
-  const required = new Set(Type.Object(parameters).required);
+  const requiredNames = new Set(Type.Object(parameters).required);
   return Object.entries(parameters).map(([name, schema]) => {
-    const { description, ...rest } = schema as TSchema & { readonly description?: string };
+    const { description, ...valueSchema } = schema as TSchema & { readonly description?: string };
     return {
       name,
       in: path.includes(`{${name}}`) ? 'path' : 'query',
-      required: required.has(name),
+      required: requiredNames.has(name),
       ...(description === undefined ? {} : { description }),
-      schema: rest,
+      schema: valueSchema,
       ...(examples[name] === undefined ? {} : { example: examples[name] }),
     };
   });
@@ -121,12 +131,12 @@ function parametersOf({ path, parameters = {}, example }: Operation): object[] {
  * Names an operation: `GET topics/{topic}/messages` is `getTopicsByTopicMessages`. Generated clients use this name for their
  * function.
  */
-function nameOf({ method, path }: Operation): string {
+function toOperationId({ method, path }: Operation): string {
   const words = path.split(/[/-]/).filter((word) => word !== '');
   return (
     method.toLowerCase() +
-    words.map((word) => capital(word.replace(/^\{(.*)\}$/, (_, name: string) => `By${capital(name)}`))).join('')
+    words.map((word) => capitalize(word.replace(/^\{(.*)\}$/, (_, name: string) => `By${capitalize(name)}`))).join('')
   );
 }
 
-const capital = (word: string): string => word.charAt(0).toUpperCase() + word.slice(1);
+const capitalize = (word: string): string => word.charAt(0).toUpperCase() + word.slice(1);

@@ -4,7 +4,7 @@ import { type ErrorFields, Refusal } from '../wire/refusal.ts';
 import { isError } from '../basics/thrown.ts';
 
 /** Error codes for programs. `when` is the description in the OpenAPI document. */
-export const FAILURES = {
+export const FAILURES_BY_CODE = {
   invalid: { status: 400, when: 'The request is invalid; the message says what to change' },
   unauthorized: { status: 401, when: 'The token is missing or wrong' },
   forbidden: {
@@ -21,7 +21,7 @@ export const FAILURES = {
   failed: { status: 500, when: 'An internal error; the log of the broker may have details' },
 } as const satisfies Record<string, { readonly status: number; readonly when: string }>;
 
-export type FailureCode = keyof typeof FAILURES;
+export type FailureCode = keyof typeof FAILURES_BY_CODE;
 
 /** An error response. The message is for people. */
 export class Failure extends Error {
@@ -38,11 +38,11 @@ export class Failure extends Error {
   }
 }
 
-export function failureOf(thrown: unknown): Failure {
-  if (thrown instanceof Failure) return thrown;
-  if (thrown instanceof Refusal) return new Failure(thrown.kind, thrown.message, thrown.fields);
-  if (thrown instanceof SettingsError) return new Failure('invalid', thrown.message);
+export function toFailure(error: unknown): Failure {
+  if (error instanceof Failure) return error;
+  if (error instanceof Refusal) return new Failure(error.kind, error.message, error.fields);
+  if (error instanceof SettingsError) return new Failure('invalid', error.message);
   // For example, a full disk.
-  if (isError(thrown) && thrown.name === 'StorageFailure') return new Failure('failed', thrown.message);
+  if (isError(error) && error.name === 'StorageFailure') return new Failure('failed', error.message);
   return new Failure('failed', 'the broker failed to do this; its log has details');
 }

@@ -25,7 +25,7 @@ import type { SilenceTimeout } from './silence-timeout.ts';
 import type { SchemaRegistry } from '../registry/client/schema-registry.ts';
 import type { InspectionSource } from '../lab/sources/source.ts';
 
-interface Described<P extends TProperties, B extends TSchema> {
+interface BaseOperationDefinition<P extends TProperties, B extends TSchema> {
   readonly method: 'GET' | 'POST' | 'PUT' | 'DELETE';
   /** The path relative to `/api/`, or relative to the root if it starts with a slash. `{name}` is a parameter. */
   readonly path: string;
@@ -34,14 +34,14 @@ interface Described<P extends TProperties, B extends TSchema> {
   /** More details for the OpenAPI document, in sentences. */
   readonly description?: string;
   /** True if the operation changes something and therefore needs the token. Always false for GET. */
-  readonly changes: boolean;
+  readonly isMutating: boolean;
   /** True if the controller stores the change. The response then waits until the brokers have received it. */
   readonly changesMetadata?: boolean;
   /**
    * Whether the operation first waits until the brokers show all that clients have been told is done (`lab/settling.ts`).
    * Default: true for the operations that work with any Kafka cluster, since they read its state.
    */
-  readonly settles?: boolean | ((parameters: object) => boolean);
+  readonly waitsForPendingWork?: boolean | ((parameters: object) => boolean);
   /** True if `blumfeld console` leaves the operation out, although it works with any Kafka cluster. */
   readonly isForTests?: boolean;
   /** The wait for a silent node if the request has no `Prefer: wait`. Default: until the requests to that node time out. */
@@ -50,9 +50,9 @@ interface Described<P extends TProperties, B extends TSchema> {
    * Which brokers of a cluster run the operation. `true`: only one, for example to change the metadata, which the controller does
    * for all. `in each process`: one broker of each process, for example to advance the clock. Default: all brokers.
    */
-  readonly actsOnce?: boolean | 'in each process';
+  readonly runsOnce?: boolean | 'in each process';
   /** More parameters for the brokers if all brokers of a cluster run the operation. */
-  forAll?(): Readonly<Record<string, unknown>>;
+  createSharedParameters?(): Readonly<Record<string, unknown>>;
   /** Parameters in the path and in the query. Strings are converted to the types of the schemas. */
   readonly parameters?: P;
   /** Without a schema, the body must be empty. Objects reject properties that are not in their schema. */
@@ -63,16 +63,16 @@ interface Described<P extends TProperties, B extends TSchema> {
    * An example for the OpenAPI document, which a test also sends. The test's broker has a topic `orders` with records in
    * partition 0, and a group `billing` that has read these records. Necessary if a parameter or the body is required.
    */
-  readonly example?: Example<P, B>;
+  readonly example?: OperationExample<P, B>;
 }
 
-export interface Example<P extends TProperties, B extends TSchema> {
+export interface OperationExample<P extends TProperties, B extends TSchema> {
   readonly parameters?: Partial<Static<TObject<P>>>;
   readonly body?: Static<B>;
 }
 
 /** The input of any operation. It has been checked against the schemas of that operation. */
-export interface Checked {
+export interface ValidatedInput {
   readonly parameters: object;
   readonly body: unknown;
   /** Aborted when the client has closed its connection. */
@@ -83,172 +83,192 @@ export interface Checked {
   readonly timeout?: SilenceTimeout | undefined;
 }
 
-export interface Input<P extends TProperties, B extends TSchema> extends Checked {
+export interface OperationInput<P extends TProperties, B extends TSchema> extends ValidatedInput {
   readonly parameters: Static<TObject<P>>;
   readonly body: Static<B>;
 }
 
 /** A response in a format other than JSON. It is sent in pieces, so that other requests can be processed in between. */
-export interface Text {
+export interface TextResponse {
   readonly contentType: string;
   readonly pieces: Iterable<string>;
 }
 
 /** Like `T`, but lists may be read-only, and optional properties may be undefined. */
-export type Sent<T> = T extends readonly (infer E)[]
-  ? readonly Sent<E>[]
+export type ResponseValue<T> = T extends readonly (infer E)[]
+  ? readonly ResponseValue<E>[]
   : T extends object
-    ? { readonly [K in keyof T]: object extends Pick<T, K> ? Sent<T[K]> | undefined : Sent<T[K]> }
+    ? { readonly [K in keyof T]: object extends Pick<T, K> ? ResponseValue<T[K]> | undefined : ResponseValue<T[K]> }
     : T;
 
 /** Runs an operation on one broker of a cluster. */
-export type Act<G = object> = (parameters: G, signal: AbortSignal) => Promise<unknown>;
+export type BrokerRunner<TParameters = object> = (parameters: TParameters, signal: AbortSignal) => Promise<unknown>;
 
 /** Returns all brokers of a cluster as one source, for one request. */
-export type SourceOf = (input: Checked) => Promise<InspectionSource>;
+export type ClusterSourceFactory = (input: ValidatedInput) => Promise<InspectionSource>;
 
-interface Answered<P extends TProperties, B extends TSchema, A extends TSchema> extends Described<P, B> {
-  readonly answer: A;
+interface JsonOperationDefinition<P extends TProperties, B extends TSchema, A extends TSchema>
+  extends BaseOperationDefinition<P, B> {
+  readonly responseSchema: A;
   /** Merges the responses of all brokers of a cluster. By default, the response is a list with the response of each broker. */
-  merge?(answers: readonly Static<A>[], brokers: readonly number[]): Sent<Static<A>>;
+  merge?(responses: readonly Static<A>[], brokers: readonly number[]): ResponseValue<Static<A>>;
   /** Coordinates the brokers of a cluster, for operations that need more than one response from each broker. */
-  together?(brokers: readonly Act<Static<TObject<P>>>[], input: Input<P, B>, sourceOf: SourceOf): Promise<Sent<Static<A>>>;
-  /** The response for a broker that is not running. `waitsFor`: why it cannot start, if that is known. Default: an error. */
-  readonly whileDown?: (waitsFor?: string) => Sent<Static<A>>;
+  runAcrossBrokers?(
+    brokers: readonly BrokerRunner<Static<TObject<P>>>[],
+    input: OperationInput<P, B>,
+    createSource: ClusterSourceFactory,
+  ): Promise<ResponseValue<Static<A>>>;
+  /** The response for a broker that is not running. `startupBlocker`: why it cannot start, if that is known. Default: an error. */
+  readonly respondWhileDown?: (startupBlocker?: string) => ResponseValue<Static<A>>;
   /** True: respond with status 503. */
-  isUnavailable?(answer: Static<A>): boolean;
+  isUnavailable?(response: Static<A>): boolean;
 }
 
-interface Answering<P extends TProperties, B extends TSchema, A extends TSchema> extends Answered<P, B, A> {
-  run(laboratory: Laboratory, input: Input<P, B>): Sent<Static<A>> | Promise<Sent<Static<A>>>;
+interface BrokerOperationDefinition<P extends TProperties, B extends TSchema, A extends TSchema>
+  extends JsonOperationDefinition<P, B, A> {
+  run(laboratory: Laboratory, input: OperationInput<P, B>): ResponseValue<Static<A>> | Promise<ResponseValue<Static<A>>>;
   /** Does the same with any Kafka cluster. */
-  runOnKafka?(kafka: Kafka, input: Input<P, B>): Promise<Sent<Static<A>>>;
+  runOnKafka?(kafka: Kafka, input: OperationInput<P, B>): Promise<ResponseValue<Static<A>>>;
 }
 
-interface Administering<P extends TProperties, B extends TSchema, A extends TSchema> extends Answered<P, B, A> {
-  run(kafka: Kafka, input: Input<P, B>): Promise<Sent<Static<A>>>;
+interface KafkaOperationDefinition<P extends TProperties, B extends TSchema, A extends TSchema>
+  extends JsonOperationDefinition<P, B, A> {
+  run(kafka: Kafka, input: OperationInput<P, B>): Promise<ResponseValue<Static<A>>>;
 }
 
-interface Writing<P extends TProperties, B extends TSchema> extends Described<P, B> {
+interface TextOperationDefinition<P extends TProperties, B extends TSchema> extends BaseOperationDefinition<P, B> {
   /** The usual content type, without parameters. */
   readonly contentType: string;
-  run(laboratory: Laboratory, input: Input<P, B>): Promise<Text>;
-  merge(answers: readonly Text[], brokers: readonly number[]): Text;
+  run(laboratory: Laboratory, input: OperationInput<P, B>): Promise<TextResponse>;
+  merge(responses: readonly TextResponse[], brokers: readonly number[]): TextResponse;
 }
 
-interface Streaming<P extends TProperties, B extends TSchema, A extends TSchema, T = Laboratory> extends Described<P, B> {
+interface StreamOperationDefinition<P extends TProperties, B extends TSchema, A extends TSchema, T = Laboratory>
+  extends BaseOperationDefinition<P, B> {
   /** The schema of one line. */
-  readonly answer: A;
+  readonly responseSchema: A;
   /** Ends when the signal is aborted. */
-  run(target: T, input: Input<P, B>): AsyncIterable<Sent<Static<A>>>;
+  run(target: T, input: OperationInput<P, B>): AsyncIterable<ResponseValue<Static<A>>>;
   /** The stream of a whole cluster. By default, the streams of its brokers are merged. */
-  together?(brokers: readonly Act[], input: Input<P, B>, sourceOf: SourceOf): Promise<AsyncIterable<Sent<Static<A>>>>;
+  runAcrossBrokers?(
+    brokers: readonly BrokerRunner[],
+    input: OperationInput<P, B>,
+    createSource: ClusterSourceFactory,
+  ): Promise<AsyncIterable<ResponseValue<Static<A>>>>;
 }
 
 /** What an operation runs on. */
-type Runner =
+type OperationRunner =
   /** A broker of Blumfeld. */
-  | { readonly runsOn: 'broker'; run(laboratory: Laboratory, input: Checked): unknown }
+  | { readonly runsOn: 'broker'; run(laboratory: Laboratory, input: ValidatedInput): unknown }
   /** Any Kafka cluster, only with Kafka's protocol. */
-  | { readonly runsOn: 'kafka'; run(kafka: Kafka, input: Checked): unknown }
+  | { readonly runsOn: 'kafka'; run(kafka: Kafka, input: ValidatedInput): unknown }
   /** A broker of Blumfeld, or any Kafka cluster in another way. */
   | {
       readonly runsOn: 'broker or kafka';
-      run(laboratory: Laboratory, input: Checked): unknown;
-      runOnKafka(kafka: Kafka, input: Checked): unknown;
+      run(laboratory: Laboratory, input: ValidatedInput): unknown;
+      runOnKafka(kafka: Kafka, input: ValidatedInput): unknown;
     }
   /** The partitions and groups of a broker, a whole cluster or any Kafka. */
-  | { readonly runsOn: 'source'; run(source: InspectionSource, input: Checked): unknown }
+  | { readonly runsOn: 'source'; run(source: InspectionSource, input: ValidatedInput): unknown }
   /** A single broker or a whole cluster, but not one broker of a cluster. */
-  | { readonly runsOn: 'restorable'; run(target: Restorable, input: Checked): unknown }
+  | { readonly runsOn: 'restorable'; run(target: Restorable, input: ValidatedInput): unknown }
   /** The schema registry, without a broker. */
-  | { readonly runsOn: 'registry'; run(registry: SchemaRegistry | undefined, input: Checked): unknown };
+  | { readonly runsOn: 'registry'; run(registry: SchemaRegistry | undefined, input: ValidatedInput): unknown };
 
-interface Responding extends Described<TProperties, TSchema> {
-  readonly answer: TSchema;
+interface UntypedOperationDefinition extends BaseOperationDefinition<TProperties, TSchema> {
+  readonly responseSchema: TSchema;
   /**
-   * `json`: one value. `lines`: a stream with one JSON value per line (NDJSON), until either side ends it. `text`: any other
+   * `json`: one value. `lines`: a stream with one JSON value per line (NDJSON), until either side ends it. `defineTextOperation`: any other
    * format.
    */
   readonly format: 'json' | 'lines' | 'text';
   readonly contentType: string;
-  readonly whileDown?: (waitsFor?: string) => unknown;
-  merge?(answers: readonly unknown[], brokers: readonly number[]): unknown;
-  together?(brokers: readonly Act[], input: Checked, sourceOf: SourceOf): Promise<unknown>;
-  isUnavailable?(answer: unknown): boolean;
+  readonly respondWhileDown?: (startupBlocker?: string) => unknown;
+  merge?(responses: readonly unknown[], brokers: readonly number[]): unknown;
+  runAcrossBrokers?(
+    brokers: readonly BrokerRunner[],
+    input: ValidatedInput,
+    createSource: ClusterSourceFactory,
+  ): Promise<unknown>;
+  isUnavailable?(response: unknown): boolean;
 }
 
 /** Any operation in the table. */
-export type Operation = Responding & Runner;
+export type Operation = UntypedOperationDefinition & OperationRunner;
 
-const AS_JSON = { format: 'json', contentType: 'application/json' } as const;
-const AS_LINES = { format: 'lines', contentType: 'application/x-ndjson' } as const;
+const JSON_FORMAT = { format: 'json', contentType: 'application/json' } as const;
+const NDJSON_FORMAT = { format: 'lines', contentType: 'application/x-ndjson' } as const;
 
-const brokerOrKafka = <F>(runOnKafka: F | undefined) =>
+const selectRunner = <F>(runOnKafka: F | undefined) =>
   runOnKafka === undefined ? ({ runsOn: 'broker' } as const) : ({ runsOn: 'broker or kafka', runOnKafka } as const);
 
-export function operation<A extends TSchema, P extends TProperties = TProperties, B extends TSchema = TSchema>(
-  one: Answering<P, B, A>,
+export function defineOperation<A extends TSchema, P extends TProperties = TProperties, B extends TSchema = TSchema>(
+  definition: BrokerOperationDefinition<P, B, A>,
 ): Operation {
-  return { ...one, ...AS_JSON, ...brokerOrKafka(one.runOnKafka) };
+  return { ...definition, ...JSON_FORMAT, ...selectRunner(definition.runOnKafka) };
 }
 
 /** An operation that only uses Kafka's protocol. */
-export function operationOfKafka<A extends TSchema, P extends TProperties = TProperties, B extends TSchema = TSchema>(
-  one: Administering<P, B, A>,
+export function defineKafkaOperation<A extends TSchema, P extends TProperties = TProperties, B extends TSchema = TSchema>(
+  definition: KafkaOperationDefinition<P, B, A>,
 ): Operation {
-  return { ...one, ...AS_JSON, runsOn: 'kafka' };
+  return { ...definition, ...JSON_FORMAT, runsOn: 'kafka' };
 }
 
 /** An operation that applies to a single broker or to a whole cluster, such as a reset. */
-export function operationOfRestorable<A extends TSchema, P extends TProperties = TProperties, B extends TSchema = TSchema>(
-  one: Described<P, B> & {
-    readonly answer: A;
-    run(target: Restorable, input: Input<P, B>): Promise<Sent<Static<A>>>;
+export function defineClusterWideOperation<A extends TSchema, P extends TProperties = TProperties, B extends TSchema = TSchema>(
+  definition: BaseOperationDefinition<P, B> & {
+    readonly responseSchema: A;
+    run(target: Restorable, input: OperationInput<P, B>): Promise<ResponseValue<Static<A>>>;
   },
 ): Operation {
-  return { ...one, ...AS_JSON, runsOn: 'restorable' };
+  return { ...definition, ...JSON_FORMAT, runsOn: 'restorable' };
 }
 
 /** An operation that uses only the schema registry, and no broker. */
-export function operationOfRegistry<A extends TSchema, P extends TProperties = TProperties, B extends TSchema = TSchema>(
-  one: Described<P, B> & {
-    readonly answer: A;
-    run(registry: SchemaRegistry, input: Input<P, B>): Promise<Sent<Static<A>>>;
+export function defineRegistryOperation<A extends TSchema, P extends TProperties = TProperties, B extends TSchema = TSchema>(
+  definition: BaseOperationDefinition<P, B> & {
+    readonly responseSchema: A;
+    run(registry: SchemaRegistry, input: OperationInput<P, B>): Promise<ResponseValue<Static<A>>>;
     /** The response if there is no registry. Default: an error. */
-    readonly withoutRegistry?: Sent<Static<A>>;
+    readonly responseWithoutRegistry?: ResponseValue<Static<A>>;
   },
 ): Operation {
-  const run = async (registry: SchemaRegistry | undefined, input: Input<P, B>): Promise<Sent<Static<A>>> => {
-    if (registry !== undefined) return one.run(registry, input);
-    if (one.withoutRegistry !== undefined) return one.withoutRegistry;
+  const run = async (registry: SchemaRegistry | undefined, input: OperationInput<P, B>): Promise<ResponseValue<Static<A>>> => {
+    if (registry !== undefined) return definition.run(registry, input);
+    if (definition.responseWithoutRegistry !== undefined) return definition.responseWithoutRegistry;
     throw new Failure('missing', 'there is no schema registry; start the broker with --schema-registry 8081');
   };
-  return { ...one, ...AS_JSON, runsOn: 'registry', run };
+  return { ...definition, ...JSON_FORMAT, runsOn: 'registry', run };
 }
 
 /** A stream: each value that `run` yields is sent as a line of JSON. */
-export function stream<A extends TSchema, P extends TProperties = TProperties, B extends TSchema = TSchema>(
-  one: Streaming<P, B, A>,
+export function defineStreamOperation<A extends TSchema, P extends TProperties = TProperties, B extends TSchema = TSchema>(
+  definition: StreamOperationDefinition<P, B, A>,
 ): Operation {
-  return { ...one, ...AS_LINES, runsOn: 'broker' };
+  return { ...definition, ...NDJSON_FORMAT, runsOn: 'broker' };
 }
 
-export const streamOfSource = <A extends TSchema, P extends TProperties>(
-  one: Streaming<P, TSchema, A, InspectionSource>,
+export const defineSourceStreamOperation = <A extends TSchema, P extends TProperties>(
+  definition: StreamOperationDefinition<P, TSchema, A, InspectionSource>,
 ): Operation => ({
-  ...one,
-  ...AS_LINES,
+  ...definition,
+  ...NDJSON_FORMAT,
   runsOn: 'source',
 });
 
-export const operationOfSource = <A extends TSchema, P extends TProperties>(
-  one: Answered<P, TSchema, A> & { run(source: InspectionSource, input: Input<P, TSchema>): Promise<Sent<Static<A>>> },
-): Operation => ({ ...one, ...AS_JSON, runsOn: 'source' });
+export const defineSourceOperation = <A extends TSchema, P extends TProperties>(
+  definition: JsonOperationDefinition<P, TSchema, A> & {
+    run(source: InspectionSource, input: OperationInput<P, TSchema>): Promise<ResponseValue<Static<A>>>;
+  },
+): Operation => ({ ...definition, ...JSON_FORMAT, runsOn: 'source' });
 
 export const worksWithAnyKafka = ({ runsOn }: Operation): boolean => ['kafka', 'broker or kafka', 'source'].includes(runsOn);
 
 /** An operation whose response has a format other than JSON. */
-export function text<P extends TProperties = TProperties, B extends TSchema = TSchema>(one: Writing<P, B>): Operation {
-  return { ...one, format: 'text', answer: Type.String(), runsOn: 'broker' };
+export function defineTextOperation<P extends TProperties = TProperties, B extends TSchema = TSchema>(
+  definition: TextOperationDefinition<P, B>,
+): Operation {
+  return { ...definition, format: 'text', responseSchema: Type.String(), runsOn: 'broker' };
 }

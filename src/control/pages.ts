@@ -3,16 +3,16 @@ import type { HttpAnswer } from '../world/http.ts';
 import { Failure } from './failure.ts';
 
 /** Returns a file of the console by its relative path, or undefined if the file does not exist. */
-export type PageFiles = (name: string) => string | undefined;
+export type ConsoleFileReader = (name: string) => string | undefined;
 
-const TYPES: Readonly<Record<string, string>> = {
+const CONTENT_TYPE_BY_EXTENSION: Readonly<Record<string, string>> = {
   css: 'text/css; charset=utf-8',
   js: 'text/javascript; charset=utf-8',
   svg: 'image/svg+xml',
 };
 
 /** Allows no other origins, and prevents scripts in the contents of records from running. */
-const POLICY = [
+const CONTENT_SECURITY_POLICY = [
   "default-src 'none'",
   "script-src 'self'",
   "style-src 'self'",
@@ -27,50 +27,53 @@ const POLICY = [
  * The worker that decodes records. Its libraries compile functions from schemas, which needs `unsafe-eval`. Its policy allows no
  * network requests, so that the worker can only communicate with the page.
  */
-const DECODER = /^\/assets\/decoder-\w+\.js$/;
+const DECODER_PATH_PATTERN = /^\/assets\/decoder-\w+\.js$/;
 const DECODER_POLICY = "default-src 'none'; script-src 'self' 'unsafe-eval'";
 
 /** What `blumfeld console` shows, and whether it may change it. */
-export interface AnyKafka {
+export interface ExternalKafkaConsoleOptions {
   readonly allowsChanges: boolean;
   /** All clusters of the console, if it shows several. */
-  readonly clusters?: readonly ShownCluster[] | undefined;
+  readonly clusters?: readonly ClusterLabel[] | undefined;
   /** Whether the actor also answers the operations for brokers of Blumfeld. */
   readonly isFixture?: boolean;
 }
 
-export interface ShownCluster {
+export interface ClusterLabel {
   readonly name: string;
   /** In CSS. */
   readonly colour?: string | undefined;
 }
 
-const attributesOf = ({ allowsChanges, clusters }: AnyKafka): string =>
+const buildHtmlAttributes = ({ allowsChanges, clusters }: ExternalKafkaConsoleOptions): string =>
   ['data-any-kafka', ...(allowsChanges ? [] : ['data-read-only']), ...(clusters === undefined ? [] : ['data-clusters'])].join(
     ' ',
   );
 
-const NOT_CONSOLE = /^\/(?:api|health|metrics|openapi\.json)(?:\/|$)/;
+const API_PATH_PATTERN = /^\/(?:api|health|metrics|openapi\.json)(?:\/|$)/;
 
-export const isPage = (path: string): boolean => !NOT_CONSOLE.test(path);
+export const isPage = (path: string): boolean => !API_PATH_PATTERN.test(path);
 
-const ASSET = /^\/(assets\/[\w-]+(?:\.[\w-]+)*\.(css|js|svg))$/;
+const ASSET_PATH_PATTERN = /^\/(assets\/[\w-]+(?:\.[\w-]+)*\.(css|js|svg))$/;
 
-/** `anyKafka`: hides what only Blumfeld knows and, unless changes are allowed, everything that changes something. */
-export function pageAt(path: string, files: PageFiles, anyKafka?: AnyKafka): HttpAnswer {
-  const [, name, ending = ''] = ASSET.exec(path) ?? [];
-  const body = files(name ?? 'index.html');
+/** `externalKafka`: hides what only Blumfeld knows and, unless changes are allowed, everything that changes something. */
+export function servePage(path: string, readFile: ConsoleFileReader, externalKafka?: ExternalKafkaConsoleOptions): HttpAnswer {
+  const [, name, extension = ''] = ASSET_PATH_PATTERN.exec(path) ?? [];
+  const body = readFile(name ?? 'index.html');
   if (body === undefined)
     throw new Failure('missing', `there is no ${path}; the console is at /, and /openapi.json lists all other paths`);
   // The names of scripts and styles contain a hash of their contents.
-  const isFinal = /-\w{8}\.(?:css|js)$/.test(path);
+  const isImmutable = /-\w{8}\.(?:css|js)$/.test(path);
   return {
     status: 200,
     headers: {
-      'content-type': name === undefined ? 'text/html; charset=utf-8' : (TYPES[ending] ?? ''),
-      'content-security-policy': DECODER.test(path) ? DECODER_POLICY : POLICY,
-      'cache-control': isFinal ? 'max-age=31536000, immutable' : 'no-cache',
+      'content-type': name === undefined ? 'text/html; charset=utf-8' : (CONTENT_TYPE_BY_EXTENSION[extension] ?? ''),
+      'content-security-policy': DECODER_PATH_PATTERN.test(path) ? DECODER_POLICY : CONTENT_SECURITY_POLICY,
+      'cache-control': isImmutable ? 'max-age=31536000, immutable' : 'no-cache',
     },
-    body: name === undefined && anyKafka !== undefined ? body.replace('<html ', `<html ${attributesOf(anyKafka)} `) : body,
+    body:
+      name === undefined && externalKafka !== undefined
+        ? body.replace('<html ', `<html ${buildHtmlAttributes(externalKafka)} `)
+        : body,
   };
 }

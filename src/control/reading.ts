@@ -6,77 +6,77 @@ import { Refusal } from '../wire/refusal.ts';
 import { getErrorMessage } from '../basics/thrown.ts';
 import { ByteRateLimiter } from '../client/reader/read-rate.ts';
 import { formatHostAndPort } from '../basics/host-and-port.ts';
-import type { Actor } from './acting.ts';
+import type { ControlledBroker } from './acting.ts';
 import { Failure } from './failure.ts';
 import { withSilenceTimeout } from './silent-brokers.ts';
-import { type Operation, operationOfKafka } from './operation.ts';
-import type { AnyKafka } from './pages.ts';
-import { OPERATIONS } from './table.ts';
+import { type Operation, defineKafkaOperation } from './operation.ts';
+import type { ExternalKafkaConsoleOptions } from './pages.ts';
+import { CONTROL_OPERATIONS } from './table.ts';
 import { createRemoteClusterSource } from '../lab/sources/kafka-source.ts';
 
-export interface ReadCluster {
+export interface ExternalClusterIdentity {
   readonly clusterId: string;
   readonly bootstrapServers: string;
   readonly nodeIds: readonly number[];
-  readonly unsupported: readonly (keyof typeof LATER)[];
+  readonly unsupported: readonly (keyof typeof API_BY_OPTIONAL_FEATURE)[];
 }
 
 /** Lists and functions that older releases lack, with the requests that they need. */
-const LATER = {
+const API_BY_OPTIONAL_FEATURE = {
   users: 'describeUserScramCredentials',
   quotas: 'describeClientQuotas',
   'incremental-configs': 'incrementalAlterConfigs',
 } as const;
-const LATER_NAMES = Object.keys(LATER) as (keyof typeof LATER)[];
+const OPTIONAL_FEATURES = Object.keys(API_BY_OPTIONAL_FEATURE) as (keyof typeof API_BY_OPTIONAL_FEATURE)[];
 
-const METADATA = { topics: [], allowAutoTopicCreation: false };
+const METADATA_REQUEST = { topics: [], allowAutoTopicCreation: false };
 
 /** A page should say within seconds that its cluster is silent, not after request.timeout.ms. */
-const SILENCE_MS = 5000;
+const RESPONSE_TIMEOUT_MS = 5000;
 
-function soon<T>(answer: Promise<T>, { clock }: Kafka): Promise<T> {
+function withResponseTimeout<T>(response: Promise<T>, { clock }: Kafka): Promise<T> {
   return new Promise((resolve, reject) => {
-    const silent = new Refusal('unavailable', `The cluster has sent no response for ${SILENCE_MS / 1000} s`);
-    const timer = clock.after(SILENCE_MS, () => reject(silent));
-    answer.then(resolve, reject).finally(() => timer.cancel());
+    const timeoutError = new Refusal('unavailable', `The cluster has sent no response for ${RESPONSE_TIMEOUT_MS / 1000} s`);
+    const timer = clock.after(RESPONSE_TIMEOUT_MS, () => reject(timeoutError));
+    response.then(resolve, reject).finally(() => timer.cancel());
   });
 }
 
 /** These replace the operations of the same paths, which describe a broker of Blumfeld. */
-const OF_CLUSTER = [
-  operationOfKafka({
+const EXTERNAL_CLUSTER_OPERATIONS = [
+  defineKafkaOperation({
     method: 'GET',
     path: 'broker',
     summary: 'Get the id and the brokers of the cluster',
-    changes: false,
-    answer: Type.Object({
+    isMutating: false,
+    responseSchema: Type.Object({
       clusterId: Type.String(),
       bootstrapServers: Type.String({ description: '`host:port` of each broker, separated by commas' }),
       nodeIds: Type.Array(Type.Integer()),
-      unsupported: Type.Array(Type.Enum(LATER_NAMES), {
+      unsupported: Type.Array(Type.Enum(OPTIONAL_FEATURES), {
         description: 'Lists and functions that this release of Kafka does not have',
       }),
     }),
-    run: async (kafka): Promise<ReadCluster> => {
-      const { clusterId, brokers } = await soon(kafka.sendToAnyBroker('metadata', METADATA), kafka);
-      const taken = await Promise.all(LATER_NAMES.map((name) => kafka.supportsApi(LATER[name])));
+    run: async (kafka): Promise<ExternalClusterIdentity> => {
+      const { clusterId, brokers } = await withResponseTimeout(kafka.sendToAnyBroker('metadata', METADATA_REQUEST), kafka);
+      const supportFlags = await Promise.all(OPTIONAL_FEATURES.map((name) => kafka.supportsApi(API_BY_OPTIONAL_FEATURE[name])));
       return {
         clusterId: clusterId ?? '',
         bootstrapServers: brokers.map(formatHostAndPort).join(','),
         nodeIds: brokers.map(({ nodeId }) => nodeId),
-        unsupported: LATER_NAMES.filter((_, index) => taken[index] === false),
+        unsupported: OPTIONAL_FEATURES.filter((_, index) => supportFlags[index] === false),
       };
     },
   }),
-  operationOfKafka({
+  defineKafkaOperation({
     method: 'GET',
     path: '/health',
     summary: 'Check whether a broker of the cluster responds',
-    changes: false,
-    answer: Type.Object({ isReady: Type.Boolean(), reasons: Type.Array(Type.String()) }),
+    isMutating: false,
+    responseSchema: Type.Object({ isReady: Type.Boolean(), reasons: Type.Array(Type.String()) }),
     run: async (kafka) => {
       try {
-        await kafka.sendToAnyBroker('metadata', METADATA);
+        await kafka.sendToAnyBroker('metadata', METADATA_REQUEST);
         return { isReady: true, reasons: [] };
       } catch (error) {
         return { isReady: false, reasons: [getErrorMessage(error)] };
@@ -94,38 +94,44 @@ const ClusterNames = Type.Object({
 });
 
 /** The operations that need no broker of Blumfeld, and for a fixture the others, too. */
-export const operationsOf = ({ clusters = [], isFixture = false }: AnyKafka): readonly Operation[] => [
-  ...OF_CLUSTER,
-  ...OPERATIONS.filter(
+export const listExternalKafkaOperations = ({
+  clusters = [],
+  isFixture = false,
+}: ExternalKafkaConsoleOptions): readonly Operation[] => [
+  ...EXTERNAL_CLUSTER_OPERATIONS,
+  ...CONTROL_OPERATIONS.filter(
     ({ method, path, runsOn, isForTests }) =>
       (isFixture || (runsOn !== 'broker' && runsOn !== 'restorable' && isForTests !== true)) &&
-      !OF_CLUSTER.some((own) => own.method === method && own.path === path),
+      !EXTERNAL_CLUSTER_OPERATIONS.some((override) => override.method === method && override.path === path),
   ),
-  operationOfKafka({
+  defineKafkaOperation({
     method: 'GET',
     path: 'clusters',
     summary: 'List the names of the clusters that the console shows',
     description: 'Empty if it shows a single cluster. Otherwise, all other paths begin with `/clusters/NAME`.',
-    changes: false,
-    answer: ClusterNames,
+    isMutating: false,
+    responseSchema: ClusterNames,
     run: () => Promise.resolve({ clusters }),
   }),
 ];
 
 /** How often a live view requests the end offsets. */
-const POLL_MS = 1000;
+const POLL_INTERVAL_MS = 1000;
 
 /** `byteRate`: the maximum number of bytes that messages are read with in a second. */
-export function actorOfKafka(kafka: Kafka, byteRate: number): Actor {
-  const { careful, forget } = carefully(kafka, new ByteRateLimiter(byteRate, kafka.clock));
+export function createExternalControlledBroker(kafka: Kafka, byteRate: number): ControlledBroker {
+  const { careful: throttledKafka, forget: clearCache } = carefully(kafka, new ByteRateLimiter(byteRate, kafka.clock));
   return {
     id: -1,
-    isElsewhere: true,
-    act: async (operation, input) => {
-      if (operation.changes) forget();
-      const cluster = operation.changes ? kafka : withSilenceTimeout(careful, kafka, input.timeout);
+    isRemote: true,
+    runOperation: async (operation, input) => {
+      if (operation.isMutating) clearCache();
+      const cluster = operation.isMutating ? kafka : withSilenceTimeout(throttledKafka, kafka, input.timeout);
       if (operation.runsOn === 'source')
-        return operation.run(createRemoteClusterSource(cluster, { pollIntervalMs: POLL_MS, signal: input.signal }), input);
+        return operation.run(
+          createRemoteClusterSource(cluster, { pollIntervalMs: POLL_INTERVAL_MS, signal: input.signal }),
+          input,
+        );
       if (operation.runsOn === 'kafka') return operation.run(cluster, input);
       if (operation.runsOn === 'broker or kafka') return operation.runOnKafka(cluster, input);
       throw new Failure('missing', `only brokers of Blumfeld have ${operation.path}`);

@@ -3,43 +3,43 @@ import { basename } from 'node:path';
 import type { PartitionEnd } from '../lab/clearing/clearing.ts';
 import type { OpenWrite } from '../lab/snapshots/former-producers.ts';
 import type { PreResetClientState, DirectoryIdsByReplica, SnapshotNode, StartState } from '../lab/snapshots/node-snapshots.ts';
-import type { Actor } from './acting.ts';
+import type { ControlledBroker } from './acting.ts';
 import { NODE_OPERATIONS } from './operations/nodes.ts';
-import { operationRouter } from './routing.ts';
+import { createOperationRouter } from './routing.ts';
 
-const routeOf = operationRouter(NODE_OPERATIONS);
+const findRoute = createOperationRouter(NODE_OPERATIONS);
 
 /** Its functions reject with a Failure. */
-export function nodeElsewhere(actor: Actor, signal?: AbortSignal): SnapshotNode {
-  const ask = async <T = undefined>(step: string, body: object = {}): Promise<T> => {
-    const { route: operation, parameters } = routeOf('POST', `/api/node/${step}`.split('/'));
+export function createRemoteSnapshotNode(broker: ControlledBroker, signal?: AbortSignal): SnapshotNode {
+  const runStep = async <T = undefined>(step: string, body: object = {}): Promise<T> => {
+    const { route: operation, parameters } = findRoute('POST', `/api/node/${step}`.split('/'));
     const input = { parameters, body, signal: signal ?? new AbortController().signal, accept: undefined };
-    return (await actor.act(operation, input)) as T;
+    return (await broker.runOperation(operation, input)) as T;
   };
   /** The node finds the folder by the name of the snapshot. */
-  const nameOf = ([folder = '']: readonly string[]) => ({ snapshot: basename(folder) });
+  const toSnapshotRequest = ([folder = '']: readonly string[]) => ({ snapshot: basename(folder) });
   return {
-    id: actor.id,
-    hold: (isReplaced) => ask('hold', { isReplaced }),
-    former: () => ask<PreResetClientState>('former'),
-    openWrites: async () => (await ask<{ readonly writes: readonly OpenWrite[] }>('open-writes')).writes,
-    resume: (former) => ask('resume', former),
-    release: () => ask('release'),
-    copy: (folders, part) => ask('copy', { ...nameOf(folders), part }),
-    finish: (folders) => ask('finish', nameOf(folders)),
-    receive: (folders) => ask<DirectoryIdsByReplica>('receive', nameOf(folders)),
-    replaceTopics: (folders, places) => ask('replace-topics', { ...nameOf(folders), places }),
-    raiseFirstLeaderEpoch: async (epoch) => (await ask<{ readonly epoch: number }>('first-leader-epoch', { epoch })).epoch,
-    startState: () => ask<StartState>('start-state'),
-    empty: (start, unused) => ask('empty', { start, unused }),
-    truncate: async (place, validateOnly) =>
-      (await ask<{ readonly endOffset: number }>('truncate', { ...place, validateOnly })).endOffset,
-    raiseLeaderEpoch: ({ topic, partition }) => ask('raise-leader-epoch', { topic, partition }),
-    ends: async (brokerIds) => (await ask<{ readonly ends: readonly PartitionEnd[] }>('ends', { brokerIds })).ends,
-    clear: (ends) => ask('clear', { ends }),
-    undo: () => ask('undo'),
-    activeEpoch: async () => (await ask<{ readonly epoch: number }>('active-epoch')).epoch,
-    metadataOffset: async () => (await ask<{ readonly metadataOffset: number }>('metadata-offset')).metadataOffset,
-    settle: (metadataOffset) => ask('settle', { metadataOffset }),
+    id: broker.id,
+    hold: (isReplaced) => runStep('hold', { isReplaced }),
+    former: () => runStep<PreResetClientState>('former'),
+    openWrites: async () => (await runStep<{ readonly writes: readonly OpenWrite[] }>('open-writes')).writes,
+    resume: (previousState) => runStep('resume', previousState),
+    release: () => runStep('release'),
+    copy: (folders, part) => runStep('copy', { ...toSnapshotRequest(folders), part }),
+    finish: (folders) => runStep('finish', toSnapshotRequest(folders)),
+    receive: (folders) => runStep<DirectoryIdsByReplica>('receive', toSnapshotRequest(folders)),
+    replaceTopics: (folders, logLocations) => runStep('replace-topics', { ...toSnapshotRequest(folders), places: logLocations }),
+    raiseFirstLeaderEpoch: async (epoch) => (await runStep<{ readonly epoch: number }>('first-leader-epoch', { epoch })).epoch,
+    startState: () => runStep<StartState>('start-state'),
+    empty: (startState, unusedNames) => runStep('empty', { start: startState, unused: unusedNames }),
+    truncate: async (target, validateOnly) =>
+      (await runStep<{ readonly endOffset: number }>('truncate', { ...target, validateOnly })).endOffset,
+    raiseLeaderEpoch: ({ topic, partition }) => runStep('raise-leader-epoch', { topic, partition }),
+    ends: async (brokerIds) => (await runStep<{ readonly ends: readonly PartitionEnd[] }>('ends', { brokerIds })).ends,
+    clear: (endOffsets) => runStep('clear', { ends: endOffsets }),
+    undo: () => runStep('undo'),
+    activeEpoch: async () => (await runStep<{ readonly epoch: number }>('active-epoch')).epoch,
+    metadataOffset: async () => (await runStep<{ readonly metadataOffset: number }>('metadata-offset')).metadataOffset,
+    settle: (metadataOffset) => runStep('settle', { metadataOffset }),
   };
 }

@@ -6,66 +6,71 @@ import { createRemoteClusterSource } from '../lab/sources/kafka-source.ts';
 import type { InspectionSource } from '../lab/sources/source.ts';
 import { Refusal } from '../wire/refusal.ts';
 import type { Clock } from '../world/clock.ts';
-import { type Actor, reported } from './acting.ts';
-import { failureOf } from './failure.ts';
-import type { Checked } from './operation.ts';
-import { LATEST_RESET, type LatestReset, OWN_REQUEST } from './operations/nodes.ts';
+import { type ControlledBroker, runAndCaptureResult } from './acting.ts';
+import { toFailure } from './failure.ts';
+import type { ValidatedInput } from './operation.ts';
+import { LATEST_RESET_OPERATION, type LatestReset, KAFKA_REQUEST_OPERATION } from './operations/nodes.ts';
 
-const POLL_MS = 50;
+const POLL_INTERVAL_MS = 50;
 
-export function sourceElsewhere(
-  actors: readonly Actor[],
-  input: Checked,
+export function createRemoteSource(
+  controlledBrokers: readonly ControlledBroker[],
+  input: ValidatedInput,
   world: Pick<Kafka, 'clock' | 'random'>,
 ): InspectionSource {
-  const { clock: machine, random } = world;
+  const { clock: machineClock, random } = world;
   // Tests move the clocks of the brokers, which determine the age of a transaction.
-  let aheadMs = 0;
+  let clockOffsetMs = 0;
   const clock: Clock = {
-    now: () => machine.now() + aheadMs,
-    monotonic: () => machine.monotonic(),
-    after: (delayMs, run) => machine.after(delayMs, run),
-    endOfTurn: (run) => machine.endOfTurn(run),
-    steady: machine.steady,
+    now: () => machineClock.now() + clockOffsetMs,
+    monotonic: () => machineClock.monotonic(),
+    after: (delayMs, run) => machineClock.after(delayMs, run),
+    endOfTurn: (run) => machineClock.endOfTurn(run),
+    steady: machineClock.steady,
   };
-  const askOf = (actor: Actor, groupId?: string): SendRequest =>
+  const createSender = (broker: ControlledBroker, groupId?: string): SendRequest =>
     createRequestSender(capApiVersion, async (request) => {
       const body = { request: request.toString('base64'), groupId };
-      const { response, nowMs } = (await actor.act(OWN_REQUEST, { ...input, parameters: {}, body }).catch((error: unknown) => {
-        const { code, message } = failureOf(error);
-        if (code === 'missing') throw new Refusal(code, message);
-        throw code === 'unavailable' ? createUnavailableError(`broker ${actor.id}`, message) : error;
-      })) as { readonly response: string; readonly nowMs: number };
-      aheadMs = nowMs - machine.now();
+      const { response, nowMs } = (await broker
+        .runOperation(KAFKA_REQUEST_OPERATION, { ...input, parameters: {}, body })
+        .catch((error: unknown) => {
+          const { code, message } = toFailure(error);
+          if (code === 'missing') throw new Refusal(code, message);
+          throw code === 'unavailable' ? createUnavailableError(`broker ${broker.id}`, message) : error;
+        })) as { readonly response: string; readonly nowMs: number };
+      clockOffsetMs = nowMs - machineClock.now();
       return Buffer.from(response, 'base64');
     });
-  const brokers = new Map<number, SingleBrokerClient>();
-  for (const actor of actors)
-    brokers.set(actor.id, {
-      sendToAnyBroker: askOf(actor),
-      sendToCoordinator: (groupId, name, request) => askOf(actor, groupId)(name, request),
+  const brokersById = new Map<number, SingleBrokerClient>();
+  for (const broker of controlledBrokers)
+    brokersById.set(broker.id, {
+      sendToAnyBroker: createSender(broker),
+      sendToCoordinator: (groupId, name, request) => createSender(broker, groupId)(name, request),
     });
-  const kafka = createMultiBrokerClient(() => brokers, { clock, random });
-  const source = createRemoteClusterSource(kafka, { pollIntervalMs: POLL_MS, signal: input.signal });
-  const topicWithResets: InspectionSource['getTopic'] = async (name, indexes) => {
-    const before = await resetOf(name, actors, input);
+  const kafka = createMultiBrokerClient(() => brokersById, { clock, random });
+  const source = createRemoteClusterSource(kafka, { pollIntervalMs: POLL_INTERVAL_MS, signal: input.signal });
+  const readTopicWithResets: InspectionSource['getTopic'] = async (name, indexes) => {
+    const resetBefore = await fetchResetState(name, controlledBrokers, input);
     const topic = await source.getTopic(name, indexes);
-    const after = await resetOf(name, actors, input);
-    const isBeingReplaced = before.isBeingReplaced || after.isBeingReplaced || before.resetNumber !== after.resetNumber;
-    return topic && { ...topic, ...after, isBeingReplaced };
+    const resetAfter = await fetchResetState(name, controlledBrokers, input);
+    const isBeingReplaced =
+      resetBefore.isBeingReplaced || resetAfter.isBeingReplaced || resetBefore.resetNumber !== resetAfter.resetNumber;
+    return topic && { ...topic, ...resetAfter, isBeingReplaced };
   };
-  return { ...source, getTopicWithResetInfo: topicWithResets };
+  return { ...source, getTopicWithResetInfo: readTopicWithResets };
 }
 
 /** Processes share no counter of resets, but a replaced topic starts above all earlier leader epochs. */
-async function resetOf(topic: string, actors: readonly Actor[], input: Checked) {
-  const asked = { ...input, parameters: {}, body: { topic } };
-  const acted = await Promise.all(actors.map((actor) => reported(actor, LATEST_RESET, asked)));
-  const resets = acted.flatMap(({ answer }) => (answer as LatestReset | undefined) ?? []);
-  const replicas = resets.flatMap((one) => one.replicas);
+async function fetchResetState(topic: string, controlledBrokers: readonly ControlledBroker[], input: ValidatedInput) {
+  const resetInput = { ...input, parameters: {}, body: { topic } };
+  const results = await Promise.all(
+    controlledBrokers.map((broker) => runAndCaptureResult(broker, LATEST_RESET_OPERATION, resetInput)),
+  );
+  const resets = results.flatMap(({ answer: response }) => (response as LatestReset | undefined) ?? []);
+  const replicas = resets.flatMap((reset) => reset.replicas);
   return {
     isBeingReplaced: resets.some(({ isUnderWay }) => isUnderWay),
-    resetNumber: replicas.reduce((most, { leaderEpoch }) => Math.max(most, leaderEpoch + 1), 0),
-    getEndOffsetAtReset: (index: number) => replicas.find((one) => one.index === index)?.endOffset,
+    resetNumber: replicas.reduce((maxEpoch, { leaderEpoch }) => Math.max(maxEpoch, leaderEpoch + 1), 0),
+    getEndOffsetAtReset: (index: number) => replicas.find((replica) => replica.index === index)?.endOffset,
   };
 }

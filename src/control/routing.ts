@@ -4,16 +4,17 @@ import { Failure } from './failure.ts';
 import type { Operation } from './operation.ts';
 
 /** The path of an operation from the root of the interface. */
-export const fullPathOf = ({ path }: Operation): string => (path.startsWith('/') ? path : `/api/${path}`);
+export const getOperationPath = ({ path }: Operation): string => (path.startsWith('/') ? path : `/api/${path}`);
 
 /** The router takes a path that is split at each slash, and not decoded. */
-export const operationRouter = (operations: readonly Operation[]): Router<Operation> =>
+export const createOperationRouter = (operations: readonly Operation[]): Router<Operation> =>
   createRouter(operations, {
-    getPathTemplate: (operation) => fullPathOf(operation).split('/'),
-    parseParameter: (part) => (part === '' ? undefined : decodePathSegment(part, (message) => new Failure('invalid', message))),
-    createError: (allowed, method, parts) => {
-      const path = parts.join('/');
-      if (allowed.length === 0) return new Failure('missing', `there is no ${path}; /openapi.json lists all paths`);
-      return new Failure('wrong-method', `${path} supports ${allowed.join(', ')}, not ${method}`);
+    getPathTemplate: (operation) => getOperationPath(operation).split('/'),
+    parseParameter: (segment) =>
+      segment === '' ? undefined : decodePathSegment(segment, (message) => new Failure('invalid', message)),
+    createError: (allowedMethods, method, segments) => {
+      const path = segments.join('/');
+      if (allowedMethods.length === 0) return new Failure('missing', `there is no ${path}; /openapi.json lists all paths`);
+      return new Failure('wrong-method', `${path} supports ${allowedMethods.join(', ')}, not ${method}`);
     },
   });

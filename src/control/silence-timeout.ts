@@ -10,74 +10,74 @@ import { within } from '../world/pause.ts';
 export interface SilenceTimeout {
   readonly waitMs: number;
   /** Gets the ids of the brokers that the request has given up on. */
-  readonly silentIds: Set<number>;
+  readonly unresponsiveBrokerIds: Set<number>;
 }
 
-const WAIT = /(?:^|,)\s*wait\s*=\s*"?([1-9]\d{0,3})"?\s*(?:[,;]|$)/i;
+const PREFER_WAIT_PATTERN = /(?:^|,)\s*wait\s*=\s*"?([1-9]\d{0,3})"?\s*(?:[,;]|$)/i;
 
 /** As RFC 7240 demands, a preference that is not understood is ignored. */
-export function silenceTimeoutOf(prefer: string | undefined, otherwiseSeconds?: number): SilenceTimeout | undefined {
-  const seconds = WAIT.exec(prefer ?? '')?.[1] ?? otherwiseSeconds;
-  return seconds === undefined ? undefined : { waitMs: 1000 * Number(seconds), silentIds: new Set() };
+export function parseSilenceTimeout(preferHeader: string | undefined, defaultSeconds?: number): SilenceTimeout | undefined {
+  const seconds = PREFER_WAIT_PATTERN.exec(preferHeader ?? '')?.[1] ?? defaultSeconds;
+  return seconds === undefined ? undefined : { waitMs: 1000 * Number(seconds), unresponsiveBrokerIds: new Set() };
 }
 
 /** Shares of the wait. One request may go through `settling`, `slow` and `answer`, so their sum is below 1. */
-const SHARES = { settling: 0.2, slow: 0.1, answer: 0.6, again: 0.25, coordinator: 0.7 };
+const TIMEOUT_FRACTIONS = { settling: 0.2, slow: 0.1, answer: 0.6, again: 0.25, coordinator: 0.7 };
 
 /** Tests move the clock of a broker, but not this one. */
-const REAL_TIME: Pick<Clock, 'after'> = {
+const REAL_CLOCK: Pick<Clock, 'after'> = {
   after: (delayMs, run) => {
     const signal = AbortSignal.timeout(Math.ceil(delayMs));
-    const end = (): void => void run();
-    signal.addEventListener('abort', end);
-    return { cancel: () => signal.removeEventListener('abort', end) };
+    const onTimeout = (): void => void run();
+    signal.addEventListener('abort', onTimeout);
+    return { cancel: () => signal.removeEventListener('abort', onTimeout) };
   },
 };
 
-/** Settles as `work` does, or resolves with `otherwise` after a share of the wait. */
-export const withinShare = <T>(
-  share: keyof typeof SHARES,
+/** Settles as `work` does, or resolves with `fallback` after a share of the wait. */
+export const withPartialTimeout = <T>(
+  phase: keyof typeof TIMEOUT_FRACTIONS,
   { waitMs }: SilenceTimeout,
   work: Promise<T>,
-  otherwise: T,
-): Promise<T> => within(REAL_TIME, SHARES[share] * waitMs, work, otherwise);
+  fallback: T,
+): Promise<T> => within(REAL_CLOCK, TIMEOUT_FRACTIONS[phase] * waitMs, work, fallback);
 
 /** The unanswered questions to nodes. Requests share them, so that only the first one waits for a silent node. */
-export class Questions<T> {
-  readonly #open = new Map<string, Promise<T | undefined>>();
-  readonly #overdue = new Set<string>();
+export class SharedProbes<T> {
+  readonly #pendingByKey = new Map<string, Promise<T | undefined>>();
+  readonly #overdueKeys = new Set<string>();
 
   /** Resolves with undefined if the answer is overdue. */
-  ask(nodeId: number, timeout: SilenceTimeout, send: () => Promise<T>): Promise<T | undefined> {
-    const key = keyOf(nodeId, timeout);
-    return getOrAdd(this.#open, key, async () => {
-      const sent = send().finally(() => {
-        this.#open.delete(key);
-        this.#overdue.delete(key);
+  probe(nodeId: number, timeout: SilenceTimeout, send: () => Promise<T>): Promise<T | undefined> {
+    const key = toProbeKey(nodeId, timeout);
+    return getOrAdd(this.#pendingByKey, key, async () => {
+      const pendingResponse = send().finally(() => {
+        this.#pendingByKey.delete(key);
+        this.#overdueKeys.delete(key);
       });
-      const answer = await withinShare<T | undefined>('answer', timeout, sent, undefined);
-      if (answer === undefined && this.#open.has(key)) this.#overdue.add(key);
-      return answer;
+      const response = await withPartialTimeout<T | undefined>('answer', timeout, pendingResponse, undefined);
+      if (response === undefined && this.#pendingByKey.has(key)) this.#overdueKeys.add(key);
+      return response;
     });
   }
 
   isOverdue(nodeId: number, timeout: SilenceTimeout): boolean {
-    return this.#overdue.has(keyOf(nodeId, timeout));
+    return this.#overdueKeys.has(toProbeKey(nodeId, timeout));
   }
 }
 
-const keyOf = (nodeId: number, { waitMs }: SilenceTimeout): string => `${nodeId} ${waitMs}`;
+const toProbeKey = (nodeId: number, { waitMs }: SilenceTimeout): string => `${nodeId} ${waitMs}`;
 
 /** Asks `isSilent` while `work` is slow. Resolves with false when the work has ended, and with true if its node is silent. */
-export async function waitsInVain(
+export async function detectUnresponsiveNode(
   work: Promise<unknown>,
   timeout: SilenceTimeout,
   isSilent: () => Promise<boolean>,
 ): Promise<boolean> {
-  const ended = Promise.allSettled([work]).then(() => true);
-  if (await withinShare('slow', timeout, ended, false)) return false;
+  const completion = Promise.allSettled([work]).then(() => true);
+  if (await withPartialTimeout('slow', timeout, completion, false)) return false;
   do {
-    if (await Promise.race([ended.then(() => false), isSilent()])) return true;
-  } while (!(await withinShare('again', timeout, ended, false)));
+    if (await Promise.race([completion.then(() => false), isSilent()])) return true;
+  } while (!(await withPartialTimeout('again', timeout, completion, false)));
   return false;
 }

@@ -5,73 +5,84 @@ import type { ApiResponse, ApiRequest, Kafka, RequestOptions } from '../client/k
 import type { ApiName } from '../wire/generated/apis.ts';
 import { ErrorCode } from '../wire/generated/errors.ts';
 import { Refusal } from '../wire/refusal.ts';
-import { type SilenceTimeout, Questions, waitsInVain, withinShare } from './silence-timeout.ts';
+import { type SilenceTimeout, SharedProbes, detectUnresponsiveNode, withPartialTimeout } from './silence-timeout.ts';
 
 /** What the requests to one cluster share. */
-interface Shared {
+interface ClusterProbeState {
   /** The answer is false if the connection has failed. */
-  readonly signs: Questions<boolean>;
-  readonly quorum: Questions<ApiResponse<'describeQuorum'>>;
+  readonly livenessProbes: SharedProbes<boolean>;
+  readonly quorumProbes: SharedProbes<ApiResponse<'describeQuorum'>>;
   /** The broker that has got the last question about the quorum. */
-  askedId?: number;
+  quorumBrokerId?: number;
   /** The last answer about the quorum, if it was an error. Such answers take a while. */
-  outage?: { readonly answer: ApiResponse<'describeQuorum'>; readonly untilMs: number } | undefined;
+  outage?: { readonly response: ApiResponse<'describeQuorum'>; readonly untilMs: number } | undefined;
 }
 
 const OUTAGE_MAX_AGE_MS = 10_000;
 
-const sharedByOwner = new WeakMap<object, Shared>();
+const probeStateByOwner = new WeakMap<object, ClusterProbeState>();
 
-const silence = (what: string, verb = 'does'): Refusal =>
-  new Refusal('unavailable', `${what} ${verb} not respond`, { what, errorCode: ErrorCode.REQUEST_TIMED_OUT });
+const createNoResponseError = (subject: string, verb = 'does'): Refusal =>
+  new Refusal('unavailable', `${subject} ${verb} not respond`, { what: subject, errorCode: ErrorCode.REQUEST_TIMED_OUT });
 
 /** `owner`: any object that is the same for all requests to this cluster. */
 export function withSilenceTimeout(kafka: Kafka, owner: object, timeout: SilenceTimeout | undefined): Kafka {
   if (timeout === undefined) return kafka;
-  const shared = getOrAdd(sharedByOwner, owner, (): Shared => ({ signs: new Questions(), quorum: new Questions() }));
-  const signOf = (nodeId: number) => shared.signs.ask(nodeId, timeout, () => pingBroker(nodeId, kafka));
-  const isSilent = async (nodeId: number): Promise<boolean> => (await signOf(nodeId)) === undefined;
+  const probeState = getOrAdd(
+    probeStateByOwner,
+    owner,
+    (): ClusterProbeState => ({ livenessProbes: new SharedProbes(), quorumProbes: new SharedProbes() }),
+  );
+  const probeBroker = (nodeId: number) => probeState.livenessProbes.probe(nodeId, timeout, () => pingBroker(nodeId, kafka));
+  const isSilent = async (nodeId: number): Promise<boolean> => (await probeBroker(nodeId)) === undefined;
 
-  const respondingId = async (): Promise<number> => {
-    const asked = (await kafka.listBrokerIds()).map(async (nodeId) =>
-      (await signOf(nodeId)) ? nodeId : Promise.reject(silence(`Broker ${nodeId}`)),
+  const findResponsiveBrokerId = async (): Promise<number> => {
+    const probes = (await kafka.listBrokerIds()).map(async (nodeId) =>
+      (await probeBroker(nodeId)) ? nodeId : Promise.reject(createNoResponseError(`Broker ${nodeId}`)),
     );
-    return Promise.any(asked).catch(() => Promise.reject(silence('The cluster')));
+    return Promise.any(probes).catch(() => Promise.reject(createNoResponseError('The cluster')));
   };
 
   /** The client does not tell which broker has got the request, so any silent broker is a reason to ask another one. */
-  const ofAnyBroker = async <T>(work: Promise<T>, again: (nodeId: number) => Promise<T>): Promise<T> => {
-    const isOneSilent = async () => (await Promise.all((await kafka.listBrokerIds()).map(isSilent))).includes(true);
-    if (!(await waitsInVain(work, timeout, isOneSilent))) return work;
+  const withBrokerFailover = async <T>(
+    pendingResponse: Promise<T>,
+    retryOnBroker: (nodeId: number) => Promise<T>,
+  ): Promise<T> => {
+    const isAnyBrokerSilent = async () => (await Promise.all((await kafka.listBrokerIds()).map(isSilent))).includes(true);
+    if (!(await detectUnresponsiveNode(pendingResponse, timeout, isAnyBrokerSilent))) return pendingResponse;
     kafka.markMetadataSuspect?.();
-    return Promise.race([work, respondingId().then(again)]);
+    return Promise.race([pendingResponse, findResponsiveBrokerId().then(retryOnBroker)]);
   };
 
-  const broker = async <N extends ApiName>(nodeId: number, name: N, request: ApiRequest<N>, options?: RequestOptions) => {
-    if (!shared.signs.isOverdue(nodeId, timeout)) {
-      const work = kafka.sendToBroker(nodeId, name, request, options);
-      if (!(await waitsInVain(work, timeout, () => isSilent(nodeId)))) return work;
+  const sendToBroker = async <N extends ApiName>(nodeId: number, name: N, request: ApiRequest<N>, options?: RequestOptions) => {
+    if (!probeState.livenessProbes.isOverdue(nodeId, timeout)) {
+      const pendingResponse = kafka.sendToBroker(nodeId, name, request, options);
+      if (!(await detectUnresponsiveNode(pendingResponse, timeout, () => isSilent(nodeId)))) return pendingResponse;
     }
-    timeout.silentIds.add(nodeId);
-    throw silence(`Broker ${nodeId}`);
+    timeout.unresponsiveBrokerIds.add(nodeId);
+    throw createNoResponseError(`Broker ${nodeId}`);
   };
 
   /** A broker holds this request while no controller is active, and with it all later requests of the connection. */
-  const quorum = async (request: ApiRequest<'describeQuorum'>): Promise<ApiResponse<'describeQuorum'>> => {
-    const { askedId } = shared;
-    const isStillThere = askedId !== undefined && (await withinShare('slow', timeout, signOf(askedId), false)) === true;
-    const nodeId = isStillThere ? askedId : await respondingId();
-    shared.askedId = nodeId;
+  const describeQuorum = async (request: ApiRequest<'describeQuorum'>): Promise<ApiResponse<'describeQuorum'>> => {
+    const { quorumBrokerId } = probeState;
+    const isStillResponsive =
+      quorumBrokerId !== undefined && (await withPartialTimeout('slow', timeout, probeBroker(quorumBrokerId), false)) === true;
+    const nodeId = isStillResponsive ? quorumBrokerId : await findResponsiveBrokerId();
+    probeState.quorumBrokerId = nodeId;
     const clock = kafka.clock.steady;
-    const asking = shared.quorum.ask(nodeId, timeout, async () => {
-      const answer = await kafka.sendToBroker(nodeId, 'describeQuorum', request, { connectionKey: 'quorum' });
-      shared.outage =
-        answer.errorCode === ErrorCode.NONE ? undefined : { answer, untilMs: clock.monotonic() + OUTAGE_MAX_AGE_MS };
-      return answer;
+    const pendingResponse = probeState.quorumProbes.probe(nodeId, timeout, async () => {
+      const response = await kafka.sendToBroker(nodeId, 'describeQuorum', request, { connectionKey: 'quorum' });
+      probeState.outage =
+        response.errorCode === ErrorCode.NONE ? undefined : { response, untilMs: clock.monotonic() + OUTAGE_MAX_AGE_MS };
+      return response;
     });
-    const known = shared.outage !== undefined && shared.outage.untilMs > clock.monotonic() ? shared.outage.answer : undefined;
-    const answer = await (known === undefined ? asking : withinShare('slow', timeout, asking, undefined));
-    return answer ?? known ?? Promise.reject(silence('The controllers', 'do'));
+    const cachedOutageResponse =
+      probeState.outage !== undefined && probeState.outage.untilMs > clock.monotonic() ? probeState.outage.response : undefined;
+    const response = await (cachedOutageResponse === undefined
+      ? pendingResponse
+      : withPartialTimeout('slow', timeout, pendingResponse, undefined));
+    return response ?? cachedOutageResponse ?? Promise.reject(createNoResponseError('The controllers', 'do'));
   };
 
   return {
@@ -80,20 +91,20 @@ export function withSilenceTimeout(kafka: Kafka, owner: object, timeout: Silence
     ...(kafka.readRate && { readRate: kafka.readRate }),
     sendToAnyBroker: <N extends ApiName>(name: N, request: ApiRequest<N>): Promise<ApiResponse<N>> =>
       name === 'describeQuorum'
-        ? quorum(request as ApiRequest<'describeQuorum'>)
-        : ofAnyBroker(kafka.sendToAnyBroker(name, request), (nodeId) => broker(nodeId, name, request)),
+        ? describeQuorum(request as ApiRequest<'describeQuorum'>)
+        : withBrokerFailover(kafka.sendToAnyBroker(name, request), (nodeId) => sendToBroker(nodeId, name, request)),
     sendToController: (name, request) => kafka.sendToController(name, request),
-    sendToBroker: broker,
+    sendToBroker,
     // The client keeps looking for a coordinator that has no running broker.
     sendToCoordinator: async (groupId, name, request, options) => {
-      const ending = new AbortController();
-      const work = kafka.sendToCoordinator(groupId, name, request, { signal: ending.signal, ...options });
-      const answer = await withinShare('coordinator', timeout, work, undefined);
-      if (answer !== undefined) return answer;
-      ending.abort();
-      throw silence(`The coordinator of group ${groupId}`);
+      const abortController = new AbortController();
+      const pendingResponse = kafka.sendToCoordinator(groupId, name, request, { signal: abortController.signal, ...options });
+      const response = await withPartialTimeout('coordinator', timeout, pendingResponse, undefined);
+      if (response !== undefined) return response;
+      abortController.abort();
+      throw createNoResponseError(`The coordinator of group ${groupId}`);
     },
     listBrokerIds: () => kafka.listBrokerIds(),
-    supportsApi: (name, version) => ofAnyBroker(kafka.supportsApi(name, version), () => kafka.supportsApi(name, version)),
+    supportsApi: (name, version) => withBrokerFailover(kafka.supportsApi(name, version), () => kafka.supportsApi(name, version)),
   };
 }

@@ -2,16 +2,20 @@
 import { getOrAdd } from '../basics/map-entries.ts';
 import type { SchemaRegistry } from '../registry/client/schema-registry.ts';
 import { Failure } from './failure.ts';
-import { type SilenceTimeout, Questions, waitsInVain } from './silence-timeout.ts';
+import { type SilenceTimeout, SharedProbes, detectUnresponsiveNode } from './silence-timeout.ts';
 
-const signsByRegistry = new WeakMap<SchemaRegistry, Questions<unknown>>();
+const probesByRegistry = new WeakMap<SchemaRegistry, SharedProbes<unknown>>();
 
-export async function unlessSilent(work: unknown, registry: SchemaRegistry | undefined, timeout: SilenceTimeout | undefined) {
-  if (registry === undefined || timeout === undefined) return work;
-  const signs = getOrAdd(signsByRegistry, registry, () => new Questions());
+export async function withRegistrySilenceTimeout(
+  pendingResponse: unknown,
+  registry: SchemaRegistry | undefined,
+  timeout: SilenceTimeout | undefined,
+) {
+  if (registry === undefined || timeout === undefined) return pendingResponse;
+  const livenessProbes = getOrAdd(probesByRegistry, registry, () => new SharedProbes());
   // An error is a sign of life, too. The question outlives this request, because others share it.
-  const askForSign = () => Promise.allSettled([registry.level(undefined, new AbortController().signal)]);
-  const isSilent = async (): Promise<boolean> => (await signs.ask(0, timeout, askForSign)) === undefined;
-  if (!(await waitsInVain(Promise.resolve(work), timeout, isSilent))) return work;
+  const probeLiveness = () => Promise.allSettled([registry.level(undefined, new AbortController().signal)]);
+  const isSilent = async (): Promise<boolean> => (await livenessProbes.probe(0, timeout, probeLiveness)) === undefined;
+  if (!(await detectUnresponsiveNode(Promise.resolve(pendingResponse), timeout, isSilent))) return pendingResponse;
   throw new Failure('unavailable', `the schema registry at ${registry.address} does not respond`);
 }

@@ -1,59 +1,63 @@
 /** Merges the streams of all brokers of a cluster. Each value names its broker in `broker`. */
-import type { Actor } from './acting.ts';
-import { Failure, failureOf } from './failure.ts';
-import type { Checked, Operation } from './operation.ts';
+import type { ControlledBroker } from './acting.ts';
+import { Failure, toFailure } from './failure.ts';
+import type { ValidatedInput, Operation } from './operation.ts';
 
-interface Arrival {
+interface BrokerStreamItem {
   readonly broker: number;
-  readonly from: AsyncIterator<object>;
-  readonly next: IteratorResult<object>;
+  readonly iterator: AsyncIterator<object>;
+  readonly result: IteratorResult<object>;
 }
 
 /** Skips brokers that are not running, but fails if no broker is running. */
-export async function streamTogether(
-  actors: readonly Actor[],
+export async function streamFromAllBrokers(
+  brokers: readonly ControlledBroker[],
   operation: Operation,
-  input: Checked,
+  input: ValidatedInput,
 ): Promise<AsyncIterable<object>> {
-  const opened = await Promise.all(actors.map((actor) => openedBy(actor, operation, input)));
-  const streams = opened.flatMap((one) => (one instanceof Failure ? [] : [one]));
-  const failure = opened.find((one) => one instanceof Failure);
+  const openResults = await Promise.all(brokers.map((controlledBroker) => openStream(controlledBroker, operation, input)));
+  const streams = openResults.flatMap((result) => (result instanceof Failure ? [] : [result]));
+  const failure = openResults.find((result) => result instanceof Failure);
   if (streams.length === 0 && failure !== undefined) throw failure;
-  return merged(streams);
+  return mergeStreams(streams);
 }
 
-type Opened = readonly [broker: number, things: AsyncIterable<object>];
+type BrokerStream = readonly [broker: number, things: AsyncIterable<object>];
 
-async function openedBy(actor: Actor, operation: Operation, input: Checked): Promise<Opened | Failure> {
+async function openStream(
+  controlledBroker: ControlledBroker,
+  operation: Operation,
+  input: ValidatedInput,
+): Promise<BrokerStream | Failure> {
   try {
-    return [actor.id, (await actor.act(operation, input)) as AsyncIterable<object>];
+    return [controlledBroker.id, (await controlledBroker.runOperation(operation, input)) as AsyncIterable<object>];
   } catch (error) {
-    const failure = failureOf(error);
+    const failure = toFailure(error);
     if (failure.code !== 'unavailable') throw failure;
     return failure;
   }
 }
 
 /** Yields values as they arrive. If one stream ends or fails, the others continue. */
-async function* merged(streams: readonly Opened[]): AsyncGenerator<object> {
-  const waiting = new Map<AsyncIterator<object>, Promise<Arrival>>();
-  const request = (broker: number, from: AsyncIterator<object>): void => {
-    const next = from.next().catch((): IteratorResult<object> => ({ done: true, value: undefined }));
-    waiting.set(
-      from,
-      next.then((result) => ({ broker, from, next: result })),
+async function* mergeStreams(streams: readonly BrokerStream[]): AsyncGenerator<object> {
+  const pendingByIterator = new Map<AsyncIterator<object>, Promise<BrokerStreamItem>>();
+  const requestNext = (broker: number, iterator: AsyncIterator<object>): void => {
+    const pendingResult = iterator.next().catch((): IteratorResult<object> => ({ done: true, value: undefined }));
+    pendingByIterator.set(
+      iterator,
+      pendingResult.then((result) => ({ broker, iterator, result })),
     );
   };
-  for (const [broker, things] of streams) request(broker, things[Symbol.asyncIterator]());
+  for (const [broker, stream] of streams) requestNext(broker, stream[Symbol.asyncIterator]());
   try {
-    while (waiting.size > 0) {
-      const { broker, from, next } = await Promise.race(waiting.values());
-      waiting.delete(from);
-      if (next.done === true) continue;
-      request(broker, from);
-      yield { ...next.value, broker };
+    while (pendingByIterator.size > 0) {
+      const { broker, iterator, result } = await Promise.race(pendingByIterator.values());
+      pendingByIterator.delete(iterator);
+      if (result.done === true) continue;
+      requestNext(broker, iterator);
+      yield { ...result.value, broker };
     }
   } finally {
-    for (const from of waiting.keys()) void from.return?.();
+    for (const iterator of pendingByIterator.keys()) void iterator.return?.();
   }
 }

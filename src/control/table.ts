@@ -23,7 +23,7 @@ import { TRANSACTION_OPERATIONS } from './operations/transactions.ts';
 import { USER_OPERATIONS } from './operations/users.ts';
 import { WAITING_OPERATIONS } from './operations/waiting.ts';
 
-export const OPERATIONS: readonly Operation[] = [
+export const CONTROL_OPERATIONS: readonly Operation[] = [
   HEALTH_OPERATIONS,
   METRICS_OPERATIONS,
   BROKER_OPERATIONS,

@@ -5,13 +5,13 @@ import type { Kafka } from '../../src/client/kafka.ts';
 import { produce } from '../../src/admin/producing.ts';
 import { Broker } from '../../src/broker/broker.ts';
 import { loadClientConfig, createKafkaClient } from '../../src/cli/client/client-config.ts';
-import { OPERATIONS } from '../../src/control/table.ts';
+import { CONTROL_OPERATIONS } from '../../src/control/table.ts';
 import { createRemoteClusterSource } from '../../src/lab/sources/kafka-source.ts';
 
-const ADMINISTRATION = OPERATIONS.filter(
+const ADMINISTRATION = CONTROL_OPERATIONS.filter(
   (one) => one.runsOn === 'kafka' || one.runsOn === 'broker or kafka' || one.runsOn === 'source',
 ).filter(({ isForTests }) => isForTests !== true);
-const CHANGES = ADMINISTRATION.filter(({ changes, path }) => changes && path !== 'acls');
+const CHANGES = ADMINISTRATION.filter(({ isMutating, path }) => isMutating && path !== 'acls');
 
 function run(kafka: Kafka, operation: (typeof ADMINISTRATION)[number]): unknown {
   const { parameters = {}, body } = operation.example ?? {};
@@ -60,7 +60,7 @@ describe('administrative operations', () => {
       expect(await run(client, change)).to.be.an('object');
     });
 
-  for (const question of ADMINISTRATION.filter(({ changes, format }) => !changes && format === 'json'))
+  for (const question of ADMINISTRATION.filter(({ isMutating, format }) => !isMutating && format === 'json'))
     it(`return the same response to ${question.path} over TCP and in process`, async () => {
       const answer = await run(client, question);
       expect(answer).to.deep.equal(await run(own, question));

@@ -1,7 +1,7 @@
 import { expect } from 'chai';
 import { toCommandFailure } from '../../src/cli/client/failure.ts';
 import { formatJavaReason } from '../../src/cli/kafka-tools/java-errors.ts';
-import { failureOf as httpFailureOf } from '../../src/control/failure.ts';
+import { toFailure as httpFailureOf } from '../../src/control/failure.ts';
 import { ErrorCode } from '../../src/wire/generated/errors.ts';
 import { Refusal } from '../../src/wire/refusal.ts';
 

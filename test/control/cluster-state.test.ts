@@ -3,7 +3,7 @@ import { expect } from 'chai';
 import { Cluster } from '../../src/broker/cluster.ts';
 import type { ClusterState, TopicReplicas } from '../../src/control/operations/cluster.ts';
 import type { FaultList } from '../../src/control/operations/faults.ts';
-import { silenceTimeoutOf, Questions, waitsInVain } from '../../src/control/silence-timeout.ts';
+import { parseSilenceTimeout, SharedProbes, detectUnresponsiveNode } from '../../src/control/silence-timeout.ts';
 import { type ChildBroker, runCommand } from '../support/child-broker.ts';
 import { type ConsoleCommand, startConsole } from '../support/console-command.ts';
 import { type Control, controlOf } from '../support/control.ts';
@@ -170,7 +170,7 @@ describe('a request with Prefer: wait', function () {
 describe('the timeout of a request', () => {
   it('comes from the preference wait, if that is valid', () => {
     const headers = ['wait=2', 'respond-async, WAIT = 10; a=b', 'wait=0', 'wait=soon', 'await=2', 'wait=1e9', undefined];
-    expect(headers.map((header) => silenceTimeoutOf(header)?.waitMs)).to.deep.equal([
+    expect(headers.map((header) => parseSilenceTimeout(header)?.waitMs)).to.deep.equal([
       2000,
       10_000,
       ...Array<undefined>(5).fill(undefined),
@@ -184,19 +184,25 @@ describe('the timeout of a request', () => {
       if (++questions === 3) work.release();
       return false;
     };
-    expect(await waitsInVain(work.promise, { waitMs: 10, silentIds: new Set() }, isSilent)).to.equal(false);
+    expect(await detectUnresponsiveNode(work.promise, { waitMs: 10, unresponsiveBrokerIds: new Set() }, isSilent)).to.equal(
+      false,
+    );
     expect(questions).to.equal(3);
   });
 
   it('asks a silent node only once, until it answers', async () => {
-    const [questions, timeout, answer] = [new Questions<string>(), { waitMs: 10, silentIds: new Set<number>() }, latch<string>()];
-    expect(await questions.ask(1, timeout, () => answer.promise)).to.equal(undefined);
-    expect(await questions.ask(1, timeout, () => Promise.resolve('second'))).to.equal(undefined);
+    const [questions, timeout, answer] = [
+      new SharedProbes<string>(),
+      { waitMs: 10, unresponsiveBrokerIds: new Set<number>() },
+      latch<string>(),
+    ];
+    expect(await questions.probe(1, timeout, () => answer.promise)).to.equal(undefined);
+    expect(await questions.probe(1, timeout, () => Promise.resolve('second'))).to.equal(undefined);
     answer.release('first');
     await eventually(
       async () => questions.isOverdue(1, timeout),
       (isOverdue) => !isOverdue,
     );
-    expect(await questions.ask(1, timeout, () => Promise.resolve('third'))).to.equal('third');
+    expect(await questions.probe(1, timeout, () => Promise.resolve('third'))).to.equal('third');
   });
 });

@@ -1,14 +1,14 @@
 import { expect } from 'chai';
 import type { Kafka } from 'kafkajs';
 import { Cluster } from '../../src/broker/cluster.ts';
-import { actorWith, actTogether } from '../../src/control/acting.ts';
+import { createLocalControlledBroker, runOnAllBrokers } from '../../src/control/acting.ts';
 import type { BrokerList } from '../../src/control/operations/brokers.ts';
 import type { GroupDescription, GroupList } from '../../src/control/operations/groups.ts';
 import type { SettingsList } from '../../src/control/operations/settings.ts';
 import type { TopicDescription, TopicList } from '../../src/control/operations/topics.ts';
 import type { OpenTransactions } from '../../src/control/operations/transactions.ts';
-import { operationRouter } from '../../src/control/routing.ts';
-import { OPERATIONS } from '../../src/control/table.ts';
+import { createOperationRouter } from '../../src/control/routing.ts';
+import { CONTROL_OPERATIONS } from '../../src/control/table.ts';
 import { controlOf } from '../support/control.ts';
 import { client, eventually } from '../support/kafkajs.ts';
 import { SmallCluster } from '../support/small-cluster.ts';
@@ -23,10 +23,10 @@ describe('operations on a cluster', () => {
     given: Readonly<Record<string, string>> = {},
     body?: unknown,
   ): Promise<T> => {
-    const { route: operation, parameters } = operationRouter(OPERATIONS)(method, `/api/${path}`.split('/'));
-    const actors = [...cluster.brokers].map(([id, broker]) => actorWith(id, () => broker.laboratory));
+    const { route: operation, parameters } = createOperationRouter(CONTROL_OPERATIONS)(method, `/api/${path}`.split('/'));
+    const actors = [...cluster.brokers].map(([id, broker]) => createLocalControlledBroker(id, () => broker.laboratory));
     const input = { parameters: { ...parameters, ...given }, body, signal: new AbortController().signal, accept: undefined };
-    return (await actTogether(actors, operation, input)) as T;
+    return (await runOnAllBrokers(actors, operation, input)) as T;
   };
 
   before(async () => {

@@ -4,8 +4,8 @@ import type { BrokerServices } from '../../src/api/context.ts';
 import { readPackageVersion } from '../../src/broker/version.ts';
 import type { RemoteController } from '../../src/host/metadata/remote-controller.ts';
 import { Cluster } from '../../src/broker/cluster.ts';
-import { streamTogether } from '../../src/control/streaming.ts';
-import { stream } from '../../src/control/operation.ts';
+import { streamFromAllBrokers } from '../../src/control/streaming.ts';
+import { defineStreamOperation } from '../../src/control/operation.ts';
 import { Type } from 'typebox';
 import { controlOf } from '../support/control.ts';
 import { eventually } from '../support/kafkajs.ts';
@@ -144,23 +144,23 @@ describe('the control interface of a cluster', function () {
     things[2] = [() => Promise.resolve({ n: 1 }), () => Promise.resolve({ n: 2 })];
     const actors = [1, 2].map((id) => ({
       id,
-      isElsewhere: false,
-      act: async () =>
+      isRemote: false,
+      runOperation: async () =>
         (async function* () {
           for (const thing of things[id] ?? []) yield await thing();
         })(),
     }));
-    const tail = stream({
+    const tail = defineStreamOperation({
       method: 'GET',
       path: 'x',
       summary: 'X',
-      changes: false,
-      answer: Type.Object({}),
+      isMutating: false,
+      responseSchema: Type.Object({}),
       run: async function* () {},
     });
     const seen: object[] = [];
     const input = { parameters: {}, body: undefined, signal: new AbortController().signal, accept: undefined };
-    for await (const thing of await streamTogether(actors, tail, input)) {
+    for await (const thing of await streamFromAllBrokers(actors, tail, input)) {
       seen.push(thing);
       if (seen.length === 2) release({ n: 3 });
     }

@@ -2,8 +2,8 @@
 import { expect } from 'chai';
 import { Errors } from 'typebox/value';
 import { Broker } from '../../src/broker/broker.ts';
-import { strict } from '../../src/control/checking.ts';
-import { OPERATIONS } from '../../src/control/table.ts';
+import { toStrictSchema } from '../../src/control/checking.ts';
+import { CONTROL_OPERATIONS } from '../../src/control/table.ts';
 import { setPassword } from '../../src/admin/users.ts';
 import { client } from '../support/kafkajs.ts';
 import { ask } from '../support/one-question.ts';
@@ -66,8 +66,8 @@ describe('the OpenAPI document', function () {
     const { openapi, paths } = await documentOf(broker);
     expect(openapi).to.equal('3.1.0');
     const described = Object.values(paths).flatMap((methods) => Object.values(methods));
-    expect(described.length).to.equal(OPERATIONS.length);
-    expect(new Set(described.map(({ operationId }) => operationId)).size).to.equal(OPERATIONS.length);
+    expect(described.length).to.equal(CONTROL_OPERATIONS.length);
+    expect(new Set(described.map(({ operationId }) => operationId)).size).to.equal(CONTROL_OPERATIONS.length);
     for (const { operationId, summary } of described) {
       expect(operationId).to.match(/^[a-z][A-Za-z]+$/);
       expect(summary, operationId).to.match(/^[A-Z].*[^.]$/);
@@ -79,21 +79,21 @@ describe('the OpenAPI document', function () {
     await fill(broker);
   }
 
-  for (const { method, path, changes } of OPERATIONS) {
+  for (const { method, path, isMutating } of CONTROL_OPERATIONS) {
     const place = path.startsWith('/') ? path : `/api/${path}`;
     it(`describes ${method} ${place} correctly`, async () => {
-      expect(method === 'GET' && changes, 'a GET that changes something').to.equal(false);
+      expect(method === 'GET' && isMutating, 'a GET that changes something').to.equal(false);
       if (!isFilled) await fillAgain();
-      isFilled = !changes;
+      isFilled = !isMutating;
       const { paths, components } = await documentOf(broker);
       const described = paths[place]?.[method.toLowerCase()] as Described;
       const [target, init] = requestOf(place, method, described);
       const url = `${broker.controlUrl}${target}`;
-      expect(described.security !== undefined).to.equal(changes);
-      if (changes) {
+      expect(described.security !== undefined).to.equal(isMutating);
+      if (isMutating) {
         const refused = await fetch(url, init);
         expect(refused.status).to.equal(401);
-        expect(Errors(strict(components.schemas.Problem), await refused.json())).to.deep.equal([]);
+        expect(Errors(toStrictSchema(components.schemas.Problem), await refused.json())).to.deep.equal([]);
       }
       const stop = new AbortController();
       const authorization = `Bearer ${broker.controlToken}`;
@@ -106,12 +106,12 @@ describe('the OpenAPI document', function () {
       if (contentType === 'application/x-ndjson') {
         const line = lineOf(response);
         await fill(broker);
-        expect(Errors(strict(schema), JSON.parse(await line))).to.deep.equal([]);
+        expect(Errors(toStrictSchema(schema), JSON.parse(await line))).to.deep.equal([]);
         stop.abort();
         isFilled = false;
       } else {
         const text = await response.text();
-        expect(Errors(strict(schema), contentType === 'application/json' ? JSON.parse(text) : text)).to.deep.equal([]);
+        expect(Errors(toStrictSchema(schema), contentType === 'application/json' ? JSON.parse(text) : text)).to.deep.equal([]);
       }
     });
   }

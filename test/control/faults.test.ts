@@ -1,7 +1,7 @@
 import { expect } from 'chai';
 import { Broker } from '../../src/broker/broker.ts';
 import type { FaultList } from '../../src/control/operations/faults.ts';
-import type { RequestDetails, RequestList, RequestNews } from '../../src/control/operations/requests.ts';
+import type { RequestDetails, RequestList, LiveRequestBatch } from '../../src/control/operations/requests.ts';
 import { controlOf } from '../support/control.ts';
 import { client } from '../support/kafkajs.ts';
 
@@ -64,7 +64,7 @@ describe('the control interface for faults and requests', () => {
     const reader = response.body?.getReader();
     const line = Buffer.from((await reader?.read())?.value ?? []).toString();
     await reader?.cancel();
-    const live = JSON.parse(line) as RequestNews;
+    const live = JSON.parse(line) as LiveRequestBatch;
     expect(live.requests.map(({ api, topics }) => [api, topics])).to.deep.equal([['Produce', ['orders']]]);
     const { requests } = await ask<RequestList>('GET', 'requests?topic=orders&api=Produce');
     expect(requests).to.deep.equal(live.requests);

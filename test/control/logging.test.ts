@@ -1,9 +1,9 @@
 /** What the control interface writes to the log. */
 import { expect } from 'chai';
-import { type Actor, actorWith } from '../../src/control/acting.ts';
-import { control, type ControlOptions } from '../../src/control/control.ts';
+import { type ControlledBroker, createLocalControlledBroker } from '../../src/control/acting.ts';
+import { createControlHandler, type ControlOptions } from '../../src/control/control.ts';
 import { Failure } from '../../src/control/failure.ts';
-import { CATCH_UP } from '../../src/control/operations/nodes.ts';
+import { CATCH_UP_OPERATION } from '../../src/control/operations/nodes.ts';
 import type { Laboratory } from '../../src/lab/laboratory.ts';
 import { VirtualClock } from '../../src/world/virtual-clock.ts';
 import { PendingWorkWaiter } from '../../src/lab/settling.ts';
@@ -19,15 +19,19 @@ describe('the log of the control interface', () => {
     client = new AbortController();
   });
 
-  const actor = (id: number, act: Actor['act']): Actor => ({ id, isElsewhere: false, act });
+  const actor = (id: number, act: ControlledBroker['runOperation']): ControlledBroker => ({
+    id,
+    isRemote: false,
+    runOperation: act,
+  });
 
-  async function statusOf(method: string, target: string, actors: readonly Actor[]): Promise<number> {
-    const handle = control({
-      access: { token: 'token', isSecured: false, names: [] },
+  async function statusOf(method: string, target: string, actors: readonly ControlledBroker[]): Promise<number> {
+    const handle = createControlHandler({
+      access: { token: 'token', isSecured: false, allowedHostNames: [] },
       version: '0',
-      pages: {} as ControlOptions['pages'],
+      readPageFile: {} as ControlOptions['readPageFile'],
       log: { error: (_sentence, { error }) => void errors.push(error), warn: (sentence) => void warnings.push(sentence) },
-      actors,
+      brokers: actors,
       isCluster: actors.length > 1,
     });
     const headers = { host: 'localhost', authorization: 'Bearer token' };
@@ -57,7 +61,7 @@ describe('the log of the control interface', () => {
   });
 
   it('has the internal failure that ends the stream of one broker', async () => {
-    const streaming = (id: number, last: () => Promise<object>): Actor =>
+    const streaming = (id: number, last: () => Promise<object>): ControlledBroker =>
       actor(id, async () =>
         (async function* () {
           yield await last();
@@ -70,7 +74,7 @@ describe('the log of the control interface', () => {
 
   it('names each running broker that has not caught up with a change', async () => {
     const clock = new VirtualClock();
-    const catchingUp = (id: number, upToDate: () => Promise<void>): Actor => {
+    const catchingUp = (id: number, upToDate: () => Promise<void>): ControlledBroker => {
       const services = { clock, controller: { upToDate } } as unknown as Laboratory['services'];
       const laboratory = {
         pendingWorkWaiter: new PendingWorkWaiter(
@@ -79,8 +83,10 @@ describe('the log of the control interface', () => {
           () => undefined,
         ),
       } as Laboratory;
-      const own = actorWith(id, () => Promise.resolve(laboratory));
-      return actor(id, (operation, input) => (operation === CATCH_UP ? own.act(operation, input) : Promise.resolve({})));
+      const own = createLocalControlledBroker(id, () => Promise.resolve(laboratory));
+      return actor(id, (operation, input) =>
+        operation === CATCH_UP_OPERATION ? own.runOperation(operation, input) : Promise.resolve({}),
+      );
     };
     const never = (): Promise<void> => new Promise(() => setImmediate(() => void clock.advance(60_000)));
     const actors = [

@@ -6,7 +6,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect } from 'chai';
 import { HANDLERS } from '../../src/api/table.ts';
-import { OPERATIONS } from '../../src/control/table.ts';
+import { CONTROL_OPERATIONS } from '../../src/control/table.ts';
 import { APIS, type ApiName } from '../../src/wire/generated/apis.ts';
 import { ErrorCode } from '../../src/wire/generated/errors.ts';
 import { type ChildBroker, MAIN, runCommand } from '../support/child-broker.ts';
@@ -170,7 +170,7 @@ describe(`${PARTITIONS} partitions with ${DESCRIPTORS} file descriptors and a he
       expect(errorCodesIn(await ask(name)).filter((code) => BROKEN.has(code))).to.deep.equal([]);
     });
 
-  async function answers({ method, path }: (typeof OPERATIONS)[number]): Promise<void> {
+  async function answers({ method, path }: (typeof CONTROL_OPERATIONS)[number]): Promise<void> {
     const place = path.startsWith('/') ? path : `/api/${path}`;
     const { paths } = await documentOf({ controlUrl });
     const [target, init] = requestOf(place, method, paths[place]?.[method.toLowerCase()] as Described);
@@ -186,8 +186,8 @@ describe(`${PARTITIONS} partitions with ${DESCRIPTORS} file descriptors and a he
     if (path.startsWith('faults')) await fetch(`${controlUrl}/api/faults`, { method: 'DELETE', headers });
   }
 
-  const titleOf = ({ method, path }: (typeof OPERATIONS)[number]): string => `${method} ${path}`;
-  for (const one of OPERATIONS) if (!REMOVING.test(titleOf(one))) it(`answer ${titleOf(one)}`, () => answers(one));
+  const titleOf = ({ method, path }: (typeof CONTROL_OPERATIONS)[number]): string => `${method} ${path}`;
+  for (const one of CONTROL_OPERATIONS) if (!REMOVING.test(titleOf(one))) it(`answer ${titleOf(one)}`, () => answers(one));
 
   it('are closed cleanly and opened again', async () => {
     broker.process.kill('SIGTERM');
@@ -202,5 +202,5 @@ describe(`${PARTITIONS} partitions with ${DESCRIPTORS} file descriptors and a he
     expect(errorCodesIn(await ask('createTopics', { topics, timeoutMs: PATIENCE_MS }))).to.deep.equal([0, 0]);
   });
 
-  for (const one of OPERATIONS) if (REMOVING.test(titleOf(one))) it(`answer ${titleOf(one)}`, () => answers(one));
+  for (const one of CONTROL_OPERATIONS) if (REMOVING.test(titleOf(one))) it(`answer ${titleOf(one)}`, () => answers(one));
 });

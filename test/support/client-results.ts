@@ -1,5 +1,5 @@
 /** Generates the results of calls in the libraries for Java and Python, from the operations of the control interface. */
-import { OPERATIONS } from '../../src/control/table.ts';
+import { CONTROL_OPERATIONS } from '../../src/control/table.ts';
 
 interface Schema {
   readonly type?: string;
@@ -61,8 +61,8 @@ interface Field {
 function schemaAt(place: string): Schema {
   const [operation = '', inside = ''] = place.split(': ');
   const [path, method = 'GET'] = operation.split(' ').toReversed();
-  const found = OPERATIONS.find((one) => one.method === method && one.path === path);
-  let schema: Schema | undefined = found?.answer;
+  const found = CONTROL_OPERATIONS.find((one) => one.method === method && one.path === path);
+  let schema: Schema | undefined = found?.responseSchema;
   for (const name of inside.match(/\w+|\[\]/g) ?? []) schema = name === '[]' ? schema?.items : schema?.properties?.[name];
   if (schema === undefined) throw new Error(`no operation returns ${place}`);
   return schema;

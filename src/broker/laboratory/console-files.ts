@@ -1,13 +1,13 @@
 /** Finds the console's pages, which the package contains next to its programs. */
 import { dirname, join } from 'node:path';
 import { fileURLToPath } from 'node:url';
-import type { PageFiles } from '../../control/pages.ts';
+import type { ConsoleFileReader } from '../../control/pages.ts';
 import { NodeFiles } from '../../world/node-files.ts';
 
 /** In unbundled code, the pages are next to the folder of the programs, not inside it. */
 const CANDIDATE_FOLDERS = ['console', 'bin/console'];
 
-export function createConsoleFileReader(): PageFiles {
+export function createConsoleFileReader(): ConsoleFileReader {
   const files = new NodeFiles();
   const folder = findConsoleFolder(files, dirname(fileURLToPath(import.meta.url)));
   return (name) => {

@@ -1,6 +1,6 @@
 /** Assembles the handler of the control interface, with its first connection. */
-import type { Actor } from '../../control/acting.ts';
-import type { CommonOptions, ControlledCluster } from '../../control/control.ts';
+import type { ControlledBroker } from '../../control/acting.ts';
+import type { SharedControlOptions, ControlledCluster } from '../../control/control.ts';
 import type { SchemaRegistry } from '../../registry/client/schema-registry.ts';
 import type { Logger } from '../../server/logger.ts';
 import type { HttpHandler } from '../../world/http.ts';
@@ -17,7 +17,7 @@ interface ControlTargetBase {
 /** The brokers that the interface controls. The functions are called with the first request. */
 export interface BrokerControlTarget extends ControlTargetBase {
   readonly isCluster: boolean;
-  getActors(): Promise<readonly Actor[]>;
+  getActors(): Promise<readonly ControlledBroker[]>;
   readonly cluster?: ControlledCluster | undefined;
   /** Returns a client for the brokers' own schema registry, which the console uses unless another one is configured. */
   readonly getEmbeddedRegistryClient?: () => Promise<SchemaRegistry | undefined>;
@@ -25,7 +25,7 @@ export interface BrokerControlTarget extends ControlTargetBase {
 
 /** Clusters of other brokers. `handlerOf` is called with the first request. */
 export interface ExternalControlTarget extends ControlTargetBase {
-  handlerOf(commonOptions: CommonOptions): Promise<HttpHandler>;
+  handlerOf(commonOptions: SharedControlOptions): Promise<HttpHandler>;
 }
 
 export async function createControlRequestHandler(
@@ -34,23 +34,27 @@ export async function createControlRequestHandler(
   ca: string | undefined,
   target: BrokerControlTarget | ExternalControlTarget,
 ): Promise<HttpHandler> {
-  const [{ control }, { readPackageVersion }, { createConsoleFileReader }] = await Promise.all([
+  const [{ createControlHandler }, { readPackageVersion }, { createConsoleFileReader }] = await Promise.all([
     import('../../control/control.ts'),
     import('../version.ts'),
     import('./console-files.ts'),
   ]);
   const { isSecured, names: advertisedHostNames } = target.getAccessSettings();
-  const commonOptions: CommonOptions = {
-    access: { token, isSecured, names: [...configuredHostNames, ...advertisedHostNames].map((name) => name.toLowerCase()) },
+  const commonOptions: SharedControlOptions = {
+    access: {
+      token,
+      isSecured,
+      allowedHostNames: [...configuredHostNames, ...advertisedHostNames].map((name) => name.toLowerCase()),
+    },
     version: readPackageVersion(),
-    pages: createConsoleFileReader(),
+    readPageFile: createConsoleFileReader(),
     log: target.log,
   };
   if ('handlerOf' in target) return target.handlerOf(commonOptions);
   const registry =
     schemaRegistry === undefined ? await target.getEmbeddedRegistryClient?.() : await createRegistryClient(schemaRegistry, ca);
   const { isCluster, cluster } = target;
-  return control({ ...commonOptions, actors: await target.getActors(), isCluster, cluster, registry });
+  return createControlHandler({ ...commonOptions, brokers: await target.getActors(), isCluster, cluster, registry });
 }
 
 /** `ca`: the certificate that the client trusts, as PEM text. */

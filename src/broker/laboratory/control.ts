@@ -1,5 +1,5 @@
 /** Opens the control interface, whose code is loaded with the first connection. */
-import type { Actor } from '../../control/acting.ts';
+import type { ControlledBroker } from '../../control/acting.ts';
 import type { Laboratory } from '../../lab/laboratory.ts';
 import { SecurityProtocol } from '../../wire/security-protocol.ts';
 import { getErrorMessage } from '../../basics/thrown.ts';
@@ -57,9 +57,9 @@ async function listen(
 export async function createInProcessActors(
   laboratories: ReadonlyMap<number, () => Promise<Laboratory> | undefined>,
   getWaitReason?: () => string | undefined,
-): Promise<readonly Actor[]> {
-  const { actorWith } = await import('../../control/acting.ts');
-  return [...laboratories].map(([id, getLaboratory]) => actorWith(id, getLaboratory, getWaitReason));
+): Promise<readonly ControlledBroker[]> {
+  const { createLocalControlledBroker } = await import('../../control/acting.ts');
+  return [...laboratories].map(([id, getLaboratory]) => createLocalControlledBroker(id, getLaboratory, getWaitReason));
 }
 
 export function readControlAccessSettings(settings: Settings): ReturnType<BrokerControlTarget['getAccessSettings']> {

@@ -115,8 +115,8 @@ export async function openFixture(envValue: string, options: BrokerSources, lock
         random: kafka.random,
         getAccessSettings: () => ({ isSecured: false, names: [] }),
         handlerOf: async (commonOptions) => {
-          const { controlOfOtherKafka } = await import('../../control/other-kafka.ts');
-          return controlOfOtherKafka(cluster, server && registryClient, commonOptions);
+          const { createExternalKafkaControlHandler } = await import('../../control/other-kafka.ts');
+          return createExternalKafkaControlHandler(cluster, server && registryClient, commonOptions);
         },
       }));
     closers.push(() => control?.close());

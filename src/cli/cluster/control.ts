@@ -13,7 +13,7 @@ import {
   listControllerIds,
   getNodeFolderName,
 } from '../../broker/clusters/cluster-settings.ts';
-import type { Actor } from '../../control/acting.ts';
+import type { ControlledBroker } from '../../control/acting.ts';
 import type { SchemaRegistry } from '../../registry/client/schema-registry.ts';
 import { waitForActiveController, type ControllerState, toControllerStates } from '../../lab/controllers.ts';
 import type { Fork, Forks } from '../../lab/snapshots/forks.ts';
@@ -26,7 +26,7 @@ import { removeUnlessInUse } from '../../world/files-in-use.ts';
 import type { ClusterCommandOptions } from './options.ts';
 import { formatControlUrl } from '../start/control-options.ts';
 import { readNodeControl, writeNodeControl } from './node-control.ts';
-import type { Checked } from '../../control/operation.ts';
+import type { ValidatedInput } from '../../control/operation.ts';
 import type { InspectionSource } from '../../lab/sources/source.ts';
 
 /** The end of a broker's ready line. */
@@ -119,9 +119,9 @@ export class ClusterControl implements Restorable {
     });
   }
 
-  async getDataSource(input: Checked, actors: readonly Actor[]): Promise<InspectionSource> {
-    const { sourceElsewhere } = await import('../../control/remote-source.ts');
-    return sourceElsewhere(actors, input, { clock: new NodeClock(), random: new NodeRandom() });
+  async getDataSource(input: ValidatedInput, actors: readonly ControlledBroker[]): Promise<InspectionSource> {
+    const { createRemoteSource } = await import('../../control/remote-source.ts');
+    return createRemoteSource(actors, input, { clock: new NodeClock(), random: new NodeRandom() });
   }
 
   async #createRegistryClient(): Promise<SchemaRegistry | undefined> {
@@ -131,8 +131,8 @@ export class ClusterControl implements Restorable {
     return createRegistryClient(url.href, this.#ca);
   }
 
-  async #createNodeActors(ids: readonly number[]): Promise<readonly Actor[]> {
-    const [{ actorElsewhere }, { httpCaller }] = await Promise.all([
+  async #createNodeActors(ids: readonly number[]): Promise<readonly ControlledBroker[]> {
+    const [{ createRemoteControlledBroker }, { httpCaller }] = await Promise.all([
       import('../../control/remote.ts'),
       import('../../world/node-http-caller.ts'),
     ]);
@@ -141,7 +141,7 @@ export class ClusterControl implements Restorable {
       const url = this.#controlUrlByNodeId.get(id) ?? readNodeControl(files, getPropertiesPath(this.#command, id))?.url;
       return url === undefined ? undefined : { url, token: this.#token };
     };
-    return ids.map((id) => actorElsewhere(id, () => findControlEndpoint(id), httpCaller()));
+    return ids.map((id) => createRemoteControlledBroker(id, () => findControlEndpoint(id), httpCaller()));
   }
 
   /** Resets the cluster, takes snapshots of it and restores them. */

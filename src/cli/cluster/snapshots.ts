@@ -1,16 +1,16 @@
 /** Resets a cluster of processes, takes snapshots of it and restores them, through the control interfaces of its nodes. */
 import { basename, dirname } from 'node:path';
-import type { Actor } from '../../control/acting.ts';
-import { failureOf } from '../../control/failure.ts';
-import { nodeElsewhere } from '../../control/remote-node.ts';
+import type { ControlledBroker } from '../../control/acting.ts';
+import { toFailure } from '../../control/failure.ts';
+import { createRemoteSnapshotNode } from '../../control/remote-node.ts';
 import type { SnapshotNode } from '../../lab/snapshots/node-snapshots.ts';
 import { resolveSnapshotFolders } from '../../lab/snapshots/snapshot-folder.ts';
 import { Snapshots } from '../../lab/snapshots/snapshots.ts';
 import type { Files } from '../../world/files.ts';
 
 interface ClusterActors {
-  readonly controllers: readonly Actor[];
-  readonly brokers: readonly Actor[];
+  readonly controllers: readonly ControlledBroker[];
+  readonly brokers: readonly ControlledBroker[];
   getActiveControllerId(): Promise<number>;
 }
 
@@ -18,8 +18,8 @@ interface ClusterActors {
 const CONTROLLER_RESPONSE_TIMEOUT_MS = 1000;
 
 /** Returns -1 for a controller that is not active, and undefined for one that does not respond. */
-export const fetchActiveEpoch = (controller: Actor): Promise<number | undefined> =>
-  nodeElsewhere(controller, AbortSignal.timeout(CONTROLLER_RESPONSE_TIMEOUT_MS))
+export const fetchActiveEpoch = (controller: ControlledBroker): Promise<number | undefined> =>
+  createRemoteSnapshotNode(controller, AbortSignal.timeout(CONTROLLER_RESPONSE_TIMEOUT_MS))
     .activeEpoch()
     .catch(() => undefined);
 
@@ -37,7 +37,7 @@ export class ProcessSnapshots extends Snapshots {
         filterResponsiveControllers(controllers.filter((controller) => controller !== activeController)),
         filterRunningBrokers(brokers),
       ]);
-      return { controller: nodeElsewhere(activeController), standbys, brokers: runningBrokers };
+      return { controller: createRemoteSnapshotNode(activeController), standbys, brokers: runningBrokers };
     });
     this.#files = files;
     this.#dataDir = dataDir;
@@ -53,13 +53,13 @@ export class ProcessSnapshots extends Snapshots {
   }
 }
 
-async function filterResponsiveControllers(controllers: readonly Actor[]): Promise<readonly SnapshotNode[]> {
+async function filterResponsiveControllers(controllers: readonly ControlledBroker[]): Promise<readonly SnapshotNode[]> {
   const epochs = await Promise.all(controllers.map(fetchActiveEpoch));
-  return controllers.flatMap((controller, index) => (epochs[index] === undefined ? [] : [nodeElsewhere(controller)]));
+  return controllers.flatMap((controller, index) => (epochs[index] === undefined ? [] : [createRemoteSnapshotNode(controller)]));
 }
 
-async function filterRunningBrokers(brokers: readonly Actor[]): Promise<readonly SnapshotNode[]> {
-  return (await Promise.all(brokers.map((broker) => keepIfRunning(nodeElsewhere(broker))))).flat();
+async function filterRunningBrokers(brokers: readonly ControlledBroker[]): Promise<readonly SnapshotNode[]> {
+  return (await Promise.all(brokers.map((broker) => keepIfRunning(createRemoteSnapshotNode(broker))))).flat();
 }
 
 async function keepIfRunning(node: SnapshotNode): Promise<readonly SnapshotNode[]> {
@@ -67,7 +67,7 @@ async function keepIfRunning(node: SnapshotNode): Promise<readonly SnapshotNode[
     await node.metadataOffset();
     return [node];
   } catch (error) {
-    if (failureOf(error).code === 'unavailable') return [];
+    if (toFailure(error).code === 'unavailable') return [];
     throw error;
   }
 }

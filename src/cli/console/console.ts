@@ -82,9 +82,9 @@ export const CONSOLE_COMMAND = defineClientCommand({
         log,
         random: new NodeRandom(),
         handlerOf: async (handlerContext) => {
-          const { consoleOf } = await import('../../control/clusters.ts');
+          const { createConsoleHandler } = await import('../../control/clusters.ts');
           const consoleClusters = clusters.map(({ client: kafka, ...cluster }) => ({ ...cluster, kafka }));
-          return consoleOf(consoleClusters, { allowsChanges, byteRate }, handlerContext);
+          return createConsoleHandler(consoleClusters, { allowsChanges, byteRate }, handlerContext);
         },
         // Otherwise, the port would publish data for which the cluster demands a login.
         getAccessSettings: () => ({ isSecured: isRemotelyReachable || needsLogin, names: [] }),

@@ -1,6 +1,6 @@
 /** Shows advice on the settings of a client. */
 import type { JSX } from 'preact';
-import type { RequestDetails, SeenRequest } from '../../control/operations/requests.ts';
+import type { RequestDetails, RequestSummary } from '../../control/operations/requests.ts';
 import { usePolledResource } from '../watching.ts';
 import { buildClientAdvice } from './advice.ts';
 import { toRequestKey } from './request-log.ts';
@@ -8,7 +8,7 @@ import { useRequestPath } from './request-path.ts';
 
 const NO_POLLING_INTERVAL_MS = 2 ** 31 - 1;
 
-export function AdviceList({ requests }: { readonly requests: readonly SeenRequest[] }): JSX.Element | null {
+export function AdviceList({ requests }: { readonly requests: readonly RequestSummary[] }): JSX.Element | null {
   // Examines one Produce request, because a running client rarely changes its settings. It is the oldest one, so that new
   // requests do not change the choice.
   const produceRequest = requests.findLast(({ api }) => api === 'Produce');

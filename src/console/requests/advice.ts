@@ -2,7 +2,7 @@
  * Finds client settings that work on this broker but cause data loss or load in production. The client's requests reveal these
  * settings.
  */
-import type { RequestDetails, SeenRequest } from '../../control/operations/requests.ts';
+import type { RequestDetails, RequestSummary } from '../../control/operations/requests.ts';
 
 /** Number of consecutive similar requests that count as a pattern. */
 const MIN_BURST_LENGTH = 15;
@@ -11,7 +11,7 @@ const MAX_EXAMINED_REQUESTS = 3 * MIN_BURST_LENGTH;
 const SMALL_PAYLOAD_BYTES = 300;
 const MAX_BURST_INTERVAL_MS = 50;
 
-type RequestSample = Pick<SeenRequest, 'api' | 'timeMs' | 'requestBytes' | 'responseBytes'>;
+type RequestSample = Pick<RequestSummary, 'api' | 'timeMs' | 'requestBytes' | 'responseBytes'>;
 
 /** `requests` contains the requests of one connection, newest first. */
 export function buildClientAdvice(

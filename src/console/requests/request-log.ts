@@ -1,12 +1,12 @@
 /** The requests received while the page is open, by connection. */
 import { streamFromAllBrokers } from '../live-streams.ts';
-import type { RequestsSeen, SeenRequest } from '../../control/operations/requests.ts';
+import type { RequestSample, RequestSummary } from '../../control/operations/requests.ts';
 import { RowBuffer } from '../rows.ts';
 
 export interface Connection {
   readonly id: string;
   /** Newest first. */
-  readonly rows: RowBuffer<SeenRequest>;
+  readonly rows: RowBuffer<RequestSummary>;
   /** The number of all requests, including those that the broker counted but did not send to the page. */
   readonly requests: number;
   readonly errors: number;
@@ -48,7 +48,7 @@ export class RequestLog {
 
   async watch(): Promise<void> {
     try {
-      await streamFromAllBrokers<RequestsSeen>(
+      await streamFromAllBrokers<RequestSample>(
         'requests/watch',
         { signal: this.#abortController.signal },
         ({ requests, counted: omittedRequestCounts }) => {
@@ -79,7 +79,7 @@ export class RequestLog {
     this.#abortController.abort();
   }
 
-  #addRequest(request: SeenRequest): void {
+  #addRequest(request: RequestSummary): void {
     const connection = this.#touchConnection(`${request.nodeId}-${request.connectionId}`);
     connection.rows.prepend([request]);
     connection.requests++;
@@ -92,7 +92,7 @@ export class RequestLog {
   #touchConnection(id: string): MutableConnection {
     const connection = this.#connections.get(id) ?? {
       id,
-      rows: new RowBuffer<SeenRequest>(MAX_REQUESTS_PER_CONNECTION),
+      rows: new RowBuffer<RequestSummary>(MAX_REQUESTS_PER_CONNECTION),
       requests: 0,
       errors: 0,
       apis: new Set<string>(),
@@ -105,6 +105,6 @@ export class RequestLog {
   }
 }
 
-export const hasFailed = ({ error = 'NONE' }: SeenRequest): boolean => error !== 'NONE';
+export const hasFailed = ({ error = 'NONE' }: RequestSummary): boolean => error !== 'NONE';
 
-export const toRequestKey = ({ nodeId, id }: SeenRequest): string => `${nodeId}-${id}`;
+export const toRequestKey = ({ nodeId, id }: RequestSummary): string => `${nodeId}-${id}`;

@@ -11,14 +11,14 @@ import { Page } from '../parts/page.tsx';
 import { EmptyState, ErrorAlert } from '../parts/states.tsx';
 import { PendingRowsNotice } from '../parts/waiting.tsx';
 import { sanitizeLine } from '../plain.ts';
-import type { SeenRequest } from '../../control/operations/requests.ts';
+import type { RequestSummary } from '../../control/operations/requests.ts';
 import { RowBuffer } from '../rows.ts';
 import { AdviceList } from './advice-list.tsx';
 import { type Connection, hasFailed, RequestLog, toRequestKey } from './request-log.ts';
 import { RequestDetail } from './request-detail.tsx';
 import { Timeline } from './timeline.tsx';
 
-const EMPTY_ROWS = new RowBuffer<SeenRequest>(0);
+const EMPTY_ROWS = new RowBuffer<RequestSummary>(0);
 /** Number of recent requests that the timeline and the advice are based on. */
 const RECENT_REQUEST_COUNT = 600;
 const WAITING_PLACEHOLDER = <EmptyState title="Waiting for requests" />;
@@ -133,7 +133,7 @@ const CONNECTION_COLUMNS: readonly Column<Connection>[] = [
   { title: 'APIs', growFactor: 3, isLowPriority: true, renderCell: ({ apis }) => [...apis].sort().join(', ') },
 ];
 
-const REQUEST_COLUMNS: readonly Column<SeenRequest>[] = [
+const REQUEST_COLUMNS: readonly Column<RequestSummary>[] = [
   { title: 'Time', renderCell: ({ timeMs }) => <Timestamp ms={timeMs} /> },
   {
     title: 'API',

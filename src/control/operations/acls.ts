@@ -1,7 +1,7 @@
 /** Lists, creates and deletes ACLs. */
 import { type Static, Type } from 'typebox';
 import { ACL_NAMES, listAcls, createAcl, deleteAcl } from '../../admin/acls.ts';
-import { operationOfKafka } from '../operation.ts';
+import { defineKafkaOperation } from '../operation.ts';
 
 export type AclList = Static<typeof AclList>;
 export const AclList = Type.Object({
@@ -19,7 +19,7 @@ export const AclList = Type.Object({
   ),
 });
 
-const acl = {
+const ACL_PROPERTIES = {
   resourceType: Type.Enum(ACL_NAMES.resourceType),
   resourceName: Type.String({
     description: '`*` with the pattern type LITERAL means all resources of the type; the cluster is named `kafka-cluster`',
@@ -30,50 +30,50 @@ const acl = {
   operation: Type.Enum(ACL_NAMES.operation),
   permissionType: Type.Enum(ACL_NAMES.permissionType),
 };
-const Done = Type.Object({});
-const example = {
+const EmptyResponse = Type.Object({});
+const EXAMPLE_ACL = {
   ...({ resourceType: 'TOPIC', resourceName: 'orders', patternType: 'LITERAL' } as const),
   ...({ principal: 'User:alice', host: '*', operation: 'READ', permissionType: 'ALLOW' } as const),
 };
 
 export const ACL_OPERATIONS = [
-  operationOfKafka({
+  defineKafkaOperation({
     method: 'GET',
     path: 'acls',
     summary: 'List all ACLs',
-    changes: false,
-    actsOnce: true,
-    answer: AclList,
+    isMutating: false,
+    runsOnce: true,
+    responseSchema: AclList,
     run: async (kafka) => {
       const acls = await listAcls(kafka);
       return { isEnabled: acls !== undefined, acls: acls ?? [] };
     },
   }),
-  operationOfKafka({
+  defineKafkaOperation({
     method: 'POST',
     path: 'acls',
     summary: 'Create an ACL',
-    changes: true,
+    isMutating: true,
     changesMetadata: true,
-    actsOnce: true,
-    body: Type.Object(acl),
-    example: { body: example },
-    answer: Done,
+    runsOnce: true,
+    body: Type.Object(ACL_PROPERTIES),
+    example: { body: EXAMPLE_ACL },
+    responseSchema: EmptyResponse,
     run: async (kafka, { body }) => {
       await createAcl(body, kafka);
       return {};
     },
   }),
-  operationOfKafka({
+  defineKafkaOperation({
     method: 'DELETE',
     path: 'acls',
     summary: 'Delete an ACL',
-    changes: true,
+    isMutating: true,
     changesMetadata: true,
-    actsOnce: true,
-    parameters: acl,
-    example: { parameters: example },
-    answer: Done,
+    runsOnce: true,
+    parameters: ACL_PROPERTIES,
+    example: { parameters: EXAMPLE_ACL },
+    responseSchema: EmptyResponse,
     run: async (kafka, { parameters }) => {
       await deleteAcl(parameters, kafka);
       return {};

@@ -1,6 +1,6 @@
 /** Identifies the broker. */
 import { type Static, Type } from 'typebox';
-import { operation } from '../operation.ts';
+import { defineOperation } from '../operation.ts';
 
 export type BrokerIdentity = Static<typeof BrokerIdentity>;
 const BrokerIdentity = Type.Object({
@@ -14,12 +14,12 @@ const BrokerIdentity = Type.Object({
 });
 
 export const BROKER_OPERATIONS = [
-  operation({
+  defineOperation({
     method: 'GET',
     path: 'broker',
     summary: 'Get the ids, addresses and release of the broker',
-    changes: false,
-    answer: BrokerIdentity,
+    isMutating: false,
+    responseSchema: BrokerIdentity,
     run: async (laboratory) => ({
       ...(await laboratory.identity()),
       like: laboratory.services.olderRelease?.name,

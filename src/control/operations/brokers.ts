@@ -2,7 +2,7 @@
 import { type Static, Type } from 'typebox';
 import { moveCoordinator } from '../../admin/cluster.ts';
 import { summarizeCluster } from '../../admin/brokers.ts';
-import { operationOfKafka, operationOfRestorable } from '../operation.ts';
+import { defineKafkaOperation, defineClusterWideOperation } from '../operation.ts';
 
 const Count = Type.Integer({ minimum: 0 });
 
@@ -35,101 +35,104 @@ const Controller = Type.Object({
 export type ControllerList = Static<typeof ControllerList>;
 export const ControllerList = Type.Object({ controllers: Type.Array(Controller) });
 
-const nodeId = Type.Integer({ description: 'The `node.id` of the broker, or in a cluster also of a controller' });
-const kill = Type.Optional(
+const nodeIdSchema = Type.Integer({ description: 'The `node.id` of the broker, or in a cluster also of a controller' });
+const killSchema = Type.Optional(
   Type.Boolean({ description: 'Stops the broker without a shutdown, as `kill -9` does. Only for brokers of a cluster' }),
 );
 
 export const BROKERS_OPERATIONS = [
-  operationOfKafka({
+  defineKafkaOperation({
     method: 'PUT',
     path: 'coordinator',
     summary: 'Make another broker the coordinator of a group or a transactional id',
     description: 'Give either `group` or `transactionalId`. Others that are stored in the same partition move, too.',
-    changes: true,
+    isMutating: true,
     changesMetadata: true,
-    actsOnce: true,
+    runsOnce: true,
     parameters: { group: Type.Optional(Type.String()), transactionalId: Type.Optional(Type.String()) },
     body: Type.Object({ broker: Type.Integer() }),
     example: { parameters: { group: 'billing' }, body: { broker: 1 } },
-    answer: Type.Object({}),
+    responseSchema: Type.Object({}),
     run: async (kafka, { parameters, body }) => {
       await moveCoordinator(parameters, body.broker, kafka);
       return {};
     },
   }),
-  operationOfRestorable({
+  defineClusterWideOperation({
     method: 'POST',
     path: 'brokers/{nodeId}/stop',
     summary: 'Stop a broker of a cluster until it is restarted',
-    changes: true,
-    parameters: { nodeId },
-    body: Type.Object({ kill }),
+    isMutating: true,
+    parameters: { nodeId: nodeIdSchema },
+    body: Type.Object({ kill: killSchema }),
     example: { parameters: { nodeId: 1 }, body: { kill: true } },
-    answer: Type.Object({}),
-    run: async (whole, { parameters, body }) => {
-      await whole.stopNode(parameters.nodeId, body);
+    responseSchema: Type.Object({}),
+    run: async (cluster, { parameters, body }) => {
+      await cluster.stopNode(parameters.nodeId, body);
       return {};
     },
   }),
-  operationOfRestorable({
+  defineClusterWideOperation({
     method: 'POST',
     path: 'brokers/{nodeId}/restart',
     summary: 'Stop a broker, and start it again on the same port',
     description:
       'The response is sent when the broker serves clients again. Its data remains. Its faults and recorded requests remain, too, ' +
       'except with `blumfeld cluster`, which starts a new process. A controller does not wait for a majority that is not running.',
-    changes: true,
-    parameters: { nodeId },
+    isMutating: true,
+    parameters: { nodeId: nodeIdSchema },
     body: Type.Object({
       pauseMs: Type.Optional(
         Type.Integer({ minimum: 0, description: 'How long the broker stays stopped, in real time. Default: 0' }),
       ),
-      kill,
+      kill: killSchema,
     }),
     example: { parameters: { nodeId: 1 }, body: { pauseMs: 500 } },
-    answer: Type.Object({}),
-    run: async (whole, { parameters, body }) => {
-      await whole.restart(parameters.nodeId, body);
+    responseSchema: Type.Object({}),
+    run: async (cluster, { parameters, body }) => {
+      await cluster.restart(parameters.nodeId, body);
       return {};
     },
   }),
-  operationOfRestorable({
+  defineClusterWideOperation({
     method: 'GET',
     path: 'controllers',
     summary: 'List the controllers of a cluster',
     description: 'The list is empty if the interface controls only one node.',
-    changes: false,
-    answer: ControllerList,
-    run: async (whole) => ({ controllers: await whole.controllers() }),
+    isMutating: false,
+    responseSchema: ControllerList,
+    run: async (cluster) => ({ controllers: await cluster.controllers() }),
   }),
-  operationOfRestorable({
+  defineClusterWideOperation({
     method: 'GET',
     path: 'controllers/active',
     summary: 'Get the active controller of a cluster',
     description: 'Waits for an election that is in progress. Fails at once if no majority of the controllers runs.',
-    changes: false,
-    answer: Controller,
-    run: (whole) => whole.activeController(),
+    isMutating: false,
+    responseSchema: Controller,
+    run: (cluster) => cluster.activeController(),
   }),
-  operationOfKafka({
+  defineKafkaOperation({
     method: 'GET',
     path: 'brokers',
     summary: 'List all brokers with the number and size of their replicas',
-    changes: false,
+    isMutating: false,
     // The libraries ask whether a broker runs, which must not wait for an election.
-    settles: false,
-    answer: BrokerList,
+    waitsForPendingWork: false,
+    responseSchema: BrokerList,
     run: (kafka) => summarizeCluster(kafka),
-    merge: (answers) => {
-      const [first, ...others] = answers;
-      if (first === undefined) throw new Error('no broker has answered');
-      const sizes = new Map(
-        [first, ...others].flatMap(({ brokers }) =>
+    merge: (responses) => {
+      const [firstResponse, ...otherResponses] = responses;
+      if (firstResponse === undefined) throw new Error('no broker has answered');
+      const bytesByNodeId = new Map(
+        [firstResponse, ...otherResponses].flatMap(({ brokers }) =>
           brokers.flatMap(({ nodeId, bytes }) => (bytes === null ? [] : [[nodeId, bytes]])),
         ),
       );
-      return { ...first, brokers: first.brokers.map((one) => ({ ...one, bytes: sizes.get(one.nodeId) ?? null })) };
+      return {
+        ...firstResponse,
+        brokers: firstResponse.brokers.map((broker) => ({ ...broker, bytes: bytesByNodeId.get(broker.nodeId) ?? null })),
+      };
     },
   }),
 ];

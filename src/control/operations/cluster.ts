@@ -2,12 +2,12 @@
 import { type Static, Type } from 'typebox';
 import { fetchClusterState, NODE_STATES, createPlaceholderNode } from '../../admin/cluster-state.ts';
 import { fetchReplicaOffsets } from '../../admin/topics.ts';
-import { operationOfKafka, type Sent } from '../operation.ts';
+import { defineKafkaOperation, type ResponseValue } from '../operation.ts';
 
 const Count = Type.Integer({ minimum: 0 });
-const known = (description: string) => Type.Union([Count, Type.Null()], { description });
+const createNullableCountSchema = (description: string) => Type.Union([Count, Type.Null()], { description });
 
-const LACKING = {
+const UNHEALTHY_PARTITION_COUNTS = {
   leaderless: Type.Integer({ minimum: 0, description: 'Number of partitions without a running leader' }),
   underReplicated: Type.Integer({
     minimum: 0,
@@ -39,14 +39,14 @@ const ClusterState = Type.Object({
   voters: Type.Array(
     Type.Object({
       nodeId: Type.Integer(),
-      endOffset: known('The end of its metadata log'),
-      lag: known('Number of records of the leader that it lacks'),
+      endOffset: createNullableCountSchema('The end of its metadata log'),
+      lag: createNullableCountSchema('Number of records of the leader that it lacks'),
     }),
     { description: 'Only the active controller knows them. Empty with ZooKeeper' },
   ),
   partitions: Count,
-  ...LACKING,
-  affectedTopics: Type.Array(Type.Object({ name: Type.String(), ...LACKING }), {
+  ...UNHEALTHY_PARTITION_COUNTS,
+  affectedTopics: Type.Array(Type.Object({ name: Type.String(), ...UNHEALTHY_PARTITION_COUNTS }), {
     description: 'Up to 20 topics with such partitions, first those without a leader, and also `__consumer_offsets`',
   }),
 });
@@ -58,12 +58,12 @@ const TopicReplicas = Type.Object({
       partition: Count,
       leader: Type.Integer({ description: '-1 if there is none' }),
       leaderEpoch: Type.Integer(),
-      highWatermark: known('Null if no leader reports it'),
+      highWatermark: createNullableCountSchema('Null if no leader reports it'),
       replicas: Type.Array(
         Type.Object({
           nodeId: Type.Integer(),
           isInSync: Type.Boolean(),
-          endOffset: known('Null if the broker does not report it'),
+          endOffset: createNullableCountSchema('Null if the broker does not report it'),
         }),
       ),
     }),
@@ -71,7 +71,7 @@ const TopicReplicas = Type.Object({
 });
 
 /** The view of a broker that is not running. */
-const NO_VIEW: ClusterState = {
+const EMPTY_CLUSTER_STATE: ClusterState = {
   clusterId: '',
   controllerId: null,
   controllerProblem: 'No broker is running, so none can ask the controllers',
@@ -86,42 +86,44 @@ const NO_VIEW: ClusterState = {
 const WAIT_SECONDS = 2;
 
 export const CLUSTER_OPERATIONS = [
-  operationOfKafka({
+  defineKafkaOperation({
     method: 'GET',
     path: 'cluster',
     summary: 'Get the state of all known nodes, and count the partitions that lack a leader or replicas',
-    changes: false,
-    settles: false,
+    isMutating: false,
+    waitsForPendingWork: false,
     waitSeconds: WAIT_SECONDS,
-    answer: ClusterState,
+    responseSchema: ClusterState,
     run: (kafka) => fetchClusterState(kafka),
-    whileDown: () => NO_VIEW,
-    merge: mergedViews,
+    respondWhileDown: () => EMPTY_CLUSTER_STATE,
+    merge: mergeClusterViews,
   }),
-  operationOfKafka({
+  defineKafkaOperation({
     method: 'GET',
     path: 'topics/{topic}/replicas',
     summary: 'Get the end offset of each replica of a topic, and the high watermarks',
-    changes: false,
-    settles: false,
-    actsOnce: true,
+    isMutating: false,
+    waitsForPendingWork: false,
+    runsOnce: true,
     waitSeconds: WAIT_SECONDS,
     parameters: { topic: Type.String() },
     example: { parameters: { topic: 'orders' } },
-    answer: TopicReplicas,
+    responseSchema: TopicReplicas,
     run: async (kafka, { parameters }) => ({ partitions: await fetchReplicaOffsets(parameters.topic, kafka) }),
   }),
 ];
 
 /** Takes the view of the broker that reaches most of the cluster. A broker without a view is down, whatever others believe. */
-function mergedViews(views: readonly ClusterState[], brokerIds: readonly number[]): Sent<ClusterState> {
+function mergeClusterViews(views: readonly ClusterState[], brokerIds: readonly number[]): ResponseValue<ClusterState> {
   const hasController = ({ controllerId }: ClusterState): number => Number((controllerId ?? -1) >= 0);
-  const running = ({ nodes }: ClusterState): number => nodes.filter(({ state }) => state === 'running').length;
-  const [best = NO_VIEW] = views.toSorted((a, b) => hasController(b) - hasController(a) || running(b) - running(a));
+  const countRunningNodes = ({ nodes }: ClusterState): number => nodes.filter(({ state }) => state === 'running').length;
+  const [bestView = EMPTY_CLUSTER_STATE] = views.toSorted(
+    (a, b) => hasController(b) - hasController(a) || countRunningNodes(b) - countRunningNodes(a),
+  );
   const downIds = brokerIds.filter((_, index) => views[index]?.nodes.length === 0);
-  const unlisted = brokerIds.filter((id) => !best.nodes.some(({ nodeId }) => nodeId === id)).map(createPlaceholderNode);
-  const nodes = [...best.nodes, ...unlisted].map((node) =>
+  const unlistedNodes = brokerIds.filter((id) => !bestView.nodes.some(({ nodeId }) => nodeId === id)).map(createPlaceholderNode);
+  const nodes = [...bestView.nodes, ...unlistedNodes].map((node) =>
     downIds.includes(node.nodeId) ? { ...node, state: 'down' as const } : node,
   );
-  return { ...best, nodes: nodes.sort((a, b) => a.nodeId - b.nodeId) };
+  return { ...bestView, nodes: nodes.sort((a, b) => a.nodeId - b.nodeId) };
 }

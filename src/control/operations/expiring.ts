@@ -6,30 +6,30 @@ import { expiringInCluster } from '../../inspect/remote-expiring.ts';
 import { computeTimeAfter } from '../../lab/time.ts';
 import { ConfigResourceType } from '../../wire/config-resource.ts';
 import { Failure } from '../failure.ts';
-import { operation } from '../operation.ts';
+import { defineOperation } from '../operation.ts';
 
 const Count = Type.Integer({ minimum: 0 });
-const TYPES = { topics: ConfigResourceType.TOPIC, brokers: ConfigResourceType.BROKER } as const;
+const RESOURCE_TYPE_BY_KIND = { topics: ConfigResourceType.TOPIC, brokers: ConfigResourceType.BROKER } as const;
 
-interface Change {
-  readonly kind?: keyof typeof TYPES | undefined;
+interface ConfigChangeParameters {
+  readonly kind?: keyof typeof RESOURCE_TYPE_BY_KIND | undefined;
   readonly name?: string | undefined;
   readonly setting?: string | undefined;
   readonly value?: string | undefined;
 }
 
-const changeIn = ({ kind = 'topics', name = '', setting, value }: Change): ConfigChange | undefined =>
-  setting === undefined ? undefined : { type: TYPES[kind], resource: name, config: setting, value };
+const toConfigChange = ({ kind = 'topics', name = '', setting, value }: ConfigChangeParameters): ConfigChange | undefined =>
+  setting === undefined ? undefined : { type: RESOURCE_TYPE_BY_KIND[kind], resource: name, config: setting, value };
 
 export const EXPIRING_OPERATIONS = [
-  operation({
+  defineOperation({
     method: 'GET',
     path: 'expiring',
     summary: 'Count the records that retention or compaction may delete',
     description:
       'Without `setting`, counts the records that exceed the retention time or size of their topic. With `setting`, counts the records that a change of this setting may delete. ' +
       'Retention by time deletes whole segments, and compaction keeps the latest record of each key, so some of these records may remain.',
-    changes: false,
+    isMutating: false,
     parameters: {
       after: Type.Optional(
         Type.String({ description: 'Count as if this duration had passed, like 7d, 90s or 1h30m. Default: now' }),
@@ -42,20 +42,21 @@ export const EXPIRING_OPERATIONS = [
       value: Type.Optional(Type.String({ description: 'The new value of the setting. Default: the setting is removed' })),
     },
     example: { parameters: { name: 'orders', setting: 'cleanup.policy', value: 'compact' } },
-    answer: Type.Object({ topics: Type.Array(Type.Object({ topic: Type.String(), records: Count })) }),
+    responseSchema: Type.Object({ topics: Type.Array(Type.Object({ topic: Type.String(), records: Count })) }),
     run: async ({ services, time }, { parameters }) => {
       const atMs = parameters.after === undefined ? services.clock.now() : await computeTimeAfter(time, parameters.after);
-      return { topics: await countExpiringRecords({ atMs, change: changeIn(parameters) }, services) };
+      return { topics: await countExpiringRecords({ atMs, change: toConfigChange(parameters) }, services) };
     },
     runOnKafka: async (kafka, { parameters }) => {
       if (parameters.after !== undefined) throw new Failure('invalid', 'only brokers of Blumfeld have a clock for after');
-      return { topics: await expiringInCluster({ atMs: kafka.clock.now(), change: changeIn(parameters) }, kafka) };
+      return { topics: await expiringInCluster({ atMs: kafka.clock.now(), change: toConfigChange(parameters) }, kafka) };
     },
     // Each broker has counted the partitions that it leads.
-    merge: (answers) => {
-      const sums = new Map<string, number>();
-      for (const { topic, records } of answers.flatMap(({ topics }) => topics)) sums.set(topic, (sums.get(topic) ?? 0) + records);
-      return { topics: [...sums].map(([topic, records]) => ({ topic, records })) };
+    merge: (responses) => {
+      const recordCountByTopic = new Map<string, number>();
+      for (const { topic, records } of responses.flatMap(({ topics }) => topics))
+        recordCountByTopic.set(topic, (recordCountByTopic.get(topic) ?? 0) + records);
+      return { topics: [...recordCountByTopic].map(([topic, records]) => ({ topic, records })) };
     },
   }),
 ];

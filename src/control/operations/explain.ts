@@ -7,7 +7,7 @@ import { buildBrokersReport, type ReportOptions } from '../../lab/report.ts';
 import { DEFAULT_EXPLAIN_MS } from '../../lab/report/likely-cause.ts';
 import { mergeReportParts } from '../../lab/report/text.ts';
 import { Failure } from '../failure.ts';
-import { operation } from '../operation.ts';
+import { defineOperation } from '../operation.ts';
 
 const Cause = Type.Object({
   cause: Type.String(),
@@ -61,26 +61,26 @@ const Report = Type.Object({
   gaps: Type.Array(Type.String(), { description: 'Why the report may lack something' }),
 });
 
-function checkOne(parameters: object): void {
+function requireSingleParameter(parameters: object): void {
   if (Object.keys(parameters).length === 1) return;
   throw new Failure('invalid', 'give one parameter: group=billing, transactionalId=payments or topic=orders');
 }
 
 export const EXPLAIN_OPERATIONS = [
-  operation({
+  defineOperation({
     method: 'GET',
     path: 'explain',
     summary: 'Why a consumer gets nothing, a group keeps rebalancing or a transaction stays open',
     description:
       'Takes exactly one parameter. For a group, the broker observes the requests of its members for one to several seconds.',
-    changes: false,
+    isMutating: false,
     parameters: {
       group: Type.Optional(Type.String()),
       transactionalId: Type.Optional(Type.String()),
       topic: Type.Optional(Type.String()),
     },
     example: { parameters: { topic: 'orders' } },
-    answer: Type.Object({
+    responseSchema: Type.Object({
       text: Type.String({ description: 'The whole explanation in one paragraph, the most likely cause first' }),
       causes: Type.Array(Cause),
       doubt: Type.Optional(Type.String({ description: 'A sentence that says that no certain cause was found' })),
@@ -88,23 +88,23 @@ export const EXPLAIN_OPERATIONS = [
       unseen: Type.Optional(Type.Array(Type.String(), { description: 'What could not be checked' })),
     }),
     run: (laboratory, { parameters }) => {
-      checkOne(parameters);
+      requireSingleParameter(parameters);
       if (isCoordinatedByOtherBroker(parameters, laboratory.services)) return explainErrors(parameters, laboratory.running);
       return laboratory.explain(parameters);
     },
     runOnKafka: (kafka, { parameters }) => {
-      checkOne(parameters);
+      requireSingleParameter(parameters);
       return explainWithKafka(parameters, kafka);
     },
-    merge: (answers) => mergeExplanations(answers.filter((answer) => answer.text !== '')),
+    merge: (responses) => mergeExplanations(responses.filter((response) => response.text !== '')),
   }),
-  operation({
+  defineOperation({
     method: 'GET',
     path: 'explain/reset',
     summary: 'What the latest reset, restore or clear did to the clients that stayed connected',
     description: 'Starts the recording of requests.',
-    changes: false,
-    answer: Type.Object({
+    isMutating: false,
+    responseSchema: Type.Object({
       text: Type.String({ description: 'The causes and the clients in one paragraph. Empty if no client was affected' }),
       causes: Type.Array(Cause, { description: 'The problems from which clients do not recover' }),
       recoveries: Type.Array(Type.Object({ nodeId: Type.Integer(), id: Type.Integer() }), {
@@ -114,14 +114,14 @@ export const EXPLAIN_OPERATIONS = [
     run: async (laboratory) => explainReset(laboratory.running, (await laboratory.requests()).list()),
     merge: mergeResetExplanations,
   }),
-  operation({
+  defineOperation({
     method: 'GET',
     path: 'report',
     summary: 'Why a test may have failed: faults, races, the last errors of clients, and the most likely cause',
     description: 'Starts the recording of requests.',
-    changes: false,
+    isMutating: false,
     waitSeconds: 10,
-    settles: ({ explainMs }: ReportOptions) => explainMs !== 0,
+    waitsForPendingWork: ({ explainMs }: ReportOptions) => explainMs !== 0,
     parameters: {
       sinceMs: Type.Optional(Type.Integer({ description: 'The start of the test, in milliseconds since the Unix epoch' })),
       explainMs: Type.Optional(
@@ -133,7 +133,7 @@ export const EXPLAIN_OPERATIONS = [
       ),
     },
     example: { parameters: { explainMs: 0 } },
-    answer: Report,
+    responseSchema: Report,
     run: (laboratory, { parameters }) => buildBrokersReport([laboratory], parameters),
     merge: mergeReportParts,
   }),

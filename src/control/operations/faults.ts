@@ -4,7 +4,7 @@ import type { Fault, FaultFrequency, FaultPoint } from '../../lab/faults.ts';
 import { type FaultHit as Hit, ARGUMENTLESS_EFFECTS } from '../../lab/faults/fault.ts';
 import { Refusal } from '../../wire/refusal.ts';
 import { ERROR_NAMES } from '../../wire/generated/errors.ts';
-import { operation } from '../operation.ts';
+import { defineOperation } from '../operation.ts';
 
 const Count = Type.Integer({ minimum: 1 });
 const Scope = Type.Object(
@@ -23,11 +23,11 @@ const Scope = Type.Object(
   },
 );
 
-const EFFECTS = ['error', 'delay', ...ARGUMENTLESS_EFFECTS].map((kind) => Type.Literal(kind));
-const PLAN = {
+const EFFECT_SCHEMAS = ['error', 'delay', ...ARGUMENTLESS_EFFECTS].map((kind) => Type.Literal(kind));
+const FAULT_PLAN_PROPERTIES = {
   api: Type.String({ description: "Kafka's name of the API, for example `Produce`" }),
   effect: Type.Unsafe<Fault['effect']['kind']>(
-    Type.Union(EFFECTS, {
+    Type.Union(EFFECT_SCHEMAS, {
       description:
         '`hold` keeps a request until `faults/{id}/release` or `faults/{id}/drop` is called. ' +
         '`pretend` returns success without storing the records of Produce or the offsets of OffsetCommit and TxnOffsetCommit',
@@ -38,16 +38,16 @@ const PLAN = {
   ),
   delayMs: Type.Optional(Type.Number({ minimum: 0, description: 'The delay for the effect `delay`' })),
 };
-const When = Type.Union([Type.Literal('before'), Type.Literal('after')], {
+const FaultTiming = Type.Union([Type.Literal('before'), Type.Literal('after')], {
   description:
     'Whether the fault acts before or after the broker processes the request. Requests with a fault `before` have no effect, unless it is a delay or a hold',
 });
 
 type NewFault = Static<typeof NewFault>;
 const NewFault = Type.Object({
-  ...PLAN,
+  ...FAULT_PLAN_PROPERTIES,
   scope: Type.Optional(Scope),
-  when: Type.Optional(When),
+  when: Type.Optional(FaultTiming),
   onCall: Type.Optional({ ...Count, description: 'Hits only the matching request with this number, counted from 1' }),
   times: Type.Optional({ ...Count, description: 'Hits this many matching requests. Default: 1' }),
   everyTime: Type.Optional(Type.Boolean()),
@@ -69,9 +69,9 @@ export type FaultState = Static<typeof FaultState>;
 const FaultState = Type.Object({
   id: Type.Integer(),
   broker: Type.Integer(),
-  ...PLAN,
+  ...FAULT_PLAN_PROPERTIES,
   scope: Scope,
-  when: When,
+  when: FaultTiming,
   isOver: Type.Boolean({ description: 'Whether the fault can hit no further request' }),
   held: Type.Integer({ description: 'Number of requests that the fault delays or holds at present' }),
   hits: Type.Array(FaultHit, { description: 'Newest last' }),
@@ -80,35 +80,37 @@ const FaultState = Type.Object({
 export type FaultList = Static<typeof FaultList>;
 export const FaultList = Type.Object({ faults: Type.Array(FaultState) });
 
-const listed = (faults: readonly Fault[], broker: number) => ({ faults: faults.map((fault) => stateOf(fault, broker)) });
-const merge = (answers: readonly FaultList[]) => ({ faults: answers.flatMap(({ faults }) => faults) });
-const Removed = Type.Object({ removed: Type.Integer({ description: 'Number of removed faults' }) });
-const byId = (faults: readonly Fault[], id: number): readonly Fault[] => faults.filter((fault) => fault.id === id);
-const mergeRemoved = (answers: readonly Static<typeof Removed>[]) => ({
-  removed: answers.reduce((sum, { removed }) => sum + removed, 0),
+const toFaultList = (faults: readonly Fault[], broker: number) => ({
+  faults: faults.map((fault) => toFaultState(fault, broker)),
+});
+const mergeFaultLists = (responses: readonly FaultList[]) => ({ faults: responses.flatMap(({ faults }) => faults) });
+const RemoveFaultsResponse = Type.Object({ removed: Type.Integer({ description: 'Number of removed faults' }) });
+const filterById = (faults: readonly Fault[], id: number): readonly Fault[] => faults.filter((fault) => fault.id === id);
+const mergeRemovedCounts = (responses: readonly Static<typeof RemoveFaultsResponse>[]) => ({
+  removed: responses.reduce((sum, { removed: removedCount }) => sum + removedCount, 0),
 });
 
 /** The name of the count of the latest fault that all brokers of a cluster have. */
-let latestCount = 0;
+let lastSharedCounterId = 0;
 
 export const FAULT_OPERATIONS = [
-  operation({
+  defineOperation({
     method: 'GET',
     path: 'faults',
     summary: 'List all faults with the requests that they have hit',
-    changes: false,
-    answer: FaultList,
-    run: ({ faults, nodeId }) => listed(faults.list(), nodeId),
-    merge,
+    isMutating: false,
+    responseSchema: FaultList,
+    run: ({ faults, nodeId }) => toFaultList(faults.list(), nodeId),
+    merge: mergeFaultLists,
   }),
-  operation({
+  defineOperation({
     method: 'POST',
     path: 'faults',
     summary: 'Inject a fault into requests',
     description:
       'The fault applies from the next request on. In a cluster, each broker has a part of the fault, and all parts count their requests together: `times: 1` hits one request to any broker. With `probability`, each part selects requests on its own.',
-    changes: true,
-    forAll: () => ({ count: String(++latestCount) }),
+    isMutating: true,
+    createSharedParameters: () => ({ count: String(++lastSharedCounterId) }),
     parameters: {
       count: Type.Optional(
         Type.String({ pattern: '^[\\w-]+$', description: 'For the parts of a fault in a cluster, which sets it itself' }),
@@ -116,101 +118,107 @@ export const FAULT_OPERATIONS = [
     },
     body: NewFault,
     example: { body: { api: 'Produce', scope: { topic: 'orders' }, when: 'after', effect: 'disconnect', times: 1 } },
-    answer: FaultList,
-    run: async (laboratory, { parameters: { count }, body }) => {
+    responseSchema: FaultList,
+    run: async (laboratory, { parameters: { count: sharedCounterId }, body }) => {
       const { faults, nodeId } = laboratory;
       const { api, scope = {}, when = 'before' } = body;
-      const point = faults.onEach(count === undefined ? undefined : await laboratory.sharedCount(count), api, scope);
-      return listed([repeated(effectOf(when === 'after' ? point.after() : point, body), body)], nodeId);
+      const faultPoint = faults.onEach(
+        sharedCounterId === undefined ? undefined : await laboratory.sharedCount(sharedCounterId),
+        api,
+        scope,
+      );
+      return toFaultList([applyFrequency(applyEffect(when === 'after' ? faultPoint.after() : faultPoint, body), body)], nodeId);
     },
-    merge,
+    merge: mergeFaultLists,
   }),
-  operation({
+  defineOperation({
     method: 'DELETE',
     path: 'faults',
     summary: 'Remove all faults',
-    changes: true,
-    answer: Removed,
+    isMutating: true,
+    responseSchema: RemoveFaultsResponse,
     run: ({ faults }) => {
-      const removed = faults.list().length;
+      const removedCount = faults.list().length;
       faults.clear();
-      return { removed };
+      return { removed: removedCount };
     },
-    merge: mergeRemoved,
+    merge: mergeRemovedCounts,
   }),
-  operation({
+  defineOperation({
     method: 'DELETE',
     path: 'faults/{id}',
     summary: 'Remove a fault',
-    changes: true,
+    isMutating: true,
     parameters: { id: Type.Integer() },
     example: { parameters: { id: 1 } },
-    answer: Removed,
+    responseSchema: RemoveFaultsResponse,
     run: ({ faults }, { parameters: { id } }) => {
-      const found = byId(faults.list(), id);
-      for (const fault of found) fault.remove();
-      return { removed: found.length };
+      const matchingFaults = filterById(faults.list(), id);
+      for (const fault of matchingFaults) fault.remove();
+      return { removed: matchingFaults.length };
     },
-    merge: mergeRemoved,
+    merge: mergeRemovedCounts,
   }),
-  ending('release', 'Let the requests that a fault delays or holds continue', (fault) => fault.release()),
-  ending('drop', 'Close the connections of the requests that a fault delays or holds', (fault) => fault.drop()),
+  defineHeldRequestsOperation('release', 'Let the requests that a fault delays or holds continue', (fault) => fault.release()),
+  defineHeldRequestsOperation('drop', 'Close the connections of the requests that a fault delays or holds', (fault) =>
+    fault.drop(),
+  ),
 ];
 
-function ending(name: 'release' | 'drop', summary: string, end: (fault: Fault) => void) {
-  const Ended = Type.Object({ requests: Type.Integer({ description: 'Number of these requests' }) });
-  return operation({
+function defineHeldRequestsOperation(name: 'release' | 'drop', summary: string, endHold: (fault: Fault) => void) {
+  const HeldRequestsResponse = Type.Object({ requests: Type.Integer({ description: 'Number of these requests' }) });
+  return defineOperation({
     method: 'POST',
     path: `faults/{id}/${name}`,
     summary,
-    changes: true,
+    isMutating: true,
     parameters: { id: Type.Integer() },
     example: { parameters: { id: 1 } },
-    answer: Ended,
+    responseSchema: HeldRequestsResponse,
     run: ({ faults }, { parameters: { id } }) => {
-      const found = byId(faults.list(), id);
-      const requests = found.reduce((sum, { held }) => sum + held, 0);
-      found.forEach(end);
+      const matchingFaults = filterById(faults.list(), id);
+      const requests = matchingFaults.reduce((sum, { held: heldCount }) => sum + heldCount, 0);
+      matchingFaults.forEach(endHold);
       return { requests };
     },
-    merge: (answers) => ({ requests: answers.reduce((sum, { requests }) => sum + requests, 0) }),
+    merge: (responses) => ({ requests: responses.reduce((sum, { requests }) => sum + requests, 0) }),
   });
 }
 
-function effectOf(point: FaultPoint, { effect, error, delayMs }: NewFault): FaultFrequency {
+function applyEffect(faultPoint: FaultPoint, { effect, error, delayMs }: NewFault): FaultFrequency {
   if ((error !== undefined) !== (effect === 'error'))
     throw new Refusal('invalid', 'give "error" if the effect is "error", and only then');
   if ((delayMs !== undefined) !== (effect === 'delay'))
     throw new Refusal('invalid', 'give "delayMs" if the effect is "delay", and only then');
-  if (effect === 'error') return point.error(error ?? '');
-  return effect === 'delay' ? point.delay(delayMs ?? 0) : point[effect]();
+  if (effect === 'error') return faultPoint.error(error ?? '');
+  return effect === 'delay' ? faultPoint.delay(delayMs ?? 0) : faultPoint[effect]();
 }
 
-function repeated(often: FaultFrequency, { onCall, times, everyTime, probability, seed }: NewFault): Fault {
-  const given = [onCall, times, everyTime, probability].filter((one) => one !== undefined && one !== false);
-  if (given.length > 1) throw new Refusal('invalid', 'give one of "onCall", "times", "everyTime" and "probability"');
-  if (onCall !== undefined) return often.onCall(onCall);
-  if (probability !== undefined) return often.withProbability(probability, seed);
-  return everyTime === true ? often.everyTime() : often.times(times ?? 1);
+function applyFrequency(frequency: FaultFrequency, { onCall, times, everyTime, probability, seed }: NewFault): Fault {
+  const frequencyOptions = [onCall, times, everyTime, probability].filter((option) => option !== undefined && option !== false);
+  if (frequencyOptions.length > 1) throw new Refusal('invalid', 'give one of "onCall", "times", "everyTime" and "probability"');
+  if (onCall !== undefined) return frequency.onCall(onCall);
+  if (probability !== undefined) return frequency.withProbability(probability, seed);
+  return everyTime === true ? frequency.everyTime() : frequency.times(times ?? 1);
 }
 
-function stateOf({ id, api, scope, isAfter, effect, isOver, held, hits }: Fault, broker: number): FaultState {
+function toFaultState({ id, api, scope, isAfter, effect, isOver, held: heldCount, hits }: Fault, broker: number): FaultState {
   return {
     id,
     broker,
     api,
-    scope: definedOf(scope),
+    scope: omitUndefined(scope),
     when: isAfter ? 'after' : 'before',
     effect: effect.kind,
     isOver,
-    held,
+    held: heldCount,
     ...(effect.kind === 'error' ? { error: ERROR_NAMES.get(effect.code) ?? String(effect.code) } : {}),
     ...(effect.kind === 'delay' ? { delayMs: effect.ms } : {}),
-    hits: hits.map(shownHit),
+    hits: hits.map(toFaultHitJson),
   };
 }
 
-export function shownHit({ timeMs, clientId, apiVersion, correlationId, partitions }: Hit): Static<typeof FaultHit> {
+export function toFaultHitJson({ timeMs, clientId, apiVersion, correlationId, partitions }: Hit): Static<typeof FaultHit> {
   return {
     timeMs,
     clientId,
@@ -220,5 +228,5 @@ export function shownHit({ timeMs, clientId, apiVersion, correlationId, partitio
   };
 }
 
-const definedOf = (scope: Fault['scope']): Static<typeof Scope> =>
+const omitUndefined = (scope: Fault['scope']): Static<typeof Scope> =>
   Object.fromEntries(Object.entries(scope).filter(([, value]) => value !== undefined));

@@ -5,10 +5,10 @@
 import { type Static, Type } from 'typebox';
 import { MAX_DATE_MS, deleteGroup, deleteOffsets, resetOffsets } from '../../admin/group-changes.ts';
 import { describeGroupWithOffsets, listGroupSummaries } from '../../admin/groups.ts';
-import { operation, operationOfKafka } from '../operation.ts';
+import { defineOperation, defineKafkaOperation } from '../operation.ts';
 
 const Count = Type.Integer({ minimum: 0 });
-const Known = Type.Union([Count, Type.Null()]);
+const NullableCount = Type.Union([Count, Type.Null()]);
 
 export type GroupSummary = Static<typeof GroupSummary>;
 export const GroupSummary = Type.Object({
@@ -31,7 +31,7 @@ export const GroupList = Type.Object({
   ),
 });
 
-const Assigned = Type.Array(Type.Object({ topic: Type.String(), partitions: Type.Array(Count) }));
+const Assignment = Type.Array(Type.Object({ topic: Type.String(), partitions: Type.Array(Count) }));
 
 const GroupMember = Type.Object({
   memberId: Type.String(),
@@ -39,19 +39,19 @@ const GroupMember = Type.Object({
   clientId: Type.String(),
   clientHost: Type.String(),
   subscribed: Type.Array(Type.String(), { description: 'The topics in the subscription of the member' }),
-  assignment: Assigned,
+  assignment: Assignment,
   memberEpoch: Type.Optional(Type.Integer()),
   targetAssignment: Type.Optional({
-    ...Assigned,
+    ...Assignment,
     description: 'For consumer groups: the partitions that the member gets once other members have revoked them',
   }),
   isClassic: Type.Optional(Type.Boolean({ description: 'For consumer groups: whether the member uses the classic protocol' })),
   standby: Type.Optional({
-    ...Assigned,
+    ...Assignment,
     description: 'For streams groups: the partitions of standby tasks',
   }),
   warmup: Type.Optional({
-    ...Assigned,
+    ...Assignment,
     description: 'For streams groups: the partitions of warm-up tasks',
   }),
 });
@@ -60,9 +60,9 @@ const GroupOffset = Type.Object({
   topic: Type.String(),
   partition: Count,
   committedOffset: Type.Integer({ description: '-1 if there is none' }),
-  startOffset: Known,
+  startOffset: NullableCount,
   endOffset: Type.Union([Count, Type.Null()], { description: 'The high watermark; null if no leader reports it' }),
-  lag: Known,
+  lag: NullableCount,
   metadata: Type.String(),
   leaderEpoch: Type.Optional(
     Type.Integer({ description: 'Leader epoch of the last consumed record, if the client committed it' }),
@@ -91,7 +91,7 @@ export const ResetOffsets = Type.Object({
   offsets: Type.Array(Type.Object({ topic: Type.String(), partition: Count, committedOffset: Type.Integer(), newOffset: Count })),
 });
 
-const Position = Type.Union([
+const OffsetResetTarget = Type.Union([
   Type.Literal('earliest'),
   Type.Literal('latest'),
   Type.Object({ timeMs: Type.Integer({ minimum: 0, maximum: MAX_DATE_MS }) }),
@@ -99,57 +99,59 @@ const Position = Type.Union([
   Type.Object({ shiftBy: Type.Integer() }),
 ]);
 
-const group = Type.String({ description: 'The group id' });
-const Done = Type.Object({});
+const groupIdSchema = Type.String({ description: 'The group id' });
+const EmptyResponse = Type.Object({});
 
 export const GROUP_OPERATIONS = [
-  operationOfKafka({
+  defineKafkaOperation({
     method: 'GET',
     path: 'groups',
     summary: 'List all groups with their lag',
-    changes: false,
+    isMutating: false,
     parameters: { topic: Type.Optional(Type.String({ description: 'Only groups that read this topic, with their lag in it' })) },
-    answer: GroupList,
+    responseSchema: GroupList,
     run: (kafka, { parameters }) => listGroupSummaries(kafka, parameters.topic),
-    merge: (answers) => ({ groups: answers.flatMap(({ groups }) => groups).sort((a, b) => (a.groupId < b.groupId ? -1 : 1)) }),
+    merge: (responses) => ({
+      groups: responses.flatMap(({ groups }) => groups).sort((a, b) => (a.groupId < b.groupId ? -1 : 1)),
+    }),
   }),
-  operationOfKafka({
+  defineKafkaOperation({
     method: 'GET',
     path: 'group',
     summary: 'Describe a group with its members and offsets',
     description: 'Includes assigned partitions without a committed offset.',
-    changes: false,
-    actsOnce: true,
-    parameters: { group },
+    isMutating: false,
+    runsOnce: true,
+    parameters: { group: groupIdSchema },
     example: { parameters: { group: 'billing' } },
-    answer: GroupDescription,
+    responseSchema: GroupDescription,
     run: (kafka, { parameters }) => describeGroupWithOffsets(parameters.group, kafka),
   }),
-  operationOfKafka({
+  defineKafkaOperation({
     method: 'DELETE',
     path: 'group',
     summary: 'Delete a group and its offsets',
-    changes: true,
-    actsOnce: true,
-    parameters: { group },
+    isMutating: true,
+    runsOnce: true,
+    parameters: { group: groupIdSchema },
     example: { parameters: { group: 'billing' } },
-    answer: Done,
+    responseSchema: EmptyResponse,
     run: async (kafka, { parameters }) => {
       await deleteGroup(parameters.group, kafka);
       return {};
     },
   }),
-  operationOfKafka({
+  defineKafkaOperation({
     method: 'POST',
     path: 'group/offsets',
     summary: 'Reset the offsets of a group',
     description:
       'The group must have no members. Offsets outside the log are moved to its start or end. `timeMs` means the first record with this timestamp or a later one, else the end.',
-    changes: true,
-    actsOnce: true,
-    parameters: { group },
+    isMutating: true,
+    runsOnce: true,
+    parameters: { group: groupIdSchema },
     body: Type.Object({
-      to: Position,
+      to: OffsetResetTarget,
       topic: Type.Optional(
         Type.String({ description: 'Default: all topics that the group has read. `shiftBy` moves only committed offsets' }),
       ),
@@ -157,50 +159,50 @@ export const GROUP_OPERATIONS = [
       validateOnly: Type.Optional(Type.Boolean({ description: 'Only return the new offsets, without committing them' })),
     }),
     example: { parameters: { group: 'billing' }, body: { to: 'earliest' } },
-    answer: ResetOffsets,
+    responseSchema: ResetOffsets,
     run: async (kafka, { parameters, body }) => {
-      const reset = { ...body, validateOnly: body.validateOnly ?? false };
-      return { offsets: await resetOffsets(parameters.group, reset, kafka) };
+      const resetOptions = { ...body, validateOnly: body.validateOnly ?? false };
+      return { offsets: await resetOffsets(parameters.group, resetOptions, kafka) };
     },
   }),
-  operationOfKafka({
+  defineKafkaOperation({
     method: 'DELETE',
     path: 'group/offsets',
     summary: 'Delete the offsets of a group in one topic',
-    changes: true,
-    actsOnce: true,
-    parameters: { group, topic: Type.String() },
+    isMutating: true,
+    runsOnce: true,
+    parameters: { group: groupIdSchema, topic: Type.String() },
     example: { parameters: { group: 'billing', topic: 'orders' } },
-    answer: Done,
+    responseSchema: EmptyResponse,
     run: async (kafka, { parameters }) => {
       await deleteOffsets(parameters.group, parameters.topic, kafka);
       return {};
     },
   }),
-  operation({
+  defineOperation({
     method: 'POST',
     path: 'group/expel',
     summary: 'Remove members from a group, as if their sessions had expired',
     description: 'The members find out with their next request, and usually join again.',
-    changes: true,
-    actsOnce: true,
+    isMutating: true,
+    runsOnce: true,
     parameters: {
-      group,
+      group: groupIdSchema,
       member: Type.Optional(Type.String({ description: 'A member id, group instance id or client id. Default: all members' })),
     },
     example: { parameters: { group: 'billing' } },
-    answer: Type.Object({ memberIds: Type.Array(Type.String()) }),
+    responseSchema: Type.Object({ memberIds: Type.Array(Type.String()) }),
     run: async (laboratory, { parameters }) => ({ memberIds: await laboratory.expel(parameters.group, parameters.member) }),
   }),
-  operation({
+  defineOperation({
     method: 'POST',
     path: 'group/rebalance',
     summary: 'Start a rebalance of a group, whose members stay',
-    changes: true,
-    actsOnce: true,
-    parameters: { group },
+    isMutating: true,
+    runsOnce: true,
+    parameters: { group: groupIdSchema },
     example: { parameters: { group: 'billing' } },
-    answer: Type.Object({ members: Type.Integer({ description: 'Number of members in the group' }) }),
+    responseSchema: Type.Object({ members: Type.Integer({ description: 'Number of members in the group' }) }),
     run: async (laboratory, { parameters }) => ({ members: await laboratory.rebalance(parameters.group) }),
   }),
 ];

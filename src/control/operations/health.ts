@@ -1,27 +1,27 @@
 /** Reports whether the broker is ready for clients. */
 import { Type } from 'typebox';
-import { operation } from '../operation.ts';
+import { defineOperation } from '../operation.ts';
 
 export const HEALTH_OPERATIONS = [
-  operation({
+  defineOperation({
     method: 'GET',
     path: '/health',
     summary: 'Check whether the broker is ready',
     description:
       'The broker is ready when its logs are recovered, its metadata is loaded, its listeners accept requests, and no log directory is offline. In a cluster, the controller must also have unfenced it, and a controller must be active, except during an election.',
-    changes: false,
-    answer: Type.Object({
+    isMutating: false,
+    responseSchema: Type.Object({
       isReady: Type.Boolean(),
       reasons: Type.Array(Type.String(), { description: 'Why it is not ready' }),
     }),
     run: (laboratory) => laboratory.health(),
-    merge: (answers, brokers) => ({
-      isReady: answers.every(({ isReady }) => isReady),
-      reasons: answers.flatMap(({ reasons }, at) => reasons.map((reason) => `broker ${brokers[at]}: ${reason}`)),
+    merge: (responses, brokerIds) => ({
+      isReady: responses.every(({ isReady }) => isReady),
+      reasons: responses.flatMap(({ reasons }, index) => reasons.map((reason) => `broker ${brokerIds[index]}: ${reason}`)),
     }),
-    whileDown: (waitsFor) => ({
+    respondWhileDown: (startupBlocker) => ({
       isReady: false,
-      reasons: [waitsFor ?? 'the broker is not running, or still starting: it may be recovering its logs'],
+      reasons: [startupBlocker ?? 'the broker is not running, or still starting: it may be recovering its logs'],
     }),
     isUnavailable: ({ isReady }) => !isReady,
   }),

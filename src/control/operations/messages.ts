@@ -13,8 +13,8 @@ import { decodeRecord } from '../../wire/decoded-record.ts';
 import { FILTER_WORK } from '../../inspect/filter/filter-work.ts';
 import { type Choice, chosenBy, undecidedIn } from '../../inspect/filter/found-filter.ts';
 import { readsPart } from '../../inspect/filter/message-filter.ts';
-import { operationOfSource, streamOfSource } from '../operation.ts';
-import { silenceTimeoutOf } from '../silence-timeout.ts';
+import { defineSourceOperation, defineSourceStreamOperation } from '../operation.ts';
+import { parseSilenceTimeout } from '../silence-timeout.ts';
 import { type Pace, Slices } from '../../world/slices.ts';
 
 const Count = Type.Integer({ minimum: 0 });
@@ -27,7 +27,7 @@ export const DECODED_PARAMETER = Type.Optional(
     description: 'Also returns keys and values as JSON, by their schemas in the topic `_schemas`, where registries store them',
   }),
 );
-export const Decoded = Type.Object(
+export const DecodedRecordSchema = Type.Object(
   { key: Type.Optional(Type.Unknown()), value: Type.Optional(Type.Unknown()), error: Type.Optional(Type.String()) },
   {
     description:
@@ -86,7 +86,7 @@ export const MessageList = Type.Object({
   ),
 });
 
-const FILTERS = {
+const FILTER_PARAMETERS = {
   topic: Type.String(),
   partition: Type.Optional(
     Type.String({ pattern: '^\\d+(,\\d+)*$', description: 'One or more partitions, separated by commas. Default: all' }),
@@ -122,28 +122,28 @@ const FILTERS = {
   ),
 };
 
-interface Form {
+interface MessageFormatOptions {
   readonly maxValueBytes?: number | undefined;
   readonly bytes?: 'text' | 'base64' | undefined;
   readonly decoded?: boolean | undefined;
 }
 
-const LIMIT = 500;
+const DEFAULT_PAGE_LIMIT = 500;
 /** Limits for live messages. People cannot read more than this, and programs can use a consumer. */
-const [LINES_PER_SECOND, MOST_OF_LINE] = [4, 100];
+const [LINES_PER_SECOND, MAX_MESSAGES_PER_LINE] = [4, 100];
 /** Number of live messages that a filter examines at once. */
-const MOST_FILTERED = 5000;
+const MAX_FILTERED_MESSAGES = 5000;
 /**
  * The share of the broker's time that may be spent on reading live messages. Sending the messages takes about the same time
  * again.
  */
-const SHARE = 0.02;
-const LONGEST_PAUSE_MS = 2000;
+const MAX_READ_TIME_FRACTION = 0.02;
+const MAX_PAUSE_MS = 2000;
 /** After this time, the live messages of a cluster continue without a suspended broker. */
-const SILENCE_SECONDS = 3;
+const SILENCE_TIMEOUT_SECONDS = 3;
 
 export const MESSAGE_OPERATIONS = [
-  operationOfSource({
+  defineSourceOperation({
     method: 'GET',
     path: 'topics/{topic}/messages',
     summary: 'Read the messages of a topic',
@@ -152,43 +152,43 @@ export const MESSAGE_OPERATIONS = [
       '`from=earliest`, an offset or `fromTimeMs` reads forward from there, to the end that the topic had at the first page. ' +
       'With a filter, a page ends after 50,000 examined records, even if it has few messages or none: continue with `next`. ' +
       'A page also ends when its messages have a 32nd of the size of the heap, or 256 MiB.',
-    changes: false,
+    isMutating: false,
     parameters: {
-      ...FILTERS,
+      ...FILTER_PARAMETERS,
       from: Type.Optional(Type.String({ pattern: '^(newest|earliest|\\d+)$' })),
       fromTimeMs: Type.Optional(Type.Integer()),
       next: Type.Optional(Type.String()),
-      limit: Type.Optional(Type.Integer({ minimum: 1, maximum: 10_000, description: `Default: ${LIMIT}` })),
+      limit: Type.Optional(Type.Integer({ minimum: 1, maximum: 10_000, description: `Default: ${DEFAULT_PAGE_LIMIT}` })),
       maxBytes: Type.Optional(
         Type.Integer({ minimum: 1, description: 'Ends the page when its keys and values have this number of bytes' }),
       ),
     },
     example: { parameters: { topic: 'orders' } },
-    answer: MessageList,
-    run: (source, { parameters }) => runAtLowPriority(source, (pace) => listOf(source, parameters, pace)),
+    responseSchema: MessageList,
+    run: (source, { parameters }) => runAtLowPriority(source, (pacer) => listMessages(source, parameters, pacer)),
   }),
-  streamOfSource({
+  defineSourceStreamOperation({
     method: 'GET',
     path: 'topics/{topic}/messages/live',
     summary: 'Stream new messages of a topic',
     description:
       'The first line has no messages and shows that the stream has started. ' +
-      `Sends at most ${LINES_PER_SECOND} lines a second with the ${MOST_OF_LINE} newest messages each, and fewer while the broker is busy. ` +
+      `Sends at most ${LINES_PER_SECOND} lines a second with the ${MAX_MESSAGES_PER_LINE} newest messages each, and fewer while the broker is busy. ` +
       'A cluster sends such lines for each broker, with the partitions that it leads. ' +
       '`skipped` is the number of messages that were left out. ' +
       '`unsearched` is the number of those that may or may not match the filters, if there are any.',
-    changes: false,
-    parameters: FILTERS,
+    isMutating: false,
+    parameters: FILTER_PARAMETERS,
     example: { parameters: { topic: 'orders' } },
-    answer: Type.Object({ messages: Type.Array(Message), skipped: Count, unsearched: Type.Optional(Count) }),
-    run: (source, { parameters, signal }) => liveLines(source, parameters, signal),
-    together: async (_brokers, input, sourceOf) => {
-      const { parameters, signal, timeout = silenceTimeoutOf(undefined, SILENCE_SECONDS) } = input;
-      const source = await sourceOf({ ...input, timeout });
+    responseSchema: Type.Object({ messages: Type.Array(Message), skipped: Count, unsearched: Type.Optional(Count) }),
+    run: (source, { parameters, signal }) => streamLiveMessages(source, parameters, signal),
+    runAcrossBrokers: async (_brokers, input, createSource) => {
+      const { parameters, signal, timeout = parseSilenceTimeout(undefined, SILENCE_TIMEOUT_SECONDS) } = input;
+      const source = await createSource({ ...input, timeout });
       // A stream that has begun cannot report a wrong filter or topic.
-      chooserOf(source, parameters);
-      await getReadableTopicOrThrow(source, parameters.topic, partitionsIn(parameters.partition));
-      return liveLines(
+      createFilterForSource(source, parameters);
+      await getReadableTopicOrThrow(source, parameters.topic, parsePartitions(parameters.partition));
+      return streamLiveMessages(
         { ...source, pollIntervalMs: 1000 / LINES_PER_SECOND },
         parameters,
         signal,
@@ -199,73 +199,80 @@ export const MESSAGE_OPERATIONS = [
 ];
 
 /** Only a broker has clients that a filter could delay. */
-const chooserOf = (source: InspectionSource, choice: Choice) =>
-  chosenBy(choice, source.getBrokers()[0]?.services.getWorkerThread(FILTER_WORK));
+const createFilterForSource = (source: InspectionSource, filterOptions: Choice) =>
+  chosenBy(filterOptions, source.getBrokers()[0]?.services.getWorkerThread(FILTER_WORK));
 
-async function listOf(source: InspectionSource, parameters: PageParameters & Form, pace: Pace) {
+async function listMessages(source: InspectionSource, parameters: PageParameters & MessageFormatOptions, pacer: Pace) {
   const { from, fromTimeMs } = parameters;
   const isForward = fromTimeMs !== undefined || (from !== undefined && from !== 'newest');
-  const { found, next, searched, missingFields } = await pageFor(source, parameters, isForward, pace);
+  const {
+    found: records,
+    next: nextCursor,
+    searched: searchedCount,
+    missingFields,
+  } = await readRequestedPage(source, parameters, isForward, pacer);
   const messages: Message[] = [];
-  const decoded = await decodedIn(found, parameters, source);
-  for (const [index, one] of found.entries()) {
-    messages.push(sent(one, parameters, decoded[index]));
-    if (pace.isDue()) await pace.rest();
+  const decodedRecords = await decodeIfRequested(records, parameters, source);
+  for (const [index, locatedRecord] of records.entries()) {
+    messages.push(toMessageJson(locatedRecord, parameters, decodedRecords[index]));
+    if (pacer.isDue()) await pacer.rest();
   }
   const isNewestLast = from === undefined && !isForward;
-  return { messages: isNewestLast ? messages.toReversed() : messages, next, searched, missingFields };
+  return { messages: isNewestLast ? messages.toReversed() : messages, next: nextCursor, searched: searchedCount, missingFields };
 }
 
 /** `brokerIds`: the brokers of a whole cluster, whose lines name them. */
-async function* liveLines(
+async function* streamLiveMessages(
   source: InspectionSource,
-  parameters: Choice & Form & { readonly partition?: string | undefined },
+  parameters: Choice & MessageFormatOptions & { readonly partition?: string | undefined },
   signal: AbortSignal,
   brokerIds?: readonly number[],
 ): AsyncGenerator<{ messages: Message[]; skipped: number; unsearched?: number; broker: number | undefined }> {
   const { clock } = source;
-  const partition = partitionsIn(parameters.partition);
-  const most = chooserOf(source, parameters) === undefined ? MOST_OF_LINE : MOST_FILTERED;
-  const isByLeader = brokerIds !== undefined;
-  const isOfEachBroker = !isByLeader && source.getBrokers()[0]?.remoteBrokers !== undefined;
-  const lineOf = async ({ records: found, skippedCount: skipped, leaderId }: TailBatchPart) => {
+  const partition = parsePartitions(parameters.partition);
+  const maxRecords = createFilterForSource(source, parameters) === undefined ? MAX_MESSAGES_PER_LINE : MAX_FILTERED_MESSAGES;
+  const groupsByLeader = brokerIds !== undefined;
+  const runsOnEachBroker = !groupsByLeader && source.getBrokers()[0]?.remoteBrokers !== undefined;
+  const buildLine = async ({ records, skippedCount, leaderId }: TailBatchPart) => {
     // The thread of a filter ends with its broker, which the stream outlasts.
-    const matches = chooserOf(source, parameters)?.matches;
-    const matching: Found[] = [];
-    const pace = new Slices(clock, { areItemsLarge: true });
-    for (const one of found) {
-      if ((await matches?.(one)) ?? true) matching.push(one);
-      if (pace.isDue()) await pace.rest();
+    const matches = createFilterForSource(source, parameters)?.matches;
+    const matchingRecords: Found[] = [];
+    const pacer = new Slices(clock, { areItemsLarge: true });
+    for (const locatedRecord of records) {
+      if ((await matches?.(locatedRecord)) ?? true) matchingRecords.push(locatedRecord);
+      if (pacer.isDue()) await pacer.rest();
     }
-    const newest = matching.slice(-MOST_OF_LINE);
-    const decoded = await decodedIn(newest, parameters, source);
-    const messages = newest.map((one, index) => sent(one, parameters, decoded[index]));
-    const left = skipped + matching.length - messages.length;
-    const undecided = matching.slice(0, -MOST_OF_LINE).filter(({ record }) => undecidedIn(record, parameters));
-    const unsearched = matches === undefined ? 0 : skipped + undecided.length;
-    return { messages, skipped: left, ...(unsearched > 0 ? { unsearched } : {}), broker: leaderId };
+    const newestRecords = matchingRecords.slice(-MAX_MESSAGES_PER_LINE);
+    const decodedRecords = await decodeIfRequested(newestRecords, parameters, source);
+    const messages = newestRecords.map((locatedRecord, index) => toMessageJson(locatedRecord, parameters, decodedRecords[index]));
+    const omittedCount = skippedCount + matchingRecords.length - messages.length;
+    const undecidedRecords = matchingRecords
+      .slice(0, -MAX_MESSAGES_PER_LINE)
+      .filter(({ record }) => undecidedIn(record, parameters));
+    const unsearchedCount = matches === undefined ? 0 : skippedCount + undecidedRecords.length;
+    return { messages, skipped: omittedCount, ...(unsearchedCount > 0 ? { unsearched: unsearchedCount } : {}), broker: leaderId };
   };
   const options = {
     partition,
     signal,
-    maxRecordsPerPart: most,
-    shouldGroupByLeader: isByLeader,
-    isTailedPerBroker: isOfEachBroker,
+    maxRecordsPerPart: maxRecords,
+    shouldGroupByLeader: groupsByLeader,
+    isTailedPerBroker: runsOnEachBroker,
   };
-  for await (const { parts, workMs } of tailRecords(source, parameters.topic, options)) {
-    if (parts.length === 0) {
+  for await (const { parts: recordGroups, workMs } of tailRecords(source, parameters.topic, options)) {
+    if (recordGroups.length === 0) {
       for (const broker of brokerIds ?? [undefined]) yield { messages: [], skipped: 0, broker };
       continue;
     }
     const startedMs = clock.monotonic();
-    const lines = await Promise.all(parts.map(lineOf));
+    const lines = await Promise.all(recordGroups.map(buildLine));
     const spentMs = workMs + clock.monotonic() - startedMs;
-    yield* lines.filter(({ messages, skipped }) => messages.length > 0 || skipped > 0);
-    await sleep(clock, Math.min(LONGEST_PAUSE_MS, Math.max(1000 / LINES_PER_SECOND, spentMs / SHARE)));
+    yield* lines.filter(({ messages, skipped: skippedCount }) => messages.length > 0 || skippedCount > 0);
+    await sleep(clock, Math.min(MAX_PAUSE_MS, Math.max(1000 / LINES_PER_SECOND, spentMs / MAX_READ_TIME_FRACTION)));
   }
 }
 
-const partitionsIn = (partition: string | undefined): readonly number[] | undefined => partition?.split(',').map(Number);
+const parsePartitions = (partition: string | undefined): readonly number[] | undefined => partition?.split(',').map(Number);
 
 type PageParameters = Choice & {
   readonly partition?: string | undefined;
@@ -277,10 +284,19 @@ type PageParameters = Choice & {
   readonly isolation?: 'read_committed' | 'read_uncommitted' | undefined;
 };
 
-async function pageFor(source: InspectionSource, parameters: PageParameters, isForward: boolean, pace: Pace) {
-  const { topic, partition, from, fromTimeMs, next, limit = LIMIT, maxBytes, isolation = 'read_committed' } = parameters;
-  const { partitions } = await getReadableTopicOrThrow(source, topic, partitionsIn(partition));
-  const chooser = chooserOf(source, parameters);
+async function readRequestedPage(source: InspectionSource, parameters: PageParameters, isForward: boolean, pacer: Pace) {
+  const {
+    topic,
+    partition,
+    from,
+    fromTimeMs,
+    next: nextCursor,
+    limit = DEFAULT_PAGE_LIMIT,
+    maxBytes,
+    isolation = 'read_committed',
+  } = parameters;
+  const { partitions } = await getReadableTopicOrThrow(source, topic, parsePartitions(partition));
+  const filter = createFilterForSource(source, parameters);
   const page = await pageOf({
     partitions,
     isNewestFirst: !isForward,
@@ -289,58 +305,58 @@ async function pageFor(source: InspectionSource, parameters: PageParameters, isF
       if (fromTimeMs === undefined) return from === 'earliest' ? 0 : Number(from);
       return (await log.offsetForTimestamp(fromTimeMs))?.offset ?? log.logEndOffset;
     },
-    next,
+    next: nextCursor,
     limit,
     maxBytes,
     isolation,
-    pace,
-    matches: chooser?.matches,
+    pace: pacer,
+    matches: filter?.matches,
   });
-  return { ...page, missingFields: chooser?.census?.missing };
+  return { ...page, missingFields: filter?.census?.missing };
 }
 
-async function decodedIn(
-  found: readonly Found[],
-  { decoded, topic }: Form & { readonly topic: string },
+async function decodeIfRequested(
+  records: readonly Found[],
+  { decoded: shouldDecode, topic }: MessageFormatOptions & { readonly topic: string },
   source: InspectionSource,
 ): Promise<readonly (DecodedRecord | undefined)[]> {
-  return decoded === true
+  return shouldDecode === true
     ? (await getRecordDecoder(source)).decoded(
-        found.map(({ record }) => record),
+        records.map(({ record }) => record),
         topic,
       )
     : [];
 }
 
-function sent(
+function toMessageJson(
   { partition, record, batch, transaction }: Found,
-  parameters: Choice & Form,
-  withSchema: DecodedRecord | undefined,
+  parameters: Choice & MessageFormatOptions,
+  schemaDecodedRecord: DecodedRecord | undefined,
 ): Message {
-  const { topic, maxValueBytes = Number.POSITIVE_INFINITY, bytes } = parameters;
-  const internal = decodeRecord(topic, false, record);
-  const decoded = internal === undefined ? withSchema : shown('fetch', internal);
+  const { topic, maxValueBytes = Number.POSITIVE_INFINITY, bytes: bytesEncoding } = parameters;
+  const internalRecord = decodeRecord(topic, false, record);
+  const decodedRecord = internalRecord === undefined ? schemaDecodedRecord : shown('fetch', internalRecord);
   const { offset, timestamp, key, value, headers } = record;
   const isUndecided = undecidedIn(record, parameters);
-  const isCut = value !== null && value.length > maxValueBytes && !(isUndecided && readsPart(parameters, 'value'));
-  const textOf = (given: Buffer | null): Message['key'] => {
-    if (given === null) return null;
-    if (bytes === 'base64') return given.toString('base64');
-    return isUtf8(given) ? given.toString() : { base64: given.toString('base64') };
+  const isTruncated = value !== null && value.length > maxValueBytes && !(isUndecided && readsPart(parameters, 'value'));
+  const encodeBytes = (buffer: Buffer | null): Message['key'] => {
+    if (buffer === null) return null;
+    if (bytesEncoding === 'base64') return buffer.toString('base64');
+    return isUtf8(buffer) ? buffer.toString() : { base64: buffer.toString('base64') };
   };
   const { baseOffset, codec, partitionLeaderEpoch, producerId, producerEpoch, isTransactional } = batch;
   return {
     partition,
     offset,
     timestamp,
-    key: textOf(key),
-    value: textOf(isCut ? value.subarray(0, maxValueBytes) : value),
-    headers: headers.map((one) => ({
-      key: one.key,
-      value: textOf(one.value),
+    key: encodeBytes(key),
+    value: encodeBytes(isTruncated ? value.subarray(0, maxValueBytes) : value),
+    headers: headers.map((header) => ({
+      key: header.key,
+      value: encodeBytes(header.value),
     })),
-    ...(isCut ? { valueSize: value.length } : {}),
-    ...(decoded === undefined ? {} : { decoded }),
+    ...(isTruncated ? { valueSize: value.length } : {}),
+    ...(decodedRecord === undefined ? {} : { decoded: decodedRecord }),
     ...(transaction === undefined ? {} : { transaction }),
     ...(isUndecided ? { isUndecided } : {}),
     batch: {

@@ -1,15 +1,15 @@
 /** The metrics, for Prometheus. */
 import { mergedScrapes } from '../../metrics/merging.ts';
-import { text } from '../operation.ts';
+import { defineTextOperation } from '../operation.ts';
 
 export const METRICS_OPERATIONS = [
-  text({
+  defineTextOperation({
     method: 'GET',
     path: '/metrics',
     summary: 'Get the metrics of the broker for Prometheus',
     description:
       'In the text format 0.0.4, or as OpenMetrics if the Accept header prefers it. Counters start with the first request for metrics.',
-    changes: false,
+    isMutating: false,
     contentType: 'text/plain',
     run: (laboratory, { accept }) => laboratory.scrape(accept),
     merge: mergedScrapes,

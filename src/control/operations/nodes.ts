@@ -9,23 +9,23 @@ import type { PreResetClientState, SnapshotNode, StartState } from '../../lab/sn
 import { getPendingTopicReplacement, getReplicaStateAtReset } from '../../lab/snapshots/replacing.ts';
 import { resolveSnapshotFolders } from '../../lab/snapshots/snapshot-folder.ts';
 import { Failure } from '../failure.ts';
-import { type Operation, operation } from '../operation.ts';
+import { type Operation, defineOperation } from '../operation.ts';
 import { assertIsGroupCoordinator, createFrameSender } from '../../lab/own-broker.ts';
 
-function step<B extends TSchema, A extends TSchema>(
+function defineNodeStep<B extends TSchema, A extends TSchema>(
   path: string,
   summary: string,
   body: B,
-  run: (node: SnapshotNode, given: Static<B>, laboratory: Laboratory) => Promise<Static<A> | void>,
-  answer: A = Type.Object({}) as unknown as A,
+  run: (node: SnapshotNode, request: Static<B>, laboratory: Laboratory) => Promise<Static<A> | void>,
+  responseSchema: A = Type.Object({}) as unknown as A,
 ): Operation {
-  return operation({
+  return defineOperation({
     method: 'POST',
     path: `node/${path}`,
     summary,
-    changes: true,
+    isMutating: true,
     body,
-    answer,
+    responseSchema,
     run: async (laboratory, input) => ((await run(await laboratory.nodeSnapshots, input.body, laboratory)) ?? {}) as never,
   });
 }
@@ -34,75 +34,79 @@ function step<B extends TSchema, A extends TSchema>(
 const foldersFor = ({ services }: Laboratory, { snapshot }: { readonly snapshot: string }): readonly string[] =>
   resolveSnapshotFolders([dirname(services.logDirectories[0]?.path ?? '')], snapshot);
 
-const Nothing = Type.Object({});
-const Snapshot = Type.Object({ snapshot: Type.String() });
-const Part = Type.Union([Type.Literal('transactions'), Type.Literal('others')]);
-const Places = Type.Record(Type.String(), Type.String());
-const PARTITION = { topic: Type.String(), partition: Type.Integer() };
-const Unused = Type.Optional(Type.Array(Type.String()));
-const FormerState = Type.Unsafe<PreResetClientState>(
+const EmptyObject = Type.Object({});
+const SnapshotRequest = Type.Object({ snapshot: Type.String() });
+const SnapshotPart = Type.Union([Type.Literal('transactions'), Type.Literal('others')]);
+const LogLocationsSchema = Type.Record(Type.String(), Type.String());
+const PARTITION_PROPERTIES = { topic: Type.String(), partition: Type.Integer() };
+const UnusedNames = Type.Optional(Type.Array(Type.String()));
+const PreviousClientStateSchema = Type.Unsafe<PreResetClientState>(
   Type.Object({
     groups: Type.Array(Type.Unknown()),
     producers: Type.Array(Type.Unknown()),
     schemas: Type.Array(Type.Unknown()),
-    unused: Unused,
+    unused: UnusedNames,
     isReset: Type.Optional(Type.Boolean()),
   }),
 );
 /** A body may contain all schemas of the registry, or all ACLs. */
 const MAX_STATE_BYTES = 256 * 1024 * 1024;
-const Ends = Type.Object({ ends: Type.Array(Type.Object({ ...PARTITION, topicId: Type.String(), offset: Type.Integer() })) });
-const Metadata = Type.Object({ metadataOffset: Type.Integer() });
+const PartitionEndOffsets = Type.Object({
+  ends: Type.Array(Type.Object({ ...PARTITION_PROPERTIES, topicId: Type.String(), offset: Type.Integer() })),
+});
+const MetadataOffset = Type.Object({ metadataOffset: Type.Integer() });
 const Epoch = Type.Object({ epoch: Type.Integer() });
-const Start = Type.Unsafe<StartState>(Type.Object({ metadataOffset: Type.Integer(), records: Type.Array(Type.String()) }));
+const StartStateSchema = Type.Unsafe<StartState>(
+  Type.Object({ metadataOffset: Type.Integer(), records: Type.Array(Type.String()) }),
+);
 
-export const CATCH_UP = operation({
+export const CATCH_UP_OPERATION = defineOperation({
   method: 'POST',
   path: 'node/catch-up',
   summary: 'Wait until the broker has all committed metadata',
-  changes: true,
-  answer: Nothing,
+  isMutating: true,
+  responseSchema: EmptyObject,
   run: async ({ pendingWorkWaiter }) => {
     if (!(await pendingWorkWaiter.catchUp())) throw new Failure('timeout', 'the broker has not received the latest metadata');
     return {};
   },
 });
 
-export const METADATA_OFFSET = operation({
+export const METADATA_OFFSET_OPERATION = defineOperation({
   method: 'POST',
   path: 'node/metadata-offset',
   summary: 'Get the end of the committed metadata',
-  changes: true,
-  body: Nothing,
-  answer: Metadata,
+  isMutating: true,
+  body: EmptyObject,
+  responseSchema: MetadataOffset,
   run: ({ pendingWorkWaiter }) => ({ metadataOffset: pendingWorkWaiter.metadataOffset() }),
 });
 
-export const FINISH_WORK = operation({
+export const FINISH_WORK_OPERATION = defineOperation({
   method: 'POST',
   path: 'node/finish-work',
   summary: 'Wait for the work that follows the responses to clients, and list what is unfinished',
-  changes: true,
+  isMutating: true,
   body: Type.Object({
     metadataOffset: Type.Optional(Type.Integer()),
     brokerIds: Type.Optional(Type.Array(Type.Integer())),
     topic: Type.Optional(Type.String()),
   }),
-  answer: Type.Object({ unfinished: Type.Array(Type.String()) }),
+  responseSchema: Type.Object({ unfinished: Type.Array(Type.String()) }),
   run: async ({ pendingWorkWaiter }, { body }) => ({ unfinished: await pendingWorkWaiter.settle(body) }),
 });
 
-export const OWN_REQUEST = operation({
+export const KAFKA_REQUEST_OPERATION = defineOperation({
   method: 'POST',
   path: 'node/request',
   summary: "Answer a request of Kafka's protocol, in base64. With a group id, only its coordinator answers",
-  changes: true,
+  isMutating: true,
   body: Type.Object({ request: Type.String(), groupId: Type.Optional(Type.String()) }),
   maxBodyBytes: MAX_STATE_BYTES,
-  answer: Type.Object({ response: Type.String(), nowMs: Type.Number() }),
-  run: async ({ running, services }, { body: { request, groupId } }) => {
+  responseSchema: Type.Object({ response: Type.String(), nowMs: Type.Number() }),
+  run: async ({ running: runningBroker, services }, { body: { request, groupId } }) => {
     if (groupId !== undefined) assertIsGroupCoordinator(groupId, services);
-    const response = await createFrameSender(running)(Buffer.from(request, 'base64'));
+    const response = await createFrameSender(runningBroker)(Buffer.from(request, 'base64'));
     return { response: response.toString('base64'), nowMs: services.clock.now() };
   },
 });
@@ -113,115 +117,132 @@ const LatestReset = Type.Object({
   replicas: Type.Array(Type.Object({ index: Type.Integer(), endOffset: Type.Integer(), leaderEpoch: Type.Integer() })),
 });
 
-export const LATEST_RESET = operation({
+export const LATEST_RESET_OPERATION = defineOperation({
   method: 'POST',
   path: 'node/latest-reset',
   summary: 'Get the state in which the latest reset or restore has left the replicas of a topic',
-  changes: true,
+  isMutating: true,
   body: Type.Object({ topic: Type.String() }),
-  answer: LatestReset,
+  responseSchema: LatestReset,
   run: ({ services }, { body: { topic } }) => {
-    const indexes = [...(services.image.topicsByName.get(topic)?.partitions.keys() ?? [])];
-    const replicas = indexes.flatMap((index) => getReplicaStateAtReset(services, topic, index) ?? []);
+    const partitionIndexes = [...(services.image.topicsByName.get(topic)?.partitions.keys() ?? [])];
+    const replicas = partitionIndexes.flatMap((index) => getReplicaStateAtReset(services, topic, index) ?? []);
     return { isUnderWay: getPendingTopicReplacement(services) !== undefined, replicas };
   },
 });
 
 export const NODE_OPERATIONS: readonly Operation[] = [
-  OWN_REQUEST,
-  LATEST_RESET,
-  CATCH_UP,
-  METADATA_OFFSET,
-  FINISH_WORK,
-  step('hold', 'Hold the requests of clients', Type.Object({ isReplaced: Type.Boolean() }), (node, { isReplaced }) =>
+  KAFKA_REQUEST_OPERATION,
+  LATEST_RESET_OPERATION,
+  CATCH_UP_OPERATION,
+  METADATA_OFFSET_OPERATION,
+  FINISH_WORK_OPERATION,
+  defineNodeStep('hold', 'Hold the requests of clients', Type.Object({ isReplaced: Type.Boolean() }), (node, { isReplaced }) =>
     node.hold(isReplaced),
   ),
-  step(
+  defineNodeStep(
     'former',
     'Get the groups, producers and schemas that clients may keep using',
-    Nothing,
+    EmptyObject,
     (node) => node.former(),
-    FormerState,
+    PreviousClientStateSchema,
   ),
   {
-    ...step('resume', 'Let clients continue with these groups, producers and schemas', FormerState, (node, former) =>
-      node.resume(former),
+    ...defineNodeStep(
+      'resume',
+      'Let clients continue with these groups, producers and schemas',
+      PreviousClientStateSchema,
+      (node, previousState) => node.resume(previousState),
     ),
     maxBodyBytes: MAX_STATE_BYTES,
   },
-  step(
+  defineNodeStep(
     'open-writes',
     'Get the latest writes of open transactions',
-    Nothing,
+    EmptyObject,
     async (node) => ({ writes: [...(await node.openWrites())] }),
     Type.Object({ writes: Type.Array(Type.Object({ producerId: Type.Integer(), mark: Type.String() })) }),
   ),
-  step('release', 'Release the requests of clients', Nothing, (node) => node.release()),
-  step(
+  defineNodeStep('release', 'Release the requests of clients', EmptyObject, (node) => node.release()),
+  defineNodeStep(
     'copy',
     'Copy the partitions that the broker leads',
-    Type.Object({ snapshot: Type.String(), part: Part }),
-    (node, given, laboratory) => node.copy(foldersFor(laboratory, given), given.part),
+    Type.Object({ snapshot: Type.String(), part: SnapshotPart }),
+    (node, request, laboratory) => node.copy(foldersFor(laboratory, request), request.part),
   ),
-  step('finish', 'Complete a snapshot from the copies', Snapshot, (node, given, laboratory) =>
-    node.finish(foldersFor(laboratory, given)),
+  defineNodeStep('finish', 'Complete a snapshot from the copies', SnapshotRequest, (node, request, laboratory) =>
+    node.finish(foldersFor(laboratory, request)),
   ),
-  step(
+  defineNodeStep(
     'receive',
     'Copy the logs of a snapshot to the broker',
-    Snapshot,
-    (node, given, laboratory) => node.receive(foldersFor(laboratory, given)),
-    Places,
+    SnapshotRequest,
+    (node, request, laboratory) => node.receive(foldersFor(laboratory, request)),
+    LogLocationsSchema,
   ),
-  step(
+  defineNodeStep(
     'replace-topics',
     'Replace all topics with those of a snapshot',
-    Type.Object({ snapshot: Type.String(), places: Places }),
-    (node, given, laboratory) => node.replaceTopics(foldersFor(laboratory, given), given.places),
+    Type.Object({ snapshot: Type.String(), places: LogLocationsSchema }),
+    (node, request, laboratory) => node.replaceTopics(foldersFor(laboratory, request), request.places),
   ),
-  step(
+  defineNodeStep(
     'first-leader-epoch',
     'Raise the leader epoch with which new partitions start',
     Epoch,
     async (node, { epoch }) => ({ epoch: await node.raiseFirstLeaderEpoch(epoch) }),
     Epoch,
   ),
-  step('start-state', 'Get the configs, quotas, ACLs and users of the start', Nothing, (node) => node.startState(), Start),
+  defineNodeStep(
+    'start-state',
+    'Get the configs, quotas, ACLs and users of the start',
+    EmptyObject,
+    (node) => node.startState(),
+    StartStateSchema,
+  ),
   {
-    ...step(
+    ...defineNodeStep(
       'empty',
       'Replace all topics with those that the node was started with',
-      Type.Object({ start: Type.Optional(Start), unused: Unused }),
-      (node, { start, unused }) => node.empty(start, unused),
+      Type.Object({ start: Type.Optional(StartStateSchema), unused: UnusedNames }),
+      (node, { start: startState, unused: unusedNames }) => node.empty(startState, unusedNames),
     ),
     maxBodyBytes: MAX_STATE_BYTES,
   },
-  step(
+  defineNodeStep(
     'truncate',
     'Remove the newest records from a replica',
-    Type.Object({ ...PARTITION, offset: Type.Integer(), validateOnly: Type.Boolean() }),
-    async (node, { validateOnly, ...place }) => ({ endOffset: await node.truncate(place, validateOnly) }),
+    Type.Object({ ...PARTITION_PROPERTIES, offset: Type.Integer(), validateOnly: Type.Boolean() }),
+    async (node, { validateOnly, ...topicPartition }) => ({ endOffset: await node.truncate(topicPartition, validateOnly) }),
     Type.Object({ endOffset: Type.Integer() }),
   ),
-  step('raise-leader-epoch', 'Elect the leader of a partition again', Type.Object(PARTITION), (node, place) =>
-    node.raiseLeaderEpoch(place),
+  defineNodeStep(
+    'raise-leader-epoch',
+    'Elect the leader of a partition again',
+    Type.Object(PARTITION_PROPERTIES),
+    (node, topicPartition) => node.raiseLeaderEpoch(topicPartition),
   ),
-  step(
+  defineNodeStep(
     'ends',
     'Get the ends of the partitions that will be cleared',
     Type.Object({ brokerIds: Type.Array(Type.Integer()) }),
     async (node, { brokerIds }) => ({ ends: [...(await node.ends(brokerIds))] }),
-    Ends,
+    PartitionEndOffsets,
   ),
-  step('clear', 'Delete the records below the ends, and move the groups there', Ends, (node, { ends }) => node.clear(ends)),
-  step('undo', 'Remove faults and recorded requests, and reset the clock', Nothing, (node) => node.undo()),
-  step('settle', 'Wait until the node has applied the metadata', Metadata, (node, { metadataOffset }) =>
+  defineNodeStep(
+    'clear',
+    'Delete the records below the ends, and move the groups there',
+    PartitionEndOffsets,
+    (node, { ends: endOffsets }) => node.clear(endOffsets),
+  ),
+  defineNodeStep('undo', 'Remove faults and recorded requests, and reset the clock', EmptyObject, (node) => node.undo()),
+  defineNodeStep('settle', 'Wait until the node has applied the metadata', MetadataOffset, (node, { metadataOffset }) =>
     node.settle(metadataOffset),
   ),
-  step(
+  defineNodeStep(
     'active-epoch',
     'Get the epoch in which the node is the active controller',
-    Nothing,
+    EmptyObject,
     async (node) => ({ epoch: await node.activeEpoch() }),
     Epoch,
   ),

@@ -3,23 +3,23 @@ import { Type } from 'typebox';
 import { produce } from '../../admin/producing.ts';
 import { tryDecodeBase64 } from '../../basics/base64.ts';
 import { Refusal } from '../../wire/refusal.ts';
-import { operationOfKafka } from '../operation.ts';
+import { defineKafkaOperation } from '../operation.ts';
 
 const Count = Type.Integer({ minimum: 0 });
 const Bytes = Type.Union([Type.String(), Type.Null(), Type.Object({ base64: Type.String() })], {
   description: 'A string, or binary data in base64',
 });
 
-type Given = string | null | { readonly base64: string };
+type JsonBytes = string | null | { readonly base64: string };
 
 export const PRODUCING_OPERATIONS = [
-  operationOfKafka({
+  defineKafkaOperation({
     method: 'POST',
     path: 'topics/{topic}/messages',
     summary: 'Produce a record',
     description: 'Without `partition`, the key determines the partition, as in Kafka clients.',
-    changes: true,
-    actsOnce: true,
+    isMutating: true,
+    runsOnce: true,
     parameters: { topic: Type.String() },
     body: Type.Object({
       key: Type.Optional(Bytes),
@@ -29,20 +29,20 @@ export const PRODUCING_OPERATIONS = [
       timestamp: Type.Optional(Type.Integer({ minimum: 0, description: 'In milliseconds since the Unix epoch. Default: now' })),
     }),
     example: { parameters: { topic: 'orders' }, body: { key: 'one', value: 'hello' } },
-    answer: Type.Object({ partition: Count, offset: Count }),
+    responseSchema: Type.Object({ partition: Count, offset: Count }),
     run: (kafka, { parameters: { topic }, body }) => {
       const { partition, timestamp, headers = [] } = body;
-      const sent = headers.map(({ key, value }) => ({ key, value: bytesOf(`the header ${key}`, value) }));
-      const [key, value] = [bytesOf('key', body.key), bytesOf('value', body.value)];
-      const record = { key, value, headers: sent, timestamp, partition };
+      const recordHeaders = headers.map(({ key, value }) => ({ key, value: decodeBytes(`the header ${key}`, value) }));
+      const [key, value] = [decodeBytes('key', body.key), decodeBytes('value', body.value)];
+      const record = { key, value, headers: recordHeaders, timestamp, partition };
       return produce(topic, record, kafka);
     },
   }),
 ];
 
-function bytesOf(what: string, given: Given = null): Buffer | null {
-  if (given === null) return null;
-  const bytes = typeof given === 'string' ? Buffer.from(given) : tryDecodeBase64(given.base64);
-  if (bytes === undefined) throw new Refusal('invalid', `${what} is not valid base64`);
+function decodeBytes(fieldName: string, jsonBytes: JsonBytes = null): Buffer | null {
+  if (jsonBytes === null) return null;
+  const bytes = typeof jsonBytes === 'string' ? Buffer.from(jsonBytes) : tryDecodeBase64(jsonBytes.base64);
+  if (bytes === undefined) throw new Refusal('invalid', `${fieldName} is not valid base64`);
   return bytes;
 }

@@ -1,12 +1,12 @@
 /** Lists and changes quotas of users, client ids and IP addresses. */
 import { type Static, Type } from 'typebox';
 import { changeQuota, listQuotas } from '../../admin/quotas.ts';
-import { operationOfKafka } from '../operation.ts';
+import { defineKafkaOperation } from '../operation.ts';
 
-const Name = Type.Optional(
+const EntityName = Type.Optional(
   Type.Union([Type.String(), Type.Null()], { description: 'Null means the default quota, for entities without their own quota' }),
 );
-const Entity = Type.Object({ user: Name, clientId: Name, ip: Name });
+const Entity = Type.Object({ user: EntityName, clientId: EntityName, ip: EntityName });
 
 export type QuotaList = Static<typeof QuotaList>;
 export const QuotaList = Type.Object({
@@ -14,29 +14,29 @@ export const QuotaList = Type.Object({
 });
 
 export const QUOTA_OPERATIONS = [
-  operationOfKafka({
+  defineKafkaOperation({
     method: 'GET',
     path: 'quotas',
     summary: 'List all quotas',
-    changes: false,
-    actsOnce: true,
-    answer: QuotaList,
+    isMutating: false,
+    runsOnce: true,
+    responseSchema: QuotaList,
     run: async (kafka) => ({ quotas: await listQuotas(kafka) }),
   }),
-  operationOfKafka({
+  defineKafkaOperation({
     method: 'PUT',
     path: 'quotas',
     summary: 'Change the quota of a user, client id or IP address',
-    changes: true,
+    isMutating: true,
     changesMetadata: true,
-    actsOnce: true,
+    runsOnce: true,
     body: Type.Object({
       entity: Entity,
       set: Type.Optional(Type.Record(Type.String(), Type.Number(), { description: 'For example `producer_byte_rate`' })),
       remove: Type.Optional(Type.Array(Type.String())),
     }),
     example: { body: { entity: { user: 'alice' }, set: { producer_byte_rate: 1048576 } } },
-    answer: Type.Object({}),
+    responseSchema: Type.Object({}),
     run: async (kafka, { body }) => {
       await changeQuota(body, kafka);
       return {};

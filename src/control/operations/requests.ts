@@ -5,15 +5,15 @@ import { Refusal } from '../../wire/refusal.ts';
 import type { Laboratory } from '../../lab/laboratory.ts';
 import type { RecordedRequest } from '../../lab/requests/recorded-request.ts';
 import { RequestSampler } from '../../lab/requests/request-watch.ts';
-import { operation, type Sent, stream } from '../operation.ts';
+import { defineOperation, type ResponseValue, defineStreamOperation } from '../operation.ts';
 
 const DEFAULT_LIMIT = 1000;
 /** Limits of `requests/live`. */
-const [LINES_PER_SECOND, MOST_OF_LINE] = [10, 1000];
+const [LINES_PER_SECOND, MAX_REQUESTS_PER_LINE] = [10, 1000];
 /** Limit of `requests/watch`. */
 const SAMPLES_PER_SECOND = 2;
 
-const SEEN = {
+const REQUEST_SUMMARY_PROPERTIES = {
   id: Type.Integer(),
   nodeId: Type.Integer(),
   timeMs: Type.Number({ description: 'Time of arrival, in milliseconds since the Unix epoch' }),
@@ -34,137 +34,145 @@ const SEEN = {
   race: Type.Optional(Type.String({ description: 'In the worst case: what the delay did to the request, and the remedy' })),
 };
 
-export type SeenRequest = Static<typeof SeenRequest>;
-const SeenRequest = Type.Object(SEEN);
+export type RequestSummary = Static<typeof RequestSummary>;
+const RequestSummary = Type.Object(REQUEST_SUMMARY_PROPERTIES);
 
 export type RequestList = Static<typeof RequestList>;
-export const RequestList = Type.Object({ requests: Type.Array(SeenRequest, { description: 'Newest last' }) });
+export const RequestList = Type.Object({ requests: Type.Array(RequestSummary, { description: 'Newest last' }) });
 
-export type RequestNews = Static<typeof RequestNews>;
-export const RequestNews = Type.Object({
-  requests: Type.Array(SeenRequest),
+export type LiveRequestBatch = Static<typeof LiveRequestBatch>;
+export const LiveRequestBatch = Type.Object({
+  requests: Type.Array(RequestSummary),
   skipped: Type.Integer({ description: 'Number of requests that were left out because the client was too slow' }),
 });
 
 export type RequestDetails = Static<typeof RequestDetails>;
 export const RequestDetails = Type.Object({
-  ...SEEN,
+  ...REQUEST_SUMMARY_PROPERTIES,
   request: Type.Unknown({ description: 'The decoded request, with binary data in base64; null if it was too large to keep' }),
   response: Type.Unknown({ description: 'The decoded response; null if there is none' }),
 });
 
-const FILTER = {
+const FILTER_PARAMETERS = {
   api: Type.Optional(Type.String()),
   clientId: Type.Optional(Type.String()),
   connectionId: Type.Optional(Type.Integer()),
   topic: Type.Optional(Type.String()),
 };
 
-export type RequestsSeen = Static<typeof RequestsSeen>;
-const RequestsSeen = Type.Object({
-  requests: Type.Array(SeenRequest),
+export type RequestSample = Static<typeof RequestSample>;
+const RequestSample = Type.Object({
+  requests: Type.Array(RequestSummary),
   counted: Type.Array(
     Type.Object({ nodeId: Type.Integer(), connectionId: Type.Integer(), api: Type.String(), requests: Type.Integer() }),
     { description: 'Numbers of requests that were not recorded' },
   ),
 });
 
-const begins = 'Recording starts with the first call of this operation.';
+const RECORDING_NOTE = 'Recording starts with the first call of this operation.';
 
 export const REQUEST_OPERATIONS = [
-  operation({
+  defineOperation({
     method: 'GET',
     path: 'requests',
     summary: 'List the latest requests of clients',
-    description: begins,
-    changes: false,
-    parameters: { ...FILTER, limit: Type.Optional(Type.Integer({ minimum: 1, description: `Default: ${DEFAULT_LIMIT}` })) },
-    answer: RequestList,
+    description: RECORDING_NOTE,
+    isMutating: false,
+    parameters: {
+      ...FILTER_PARAMETERS,
+      limit: Type.Optional(Type.Integer({ minimum: 1, description: `Default: ${DEFAULT_LIMIT}` })),
+    },
+    responseSchema: RequestList,
     run: async (laboratory, { parameters: { limit = DEFAULT_LIMIT, ...filter } }) => {
       const recorder = await laboratory.requests();
-      return { requests: recorder.list(filter).slice(-limit).map(seen) };
+      return { requests: recorder.list(filter).slice(-limit).map(toRequestSummary) };
     },
-    merge: (answers) => ({
-      requests: answers.flatMap(({ requests }) => requests).sort((a, b) => a.timeMs - b.timeMs),
+    merge: (responses) => ({
+      requests: responses.flatMap(({ requests }) => requests).sort((a, b) => a.timeMs - b.timeMs),
     }),
   }),
-  stream({
+  defineStreamOperation({
     method: 'GET',
     path: 'requests/live',
     summary: 'Stream requests as they are answered',
-    description: `${begins} Sends at most ${LINES_PER_SECOND} lines a second with ${MOST_OF_LINE} requests each. \`skipped\` is the number of others.`,
-    changes: false,
-    parameters: FILTER,
-    answer: RequestNews,
+    description: `${RECORDING_NOTE} Sends at most ${LINES_PER_SECOND} lines a second with ${MAX_REQUESTS_PER_LINE} requests each. \`skipped\` is the number of others.`,
+    isMutating: false,
+    parameters: FILTER_PARAMETERS,
+    responseSchema: LiveRequestBatch,
     run: async function* (laboratory, { parameters, signal }) {
       const recorder = await laboratory.requests();
-      for await (const { requests, skipped } of recorder.follow(parameters, signal)) {
+      for await (const { requests, skipped: skippedCount } of recorder.follow(parameters, signal)) {
         yield {
-          requests: requests.slice(-MOST_OF_LINE).map(seen),
-          skipped: skipped + Math.max(0, requests.length - MOST_OF_LINE),
+          requests: requests.slice(-MAX_REQUESTS_PER_LINE).map(toRequestSummary),
+          skipped: skippedCount + Math.max(0, requests.length - MAX_REQUESTS_PER_LINE),
         };
         await laboratory.pause(1000 / LINES_PER_SECOND);
       }
     },
   }),
-  stream({
+  defineStreamOperation({
     method: 'GET',
     path: 'requests/watch',
     summary: 'Stream a sample of requests',
     description:
       'Sends a few consecutive requests of each connection and API, and the number of all others. This costs a busy broker at most a ' +
       'few percent. Recording stops when the stream ends.',
-    changes: false,
-    answer: RequestsSeen,
+    isMutating: false,
+    responseSchema: RequestSample,
     run: async function* (laboratory, { signal }) {
-      for await (const { requests, unsampledCounts: counted } of watchOf(laboratory).follow(signal)) {
-        yield { requests: requests.map(seen), counted };
+      for await (const { requests, unsampledCounts: unrecordedCounts } of getOrCreateWatch(laboratory).follow(signal)) {
+        yield { requests: requests.map(toRequestSummary), counted: unrecordedCounts };
         await laboratory.pause(1000 / SAMPLES_PER_SECOND);
       }
     },
   }),
-  operation({
+  defineOperation({
     method: 'GET',
     path: 'requests/watch/{id}',
     summary: 'Get a request from the sample with its response',
-    changes: false,
+    isMutating: false,
     parameters: { id: Type.Integer() },
     example: { parameters: { id: 1 } },
-    answer: RequestDetails,
-    run: (laboratory, { parameters: { id } }) => detailsOf(watchOf(laboratory).find(id), id),
+    responseSchema: RequestDetails,
+    run: (laboratory, { parameters: { id } }) => toRequestDetails(getOrCreateWatch(laboratory).find(id), id),
   }),
-  operation({
+  defineOperation({
     method: 'GET',
     path: 'requests/{id}',
     summary: 'Get a request with its response',
-    changes: false,
+    isMutating: false,
     parameters: { id: Type.Integer() },
     example: { parameters: { id: 1 } },
-    answer: RequestDetails,
+    responseSchema: RequestDetails,
     run: async (laboratory, { parameters: { id } }) => {
       const recorder = await laboratory.requests();
-      return detailsOf(
-        recorder.list().find((one) => one.id === id),
+      return toRequestDetails(
+        recorder.list().find((recordedRequest) => recordedRequest.id === id),
         id,
       );
     },
   }),
 ];
 
-const watches = new WeakMap<Laboratory, RequestSampler>();
+const watchByLaboratory = new WeakMap<Laboratory, RequestSampler>();
 
-function watchOf(laboratory: Laboratory): RequestSampler {
-  return getOrAdd(watches, laboratory, () => new RequestSampler(() => laboratory.running));
+function getOrCreateWatch(laboratory: Laboratory): RequestSampler {
+  return getOrAdd(watchByLaboratory, laboratory, () => new RequestSampler(() => laboratory.running));
 }
 
-function detailsOf(found: RecordedRequest | undefined, id: number): Sent<RequestDetails> {
-  if (found === undefined) throw new Refusal('missing', `request ${id} was not recorded, or is no longer kept`);
-  return { ...seen(found), request: found.request ?? null, response: found.response ?? null };
+function toRequestDetails(recordedRequest: RecordedRequest | undefined, id: number): ResponseValue<RequestDetails> {
+  if (recordedRequest === undefined) throw new Refusal('missing', `request ${id} was not recorded, or is no longer kept`);
+  return {
+    ...toRequestSummary(recordedRequest),
+    request: recordedRequest.request ?? null,
+    response: recordedRequest.response ?? null,
+  };
 }
 
-function seen(one: RecordedRequest): SeenRequest {
-  const { id, nodeId, timeMs, connectionId, clientId, clientAddress, clientSoftware, listener, api, apiVersion } = one;
-  const { correlationId, topics, requestBytes, responseBytes, durationMs, error, delay, race } = one;
+function toRequestSummary(recordedRequest: RecordedRequest): RequestSummary {
+  const { id, nodeId, timeMs, connectionId, clientId, clientAddress, clientSoftware, listener, api, apiVersion } =
+    recordedRequest;
+  const { correlationId, topics, requestBytes, responseBytes, durationMs, error, delay, race } = recordedRequest;
   return {
     id,
     nodeId,

@@ -1,9 +1,9 @@
 /** Lists and changes settings of topics, brokers, groups, client metrics and loggers. */
 import { type Static, Type } from 'typebox';
 import { changeSettings, SETTINGS_KINDS, listSettings } from '../../admin/settings.ts';
-import { operationOfKafka } from '../operation.ts';
+import { defineKafkaOperation } from '../operation.ts';
 
-const Value = Type.Union([Type.String(), Type.Null()]);
+const NullableString = Type.Union([Type.String(), Type.Null()]);
 
 export type SettingsList = Static<typeof SettingsList>;
 export const SettingsList = Type.Object({
@@ -17,10 +17,10 @@ export const SettingsList = Type.Object({
       isReadOnly: Type.Boolean({ description: 'A change needs a restart of the broker' }),
       isSensitive: Type.Boolean(),
       type: Type.String({ description: 'For example `LONG`' }),
-      defaultValue: Value,
+      defaultValue: NullableString,
       validValues: Type.Optional(Type.String()),
       documentation: Type.String(),
-      synonyms: Type.Array(Type.Object({ name: Type.String(), value: Value, source: Type.String() }), {
+      synonyms: Type.Array(Type.Object({ name: Type.String(), value: NullableString, source: Type.String() }), {
         description: 'All configured values, highest precedence first',
       }),
     }),
@@ -34,36 +34,36 @@ const parameters = {
   }),
 };
 
-const example = { kind: 'topics', name: 'orders' } as const;
+const EXAMPLE_RESOURCE = { kind: 'topics', name: 'orders' } as const;
 
 export const SETTINGS_OPERATIONS = [
-  operationOfKafka({
+  defineKafkaOperation({
     method: 'GET',
     path: 'settings',
     summary: 'List all settings of a topic, broker or group',
-    changes: false,
-    actsOnce: true,
+    isMutating: false,
+    runsOnce: true,
     parameters,
-    example: { parameters: example },
-    answer: SettingsList,
+    example: { parameters: EXAMPLE_RESOURCE },
+    responseSchema: SettingsList,
     run: async (kafka, { parameters: { kind, name } }) => ({ settings: await listSettings(kind, name, kafka) }),
   }),
-  operationOfKafka({
+  defineKafkaOperation({
     method: 'PUT',
     path: 'settings',
     summary: 'Change settings while the broker runs',
     description: 'Applies all changes or none.',
-    changes: true,
+    isMutating: true,
     changesMetadata: true,
-    actsOnce: true,
+    runsOnce: true,
     parameters,
     body: Type.Object({
       set: Type.Optional(Type.Record(Type.String(), Type.String({ writeOnly: true }))),
       remove: Type.Optional(Type.Array(Type.String(), { description: 'Settings to return to their defaults' })),
       validateOnly: Type.Optional(Type.Boolean({ description: 'Only validate the changes' })),
     }),
-    example: { parameters: example, body: { set: { 'retention.ms': '3600000' }, remove: ['cleanup.policy'] } },
-    answer: Type.Object({}),
+    example: { parameters: EXAMPLE_RESOURCE, body: { set: { 'retention.ms': '3600000' }, remove: ['cleanup.policy'] } },
+    responseSchema: Type.Object({}),
     run: async (kafka, { parameters: { kind, name }, body }) => {
       await changeSettings(kind, name, body, kafka);
       return {};

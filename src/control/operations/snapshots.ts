@@ -1,87 +1,87 @@
 /** Resets or clears a broker or cluster, and manages its snapshots and forks. */
 import { Type } from 'typebox';
-import { operation, operationOfRestorable } from '../operation.ts';
+import { defineOperation, defineClusterWideOperation } from '../operation.ts';
 
-const Done = Type.Object({});
+const EmptyResponse = Type.Object({});
 const parameters = { name: Type.String({ description: 'The name of the snapshot' }) };
 
 export const SNAPSHOT_OPERATIONS = [
-  operationOfRestorable({
+  defineClusterWideOperation({
     method: 'POST',
     path: 'reset',
     summary: 'Reset the broker between two tests',
     description:
       'Deletes everything, and recreates the topics that were set at startup, empty and with new ids. ' +
       'Clients stay connected.',
-    changes: true,
-    answer: Done,
-    run: async (whole) => {
-      await whole.reset();
+    isMutating: true,
+    responseSchema: EmptyResponse,
+    run: async (cluster) => {
+      await cluster.reset();
       return {};
     },
   }),
-  operationOfRestorable({
+  defineClusterWideOperation({
     method: 'POST',
     path: 'clear',
     summary: 'Delete all records between two tests, and keep everything else',
     description:
       'Offsets go on, and all groups move to the end. Removes faults and recorded requests, and resets the clock. ' +
       'Topics, members, producers, open transactions, schemas and the changelogs of Kafka Streams stay.',
-    changes: true,
-    settles: true,
-    answer: Done,
-    run: async (whole) => {
-      await whole.clear();
+    isMutating: true,
+    waitsForPendingWork: true,
+    responseSchema: EmptyResponse,
+    run: async (cluster) => {
+      await cluster.clear();
       return {};
     },
   }),
-  operation({
+  defineOperation({
     method: 'POST',
     path: 'undo',
     summary: 'Remove faults and recorded requests, and reset the clock',
     description: 'Does not change any data. A reset includes this.',
-    changes: true,
-    answer: Done,
+    isMutating: true,
+    responseSchema: EmptyResponse,
     run: async (laboratory) => {
       await laboratory.undo();
       return {};
     },
     merge: () => ({}),
   }),
-  operationOfRestorable({
+  defineClusterWideOperation({
     method: 'POST',
     path: 'fork',
     summary: 'Start a copy of this broker or cluster',
     description:
       'The copy has all data of the original, its own ports and data directory, and a control interface with the same token. ' +
       'It stops when the original stops or is reset.',
-    changes: true,
-    settles: true,
-    answer: Type.Object({
+    isMutating: true,
+    waitsForPendingWork: true,
+    responseSchema: Type.Object({
       id: Type.Integer(),
       bootstrapServers: Type.String(),
       controlUrl: Type.Optional(Type.String({ description: 'For example `http://localhost:9081`' })),
       schemaRegistryUrl: Type.Optional(Type.String()),
       caFile: Type.Optional(Type.String({ description: 'The CA of a copy with `--tls auto`, as a PEM file' })),
     }),
-    run: async (whole) => (await whole.forks).start(),
+    run: async (cluster) => (await cluster.forks).start(),
   }),
-  operationOfRestorable({
+  defineClusterWideOperation({
     method: 'DELETE',
     path: 'forks/{id}',
     summary: 'Stop a fork and delete its data',
-    changes: true,
+    isMutating: true,
     parameters: { id: Type.Integer() },
     example: { parameters: { id: 1 } },
-    answer: Type.Object({ stopped: Type.Boolean({ description: 'False for an unknown id' }) }),
-    run: async (whole, { parameters: { id } }) => ({ stopped: await (await whole.forks).stop(id) }),
+    responseSchema: Type.Object({ stopped: Type.Boolean({ description: 'False for an unknown id' }) }),
+    run: async (cluster, { parameters: { id } }) => ({ stopped: await (await cluster.forks).stop(id) }),
   }),
-  operationOfRestorable({
+  defineClusterWideOperation({
     method: 'GET',
     path: 'snapshots',
     summary: 'List all snapshots',
-    changes: false,
-    answer: Type.Object({
+    isMutating: false,
+    responseSchema: Type.Object({
       snapshots: Type.Array(
         Type.Object({
           name: Type.String(),
@@ -92,33 +92,33 @@ export const SNAPSHOT_OPERATIONS = [
         }),
       ),
     }),
-    run: async (whole) => ({ snapshots: await (await whole.snapshotStore).snapshots() }),
+    run: async (cluster) => ({ snapshots: await (await cluster.snapshotStore).snapshots() }),
   }),
-  operationOfRestorable({
+  defineClusterWideOperation({
     method: 'PUT',
     path: 'snapshots/{name}',
     summary: 'Take a snapshot',
-    changes: true,
-    settles: true,
+    isMutating: true,
+    waitsForPendingWork: true,
     parameters,
     example: { parameters: { name: 'seeded' } },
-    answer: Done,
-    run: async (whole, { parameters: { name } }) => {
-      await (await whole.snapshotStore).snapshot(name);
+    responseSchema: EmptyResponse,
+    run: async (cluster, { parameters: { name } }) => {
+      await (await cluster.snapshotStore).snapshot(name);
       return {};
     },
   }),
-  operationOfRestorable({
+  defineClusterWideOperation({
     method: 'POST',
     path: 'snapshots/{name}/restore',
     summary: 'Restore a snapshot',
     description: 'A snapshot can be restored any number of times. Clients stay connected.',
-    changes: true,
+    isMutating: true,
     parameters,
     example: { parameters: { name: 'seeded' } },
-    answer: Done,
-    run: async (whole, { parameters: { name } }) => {
-      await (await whole.snapshotStore).restore(name);
+    responseSchema: EmptyResponse,
+    run: async (cluster, { parameters: { name } }) => {
+      await (await cluster.snapshotStore).restore(name);
       return {};
     },
   }),

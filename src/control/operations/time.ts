@@ -1,29 +1,29 @@
 /** Reads and advances the broker's clock. */
 import { Type } from 'typebox';
 import { advanceVirtualClock } from '../../lab/time.ts';
-import { operation } from '../operation.ts';
+import { defineOperation } from '../operation.ts';
 
-const now = Type.Integer({ description: "Time of the broker's clock, in milliseconds since the Unix epoch" });
+const nowSchema = Type.Integer({ description: "Time of the broker's clock, in milliseconds since the Unix epoch" });
 
 export const TIME_OPERATIONS = [
-  operation({
+  defineOperation({
     method: 'GET',
     path: 'time',
     summary: "Get the time of the broker's clock",
-    changes: false,
-    actsOnce: true,
-    answer: Type.Object({ now }),
+    isMutating: false,
+    runsOnce: true,
+    responseSchema: Type.Object({ now: nowSchema }),
     run: ({ time }) => ({ now: time.now() }),
   }),
-  operation({
+  defineOperation({
     method: 'POST',
     path: 'time/advance',
     summary: "Advance the broker's clock",
     description:
       'Triggers everything that is due by then, in order: retention, compaction, and timeouts of sessions and transactions. ' +
       'Requests that arrive during the advance are processed after it. In a cluster, the clocks of all running brokers advance together.',
-    changes: true,
-    actsOnce: 'in each process',
+    isMutating: true,
+    runsOnce: 'in each process',
     body: Type.Object({
       by: Type.Union([Type.String(), Type.Number()], { description: 'Milliseconds, or a duration like 7d, 90s or 1h30m' }),
       keepMembers: Type.Optional(
@@ -35,21 +35,21 @@ export const TIME_OPERATIONS = [
       ),
     }),
     example: { body: { by: '1h30m' } },
-    answer: Type.Object({
-      now,
+    responseSchema: Type.Object({
+      now: nowSchema,
       advancedMs: Type.Number(),
       note: Type.String({ description: 'The effect on clients, whose clocks have not advanced' }),
     }),
-    run: ({ time }, { body: { by, ...options } }) => advanceVirtualClock(time, by, options),
+    run: ({ time }, { body: { by: duration, ...options } }) => advanceVirtualClock(time, duration, options),
   }),
-  operation({
+  defineOperation({
     method: 'POST',
     path: 'time/reset',
     summary: "Undo all advances of the broker's clock",
     description: 'Sessions and timers continue. A reset of the broker includes this.',
-    changes: true,
-    actsOnce: 'in each process',
-    answer: Type.Object({ now }),
+    isMutating: true,
+    runsOnce: 'in each process',
+    responseSchema: Type.Object({ now: nowSchema }),
     run: ({ time }) => {
       time.reset();
       return { now: time.now() };

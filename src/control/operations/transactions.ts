@@ -2,7 +2,7 @@
 import { type Static, Type } from 'typebox';
 import { fetchTopic } from '../../client/metadata.ts';
 import { abortTransaction, findBlockedPartitions, findBlockingTransactions } from '../../admin/transactions.ts';
-import { operationOfKafka } from '../operation.ts';
+import { defineKafkaOperation } from '../operation.ts';
 
 const Count = Type.Integer({ minimum: 0 });
 
@@ -26,26 +26,26 @@ const OpenTransactions = Type.Object({
 });
 
 export const TRANSACTION_OPERATIONS = [
-  operationOfKafka({
+  defineKafkaOperation({
     method: 'GET',
     path: 'topics/{topic}/transactions',
     summary: 'List the open transactions that hold back the records of a topic',
-    changes: false,
-    actsOnce: true,
+    isMutating: false,
+    runsOnce: true,
     parameters: { topic: Type.String() },
     example: { parameters: { topic: 'orders' } },
-    answer: OpenTransactions,
+    responseSchema: OpenTransactions,
     run: async (kafka, { parameters: { topic } }) => {
-      const found = await fetchTopic(kafka, topic);
-      const partitions = found.partitions.map(({ partitionIndex }) => ({ topic, partition: partitionIndex }));
-      const open = await findBlockingTransactions(await findBlockedPartitions(partitions, kafka), kafka);
+      const topicMetadata = await fetchTopic(kafka, topic);
+      const partitions = topicMetadata.partitions.map(({ partitionIndex }) => ({ topic, partition: partitionIndex }));
+      const openTransactions = await findBlockingTransactions(await findBlockedPartitions(partitions, kafka), kafka);
       return {
-        transactions: open.map(({ producerId, transaction, blockedPartitions: held }) => ({
+        transactions: openTransactions.map(({ producerId, transaction, blockedPartitions }) => ({
           transactionalId: transaction?.transactionalId,
           producerId: producerId === undefined ? undefined : Number(producerId),
           openForMs: transaction && Math.max(0, kafka.clock.now() - Number(transaction.transactionStartTimeMs)),
           timeoutMs: transaction?.transactionTimeoutMs,
-          partitions: held.map(({ partition, stableOffset, endOffset }) => ({
+          partitions: blockedPartitions.map(({ partition, stableOffset, endOffset }) => ({
             partition,
             firstOffset: stableOffset,
             records: endOffset - stableOffset,
@@ -54,18 +54,18 @@ export const TRANSACTION_OPERATIONS = [
       };
     },
   }),
-  operationOfKafka({
+  defineKafkaOperation({
     method: 'POST',
     path: 'transaction/abort',
     summary: 'Abort the open transaction of a producer',
     description: 'Also fences the producer, which has to be started again.',
-    changes: true,
+    isMutating: true,
     parameters: { transactionalId: Type.String() },
     example: { parameters: { transactionalId: 'payments' } },
-    answer: Type.Object({
+    responseSchema: Type.Object({
       aborted: Type.Boolean({ description: 'False if the transactional id is unknown or has no open transaction' }),
     }),
     run: async (kafka, { parameters }) => ({ aborted: await abortTransaction(parameters.transactionalId, kafka) }),
-    merge: (answers) => ({ aborted: answers.some(({ aborted }) => aborted) }),
+    merge: (responses) => ({ aborted: responses.some(({ aborted }) => aborted) }),
   }),
 ];

@@ -8,7 +8,7 @@ import {
   setPassword,
   listScramUsers,
 } from '../../admin/users.ts';
-import { operationOfKafka } from '../operation.ts';
+import { defineKafkaOperation } from '../operation.ts';
 
 const Mechanism = Type.Enum([...SCRAM_MECHANISM_NAMES]);
 
@@ -22,26 +22,26 @@ export const UserList = Type.Object({
   ),
 });
 
-const Done = Type.Object({});
+const EmptyResponse = Type.Object({});
 
 export const USER_OPERATIONS = [
-  operationOfKafka({
+  defineKafkaOperation({
     method: 'GET',
     path: 'users',
     summary: 'List all SCRAM users',
-    changes: false,
-    actsOnce: true,
-    answer: UserList,
+    isMutating: false,
+    runsOnce: true,
+    responseSchema: UserList,
     run: async (kafka) => ({ users: await listScramUsers(kafka) }),
   }),
-  operationOfKafka({
+  defineKafkaOperation({
     method: 'PUT',
     path: 'users',
     summary: 'Set the SCRAM password of a user',
     description: 'The broker stores only keys that are derived from the password.',
-    changes: true,
+    isMutating: true,
     changesMetadata: true,
-    actsOnce: true,
+    runsOnce: true,
     body: Type.Object({
       name: Type.String(),
       password: Type.String({ writeOnly: true }),
@@ -49,22 +49,22 @@ export const USER_OPERATIONS = [
       iterations: Type.Optional(Type.Integer({ minimum: 4096, maximum: 16384, description: `Default: ${DEFAULT_ITERATIONS}` })),
     }),
     example: { body: { name: 'alice', password: 'secret' } },
-    answer: Done,
+    responseSchema: EmptyResponse,
     run: async (kafka, { body }) => {
       await setPassword(body, kafka);
       return {};
     },
   }),
-  operationOfKafka({
+  defineKafkaOperation({
     method: 'DELETE',
     path: 'users',
     summary: "Delete a user's password for one SCRAM mechanism",
-    changes: true,
+    isMutating: true,
     changesMetadata: true,
-    actsOnce: true,
+    runsOnce: true,
     parameters: { name: Type.String(), mechanism: Mechanism },
     example: { parameters: { name: 'alice', mechanism: 'SCRAM-SHA-256' } },
-    answer: Done,
+    responseSchema: EmptyResponse,
     run: async (kafka, { parameters }) => {
       await deletePassword(parameters.name, parameters.mechanism, kafka);
       return {};

@@ -3,30 +3,30 @@ import { type Static, Type } from 'typebox';
 import { type Condition, DEFAULT_TIMEOUT_MS } from '../../lab/waiting/condition.ts';
 import { isStateCondition } from '../../lab/waiting/unknown-properties.ts';
 import { checkJsonLength } from '../../inspect/messages/answer-memory.ts';
-import { Failure, failureOf } from '../failure.ts';
+import { Failure, toFailure } from '../failure.ts';
 import type { Fault } from '../../lab/faults.ts';
 import type { FaultHit as Hit } from '../../lab/faults/fault.ts';
-import { type Act, type Input, operationOfSource } from '../operation.ts';
-import { Decoded, DECODED_PARAMETER } from './messages.ts';
-import { FaultHit, shownHit } from './faults.ts';
+import { type BrokerRunner, type OperationInput, defineSourceOperation } from '../operation.ts';
+import { DecodedRecordSchema, DECODED_PARAMETER } from './messages.ts';
+import { FaultHit, toFaultHitJson } from './faults.ts';
 import type { InspectionSource } from '../../lab/sources/source.ts';
 import { waitFor } from '../../lab/waiting.ts';
 
 const Count = Type.Integer({ minimum: 0 });
 const Partitions = Type.Array(Type.Object({ topic: Type.String(), partitions: Type.Array(Count) }));
-const Text = Type.Union([Type.String(), Type.Null()]);
+const NullableString = Type.Union([Type.String(), Type.Null()]);
 
 const Message = Type.Object({
   partition: Count,
   offset: Count,
   timestamp: Type.Integer(),
-  key: Text,
-  value: Text,
-  headers: Type.Record(Type.String(), Type.Union([Text, Type.Array(Text)])),
-  decoded: Type.Optional(Decoded),
+  key: NullableString,
+  value: NullableString,
+  headers: Type.Record(Type.String(), Type.Union([NullableString, Type.Array(NullableString)])),
+  decoded: Type.Optional(DecodedRecordSchema),
 });
 
-const Met = Type.Object({
+const WaitResponse = Type.Object({
   messages: Type.Optional(Type.Array(Message, { description: 'All messages of the topic' })),
   group: Type.Optional(
     Type.Object({
@@ -36,7 +36,7 @@ const Met = Type.Object({
       members: Type.Array(
         Type.Object({
           memberId: Type.String(),
-          groupInstanceId: Text,
+          groupInstanceId: NullableString,
           clientId: Type.String(),
           clientHost: Type.String(),
           subscribed: Type.Array(Type.String()),
@@ -83,76 +83,89 @@ const PARAMETERS = {
   timeoutMs: Type.Optional(Type.Integer({ minimum: 0, maximum: 600_000, description: `Default: ${DEFAULT_TIMEOUT_MS}` })),
 };
 
-type Given = Input<typeof PARAMETERS, never>['parameters'];
+type WaitParameters = OperationInput<typeof PARAMETERS, never>['parameters'];
 
 /** Undefined for another condition. */
-function faultCondition({ fault: id, hits }: Given, faults: readonly Fault[]): Condition | undefined {
+function toFaultCondition({ fault: id, hits }: WaitParameters, faults: readonly Fault[]): Condition | undefined {
   if (id === undefined) return undefined;
-  const fault = faults.find((one) => one.id === id);
+  const fault = faults.find((candidate) => candidate.id === id);
   if (fault === undefined) throw new Failure('missing', `there is no fault ${id}`);
   return { fault, hits };
 }
 
-function conditionOf({ timeoutMs: _time, ...given }: Given): Condition {
-  const { topic, messages, group, request, ...others } = given;
+function parseCondition({ timeoutMs: _timeoutMs, ...parameters }: WaitParameters): Condition {
+  const { topic, messages, group, request, ...otherParameters } = parameters;
   if (topic !== undefined && messages !== undefined && group === undefined && request === undefined)
-    return { topic, messages, ...others };
-  if (group !== undefined && topic === undefined && request === undefined) return { group, ...others };
-  if (request !== undefined && messages === undefined && group === undefined) return { request, topic, ...others };
+    return { topic, messages, ...otherParameters };
+  if (group !== undefined && topic === undefined && request === undefined) return { group, ...otherParameters };
+  if (request !== undefined && messages === undefined && group === undefined) return { request, topic, ...otherParameters };
   throw new Failure(
     'invalid',
     'give one condition: topic=orders&messages=3, group=billing&lag=0, fault=1, or request=Produce, optionally with topic=orders',
   );
 }
 
-const SILENCE_MS = 5000;
+const SILENCE_TIMEOUT_MS = 5000;
 
 export const WAITING_OPERATIONS = [
-  operationOfSource({
+  defineSourceOperation({
     method: 'GET',
     path: 'wait',
     summary: 'Wait for messages, a group or a request',
     description:
       'Responds as soon as the condition is met. After `timeoutMs`, responds with status 409 and describes the current state. ' +
       'Also responds with 409 if the messages are too large for the heap of the broker: read such a topic page by page.',
-    changes: false,
+    isMutating: false,
     isForTests: true,
-    settles: isStateCondition,
+    waitsForPendingWork: isStateCondition,
     parameters: PARAMETERS,
     example: { parameters: { topic: 'orders', messages: 1 } },
-    answer: Met,
-    run: (source, { parameters, signal }) => waitIn(source, parameters, signal),
-    together: async (brokers, input, sourceOf) => {
+    responseSchema: WaitResponse,
+    run: (source, { parameters, signal }) => waitOnSource(source, parameters, signal),
+    runAcrossBrokers: async (brokers, input, createSource) => {
       const { parameters, signal } = input;
-      if (parameters.fault !== undefined || 'request' in conditionOf(parameters)) return anyOf(brokers, parameters, signal);
+      if (parameters.fault !== undefined || 'request' in parseCondition(parameters))
+        return waitOnAnyBroker(brokers, parameters, signal);
       // A suspended broker must not hold up the wait for a group. It can only make the lag unknown.
-      const ofGroup = parameters.group === undefined ? undefined : { waitMs: SILENCE_MS, silentIds: new Set<number>() };
-      return waitIn(await sourceOf({ ...input, timeout: input.timeout ?? ofGroup }), parameters, signal);
+      const groupTimeout =
+        parameters.group === undefined ? undefined : { waitMs: SILENCE_TIMEOUT_MS, unresponsiveBrokerIds: new Set<number>() };
+      return waitOnSource(await createSource({ ...input, timeout: input.timeout ?? groupTimeout }), parameters, signal);
     },
   }),
 ];
 
-async function waitIn(source: InspectionSource, given: Given, signal: AbortSignal): Promise<Static<typeof Met>> {
-  const condition = faultCondition(given, source.faults?.list() ?? []) ?? conditionOf(given);
-  const met = await waitFor(source, condition, { timeoutMs: given.timeoutMs, signal });
-  if ('fault' in condition) return { fault: shownHit(met as Hit) };
-  if (!('messages' in condition)) return ('group' in condition ? { group: met } : { request: met }) as Static<typeof Met>;
-  checkJsonLength(condition.topic, met as readonly unknown[]);
-  return { messages: met } as Static<typeof Met>;
+async function waitOnSource(
+  source: InspectionSource,
+  parameters: WaitParameters,
+  signal: AbortSignal,
+): Promise<Static<typeof WaitResponse>> {
+  const condition = toFaultCondition(parameters, source.faults?.list() ?? []) ?? parseCondition(parameters);
+  const result = await waitFor(source, condition, { timeoutMs: parameters.timeoutMs, signal });
+  if ('fault' in condition) return { fault: toFaultHitJson(result as Hit) };
+  if (!('messages' in condition))
+    return ('group' in condition ? { group: result } : { request: result }) as Static<typeof WaitResponse>;
+  checkJsonLength(condition.topic, result as readonly unknown[]);
+  return { messages: result } as Static<typeof WaitResponse>;
 }
 
 /** Each broker sees only its own requests. If all fail, rejects with the error of one that has seen some, if there is one. */
-async function anyOf(brokers: readonly Act<Given>[], given: Given, signal: AbortSignal): Promise<Static<typeof Met>> {
-  const found = new AbortController();
-  const until = AbortSignal.any([signal, found.signal]);
+async function waitOnAnyBroker(
+  brokers: readonly BrokerRunner<WaitParameters>[],
+  parameters: WaitParameters,
+  signal: AbortSignal,
+): Promise<Static<typeof WaitResponse>> {
+  const abortController = new AbortController();
+  const combinedSignal = AbortSignal.any([signal, abortController.signal]);
   try {
-    return (await Promise.any(brokers.map((act) => act(given, until)))) as Static<typeof Met>;
+    return (await Promise.any(brokers.map((runOnBroker) => runOnBroker(parameters, combinedSignal)))) as Static<
+      typeof WaitResponse
+    >;
   } catch (error) {
-    const failures = (error as AggregateError).errors.map(failureOf);
-    const waited = failures.filter(({ code }) => code === 'timeout');
-    const telling = waited.find(({ fields }) => fields?.sawNothing !== true);
-    throw telling ?? waited[0] ?? failures[0] ?? new Failure('unavailable', 'no broker is running yet');
+    const failures = (error as AggregateError).errors.map(toFailure);
+    const timeouts = failures.filter(({ code }) => code === 'timeout');
+    const informativeTimeout = timeouts.find(({ fields }) => fields?.sawNothing !== true);
+    throw informativeTimeout ?? timeouts[0] ?? failures[0] ?? new Failure('unavailable', 'no broker is running yet');
   } finally {
-    found.abort();
+    abortController.abort();
   }
 }
