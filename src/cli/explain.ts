@@ -4,9 +4,9 @@
  */
 import { escapeJsonControlCharacters, escapeMultilineText } from '../basics/control-characters.ts';
 import type { KafkaClient } from '../client/kafka-client.ts';
-import { explained, type Explanation, paragraphsOf } from '../inspect/explain/cause.ts';
+import { buildExplanation, type Explanation, formatExplanationParagraphs } from '../inspect/explain/cause.ts';
 import type { Question } from '../inspect/explain/question.ts';
-import { explainWithKafka, unreachableBrokers } from '../inspect/explain/with-kafka.ts';
+import { explainWithKafka, explainUnreachableBrokers } from '../inspect/explain/with-kafka.ts';
 import { formatHostAndPort } from '../basics/host-and-port.ts';
 import { Refusal } from '../wire/refusal.ts';
 import { getErrorMessage } from '../basics/thrown.ts';
@@ -56,7 +56,7 @@ export const EXPLAIN_COMMAND = defineCommand({
     const parameter = Object.hasOwn(QUESTION_FIELD_BY_KIND, kind) ? QUESTION_FIELD_BY_KIND[kind] : undefined;
     if (parameter === undefined || name === undefined || extraArgs.length > 0) throw new Error(USAGE);
     const explanation = await fetchExplanation({ [parameter]: name }, values);
-    const paragraphs = paragraphsOf(explanation);
+    const paragraphs = formatExplanationParagraphs(explanation);
     const isOneLine = !paragraphs.join('\n').includes('\n');
     const text = escapeMultilineText([...paragraphs, `Asked ${explanation.asked}.`].join(isOneLine ? ' ' : '\n\n'));
     process.stdout.write(`${values.json ? escapeJsonControlCharacters(JSON.stringify(explanation)) : text}\n`);
@@ -82,9 +82,9 @@ async function fetchExplanation(question: Question, flagValues: FlagValues<typeo
     const controlClusterId = await fetchControlClusterId(controlUrl);
     if (controlClusterId === clusterId) {
       // Only a client can try the advertised addresses.
-      const unreachableCauses = await unreachableBrokers(client);
+      const unreachableCauses = await explainUnreachableBrokers(client);
       return unreachableCauses.length > 0
-        ? { ...explained(unreachableCauses), asked: queriedServer }
+        ? { ...buildExplanation(unreachableCauses), asked: queriedServer }
         : await fetchControlExplanation(controlUrl, question);
     }
     throw new Error(

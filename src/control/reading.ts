@@ -1,7 +1,7 @@
 /** The part of the control interface that `blumfeld console` serves for any Kafka cluster. */
 import { type Static, Type } from 'typebox';
 import type { Kafka } from '../client/kafka.ts';
-import { carefully } from '../inspect/careful-kafka.ts';
+import { createLowImpactClient } from '../inspect/careful-kafka.ts';
 import { Refusal } from '../wire/refusal.ts';
 import { getErrorMessage } from '../basics/thrown.ts';
 import { ByteRateLimiter } from '../client/reader/read-rate.ts';
@@ -120,7 +120,7 @@ const POLL_INTERVAL_MS = 1000;
 
 /** `byteRate`: the maximum number of bytes that messages are read with in a second. */
 export function createExternalControlledBroker(kafka: Kafka, byteRate: number): ControlledBroker {
-  const { careful: throttledKafka, forget: clearCache } = carefully(kafka, new ByteRateLimiter(byteRate, kafka.clock));
+  const { client: throttledKafka, clearCache } = createLowImpactClient(kafka, new ByteRateLimiter(byteRate, kafka.clock));
   return {
     id: -1,
     isRemote: true,

@@ -15,30 +15,35 @@ async function hasOffsetsTopic(kafka: Kafka): Promise<boolean> {
 
 /**
  * Requests no coordinator while there are no groups, because Kafka would create the topic __consumer_offsets. Remembers the
- * configs of several resources for a while, until `forget` is called.
+ * configs of several resources for a while, until `clearCache` is called.
  */
-export function carefully(kafka: Kafka, readRate: ReadRateLimiter): { readonly careful: Kafka; forget(): void } {
+export function createLowImpactClient(kafka: Kafka, readRate: ReadRateLimiter): { readonly client: Kafka; clearCache(): void } {
   let hasCoordinators = false;
-  const known = new Map<string, { readonly untilMs: number; readonly answer: Promise<ApiResponse<'describeConfigs'>> }>();
-  const configs = (request: ApiRequest<'describeConfigs'>): Promise<ApiResponse<'describeConfigs'>> => {
+  const configsCache = new Map<
+    string,
+    { readonly expiresAtMs: number; readonly response: Promise<ApiResponse<'describeConfigs'>> }
+  >();
+  const describeConfigsCached = (request: ApiRequest<'describeConfigs'>): Promise<ApiResponse<'describeConfigs'>> => {
     if (request.resources.length < 2) return kafka.sendToAnyBroker('describeConfigs', request);
     const nowMs = kafka.clock.monotonic();
-    for (const [key, { untilMs }] of known) if (untilMs < nowMs) known.delete(key);
+    for (const [key, { expiresAtMs }] of configsCache) if (expiresAtMs < nowMs) configsCache.delete(key);
     const key = JSON.stringify(request);
-    const found = known.get(key);
-    if (found !== undefined) return found.answer;
-    const answer = kafka.sendToAnyBroker('describeConfigs', request);
-    known.set(key, { untilMs: nowMs + CONFIGS_MAX_AGE_MS, answer });
-    answer.catch(() => known.delete(key));
-    return answer;
+    const cacheEntry = configsCache.get(key);
+    if (cacheEntry !== undefined) return cacheEntry.response;
+    const response = kafka.sendToAnyBroker('describeConfigs', request);
+    configsCache.set(key, { expiresAtMs: nowMs + CONFIGS_MAX_AGE_MS, response });
+    response.catch(() => configsCache.delete(key));
+    return response;
   };
-  const any: SendRequest = <N extends ApiName>(name: N, request: ApiRequest<N>): Promise<ApiResponse<N>> =>
-    name === 'describeConfigs' ? configs(request as ApiRequest<'describeConfigs'>) : kafka.sendToAnyBroker(name, request);
-  const careful: Kafka = {
+  const sendToAnyBroker: SendRequest = <N extends ApiName>(name: N, request: ApiRequest<N>): Promise<ApiResponse<N>> =>
+    name === 'describeConfigs'
+      ? describeConfigsCached(request as ApiRequest<'describeConfigs'>)
+      : kafka.sendToAnyBroker(name, request);
+  const client: Kafka = {
     clock: kafka.clock,
     random: kafka.random,
     readRate,
-    sendToAnyBroker: any,
+    sendToAnyBroker,
     sendToController: (name, request) => kafka.sendToController(name, request),
     sendToBroker: (nodeId, name, request, options) => kafka.sendToBroker(nodeId, name, request, options),
     sendToCoordinator: async (groupId, name, request, options) => {
@@ -50,5 +55,5 @@ export function carefully(kafka: Kafka, readRate: ReadRateLimiter): { readonly c
     markMetadataSuspect: () => kafka.markMetadataSuspect?.(),
     supportsApi: (name, version) => kafka.supportsApi(name, version),
   };
-  return { careful, forget: () => known.clear() };
+  return { client, clearCache: () => configsCache.clear() };
 }

@@ -1,4 +1,4 @@
-/** Signals changes to one waiting function. A change between `reset` and `changed` is not missed. */
+/** Signals changes to one waiting function. A change between `reset` and `waitForChange` is not missed. */
 export class ChangeSignal {
   #hasChanged = false;
   #resolve: (() => void) | undefined;
@@ -17,7 +17,7 @@ export class ChangeSignal {
     this.#hasChanged = false;
   }
 
-  async changed(): Promise<void> {
+  async waitForChange(): Promise<void> {
     if (!this.#hasChanged) await new Promise<void>((resolve) => (this.#resolve = resolve));
   }
 }

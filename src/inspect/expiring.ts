@@ -12,7 +12,7 @@ export interface ConfigChange {
   readonly value: string | undefined;
 }
 
-export interface Expiry {
+export interface ExpiryScenario {
   /** The time at which retention runs. */
   readonly atMs: number;
   /** Counts only the topics for which this change matters. */
@@ -20,46 +20,50 @@ export interface Expiry {
 }
 
 /** The configs that decide which records are deleted. */
-export interface Rules {
+export interface RetentionRules {
   readonly cleanupPolicy: readonly ('compact' | 'delete')[];
   readonly retentionMs: number;
   readonly retentionBytes: number;
 }
 
 /** The partitions of a topic that one broker leads. */
-export interface LedTopic {
+export interface LocallyLedTopic {
   readonly topic: string;
   /** The rules of this broker for the topic. */
-  rulesIn(configs: ConfigsByResource): Rules;
+  resolveRetentionRules(configs: ConfigsByResource): RetentionRules;
   /** Returns the number of records that retention deletes with these rules, or with `all` the number of all records. */
-  count(which: Rules | 'all', atMs: number): Promise<number>;
+  countExpiringRecords(rules: RetentionRules | 'all', atMs: number): Promise<number>;
 }
 
 /** Returns the topics with such records. */
-export async function expiringIn(topics: Iterable<LedTopic>, configs: ConfigsByResource, { atMs, change }: Expiry) {
-  const later = change === undefined ? configs : changed(configs, change);
-  const found = new Map<string, number>();
-  for (const { topic, rulesIn, count } of topics) {
+export async function countExpiringRecordsByTopic(
+  topics: Iterable<LocallyLedTopic>,
+  configs: ConfigsByResource,
+  { atMs, change }: ExpiryScenario,
+) {
+  const changedConfigs = change === undefined ? configs : withConfigChange(configs, change);
+  const recordCountByTopic = new Map<string, number>();
+  for (const { topic, resolveRetentionRules, countExpiringRecords } of topics) {
     if (INTERNAL_TOPICS.has(topic)) continue;
-    const [now, then] = [rulesIn(configs), rulesIn(later)];
-    if (change !== undefined && textOf(now) === textOf(then)) continue;
-    if (Number.isNaN(then.retentionMs + then.retentionBytes))
+    const [currentRules, futureRules] = [resolveRetentionRules(configs), resolveRetentionRules(changedConfigs)];
+    if (change !== undefined && serializeRules(currentRules) === serializeRules(futureRules)) continue;
+    if (Number.isNaN(futureRules.retentionMs + futureRules.retentionBytes))
       throw new Refusal('invalid', `${change?.config} takes a number, not ${JSON.stringify(change?.value)}`);
-    const isNewlyCompacted = then.cleanupPolicy.includes('compact') && !now.cleanupPolicy.includes('compact');
-    const records = await count(isNewlyCompacted ? 'all' : then, atMs);
-    if (records > 0) found.set(topic, (found.get(topic) ?? 0) + records);
+    const isNewlyCompacted = futureRules.cleanupPolicy.includes('compact') && !currentRules.cleanupPolicy.includes('compact');
+    const records = await countExpiringRecords(isNewlyCompacted ? 'all' : futureRules, atMs);
+    if (records > 0) recordCountByTopic.set(topic, (recordCountByTopic.get(topic) ?? 0) + records);
   }
-  return [...found].map(([topic, records]) => ({ topic, records }));
+  return [...recordCountByTopic].map(([topic, records]) => ({ topic, records }));
 }
 
-const changed = (image: ConfigsByResource, { type, resource, config, value }: ConfigChange): ConfigsByResource => ({
-  configsOf(ofType, name) {
-    const own = image.configsOf(ofType, name);
-    if (ofType !== type || name !== resource) return own;
-    const others = [...own].filter(([each]) => each !== config);
-    return new Map(value === undefined ? others : [...others, [config, value]]);
+const withConfigChange = (image: ConfigsByResource, { type, resource, config, value }: ConfigChange): ConfigsByResource => ({
+  configsOf(resourceType, name) {
+    const resourceConfigs = image.configsOf(resourceType, name);
+    if (resourceType !== type || name !== resource) return resourceConfigs;
+    const otherEntries = [...resourceConfigs].filter(([configName]) => configName !== config);
+    return new Map(value === undefined ? otherEntries : [...otherEntries, [config, value]]);
   },
 });
 
-const textOf = ({ cleanupPolicy, retentionMs, retentionBytes }: Rules): string =>
+const serializeRules = ({ cleanupPolicy, retentionMs, retentionBytes }: RetentionRules): string =>
   JSON.stringify([[...cleanupPolicy].sort(), retentionMs, retentionBytes]);

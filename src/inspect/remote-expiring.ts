@@ -14,10 +14,10 @@ import { ConfigResourceType, ConfigSource } from '../wire/config-resource.ts';
 import { groupBy } from '../basics/grouped-by.ts';
 import { EARLIEST_TIMESTAMP, LATEST_TIMESTAMP } from '../wire/list-offsets-timestamp.ts';
 import { Refusal } from '../wire/refusal.ts';
-import { type Expiry, expiringIn, type LedTopic, type Rules } from './expiring.ts';
+import { type ExpiryScenario, countExpiringRecordsByTopic, type LocallyLedTopic, type RetentionRules } from './expiring.ts';
 
-const OF_TOPIC = ['cleanup.policy', 'retention.bytes', 'retention.ms'];
-const OF_BROKER = [
+const TOPIC_RETENTION_CONFIGS = ['cleanup.policy', 'retention.bytes', 'retention.ms'];
+const BROKER_RETENTION_CONFIGS = [
   'log.cleanup.policy',
   'log.retention.bytes',
   'log.retention.hours',
@@ -25,113 +25,123 @@ const OF_BROKER = [
   'log.retention.ms',
 ];
 const { TOPIC, BROKER } = ConfigResourceType;
-const EVERY_BROKER = '';
+const DEFAULT_BROKER_RESOURCE_NAME = '';
 
-export async function expiringInCluster(expiry: Expiry, kafka: Kafka) {
-  const { change } = expiry;
+export async function countExpiringRecordsInCluster(scenario: ExpiryScenario, kafka: Kafka) {
+  const { change } = scenario;
   const topics = await fetchTopics(kafka, change?.type === TOPIC ? [change.resource] : undefined);
-  const { configs, layersOf } = await configsOf(topics, kafka);
-  const led = topics.flatMap(({ name, partitions }) =>
+  const { configs, layersOf: getConfigLayers } = await fetchRetentionConfigs(topics, kafka);
+  const partitionsWithLeader = topics.flatMap(({ name, partitions }) =>
     partitions.map(({ partitionIndex, leaderId }) => ({ topic: name, partition: partitionIndex, leader: leaderId })),
   );
-  const { offsetsAt, sizeOf } = replicasOf(led, topics, kafka);
-  const byLeader = [...groupBy(led, ({ topic, leader }) => `${leader} ${topic}`).values()];
-  const counted = byLeader.map((partitions): LedTopic => {
+  const { offsetsAt: fetchOffsetsAt, sizeOf: fetchReplicaSize } = createReplicaLookup(partitionsWithLeader, topics, kafka);
+  const partitionsPerLeaderAndTopic = [...groupBy(partitionsWithLeader, ({ topic, leader }) => `${leader} ${topic}`).values()];
+  const topicCounters = partitionsPerLeaderAndTopic.map((partitions): LocallyLedTopic => {
     const [{ topic, leader } = { topic: '', leader: -1 }] = partitions;
     return {
       topic,
-      rulesIn: (of) => rulesOf(of.configsOf(TOPIC, topic), layersOf(of, leader)),
-      count: async (which, atMs) => {
-        const [starts, ends] = await Promise.all([offsetsAt(EARLIEST_TIMESTAMP), offsetsAt(LATEST_TIMESTAMP)]);
-        const keptMs = which !== 'all' && which.retentionMs >= 0 ? Math.max(0, atMs - which.retentionMs) : undefined;
-        const kept = keptMs === undefined ? undefined : await offsetsAt(keptMs);
+      resolveRetentionRules: (configsByResource) =>
+        resolveRetentionRules(configsByResource.configsOf(TOPIC, topic), getConfigLayers(configsByResource, leader)),
+      countExpiringRecords: async (rules, atMs) => {
+        const [startOffsets, endOffsets] = await Promise.all([
+          fetchOffsetsAt(EARLIEST_TIMESTAMP),
+          fetchOffsetsAt(LATEST_TIMESTAMP),
+        ]);
+        const retentionCutoffMs = rules !== 'all' && rules.retentionMs >= 0 ? Math.max(0, atMs - rules.retentionMs) : undefined;
+        const offsetsAtCutoff = retentionCutoffMs === undefined ? undefined : await fetchOffsetsAt(retentionCutoffMs);
         let records = 0;
-        for (const one of partitions) {
-          const place = toPartitionKey(one);
-          const end = ends.get(place) ?? unreported(one, 'offsets');
-          const start = starts.get(place) ?? end;
-          if (which === 'all') records += end - start;
-          if (which === 'all' || !which.cleanupPolicy.includes('delete') || start === end) continue;
-          const firstKept = kept?.get(place) ?? start;
-          const expired = (firstKept < 0 ? end : firstKept) - start;
-          const bytes = which.retentionBytes < 0 ? 0 : await sizeOf(one);
-          const share = bytes === 0 ? 0 : Math.max(0, bytes - which.retentionBytes) / bytes;
-          records += Math.max(expired, Math.ceil(share * (end - start)));
+        for (const partition of partitions) {
+          const key = toPartitionKey(partition);
+          const end = endOffsets.get(key) ?? throwNotReported(partition, 'offsets');
+          const start = startOffsets.get(key) ?? end;
+          if (rules === 'all') records += end - start;
+          if (rules === 'all' || !rules.cleanupPolicy.includes('delete') || start === end) continue;
+          const firstRetainedOffset = offsetsAtCutoff?.get(key) ?? start;
+          const expiredCount = (firstRetainedOffset < 0 ? end : firstRetainedOffset) - start;
+          const bytes = rules.retentionBytes < 0 ? 0 : await fetchReplicaSize(partition);
+          const excessRatio = bytes === 0 ? 0 : Math.max(0, bytes - rules.retentionBytes) / bytes;
+          records += Math.max(expiredCount, Math.ceil(excessRatio * (end - start)));
         }
         return records;
       },
     };
   });
-  return expiringIn(counted, configs, expiry);
+  return countExpiringRecordsByTopic(topicCounters, configs, scenario);
 }
 
-interface Led extends TopicPartition {
+interface PartitionWithLeader extends TopicPartition {
   readonly leader: number;
 }
 
 /** A count without this partition would make a change look safer than it is. */
-function unreported(partition: Led, what: string): never {
+function throwNotReported(partition: PartitionWithLeader, missingValue: string): never {
   throw new Refusal(
     'conflict',
-    `the leader of ${toPartitionKey(partition)} does not report its ${what}; check the broker and the ACLs`,
+    `the leader of ${toPartitionKey(partition)} does not report its ${missingValue}; check the broker and the ACLs`,
   );
 }
 
 /** Sends each request once, for all partitions. */
-function replicasOf(led: readonly Led[], topics: readonly Topic[], kafka: Kafka) {
-  const offsets = new Map<number, Promise<ReadonlyMap<string, number>>>();
-  const offsetsAt = (timestamp: number): Promise<ReadonlyMap<string, number>> => {
-    return getOrAdd(offsets, timestamp, () =>
-      listOffsetsFromLeaders(kafka, led, ({ leader }) => leader, timestamp, 'read_uncommitted'),
+function createReplicaLookup(partitionsWithLeader: readonly PartitionWithLeader[], topics: readonly Topic[], kafka: Kafka) {
+  const offsetsByTimestamp = new Map<number, Promise<ReadonlyMap<string, number>>>();
+  const fetchOffsetsAt = (timestamp: number): Promise<ReadonlyMap<string, number>> => {
+    return getOrAdd(offsetsByTimestamp, timestamp, () =>
+      listOffsetsFromLeaders(kafka, partitionsWithLeader, ({ leader }) => leader, timestamp, 'read_uncommitted'),
     );
   };
   let sizes: ReturnType<typeof fetchReplicaSizes> | undefined;
-  const sizeOf = async (one: Led): Promise<number> => {
+  const fetchReplicaSize = async (partition: PartitionWithLeader): Promise<number> => {
     sizes ??= fetchReplicaSizes(kafka, topics);
-    return (await sizes).get(one.leader)?.get(toPartitionKey(one)) ?? unreported(one, 'size');
+    return (await sizes).get(partition.leader)?.get(toPartitionKey(partition)) ?? throwNotReported(partition, 'size');
   };
-  return { offsetsAt, sizeOf };
+  return { offsetsAt: fetchOffsetsAt, sizeOf: fetchReplicaSize };
 }
 
-function rulesOf(own: ReadonlyMap<string, string>, layers: ConfigLayers): Rules {
-  const [policy = '', bytes, ms] = OF_TOPIC.map((name) => resolveTopicConfigValue(name, own, layers) ?? '');
-  return { cleanupPolicy: policy.split(',') as Rules['cleanupPolicy'], retentionBytes: Number(bytes), retentionMs: Number(ms) };
+function resolveRetentionRules(topicConfigs: ReadonlyMap<string, string>, layers: ConfigLayers): RetentionRules {
+  const [policy = '', bytes, ms] = TOPIC_RETENTION_CONFIGS.map(
+    (name) => resolveTopicConfigValue(name, topicConfigs, layers) ?? '',
+  );
+  return {
+    cleanupPolicy: policy.split(',') as RetentionRules['cleanupPolicy'],
+    retentionBytes: Number(bytes),
+    retentionMs: Number(ms),
+  };
 }
 
 /** Returns the configs that are set for the topics and brokers. */
-async function configsOf(topics: readonly Topic[], kafka: Kafka) {
-  const set = new Map<string, Map<string, string>>();
-  const put = (owner: string, name: string, value: string | null): void => {
-    if (value !== null) getOrAdd(set, owner, () => new Map()).set(name, value);
+async function fetchRetentionConfigs(topics: readonly Topic[], kafka: Kafka) {
+  const configsByOwner = new Map<string, Map<string, string>>();
+  const addConfig = (owner: string, name: string, value: string | null): void => {
+    if (value !== null) getOrAdd(configsByOwner, owner, () => new Map()).set(name, value);
   };
-  const described = topics.map(({ name }) => ({
+  const topicResources = topics.map(({ name }) => ({
     resourceType: TOPIC,
     resourceName: name,
-    configurationKeys: OF_TOPIC,
+    configurationKeys: TOPIC_RETENTION_CONFIGS,
   }));
-  const { results } = await kafka.sendToAnyBroker('describeConfigs', { resources: described });
+  const { results } = await kafka.sendToAnyBroker('describeConfigs', { resources: topicResources });
   for (const { resourceName, configs, errorCode } of results) {
     throwOnErrorCode(`the configs of topic ${resourceName}`, 'cannot be read', errorCode);
     for (const { name, value, configSource } of configs)
-      if (configSource === ConfigSource.DYNAMIC_TOPIC_CONFIG) put(`${TOPIC} ${resourceName}`, name, value);
+      if (configSource === ConfigSource.DYNAMIC_TOPIC_CONFIG) addConfig(`${TOPIC} ${resourceName}`, name, value);
   }
   for (const id of await kafka.listBrokerIds()) {
-    const owners: Readonly<Record<number, string>> = {
+    const ownerBySource: Readonly<Record<number, string>> = {
       [ConfigSource.DYNAMIC_BROKER_CONFIG]: `${BROKER} ${id}`,
-      [ConfigSource.DYNAMIC_DEFAULT_BROKER_CONFIG]: `${BROKER} ${EVERY_BROKER}`,
+      [ConfigSource.DYNAMIC_DEFAULT_BROKER_CONFIG]: `${BROKER} ${DEFAULT_BROKER_RESOURCE_NAME}`,
       [ConfigSource.STATIC_BROKER_CONFIG]: `static ${id}`,
     };
-    const resources = [{ resourceType: BROKER, resourceName: String(id), configurationKeys: OF_BROKER }];
-    const { results: own } = await kafka.sendToBroker(id, 'describeConfigs', { resources, includeSynonyms: true });
-    for (const { errorCode } of own) throwOnErrorCode(`the configs of broker ${id}`, 'cannot be read', errorCode);
-    for (const { name, value, source } of own.flatMap(({ configs }) => configs.flatMap(({ synonyms }) => synonyms))) {
-      const owner = owners[source];
-      if (owner !== undefined) put(owner, name, value);
+    const resources = [{ resourceType: BROKER, resourceName: String(id), configurationKeys: BROKER_RETENTION_CONFIGS }];
+    const { results: brokerResults } = await kafka.sendToBroker(id, 'describeConfigs', { resources, includeSynonyms: true });
+    for (const { errorCode } of brokerResults) throwOnErrorCode(`the configs of broker ${id}`, 'cannot be read', errorCode);
+    for (const { name, value, source } of brokerResults.flatMap(({ configs }) => configs.flatMap(({ synonyms }) => synonyms))) {
+      const owner = ownerBySource[source];
+      if (owner !== undefined) addConfig(owner, name, value);
     }
   }
-  const NONE: ReadonlyMap<string, string> = new Map();
-  const configs: ConfigsByResource = { configsOf: (type, name) => set.get(`${type} ${name}`) ?? NONE };
-  const layersOf = (of: ConfigsByResource, nodeId: number): ConfigLayers =>
-    buildConfigLayers(of, nodeId, { explicit: () => set.get(`static ${nodeId}`) ?? NONE });
-  return { configs, layersOf };
+  const NO_CONFIGS: ReadonlyMap<string, string> = new Map();
+  const configs: ConfigsByResource = { configsOf: (type, name) => configsByOwner.get(`${type} ${name}`) ?? NO_CONFIGS };
+  const getConfigLayers = (configsByResource: ConfigsByResource, nodeId: number): ConfigLayers =>
+    buildConfigLayers(configsByResource, nodeId, { explicit: () => configsByOwner.get(`static ${nodeId}`) ?? NO_CONFIGS });
+  return { configs, layersOf: getConfigLayers };
 }

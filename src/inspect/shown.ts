@@ -4,10 +4,10 @@ import type { ApiName } from '../wire/generated/apis.ts';
 
 export type Shown = null | boolean | number | string | readonly Shown[] | { readonly [field: string]: Shown };
 
-const HIDDEN = '(hidden)';
+const HIDDEN_PLACEHOLDER = '(hidden)';
 
 /** Secret fields by API. Messages of these APIs are converted before they are kept. */
-const SECRETS: { readonly [N in ApiName]?: readonly string[] } = {
+const SECRET_FIELDS_BY_API: { readonly [N in ApiName]?: readonly string[] } = {
   saslAuthenticate: ['authBytes'],
   alterUserScramCredentials: ['salt', 'saltedPassword'],
   createDelegationToken: ['hmac'],
@@ -21,37 +21,39 @@ const SECRETS: { readonly [N in ApiName]?: readonly string[] } = {
   describeConfigs: [],
 };
 
-const RECORDS = new Set(['records', 'unalignedRecords']);
+const RECORD_SET_FIELDS = new Set(['records', 'unalignedRecords']);
 
 /** Known configs without secrets. Any other config may be a password, such as the password of a listener's keystore. */
-const OPEN_CONFIGS = new Set(
+const NON_SECRET_CONFIGS = new Set(
   [...BROKER_CONFIGS, ...TOPIC_CONFIGS, ...GROUP_CONFIGS]
     .filter(({ type, sensitive }) => type !== 'PASSWORD' && sensitive !== true)
     .map(({ name }) => name),
 );
 
-export const hasSecrets = (name: ApiName): boolean => SECRETS[name] !== undefined;
+export const hasSecrets = (name: ApiName): boolean => SECRET_FIELDS_BY_API[name] !== undefined;
 
-export function shown(name: ApiName, message: object): Shown {
-  const secrets = new Set(SECRETS[name] ?? []);
-  const of = (value: unknown, field: string, of_: object): Shown => {
-    if (secrets.has(field)) return HIDDEN;
-    if (field === 'value' && isSecretConfig(of_)) return HIDDEN;
-    if (Buffer.isBuffer(value)) return RECORDS.has(field) ? { sizeInBytes: value.length } : value.toString('base64');
+export function toRedactedJson(name: ApiName, message: object): Shown {
+  const secrets = new Set(SECRET_FIELDS_BY_API[name] ?? []);
+  const convertValue = (value: unknown, field: string, parent: object): Shown => {
+    if (secrets.has(field)) return HIDDEN_PLACEHOLDER;
+    if (field === 'value' && isSecretConfig(parent)) return HIDDEN_PLACEHOLDER;
+    if (Buffer.isBuffer(value)) return RECORD_SET_FIELDS.has(field) ? { sizeInBytes: value.length } : value.toString('base64');
     if (typeof value === 'bigint') return Number.isSafeInteger(Number(value)) ? Number(value) : String(value);
-    if (Array.isArray(value)) return value.map((entry: unknown) => of(entry, field, value));
-    if (typeof value === 'object' && value !== null) return struct(value);
+    if (Array.isArray(value)) return value.map((entry: unknown) => convertValue(entry, field, value));
+    if (typeof value === 'object' && value !== null) return convertStruct(value);
     return (value ?? null) as Shown;
   };
-  const struct = (value: object): Shown =>
+  const convertStruct = (value: object): Shown =>
     Object.fromEntries(
-      Object.entries(value).flatMap(([field, one]) => (field === 'unknownTags' ? [] : [[field, of(one, field, value)]])),
+      Object.entries(value).flatMap(([field, fieldValue]) =>
+        field === 'unknownTags' ? [] : [[field, convertValue(fieldValue, field, value)]],
+      ),
     );
-  return struct(message);
+  return convertStruct(message);
 }
 
 /** Recognizes configs and their synonyms by their name and value. */
 function isSecretConfig(entry: object): boolean {
   const { name, value } = entry as { readonly name?: unknown; readonly value?: unknown };
-  return typeof name === 'string' && typeof value === 'string' && !OPEN_CONFIGS.has(name);
+  return typeof name === 'string' && typeof value === 'string' && !NON_SECRET_CONFIGS.has(name);
 }

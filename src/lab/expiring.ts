@@ -2,21 +2,21 @@
 import type { BrokerServices } from '../api/context.ts';
 import type { ConfigsByResource } from '../config/sources.ts';
 import { resolveTopicLogConfig } from '../host/metadata/topic-log-config.ts';
-import { type Expiry, expiringIn, type LedTopic } from '../inspect/expiring.ts';
+import { type ExpiryScenario, countExpiringRecordsByTopic, type LocallyLedTopic } from '../inspect/expiring.ts';
 import type { LogConfig } from '../log/log-config.ts';
 import { findSegmentsOverRetentionSize } from '../log/retention.ts';
 import type { Partition } from '../partition/partition.ts';
 import { listLeaderPartitions } from './sources/own-source.ts';
 
 /** Counts the records in the partitions that this broker leads. */
-export function countExpiringRecords(expiry: Expiry, services: BrokerServices) {
+export function countExpiringRecords(expiry: ExpiryScenario, services: BrokerServices) {
   const { image, nodeId, settings } = services;
-  const topics = [...image.topicsByName.keys()].map((topic): LedTopic => {
+  const topics = [...image.topicsByName.keys()].map((topic): LocallyLedTopic => {
     const resolveTopicConfig = (configs: ConfigsByResource): LogConfig => resolveTopicLogConfig(configs, nodeId, settings, topic);
     return {
       topic,
-      rulesIn: resolveTopicConfig,
-      count: async (retentionRules, atMs) => {
+      resolveRetentionRules: resolveTopicConfig,
+      countExpiringRecords: async (retentionRules, atMs) => {
         let recordCount = 0;
         for (const partition of listLeaderPartitions(services, topic)) {
           const { logStartOffset, logEndOffset } = partition.log;
@@ -29,7 +29,7 @@ export function countExpiringRecords(expiry: Expiry, services: BrokerServices) {
       },
     };
   });
-  return expiringIn(topics, image, expiry);
+  return countExpiringRecordsByTopic(topics, image, expiry);
 }
 
 /**

@@ -4,14 +4,14 @@ import { createInProcessClient } from './own-broker.ts';
 import type { BrokerServices } from '../api/context.ts';
 import { Refusal } from '../wire/refusal.ts';
 import { OFFSETS_TOPIC, TRANSACTION_TOPIC } from '../wire/topic-name.ts';
-import { BASES, explained, type Explanation, openingOf } from '../inspect/explain/cause.ts';
+import { EVIDENCE_LEVELS, buildExplanation, type Explanation, extractSummary } from '../inspect/explain/cause.ts';
 import { sumClearedOffsets, getLastClearTimeMs } from './clearing/lagging-consumers.ts';
 import { findThrottlingCauses, findClientErrorCauses } from './explain/clients.ts';
 import { explainConsumersStartedAtEnd } from './explain/late-readers.ts';
 import { watchMembers } from './explain/members.ts';
 import { withRaceCauses } from './explain/races.ts';
-import { answerTo, checkQuestion, type Question } from '../inspect/explain/question.ts';
-import { Inquiry, type Insight } from '../inspect/explain/inquiry.ts';
+import { runDiagnosis, validateExplainQuestion, type Question } from '../inspect/explain/question.ts';
+import { DiagnosisContext, type BrokerDiagnostics } from '../inspect/explain/inquiry.ts';
 import { explainEvictions } from './explain/evictions.ts';
 import { explainTopicDeletedByReset, findPreResetMemberClientIds, withEffectsOfReset } from './explain/reset.ts';
 import { getLastReset } from './snapshots/last-reset.ts';
@@ -31,7 +31,7 @@ export async function explain(
   sleep: SleepFunction,
   requests: readonly RecordedRequest[],
 ): Promise<Explanation> {
-  checkQuestion(question);
+  validateExplainQuestion(question);
   const { services } = runningBroker;
   const coordinatorId = findCoordinatorId(question, services);
   if (coordinatorId !== services.nodeId && coordinatorId !== NO_LEADER)
@@ -40,10 +40,14 @@ export async function explain(
       `broker ${coordinatorId} coordinates ${question.group ?? question.transactionalId}; send the request to it`,
     );
   const kafka = createInProcessClient(runningBroker);
-  const explanation = await answerTo(question, new Inquiry(kafka, createBrokerInsight(runningBroker, kafka, sleep, requests)), {
-    told: () => findClientErrorCauses(question, runningBroker, kafka),
-    revised: (causes) => withEffectsOfReset(question, causes, runningBroker),
-  });
+  const explanation = await runDiagnosis(
+    question,
+    new DiagnosisContext(kafka, createBrokerInsight(runningBroker, kafka, sleep, requests)),
+    {
+      listClientErrors: () => findClientErrorCauses(question, runningBroker, kafka),
+      reviseCauses: (causes) => withEffectsOfReset(question, causes, runningBroker),
+    },
+  );
   return withRaceCauses(explanation, question, runningBroker);
 }
 
@@ -52,7 +56,7 @@ export async function explainErrors(question: Question, runningBroker: RunningBr
   const errorCauses = (await findClientErrorCauses(question, runningBroker, createInProcessClient(runningBroker))).filter(
     ({ basis }) => basis === 'told',
   );
-  return withRaceCauses(explained(errorCauses), question, runningBroker);
+  return withRaceCauses(buildExplanation(errorCauses), question, runningBroker);
 }
 
 function createBrokerInsight(
@@ -60,19 +64,20 @@ function createBrokerInsight(
   kafka: Kafka,
   sleep: SleepFunction,
   requests: readonly RecordedRequest[],
-): Insight {
+): BrokerDiagnostics {
   const { clock, groups } = runningBroker.services;
   const reset = getLastReset(runningBroker);
   return {
-    async watch(group, minDurationMs) {
+    async observeMembers(group, minDurationMs) {
       const throttleCausesBefore = findThrottlingCauses(group, runningBroker);
-      if (throttleCausesBefore.length > 0) return { causes: throttleCausesBefore, positions: new Map(), unfetched: new Set() };
+      if (throttleCausesBefore.length > 0)
+        return { causes: throttleCausesBefore, positions: new Map(), unfetchedPartitions: new Set() };
       const observation = await watchMembers(group, runningBroker, kafka, sleep, minDurationMs);
       const throttleCausesAfter = findThrottlingCauses(group, runningBroker);
       // A throttled member sends nothing, like a dead one.
       return throttleCausesAfter.length > 0 ? { ...observation, causes: throttleCausesAfter } : observation;
     },
-    readers: (topic) => {
+    explainSkippedRecords: (topic) => {
       const formerClientIds = findPreResetMemberClientIds(runningBroker);
       return explainConsumersStartedAtEnd(
         topic,
@@ -80,11 +85,11 @@ function createBrokerInsight(
         kafka,
       );
     },
-    cleared: (topic) => sumClearedOffsets(runningBroker, topic),
-    imitatedBrokers: runningBroker.services.settings.imitatedBrokers?.count,
-    isFormer: (topic) => reset?.formerTopics.has(topic) === true,
-    deleted: (topic) => explainTopicDeletedByReset(topic, runningBroker),
-    evictions: (groupId) =>
+    getClearedOffsetSum: (topic) => sumClearedOffsets(runningBroker, topic),
+    imitatedBrokerCount: runningBroker.services.settings.imitatedBrokers?.count,
+    existedBeforeReset: (topic) => reset?.formerTopics.has(topic) === true,
+    explainDeletedTopic: (topic) => explainTopicDeletedByReset(topic, runningBroker),
+    explainEvictions: (groupId) =>
       explainEvictions(
         groups.evicted.filter((eviction) => eviction.groupId === groupId && reset?.earlierEvictions.has(eviction) !== true),
         clock.now(),
@@ -111,18 +116,18 @@ export function mergeExplanations(explanations: readonly Explanation[]): Explana
   const certainExplanations = explanations.filter(
     ({ checked: completedChecks, causes }) => completedChecks === undefined && causes.some(({ basis }) => basis !== 'guess'),
   );
-  const openingText = explanations.map(openingOf).find((text) => text !== '');
+  const openingText = explanations.map(extractSummary).find((text) => text !== '');
   const causes = (certainExplanations.length > 0 ? certainExplanations : explanations).flatMap(
     (explanation) => explanation.causes,
   );
   const confirmedCauses = causes
     .filter(({ basis }) => basis !== 'guess')
-    .toSorted((a, b) => BASES.indexOf(a.basis) - BASES.indexOf(b.basis));
-  if (certainExplanations.length > 0) return explained(confirmedCauses, {}, openingText);
+    .toSorted((a, b) => EVIDENCE_LEVELS.indexOf(a.basis) - EVIDENCE_LEVELS.indexOf(b.basis));
+  if (certainExplanations.length > 0) return buildExplanation(confirmedCauses, {}, openingText);
   const {
     doubt: uncertaintyNote,
     checked: completedChecks,
     unseen: skippedChecks,
   } = explanations.find((explanation) => explanation.checked !== undefined) ?? {};
-  return explained(causes, { doubt: uncertaintyNote, checked: completedChecks, unseen: skippedChecks }, openingText);
+  return buildExplanation(causes, { doubt: uncertaintyNote, checked: completedChecks, unseen: skippedChecks }, openingText);
 }

@@ -1,13 +1,13 @@
 /** Reads the messages of a topic and follows new ones, for assertions without a client. */
-import { ListMemory, memoryOf } from '../inspect/messages/answer-memory.ts';
+import { MessageListMemoryTracker, estimateMessageMemory } from '../inspect/messages/answer-memory.ts';
 import { type Message, toMessage } from './messages/message.ts';
 import {
-  type Found,
+  type RecordEntry,
   type Isolation,
-  keepOffsetOrder,
-  newestIn,
+  makeTimestampsMonotonic,
+  readNewestRecords,
   type ReadablePartition,
-  recordsIn,
+  readRecords,
 } from '../inspect/messages/records.ts';
 import { Refusal } from '../wire/refusal.ts';
 import { Slices } from '../world/slices.ts';
@@ -80,19 +80,19 @@ export async function readPartitionMessages(
     to: endOffset = Number.POSITIVE_INFINITY,
   } = options;
   const timeSlicer = new Slices(source.clock, { areItemsLarge: true });
-  const memory = new ListMemory(topic);
-  const toEntry = (locatedRecord: Found): MessageEntry => {
-    const bytes = memoryOf(locatedRecord.record, options.decoded);
+  const memory = new MessageListMemoryTracker(topic);
+  const toEntry = (locatedRecord: RecordEntry): MessageEntry => {
+    const bytes = estimateMessageMemory(locatedRecord.record, options.decoded);
     memory.add(bytes);
     return { message: toMessage(locatedRecord), memoryBytes: bytes, timeMs: locatedRecord.record.timestamp };
   };
   const readEntries = async (partition: ReadablePartition): Promise<readonly MessageEntry[]> => {
     if (limit === 0) return [];
     if (from === undefined && limit !== Number.POSITIVE_INFINITY)
-      return newestIn(partition, { to: endOffset, limit }, isolation, timeSlicer, toEntry);
+      return readNewestRecords(partition, { to: endOffset, limit }, isolation, timeSlicer, toEntry);
     const partitionEntries: MessageEntry[] = [];
     const range = { from: await resolveStartOffset(partition, from), to: endOffset };
-    for await (const locatedRecord of recordsIn(partition, range, isolation, timeSlicer))
+    for await (const locatedRecord of readRecords(partition, range, isolation, timeSlicer))
       if (partitionEntries.push(toEntry(locatedRecord)) >= limit) break;
     return partitionEntries;
   };
@@ -106,7 +106,7 @@ export async function readPartitionMessages(
     // Reads one partition at a time, so that the memory depends on `limit` and not on the number of partitions.
     for (const partition of partitions) {
       const partitionEntries = await readEntries(partition);
-      keepOffsetOrder(partitionEntries);
+      makeTimestampsMonotonic(partitionEntries);
       for (const entry of partitionEntries) entries.push(entry);
       if (entries.length > limit) sortAndLimit();
     }

@@ -2,8 +2,8 @@
 import { escapeMultilineText } from '../basics/control-characters.ts';
 import { isError, getErrorMessage } from '../basics/thrown.ts';
 import { ChangeSignal } from '../inspect/change-signal.ts';
-import { explained } from '../inspect/explain/cause.ts';
-import { openTransactions } from '../inspect/explain/transaction.ts';
+import { buildExplanation } from '../inspect/explain/cause.ts';
+import { explainOpenTransactions } from '../inspect/explain/transaction.ts';
 import { Refusal } from '../wire/refusal.ts';
 import type { RunningBroker } from './broker-access.ts';
 import {
@@ -68,7 +68,7 @@ export async function waitFor<C extends Condition>(
           sawNothing: result.sawNothing,
         });
       }
-      await within(source.clock, watcher.pollIntervalMs ?? source.pollIntervalMs, changeSignal.changed(), undefined);
+      await within(source.clock, watcher.pollIntervalMs ?? source.pollIntervalMs, changeSignal.waitForChange(), undefined);
     }
   } finally {
     timer.cancel();
@@ -87,7 +87,9 @@ async function explainBlockingTransactions(source: InspectionSource, watcher: Co
     ((await source.getTopic(topic))?.partitions ?? [])
       .map(({ index, log }) => ({ topic, partition: index, stableOffset: log.lastStableOffset, endOffset: log.highWatermark }))
       .filter(({ stableOffset, endOffset }) => stableOffset < endOffset);
-  return explained(await openTransactions((await Promise.all(names.map(findBlockedPartitions))).flat(), source.kafka)).text;
+  return buildExplanation(
+    await explainOpenTransactions((await Promise.all(names.map(findBlockedPartitions))).flat(), source.kafka),
+  ).text;
 }
 
 async function describeResetEffects(brokers: readonly RunningBroker[]): Promise<string> {

@@ -302,7 +302,7 @@ export class Log {
   }
 
   /** The records of a batch of this log. A worker thread decompresses a large batch. Throws or rejects with DecodeError. */
-  recordsOf(batch: RecordBatch): Iterable<KafkaRecord> | Promise<Iterable<KafkaRecord>> {
+  decodeRecords(batch: RecordBatch): Iterable<KafkaRecord> | Promise<Iterable<KafkaRecord>> {
     return this.state.options.batchThread?.decodeRecords(batch) ?? iterateBatchRecords(batch);
   }
 

@@ -12,7 +12,7 @@ import { SCHEMAS_TOPIC } from '../wire/topic-name.ts';
 import { topicsOfTests } from './emptying.ts';
 import { POLL_MS, readablePartitions } from './source.ts';
 import { NeedsBlumfeld } from './needs-blumfeld.ts';
-import { unreadBy } from '../inspect/messages/unread.ts';
+import { correctLagExcludingDeleted } from '../inspect/messages/unread.ts';
 
 interface End extends TopicPartition {
   readonly offset: number;
@@ -66,7 +66,7 @@ async function caughtUp(groupId: string, cleared: ReadonlySet<string>, kafka: Ka
     const group = await findGroup(groupId, kafka);
     if (group === undefined || group.members.length === 0) return;
     const progress = (await fetchGroupProgress(group, kafka, 'read_committed')).filter((one) => cleared.has(toPartitionKey(one)));
-    if (sumLag(await unreadBy(group, progress, kafka)) === 0) return;
+    if (sumLag(await correctLagExcludingDeleted(group, progress, kafka)) === 0) return;
     if (retries.isExpired)
       throw new NeedsBlumfeld(
         `clearing records that the group ${groupId} has not committed`,

@@ -5,7 +5,7 @@
 import type { NewTopic } from '../admin/topic-changes.ts';
 import type { Kafka } from '../client/kafka.ts';
 import { ByteRateLimiter } from '../client/reader/read-rate.ts';
-import { carefully } from '../inspect/careful-kafka.ts';
+import { createLowImpactClient } from '../inspect/careful-kafka.ts';
 import type { Explanation } from '../inspect/explain/cause.ts';
 import type { Question } from '../inspect/explain/question.ts';
 import { explainWithKafka } from '../inspect/explain/with-kafka.ts';
@@ -102,7 +102,7 @@ export class OtherKafka {
 
   /** Sends no request that would create a topic. */
   get reader(): Kafka {
-    const { careful } = carefully(this.kafka, new ByteRateLimiter(Number.MAX_SAFE_INTEGER, this.kafka.clock));
+    const { client: careful } = createLowImpactClient(this.kafka, new ByteRateLimiter(Number.MAX_SAFE_INTEGER, this.kafka.clock));
     return { ...careful, sendToAnyBroker: withoutNotes(careful.sendToAnyBroker) };
   }
 
@@ -131,7 +131,10 @@ export class OtherKafka {
 
   async explain(question: Question): Promise<Explanation> {
     await this.settle();
-    return explainWithKafka(question, this.reader, { sinceMs: this.#sinceMs, cleared: (topic) => this.#cleared.get(topic) ?? 0 });
+    return explainWithKafka(question, this.reader, {
+      sinceMs: this.#sinceMs,
+      getClearedOffsetSum: (topic) => this.#cleared.get(topic) ?? 0,
+    });
   }
 
   get saved(): readonly { readonly name: string; readonly createdMs: number }[] {

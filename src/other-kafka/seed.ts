@@ -9,7 +9,7 @@ import type { Kafka } from '../client/kafka.ts';
 import { fetchTopic } from '../client/metadata.ts';
 import type { TopicPartition } from '../client/partition-offsets.ts';
 import { type NewRecord, produceBatch } from '../client/writer/produce-request.ts';
-import { recordsIn } from '../inspect/messages/records.ts';
+import { readRecords } from '../inspect/messages/records.ts';
 import { toMessage } from '../lab/messages/message.ts';
 import { errorCodeOf } from '../wire/refusal.ts';
 import { ErrorCode } from '../wire/generated/errors.ts';
@@ -43,7 +43,7 @@ export async function seedIn(kafka: Kafka): Promise<Seed> {
     for (const partition of await readablePartitions(kafka, name)) {
       const to = partition.log.highWatermark;
       let count = 0;
-      for await (const found of recordsIn(partition, { from: 0, to }, 'read_committed', pace)) {
+      for await (const found of readRecords(partition, { from: 0, to }, 'read_committed', pace)) {
         const { keyBytes: key, valueBytes: value, headerBytes: headers, timestamp, offset } = toMessage(found);
         if (offset === found.batch.baseOffset) batches.push({ topic: name, partition: partition.index, records: [] });
         batches.at(-1)?.records.push({ key, value, headers, timestamp });

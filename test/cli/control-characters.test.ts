@@ -6,7 +6,7 @@ import { PassThrough } from 'node:stream';
 import { expect } from 'chai';
 import { Broker } from '../../src/broker/broker.ts';
 import { CommandOutput } from '../../src/cli/client/output.ts';
-import { explained, paragraphsOf } from '../../src/inspect/explain/cause.ts';
+import { buildExplanation, formatExplanationParagraphs } from '../../src/inspect/explain/cause.ts';
 import { buildBatch } from '../../src/wire/record-batch-builder.ts';
 import { runCommand } from '../support/child-broker.ts';
 import { runClient } from '../support/client-command.ts';
@@ -48,14 +48,14 @@ describe('control characters are escaped', function () {
 
   it('in explanations', () => {
     const cause = { basis: 'seen', cause: TEXT, evidence: TEXT, remedy: TEXT } as const;
-    const explanation = explained([cause], { checked: [TEXT] }, `Group ${TEXT}`);
+    const explanation = buildExplanation([cause], { checked: [TEXT] }, `Group ${TEXT}`);
     expect(explanation.text).to.include(SHOWN).and.not.match(CONTROL);
-    expect(paragraphsOf(explanation)).to.deep.equal([
+    expect(formatExplanationParagraphs(explanation)).to.deep.equal([
       `Group ${SHOWN}.`,
       `${SHOWN}.\n  Seen: ${SHOWN}.\n  What to do: ${SHOWN}.`,
       `Checked:\n  - ${SHOWN}`,
     ]);
-    expect(paragraphsOf(explained([cause], {}, TEXT))).to.deep.equal([`${SHOWN}.`]);
+    expect(formatExplanationParagraphs(buildExplanation([cause], {}, TEXT))).to.deep.equal([`${SHOWN}.`]);
   });
 
   it('in the error of a wait', async () => {

@@ -1,6 +1,6 @@
 import { expect } from 'chai';
 import { stripLagAndRates } from '../../src/console/groups/without-figures.ts';
-import { type Observation, progressSentence, type Watched } from '../../src/inspect/explain/progress.ts';
+import { type GroupObservation, describeProgress, type ObservedPartition } from '../../src/inspect/explain/progress.ts';
 
 describe('the progress of a group on its page', () => {
   for (const [watchedMs, read, lag, isStalled, shown] of [
@@ -13,9 +13,14 @@ describe('the progress of a group on its page', () => {
   ] as const)
     it(`has neither lag nor rates after ${watchedMs} ms, with ${read} read and ${lag} unread records`, () => {
       const before = { topic: 'orders', partition: 0, committedOffset: 0, endOffset: 5000 };
-      const progress: readonly Watched[] = [{ ...before, before, committedOffset: read, endOffset: read + lag, lag } as Watched];
-      const paces: Observation['paces'] = new Map();
-      const sentence = progressSentence({ progress, watchedMs, paces } as Observation, isStalled ? progress : []);
+      const progress: readonly ObservedPartition[] = [
+        { ...before, initialProgress: before, committedOffset: read, endOffset: read + lag, lag } as ObservedPartition,
+      ];
+      const paces: GroupObservation['commitRateByMember'] = new Map();
+      const sentence = describeProgress(
+        { progress, observedMs: watchedMs, commitRateByMember: paces } as GroupObservation,
+        isStalled ? progress : [],
+      );
       expect(stripLagAndRates(sentence)).to.equal(shown);
     });
 });

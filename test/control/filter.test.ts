@@ -1,9 +1,14 @@
 /** Filters for messages, which the broker and the console share. */
 import { expect } from 'chai';
 import { InvalidExpression } from '../../src/inspect/filter/expression.ts';
-import { missingInAll } from '../../src/inspect/filter/field-paths.ts';
-import { chosenBy } from '../../src/inspect/filter/found-filter.ts';
-import { censusOf, fieldsOf, type Filtered, filterOf } from '../../src/inspect/filter/message-filter.ts';
+import { intersectMissingFields } from '../../src/inspect/filter/field-paths.ts';
+import { createRecordFilter } from '../../src/inspect/filter/found-filter.ts';
+import {
+  createMissingFieldTracker,
+  toMessageFields,
+  type FilterableMessage,
+  createMessagePredicate,
+} from '../../src/inspect/filter/message-filter.ts';
 
 const ORDER = {
   total: 120.5,
@@ -14,7 +19,7 @@ const ORDER = {
   items: [{ name: 'bowl' }, { name: 'ball' }],
   tags: ['new', 'gift'],
 };
-const MESSAGE: Filtered = {
+const MESSAGE: FilterableMessage = {
   partition: 2,
   offset: 17,
   timestamp: 1_700_000_000_000,
@@ -27,7 +32,7 @@ const MESSAGE: Filtered = {
     { key: 'retries', value: '3' },
   ],
 };
-const where = (expression: string, message = MESSAGE): boolean => filterOf({ where: expression })(message);
+const where = (expression: string, message = MESSAGE): boolean => createMessagePredicate({ where: expression })(message);
 
 describe('an expression on the fields of a message', () => {
   for (const [expression, expected] of Object.entries({
@@ -82,7 +87,7 @@ describe('an expression on the fields of a message', () => {
     '': 'a field or a value is missing',
   }))
     it(`${expression || 'an empty text'} is refused`, () => {
-      expect(() => filterOf({ where: expression })).to.throw(InvalidExpression, message);
+      expect(() => createMessagePredicate({ where: expression })).to.throw(InvalidExpression, message);
     });
 
   it('leaves decimals and digits in texts as they are', () => {
@@ -127,9 +132,9 @@ describe('an expression on the fields of a message', () => {
 
 describe('the missing fields of an expression', () => {
   function missingIn(expression: string, ...values: unknown[]) {
-    const census = censusOf({ where: expression });
-    for (const value of values) census?.note(fieldsOf({ ...MESSAGE, value: JSON.stringify(value) }));
-    return census?.missing;
+    const census = createMissingFieldTracker({ where: expression });
+    for (const value of values) census?.observe(toMessageFields({ ...MESSAGE, value: JSON.stringify(value) }));
+    return census?.missingFields;
   }
 
   it('are those that no message has, not even as null or in one item', () => {
@@ -148,10 +153,16 @@ describe('the missing fields of an expression', () => {
     it(`suggest ${nearest} for ${field}`, () => expect(missingIn(field, ORDER)).to.deep.equal([{ field, nearest }]));
 
   it('are not named if a record was left out without being decoded', () => {
-    const chooser = chosenBy({ topic: 'orders', key: 'zzz', where: 'value.total > 1', undecided: 'include', encoded: 'value' });
+    const chooser = createRecordFilter({
+      topic: 'orders',
+      key: 'zzz',
+      where: 'value.total > 1',
+      undecided: 'include',
+      encoded: 'value',
+    });
     const record = { offset: 0, timestamp: 0, key: Buffer.from('a'), headers: [] };
     for (const value of [null, Buffer.of(2, 4)]) void chooser?.matches({ partition: 0, record: { ...record, value } });
-    expect(chooser?.census?.missing).to.deep.equal([]);
+    expect(chooser?.fieldTracker?.missingFields).to.deep.equal([]);
   });
 
   it('suggest nothing from the schema of an envelope', () => {
@@ -161,20 +172,20 @@ describe('the missing fields of an expression', () => {
 
   it('of several pages are those of each page that has examined a record', () => {
     const pages = [[{ field: 'value.a' }, { field: 'value.b' }], undefined, [{ field: 'value.b', nearest: 'value.bb' }]];
-    expect(missingInAll(pages)).to.deep.equal([{ field: 'value.b', nearest: 'value.bb' }]);
+    expect(intersectMissingFields(pages)).to.deep.equal([{ field: 'value.b', nearest: 'value.bb' }]);
   });
 });
 
 describe('a filter by text', () => {
   it('ignores case, and finds letters that JSON escapes', () => {
     const value = '{"name":"M\\u00fcller"}';
-    expect(filterOf({ value: 'm\u00fcller' })({ ...MESSAGE, value })).to.equal(true);
-    expect(filterOf({ value: 'MAYER' })({ ...MESSAGE, value })).to.equal(false);
+    expect(createMessagePredicate({ value: 'm\u00fcller' })({ ...MESSAGE, value })).to.equal(true);
+    expect(createMessagePredicate({ value: 'MAYER' })({ ...MESSAGE, value })).to.equal(false);
   });
 
   it('compares whole keys exactly', () => {
-    expect(filterOf({ exactKey: '007' })(MESSAGE)).to.equal(true);
-    expect(filterOf({ exactKey: '00' })(MESSAGE)).to.equal(false);
-    expect(filterOf({ exactKey: 'null' })({ ...MESSAGE, key: null })).to.equal(false);
+    expect(createMessagePredicate({ exactKey: '007' })(MESSAGE)).to.equal(true);
+    expect(createMessagePredicate({ exactKey: '00' })(MESSAGE)).to.equal(false);
+    expect(createMessagePredicate({ exactKey: 'null' })({ ...MESSAGE, key: null })).to.equal(false);
   });
 });

@@ -1,6 +1,6 @@
 import { expect } from 'chai';
 import type { Kafka, ReadRateLimiter } from '../../src/client/kafka.ts';
-import { carefully } from '../../src/inspect/careful-kafka.ts';
+import { createLowImpactClient } from '../../src/inspect/careful-kafka.ts';
 
 /** A cluster whose only running broker lists no group. */
 function clusterWith(...names: readonly string[]): Kafka {
@@ -11,7 +11,7 @@ function clusterWith(...names: readonly string[]): Kafka {
     sendToAnyBroker: () => Promise.resolve({ topics }),
     sendToCoordinator: () => Promise.reject(new Error('the coordinator is not available')),
   };
-  return carefully(kafka as unknown as Kafka, {} as ReadRateLimiter).careful;
+  return createLowImpactClient(kafka as unknown as Kafka, {} as ReadRateLimiter).client;
 }
 
 const refusalIn = (kafka: Kafka): Promise<unknown> =>

@@ -3,7 +3,7 @@ import { expect } from 'chai';
 import { Broker } from '../../src/broker/broker.ts';
 import { Cluster } from '../../src/broker/cluster.ts';
 import type { BrokerOptions } from '../../src/broker/options.ts';
-import { adviceOn } from '../../src/inspect/explain/errors.ts';
+import { getErrorAdvice } from '../../src/inspect/explain/errors.ts';
 import type { Question } from '../../src/lab/explain.ts';
 import { findClientErrorCauses } from '../../src/lab/explain/clients.ts';
 import { createInProcessClient } from '../../src/lab/own-broker.ts';
@@ -62,8 +62,10 @@ describe('the errors of clients', () => {
   it('have a sentence and a remedy for each code', () => {
     const names = [...ERROR_NAMES.values()].filter((name) => name !== 'NONE');
     const isSentence = (text = ''): boolean => /^\S+ .*[^.]$/.test(text);
-    expect(names.filter((name) => !isSentence(adviceOn(name)?.cause) || !isSentence(adviceOn(name)?.remedy))).to.deep.equal([]);
-    expect([adviceOn('NONE'), adviceOn('constructor')]).to.deep.equal([undefined, undefined]);
+    expect(
+      names.filter((name) => !isSentence(getErrorAdvice(name)?.cause) || !isSentence(getErrorAdvice(name)?.remedy)),
+    ).to.deep.equal([]);
+    expect([getErrorAdvice('NONE'), getErrorAdvice('constructor')]).to.deep.equal([undefined, undefined]);
   });
 
   it('name the size and the limit of a batch, until the limit is raised', async () => {

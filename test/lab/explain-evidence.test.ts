@@ -6,8 +6,8 @@ import { findGroup, fetchGroupProgress } from '../../src/admin/groups.ts';
 import { Broker } from '../../src/broker/broker.ts';
 import type { BrokerOptions } from '../../src/broker/options.ts';
 import type { Cause, Explanation } from '../../src/inspect/explain/cause.ts';
-import { NO_HISTORY, type Stay } from '../../src/inspect/explain/history.ts';
-import { pacesOf } from '../../src/inspect/explain/progress.ts';
+import { NO_HISTORY, type MembershipPeriod } from '../../src/inspect/explain/history.ts';
+import { measureCommitRates } from '../../src/inspect/explain/progress.ts';
 import type { Question } from '../../src/inspect/explain/question.ts';
 import { explainRemotely } from '../support/explain-remotely.ts';
 import { client, CompressionTypes, join, type Member } from '../support/kafkajs.ts';
@@ -136,10 +136,10 @@ describe('explain, from evidence', () => {
     ];
     const history = {
       ...NO_HISTORY,
-      stays: [{ memberId, startMs: nowMs - 8000 } as Stay],
+      memberships: [{ memberId, startMs: nowMs - 8000 } as MembershipPeriod],
       commits: new Map([['orders-0', commits]]),
     };
-    expect([...(await pacesOf(progress, history, own))]).to.deep.equal([[memberId, { gapMs: 4000, offsets: 2 }]]);
+    expect([...(await measureCommitRates(progress, history, own))]).to.deep.equal([[memberId, { gapMs: 4000, offsets: 2 }]]);
   });
 
   describe('for a member with two partitions', () => {

@@ -2,7 +2,7 @@
 import { createServer } from 'node:net';
 import { once } from 'node:events';
 import { expect } from 'chai';
-import { explained } from '../../src/inspect/explain/cause.ts';
+import { buildExplanation } from '../../src/inspect/explain/cause.ts';
 import type { Consumer, Kafka } from 'kafkajs';
 import { Broker } from '../../src/broker/broker.ts';
 import type { BrokerOptions } from '../../src/broker/options.ts';
@@ -458,13 +458,13 @@ describe('an explanation', () => {
   it('contains at most one guess', () => {
     const guess = { basis: 'guess', cause: 'a', evidence: 'It fits', remedy: 'Check it' } as const;
     const seen = { ...guess, basis: 'seen', cause: 'c' } as const;
-    expect(explained([guess, { ...guess, cause: 'b' }, { ...seen, possibilities: ['d'] }]).causes).to.eql([guess, seen]);
+    expect(buildExplanation([guess, { ...guess, cause: 'b' }, { ...seen, possibilities: ['d'] }]).causes).to.eql([guess, seen]);
   });
 
   it('contains at most three causes, the most likely first', () => {
     const causes = ['a', 'b', 'c', 'd'].map(
       (cause) => ({ basis: 'seen', cause, evidence: 'It was seen', remedy: 'Mend it' }) as const,
     );
-    expect(explained(causes).causes.map(({ cause }) => cause)).to.deep.equal(['a', 'b', 'c']);
+    expect(buildExplanation(causes).causes.map(({ cause }) => cause)).to.deep.equal(['a', 'b', 'c']);
   });
 });

@@ -1,6 +1,6 @@
 /** Generates the section on Kafka's errors in docs/troubleshooting.md from the advice of `explain`. */
 import { readFileSync } from 'node:fs';
-import { adviceOn } from '../../src/inspect/explain/errors.ts';
+import { getErrorAdvice } from '../../src/inspect/explain/errors.ts';
 import { withPart } from './generated-part.ts';
 
 interface KafkaError {
@@ -12,7 +12,7 @@ interface KafkaError {
 const escaped = (text: string): string => text.replaceAll(/[*<]|\b_+/g, (marks) => marks.replaceAll(/./g, '\\$&'));
 
 function sectionOf({ name, exception }: KafkaError): string[] {
-  const advice = adviceOn(name);
+  const advice = getErrorAdvice(name);
   return advice === undefined ? [] : [`### ${name}, ${exception}`, escaped(`${advice.cause}. ${advice.remedy}.`)];
 }
 

@@ -1,6 +1,12 @@
 /** Columns that show headers, or single fields of keys and values. An address lists their paths, separated by commas. */
-import { type FieldPath, fieldAt, OF_ARRAY, pathText, Several } from '../../inspect/filter/field-paths.ts';
-import { pathsIn } from '../../inspect/filter/message-filter.ts';
+import {
+  type FieldPath,
+  resolveFieldPath,
+  ARRAY_PROPERTY_PATTERN,
+  formatFieldPath,
+  MultiValue,
+} from '../../inspect/filter/field-paths.ts';
+import { extractFieldPaths } from '../../inspect/filter/message-filter.ts';
 import type { JsonNames } from '../../registry/records/codec.ts';
 import type { RecordPart } from '../../registry/records/schema-id.ts';
 import { parseExactJson, stringifyExactJson } from '../parts/exact-json.ts';
@@ -21,9 +27,9 @@ export const parseFieldColumns = (list: string): readonly FieldColumn[] =>
 
 function parseColumnPath(text: string): FieldColumn['path'] {
   try {
-    const [{ root, names } = { root: undefined, names: [] }] = pathsIn(text);
+    const [{ root, names } = { root: undefined, names: [] }] = extractFieldPaths(text);
     const isSupportedRoot = root === 'key' || root === 'value' || (root === 'headers' && names.length === 1);
-    return isSupportedRoot && pathText({ root, names }) === text ? { root, names } : undefined;
+    return isSupportedRoot && formatFieldPath({ root, names }) === text ? { root, names } : undefined;
   } catch {
     return undefined;
   }
@@ -31,8 +37,11 @@ function parseColumnPath(text: string): FieldColumn['path'] {
 
 /** `pathSegments` lead to a field of one record, with numbers as the indexes of arrays. The column shows this field of all items. */
 export function buildColumnPath(root: ColumnRoot, pathSegments: readonly (string | number)[]): string {
-  const needsIndexes = pathSegments.some((segment) => typeof segment === 'string' && OF_ARRAY.test(segment));
-  return pathText({ root, names: pathSegments.filter((segment) => needsIndexes || typeof segment === 'string').map(String) });
+  const needsIndexes = pathSegments.some((segment) => typeof segment === 'string' && ARRAY_PROPERTY_PATTERN.test(segment));
+  return formatFieldPath({
+    root,
+    names: pathSegments.filter((segment) => needsIndexes || typeof segment === 'string').map(String),
+  });
 }
 
 /** The shortest end of the path that no other column and none of `reservedTitles` has. So titles that are cut still differ. */
@@ -63,8 +72,8 @@ export const findHeaderByPath = <Header extends { readonly key: string }>(
 /** Undefined if the text is not JSON, or lacks the field. Texts have no quotation marks. An item without the field has a dash. */
 export function formatFieldValue(json: string, path: FieldPath, jsonNames?: JsonNames): string | undefined {
   try {
-    const fieldValue = fieldAt({ [path.root]: parseExactJson(json), jsonNames: { [path.root]: jsonNames } }, path);
-    const values = fieldValue instanceof Several ? fieldValue.values : [fieldValue];
+    const fieldValue = resolveFieldPath({ [path.root]: parseExactJson(json), jsonNames: { [path.root]: jsonNames } }, path);
+    const values = fieldValue instanceof MultiValue ? fieldValue.values : [fieldValue];
     if (values.every((value) => value === undefined)) return undefined;
     return values.map((value = '–') => (typeof value === 'string' ? value : stringifyExactJson(value))).join(', ');
   } catch {

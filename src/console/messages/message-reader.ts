@@ -1,5 +1,5 @@
 /** The messages of one view: the pages that are loaded while the user scrolls, and new messages while the view is live. */
-import { type MissingField, missingInAll } from '../../inspect/filter/field-paths.ts';
+import { type MissingField, intersectMissingFields } from '../../inspect/filter/field-paths.ts';
 import { unreachableSinceMs } from '../control-client.ts';
 import { RowBuffer } from '../rows.ts';
 import { toMessageId, type Message } from './message.ts';
@@ -134,7 +134,7 @@ export class MessageReader {
     this.hasLoadedFirstPage = true;
     for (const { value } of messages) this.#loadedValueChars += value?.length ?? 0;
     this.searchedCount += searchedCount;
-    this.missingFields = missingInAll([this.missingFields, page.missingFields]);
+    this.missingFields = intersectMissingFields([this.missingFields, page.missingFields]);
     this.#nextCursor = nextCursor;
     this.#countUndecodable(undecodableRecords);
     this.isFull = nextCursor !== undefined && (this.rows.isFull || this.#loadedValueChars >= MAX_LOADED_VALUE_CHARS);

@@ -1,6 +1,6 @@
 /** Requests messages from the control interface: by page, one by one, or live. */
 import type { MessageList } from '../../control/operations/messages.ts';
-import { missingInAll } from '../../inspect/filter/field-paths.ts';
+import { intersectMissingFields } from '../../inspect/filter/field-paths.ts';
 import type { Filters } from '../../inspect/filter/message-filter.ts';
 import { requestApi, encodeApiPath } from '../control-client.ts';
 import { streamFromAllBrokers } from '../live-streams.ts';
@@ -114,7 +114,7 @@ export async function fetchMessagePage(
   });
   if (!requestsLongValues && detectUnreadableTruncation(topic, page.messages)) return fetchMessagePage(messageQuery, options);
   const filterResult = await applyClientSideFilters(page.messages, messageQuery);
-  return { ...page, ...filterResult, missingFields: missingInAll([page.missingFields, filterResult.missingFields]) };
+  return { ...page, ...filterResult, missingFields: intersectMissingFields([page.missingFields, filterResult.missingFields]) };
 }
 
 /** Notes a topic whose truncated values show nothing of their data. Returns true if that is new. */

@@ -1,7 +1,14 @@
 /** Compares messages with the filters where the broker cannot: keys and values with a schema, or in a chosen format. */
 import { jsonOfText, textOfJson } from '../../registry/records/plain/data-format.ts';
-import type { FieldCensus, MissingField } from '../../inspect/filter/field-paths.ts';
-import { censusOf, fieldsOf, type Filtered, filterOf, type Filters, readsPart } from '../../inspect/filter/message-filter.ts';
+import type { MissingFieldTracker, MissingField } from '../../inspect/filter/field-paths.ts';
+import {
+  createMissingFieldTracker,
+  toMessageFields,
+  type FilterableMessage,
+  createMessagePredicate,
+  type Filters,
+  filtersReadPart,
+} from '../../inspect/filter/message-filter.ts';
 import type { RecordPart } from '../../registry/records/schema-id.ts';
 import { type DecodedContent, decodeContent } from '../schemas/decoded.ts';
 import { decode, encode } from '../schemas/decoding.ts';
@@ -26,9 +33,9 @@ type Search = Filters & TopicWithFormats;
 const UTF8_DECODER = new TextDecoder();
 
 export async function filterUndecidedMessages(messages: readonly Message[], search: Search): Promise<MessageFilterResult> {
-  const matches = filterOf({ ...search, exactKey: undefined });
+  const matches = createMessagePredicate({ ...search, exactKey: undefined });
   const matchesExactKey = await createExactKeyMatcher(search);
-  const fieldTracker = censusOf(search);
+  const fieldTracker = createMissingFieldTracker(search);
   const outcomes = await Promise.all(
     messages.map((message) =>
       message.isUndecided === true
@@ -39,15 +46,15 @@ export async function filterUndecidedMessages(messages: readonly Message[], sear
   return {
     messages: messages.filter((_, index) => outcomes[index] === true),
     undecodable: outcomes.filter((outcome) => typeof outcome === 'object'),
-    missingFields: fieldTracker?.missing,
+    missingFields: fieldTracker?.missingFields,
   };
 }
 
 async function evaluateMessage(
   message: Message,
   search: Search,
-  matches: (record: Filtered) => boolean,
-  fieldTracker: FieldCensus | undefined,
+  matches: (record: FilterableMessage) => boolean,
+  fieldTracker: MissingFieldTracker | undefined,
 ): Promise<boolean | UndecodableMessage> {
   const { partition, offset, timestamp, headers } = message;
   const [key, value] = await Promise.all([decodePart(message, 'key', search), decodePart(message, 'value', search)]);
@@ -57,7 +64,7 @@ async function evaluateMessage(
     if (problem !== undefined) undecodable ??= { partition, offset, part, problem };
     return text ?? null;
   };
-  const filterInput: Filtered = {
+  const filterInput: FilterableMessage = {
     partition,
     offset,
     timestamp,
@@ -73,12 +80,12 @@ async function evaluateMessage(
     },
   };
   const isMatching = matches(filterInput);
-  if (key.problem === undefined && value.problem === undefined) fieldTracker?.note(fieldsOf(filterInput));
+  if (key.problem === undefined && value.problem === undefined) fieldTracker?.observe(toMessageFields(filterInput));
   return undecodable ?? isMatching;
 }
 
 async function decodePart(message: Message, part: RecordPart, search: Search): Promise<DecodedContent> {
-  if (message[part] === null || !readsPart(search, part)) return {};
+  if (message[part] === null || !filtersReadPart(search, part)) return {};
   const encoded = toEncodedContent(message, part, search);
   const content = detectFormat(encoded.base64, encoded.schemaHeader);
   const decoded = await decodeContent(encoded, { content });
@@ -87,7 +94,7 @@ async function decodePart(message: Message, part: RecordPart, search: Search): P
 }
 
 /** Also accepts other spellings of the key in its format, such as `2.0` for 2, and a windowed key without its window. */
-async function createExactKeyMatcher({ exactKey, formats }: Search): Promise<(message: Filtered) => boolean> {
+async function createExactKeyMatcher({ exactKey, formats }: Search): Promise<(message: FilterableMessage) => boolean> {
   if (exactKey === undefined) return () => true;
   const format = formats?.key;
   if (format === undefined) return ({ key }) => key === exactKey;

@@ -4,7 +4,7 @@ import { useRequestPath } from './request-path.ts';
 import { Detail } from '../parts/detail.tsx';
 import { JsonTree } from '../parts/json-tree.tsx';
 import type { RequestDetails } from '../../control/operations/requests.ts';
-import { adviceOn } from '../../inspect/explain/errors.ts';
+import { getErrorAdvice } from '../../inspect/explain/errors.ts';
 import { usePolledResource } from '../watching.ts';
 
 /** A completed request does not change. */
@@ -12,7 +12,7 @@ const NO_POLLING_INTERVAL_MS = 2 ** 31 - 1;
 
 export function RequestDetail({ id }: { readonly id: string }): JSX.Element {
   const { value: details, error } = usePolledResource<RequestDetails>(useRequestPath(id), NO_POLLING_INTERVAL_MS);
-  const advice = adviceOn(details?.error ?? '');
+  const advice = getErrorAdvice(details?.error ?? '');
   return (
     <Detail
       label="Request"

@@ -2,7 +2,7 @@
 import { Type } from 'typebox';
 import type { ConfigChange } from '../../inspect/expiring.ts';
 import { countExpiringRecords } from '../../lab/expiring.ts';
-import { expiringInCluster } from '../../inspect/remote-expiring.ts';
+import { countExpiringRecordsInCluster } from '../../inspect/remote-expiring.ts';
 import { computeTimeAfter } from '../../lab/time.ts';
 import { ConfigResourceType } from '../../wire/config-resource.ts';
 import { Failure } from '../failure.ts';
@@ -49,7 +49,9 @@ export const EXPIRING_OPERATIONS = [
     },
     runOnKafka: async (kafka, { parameters }) => {
       if (parameters.after !== undefined) throw new Failure('invalid', 'only brokers of Blumfeld have a clock for after');
-      return { topics: await expiringInCluster({ atMs: kafka.clock.now(), change: toConfigChange(parameters) }, kafka) };
+      return {
+        topics: await countExpiringRecordsInCluster({ atMs: kafka.clock.now(), change: toConfigChange(parameters) }, kafka),
+      };
     },
     // Each broker has counted the partitions that it leads.
     merge: (responses) => {

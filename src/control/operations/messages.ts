@@ -5,14 +5,14 @@ import { sleep } from '../../basics/sleep.ts';
 import { runAtLowPriority } from '../../lab/messages/beside-clients.ts';
 import { type TailBatchPart, tailRecords } from '../../lab/messages/following.ts';
 import { getRecordDecoder, getReadableTopicOrThrow, type InspectionSource } from '../../lab/sources/source.ts';
-import { pageOf } from '../../inspect/messages/pages.ts';
-import type { Found } from '../../inspect/messages/records.ts';
-import { shown } from '../../inspect/shown.ts';
+import { readRecordPage } from '../../inspect/messages/pages.ts';
+import type { RecordEntry } from '../../inspect/messages/records.ts';
+import { toRedactedJson } from '../../inspect/shown.ts';
 import type { DecodedRecord } from '../../registry/records/record-decoder.ts';
 import { decodeRecord } from '../../wire/decoded-record.ts';
-import { FILTER_WORK } from '../../inspect/filter/filter-work.ts';
-import { type Choice, chosenBy, undecidedIn } from '../../inspect/filter/found-filter.ts';
-import { readsPart } from '../../inspect/filter/message-filter.ts';
+import { FILTER_WORK_MESSAGE_KIND } from '../../inspect/filter/filter-work.ts';
+import { type RecordFilterOptions, createRecordFilter, needsClientSideFiltering } from '../../inspect/filter/found-filter.ts';
+import { filtersReadPart } from '../../inspect/filter/message-filter.ts';
 import { defineSourceOperation, defineSourceStreamOperation } from '../operation.ts';
 import { parseSilenceTimeout } from '../silence-timeout.ts';
 import { type Pace, Slices } from '../../world/slices.ts';
@@ -199,14 +199,14 @@ export const MESSAGE_OPERATIONS = [
 ];
 
 /** Only a broker has clients that a filter could delay. */
-const createFilterForSource = (source: InspectionSource, filterOptions: Choice) =>
-  chosenBy(filterOptions, source.getBrokers()[0]?.services.getWorkerThread(FILTER_WORK));
+const createFilterForSource = (source: InspectionSource, filterOptions: RecordFilterOptions) =>
+  createRecordFilter(filterOptions, source.getBrokers()[0]?.services.getWorkerThread(FILTER_WORK_MESSAGE_KIND));
 
 async function listMessages(source: InspectionSource, parameters: PageParameters & MessageFormatOptions, pacer: Pace) {
   const { from, fromTimeMs } = parameters;
   const isForward = fromTimeMs !== undefined || (from !== undefined && from !== 'newest');
   const {
-    found: records,
+    records,
     next: nextCursor,
     searched: searchedCount,
     missingFields,
@@ -224,7 +224,7 @@ async function listMessages(source: InspectionSource, parameters: PageParameters
 /** `brokerIds`: the brokers of a whole cluster, whose lines name them. */
 async function* streamLiveMessages(
   source: InspectionSource,
-  parameters: Choice & MessageFormatOptions & { readonly partition?: string | undefined },
+  parameters: RecordFilterOptions & MessageFormatOptions & { readonly partition?: string | undefined },
   signal: AbortSignal,
   brokerIds?: readonly number[],
 ): AsyncGenerator<{ messages: Message[]; skipped: number; unsearched?: number; broker: number | undefined }> {
@@ -236,7 +236,7 @@ async function* streamLiveMessages(
   const buildLine = async ({ records, skippedCount, leaderId }: TailBatchPart) => {
     // The thread of a filter ends with its broker, which the stream outlasts.
     const matches = createFilterForSource(source, parameters)?.matches;
-    const matchingRecords: Found[] = [];
+    const matchingRecords: RecordEntry[] = [];
     const pacer = new Slices(clock, { areItemsLarge: true });
     for (const locatedRecord of records) {
       if ((await matches?.(locatedRecord)) ?? true) matchingRecords.push(locatedRecord);
@@ -248,7 +248,7 @@ async function* streamLiveMessages(
     const omittedCount = skippedCount + matchingRecords.length - messages.length;
     const undecidedRecords = matchingRecords
       .slice(0, -MAX_MESSAGES_PER_LINE)
-      .filter(({ record }) => undecidedIn(record, parameters));
+      .filter(({ record }) => needsClientSideFiltering(record, parameters));
     const unsearchedCount = matches === undefined ? 0 : skippedCount + undecidedRecords.length;
     return { messages, skipped: omittedCount, ...(unsearchedCount > 0 ? { unsearched: unsearchedCount } : {}), broker: leaderId };
   };
@@ -274,7 +274,7 @@ async function* streamLiveMessages(
 
 const parsePartitions = (partition: string | undefined): readonly number[] | undefined => partition?.split(',').map(Number);
 
-type PageParameters = Choice & {
+type PageParameters = RecordFilterOptions & {
   readonly partition?: string | undefined;
   readonly from?: string | undefined;
   readonly fromTimeMs?: number | undefined;
@@ -297,26 +297,26 @@ async function readRequestedPage(source: InspectionSource, parameters: PageParam
   } = parameters;
   const { partitions } = await getReadableTopicOrThrow(source, topic, parsePartitions(partition));
   const filter = createFilterForSource(source, parameters);
-  const page = await pageOf({
+  const page = await readRecordPage({
     partitions,
     isNewestFirst: !isForward,
     mirrorsForward: from === undefined && !isForward,
-    from: async ({ log }) => {
+    getStartOffset: async ({ log }) => {
       if (fromTimeMs === undefined) return from === 'earliest' ? 0 : Number(from);
       return (await log.offsetForTimestamp(fromTimeMs))?.offset ?? log.logEndOffset;
     },
-    next: nextCursor,
+    cursor: nextCursor,
     limit,
     maxBytes,
     isolation,
-    pace: pacer,
+    pacer,
     matches: filter?.matches,
   });
-  return { ...page, missingFields: filter?.census?.missing };
+  return { ...page, missingFields: filter?.fieldTracker?.missingFields };
 }
 
 async function decodeIfRequested(
-  records: readonly Found[],
+  records: readonly RecordEntry[],
   { decoded: shouldDecode, topic }: MessageFormatOptions & { readonly topic: string },
   source: InspectionSource,
 ): Promise<readonly (DecodedRecord | undefined)[]> {
@@ -329,16 +329,16 @@ async function decodeIfRequested(
 }
 
 function toMessageJson(
-  { partition, record, batch, transaction }: Found,
-  parameters: Choice & MessageFormatOptions,
+  { partition, record, batch, transaction }: RecordEntry,
+  parameters: RecordFilterOptions & MessageFormatOptions,
   schemaDecodedRecord: DecodedRecord | undefined,
 ): Message {
   const { topic, maxValueBytes = Number.POSITIVE_INFINITY, bytes: bytesEncoding } = parameters;
   const internalRecord = decodeRecord(topic, false, record);
-  const decodedRecord = internalRecord === undefined ? schemaDecodedRecord : shown('fetch', internalRecord);
+  const decodedRecord = internalRecord === undefined ? schemaDecodedRecord : toRedactedJson('fetch', internalRecord);
   const { offset, timestamp, key, value, headers } = record;
-  const isUndecided = undecidedIn(record, parameters);
-  const isTruncated = value !== null && value.length > maxValueBytes && !(isUndecided && readsPart(parameters, 'value'));
+  const isUndecided = needsClientSideFiltering(record, parameters);
+  const isTruncated = value !== null && value.length > maxValueBytes && !(isUndecided && filtersReadPart(parameters, 'value'));
   const encodeBytes = (buffer: Buffer | null): Message['key'] => {
     if (buffer === null) return null;
     if (bytesEncoding === 'base64') return buffer.toString('base64');

@@ -213,7 +213,7 @@ async function readOriginalRecords(
     const readResult = await partition.log.read(offset, { maxBytes, minOneBatch: true, readBound: 'highWatermark' });
     const chunks = Buffer.isBuffer(readResult.records) ? [readResult.records] : readResult.records;
     for (const batch of chunks.flatMap(parseBatches)) {
-      for (const record of await partition.log.recordsOf(batch)) {
+      for (const record of await partition.log.decodeRecords(batch)) {
         if (record.offset >= offset && record.offset <= lastOffset) records.set(record.offset, record);
       }
     }

@@ -54,86 +54,98 @@ export const SYMPTOMS = {
 };
 
 /** The most certain one first. */
-export const BASES: readonly Cause['basis'][] = ['told', 'seen', 'guess'];
+export const EVIDENCE_LEVELS: readonly Cause['basis'][] = ['told', 'seen', 'guess'];
 
-const MOST_CAUSES = 3;
-const MOST_NAMED = 5;
+const MAX_CAUSES = 3;
+const MAX_LISTED_NAMES = 5;
 
 /** Lists the first names, and the number of others. */
-export const some = (names: readonly string[]): string => formatTruncatedList(names, MOST_NAMED);
+export const formatNameList = (names: readonly string[]): string => formatTruncatedList(names, MAX_LISTED_NAMES);
 
-export const seconds = (ms: number): string => `${Math.max(0, Math.round(ms / 1000))} s`;
+export const formatSeconds = (ms: number): string => `${Math.max(0, Math.round(ms / 1000))} s`;
 
-export const times = (count: number): string => (count === 1 ? 'once' : `${count} times`);
+export const formatTimes = (count: number): string => (count === 1 ? 'once' : `${count} times`);
 
-export const clientsOf = (all: readonly { readonly clientId: string }[]): string =>
-  some([...new Set(all.map(({ clientId }) => clientId || 'a client without client.id'))]);
+export const formatClientIds = (clients: readonly { readonly clientId: string }[]): string =>
+  formatNameList([...new Set(clients.map(({ clientId }) => clientId || 'a client without client.id'))]);
 
-const LABELS = { told: 'Told by the broker', seen: 'Seen', guess: 'A guess, based on this' };
+const LABEL_BY_BASIS = { told: 'Told by the broker', seen: 'Seen', guess: 'A guess, based on this' };
 
-type Limits = Pick<Explanation, 'doubt' | 'checked' | 'unseen'>;
+type ExplanationCaveats = Pick<Explanation, 'doubt' | 'checked' | 'unseen'>;
 
 /** Keeps only the first guess, which may be a cause or the reason for one. */
-function withOneGuess(causes: readonly Cause[]): readonly Cause[] {
-  const first = causes.find(({ basis, possibilities }) => basis === 'guess' || possibilities !== undefined);
-  return causes.flatMap((one) => {
-    const { possibilities: _dropped, ...seen } = one;
-    if (one === first) return one;
-    return one.basis === 'guess' ? [] : seen;
+function keepFirstGuessOnly(causes: readonly Cause[]): readonly Cause[] {
+  const firstGuess = causes.find(({ basis, possibilities }) => basis === 'guess' || possibilities !== undefined);
+  return causes.flatMap((candidate) => {
+    const { possibilities: _dropped, ...causeWithoutGuesses } = candidate;
+    if (candidate === firstGuess) return candidate;
+    return candidate.basis === 'guess' ? [] : causeWithoutGuesses;
   });
 }
 
-/** The most likely cause comes first. A cause that only repeats the `opening` is the state of something healthy. */
-export function explained(causes: readonly Cause[], limits: Limits = {}, opening = ''): Explanation {
-  const faults = causes.filter(
-    (one, index) => one.cause !== opening && causes.findIndex(({ cause }) => cause === one.cause) === index,
+/** The most likely cause comes first. A cause that only repeats the `summary` is the state of something healthy. */
+export function buildExplanation(causes: readonly Cause[], caveats: ExplanationCaveats = {}, summary = ''): Explanation {
+  const distinctCauses = causes.filter(
+    (candidate, index) => candidate.cause !== summary && causes.findIndex(({ cause }) => cause === candidate.cause) === index,
   );
-  if (faults.length === 0 && opening !== '')
-    return { text: escapeControlCharacters(`${opening}.`), causes: causes.slice(0, 1), ...limits };
-  const shown = withOneGuess(faults).slice(0, MOST_CAUSES);
-  const sentences = shown.map(({ basis, cause, evidence, possibilities = [], remedy }) => {
-    const guesses = possibilities.map((one) => `A guess: ${one}`);
+  if (distinctCauses.length === 0 && summary !== '')
+    return { text: escapeControlCharacters(`${summary}.`), causes: causes.slice(0, 1), ...caveats };
+  const topCauses = keepFirstGuessOnly(distinctCauses).slice(0, MAX_CAUSES);
+  const sentences = topCauses.map(({ basis, cause, evidence, possibilities = [], remedy }) => {
+    const guesses = possibilities.map((possibility) => `A guess: ${possibility}`);
     return `${[`${basis === 'guess' ? 'A guess: ' : ''}${cause}`, evidence, ...guesses, remedy].join('. ')}.`;
   });
-  const lists = listsOf(limits).map(([title, items]) => `${title}: ${items.join('; ')}.`);
+  const lists = buildCheckLists(caveats).map(([title, items]) => `${title}: ${items.join('; ')}.`);
   return {
-    text: escapeControlCharacters([opening && `${opening}.`, ...sentences, limits.doubt, ...lists].filter(Boolean).join(' ')),
-    causes: shown,
-    ...limits,
+    text: escapeControlCharacters([summary && `${summary}.`, ...sentences, caveats.doubt, ...lists].filter(Boolean).join(' ')),
+    causes: topCauses,
+    ...caveats,
   };
 }
 
 /** Returns the sentence before the causes, which only the text has, or an empty string. */
-export function openingOf({ text, causes, doubt, checked, unseen }: Explanation): string {
+export function extractSummary({
+  text,
+  causes,
+  doubt: uncertaintyNote,
+  checked: completedChecks,
+  unseen: skippedChecks,
+}: Explanation): string {
   if (text === escapeControlCharacters(`${causes[0]?.cause}.`)) return text.slice(0, -1);
-  const rest = `. ${explained(causes, { doubt, checked, unseen }).text}`;
-  return text.endsWith(rest) ? text.slice(0, -rest.length) : '';
+  const textAfterSummary = `. ${buildExplanation(causes, { doubt: uncertaintyNote, checked: completedChecks, unseen: skippedChecks }).text}`;
+  return text.endsWith(textAfterSummary) ? text.slice(0, -textAfterSummary.length) : '';
 }
 
 /** Returns the explanation in paragraphs of short lines. */
-export function paragraphsOf(explanation: Explanation): readonly string[] {
-  const { text, causes, doubt } = explanation;
-  const opening = openingOf(explanation);
-  if (text === `${opening}.`) return [text];
+export function formatExplanationParagraphs(explanation: Explanation): readonly string[] {
+  const { text, causes, doubt: uncertaintyNote } = explanation;
+  const summary = extractSummary(explanation);
+  if (text === `${summary}.`) return [text];
   const paragraphs = causes.map(({ basis, cause, evidence, possibilities = [], remedy }) =>
     [
       `${cause}.`,
       // The control interface of an earlier release names no basis.
-      `  ${LABELS[basis] ?? 'Evidence'}: ${evidence}.`,
-      ...possibilities.map((one) => `  A guess: ${one}.`),
+      `  ${LABEL_BY_BASIS[basis] ?? 'Evidence'}: ${evidence}.`,
+      ...possibilities.map((possibility) => `  A guess: ${possibility}.`),
       `  What to do: ${remedy}.`,
     ]
       .map(escapeControlCharacters)
       .join('\n'),
   );
-  const lists = listsOf(explanation).map(([title, items]) =>
+  const lists = buildCheckLists(explanation).map(([title, items]) =>
     [`${title}:`, ...items.map((item) => `  - ${escapeControlCharacters(item)}`)].join('\n'),
   );
-  const all = [opening && `${opening}.`, ...paragraphs, escapeControlCharacters(doubt ?? ''), ...lists].filter(
-    (one) => one !== '',
-  );
-  return all.length === 0 ? [text] : all;
+  const allParagraphs = [
+    summary && `${summary}.`,
+    ...paragraphs,
+    escapeControlCharacters(uncertaintyNote ?? ''),
+    ...lists,
+  ].filter((paragraph) => paragraph !== '');
+  return allParagraphs.length === 0 ? [text] : allParagraphs;
 }
 
-const listsOf = ({ checked = [], unseen = [] }: Limits): readonly (readonly [string, readonly string[]])[] =>
-  Object.entries({ Checked: checked, 'Not visible': unseen }).filter(([, items]) => items.length > 0);
+const buildCheckLists = ({
+  checked: completedChecks = [],
+  unseen: skippedChecks = [],
+}: ExplanationCaveats): readonly (readonly [string, readonly string[]])[] =>
+  Object.entries({ Checked: completedChecks, 'Not visible': skippedChecks }).filter(([, items]) => items.length > 0);

@@ -11,18 +11,18 @@ import { toPartitionKey } from '../../client/partition-offsets.ts';
 import { readShareRecord } from '../../wire/coordinator-record.ts';
 import { formatShareCoordinatorKey, computeCoordinatorPartition } from '../../wire/java-hash.ts';
 import { SHARE_STATE_TOPIC } from '../../wire/topic-name.ts';
-import { type Cause, some } from './cause.ts';
-import { brokerConfigs, groupConfigs } from './cluster.ts';
-import { LAST_OFFSETS, recentFromMs, recordsAbout } from './history.ts';
-import type { Inquiry } from './inquiry.ts';
-import { MOST_PARTITIONS } from './samples.ts';
+import { type Cause, formatNameList } from './cause.ts';
+import { fetchBrokerConfigs, fetchGroupConfigs } from './cluster.ts';
+import { HISTORY_TAIL_OFFSETS, getRecentWindowStartMs, readRecentCoordinatorRecords } from './history.ts';
+import type { DiagnosisContext } from './inquiry.ts';
+import { MAX_SAMPLED_PARTITIONS } from './samples.ts';
 
 /** The `deliveryState` of records that no member has accepted, and that are never delivered again. */
-const ARCHIVED = 4;
-const LIMIT = 'share.delivery.count.limit';
+const ARCHIVED_DELIVERY_STATE = 4;
+const DELIVERY_LIMIT_CONFIG = 'share.delivery.count.limit';
 
-interface Archived {
-  readonly place: string;
+interface ArchivedRange {
+  readonly partitionLabel: string;
   readonly firstOffset: number;
   readonly lastOffset: number;
   readonly deliveryCount: number;
@@ -30,72 +30,101 @@ interface Archived {
 }
 
 /** Returns undefined if this user cannot see whether records are dropped. */
-export async function droppedRecords(
+export async function explainDroppedRecords(
   { groupId, type }: GroupDescription,
   progress: readonly Progress[],
-  inquiry: Inquiry,
+  context: DiagnosisContext,
 ): Promise<readonly Cause[] | undefined> {
-  const begun = progress.filter(({ committedOffset }) => committedOffset >= 0);
-  if (type !== 'share' || begun.length === 0) return [];
-  const archived = await inquiry.check(`the latest deliveries in ${SHARE_STATE_TOPIC}`, () =>
-    archivedIn(groupId, begun, inquiry),
+  const startedPartitions = progress.filter(({ committedOffset }) => committedOffset >= 0);
+  if (type !== 'share' || startedPartitions.length === 0) return [];
+  const archivedRanges = await context.runCheck(`the latest deliveries in ${SHARE_STATE_TOPIC}`, () =>
+    readArchivedRanges(groupId, startedPartitions, context),
   );
-  if (archived === undefined) return undefined;
-  if (archived.length === 0) return [];
-  const configs = await groupConfigs(groupId, inquiry);
-  const limit = configs.get(LIMIT) ?? (await brokerConfigs(inquiry)).get(`group.${LIMIT}`);
+  if (archivedRanges === undefined) return undefined;
+  if (archivedRanges.length === 0) return [];
+  const configs = await fetchGroupConfigs(groupId, context);
+  const limit = configs.get(DELIVERY_LIMIT_CONFIG) ?? (await fetchBrokerConfigs(context)).get(`group.${DELIVERY_LIMIT_CONFIG}`);
   if (limit === undefined) return undefined;
-  const dropped = archived.filter(({ deliveryCount }) => deliveryCount >= Number(limit)).sort((a, b) => a.timeMs - b.timeMs);
-  const byPlace = groupBy(dropped, ({ place }) => place);
-  const count = [...byPlace.values()].reduce((sum, own) => sum + offsetsIn(own), 0);
-  const queue = configs.get('errors.deadletterqueue.topic.name');
-  return dropped.slice(-1).map(({ place, lastOffset, timeMs }) => ({
+  const droppedRanges = archivedRanges
+    .filter(({ deliveryCount }) => deliveryCount >= Number(limit))
+    .sort((a, b) => a.timeMs - b.timeMs);
+  const rangesByPartition = groupBy(droppedRanges, ({ partitionLabel }) => partitionLabel);
+  const count = [...rangesByPartition.values()].reduce((sum, ranges) => sum + countDistinctOffsets(ranges), 0);
+  const deadLetterTopic = configs.get('errors.deadletterqueue.topic.name');
+  return droppedRanges.slice(-1).map(({ partitionLabel, lastOffset, timeMs }) => ({
     basis: 'seen',
-    cause: `The broker drops records of ${some([...byPlace.keys()].sort())} after ${limit} deliveries, because no member accepts them`,
-    evidence: `It archived at least ${formatCountWithNoun(count, 'offset')} at the delivery limit, last offset ${lastOffset} of ${place} at ${new Date(timeMs).toISOString()}${queue ? `. The group's dead-letter queue is ${queue}` : ''}`,
-    remedy: `Find out from the consumer's log why it releases or rejects them, or holds them longer than share.record.lock.duration.ms. If they need more attempts, raise ${LIMIT} of the group or group.${LIMIT} of the broker`,
+    cause: `The broker drops records of ${formatNameList([...rangesByPartition.keys()].sort())} after ${limit} deliveries, because no member accepts them`,
+    evidence: `It archived at least ${formatCountWithNoun(count, 'offset')} at the delivery limit, last offset ${lastOffset} of ${partitionLabel} at ${new Date(timeMs).toISOString()}${deadLetterTopic ? `. The group's dead-letter queue is ${deadLetterTopic}` : ''}`,
+    remedy: `Find out from the consumer's log why it releases or rejects them, or holds them longer than share.record.lock.duration.ms. If they need more attempts, raise ${DELIVERY_LIMIT_CONFIG} of the group or group.${DELIVERY_LIMIT_CONFIG} of the broker`,
   }));
 }
 
 /** Snapshots repeat and join the ranges of earlier updates. */
-function offsetsIn(ranges: readonly Archived[]): number {
+function countDistinctOffsets(ranges: readonly ArchivedRange[]): number {
   let count = 0;
-  let next = 0;
+  let nextOffset = 0;
   for (const { firstOffset, lastOffset } of ranges.toSorted((a, b) => a.firstOffset - b.firstOffset)) {
-    count += Math.max(0, lastOffset + 1 - Math.max(firstOffset, next));
-    next = Math.max(next, lastOffset + 1);
+    count += Math.max(0, lastOffset + 1 - Math.max(firstOffset, nextOffset));
+    nextOffset = Math.max(nextOffset, lastOffset + 1);
   }
   return count;
 }
 
-async function archivedIn(groupId: string, progress: readonly Progress[], inquiry: Inquiry): Promise<readonly Archived[]> {
-  const { kafka } = inquiry;
+async function readArchivedRanges(
+  groupId: string,
+  progress: readonly Progress[],
+  context: DiagnosisContext,
+): Promise<readonly ArchivedRange[]> {
+  const { kafka } = context;
   const { partitions } = await fetchTopic(kafka, SHARE_STATE_TOPIC);
-  const ids = new Map((await fetchTopics(kafka)).map(({ name, topicId }) => [name, topicId]));
-  const keyOf = ({ topic, partition }: Progress): string =>
-    formatShareCoordinatorKey({ groupId, topicId: ids.get(topic) ?? '', partition });
-  const places = new Map(progress.map((one) => [keyOf(one), toPartitionKey(one)]));
-  const indexes = new Set([...places.keys()].map((key) => computeCoordinatorPartition(key, partitions.length)));
-  const offsets = Math.floor(LAST_OFFSETS / Math.min(indexes.size, MOST_PARTITIONS));
-  let found: Archived[] = [];
-  for (const index of indexes)
-    for await (const { key, value, timeMs: writtenMs } of recordsAbout(groupId, SHARE_STATE_TOPIC, index, kafka, offsets)) {
+  const topicIdByName = new Map((await fetchTopics(kafka)).map(({ name, topicId }) => [name, topicId]));
+  const toCoordinatorKey = ({ topic, partition }: Progress): string =>
+    formatShareCoordinatorKey({ groupId, topicId: topicIdByName.get(topic) ?? '', partition });
+  const partitionLabelByKey = new Map(
+    progress.map((partitionProgress) => [toCoordinatorKey(partitionProgress), toPartitionKey(partitionProgress)]),
+  );
+  const statePartitionIndexes = new Set(
+    [...partitionLabelByKey.keys()].map((key) => computeCoordinatorPartition(key, partitions.length)),
+  );
+  const offsetsPerPartition = Math.floor(HISTORY_TAIL_OFFSETS / Math.min(statePartitionIndexes.size, MAX_SAMPLED_PARTITIONS));
+  let archivedRanges: ArchivedRange[] = [];
+  for (const index of statePartitionIndexes)
+    for await (const { key, value, timeMs: writtenMs } of readRecentCoordinatorRecords(
+      groupId,
+      SHARE_STATE_TOPIC,
+      index,
+      kafka,
+      offsetsPerPartition,
+    )) {
       const record = readShareRecord(key, value);
-      const place = record && places.get(formatShareCoordinatorKey(record.key));
-      if (record === undefined || place === undefined) continue;
+      const partitionLabel = record && partitionLabelByKey.get(formatShareCoordinatorKey(record.key));
+      if (record === undefined || partitionLabel === undefined) continue;
       // A reset of the group's offsets delivers the later records again.
       const startOffset = Number(record.value?.startOffset ?? -1);
       if (record.value === null || (record.kind === 'ShareSnapshot' && record.value.stateBatches.length === 0))
-        found = found.filter((one) => one.place !== place || one.lastOffset < startOffset);
+        archivedRanges = archivedRanges.filter(
+          (range) => range.partitionLabel !== partitionLabel || range.lastOffset < startOffset,
+        );
       // The coordinator also writes snapshots of idle partitions.
       const timeMs = record.kind === 'ShareSnapshot' ? Number(record.value?.createTimestamp) : writtenMs;
       for (const { firstOffset, lastOffset, deliveryState, deliveryCount } of record.value?.stateBatches ?? [])
-        if (deliveryState === ARCHIVED && deliveryCount > 1)
-          found.push({ place, firstOffset: Number(firstOffset), lastOffset: Number(lastOffset), deliveryCount, timeMs });
+        if (deliveryState === ARCHIVED_DELIVERY_STATE && deliveryCount > 1)
+          archivedRanges.push({
+            partitionLabel,
+            firstOffset: Number(firstOffset),
+            lastOffset: Number(lastOffset),
+            deliveryCount,
+            timeMs,
+          });
     }
-  const fromMs = recentFromMs(inquiry);
+  const fromMs = getRecentWindowStartMs(context);
   // A clear also resets an advanced clock, so the records of an earlier test may have later times.
-  const cleared = progress.filter(({ topic }) => inquiry.removed.cleared(topic) > 0);
-  const starts = new Map(cleared.map((one) => [toPartitionKey(one), one.startOffset ?? 0]));
-  return found.filter(({ timeMs, place, lastOffset }) => timeMs > fromMs && lastOffset >= (starts.get(place) ?? 0));
+  const clearedPartitions = progress.filter(({ topic }) => context.resetHistory.getClearedOffsetSum(topic) > 0);
+  const startOffsetByPartition = new Map(
+    clearedPartitions.map((partitionProgress) => [toPartitionKey(partitionProgress), partitionProgress.startOffset ?? 0]),
+  );
+  return archivedRanges.filter(
+    ({ timeMs, partitionLabel, lastOffset }) =>
+      timeMs > fromMs && lastOffset >= (startOffsetByPartition.get(partitionLabel) ?? 0),
+  );
 }

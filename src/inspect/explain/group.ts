@@ -5,252 +5,337 @@ import { type BlockedPartition, findBlockedPartitions } from '../../admin/transa
 import { formatCountWithNoun } from '../../basics/plural.ts';
 import { sleep } from '../../basics/sleep.ts';
 import { toPartitionKey } from '../../client/partition-offsets.ts';
-import { unreadIn } from '../messages/unread.ts';
-import { isAssignedByHand, noMembers, unknownGroup } from './absence.ts';
-import { type Cause, seconds } from './cause.ts';
-import { coordinatorOf, quotaGuesses } from './cluster.ts';
-import { droppedRecords } from './delivery-limit.ts';
-import { type History, historyOf, NO_HISTORY, recentFromMs } from './history.ts';
-import type { Findings, Inquiry, Seen } from './inquiry.ts';
+import { correctLag } from '../messages/unread.ts';
+import { isManuallyAssigned, explainNoMembers, explainUnknownGroup } from './absence.ts';
+import { type Cause, formatSeconds } from './cause.ts';
+import { checkCoordinator, guessQuotaCauses } from './cluster.ts';
+import { explainDroppedRecords } from './delivery-limit.ts';
+import { type GroupHistory, readGroupHistory, NO_HISTORY, getRecentWindowStartMs } from './history.ts';
+import type { Findings, DiagnosisContext, MemberActivity } from './inquiry.ts';
 import {
-  beganAtEnd,
-  deletedOffsets,
-  goingBack,
-  isLost,
-  lostOffsets,
-  olderRecords,
-  oneBehind,
-  standstill,
-  waitsAtEnd,
+  explainStartedAtEnd,
+  explainDeletedOffsets,
+  explainOffsetRewinds,
+  isOffsetOutOfRange,
+  explainOutOfRangeOffsets,
+  countPreJoinRecords,
+  guessOffByOneCommit,
+  explainStall,
+  isWaitingAtEnd,
 } from './lag.ts';
 import {
-  comingAndGoing,
-  departuresIn,
-  hasNoReader,
-  missedDeadlines,
-  rebalancing,
-  withoutPartitions,
-  withoutReader,
+  explainMemberChurn,
+  listDepartures,
+  hasNoConsumer,
+  guessMissedDeadlines,
+  explainRebalance,
+  explainIdleMembers,
+  explainUnconsumedPartitions,
 } from './membership.ts';
-import { oddRecord } from './odd-record.ts';
+import { guessPoisonRecord } from './odd-record.ts';
 import {
-  advanceOf,
+  measureCommitAdvance,
   hasBacklog,
-  healthy,
-  isBehind,
-  isRepeated,
-  lagOf,
-  nextOf,
-  type Observation,
-  pacesOf,
-  progressSentence,
-  stalledIn,
-  type Watched,
+  describeHealthyGroup,
+  hasLag,
+  isFetchRepeated,
+  sumKnownLag,
+  getNextUnreadOffset,
+  type GroupObservation,
+  measureCommitRates,
+  describeProgress,
+  findStalledPartitions,
+  type ObservedPartition,
 } from './progress.ts';
-import { deniedReaders } from './rights.ts';
-import { MOST_PARTITIONS, surroundingsOf } from './samples.ts';
-import { undecodable } from './schemas.ts';
-import { missingTopics, wantedTopics } from './subscriptions.ts';
-import { causesInTopics } from './topic.ts';
-import { openTransactions } from './transaction.ts';
+import { guessMissingReadAcls } from './rights.ts';
+import { MAX_SAMPLED_PARTITIONS, readRecordWindow } from './samples.ts';
+import { explainUndecodableRecords } from './schemas.ts';
+import { explainMissingTopics, findSubscribedTopics } from './subscriptions.ts';
+import { findCausesInTopics } from './topic.ts';
+import { explainOpenTransactions } from './transaction.ts';
 
 /** Longer than the default auto.commit.interval.ms of 5 s, so that most consumers commit in this time. */
-const COMMITS_MS = 5500;
-const NOTHING_SEEN: Seen = { causes: [], positions: new Map(), unfetched: new Set() };
+const COMMIT_OBSERVATION_MS = 5500;
+const NO_MEMBER_ACTIVITY: MemberActivity = { causes: [], positions: new Map(), unfetchedPartitions: new Set() };
 
-interface Observed extends Observation {
+interface ObservationWithTransactions extends GroupObservation {
   /** The partitions that one transaction has held back during the whole observation. */
-  readonly held: readonly BlockedPartition[];
+  readonly blockedPartitions: readonly BlockedPartition[];
 }
 
-const isSettled = ({ state }: GroupDescription): boolean => state === 'Stable' || state === 'Empty';
+const isStableOrEmpty = ({ state }: GroupDescription): boolean => state === 'Stable' || state === 'Empty';
 
-export async function findingsOfGroup(groupId: string, inquiry: Inquiry): Promise<Findings> {
-  const { exists, partition, causes } = await coordinatorOf('group', groupId, inquiry);
+export async function diagnoseGroup(groupId: string, context: DiagnosisContext): Promise<Findings> {
+  const { exists, partition, causes } = await checkCoordinator('group', groupId, context);
   if (causes.length > 0) return { causes };
-  const group = exists ? await findGroup(groupId, inquiry.kafka) : undefined;
-  inquiry.checked.add('the state, members and offsets of the group');
-  if (group === undefined) return withoutGroup(groupId, (await historyOf(groupId, partition, inquiry)) ?? NO_HISTORY, inquiry);
-  let observed = await observe(group, partition, inquiry.insight === undefined ? COMMITS_MS : 0, inquiry);
-  if (isUnclear(observed)) observed = await observe(observed.group, partition, COMMITS_MS, inquiry);
-  if (observed.watchedMs >= COMMITS_MS) inquiry.checked.add(`how they changed in ${seconds(observed.watchedMs)}`);
-  const findings = await (observed.group.members.length > 0 ? withMembers : withoutMembers)(observed, inquiry);
-  return withDropped(findings, await droppedRecords(observed.group, observed.progress, inquiry));
+  const group = exists ? await findGroup(groupId, context.kafka) : undefined;
+  context.completedChecks.add('the state, members and offsets of the group');
+  if (group === undefined)
+    return diagnoseMissingGroup(groupId, (await readGroupHistory(groupId, partition, context)) ?? NO_HISTORY, context);
+  let observation = await observeGroup(
+    group,
+    partition,
+    context.brokerDiagnostics === undefined ? COMMIT_OBSERVATION_MS : 0,
+    context,
+  );
+  if (isInconclusive(observation)) observation = await observeGroup(observation.group, partition, COMMIT_OBSERVATION_MS, context);
+  if (observation.observedMs >= COMMIT_OBSERVATION_MS)
+    context.completedChecks.add(`how they changed in ${formatSeconds(observation.observedMs)}`);
+  const findings = await (observation.group.members.length > 0 ? diagnoseActiveGroup : diagnoseEmptyGroup)(observation, context);
+  return addDroppedRecordCauses(findings, await explainDroppedRecords(observation.group, observation.progress, context));
 }
 
 /** The offsets of a share group also pass dropped records, so they do not show that it is healthy. */
-function withDropped(findings: Findings, dropped: readonly Cause[] | undefined): Findings {
-  const { causes, state } = findings;
-  if (dropped === undefined && state !== undefined) {
-    const opening = `${state.cause}; I cannot see whether records are dropped at the delivery limit`;
-    return { ...findings, opening, state: { ...state, cause: opening } };
+function addDroppedRecordCauses(findings: Findings, droppedRecordCauses: readonly Cause[] | undefined): Findings {
+  const { causes, state: healthyState } = findings;
+  if (droppedRecordCauses === undefined && healthyState !== undefined) {
+    const summary = `${healthyState.cause}; I cannot see whether records are dropped at the delivery limit`;
+    return { ...findings, summary, state: { ...healthyState, cause: summary } };
   }
-  if (dropped === undefined || dropped.length === 0) return findings;
+  if (droppedRecordCauses === undefined || droppedRecordCauses.length === 0) return findings;
   return {
     ...findings,
-    ...(state && { opening: 'The group does not process all of its records' }),
-    causes: [...dropped, ...causes],
+    ...(healthyState && { summary: 'The group does not process all of its records' }),
+    causes: [...droppedRecordCauses, ...causes],
   };
 }
 
-async function observe(
-  earlier: GroupDescription,
+async function observeGroup(
+  initialGroup: GroupDescription,
   partition: number | undefined,
-  leastMs: number,
-  inquiry: Inquiry,
-): Promise<Observed> {
-  const { kafka, insight } = inquiry;
-  const before = new Map((await fetchGroupProgress(earlier, kafka)).map((one) => [toPartitionKey(one), one]));
-  const heldBefore = await findBlockedPartitions([...before.values()], kafka);
-  const startMs = kafka.clock.monotonic();
-  if (insight === undefined) await sleep(kafka.clock, leastMs);
-  const seen = (earlier.members.length > 0 ? await insight?.watch(earlier, leastMs) : undefined) ?? NOTHING_SEEN;
-  const watchedMs = Math.max(leastMs, kafka.clock.monotonic() - startMs);
-  const group = (await findGroup(earlier.groupId, kafka)) ?? earlier;
-  const unread = await unreadIn(group, await fetchGroupProgress(group, kafka), kafka);
-  const held = (await findBlockedPartitions(heldBefore, kafka)).filter((one) =>
-    heldBefore.some((other) => toPartitionKey(other) === toPartitionKey(one) && other.stableOffset === one.stableOffset),
+  minDurationMs: number,
+  context: DiagnosisContext,
+): Promise<ObservationWithTransactions> {
+  const { kafka, brokerDiagnostics } = context;
+  const initialProgressByPartition = new Map(
+    (await fetchGroupProgress(initialGroup, kafka)).map((entry) => [toPartitionKey(entry), entry]),
   );
-  const history = (await historyOf(group.groupId, partition, inquiry)) ?? NO_HISTORY;
-  const older = await olderRecords(seen.lookedUp === 'earliest' ? [] : unread, history, kafka);
-  const progress = unread
-    .map((one) => ({ ...one, before: before.get(toPartitionKey(one)) ?? one, older: older.get(toPartitionKey(one)) ?? 0 }))
-    .map((one) => (waitsAtEnd(one, { seen }) ? { ...one, lag: 0 } : one));
-  const paces = await pacesOf(progress, history, kafka);
-  return { group, progress, watchedMs, history, paces, nowMs: kafka.clock.now(), seen, held };
+  const initiallyBlockedPartitions = await findBlockedPartitions([...initialProgressByPartition.values()], kafka);
+  const startMs = kafka.clock.monotonic();
+  if (brokerDiagnostics === undefined) await sleep(kafka.clock, minDurationMs);
+  const memberActivity =
+    (initialGroup.members.length > 0 ? await brokerDiagnostics?.observeMembers(initialGroup, minDurationMs) : undefined) ??
+    NO_MEMBER_ACTIVITY;
+  const observedMs = Math.max(minDurationMs, kafka.clock.monotonic() - startMs);
+  const group = (await findGroup(initialGroup.groupId, kafka)) ?? initialGroup;
+  const currentProgress = await correctLag(group, await fetchGroupProgress(group, kafka), kafka);
+  const blockedPartitions = (await findBlockedPartitions(initiallyBlockedPartitions, kafka)).filter((entry) =>
+    initiallyBlockedPartitions.some(
+      (otherEntry) => toPartitionKey(otherEntry) === toPartitionKey(entry) && otherEntry.stableOffset === entry.stableOffset,
+    ),
+  );
+  const history = (await readGroupHistory(group.groupId, partition, context)) ?? NO_HISTORY;
+  const preJoinRecordsByPartition = await countPreJoinRecords(
+    memberActivity.lastOffsetLookup === 'earliest' ? [] : currentProgress,
+    history,
+    kafka,
+  );
+  const progress = currentProgress
+    .map((entry) => ({
+      ...entry,
+      initialProgress: initialProgressByPartition.get(toPartitionKey(entry)) ?? entry,
+      preJoinRecordCount: preJoinRecordsByPartition.get(toPartitionKey(entry)) ?? 0,
+    }))
+    .map((entry) => (isWaitingAtEnd(entry, { memberActivity }) ? { ...entry, lag: 0 } : entry));
+  const commitRateByMember = await measureCommitRates(progress, history, kafka);
+  return {
+    group,
+    progress,
+    observedMs,
+    history,
+    commitRateByMember,
+    nowMs: kafka.clock.now(),
+    memberActivity,
+    blockedPartitions,
+  };
 }
 
 /** A commit in the first observation may be the last one before a record at which the consumer fails. */
-function isUnclear({ group, seen, progress }: Observed): boolean {
-  if (group.members.length === 0 || seen.causes.length > 0) return false;
-  return !isSettled(group) || progress.some((one) => hasBacklog(one) && (advanceOf(one) > 0 || !isRepeated(one, seen)));
+function isInconclusive({ group, memberActivity, progress }: ObservationWithTransactions): boolean {
+  if (group.members.length === 0 || memberActivity.causes.length > 0) return false;
+  return (
+    !isStableOrEmpty(group) ||
+    progress.some((entry) => hasBacklog(entry) && (measureCommitAdvance(entry) > 0 || !isFetchRepeated(entry, memberActivity)))
+  );
 }
 
 /** What can go wrong whether or not the group makes progress. */
-function troublesOf(observed: Observed, isStalled: boolean, inquiry: Inquiry) {
-  const { group, progress, history } = observed;
-  const fromMs = recentFromMs(inquiry);
-  const departures = departuresIn(history, fromMs);
-  const evictions = inquiry.insight?.evictions(group.groupId) ?? [];
-  const deadlines = evictions.length > 0 ? [] : missedDeadlines(departures, history, isStalled ? 1 : 2);
-  const [churn] = evictions.length > 0 ? [] : comingAndGoing(departures, observed, isStalled || deadlines.length > 0);
-  const ofOffsets = [...lostOffsets(observed), ...goingBack(history, fromMs), ...deletedOffsets(history, fromMs, progress)];
-  return { causes: [...evictions, ...ofOffsets], deadlines, churn };
+function findGeneralProblems(observation: ObservationWithTransactions, isStalled: boolean, context: DiagnosisContext) {
+  const { group, progress, history } = observation;
+  const fromMs = getRecentWindowStartMs(context);
+  const departures = listDepartures(history, fromMs);
+  const evictions = context.brokerDiagnostics?.explainEvictions(group.groupId) ?? [];
+  const timeoutGuesses = evictions.length > 0 ? [] : guessMissedDeadlines(departures, history, isStalled ? 1 : 2);
+  const [churnCause] =
+    evictions.length > 0 ? [] : explainMemberChurn(departures, observation, isStalled || timeoutGuesses.length > 0);
+  const offsetCauses = [
+    ...explainOutOfRangeOffsets(observation),
+    ...explainOffsetRewinds(history, fromMs),
+    ...explainDeletedOffsets(history, fromMs, progress),
+  ];
+  return { causes: [...evictions, ...offsetCauses], deadlines: timeoutGuesses, churn: churnCause };
 }
 
 /** Returns certain causes and guesses. */
-async function inRecords(
+async function explainStalledRecords(
   { groupId }: GroupDescription,
-  stalled: readonly Watched[],
-  inquiry: Inquiry,
+  stalledPartitions: readonly ObservedPartition[],
+  context: DiagnosisContext,
 ): Promise<readonly Cause[]> {
-  if (stalled.length === 0) return [];
-  const found = await inquiry.check('the records at the committed offsets', async () => {
-    const all = [];
-    for (const one of stalled.slice(0, MOST_PARTITIONS)) all.push(await surroundingsOf(one, nextOf(one), inquiry.kafka));
-    return [...(await undecodable(groupId, all, inquiry.kafka)), ...all.flatMap(oddRecord)];
+  if (stalledPartitions.length === 0) return [];
+  const causes = await context.runCheck('the records at the committed offsets', async () => {
+    const recordWindows = [];
+    for (const entry of stalledPartitions.slice(0, MAX_SAMPLED_PARTITIONS))
+      recordWindows.push(await readRecordWindow(entry, getNextUnreadOffset(entry), context.kafka));
+    return [
+      ...(await explainUndecodableRecords(groupId, recordWindows, context.kafka)),
+      ...recordWindows.flatMap(guessPoisonRecord),
+    ];
   });
-  return found ?? [];
+  return causes ?? [];
 }
 
-async function withMembers(observed: Observed, inquiry: Inquiry): Promise<Findings> {
-  const { group, progress, seen } = observed;
-  const isMoving = progress.some((one) => advanceOf(one) > 0);
-  const wanted = await wantedTopics(group, [], inquiry.kafka);
-  const topics = [...new Set([...wanted, ...progress.flatMap((one) => (one.memberId === null ? [] : one.topic))])];
-  const missing = await missingTopics(group.groupId, topics, inquiry);
-  const ofTopics = [...missing, ...(await causesInTopics(topics, !isMoving && !progress.some(isBehind), inquiry))];
-  if (!isSettled(group) && !isMoving) {
-    const { causes, deadlines, churn } = troublesOf(observed, progress.some(hasBacklog), inquiry);
-    const opening = 'The group makes no progress';
-    if (group.state === 'NotReady' && missing.length > 0) return { opening, causes: ofTopics };
-    const symptom = churn ?? rebalancing(observed);
-    const guesses = [...deadlines, ...(await inRecords(group, churn === undefined ? [] : progress.filter(hasBacklog), inquiry))];
-    return { opening, causes: [...seen.causes, ...ofTopics, ...causes], symptom, guesses };
+async function diagnoseActiveGroup(observation: ObservationWithTransactions, context: DiagnosisContext): Promise<Findings> {
+  const { group, progress, memberActivity } = observation;
+  const isProgressing = progress.some((entry) => measureCommitAdvance(entry) > 0);
+  const subscribedTopics = await findSubscribedTopics(group, [], context.kafka);
+  const topics = [
+    ...new Set([...subscribedTopics, ...progress.flatMap((entry) => (entry.memberId === null ? [] : entry.topic))]),
+  ];
+  const missingTopicCauses = await explainMissingTopics(group.groupId, topics, context);
+  const topicCauses = [
+    ...missingTopicCauses,
+    ...(await findCausesInTopics(topics, !isProgressing && !progress.some(hasLag), context)),
+  ];
+  if (!isStableOrEmpty(group) && !isProgressing) {
+    const {
+      causes,
+      deadlines: timeoutGuesses,
+      churn: churnCause,
+    } = findGeneralProblems(observation, progress.some(hasBacklog), context);
+    const summary = 'The group makes no progress';
+    if (group.state === 'NotReady' && missingTopicCauses.length > 0) return { summary, causes: topicCauses };
+    const symptom = churnCause ?? explainRebalance(observation);
+    const guesses = [
+      ...timeoutGuesses,
+      ...(await explainStalledRecords(group, churnCause === undefined ? [] : progress.filter(hasBacklog), context)),
+    ];
+    return { summary, causes: [...memberActivity.causes, ...topicCauses, ...causes], symptom, guesses };
   }
   // Partitions have no member for a moment while the group rebalances.
-  const stalled = isSettled(group) ? stalledIn(observed) : [];
-  const held = observed.held.filter((one) => stalled.some((other) => toPartitionKey(other) === toPartitionKey(one)));
-  const isHeld = (one: Watched): boolean =>
-    held.some((at) => toPartitionKey(at) === toPartitionKey(one) && nextOf(one) >= at.stableOffset);
-  const orphans = stalled.filter((one) => hasNoReader(one, group));
-  const open = seen.causes.length > 0 ? [] : stalled.filter((one) => !isLost(one) && !isHeld(one) && !orphans.includes(one));
-  const { causes: troubles, deadlines, churn } = troublesOf(observed, open.length > 0, inquiry);
+  const stalledPartitions = isStableOrEmpty(group) ? findStalledPartitions(observation) : [];
+  const blockedPartitions = observation.blockedPartitions.filter((entry) =>
+    stalledPartitions.some((otherEntry) => toPartitionKey(otherEntry) === toPartitionKey(entry)),
+  );
+  const isBlockedByTransaction = (entry: ObservedPartition): boolean =>
+    blockedPartitions.some(
+      (blockedPartition) =>
+        toPartitionKey(blockedPartition) === toPartitionKey(entry) && getNextUnreadOffset(entry) >= blockedPartition.stableOffset,
+    );
+  const partitionsWithoutConsumer = stalledPartitions.filter((entry) => hasNoConsumer(entry, group));
+  const unexplainedPartitions =
+    memberActivity.causes.length > 0
+      ? []
+      : stalledPartitions.filter(
+          (entry) => !isOffsetOutOfRange(entry) && !isBlockedByTransaction(entry) && !partitionsWithoutConsumer.includes(entry),
+        );
+  const {
+    causes: generalCauses,
+    deadlines: timeoutGuesses,
+    churn: churnCause,
+  } = findGeneralProblems(observation, unexplainedPartitions.length > 0, context);
   const causes = [
-    ...seen.causes,
-    ...ofTopics,
-    ...troubles,
-    ...(await openTransactions(held, inquiry.kafka)),
-    ...withoutReader(orphans, group),
-    ...(orphans.length > 0 || !isSettled(group) ? [] : withoutPartitions(observed)),
-    ...beganAtEnd(observed),
+    ...memberActivity.causes,
+    ...topicCauses,
+    ...generalCauses,
+    ...(await explainOpenTransactions(blockedPartitions, context.kafka)),
+    ...explainUnconsumedPartitions(partitionsWithoutConsumer, group),
+    ...(partitionsWithoutConsumer.length > 0 || !isStableOrEmpty(group) ? [] : explainIdleMembers(observation)),
+    ...explainStartedAtEnd(observation),
   ];
-  const opening = beganAtEnd(observed).length > 0 ? 'The group has read nothing' : progressSentence(observed, stalled);
-  const [first] = open;
-  if (first === undefined) return { opening, causes, symptom: churn, guesses: deadlines, state: healthy(opening, observed) };
+  const summary =
+    explainStartedAtEnd(observation).length > 0 ? 'The group has read nothing' : describeProgress(observation, stalledPartitions);
+  const [firstUnexplained] = unexplainedPartitions;
+  if (firstUnexplained === undefined)
+    return { summary, causes, symptom: churnCause, guesses: timeoutGuesses, state: describeHealthyGroup(summary, observation) };
   const guesses = [
-    ...deadlines,
-    ...(await inRecords(group, open, inquiry)),
-    ...(await deniedReaders(group.groupId, topics, false, inquiry)),
-    ...(seen.unfetched.size > 0 || isRepeated(first, seen) ? [] : oneBehind(observed)),
-    ...(await quotaGuesses(group, inquiry)),
+    ...timeoutGuesses,
+    ...(await explainStalledRecords(group, unexplainedPartitions, context)),
+    ...(await guessMissingReadAcls(group.groupId, topics, false, context)),
+    ...(memberActivity.unfetchedPartitions.size > 0 || isFetchRepeated(firstUnexplained, memberActivity)
+      ? []
+      : guessOffByOneCommit(observation)),
+    ...(await guessQuotaCauses(group, context)),
   ];
   return {
-    opening,
+    summary,
     causes,
-    symptom: (isRepeated(first, seen) ? undefined : churn) ?? standstill(first, open, observed),
+    symptom:
+      (isFetchRepeated(firstUnexplained, memberActivity) ? undefined : churnCause) ??
+      explainStall(firstUnexplained, unexplainedPartitions, observation),
     guesses,
   };
 }
 
-async function missedByLastMember(groupId: string, history: History, inquiry: Inquiry): Promise<readonly Cause[]> {
-  const former = departuresIn(history, recentFromMs(inquiry));
-  return missingTopics(groupId, await wantedTopics(undefined, former, inquiry.kafka), inquiry);
+async function explainMissingTopicsOfFormerMembers(
+  groupId: string,
+  history: GroupHistory,
+  context: DiagnosisContext,
+): Promise<readonly Cause[]> {
+  const formerMembers = listDepartures(history, getRecentWindowStartMs(context));
+  return explainMissingTopics(groupId, await findSubscribedTopics(undefined, formerMembers, context.kafka), context);
 }
 
 /** The coordinator deletes a group without members and offsets within minutes. */
-async function withoutGroup(groupId: string, history: History, inquiry: Inquiry): Promise<Findings> {
+async function diagnoseMissingGroup(groupId: string, history: GroupHistory, context: DiagnosisContext): Promise<Findings> {
   return {
-    causes: deletedOffsets(history, recentFromMs(inquiry)),
-    symptom: await unknownGroup(groupId, inquiry),
-    guesses: [...(await missedByLastMember(groupId, history, inquiry)), ...(await deniedReaders(groupId, [], true, inquiry))],
-    isAbsent: true,
+    causes: explainDeletedOffsets(history, getRecentWindowStartMs(context)),
+    symptom: await explainUnknownGroup(groupId, context),
+    guesses: [
+      ...(await explainMissingTopicsOfFormerMembers(groupId, history, context)),
+      ...(await guessMissingReadAcls(groupId, [], true, context)),
+    ],
+    isClientMissing: true,
   };
 }
 
-async function withoutMembers(observed: Observed, inquiry: Inquiry): Promise<Findings> {
-  const { group, progress } = observed;
-  const isByHand = isAssignedByHand(observed, recentFromMs(inquiry));
-  const stalled = isByHand ? [] : progress.filter((one) => isBehind(one) && !isLost(one));
-  const { causes, deadlines, churn } = troublesOf(observed, stalled.length > 0 || progress.length === 0, inquiry);
-  const unread = formatCountWithNoun(lagOf(progress), 'unread record');
-  if (isByHand) {
-    const opening = `The group commits offsets without members, as a consumer with assign() does, and has ${unread}`;
-    return { opening, causes, state: healthy(opening, observed) };
+async function diagnoseEmptyGroup(observation: ObservationWithTransactions, context: DiagnosisContext): Promise<Findings> {
+  const { group, progress } = observation;
+  const usesManualAssignment = isManuallyAssigned(observation, getRecentWindowStartMs(context));
+  const stalledPartitions = usesManualAssignment ? [] : progress.filter((entry) => hasLag(entry) && !isOffsetOutOfRange(entry));
+  const {
+    causes,
+    deadlines: timeoutGuesses,
+    churn: churnCause,
+  } = findGeneralProblems(observation, stalledPartitions.length > 0 || progress.length === 0, context);
+  const unreadRecordsText = formatCountWithNoun(sumKnownLag(progress), 'unread record');
+  if (usesManualAssignment) {
+    const summary = `The group commits offsets without members, as a consumer with assign() does, and has ${unreadRecordsText}`;
+    return { summary, causes, state: describeHealthyGroup(summary, observation) };
   }
   if (
-    progress.some((one) => one.committedOffset > (one.startOffset ?? 0)) &&
-    !progress.some(isBehind) &&
+    progress.some((entry) => entry.committedOffset > (entry.startOffset ?? 0)) &&
+    !progress.some(hasLag) &&
     group.type !== 'share'
   ) {
-    const opening = `${progressSentence(observed, [])}, and has no members`;
-    return { opening, causes, symptom: churn, guesses: deadlines, state: healthy(opening, observed) };
+    const summary = `${describeProgress(observation, [])}, and has no members`;
+    return { summary, causes, symptom: churnCause, guesses: timeoutGuesses, state: describeHealthyGroup(summary, observation) };
   }
-  const committed = stalled.filter(({ committedOffset }) => committedOffset >= 0);
+  const committedPartitions = stalledPartitions.filter(({ committedOffset }) => committedOffset >= 0);
   const topics = [...new Set(progress.map(({ topic }) => topic))];
-  const opening = `The group makes no progress${stalled.length > 0 ? `, and has ${unread}` : ''}`;
-  const missing = await missedByLastMember(group.groupId, observed.history, inquiry);
+  const summary = `The group makes no progress${stalledPartitions.length > 0 ? `, and has ${unreadRecordsText}` : ''}`;
+  const missingTopicCauses = await explainMissingTopicsOfFormerMembers(group.groupId, observation.history, context);
   // How a member ended does not matter if it could never read.
-  if (missing.length > 0 && progress.length === 0) return { opening, causes: missing };
+  if (missingTopicCauses.length > 0 && progress.length === 0) return { summary, causes: missingTopicCauses };
   return {
-    opening,
-    causes: [...missing, ...causes],
-    symptom: churn ?? noMembers(observed, inquiry),
+    summary,
+    causes: [...missingTopicCauses, ...causes],
+    symptom: churnCause ?? explainNoMembers(observation, context),
     guesses: [
-      ...deadlines,
-      ...(await inRecords(group, committed, inquiry)),
-      ...(await deniedReaders(group.groupId, topics, true, inquiry)),
+      ...timeoutGuesses,
+      ...(await explainStalledRecords(group, committedPartitions, context)),
+      ...(await guessMissingReadAcls(group.groupId, topics, true, context)),
     ],
-    isAbsent: true,
+    isClientMissing: true,
   };
 }

@@ -6,15 +6,15 @@ import { CONSUMER_PROTOCOL_TYPE, decodeSubscribedTopics } from '../../wire/consu
 import { readGroupRecord, readTransactionRecord } from '../../wire/coordinator-record.ts';
 import { Refusal } from '../../wire/refusal.ts';
 import { OFFSETS_TOPIC, formatPartitionName, TRANSACTION_TOPIC } from '../../wire/topic-name.ts';
-import type { Inquiry } from './inquiry.ts';
-import { readable, recordsFrom } from './samples.ts';
+import type { DiagnosisContext } from './inquiry.ts';
+import { openReadablePartitions, readRecordRange } from './samples.ts';
 
-export const LAST_OFFSETS = 5000;
+export const HISTORY_TAIL_OFFSETS = 5000;
 /** The first member raises the epoch of a consumer group to 1 or 2, depending on the release. */
-const FIRST_EPOCH = 2;
+const MAX_INITIAL_GROUP_EPOCH = 2;
 
 /** The time during which a member was in its group. */
-export interface Stay {
+export interface MembershipPeriod {
   readonly memberId: string;
   readonly clientId: string;
   readonly groupInstanceId: string | null;
@@ -35,87 +35,106 @@ export interface Commit {
 }
 
 /** The lists begin with the oldest entry. */
-export interface History {
-  readonly stays: readonly Stay[];
+export interface GroupHistory {
+  readonly memberships: readonly MembershipPeriod[];
   /** By `toPartitionKey`. Omits commits that repeat the previous offset. */
   readonly commits: ReadonlyMap<string, readonly Commit[]>;
   /** When committed offsets were deleted, by `toPartitionKey`. */
   readonly deletions: ReadonlyMap<string, number>;
   /** Whether it begins with the first members of the group. */
-  readonly isWhole: boolean;
+  readonly isComplete: boolean;
 }
 
-export const NO_HISTORY: History = { stays: [], commits: new Map(), deletions: new Map(), isWhole: false };
+export const NO_HISTORY: GroupHistory = { memberships: [], commits: new Map(), deletions: new Map(), isComplete: false };
 
-export async function* recordsAbout(id: string, topic: string, index: number, kafka: Kafka, offsets = LAST_OFFSETS) {
-  const [partition] = await readable(topic, [index], kafka);
+export async function* readRecentCoordinatorRecords(
+  id: string,
+  topic: string,
+  partitionIndex: number,
+  kafka: Kafka,
+  tailOffsetCount = HISTORY_TAIL_OFFSETS,
+) {
+  const [partition] = await openReadablePartitions(topic, [partitionIndex], kafka);
   if (partition === undefined)
-    throw new Refusal('conflict', `the leader of ${formatPartitionName(topic, index)} does not respond`);
-  const end = partition.log.highWatermark;
-  for await (const { record, transaction } of recordsFrom(partition, end - offsets, end, kafka)) {
+    throw new Refusal('conflict', `the leader of ${formatPartitionName(topic, partitionIndex)} does not respond`);
+  const endOffset = partition.log.highWatermark;
+  for await (const { record, transaction } of readRecordRange(partition, endOffset - tailOffsetCount, endOffset, kafka)) {
     const { key, value, timestamp: timeMs } = record;
     if (transaction === undefined && key?.includes(id) === true) yield { key, value, timeMs };
   }
 }
 
 /** Returns undefined if the log cannot be read. */
-export async function historyOf(groupId: string, partition: number | undefined, inquiry: Inquiry): Promise<History | undefined> {
+export async function readGroupHistory(
+  groupId: string,
+  partition: number | undefined,
+  context: DiagnosisContext,
+): Promise<GroupHistory | undefined> {
   if (partition === undefined) return undefined;
-  return inquiry.check(`the latest members and commits in ${OFFSETS_TOPIC}`, async () => {
-    const stays: Stay[] = [];
-    const present = new Map<string, Stay>();
+  return context.runCheck(`the latest members and commits in ${OFFSETS_TOPIC}`, async () => {
+    const memberships: MembershipPeriod[] = [];
+    const activeMembershipById = new Map<string, MembershipPeriod>();
     const commits = new Map<string, Commit[]>();
     const deletions = new Map<string, number>();
-    let isWhole = false;
+    let isComplete = false;
     let sourceTopics: readonly string[] = [];
-    const begin = (stay: Stay): void => {
-      const known = present.get(stay.memberId);
-      if (known === undefined) {
-        present.set(stay.memberId, stay);
-        stays.push(stay);
-      } else known.subscribed = stay.subscribed;
+    const beginMembership = (membership: MembershipPeriod): void => {
+      const existingMembership = activeMembershipById.get(membership.memberId);
+      if (existingMembership === undefined) {
+        activeMembershipById.set(membership.memberId, membership);
+        memberships.push(membership);
+      } else existingMembership.subscribed = membership.subscribed;
     };
-    const end = (memberId: string, endMs: number): void => {
-      Object.assign(present.get(memberId) ?? {}, { endMs });
-      present.delete(memberId);
+    const endMembership = (memberId: string, endMs: number): void => {
+      Object.assign(activeMembershipById.get(memberId) ?? {}, { endMs });
+      activeMembershipById.delete(memberId);
     };
-    for await (const { key, value, timeMs } of recordsAbout(groupId, OFFSETS_TOPIC, partition, inquiry.kafka)) {
+    for await (const { key, value, timeMs } of readRecentCoordinatorRecords(groupId, OFFSETS_TOPIC, partition, context.kafka)) {
       const record = readGroupRecord(key, value);
       if (record?.kind === 'OffsetCommit' && record.key.group === groupId) {
-        const place = toPartitionKey(record.key);
+        const partitionLabel = toPartitionKey(record.key);
         const offset = Number(record.value?.offset ?? -1);
-        if (record.value === null) deletions.set(place, timeMs);
-        if (offset < 0) commits.delete(place);
-        else if (commits.get(place)?.at(-1)?.offset !== offset) appendToMultiMap(commits, place, { offset, timeMs });
+        if (record.value === null) deletions.set(partitionLabel, timeMs);
+        if (offset < 0) commits.delete(partitionLabel);
+        else if (commits.get(partitionLabel)?.at(-1)?.offset !== offset)
+          appendToMultiMap(commits, partitionLabel, { offset, timeMs });
       } else if (record?.kind === 'GroupMetadata' && record.key.group === groupId) {
         const { members = [], generation = Infinity, protocolType } = record.value ?? {};
-        isWhole ||= generation <= 1;
-        const ids = new Set(members.map(({ memberId }) => memberId));
-        for (const memberId of present.keys()) if (!ids.has(memberId)) end(memberId, timeMs);
+        isComplete ||= generation <= 1;
+        const memberIds = new Set(members.map(({ memberId }) => memberId));
+        for (const memberId of activeMembershipById.keys()) if (!memberIds.has(memberId)) endMembership(memberId, timeMs);
         for (const { memberId, clientId, groupInstanceId, sessionTimeout, rebalanceTimeout, subscription } of members) {
           const timeouts = { sessionTimeoutMs: sessionTimeout, rebalanceTimeoutMs: rebalanceTimeout };
-          const subscribed = (protocolType === CONSUMER_PROTOCOL_TYPE && decodeSubscribedTopics(subscription)) || [];
-          begin({ memberId, clientId, groupInstanceId, ...timeouts, subscribed, startMs: timeMs });
+          const subscribedTopics = (protocolType === CONSUMER_PROTOCOL_TYPE && decodeSubscribedTopics(subscription)) || [];
+          beginMembership({ memberId, clientId, groupInstanceId, ...timeouts, subscribed: subscribedTopics, startMs: timeMs });
         }
       } else if (record?.kind === 'StreamsGroupTopology' && record.key.groupId === groupId) {
-        sourceTopics = record.value?.subtopologies.flatMap((one) => one.sourceTopics) ?? [];
-        for (const stay of present.values()) stay.subscribed = sourceTopics;
+        sourceTopics = record.value?.subtopologies.flatMap((subtopology) => subtopology.sourceTopics) ?? [];
+        for (const membership of activeMembershipById.values()) membership.subscribed = sourceTopics;
       } else if (record?.kind === 'ConsumerGroupMetadata' && record.key.groupId === groupId) {
-        isWhole ||= (record.value?.epoch ?? Infinity) <= FIRST_EPOCH;
+        isComplete ||= (record.value?.epoch ?? Infinity) <= MAX_INITIAL_GROUP_EPOCH;
       } else if (record?.kind === 'ConsumerGroupMemberMetadata' || record?.kind === 'StreamsGroupMemberMetadata') {
         if (record.key.groupId !== groupId) continue;
         const { memberId } = record.key;
-        if (record.value === null) end(memberId, timeMs);
+        if (record.value === null) endMembership(memberId, timeMs);
         else {
           const { clientId, instanceId: groupInstanceId, rebalanceTimeoutMs } = record.value;
           const consumer = record.kind === 'ConsumerGroupMemberMetadata' ? record.value : undefined;
-          const subscribed = consumer?.subscribedTopicNames ?? sourceTopics;
+          const subscribedTopics = consumer?.subscribedTopicNames ?? sourceTopics;
           const { sessionTimeoutMs } = consumer?.classicMemberMetadata ?? {};
-          begin({ memberId, clientId, groupInstanceId, sessionTimeoutMs, rebalanceTimeoutMs, subscribed, startMs: timeMs });
+          beginMembership({
+            memberId,
+            clientId,
+            groupInstanceId,
+            sessionTimeoutMs,
+            rebalanceTimeoutMs,
+            subscribed: subscribedTopics,
+            startMs: timeMs,
+          });
         }
       }
     }
-    return { stays, commits, deletions, isWhole };
+    return { memberships, commits, deletions, isComplete };
   });
 }
 
@@ -131,15 +150,15 @@ export interface TransactionChange {
 }
 
 /** The oldest change comes first. */
-export async function changesOf(
+export async function readTransactionChanges(
   id: string,
   partition: number | undefined,
-  inquiry: Inquiry,
+  context: DiagnosisContext,
 ): Promise<readonly TransactionChange[]> {
   const changes: TransactionChange[] = [];
   if (partition === undefined) return changes;
-  await inquiry.check(`the latest transactions in ${TRANSACTION_TOPIC}`, async () => {
-    for await (const { key, value, timeMs } of recordsAbout(id, TRANSACTION_TOPIC, partition, inquiry.kafka)) {
+  await context.runCheck(`the latest transactions in ${TRANSACTION_TOPIC}`, async () => {
+    for await (const { key, value, timeMs } of readRecentCoordinatorRecords(id, TRANSACTION_TOPIC, partition, context.kafka)) {
       const record = readTransactionRecord(key, value);
       if (record?.key.transactionalId !== id || record.value === null) continue;
       const { transactionStatus: status, transactionTimeoutMs: timeoutMs, transactionStartTimestampMs: startMs } = record.value;
@@ -149,7 +168,8 @@ export async function changesOf(
   return changes;
 }
 
-const RECENT_MS = 600_000;
+const RECENT_WINDOW_MS = 600_000;
 
 /** Events before this time no longer explain a problem. */
-export const recentFromMs = ({ kafka, removed }: Inquiry): number => Math.max(kafka.clock.now() - RECENT_MS, removed.sinceMs);
+export const getRecentWindowStartMs = ({ kafka, resetHistory }: DiagnosisContext): number =>
+  Math.max(kafka.clock.now() - RECENT_WINDOW_MS, resetHistory.sinceMs);

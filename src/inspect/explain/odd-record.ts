@@ -8,54 +8,59 @@ import { formatShellCommand } from '../../basics/shell-command.ts';
 import { toPartitionKey, type TopicPartition } from '../../client/partition-offsets.ts';
 import { schemaIn } from '../../registry/records/schema-id.ts';
 import { CODEC_NAMES, GZIP } from '../../wire/compression/codec.ts';
-import type { Found } from '../messages/records.ts';
+import type { RecordEntry } from '../messages/records.ts';
 import type { Cause } from './cause.ts';
-import type { Surroundings } from './samples.ts';
+import type { RecordWindow } from './samples.ts';
 
 /** Consumers commit after a whole poll, which has at most this number of records by default. */
-const POLL_RECORDS = 500;
+const DEFAULT_MAX_POLL_RECORDS = 500;
 /** The default of max.partition.fetch.bytes. */
-const LARGE_BYTES = 1024 * 1024;
-const NUMBER_BYTES = [4, 8];
+const LARGE_VALUE_BYTES = 1024 * 1024;
+const BINARY_NUMBER_SIZES = [4, 8];
 
-export const recordAt = ({ topic, partition }: TopicPartition, offset: number): string =>
+export const formatRecordReference = ({ topic, partition }: TopicPartition, offset: number): string =>
   `the record at offset ${offset} (${formatShellCommand('blumfeld', 'consume', topic, '--partition', `${partition}`, '--from', `${offset}`, '--max', '1')})`;
 
 /** Completes the sentence "its value is". */
-function formatOf({ record }: Found): string {
+function describeValueFormat({ record }: RecordEntry): string {
   const { value } = record;
   if (value === null) return 'null (a tombstone)';
   if (value.length === 0) return 'empty';
-  if (value.length > LARGE_BYTES) return 'larger than 1 MiB';
+  if (value.length > LARGE_VALUE_BYTES) return 'larger than 1 MiB';
   const isText = isUtf8(value) && !value.some((byte) => byte < '\t'.charCodeAt(0));
   if (isText) return tryParseJsonObjectOrArray(value.toString()) === undefined ? 'text, but not JSON' : 'JSON';
-  if (NUMBER_BYTES.includes(value.length)) return `binary with ${value.length} bytes`;
+  if (BINARY_NUMBER_SIZES.includes(value.length)) return `binary with ${value.length} bytes`;
   return schemaIn(record, 'value') === undefined ? 'binary' : 'binary with the id of a schema';
 }
 
-export function oddRecord(around: Surroundings): readonly Cause[] {
-  const earlier = around.found.filter(({ record }) => record.offset < around.next);
-  const unread = around.found.slice(earlier.length, earlier.length + POLL_RECORDS);
+export function guessPoisonRecord(recordWindow: RecordWindow): readonly Cause[] {
+  const consumedRecords = recordWindow.found.filter(({ record }) => record.offset < recordWindow.next);
+  const unreadRecords = recordWindow.found.slice(consumedRecords.length, consumedRecords.length + DEFAULT_MAX_POLL_RECORDS);
   // Without earlier records, the last one stands for the usual format.
-  const [usual, ...others] = new Set((earlier.length > 0 ? earlier : unread.slice(-1)).map(formatOf));
-  const odd = others.length > 0 ? [] : unread.filter((one) => formatOf(one) !== usual);
+  const [usualFormat, ...otherFormats] = new Set(
+    (consumedRecords.length > 0 ? consumedRecords : unreadRecords.slice(-1)).map(describeValueFormat),
+  );
+  const unusualRecords =
+    otherFormats.length > 0 ? [] : unreadRecords.filter((entry) => describeValueFormat(entry) !== usualFormat);
   // Some clients fail at a whole response if one of its batches cannot be decompressed.
-  const compressed = unread.filter(({ batch }) => batch.codec > GZIP && earlier.every((one) => one.batch.codec !== batch.codec));
-  const ofFormat = odd.slice(0, 1).map(
-    (one): Cause => ({
+  const recordsWithNewCodec = unreadRecords.filter(
+    ({ batch }) => batch.codec > GZIP && consumedRecords.every((entry) => entry.batch.codec !== batch.codec),
+  );
+  const formatGuesses = unusualRecords.slice(0, 1).map(
+    (entry): Cause => ({
       basis: 'guess',
-      cause: `The consumer probably cannot deserialize or process the record at offset ${one.record.offset} of ${toPartitionKey(around)}`,
-      evidence: `The value of this record is ${formatOf(one)}, and other values nearby are ${usual}`,
-      remedy: `Look in the consumer's log for an error with ${recordAt(around, one.record.offset)}, and make the consumer handle such records`,
+      cause: `The consumer probably cannot deserialize or process the record at offset ${entry.record.offset} of ${toPartitionKey(recordWindow)}`,
+      evidence: `The value of this record is ${describeValueFormat(entry)}, and other values nearby are ${usualFormat}`,
+      remedy: `Look in the consumer's log for an error with ${formatRecordReference(recordWindow, entry.record.offset)}, and make the consumer handle such records`,
     }),
   );
-  const ofCodec = compressed.slice(0, 1).map(
+  const codecGuesses = recordsWithNewCodec.slice(0, 1).map(
     ({ batch, record }): Cause => ({
       basis: 'guess',
-      cause: `The consumer probably cannot decompress the batch at offset ${record.offset} of ${toPartitionKey(around)}, which is compressed with ${CODEC_NAMES[batch.codec]}`,
+      cause: `The consumer probably cannot decompress the batch at offset ${record.offset} of ${toPartitionKey(recordWindow)}, which is compressed with ${CODEC_NAMES[batch.codec]}`,
       evidence: 'The batch is intact, and the group has read none with this codec nearby',
       remedy: "Check the consumer's log. Add the codec to its client (kafkajs and kafka-python need a package for it)",
     }),
   );
-  return earlier.length > 0 ? [...ofCodec, ...ofFormat] : [...ofFormat, ...ofCodec];
+  return consumedRecords.length > 0 ? [...codecGuesses, ...formatGuesses] : [...formatGuesses, ...codecGuesses];
 }

@@ -5,19 +5,32 @@ import { formatCountWithNoun } from '../../basics/plural.ts';
 import { formatShellCommand } from '../../basics/shell-command.ts';
 import type { Action } from './cause.ts';
 
-const TOOLS: Readonly<Record<GroupType, string>> = {
+const TOOL_BY_GROUP_TYPE: Readonly<Record<GroupType, string>> = {
   classic: 'kafka-consumer-groups',
   consumer: 'kafka-consumer-groups',
   share: 'kafka-share-groups',
   streams: 'kafka-streams-groups',
 };
 
-export const resetting = ({ groupId, type }: Pick<GroupDescription, 'groupId' | 'type'>, topic: string): string =>
-  formatShellCommand(TOOLS[type], '--group', groupId, '--topic', topic, '--reset-offsets', '--to-earliest', '--execute');
+export const buildOffsetResetCommand = ({ groupId, type }: Pick<GroupDescription, 'groupId' | 'type'>, topic: string): string =>
+  formatShellCommand(
+    TOOL_BY_GROUP_TYPE[type],
+    '--group',
+    groupId,
+    '--topic',
+    topic,
+    '--reset-offsets',
+    '--to-earliest',
+    '--execute',
+  );
 
-export function readingAgain(group: Pick<GroupDescription, 'groupId'>, topic: string, progress: readonly Progress[]): Action {
-  const own = progress.filter((one) => one.topic === topic);
-  const records = own.reduce((sum, { startOffset, endOffset }) => sum + (endOffset ?? 0) - (startOffset ?? 0), 0);
+export function buildOffsetResetAction(
+  group: Pick<GroupDescription, 'groupId'>,
+  topic: string,
+  progress: readonly Progress[],
+): Action {
+  const topicProgress = progress.filter((partitionProgress) => partitionProgress.topic === topic);
+  const records = topicProgress.reduce((sum, { startOffset, endOffset }) => sum + (endOffset ?? 0) - (startOffset ?? 0), 0);
   return {
     label: `Read ${topic} from the beginning`,
     effect: `Resets the offsets of ${group.groupId}, which then reads ${formatCountWithNoun(records, 'record')} of ${topic}. Stop its members first.`,

@@ -7,29 +7,39 @@ import { formatShellCommand } from '../../basics/shell-command.ts';
 import { type Acl, AclOperation, ALL_OPERATIONS, PatternType, PermissionType, ResourceType } from '../../wire/acl.ts';
 import { ErrorCode } from '../../wire/generated/errors.ts';
 import { Refusal } from '../../wire/refusal.ts';
-import { type Action, type Cause, some } from './cause.ts';
-import type { Inquiry } from './inquiry.ts';
+import { type Action, type Cause, formatNameList } from './cause.ts';
+import type { DiagnosisContext } from './inquiry.ts';
 
-export const RESOURCES = { group: 'GROUP', topic: 'TOPIC', 'transactional id': 'TRANSACTIONAL_ID', cluster: 'CLUSTER' } as const;
+export const RESOURCE_TYPE_BY_LABEL = {
+  group: 'GROUP',
+  topic: 'TOPIC',
+  'transactional id': 'TRANSACTIONAL_ID',
+  cluster: 'CLUSTER',
+} as const;
 
-type Resource = keyof typeof RESOURCES;
+type Resource = keyof typeof RESOURCE_TYPE_BY_LABEL;
 
-const VERBS: Readonly<Record<string, string>> = {
+const VERB_BY_OPERATION: Readonly<Record<string, string>> = {
   WRITE: 'write to',
   DESCRIBE_CONFIGS: 'describe the configs of',
   ALTER_CONFIGS: 'alter the configs of',
 };
 
-export const verbOf = (operation: string): string =>
-  VERBS[operation] ?? (operation.includes('_') ? `use ${operation} on` : operation.toLowerCase());
+export const formatOperationVerb = (operation: string): string =>
+  VERB_BY_OPERATION[operation] ?? (operation.includes('_') ? `use ${operation} on` : operation.toLowerCase());
 
-export const allowing = (principal: string, what: Resource, resourceName: string, operation = 'READ'): Action => ({
-  label: `Allow ${principal} to ${verbOf(operation)} ${resourceName}`,
-  effect: `Adds an ACL: ${principal} may ${operation} the ${what} ${resourceName} from every host.`,
+export const buildAllowAclAction = (
+  principal: string,
+  resourceKind: Resource,
+  resourceName: string,
+  operation = 'READ',
+): Action => ({
+  label: `Allow ${principal} to ${formatOperationVerb(operation)} ${resourceName}`,
+  effect: `Adds an ACL: ${principal} may ${operation} the ${resourceKind} ${resourceName} from every host.`,
   method: 'POST',
   path: 'acls',
   body: {
-    resourceType: RESOURCES[what],
+    resourceType: RESOURCE_TYPE_BY_LABEL[resourceKind],
     resourceName,
     patternType: 'LITERAL',
     principal,
@@ -39,21 +49,21 @@ export const allowing = (principal: string, what: Resource, resourceName: string
   },
 });
 
-export function commandAllowing(principal: string, what: Resource, name: string, operation = 'READ'): string {
+export function buildAllowAclCommand(principal: string, resourceKind: Resource, name: string, operation = 'READ'): string {
   const words = operation.split('_').map((word) => `${word.slice(0, 1)}${word.slice(1).toLowerCase()}`);
-  const flags = ['--allow-principal', principal, '--operation', words.join(''), `--${what.replace(' ', '-')}`];
-  return formatShellCommand('kafka-acls', '--add', ...flags, ...(what === 'cluster' ? [] : [name]));
+  const flags = ['--allow-principal', principal, '--operation', words.join(''), `--${resourceKind.replace(' ', '-')}`];
+  return formatShellCommand('kafka-acls', '--add', ...flags, ...(resourceKind === 'cluster' ? [] : [name]));
 }
 
-const EVERYONE = 'User:*';
+const WILDCARD_PRINCIPAL = 'User:*';
 
 /** Returns undefined if the cluster has no authorizer, does not show its ACLs to this user, or needs no guess. */
-async function aclsFor(resourceType: number, resourceName: string | undefined, inquiry: Inquiry) {
-  if (inquiry.insight !== undefined) return undefined;
+async function fetchAcls(resourceType: number, resourceName: string | undefined, context: DiagnosisContext) {
+  if (context.brokerDiagnostics !== undefined) return undefined;
   const filter = resourceName === undefined ? { resourceType } : { resourceType, resourceName, patternType: PatternType.MATCH };
-  return inquiry.check('ACLs', async () => {
+  return context.runCheck('ACLs', async () => {
     try {
-      return await listMatchingAcls(filter, inquiry.kafka);
+      return await listMatchingAcls(filter, context.kafka);
     } catch (error) {
       if (error instanceof Refusal && error.error?.errorCode === ErrorCode.SECURITY_DISABLED) return undefined;
       throw error;
@@ -61,85 +71,104 @@ async function aclsFor(resourceType: number, resourceName: string | undefined, i
   });
 }
 
-function allowedBy(acls: readonly Acl[], wanted: number): ReadonlySet<string> {
-  const named = (permission: number): readonly string[] =>
+function findAllowedPrincipals(acls: readonly Acl[], requiredOperation: number): ReadonlySet<string> {
+  const listPrincipals = (permission: number): readonly string[] =>
     acls
-      .filter(({ operation, permissionType }) => [wanted, ALL_OPERATIONS].includes(operation) && permissionType === permission)
+      .filter(
+        ({ operation, permissionType }) =>
+          [requiredOperation, ALL_OPERATIONS].includes(operation) && permissionType === permission,
+      )
       .map(({ principal }) => principal);
-  const denied = named(PermissionType.DENY);
-  return new Set(denied.includes(EVERYONE) ? [] : named(PermissionType.ALLOW).filter((one) => !denied.includes(one)));
+  const deniedPrincipals = listPrincipals(PermissionType.DENY);
+  return new Set(
+    deniedPrincipals.includes(WILDCARD_PRINCIPAL)
+      ? []
+      : listPrincipals(PermissionType.ALLOW).filter((principal) => !deniedPrincipals.includes(principal)),
+  );
 }
 
-const EXCEPTIONS = 'Only super users are exempt, and resources without any ACL if allow.everyone.if.no.acl.found is set';
+const ACL_EXEMPTIONS_NOTE = 'Only super users are exempt, and resources without any ACL if allow.everyone.if.no.acl.found is set';
 
-/** `isAbsent`: whether the group has no members. */
-export async function deniedReaders(
+/** `hasNoMembers`: whether the group has no members. */
+export async function guessMissingReadAcls(
   groupId: string,
   topics: readonly string[],
-  isAbsent: boolean,
-  inquiry: Inquiry,
+  hasNoMembers: boolean,
+  context: DiagnosisContext,
 ): Promise<readonly Cause[]> {
-  const ofGroup = await aclsFor(ResourceType.GROUP, groupId, inquiry);
-  if (ofGroup === undefined) return [];
-  const members = allowedBy(ofGroup, AclOperation.READ);
-  const ofTopics = (await aclsFor(ResourceType.TOPIC, undefined, inquiry)) ?? [];
-  const readers = allowedBy(
-    ofTopics.filter(({ permissionType }) => permissionType === PermissionType.ALLOW),
+  const groupAcls = await fetchAcls(ResourceType.GROUP, groupId, context);
+  if (groupAcls === undefined) return [];
+  const groupReaders = findAllowedPrincipals(groupAcls, AclOperation.READ);
+  const allTopicAcls = (await fetchAcls(ResourceType.TOPIC, undefined, context)) ?? [];
+  const topicReaders = findAllowedPrincipals(
+    allTopicAcls.filter(({ permissionType }) => permissionType === PermissionType.ALLOW),
     AclOperation.READ,
   );
-  if (isAbsent && members.size === 0) {
-    const ofGroups = (await aclsFor(ResourceType.GROUP, undefined, inquiry)) ?? [];
-    if (ofGroups.length + ofTopics.length === 0) return [];
-    const [only = 'User:NAME'] = readers.size === 1 ? readers : [];
-    const others = readers.size === 0 ? '' : `, although ${some([...readers])} may read topics`;
+  if (hasNoMembers && groupReaders.size === 0) {
+    const allGroupAcls = (await fetchAcls(ResourceType.GROUP, undefined, context)) ?? [];
+    if (allGroupAcls.length + allTopicAcls.length === 0) return [];
+    const [suggestedPrincipal = 'User:NAME'] = topicReaders.size === 1 ? topicReaders : [];
+    const topicReadersNote = topicReaders.size === 0 ? '' : `, although ${formatNameList([...topicReaders])} may read topics`;
     return [
       {
         basis: 'guess',
         cause: `No user may read the group ${groupId}, so no consumer can join it`,
-        evidence: `No ACL allows READ on the group${others}. ${EXCEPTIONS}`,
-        remedy: commandAllowing(only, 'group', groupId),
+        evidence: `No ACL allows READ on the group${topicReadersNote}. ${ACL_EXEMPTIONS_NOTE}`,
+        remedy: buildAllowAclCommand(suggestedPrincipal, 'group', groupId),
       },
     ];
   }
-  const [first] = members;
-  if (first === undefined || members.has(EVERYONE)) return [];
-  const cause = `${some([...members])} may read the group ${groupId}`;
-  if (topics.length === 0 && ![EVERYONE, ...members].some((one) => readers.has(one))) {
-    const evidence = `No ACL allows them READ on a topic. ${EXCEPTIONS}`;
-    return [{ basis: 'guess', cause: `${cause}, but no topic`, evidence, remedy: commandAllowing(first, 'topic', 'NAME') }];
+  const [firstPrincipal] = groupReaders;
+  if (firstPrincipal === undefined || groupReaders.has(WILDCARD_PRINCIPAL)) return [];
+  const cause = `${formatNameList([...groupReaders])} may read the group ${groupId}`;
+  if (topics.length === 0 && ![WILDCARD_PRINCIPAL, ...groupReaders].some((principal) => topicReaders.has(principal))) {
+    const evidence = `No ACL allows them READ on a topic. ${ACL_EXEMPTIONS_NOTE}`;
+    return [
+      {
+        basis: 'guess',
+        cause: `${cause}, but no topic`,
+        evidence,
+        remedy: buildAllowAclCommand(firstPrincipal, 'topic', 'NAME'),
+      },
+    ];
   }
   const causes: Cause[] = [];
   for (const topic of topics) {
-    const acls = (await aclsFor(ResourceType.TOPIC, topic, inquiry)) ?? [];
-    const allowed = allowedBy(acls, AclOperation.READ);
-    if (acls.length === 0 || [EVERYONE, ...members].some((one) => allowed.has(one))) continue;
+    const acls = (await fetchAcls(ResourceType.TOPIC, topic, context)) ?? [];
+    const allowedPrincipals = findAllowedPrincipals(acls, AclOperation.READ);
+    if (acls.length === 0 || [WILDCARD_PRINCIPAL, ...groupReaders].some((principal) => allowedPrincipals.has(principal)))
+      continue;
     causes.push({
       basis: 'guess',
       cause: `${cause}, but not its topic ${topic}`,
       evidence: 'No ACL allows READ on the topic to any user that may read the group',
-      remedy: commandAllowing(first, 'topic', topic),
-      action: allowing(first, 'topic', topic),
+      remedy: buildAllowAclCommand(firstPrincipal, 'topic', topic),
+      action: buildAllowAclAction(firstPrincipal, 'topic', topic),
     });
   }
   return causes;
 }
 
-const WRITTEN = { topic: ResourceType.TOPIC, 'transactional-id': ResourceType.TRANSACTIONAL_ID };
+const WRITABLE_RESOURCE_TYPES = { topic: ResourceType.TOPIC, 'transactional-id': ResourceType.TRANSACTIONAL_ID };
 
-export async function deniedWriters(what: keyof typeof WRITTEN, name: string, inquiry: Inquiry): Promise<readonly Cause[]> {
-  const acls = await aclsFor(WRITTEN[what], name, inquiry);
-  if (acls === undefined || allowedBy(acls, AclOperation.WRITE).size > 0) return [];
-  const related = acls.length > 0 ? acls : ((await aclsFor(ResourceType.TOPIC, undefined, inquiry)) ?? []);
-  const users = [...new Set(related.map(({ principal }) => principal))];
-  const [first] = users;
-  if (first === undefined) return [];
-  const principal = users.length === 1 ? first : 'User:NAME';
+export async function guessMissingWriteAcls(
+  resourceKind: keyof typeof WRITABLE_RESOURCE_TYPES,
+  name: string,
+  context: DiagnosisContext,
+): Promise<readonly Cause[]> {
+  const acls = await fetchAcls(WRITABLE_RESOURCE_TYPES[resourceKind], name, context);
+  if (acls === undefined || findAllowedPrincipals(acls, AclOperation.WRITE).size > 0) return [];
+  const relatedAcls = acls.length > 0 ? acls : ((await fetchAcls(ResourceType.TOPIC, undefined, context)) ?? []);
+  const users = [...new Set(relatedAcls.map(({ principal }) => principal))];
+  const [firstPrincipal] = users;
+  if (firstPrincipal === undefined) return [];
+  const principal = users.length === 1 ? firstPrincipal : 'User:NAME';
   return [
     {
       basis: 'guess',
-      cause: `The producer may lack the ACL WRITE on the ${what.replace('-', ' ')} ${name}`,
-      evidence: `No ACL allows WRITE on it, also not to ${some(users)}, for whom there are other ACLs. ${EXCEPTIONS}`,
-      remedy: commandAllowing(principal, what === 'topic' ? what : 'transactional id', name, 'WRITE'),
+      cause: `The producer may lack the ACL WRITE on the ${resourceKind.replace('-', ' ')} ${name}`,
+      evidence: `No ACL allows WRITE on it, also not to ${formatNameList(users)}, for whom there are other ACLs. ${ACL_EXEMPTIONS_NOTE}`,
+      remedy: buildAllowAclCommand(principal, resourceKind === 'topic' ? resourceKind : 'transactional id', name, 'WRITE'),
     },
   ];
 }

@@ -1,57 +1,78 @@
 /** Reads a limited number of records as evidence. */
 import type { Kafka } from '../../client/kafka.ts';
 import type { TopicPartition } from '../../client/partition-offsets.ts';
-import { contentBytesOf } from '../messages/answer-memory.ts';
-import { type Found, type ReadablePartition, recordsIn } from '../messages/records.ts';
-import { remotePartitions } from '../messages/remote-partitions.ts';
+import { measureContentBytes } from '../messages/answer-memory.ts';
+import { type RecordEntry, type ReadablePartition, readRecords } from '../messages/records.ts';
+import { openRemotePartitions } from '../messages/remote-partitions.ts';
 import { Slices } from '../../world/slices.ts';
 
 /** Records are read in this number of partitions at most. */
-export const MOST_PARTITIONS = 10;
+export const MAX_SAMPLED_PARTITIONS = 10;
 /** The compressed records of one response may expand to gigabytes, so only the first ones are kept. */
-const MOST_RECORDS = 10_000;
-const MOST_BYTES = 1024 * 1024;
+const MAX_RECORDS = 10_000;
+const MAX_BYTES = 1024 * 1024;
 
 /** Omits partitions whose leader does not respond. */
-export async function readable(topic: string, indexes: readonly number[] | undefined, kafka: Kafka) {
-  return (await remotePartitions(kafka, topic, indexes, { signal: new AbortController().signal, rate: kafka.readRate }))
+export async function openReadablePartitions(topic: string, indexes: readonly number[] | undefined, kafka: Kafka) {
+  return (await openRemotePartitions(kafka, topic, indexes, { signal: new AbortController().signal, rate: kafka.readRate }))
     .partitions;
 }
 
 /** Includes the records of open and aborted transactions. */
-export const recordsFrom = (partition: ReadablePartition, from: number, to: number, { clock }: Kafka): AsyncGenerator<Found> =>
-  recordsIn(partition, { from, to }, 'read_uncommitted', new Slices(clock, { areItemsLarge: true }));
+export const readRecordRange = (
+  partition: ReadablePartition,
+  fromOffset: number,
+  toOffset: number,
+  { clock }: Kafka,
+): AsyncGenerator<RecordEntry> =>
+  readRecords(partition, { from: fromOffset, to: toOffset }, 'read_uncommitted', new Slices(clock, { areItemsLarge: true }));
 
-async function sampleOf(partition: ReadablePartition, from: number, to: number, kafka: Kafka): Promise<readonly Found[]> {
-  const kept: Found[] = [];
+async function readSample(
+  partition: ReadablePartition,
+  fromOffset: number,
+  toOffset: number,
+  kafka: Kafka,
+): Promise<readonly RecordEntry[]> {
+  const sample: RecordEntry[] = [];
   let bytes = 0;
-  for await (const found of recordsFrom(partition, from, to, kafka)) {
-    bytes += contentBytesOf(found.record);
-    if (kept.push(found) >= MOST_RECORDS || bytes >= MOST_BYTES) break;
+  for await (const entry of readRecordRange(partition, fromOffset, toOffset, kafka)) {
+    bytes += measureContentBytes(entry.record);
+    if (sample.push(entry) >= MAX_RECORDS || bytes >= MAX_BYTES) break;
   }
-  return kept;
+  return sample;
 }
 
 /** Earlier records show what the records of a topic usually look like. */
-const EARLIER_OFFSETS = 100;
+const LOOKBACK_OFFSETS = 100;
 
 /** The records before and after the offset at which a group continues. */
-export interface Surroundings extends TopicPartition {
+export interface RecordWindow extends TopicPartition {
   readonly next: number;
-  readonly found: readonly Found[];
+  readonly found: readonly RecordEntry[];
 }
 
-export async function surroundingsOf({ topic, partition }: TopicPartition, next: number, kafka: Kafka): Promise<Surroundings> {
-  const found: Found[] = [];
-  for (const one of await readable(topic, [partition], kafka))
-    found.push(...(await sampleOf(one, next - EARLIER_OFFSETS, next, kafka)), ...(await sampleOf(one, next, Infinity, kafka)));
-  return { topic, partition, next, found: found.filter(({ transaction }) => transaction !== 'aborted') };
+export async function readRecordWindow(
+  { topic, partition }: TopicPartition,
+  nextOffset: number,
+  kafka: Kafka,
+): Promise<RecordWindow> {
+  const records: RecordEntry[] = [];
+  for (const readablePartition of await openReadablePartitions(topic, [partition], kafka))
+    records.push(
+      ...(await readSample(readablePartition, nextOffset - LOOKBACK_OFFSETS, nextOffset, kafka)),
+      ...(await readSample(readablePartition, nextOffset, Infinity, kafka)),
+    );
+  return { topic, partition, next: nextOffset, found: records.filter(({ transaction }) => transaction !== 'aborted') };
 }
 
 /** Returns the last records of the first partitions that have any. */
-export async function latestIn(partitions: readonly ReadablePartition[], kafka: Kafka): Promise<readonly Found[]> {
-  const found: Found[] = [];
-  for (const one of partitions.filter(({ log }) => log.highWatermark > log.logStartOffset).slice(0, MOST_PARTITIONS))
-    found.push(...(await sampleOf(one, one.log.highWatermark - EARLIER_OFFSETS, Infinity, kafka)));
-  return found;
+export async function readLatestRecords(partitions: readonly ReadablePartition[], kafka: Kafka): Promise<readonly RecordEntry[]> {
+  const records: RecordEntry[] = [];
+  for (const readablePartition of partitions
+    .filter(({ log }) => log.highWatermark > log.logStartOffset)
+    .slice(0, MAX_SAMPLED_PARTITIONS))
+    records.push(
+      ...(await readSample(readablePartition, readablePartition.log.highWatermark - LOOKBACK_OFFSETS, Infinity, kafka)),
+    );
+  return records;
 }

@@ -3,41 +3,47 @@ import type { GroupDescription } from '../../admin/group-kinds.ts';
 import type { Kafka } from '../../client/kafka.ts';
 import { fetchTopics } from '../../client/metadata.ts';
 import type { Cause } from './cause.ts';
-import type { Stay } from './history.ts';
-import type { Inquiry } from './inquiry.ts';
-import { subscribedBy } from './membership.ts';
-import { missingTopic } from './topic.ts';
+import type { MembershipPeriod } from './history.ts';
+import type { DiagnosisContext } from './inquiry.ts';
+import { listSubscribedTopics } from './membership.ts';
+import { explainMissingTopic } from './topic.ts';
 
-/** Of the `former` members only the last one counts, because a user may have corrected the subscription of the others. */
-export async function wantedTopics(
+/** Of the `formerMembers` members only the last one counts, because a user may have corrected the subscription of the others. */
+export async function findSubscribedTopics(
   group: GroupDescription | undefined,
-  former: readonly Stay[],
+  formerMembers: readonly MembershipPeriod[],
   kafka: Kafka,
 ): Promise<readonly string[]> {
   // A member of an earlier test with an advanced clock seems to leave in the future.
-  const last = former.findLast(({ endMs = 0 }) => endMs <= kafka.clock.now());
-  if (group === undefined || group.members.length === 0) return last?.subscribed ?? [];
+  const lastMember = formerMembers.findLast(({ endMs = 0 }) => endMs <= kafka.clock.now());
+  if (group === undefined || group.members.length === 0) return lastMember?.subscribed ?? [];
   const { groupId, type } = group;
-  if (type !== 'streams') return subscribedBy(group);
+  if (type !== 'streams') return listSubscribedTopics(group);
   const request = { groupIds: [groupId], includeAuthorizedOperations: false };
   const { groups } = await kafka.sendToCoordinator(groupId, 'streamsGroupDescribe', request);
   return groups[0]?.topology?.subtopologies?.flatMap(({ sourceTopics }) => sourceTopics) ?? [];
 }
 
 /** Kafka Streams creates these topics itself, once all source topics exist. With the classic protocol, only the name shows it. */
-export const isInternalTo = (groupId: string, topic: string): boolean =>
+export const isStreamsInternalTopic = (groupId: string, topic: string): boolean =>
   topic.startsWith(`${groupId}-`) &&
   /-(?:repartition|changelog|subscription-(?:registration|response)(?:-\d+)?-topic)$/i.test(topic);
 
-export async function missingTopics(groupId: string, wanted: readonly string[], inquiry: Inquiry): Promise<readonly Cause[]> {
-  if (wanted.length === 0) return [];
-  const topics = await fetchTopics(inquiry.kafka);
-  const missing = wanted.filter((name) => !topics.some((one) => one.name === name));
-  const causes = missing.flatMap(
-    (name) => inquiry.insight?.deleted(name) ?? (isInternalTo(groupId, name) ? [] : missingTopic(name, topics)),
+export async function explainMissingTopics(
+  groupId: string,
+  subscribedTopics: readonly string[],
+  context: DiagnosisContext,
+): Promise<readonly Cause[]> {
+  if (subscribedTopics.length === 0) return [];
+  const topics = await fetchTopics(context.kafka);
+  const missingNames = subscribedTopics.filter((name) => !topics.some((topic) => topic.name === name));
+  const causes = missingNames.flatMap(
+    (name) =>
+      context.brokerDiagnostics?.explainDeletedTopic(name) ??
+      (isStreamsInternalTopic(groupId, name) ? [] : explainMissingTopic(name, topics)),
   );
   if (causes.length > 0) return causes;
-  return missing.slice(0, 1).map((name) => ({
+  return missingNames.slice(0, 1).map((name) => ({
     basis: 'seen',
     cause: `Kafka Streams has not created its internal topic ${name}`,
     evidence: 'The topic is in the subscription, and all source topics exist now',

@@ -10,96 +10,121 @@ import {
   findTransaction,
   findBlockingTransactions,
 } from '../../admin/transactions.ts';
-import { type Action, type Cause, seconds, some, times } from './cause.ts';
-import { brokerConfigs, coordinatorOf, setting } from './cluster.ts';
-import { changesOf, recentFromMs, type TransactionChange, TransactionStatus } from './history.ts';
-import type { Findings, Inquiry } from './inquiry.ts';
-import { deniedWriters } from './rights.ts';
+import { type Action, type Cause, formatSeconds, formatNameList, formatTimes } from './cause.ts';
+import { fetchBrokerConfigs, checkCoordinator, formatSetting } from './cluster.ts';
+import { readTransactionChanges, getRecentWindowStartMs, type TransactionChange, TransactionStatus } from './history.ts';
+import type { Findings, DiagnosisContext } from './inquiry.ts';
+import { guessMissingWriteAcls } from './rights.ts';
 
 /** Returns one cause for each producer with an open transaction. */
-export async function openTransactions(held: readonly BlockedPartition[], kafka: Kafka): Promise<readonly Cause[]> {
-  return Promise.all((await findBlockingTransactions(held, kafka)).map((one) => causeOf(one, kafka)));
+export async function explainOpenTransactions(
+  blockedPartitions: readonly BlockedPartition[],
+  kafka: Kafka,
+): Promise<readonly Cause[]> {
+  return Promise.all(
+    (await findBlockingTransactions(blockedPartitions, kafka)).map((openTransaction) =>
+      explainOpenTransaction(openTransaction, kafka),
+    ),
+  );
 }
 
-const offsetsIn = (held: readonly BlockedPartition[]): number =>
-  held.reduce((sum, { stableOffset, endOffset }) => sum + endOffset - stableOffset, 0);
+const countBlockedOffsets = (blockedPartitions: readonly BlockedPartition[]): number =>
+  blockedPartitions.reduce((sum, { stableOffset, endOffset }) => sum + endOffset - stableOffset, 0);
 
-async function causeOf({ producerId, transaction, blockedPartitions: held }: OpenTransaction, kafka: Kafka): Promise<Cause> {
-  const began = held.map((one) => (held.length === 1 ? `${one.stableOffset}` : `${one.stableOffset} of ${toPartitionKey(one)}`));
-  const who =
+async function explainOpenTransaction(
+  { producerId, transaction, blockedPartitions }: OpenTransaction,
+  kafka: Kafka,
+): Promise<Cause> {
+  const startOffsetTexts = blockedPartitions.map((partition) =>
+    blockedPartitions.length === 1 ? `${partition.stableOffset}` : `${partition.stableOffset} of ${toPartitionKey(partition)}`,
+  );
+  const producerLabel =
     transaction === undefined ? `Producer ${producerId ?? ''}`.trim() : `Transactional id ${transaction.transactionalId}`;
-  const openFor = transaction && `, open for ${seconds(kafka.clock.now() - Number(transaction.transactionStartTimeMs))}`;
-  const ends = transaction && `; the broker aborts it after transaction.timeout.ms=${transaction.transactionTimeoutMs}`;
+  const openDurationText =
+    transaction && `, open for ${formatSeconds(kafka.clock.now() - Number(transaction.transactionStartTimeMs))}`;
+  const timeoutNote = transaction && `; the broker aborts it after transaction.timeout.ms=${transaction.transactionTimeoutMs}`;
   return {
     basis: 'seen',
-    cause: `An open transaction holds back ${some(held.map(toPartitionKey))}`,
-    evidence: `${who} began it at offset ${some(began)}${openFor ?? ''}, and it holds back ${formatCountWithNoun(offsetsIn(held), 'offset')} from there on`,
-    remedy: `Commit or abort it${ends ?? ''}. Consumers with isolation.level=read_uncommitted do not wait`,
+    cause: `An open transaction holds back ${formatNameList(blockedPartitions.map(toPartitionKey))}`,
+    evidence: `${producerLabel} began it at offset ${formatNameList(startOffsetTexts)}${openDurationText ?? ''}, and it holds back ${formatCountWithNoun(countBlockedOffsets(blockedPartitions), 'offset')} from there on`,
+    remedy: `Commit or abort it${timeoutNote ?? ''}. Consumers with isolation.level=read_uncommitted do not wait`,
     ...(transaction && {
-      action: aborting(transaction.transactionalId, await findBlockedPartitions(partitionsIn(transaction), kafka)),
+      action: buildAbortAction(
+        transaction.transactionalId,
+        await findBlockedPartitions(listTransactionPartitions(transaction), kafka),
+      ),
     }),
   };
 }
 
-type Described = NonNullable<OpenTransaction['transaction']>;
+type TransactionDescription = NonNullable<OpenTransaction['transaction']>;
 
 /** Returns all partitions that the transaction has written to. */
-const partitionsIn = ({ topics }: Pick<Described, 'topics'>): readonly TopicPartition[] =>
+const listTransactionPartitions = ({ topics }: Pick<TransactionDescription, 'topics'>): readonly TopicPartition[] =>
   topics.flatMap(({ topic, partitions }) => partitions.map((partition) => ({ topic, partition })));
 
-/** `held` has all partitions of the transaction. Other producers may have written some of the records there. */
-const aborting = (transactionalId: string, held: readonly BlockedPartition[]): Action => ({
+/** `blockedPartitions` has all partitions of the transaction. Other producers may have written some of the records there. */
+const buildAbortAction = (transactionalId: string, blockedPartitions: readonly BlockedPartition[]): Action => ({
   label: 'Abort the transaction',
   effect:
-    `Discards the records of this transaction, at most ${offsetsIn(held)}. ` +
+    `Discards the records of this transaction, at most ${countBlockedOffsets(blockedPartitions)}. ` +
     `Its producer, ${transactionalId}, is fenced and has to be started again.`,
   method: 'POST',
   path: `transaction/abort?transactionalId=${encodeURIComponent(transactionalId)}`,
-  lostRecords: offsetsIn(held),
+  lostRecords: countBlockedOffsets(blockedPartitions),
 });
 
-const ENDS: Readonly<Record<string, string>> = {
+const OUTCOME_TEXT_BY_STATE: Readonly<Record<string, string>> = {
   CompleteCommit: 'its last one was committed',
   CompleteAbort: 'its last one was aborted',
 };
 
-export async function findingsOfTransaction(transactionalId: string, inquiry: Inquiry): Promise<Findings> {
-  const { kafka } = inquiry;
-  const coordinator = await coordinatorOf('transaction', transactionalId, inquiry);
+export async function diagnoseTransaction(transactionalId: string, context: DiagnosisContext): Promise<Findings> {
+  const { kafka } = context;
+  const coordinator = await checkCoordinator('transaction', transactionalId, context);
   if (coordinator.causes.length > 0) return { causes: coordinator.causes };
-  const found = await findTransaction(transactionalId, kafka);
-  inquiry.checked.add('the state of the transactional id');
-  if (found === undefined) {
-    const guesses = await deniedWriters('transactional-id', transactionalId, inquiry);
-    return { causes: [], symptom: await unknownId(transactionalId, inquiry), guesses, isAbsent: true };
+  const transaction = await findTransaction(transactionalId, kafka);
+  context.completedChecks.add('the state of the transactional id');
+  if (transaction === undefined) {
+    const guesses = await guessMissingWriteAcls('transactional-id', transactionalId, context);
+    return { causes: [], symptom: await explainUnknownTransactionalId(transactionalId, context), guesses, isClientMissing: true };
   }
-  const fromMs = recentFromMs(inquiry);
-  const changes = (await changesOf(transactionalId, coordinator.partition, inquiry)).filter(({ timeMs }) => timeMs >= fromMs);
-  const findings = { causes: timedOut(transactionalId, changes), guesses: fenced(transactionalId, changes) };
-  const { transactionState: state, producerId, producerEpoch, transactionTimeoutMs, transactionStartTimeMs } = found;
-  const who = `Its state is ${state}, with producer id ${producerId} and epoch ${producerEpoch}`;
-  if (!isTransactionOpen(found)) {
-    const last = ENDS[state] ?? 'its latest producer has not begun one';
-    const cause = `${transactionalId} has no open transaction, and ${last}`;
-    const ended: Cause = { basis: 'seen', cause, evidence: who, remedy: 'If the producer fails, look for the error in its log' };
-    return { ...findings, [state === 'CompleteAbort' ? 'symptom' : 'state']: ended };
+  const fromMs = getRecentWindowStartMs(context);
+  const changes = (await readTransactionChanges(transactionalId, coordinator.partition, context)).filter(
+    ({ timeMs }) => timeMs >= fromMs,
+  );
+  const findings = { causes: explainTimeouts(transactionalId, changes), guesses: guessProducerFencing(transactionalId, changes) };
+  const { transactionState: state, producerId, producerEpoch, transactionTimeoutMs, transactionStartTimeMs } = transaction;
+  const stateText = `Its state is ${state}, with producer id ${producerId} and epoch ${producerEpoch}`;
+  if (!isTransactionOpen(transaction)) {
+    const lastOutcomeText = OUTCOME_TEXT_BY_STATE[state] ?? 'its latest producer has not begun one';
+    const cause = `${transactionalId} has no open transaction, and ${lastOutcomeText}`;
+    const noTransactionCause: Cause = {
+      basis: 'seen',
+      cause,
+      evidence: stateText,
+      remedy: 'If the producer fails, look for the error in its log',
+    };
+    return { ...findings, [state === 'CompleteAbort' ? 'symptom' : 'state']: noTransactionCause };
   }
-  const written = partitionsIn(found);
-  const held = await findBlockedPartitions(written, kafka);
-  const waiting =
-    held.length === 0 ? '' : `, and consumers with isolation.level=read_committed wait in ${some(held.map(toPartitionKey))}`;
-  const open: Cause = {
+  const writtenPartitions = listTransactionPartitions(transaction);
+  const blockedPartitions = await findBlockedPartitions(writtenPartitions, kafka);
+  const blockedConsumersNote =
+    blockedPartitions.length === 0
+      ? ''
+      : `, and consumers with isolation.level=read_committed wait in ${formatNameList(blockedPartitions.map(toPartitionKey))}`;
+  const openTransactionCause: Cause = {
     basis: 'seen',
-    cause: `The transaction of ${transactionalId} has been open for ${seconds(kafka.clock.now() - Number(transactionStartTimeMs))}`,
-    evidence: `${who}; it has written to ${some(written.map(toPartitionKey)) || 'nothing yet'}${waiting}`,
+    cause: `The transaction of ${transactionalId} has been open for ${formatSeconds(kafka.clock.now() - Number(transactionStartTimeMs))}`,
+    evidence: `${stateText}; it has written to ${formatNameList(writtenPartitions.map(toPartitionKey)) || 'nothing yet'}${blockedConsumersNote}`,
     remedy: `Commit or abort it in the producer. The broker aborts it after transaction.timeout.ms=${transactionTimeoutMs}`,
-    action: aborting(transactionalId, held),
+    action: buildAbortAction(transactionalId, blockedPartitions),
   };
-  return { ...findings, symptom: open };
+  return { ...findings, symptom: openTransactionCause };
 }
 
-async function unknownId(transactionalId: string, inquiry: Inquiry): Promise<Cause> {
-  const limit = setting(await brokerConfigs(inquiry), 'transaction.max.timeout.ms');
+async function explainUnknownTransactionalId(transactionalId: string, context: DiagnosisContext): Promise<Cause> {
+  const limit = formatSetting(await fetchBrokerConfigs(context), 'transaction.max.timeout.ms');
   return {
     basis: 'seen',
     cause: `The transactional id ${transactionalId} is unknown`,
@@ -108,36 +133,36 @@ async function unknownId(transactionalId: string, inquiry: Inquiry): Promise<Cau
   };
 }
 
-function timedOut(transactionalId: string, changes: readonly TransactionChange[]): readonly Cause[] {
-  const late = changes.filter(
+function explainTimeouts(transactionalId: string, changes: readonly TransactionChange[]): readonly Cause[] {
+  const timeoutAborts = changes.filter(
     ({ status, openMs, timeoutMs }) => status === TransactionStatus.PREPARE_ABORT && openMs >= timeoutMs,
   );
-  const last = late.at(-1);
+  const lastTimeout = timeoutAborts.at(-1);
   const hasRecovered = changes.some(
-    ({ status, timeMs }) => status === TransactionStatus.PREPARE_COMMIT && timeMs > (last?.timeMs ?? 0),
+    ({ status, timeMs }) => status === TransactionStatus.PREPARE_COMMIT && timeMs > (lastTimeout?.timeMs ?? 0),
   );
-  if (last === undefined || (hasRecovered && late.length === 1)) return [];
+  if (lastTimeout === undefined || (hasRecovered && timeoutAborts.length === 1)) return [];
   return [
     {
       basis: 'seen',
       error: 'INVALID_PRODUCER_EPOCH',
-      cause: `The broker aborted a transaction of ${transactionalId}, because it was open for longer than transaction.timeout.ms=${last.timeoutMs}`,
-      evidence: `That happened ${times(late.length)}, last after ${seconds(last.openMs)}. The producer is then fenced, and its commit fails`,
+      cause: `The broker aborted a transaction of ${transactionalId}, because it was open for longer than transaction.timeout.ms=${lastTimeout.timeoutMs}`,
+      evidence: `That happened ${formatTimes(timeoutAborts.length)}, last after ${formatSeconds(lastTimeout.openMs)}. The producer is then fenced, and its commit fails`,
       remedy: 'Commit sooner, or raise transaction.timeout.ms of the producer',
     },
   ];
 }
 
-function fenced(transactionalId: string, changes: readonly TransactionChange[]): readonly Cause[] {
-  const starts = changes.filter(({ status }) => status === TransactionStatus.EMPTY);
+function guessProducerFencing(transactionalId: string, changes: readonly TransactionChange[]): readonly Cause[] {
+  const initializations = changes.filter(({ status }) => status === TransactionStatus.EMPTY);
   // The second start is usually a restart.
-  if (starts.length < 3) return [];
+  if (initializations.length < 3) return [];
   return [
     {
       basis: 'guess',
       error: 'PRODUCER_FENCED',
       cause: `Several producers may use the transactional id ${transactionalId}, and fence each other`,
-      evidence: `It was initialized ${times(starts.length)} in the last minutes. Each time fences the previous producer, which is harmless only after a restart`,
+      evidence: `It was initialized ${formatTimes(initializations.length)} in the last minutes. Each time fences the previous producer, which is harmless only after a restart`,
       remedy: "Look for PRODUCER_FENCED in the producers' logs, and give each running producer its own transactional.id",
     },
   ];

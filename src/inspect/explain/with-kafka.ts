@@ -4,26 +4,26 @@ import { ErrorCode } from '../../wire/generated/errors.ts';
 import { formatHostAndPort } from '../../basics/host-and-port.ts';
 import { Refusal } from '../../wire/refusal.ts';
 import { getErrorMessage } from '../../basics/thrown.ts';
-import { type Cause, explained, type Explanation } from './cause.ts';
-import { Inquiry, type Removed } from './inquiry.ts';
-import { answerTo, checkQuestion, type Question } from './question.ts';
+import { type Cause, buildExplanation, type Explanation } from './cause.ts';
+import { DiagnosisContext, type ResetHistory } from './inquiry.ts';
+import { runDiagnosis, validateExplainQuestion, type Question } from './question.ts';
 
-export async function explainWithKafka(question: Question, kafka: Kafka, removed?: Removed): Promise<Explanation> {
-  checkQuestion(question);
-  const unreachable = await unreachableBrokers(kafka);
-  if (unreachable.length > 0) return explained(unreachable);
-  const inquiry = new Inquiry(kafka, undefined, removed);
-  inquiry.checked.add('the advertised addresses of this listener, from this machine');
+export async function explainWithKafka(question: Question, kafka: Kafka, resetHistory?: ResetHistory): Promise<Explanation> {
+  validateExplainQuestion(question);
+  const unreachableCauses = await explainUnreachableBrokers(kafka);
+  if (unreachableCauses.length > 0) return buildExplanation(unreachableCauses);
+  const context = new DiagnosisContext(kafka, undefined, resetHistory);
+  context.completedChecks.add('the advertised addresses of this listener, from this machine');
   try {
-    return await answerTo(question, inquiry);
+    return await runDiagnosis(question, context);
   } catch (error) {
-    const denied = deniedToThisUser(error);
-    if (denied === undefined) throw error;
-    return explained([denied]);
+    const authorizationCause = explainAuthorizationFailure(error);
+    if (authorizationCause === undefined) throw error;
+    return buildExplanation([authorizationCause]);
   }
 }
 
-const NOT_AUTHORIZED: ReadonlySet<number | undefined> = new Set([
+const AUTHORIZATION_ERROR_CODES: ReadonlySet<number | undefined> = new Set([
   ErrorCode.CLUSTER_AUTHORIZATION_FAILED,
   ErrorCode.GROUP_AUTHORIZATION_FAILED,
   ErrorCode.TOPIC_AUTHORIZATION_FAILED,
@@ -31,8 +31,8 @@ const NOT_AUTHORIZED: ReadonlySet<number | undefined> = new Set([
 ]);
 
 /** Applications often ask with their own login, which then lacks the right itself. */
-function deniedToThisUser(error: unknown): Cause | undefined {
-  if (!(error instanceof Refusal) || !NOT_AUTHORIZED.has(error.error?.errorCode)) return undefined;
+function explainAuthorizationFailure(error: unknown): Cause | undefined {
+  if (!(error instanceof Refusal) || !AUTHORIZATION_ERROR_CODES.has(error.error?.errorCode)) return undefined;
   return {
     basis: 'seen',
     cause: `The user of this connection has no right to see the ${error.error?.what}`,
@@ -42,7 +42,7 @@ function deniedToThisUser(error: unknown): Cause | undefined {
 }
 
 /** Finds brokers whose advertised address does not respond. Clients get these addresses from their bootstrap server. */
-export async function unreachableBrokers(kafka: Kafka): Promise<readonly Cause[]> {
+export async function explainUnreachableBrokers(kafka: Kafka): Promise<readonly Cause[]> {
   const request = { topics: [], allowAutoTopicCreation: false };
   const { brokers } = await kafka.sendToAnyBroker('metadata', request);
   const causes = brokers.map(async ({ nodeId, host, port }): Promise<readonly Cause[]> => {

@@ -8,17 +8,25 @@
  *
  * A comparison of an array, or of a path through an array, is true if it is true for any item. `!=` is true if no item is equal.
  */
-import { fieldAt, type FieldPath, type Fields, itemsOf, NAME, ROOTS, Several } from './field-paths.ts';
+import {
+  resolveFieldPath,
+  type FieldPath,
+  type MessageFields,
+  flattenArrays,
+  FIELD_NAME_PATTERN,
+  FIELD_ROOTS,
+  MultiValue,
+} from './field-paths.ts';
 
 /** The message describes the error and its position, for people to read. */
 export class InvalidExpression extends Error {}
 
-type Evaluate = (fields: Fields) => unknown;
+type Evaluator = (fields: MessageFields) => unknown;
 
 interface Token {
   readonly kind: 'name' | 'text' | 'number' | 'sign' | 'end';
   readonly text: string;
-  readonly at: number;
+  readonly position: number;
 }
 
 const LITERALS: ReadonlyMap<string, unknown> = new Map<string, unknown>([
@@ -26,53 +34,54 @@ const LITERALS: ReadonlyMap<string, unknown> = new Map<string, unknown>([
   ['false', false],
   ['null', null],
 ]);
-const MOST_LENGTH = 4000;
-const MOST_NESTED = 100;
+const MAX_EXPRESSION_LENGTH = 4000;
+const MAX_NESTING_DEPTH = 100;
 /** A comparison of two fields takes the product of their sizes. */
-const MOST_COMPARED_ITEMS = 1000;
-const TOKEN = new RegExp(
-  String.raw`\s*(?:(?<name>${NAME.source})|(?<number>-?\d+(?:\.\d+)?(?:[eE][+-]?\d+)?)|(?<text>"(?:[^"\\]|\\.)*"|'(?:[^'\\]|\\.)*')|(?<sign>===?|!==?|<=|>=|&&|\|\||[<>!().[\]]))`,
+const MAX_COMPARED_ITEMS = 1000;
+const TOKEN_PATTERN = new RegExp(
+  String.raw`\s*(?:(?<name>${FIELD_NAME_PATTERN.source})|(?<number>-?\d+(?:\.\d+)?(?:[eE][+-]?\d+)?)|(?<text>"(?:[^"\\]|\\.)*"|'(?:[^'\\]|\\.)*')|(?<sign>===?|!==?|<=|>=|&&|\|\||[<>!().[\]]))`,
   'uy',
 );
 
 interface Expression {
-  readonly matches: (fields: Fields) => boolean;
+  readonly matches: (fields: MessageFields) => boolean;
   /** The fields that it names. */
   readonly paths: readonly FieldPath[];
 }
 
-export function expression(source: string): Expression {
-  if (source.length > MOST_LENGTH) throw new InvalidExpression(`an expression has at most ${MOST_LENGTH} characters`);
-  const parser = new Parser(tokensOf(source));
-  const evaluate = parser.either();
-  parser.end();
-  return { matches: (fields) => isTrue(evaluate(fields)), paths: parser.paths };
+export function compileExpression(source: string): Expression {
+  if (source.length > MAX_EXPRESSION_LENGTH)
+    throw new InvalidExpression(`an expression has at most ${MAX_EXPRESSION_LENGTH} characters`);
+  const parser = new Parser(tokenize(source));
+  const evaluate = parser.parseOr();
+  parser.expectEnd();
+  return { matches: (fields) => isTruthy(evaluate(fields)), paths: parser.paths };
 }
 
-function tokensOf(source: string): readonly Token[] {
+function tokenize(source: string): readonly Token[] {
   const tokens: Token[] = [];
   const end = source.trimEnd().length;
-  TOKEN.lastIndex = 0;
-  while (TOKEN.lastIndex < end) {
-    const from = TOKEN.lastIndex;
-    const found = TOKEN.exec(source);
-    if (found?.groups === undefined) {
-      const at = from + (/^\s*/.exec(source.slice(from))?.[0].length ?? 0);
+  TOKEN_PATTERN.lastIndex = 0;
+  while (TOKEN_PATTERN.lastIndex < end) {
+    const startIndex = TOKEN_PATTERN.lastIndex;
+    const match = TOKEN_PATTERN.exec(source);
+    if (match?.groups === undefined) {
+      const position = startIndex + (/^\s*/.exec(source.slice(startIndex))?.[0].length ?? 0);
       throw new InvalidExpression(
-        `${JSON.stringify(source.charAt(at))} at character ${at + 1} is not valid here${hintFor(source, at)}`,
+        `${JSON.stringify(source.charAt(position))} at character ${position + 1} is not valid here${buildSyntaxHint(source, position)}`,
       );
     }
-    const [kind = 'end', text = ''] = Object.entries(found.groups).find(([, each]) => each !== undefined) ?? [];
-    tokens.push({ kind: kind as Token['kind'], text, at: TOKEN.lastIndex - text.length });
+    const [kind = 'end', text = ''] = Object.entries(match.groups).find(([, groupText]) => groupText !== undefined) ?? [];
+    tokens.push({ kind: kind as Token['kind'], text, position: TOKEN_PATTERN.lastIndex - text.length });
   }
-  return [...tokens, { kind: 'end', text: '', at: source.length }];
+  return [...tokens, { kind: 'end', text: '', position: source.length }];
 }
 
-function hintFor(source: string, at: number): string {
-  const sign = source.charAt(at);
-  if (sign === '=') return '; compare with ==';
-  if (sign === '&' || sign === '|') return `; write ${sign}${sign}`;
-  return sign === '"' || sign === "'" ? '; the closing quotation mark is missing' : '';
+function buildSyntaxHint(source: string, position: number): string {
+  const symbol = source.charAt(position);
+  if (symbol === '=') return '; compare with ==';
+  if (symbol === '&' || symbol === '|') return `; write ${symbol}${symbol}`;
+  return symbol === '"' || symbol === "'" ? '; the closing quotation mark is missing' : '';
 }
 
 class Parser {
@@ -80,197 +89,202 @@ class Parser {
   readonly #tokens: readonly Token[];
   #index = 0;
   /** Number of open parentheses. */
-  #open = 0;
+  #nestingDepth = 0;
 
   constructor(tokens: readonly Token[]) {
     this.#tokens = tokens;
   }
 
-  either(): Evaluate {
-    const [first, ...others] = this.#joined('||', () => this.#both());
-    if (others.length === 0) return first;
-    return (fields) => isTrue(first(fields)) || others.some((one) => isTrue(one(fields)));
+  parseOr(): Evaluator {
+    const [firstOperand, ...otherOperands] = this.#parseSeparated('||', () => this.#parseAnd());
+    if (otherOperands.length === 0) return firstOperand;
+    return (fields) => isTruthy(firstOperand(fields)) || otherOperands.some((operand) => isTruthy(operand(fields)));
   }
 
-  end(): void {
-    if (this.#next.kind !== 'end') this.#refuse('&& or ||');
+  expectEnd(): void {
+    if (this.#nextToken.kind !== 'end') this.#throwExpected('&& or ||');
   }
 
-  #both(): Evaluate {
-    const [first, ...others] = this.#joined('&&', () => this.#negated());
-    if (others.length === 0) return first;
-    return (fields) => isTrue(first(fields)) && others.every((one) => isTrue(one(fields)));
+  #parseAnd(): Evaluator {
+    const [firstOperand, ...otherOperands] = this.#parseSeparated('&&', () => this.#parseNot());
+    if (otherOperands.length === 0) return firstOperand;
+    return (fields) => isTruthy(firstOperand(fields)) && otherOperands.every((operand) => isTruthy(operand(fields)));
   }
 
-  #joined(sign: string, part: () => Evaluate): [Evaluate, ...Evaluate[]] {
-    const parts: [Evaluate, ...Evaluate[]] = [part()];
-    while (this.#takes(sign)) parts.push(part());
-    return parts;
+  #parseSeparated(symbol: string, parseOperand: () => Evaluator): [Evaluator, ...Evaluator[]] {
+    const operands: [Evaluator, ...Evaluator[]] = [parseOperand()];
+    while (this.#consumeIf(symbol)) operands.push(parseOperand());
+    return operands;
   }
 
-  #negated(): Evaluate {
-    if (!this.#takes('!')) return this.#comparison();
-    const inner = this.#negated();
-    return (fields) => !isTrue(inner(fields));
+  #parseNot(): Evaluator {
+    if (!this.#consumeIf('!')) return this.#parseComparison();
+    const innerEvaluator = this.#parseNot();
+    return (fields) => !isTruthy(innerEvaluator(fields));
   }
 
-  #comparison(): Evaluate {
+  #parseComparison(): Evaluator {
     const pathsBefore = this.paths.length;
-    const left = this.#operand();
-    const { text, kind } = this.#next;
+    const left = this.#parseOperand();
+    const { text, kind } = this.#nextToken;
     const compare = kind === 'text' ? undefined : COMPARISONS.get(text);
     if (compare === undefined) return left;
     this.#index++;
-    const right = this.#operand();
+    const right = this.#parseOperand();
     if (this.paths.length - pathsBefore < 2) return (fields) => compare(left(fields), right(fields));
-    return (fields) => compare(limited(left(fields)), limited(right(fields)));
+    return (fields) => compare(enforceItemLimit(left(fields)), enforceItemLimit(right(fields)));
   }
 
-  #operand(): Evaluate {
-    const { kind, text, at } = this.#next;
-    if (this.#takes('(')) {
-      if (++this.#open > MOST_NESTED) throw new InvalidExpression(`an expression has at most ${MOST_NESTED} nested parentheses`);
-      const inner = this.either();
-      if (!this.#takes(')')) this.#refuse(')');
-      this.#open--;
-      return inner;
+  #parseOperand(): Evaluator {
+    const { kind, text, position } = this.#nextToken;
+    if (this.#consumeIf('(')) {
+      if (++this.#nestingDepth > MAX_NESTING_DEPTH)
+        throw new InvalidExpression(`an expression has at most ${MAX_NESTING_DEPTH} nested parentheses`);
+      const innerEvaluator = this.parseOr();
+      if (!this.#consumeIf(')')) this.#throwExpected(')');
+      this.#nestingDepth--;
+      return innerEvaluator;
     }
-    if (kind === 'end' || kind === 'sign') this.#refuse('a field or a value');
+    if (kind === 'end' || kind === 'sign') this.#throwExpected('a field or a value');
     this.#index++;
-    if (kind === 'text') return constant(unquoted(text));
-    if (kind === 'number') return constant(numberOf(text));
-    if (LITERALS.has(text)) return constant(LITERALS.get(text));
-    const root = ROOTS.find((one) => one === text);
+    if (kind === 'text') return createConstant(unquote(text));
+    if (kind === 'number') return createConstant(parseExactNumber(text));
+    if (LITERALS.has(text)) return createConstant(LITERALS.get(text));
+    const root = FIELD_ROOTS.find((rootName) => rootName === text);
     if (root === undefined)
       throw new InvalidExpression(
-        `there is no ${text} at character ${at + 1}; a field begins with ${ROOTS.join(', ')}, as in value.${text}, and a text has quotation marks`,
+        `there is no ${text} at character ${position + 1}; a field begins with ${FIELD_ROOTS.join(', ')}, as in value.${text}, and a text has quotation marks`,
       );
-    return this.#members(root);
+    return this.#parseFieldPath(root);
   }
 
-  #members(root: FieldPath['root']): Evaluate {
+  #parseFieldPath(root: FieldPath['root']): Evaluator {
     const names: string[] = [];
     const path = { root, names };
     this.paths.push(path);
     for (;;) {
-      const isIndex = this.#takes('[');
-      if (!isIndex && !this.#takes('.')) return (fields) => fieldAt(fields, path);
-      const { kind, text } = this.#next;
-      if (kind !== 'name' && !(isIndex && (kind === 'text' || kind === 'number'))) this.#refuse('the name of a field');
+      const isIndex = this.#consumeIf('[');
+      if (!isIndex && !this.#consumeIf('.')) return (fields) => resolveFieldPath(fields, path);
+      const { kind, text } = this.#nextToken;
+      if (kind !== 'name' && !(isIndex && (kind === 'text' || kind === 'number'))) this.#throwExpected('the name of a field');
       this.#index++;
-      if (isIndex && !this.#takes(']')) this.#refuse(']');
-      names.push(kind === 'text' ? unquoted(text) : text);
+      if (isIndex && !this.#consumeIf(']')) this.#throwExpected(']');
+      names.push(kind === 'text' ? unquote(text) : text);
     }
   }
 
-  get #next(): Token {
-    return this.#tokens[this.#index] ?? { kind: 'end', text: '', at: 0 };
+  get #nextToken(): Token {
+    return this.#tokens[this.#index] ?? { kind: 'end', text: '', position: 0 };
   }
 
-  #takes(sign: string): boolean {
-    const { kind, text } = this.#next;
-    if (kind !== 'sign' || text !== sign) return false;
+  #consumeIf(symbol: string): boolean {
+    const { kind, text } = this.#nextToken;
+    if (kind !== 'sign' || text !== symbol) return false;
     this.#index++;
     return true;
   }
 
-  #refuse(wanted: string): never {
-    const { kind, text, at } = this.#next;
+  #throwExpected(expectedToken: string): never {
+    const { kind, text, position } = this.#nextToken;
     throw new InvalidExpression(
       kind === 'end'
-        ? `${wanted} is missing at the end`
-        : `${text} at character ${at + 1} is not valid there; expected ${wanted}`,
+        ? `${expectedToken} is missing at the end`
+        : `${text} at character ${position + 1} is not valid there; expected ${expectedToken}`,
     );
   }
 }
 
-const constant =
-  (value: unknown): Evaluate =>
+const createConstant =
+  (value: unknown): Evaluator =>
   () =>
     value;
 
-const unquoted = (text: string): string =>
+const unquote = (text: string): string =>
   text.slice(1, -1).replaceAll(/\\(.)/gs, (_, letter: string) => ({ n: '\n', t: '\t', r: '\r' })[letter] ?? letter);
 
-const isTrue = (value: unknown): boolean => (value instanceof Several ? value.values.some(Boolean) : Boolean(value));
+const isTruthy = (value: unknown): boolean => (value instanceof MultiValue ? value.values.some(Boolean) : Boolean(value));
 
-type Amount = number | bigint;
-type Compare = (one: unknown, other: unknown) => boolean;
+type NumericValue = number | bigint;
+type Comparison = (left: unknown, right: unknown) => boolean;
 
-const valuesIn = (value: unknown): readonly unknown[] => (value instanceof Several ? value.values : [value]);
+const toValueList = (value: unknown): readonly unknown[] => (value instanceof MultiValue ? value.values : [value]);
 
-const forAnyItem =
-  (compare: Compare): Compare =>
-  (one, other) =>
-    valuesIn(one).some((value) => valuesIn(other).some((otherValue) => compare(value, otherValue)));
+const matchAnyValue =
+  (compare: Comparison): Comparison =>
+  (left, right) =>
+    toValueList(left).some((value) => toValueList(right).some((otherValue) => compare(value, otherValue)));
 
 /** `contains` looks into arrays by itself, and an array does not equal null even if an item does. */
-const withinArrays = (compare: Compare): Compare =>
-  forAnyItem((one, other) => {
-    if (!(Array.isArray(one) || Array.isArray(other)) || isMissing(one) || isMissing(other)) return compare(one, other);
-    const others = itemsOf([other]);
-    return itemsOf([one]).some((item) => others.some((otherItem) => compare(item, otherItem)));
+const matchAnyArrayItem = (compare: Comparison): Comparison =>
+  matchAnyValue((left, right) => {
+    if (!(Array.isArray(left) || Array.isArray(right)) || isMissing(left) || isMissing(right)) return compare(left, right);
+    const rightItems = flattenArrays([right]);
+    return flattenArrays([left]).some((item) => rightItems.some((otherItem) => compare(item, otherItem)));
   });
 
-function limited(value: unknown): unknown {
-  const count = Math.max(valuesIn(value).length, itemsOf(valuesIn(value)).length);
-  if (count <= MOST_COMPARED_ITEMS) return value;
+function enforceItemLimit(value: unknown): unknown {
+  const count = Math.max(toValueList(value).length, flattenArrays(toValueList(value)).length);
+  if (count <= MAX_COMPARED_ITEMS) return value;
   throw new InvalidExpression(
-    `a field has ${count} items, and at most ${MOST_COMPARED_ITEMS} can be compared with another field; select one with an index`,
+    `a field has ${count} items, and at most ${MAX_COMPARED_ITEMS} can be compared with another field; select one with an index`,
   );
 }
 
-const anyEqual = withinArrays(equal);
-const noneEqual: Compare = (one, other) => !anyEqual(one, other);
+const isAnyEqual = matchAnyArrayItem(areLooselyEqual);
+const isNoneEqual: Comparison = (left, right) => !isAnyEqual(left, right);
 
-const COMPARISONS: ReadonlyMap<string, Compare> = new Map([
-  ['==', anyEqual],
-  ['===', anyEqual],
-  ['!=', noneEqual],
-  ['!==', noneEqual],
-  ['<', withinArrays((one, other) => ordered(one, other, (a, b) => a < b))],
-  ['<=', withinArrays((one, other) => ordered(one, other, (a, b) => a <= b))],
-  ['>', withinArrays((one, other) => ordered(one, other, (a, b) => a > b))],
-  ['>=', withinArrays((one, other) => ordered(one, other, (a, b) => a >= b))],
-  ['contains', forAnyItem(contains)],
+const COMPARISONS: ReadonlyMap<string, Comparison> = new Map([
+  ['==', isAnyEqual],
+  ['===', isAnyEqual],
+  ['!=', isNoneEqual],
+  ['!==', isNoneEqual],
+  ['<', matchAnyArrayItem((left, right) => compareOrdered(left, right, (a, b) => a < b))],
+  ['<=', matchAnyArrayItem((left, right) => compareOrdered(left, right, (a, b) => a <= b))],
+  ['>', matchAnyArrayItem((left, right) => compareOrdered(left, right, (a, b) => a > b))],
+  ['>=', matchAnyArrayItem((left, right) => compareOrdered(left, right, (a, b) => a >= b))],
+  ['contains', matchAnyValue(contains)],
 ]);
 
 /** Headers and keys are always text, so a text equals the number or boolean that it contains. A missing field equals null. */
-function equal(one: unknown, other: unknown): boolean {
-  if (typeof one === typeof other || isMissing(one) || isMissing(other)) return (one ?? null) === (other ?? null);
-  if (typeof one === 'boolean' || typeof other === 'boolean') return String(one) === String(other);
-  const [a, b] = [amountOf(one), amountOf(other)];
-  return a !== undefined && b !== undefined && String(a) === String(b);
+function areLooselyEqual(left: unknown, right: unknown): boolean {
+  if (typeof left === typeof right || isMissing(left) || isMissing(right)) return (left ?? null) === (right ?? null);
+  if (typeof left === 'boolean' || typeof right === 'boolean') return String(left) === String(right);
+  const [leftNumber, rightNumber] = [toNumericValue(left), toNumericValue(right)];
+  return leftNumber !== undefined && rightNumber !== undefined && String(leftNumber) === String(rightNumber);
 }
 
 const isMissing = (value: unknown): boolean => value === undefined || value === null;
 
-function ordered(one: unknown, other: unknown, compare: (a: Amount | string, b: Amount | string) => boolean): boolean {
-  if (typeof one === 'string' && typeof other === 'string') return compare(one, other);
-  const [a, b] = [amountOf(one), amountOf(other)];
-  return a !== undefined && b !== undefined && compare(a, b);
+function compareOrdered(
+  left: unknown,
+  right: unknown,
+  compare: (a: NumericValue | string, b: NumericValue | string) => boolean,
+): boolean {
+  if (typeof left === 'string' && typeof right === 'string') return compare(left, right);
+  const [leftNumber, rightNumber] = [toNumericValue(left), toNumericValue(right)];
+  return leftNumber !== undefined && rightNumber !== undefined && compare(leftNumber, rightNumber);
 }
 
-function contains(whole: unknown, part: unknown): boolean {
-  if (Array.isArray(whole)) return whole.some((one) => equal(one, part));
-  if (isMissing(whole) || isMissing(part)) return false;
-  return textOf(whole).toLowerCase().includes(textOf(part).toLowerCase());
+function contains(haystack: unknown, needle: unknown): boolean {
+  if (Array.isArray(haystack)) return haystack.some((item) => areLooselyEqual(item, needle));
+  if (isMissing(haystack) || isMissing(needle)) return false;
+  return toText(haystack).toLowerCase().includes(toText(needle).toLowerCase());
 }
 
-const textOf = (value: unknown): string => (typeof value === 'object' ? jsonOf(value) : String(value));
+const toText = (value: unknown): string => (typeof value === 'object' ? toJson(value) : String(value));
 
-const jsonOf = (value: unknown): string =>
-  JSON.stringify(value, (_, inner: unknown) => (typeof inner === 'bigint' ? String(inner) : inner));
+const toJson = (value: unknown): string =>
+  JSON.stringify(value, (_, memberValue: unknown) => (typeof memberValue === 'bigint' ? String(memberValue) : memberValue));
 
-const NUMBER = /^-?\d+(?:\.\d+)?(?:[eE][+-]?\d+)?$/;
+const NUMBER_PATTERN = /^-?\d+(?:\.\d+)?(?:[eE][+-]?\d+)?$/;
 
-function amountOf(value: unknown): Amount | undefined {
+function toNumericValue(value: unknown): NumericValue | undefined {
   if (typeof value === 'number' || typeof value === 'bigint') return value;
-  return typeof value === 'string' && NUMBER.test(value) ? numberOf(value) : undefined;
+  return typeof value === 'string' && NUMBER_PATTERN.test(value) ? parseExactNumber(value) : undefined;
 }
 
 /** Integers beyond 2^53 keep all their digits. */
-export function numberOf(text: string): Amount {
+export function parseExactNumber(text: string): NumericValue {
   const number = Number(text);
   return Number.isSafeInteger(number) || !/^-?\d+$/.test(text) ? number : BigInt(text);
 }

@@ -2,21 +2,23 @@
 import { findClosestName } from '../../basics/nearest-name.ts';
 import type { JsonNames } from '../../registry/records/codec.ts';
 
-export const ROOTS = ['key', 'value', 'headers', 'partition', 'offset', 'timestamp'] as const;
+export const FIELD_ROOTS = ['key', 'value', 'headers', 'partition', 'offset', 'timestamp'] as const;
 
 /** With these names, `value.order_id` finds the member `orderId` of a Protobuf message. */
-export type NamesOfParts = { readonly [Part in 'key' | 'value']?: JsonNames | undefined };
+export type JsonNamesByRecordPart = { readonly [Part in 'key' | 'value']?: JsonNames | undefined };
 
-export type Fields = { readonly [Root in (typeof ROOTS)[number]]?: unknown } & { readonly jsonNames?: NamesOfParts | undefined };
+export type MessageFields = { readonly [Root in (typeof FIELD_ROOTS)[number]]?: unknown } & {
+  readonly jsonNames?: JsonNamesByRecordPart | undefined;
+};
 
 export interface FieldPath {
-  readonly root: (typeof ROOTS)[number];
+  readonly root: (typeof FIELD_ROOTS)[number];
   /** Names of members, and indexes of arrays. */
   readonly names: readonly string[];
 }
 
 /** What a path finds in the items of an array. An item without the field has undefined. */
-export class Several {
+export class MultiValue {
   readonly values: readonly unknown[];
 
   constructor(values: readonly unknown[]) {
@@ -25,54 +27,59 @@ export class Several {
 }
 
 /** These names belong to an array itself. All others are looked up in its items. */
-export const OF_ARRAY = /^(?:\d+|length)$/;
+export const ARRAY_PROPERTY_PATTERN = /^(?:\d+|length)$/;
 
-/** Returns undefined for a missing field, and `Several` if the path leads through an array. */
-export function fieldAt(fields: Fields, { root, names }: FieldPath): unknown {
+/** Returns undefined for a missing field, and `MultiValue` if the path leads through an array. */
+export function resolveFieldPath(fields: MessageFields, { root, names }: FieldPath): unknown {
   const jsonNames = root === 'key' || root === 'value' ? fields.jsonNames?.[root] : undefined;
-  let found = fields[root];
+  let fieldValue = fields[root];
   for (const name of names) {
-    const isOfItems = !OF_ARRAY.test(name);
-    if (found instanceof Several || (isOfItems && Array.isArray(found))) {
-      const all = found instanceof Several ? found.values : [found];
-      const holders = isOfItems ? itemsOf(all) : all;
-      found = holders.length === 0 ? undefined : new Several(holders.map((holder) => memberOf(holder, name, jsonNames)));
-    } else found = memberOf(found, name, jsonNames);
+    const appliesToItems = !ARRAY_PROPERTY_PATTERN.test(name);
+    if (fieldValue instanceof MultiValue || (appliesToItems && Array.isArray(fieldValue))) {
+      const currentValues = fieldValue instanceof MultiValue ? fieldValue.values : [fieldValue];
+      const parents = appliesToItems ? flattenArrays(currentValues) : currentValues;
+      fieldValue =
+        parents.length === 0 ? undefined : new MultiValue(parents.map((parent) => getOwnMember(parent, name, jsonNames)));
+    } else fieldValue = getOwnMember(fieldValue, name, jsonNames);
   }
-  return found;
+  return fieldValue;
 }
 
 /** Replaces arrays by their items. Does not recurse, because a record may nest arrays deeper than the stack. */
-export function itemsOf(values: readonly unknown[]): readonly unknown[] {
+export function flattenArrays(values: readonly unknown[]): readonly unknown[] {
   const items: unknown[] = [];
-  const waiting = values.toReversed();
-  while (waiting.length > 0) {
-    const next = waiting.pop();
-    if (Array.isArray(next)) for (const item of next.toReversed()) waiting.push(item);
-    else items.push(next);
+  const stack = values.toReversed();
+  while (stack.length > 0) {
+    const value = stack.pop();
+    if (Array.isArray(value)) for (const item of value.toReversed()) stack.push(item);
+    else items.push(value);
   }
   return items;
 }
 
 /** Only own properties, so that `value.constructor` is a field like any other. */
-function memberOf(value: unknown, name: string, jsonNames: JsonNames = []): unknown {
+function getOwnMember(value: unknown, name: string, jsonNames: JsonNames = []): unknown {
   if (value === null || value === undefined) return undefined;
-  const holder = Object(value) as Readonly<Record<string, unknown>>;
-  if (Object.hasOwn(holder, name)) return holder[name];
-  const pair = jsonNames.find(([declared, inJson]) => declared === name && Object.hasOwn(holder, inJson));
-  return pair && holder[pair[1]];
+  const parent = Object(value) as Readonly<Record<string, unknown>>;
+  if (Object.hasOwn(parent, name)) return parent[name];
+  const pair = jsonNames.find(([declaredName, jsonName]) => declaredName === name && Object.hasOwn(parent, jsonName));
+  return pair && parent[pair[1]];
 }
 
 /** Names may contain hyphens, because JSON and headers often do, and expressions have no subtraction. */
-export const NAME = /[\p{L}_$][\p{L}\p{N}_$-]*/u;
-const WHOLE_NAME = new RegExp(`^${NAME.source}$`, 'u');
+export const FIELD_NAME_PATTERN = /[\p{L}_$][\p{L}\p{N}_$-]*/u;
+const ANCHORED_NAME_PATTERN = new RegExp(`^${FIELD_NAME_PATTERN.source}$`, 'u');
 
 /** Writes the path as in an expression. */
-export const pathText = ({ root, names }: FieldPath): string =>
+export const formatFieldPath = ({ root, names }: FieldPath): string =>
   root +
   names
     .map((name) =>
-      WHOLE_NAME.test(name) ? `.${name}` : /^\d+$/.test(name) ? `[${name}]` : `["${name.replaceAll(/["\\]/g, '\\$&')}"]`,
+      ANCHORED_NAME_PATTERN.test(name)
+        ? `.${name}`
+        : /^\d+$/.test(name)
+          ? `[${name}]`
+          : `["${name.replaceAll(/["\\]/g, '\\$&')}"]`,
     )
     .join('');
 
@@ -87,72 +94,85 @@ export interface MissingField {
 }
 
 /** Each list belongs to some messages, and is undefined if there were none. Returns the list for all of these messages. */
-export function missingInAll(lists: readonly (readonly MissingField[] | undefined)[]): MissingField[] | undefined {
-  const [first, ...others] = lists.filter((list) => list !== undefined);
-  return first?.flatMap(({ field, nearest }) => {
-    const same = others.map((list) => list.find((one) => one.field === field));
-    return same.includes(undefined) ? [] : [{ field, nearest: nearest ?? same.find((one) => one?.nearest)?.nearest }];
+export function intersectMissingFields(lists: readonly (readonly MissingField[] | undefined)[]): MissingField[] | undefined {
+  const [firstList, ...otherLists] = lists.filter((list) => list !== undefined);
+  return firstList?.flatMap(({ field, nearest }) => {
+    const matchingEntries = otherLists.map((list) => list.find((entry) => entry.field === field));
+    return matchingEntries.includes(undefined)
+      ? []
+      : [{ field, nearest: nearest ?? matchingEntries.find((entry) => entry?.nearest)?.nearest }];
   });
 }
 
 /** Suggestions come from the first messages that lack a field. */
-const SAMPLED = 50;
-const [MOST_VISITS, MOST_DEPTH, MOST_NAME_LENGTH] = [2000, 12, 200];
+const SAMPLED_MESSAGE_COUNT = 50;
+const [MAX_VISITS, MAX_DEPTH, MAX_NAME_LENGTH] = [2000, 12, 200];
 
 /** Notes which of some fields none of the messages has. Costs nothing once all of them have been seen. */
-export class FieldCensus {
-  #unseen: readonly FieldPath[];
-  #messages = 0;
+export class MissingFieldTracker {
+  #unseenPaths: readonly FieldPath[];
+  #messageCount = 0;
   /** What other censuses have found in further messages. */
-  #elsewhere: readonly MissingField[] | undefined;
-  readonly #known = new Map<string, FieldPath>();
+  #mergedMissingFields: readonly MissingField[] | undefined;
+  readonly #knownPathsByText = new Map<string, FieldPath>();
 
   constructor(paths: readonly FieldPath[]) {
-    this.#unseen = [...new Map(paths.filter(({ names }) => names.length > 0).map((path) => [pathText(path), path])).values()];
+    this.#unseenPaths = [
+      ...new Map(paths.filter(({ names }) => names.length > 0).map((path) => [formatFieldPath(path), path])).values(),
+    ];
   }
 
-  note(fields: Fields): void {
-    this.#messages++;
-    if (this.#unseen.length === 0) return;
-    this.#unseen = this.#unseen.filter((path) => {
-      const found = fieldAt(fields, path);
-      return found instanceof Several ? found.values.every((one) => one === undefined) : found === undefined;
+  observe(fields: MessageFields): void {
+    this.#messageCount++;
+    if (this.#unseenPaths.length === 0) return;
+    this.#unseenPaths = this.#unseenPaths.filter((path) => {
+      const fieldValue = resolveFieldPath(fields, path);
+      return fieldValue instanceof MultiValue
+        ? fieldValue.values.every((itemValue) => itemValue === undefined)
+        : fieldValue === undefined;
     });
-    if (this.#messages <= SAMPLED)
-      for (const root of new Set(this.#unseen.map((path) => path.root))) this.#learn(root, fields[root]);
+    if (this.#messageCount <= SAMPLED_MESSAGE_COUNT)
+      for (const root of new Set(this.#unseenPaths.map((path) => path.root))) this.#collectKnownPaths(root, fields[root]);
   }
 
-  include(missing: readonly MissingField[] | undefined): void {
-    this.#elsewhere = missingInAll([this.#elsewhere, missing]);
+  merge(missingFields: readonly MissingField[] | undefined): void {
+    this.#mergedMissingFields = intersectMissingFields([this.#mergedMissingFields, missingFields]);
   }
 
   /** Undefined before the first message. */
-  get missing(): MissingField[] | undefined {
-    const own = this.#unseen.map((path) => ({ field: pathText(path), nearest: this.#nearestTo(path) }));
-    return missingInAll([this.#messages === 0 ? undefined : own, this.#elsewhere]);
+  get missingFields(): MissingField[] | undefined {
+    const localMissingFields = this.#unseenPaths.map((path) => ({
+      field: formatFieldPath(path),
+      nearest: this.#findNearestPath(path),
+    }));
+    return intersectMissingFields([this.#messageCount === 0 ? undefined : localMissingFields, this.#mergedMissingFields]);
   }
 
   /** Visits the shallow fields first, so that a limit leaves out the deep ones. */
-  #learn(root: FieldPath['root'], whole: unknown): void {
-    const waiting = [{ names: [] as readonly string[], value: whole }];
-    for (const { names, value } of waiting) {
-      if (typeof value !== 'object' || value === null || names.length >= MOST_DEPTH) continue;
+  #collectKnownPaths(root: FieldPath['root'], rootValue: unknown): void {
+    const queue = [{ names: [] as readonly string[], value: rootValue }];
+    for (const { names, value } of queue) {
+      if (typeof value !== 'object' || value === null || names.length >= MAX_DEPTH) continue;
       const isEnvelope = names.length === 0 && isConnectEnvelope(value);
-      for (const [name, inner] of Object.entries(value).slice(0, MOST_VISITS - waiting.length)) {
-        if ((isEnvelope && name === 'schema') || name.length > MOST_NAME_LENGTH) continue;
+      for (const [name, childValue] of Object.entries(value).slice(0, MAX_VISITS - queue.length)) {
+        if ((isEnvelope && name === 'schema') || name.length > MAX_NAME_LENGTH) continue;
         const path = { root, names: Array.isArray(value) ? names : [...names, name] };
-        if (path.names !== names && this.#known.size < MOST_VISITS) this.#known.set(pathText(path), path);
-        waiting.push({ names: path.names, value: inner });
+        if (path.names !== names && this.#knownPathsByText.size < MAX_VISITS)
+          this.#knownPathsByText.set(formatFieldPath(path), path);
+        queue.push({ names: path.names, value: childValue });
       }
     }
   }
 
   /** The last name counts most, because people leave out envelopes: `value.total` for `value.payload.after.total`. */
-  #nearestTo(wanted: FieldPath): string | undefined {
-    const lastOf = ({ names }: FieldPath): string => names.at(-1) ?? '';
-    const known = [...this.#known].filter(([, { root }]) => root === wanted.root);
-    const last = findClosestName(lastOf(wanted), new Set(known.map(([, path]) => lastOf(path))));
-    const texts = known.flatMap(([text, path]) => (lastOf(path) === last ? [text] : []));
-    return findClosestName(pathText(wanted), texts) ?? texts.toSorted((a, b) => a.length - b.length)[0];
+  #findNearestPath(missingPath: FieldPath): string | undefined {
+    const lastSegmentOf = ({ names }: FieldPath): string => names.at(-1) ?? '';
+    const candidatePaths = [...this.#knownPathsByText].filter(([, { root }]) => root === missingPath.root);
+    const nearestLastSegment = findClosestName(
+      lastSegmentOf(missingPath),
+      new Set(candidatePaths.map(([, path]) => lastSegmentOf(path))),
+    );
+    const texts = candidatePaths.flatMap(([text, path]) => (lastSegmentOf(path) === nearestLastSegment ? [text] : []));
+    return findClosestName(formatFieldPath(missingPath), texts) ?? texts.toSorted((a, b) => a.length - b.length)[0];
   }
 }

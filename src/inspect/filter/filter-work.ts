@@ -5,12 +5,12 @@ import { serveWork } from '../../world/work-thread.ts';
 import type { FilterOutcome, FilterWork } from './found-filter.ts';
 
 /** The kind of these messages to a worker thread. */
-export const FILTER_WORK = 'filterWork';
+export const FILTER_WORK_MESSAGE_KIND = 'filterWork';
 
 export function serveFilterWork(port: Port): void {
-  serveWork(port, FILTER_WORK, async (work: FilterWork, { given }): Promise<FilterOutcome> => {
+  serveWork(port, FILTER_WORK_MESSAGE_KIND, async (work: FilterWork, { given: inputBuffers }): Promise<FilterOutcome> => {
     try {
-      return (await import('./found-filter.ts')).doFilterWork(work, given);
+      return (await import('./found-filter.ts')).doFilterWork(work, inputBuffers);
     } catch (failure) {
       return failure instanceof Refusal ? { refusal: failure.message } : { failure };
     }

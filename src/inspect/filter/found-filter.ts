@@ -1,17 +1,24 @@
 /** Applies filters to records that the broker has read, as far as it can decode them. */
-import { contentBytesOf } from '../messages/answer-memory.ts';
-import type { Found } from '../messages/records.ts';
+import { measureContentBytes } from '../messages/answer-memory.ts';
+import type { RecordEntry } from '../messages/records.ts';
 import { numberInHeader } from '../../registry/records/plain/known-headers.ts';
-import { shown } from '../shown.ts';
+import { toRedactedJson } from '../shown.ts';
 import { type DecodedRecord, decodeRecord } from '../../wire/decoded-record.ts';
 import type { KafkaRecord, RecordHeader } from '../../wire/record.ts';
 import { Refusal } from '../../wire/refusal.ts';
 import type { WorkThread } from '../../world/work-thread.ts';
 import { InvalidExpression } from './expression.ts';
-import type { FieldCensus, MissingField } from './field-paths.ts';
-import { censusOf, type Filtered, filterOf, type Filters, hasFilter, readsPart } from './message-filter.ts';
+import type { MissingFieldTracker, MissingField } from './field-paths.ts';
+import {
+  createMissingFieldTracker,
+  type FilterableMessage,
+  createMessagePredicate,
+  type Filters,
+  hasFilter,
+  filtersReadPart,
+} from './message-filter.ts';
 
-export interface Choice extends Filters {
+export interface RecordFilterOptions extends Filters {
   readonly topic: string;
   readonly undecided?: 'include' | undefined;
   /** The parts whose format only the client knows, separated by a comma. */
@@ -20,88 +27,98 @@ export interface Choice extends Filters {
 
 /** The key, the value and the values of the headers travel beside the work, in this order. */
 export interface FilterWork extends Pick<KafkaRecord, 'offset' | 'timestamp'> {
-  readonly choice: Choice;
+  readonly filterOptions: RecordFilterOptions;
   readonly partition: number;
   readonly headerKeys: readonly string[];
 }
 
-interface Examined {
+interface FilterMatchResult {
   readonly matches: boolean;
   readonly missingFields: readonly MissingField[] | undefined;
 }
 
 /** An error loses its class on the way from the thread. */
-export type FilterOutcome = Examined | { readonly refusal: string } | { readonly failure: unknown };
+export type FilterOutcome = FilterMatchResult | { readonly refusal: string } | { readonly failure: unknown };
 
 export type FilterThread = WorkThread<FilterWork, FilterOutcome>;
 
-type Placed = Pick<Found, 'partition' | 'record'>;
+type PartitionRecord = Pick<RecordEntry, 'partition' | 'record'>;
 
 /** Filters take some milliseconds for a record of this size. */
-const LARGE_BYTES = 128 * 1024;
+const LARGE_RECORD_BYTES = 128 * 1024;
 
-interface Chooser {
+interface RecordFilter {
   /** The result is a promise only for a large record, which the thread examines. */
-  readonly matches: (found: Placed) => boolean | Promise<boolean>;
+  readonly matches: (entry: PartitionRecord) => boolean | Promise<boolean>;
   /** Knows which fields of the expression none of the compared records has. */
-  readonly census: FieldCensus | undefined;
+  readonly fieldTracker: MissingFieldTracker | undefined;
 }
 
 /** Returns undefined if there is no filter. */
-export function chosenBy(choice: Choice, thread?: FilterThread): Chooser | undefined {
-  if (!hasFilter(choice)) return undefined;
-  const { matches, census } = matcherOf(choice);
-  if (thread === undefined) return { matches, census };
-  const matchesLater = async (found: Placed): Promise<boolean> => {
-    const examined = await examinedIn(thread, choice, found);
-    census?.include(examined.missingFields);
-    return examined.matches;
+export function createRecordFilter(filterOptions: RecordFilterOptions, thread?: FilterThread): RecordFilter | undefined {
+  if (!hasFilter(filterOptions)) return undefined;
+  const { matches, census: fieldTracker } = createMatcher(filterOptions);
+  if (thread === undefined) return { matches, fieldTracker };
+  const matchesInWorker = async (entry: PartitionRecord): Promise<boolean> => {
+    const result = await runFilterInWorker(thread, filterOptions, entry);
+    fieldTracker?.merge(result.missingFields);
+    return result.matches;
   };
-  return { matches: (found) => (contentBytesOf(found.record) < LARGE_BYTES ? matches(found) : matchesLater(found)), census };
+  return {
+    matches: (entry) => (measureContentBytes(entry.record) < LARGE_RECORD_BYTES ? matches(entry) : matchesInWorker(entry)),
+    fieldTracker,
+  };
 }
 
-async function examinedIn(thread: FilterThread, choice: Choice, { partition, record }: Placed): Promise<Examined> {
+async function runFilterInWorker(
+  thread: FilterThread,
+  filterOptions: RecordFilterOptions,
+  { partition, record }: PartitionRecord,
+): Promise<FilterMatchResult> {
   const { offset, timestamp, key, value, headers } = record;
-  const work = { choice, partition, offset, timestamp, headerKeys: headers.map((one) => one.key) };
-  const done = await thread.doWithBytes(work, [key, value, ...headers.map((one) => one.value)]);
-  if (done === undefined)
+  const work = { filterOptions, partition, offset, timestamp, headerKeys: headers.map((header) => header.key) };
+  const workerResponse = await thread.doWithBytes(work, [key, value, ...headers.map((header) => header.value)]);
+  if (workerResponse === undefined)
     throw new Refusal('unavailable', `the thread that filters large records has ended: ${thread.endReason}; try again`);
-  if ('refusal' in done.result) throw new Refusal('invalid', done.result.refusal);
-  if ('failure' in done.result) throw done.result.failure as Error;
-  return done.result;
+  if ('refusal' in workerResponse.result) throw new Refusal('invalid', workerResponse.result.refusal);
+  if ('failure' in workerResponse.result) throw workerResponse.result.failure as Error;
+  return workerResponse.result;
 }
 
-export function doFilterWork(work: FilterWork, bytes: readonly (Buffer | null)[]): Examined {
-  const { choice, partition, offset, timestamp, headerKeys } = work;
+export function doFilterWork(work: FilterWork, bytes: readonly (Buffer | null)[]): FilterMatchResult {
+  const { filterOptions, partition, offset, timestamp, headerKeys } = work;
   const [key = null, value = null, ...values] = bytes;
   const headers = headerKeys.map((name, index) => ({ key: name, value: values[index] ?? null }));
-  const { matches, census } = matcherOf(choice);
-  return { matches: matches({ partition, record: { offset, timestamp, key, value, headers } }), missingFields: census?.missing };
+  const { matches, census: fieldTracker } = createMatcher(filterOptions);
+  return {
+    matches: matches({ partition, record: { offset, timestamp, key, value, headers } }),
+    missingFields: fieldTracker?.missingFields,
+  };
 }
 
-function matcherOf(choice: Choice) {
-  const { topic, key, exactKey, value, header } = choice;
-  const census = refusingInvalid(() => censusOf(choice));
-  const ofAll = filterOf(choice, census);
-  const ofKey = filterOf({ key, exactKey, header });
-  const ofValue = filterOf({ value, header });
-  const ofHeaders = filterOf({ header });
-  const mayMatch = ({ record }: Placed, text: DecodedText): boolean => {
-    if (!isEncoded(record, 'key', choice)) return ofKey(text);
-    return isEncoded(record, 'value', choice) ? ofHeaders(text) : ofValue(text);
+function createMatcher(filterOptions: RecordFilterOptions) {
+  const { topic, key, exactKey, value, header } = filterOptions;
+  const fieldTracker = translateExpressionErrors(() => createMissingFieldTracker(filterOptions));
+  const matchesAllFilters = createMessagePredicate(filterOptions, fieldTracker);
+  const matchesKeyAndHeaders = createMessagePredicate({ key, exactKey, header });
+  const matchesValueAndHeaders = createMessagePredicate({ value, header });
+  const matchesHeaders = createMessagePredicate({ header });
+  const mayMatch = ({ record }: PartitionRecord, text: DecodedText): boolean => {
+    if (!isEncoded(record, 'key', filterOptions)) return matchesKeyAndHeaders(text);
+    return isEncoded(record, 'value', filterOptions) ? matchesHeaders(text) : matchesValueAndHeaders(text);
   };
-  const matches = (found: Placed): boolean => {
-    const text = new DecodedText(topic, found);
-    if (!undecidedIn(found.record, choice)) return refusingInvalid(() => ofAll(text));
-    if (mayMatch(found, text)) return true;
+  const matches = (entry: PartitionRecord): boolean => {
+    const text = new DecodedText(topic, entry);
+    if (!needsClientSideFiltering(entry.record, filterOptions)) return translateExpressionErrors(() => matchesAllFilters(text));
+    if (mayMatch(entry, text)) return true;
     // The client does not get this record, so it may have any field.
-    census?.include([]);
+    fieldTracker?.merge([]);
     return false;
   };
-  return { matches, census };
+  return { matches, census: fieldTracker };
 }
 
-function refusingInvalid<T>(run: () => T): T {
+function translateExpressionErrors<T>(run: () => T): T {
   try {
     return run();
   } catch (error) {
@@ -111,70 +128,71 @@ function refusingInvalid<T>(run: () => T): T {
 }
 
 /** Whether the filters need a key or value that only a client with its schema or format can decode. */
-export const undecidedIn = (record: Encoded, choice: Choice): boolean =>
-  choice.undecided !== undefined && PARTS.some((part) => readsPart(choice, part) && isEncoded(record, part, choice));
+export const needsClientSideFiltering = (record: RecordContent, filterOptions: RecordFilterOptions): boolean =>
+  filterOptions.undecided !== undefined &&
+  RECORD_PARTS.some((part) => filtersReadPart(filterOptions, part) && isEncoded(record, part, filterOptions));
 
-const PARTS = ['key', 'value'] as const;
+const RECORD_PARTS = ['key', 'value'] as const;
 
-type Encoded = Pick<KafkaRecord, 'key' | 'value' | 'headers'>;
+type RecordContent = Pick<KafkaRecord, 'key' | 'value' | 'headers'>;
 
 /** Serializers with a schema registry write a zero byte and the schema's id before the data, or name the schema in a header. */
-function isEncoded(record: Encoded, part: 'key' | 'value', { encoded }: Choice): boolean {
+function isEncoded(record: RecordContent, part: 'key' | 'value', { encoded: clientDecodedParts }: RecordFilterOptions): boolean {
   const { [part]: bytes, headers } = record;
   if (bytes === null) return false;
-  if (encoded?.includes(part) === true) return true;
+  if (clientDecodedParts?.includes(part) === true) return true;
   const hasId = bytes.length > 5 && bytes[0] === 0 && bytes.readInt32BE(1) > 0;
   return hasId || headers.some(({ key }) => key === `__${part}_schema_id`);
 }
 
-const textOf = (bytes: Buffer | null): string | null => bytes && bytes.toString();
+const decodeUtf8 = (bytes: Buffer | null): string | null => bytes && bytes.toString();
 
 /** Decodes only what a filter reads. */
-class DecodedText implements Filtered {
+class DecodedText implements FilterableMessage {
   readonly #topic: string;
-  readonly #found: Placed;
+  readonly #entry: PartitionRecord;
   #decoded: DecodedRecord | undefined;
   #isDecoded = false;
 
-  constructor(topic: string, found: Placed) {
+  constructor(topic: string, entry: PartitionRecord) {
     this.#topic = topic;
-    this.#found = found;
+    this.#entry = entry;
   }
 
   get partition(): number {
-    return this.#found.partition;
+    return this.#entry.partition;
   }
 
   get offset(): number {
-    return this.#found.record.offset;
+    return this.#entry.record.offset;
   }
 
   get timestamp(): number {
-    return this.#found.record.timestamp;
+    return this.#entry.record.timestamp;
   }
 
   get key(): string | null {
-    return this.#textOf('key');
+    return this.#decodePart('key');
   }
 
   get value(): string | null {
-    return this.#textOf('value');
+    return this.#decodePart('value');
   }
 
-  get headers(): Filtered['headers'] {
-    return this.#found.record.headers.map(({ key, value }: RecordHeader) => ({
+  get headers(): FilterableMessage['headers'] {
+    return this.#entry.record.headers.map(({ key, value }: RecordHeader) => ({
       key,
       value: value && (numberInHeader(key, value) ?? value.toString()),
     }));
   }
 
   /** The records of internal topics are shown decoded. */
-  #textOf(part: 'key' | 'value'): string | null {
-    const { record } = this.#found;
+  #decodePart(part: 'key' | 'value'): string | null {
+    const { record } = this.#entry;
     if (!this.#isDecoded) this.#decoded = decodeRecord(this.#topic, false, record);
     this.#isDecoded = true;
     const decoded = this.#decoded?.[part];
-    if (decoded === undefined) return textOf(record[part]);
-    return JSON.stringify((shown('fetch', { decoded }) as { readonly decoded: unknown }).decoded);
+    if (decoded === undefined) return decodeUtf8(record[part]);
+    return JSON.stringify((toRedactedJson('fetch', { decoded }) as { readonly decoded: unknown }).decoded);
   }
 }

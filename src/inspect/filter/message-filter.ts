@@ -3,8 +3,8 @@
  * can decode.
  */
 import { replaceLongIntegers } from '../../registry/formats/json-text.ts';
-import { expression, numberOf } from './expression.ts';
-import { FieldCensus, type FieldPath, type Fields, type NamesOfParts } from './field-paths.ts';
+import { compileExpression, parseExactNumber } from './expression.ts';
+import { MissingFieldTracker, type FieldPath, type MessageFields, type JsonNamesByRecordPart } from './field-paths.ts';
 
 export interface Filters {
   /** Text in the key, ignoring case. */
@@ -18,87 +18,95 @@ export interface Filters {
 }
 
 /** A message as decoded text. */
-export interface Filtered {
+export interface FilterableMessage {
   readonly partition: number;
   readonly offset: number;
   readonly timestamp: number;
   readonly key: string | null;
   readonly value: string | null;
   readonly headers: readonly { readonly key: string; readonly value: string | null }[];
-  readonly jsonNames?: NamesOfParts | undefined;
+  readonly jsonNames?: JsonNamesByRecordPart | undefined;
 }
 
-export const hasFilter = ({ key, exactKey, value, header, where }: Filters): boolean =>
-  (key ?? exactKey ?? value ?? header ?? where) !== undefined;
+export const hasFilter = ({ key, exactKey, value, header, where: filterExpression }: Filters): boolean =>
+  (key ?? exactKey ?? value ?? header ?? filterExpression) !== undefined;
 
 /** False if no filter reads this part. An expression can read only a part that it names. */
-export function readsPart({ key, exactKey, value, where }: Filters, part: 'key' | 'value'): boolean {
-  const compared = part === 'key' ? (key ?? exactKey) : value;
-  return compared !== undefined || where?.includes(part) === true;
+export function filtersReadPart({ key, exactKey, value, where: filterExpression }: Filters, part: 'key' | 'value'): boolean {
+  const searchText = part === 'key' ? (key ?? exactKey) : value;
+  return searchText !== undefined || filterExpression?.includes(part) === true;
 }
 
-/** Throws an `InvalidExpression` if `where` is not valid. `census` sees each message, whether it matches or not. */
-export function filterOf({ key, exactKey, value, header, where }: Filters, census?: FieldCensus): (message: Filtered) => boolean {
-  const tests: ((message: Filtered) => boolean)[] = [];
-  if (exactKey !== undefined) tests.push((message) => message.key === exactKey);
-  if (key !== undefined) tests.push(having(key, (message) => message.key));
-  if (value !== undefined) tests.push(having(value, (message) => message.value));
+/** Throws an `InvalidExpression` if `where` is not valid. `fieldTracker` sees each message, whether it matches or not. */
+export function createMessagePredicate(
+  { key, exactKey, value, header, where: filterExpression }: Filters,
+  fieldTracker?: MissingFieldTracker,
+): (message: FilterableMessage) => boolean {
+  const predicates: ((message: FilterableMessage) => boolean)[] = [];
+  if (exactKey !== undefined) predicates.push((message) => message.key === exactKey);
+  if (key !== undefined) predicates.push(createSubstringPredicate(key, (message) => message.key));
+  if (value !== undefined) predicates.push(createSubstringPredicate(value, (message) => message.value));
   if (header !== undefined) {
-    const has = includes(header);
-    tests.push(({ headers }) => headers.some((one) => has(one.key) || has(one.value)));
+    const containsText = createSubstringMatcher(header);
+    predicates.push(({ headers }) =>
+      headers.some((recordHeader) => containsText(recordHeader.key) || containsText(recordHeader.value)),
+    );
   }
-  if (where === undefined) return (message) => tests.every((test) => test(message));
-  const { matches } = expression(where);
+  if (filterExpression === undefined) return (message) => predicates.every((predicate) => predicate(message));
+  const { matches } = compileExpression(filterExpression);
   return (message) => {
-    const fields = fieldsOf(message);
-    census?.note(fields);
-    return tests.every((test) => test(message)) && matches(fields);
+    const fields = toMessageFields(message);
+    fieldTracker?.observe(fields);
+    return predicates.every((predicate) => predicate(message)) && matches(fields);
   };
 }
 
 /** Throws an `InvalidExpression` if the source is not valid. */
-export const pathsIn = (source: string): readonly FieldPath[] => expression(source).paths;
+export const extractFieldPaths = (source: string): readonly FieldPath[] => compileExpression(source).paths;
 
 /** For the fields of the expression, if there is one. */
-export const censusOf = ({ where }: Filters): FieldCensus | undefined =>
-  where === undefined ? undefined : new FieldCensus(pathsIn(where));
+export const createMissingFieldTracker = ({ where: filterExpression }: Filters): MissingFieldTracker | undefined =>
+  filterExpression === undefined ? undefined : new MissingFieldTracker(extractFieldPaths(filterExpression));
 
-export const fieldsOf = (message: Filtered): Fields => new DecodedFields(message);
+export const toMessageFields = (message: FilterableMessage): MessageFields => new DecodedFields(message);
 
-function having(part: string, textOf: (message: Filtered) => string | null): (message: Filtered) => boolean {
-  const has = includes(part);
-  return (message) => has(textOf(message));
+function createSubstringPredicate(
+  searchText: string,
+  getText: (message: FilterableMessage) => string | null,
+): (message: FilterableMessage) => boolean {
+  const containsText = createSubstringMatcher(searchText);
+  return (message) => containsText(getText(message));
 }
 
 /** JSON may escape letters, as in `M\u00fcller`. People search for the letters. */
-function includes(part: string): (text: string | null) => boolean {
-  const wanted = part.toLowerCase();
+function createSubstringMatcher(searchText: string): (text: string | null) => boolean {
+  const lowerCaseSearchText = searchText.toLowerCase();
   return (text) => {
     if (text === null) return false;
-    if (text.toLowerCase().includes(wanted)) return true;
-    return text.includes('\\u') && unescaped(text).toLowerCase().includes(wanted);
+    if (text.toLowerCase().includes(lowerCaseSearchText)) return true;
+    return text.includes('\\u') && unescapeUnicode(text).toLowerCase().includes(lowerCaseSearchText);
   };
 }
 
-const unescaped = (text: string): string =>
+const unescapeUnicode = (text: string): string =>
   text.replaceAll(/\\u([\da-f]{4})/gi, (_, digits: string) => String.fromCharCode(parseInt(digits, 16)));
 
 /** Parses only the fields that an expression reads, and each of them once. */
-class DecodedFields implements Fields {
-  readonly #message: Filtered;
+class DecodedFields implements MessageFields {
+  readonly #message: FilterableMessage;
   #key: unknown;
   #value: unknown;
 
-  constructor(message: Filtered) {
+  constructor(message: FilterableMessage) {
     this.#message = message;
   }
 
   get key(): unknown {
-    return (this.#key ??= parsed(this.#message.key));
+    return (this.#key ??= parseJsonOrText(this.#message.key));
   }
 
   get value(): unknown {
-    return (this.#value ??= parsed(this.#message.value));
+    return (this.#value ??= parseJsonOrText(this.#message.value));
   }
 
   /** If a header occurs several times, the last one counts, as in `Headers.lastHeader` of the Java client. */
@@ -118,23 +126,23 @@ class DecodedFields implements Fields {
     return this.#message.timestamp;
   }
 
-  get jsonNames(): NamesOfParts | undefined {
+  get jsonNames(): JsonNamesByRecordPart | undefined {
     return this.#message.jsonNames;
   }
 }
 
-const LONG_INTEGER = /\d{16}/;
+const LONG_INTEGER_PATTERN = /\d{16}/;
 /** Marks the integers in JSON that exceed the precision of a JavaScript number. */
-const MARK = '\u0000';
+const LONG_INTEGER_MARKER = '\u0000';
 
 /** Returns objects, lists and quoted texts as values, and anything else as text. */
-function parsed(text: string | null): unknown {
+function parseJsonOrText(text: string | null): unknown {
   if (text === null || !/^\s*[[{"]/.test(text)) return text;
   try {
-    if (!LONG_INTEGER.test(text)) return JSON.parse(text);
-    const marked = replaceLongIntegers(text, (digits) => `"\\u0000${digits}"`);
-    return JSON.parse(marked, (_, value: unknown) =>
-      typeof value === 'string' && value.startsWith(MARK) ? numberOf(value.slice(1)) : value,
+    if (!LONG_INTEGER_PATTERN.test(text)) return JSON.parse(text);
+    const markedJson = replaceLongIntegers(text, (digits) => `"\\u0000${digits}"`);
+    return JSON.parse(markedJson, (_, value: unknown) =>
+      typeof value === 'string' && value.startsWith(LONG_INTEGER_MARKER) ? parseExactNumber(value.slice(1)) : value,
     );
   } catch {
     return text;

@@ -16,26 +16,30 @@ const MAX_JSON_LENGTH = Math.min(HEAP_BYTES / 12, constants.MAX_STRING_LENGTH - 
 export const MAX_PAGE_BYTES = Math.min(HEAP_BYTES / 32, 256 * MIB);
 
 /** The objects of a message and of a header, without their contents. */
-const [MESSAGE_BYTES, HEADER_BYTES] = [600, 300];
+const [MESSAGE_OVERHEAD_BYTES, HEADER_OVERHEAD_BYTES] = [600, 300];
 /** Objects that a schema decodes are several times as large as their bytes. */
-const DECODED_FACTOR = 4;
+const DECODED_SIZE_FACTOR = 4;
 
-export function contentBytesOf({ key, value, headers }: KafkaRecord): number {
+export function measureContentBytes({ key, value, headers }: KafkaRecord): number {
   let bytes = (key?.length ?? 0) + (value?.length ?? 0);
   for (const header of headers) bytes += header.key.length + (header.value?.length ?? 0);
   return bytes;
 }
 
 /** Estimates the memory of a record as a message, which has its contents both as text and as bytes. */
-export function memoryOf(record: KafkaRecord, isDecoded = false): number {
-  return MESSAGE_BYTES + HEADER_BYTES * record.headers.length + 2 * contentBytesOf(record) * (isDecoded ? DECODED_FACTOR : 1);
+export function estimateMessageMemory(record: KafkaRecord, isDecoded = false): number {
+  return (
+    MESSAGE_OVERHEAD_BYTES +
+    HEADER_OVERHEAD_BYTES * record.headers.length +
+    2 * measureContentBytes(record) * (isDecoded ? DECODED_SIZE_FACTOR : 1)
+  );
 }
 
 /** The memory of all lists that are being read. All brokers of a process share its heap. */
 let bytesOfAllLists = 0;
 
 /** Counts the memory of one list of messages while it is read. */
-export class ListMemory {
+export class MessageListMemoryTracker {
   readonly #topic: string;
   #bytes = 0;
 
@@ -48,7 +52,7 @@ export class ListMemory {
     this.#bytes += bytes;
     bytesOfAllLists += bytes;
     if (bytesOfAllLists > MAX_LIST_BYTES)
-      throw tooLarge(
+      throw createTooLargeError(
         this.#topic,
         `${Math.floor(MAX_LIST_BYTES / MIB)} MiB of memory, the limit for messages that are read at once`,
       );
@@ -67,11 +71,11 @@ export function checkJsonLength(topic: string, messages: readonly unknown[]): vo
   for (const message of messages) {
     length += JSON.stringify(message).length + 1;
     if (length > MAX_JSON_LENGTH)
-      throw tooLarge(topic, `${Math.floor(MAX_JSON_LENGTH / MIB)} MiB as JSON, the limit for one response`);
+      throw createTooLargeError(topic, `${Math.floor(MAX_JSON_LENGTH / MIB)} MiB as JSON, the limit for one response`);
   }
 }
 
-function tooLarge(topic: string, limit: string): Refusal {
+function createTooLargeError(topic: string, limit: string): Refusal {
   return new Refusal(
     'conflict',
     `the messages of ${topic} need more than ${limit}; read them in parts with partition, from and limit, ` +

@@ -5,8 +5,16 @@
  */
 import { Refusal } from '../../wire/refusal.ts';
 import type { Pace } from '../../world/slices.ts';
-import { contentBytesOf, MAX_PAGE_BYTES } from './answer-memory.ts';
-import { endOf, type Found, type Isolation, keepOffsetOrder, newestIn, type ReadablePartition, recordsIn } from './records.ts';
+import { measureContentBytes, MAX_PAGE_BYTES } from './answer-memory.ts';
+import {
+  getReadableEndOffset,
+  type RecordEntry,
+  type Isolation,
+  makeTimestampsMonotonic,
+  readNewestRecords,
+  type ReadablePartition,
+  readRecords,
+} from './records.ts';
 
 export interface PageOptions {
   readonly partitions: readonly ReadablePartition[];
@@ -14,30 +22,30 @@ export interface PageOptions {
   readonly isNewestFirst: boolean;
   /** Reads backward in the reverse of the forward order, for a caller that returns the page with the newest message last. */
   readonly mirrorsForward?: boolean;
-  readonly from?: ((partition: ReadablePartition) => Promise<number>) | undefined;
+  readonly getStartOffset?: ((partition: ReadablePartition) => Promise<number>) | undefined;
   /** The cursor that the previous page returned. */
-  readonly next?: string | undefined;
+  readonly cursor?: string | undefined;
   readonly limit: number;
   /** Ends the page after this number of bytes in keys and values. MAX_PAGE_BYTES always applies, and includes headers. */
   readonly maxBytes?: number | undefined;
   readonly isolation: Isolation;
   /** Undefined: all messages match. */
-  readonly matches?: ((found: Found) => boolean | Promise<boolean>) | undefined;
-  readonly pace: Pace;
+  readonly matches?: ((entry: RecordEntry) => boolean | Promise<boolean>) | undefined;
+  readonly pacer: Pace;
 }
 
-export interface Page {
-  readonly found: readonly Found[];
+export interface RecordPage {
+  readonly records: readonly RecordEntry[];
   /** The cursor for the next page; undefined if there are no more messages. */
   readonly next: string | undefined;
   readonly searched: number;
 }
 
 /** A record that was read. Only matching records are kept, because the others would keep their batches in memory. */
-interface Examined {
+interface ScannedRecord {
   readonly offset: number;
   timeMs: number;
-  readonly found: Found | undefined;
+  readonly match: RecordEntry | undefined;
 }
 
 /** The next records of one partition, and the offset after them. */
@@ -46,121 +54,149 @@ interface PartitionReader {
   offset: number;
   /** The offset after the last record to read forward. */
   readonly end: number;
-  ahead: readonly Examined[];
-  /** The index in `ahead` of the next record. */
+  readAhead: readonly ScannedRecord[];
+  /** The index in `readAhead` of the next record. */
   index: number;
   /** Number of records to read next. */
-  size: number;
-  isOver: boolean;
+  batchSize: number;
+  isExhausted: boolean;
 }
 
-const MOST_SEARCHED = 50_000;
+const MAX_SEARCHED_RECORDS = 50_000;
 /** Number of records that are read at once from a partition. It grows while few records match. */
-const [AT_ONCE, MOST_AT_ONCE] = [500, 4000];
+const [INITIAL_BATCH_SIZE, MAX_BATCH_SIZE] = [500, 4000];
 
-export async function pageOf(o: PageOptions): Promise<Page> {
-  const { isNewestFirst, mirrorsForward = false, limit, isolation, matches, maxBytes = Number.POSITIVE_INFINITY, pace } = o;
-  const places = o.next === undefined ? undefined : placesIn(o.next);
-  const mostAtOnce = Math.max(1, Math.ceil(MOST_SEARCHED / Math.max(1, o.partitions.length)));
-  const unfilteredSize = mirrorsForward ? limit : Math.min(limit, AT_ONCE);
-  const firstSize = Math.min(matches === undefined ? unfilteredSize : AT_ONCE, mostAtOnce);
-  const open = async (partition: ReadablePartition): Promise<PartitionReader> => {
-    const place = places?.get(partition.index);
-    const end = place?.end ?? endOf(partition, isolation);
-    const offset = place?.offset ?? (isNewestFirst ? end : ((await o.from?.(partition)) ?? 0));
-    return { partition, offset, end, ahead: [], index: 0, size: firstSize, isOver: false };
+export async function readRecordPage(options: PageOptions): Promise<RecordPage> {
+  const {
+    isNewestFirst,
+    mirrorsForward = false,
+    limit,
+    isolation,
+    matches,
+    maxBytes = Number.POSITIVE_INFINITY,
+    pacer,
+  } = options;
+  const cursorByPartition = options.cursor === undefined ? undefined : parseCursor(options.cursor);
+  const maxBatchSizePerPartition = Math.max(1, Math.ceil(MAX_SEARCHED_RECORDS / Math.max(1, options.partitions.length)));
+  const unfilteredSize = mirrorsForward ? limit : Math.min(limit, INITIAL_BATCH_SIZE);
+  const firstSize = Math.min(matches === undefined ? unfilteredSize : INITIAL_BATCH_SIZE, maxBatchSizePerPartition);
+  const openReader = async (partition: ReadablePartition): Promise<PartitionReader> => {
+    const cursor = cursorByPartition?.get(partition.index);
+    const end = cursor?.end ?? getReadableEndOffset(partition, isolation);
+    const offset = cursor?.offset ?? (isNewestFirst ? end : ((await options.getStartOffset?.(partition)) ?? 0));
+    return { partition, offset, end, readAhead: [], index: 0, batchSize: firstSize, isExhausted: false };
   };
   // A cursor leaves out the partitions that have no more messages.
-  const remaining = o.partitions.filter(({ index }) => places?.has(index) ?? true);
-  const readers = await Promise.all(remaining.map(open));
-  const aheadBytes = Math.ceil(MAX_PAGE_BYTES / Math.max(1, readers.length));
-  const examined = (found: Found): Examined | Promise<Examined> => {
-    const isMatch = matches?.(found) ?? true;
-    return isMatch instanceof Promise ? isMatch.then((later) => examinedAs(found, later)) : examinedAs(found, isMatch);
+  const remainingPartitions = options.partitions.filter(({ index }) => cursorByPartition?.has(index) ?? true);
+  const readers = await Promise.all(remainingPartitions.map(openReader));
+  const maxReadAheadBytes = Math.ceil(MAX_PAGE_BYTES / Math.max(1, readers.length));
+  const scanRecord = (entry: RecordEntry): ScannedRecord | Promise<ScannedRecord> => {
+    const isMatch = matches?.(entry) ?? true;
+    return isMatch instanceof Promise
+      ? isMatch.then((isResolvedMatch) => toScannedRecord(entry, isResolvedMatch))
+      : toScannedRecord(entry, isMatch);
   };
-  const nextOf = async ({ partition, offset, end, size }: PartitionReader): Promise<readonly Examined[]> => {
+  const readNextBatch = async ({ partition, offset, end, batchSize }: PartitionReader): Promise<readonly ScannedRecord[]> => {
     if (isNewestFirst) {
-      const newest = await newestIn(partition, { to: offset, limit: size, maxBytes: aheadBytes }, isolation, pace, examined);
-      if (mirrorsForward) keepOffsetOrder(newest);
-      return newest.toReversed();
+      const newestRecords = await readNewestRecords(
+        partition,
+        { to: offset, limit: batchSize, maxBytes: maxReadAheadBytes },
+        isolation,
+        pacer,
+        scanRecord,
+      );
+      if (mirrorsForward) makeTimestampsMonotonic(newestRecords);
+      return newestRecords.toReversed();
     }
-    const records: Examined[] = [];
+    const records: ScannedRecord[] = [];
     const range = { from: offset, to: end };
     let readBytes = 0;
-    for await (const one of recordsIn(partition, range, isolation, pace)) {
-      readBytes += contentBytesOf(one.record);
-      const next = examined(one);
-      if (records.push(next instanceof Promise ? await next : next) >= size || readBytes >= aheadBytes) break;
+    for await (const entry of readRecords(partition, range, isolation, pacer)) {
+      readBytes += measureContentBytes(entry.record);
+      const scanResult = scanRecord(entry);
+      if (
+        records.push(scanResult instanceof Promise ? await scanResult : scanResult) >= batchSize ||
+        readBytes >= maxReadAheadBytes
+      )
+        break;
     }
     return records;
   };
   const refill = async (reader: PartitionReader): Promise<void> => {
-    reader.ahead = await nextOf(reader);
+    reader.readAhead = await readNextBatch(reader);
     reader.index = 0;
-    reader.isOver = reader.ahead.length === 0;
-    const matching = reader.ahead.reduce((sum, one) => sum + (one.found === undefined ? 0 : 1), 0);
-    const size = matching * 8 < reader.size ? Math.min(reader.size * 2, MOST_AT_ONCE, mostAtOnce) : firstSize;
+    reader.isExhausted = reader.readAhead.length === 0;
+    const matchCount = reader.readAhead.reduce((sum, scannedRecord) => sum + (scannedRecord.match === undefined ? 0 : 1), 0);
+    const size =
+      matchCount * 8 < reader.batchSize ? Math.min(reader.batchSize * 2, MAX_BATCH_SIZE, maxBatchSizePerPartition) : firstSize;
     // If the records were too large to keep them all, reading backward would read most of them again.
-    reader.size = Math.min(size, 2 * reader.ahead.length);
+    reader.batchSize = Math.min(size, 2 * reader.readAhead.length);
   };
-  const found: Found[] = [];
-  let searched = 0;
+  const matchedRecords: RecordEntry[] = [];
+  let searchedCount = 0;
   let bytes = 0;
   let contentBytes = 0;
   await Promise.all(readers.map(refill));
-  const byPrecedence = mirrorsForward ? readers.toReversed() : readers;
-  while (found.length < limit && searched < MOST_SEARCHED && bytes < maxBytes && contentBytes < MAX_PAGE_BYTES) {
-    const reader = nextReader(byPrecedence, isNewestFirst);
-    const one = reader?.ahead[reader.index];
-    if (reader === undefined || one === undefined) break;
+  const readersInTieBreakOrder = mirrorsForward ? readers.toReversed() : readers;
+  while (
+    matchedRecords.length < limit &&
+    searchedCount < MAX_SEARCHED_RECORDS &&
+    bytes < maxBytes &&
+    contentBytes < MAX_PAGE_BYTES
+  ) {
+    const reader = selectNextReader(readersInTieBreakOrder, isNewestFirst);
+    const scannedRecord = reader?.readAhead[reader.index];
+    if (reader === undefined || scannedRecord === undefined) break;
     reader.index++;
-    reader.offset = isNewestFirst ? one.offset : one.offset + 1;
-    searched++;
-    if (one.found !== undefined) {
-      found.push(one.found);
-      contentBytes += contentBytesOf(one.found.record);
-      bytes += (one.found.record.key?.length ?? 0) + (one.found.record.value?.length ?? 0);
+    reader.offset = isNewestFirst ? scannedRecord.offset : scannedRecord.offset + 1;
+    searchedCount++;
+    if (scannedRecord.match !== undefined) {
+      matchedRecords.push(scannedRecord.match);
+      contentBytes += measureContentBytes(scannedRecord.match.record);
+      bytes += (scannedRecord.match.record.key?.length ?? 0) + (scannedRecord.match.record.value?.length ?? 0);
     }
-    if (reader.index === reader.ahead.length && found.length < limit) await refill(reader);
+    if (reader.index === reader.readAhead.length && matchedRecords.length < limit) await refill(reader);
   }
-  const left = readers.filter(
-    ({ isOver, offset, end, partition }) => !isOver && (isNewestFirst ? offset > partition.log.logStartOffset : offset < end),
+  const unfinishedReaders = readers.filter(
+    ({ isExhausted, offset, end, partition }) =>
+      !isExhausted && (isNewestFirst ? offset > partition.log.logStartOffset : offset < end),
   );
-  const next = left
+  const nextCursor = unfinishedReaders
     .map(({ partition, offset, end }) => `${partition.index}.${offset}${isNewestFirst ? '' : `.${end}`}`)
     .join('_');
-  return { found, next: left.length === 0 ? undefined : next, searched };
+  return { records: matchedRecords, next: unfinishedReaders.length === 0 ? undefined : nextCursor, searched: searchedCount };
 }
 
-function examinedAs(found: Found, isMatch: boolean): Examined {
-  const { offset, timestamp } = found.record;
-  return { offset, timeMs: timestamp, found: isMatch ? found : undefined };
+function toScannedRecord(entry: RecordEntry, isMatch: boolean): ScannedRecord {
+  const { offset, timestamp } = entry.record;
+  return { offset, timeMs: timestamp, match: isMatch ? entry : undefined };
 }
 
 /** The reader whose next record comes first by timestamp. */
-function nextReader(readers: readonly PartitionReader[], isNewestFirst: boolean): PartitionReader | undefined {
-  let chosen: PartitionReader | undefined;
-  let chosenMs = 0;
+function selectNextReader(readers: readonly PartitionReader[], isNewestFirst: boolean): PartitionReader | undefined {
+  let bestReader: PartitionReader | undefined;
+  let bestTimeMs = 0;
   for (const reader of readers) {
-    const timeMs = reader.ahead[reader.index]?.timeMs;
-    if (timeMs === undefined || (chosen !== undefined && (isNewestFirst ? timeMs <= chosenMs : timeMs >= chosenMs))) continue;
-    chosen = reader;
-    chosenMs = timeMs;
+    const timeMs = reader.readAhead[reader.index]?.timeMs;
+    if (timeMs === undefined || (bestReader !== undefined && (isNewestFirst ? timeMs <= bestTimeMs : timeMs >= bestTimeMs)))
+      continue;
+    bestReader = reader;
+    bestTimeMs = timeMs;
   }
-  return chosen;
+  return bestReader;
 }
 
-interface Place {
+interface PartitionCursor {
   readonly offset: number;
   readonly end: number | undefined;
 }
 
 /** Parses a cursor: the partition, the next offset and, when reading forward, the end offset. */
-function placesIn(next: string): ReadonlyMap<number, Place> {
-  if (!/^\d+(\.\d+){1,2}(_\d+(\.\d+){1,2})*$/.test(next))
-    throw new Refusal('invalid', `next takes the value of "next" in the previous page, not ${JSON.stringify(next)}`);
+function parseCursor(cursor: string): ReadonlyMap<number, PartitionCursor> {
+  if (!/^\d+(\.\d+){1,2}(_\d+(\.\d+){1,2})*$/.test(cursor))
+    throw new Refusal('invalid', `next takes the value of "next" in the previous page, not ${JSON.stringify(cursor)}`);
   return new Map(
-    next.split('_').map((entry) => {
+    cursor.split('_').map((entry) => {
       const [partition = 0, offset = 0, end] = entry.split('.').map(Number);
       return [partition, { offset, end }];
     }),

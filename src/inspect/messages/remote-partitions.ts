@@ -12,13 +12,13 @@ import { throwOnErrorCode } from '../../client/refused.ts';
 import { ErrorCode } from '../../wire/generated/errors.ts';
 import { EARLIEST_TIMESTAMP, LATEST_TIMESTAMP } from '../../wire/list-offsets-timestamp.ts';
 import type { RecordBatch } from '../../wire/record-batch.ts';
-import type { Found, ReadablePartition } from './records.ts';
+import type { RecordEntry, ReadablePartition } from './records.ts';
 import { READ_COMMITTED, READ_UNCOMMITTED } from '../../wire/special-values.ts';
 
-const MAX_BYTES = 256 * 1024;
+const FETCH_MAX_BYTES = 256 * 1024;
 
 /** What the leader of a partition has reported. */
-interface Led {
+interface LeaderPartitionState {
   readonly topic: string;
   readonly partition: number;
   readonly leader: number;
@@ -28,7 +28,7 @@ interface Led {
   readonly highWatermark: number;
 }
 
-export interface Reading {
+export interface RemoteReadOptions {
   /** Ends the reading, also in the middle of a page. */
   readonly signal: AbortSignal;
   /** Undefined: as fast as the cluster responds. */
@@ -36,140 +36,157 @@ export interface Reading {
 }
 
 /** Returns the partitions in `indexes`, or all partitions. Omits those whose leader does not respond. */
-export const remotePartitions = async (kafka: Kafka, topic: string, indexes: readonly number[] | undefined, reading: Reading) =>
-  partitionsOfLeaders(kafka, await fetchTopic(kafka, topic), indexes, reading);
+export const openRemotePartitions = async (
+  kafka: Kafka,
+  topic: string,
+  indexes: readonly number[] | undefined,
+  readOptions: RemoteReadOptions,
+) => openRemotePartitionsOfTopic(kafka, await fetchTopic(kafka, topic), indexes, readOptions);
 
-/** Like `remotePartitions`, for callers that already have the metadata. */
-export async function partitionsOfLeaders(kafka: Kafka, known: Topic, indexes: readonly number[] | undefined, reading: Reading) {
-  const wanted = known.partitions
+/** Like `openRemotePartitions`, for callers that already have the metadata. */
+export async function openRemotePartitionsOfTopic(
+  kafka: Kafka,
+  topicMetadata: Topic,
+  indexes: readonly number[] | undefined,
+  readOptions: RemoteReadOptions,
+) {
+  const requestedPartitions = topicMetadata.partitions
     .filter(({ partitionIndex }) => indexes?.includes(partitionIndex) ?? true)
-    .map(({ partitionIndex, leaderId }) => ({ topic: known.name, partition: partitionIndex, leader: leaderId }));
-  const at = (timestamp: number, end: EndOffsetKind): Promise<ReadonlyMap<string, number>> =>
-    listOffsetsFromLeaders(kafka, wanted, ({ leader }) => leader, timestamp, end);
-  const [starts, stable, ends] = await Promise.all([
-    at(EARLIEST_TIMESTAMP, 'read_uncommitted'),
-    at(LATEST_TIMESTAMP, 'read_committed'),
-    at(LATEST_TIMESTAMP, 'read_uncommitted'),
+    .map(({ partitionIndex, leaderId }) => ({ topic: topicMetadata.name, partition: partitionIndex, leader: leaderId }));
+  const fetchOffsetsAt = (timestamp: number, endOffsetKind: EndOffsetKind): Promise<ReadonlyMap<string, number>> =>
+    listOffsetsFromLeaders(kafka, requestedPartitions, ({ leader }) => leader, timestamp, endOffsetKind);
+  const [startOffsets, lastStableOffsets, highWatermarks] = await Promise.all([
+    fetchOffsetsAt(EARLIEST_TIMESTAMP, 'read_uncommitted'),
+    fetchOffsetsAt(LATEST_TIMESTAMP, 'read_committed'),
+    fetchOffsetsAt(LATEST_TIMESTAMP, 'read_uncommitted'),
   ]);
-  const leaderEpochs = (await extractPartitionLeaders(kafka, known)).map(({ epoch }) => epoch);
-  const partitions = wanted.flatMap((one): ReadablePartition[] => {
-    const [logStartOffset, lastStableOffset, highWatermark] = [starts, stable, ends].map((found) =>
-      found.get(toPartitionKey(one)),
+  const leaderEpochs = (await extractPartitionLeaders(kafka, topicMetadata)).map(({ epoch }) => epoch);
+  const partitions = requestedPartitions.flatMap((requestedPartition): ReadablePartition[] => {
+    const [logStartOffset, lastStableOffset, highWatermark] = [startOffsets, lastStableOffsets, highWatermarks].map(
+      (offsetByPartition) => offsetByPartition.get(toPartitionKey(requestedPartition)),
     );
     if (logStartOffset === undefined || lastStableOffset === undefined || highWatermark === undefined) return [];
-    const leaderEpoch = leaderEpochs[one.partition] ?? -1;
-    return [new PartitionOfLeader(kafka, { ...one, leaderEpoch, logStartOffset, lastStableOffset, highWatermark }, reading)];
+    const leaderEpoch = leaderEpochs[requestedPartition.partition] ?? -1;
+    return [
+      new RemotePartition(
+        kafka,
+        { ...requestedPartition, leaderEpoch, logStartOffset, lastStableOffset, highWatermark },
+        readOptions,
+      ),
+    ];
   });
-  return { partitions, leaderEpochs, isComplete: partitions.length === wanted.length };
+  return { partitions, leaderEpochs, isComplete: partitions.length === requestedPartitions.length };
 }
 
-class PartitionOfLeader implements ReadablePartition {
+class RemotePartition implements ReadablePartition {
   readonly index: number;
   readonly isLeader = true;
   readonly leaderId: number;
   readonly leaderEpoch: number;
   readonly #kafka: Kafka;
-  readonly #transactions = new WeakMap<RecordBatch, Found['transaction']>();
-  readonly #reading: Reading;
-  readonly #led: Led;
+  readonly #transactionStateByBatch = new WeakMap<RecordBatch, RecordEntry['transaction']>();
+  readonly #readOptions: RemoteReadOptions;
+  readonly #state: LeaderPartitionState;
 
-  constructor(kafka: Kafka, led: Led, reading: Reading) {
+  constructor(kafka: Kafka, state: LeaderPartitionState, readOptions: RemoteReadOptions) {
     this.#kafka = kafka;
-    this.#reading = reading;
-    this.#led = led;
-    this.index = led.partition;
-    this.leaderId = led.leader;
-    this.leaderEpoch = led.leaderEpoch;
+    this.#readOptions = readOptions;
+    this.#state = state;
+    this.index = state.partition;
+    this.leaderId = state.leader;
+    this.leaderEpoch = state.leaderEpoch;
   }
 
-  async endOfEpoch(leaderEpoch: number): Promise<number> {
-    const { topic, partition, leader } = this.#led;
-    const wanted = { topic, partition, leaderEpoch, currentLeaderEpoch: this.leaderEpoch };
-    const { errorCode, offset } = (await fetchEpochEndOffsets(this.#kafka, leader, [wanted]))(wanted);
-    throwOnErrorCode(`partition ${toPartitionKey(wanted)}`, 'cannot be read', errorCode);
+  async fetchEpochEndOffset(leaderEpoch: number): Promise<number> {
+    const { topic, partition, leader } = this.#state;
+    const epochQuery = { topic, partition, leaderEpoch, currentLeaderEpoch: this.leaderEpoch };
+    const { errorCode, offset } = (await fetchEpochEndOffsets(this.#kafka, leader, [epochQuery]))(epochQuery);
+    throwOnErrorCode(`partition ${toPartitionKey(epochQuery)}`, 'cannot be read', errorCode);
     return offset;
   }
 
-  readonly transactionsIn =
+  readonly createTransactionLookup =
     () =>
-    (batch: RecordBatch): Found['transaction'] =>
-      this.#transactions.get(batch);
+    (batch: RecordBatch): RecordEntry['transaction'] =>
+      this.#transactionStateByBatch.get(batch);
 
   get log(): ReadablePartition['log'] {
     return {
-      ...this.#led,
-      logEndOffset: this.#led.highWatermark,
-      readBatches: (from) => this.#batches(from),
+      ...this.#state,
+      logEndOffset: this.#state.highWatermark,
+      readBatches: (fromOffset) => this.#readBatches(fromOffset),
       offsetForTimestamp: async (timestamp) => {
-        const offset = await this.#offsetAt(timestamp);
+        const offset = await this.#fetchOffsetAt(timestamp);
         return offset < 0 ? undefined : { offset };
       },
     };
   }
 
-  async #offsetAt(timestamp: number): Promise<number> {
-    const found = await listOffsetsFromLeaders(this.#kafka, [this.#led], ({ leader }) => leader, timestamp, 'read_uncommitted');
-    return found.get(toPartitionKey(this.#led)) ?? -1;
+  async #fetchOffsetAt(timestamp: number): Promise<number> {
+    const offsetByPartition = await listOffsetsFromLeaders(
+      this.#kafka,
+      [this.#state],
+      ({ leader }) => leader,
+      timestamp,
+      'read_uncommitted',
+    );
+    return offsetByPartition.get(toPartitionKey(this.#state)) ?? -1;
   }
 
   /** Yields the batches up to the high watermark. */
-  async *#batches(from: number): AsyncGenerator<RecordBatch> {
-    let offset = from;
-    let open: ReadonlyMap<number, number> | undefined;
-    while (offset < this.#led.highWatermark) {
+  async *#readBatches(fromOffset: number): AsyncGenerator<RecordBatch> {
+    let offset = fromOffset;
+    let openTransactionStartByProducer: ReadonlyMap<number, number> | undefined;
+    while (offset < this.#state.highWatermark) {
       // Only responses to read_committed name the aborted transactions. They end at the last stable offset.
-      const isStable = offset < this.#led.lastStableOffset;
-      if (!isStable) open ??= await this.#openTransactions();
-      const {
-        errorCode,
-        batches,
-        abortedBatches: aborted,
-      } = await this.#fetch(offset, isStable ? READ_COMMITTED : READ_UNCOMMITTED);
+      const isStable = offset < this.#state.lastStableOffset;
+      if (!isStable) openTransactionStartByProducer ??= await this.#fetchOpenTransactions();
+      const { errorCode, batches, abortedBatches } = await this.#fetch(offset, isStable ? READ_COMMITTED : READ_UNCOMMITTED);
       if (errorCode === ErrorCode.OFFSET_OUT_OF_RANGE) {
         // The broker has deleted these records in the meantime.
-        const start = await this.#offsetAt(EARLIEST_TIMESTAMP);
+        const start = await this.#fetchOffsetAt(EARLIEST_TIMESTAMP);
         if (start <= offset) return;
         offset = start;
         continue;
       }
-      this.#note(batches, aborted, open);
+      this.#markTransactionStates(batches, abortedBatches, openTransactionStartByProducer);
       yield* batches;
       // Compaction may have removed the last records.
-      offset = (batches.at(-1)?.lastOffset ?? (isStable ? this.#led.lastStableOffset : this.#led.highWatermark) - 1) + 1;
+      offset = (batches.at(-1)?.lastOffset ?? (isStable ? this.#state.lastStableOffset : this.#state.highWatermark) - 1) + 1;
     }
   }
 
-  /** Notes which batches belong to aborted or open transactions. `open`: their first offsets, by producer id. */
-  #note(
+  /** Notes which batches belong to aborted or open transactions. `openTransactionStartByProducer`: their first offsets, by producer id. */
+  #markTransactionStates(
     batches: readonly RecordBatch[],
-    aborted: FetchedPartition['abortedBatches'],
-    open: ReadonlyMap<number, number> | undefined,
+    abortedBatches: FetchedPartition['abortedBatches'],
+    openTransactionStartByProducer: ReadonlyMap<number, number> | undefined,
   ): void {
     for (const batch of batches) {
       if (batch.isControl || !batch.isTransactional) continue;
-      if (aborted.has(batch)) this.#transactions.set(batch, 'aborted');
-      else if (batch.baseOffset >= (open?.get(batch.producerId) ?? Number.POSITIVE_INFINITY))
-        this.#transactions.set(batch, 'open');
+      if (abortedBatches.has(batch)) this.#transactionStateByBatch.set(batch, 'aborted');
+      else if (batch.baseOffset >= (openTransactionStartByProducer?.get(batch.producerId) ?? Number.POSITIVE_INFINITY))
+        this.#transactionStateByBatch.set(batch, 'open');
     }
   }
 
   async #fetch(fetchOffset: number, isolationLevel: number): Promise<FetchedPartition> {
-    const { topic, partition, leader } = this.#led;
-    const { signal, rate } = this.#reading;
-    const options = { isolationLevel, maxBytes: MAX_BYTES, partitionMaxBytes: MAX_BYTES, rateLimiter: rate };
+    const { topic, partition, leader } = this.#state;
+    const { signal, rate } = this.#readOptions;
+    const options = { isolationLevel, maxBytes: FETCH_MAX_BYTES, partitionMaxBytes: FETCH_MAX_BYTES, rateLimiter: rate };
     return fetchOnce(this.#kafka, leader, { topic, partition, fetchOffset }, options, signal);
   }
 
   /** Releases before 2.8 do not report open transactions. */
-  async #openTransactions(): Promise<ReadonlyMap<number, number>> {
-    const { topic, partition, leader } = this.#led;
+  async #fetchOpenTransactions(): Promise<ReadonlyMap<number, number>> {
+    const { topic, partition, leader } = this.#state;
     if (!(await this.#kafka.supportsApi('describeProducers'))) return new Map();
     const topics = [{ name: topic, partitionIndexes: [partition] }];
-    const answer = await this.#kafka.sendToBroker(leader, 'describeProducers', { topics });
-    const producers = answer.topics[0]?.partitions[0]?.activeProducers ?? [];
-    const inTransaction = producers.filter(({ currentTxnStartOffset }) => currentTxnStartOffset >= 0);
+    const response = await this.#kafka.sendToBroker(leader, 'describeProducers', { topics });
+    const producers = response.topics[0]?.partitions[0]?.activeProducers ?? [];
+    const producersInTransaction = producers.filter(({ currentTxnStartOffset }) => currentTxnStartOffset >= 0);
     return new Map(
-      inTransaction.map(({ producerId, currentTxnStartOffset }) => [Number(producerId), Number(currentTxnStartOffset)]),
+      producersInTransaction.map(({ producerId, currentTxnStartOffset }) => [Number(producerId), Number(currentTxnStartOffset)]),
     );
   }
 }

@@ -5,71 +5,82 @@ import type { Kafka } from '../../client/kafka.ts';
 import { groupBy } from '../../basics/grouped-by.ts';
 import { Refusal } from '../../wire/refusal.ts';
 import type { ReadablePartition } from './records.ts';
-import { remotePartitions } from './remote-partitions.ts';
+import { openRemotePartitions } from './remote-partitions.ts';
 
 /** After this number of unread records in a partition, each further offset counts as a record. */
-const MOST_COUNTED = 100;
+const MAX_COUNTED_RECORDS = 100;
 
-export interface Unread extends Progress {
+export interface CorrectedProgress extends Progress {
   /** The offset of the first unread record, if it is known. */
   readonly firstUnread?: number | undefined;
 }
 
-export async function unreadIn(
+export async function correctLag(
   { type }: GroupDescription,
   progress: readonly Progress[],
   kafka: Kafka,
-): Promise<readonly Unread[]> {
+): Promise<readonly CorrectedProgress[]> {
   // The broker itself computes the lag of a share group.
   if (type === 'share') return progress;
-  const corrected = new Map<Progress, Unread>();
-  const reading = { signal: new AbortController().signal, rate: kafka.readRate };
-  const behind = progress.filter(({ lag }) => (lag ?? 0) > 0);
-  for (const [topic, all] of groupBy(behind, (one) => one.topic)) {
+  const correctedByOriginal = new Map<Progress, CorrectedProgress>();
+  const readOptions = { signal: new AbortController().signal, rate: kafka.readRate };
+  const laggingPartitions = progress.filter(({ lag }) => (lag ?? 0) > 0);
+  for (const [topic, topicProgress] of groupBy(laggingPartitions, (partitionProgress) => partitionProgress.topic)) {
     try {
-      const { partitions } = await remotePartitions(
+      const { partitions } = await openRemotePartitions(
         kafka,
         topic,
-        all.map(({ partition }) => partition),
-        reading,
+        topicProgress.map(({ partition }) => partition),
+        readOptions,
       );
-      for (const one of all) {
-        const partition = partitions.find(({ index }) => index === one.partition);
-        if (partition !== undefined) corrected.set(one, await unreadOf(one, partition));
+      for (const partitionProgress of topicProgress) {
+        const partition = partitions.find(({ index }) => index === partitionProgress.partition);
+        if (partition !== undefined)
+          correctedByOriginal.set(partitionProgress, await correctPartitionLag(partitionProgress, partition));
       }
     } catch (error) {
       // If the records cannot be read, the lag stays too high rather than too low.
       if (!(error instanceof Refusal)) throw error;
     }
   }
-  return progress.map((one) => corrected.get(one) ?? one);
+  return progress.map((partitionProgress) => correctedByOriginal.get(partitionProgress) ?? partitionProgress);
 }
 
 /** Also leaves out deleted records, since Kafka does not move a group when they are deleted. */
-export function unreadBy(group: GroupDescription, progress: readonly Progress[], kafka: Kafka): Promise<readonly Progress[]> {
-  const remaining = progress.map((one) => {
-    const deleted = one.committedOffset < 0 ? 0 : Math.max(0, (one.startOffset ?? 0) - one.committedOffset);
-    return { ...one, lag: one.lag === null ? null : Math.max(0, one.lag - deleted) };
+export function correctLagExcludingDeleted(
+  group: GroupDescription,
+  progress: readonly Progress[],
+  kafka: Kafka,
+): Promise<readonly Progress[]> {
+  const progressWithoutDeleted = progress.map((partitionProgress) => {
+    const deletedCount =
+      partitionProgress.committedOffset < 0
+        ? 0
+        : Math.max(0, (partitionProgress.startOffset ?? 0) - partitionProgress.committedOffset);
+    return {
+      ...partitionProgress,
+      lag: partitionProgress.lag === null ? null : Math.max(0, partitionProgress.lag - deletedCount),
+    };
   });
-  return unreadIn(group, group.type === 'share' ? progress : remaining, kafka);
+  return correctLag(group, group.type === 'share' ? progress : progressWithoutDeleted, kafka);
 }
 
-async function unreadOf(progress: Progress, partition: ReadablePartition): Promise<Unread> {
-  const from = Math.max(progress.committedOffset, progress.startOffset ?? 0);
-  const to = progress.endOffset ?? from;
-  const transactionOf = partition.transactionsIn(from, to);
+async function correctPartitionLag(progress: Progress, partition: ReadablePartition): Promise<CorrectedProgress> {
+  const fromOffset = Math.max(progress.committedOffset, progress.startOffset ?? 0);
+  const toOffset = progress.endOffset ?? fromOffset;
+  const getTransactionState = partition.createTransactionLookup(fromOffset, toOffset);
   let lag = progress.lag ?? 0;
   let records = 0;
   let firstUnread: number | undefined;
-  for await (const batch of partition.log.readBatches(from)) {
-    if (batch.baseOffset >= to) break;
-    const first = Math.max(from, batch.baseOffset);
-    const count = Math.min(to, batch.lastOffset + 1) - first;
-    if (batch.isControl || transactionOf(batch) === 'aborted') lag -= count;
+  for await (const batch of partition.log.readBatches(fromOffset)) {
+    if (batch.baseOffset >= toOffset) break;
+    const firstOffset = Math.max(fromOffset, batch.baseOffset);
+    const count = Math.min(toOffset, batch.lastOffset + 1) - firstOffset;
+    if (batch.isControl || getTransactionState(batch) === 'aborted') lag -= count;
     else {
-      firstUnread ??= first;
+      firstUnread ??= firstOffset;
       records += count;
-      if (records >= MOST_COUNTED) break;
+      if (records >= MAX_COUNTED_RECORDS) break;
     }
   }
   return { ...progress, lag, firstUnread };

@@ -4,15 +4,15 @@ import { Refusal } from '../../wire/refusal.ts';
 import { findGroup, fetchGroupOffsets } from '../../admin/groups.ts';
 import type { Kafka } from '../../client/kafka.ts';
 import { CLIENT_SOFTWARE } from '../../client/kafka-client.ts';
-import { historyOf, type Stay } from '../../inspect/explain/history.ts';
-import { Inquiry } from '../../inspect/explain/inquiry.ts';
-import { departuresIn } from '../../inspect/explain/membership.ts';
-import { isInternalTo, wantedTopics } from '../../inspect/explain/subscriptions.ts';
+import { readGroupHistory, type MembershipPeriod } from '../../inspect/explain/history.ts';
+import { DiagnosisContext } from '../../inspect/explain/inquiry.ts';
+import { listDepartures } from '../../inspect/explain/membership.ts';
+import { isStreamsInternalTopic, findSubscribedTopics } from '../../inspect/explain/subscriptions.ts';
 import type { Question } from '../../inspect/explain/question.ts';
 import { INTERNAL_TOPICS, OFFSETS_TOPIC, formatPartitionName, SCHEMAS_TOPIC } from '../../wire/topic-name.ts';
 import { findClosestName } from '../../basics/nearest-name.ts';
-import { type Action, type Cause, some } from '../../inspect/explain/cause.ts';
-import { adviceOn } from '../../inspect/explain/errors.ts';
+import { type Action, type Cause, formatNameList } from '../../inspect/explain/cause.ts';
+import { getErrorAdvice } from '../../inspect/explain/errors.ts';
 import type { Quota } from '../../machine/quota/quota-limits.ts';
 import type { ApiName } from '../../wire/generated/apis.ts';
 import { ERROR_TEXTS } from '../../wire/generated/error-texts.ts';
@@ -43,7 +43,7 @@ interface QuestionSubject extends Question {
   /** The client ids of its members. */
   readonly clientIds: readonly string[];
   /** Its earlier members, if it has none now. */
-  readonly formerMembers: readonly Stay[];
+  readonly formerMembers: readonly MembershipPeriod[];
 }
 
 /** A client that retries sends its next request within this time. */
@@ -187,7 +187,8 @@ async function resolveSubject(
   );
   const formerMembers =
     group === undefined || coordinator < 0 || members.length > 0 ? [] : await findDepartedMembers(group, runningBroker, kafka);
-  const subscribedTopics = (await wantedTopics(describedGroup, formerMembers, coordinatorClient).catch(ignoreRefusal)) ?? [];
+  const subscribedTopics =
+    (await findSubscribedTopics(describedGroup, formerMembers, coordinatorClient).catch(ignoreRefusal)) ?? [];
   return {
     subscribedTopics,
     formerMembers,
@@ -199,15 +200,19 @@ async function resolveSubject(
   };
 }
 
-async function findDepartedMembers(groupId: string, runningBroker: RunningBroker, kafka: Kafka): Promise<readonly Stay[]> {
+async function findDepartedMembers(
+  groupId: string,
+  runningBroker: RunningBroker,
+  kafka: Kafka,
+): Promise<readonly MembershipPeriod[]> {
   const { groups, clock } = runningBroker.services;
-  const history = await historyOf(groupId, groups.topic.partitionOf(groupId), new Inquiry(kafka));
+  const history = await readGroupHistory(groupId, groups.topic.partitionOf(groupId), new DiagnosisContext(kafka));
   const fromMs = Math.max(
     clock.now() - MAX_ERROR_AGE_MS,
     getLastReset(runningBroker)?.timeMs ?? 0,
     getLastClearTimeMs(runningBroker),
   );
-  return history === undefined ? [] : departuresIn(history, fromMs);
+  return history === undefined ? [] : listDepartures(history, fromMs);
 }
 
 /** The errors of clients matter most when the coordinator does not answer. */
@@ -222,7 +227,7 @@ function wasMember(
   { services: { clock } }: RunningBroker,
 ): boolean {
   const monotonicOriginMs = clock.now() - clock.monotonic();
-  const isDuringMembership = ({ startMs, endMs = Infinity }: Stay): boolean =>
+  const isDuringMembership = ({ startMs, endMs = Infinity }: MembershipPeriod): boolean =>
     monotonicOriginMs + error.firstMs <= endMs && monotonicOriginMs + error.lastSeenMs >= startMs - RECOVERABLE_ERROR_WINDOW_MS;
   return (
     topics.includes(error.topic ?? '') &&
@@ -316,7 +321,7 @@ function rateRelevanceToGroup(
   clientRelevance: Relevance,
 ): Relevance {
   const { api, groupId, topic = '', lastRequestedGroup } = error;
-  if (isTopicMissing(error) && isInternalTo(group, topic)) return undefined;
+  if (isTopicMissing(error) && isStreamsInternalTopic(group, topic)) return undefined;
   if (groupId !== undefined) {
     const isConsumerRequest =
       GROUP_MEMBER_APIS.has(api) || READ_APIS.has(api) || api === 'findCoordinator' || api === 'addOffsetsToTxn';
@@ -408,7 +413,8 @@ function buildErrorCause(
   runningBroker: RunningBroker,
 ): Cause | undefined {
   const errorName = ERROR_NAMES.get(error.errorCode ?? ErrorCode.NONE) ?? '';
-  const advice = error.closeReason === undefined ? adviceOn(errorName) : getRefusedConnectionAdvice(error.closeReason, error);
+  const advice =
+    error.closeReason === undefined ? getErrorAdvice(errorName) : getRefusedConnectionAdvice(error.closeReason, error);
   const finding = diagnoseClientError(error, inferClientRole(error, subject), runningBroker);
   // A member that has given up gets no more errors, although their reason remains.
   const isLasting =
@@ -475,7 +481,7 @@ export function findThrottlingCauses(
     {
       basis: 'seen',
       cause: `A quota slows ${clientId || client.user} down`,
-      evidence: `Its connection is throttled for another ${Math.ceil(throttledMs)} ms because of ${some(limits.map(({ name, limit }) => `${name}=${limit}`))}`,
+      evidence: `Its connection is throttled for another ${Math.ceil(throttledMs)} ms because of ${formatNameList(limits.map(({ name, limit }) => `${name}=${limit}`))}`,
       remedy: 'Raise the quota with kafka-configs --alter --add-config, for its user or client id',
       ...(limits[0] && { action: buildRemoveQuotaAction(limits[0]) }),
     },

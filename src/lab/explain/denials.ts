@@ -1,7 +1,12 @@
 /** Names the ACL that a refused client lacks, or the one that denies it. */
 import type { BrokerServices } from '../../api/context.ts';
-import { type Cause, some } from '../../inspect/explain/cause.ts';
-import { allowing, commandAllowing, RESOURCES, verbOf } from '../../inspect/explain/rights.ts';
+import { type Cause, formatNameList } from '../../inspect/explain/cause.ts';
+import {
+  buildAllowAclAction,
+  buildAllowAclCommand,
+  RESOURCE_TYPE_BY_LABEL,
+  formatOperationVerb,
+} from '../../inspect/explain/rights.ts';
 import {
   type Acl,
   AclOperation,
@@ -56,7 +61,7 @@ export function explainDenial(
   const principal = formatPrincipal(requester.principal);
   const resourceTypeName = findEnumName(ResourceType, resourceType).toLowerCase().replace('_', ' ');
   const resource = name === undefined ? `any ${resourceTypeName}` : `the ${resourceTypeName}`;
-  const cause = `${principal} may not ${verbOf(requiredOperation)} ${resource}${name === undefined || resourceTypeName === 'cluster' ? '' : ` ${name}`}`;
+  const cause = `${principal} may not ${formatOperationVerb(requiredOperation)} ${resource}${name === undefined || resourceTypeName === 'cluster' ? '' : ` ${name}`}`;
   if (denyingAcl !== undefined)
     return {
       cause,
@@ -68,19 +73,19 @@ export function explainDenial(
     ...generateDenialHints(denial, services),
   ].join('. ');
   if (!isKnownResourceType(resourceTypeName)) return { cause, evidence, remedy: 'Add that ACL with kafka-acls' };
-  const command = commandAllowing(principal, resourceTypeName, name ?? 'NAME', requiredOperation);
+  const command = buildAllowAclCommand(principal, resourceTypeName, name ?? 'NAME', requiredOperation);
   if (requiredOperation === 'DESCRIBE' && resourceTypeName === 'topic')
     return { cause, evidence, remedy: `A producer needs Write, and a consumer Read. For other clients: ${command}` };
   return {
     cause,
     evidence,
     remedy: command,
-    ...(name !== undefined && { action: allowing(principal, resourceTypeName, name, requiredOperation) }),
+    ...(name !== undefined && { action: buildAllowAclAction(principal, resourceTypeName, name, requiredOperation) }),
   };
 }
 
-const isKnownResourceType = (resourceTypeName: string): resourceTypeName is keyof typeof RESOURCES =>
-  Object.hasOwn(RESOURCES, resourceTypeName);
+const isKnownResourceType = (resourceTypeName: string): resourceTypeName is keyof typeof RESOURCE_TYPE_BY_LABEL =>
+  Object.hasOwn(RESOURCE_TYPE_BY_LABEL, resourceTypeName);
 
 function formatDenyAcl({ principal, operation, patternType, resourceName, host }: Acl, resourceTypeName: string): string {
   const deniedOperation = operation === ALL_OPERATIONS ? 'ALL' : findEnumName(AclOperation, operation);
@@ -108,7 +113,8 @@ function* generateDenialHints(
   const hosts = acls
     .filter((acl) => [principal, 'User:*'].includes(acl.principal) && sufficientOperations.includes(acl.operation))
     .flatMap(({ host, permissionType }) => (permissionType === PermissionType.ALLOW && host !== WILDCARD ? host : []));
-  if (hosts.length > 0) yield `They allow it only from ${some([...new Set(hosts)])}, and the client is at ${requester.host}`;
+  if (hosts.length > 0)
+    yield `They allow it only from ${formatNameList([...new Set(hosts)])}, and the client is at ${requester.host}`;
   if (acls.length === 0 && !settings.explicit().has(ALLOW_IF_NO_ACL_SETTING))
     yield `No ACL covers it, and ${ALLOW_IF_NO_ACL_SETTING} is not set`;
   if (requester.principal.name === ANONYMOUS_PRINCIPAL.name) yield 'The client has not logged in';

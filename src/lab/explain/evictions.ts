@@ -1,6 +1,6 @@
 /** Says which members of a group have missed a deadline. */
-import { type Cause, clientsOf, times } from '../../inspect/explain/cause.ts';
-import { SILENT_REMEDY } from '../../inspect/explain/membership.ts';
+import { type Cause, formatClientIds, formatTimes } from '../../inspect/explain/cause.ts';
+import { MISSED_HEARTBEAT_REMEDY } from '../../inspect/explain/membership.ts';
 import type { MemberEvictedEffect } from '../../machine/group/input.ts';
 
 const MAX_EVICTION_AGE_MS = 600_000;
@@ -15,7 +15,7 @@ const ADVICE_BY_DEADLINE = {
   session: {
     cause: 'A member sent no heartbeat within its session timeout, and lost its partitions',
     setting: 'session.timeout.ms',
-    remedy: SILENT_REMEDY,
+    remedy: MISSED_HEARTBEAT_REMEDY,
   },
   rebalance: {
     cause: 'A member did not take part in a rebalance in time, and lost its partitions',
@@ -33,12 +33,17 @@ export function explainEvictions(evictions: readonly MemberEvictedEffect[], nowM
     if (lastEviction === undefined) return [];
     const summary =
       deadline === 'poll'
-        ? `${clientsOf(recentEvictions)} left with this reason`
-        : `The broker removed ${clientsOf(recentEvictions)}`;
+        ? `${formatClientIds(recentEvictions)} left with this reason`
+        : `The broker removed ${formatClientIds(recentEvictions)}`;
     const timeoutText = lastEviction.timeoutMs === undefined ? '' : ` after ${setting}=${lastEviction.timeoutMs}`;
     const lastTimeText = `${recentEvictions.length > 1 ? 'last ' : ''}at ${new Date(lastEviction.timeMs).toISOString()}`;
     return [
-      { basis: 'seen', cause, evidence: `${summary} ${times(recentEvictions.length)}${timeoutText}, ${lastTimeText}`, remedy },
+      {
+        basis: 'seen',
+        cause,
+        evidence: `${summary} ${formatTimes(recentEvictions.length)}${timeoutText}, ${lastTimeText}`,
+        remedy,
+      },
     ];
   });
 }

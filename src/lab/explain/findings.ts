@@ -1,7 +1,7 @@
 /** Compares an error that a client got with the broker's present state, and names the settings that caused it. */
 import { formatCountWithNoun } from '../../basics/plural.ts';
 import type { Cause } from '../../inspect/explain/cause.ts';
-import { missingTopic } from '../../inspect/explain/topic.ts';
+import { explainMissingTopic } from '../../inspect/explain/topic.ts';
 import { AclOperation, ResourceType } from '../../wire/acl.ts';
 import type { ApiName } from '../../wire/generated/apis.ts';
 import { ErrorCode } from '../../wire/generated/errors.ts';
@@ -84,7 +84,7 @@ function diagnoseUnknownTopic({ topic: name, partition }: ClientError, runningBr
     name: topicName,
     isInternal: INTERNAL_TOPICS.has(topicName),
   }));
-  const missingTopicCause = explainTopicDeletedByReset(name, runningBroker) ?? missingTopic(name, topics);
+  const missingTopicCause = explainTopicDeletedByReset(name, runningBroker) ?? explainMissingTopic(name, topics);
   const evidence = isAutoCreateEnabled
     ? missingTopicCause.evidence
     : `${missingTopicCause.evidence}, and auto.create.topics.enable is false`;

@@ -5,8 +5,8 @@ import { fetchTopics } from '../../client/metadata.ts';
 import { listOffsetsAtTimestamp, toPartitionKey } from '../../client/partition-offsets.ts';
 import { EARLIEST_TIMESTAMP, LATEST_TIMESTAMP } from '../../wire/list-offsets-timestamp.ts';
 import type { RecordedRequest } from '../requests/recorded-request.ts';
-import { type Cause, some } from '../../inspect/explain/cause.ts';
-import { AT_END } from '../../inspect/explain/lag.ts';
+import { type Cause, formatNameList } from '../../inspect/explain/cause.ts';
+import { STARTED_AT_END_ADVICE } from '../../inspect/explain/lag.ts';
 
 interface FetchRequest {
   readonly topics: readonly {
@@ -74,9 +74,11 @@ export async function explainConsumersStartedAtEnd(
   return [
     {
       basis: 'seen',
-      cause: AT_END.cause(some(positionsAtEnd.map(({ partition }) => toPartitionKey({ topic, partition })))),
+      cause: STARTED_AT_END_ADVICE.cause(
+        formatNameList(positionsAtEnd.map(({ partition }) => toPartitionKey({ topic, partition }))),
+      ),
       evidence: `${firstPosition.clientId} read from offset ${firstPosition.fetchOffset} on; the partition already had ${formatCountWithNoun(firstPosition.fetchOffset - getLogStartOffset(firstPosition), 'record')}`,
-      remedy: AT_END.remedy,
+      remedy: STARTED_AT_END_ADVICE.remedy,
     },
   ];
 }

@@ -7,8 +7,8 @@ import { EARLIEST_TIMESTAMP, LATEST_TIMESTAMP } from '../../wire/list-offsets-ti
 import { decodeRequestBody, type Struct } from '../decoding.ts';
 import { isInterBrokerRequest } from '../faults/fetches.ts';
 import type { RunningBroker } from '../broker-access.ts';
-import { type Cause, some } from '../../inspect/explain/cause.ts';
-import type { Position, Seen } from '../../inspect/explain/inquiry.ts';
+import { type Cause, formatNameList } from '../../inspect/explain/cause.ts';
+import type { MemberFetchPosition, MemberActivity } from '../../inspect/explain/inquiry.ts';
 import { getConnectionActivity } from '../client-notes.ts';
 
 interface FetchRequest {
@@ -37,8 +37,8 @@ export async function watchMembers(
   kafka: Kafka,
   sleep: (ms: number) => Promise<void>,
   minDurationMs: number,
-): Promise<Seen> {
-  const positionsByPartition = new Map<string, Position & { readonly connectionId: number }>();
+): Promise<MemberActivity> {
+  const positionsByPartition = new Map<string, MemberFetchPosition & { readonly connectionId: number }>();
   const ambiguousPartitions = new Set<string>();
   const heartbeatingMemberIds = new Set<string>();
   const fetchingConnectionIds = new Set<number>();
@@ -117,10 +117,10 @@ export async function watchMembers(
   );
   return {
     positions: positionsByPartition,
-    unfetched: unfetchedPartitions,
-    lookedUp: offsetResetStrategy,
-    connected: connectedMemberIds,
-    isWaiting,
+    unfetchedPartitions,
+    lastOffsetLookup: offsetResetStrategy,
+    connectedMemberIds,
+    isFetchWaiting: isWaiting,
     causes: explainDisconnectedMembers(disconnectedMembers),
   };
 
@@ -154,7 +154,7 @@ export async function watchMembers(
   }
 }
 
-function inferOffsetResetStrategy(timestamps: readonly (number | undefined)[]): Seen['lookedUp'] {
+function inferOffsetResetStrategy(timestamps: readonly (number | undefined)[]): MemberActivity['lastOffsetLookup'] {
   if (new Set(timestamps).size !== 1) return undefined;
   if (timestamps[0] === EARLIEST_TIMESTAMP) return 'earliest';
   return timestamps[0] === LATEST_TIMESTAMP ? 'latest' : undefined;
@@ -171,7 +171,7 @@ function explainDisconnectedMembers(disconnectedMembers: readonly GroupMemberDes
   return [
     {
       basis: 'seen',
-      cause: `${some(disconnectedMembers.map(({ clientId }) => clientId))} disappeared without leaving the group, and no member reads ${some(disconnectedMembers.flatMap(listAssignedPartitionKeys))}`,
+      cause: `${formatNameList(disconnectedMembers.map(({ clientId }) => clientId))} disappeared without leaving the group, and no member reads ${formatNameList(disconnectedMembers.flatMap(listAssignedPartitionKeys))}`,
       evidence: 'Its connection has ended, and it keeps its partitions until its session expires',
       remedy: 'Wait for session.timeout.ms, or lower it. A consumer that calls close() leaves the group at once',
     },

@@ -1,5 +1,5 @@
 /** Adds the races of `--worst-case` to an explanation. */
-import { type Cause, explained, type Explanation, openingOf } from '../../inspect/explain/cause.ts';
+import { type Cause, buildExplanation, type Explanation, extractSummary } from '../../inspect/explain/cause.ts';
 import type { Question } from '../../inspect/explain/question.ts';
 import type { RunningBroker } from '../broker-access.ts';
 import type { Race } from '../worst-case/races.ts';
@@ -20,16 +20,16 @@ export function withRaceCauses(
   const likelyRace = races.find(({ outcome }) => outcome.suspicion === 'likely');
   if (likelyRace !== undefined) {
     const basis = likelyRace.error === undefined || likelyRace.isUnanswered ? 'seen' : 'told';
-    return explained([toRaceCause(likelyRace, basis), ...certainCauses], {}, openingOf(explanation));
+    return buildExplanation([toRaceCause(likelyRace, basis), ...certainCauses], {}, extractSummary(explanation));
   }
   const possibleRace = races.find(({ outcome }) => outcome.suspicion === 'possible');
   if (possibleRace === undefined || uncertaintyNote === undefined) return explanation;
   // The other guesses about a topic fit many topics that work.
   const otherCauses = question.topic === undefined ? causes : certainCauses;
-  return explained(
+  return buildExplanation(
     [...otherCauses, toRaceCause(possibleRace, 'guess')],
     { doubt: uncertaintyNote, checked: completedChecks, unseen: skippedChecks },
-    openingOf(explanation),
+    extractSummary(explanation),
   );
 }
 

@@ -2,7 +2,7 @@
 import type { GroupDescription } from '../../admin/group-kinds.ts';
 import { findGroup } from '../../admin/groups.ts';
 import { pluralize } from '../../basics/plural.ts';
-import { type Cause, explained, type Explanation, some, SYMPTOMS } from '../../inspect/explain/cause.ts';
+import { type Cause, buildExplanation, type Explanation, formatNameList, SYMPTOMS } from '../../inspect/explain/cause.ts';
 import type { Question } from '../../inspect/explain/question.ts';
 import type { ClientConnection, RunningBroker } from '../broker-access.ts';
 import { createInProcessClient } from '../own-broker.ts';
@@ -93,7 +93,7 @@ const toClient = (connection: ClientConnection): Client => ({
 
 function formatConnectedBeforeReset(clients: readonly Client[]): string {
   const names = deduplicate(clients.map(formatClient));
-  return `${some(names)} ${pluralize(names.length, 'was', 'were')} connected before the reset`;
+  return `${formatNameList(names)} ${pluralize(names.length, 'was', 'were')} connected before the reset`;
 }
 
 async function assessResetImpact(runningBroker: RunningBroker): Promise<ResetImpact | undefined> {
@@ -130,7 +130,7 @@ function findLostStateStores(client: Member): readonly UnrecoverableLoss[] {
   if (topics.length === 0) return [];
   const cause: Cause = {
     basis: 'seen',
-    cause: `The reset deleted the records of ${some(topics)}, and the state stores of ${groupId} still contain those of earlier tests`,
+    cause: `The reset deleted the records of ${formatNameList(topics)}, and the state stores of ${groupId} still contain those of earlier tests`,
     evidence: `${formatConnectedBeforeReset([client])}, and Kafka Streams does not recover from this`,
     remedy: 'Use clear() instead of a reset, or start the application in each test, with an empty state.dir',
   };
@@ -251,7 +251,7 @@ export async function explainReset(
     sentences,
     recoveries: recoveryRequests,
   } = await describeResetEffects(runningBroker, otherRequests);
-  const explanation = explained(causes);
+  const explanation = buildExplanation(causes);
   const text = [openingText, explanation.text, ...sentences, describeClearEffect(outOfRangeRequests)]
     .filter((sentence) => sentence !== '')
     .join(' ');
@@ -267,7 +267,7 @@ function describeClearEffect(outOfRangeRequests: readonly RecordedRequest[]): st
   const names = outOfRangeRequests.map(({ clientId, clientSoftware }) =>
     formatClient({ clientId, software: clientSoftware === 'unknown' ? '' : clientSoftware }),
   );
-  return `Because of clear(), ${some(deduplicate(names))} received OFFSET_OUT_OF_RANGE for records of an earlier test. Consumers recover from this, unless auto.offset.reset is none.`;
+  return `Because of clear(), ${formatNameList(deduplicate(names))} received OFFSET_OUT_OF_RANGE for records of an earlier test. Consumers recover from this, unless auto.offset.reset is none.`;
 }
 
 async function describeResetEffects(runningBroker: RunningBroker, requests: readonly RecordedRequest[]) {
@@ -282,17 +282,19 @@ async function describeResetEffects(runningBroker: RunningBroker, requests: read
   const recoveryRequests = findRecoveryRequests(requests, reset, new Set(clients.map(({ clientId }) => clientId)));
   const errors = deduplicate(recoveryRequests.map(({ error = '' }) => error));
   const openingText =
-    clients.length > 0 ? `Clients that outlived the reset: ${some(deduplicate(clients.map(formatClient)))}. ${RESET_ADVICE}` : '';
+    clients.length > 0
+      ? `Clients that outlived the reset: ${formatNameList(deduplicate(clients.map(formatClient)))}. ${RESET_ADVICE}`
+      : '';
   const sentences = [
-    errors.length > 0 ? `Because of the reset, the clients received ${some(errors)}.` : '',
-    absentClientIds.length > 0 ? `Not yet in their groups again: ${some(deduplicate(absentClientIds))}.` : '',
+    errors.length > 0 ? `Because of the reset, the clients received ${formatNameList(errors)}.` : '',
+    absentClientIds.length > 0 ? `Not yet in their groups again: ${formatNameList(deduplicate(absentClientIds))}.` : '',
   ];
   return { causes: losses.map(({ cause }) => cause), opening: openingText, sentences, recoveries: recoveryRequests };
 }
 
 /** Merges the explanations of several brokers. The coordinator of a group knows the most, and has the longest text. */
 export function mergeResetExplanations(explanations: readonly ResetExplanation[]): ResetExplanation {
-  const [{ text, causes } = explained([])] = explanations.toSorted((a, b) => b.text.length - a.text.length);
+  const [{ text, causes } = buildExplanation([])] = explanations.toSorted((a, b) => b.text.length - a.text.length);
   return { text, causes, recoveries: explanations.flatMap(({ recoveries: recoveryRequests }) => recoveryRequests) };
 }
 

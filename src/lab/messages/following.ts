@@ -1,8 +1,14 @@
 /** Follows the new records of a topic, also when its leaders change, a log is truncated or a reset replaces the topic. */
 import { groupBy } from '../../basics/grouped-by.ts';
 import { ChangeSignal } from '../../inspect/change-signal.ts';
-import { memoryOf } from '../../inspect/messages/answer-memory.ts';
-import { endOf, type Found, type Isolation, type ReadablePartition, recordsIn } from '../../inspect/messages/records.ts';
+import { estimateMessageMemory } from '../../inspect/messages/answer-memory.ts';
+import {
+  getReadableEndOffset,
+  type RecordEntry,
+  type Isolation,
+  type ReadablePartition,
+  readRecords,
+} from '../../inspect/messages/records.ts';
 import { Refusal } from '../../wire/refusal.ts';
 import { within } from '../../world/pause.ts';
 import { Slices } from '../../world/slices.ts';
@@ -33,13 +39,13 @@ const MAX_BATCH_BYTES = 8 * 1024 * 1024;
 export interface TailBatchPart {
   /** Only with `shouldGroupByLeader`. */
   readonly leaderId: number | undefined;
-  readonly records: Found[];
+  readonly records: RecordEntry[];
   skippedCount: number;
 }
 
 export interface TailBatch {
   /** The records of all parts. */
-  readonly records: readonly Found[];
+  readonly records: readonly RecordEntry[];
   readonly parts: readonly TailBatchPart[];
   readonly workMs: number;
 }
@@ -81,7 +87,8 @@ export async function* tailRecords(
   const resetAwareSource = { ...source, getTopic: source.getTopicWithResetInfo ?? source.getTopic };
   const initialTopic = await getReadableTopicOrThrow(resetAwareSource, topic, partition);
   const startPositions = initialTopic.partitions.map((topicPartition) => {
-    const offset = fromOffset ?? Math.min(endOf(topicPartition, isolation), getMaxStartOffset(topicPartition.index));
+    const offset =
+      fromOffset ?? Math.min(getReadableEndOffset(topicPartition, isolation), getMaxStartOffset(topicPartition.index));
     return [topicPartition.index, { offset, leaderEpoch: topicPartition.leaderEpoch, leastOffset: fromOffset ?? 0 }] as const;
   });
   let cursor: Cursor = {
@@ -104,7 +111,7 @@ export async function* tailRecords(
         return { cursor: updatedCursor, batch: await readNextBatch(updatedCursor, source, options) };
       });
       if (!(readResult instanceof Refusal)) ({ cursor, batch } = readResult);
-      if (batch === EMPTY_BATCH) await within(source.clock, source.pollIntervalMs, changes.changed(), undefined);
+      if (batch === EMPTY_BATCH) await within(source.clock, source.pollIntervalMs, changes.waitForChange(), undefined);
     } catch (error) {
       if (options.signal?.aborted !== true) throw error;
     } finally {
@@ -164,7 +171,7 @@ async function resolveInitialPosition(
   const { from: fromOffset, isolation = 'read_committed' } = options;
   if (initialTopic === undefined || index >= initialTopic.partitionCount)
     return { offset: topic.getEndOffsetAtReset?.(index) ?? 0, leaderEpoch, leastOffset: 0 };
-  const offset = fromOffset ?? epochStartOffset ?? endOf(partition, isolation);
+  const offset = fromOffset ?? epochStartOffset ?? getReadableEndOffset(partition, isolation);
   const position = { offset, leaderEpoch: initialTopic.leaderEpochs?.[index] ?? leaderEpoch, leastOffset: fromOffset ?? 0 };
   return validatePosition(position, partition, leaderEpoch);
 }
@@ -176,7 +183,7 @@ async function validatePosition(
   leaderEpoch: number,
 ): Promise<ReadPosition> {
   if (!isFromEarlierEpoch(position, leaderEpoch)) return position;
-  const epochEndOffset = await partition.endOfEpoch(position.leaderEpoch);
+  const epochEndOffset = await partition.fetchEpochEndOffset(position.leaderEpoch);
   return {
     ...position,
     leaderEpoch,
@@ -197,7 +204,7 @@ function findUnreadRanges({ topic, positionsByPartition }: Cursor, isolation: Is
   const partitionsByIndex = new Map(topic.partitions.map((partition) => [partition.index, partition]));
   return [...positionsByPartition].flatMap(([index, position]) => {
     const partition = partitionsByIndex.get(index);
-    const endOffset = partition?.isLeader === true ? endOf(partition, isolation) : position.offset;
+    const endOffset = partition?.isLeader === true ? getReadableEndOffset(partition, isolation) : position.offset;
     return partition !== undefined && endOffset > position.offset ? [{ partition, position, endOffset }] : [];
   });
 }
@@ -216,7 +223,7 @@ async function readNextBatch(cursor: Cursor, { clock }: InspectionSource, option
     part.skippedCount += offset - position.offset;
     for await (const locatedRecord of readWhileLeader(
       partition,
-      recordsIn(partition, { from: offset, to: endOffset }, isolation, timeSlicer),
+      readRecords(partition, { from: offset, to: endOffset }, isolation, timeSlicer),
     )) {
       // The log may be ahead of the metadata.
       const { partitionLeaderEpoch } = locatedRecord.batch;
@@ -224,7 +231,7 @@ async function readNextBatch(cursor: Cursor, { clock }: InspectionSource, option
         return validatePosition({ ...position, offset }, partition, partitionLeaderEpoch);
       part.records.push(locatedRecord);
       offset = locatedRecord.record.offset + 1;
-      bytes += memoryOf(locatedRecord.record);
+      bytes += estimateMessageMemory(locatedRecord.record);
       if (bytes >= MAX_BATCH_BYTES) return { ...position, offset };
     }
     return { ...position, offset: partition.isLeader ? endOffset : offset };
@@ -253,7 +260,7 @@ async function readNextBatch(cursor: Cursor, { clock }: InspectionSource, option
 }
 
 /** A reset may delete the partition while it is being read. */
-async function* readWhileLeader(partition: ReadablePartition, records: AsyncIterable<Found>): AsyncGenerator<Found> {
+async function* readWhileLeader(partition: ReadablePartition, records: AsyncIterable<RecordEntry>): AsyncGenerator<RecordEntry> {
   try {
     yield* records;
   } catch (error) {

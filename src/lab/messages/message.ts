@@ -2,7 +2,7 @@
 import { appendToMultiMap } from '../../basics/map-entries.ts';
 import type { DecodedRecord } from '../../registry/records/record-decoder.ts';
 import type { RecordHeader } from '../../wire/record.ts';
-import type { Found } from '../../inspect/messages/records.ts';
+import type { RecordEntry } from '../../inspect/messages/records.ts';
 
 export interface Message {
   readonly partition: number;
@@ -25,7 +25,7 @@ const toNullableString = (bytes: Buffer | null): string | null => bytes && bytes
 /** Copies the bytes, because a view would keep the whole buffer of the read in memory. */
 const copyBytes = (bytes: Buffer | null): Buffer | null => bytes && Buffer.from(bytes);
 
-export function toMessage({ partition, record }: Found): Message {
+export function toMessage({ partition, record }: RecordEntry): Message {
   const { offset, timestamp } = record;
   const enumerableFields = {
     partition,

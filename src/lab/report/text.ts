@@ -2,7 +2,7 @@
 import { escapeMultilineText, escapeControlCharacters } from '../../basics/control-characters.ts';
 import { groupBy } from '../../basics/grouped-by.ts';
 import { formatCountWithNoun } from '../../basics/plural.ts';
-import { some } from '../../inspect/explain/cause.ts';
+import { formatNameList } from '../../inspect/explain/cause.ts';
 import type { RaceOutcome } from '../worst-case/races.ts';
 
 interface ReportedRace extends Pick<RaceOutcome, 'suspicion' | 'evidence'> {
@@ -122,5 +122,5 @@ function summarizeRaces(title: string, races: readonly ReportedRace[]): readonly
     racesByClient,
     ([clientId, clientRaces]) => `${clientId} (${clientRaces.map(({ delay }) => delay).join(', ')})`,
   );
-  return names.length === 0 ? [] : [`${title}: ${some(names)}.`];
+  return names.length === 0 ? [] : [`${title}: ${formatNameList(names)}.`];
 }

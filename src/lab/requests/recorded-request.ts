@@ -7,7 +7,7 @@ import { DecodeError } from '../../wire/decode-error.ts';
 import { Reader } from '../../wire/reader.ts';
 import type { Chunk } from '../../world/files.ts';
 import { getResponseBodyPosition, type Struct } from '../decoding.ts';
-import { hasSecrets, type Shown, shown } from '../../inspect/shown.ts';
+import { hasSecrets, type Shown, toRedactedJson } from '../../inspect/shown.ts';
 import { createRequestAnnotations, type RequestAnnotations } from './request-notes.ts';
 
 /** The contents of larger messages are not kept. */
@@ -78,7 +78,8 @@ export class RecordedRequest {
     this.#apiName = servedApi.name;
     this.#annotations = createRequestAnnotations(connection, head.correlationId);
     // The frames of requests with records are too large to keep.
-    if (servedApi.name === 'produce' || hasSecrets(servedApi.name)) this.#request = { message: shown(servedApi.name, request) };
+    if (servedApi.name === 'produce' || hasSecrets(servedApi.name))
+      this.#request = { message: toRedactedJson(servedApi.name, request) };
     else if (body.remaining <= MAX_STORED_MESSAGE_BYTES)
       this.#request = [Buffer.from(body.buffer.subarray(body.position, body.end))];
     this.keptBytes = OBJECT_OVERHEAD_BYTES + measureStoredBytes(this.#request);
@@ -138,7 +139,7 @@ export class RecordedRequest {
     if (storedMessage === undefined || 'message' in storedMessage) return storedMessage?.message;
     const messageBytes = Buffer.concat(storedMessage.map((part) => (typeof part === 'number' ? Buffer.alloc(part) : part)));
     try {
-      return shown(this.#apiName, read(new Reader(messageBytes, position)));
+      return toRedactedJson(this.#apiName, read(new Reader(messageBytes, position)));
     } catch (error) {
       // `isLargeRecordBatch` mistook other data for a record batch.
       if (error instanceof DecodeError) return undefined;

@@ -64,7 +64,7 @@ export class RequestSampler {
         this.#totalSampleCount = 0;
         const { requests, unsampledCounts } = watcher;
         if (requests.length === 0 && unsampledCounts.size === 0) {
-          await watcher.changes.changed();
+          await watcher.changes.waitForChange();
           continue;
         }
         watcher.requests = [];

@@ -2,7 +2,7 @@
 import type { Kafka } from '../../client/kafka.ts';
 import { fetchTopic, fetchTopics } from '../../client/metadata.ts';
 import { RetryBackoff } from '../../client/retries.ts';
-import { partitionsOfLeaders } from '../../inspect/messages/remote-partitions.ts';
+import { openRemotePartitionsOfTopic } from '../../inspect/messages/remote-partitions.ts';
 import { ErrorCode } from '../../wire/generated/errors.ts';
 import { errorCodeOf, Refusal } from '../../wire/refusal.ts';
 import type { InspectionSource } from './source.ts';
@@ -30,7 +30,7 @@ export function createRemoteClusterSource(kafka: Kafka, options: KafkaSourceOpti
           if (!MISSING_TOPIC_ERRORS.includes(errorCodeOf(error))) throw error;
         });
         if (topic === undefined) return undefined;
-        const { isComplete, ...leaderPartitions } = await partitionsOfLeaders(kafka, topic, indexes, {
+        const { isComplete, ...leaderPartitions } = await openRemotePartitionsOfTopic(kafka, topic, indexes, {
           signal,
           rate: kafka.readRate,
         });

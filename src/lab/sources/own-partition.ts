@@ -1,7 +1,7 @@
 /** Reads a partition of this broker directly from its log. */
 import type { Partition } from '../../partition/partition.ts';
 import type { RecordBatch } from '../../wire/record-batch.ts';
-import type { Found, ReadablePartition } from '../../inspect/messages/records.ts';
+import type { RecordEntry, ReadablePartition } from '../../inspect/messages/records.ts';
 
 export const toReadablePartition = (partition: Partition): ReadablePartition => ({
   index: partition.index,
@@ -14,15 +14,15 @@ export const toReadablePartition = (partition: Partition): ReadablePartition => 
   get log() {
     return partition.log;
   },
-  endOfEpoch: async (leaderEpoch) => (partition.isLeader ? partition.log.endOffsetForEpoch(leaderEpoch).endOffset : -1),
-  transactionsIn: (startOffset, endOffset) => createTransactionStateLookup(partition, startOffset, endOffset),
+  fetchEpochEndOffset: async (leaderEpoch) => (partition.isLeader ? partition.log.endOffsetForEpoch(leaderEpoch).endOffset : -1),
+  createTransactionLookup: (startOffset, endOffset) => createTransactionStateLookup(partition, startOffset, endOffset),
 });
 
 function createTransactionStateLookup(
   { log }: Partition,
   startOffset: number,
   endOffset: number,
-): (batch: RecordBatch) => Found['transaction'] {
+): (batch: RecordBatch) => RecordEntry['transaction'] {
   const abortedTransactions = log.abortedTransactions(startOffset, endOffset);
   const openTxnOffsetByProducer = new Map<number, number>();
   if (endOffset > log.lastStableOffset)

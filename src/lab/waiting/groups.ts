@@ -3,7 +3,7 @@ import type { GroupDescription } from '../../admin/group-kinds.ts';
 import { findGroup, sumLag, type Progress, fetchGroupProgress } from '../../admin/groups.ts';
 import { formatCountWithNoun } from '../../basics/plural.ts';
 import { toPartitionKey } from '../../client/partition-offsets.ts';
-import { unreadBy } from '../../inspect/messages/unread.ts';
+import { correctLagExcludingDeleted } from '../../inspect/messages/unread.ts';
 import type { CheckResult, GroupCondition, GroupView, ConditionWatcher } from './condition.ts';
 import type { InspectionSource } from '../sources/source.ts';
 
@@ -24,7 +24,8 @@ export function createGroupWatcher(source: InspectionSource, condition: GroupCon
     topics = progress.map(({ topic }) => topic);
     const offsets = progress.filter(hasOffset);
     const relevantProgress = condition.autoOffsetReset === 'latest' ? offsets : progress;
-    const adjustedProgress = lag === undefined ? relevantProgress : await unreadBy(group, relevantProgress, kafka);
+    const adjustedProgress =
+      lag === undefined ? relevantProgress : await correctLagExcludingDeleted(group, relevantProgress, kafka);
     const totalLag = sumLag(adjustedProgress);
     const isMet =
       (state === undefined || group.state.toLowerCase() === state.toLowerCase()) &&

@@ -1,7 +1,7 @@
 /** Waits for a number of messages in a topic. */
 import { formatCountWithNoun } from '../../basics/plural.ts';
 import { validateMessagesOptions, type Message, readPartitionMessages, type MessagesOptions } from '../messages.ts';
-import { endOf, recordsIn } from '../../inspect/messages/records.ts';
+import { getReadableEndOffset, readRecords } from '../../inspect/messages/records.ts';
 import { Slices } from '../../world/slices.ts';
 import type { MessagesCondition, ConditionWatcher } from './condition.ts';
 import { findTopic, type InspectionSource } from '../sources/source.ts';
@@ -22,7 +22,8 @@ export function createMessagesWatcher(source: InspectionSource, condition: Messa
       // The offsets show whether there can be enough messages. If not, the messages are counted only for the last check's error
       // message.
       const maxMessageCount = partitions.reduce(
-        (sum, readablePartition) => sum + endOf(readablePartition, isolation) - readablePartition.log.logStartOffset,
+        (sum, readablePartition) =>
+          sum + getReadableEndOffset(readablePartition, isolation) - readablePartition.log.logStartOffset,
         0,
       );
       if (maxMessageCount >= count) {
@@ -35,7 +36,7 @@ export function createMessagesWatcher(source: InspectionSource, condition: Messa
       let total = 0;
       const timeSlicer = new Slices(source.clock, { areItemsLarge: true });
       for (const readablePartition of partitions)
-        for await (const _record of recordsIn(
+        for await (const _record of readRecords(
           readablePartition,
           { from: 0, to: Number.POSITIVE_INFINITY },
           isolation,

@@ -2,7 +2,7 @@
 import { gunzipSync, gzipSync } from 'node:zlib';
 import { expect } from 'chai';
 import * as fc from 'fast-check';
-import { filterOf } from '../../../src/inspect/filter/message-filter.ts';
+import { createMessagePredicate } from '../../../src/inspect/filter/message-filter.ts';
 import type { RecordCodec } from '../../../src/registry/records/codec.ts';
 import { codecOf } from '../../../src/registry/records/codecs.ts';
 import { codecOfFormat } from '../../../src/registry/records/plain/codecs.ts';
@@ -215,7 +215,8 @@ describe('a filter on Protobuf', () => {
     const message = { partition: 0, offset: 0, timestamp: 0, key: value, value, headers: [] };
     const ofRegistry = await codecOf({ schemaType: 'PROTOBUF', schema: PROTO, references: [] });
     for (const one of [ofRegistry, await codec('gzip:a.proto#Order', PROTO)]) {
-      const where = (text: string): boolean => filterOf({ where: text })({ ...message, jsonNames: { value: one.jsonNames?.() } });
+      const where = (text: string): boolean =>
+        createMessagePredicate({ where: text })({ ...message, jsonNames: { value: one.jsonNames?.() } });
       expect(where('value.order_id == 7 && value.orderId == 7')).to.equal(true);
       expect(where('value.order_lines[0].article_name == "ball"')).to.equal(true);
       expect(where('key.order_id == 7')).to.equal(false);
