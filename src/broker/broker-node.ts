@@ -345,7 +345,7 @@ export class BrokerNode implements BrokerTarget, InProcessTarget {
       ...this.#world,
       faults: this.faults,
       getVirtualClock: () => this.time,
-      vitals: async () => (await (examiner ??= loadProcessExaminer())).vitals(),
+      readProcessStats: async () => (await (examiner ??= loadProcessExaminer())).vitals(),
       bootstrapServers: this.addresses.bootstrapServers,
       version: async () => (await import('./version.ts')).readPackageVersion(),
       machineClock: new NodeClock(),

@@ -10,11 +10,11 @@ import type { ClientErrors } from './client-errors.ts';
 import type { WorstCase } from './worst-case/worst-case.ts';
 import type { Faults } from './faults.ts';
 import type { VirtualClock } from '../world/virtual-clock.ts';
-import type { Measured, MeasuredParts } from '../metrics/metrics.ts';
+import type { MetricsSource, MonitoredBroker } from '../metrics/metrics.ts';
 import type { Files } from '../world/files.ts';
 import type { Profile } from '../profile/profile.ts';
 
-export interface BrokerAccess extends Measured {
+export interface BrokerAccess extends MetricsSource {
   /** The broker's services. Call this function each time, because a restart replaces the services. */
   getRunningBroker(): RunningBroker;
   readonly faults: Faults;
@@ -42,7 +42,7 @@ export interface BrokerAccess extends Measured {
   version(): Promise<string>;
 }
 
-export interface RunningBroker extends MeasuredParts {
+export interface RunningBroker extends MonitoredBroker {
   /** The returned function removes the layer. `isOutermost`: the layer sees the same responses as clients. */
   intercept(layer: DispatchMiddleware, isOutermost?: boolean): () => void;
   connections(): Iterable<ClientConnection>;

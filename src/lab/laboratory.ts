@@ -6,7 +6,7 @@ import type { Explanation, Question } from './explain.ts';
 import type { Faults } from './faults.ts';
 import type { SharedCallCounter } from './faults/fault.ts';
 import type { RecordDecoder } from '../registry/records/record-decoder.ts';
-import type { Scrape } from '../metrics/exposition.ts';
+import type { ScrapeResult } from '../metrics/exposition.ts';
 import type { Metrics } from '../metrics/metrics.ts';
 import type { RequestRecorder } from './requests/request-recorder.ts';
 import type { Forks } from './snapshots/forks.ts';
@@ -275,7 +275,7 @@ export class Laboratory {
   }
 
   /** The metrics for Prometheus, in the format that the client's Accept header selects. */
-  async scrape(accept?: string): Promise<Scrape> {
+  async scrape(accept?: string): Promise<ScrapeResult> {
     this.#metrics ??= import('../metrics/metrics.ts').then(({ Metrics: MetricsClass }) => new MetricsClass(this.#broker));
     return (await this.#metrics).scrape(accept);
   }

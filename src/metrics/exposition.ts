@@ -20,79 +20,79 @@ export const CONTENT_TYPES: Readonly<Record<TextFormat, string>> = {
   openMetrics: 'application/openmetrics-text; version=1.0.0; charset=utf-8',
 };
 
-export interface Scrape {
+export interface ScrapeResult {
   readonly contentType: string;
   /** Each piece starts with the header of a metric, or continues the samples of the previous piece. */
   readonly pieces: Iterable<string>;
 }
 
 /** Length of the pieces. Other requests can be processed between two pieces. */
-const PIECE_LENGTH = 32_768;
+const CHUNK_LENGTH = 32_768;
 
-interface Family {
+interface MetricFamily {
   readonly metric: Metric;
-  readonly full: string[];
-  samples: string;
+  readonly fullChunks: string[];
+  currentChunk: string;
 }
 
-export class Exposition {
-  readonly #families = new Map<string, Family>();
+export class MetricsExposition {
+  readonly #familiesByName = new Map<string, MetricFamily>();
 
   /**
-   * Adds a sample. `labels` is the text that `labelsOf` returns. `suffix` distinguishes the samples of a summary, such as
+   * Adds a sample. `labels` is the text that `formatLabels` returns. `suffix` distinguishes the samples of a summary, such as
    * `_count`.
    */
   add(metric: Metric, value: number | undefined, labels = '', suffix = ''): void {
     if (value === undefined) return;
-    const family = getOrAdd(this.#families, metric.name, () => ({ metric, full: [], samples: '' }));
-    family.samples += `${metric.name}${suffix}${labels} ${textOf(value)}\n`;
-    if (family.samples.length < PIECE_LENGTH) return;
-    family.full.push(family.samples);
-    family.samples = '';
+    const family = getOrAdd(this.#familiesByName, metric.name, () => ({ metric, fullChunks: [], currentChunk: '' }));
+    family.currentChunk += `${metric.name}${suffix}${labels} ${formatSampleValue(value)}\n`;
+    if (family.currentChunk.length < CHUNK_LENGTH) return;
+    family.fullChunks.push(family.currentChunk);
+    family.currentChunk = '';
   }
 
-  *text(format: TextFormat): Iterable<string> {
-    for (const { metric, full, samples } of this.#families.values()) {
-      let head = headOf(metric, format);
-      for (const piece of [...full, samples]) {
-        yield `${head}${piece}`;
-        head = '';
+  *render(format: TextFormat): Iterable<string> {
+    for (const { metric, fullChunks, currentChunk } of this.#familiesByName.values()) {
+      let header = formatHeader(metric, format);
+      for (const chunk of [...fullChunks, currentChunk]) {
+        yield `${header}${chunk}`;
+        header = '';
       }
     }
     if (format === 'openMetrics') yield '# EOF\n';
   }
 }
 
-function headOf({ name, type, help }: Metric, format: TextFormat): string {
-  if (format === 'text') return `# HELP ${name} ${escaped(help)}\n# TYPE ${name} ${type}\n`;
-  const family = type === 'counter' ? name.replace(/_total$/, '') : name;
-  const shown = type === 'untyped' ? 'unknown' : type;
-  return `# TYPE ${family} ${shown}\n# HELP ${family} ${escaped(help).replaceAll('"', String.raw`\"`)}\n`;
+function formatHeader({ name, type, help }: Metric, format: TextFormat): string {
+  if (format === 'text') return `# HELP ${name} ${escapeText(help)}\n# TYPE ${name} ${type}\n`;
+  const familyName = type === 'counter' ? name.replace(/_total$/, '') : name;
+  const openMetricsType = type === 'untyped' ? 'unknown' : type;
+  return `# TYPE ${familyName} ${openMetricsType}\n# HELP ${familyName} ${escapeText(help).replaceAll('"', String.raw`\"`)}\n`;
 }
 
-function textOf(value: number): string {
+function formatSampleValue(value: number): string {
   if (Number.isFinite(value)) return String(value);
   return Number.isNaN(value) ? 'NaN' : value > 0 ? '+Inf' : '-Inf';
 }
 
-const escaped = (text: string): string => text.replaceAll('\\', String.raw`\\`).replaceAll('\n', String.raw`\n`);
+const escapeText = (text: string): string => text.replaceAll('\\', String.raw`\\`).replaceAll('\n', String.raw`\n`);
 
 /** Escapes the values of labels, but not their names. */
-export function labelsOf(labels: Readonly<Record<string, string | number>>): string {
+export function formatLabels(labels: Readonly<Record<string, string | number>>): string {
   const pairs = Object.entries(labels).map(
-    ([name, value]) => `${name}="${escaped(String(value)).replaceAll('"', String.raw`\"`)}"`,
+    ([name, value]) => `${name}="${escapeText(String(value)).replaceAll('"', String.raw`\"`)}"`,
   );
   return pairs.length === 0 ? '' : `{${pairs.join()}}`;
 }
 
-export function formatFor(accept: string | undefined): TextFormat {
-  const weightOf = (type: string): number => {
-    const weights = (accept ?? '')
+export function negotiateFormat(acceptHeader: string | undefined): TextFormat {
+  const getQualityValue = (type: string): number => {
+    const weights = (acceptHeader ?? '')
       .split(',')
       .map((range) => range.split(';').map((part) => part.trim()))
       .filter(([name]) => name === type)
       .map((parts) => Number(parts.find((part) => part.startsWith('q='))?.slice(2) ?? 1));
     return Math.max(0, ...weights);
   };
-  return weightOf('application/openmetrics-text') > weightOf('text/plain') ? 'openMetrics' : 'text';
+  return getQualityValue('application/openmetrics-text') > getQualityValue('text/plain') ? 'openMetrics' : 'text';
 }

@@ -1,43 +1,43 @@
-/** Merges the metrics of several brokers. Each sample gets the label `broker`. */
-import type { Scrape } from './exposition.ts';
+/** Merges the metrics of several brokers. Each sample gets the label `brokerId`. */
+import type { ScrapeResult } from './exposition.ts';
 
-const SAMPLE = /^(\w+)(?:\{(.+)\})?(?= \S+$)/gm;
+const SAMPLE_PATTERN = /^(\w+)(?:\{(.+)\})?(?= \S+$)/gm;
 
-interface Part {
+interface BrokerSamples {
   readonly samples: string;
-  readonly broker: number | undefined;
+  readonly brokerId: number | undefined;
 }
 
 /** All scrapes must have the same format. */
-export function mergedScrapes(scrapes: readonly Scrape[], brokers: readonly number[]): Scrape {
-  const families = new Map<string, Part[]>();
+export function mergeScrapes(scrapes: readonly ScrapeResult[], brokerIds: readonly number[]): ScrapeResult {
+  const samplesByHeader = new Map<string, BrokerSamples[]>();
   for (const [i, { pieces }] of scrapes.entries()) {
-    let parts: Part[] = [];
-    for (const piece of pieces) {
-      const [head = ''] = /^(?:#.*\n)+/.exec(piece) ?? [];
-      if (head !== '') {
-        parts = families.get(head) ?? [];
-        families.set(head, parts);
+    let brokerSamples: BrokerSamples[] = [];
+    for (const chunk of pieces) {
+      const [header = ''] = /^(?:#.*\n)+/.exec(chunk) ?? [];
+      if (header !== '') {
+        brokerSamples = samplesByHeader.get(header) ?? [];
+        samplesByHeader.set(header, brokerSamples);
       }
-      parts.push({ samples: piece.slice(head.length), broker: brokers[i] });
+      brokerSamples.push({ samples: chunk.slice(header.length), brokerId: brokerIds[i] });
     }
   }
-  return { contentType: scrapes[0]?.contentType ?? '', pieces: piecesOf(families) };
+  return { contentType: scrapes[0]?.contentType ?? '', pieces: renderChunks(samplesByHeader) };
 }
 
-const END = '# EOF\n';
+const EOF_MARKER = '# EOF\n';
 
 /** Adds the labels while the text is sent, so that other requests can be processed in between. */
-function* piecesOf(families: ReadonlyMap<string, readonly Part[]>): Iterable<string> {
-  for (const [head, parts] of families) {
-    if (head === END) continue;
-    let before = head;
-    for (const { samples, broker } of parts) {
-      const withBroker = (_all: string, name: string, labels?: string): string =>
-        `${name}{${labels === undefined ? '' : `${labels},`}broker="${broker}"}`;
-      yield before + samples.replaceAll(SAMPLE, withBroker);
-      before = '';
+function* renderChunks(samplesByHeader: ReadonlyMap<string, readonly BrokerSamples[]>): Iterable<string> {
+  for (const [header, brokerSamples] of samplesByHeader) {
+    if (header === EOF_MARKER) continue;
+    let prefix = header;
+    for (const { samples, brokerId } of brokerSamples) {
+      const withBrokerLabel = (_match: string, name: string, labels?: string): string =>
+        `${name}{${labels === undefined ? '' : `${labels},`}broker="${brokerId}"}`;
+      yield prefix + samples.replaceAll(SAMPLE_PATTERN, withBrokerLabel);
+      prefix = '';
     }
   }
-  if (families.has(END)) yield END;
+  if (samplesByHeader.has(EOF_MARKER)) yield EOF_MARKER;
 }

@@ -4,47 +4,51 @@
  */
 
 /** Number of buckets for each doubling of the duration. */
-const STEPS = 16;
+const BUCKETS_PER_DOUBLING = 16;
 /** One microsecond. Shorter durations count as one microsecond. */
-const SHORTEST_MS = 0.001;
+const MIN_DURATION_MS = 0.001;
 /** Enough buckets for durations of up to twelve days. */
-const BUCKETS = 40 * STEPS;
+const BUCKET_COUNT = 40 * BUCKETS_PER_DOUBLING;
 const WINDOW_MS = 150_000;
 
-export class Quantiles {
+export class DurationHistogram {
   count = 0;
-  #recent = new Uint32Array(BUCKETS);
-  #older = new Uint32Array(BUCKETS);
-  #begunMs: number;
+  #currentWindow = new Uint32Array(BUCKET_COUNT);
+  #previousWindow = new Uint32Array(BUCKET_COUNT);
+  #windowStartMs: number;
 
   constructor(nowMs: number) {
-    this.#begunMs = nowMs;
+    this.#windowStartMs = nowMs;
   }
 
-  add(ms: number): void {
+  add(durationMs: number): void {
     this.count++;
-    const bucket = ms <= SHORTEST_MS ? 0 : Math.min(BUCKETS - 1, Math.trunc(Math.log2(ms / SHORTEST_MS) * STEPS));
-    this.#recent[bucket] = (this.#recent[bucket] ?? 0) + 1;
+    const bucket =
+      durationMs <= MIN_DURATION_MS
+        ? 0
+        : Math.min(BUCKET_COUNT - 1, Math.trunc(Math.log2(durationMs / MIN_DURATION_MS) * BUCKETS_PER_DOUBLING));
+    this.#currentWindow[bucket] = (this.#currentWindow[bucket] ?? 0) + 1;
   }
 
   /**
-   * Returns the durations at the quantiles `parts`, which are between 0 and 1, in ascending order. Returns only zeros if there
+   * Returns the durations at the quantiles `quantiles`, which are between 0 and 1, in ascending order. Returns only zeros if there
    * are no durations.
    */
-  of(parts: readonly number[], nowMs: number): readonly number[] {
-    const counts = this.#recent.map((count, i) => count + (this.#older[i] ?? 0));
-    if (nowMs - this.#begunMs >= WINDOW_MS) this.#turn(nowMs);
+  computeQuantiles(quantiles: readonly number[], nowMs: number): readonly number[] {
+    const counts = this.#currentWindow.map((count, i) => count + (this.#previousWindow[i] ?? 0));
+    if (nowMs - this.#windowStartMs >= WINDOW_MS) this.#rotateWindows(nowMs);
     const total = counts.reduce((sum, count) => sum + count, 0);
     let bucket = -1;
-    let seen = 0;
-    return parts.map((part) => {
-      while (bucket < BUCKETS - 1 && (seen === 0 || seen < part * total)) seen += counts[++bucket] ?? 0;
-      return total === 0 ? 0 : SHORTEST_MS * 2 ** ((bucket + 0.5) / STEPS);
+    let cumulativeCount = 0;
+    return quantiles.map((quantile) => {
+      while (bucket < BUCKET_COUNT - 1 && (cumulativeCount === 0 || cumulativeCount < quantile * total))
+        cumulativeCount += counts[++bucket] ?? 0;
+      return total === 0 ? 0 : MIN_DURATION_MS * 2 ** ((bucket + 0.5) / BUCKETS_PER_DOUBLING);
     });
   }
 
-  #turn(nowMs: number): void {
-    [this.#recent, this.#older] = [this.#older.fill(0), this.#recent];
-    this.#begunMs = nowMs;
+  #rotateWindows(nowMs: number): void {
+    [this.#currentWindow, this.#previousWindow] = [this.#previousWindow.fill(0), this.#currentWindow];
+    this.#windowStartMs = nowMs;
   }
 }

@@ -2,24 +2,24 @@
 import type { Dispatch, DispatchMiddleware } from '../api/dispatching.ts';
 import type { ServedApi } from '../wire/header.ts';
 import type { Clock } from '../world/clock.ts';
-import { type Exposition, labelsOf, type Metric } from './exposition.ts';
+import { type MetricsExposition, formatLabels, type Metric } from './exposition.ts';
 import { REQUEST_METRICS } from './names.ts';
-import { Quantiles } from './quantiles.ts';
+import { DurationHistogram } from './quantiles.ts';
 
 /** Apache Kafka's quantiles, in the notation of the JMX exporter. */
-const QUANTILES = ['0.50', '0.75', '0.95', '0.98', '0.99', '0.999'];
-const PARTS = QUANTILES.map(Number);
+const QUANTILE_LABELS = ['0.50', '0.75', '0.95', '0.98', '0.99', '0.999'];
+const QUANTILE_VALUES = QUANTILE_LABELS.map(Number);
 
-interface Api {
+interface ApiStats {
   readonly name: string;
-  readonly versions: Map<number, number>;
-  readonly total: Quantiles;
-  readonly local: Quantiles;
-  readonly remote: Quantiles;
+  readonly countsByVersion: Map<number, number>;
+  readonly totalHistogram: DurationHistogram;
+  readonly localHistogram: DurationHistogram;
+  readonly remoteHistogram: DurationHistogram;
 }
 
 export class RequestTimes {
-  readonly #apis = new Map<ServedApi | string, Api>();
+  readonly #statsByApi = new Map<ServedApi | string, ApiStats>();
   readonly #clock: Clock;
   /** True during the synchronous part of a follower's request. */
   #isFollower = false;
@@ -29,61 +29,84 @@ export class RequestTimes {
   }
 
   /** Marks the current Fetch request as a follower's request. */
-  noteFollower(): void {
+  markAsFollowerFetch(): void {
     this.#isFollower = true;
   }
 
-  readonly layer: DispatchMiddleware = (next: Dispatch): Dispatch => {
+  readonly middleware: DispatchMiddleware = (next: Dispatch): Dispatch => {
     const clock = this.#clock;
-    return (head, connection, isLate) => {
-      const begunMs = clock.monotonic();
+    return (head, connection, isDuringShutdown) => {
+      const startMs = clock.monotonic();
       this.#isFollower = false;
-      const answer = next(head, connection, isLate);
-      const waitsMs = clock.monotonic();
-      const api = this.#of(head.servedApi);
-      const answered = (endedMs: number): void => {
-        api.versions.set(head.apiVersion, (api.versions.get(head.apiVersion) ?? 0) + 1);
-        api.total.add(endedMs - begunMs);
-        api.local.add(waitsMs - begunMs);
-        api.remote.add(endedMs - waitsMs);
+      const response = next(head, connection, isDuringShutdown);
+      const localEndMs = clock.monotonic();
+      const stats = this.#getOrCreateStats(head.servedApi);
+      const recordCompletion = (endMs: number): void => {
+        stats.countsByVersion.set(head.apiVersion, (stats.countsByVersion.get(head.apiVersion) ?? 0) + 1);
+        stats.totalHistogram.add(endMs - startMs);
+        stats.localHistogram.add(localEndMs - startMs);
+        stats.remoteHistogram.add(endMs - localEndMs);
       };
-      if (!(answer instanceof Promise)) {
-        answered(waitsMs);
-        return answer;
+      if (!(response instanceof Promise)) {
+        recordCompletion(localEndMs);
+        return response;
       }
-      return answer.then((late) => {
-        answered(clock.monotonic());
-        return late;
+      return response.then((delayedResponse) => {
+        recordCompletion(clock.monotonic());
+        return delayedResponse;
       });
     };
   };
 
-  #of(served: ServedApi): Api {
-    const key = served.name !== 'fetch' ? served : this.#isFollower ? 'FetchFollower' : 'FetchConsumer';
-    let api = this.#apis.get(key);
-    if (api === undefined) {
+  #getOrCreateStats(servedApi: ServedApi): ApiStats {
+    const key = servedApi.name !== 'fetch' ? servedApi : this.#isFollower ? 'FetchFollower' : 'FetchConsumer';
+    let stats = this.#statsByApi.get(key);
+    if (stats === undefined) {
       const nowMs = this.#clock.monotonic();
-      const [total, local, remote] = [new Quantiles(nowMs), new Quantiles(nowMs), new Quantiles(nowMs)];
-      api = { name: typeof key === 'string' ? key : served.api.name, versions: new Map(), total, local, remote };
-      this.#apis.set(key, api);
+      const [totalHistogram, localHistogram, remoteHistogram] = [
+        new DurationHistogram(nowMs),
+        new DurationHistogram(nowMs),
+        new DurationHistogram(nowMs),
+      ];
+      stats = {
+        name: typeof key === 'string' ? key : servedApi.api.name,
+        countsByVersion: new Map(),
+        totalHistogram,
+        localHistogram,
+        remoteHistogram,
+      };
+      this.#statsByApi.set(key, stats);
     }
-    return api;
+    return stats;
   }
 
-  write(to: Exposition): void {
+  write(exposition: MetricsExposition): void {
     const { requests, totalTime, totalTimeCount, localTime, localTimeCount, remoteTime, remoteTimeCount } = REQUEST_METRICS;
-    for (const { name: request, versions, total, local, remote } of this.#apis.values()) {
-      for (const [version, count] of versions) to.add(requests, count, labelsOf({ request, version }));
-      this.#times(to, request, total, totalTime, totalTimeCount);
-      this.#times(to, request, local, localTime, localTimeCount);
-      this.#times(to, request, remote, remoteTime, remoteTimeCount);
+    for (const {
+      name: requestName,
+      countsByVersion,
+      totalHistogram,
+      localHistogram,
+      remoteHistogram,
+    } of this.#statsByApi.values()) {
+      for (const [version, count] of countsByVersion)
+        exposition.add(requests, count, formatLabels({ request: requestName, version }));
+      this.#writeHistogram(exposition, requestName, totalHistogram, totalTime, totalTimeCount);
+      this.#writeHistogram(exposition, requestName, localHistogram, localTime, localTimeCount);
+      this.#writeHistogram(exposition, requestName, remoteHistogram, remoteTime, remoteTimeCount);
     }
   }
 
-  #times(to: Exposition, request: string, times: Quantiles, metric: Metric, count: Metric): void {
-    for (const [i, ms] of times.of(PARTS, this.#clock.monotonic()).entries()) {
-      to.add(metric, ms, labelsOf({ quantile: QUANTILES[i] ?? '', request }));
+  #writeHistogram(
+    exposition: MetricsExposition,
+    requestName: string,
+    histogram: DurationHistogram,
+    metric: Metric,
+    countMetric: Metric,
+  ): void {
+    for (const [i, durationMs] of histogram.computeQuantiles(QUANTILE_VALUES, this.#clock.monotonic()).entries()) {
+      exposition.add(metric, durationMs, formatLabels({ quantile: QUANTILE_LABELS[i] ?? '', request: requestName }));
     }
-    to.add(count, times.count, labelsOf({ request }));
+    exposition.add(countMetric, histogram.count, formatLabels({ request: requestName }));
   }
 }

@@ -3,17 +3,17 @@ import type { AppendResult } from '../log/log-contract.ts';
 import type { FetchedData } from '../partition/fetch-sessions.ts';
 import type { TrafficHooks } from '../partition/traffic.ts';
 import { ErrorCode } from '../wire/generated/errors.ts';
-import { type Exposition, labelsOf } from './exposition.ts';
+import { type MetricsExposition, formatLabels } from './exposition.ts';
 import { REPLICATION_BYTES_OUT, TRAFFIC_METRICS } from './names.ts';
 
-type Counts = { -readonly [K in keyof typeof TRAFFIC_METRICS]: number };
+type TrafficCounts = { -readonly [K in keyof typeof TRAFFIC_METRICS]: number };
 
-const NAMES = Object.keys(TRAFFIC_METRICS) as (keyof Counts)[];
+const COUNTER_NAMES = Object.keys(TRAFFIC_METRICS) as (keyof TrafficCounts)[];
 /** Apache Kafka reports these metrics for a topic only after its first failure. */
-const ONLY_IF_ANY: ReadonlySet<keyof Counts> = new Set(['failedProduceRequests', 'failedFetchRequests']);
+const COUNTERS_OMITTED_WHEN_ZERO: ReadonlySet<keyof TrafficCounts> = new Set(['failedProduceRequests', 'failedFetchRequests']);
 
 /** Apache Kafka does not count these errors as failed requests. */
-const EXPECTED: ReadonlySet<number> = new Set([
+const EXPECTED_ERRORS: ReadonlySet<number> = new Set([
   ErrorCode.UNKNOWN_TOPIC_OR_PARTITION,
   ErrorCode.UNKNOWN_TOPIC_ID,
   ErrorCode.INCONSISTENT_TOPIC_ID,
@@ -28,7 +28,7 @@ const EXPECTED: ReadonlySet<number> = new Set([
   ErrorCode.KAFKA_STORAGE_ERROR,
 ]);
 
-const none = (): Counts => ({
+const createZeroCounts = (): TrafficCounts => ({
   messagesIn: 0,
   bytesIn: 0,
   bytesOut: 0,
@@ -38,51 +38,51 @@ const none = (): Counts => ({
   failedFetchRequests: 0,
 });
 
-export class Traffic {
-  readonly #topics = new Map<string, Counts>();
-  readonly #all = none();
+export class TopicTrafficCounters {
+  readonly #countsByTopic = new Map<string, TrafficCounts>();
+  readonly #totalCounts = createZeroCounts();
   #replicationBytesOut = 0;
 
-  watch(traffic: TrafficHooks): void {
-    traffic.onAppend = (topic, sizeInBytes, result) => this.#appended(topic, sizeInBytes, result);
-    traffic.onFetch = (replicaId, results) => {
-      const count = (all: readonly FetchedData[]): void => this.#fetched(replicaId, all);
-      if (results instanceof Promise) results.then(count, () => undefined);
-      else count(results);
+  installHooks(hooks: TrafficHooks): void {
+    hooks.onAppend = (topic, sizeInBytes, result) => this.#recordAppend(topic, sizeInBytes, result);
+    hooks.onFetch = (replicaId, results) => {
+      const countResults = (fetchResults: readonly FetchedData[]): void => this.#recordFetch(replicaId, fetchResults);
+      if (results instanceof Promise) results.then(countResults, () => undefined);
+      else countResults(results);
     };
   }
 
-  forget(topic: string): void {
-    this.#topics.delete(topic);
+  removeTopic(topic: string): void {
+    this.#countsByTopic.delete(topic);
   }
 
-  #of(topic: string): Counts {
-    let counts = this.#topics.get(topic);
+  #getOrCreateCounts(topic: string): TrafficCounts {
+    let counts = this.#countsByTopic.get(topic);
     if (counts === undefined) {
-      counts = none();
-      this.#topics.set(topic, counts);
+      counts = createZeroCounts();
+      this.#countsByTopic.set(topic, counts);
     }
     return counts;
   }
 
-  #appended(topic: string, sizeInBytes: number, result: AppendResult): void {
-    const isFailure = !result.ok && !EXPECTED.has(result.error);
-    const messages = result.ok ? result.lastOffset - result.firstOffset + 1 : 0;
-    for (const counts of [this.#all, this.#of(topic)]) {
+  #recordAppend(topic: string, sizeInBytes: number, result: AppendResult): void {
+    const isFailure = !result.ok && !EXPECTED_ERRORS.has(result.error);
+    const messageCount = result.ok ? result.lastOffset - result.firstOffset + 1 : 0;
+    for (const counts of [this.#totalCounts, this.#getOrCreateCounts(topic)]) {
       counts.produceRequests++;
       if (isFailure) counts.failedProduceRequests++;
       if (!result.ok) continue;
-      counts.messagesIn += messages;
+      counts.messagesIn += messageCount;
       counts.bytesIn += sizeInBytes;
     }
   }
 
-  #fetched(replicaId: number, results: readonly FetchedData[]): void {
+  #recordFetch(replicaId: number, results: readonly FetchedData[]): void {
     for (const { partition, data, sizeInBytes } of results) {
       if (partition.topic === undefined) continue;
-      const isFailure = data.errorCode !== ErrorCode.NONE && !EXPECTED.has(data.errorCode);
+      const isFailure = data.errorCode !== ErrorCode.NONE && !EXPECTED_ERRORS.has(data.errorCode);
       if (replicaId >= 0) this.#replicationBytesOut += sizeInBytes;
-      for (const counts of [this.#all, this.#of(partition.topic)]) {
+      for (const counts of [this.#totalCounts, this.#getOrCreateCounts(partition.topic)]) {
         counts.fetchRequests++;
         if (isFailure) counts.failedFetchRequests++;
         if (replicaId < 0) counts.bytesOut += sizeInBytes;
@@ -90,13 +90,14 @@ export class Traffic {
     }
   }
 
-  write(to: Exposition): void {
-    for (const name of NAMES) {
-      to.add(TRAFFIC_METRICS[name], this.#all[name]);
-      for (const [topic, counts] of this.#topics) {
-        if (counts[name] > 0 || !ONLY_IF_ANY.has(name)) to.add(TRAFFIC_METRICS[name], counts[name], labelsOf({ topic }));
+  write(exposition: MetricsExposition): void {
+    for (const name of COUNTER_NAMES) {
+      exposition.add(TRAFFIC_METRICS[name], this.#totalCounts[name]);
+      for (const [topic, counts] of this.#countsByTopic) {
+        if (counts[name] > 0 || !COUNTERS_OMITTED_WHEN_ZERO.has(name))
+          exposition.add(TRAFFIC_METRICS[name], counts[name], formatLabels({ topic }));
       }
     }
-    to.add(REPLICATION_BYTES_OUT, this.#replicationBytesOut);
+    exposition.add(REPLICATION_BYTES_OUT, this.#replicationBytesOut);
   }
 }

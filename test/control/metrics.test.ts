@@ -1,6 +1,6 @@
 import { expect } from 'chai';
 import { Broker } from '../../src/broker/broker.ts';
-import { mergedScrapes } from '../../src/metrics/merging.ts';
+import { mergeScrapes } from '../../src/metrics/merging.ts';
 import { samplesOf, valueOf } from '../support/scraped.ts';
 
 describe('/metrics', () => {
@@ -21,7 +21,7 @@ describe('/metrics', () => {
   it('labels each sample of a cluster with its broker', () => {
     const head = '# HELP a It\n# TYPE a gauge\n';
     const of = (value: number) => ({ contentType: 'x', pieces: [`${head}a ${value}\na{b="} 1"} ${value}\n`, '# EOF\n'] });
-    expect([...mergedScrapes([of(1), of(2)], [7, 8]).pieces].join('')).to.equal(
+    expect([...mergeScrapes([of(1), of(2)], [7, 8]).pieces].join('')).to.equal(
       `${head}a{broker="7"} 1\na{b="} 1",broker="7"} 1\na{broker="8"} 2\na{b="} 1",broker="8"} 2\n# EOF\n`,
     );
   });

@@ -1,40 +1,40 @@
 import { expect } from 'chai';
-import { Exposition, formatFor, labelsOf } from '../../src/metrics/exposition.ts';
-import { mergedScrapes } from '../../src/metrics/merging.ts';
+import { MetricsExposition, negotiateFormat, formatLabels } from '../../src/metrics/exposition.ts';
+import { mergeScrapes } from '../../src/metrics/merging.ts';
 import { samplesOf } from '../support/scraped.ts';
 
 const GAUGE = { name: 'a_gauge', type: 'gauge', help: 'A "help"\nof two lines' } as const;
 
 describe('the exposition of metrics for Prometheus', () => {
   it('escapes any text in a label', () => {
-    const to = new Exposition();
+    const to = new MetricsExposition();
     const text = 'a "b"\\\n{c="d"} é';
-    to.add(GAUGE, 1, labelsOf({ text }));
-    expect(samplesOf([...to.text('text')].join(''))).to.deep.equal([{ name: 'a_gauge', labels: { text }, value: 1 }]);
+    to.add(GAUGE, 1, formatLabels({ text }));
+    expect(samplesOf([...to.render('text')].join(''))).to.deep.equal([{ name: 'a_gauge', labels: { text }, value: 1 }]);
   });
 
   it('groups samples by metric, and writes infinity and NaN', () => {
-    const to = new Exposition();
-    to.add(GAUGE, Number.POSITIVE_INFINITY, labelsOf({ i: 1 }));
+    const to = new MetricsExposition();
+    to.add(GAUGE, Number.POSITIVE_INFINITY, formatLabels({ i: 1 }));
     to.add({ name: 'a_total', type: 'counter', help: 'Another' }, 1e21);
-    to.add(GAUGE, Number.NaN, labelsOf({ i: 2 }));
-    to.add(GAUGE, undefined, labelsOf({ i: 3 }));
-    expect([...to.text('text')].join('')).to.equal(
+    to.add(GAUGE, Number.NaN, formatLabels({ i: 2 }));
+    to.add(GAUGE, undefined, formatLabels({ i: 3 }));
+    expect([...to.render('text')].join('')).to.equal(
       '# HELP a_gauge A "help"\\nof two lines\n# TYPE a_gauge gauge\na_gauge{i="1"} +Inf\na_gauge{i="2"} NaN\n' +
         '# HELP a_total Another\n# TYPE a_total counter\na_total 1e+21\n',
     );
   });
 
   it('is sent in pieces of whole lines, even for several brokers', () => {
-    const to = new Exposition();
+    const to = new MetricsExposition();
     const count = 5000;
-    for (let i = 0; i < count; i++) to.add(GAUGE, i, labelsOf({ i }));
+    for (let i = 0; i < count; i++) to.add(GAUGE, i, formatLabels({ i }));
     to.add({ name: 'b', type: 'gauge', help: 'Another' }, 1);
-    const scrape = () => ({ contentType: '', pieces: to.text('openMetrics') });
+    const scrape = () => ({ contentType: '', pieces: to.render('openMetrics') });
     const one = [...scrape().pieces];
     expect(one.length).to.be.above(3);
     expect(one.every((piece) => piece.endsWith('\n') && piece.length < 40_000)).to.equal(true);
-    const both = [...mergedScrapes([scrape(), scrape()], [7, 8]).pieces];
+    const both = [...mergeScrapes([scrape(), scrape()], [7, 8]).pieces];
     expect(both.pop()).to.equal('# EOF\n');
     expect(both.filter((piece) => piece.startsWith('#'))).to.have.length(2);
     const samples = samplesOf(both.join(''));
@@ -43,10 +43,10 @@ describe('the exposition of metrics for Prometheus', () => {
   });
 
   it('has the format that the client prefers', () => {
-    expect(formatFor(undefined)).to.equal('text');
-    expect(formatFor('*/*')).to.equal('text');
-    expect(formatFor('text/plain;version=0.0.4;q=0.9, application/openmetrics-text;q=0.5')).to.equal('text');
-    expect(formatFor('application/openmetrics-text; version=1.0.0,text/plain;version=0.0.4;q=0.5,*/*;q=0.1')).to.equal(
+    expect(negotiateFormat(undefined)).to.equal('text');
+    expect(negotiateFormat('*/*')).to.equal('text');
+    expect(negotiateFormat('text/plain;version=0.0.4;q=0.9, application/openmetrics-text;q=0.5')).to.equal('text');
+    expect(negotiateFormat('application/openmetrics-text; version=1.0.0,text/plain;version=0.0.4;q=0.5,*/*;q=0.1')).to.equal(
       'openMetrics',
     );
   });

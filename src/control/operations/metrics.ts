@@ -1,5 +1,5 @@
 /** The metrics, for Prometheus. */
-import { mergedScrapes } from '../../metrics/merging.ts';
+import { mergeScrapes } from '../../metrics/merging.ts';
 import { defineTextOperation } from '../operation.ts';
 
 export const METRICS_OPERATIONS = [
@@ -12,6 +12,6 @@ export const METRICS_OPERATIONS = [
     isMutating: false,
     contentType: 'text/plain',
     run: (laboratory, { accept }) => laboratory.scrape(accept),
-    merge: mergedScrapes,
+    merge: mergeScrapes,
   }),
 ];

@@ -11,32 +11,32 @@ import { DecodeError } from '../../wire/decode-error.ts';
 import { ErrorCode } from '../../wire/generated/errors.ts';
 import type { Request, Response } from '../../wire/message-types.ts';
 import { randomUuid, ZERO_UUID } from '../../wire/uuid.ts';
-import { pushedMetrics } from './otlp.ts';
+import { decodeOtlpMetrics } from './otlp.ts';
 import { PushedSeries } from './pushed-series.ts';
-import { type ClientTraits, type Subscription, subscriptionOf } from './subscriptions.ts';
+import { type ClientMatchAttributes, type Subscription, computeSubscription } from './subscriptions.ts';
 
-const ACCEPTED = [ZSTD, LZ4, GZIP, SNAPPY];
+const ACCEPTED_COMPRESSION_TYPES = [ZSTD, LZ4, GZIP, SNAPPY];
 /** Above this number, the instance with the oldest request is removed. */
 const MAX_INSTANCES = 16_384;
 const MIN_EXPIRY_MS = 60_000;
 /** Keeps the last metrics of a disconnected client for the next scrape. By default, Prometheus scrapes every minute. */
-const LEFT_MS = 120_000;
+const DISCONNECTED_RETENTION_MS = 120_000;
 
 /** Reserved uuids: zero, and the id of the metadata topic. */
-const NO_CLIENTS: ReadonlySet<string> = new Set([ZERO_UUID, 'AAAAAAAAAAAAAAAAAAAAAQ']);
+const RESERVED_INSTANCE_IDS: ReadonlySet<string> = new Set([ZERO_UUID, 'AAAAAAAAAAAAAAAAAAAAAQ']);
 
 /** After these errors, a client may request its subscription before the interval has passed. */
-const MAY_RESUBSCRIBE: ReadonlySet<ErrorCode> = new Set([
+const ERRORS_ALLOWING_RESUBSCRIBE: ReadonlySet<ErrorCode> = new Set([
   ErrorCode.UNKNOWN_SUBSCRIPTION_ID,
   ErrorCode.UNSUPPORTED_COMPRESSION_TYPE,
 ]);
 
-interface Instance {
-  readonly traits: ClientTraits;
+interface ClientInstance {
+  readonly matchAttributes: ClientMatchAttributes;
   readonly series: PushedSeries;
   subscription: Subscription;
   /** The value of `ClientInstances.#version` when the subscription was computed. */
-  version: number;
+  subscriptionsVersion: number;
   subscribedMs: number;
   pushedMs: number;
   isTerminating: boolean;
@@ -52,52 +52,53 @@ interface Instance {
 export class ClientInstances {
   readonly #services: BrokerServices;
   /** Connected instances by id, in the order of their last request. */
-  readonly #instances = new Map<string, Instance>();
+  readonly #instancesById = new Map<string, ClientInstance>();
   /** Metrics of disconnected clients by instance id, in the order of their disconnection. */
-  readonly #left = new Map<string, { readonly series: PushedSeries; readonly untilMs: number }>();
+  readonly #disconnectedById = new Map<string, { readonly series: PushedSeries; readonly retainUntilMs: number }>();
   /** The instance id in the last request of each connection. */
-  readonly #byConnection = new Map<number, string>();
+  readonly #instanceIdByConnectionId = new Map<number, string>();
   /** Incremented with each change of a subscription. */
-  #version = 0;
+  #subscriptionsVersion = 0;
 
   constructor(services: BrokerServices) {
     this.#services = services;
     services.controller.onChange((changes) => {
-      const isOurs = changes.some(
+      const affectsSubscriptions = changes.some(
         (change) => change.kind === 'configsChanged' && change.resource.type === ConfigResourceType.CLIENT_METRICS,
       );
-      if (isOurs) this.#version++;
+      if (affectsSubscriptions) this.#subscriptionsVersion++;
     });
   }
 
   *series(): Iterable<PushedSeries> {
     const nowMs = this.#services.clock.monotonic();
-    for (const [id, { series, expiresAtMs }] of this.#instances) {
+    for (const [id, { series, expiresAtMs }] of this.#instancesById) {
       if (expiresAtMs > nowMs) yield series;
-      else this.#instances.delete(id);
+      else this.#instancesById.delete(id);
     }
-    for (const [id, { series, untilMs }] of this.#left) {
-      if (untilMs > nowMs) yield series;
-      else this.#left.delete(id);
+    for (const [id, { series, retainUntilMs }] of this.#disconnectedById) {
+      if (retainUntilMs > nowMs) yield series;
+      else this.#disconnectedById.delete(id);
     }
   }
 
   subscribe(request: Request<'getTelemetrySubscriptions'>, context: RequestContext): Response<'getTelemetrySubscriptions'> {
     const { clock, random } = this.#services;
     const id = request.clientInstanceId === ZERO_UUID ? randomUuid(random) : request.clientInstanceId;
-    const instance = this.#of(id, context);
+    const instance = this.#getOrCreateInstance(id, context);
     const { subscription } = instance;
     const nowMs = clock.now();
     const isDue = nowMs - Math.max(instance.subscribedMs, instance.pushedMs) >= subscription.pushIntervalMs;
     if (isDue) instance.subscribedMs = nowMs;
-    else if (!MAY_RESUBSCRIBE.has(instance.error)) return { ...NOTHING, errorCode: ErrorCode.THROTTLING_QUOTA_EXCEEDED };
+    else if (!ERRORS_ALLOWING_RESUBSCRIBE.has(instance.error))
+      return { ...EMPTY_SUBSCRIPTION_RESPONSE, errorCode: ErrorCode.THROTTLING_QUOTA_EXCEEDED };
     instance.error = ErrorCode.NONE;
     return {
       throttleTimeMs: 0,
       errorCode: ErrorCode.NONE,
       clientInstanceId: id,
       subscriptionId: subscription.id,
-      acceptedCompressionTypes: ACCEPTED,
+      acceptedCompressionTypes: ACCEPTED_COMPRESSION_TYPES,
       pushIntervalMs: subscription.pushIntervalMs,
       telemetryMaxBytes: this.#maxBytes,
       deltaTemporality: true,
@@ -110,18 +111,19 @@ export class ClientInstances {
   }
 
   #push(request: Request<'pushTelemetry'>, context: RequestContext): ErrorCode {
-    if (NO_CLIENTS.has(request.clientInstanceId)) return ErrorCode.INVALID_REQUEST;
-    const instance = this.#of(request.clientInstanceId, context);
-    instance.error = this.#errorOf(request, instance);
+    if (RESERVED_INSTANCE_IDS.has(request.clientInstanceId)) return ErrorCode.INVALID_REQUEST;
+    const instance = this.#getOrCreateInstance(request.clientInstanceId, context);
+    instance.error = this.#validatePush(request, instance);
     instance.isTerminating = request.terminating;
-    if (instance.error === ErrorCode.NONE && request.metrics.length > 0) instance.error = this.#take(request, instance.series);
+    if (instance.error === ErrorCode.NONE && request.metrics.length > 0)
+      instance.error = this.#ingestMetrics(request, instance.series);
     return instance.error;
   }
 
-  #take(request: Request<'pushTelemetry'>, series: PushedSeries): ErrorCode {
+  #ingestMetrics(request: Request<'pushTelemetry'>, series: PushedSeries): ErrorCode {
     try {
       const payload = decompress(request.compressionType, request.metrics, this.#maxBytes);
-      series.take([...pushedMetrics(payload)]);
+      series.applyMetrics([...decodeOtlpMetrics(payload)]);
       return ErrorCode.NONE;
     } catch (error) {
       if (!(error instanceof DecodeError)) throw error;
@@ -134,7 +136,7 @@ export class ClientInstances {
     return this.#services.settings.int('telemetry.max.bytes');
   }
 
-  #errorOf(request: Request<'pushTelemetry'>, instance: Instance): ErrorCode {
+  #validatePush(request: Request<'pushTelemetry'>, instance: ClientInstance): ErrorCode {
     const nowMs = this.#services.clock.now();
     if (instance.isTerminating) return ErrorCode.INVALID_REQUEST;
     // The first push after a subscription may be early, because clients add jitter to the interval.
@@ -146,52 +148,53 @@ export class ClientInstances {
     return request.metrics.length > this.#maxBytes ? ErrorCode.TELEMETRY_TOO_LARGE : ErrorCode.NONE;
   }
 
-  #of(id: string, context: RequestContext): Instance {
+  #getOrCreateInstance(id: string, context: RequestContext): ClientInstance {
     const { image, clock } = this.#services;
     const nowMs = clock.monotonic();
-    let instance = this.#instances.get(id);
+    let instance = this.#instancesById.get(id);
     if (instance === undefined || instance.expiresAtMs <= nowMs) {
-      const traits = traitsOf(id, context);
+      const matchAttributes = buildMatchAttributes(id, context);
       instance = {
-        traits,
-        series: this.#left.get(id)?.series ?? new PushedSeries(id, context.clientId ?? ''),
-        subscription: subscriptionOf(id, traits, image),
-        version: this.#version,
+        matchAttributes,
+        series: this.#disconnectedById.get(id)?.series ?? new PushedSeries(id, context.clientId ?? ''),
+        subscription: computeSubscription(id, matchAttributes, image),
+        subscriptionsVersion: this.#subscriptionsVersion,
         ...INITIAL_STATE,
         expiresAtMs: nowMs,
       };
-    } else if (instance.version < this.#version) {
-      const subscription = subscriptionOf(id, instance.traits, image);
-      Object.assign(instance, { subscription, version: this.#version, ...INITIAL_STATE });
+    } else if (instance.subscriptionsVersion < this.#subscriptionsVersion) {
+      const subscription = computeSubscription(id, instance.matchAttributes, image);
+      Object.assign(instance, { subscription, subscriptionsVersion: this.#subscriptionsVersion, ...INITIAL_STATE });
     }
-    this.#left.delete(id);
-    this.#note(id, context.connection);
-    this.#instances.delete(id);
-    this.#instances.set(id, instance);
-    if (this.#instances.size > MAX_INSTANCES)
-      for (const oldest of [...this.#instances.keys()].slice(0, 1)) this.#instances.delete(oldest);
+    this.#disconnectedById.delete(id);
+    this.#trackConnection(id, context.connection);
+    this.#instancesById.delete(id);
+    this.#instancesById.set(id, instance);
+    if (this.#instancesById.size > MAX_INSTANCES)
+      for (const oldestId of [...this.#instancesById.keys()].slice(0, 1)) this.#instancesById.delete(oldestId);
     instance.expiresAtMs = nowMs + Math.max(MIN_EXPIRY_MS, 3 * instance.subscription.pushIntervalMs);
     return instance;
   }
 
   /** Removes the client when the connection of its last request closes. */
-  #note(id: string, connection: ConnectionInfo): void {
-    const isKnown = this.#byConnection.has(connection.id);
-    this.#byConnection.set(connection.id, id);
+  #trackConnection(id: string, connection: ConnectionInfo): void {
+    const isKnown = this.#instanceIdByConnectionId.has(connection.id);
+    this.#instanceIdByConnectionId.set(connection.id, id);
     if (isKnown) return;
     connection.onClosed(() => {
-      const last = this.#byConnection.get(connection.id);
-      this.#byConnection.delete(connection.id);
-      if (last !== undefined) this.#leave(last);
+      const lastInstanceId = this.#instanceIdByConnectionId.get(connection.id);
+      this.#instanceIdByConnectionId.delete(connection.id);
+      if (lastInstanceId !== undefined) this.#handleDisconnect(lastInstanceId);
     });
   }
 
-  #leave(id: string): void {
-    const series = this.#instances.get(id)?.series;
-    this.#instances.delete(id);
+  #handleDisconnect(id: string): void {
+    const series = this.#instancesById.get(id)?.series;
+    this.#instancesById.delete(id);
     if (series === undefined || series.isEmpty) return;
-    this.#left.set(id, { series, untilMs: this.#services.clock.monotonic() + LEFT_MS });
-    if (this.#left.size > MAX_INSTANCES) for (const oldest of [...this.#left.keys()].slice(0, 1)) this.#left.delete(oldest);
+    this.#disconnectedById.set(id, { series, retainUntilMs: this.#services.clock.monotonic() + DISCONNECTED_RETENTION_MS });
+    if (this.#disconnectedById.size > MAX_INSTANCES)
+      for (const oldestId of [...this.#disconnectedById.keys()].slice(0, 1)) this.#disconnectedById.delete(oldestId);
   }
 }
 
@@ -201,7 +204,7 @@ export class ClientInstances {
  */
 const INITIAL_STATE = { subscribedMs: 0, pushedMs: 0, isTerminating: false, error: ErrorCode.NONE };
 
-const NOTHING = {
+const EMPTY_SUBSCRIPTION_RESPONSE = {
   throttleTimeMs: 0,
   clientInstanceId: ZERO_UUID,
   subscriptionId: 0,
@@ -212,7 +215,7 @@ const NOTHING = {
   requestedMetrics: [],
 };
 
-function traitsOf(id: string, { clientId, connection }: RequestContext): ClientTraits {
+function buildMatchAttributes(id: string, { clientId, connection }: RequestContext): ClientMatchAttributes {
   return {
     client_instance_id: id,
     client_id: clientId ?? '',

@@ -23,68 +23,73 @@ export interface PushedMetric {
   readonly points: readonly DataPoint[];
 }
 
-const DELTA = 1;
+const DELTA_TEMPORALITY = 1;
 
-export function* pushedMetrics(payload: Buffer): Generator<PushedMetric> {
+export function* decodeOtlpMetrics(payload: Buffer): Generator<PushedMetric> {
   for (const resourceMetrics of readProtobufFields(payload)) {
     if (resourceMetrics.number !== 1) continue;
-    const parts = [...readProtobufFields(resourceMetrics.bytes)];
-    const resource = parts.filter(({ number }) => number === 1).flatMap(({ bytes }) => attributesOf(bytes, 1));
-    for (const scopeMetrics of parts) {
+    const fields = [...readProtobufFields(resourceMetrics.bytes)];
+    const resourceAttributes = fields
+      .filter(({ number: fieldNumber }) => fieldNumber === 1)
+      .flatMap(({ bytes }) => decodeAttributes(bytes, 1));
+    for (const scopeMetrics of fields) {
       if (scopeMetrics.number !== 2) continue;
       for (const metric of readProtobufFields(scopeMetrics.bytes))
-        if (metric.number === 2) yield* metricOf(metric.bytes, resource);
+        if (metric.number === 2) yield* decodeMetric(metric.bytes, resourceAttributes);
     }
   }
 }
 
-function* metricOf(message: Buffer, resource: Attributes): Generator<PushedMetric> {
+function* decodeMetric(message: Buffer, resourceAttributes: Attributes): Generator<PushedMetric> {
   let name = '';
   let description = '';
-  let data: ProtobufField | undefined;
+  let dataField: ProtobufField | undefined;
   for (const field of readProtobufFields(message)) {
     if (field.number === 1) name = field.text;
     else if (field.number === 2) description = field.text;
-    else if (field.number === 5 || field.number === 7) data = field;
+    else if (field.number === 5 || field.number === 7) dataField = field;
   }
-  if (data === undefined) return;
+  if (dataField === undefined) return;
   const points: DataPoint[] = [];
   let isMonotonic = false;
   let isDelta = false;
-  for (const field of readProtobufFields(data.bytes)) {
-    if (field.number === 1) points.push(pointOf(field.bytes, resource));
-    else if (field.number === 2) isDelta = field.int64 === DELTA;
+  for (const field of readProtobufFields(dataField.bytes)) {
+    if (field.number === 1) points.push(decodeDataPoint(field.bytes, resourceAttributes));
+    else if (field.number === 2) isDelta = field.int64 === DELTA_TEMPORALITY;
     else if (field.number === 3) isMonotonic = field.int64 !== 0;
   }
-  yield { name, description, kind: data.number === 5 ? 'gauge' : 'sum', isMonotonic, isDelta, points };
+  yield { name, description, kind: dataField.number === 5 ? 'gauge' : 'sum', isMonotonic, isDelta, points };
 }
 
-function pointOf(message: Buffer, resource: Attributes): DataPoint {
+function decodeDataPoint(message: Buffer, resourceAttributes: Attributes): DataPoint {
   let value = 0;
   for (const field of readProtobufFields(message)) {
     if (field.number === 4) value = field.double;
     else if (field.number === 6) value = field.sfixed64;
   }
-  return { attributes: [...resource, ...attributesOf(message, 7)], value };
+  return { attributes: [...resourceAttributes, ...decodeAttributes(message, 7)], value };
 }
 
 /** `number` is the field number of the attributes in the message. */
-function attributesOf(message: Buffer, number: number): (readonly [string, string])[] {
-  return [...readProtobufFields(message)].filter((field) => field.number === number).map(({ bytes }) => attributeOf(bytes));
+function decodeAttributes(message: Buffer, fieldNumber: number): (readonly [string, string])[] {
+  return [...readProtobufFields(message)]
+    .filter((field) => field.number === fieldNumber)
+    .map(({ bytes }) => decodeAttribute(bytes));
 }
 
-function attributeOf(message: Buffer): readonly [string, string] {
+function decodeAttribute(message: Buffer): readonly [string, string] {
   let name = '';
   let value = '';
   for (const field of readProtobufFields(message)) {
     if (field.number === 1) name = field.text;
-    else if (field.number === 2) for (const one of readProtobufFields(field.bytes)) value = valueOf(one);
+    else if (field.number === 2)
+      for (const valueField of readProtobufFields(field.bytes)) value = decodeAttributeValue(valueField);
   }
   return [name, value];
 }
 
 /** Lists and maps become empty strings, because labels cannot contain them. */
-function valueOf(field: ProtobufField): string {
+function decodeAttributeValue(field: ProtobufField): string {
   if (field.number === 1) return field.text;
   if (field.number === 2) return String(field.int64 !== 0);
   if (field.number === 3) return String(field.int64);

@@ -9,8 +9,8 @@ import { ConfigResourceType } from '../../wire/config-resource.ts';
 import { crc32c } from '../../wire/crc32c.ts';
 import { sortLikeJavaHashMap } from '../../wire/java-hash.ts';
 
-/** The properties of a client, under the names that the config `match` uses. */
-export type ClientTraits = Readonly<Record<string, string>>;
+/** The properties of a client, under the names that the config `matchConfig` uses. */
+export type ClientMatchAttributes = Readonly<Record<string, string>>;
 
 export interface Subscription {
   readonly id: number;
@@ -20,31 +20,38 @@ export interface Subscription {
 }
 
 const DEFAULT_INTERVAL_MS = 300_000;
-const ALL = '*';
+const ALL_METRICS_WILDCARD = '*';
 
-export function subscriptionOf(instanceId: string, traits: ClientTraits, image: MetadataImage): Subscription {
-  const wanted = new Set<string>();
+export function computeSubscription(
+  instanceId: string,
+  matchAttributes: ClientMatchAttributes,
+  image: MetadataImage,
+): Subscription {
+  const requestedMetrics = new Set<string>();
   let pushIntervalMs = DEFAULT_INTERVAL_MS;
   for (const { resource, configs } of image.configuredResources()) {
-    if (resource.type !== ConfigResourceType.CLIENT_METRICS || !matches(configs.get('match') ?? '', traits)) continue;
-    for (const name of splitCommaList(configs.get('metrics') ?? '')) wanted.add(name);
+    if (resource.type !== ConfigResourceType.CLIENT_METRICS || !matchesSelectors(configs.get('match') ?? '', matchAttributes))
+      continue;
+    for (const name of splitCommaList(configs.get('metrics') ?? '')) requestedMetrics.add(name);
     pushIntervalMs = Math.min(pushIntervalMs, Number(configs.get('interval.ms') ?? DEFAULT_INTERVAL_MS));
   }
-  const metrics = wanted.has(ALL) ? [ALL] : sortLikeJavaHashMap([...wanted], (name) => name);
+  const metrics = requestedMetrics.has(ALL_METRICS_WILDCARD)
+    ? [ALL_METRICS_WILDCARD]
+    : sortLikeJavaHashMap([...requestedMetrics], (name) => name);
   const checksum = crc32c(Buffer.from(`[${metrics.join(', ')}]${pushIntervalMs}`));
-  return { id: checksum ^ uuidHash(instanceId), metrics, pushIntervalMs };
+  return { id: checksum ^ hashUuid(instanceId), metrics, pushIntervalMs };
 }
 
 /** Each selector must match the whole value. */
-function matches(match: string, traits: ClientTraits): boolean {
+function matchesSelectors(matchConfig: string, matchAttributes: ClientMatchAttributes): boolean {
   const selectors = new Map(
-    splitCommaList(match).map((selector) => selector.split('=').map((part) => part.trim()) as [string, string]),
+    splitCommaList(matchConfig).map((selector) => selector.split('=').map((part) => part.trim()) as [string, string]),
   );
-  return [...selectors].every(([name, pattern]) => new RegExp(`^(?:${pattern})$`, 's').test(traits[name] ?? ''));
+  return [...selectors].every(([name, pattern]) => new RegExp(`^(?:${pattern})$`, 's').test(matchAttributes[name] ?? ''));
 }
 
 /** Returns the same hash as Java's `Uuid.hashCode()`. */
-function uuidHash(uuid: string): number {
+function hashUuid(uuid: string): number {
   const bytes = Buffer.from(uuid, 'base64url');
   return bytes.readInt32BE(0) ^ bytes.readInt32BE(4) ^ bytes.readInt32BE(8) ^ bytes.readInt32BE(12);
 }

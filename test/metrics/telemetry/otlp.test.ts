@@ -1,6 +1,6 @@
 import { expect } from 'chai';
 import * as fc from 'fast-check';
-import { pushedMetrics } from '../../../src/metrics/telemetry/otlp.ts';
+import { decodeOtlpMetrics } from '../../../src/metrics/telemetry/otlp.ts';
 import { DecodeError } from '../../../src/wire/decode-error.ts';
 import { otlpPayload } from '../../support/otlp-payload.ts';
 import { checked } from '../../support/property.ts';
@@ -15,7 +15,7 @@ const PAYLOAD = otlpPayload(
 
 describe('OpenTelemetry metrics', () => {
   it('include gauges and sums, with the attributes of their resource', () => {
-    const [sent, waiting] = [...pushedMetrics(PAYLOAD)];
+    const [sent, waiting] = [...decodeOtlpMetrics(PAYLOAD)];
     const attributes = [
       ['client_rack', 'b'],
       ['topic', 'orders'],
@@ -44,7 +44,7 @@ describe('OpenTelemetry metrics', () => {
     );
     const reads = (payload: Buffer): boolean => {
       try {
-        return [...pushedMetrics(payload)].every(({ points }) => points.every(({ value }) => typeof value === 'number'));
+        return [...decodeOtlpMetrics(payload)].every(({ points }) => points.every(({ value }) => typeof value === 'number'));
       } catch (error) {
         return error instanceof DecodeError;
       }
