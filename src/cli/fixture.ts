@@ -24,7 +24,7 @@ export async function runFixtureCommand([thread = '', command = '', ...args]: re
     const parsedArgs = parseArguments(command, { usage: '', description: '', flags: START_FLAGS }, args);
     const { clock: _clock, ...options } = parseStartOptions(parsedArgs, process.env);
     if (!parsedArgs.values.temporary) throw new NeedsBlumfeld('the option dataDir');
-    const waiter = { thread, label: nameOfProcess(process.ppid), say: (notice: string) => print({ notice }), signal };
+    const waiter = { threadId: thread, label: nameOfProcess(process.ppid), log: (notice: string) => print({ notice }), signal };
     const kafkaFixture = await openFixture(process.env['BLUMFELD_KAFKA'] ?? '', options, waiter);
     const { bootstrapServers, control, schemaRegistryUrl, announcement } = kafkaFixture;
     print({ bootstrapServers, controlUrl: control?.url, controlToken: control?.token, schemaRegistryUrl, announcement });

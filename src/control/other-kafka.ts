@@ -3,7 +3,7 @@ import { buildExternalClusterReport } from '../lab/report.ts';
 import type { SchemaRegistry } from '../registry/client/schema-registry.ts';
 import { NeedsBlumfeld } from '../other-kafka/needs-blumfeld.ts';
 import type { OtherKafka } from '../other-kafka/other-kafka.ts';
-import { sourceOfOtherKafka } from '../other-kafka/source.ts';
+import { createExternalKafkaSource } from '../other-kafka/source.ts';
 import type { HttpHandler } from '../world/http.ts';
 import type { ControlledBroker } from './acting.ts';
 import { type SharedControlOptions, createControlHandler } from './control.ts';
@@ -25,7 +25,7 @@ function requireSeedSnapshotName({ parameters }: ValidatedInput): string {
 const createOverrides = (cluster: OtherKafka): Readonly<Record<string, (input: ValidatedInput) => unknown>> => ({
   'POST reset': () => cluster.reset(),
   'POST clear': () => cluster.clear(),
-  'GET snapshots': () => ({ snapshots: cluster.saved.map((snapshot) => ({ ...snapshot, sizeBytes: 0 })) }),
+  'GET snapshots': () => ({ snapshots: cluster.savedSnapshots.map((snapshot) => ({ ...snapshot, sizeBytes: 0 })) }),
   'PUT snapshots/{name}': (input) => cluster.save(requireSeedSnapshotName(input)),
   'POST snapshots/{name}/restore': (input) => cluster.restore(requireSeedSnapshotName(input)),
   'POST undo': () => ({}),
@@ -34,7 +34,7 @@ const createOverrides = (cluster: OtherKafka): Readonly<Record<string, (input: V
   'POST time/reset': () => ({ now: cluster.kafka.clock.now() }),
   'GET explain': ({ parameters }) => cluster.explain(parameters),
   'GET report': ({ parameters }) => buildExternalClusterReport(cluster, parameters),
-  'GET explain/reset': () => ({ text: cluster.disturbance, causes: [], recoveries: [] }),
+  'GET explain/reset': () => ({ text: cluster.interruptedClientsWarning, causes: [], recoveries: [] }),
 });
 
 export function createExternalKafkaControlHandler(
@@ -47,12 +47,12 @@ export function createExternalKafkaControlHandler(
     const run = overridesByRoute[toRouteKey(operation)];
     if (run !== undefined) return (await run(input)) ?? {};
     if (!worksWithAnyKafka(operation)) throw createUnsupportedError(operation);
-    await cluster.settle();
+    await cluster.waitForPropagation();
     const kafka = operation.isMutating ? cluster.kafka : cluster.reader;
-    if (operation.runsOn === 'source') return operation.run(sourceOfOtherKafka(kafka), input);
+    if (operation.runsOn === 'source') return operation.run(createExternalKafkaSource(kafka), input);
     if (operation.runsOn === 'broker or kafka') return operation.runOnKafka(kafka, input);
     const response = operation.runsOn === 'kafka' ? await operation.run(kafka, input) : undefined;
-    if (operation.changesMetadata === true) await cluster.settle();
+    if (operation.changesMetadata === true) await cluster.waitForPropagation();
     return response;
   };
   const broker: ControlledBroker = {

@@ -36,12 +36,12 @@ export async function buildBrokersReport(
   return mergeReportParts((await Promise.all(partsPromises)).flat());
 }
 
-/** Another Kafka knows neither faults nor the errors of clients. `disturbance`: what the latest reset did to clients. */
+/** Another Kafka knows neither faults nor the errors of clients. `interruptedClientsWarning`: what the latest reset did to clients. */
 export async function buildExternalClusterReport(
-  externalCluster: Pick<Explainer, 'explain'> & { readonly reader: Kafka; readonly disturbance: string },
+  externalCluster: Pick<Explainer, 'explain'> & { readonly reader: Kafka; readonly interruptedClientsWarning: string },
   { explainMs }: ReportOptions = {},
 ): Promise<TestFailureReport> {
-  const recordedParts = { reset: externalCluster.disturbance };
+  const recordedParts = { reset: externalCluster.interruptedClientsWarning };
   const kafka = externalCluster.reader;
   const explainer: Explainer = {
     kafka,

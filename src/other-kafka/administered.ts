@@ -6,9 +6,9 @@ import { deletePassword, listScramUsers } from '../admin/users.ts';
 import type { Kafka } from '../client/kafka.ts';
 import { throwOnErrorCode } from '../client/refused.ts';
 import { ConfigResourceType, ConfigSource } from '../wire/config-resource.ts';
-import { NOTE_PREFIX } from './notes.ts';
+import { NOTE_CLIENT_ID_PREFIX } from './notes.ts';
 
-interface Item {
+interface AdminResource {
   readonly key: string;
   readonly value?: unknown;
   remove(): Promise<void>;
@@ -16,23 +16,29 @@ interface Item {
   readonly restore?: (() => Promise<void>) | undefined;
 }
 
-export type Administered = ReadonlyMap<string, Item>;
+export type AdminResourceSnapshot = ReadonlyMap<string, AdminResource>;
 
-const FIRST_WITH_GROUP_CONFIGS = 1;
+const MIN_VERSION_LISTING_GROUP_CONFIGS = 1;
 
-export async function administeredIn(kafka: Kafka): Promise<Administered> {
-  const items = await Promise.all([quotaItems(kafka), aclItems(kafka), userItems(kafka), configItems(kafka)]);
+export async function snapshotAdminResources(kafka: Kafka): Promise<AdminResourceSnapshot> {
+  const items = await Promise.all([
+    listQuotaResources(kafka),
+    listAclResources(kafka),
+    listUserResources(kafka),
+    listConfigResources(kafka),
+  ]);
   return new Map(items.flat().map((item) => [item.key, item]));
 }
 
-export async function restoreAdministered(before: Administered, kafka: Kafka): Promise<void> {
-  const now = await administeredIn(kafka);
-  for (const [key, item] of now) if (!before.has(key)) await item.remove();
-  for (const [key, item] of before) if (!now.has(key) || now.get(key)?.value !== item.value) await item.restore?.();
+export async function restoreAdminResources(snapshot: AdminResourceSnapshot, kafka: Kafka): Promise<void> {
+  const currentResources = await snapshotAdminResources(kafka);
+  for (const [key, item] of currentResources) if (!snapshot.has(key)) await item.remove();
+  for (const [key, item] of snapshot)
+    if (!currentResources.has(key) || currentResources.get(key)?.value !== item.value) await item.restore?.();
 }
 
-async function quotaItems(kafka: Kafka): Promise<readonly Item[]> {
-  const quotas = (await listQuotas(kafka)).filter(({ entity }) => entity.clientId?.startsWith(NOTE_PREFIX) !== true);
+async function listQuotaResources(kafka: Kafka): Promise<readonly AdminResource[]> {
+  const quotas = (await listQuotas(kafka)).filter(({ entity }) => entity.clientId?.startsWith(NOTE_CLIENT_ID_PREFIX) !== true);
   return quotas.flatMap(({ entity, values }) =>
     Object.entries(values).map(([name, value]) => ({
       key: JSON.stringify(['quota', entity, name]),
@@ -43,7 +49,7 @@ async function quotaItems(kafka: Kafka): Promise<readonly Item[]> {
   );
 }
 
-async function aclItems(kafka: Kafka): Promise<readonly Item[]> {
+async function listAclResources(kafka: Kafka): Promise<readonly AdminResource[]> {
   if ((await listAcls(kafka)) === undefined) return [];
   return (await listMatchingAcls({}, kafka)).map((acl) => ({
     key: JSON.stringify(['acl', acl]),
@@ -52,7 +58,7 @@ async function aclItems(kafka: Kafka): Promise<readonly Item[]> {
   }));
 }
 
-async function userItems(kafka: Kafka): Promise<readonly Item[]> {
+async function listUserResources(kafka: Kafka): Promise<readonly AdminResource[]> {
   if (!(await kafka.supportsApi('describeUserScramCredentials'))) return [];
   return (await listScramUsers(kafka)).flatMap(({ name, mechanisms }) =>
     mechanisms.map(({ mechanism }) => ({
@@ -62,36 +68,36 @@ async function userItems(kafka: Kafka): Promise<readonly Item[]> {
   );
 }
 
-async function configItems(kafka: Kafka): Promise<readonly Item[]> {
+async function listConfigResources(kafka: Kafka): Promise<readonly AdminResource[]> {
   const { BROKER, GROUP } = ConfigResourceType;
-  const listsGroups = await kafka.supportsApi('listConfigResources', FIRST_WITH_GROUP_CONFIGS);
-  const groups = listsGroups
+  const canListGroupConfigs = await kafka.supportsApi('listConfigResources', MIN_VERSION_LISTING_GROUP_CONFIGS);
+  const groups = canListGroupConfigs
     ? (await kafka.sendToAnyBroker('listConfigResources', { resourceTypes: [GROUP] })).configResources
     : [];
   const lists = await Promise.all([
-    configsOf({ type: BROKER, name: '' }, ConfigSource.DYNAMIC_DEFAULT_BROKER_CONFIG, kafka),
+    listDynamicConfigs({ type: BROKER, name: '' }, ConfigSource.DYNAMIC_DEFAULT_BROKER_CONFIG, kafka),
     ...(await kafka.listBrokerIds()).map((id) =>
-      configsOf({ type: BROKER, name: String(id) }, ConfigSource.DYNAMIC_BROKER_CONFIG, kafka),
+      listDynamicConfigs({ type: BROKER, name: String(id) }, ConfigSource.DYNAMIC_BROKER_CONFIG, kafka),
     ),
-    ...groups.map(({ resourceName: name }) => configsOf({ type: GROUP, name }, ConfigSource.GROUP_CONFIG, kafka)),
+    ...groups.map(({ resourceName: name }) => listDynamicConfigs({ type: GROUP, name }, ConfigSource.GROUP_CONFIG, kafka)),
   ]);
   return lists.flat();
 }
 
-async function configsOf(owner: ConfigResource, source: number, kafka: Kafka): Promise<readonly Item[]> {
-  const what = `configs of ${owner.name === '' ? 'the brokers' : owner.name}`;
-  const alter = async (changes: ConfigChanges): Promise<void> => {
+async function listDynamicConfigs(owner: ConfigResource, source: number, kafka: Kafka): Promise<readonly AdminResource[]> {
+  const subject = `configs of ${owner.name === '' ? 'the brokers' : owner.name}`;
+  const applyConfigChanges = async (changes: ConfigChanges): Promise<void> => {
     const { errorCode, errorMessage } = await alterConfigs(owner, changes, kafka);
-    throwOnErrorCode(what, 'were not reset', errorCode, errorMessage);
+    throwOnErrorCode(subject, 'were not reset', errorCode, errorMessage);
   };
   const { errorCode, errorMessage, configs } = await describeConfigs(owner, kafka);
-  throwOnErrorCode(what, 'cannot be read', errorCode, errorMessage);
+  throwOnErrorCode(subject, 'cannot be read', errorCode, errorMessage);
   return configs
     .filter(({ configSource }) => configSource === source)
     .map(({ name, value }) => ({
       key: JSON.stringify(['config', owner, name]),
       value,
-      remove: () => alter({ deleted: [name] }),
-      restore: value === null ? undefined : () => alter({ added: [[name, value]] }),
+      remove: () => applyConfigChanges({ deleted: [name] }),
+      restore: value === null ? undefined : () => applyConfigChanges({ added: [[name, value]] }),
     }));
 }

@@ -9,63 +9,69 @@ import { throwOnErrorCode } from '../client/refused.ts';
 import { RetryBackoff } from '../client/retries.ts';
 import { ConfigResourceType } from '../wire/config-resource.ts';
 import { SCHEMAS_TOPIC } from '../wire/topic-name.ts';
-import { topicsOfTests } from './emptying.ts';
-import { POLL_MS, readablePartitions } from './source.ts';
+import { listNonInternalTopics } from './emptying.ts';
+import { EXTERNAL_KAFKA_POLL_INTERVAL_MS, fetchReadablePartitions } from './source.ts';
 import { NeedsBlumfeld } from './needs-blumfeld.ts';
 import { correctLagExcludingDeleted } from '../inspect/messages/unread.ts';
 
-interface End extends TopicPartition {
+interface PartitionEnd extends TopicPartition {
   readonly offset: number;
   readonly hasRecords: boolean;
 }
 
 /** Consumers commit every five seconds by default. */
-const COMMIT_MS = 7000;
+const COMMIT_WAIT_TIMEOUT_MS = 7000;
 
 /** Returns the sum of the new start offsets of each topic. */
-export async function clearIn(kafka: Kafka): Promise<ReadonlyMap<string, number>> {
+export async function clearExternalKafka(kafka: Kafka): Promise<ReadonlyMap<string, number>> {
   const groupIds = (await listGroups(kafka)).map(({ groupId }) => groupId);
-  const cleared = new Set((await endsIn(kafka)).map(toPartitionKey));
-  await Promise.all(groupIds.map((groupId) => caughtUp(groupId, cleared, kafka)));
+  const clearedPartitionKeys = new Set((await fetchClearablePartitionEnds(kafka)).map(toPartitionKey));
+  await Promise.all(groupIds.map((groupId) => waitForGroupToCatchUp(groupId, clearedPartitionKeys, kafka)));
   // The consumers may have written records meanwhile.
-  const ends = await endsIn(kafka);
-  const filled = groupByTopic(ends.filter(({ hasRecords }) => hasRecords));
-  await Promise.all(filled.map(([topic, partitions]) => deleteRecords(topic, partitions, kafka)));
-  const offsets = new Map(ends.map((end) => [toPartitionKey(end), end.offset]));
-  await Promise.all(groupIds.map((groupId) => moveEmptyGroup(groupId, offsets, kafka)));
+  const partitionEnds = await fetchClearablePartitionEnds(kafka);
+  const nonEmptyTopics = groupByTopic(partitionEnds.filter(({ hasRecords }) => hasRecords));
+  await Promise.all(nonEmptyTopics.map(([topic, partitions]) => deleteRecords(topic, partitions, kafka)));
+  const offsets = new Map(partitionEnds.map((partitionEnd) => [toPartitionKey(partitionEnd), partitionEnd.offset]));
+  await Promise.all(groupIds.map((groupId) => advanceEmptyGroupOffsets(groupId, offsets, kafka)));
   return new Map(
-    groupByTopic(ends).map(([topic, partitions]) => [topic, partitions.reduce((sum, { offset }) => sum + offset, 0)]),
+    groupByTopic(partitionEnds).map(([topic, partitions]) => [topic, partitions.reduce((sum, { offset }) => sum + offset, 0)]),
   );
 }
 
-async function endsIn(kafka: Kafka): Promise<readonly End[]> {
-  const lists = (await topicsOfTests(kafka)).map(async ({ name: topic }): Promise<readonly End[]> => {
+async function fetchClearablePartitionEnds(kafka: Kafka): Promise<readonly PartitionEnd[]> {
+  const endsPerTopic = (await listNonInternalTopics(kafka)).map(async ({ name: topic }): Promise<readonly PartitionEnd[]> => {
     const { errorCode, configs } = await describeConfigs({ type: ConfigResourceType.TOPIC, name: topic }, kafka, [
       'cleanup.policy',
     ]);
     throwOnErrorCode(`configs of topic ${topic}`, 'cannot be read', errorCode);
     const policy = configs[0]?.value ?? '';
     if (topic === SCHEMAS_TOPIC || (topic.endsWith('-changelog') && policy.includes('compact'))) return [];
-    const ends = (await readablePartitions(kafka, topic)).map(({ index, log }) => {
+    const partitionEnds = (await fetchReadablePartitions(kafka, topic)).map(({ index, log }) => {
       return { topic, partition: index, offset: log.highWatermark, hasRecords: log.highWatermark > log.logStartOffset };
     });
-    if (policy.includes('compact') && !policy.includes('delete') && ends.some(({ hasRecords }) => hasRecords))
+    if (policy.includes('compact') && !policy.includes('delete') && partitionEnds.some(({ hasRecords }) => hasRecords))
       throw new NeedsBlumfeld(
         `clearing the compacted topic ${topic}`,
         'Kafka does that only with cleanup.policy=compact,delete',
         'clear()',
       );
-    return ends;
+    return partitionEnds;
   });
-  return (await Promise.all(lists)).flat();
+  return (await Promise.all(endsPerTopic)).flat();
 }
 
 /** Kafka does not move a group with members, so they have to reach the end themselves. */
-async function caughtUp(groupId: string, cleared: ReadonlySet<string>, kafka: Kafka): Promise<void> {
-  for (const retries = new RetryBackoff(kafka, COMMIT_MS, POLL_MS); ; await retries.pause()) {
+async function waitForGroupToCatchUp(groupId: string, clearedPartitionKeys: ReadonlySet<string>, kafka: Kafka): Promise<void> {
+  for (
+    const retries = new RetryBackoff(kafka, COMMIT_WAIT_TIMEOUT_MS, EXTERNAL_KAFKA_POLL_INTERVAL_MS);
+    ;
+    await retries.pause()
+  ) {
     const group = await findGroup(groupId, kafka);
     if (group === undefined || group.members.length === 0) return;
-    const progress = (await fetchGroupProgress(group, kafka, 'read_committed')).filter((one) => cleared.has(toPartitionKey(one)));
+    const progress = (await fetchGroupProgress(group, kafka, 'read_committed')).filter((partitionProgress) =>
+      clearedPartitionKeys.has(toPartitionKey(partitionProgress)),
+    );
     if (sumLag(await correctLagExcludingDeleted(group, progress, kafka)) === 0) return;
     if (retries.isExpired)
       throw new NeedsBlumfeld(
@@ -76,12 +82,16 @@ async function caughtUp(groupId: string, cleared: ReadonlySet<string>, kafka: Ka
   }
 }
 
-async function moveEmptyGroup(groupId: string, ends: ReadonlyMap<string, number>, kafka: Kafka): Promise<void> {
+async function advanceEmptyGroupOffsets(
+  groupId: string,
+  endOffsetByPartition: ReadonlyMap<string, number>,
+  kafka: Kafka,
+): Promise<void> {
   const group = await findGroup(groupId, kafka);
   if (group === undefined || group.members.length > 0) return;
-  const behind = (await fetchGroupProgress(group, kafka)).flatMap((one) => {
-    const newOffset = ends.get(toPartitionKey(one));
-    return newOffset !== undefined && one.committedOffset < newOffset ? [{ ...one, newOffset }] : [];
+  const laggingPartitions = (await fetchGroupProgress(group, kafka)).flatMap((partitionProgress) => {
+    const newOffset = endOffsetByPartition.get(toPartitionKey(partitionProgress));
+    return newOffset !== undefined && partitionProgress.committedOffset < newOffset ? [{ ...partitionProgress, newOffset }] : [];
   });
-  await alterGroupOffsets(group, behind, kafka);
+  await alterGroupOffsets(group, laggingPartitions, kafka);
 }

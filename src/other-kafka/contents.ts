@@ -10,54 +10,55 @@ import { ConfigResourceType, ConfigSource } from '../wire/config-resource.ts';
 import { ErrorCode } from '../wire/generated/errors.ts';
 import { LATEST_TIMESTAMP } from '../wire/list-offsets-timestamp.ts';
 import { ZERO_UUID } from '../wire/uuid.ts';
-import { topicsOfTests } from './emptying.ts';
+import { listNonInternalTopics } from './emptying.ts';
 
-export interface Content {
+export interface ClusterResource {
   /** Such as `topic orders`. */
   readonly name: string;
-  readonly inWords: string;
+  readonly description: string;
   /**
    * A topic's id with its end offsets and own configs, or each committed offset of a group. Missing for a topic without an id,
    * which cannot be told from a later one with its name.
    */
-  readonly states: readonly string[] | undefined;
+  readonly stateFingerprints: readonly string[] | undefined;
   /** Whether a client may have created this without writing or reading a record. */
-  isAutomatic(): Promise<boolean>;
+  mayBeAutoCreated(): Promise<boolean>;
 }
 
 /** Throws a transient Refusal while a partition has no leader. */
-export async function contentsOf(kafka: Kafka): Promise<readonly Content[]> {
-  return [...(await topicsIn(kafka)), ...(await groupsIn(kafka))];
+export async function listClusterResources(kafka: Kafka): Promise<readonly ClusterResource[]> {
+  return [...(await listTopicResources(kafka)), ...(await listGroupResources(kafka))];
 }
 
-async function topicsIn(kafka: Kafka): Promise<readonly Content[]> {
-  const topics = await topicsOfTests(kafka);
-  const partitionsOf = ({ name, partitions }: Topic) =>
+async function listTopicResources(kafka: Kafka): Promise<readonly ClusterResource[]> {
+  const topics = await listNonInternalTopics(kafka);
+  const listPartitionLeaders = ({ name, partitions }: Topic) =>
     partitions.map(({ partitionIndex, leaderId }) => ({ topic: name, partition: partitionIndex, leaderId }));
-  const all = await listOffsetsFromLeaders(
+  const endOffsetByPartition = await listOffsetsFromLeaders(
     kafka,
-    topics.flatMap(partitionsOf),
-    (one) => one.leaderId,
+    topics.flatMap(listPartitionLeaders),
+    (partition) => partition.leaderId,
     LATEST_TIMESTAMP,
     'log_end',
   );
-  const configsOf = await ownConfigsOfAll(
+  const getTopicConfigs = await fetchConfigOverrideLookup(
     topics.map(({ name }) => name),
     kafka,
   );
   return topics.map((topic) => {
-    const configs = Object.entries(configsOf(topic.name))
+    const configs = Object.entries(getTopicConfigs(topic.name))
       .map((entry) => entry.join('='))
       .sort();
     const name = `topic ${topic.name}`;
-    const ends = partitionsOf(topic).map((one) => all.get(toPartitionKey(one)) ?? -1);
-    if (ends.length === 0 || ends.includes(-1)) throwOnErrorCode(name, 'cannot be examined', ErrorCode.LEADER_NOT_AVAILABLE);
-    const written = ends.reduce((sum, end) => sum + end, 0);
+    const endOffsets = listPartitionLeaders(topic).map((partition) => endOffsetByPartition.get(toPartitionKey(partition)) ?? -1);
+    if (endOffsets.length === 0 || endOffsets.includes(-1))
+      throwOnErrorCode(name, 'cannot be examined', ErrorCode.LEADER_NOT_AVAILABLE);
+    const recordCount = endOffsets.reduce((sum, endOffset) => sum + endOffset, 0);
     return {
       name,
-      inWords: `the ${name} (${written === 0 ? 'empty' : formatCountWithNoun(written, 'record')})`,
-      states: topic.topicId === ZERO_UUID ? undefined : [JSON.stringify([topic.topicId, ends, ...configs])],
-      isAutomatic: async () => written === 0 && configs.length === 0 && (await hasDefaultPartitions(topic, kafka)),
+      description: `the ${name} (${recordCount === 0 ? 'empty' : formatCountWithNoun(recordCount, 'record')})`,
+      stateFingerprints: topic.topicId === ZERO_UUID ? undefined : [JSON.stringify([topic.topicId, endOffsets, ...configs])],
+      mayBeAutoCreated: async () => recordCount === 0 && configs.length === 0 && (await hasDefaultPartitions(topic, kafka)),
     };
   });
 }
@@ -69,11 +70,11 @@ async function hasDefaultPartitions({ partitions }: Topic, kafka: Kafka): Promis
 }
 
 /** The configs that were set for this topic. */
-export async function ownConfigsOf(name: string, kafka: Kafka): Promise<Readonly<Record<string, string>>> {
-  return (await ownConfigsOfAll([name], kafka))(name);
+export async function fetchTopicConfigOverrides(name: string, kafka: Kafka): Promise<Readonly<Record<string, string>>> {
+  return (await fetchConfigOverrideLookup([name], kafka))(name);
 }
 
-async function ownConfigsOfAll(names: readonly string[], kafka: Kafka) {
+async function fetchConfigOverrideLookup(names: readonly string[], kafka: Kafka) {
   const resources = names.map((resourceName) => ({
     resourceType: ConfigResourceType.TOPIC,
     resourceName,
@@ -81,24 +82,26 @@ async function ownConfigsOfAll(names: readonly string[], kafka: Kafka) {
   }));
   const results =
     names.length === 0 ? [] : (await kafka.sendToAnyBroker('describeConfigs', { resources, includeSynonyms: false })).results;
-  const byName = new Map(results.map((one) => [one.resourceName, one]));
+  const resultsByTopic = new Map(results.map((result) => [result.resourceName, result]));
   return (name: string): Readonly<Record<string, string>> => {
-    const { errorCode = ErrorCode.UNKNOWN_TOPIC_OR_PARTITION, configs = [] } = byName.get(name) ?? {};
+    const { errorCode = ErrorCode.UNKNOWN_TOPIC_OR_PARTITION, configs = [] } = resultsByTopic.get(name) ?? {};
     throwOnErrorCode(`configs of topic ${name}`, 'cannot be read', errorCode);
-    const own = configs.filter(({ configSource }) => configSource === ConfigSource.DYNAMIC_TOPIC_CONFIG);
-    return Object.fromEntries(own.map((one) => [one.name, one.value ?? '']));
+    const overrides = configs.filter(({ configSource }) => configSource === ConfigSource.DYNAMIC_TOPIC_CONFIG);
+    return Object.fromEntries(overrides.map((config) => [config.name, config.value ?? '']));
   };
 }
 
-async function groupsIn(kafka: Kafka): Promise<readonly Content[]> {
-  const groups = (await listGroups(kafka)).map(async (group): Promise<Content> => {
+async function listGroupResources(kafka: Kafka): Promise<readonly ClusterResource[]> {
+  const groups = (await listGroups(kafka)).map(async (group): Promise<ClusterResource> => {
     const name = `group ${group.groupId}`;
     const offsets = (await fetchGroupOffsets(group, kafka)).filter(({ committedOffset }) => committedOffset >= 0);
     return {
       name,
-      inWords: offsets.length === 0 ? `the ${name} (no offsets)` : `the offsets of the ${name}`,
-      states: offsets.map((one) => JSON.stringify([name, toPartitionKey(one), one.committedOffset])),
-      isAutomatic: () => Promise.resolve(offsets.every(({ committedOffset }) => committedOffset === 0)),
+      description: offsets.length === 0 ? `the ${name} (no offsets)` : `the offsets of the ${name}`,
+      stateFingerprints: offsets.map((partitionOffset) =>
+        JSON.stringify([name, toPartitionKey(partitionOffset), partitionOffset.committedOffset]),
+      ),
+      mayBeAutoCreated: () => Promise.resolve(offsets.every(({ committedOffset }) => committedOffset === 0)),
     };
   });
   return Promise.all(groups);

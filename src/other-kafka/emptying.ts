@@ -14,69 +14,72 @@ import { errorCodeOf, Refusal } from '../wire/refusal.ts';
 import { LEAVE_GROUP_MEMBER_EPOCH } from '../wire/special-values.ts';
 
 const TIMEOUT_MS = 30_000;
-const POLL_MS = 5;
+const POLL_INTERVAL_MS = 5;
 /** A member has joined again, or the group has expired. */
-const CHANGING: readonly number[] = [ErrorCode.NON_EMPTY_GROUP, ErrorCode.GROUP_ID_NOT_FOUND];
+const RETRIABLE_DELETE_GROUP_ERRORS: readonly number[] = [ErrorCode.NON_EMPTY_GROUP, ErrorCode.GROUP_ID_NOT_FOUND];
 /** The client has been told the result, but the markers are not written yet. */
-const ENDING = ['PrepareCommit', 'PrepareAbort', 'PrepareEpochFence'];
+const PREPARED_TRANSACTION_STATES = ['PrepareCommit', 'PrepareAbort', 'PrepareEpochFence'];
 
-export const topicsOfTests = async (kafka: Kafka): Promise<readonly Topic[]> =>
+export const listNonInternalTopics = async (kafka: Kafka): Promise<readonly Topic[]> =>
   (await fetchTopics(kafka)).filter(({ isInternal }) => !isInternal);
 
-async function transactionsIn(stateFilters: readonly string[], kafka: Kafka): Promise<readonly string[]> {
+async function listTransactionalIds(stateFilters: readonly string[], kafka: Kafka): Promise<readonly string[]> {
   if (!(await kafka.supportsApi('listTransactions'))) return [];
-  const lists = (await kafka.listBrokerIds()).map((nodeId) =>
+  const idsPerBroker = (await kafka.listBrokerIds()).map((nodeId) =>
     new RetryBackoff(kafka, TIMEOUT_MS).run(async () => {
-      const answer = await kafka.sendToBroker(nodeId, 'listTransactions', { stateFilters, producerIdFilters: [] });
-      throwOnErrorCode(`transactions of broker ${nodeId}`, 'cannot be listed', answer.errorCode);
-      return answer.transactionStates.map(({ transactionalId }) => transactionalId);
+      const response = await kafka.sendToBroker(nodeId, 'listTransactions', { stateFilters, producerIdFilters: [] });
+      throwOnErrorCode(`transactions of broker ${nodeId}`, 'cannot be listed', response.errorCode);
+      return response.transactionStates.map(({ transactionalId }) => transactionalId);
     }),
   );
-  return (await Promise.all(lists)).flat();
+  return (await Promise.all(idsPerBroker)).flat();
 }
 
 /** Waits for the markers of the transactions that clients have ended by now. */
-export async function transactionsEnded(kafka: Kafka): Promise<void> {
+export async function waitForTransactionMarkers(kafka: Kafka): Promise<void> {
   const retries = new RetryBackoff(kafka, TIMEOUT_MS);
-  for (let ending = await transactionsIn(ENDING, kafka); ending.length > 0; ) {
-    if (retries.isExpired) throw new Refusal('timeout', `Kafka has not completed the transactions of ${ending.join(', ')}`);
-    await sleep(kafka.clock, POLL_MS);
-    const still = await transactionsIn(ENDING, kafka);
-    ending = ending.filter((id) => still.includes(id));
+  for (let pendingIds = await listTransactionalIds(PREPARED_TRANSACTION_STATES, kafka); pendingIds.length > 0; ) {
+    if (retries.isExpired) throw new Refusal('timeout', `Kafka has not completed the transactions of ${pendingIds.join(', ')}`);
+    await sleep(kafka.clock, POLL_INTERVAL_MS);
+    const stillPendingIds = await listTransactionalIds(PREPARED_TRANSACTION_STATES, kafka);
+    pendingIds = pendingIds.filter((id) => stillPendingIds.includes(id));
   }
 }
 
 /**
- * Afterwards, the `wanted` topics are new, and everything else is gone. Returns the clients that were still at work, in words:
+ * Afterwards, the `topicsToCreate` topics are new, and everything else is gone. Returns the clients that were still at work, in words:
  * Kafka does not help them to recover.
  */
-export async function empty(wanted: readonly NewTopic[], kafka: Kafka): Promise<readonly string[]> {
+export async function wipeCluster(topicsToCreate: readonly NewTopic[], kafka: Kafka): Promise<readonly string[]> {
   // Kafka aborts a transaction only by fencing its producer. Otherwise, the next test would see half of it.
-  const open = await transactionsIn(['Ongoing'], kafka);
-  for (const transactionalId of open) await abortTransaction(transactionalId, kafka);
-  await transactionsEnded(kafka);
+  const openTransactionalIds = await listTransactionalIds(['Ongoing'], kafka);
+  for (const transactionalId of openTransactionalIds) await abortTransaction(transactionalId, kafka);
+  await waitForTransactionMarkers(kafka);
   // Kafka deletes the state of a share group only while its topics exist.
-  const sharing = await removeGroups(kafka, 'share');
-  await replaceTopics(wanted, kafka);
+  const activeShareGroupIds = await removeGroups(kafka, 'share');
+  await replaceTopics(topicsToCreate, kafka);
   // The other groups come last, so that no member commits its position in a deleted topic afterwards.
-  const active = new Set([...sharing, ...(await removeGroups(kafka))]);
-  return [...open.map((id) => `the producer ${id}`), ...Array.from(active, (id) => `the members of the group ${id}`)];
+  const activeGroupIds = new Set([...activeShareGroupIds, ...(await removeGroups(kafka))]);
+  return [
+    ...openTransactionalIds.map((id) => `the producer ${id}`),
+    ...Array.from(activeGroupIds, (id) => `the members of the group ${id}`),
+  ];
 }
 
-async function replaceTopics(wanted: readonly NewTopic[], kafka: Kafka): Promise<void> {
+async function replaceTopics(topicsToCreate: readonly NewTopic[], kafka: Kafka): Promise<void> {
   await removeTopics(
-    (await topicsOfTests(kafka)).map(({ name }) => name),
+    (await listNonInternalTopics(kafka)).map(({ name }) => name),
     kafka,
   );
-  const retries = new RetryBackoff(kafka, TIMEOUT_MS, POLL_MS);
-  for (let missing = wanted; missing.length > 0; ) {
+  const retries = new RetryBackoff(kafka, TIMEOUT_MS, POLL_INTERVAL_MS);
+  for (let missingTopics = topicsToCreate; missingTopics.length > 0; ) {
     // The Metadata request of a connected client may have created the topic in between, with the default options.
-    const taken: string[] = [];
-    for (const { name, errorCode, errorMessage } of await createTopics(missing, kafka))
-      if (errorCode === ErrorCode.TOPIC_ALREADY_EXISTS && !retries.isExpired) taken.push(name);
+    const alreadyExistingTopics: string[] = [];
+    for (const { name, errorCode, errorMessage } of await createTopics(missingTopics, kafka))
+      if (errorCode === ErrorCode.TOPIC_ALREADY_EXISTS && !retries.isExpired) alreadyExistingTopics.push(name);
       else throwOnErrorCode(`topic ${name}`, 'was not created', errorCode, errorMessage);
-    await removeTopics(taken, kafka);
-    missing = missing.filter(({ name }) => taken.includes(name));
+    await removeTopics(alreadyExistingTopics, kafka);
+    missingTopics = missingTopics.filter(({ name }) => alreadyExistingTopics.includes(name));
   }
 }
 
@@ -89,8 +92,8 @@ async function removeTopics(names: readonly string[], kafka: Kafka): Promise<voi
 
 /** Returns the groups that had members. Those that still run create their group anew. Default: groups of all types. */
 async function removeGroups(kafka: Kafka, type?: GroupType): Promise<readonly string[]> {
-  const listed = await new RetryBackoff(kafka, TIMEOUT_MS).run(() => listGroups(kafka));
-  const groupIds = listed.filter((group) => type === undefined || group.type === type).map(({ groupId }) => groupId);
+  const groups = await new RetryBackoff(kafka, TIMEOUT_MS).run(() => listGroups(kafka));
+  const groupIds = groups.filter((group) => type === undefined || group.type === type).map(({ groupId }) => groupId);
   const hadMembers = await Promise.all(groupIds.map((groupId) => removeGroup(groupId, kafka)));
   return groupIds.filter((_, index) => hadMembers[index]);
 }
@@ -98,7 +101,7 @@ async function removeGroups(kafka: Kafka, type?: GroupType): Promise<readonly st
 /** Returns whether the group had members. */
 async function removeGroup(groupId: string, kafka: Kafka): Promise<boolean> {
   let hadMembers = false;
-  for (const retries = new RetryBackoff(kafka, TIMEOUT_MS, POLL_MS); ; await retries.pause()) {
+  for (const retries = new RetryBackoff(kafka, TIMEOUT_MS, POLL_INTERVAL_MS); ; await retries.pause()) {
     const group = await findGroup(groupId, kafka);
     if (group === undefined) return hadMembers;
     hadMembers ||= group.members.length > 0;
@@ -107,8 +110,8 @@ async function removeGroup(groupId: string, kafka: Kafka): Promise<boolean> {
       await deleteGroup(groupId, kafka);
       return hadMembers;
     } catch (error) {
-      const mayPass = isTransient(error) || CHANGING.includes(errorCodeOf(error));
-      if (!mayPass || retries.isExpired) throw error;
+      const isRetriable = isTransient(error) || RETRIABLE_DELETE_GROUP_ERRORS.includes(errorCodeOf(error));
+      if (!isRetriable || retries.isExpired) throw error;
     }
   }
 }
@@ -119,11 +122,11 @@ function removeMember(
   { memberId, groupInstanceId, isClassic }: GroupMemberDescription,
   kafka: Kafka,
 ): Promise<unknown> {
-  const leaving = { groupId, memberId, memberEpoch: LEAVE_GROUP_MEMBER_EPOCH };
+  const leaveRequest = { groupId, memberId, memberEpoch: LEAVE_GROUP_MEMBER_EPOCH };
   if (type === 'classic' || isClassic === true)
     return kafka.sendToCoordinator(groupId, 'leaveGroup', { groupId, members: [{ memberId, groupInstanceId }] });
-  if (type === 'share') return kafka.sendToCoordinator(groupId, 'shareGroupHeartbeat', leaving);
-  const ofInstance = { ...leaving, instanceId: groupInstanceId };
-  if (type === 'consumer') return kafka.sendToCoordinator(groupId, 'consumerGroupHeartbeat', ofInstance);
-  return kafka.sendToCoordinator(groupId, 'streamsGroupHeartbeat', { ...ofInstance, endpointInformationEpoch: 0 });
+  if (type === 'share') return kafka.sendToCoordinator(groupId, 'shareGroupHeartbeat', leaveRequest);
+  const staticLeaveRequest = { ...leaveRequest, instanceId: groupInstanceId };
+  if (type === 'consumer') return kafka.sendToCoordinator(groupId, 'consumerGroupHeartbeat', staticLeaveRequest);
+  return kafka.sendToCoordinator(groupId, 'streamsGroupHeartbeat', { ...staticLeaveRequest, endpointInformationEpoch: 0 });
 }

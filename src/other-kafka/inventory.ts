@@ -13,120 +13,134 @@ import type { Kafka } from '../client/kafka.ts';
 import { RetryBackoff } from '../client/retries.ts';
 import { SettingsError } from '../config/settings-error.ts';
 import type { Timer } from '../world/clock.ts';
-import { type Content, contentsOf } from './contents.ts';
-import { HIDING_ACLS } from './guard.ts';
-import type { Lock } from './lock.ts';
-import { type Notes, notesOf, removeNote, writeNote } from './notes.ts';
+import { type ClusterResource, listClusterResources } from './contents.ts';
+import { ACLS_PRESENT_REASON } from './guard.ts';
+import type { ClusterLock } from './lock.ts';
+import { type FixtureNotesByName, fetchFixtureNotes, removeFixtureNote, writeFixtureNote } from './notes.ts';
 
-type Kind = 'names' | 'states';
+type DigestKind = 'names' | 'states';
 
-const INTERVAL_MS = 1000;
+const UPDATE_INTERVAL_MS = 1000;
 const TIMEOUT_MS = 30_000;
 const DIGEST_LENGTH = 8;
 /** A client id has at most 32,767 bytes. */
 const DIGESTS_PER_NOTE = 500;
-const KEPT_NAMES = DIGESTS_PER_NOTE;
-const SHOWN_CONTENTS = 20;
+const MAX_RETAINED_NAMES = DIGESTS_PER_NOTE;
+const MAX_LISTED_RESOURCES = 20;
 
-const digestOf = (text: string): string => createHash('sha256').update(text).digest('base64url').slice(0, DIGEST_LENGTH);
-const notesOfKind = (kind: Kind, notes: Notes) => [...notes.keys()].filter((name) => name.startsWith(`${kind} `));
-const digestsIn = (notes: Iterable<string>) => new Set([...notes].flatMap((name) => name.split(' ').slice(1)));
+const computeDigest = (text: string): string => createHash('sha256').update(text).digest('base64url').slice(0, DIGEST_LENGTH);
+const filterNoteNames = (kind: DigestKind, notes: FixtureNotesByName) =>
+  [...notes.keys()].filter((name) => name.startsWith(`${kind} `));
+const parseDigests = (notes: Iterable<string>) => new Set([...notes].flatMap((name) => name.split(' ').slice(1)));
 
-function listed(words: readonly string[]): string {
-  const shown =
-    words.length > SHOWN_CONTENTS ? [...words.slice(0, SHOWN_CONTENTS), `${words.length - SHOWN_CONTENTS} more`] : words;
-  return [shown.slice(0, -1).join(', '), shown.at(-1)].filter(Boolean).join(' and ');
+function formatList(descriptions: readonly string[]): string {
+  const shownDescriptions =
+    descriptions.length > MAX_LISTED_RESOURCES
+      ? [...descriptions.slice(0, MAX_LISTED_RESOURCES), `${descriptions.length - MAX_LISTED_RESOURCES} more`]
+      : descriptions;
+  return [shownDescriptions.slice(0, -1).join(', '), shownDescriptions.at(-1)].filter(Boolean).join(' and ');
 }
 
-export class Inventory {
+export class TestDataInventory {
   readonly #kafka: Kafka;
-  readonly #lock: Lock;
+  readonly #lock: ClusterLock;
   /** The notes in the cluster. A broker may show older ones. */
-  readonly #notes: Readonly<Record<Kind, Set<string>>>;
-  #updating: Promise<void> = Promise.resolve();
+  readonly #notes: Readonly<Record<DigestKind, Set<string>>>;
+  #pendingUpdate: Promise<void> = Promise.resolve();
   #timer: Timer | undefined;
   #isStopped = false;
 
-  private constructor(kafka: Kafka, lock: Lock, notes: Notes) {
+  private constructor(kafka: Kafka, lock: ClusterLock, notes: FixtureNotesByName) {
     this.#kafka = kafka;
     this.#lock = lock;
-    this.#notes = { names: new Set(notesOfKind('names', notes)), states: new Set(notesOfKind('states', notes)) };
+    this.#notes = { names: new Set(filterNoteNames('names', notes)), states: new Set(filterNoteNames('states', notes)) };
   }
 
   /** Needs the lock. Throws SettingsError unless tests have written all contents, which the caller then has to delete. */
-  static async examine(kafka: Kafka, lock: Lock, address: string, say: (sentence: string) => void): Promise<Inventory> {
-    const inventory = new Inventory(kafka, lock, await notesOf(kafka));
-    const contents = await new RetryBackoff(kafka, TIMEOUT_MS).run(() => contentsOf(kafka));
-    const foreign = await inventory.#foreignAmong(contents);
-    const reasons = foreign.length === 0 ? [] : [`${listed(foreign)}, which the fixtures cannot attribute to a test`];
-    if (((await listAcls(kafka)) ?? []).length > 0) reasons.push(HIDING_ACLS);
+  static async examine(
+    kafka: Kafka,
+    lock: ClusterLock,
+    address: string,
+    log: (message: string) => void,
+  ): Promise<TestDataInventory> {
+    const inventory = new TestDataInventory(kafka, lock, await fetchFixtureNotes(kafka));
+    const contents = await new RetryBackoff(kafka, TIMEOUT_MS).run(() => listClusterResources(kafka));
+    const nonTestResources = await inventory.#findNonTestResources(contents);
+    const reasons =
+      nonTestResources.length === 0 ? [] : [`${formatList(nonTestResources)}, which the fixtures cannot attribute to a test`];
+    if (((await listAcls(kafka)) ?? []).length > 0) reasons.push(ACLS_PRESENT_REASON);
     if (reasons.length > 0)
       throw new SettingsError(
         `BLUMFELD_KAFKA leads to ${address}, which is not a throwaway cluster: it has ${reasons.join(', and ')}. ` +
           'Nothing was deleted. If a killed run or an unclosed client has left this, delete it; otherwise start a new, empty Kafka',
       );
-    if (contents.length > 0) say(`deleting what earlier tests have left: ${listed(contents.map(({ inWords }) => inWords))}`);
+    if (contents.length > 0)
+      log(`deleting what earlier tests have left: ${formatList(contents.map(({ description }) => description))}`);
     return inventory;
   }
 
   /** From now until `stop`, all contents count as those of tests. */
   start(): void {
     if (this.#isStopped) return;
-    this.#timer = this.#kafka.clock.after(INTERVAL_MS, () => void this.update().then(() => this.start()));
+    this.#timer = this.#kafka.clock.after(UPDATE_INTERVAL_MS, () => void this.update().then(() => this.start()));
   }
 
   /** Never rejects, because a test may delete a topic or stop a leader at any moment. */
   update(): Promise<void> {
-    this.#updating = this.#updating.then(() => this.#noteContents()).catch(() => undefined);
-    return this.#updating;
+    this.#pendingUpdate = this.#pendingUpdate.then(() => this.#recordContents()).catch(() => undefined);
+    return this.#pendingUpdate;
   }
 
   async stop(): Promise<void> {
     this.#isStopped = true;
     this.#timer?.cancel();
-    await this.#updating;
+    await this.#pendingUpdate;
   }
 
   /** Gives the emptied cluster back. */
   async close(): Promise<void> {
     await this.stop();
-    await this.#replace('states', []);
+    await this.#replaceNotes('states', []);
   }
 
-  async #foreignAmong(contents: readonly Content[]): Promise<readonly string[]> {
-    const names = digestsIn(this.#notes.names);
-    const states = digestsIn(this.#notes.states);
-    const foreign: string[] = [];
-    for (const one of contents) {
+  async #findNonTestResources(contents: readonly ClusterResource[]): Promise<readonly string[]> {
+    const names = parseDigests(this.#notes.names);
+    const states = parseDigests(this.#notes.states);
+    const nonTestResources: string[] = [];
+    for (const resource of contents) {
       // A group without offsets has no states, and no data to lose.
-      if (one.states?.every((state) => states.has(digestOf(state))) === true) continue;
-      if (!names.has(digestOf(one.name)) || !(await one.isAutomatic())) foreign.push(one.inWords);
+      if (resource.stateFingerprints?.every((state) => states.has(computeDigest(state))) === true) continue;
+      if (!names.has(computeDigest(resource.name)) || !(await resource.mayBeAutoCreated()))
+        nonTestResources.push(resource.description);
     }
-    return foreign;
+    return nonTestResources;
   }
 
-  async #noteContents(): Promise<void> {
+  async #recordContents(): Promise<void> {
     if (this.#isStopped) return;
-    const contents = await contentsOf(this.#kafka);
+    const contents = await listClusterResources(this.#kafka);
     // A lost lock never comes back, so this fixture had it while it read.
-    await this.#lock.check();
-    const names = new Set([...digestsIn(this.#notes.names), ...contents.map(({ name }) => digestOf(name))]);
-    await this.#replace('names', [...names].slice(-Math.max(KEPT_NAMES, contents.length)));
-    await this.#replace('states', contents.flatMap(({ states = [] }) => states.map(digestOf)).sort());
+    await this.#lock.assertHeld();
+    const names = new Set([...parseDigests(this.#notes.names), ...contents.map(({ name }) => computeDigest(name))]);
+    await this.#replaceNotes('names', [...names].slice(-Math.max(MAX_RETAINED_NAMES, contents.length)));
+    await this.#replaceNotes(
+      'states',
+      contents.flatMap(({ stateFingerprints = [] }) => stateFingerprints.map(computeDigest)).sort(),
+    );
   }
 
-  async #replace(kind: Kind, digests: readonly string[]): Promise<void> {
-    const existing = this.#notes[kind];
-    const wanted: string[] = [];
+  async #replaceNotes(kind: DigestKind, digests: readonly string[]): Promise<void> {
+    const existingNoteNames = this.#notes[kind];
+    const desiredNoteNames: string[] = [];
     for (let index = 0; index < digests.length; index += DIGESTS_PER_NOTE)
-      wanted.push([kind, ...digests.slice(index, index + DIGESTS_PER_NOTE)].join(' '));
-    for (const name of wanted.filter((one) => !existing.has(one))) {
-      await writeNote(name, { value: 1 }, this.#kafka);
-      existing.add(name);
+      desiredNoteNames.push([kind, ...digests.slice(index, index + DIGESTS_PER_NOTE)].join(' '));
+    for (const name of desiredNoteNames.filter((noteName) => !existingNoteNames.has(noteName))) {
+      await writeFixtureNote(name, { value: 1 }, this.#kafka);
+      existingNoteNames.add(name);
     }
-    for (const name of [...existing].filter((one) => !wanted.includes(one))) {
-      await removeNote(name, this.#kafka);
-      existing.delete(name);
+    for (const name of [...existingNoteNames].filter((noteName) => !desiredNoteNames.includes(noteName))) {
+      await removeFixtureNote(name, this.#kafka);
+      existingNoteNames.delete(name);
     }
   }
 }

@@ -8,56 +8,56 @@ import type { Kafka } from '../client/kafka.ts';
 import { Refusal } from '../wire/refusal.ts';
 import type { Timer } from '../world/clock.ts';
 import { NeedsBlumfeld } from './needs-blumfeld.ts';
-import { type Notes, notesOf, removeNote, writeNote } from './notes.ts';
+import { type FixtureNotesByName, fetchFixtureNotes, removeFixtureNote, writeFixtureNote } from './notes.ts';
 
-export interface Waiter {
+export interface LockRequester {
   /** One word. Fixtures with the same one were opened by the same thread. */
-  readonly thread: string;
+  readonly threadId: string;
   /** For the messages of other fixtures, such as `process 12 on laptop`. */
   readonly label: string;
   /** Tells the person who runs the tests. */
-  readonly say: (sentence: string) => void;
+  readonly log: (message: string) => void;
   readonly signal?: AbortSignal | undefined;
 }
 
 /** Fixtures of all releases share a cluster, so this name must not change. */
 const TICKET_PREFIX = 'turn ';
-const HEARTBEAT_MS = 1000;
-const APPLIED_POLL_MS = 2;
-const APPLIED_TIMEOUT_MS = 30_000;
+const HEARTBEAT_INTERVAL_MS = 1000;
+const PROPAGATION_POLL_INTERVAL_MS = 2;
+const PROPAGATION_TIMEOUT_MS = 30_000;
 /** Waiting is counted in polls and not by a clock, so that a machine that stands still takes the lock from no one. */
-const POLL_MS = 100;
-const POLLS = { untilNotice: 10, untilDead: 150, forOwnThread: 200, forOthers: 36_000 };
+const POLL_INTERVAL_MS = 100;
+const POLL_COUNT_LIMITS = { untilNotice: 10, untilDead: 150, forOwnThread: 200, forOthers: 36_000 };
 
-const secondsOf = (polls: number): number => (polls * POLL_MS) / 1000;
+const pollsToSeconds = (pollCount: number): number => (pollCount * POLL_INTERVAL_MS) / 1000;
 
-export class Lock {
+export class ClusterLock {
   readonly #kafka: Kafka;
-  readonly #mark: string;
-  readonly #waiter: Waiter;
-  readonly #name: string;
-  #heartbeats = 0;
+  readonly #clusterMarkerName: string;
+  readonly #requester: LockRequester;
+  readonly #ticketNoteName: string;
+  #heartbeatCount = 0;
   /** Changes of the note are sent one after another, so that its heartbeat only rises. */
-  #writing: Promise<unknown> = Promise.resolve();
+  #pendingWrite: Promise<unknown> = Promise.resolve();
   #timer: Timer | undefined;
-  #isOver = false;
+  #isReleased = false;
 
-  /** `mark`: the note without which the cluster must not be changed. */
-  constructor(kafka: Kafka, mark: string, waiter: Waiter) {
+  /** `clusterMarkerName`: the note without which the cluster must not be changed. */
+  constructor(kafka: Kafka, clusterMarkerName: string, requester: LockRequester) {
     this.#kafka = kafka;
-    this.#mark = mark;
-    this.#waiter = waiter;
-    this.#name = `${TICKET_PREFIX}${kafka.random.bytes(8).toString('hex')} ${waiter.thread} ${waiter.label}`;
+    this.#clusterMarkerName = clusterMarkerName;
+    this.#requester = requester;
+    this.#ticketNoteName = `${TICKET_PREFIX}${kafka.random.bytes(8).toString('hex')} ${requester.threadId} ${requester.label}`;
   }
 
   /** Resolves when all earlier fixtures have ended. Call `release` afterwards, also if this fails. */
   async acquire(): Promise<void> {
     this.#keepAlive();
     for (let isFirst = false; !isFirst; ) {
-      const tickets = (await this.#publish()).flatMap((notes) => ticketsIn(notes).map(([, { value = 0 }]) => value));
+      const tickets = (await this.#publish()).flatMap((notes) => filterLockTickets(notes).map(([, { value = 0 }]) => value));
       const ticket = Math.max(0, ...tickets) + 1;
       await this.#publish(ticket);
-      isFirst = await this.#waitWith(ticket);
+      isFirst = await this.#waitForEarlierTickets(ticket);
     }
   }
 
@@ -65,80 +65,91 @@ export class Lock {
    * Throws unless this is still the marked cluster, and this fixture has the lock. Afterwards, each broker also knows all changes
    * of the metadata from before the call.
    */
-  async confirm(): Promise<void> {
+  async assertHeldOnAllBrokers(): Promise<void> {
     // A heartbeat must not be written to a cluster that has replaced the marked one at its address.
-    await this.check();
-    for (const notes of await this.#publish()) this.#check(notes);
+    await this.assertHeld();
+    for (const notes of await this.#publish()) this.#assertHeldInNotes(notes);
   }
 
-  /** Throws as `confirm` does, but only reads. */
-  async check(): Promise<void> {
-    this.#check(await notesOf(this.#kafka));
+  /** Throws as `assertHeldOnAllBrokers` does, but only reads. */
+  async assertHeld(): Promise<void> {
+    this.#assertHeldInNotes(await fetchFixtureNotes(this.#kafka));
   }
 
   async release(): Promise<void> {
-    this.#isOver = true;
+    this.#isReleased = true;
     this.#timer?.cancel();
-    await this.#writing;
-    const notes = await notesOf(this.#kafka);
-    if (notes.has(this.#mark) || notes.has(this.#name)) await removeNote(this.#name, this.#kafka);
+    await this.#pendingWrite;
+    const notes = await fetchFixtureNotes(this.#kafka);
+    if (notes.has(this.#clusterMarkerName) || notes.has(this.#ticketNoteName))
+      await removeFixtureNote(this.#ticketNoteName, this.#kafka);
   }
 
-  #check(notes: Notes): void {
-    if (!notes.has(this.#mark))
+  #assertHeldInNotes(notes: FixtureNotesByName): void {
+    if (!notes.has(this.#clusterMarkerName))
       throw new Refusal(
         'conflict',
         'BLUMFELD_KAFKA no longer leads to a cluster with the mark of fixtures; start the tests again',
       );
-    if (notes.get(this.#name)?.value !== undefined) return;
-    const why = `this process has stood still for ${secondsOf(POLLS.untilDead)} s, for example in a debugger`;
-    throw new Refusal('conflict', `another fixture has taken over the Kafka of BLUMFELD_KAFKA, since ${why}; run the test again`);
+    if (notes.get(this.#ticketNoteName)?.value !== undefined) return;
+    const reason = `this process has stood still for ${pollsToSeconds(POLL_COUNT_LIMITS.untilDead)} s, for example in a debugger`;
+    throw new Refusal(
+      'conflict',
+      `another fixture has taken over the Kafka of BLUMFELD_KAFKA, since ${reason}; run the test again`,
+    );
   }
 
   /** Returns false if another fixture has taken this one for dead, and has removed its ticket. */
-  async #waitWith(ticket: number): Promise<boolean> {
-    const silent = new Map<string, { readonly heartbeat: number | undefined; readonly since: number }>();
+  async #waitForEarlierTickets(ticket: number): Promise<boolean> {
+    const lastHeartbeatByName = new Map<string, { readonly heartbeat: number | undefined; readonly since: number }>();
     let holder = { name: '', since: 0 };
     for (let poll = 0; ; poll++) {
-      this.#waiter.signal?.throwIfAborted();
-      const notes = await notesOf(this.#kafka);
-      if (notes.get(this.#name)?.value !== ticket) return false;
-      const ahead = ticketsIn(notes)
-        .filter(([name, { value = 0 }]) => value < ticket || (value === ticket && name < this.#name))
-        .toSorted(([a, one], [b, other]) => (one.value ?? ticket) - (other.value ?? ticket) || (a < b ? -1 : 1));
-      const [first] = ahead;
-      if (first === undefined) return true;
-      for (const [name, { heartbeat }] of ahead) {
-        const known = silent.get(name);
-        if (known === undefined || known.heartbeat !== heartbeat) silent.set(name, { heartbeat, since: poll });
-        else if (poll - known.since >= POLLS.untilDead) await removeNote(name, this.#kafka);
+      this.#requester.signal?.throwIfAborted();
+      const notes = await fetchFixtureNotes(this.#kafka);
+      if (notes.get(this.#ticketNoteName)?.value !== ticket) return false;
+      const earlierTickets = filterLockTickets(notes)
+        .filter(([name, { value = 0 }]) => value < ticket || (value === ticket && name < this.#ticketNoteName))
+        .toSorted(([a, noteA], [b, noteB]) => (noteA.value ?? ticket) - (noteB.value ?? ticket) || (a < b ? -1 : 1));
+      const [firstTicket] = earlierTickets;
+      if (firstTicket === undefined) return true;
+      for (const [name, { heartbeat }] of earlierTickets) {
+        const lastHeartbeat = lastHeartbeatByName.get(name);
+        if (lastHeartbeat === undefined || lastHeartbeat.heartbeat !== heartbeat)
+          lastHeartbeatByName.set(name, { heartbeat, since: poll });
+        else if (poll - lastHeartbeat.since >= POLL_COUNT_LIMITS.untilDead) await removeFixtureNote(name, this.#kafka);
       }
-      if (holder.name !== first[0]) holder = { name: first[0], since: poll };
-      this.#waitedFor(holder.name, poll - holder.since);
-      await sleep(this.#kafka.clock, POLL_MS);
+      if (holder.name !== firstTicket[0]) holder = { name: firstTicket[0], since: poll };
+      this.#checkWaitLimits(holder.name, poll - holder.since);
+      await sleep(this.#kafka.clock, POLL_INTERVAL_MS);
     }
   }
 
-  #waitedFor(name: string, polls: number): void {
+  #checkWaitLimits(name: string, pollCount: number): void {
     const [, , thread, ...label] = name.split(' ');
-    const isOwn = thread === this.#waiter.thread;
-    const holder = isOwn ? 'an earlier fixture of the same thread' : `a fixture of ${label.join(' ')}`;
-    if (polls === POLLS.untilNotice)
-      this.#waiter.say(`a fixture waits for its turn, because ${holder} uses the Kafka of BLUMFELD_KAFKA`);
-    if (isOwn && polls >= POLLS.forOwnThread)
-      throw new NeedsBlumfeld('a second broker at the same time', `${holder} was not stopped within ${secondsOf(polls)} s`);
-    if (polls >= POLLS.forOthers)
-      throw new Refusal('timeout', `${holder} has used the Kafka of BLUMFELD_KAFKA for ${secondsOf(polls)} s; end that process`);
+    const isSameThread = thread === this.#requester.threadId;
+    const holder = isSameThread ? 'an earlier fixture of the same thread' : `a fixture of ${label.join(' ')}`;
+    if (pollCount === POLL_COUNT_LIMITS.untilNotice)
+      this.#requester.log(`a fixture waits for its turn, because ${holder} uses the Kafka of BLUMFELD_KAFKA`);
+    if (isSameThread && pollCount >= POLL_COUNT_LIMITS.forOwnThread)
+      throw new NeedsBlumfeld(
+        'a second broker at the same time',
+        `${holder} was not stopped within ${pollsToSeconds(pollCount)} s`,
+      );
+    if (pollCount >= POLL_COUNT_LIMITS.forOthers)
+      throw new Refusal(
+        'timeout',
+        `${holder} has used the Kafka of BLUMFELD_KAFKA for ${pollsToSeconds(pollCount)} s; end that process`,
+      );
   }
 
   #keepAlive(): void {
-    if (this.#isOver) return;
-    const beat = async (): Promise<void> => {
-      if ((await notesOf(this.#kafka)).has(this.#mark)) await this.#write();
+    if (this.#isReleased) return;
+    const sendHeartbeat = async (): Promise<void> => {
+      if ((await fetchFixtureNotes(this.#kafka)).has(this.#clusterMarkerName)) await this.#write();
     };
-    this.#timer = this.#kafka.clock.after(HEARTBEAT_MS, () => {
+    this.#timer = this.#kafka.clock.after(HEARTBEAT_INTERVAL_MS, () => {
       // The next call of a test reports a cluster that does not respond.
-      void beat()
+      void sendHeartbeat()
         .catch(() => undefined)
         .then(() => this.#keepAlive());
     });
@@ -146,30 +157,34 @@ export class Lock {
 
   /** Returns the heartbeat. A heartbeat alone never brings back a ticket that another fixture has removed. */
   #write(ticket?: number): Promise<number> {
-    const written = this.#writing.then(async () => {
-      if (this.#isOver) throw new Refusal('conflict', 'the broker has been stopped; start another one');
-      const heartbeat = ++this.#heartbeats;
-      await writeNote(this.#name, { value: ticket, heartbeat }, this.#kafka);
+    const writePromise = this.#pendingWrite.then(async () => {
+      if (this.#isReleased) throw new Refusal('conflict', 'the broker has been stopped; start another one');
+      const heartbeat = ++this.#heartbeatCount;
+      await writeFixtureNote(this.#ticketNoteName, { value: ticket, heartbeat }, this.#kafka);
       return heartbeat;
     });
-    this.#writing = written.catch(() => undefined);
-    return written;
+    this.#pendingWrite = writePromise.catch(() => undefined);
+    return writePromise;
   }
 
   /** Changes the note, and returns the notes of each broker as soon as they show the change. */
-  async #publish(ticket?: number): Promise<readonly Notes[]> {
+  async #publish(ticket?: number): Promise<readonly FixtureNotesByName[]> {
     const kafka = this.#kafka;
     const heartbeat = await this.#write(ticket);
-    const applied = async (nodeId: number): Promise<Notes> => {
-      for (let waitedMs = 0, pauseMs = APPLIED_POLL_MS; waitedMs < APPLIED_TIMEOUT_MS && !this.#isOver; waitedMs += pauseMs++) {
-        const notes = await notesOf(kafka, nodeId);
-        if ((notes.get(this.#name)?.heartbeat ?? 0) >= heartbeat) return notes;
+    const waitForPropagation = async (nodeId: number): Promise<FixtureNotesByName> => {
+      for (
+        let waitedMs = 0, pauseMs = PROPAGATION_POLL_INTERVAL_MS;
+        waitedMs < PROPAGATION_TIMEOUT_MS && !this.#isReleased;
+        waitedMs += pauseMs++
+      ) {
+        const notes = await fetchFixtureNotes(kafka, nodeId);
+        if ((notes.get(this.#ticketNoteName)?.heartbeat ?? 0) >= heartbeat) return notes;
         await sleep(kafka.clock, pauseMs);
       }
       throw new Refusal('unavailable', `broker ${nodeId} of BLUMFELD_KAFKA does not receive the changes of its controller`);
     };
-    return Promise.all((await kafka.listBrokerIds()).map(applied));
+    return Promise.all((await kafka.listBrokerIds()).map(waitForPropagation));
   }
 }
 
-export const ticketsIn = (notes: Notes) => [...notes].filter(([name]) => name.startsWith(TICKET_PREFIX));
+export const filterLockTickets = (notes: FixtureNotesByName) => [...notes].filter(([name]) => name.startsWith(TICKET_PREFIX));

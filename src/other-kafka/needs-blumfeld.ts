@@ -6,9 +6,9 @@ export class NeedsBlumfeld extends Error {
   /** The closing line of a run counts the skipped tests by this noun, as in `3 need faults`. */
   readonly need: string;
 
-  /** `what` is a noun in the singular, such as `fork()`. */
-  constructor(what: string, why = 'unset it to run this test', need = what) {
-    super(`${what} needs Blumfeld, but BLUMFELD_KAFKA selects another Kafka; ${why}`);
+  /** `feature` is a noun in the singular, such as `fork()`. */
+  constructor(feature: string, hint = 'unset it to run this test', need = feature) {
+    super(`${feature} needs Blumfeld, but BLUMFELD_KAFKA selects another Kafka; ${hint}`);
     this.need = need;
   }
 }
@@ -18,8 +18,8 @@ export class NeedsSettings extends NeedsBlumfeld {
   /** The message of that failure, by the name of each setting. */
   readonly settings: Readonly<Record<string, string>>;
 
-  constructor(what: string, why: string, settings: Readonly<Record<string, string>>) {
-    super(what, why, 'other settings');
+  constructor(feature: string, hint: string, settings: Readonly<Record<string, string>>) {
+    super(feature, hint, 'other settings');
     this.settings = settings;
   }
 }

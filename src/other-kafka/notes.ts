@@ -6,31 +6,31 @@ import { changeQuota, listMatchingQuotas } from '../admin/quotas.ts';
 import type { ApiResponse, SendRequest, Kafka } from '../client/kafka.ts';
 
 /** Whole numbers above 0. */
-export interface Note {
+export interface FixtureNote {
   readonly value?: number | undefined;
   readonly heartbeat?: number | undefined;
 }
 
-export type Notes = ReadonlyMap<string, Note>;
+export type FixtureNotesByName = ReadonlyMap<string, FixtureNote>;
 
-export const NOTE_PREFIX = 'blumfeld-fixtures-';
+export const NOTE_CLIENT_ID_PREFIX = 'blumfeld-fixtures-';
 const VALUE_QUOTA = 'producer_byte_rate';
 const HEARTBEAT_QUOTA = 'consumer_byte_rate';
 
 /** Without `nodeId`, asks any broker. */
-export async function notesOf(kafka: Kafka, nodeId?: number): Promise<Notes> {
-  const asked: Kafka = nodeId === undefined ? kafka : sendingTo(kafka, nodeId);
-  const quotas = await listMatchingQuotas({ clientId: undefined }, asked);
+export async function fetchFixtureNotes(kafka: Kafka, nodeId?: number): Promise<FixtureNotesByName> {
+  const targetKafka: Kafka = nodeId === undefined ? kafka : pinToBroker(kafka, nodeId);
+  const quotas = await listMatchingQuotas({ clientId: undefined }, targetKafka);
   return new Map(
     quotas.flatMap(({ entity: { clientId }, values }) =>
-      clientId?.startsWith(NOTE_PREFIX) === true
-        ? [[clientId.slice(NOTE_PREFIX.length), { value: values[VALUE_QUOTA], heartbeat: values[HEARTBEAT_QUOTA] }]]
+      clientId?.startsWith(NOTE_CLIENT_ID_PREFIX) === true
+        ? [[clientId.slice(NOTE_CLIENT_ID_PREFIX.length), { value: values[VALUE_QUOTA], heartbeat: values[HEARTBEAT_QUOTA] }]]
         : [],
     ),
   );
 }
 
-const sendingTo = (kafka: Kafka, nodeId: number): Kafka => ({
+const pinToBroker = (kafka: Kafka, nodeId: number): Kafka => ({
   clock: kafka.clock,
   random: kafka.random,
   sendToAnyBroker: (name, request) => kafka.sendToBroker(nodeId, name, request),
@@ -42,24 +42,26 @@ const sendingTo = (kafka: Kafka, nodeId: number): Kafka => ({
 });
 
 /** Leaves the notes out of the lists of quotas, so that no explanation suspects them. */
-export const withoutNotes =
-  (ask: SendRequest): SendRequest =>
+export const withoutFixtureNotes =
+  (sendRequest: SendRequest): SendRequest =>
   async (name, request) => {
-    const answer = await ask(name, request);
-    if (name !== 'describeClientQuotas') return answer;
-    const { entries } = answer as ApiResponse<'describeClientQuotas'>;
-    const others = entries?.filter(({ entity }) => !entity.some(({ entityName }) => entityName?.startsWith(NOTE_PREFIX)));
-    return { ...answer, entries: others ?? null };
+    const response = await sendRequest(name, request);
+    if (name !== 'describeClientQuotas') return response;
+    const { entries } = response as ApiResponse<'describeClientQuotas'>;
+    const nonNoteEntries = entries?.filter(
+      ({ entity }) => !entity.some(({ entityName }) => entityName?.startsWith(NOTE_CLIENT_ID_PREFIX)),
+    );
+    return { ...response, entries: nonNoteEntries ?? null };
   };
 
 /** Changes only the given numbers. */
-export function writeNote(name: string, { value, heartbeat }: Note, kafka: Kafka): Promise<void> {
-  const set = {
+export function writeFixtureNote(name: string, { value, heartbeat }: FixtureNote, kafka: Kafka): Promise<void> {
+  const quotaValues = {
     ...(value === undefined ? {} : { [VALUE_QUOTA]: value }),
     ...(heartbeat === undefined ? {} : { [HEARTBEAT_QUOTA]: heartbeat }),
   };
-  return changeQuota({ entity: { clientId: NOTE_PREFIX + name }, set }, kafka);
+  return changeQuota({ entity: { clientId: NOTE_CLIENT_ID_PREFIX + name }, set: quotaValues }, kafka);
 }
 
-export const removeNote = (name: string, kafka: Kafka): Promise<void> =>
-  changeQuota({ entity: { clientId: NOTE_PREFIX + name }, remove: [VALUE_QUOTA, HEARTBEAT_QUOTA] }, kafka);
+export const removeFixtureNote = (name: string, kafka: Kafka): Promise<void> =>
+  changeQuota({ entity: { clientId: NOTE_CLIENT_ID_PREFIX + name }, remove: [VALUE_QUOTA, HEARTBEAT_QUOTA] }, kafka);

@@ -15,16 +15,16 @@ import { errorCodeOf } from '../wire/refusal.ts';
 import { ErrorCode } from '../wire/generated/errors.ts';
 import { SCHEMAS_TOPIC } from '../wire/topic-name.ts';
 import { Slices } from '../world/slices.ts';
-import { ownConfigsOf } from './contents.ts';
-import { topicsOfTests } from './emptying.ts';
-import { readablePartitions } from './source.ts';
+import { fetchTopicConfigOverrides } from './contents.ts';
+import { listNonInternalTopics } from './emptying.ts';
+import { fetchReadablePartitions } from './source.ts';
 import { NeedsBlumfeld } from './needs-blumfeld.ts';
 
 interface Batch extends TopicPartition {
   readonly records: NewRecord[];
 }
 
-export interface Seed {
+export interface SeedData {
   readonly topics: readonly NewTopic[];
   readonly batches: readonly Batch[];
   readonly groups: readonly { readonly groupId: string; readonly type: string; readonly offsets: readonly NewOffset[] }[];
@@ -32,38 +32,47 @@ export interface Seed {
   readonly obstacle?: string | undefined;
 }
 
-export async function seedIn(kafka: Kafka): Promise<Seed> {
+export async function captureSeedData(kafka: Kafka): Promise<SeedData> {
   const topics: NewTopic[] = [];
   const batches: Batch[] = [];
-  let obstacle: string | undefined;
-  const pace = new Slices(kafka.clock, { areItemsLarge: true });
-  for (const { name, partitions } of await topicsOfTests(kafka)) {
+  let unrestorableReason: string | undefined;
+  const timeSlicer = new Slices(kafka.clock, { areItemsLarge: true });
+  for (const { name, partitions } of await listNonInternalTopics(kafka)) {
     const replicationFactor = partitions[0]?.replicaNodes.length;
-    topics.push({ name, partitions: partitions.length, replicationFactor, configs: await ownConfigsOf(name, kafka) });
-    for (const partition of await readablePartitions(kafka, name)) {
-      const to = partition.log.highWatermark;
-      let count = 0;
-      for await (const found of readRecords(partition, { from: 0, to }, 'read_committed', pace)) {
-        const { keyBytes: key, valueBytes: value, headerBytes: headers, timestamp, offset } = toMessage(found);
-        if (offset === found.batch.baseOffset) batches.push({ topic: name, partition: partition.index, records: [] });
+    topics.push({
+      name,
+      partitions: partitions.length,
+      replicationFactor,
+      configs: await fetchTopicConfigOverrides(name, kafka),
+    });
+    for (const partition of await fetchReadablePartitions(kafka, name)) {
+      const endOffset = partition.log.highWatermark;
+      let recordCount = 0;
+      for await (const storedRecord of readRecords(partition, { from: 0, to: endOffset }, 'read_committed', timeSlicer)) {
+        const { keyBytes: key, valueBytes: value, headerBytes: headers, timestamp, offset } = toMessage(storedRecord);
+        if (offset === storedRecord.batch.baseOffset) batches.push({ topic: name, partition: partition.index, records: [] });
         batches.at(-1)?.records.push({ key, value, headers, timestamp });
-        count++;
+        recordCount++;
       }
-      if (count < to && name !== SCHEMAS_TOPIC) obstacle = `${name} had transactions or deleted records before the first test`;
+      if (recordCount < endOffset && name !== SCHEMAS_TOPIC)
+        unrestorableReason = `${name} had transactions or deleted records before the first test`;
     }
   }
   const groups = (await listGroups(kafka)).map(async (group) => {
-    const committed = (await fetchGroupOffsets(group, kafka)).filter(({ committedOffset }) => committedOffset >= 0);
-    return { ...group, offsets: committed.map((one) => ({ ...one, newOffset: one.committedOffset })) };
+    const committedOffsets = (await fetchGroupOffsets(group, kafka)).filter(({ committedOffset }) => committedOffset >= 0);
+    return {
+      ...group,
+      offsets: committedOffsets.map((partitionOffset) => ({ ...partitionOffset, newOffset: partitionOffset.committedOffset })),
+    };
   });
-  return { topics, batches, groups: await Promise.all(groups), obstacle };
+  return { topics, batches, groups: await Promise.all(groups), obstacle: unrestorableReason };
 }
 
-export const seedNeedsBlumfeld = (why: string): NeedsBlumfeld =>
-  new NeedsBlumfeld('returning to the data of the test class', why, 'snapshots');
+export const createSeedRestoreError = (reason: string): NeedsBlumfeld =>
+  new NeedsBlumfeld('returning to the data of the test class', reason, 'snapshots');
 
 /** The topics of the seed have to be new. */
-export async function writeSeed({ batches, groups }: Seed, kafka: Kafka): Promise<void> {
+export async function writeSeedData({ batches, groups }: SeedData, kafka: Kafka): Promise<void> {
   for (const { topic, partition, records } of batches) {
     const leader = (await fetchTopic(kafka, topic)).partitions[partition]?.leaderId ?? -1;
     await produceBatch({ topic, partition, leader }, records, kafka);
@@ -71,6 +80,6 @@ export async function writeSeed({ batches, groups }: Seed, kafka: Kafka): Promis
   for (const group of groups)
     await alterGroupOffsets(group, group.offsets, kafka).catch((error: unknown) => {
       const hasMembers = [ErrorCode.UNKNOWN_MEMBER_ID, ErrorCode.NON_EMPTY_GROUP].some((code) => code === errorCodeOf(error));
-      throw hasMembers ? seedNeedsBlumfeld(`Kafka does not move the group ${group.groupId}, which has members`) : error;
+      throw hasMembers ? createSeedRestoreError(`Kafka does not move the group ${group.groupId}, which has members`) : error;
     });
 }

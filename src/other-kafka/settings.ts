@@ -7,113 +7,138 @@ import { crc32c } from '../wire/crc32c.ts';
 import { ErrorCode } from '../wire/generated/errors.ts';
 import { extractErrorReason } from '../wire/refusal.ts';
 import { NeedsSettings } from './needs-blumfeld.ts';
-import { type Notes, notesOf, removeNote, writeNote } from './notes.ts';
+import { type FixtureNotesByName, fetchFixtureNotes, removeFixtureNote, writeFixtureNote } from './notes.ts';
 
 /** A note names each setting, so that the next fixture removes those of a killed one. */
-const SETTING = 'setting ';
+const SETTING_NOTE_PREFIX = 'setting ';
 /** The notes of 1.0.0 have no checksum. */
-const ANY_VALUE = 1;
+const NO_CHECKSUM = 1;
 const ALL_BROKERS = { type: ConfigResourceType.BROKER, name: '' };
-const DYNAMIC: readonly number[] = [ConfigSource.DYNAMIC_BROKER_CONFIG, ConfigSource.DYNAMIC_DEFAULT_BROKER_CONFIG];
+const DYNAMIC_CONFIG_SOURCES: readonly number[] = [
+  ConfigSource.DYNAMIC_BROKER_CONFIG,
+  ConfigSource.DYNAMIC_DEFAULT_BROKER_CONFIG,
+];
 /** A change of these could cut off all fixtures, which then cannot undo it. */
-const OF_CONNECTIONS = /listener|^(?:ssl|sasl|principal)\.|^max\.connection/;
+const CONNECTION_SETTING_PATTERN = /listener|^(?:ssl|sasl|principal)\.|^max\.connection/;
 
 /** Only the variant in milliseconds can be changed, and it overrides the others. The largest unit comes first. */
-const OTHER_UNITS = [
+const MILLISECOND_CONVERSIONS = [
   ['log.retention.hours', 'log.retention.ms', 3_600_000],
   ['log.retention.minutes', 'log.retention.ms', 60_000],
   ['log.roll.hours', 'log.roll.ms', 3_600_000],
   ['log.roll.jitter.hours', 'log.roll.jitter.ms', 3_600_000],
 ] as const;
 
-function inMilliseconds(settings: ReadonlyMap<string, string>): ReadonlyMap<string, string> {
-  const converted = OTHER_UNITS.flatMap(([name, inMs, factor]) =>
-    settings.has(name) ? [[inMs, String(Math.max(-1, Number(settings.get(name)) * factor))] as const] : [],
+function convertToMillisecondSettings(settings: ReadonlyMap<string, string>): ReadonlyMap<string, string> {
+  const convertedSettings = MILLISECOND_CONVERSIONS.flatMap(([name, millisecondSettingName, factor]) =>
+    settings.has(name) ? [[millisecondSettingName, String(Math.max(-1, Number(settings.get(name)) * factor))] as const] : [],
   );
-  return new Map([...converted, ...[...settings].filter(([name]) => !OTHER_UNITS.some(([other]) => other === name))]);
+  return new Map([
+    ...convertedSettings,
+    ...[...settings].filter(([name]) => !MILLISECOND_CONVERSIONS.some(([convertibleName]) => convertibleName === name)),
+  ]);
 }
 
-const comparable = (value: string | null | undefined): string | undefined => value?.replaceAll(/\s/g, '').toLowerCase();
+const normalizeValue = (value: string | null | undefined): string | undefined => value?.replaceAll(/\s/g, '').toLowerCase();
 
 /** The value of a setting's note, which has to be a positive int32. */
-const checksumOf = (value: string | null): number => (crc32c(Buffer.from(comparable(value) ?? '')) >>> 2) + ANY_VALUE + 1;
+const computeChecksum = (value: string | null): number =>
+  (crc32c(Buffer.from(normalizeValue(value) ?? '')) >>> 2) + NO_CHECKSUM + 1;
 
-interface Difference {
+interface SettingMismatch {
   readonly name: string;
   readonly value: string;
-  readonly there: string;
+  readonly actualValue: string;
   readonly isSecret: boolean;
 }
 
-function needsSettings(differences: readonly Difference[], answer = ''): NeedsSettings {
-  const wanted = ({ name, value, isSecret }: Difference): string => `${name}=${isSecret ? '[hidden]' : value}`;
-  const failure = (one: Difference): string =>
-    `all tests of the fixture need ${wanted(one)}, but the Kafka of BLUMFELD_KAFKA has ${one.there}; ` +
-    `${answer}start that Kafka with this setting`;
+function createNeedsSettingsError(differences: readonly SettingMismatch[], brokerReason = ''): NeedsSettings {
+  const formatRequiredSetting = ({ name, value, isSecret }: SettingMismatch): string =>
+    `${name}=${isSecret ? '[hidden]' : value}`;
+  const formatFailure = (difference: SettingMismatch): string =>
+    `all tests of the fixture need ${formatRequiredSetting(difference)}, but the Kafka of BLUMFELD_KAFKA has ${difference.actualValue}; ` +
+    `${brokerReason}start that Kafka with this setting`;
   return new NeedsSettings(
-    `another value of ${differences.map(({ name, there }) => `${name} (there: ${there})`).join(', ')}`,
-    `${answer}start that Kafka with ${differences.map(wanted).join(', ')}`,
-    Object.fromEntries(differences.map((one) => [one.name, failure(one)])),
+    `another value of ${differences.map(({ name, actualValue }) => `${name} (there: ${actualValue})`).join(', ')}`,
+    `${brokerReason}start that Kafka with ${differences.map(formatRequiredSetting).join(', ')}`,
+    Object.fromEntries(differences.map((difference) => [difference.name, formatFailure(difference)])),
   );
 }
 
 /** Throws NeedsSettings, and changes nothing, unless each setting has its value already or can get it. */
 export async function applySettings(settings: ReadonlyMap<string, string>, kafka: Kafka): Promise<void> {
-  const wanted = inMilliseconds(settings);
-  if (wanted.size === 0) return;
-  const changed = new Map<string, Difference>();
-  const fixed = new Map<string, Difference>();
+  const requiredSettings = convertToMillisecondSettings(settings);
+  if (requiredSettings.size === 0) return;
+  const changeableSettings = new Map<string, SettingMismatch>();
+  const unchangeableSettings = new Map<string, SettingMismatch>();
   for (const nodeId of await kafka.listBrokerIds()) {
     const owner = { type: ConfigResourceType.BROKER, name: String(nodeId) };
-    const { errorCode, errorMessage, configs } = await describeConfigs(owner, kafka, [...wanted.keys()]);
+    const { errorCode, errorMessage, configs } = await describeConfigs(owner, kafka, [...requiredSettings.keys()]);
     throwOnErrorCode(`settings of broker ${nodeId}`, 'cannot be read', errorCode, errorMessage);
-    for (const [name, value] of wanted) {
-      const now = configs.find((one) => one.name === name);
-      if (comparable(now?.value) === comparable(value)) continue;
-      const isFree = now?.readOnly === false && !DYNAMIC.includes(now.configSource) && !OF_CONNECTIONS.test(name);
-      const isSecret = now?.isSensitive ?? OF_CONNECTIONS.test(name);
-      (isFree ? changed : fixed).set(name, { name, value, there: now?.value ?? 'no visible value', isSecret });
+    for (const [name, value] of requiredSettings) {
+      const currentConfig = configs.find((config) => config.name === name);
+      if (normalizeValue(currentConfig?.value) === normalizeValue(value)) continue;
+      const isChangeable =
+        currentConfig?.readOnly === false &&
+        !DYNAMIC_CONFIG_SOURCES.includes(currentConfig.configSource) &&
+        !CONNECTION_SETTING_PATTERN.test(name);
+      const isSecret = currentConfig?.isSensitive ?? CONNECTION_SETTING_PATTERN.test(name);
+      (isChangeable ? changeableSettings : unchangeableSettings).set(name, {
+        name,
+        value,
+        actualValue: currentConfig?.value ?? 'no visible value',
+        isSecret,
+      });
     }
   }
-  if (fixed.size > 0) throw needsSettings([...fixed.values()]);
-  if (changed.size === 0) return;
-  const added = Array.from(changed.values(), ({ name, value }) => [name, value] as const);
-  const { errorCode, errorMessage } = await alterConfigs(ALL_BROKERS, { added }, kafka, true);
+  if (unchangeableSettings.size > 0) throw createNeedsSettingsError([...unchangeableSettings.values()]);
+  if (changeableSettings.size === 0) return;
+  const addedSettings = Array.from(changeableSettings.values(), ({ name, value }) => [name, value] as const);
+  const { errorCode, errorMessage } = await alterConfigs(ALL_BROKERS, { added: addedSettings }, kafka, true);
   if (errorCode !== ErrorCode.NONE)
-    throw needsSettings([...changed.values()], `it answers: ${extractErrorReason(errorMessage)}; `);
-  for (const [name, value] of added) await writeNote(SETTING + name, { value: checksumOf(value) }, kafka);
-  await alter({ added }, kafka);
+    throw createNeedsSettingsError([...changeableSettings.values()], `it answers: ${extractErrorReason(errorMessage)}; `);
+  for (const [name, value] of addedSettings)
+    await writeFixtureNote(SETTING_NOTE_PREFIX + name, { value: computeChecksum(value) }, kafka);
+  await alterBrokerDefaults({ added: addedSettings }, kafka);
 }
 
-const notedSettings = async (kafka: Kafka): Promise<Notes> =>
+const fetchSettingNotes = async (kafka: Kafka): Promise<FixtureNotesByName> =>
   new Map(
-    [...(await notesOf(kafka))].flatMap(([name, note]) => (name.startsWith(SETTING) ? [[name.slice(SETTING.length), note]] : [])),
+    [...(await fetchFixtureNotes(kafka))].flatMap(([name, note]) =>
+      name.startsWith(SETTING_NOTE_PREFIX) ? [[name.slice(SETTING_NOTE_PREFIX.length), note]] : [],
+    ),
   );
 
 /** Undoes `applySettings`. */
 export async function removeSettings(kafka: Kafka): Promise<void> {
-  const noted = await notedSettings(kafka);
-  await remove([...noted.keys()], noted, kafka);
+  const settingNotes = await fetchSettingNotes(kafka);
+  await deleteSettingsAndNotes([...settingNotes.keys()], settingNotes, kafka);
 }
 
 /** Undoes `applySettings` of a killed fixture, except for the settings that have other values by now. Returns the names. */
-export async function removeLeftSettings(kafka: Kafka): Promise<readonly string[]> {
-  const noted = await notedSettings(kafka);
-  if (noted.size === 0) return [];
-  const { errorCode, errorMessage, configs } = await describeConfigs(ALL_BROKERS, kafka, [...noted.keys()]);
+export async function removeLeftoverSettings(kafka: Kafka): Promise<readonly string[]> {
+  const settingNotes = await fetchSettingNotes(kafka);
+  if (settingNotes.size === 0) return [];
+  const { errorCode, errorMessage, configs } = await describeConfigs(ALL_BROKERS, kafka, [...settingNotes.keys()]);
   throwOnErrorCode('settings of the brokers', 'cannot be read', errorCode, errorMessage);
-  const unchanged = configs.filter(({ name, value }) => [ANY_VALUE, checksumOf(value)].includes(noted.get(name)?.value ?? 0));
-  const names = unchanged.map(({ name }) => name);
-  await remove(names, noted, kafka);
+  const unchangedConfigs = configs.filter(({ name, value }) =>
+    [NO_CHECKSUM, computeChecksum(value)].includes(settingNotes.get(name)?.value ?? 0),
+  );
+  const names = unchangedConfigs.map(({ name }) => name);
+  await deleteSettingsAndNotes(names, settingNotes, kafka);
   return names;
 }
 
-async function remove(deleted: readonly string[], noted: Notes, kafka: Kafka): Promise<void> {
-  if (deleted.length > 0) await alter({ deleted }, kafka);
-  for (const name of noted.keys()) await removeNote(SETTING + name, kafka);
+async function deleteSettingsAndNotes(
+  namesToDelete: readonly string[],
+  settingNotes: FixtureNotesByName,
+  kafka: Kafka,
+): Promise<void> {
+  if (namesToDelete.length > 0) await alterBrokerDefaults({ deleted: namesToDelete }, kafka);
+  for (const name of settingNotes.keys()) await removeFixtureNote(SETTING_NOTE_PREFIX + name, kafka);
 }
 
-async function alter(changes: ConfigChanges, kafka: Kafka): Promise<void> {
+async function alterBrokerDefaults(changes: ConfigChanges, kafka: Kafka): Promise<void> {
   const { errorCode, errorMessage } = await alterConfigs(ALL_BROKERS, changes, kafka);
   throwOnErrorCode('settings of the brokers', 'were not changed', errorCode, errorMessage);
 }

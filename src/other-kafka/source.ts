@@ -4,14 +4,18 @@ import { createRemoteClusterSource } from '../lab/sources/kafka-source.ts';
 import { getReadableTopicOrThrow, type InspectionSource } from '../lab/sources/source.ts';
 import { NeedsBlumfeld } from './needs-blumfeld.ts';
 
-export const POLL_MS = 25;
+export const EXTERNAL_KAFKA_POLL_INTERVAL_MS = 25;
 
-function checkEvent(kind: 'request' | 'fault'): never {
+function rejectEventWait(kind: 'request' | 'fault'): never {
   throw new NeedsBlumfeld('waiting for a request', undefined, kind === 'fault' ? 'faults' : 'recorded requests');
 }
 
-export const sourceOfOtherKafka = (kafka: Kafka): InspectionSource =>
-  createRemoteClusterSource(kafka, { pollIntervalMs: POLL_MS, leaderTimeoutMs: 10_000, assertEventSupported: checkEvent });
+export const createExternalKafkaSource = (kafka: Kafka): InspectionSource =>
+  createRemoteClusterSource(kafka, {
+    pollIntervalMs: EXTERNAL_KAFKA_POLL_INTERVAL_MS,
+    leaderTimeoutMs: 10_000,
+    assertEventSupported: rejectEventWait,
+  });
 
-export const readablePartitions = async (kafka: Kafka, topic: string) =>
-  (await getReadableTopicOrThrow(sourceOfOtherKafka(kafka), topic, undefined)).partitions;
+export const fetchReadablePartitions = async (kafka: Kafka, topic: string) =>
+  (await getReadableTopicOrThrow(createExternalKafkaSource(kafka), topic, undefined)).partitions;

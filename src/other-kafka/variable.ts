@@ -2,23 +2,27 @@
 import type { Address } from '../client/connections/broker-connection.ts';
 import { SettingsError } from '../config/settings-error.ts';
 
-const ADDRESS = /^(?:(\w+):\/\/)?(?:\[([^\]]+)\]|([\w.-]+)):(\d+)\/?$/;
-const SECURED = /ssl|sasl|tls/i;
-const EXAMPLE = 'write HOST:PORT, such as localhost:9092';
+const ADDRESS_PATTERN = /^(?:(\w+):\/\/)?(?:\[([^\]]+)\]|([\w.-]+)):(\d+)\/?$/;
+const SECURE_LISTENER_PATTERN = /ssl|sasl|tls/i;
+const ADDRESS_FORMAT_HINT = 'write HOST:PORT, such as localhost:9092';
 
 /** Throws SettingsError. Files with variables often keep their quotes. */
-export function addressesIn(variable: string): readonly Address[] {
-  if (variable.includes('@')) throw new SettingsError(`BLUMFELD_KAFKA contains a login, but fixtures use none; ${EXAMPLE}`);
-  const parts = variable.match(/[^\s,;'"]+/g);
-  if (parts === null) throw new SettingsError(`BLUMFELD_KAFKA is ${variable}, which has no address; ${EXAMPLE}`);
-  return parts.map((part) => {
-    const [, listener = '', inBrackets, host = inBrackets, port] = ADDRESS.exec(part) ?? [];
+export function parseKafkaAddresses(variableValue: string): readonly Address[] {
+  if (variableValue.includes('@'))
+    throw new SettingsError(`BLUMFELD_KAFKA contains a login, but fixtures use none; ${ADDRESS_FORMAT_HINT}`);
+  const addressTexts = variableValue.match(/[^\s,;'"]+/g);
+  if (addressTexts === null)
+    throw new SettingsError(`BLUMFELD_KAFKA is ${variableValue}, which has no address; ${ADDRESS_FORMAT_HINT}`);
+  return addressTexts.map((addressText) => {
+    const [, listener = '', ipv6Host, host = ipv6Host, port] = ADDRESS_PATTERN.exec(addressText) ?? [];
     // A default port would lead to a broker that nobody has named.
     if (host === undefined || !(Number(port) >= 1 && Number(port) <= 65535))
-      throw new SettingsError(`BLUMFELD_KAFKA contains ${part}, which is not the address of a broker; ${EXAMPLE}`);
-    if (SECURED.test(listener))
       throw new SettingsError(
-        `BLUMFELD_KAFKA contains ${part}, but fixtures use neither TLS nor SASL; name a PLAINTEXT listener`,
+        `BLUMFELD_KAFKA contains ${addressText}, which is not the address of a broker; ${ADDRESS_FORMAT_HINT}`,
+      );
+    if (SECURE_LISTENER_PATTERN.test(listener))
+      throw new SettingsError(
+        `BLUMFELD_KAFKA contains ${addressText}, but fixtures use neither TLS nor SASL; name a PLAINTEXT listener`,
       );
     return { host, port: Number(port) };
   });

@@ -11,7 +11,7 @@ import { changeQuota, listMatchingQuotas } from '../../src/admin/quotas.ts';
 import { createTopic } from '../../src/admin/topic-changes.ts';
 import type { Broker } from '../../src/broker/broker.ts';
 import type { KafkaClient } from '../../src/client/kafka-client.ts';
-import { topicsOfTests } from '../../src/other-kafka/emptying.ts';
+import { listNonInternalTopics } from '../../src/other-kafka/emptying.ts';
 import { ConfigResourceType } from '../../src/wire/config-resource.ts';
 import { randomUuid } from '../../src/wire/uuid.ts';
 import { controlOf } from '../support/control.ts';
@@ -34,7 +34,7 @@ describe('a fixture on another Kafka', () => {
   afterEach('the fixture has left the cluster empty', async () => expect(await contents()).to.deep.equal([]));
 
   const contents = async (): Promise<readonly string[]> => [
-    ...(await topicsOfTests(admin)).map(({ name, partitions }) => `${name}:${partitions.length}`),
+    ...(await listNonInternalTopics(admin)).map(({ name, partitions }) => `${name}:${partitions.length}`),
     ...(await listGroups(admin)).map(({ groupId }) => `group ${groupId}`),
   ];
   const send = (topic: string, value: string | Buffer, partition = 0) =>

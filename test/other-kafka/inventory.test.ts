@@ -11,8 +11,8 @@ import type { Broker } from '../../src/broker/broker.ts';
 import { openFixture } from '../../src/broker/other-kafka/fixture.ts';
 import { parseBrokerOptions } from '../../src/broker/options.ts';
 import type { KafkaClient } from '../../src/client/kafka-client.ts';
-import { empty, topicsOfTests } from '../../src/other-kafka/emptying.ts';
-import { notesOf, removeNote, writeNote } from '../../src/other-kafka/notes.ts';
+import { wipeCluster, listNonInternalTopics } from '../../src/other-kafka/emptying.ts';
+import { fetchFixtureNotes, removeFixtureNote, writeFixtureNote } from '../../src/other-kafka/notes.ts';
 import { ConfigResourceType } from '../../src/wire/config-resource.ts';
 import { eventually } from '../support/kafkajs.ts';
 import { adminOf, errorOf, fixtureOn, startServer } from '../support/other-kafka.ts';
@@ -47,15 +47,15 @@ describe('the data in the Kafka of BLUMFELD_KAFKA', () => {
     await server?.stop();
   });
   afterEach(async () => {
-    await empty([], admin);
+    await wipeCluster([], admin);
     await until(async () => (await contents()).length === 0);
   });
 
   const contents = async (): Promise<readonly string[]> => [
-    ...(await topicsOfTests(admin)).map(({ name }) => name),
+    ...(await listNonInternalTopics(admin)).map(({ name }) => name),
     ...(await listGroups(admin)).map(({ groupId }) => `group ${groupId}`),
   ];
-  const notes = async (prefix = '') => [...(await notesOf(admin)).keys()].filter((name) => name.startsWith(prefix));
+  const notes = async (prefix = '') => [...(await fetchFixtureNotes(admin)).keys()].filter((name) => name.startsWith(prefix));
   const send = (topic: string) => produce(topic, { key: null, value: Buffer.from('one'), partition: 0 }, admin);
   const commit = (groupId: string, offset: number) =>
     resetOffsets(groupId, { topic: 'orders', to: { offset }, validateOnly: false }, admin);
@@ -67,7 +67,7 @@ describe('the data in the Kafka of BLUMFELD_KAFKA', () => {
   }
 
   async function removeNotes(prefix: string): Promise<void> {
-    for (const name of await notes(prefix)) await removeNote(name, admin);
+    for (const name of await notes(prefix)) await removeFixtureNote(name, admin);
     await until(async () => (await notes(prefix)).length === 0);
   }
 
@@ -79,7 +79,7 @@ describe('the data in the Kafka of BLUMFELD_KAFKA', () => {
   /** Runs a fixture to its clean end, and returns what it has said. */
   async function run(test?: () => Promise<void>): Promise<readonly string[]> {
     const said: string[] = [];
-    const waiter = { thread: 'one', label: 'process one', say: (sentence: string) => void said.push(sentence) };
+    const waiter = { threadId: 'one', label: 'process one', log: (sentence: string) => void said.push(sentence) };
     const fixture = await openFixture(address, parseBrokerOptions({ port: 0, topics: test ? { orders: 1 } : {} }), waiter);
     try {
       await test?.();
@@ -106,7 +106,7 @@ describe('the data in the Kafka of BLUMFELD_KAFKA', () => {
       await once(child, 'exit');
     }
     // The next fixture would do this after 15 seconds.
-    for (const name of await notes('turn ')) await removeNote(name, admin);
+    for (const name of await notes('turn ')) await removeFixtureNote(name, admin);
   }
 
   /** Also checks that nothing is deleted, and that a refusal does not make the data that of tests. */
@@ -197,7 +197,7 @@ describe('the data in the Kafka of BLUMFELD_KAFKA', () => {
   it('stays in a cluster with the mark of 1.0.0, which loses the mark and is accepted when it is empty', async () => {
     await removeNotes('');
     const { clusterId } = await admin.sendToAnyBroker('metadata', { topics: [] });
-    await writeNote(`mark-${clusterId}`, { value: 1 }, admin);
+    await writeFixtureNote(`mark-${clusterId}`, { value: 1 }, admin);
     await create('orders', 1);
     expect(await refusal()).to.include('it has the topic orders (1 record), which');
     expect(await notes('mark-')).to.deep.equal([]);

@@ -3,8 +3,8 @@ import { expect } from 'chai';
 import type { Broker } from '../../src/broker/broker.ts';
 import type { KafkaClient } from '../../src/client/kafka-client.ts';
 import type { Kafka } from '../../src/client/kafka.ts';
-import { notesOf, writeNote } from '../../src/other-kafka/notes.ts';
-import { Lock } from '../../src/other-kafka/lock.ts';
+import { fetchFixtureNotes, writeFixtureNote } from '../../src/other-kafka/notes.ts';
+import { ClusterLock } from '../../src/other-kafka/lock.ts';
 import { adminOf, errorOf, startServer } from '../support/other-kafka.ts';
 
 const HEARTBEAT_MS = 1000;
@@ -15,7 +15,7 @@ describe('the lock of a fixture', () => {
   beforeEach(async () => {
     server = await startServer();
     admin = adminOf(server.bootstrapServers);
-    await writeNote('mark', { value: 1 }, admin);
+    await writeFixtureNote('mark', { value: 1 }, admin);
   });
   afterEach(async () => {
     admin.close();
@@ -48,26 +48,26 @@ describe('the lock of a fixture', () => {
     const say = (sentence: string): void => {
       said.push(sentence);
     };
-    return { lock: new Lock(kafka, 'mark', { thread, label: `process ${thread}`, say }), said };
+    return { lock: new ClusterLock(kafka, 'mark', { threadId: thread, label: `process ${thread}`, log: say }), said };
   }
 
   it('belongs to one of several fixtures at a time, which arrive at the same moment', async () => {
     const events: string[] = [];
-    const locks: Lock[] = [];
-    let holder: Lock | undefined;
-    for (const thread of ['a', 'b', 'c', 'd']) locks.push(lockOf(thread, async () => holder?.confirm()).lock);
+    const locks: ClusterLock[] = [];
+    let holder: ClusterLock | undefined;
+    for (const thread of ['a', 'b', 'c', 'd']) locks.push(lockOf(thread, async () => holder?.assertHeldOnAllBrokers()).lock);
     await Promise.all(
       locks.map(async (lock) => {
         await lock.acquire();
         holder = lock;
         events.push('begin');
-        for (let step = 0; step < 3; step++) await lock.confirm();
+        for (let step = 0; step < 3; step++) await lock.assertHeldOnAllBrokers();
         events.push('end');
         await lock.release();
       }),
     );
     expect(events.join(' ')).to.equal('begin end begin end begin end begin end');
-    expect([...(await notesOf(admin)).keys()]).to.deep.equal(['mark']);
+    expect([...(await fetchFixtureNotes(admin)).keys()]).to.deep.equal(['mark']);
   });
 
   it('passes on if its fixture sends no heartbeats, and does not come back', async () => {
@@ -78,18 +78,18 @@ describe('the lock of a fixture', () => {
     expect(next.said).to.deep.equal([
       'a fixture waits for its turn, because a fixture of process a uses the Kafka of BLUMFELD_KAFKA',
     ]);
-    expect((await errorOf(dead.confirm())).message).to.include('another fixture has taken over');
-    await next.lock.confirm();
+    expect((await errorOf(dead.assertHeldOnAllBrokers())).message).to.include('another fixture has taken over');
+    await next.lock.assertHeldOnAllBrokers();
   });
 
   it('stays with a fixture that lives, and a second fixture of its thread gives up', async () => {
     const first = lockOf('a').lock;
     await first.acquire();
-    const second = lockOf('a', () => first.confirm());
+    const second = lockOf('a', () => first.assertHeldOnAllBrokers());
     const { code, message } = await errorOf(second.lock.acquire());
     expect(code).to.equal('needs-blumfeld');
     expect(message).to.include('a second broker at the same time');
     expect(second.said.join()).to.include('an earlier fixture of the same thread');
-    await first.confirm();
+    await first.assertHeldOnAllBrokers();
   });
 });

@@ -1,6 +1,6 @@
 /** The addresses in BLUMFELD_KAFKA. */
 import { expect } from 'chai';
-import { addressesIn } from '../../src/other-kafka/variable.ts';
+import { parseKafkaAddresses } from '../../src/other-kafka/variable.ts';
 
 describe('A fixture for another Kafka', () => {
   it('reads the variable as people type it', () => {
@@ -9,10 +9,10 @@ describe('A fixture for another Kafka', () => {
       { host: '::1', port: 9093 },
     ];
     for (const text of ['PLAINTEXT://localhost:9092, plaintext://[::1]:9093,', ' "localhost:9092 [::1]:9093"\r'])
-      expect(addressesIn(text)).to.deep.equal(both);
+      expect(parseKafkaAddresses(text)).to.deep.equal(both);
     for (const text of ['true', 'localhost', '9092', 'localhost:0', 'localhost:99999', ','])
-      expect(() => addressesIn(text)).to.throw('write HOST:PORT');
-    expect(() => addressesIn('SASL_SSL://localhost:9092')).to.throw('neither TLS nor SASL');
-    expect(() => addressesIn('alice:secret@localhost:9092')).to.throw(/^(?!.*secret).*contains a login/);
+      expect(() => parseKafkaAddresses(text)).to.throw('write HOST:PORT');
+    expect(() => parseKafkaAddresses('SASL_SSL://localhost:9092')).to.throw('neither TLS nor SASL');
+    expect(() => parseKafkaAddresses('alice:secret@localhost:9092')).to.throw(/^(?!.*secret).*contains a login/);
   });
 });

@@ -8,11 +8,11 @@ import type { Address } from '../../client/connections/broker-connection.ts';
 import { KafkaClient } from '../../client/kafka-client.ts';
 import { SchemaRegistry } from '../../registry/client/schema-registry.ts';
 import type { OpenRegistry } from '../../registry/open-registry.ts';
-import { accept } from '../../other-kafka/guard.ts';
+import { verifyThrowawayCluster } from '../../other-kafka/guard.ts';
 import { NeedsBlumfeld } from '../../other-kafka/needs-blumfeld.ts';
 import { OtherKafka } from '../../other-kafka/other-kafka.ts';
-import type { Waiter } from '../../other-kafka/lock.ts';
-import { addressesIn } from '../../other-kafka/variable.ts';
+import type { LockRequester } from '../../other-kafka/lock.ts';
+import { parseKafkaAddresses } from '../../other-kafka/variable.ts';
 import { NodeClock } from '../../world/node-clock.ts';
 import { NodeFiles } from '../../world/node-files.ts';
 import { NodeNetwork } from '../../world/node-network.ts';
@@ -61,15 +61,19 @@ const connect = (brokers: readonly Address[]): KafkaClient =>
   );
 
 /** Rejects with NeedsBlumfeld for options that another Kafka cannot have, and with SettingsError if the guard refuses it. */
-export async function openFixture(envValue: string, options: BrokerSources, lockWaiter: Waiter): Promise<ExternalKafkaFixture> {
-  const addresses = addressesIn(envValue);
+export async function openFixture(
+  envValue: string,
+  options: BrokerSources,
+  lockWaiter: LockRequester,
+): Promise<ExternalKafkaFixture> {
+  const addresses = parseKafkaAddresses(envValue);
   checkOptions(options, addresses);
   const log = createLoggers(options, new NodeClock()).getLogger('kafka.server.BrokerServer');
   const settings = collectExplicitSettings(options, log);
   const { schemas } = options.schemaRegistry ?? {};
   const register = schemas && (await import('../registry/start-schemas.ts')).createSchemaRegistrar(schemas, new NodeFiles());
 
-  const acceptedCluster = await accept(addresses, connect);
+  const acceptedCluster = await verifyThrowawayCluster(addresses, connect);
   const { clusterId, bootstrapServers } = acceptedCluster;
   if ((options.clusterId ?? clusterId) !== clusterId) throw new NeedsBlumfeld('the option clusterId');
   const kafka = connect(acceptedCluster.brokers);
@@ -95,9 +99,9 @@ export async function openFixture(envValue: string, options: BrokerSources, lock
       replicationFactor: mayHaveFewerReplicas === true ? DEFAULT_REPLICATION_FACTOR : replicationFactor,
     }));
     const registerSchemas = async (): Promise<void> => register?.(registryClient);
-    const cluster = await OtherKafka.take(kafka, acceptedCluster, { topics, settings, registerSchemas }, lockWaiter);
+    const cluster = await OtherKafka.acquire(kafka, acceptedCluster, { topics, settings, registerSchemas }, lockWaiter);
     closers.push(
-      () => cluster.leave(),
+      () => cluster.release(),
       async () => (await registryPromise)?.close(),
     );
     await cluster.reset();
@@ -105,7 +109,8 @@ export async function openFixture(envValue: string, options: BrokerSources, lock
       options.schemaRegistry &&
       (await openRegistryServer({ port: options.schemaRegistry.port, host: 'localhost' }, async () => {
         const { handle } = await loadRegistry();
-        return (request) => (request.method === 'GET' ? handle(request) : cluster.settle().then(() => handle(request)));
+        return (request) =>
+          request.method === 'GET' ? handle(request) : cluster.waitForPropagation().then(() => handle(request));
       }));
     closers.push(() => server?.close());
     const control =

@@ -2,7 +2,7 @@
 import { escapeMultilineText } from '../../basics/control-characters.ts';
 import { Faults } from '../../lab/faults.ts';
 import { NeedsBlumfeld } from '../../other-kafka/needs-blumfeld.ts';
-import { sourceOfOtherKafka } from '../../other-kafka/source.ts';
+import { createExternalKafkaSource } from '../../other-kafka/source.ts';
 import { Refusal } from '../../wire/refusal.ts';
 import { nameOfProcess } from '../../world/node-claimant.ts';
 import { NodeRandom } from '../../world/node-random.ts';
@@ -36,9 +36,9 @@ class UnsupportedClock extends VirtualClock {
 
 export async function createExternalKafkaTarget(envValue: string, options: BrokerSources): Promise<BrokerTarget> {
   const fixture = await openFixture(envValue, options, {
-    thread: THREAD_ID,
+    threadId: THREAD_ID,
     label: nameOfProcess(process.pid),
-    say: printNotice,
+    log: printNotice,
   });
   if (Reflect.get(process.stderr, LAST_ANNOUNCEMENT_KEY) !== fixture.announcement) printNotice(fixture.announcement);
   Reflect.set(process.stderr, LAST_ANNOUNCEMENT_KEY, fixture.announcement);
@@ -60,8 +60,8 @@ export async function createExternalKafkaTarget(envValue: string, options: Broke
     },
     requireInProcess: throwNeedsBlumfeld,
     listRunningBrokers: () => [],
-    getDataSource: async () => ({ ...sourceOfOtherKafka(requireCluster().reader), shutdownSignal: stopController.signal }),
-    settle: () => requireCluster().settle(),
+    getDataSource: async () => ({ ...createExternalKafkaSource(requireCluster().reader), shutdownSignal: stopController.signal }),
+    settle: () => requireCluster().waitForPropagation(),
     reset: () => requireCluster().reset(),
     clear: () => requireCluster().clear(),
     explain: (question) => requireCluster().explain(question),
