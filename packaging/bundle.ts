@@ -8,7 +8,7 @@ import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { type BuildOptions, buildSync, type Plugin } from 'esbuild';
 import { readPackageVersion } from '../src/broker/version.ts';
-import { jsonSchemaText } from '../src/profile/format.ts';
+import { formatProfileJsonSchema } from '../src/profile/format.ts';
 import { compileParts } from './compiled.ts';
 import { bundleConsole } from './console.ts';
 import { deferredApis } from './deferred-apis.ts';
@@ -105,7 +105,7 @@ const cleaner = buildSync({
 const ofWasm = ['node_modules/assemblyscript/std'];
 const inputs = [ofLibrary, ofParts, inputsOf(launcher.metafile), ofConsole, inputsOf(cleaner.metafile), ofWasm];
 writeFileSync(join(bin, NOTICES), bundledNotices(inputs.flat()));
-writeFileSync(join(bin, 'profile.schema.json'), jsonSchemaText());
+writeFileSync(join(bin, 'profile.schema.json'), formatProfileJsonSchema());
 
 compileParts(parts, process.execPath);
 rmSync(target, { recursive: true, force: true });

@@ -7,57 +7,61 @@ import type { SchemaRegistry } from '../registry/client/schema-registry.ts';
 import { compileRe2Pattern } from '../wire/re2-pattern.ts';
 import { Refusal } from '../wire/refusal.ts';
 import type { Profile } from './profile.ts';
-import { readBrokers, settingsIn } from './reading/brokers.ts';
-import type { Gaps } from './reading/gaps.ts';
-import { type Imitation, readRelease } from './reading/release.ts';
+import { readAllBrokerConfigs, deriveProfileSettings } from './reading/brokers.ts';
+import type { ProfileGaps } from './reading/gaps.ts';
+import { type ReleaseCapabilities, readRelease } from './reading/release.ts';
 import { readAcls, readQuotas } from './reading/rights.ts';
-import { readSchemas, topicOfSubject } from './reading/schemas.ts';
+import { readSchemas, parseSubjectTopic } from './reading/schemas.ts';
 import { readTopics } from './reading/topics.ts';
 
-export interface Selection {
+export interface ProfileSelection {
   /** Without a pattern, only the topics and subjects of `expected` are read. */
   readonly topicPattern: string | undefined;
-  readonly expected?: Profile;
+  readonly expectedProfile?: Profile;
   readonly registry?: SchemaRegistry | undefined;
 }
 
-export interface Source {
+export interface ProfileSource {
   readonly kafka: Kafka;
   readonly isIam: boolean;
-  readonly imitationOf: (release: string) => Imitation;
+  readonly getReleaseCapabilities: (release: string) => ReleaseCapabilities;
 }
 
 /** With earlier versions of Metadata, a client cannot forbid the creation of topics. */
-const METADATA_WITHOUT_CREATION = 4;
+const MIN_METADATA_VERSION = 4;
 
 /** Rejects with a Refusal if the cluster or the registry cannot be reached. Everything else becomes a gap. */
-export async function clusterProfile(
-  { kafka, isIam, imitationOf }: Source,
-  { topicPattern, expected, registry }: Selection,
+export async function readClusterProfile(
+  { kafka, isIam, getReleaseCapabilities }: ProfileSource,
+  { topicPattern, expectedProfile, registry }: ProfileSelection,
 ): Promise<Profile> {
-  if (!(await kafka.supportsApi('metadata', METADATA_WITHOUT_CREATION)))
+  if (!(await kafka.supportsApi('metadata', MIN_METADATA_VERSION)))
     throw new Refusal('conflict', 'A profile needs Apache Kafka 0.11 or later');
   const pattern = topicPattern === undefined ? undefined : compileRe2Pattern(topicPattern);
-  const matches = (topic: string): boolean => pattern?.matches(topic) ?? false;
-  const unknown: Gaps = new Map();
-  const { release, features } = await readRelease(kafka, imitationOf, unknown);
-  const { topics, inherited, brokers } = await readTopics(
+  const matchesTopicPattern = (topic: string): boolean => pattern?.matches(topic) ?? false;
+  const gaps: ProfileGaps = new Map();
+  const { release, features } = await readRelease(kafka, getReleaseCapabilities, gaps);
+  const {
+    topics,
+    inherited: inheritedSettings,
+    brokers,
+  } = await readTopics(
     kafka,
-    { matches, expected: new Set(expected?.topics.keys()) },
+    { matches: matchesTopicPattern, expectedTopics: new Set(expectedProfile?.topics.keys()) },
     release,
-    unknown,
+    gaps,
   );
-  const configs = await readBrokers(kafka, unknown);
-  const settings = settingsIn(configs, inherited, release, unknown);
-  const acls = await readAcls(kafka, configs, isIam, unknown);
-  const quotas = await readQuotas(kafka, unknown);
+  const configs = await readAllBrokerConfigs(kafka, gaps);
+  const settings = deriveProfileSettings(configs, inheritedSettings, release, gaps);
+  const acls = await readAcls(kafka, configs, isIam, gaps);
+  const quotas = await readQuotas(kafka, gaps);
   // A cluster that has gone away meanwhile must not look like one that refuses requests.
   await kafka.sendToAnyBroker('metadata', { topics: [], allowAutoTopicCreation: false });
   const isSelected = (subject: string): boolean => {
-    if (expected?.schemas?.subjects.has(subject)) return true;
-    const topic = topicOfSubject(subject);
-    return topic === undefined ? pattern !== undefined : matches(topic);
+    if (expectedProfile?.schemas?.subjects.has(subject)) return true;
+    const topic = parseSubjectTopic(subject);
+    return topic === undefined ? pattern !== undefined : matchesTopicPattern(topic);
   };
-  const schemas = registry && (await readSchemas(registry, isSelected, unknown));
-  return { release: release.name, features, brokers, settings, topicPattern, topics, acls, quotas, schemas, unknown };
+  const schemas = registry && (await readSchemas(registry, isSelected, gaps));
+  return { release: release.name, features, brokers, settings, topicPattern, topics, acls, quotas, schemas, unknown: gaps };
 }

@@ -10,23 +10,23 @@ import { type ConfigFact, IP_QUOTA_CONFIGS, USER_QUOTA_CONFIGS } from '../wire/g
 import { FEATURES } from '../wire/generated/features.ts';
 import { CLUSTER_METADATA_TOPIC, INTERNAL_TOPICS, findTopicNameError, unifyCollisionChars } from '../wire/topic-name.ts';
 import type { Profile, ProfileQuota, ProfileSchemas, ProfileSubject, ProfileTopic, ProfileVersion } from './profile.ts';
-import { type ConfigFacts, PROFILE_SETTINGS, PROFILE_TOPIC_CONFIGS, valueProblem } from './settings.ts';
+import { type ConfigDefinitionsByName, PROFILE_SETTINGS, PROFILE_TOPIC_CONFIGS, findProfileValueProblem } from './settings.ts';
 import {
-  checked,
-  choice,
-  converted,
-  either,
-  listOf,
-  mapOf,
-  matching,
-  numberIn,
-  objectOf,
-  optional,
-  refuseValue,
-  required,
+  withValidation,
+  createEnumShape,
+  withConversion,
+  createUnionShape,
+  createListShape,
+  createMapShape,
+  createPatternShape,
+  createNumberShape,
+  createObjectShape,
+  toOptionalShape,
+  throwWrongValue,
+  withDescription,
   type Shape,
-  someOf,
-  TEXT,
+  createKnownKeysShape,
+  STRING_SHAPE,
   withDefault,
   WrongValue,
 } from './shape.ts';
@@ -34,29 +34,32 @@ import {
 export const FORMAT_VERSION = 1;
 
 const MAX_INT32 = 2 ** 31 - 1;
-const POSITIVE = numberIn('integer', 1, MAX_INT32);
-const BROKER_COUNT = numberIn('integer', 1, 2 ** 15 - 1);
-const NAME = matching(/[\s\S]/, 'a name');
+const POSITIVE_INT_SHAPE = createNumberShape('integer', 1, MAX_INT32);
+const BROKER_COUNT_SHAPE = createNumberShape('integer', 1, 2 ** 15 - 1);
+const NAME_SHAPE = createPatternShape(/[\s\S]/, 'a name');
 
-const CONFIG_TEXT: Shape<string> = {
+const CONFIG_VALUE_SHAPE: Shape<string> = {
   schema: { type: ['string', 'number', 'boolean'] },
   read(json, path) {
     if (typeof json === 'boolean' || json instanceof JsonNumber) return printJson(json);
-    return typeof json === 'string' ? json : refuseValue(json, path, 'a string, a number, true or false');
+    return typeof json === 'string' ? json : throwWrongValue(json, path, 'a string, a number, true or false');
   },
 };
 
 /** Values get the form in which brokers describe them, so that they can be compared. */
-function configsOf(facts: ConfigFacts, whyNot?: (name: string) => string | undefined) {
-  const shapeOf = (fact: ConfigFact): Shape<string> => {
-    const valid = checked(CONFIG_TEXT, (text) => valueProblem(fact, text));
-    const shown = converted(valid, (text) => toConfigDisplayValue(fact, text) ?? text);
-    return required(`${fact.type} ${fact.valid ?? ''}`.trim(), shown);
+function createConfigsShape(definitions: ConfigDefinitionsByName, explainUnknownName?: (name: string) => string | undefined) {
+  const createValueShape = (definition: ConfigFact): Shape<string> => {
+    const validatedShape = withValidation(CONFIG_VALUE_SHAPE, (text) => findProfileValueProblem(definition, text));
+    const normalizedShape = withConversion(validatedShape, (text) => toConfigDisplayValue(definition, text) ?? text);
+    return withDescription(`${definition.type} ${definition.valid ?? ''}`.trim(), normalizedShape);
   };
-  return someOf(new Map([...facts].map(([name, fact]) => [name, shapeOf(fact)])), whyNot);
+  return createKnownKeysShape(
+    new Map([...definitions].map(([name, definition]) => [name, createValueShape(definition)])),
+    explainUnknownName,
+  );
 }
 
-const SETTINGS = configsOf(PROFILE_SETTINGS, (name) =>
+const SETTINGS_SHAPE = createConfigsShape(PROFILE_SETTINGS, (name) =>
   BROKER_CONFIGS_BY_NAME.has(name) || name.startsWith('listener.')
     ? 'a profile has only settings that clients notice; pass this one to the broker itself'
     : undefined,
@@ -64,46 +67,53 @@ const SETTINGS = configsOf(PROFILE_SETTINGS, (name) =>
 
 export const isOwnedByBrokers = (topic: string): boolean => INTERNAL_TOPICS.has(topic) || topic === CLUSTER_METADATA_TOPIC;
 
-const TOPIC_NAME = checked(TEXT, (name) =>
+const TOPIC_NAME_SHAPE = withValidation(STRING_SHAPE, (name) =>
   isOwnedByBrokers(name) ? 'brokers create this topic themselves; remove it' : findTopicNameError(name),
 );
 
-const TOPIC = either(
+const TOPIC_SHAPE = createUnionShape(
   isObject,
-  objectOf<ProfileTopic>({
-    partitions: optional('Default: num.partitions.', POSITIVE),
-    replicationFactor: optional('Default: default.replication.factor.', BROKER_COUNT),
-    configs: withDefault('The configs that are set for the topic itself.', configsOf(PROFILE_TOPIC_CONFIGS), new Map()),
+  createObjectShape<ProfileTopic>({
+    partitions: toOptionalShape('Default: num.partitions.', POSITIVE_INT_SHAPE),
+    replicationFactor: toOptionalShape('Default: default.replication.factor.', BROKER_COUNT_SHAPE),
+    configs: withDefault('The configs that are set for the topic itself.', createConfigsShape(PROFILE_TOPIC_CONFIGS), new Map()),
   }),
-  converted(required('The number of partitions.', POSITIVE), (partitions): ProfileTopic => ({ partitions, configs: new Map() })),
+  withConversion(
+    withDescription('The number of partitions.', POSITIVE_INT_SHAPE),
+    (partitions): ProfileTopic => ({ partitions, configs: new Map() }),
+  ),
 );
 
 /** The names that collide with an earlier one, each with the reason. A reset could not create such a topic again. */
-export function* collisions(names: Iterable<string>): Iterable<readonly [name: string, reason: string]> {
-  const firsts = new Map<string, string>();
+export function* findTopicNameCollisions(names: Iterable<string>): Iterable<readonly [name: string, reason: string]> {
+  const firstNameByKey = new Map<string, string>();
   for (const name of names) {
-    const first = getOrAdd(firsts, unifyCollisionChars(name), () => name);
-    if (first !== name) yield [name, `the name collides with ${first}`];
+    const firstName = getOrAdd(firstNameByKey, unifyCollisionChars(name), () => name);
+    if (firstName !== name) yield [name, `the name collides with ${firstName}`];
   }
 }
 
-const TOPICS = converted(mapOf(TOPIC_NAME, TOPIC), (topics, path) => {
-  for (const [name, reason] of collisions(topics.keys())) throw new WrongValue([...path, name], `${reason}; remove one`);
+const TOPICS_SHAPE = withConversion(createMapShape(TOPIC_NAME_SHAPE, TOPIC_SHAPE), (topics, path) => {
+  for (const [name, reason] of findTopicNameCollisions(topics.keys()))
+    throw new WrongValue([...path, name], `${reason}; remove one`);
   return topics;
 });
 
-export const ACL = checked(
-  objectOf<NamedAcl>({
-    principal: required(
+export const ACL_SHAPE = withValidation(
+  createObjectShape<NamedAcl>({
+    principal: withDescription(
       'For example User:billing, or User:* for all users.',
-      matching(/:/, 'a principal such as "User:billing"'),
+      createPatternShape(/:/, 'a principal such as "User:billing"'),
     ),
-    resourceType: required('The type of the resource.', choice(ACL_NAMES.resourceType)),
-    resourceName: required(`A name, a prefix, or * for all. The cluster has the name ${CLUSTER_RESOURCE_NAME}.`, NAME),
-    patternType: withDefault('Default: LITERAL.', choice(ACL_NAMES.patternType), 'LITERAL'),
-    operation: required('The operation that is allowed or denied.', choice(ACL_NAMES.operation)),
-    permissionType: withDefault('Default: ALLOW.', choice(ACL_NAMES.permissionType), 'ALLOW'),
-    host: withDefault('The address of the client. Default: * for all.', NAME, WILDCARD),
+    resourceType: withDescription('The type of the resource.', createEnumShape(ACL_NAMES.resourceType)),
+    resourceName: withDescription(
+      `A name, a prefix, or * for all. The cluster has the name ${CLUSTER_RESOURCE_NAME}.`,
+      NAME_SHAPE,
+    ),
+    patternType: withDefault('Default: LITERAL.', createEnumShape(ACL_NAMES.patternType), 'LITERAL'),
+    operation: withDescription('The operation that is allowed or denied.', createEnumShape(ACL_NAMES.operation)),
+    permissionType: withDefault('Default: ALLOW.', createEnumShape(ACL_NAMES.permissionType), 'ALLOW'),
+    host: withDefault('The address of the client. Default: * for all.', NAME_SHAPE, WILDCARD),
   }),
   ({ resourceType, resourceName }) =>
     resourceType === 'CLUSTER' && resourceName !== CLUSTER_RESOURCE_NAME
@@ -111,104 +121,132 @@ export const ACL = checked(
       : undefined,
 );
 
-const ENTITY_NAME = either((json) => json === null, { schema: { type: 'null' }, read: () => null }, NAME);
+const ENTITY_NAME_SHAPE = createUnionShape((json) => json === null, { schema: { type: 'null' }, read: () => null }, NAME_SHAPE);
 
-function quotaValue({ type }: ConfigFact): Shape<number> {
-  if (type !== 'DOUBLE') return type === 'INT' ? POSITIVE : numberIn('integer', 1, 2 ** 63);
-  return checked(numberIn('number', 0, Number.MAX_VALUE), (value) => (value === 0 ? 'write a number above 0' : undefined));
+function createQuotaValueShape({ type }: ConfigFact): Shape<number> {
+  if (type !== 'DOUBLE') return type === 'INT' ? POSITIVE_INT_SHAPE : createNumberShape('integer', 1, 2 ** 63);
+  return withValidation(createNumberShape('number', 0, Number.MAX_VALUE), (value) =>
+    value === 0 ? 'write a number above 0' : undefined,
+  );
 }
 
-function quotaProblem({ user, clientId, ip, values }: ProfileQuota): string | undefined {
-  const isOfClient = user !== undefined || clientId !== undefined;
-  if (isOfClient === (ip !== undefined)) return 'name a user, a clientId or both, or else an ip';
-  const other = (isOfClient ? IP_QUOTA_CONFIGS : USER_QUOTA_CONFIGS).find(({ name }) => values.has(name));
-  return other && `${other.name} is a quota of ${isOfClient ? 'an ip' : 'a user or a clientId'}`;
+function findQuotaProblem({ user, clientId, ip, values }: ProfileQuota): string | undefined {
+  const isClientQuota = user !== undefined || clientId !== undefined;
+  if (isClientQuota === (ip !== undefined)) return 'name a user, a clientId or both, or else an ip';
+  const misplacedQuota = (isClientQuota ? IP_QUOTA_CONFIGS : USER_QUOTA_CONFIGS).find(({ name }) => values.has(name));
+  return misplacedQuota && `${misplacedQuota.name} is a quota of ${isClientQuota ? 'an ip' : 'a user or a clientId'}`;
 }
 
-export const QUOTA = checked(
-  objectOf<ProfileQuota>({
-    user: optional('A name without "User:", or null for the default of all users.', ENTITY_NAME),
-    clientId: optional('A client id, or null for the default of all client ids.', ENTITY_NAME),
-    ip: optional('The address of a client, or null for the default of all addresses.', ENTITY_NAME),
-    values: required(
+export const QUOTA_SHAPE = withValidation(
+  createObjectShape<ProfileQuota>({
+    user: toOptionalShape('A name without "User:", or null for the default of all users.', ENTITY_NAME_SHAPE),
+    clientId: toOptionalShape('A client id, or null for the default of all client ids.', ENTITY_NAME_SHAPE),
+    ip: toOptionalShape('The address of a client, or null for the default of all addresses.', ENTITY_NAME_SHAPE),
+    values: withDescription(
       'The limits.',
-      someOf(new Map([...USER_QUOTA_CONFIGS, ...IP_QUOTA_CONFIGS].map((fact) => [fact.name, quotaValue(fact)]))),
+      createKnownKeysShape(
+        new Map(
+          [...USER_QUOTA_CONFIGS, ...IP_QUOTA_CONFIGS].map((definition) => [definition.name, createQuotaValueShape(definition)]),
+        ),
+      ),
     ),
   }),
-  quotaProblem,
+  findQuotaProblem,
 );
 
-const QUOTAS = converted(listOf(QUOTA), (quotas, path) => {
-  const firsts = new Map<string, number>();
+const QUOTAS_SHAPE = withConversion(createListShape(QUOTA_SHAPE), (quotas, path) => {
+  const firstIndexByEntity = new Map<string, number>();
   for (const [index, { user, clientId, ip }] of quotas.entries()) {
-    const first = getOrAdd(firsts, JSON.stringify({ user, clientId, ip }), () => index);
-    if (first !== index) throw new WrongValue([...path, index], `quotas[${first}] is for the same clients; merge their values`);
+    const firstIndex = getOrAdd(firstIndexByEntity, JSON.stringify({ user, clientId, ip }), () => index);
+    if (firstIndex !== index)
+      throw new WrongValue([...path, index], `quotas[${firstIndex}] is for the same clients; merge their values`);
   }
   return quotas;
 });
 
-const REFERENCE = objectOf<Reference>({
-  name: required('The name by which the schema refers to the other one.', TEXT),
-  subject: required('The subject of the other schema.', NAME),
-  version: required('The version of the other schema, or -1 for its latest one.', numberIn('integer', -1, MAX_INT32)),
-});
-
-const VERSION = objectOf<Omit<ProfileVersion, 'version'> & { readonly version: number | undefined }>({
-  version: optional('Default: the number after the previous version.', POSITIVE),
-  id: optional('The id that records contain. Default: the registry chooses one.', numberIn('integer', 0, MAX_INT32)),
-  schemaType: withDefault('Default: AVRO.', choice(['AVRO', 'PROTOBUF', 'JSON']), 'AVRO'),
-  schema: required(
-    'The text of the schema. Avro and JSON Schema may also be written as an object.',
-    either(isObject, { schema: { type: 'object' }, read: (json) => printJson(json) }, TEXT),
+const REFERENCE_SHAPE = createObjectShape<Reference>({
+  name: withDescription('The name by which the schema refers to the other one.', STRING_SHAPE),
+  subject: withDescription('The subject of the other schema.', NAME_SHAPE),
+  version: withDescription(
+    'The version of the other schema, or -1 for its latest one.',
+    createNumberShape('integer', -1, MAX_INT32),
   ),
-  references: withDefault('The schemas that this one uses.', listOf(REFERENCE), []),
 });
 
-const VERSIONS = converted(listOf(VERSION), (versions, path): readonly ProfileVersion[] => {
-  let previous = 0;
-  return versions.map(({ version = previous + 1, ...content }, index) => {
-    if (version <= previous)
-      throw new WrongValue(
-        [...path, index],
-        `version ${version} follows version ${previous}; list each once, in ascending order`,
-      );
-    previous = version;
-    return { version, ...content };
-  });
+const SCHEMA_VERSION_SHAPE = createObjectShape<Omit<ProfileVersion, 'version'> & { readonly version: number | undefined }>({
+  version: toOptionalShape('Default: the number after the previous version.', POSITIVE_INT_SHAPE),
+  id: toOptionalShape(
+    'The id that records contain. Default: the registry chooses one.',
+    createNumberShape('integer', 0, MAX_INT32),
+  ),
+  schemaType: withDefault('Default: AVRO.', createEnumShape(['AVRO', 'PROTOBUF', 'JSON']), 'AVRO'),
+  schema: withDescription(
+    'The text of the schema. Avro and JSON Schema may also be written as an object.',
+    createUnionShape(isObject, { schema: { type: 'object' }, read: (json) => printJson(json) }, STRING_SHAPE),
+  ),
+  references: withDefault('The schemas that this one uses.', createListShape(REFERENCE_SHAPE), []),
 });
 
-export const LEVEL = choice(LEVELS);
+const SCHEMA_VERSIONS_SHAPE = withConversion(
+  createListShape(SCHEMA_VERSION_SHAPE),
+  (versions, path): readonly ProfileVersion[] => {
+    let previousVersion = 0;
+    return versions.map(({ version = previousVersion + 1, ...content }, index) => {
+      if (version <= previousVersion)
+        throw new WrongValue(
+          [...path, index],
+          `version ${version} follows version ${previousVersion}; list each once, in ascending order`,
+        );
+      previousVersion = version;
+      return { version, ...content };
+    });
+  },
+);
 
-export const SUBJECT = objectOf<ProfileSubject>({
-  compatibility: optional("The subject's own compatibility level.", LEVEL),
-  versions: withDefault('The versions, in ascending order.', VERSIONS, []),
+export const COMPATIBILITY_LEVEL_SHAPE = createEnumShape(LEVELS);
+
+export const SUBJECT_SHAPE = createObjectShape<ProfileSubject>({
+  compatibility: toOptionalShape("The subject's own compatibility level.", COMPATIBILITY_LEVEL_SHAPE),
+  versions: withDefault('The versions, in ascending order.', SCHEMA_VERSIONS_SHAPE, []),
 });
 
-const SCHEMAS = objectOf<ProfileSchemas>({
-  compatibility: optional('The default compatibility level.', LEVEL),
-  subjects: withDefault('The subjects by name.', mapOf(NAME, SUBJECT), new Map()),
+const SCHEMAS_SHAPE = createObjectShape<ProfileSchemas>({
+  compatibility: toOptionalShape('The default compatibility level.', COMPATIBILITY_LEVEL_SHAPE),
+  subjects: withDefault('The subjects by name.', createMapShape(NAME_SHAPE, SUBJECT_SHAPE), new Map()),
 });
 
-const MEMBERS = objectOf<Profile & { readonly $schema: string | undefined; readonly version: number | undefined }>({
-  $schema: optional('The place of this JSON Schema, for editors.', TEXT),
-  version: optional('The version of the format.', numberIn('integer', 1, FORMAT_VERSION)),
-  release: optional(
+const ROOT_OBJECT_SHAPE = createObjectShape<
+  Profile & { readonly $schema: string | undefined; readonly version: number | undefined }
+>({
+  $schema: toOptionalShape('The place of this JSON Schema, for editors.', STRING_SHAPE),
+  version: toOptionalShape('The version of the format.', createNumberShape('integer', 1, FORMAT_VERSION)),
+  release: toOptionalShape(
     'The release of Apache Kafka, such as kafka:4.1 or kafka:3.9-kraft.',
-    matching(/^(?:kafka:)?v?\d+\.\d/, 'a release such as "kafka:4.1"'),
+    createPatternShape(/^(?:kafka:)?v?\d+\.\d/, 'a release such as "kafka:4.1"'),
   ),
   features: withDefault(
     'The finalized levels of features. Level 0 turns a feature off.',
-    someOf(new Map(FEATURES.map(({ name, min, max }) => [name, numberIn('integer', min, max)]))),
+    createKnownKeysShape(new Map(FEATURES.map(({ name, min, max }) => [name, createNumberShape('integer', min, max)]))),
     new Map(),
   ),
-  brokers: optional('The number of brokers, which limits the replication factor.', BROKER_COUNT),
-  settings: withDefault('The broker configs that clients notice.', SETTINGS, new Map()),
-  topicPattern: optional('The regular expression that selected the topics. With it, --check also reports additions.', TEXT),
-  topics: withDefault('The topics by name.', TOPICS, new Map()),
-  acls: optional('The ACLs. Without this member, rights are not checked. An empty list allows nothing.', listOf(ACL)),
-  quotas: withDefault('The quotas of clients.', QUOTAS, []),
-  schemas: optional('The contents of the schema registry.', SCHEMAS),
-  unknown: withDefault('What could not be read or cannot be imitated, and why.', mapOf(TEXT, TEXT), new Map()),
+  brokers: toOptionalShape('The number of brokers, which limits the replication factor.', BROKER_COUNT_SHAPE),
+  settings: withDefault('The broker configs that clients notice.', SETTINGS_SHAPE, new Map()),
+  topicPattern: toOptionalShape(
+    'The regular expression that selected the topics. With it, --check also reports additions.',
+    STRING_SHAPE,
+  ),
+  topics: withDefault('The topics by name.', TOPICS_SHAPE, new Map()),
+  acls: toOptionalShape(
+    'The ACLs. Without this member, rights are not checked. An empty list allows nothing.',
+    createListShape(ACL_SHAPE),
+  ),
+  quotas: withDefault('The quotas of clients.', QUOTAS_SHAPE, []),
+  schemas: toOptionalShape('The contents of the schema registry.', SCHEMAS_SHAPE),
+  unknown: withDefault(
+    'What could not be read or cannot be imitated, and why.',
+    createMapShape(STRING_SHAPE, STRING_SHAPE),
+    new Map(),
+  ),
 });
 
 export const PROFILE_SHAPE: Shape<Profile> = {
@@ -218,14 +256,14 @@ export const PROFILE_SHAPE: Shape<Profile> = {
     // Visual Studio Code reads these two keywords.
     allowComments: true,
     allowTrailingCommas: true,
-    ...MEMBERS.schema,
+    ...ROOT_OBJECT_SHAPE.schema,
   },
   read(json, path) {
     // The members of a later format would otherwise be reported as misspelt.
     const version = isObject(json) ? json.get('version') : undefined;
     if (version instanceof JsonNumber && Number(version.text) > FORMAT_VERSION)
       throw new WrongValue(['version'], `this Blumfeld reads format ${FORMAT_VERSION}, not ${version.text}; update Blumfeld`);
-    const { $schema: _schema, version: _version, ...profile } = MEMBERS.read(json, path);
+    const { $schema: _schema, version: _version, ...profile } = ROOT_OBJECT_SHAPE.read(json, path);
     const { brokers = Number.POSITIVE_INFINITY, topics } = profile;
     for (const [name, { replicationFactor = 1 }] of topics)
       if (replicationFactor > brokers)
@@ -237,4 +275,4 @@ export const PROFILE_SHAPE: Shape<Profile> = {
   },
 };
 
-export const jsonSchemaText = (): string => `${JSON.stringify(PROFILE_SHAPE.schema, null, 2)}\n`;
+export const formatProfileJsonSchema = (): string => `${JSON.stringify(PROFILE_SHAPE.schema, null, 2)}\n`;

@@ -7,18 +7,18 @@ import { parseJson } from '../registry/formats/json-text.ts';
 import type { Files } from '../world/files.ts';
 import { PROFILE_SHAPE } from './format.ts';
 import type { Profile } from './profile.ts';
-import { type Path, WrongValue } from './shape.ts';
+import { type JsonPath, WrongValue } from './shape.ts';
 
 export const MAX_PROFILE_MIB = 64;
 export const MAX_PROFILE_BYTES = MAX_PROFILE_MIB * 1024 * 1024;
 
-const SYNTAX = { comments: true, trailingCommas: true };
-const MOST_LENGTH = 600;
+const JSON_SYNTAX_OPTIONS = { comments: true, trailingCommas: true };
+const MAX_MESSAGE_PART_LENGTH = 600;
 
 export interface ProfileFile {
   readonly profile: Profile;
   /** For a problem that shows later. The message is like `production.json:12:5: topics.orders: PROBLEM`. */
-  readonly errorAt: (path: Path, problem: string) => SettingsError;
+  readonly createErrorAtPath: (path: JsonPath, problem: string) => SettingsError;
 }
 
 /** Throws a SettingsError. */
@@ -38,41 +38,42 @@ export function readProfile(file: string, files: Files): ProfileFile {
 /** Throws a SettingsError. `file` is the name for messages. */
 export function parseProfile(bytes: Buffer, file: string): ProfileFile {
   let text = '';
-  const errorAt = (path: Path, problem: string): SettingsError => errorIn(`${file}:${placeOf(path, text)}`, path, problem);
+  const createErrorAtPath = (path: JsonPath, problem: string): SettingsError =>
+    createProfileError(`${file}:${findLineAndColumn(path, text)}`, path, problem);
   try {
     text = decodeTextFileStrictly(bytes).replaceAll(/\r\n?/g, '\n');
     if (text.trim() === '') throw new Error('the file is empty; write it with blumfeld profile');
-    let repeated: Path | undefined;
-    const json = parseJson(text, { ...SYNTAX, onDuplicate: (path) => void (repeated ??= path) });
-    if (repeated !== undefined) throw new WrongValue(repeated, 'this name appears twice; remove one');
-    return { profile: PROFILE_SHAPE.read(json, []), errorAt };
+    let duplicatePath: JsonPath | undefined;
+    const json = parseJson(text, { ...JSON_SYNTAX_OPTIONS, onDuplicate: (path) => void (duplicatePath ??= path) });
+    if (duplicatePath !== undefined) throw new WrongValue(duplicatePath, 'this name appears twice; remove one');
+    return { profile: PROFILE_SHAPE.read(json, []), createErrorAtPath };
   } catch (error) {
-    if (error instanceof WrongValue) throw errorAt(error.path, error.message);
+    if (error instanceof WrongValue) throw createErrorAtPath(error.path, error.message);
     const [, problem, line, column] = /^(.*) at line: (\d+), column: (\d+)$/s.exec(getErrorMessage(error)) ?? [];
     throw problem === undefined
-      ? errorIn(file, [], getErrorMessage(error))
-      : errorIn(`${file}:${line}:${column}`, [], `this is not JSON: ${problem}`);
+      ? createProfileError(file, [], getErrorMessage(error))
+      : createProfileError(`${file}:${line}:${column}`, [], `this is not JSON: ${problem}`);
   }
 }
 
-function errorIn(place: string, path: Path, problem: string): SettingsError {
+function createProfileError(location: string, path: JsonPath, problem: string): SettingsError {
   const member = path
-    .map((step) => (typeof step === 'number' ? `[${step}]` : `.${step}`))
+    .map((segment) => (typeof segment === 'number' ? `[${segment}]` : `.${segment}`))
     .join('')
     .slice(1);
   const parts = [member, problem]
     .filter((part) => part !== '')
-    .map((part) => truncateText(part, MOST_LENGTH).replaceAll(/\p{Cc}/gu, '?'));
-  return new SettingsError([place, ...parts].join(': '));
+    .map((part) => truncateText(part, MAX_MESSAGE_PART_LENGTH).replaceAll(/\p{Cc}/gu, '?'));
+  return new SettingsError([location, ...parts].join(': '));
 }
 
 /** The line and column of a member, or else of the nearest one around it. Only errors need them, so this parses again. */
-function placeOf(wanted: Path, text: string): string {
-  let found = 0;
-  const onMember = (path: Path, position: number): void => {
-    if (path.every((step, depth) => step === wanted[depth])) found = position;
+function findLineAndColumn(targetPath: JsonPath, text: string): string {
+  let memberPosition = 0;
+  const onMember = (path: JsonPath, position: number): void => {
+    if (path.every((segment, depth) => segment === targetPath[depth])) memberPosition = position;
   };
-  parseJson(text, { ...SYNTAX, onMember });
-  const lines = text.slice(0, found).split('\n');
+  parseJson(text, { ...JSON_SYNTAX_OPTIONS, onMember });
+  const lines = text.slice(0, memberPosition).split('\n');
   return `${lines.length}:${(lines.at(-1) ?? '').length + 1}`;
 }

@@ -55,17 +55,17 @@ export interface ProfileVersion extends NewSchema {
 }
 
 /** The gaps, except those that somebody has filled in by hand. */
-export function openGaps({ unknown, settings, acls }: Profile): ReadonlyMap<string, string> {
-  const filled = new Set([...settings.keys()].map((name) => `settings.${name}`));
-  if (acls !== undefined) filled.add('acls');
-  return new Map([...unknown].filter(([what]) => !filled.has(what)));
+export function findUnresolvedGaps({ unknown: gaps, settings, acls }: Profile): ReadonlyMap<string, string> {
+  const filledPaths = new Set([...settings.keys()].map((name) => `settings.${name}`));
+  if (acls !== undefined) filledPaths.add('acls');
+  return new Map([...gaps].filter(([path]) => !filledPaths.has(path)));
 }
 
-const MOST_NAMES = 5;
+const MAX_LISTED_NAMES = 5;
 
 /** One line for each reason, because thousands of topics may have the same gap. */
-export function gapLines(gaps: ReadonlyMap<string, string>): string[] {
-  return [...groupBy(gaps.keys(), (what) => gaps.get(what))].map(([why, names]) =>
-    `${formatTruncatedList(names, MOST_NAMES)}: ${why}`.replaceAll(/\p{Cc}/gu, '?'),
+export function formatGapLines(gaps: ReadonlyMap<string, string>): string[] {
+  return [...groupBy(gaps.keys(), (path) => gaps.get(path))].map(([reason, names]) =>
+    `${formatTruncatedList(names, MAX_LISTED_NAMES)}: ${reason}`.replaceAll(/\p{Cc}/gu, '?'),
   );
 }

@@ -5,7 +5,7 @@ import { BROKER_CONFIGS, type ConfigFact, TOPIC_CONFIGS } from '../wire/generate
 import { OLDER_BROKER_CONFIGS, OLDER_TOPIC_CONFIGS, type OlderConfig } from '../wire/generated/older/behaviour.ts';
 
 /** Broker configs that clients notice. Profiles of earlier releases contain these names, so the list may only grow. */
-const NOTICED = new Set([
+const CLIENT_VISIBLE_SETTINGS = new Set([
   'auto.create.topics.enable',
   'compression.type',
   'connections.max.idle.ms',
@@ -94,53 +94,60 @@ export const AUTHORIZER_SETTINGS: readonly ConfigFact[] = [
 ];
 
 /** Accepts what any release accepts. A start checks the values against the profile's release. */
-function ofAllReleases(todays: readonly ConfigFact[], older: readonly OlderConfig[]): ConfigFact[] {
-  const former = older.flatMap(({ name, type }): ConfigFact[] => (type === undefined ? [] : [{ name, type, importance: 'LOW' }]));
-  const widened = todays.map((fact) => {
-    const least = older.find((one) => one.name === fact.name && one.least !== undefined)?.least;
-    return least === undefined ? withLegacyMinSegmentBytes(fact) : { ...fact, valid: `[${least},...]` };
+function mergeReleaseDefinitions(currentDefinitions: readonly ConfigFact[], olderConfigs: readonly OlderConfig[]): ConfigFact[] {
+  const removedDefinitions = olderConfigs.flatMap(({ name, type }): ConfigFact[] =>
+    type === undefined ? [] : [{ name, type, importance: 'LOW' }],
+  );
+  const widenedDefinitions = currentDefinitions.map((definition) => {
+    const minValue = olderConfigs.find(
+      (olderConfig) => olderConfig.name === definition.name && olderConfig.least !== undefined,
+    )?.least;
+    return minValue === undefined ? withLegacyMinSegmentBytes(definition) : { ...definition, valid: `[${minValue},...]` };
   });
-  return [...former, ...widened];
+  return [...removedDefinitions, ...widenedDefinitions];
 }
 
-export type ConfigFacts = ReadonlyMap<string, ConfigFact>;
+export type ConfigDefinitionsByName = ReadonlyMap<string, ConfigFact>;
 
-const byName = (facts: readonly ConfigFact[]): ConfigFacts => new Map(facts.map((fact) => [fact.name, fact]));
+const indexByName = (definitions: readonly ConfigFact[]): ConfigDefinitionsByName =>
+  new Map(definitions.map((definition) => [definition.name, definition]));
 
-export const PROFILE_SETTINGS = byName([
-  ...ofAllReleases(BROKER_CONFIGS, OLDER_BROKER_CONFIGS).filter(({ name }) => NOTICED.has(name)),
+export const PROFILE_SETTINGS = indexByName([
+  ...mergeReleaseDefinitions(BROKER_CONFIGS, OLDER_BROKER_CONFIGS).filter(({ name }) => CLIENT_VISIBLE_SETTINGS.has(name)),
   ...AUTHORIZER_SETTINGS,
 ]);
 
-export const PROFILE_TOPIC_CONFIGS = byName(ofAllReleases(TOPIC_CONFIGS, OLDER_TOPIC_CONFIGS));
+export const PROFILE_TOPIC_CONFIGS = indexByName(mergeReleaseDefinitions(TOPIC_CONFIGS, OLDER_TOPIC_CONFIGS));
 
 /** Returns why a profile cannot have this value. */
-export function valueProblem(fact: ConfigFact, text: string): string | undefined {
+export function findProfileValueProblem(definition: ConfigFact, text: string): string | undefined {
   if (text.includes('${')) return 'a profile cannot use a config provider; write the value itself';
   if (/\p{Cc}/u.test(text)) return 'the value contains a line break or another control character; remove it';
-  const users = fact.name === 'super.users' ? text.split(';').map((user) => user.trim()) : [];
-  const untyped = users.find((user) => user !== '' && !user.includes(':'));
-  if (untyped !== undefined) return `write User:${untyped}, and a semicolon between several users`;
-  const parsed = parseConfig(fact, text);
-  return parsed.ok ? undefined : parsed.message;
+  const users = definition.name === 'super.users' ? text.split(';').map((user) => user.trim()) : [];
+  const userWithoutType = users.find((user) => user !== '' && !user.includes(':'));
+  if (userWithoutType !== undefined) return `write User:${userWithoutType}, and a semicolon between several users`;
+  const parseResult = parseConfig(definition, text);
+  return parseResult.ok ? undefined : parseResult.message;
 }
 
 /** The broker configs that give a topic config its default. The first one has the topic config's unit. */
-export function settingsBehind(topicConfig: string) {
-  const { broker = [{ name: `log.${topicConfig}` }] }: Partial<ConfigFact> = PROFILE_TOPIC_CONFIGS.get(topicConfig) ?? {};
-  return typeof broker === 'string' ? [] : broker;
+export function getBrokerSynonyms(topicConfig: string) {
+  const { broker: synonyms = [{ name: `log.${topicConfig}` }] }: Partial<ConfigFact> =
+    PROFILE_TOPIC_CONFIGS.get(topicConfig) ?? {};
+  return typeof synonyms === 'string' ? [] : synonyms;
 }
 
 /** Replaces hours and minutes by the milliseconds that are in effect, so that each value has one form. */
-export function inMilliseconds(settings: ReadonlyMap<string, string>): Map<string, string> {
+export function normalizeToMilliseconds(settings: ReadonlyMap<string, string>): Map<string, string> {
   const result = new Map(settings);
   for (const topicConfig of PROFILE_TOPIC_CONFIGS.keys()) {
-    const [main, ...others] = settingsBehind(topicConfig);
-    if (main === undefined) continue;
-    for (const { name, factor = 1 } of others) {
+    const [primarySynonym, ...otherSynonyms] = getBrokerSynonyms(topicConfig);
+    if (primarySynonym === undefined) continue;
+    for (const { name, factor = 1 } of otherSynonyms) {
       const text = result.get(name);
       result.delete(name);
-      if (text !== undefined && !result.has(main.name)) result.set(main.name, String(Math.max(-1, Number(text) * factor)));
+      if (text !== undefined && !result.has(primarySynonym.name))
+        result.set(primarySynonym.name, String(Math.max(-1, Number(text) * factor)));
     }
   }
   return result;

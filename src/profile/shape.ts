@@ -7,12 +7,12 @@ import { formatListWithConjunction, truncateText } from '../basics/shortened.ts'
 import { isArray, isObject, type Json, JsonNumber, type JsonObject, printJson } from '../registry/formats/json-text.ts';
 
 /** The name or index at each depth. */
-export type Path = readonly (string | number)[];
+export type JsonPath = readonly (string | number)[];
 
 export class WrongValue extends Error {
-  readonly path: Path;
+  readonly path: JsonPath;
 
-  constructor(path: Path, problem: string) {
+  constructor(path: JsonPath, problem: string) {
     super(problem);
     this.path = path;
   }
@@ -21,111 +21,124 @@ export class WrongValue extends Error {
 export interface Shape<T> {
   readonly schema: object;
   /** The value of a member that is left out. Without it, the member is required. */
-  readonly absent?: { readonly value: T };
+  readonly fallback?: { readonly value: T };
   /** Throws a WrongValue. */
-  read(json: Json, path: Path): T;
+  read(json: Json, path: JsonPath): T;
 }
 
-const SHOWN_LENGTH = 60;
-const MOST_NAMES = 16;
+const MAX_QUOTED_LENGTH = 60;
+const MAX_LISTED_NAMES = 16;
 
-export function refuseValue(json: Json, path: Path, expected: string): never {
+export function throwWrongValue(json: Json, path: JsonPath, expected: string): never {
   if (isObject(json) || isArray(json))
     throw new WrongValue(path, `write ${expected}, not ${isArray(json) ? 'a list' : 'an object'}`);
-  throw new WrongValue(path, `write ${expected}, not ${truncateText(printJson(json), SHOWN_LENGTH)}`);
+  throw new WrongValue(path, `write ${expected}, not ${truncateText(printJson(json), MAX_QUOTED_LENGTH)}`);
 }
 
-function adviceFor(name: string, known: readonly string[]): string {
-  const nearest = findClosestName(name, known);
-  if (nearest !== undefined) return `did you mean ${nearest}?`;
-  return known.length > MOST_NAMES
+function suggestValidName(name: string, validNames: readonly string[]): string {
+  const suggestion = findClosestName(name, validNames);
+  if (suggestion !== undefined) return `did you mean ${suggestion}?`;
+  return validNames.length > MAX_LISTED_NAMES
     ? 'blumfeld profile --json-schema lists all names'
-    : `use ${formatListWithConjunction(known, MOST_NAMES, ' or ')}`;
+    : `use ${formatListWithConjunction(validNames, MAX_LISTED_NAMES, ' or ')}`;
 }
 
-export const TEXT: Shape<string> = {
+export const STRING_SHAPE: Shape<string> = {
   schema: { type: 'string' },
-  read: (json, path) => (typeof json === 'string' ? json : refuseValue(json, path, 'a string')),
+  read: (json, path) => (typeof json === 'string' ? json : throwWrongValue(json, path, 'a string')),
 };
 
-export const matching = (pattern: RegExp, expected: string): Shape<string> => ({
+export const createPatternShape = (pattern: RegExp, expected: string): Shape<string> => ({
   schema: { type: 'string', pattern: pattern.source },
-  read: (json, path) => (typeof json === 'string' && pattern.test(json) ? json : refuseValue(json, path, expected)),
+  read: (json, path) => (typeof json === 'string' && pattern.test(json) ? json : throwWrongValue(json, path, expected)),
 });
 
-export const numberIn = (type: 'integer' | 'number', minimum: number, maximum: number): Shape<number> => ({
+export const createNumberShape = (type: 'integer' | 'number', minimum: number, maximum: number): Shape<number> => ({
   schema: { type, minimum, maximum },
   read(json, path) {
     const value = json instanceof JsonNumber ? Number(json.text) : Number.NaN;
     if (value >= minimum && value <= maximum && (type === 'number' || Number.isInteger(value))) return value;
     const kind = type === 'integer' ? 'a whole number' : 'a number';
     const range = maximum > Number.MAX_SAFE_INTEGER && !(value > maximum) ? `${minimum} on` : `${minimum} to ${maximum}`;
-    return refuseValue(json, path, minimum === maximum ? `${minimum}` : `${kind} from ${range}`);
+    return throwWrongValue(json, path, minimum === maximum ? `${minimum}` : `${kind} from ${range}`);
   },
 });
 
-export const choice = <Name extends string>(names: readonly Name[]): Shape<Name> => ({
+export const createEnumShape = <Name extends string>(names: readonly Name[]): Shape<Name> => ({
   schema: { enum: names },
   read(json, path) {
-    const text = TEXT.read(json, path);
-    const name = names.find((one) => one === text);
+    const text = STRING_SHAPE.read(json, path);
+    const name = names.find((candidate) => candidate === text);
     if (name === undefined)
-      throw new WrongValue(path, `"${truncateText(text, SHOWN_LENGTH)}" is not valid; ${adviceFor(text, names)}`);
+      throw new WrongValue(path, `"${truncateText(text, MAX_QUOTED_LENGTH)}" is not valid; ${suggestValidName(text, names)}`);
     return name;
   },
 });
 
-/** Reads a value with `first` if `isFirst` says so. */
-export const either = <A, B>(isFirst: (json: Json) => boolean, first: Shape<A>, second: Shape<B>): Shape<A | B> => ({
-  schema: { anyOf: [first.schema, second.schema] },
-  read: (json, path) => (isFirst(json) ? first : second).read(json, path),
+/** Reads a value with `firstShape` if `isFirst` says so. */
+export const createUnionShape = <A, B>(
+  isFirst: (json: Json) => boolean,
+  firstShape: Shape<A>,
+  secondShape: Shape<B>,
+): Shape<A | B> => ({
+  schema: { anyOf: [firstShape.schema, secondShape.schema] },
+  read: (json, path) => (isFirst(json) ? firstShape : secondShape).read(json, path),
 });
 
-export const converted = <A, B>(shape: Shape<A>, convert: (value: A, path: Path) => B): Shape<B> => ({
+export const withConversion = <A, B>(shape: Shape<A>, convert: (value: A, path: JsonPath) => B): Shape<B> => ({
   schema: shape.schema,
   read: (json, path) => convert(shape.read(json, path), path),
 });
 
 /** Adds a rule that JSON Schema cannot express. */
-export const checked = <T>(shape: Shape<T>, problemOf: (value: T) => string | null | undefined): Shape<T> =>
-  converted(shape, (value, path) => {
-    const problem = problemOf(value);
+export const withValidation = <T>(shape: Shape<T>, findProblem: (value: T) => string | null | undefined): Shape<T> =>
+  withConversion(shape, (value, path) => {
+    const problem = findProblem(value);
     if (typeof problem === 'string') throw new WrongValue(path, problem);
     return value;
   });
 
 /** Editors show the description. */
-export const required = <T>(description: string, shape: Shape<T>): Shape<T> => ({
+export const withDescription = <T>(description: string, shape: Shape<T>): Shape<T> => ({
   ...shape,
   schema: { description, ...shape.schema },
 });
 
 export const withDefault = <T>(description: string, shape: Shape<T>, value: NoInfer<T>): Shape<T> => ({
-  ...required(description, shape),
-  absent: { value },
+  ...withDescription(description, shape),
+  fallback: { value },
 });
 
-export const optional = <T>(description: string, shape: Shape<T>) => withDefault<T | undefined>(description, shape, undefined);
+export const toOptionalShape = <T>(description: string, shape: Shape<T>) =>
+  withDefault<T | undefined>(description, shape, undefined);
 
-export const listOf = <T>(item: Shape<T>): Shape<readonly T[]> => ({
-  schema: { type: 'array', items: item.schema },
+export const createListShape = <T>(itemShape: Shape<T>): Shape<readonly T[]> => ({
+  schema: { type: 'array', items: itemShape.schema },
   read: (json, path) =>
-    isArray(json) ? json.map((one, index) => item.read(one, [...path, index])) : refuseValue(json, path, 'a list'),
+    isArray(json)
+      ? json.map((element, index) => itemShape.read(element, [...path, index]))
+      : throwWrongValue(json, path, 'a list'),
 });
 
-const membersOf = (json: Json, path: Path): JsonObject => (isObject(json) ? json : refuseValue(json, path, 'an object'));
+const requireObject = (json: Json, path: JsonPath): JsonObject =>
+  isObject(json) ? json : throwWrongValue(json, path, 'an object');
 
 /** An object whose names the user chooses. */
-export const mapOf = <T>(key: Shape<string>, value: Shape<T>): Shape<ReadonlyMap<string, T>> => ({
+export const createMapShape = <T>(key: Shape<string>, value: Shape<T>): Shape<ReadonlyMap<string, T>> => ({
   schema: { type: 'object', propertyNames: key.schema, additionalProperties: value.schema },
   read: (json, path) =>
-    new Map([...membersOf(json, path)].map(([name, one]) => [key.read(name, [...path, name]), value.read(one, [...path, name])])),
+    new Map(
+      [...requireObject(json, path)].map(([name, memberJson]) => [
+        key.read(name, [...path, name]),
+        value.read(memberJson, [...path, name]),
+      ]),
+    ),
 });
 
-/** An object with some of these names. `whyNot` may explain another name, which otherwise counts as misspelt. */
-export const someOf = <T>(
+/** An object with some of these names. `explainUnknownName` may explain another name, which otherwise counts as misspelt. */
+export const createKnownKeysShape = <T>(
   shapes: ReadonlyMap<string, Shape<T>>,
-  whyNot?: (name: string) => string | undefined,
+  explainUnknownName?: (name: string) => string | undefined,
 ): Shape<ReadonlyMap<string, T>> => ({
   schema: {
     type: 'object',
@@ -134,25 +147,32 @@ export const someOf = <T>(
   },
   read(json, path) {
     const values = new Map<string, T>();
-    for (const [name, one] of membersOf(json, path)) {
+    for (const [name, memberJson] of requireObject(json, path)) {
       const shape = shapes.get(name);
       if (shape === undefined)
-        throw new WrongValue([...path, name], whyNot?.(name) ?? `this name is unknown; ${adviceFor(name, [...shapes.keys()])}`);
-      values.set(name, shape.read(one, [...path, name]));
+        throw new WrongValue(
+          [...path, name],
+          explainUnknownName?.(name) ?? `this name is unknown; ${suggestValidName(name, [...shapes.keys()])}`,
+        );
+      values.set(name, shape.read(memberJson, [...path, name]));
     }
     return values;
   },
 });
 
 /** The result has its members in the order of `members`, and none that is undefined. */
-export function objectOf<T>(members: { readonly [Name in keyof T]-?: Shape<T[Name]> }): Shape<T> {
+export function createObjectShape<T>(members: { readonly [Name in keyof T]-?: Shape<T[Name]> }): Shape<T> {
   const shapes = Object.entries<Shape<unknown>>(members);
-  const needed = shapes.filter(([, { absent }]) => absent === undefined).map(([name]) => name);
-  const shape = converted(someOf(new Map(shapes)), (given, path) => {
-    const missing = needed.filter((name) => !given.has(name));
-    if (missing.length > 0) throw new WrongValue(path, `add ${formatListWithConjunction(missing, MOST_NAMES, ' and ')}`);
-    const all = shapes.map(([name, { absent }]) => [name, given.has(name) ? given.get(name) : absent?.value]);
-    return Object.fromEntries(all.filter(([, value]) => value !== undefined)) as T;
+  const requiredNames = shapes.filter(([, { fallback }]) => fallback === undefined).map(([name]) => name);
+  const shape = withConversion(createKnownKeysShape(new Map(shapes)), (valuesByName, path) => {
+    const missingNames = requiredNames.filter((name) => !valuesByName.has(name));
+    if (missingNames.length > 0)
+      throw new WrongValue(path, `add ${formatListWithConjunction(missingNames, MAX_LISTED_NAMES, ' and ')}`);
+    const entries = shapes.map(([name, { fallback }]) => [
+      name,
+      valuesByName.has(name) ? valuesByName.get(name) : fallback?.value,
+    ]);
+    return Object.fromEntries(entries.filter(([, value]) => value !== undefined)) as T;
   });
-  return needed.length === 0 ? shape : { ...shape, schema: { ...shape.schema, required: needed } };
+  return requiredNames.length === 0 ? shape : { ...shape, schema: { ...shape.schema, required: requiredNames } };
 }

@@ -11,11 +11,11 @@ import { loadClientConfig, createKafkaClient } from '../../src/cli/client/client
 import { fetchProfileWithNewClient } from '../../src/cli/profile/actions.ts';
 import type { ApiResponse, SendRequest, Kafka } from '../../src/client/kafka.ts';
 import type { KafkaClient } from '../../src/client/kafka-client.ts';
-import { clusterProfile } from '../../src/profile/cluster-profile.ts';
+import { readClusterProfile } from '../../src/profile/cluster-profile.ts';
 import type { Profile } from '../../src/profile/profile.ts';
 import { MAX_PROFILE_BYTES, parseProfile } from '../../src/profile/profile-file.ts';
-import { profileText } from '../../src/profile/profile-text.ts';
-import { NO_ANSWER } from '../../src/profile/reading/gaps.ts';
+import { formatProfile } from '../../src/profile/profile-text.ts';
+import { NO_RESPONSE_REASON } from '../../src/profile/reading/gaps.ts';
 import { RegistryRefusal } from '../../src/registry/client/registry-requests.ts';
 import type { SchemaRegistry } from '../../src/registry/client/schema-registry.ts';
 import { ConfigResourceType, ConfigSource } from '../../src/wire/config-resource.ts';
@@ -102,7 +102,7 @@ describe('blumfeld profile', function () {
     await register('salaries-value', 'Salary', 'long');
     await register('orders-value', 'Order', 'Price', [{ name: 'Price', subject: 'prices-value', version: 1 }]);
     await registry.setLevel('orders-value', 'FULL', signal);
-    whole = saved('whole.json', profileText(await fetchProfileWithNewClient(admin.config, ALL)));
+    whole = saved('whole.json', formatProfile(await fetchProfileWithNewClient(admin.config, ALL)));
   });
 
   afterEach(async () => {
@@ -111,7 +111,7 @@ describe('blumfeld profile', function () {
   });
 
   async function expectToStart(profile: Profile): Promise<void> {
-    const like = saved('like.json', profileText(profile));
+    const like = saved('like.json', formatProfile(profile));
     const settings = profile.acls === undefined ? {} : { 'super.users': 'User:ANONYMOUS' };
     const copy = await Broker.start({ port: 0, like, settings, logLevel: 'error' });
     others.push(copy);
@@ -225,7 +225,7 @@ describe('blumfeld profile', function () {
     const { acls, unknown } = await fetchProfileWithNewClient(admin.config, ALL);
     expect([acls, unknown.get('acls'), unknown.get('quotas')]).to.deep.equal([
       undefined,
-      NO_ANSWER,
+      NO_RESPONSE_REASON,
       'the cluster answers with INVALID_REQUEST',
     ]);
     expect((await run('reader', '--check', whole)).code).to.equal(3);
@@ -268,7 +268,7 @@ describe('blumfeld profile', function () {
       loadClientConfig({ servers: kept.bootstrapServers, file: undefined }, {}),
       ALL,
     );
-    const found = JSON.parse(profileText(profile)) as Record<string, object>;
+    const found = JSON.parse(formatProfile(profile)) as Record<string, object>;
     const released = JSON.parse(readFileSync(like, 'utf8')) as Record<string, object>;
     for (const name of ['release', 'features', 'topics', 'acls', 'quotas'])
       expect(found[name], name).to.deep.equal(released[name]);
@@ -317,7 +317,9 @@ describe('blumfeld profile', function () {
       listBrokerIds: async () => [1, 2, 3],
       supportsApi: (name, version) => admin.supportsApi(name, version),
     };
-    return parsed(profileText(await clusterProfile({ kafka: kafka as Kafka, isIam, imitationOf: parseOlderRelease }, ALL)));
+    return parsed(
+      formatProfile(await readClusterProfile({ kafka: kafka as Kafka, isIam, getReleaseCapabilities: parseOlderRelease }, ALL)),
+    );
   }
 
   const withConfigs = (type: number, valuesOf: (nodeId: number) => Record<string, string | null>): Rewrites => ({
@@ -401,7 +403,7 @@ describe('blumfeld profile', function () {
       'quotas.others',
     );
     expect(unknown).to.include.keys(Object.keys(configs).map((name) => `topics.orders.configs.${name}`));
-    expect(profileText(profile)).not.to.include(PASSWORD);
+    expect(formatProfile(profile)).not.to.include(PASSWORD);
     await expectToStart(profile);
   });
 

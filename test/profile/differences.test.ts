@@ -1,13 +1,13 @@
 /** What `blumfeld profile --check` counts as a change, and what as not compared. */
 import { expect } from 'chai';
-import { differencesOf } from '../../src/profile/differences.ts';
+import { diffProfiles } from '../../src/profile/differences.ts';
 import { parseProfile } from '../../src/profile/profile-file.ts';
-import { NO_ANSWER } from '../../src/profile/reading/gaps.ts';
+import { NO_RESPONSE_REASON } from '../../src/profile/reading/gaps.ts';
 
 const profileOf = (members: object) => parseProfile(Buffer.from(JSON.stringify(members)), 'p.json').profile;
 
 function compared(file: object, cluster: object) {
-  const { changes, notCompared, isInterrupted } = differencesOf(profileOf(file), profileOf(cluster));
+  const { changes, notCompared, isInterrupted } = diffProfiles(profileOf(file), profileOf(cluster));
   return {
     changes: changes.map((one) => `${one.what}: ${one.file} > ${one.cluster}`),
     skipped: [...notCompared.keys()],
@@ -95,7 +95,7 @@ describe('the differences between a file and a cluster', () => {
   });
 
   it('are incomplete if a connection failed for something that the file has', () => {
-    const closing = { ...CLUSTER, quotas: [], unknown: { quotas: NO_ANSWER } };
+    const closing = { ...CLUSTER, quotas: [], unknown: { quotas: NO_RESPONSE_REASON } };
     expect([CLUSTER, closing, { brokers: 3 }].map((file) => compared(file, closing).isInterrupted)).to.deep.equal([
       true,
       false,

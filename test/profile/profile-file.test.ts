@@ -3,11 +3,11 @@ import { readFileSync } from 'node:fs';
 import { Ajv } from 'ajv';
 import { expect } from 'chai';
 import { SettingsError } from '../../src/config/settings-error.ts';
-import { differencesOf } from '../../src/profile/differences.ts';
-import { jsonSchemaText } from '../../src/profile/format.ts';
-import { gapLines, openGaps } from '../../src/profile/profile.ts';
+import { diffProfiles } from '../../src/profile/differences.ts';
+import { formatProfileJsonSchema } from '../../src/profile/format.ts';
+import { formatGapLines, findUnresolvedGaps } from '../../src/profile/profile.ts';
 import { parseProfile } from '../../src/profile/profile-file.ts';
-import { profileText } from '../../src/profile/profile-text.ts';
+import { formatProfile } from '../../src/profile/profile-text.ts';
 import { PROFILE_SETTINGS } from '../../src/profile/settings.ts';
 import { BROKER_CONFIGS } from '../../src/wire/generated/configs.ts';
 import { withinCpuTime } from '../support/cpu-time.ts';
@@ -19,7 +19,7 @@ const parsed = (content: string | Buffer) => parseProfile(Buffer.from(content), 
 
 describe('the file of a profile', () => {
   const fitsSchema = new Ajv({ allowUnionTypes: true, keywords: ['allowComments', 'allowTrailingCommas'] }).compile(
-    JSON.parse(jsonSchemaText()) as object,
+    JSON.parse(formatProfileJsonSchema()) as object,
   );
 
   it('opens in version 1 with every member, and is printed as it was', () => {
@@ -29,8 +29,10 @@ describe('the file of a profile', () => {
       replicationFactor: 3,
       configs: new Map([['cleanup.policy', 'compact']]),
     });
-    expect(gapLines(openGaps(profile))).to.deep.equal(['topics: the cluster lists only those that the login may describe']);
-    expect(profileText(profile)).to.equal(KEPT.replace(/.*"\$schema".*\n/, ''));
+    expect(formatGapLines(findUnresolvedGaps(profile))).to.deep.equal([
+      'topics: the cluster lists only those that the login may describe',
+    ]);
+    expect(formatProfile(profile)).to.equal(KEPT.replace(/.*"\$schema".*\n/, ''));
     expect(fitsSchema(JSON.parse(KEPT))).to.equal(true);
   });
 
@@ -42,9 +44,9 @@ describe('the file of a profile', () => {
       acls: profile.acls?.toReversed(),
       quotas: profile.quotas.toReversed(),
     };
-    expect(profileText(reversed)).to.equal(profileText(profile));
-    expect(parsed(profileText(parsed('{"acls":[]}'))).acls).to.deep.equal([]);
-    expect(parsed(profileText(parsed('{}'))).acls).to.equal(undefined);
+    expect(formatProfile(reversed)).to.equal(formatProfile(profile));
+    expect(parsed(formatProfile(parsed('{"acls":[]}'))).acls).to.deep.equal([]);
+    expect(parsed(formatProfile(parsed('{}'))).acls).to.equal(undefined);
   });
 
   const edited = `// production\n${KEPT.replace('\\u00fc', 'ü').replaceAll(/\n *[}\]]/g, ', /* last */$&')}`;
@@ -60,7 +62,7 @@ describe('the file of a profile', () => {
   it('keeps all digits of numbers, and names that JavaScript reserves', () => {
     const text =
       '{"settings":{"log.retention.ms":9223372036854775807,"delete.topic.enable":false},"topics":{"__proto__":2,"constructor":{},"9":1,"10":1}}';
-    const { settings, topics } = parsed(profileText(parsed(text)));
+    const { settings, topics } = parsed(formatProfile(parsed(text)));
     expect([...settings.values()]).to.deep.equal(['false', '9223372036854775807']);
     expect([...topics.keys()]).to.deep.equal(['10', '9', '__proto__', 'constructor']);
     expect(fitsSchema(JSON.parse(text))).to.equal(true);
@@ -137,7 +139,7 @@ describe('the file of a profile', () => {
         operation: 'READ',
       }));
       const profile = parsed(JSON.stringify({ topics, acls }));
-      expect(differencesOf(profile, parsed(profileText(profile))).changes).to.deep.equal([]);
+      expect(diffProfiles(profile, parsed(formatProfile(profile))).changes).to.deep.equal([]);
     }),
   );
 });

@@ -62,14 +62,14 @@ export async function loadProfile(
 
 async function resolveProfileRelease({
   profile: { release, features },
-  errorAt,
+  createErrorAtPath,
 }: ProfileFile): Promise<OlderRelease | undefined> {
   if (release === undefined && features.size === 0) return undefined;
   const { parseOlderRelease } = await import('../../api/older/release.ts');
   try {
     return parseOlderRelease(release ?? RELEASE, Object.fromEntries(features));
   } catch (error) {
-    throw errorAt(
+    throw createErrorAtPath(
       ['release'],
       getErrorMessage(error)
         .replace(/^like: /, '')
@@ -88,7 +88,10 @@ function getSettingsNotOverridden(
   return values;
 }
 
-function buildProfileTopics({ profile, errorAt }: ProfileFile, release: OlderRelease | undefined): readonly TopicToCreate[] {
+function buildProfileTopics(
+  { profile, createErrorAtPath }: ProfileFile,
+  release: OlderRelease | undefined,
+): readonly TopicToCreate[] {
   return Array.from(profile.topics, ([name, { partitions = -1, replicationFactor = -1, configs }]) => {
     const profileConfigs = Array.from(configs, ([config, value]) => ({ name: config, value }));
     const currentReleaseConfigs =
@@ -100,7 +103,7 @@ function buildProfileTopics({ profile, errorAt }: ProfileFile, release: OlderRel
       partitions,
       replicationFactor,
       configs: Object.fromEntries(currentReleaseConfigs.map((config) => [config.name, config.value])),
-      createError: (reason) => errorAt(['topics', name], reason),
+      createError: (reason) => createErrorAtPath(['topics', name], reason),
     };
   });
 }

@@ -12,7 +12,7 @@ import { createInProcessClient, type LocalBroker } from '../../lab/own-broker.ts
 import { KRAFT_VERSION } from '../../machine/metadata/features.ts';
 import { buildQuotaKey } from '../../machine/metadata/image.ts';
 import { MAX_RECORDS_PER_OPERATION } from '../../machine/metadata/operation-errors.ts';
-import { gapLines, openGaps } from '../../profile/profile.ts';
+import { formatGapLines, findUnresolvedGaps } from '../../profile/profile.ts';
 import { ConfigResourceType } from '../../wire/config-resource.ts';
 import { ErrorCode } from '../../wire/generated/errors.ts';
 import type { MetadataRecordDraft } from '../../wire/metadata-record.ts';
@@ -87,9 +87,9 @@ function* generateWarnings(
   differences: readonly string[],
 ): Iterable<string> {
   const { profile, release, brokers, schemas } = loadedProfile;
-  for (const line of gapLines(openGaps(profile))) yield `not imitated: ${line}`;
+  for (const line of formatGapLines(findUnresolvedGaps(profile))) yield `not imitated: ${line}`;
   for (const feature of release?.ignoredFeatures ?? []) yield `not imitated: ${release?.name} cannot have ${feature}`;
-  for (const line of gapLines(new Map(findAlteredConfigs(loadedProfile)))) yield `not imitated: ${line}`;
+  for (const line of formatGapLines(new Map(findAlteredConfigs(loadedProfile)))) yield `not imitated: ${line}`;
   yield* generateAclWarnings(profile, settings);
   yield* schemas?.warnings ?? [];
   const runningBrokerCount = clusterBrokerCount ?? image.brokers.size;
@@ -114,7 +114,7 @@ function* findAlteredConfigs({ profile, release }: LoadedProfile): Iterable<read
     }
 }
 
-async function createAclsAndQuotas({ profile, errorAt }: LoadedProfile, localBroker: LocalBroker): Promise<void> {
+async function createAclsAndQuotas({ profile, createErrorAtPath }: LoadedProfile, localBroker: LocalBroker): Promise<void> {
   const { services } = localBroker;
   const { image } = services;
   const kafka = createInProcessClient(localBroker);
@@ -125,7 +125,7 @@ async function createAclsAndQuotas({ profile, errorAt }: LoadedProfile, localBro
     throwIfControllerUnavailable(results);
     for (const [resultIndex, { errorCode, errorMessage }] of results.entries())
       if (errorCode !== ErrorCode.NONE)
-        throw errorAt(['acls', creations[resultIndex]?.index ?? 0], errorMessage ?? `error ${errorCode}`);
+        throw createErrorAtPath(['acls', creations[resultIndex]?.index ?? 0], errorMessage ?? `error ${errorCode}`);
   }
   for (const entries of chunkBySize(findMissingQuotas(profile, image), MAX_RECORDS_PER_OPERATION, ({ ops }) => ops.length)) {
     const response = await kafka.sendToController('alterClientQuotas', { entries, validateOnly: false });
@@ -133,7 +133,7 @@ async function createAclsAndQuotas({ profile, errorAt }: LoadedProfile, localBro
     const failedEntry = response.entries.find(({ errorCode }) => errorCode !== ErrorCode.NONE);
     if (failedEntry === undefined) continue;
     const index = entries.findLast(({ entity }) => buildQuotaKey(entity) === buildQuotaKey(failedEntry.entity))?.index ?? 0;
-    throw errorAt(['quotas', index], failedEntry.errorMessage ?? `error ${failedEntry.errorCode}`);
+    throw createErrorAtPath(['quotas', index], failedEntry.errorMessage ?? `error ${failedEntry.errorCode}`);
   }
   if (
     !(await pollUntil(

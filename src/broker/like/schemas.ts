@@ -30,7 +30,7 @@ export interface SchemaImport {
 }
 
 /** Rejects with SettingsError. */
-export async function prepareSchemaImport(schemas: ProfileSchemas, { errorAt }: ProfileFile): Promise<SchemaImport> {
+export async function prepareSchemaImport(schemas: ProfileSchemas, { createErrorAtPath }: ProfileFile): Promise<SchemaImport> {
   const state = new RegistryState();
   const parser = new Parser({ formats: FORMATS, clock: new NodeClock() });
   const warnings: string[] = [];
@@ -44,7 +44,7 @@ export async function prepareSchemaImport(schemas: ProfileSchemas, { errorAt }: 
     const { version, id: explicitId, ...rawContent } = profileVersion;
     if (state.version(subject, version) !== undefined) return;
     const createError = (reason: string) =>
-      errorAt(['schemas', 'subjects', subject, 'versions', versionsOf(subject).indexOf(profileVersion)], reason);
+      createErrorAtPath(['schemas', 'subjects', subject, 'versions', versionsOf(subject).indexOf(profileVersion)], reason);
     if (depth > MAX_REFERENCES) throw createError('the references of this schema form a cycle; remove one');
     for (const reference of profileVersion.references) {
       const referencedSubject = relativeTo(subject, reference.subject);

@@ -5,12 +5,12 @@ import { formatCountWithNoun } from '../../basics/plural.ts';
 import { truncateText } from '../../basics/shortened.ts';
 import { getErrorMessage } from '../../basics/thrown.ts';
 import type { ClientConfig } from '../../client/kafka-client.ts';
-import { clusterProfile, type Selection } from '../../profile/cluster-profile.ts';
-import { type Change, differencesOf } from '../../profile/differences.ts';
-import { jsonSchemaText } from '../../profile/format.ts';
-import { gapLines, openGaps, type Profile } from '../../profile/profile.ts';
+import { readClusterProfile, type ProfileSelection } from '../../profile/cluster-profile.ts';
+import { type ProfileChange, diffProfiles } from '../../profile/differences.ts';
+import { formatProfileJsonSchema } from '../../profile/format.ts';
+import { formatGapLines, findUnresolvedGaps, type Profile } from '../../profile/profile.ts';
 import { MAX_PROFILE_BYTES, MAX_PROFILE_MIB, readProfile } from '../../profile/profile-file.ts';
-import { profileText } from '../../profile/profile-text.ts';
+import { formatProfile } from '../../profile/profile-text.ts';
 import { findPatternError } from '../../wire/re2-pattern.ts';
 import { NodeFiles } from '../../world/node-files.ts';
 import { createKafkaClient } from '../client/client-config.ts';
@@ -21,33 +21,36 @@ import { ReaderGone, warn } from '../client/output.ts';
 const MAX_VALUE_DISPLAY_LENGTH = 200;
 
 /** Has its own client, because releases before 2.0 describe configs or ACLs only in versions that Apache Kafka 4 lacks. */
-export async function fetchProfileWithNewClient(config: ClientConfig, selection: Selection): Promise<Profile> {
+export async function fetchProfileWithNewClient(config: ClientConfig, selection: ProfileSelection): Promise<Profile> {
   const kafka = createKafkaClient({ ...config, apis: APIS_WITH_ALL_VERSIONS });
   try {
-    return await clusterProfile({ kafka, isIam: config.login?.isIam === true, imitationOf: parseOlderRelease }, selection);
+    return await readClusterProfile(
+      { kafka, isIam: config.login?.isIam === true, getReleaseCapabilities: parseOlderRelease },
+      selection,
+    );
   } finally {
     kafka.warnAboutUnreachableBrokers();
     kafka.close();
   }
 }
 
-export const printJsonSchema = ({ output }: CommandSession): Promise<void> => output.write(jsonSchemaText());
+export const printJsonSchema = ({ output }: CommandSession): Promise<void> => output.write(formatProfileJsonSchema());
 
-export async function printProfile({ client, output }: CommandSession, selection: Selection): Promise<void> {
+export async function printProfile({ client, output }: CommandSession, selection: ProfileSelection): Promise<void> {
   const profile = await fetchProfileWithNewClient(client.config, selection);
-  const text = profileText(profile);
+  const text = formatProfile(profile);
   if (text.length > MAX_PROFILE_BYTES)
     throw new Failure(`The profile has more than ${MAX_PROFILE_MIB} MiB; select fewer topics with --topics`);
   await output.write(text);
   if (profile.topics.size === 0) warn(`no topic matches ${selection.topicPattern} with its whole name`);
-  for (const line of gapLines(openGaps(profile))) warn(`unknown: ${line}`);
+  for (const line of formatGapLines(findUnresolvedGaps(profile))) warn(`unknown: ${line}`);
 }
 
 /** The exit code 1 always means a change. */
 export async function checkProfile(
   { client, output, isJson }: CommandSession,
   file: string,
-  registry: Selection['registry'],
+  registry: ProfileSelection['registry'],
 ): Promise<void> {
   const expectedProfile = await withFailureExitCode(EXIT_CODE.misused, async () => readExpectedProfile(file));
   const {
@@ -55,13 +58,9 @@ export async function checkProfile(
     notCompared: skipReasonBySubject,
     isInterrupted,
   } = await withFailureExitCode(EXIT_CODE.unreachable, async () =>
-    differencesOf(
+    diffProfiles(
       expectedProfile,
-      await fetchProfileWithNewClient(client.config, {
-        topicPattern: expectedProfile.topicPattern,
-        expected: expectedProfile,
-        registry,
-      }),
+      await fetchProfileWithNewClient(client.config, { topicPattern: expectedProfile.topicPattern, expectedProfile, registry }),
     ),
   );
   try {
@@ -71,7 +70,7 @@ export async function checkProfile(
   } catch (error) {
     if (!(error instanceof ReaderGone)) warn(getErrorMessage(error));
   }
-  for (const line of gapLines(skipReasonBySubject)) warn(`not compared: ${line}`);
+  for (const line of formatGapLines(skipReasonBySubject)) warn(`not compared: ${line}`);
   if (changes.length > 0)
     throw new Failure(`The cluster differs from ${file} in ${formatCountWithNoun(changes.length, 'place')}`);
   if (isInterrupted) throw new Failure(`The cluster did not answer for all parts of ${file}; try again`, EXIT_CODE.unreachable);
@@ -84,18 +83,18 @@ const withFailureExitCode = <T>(exitCode: number, run: () => Promise<T>): Promis
   });
 
 function readExpectedProfile(file: string): Profile {
-  const { profile, errorAt } = readProfile(file, new NodeFiles());
+  const { profile, createErrorAtPath } = readProfile(file, new NodeFiles());
   const problem = findPatternError(profile.topicPattern ?? '');
-  if (problem !== undefined) throw errorAt(['topicPattern'], `this is not a regular expression: ${problem}`);
+  if (problem !== undefined) throw createErrorAtPath(['topicPattern'], `this is not a regular expression: ${problem}`);
   try {
     return { ...profile, release: profile.release && parseOlderRelease(profile.release).name };
   } catch (error) {
-    throw errorAt(['release'], getErrorMessage(error).replace(/^like: /, ''));
+    throw createErrorAtPath(['release'], getErrorMessage(error).replace(/^like: /, ''));
   }
 }
 
-function formatChange({ what: subject, file: fileValue, cluster: clusterValue }: Change): string {
-  const formatValue = (value: Change['file']): string =>
+function formatChange({ what: subject, file: fileValue, cluster: clusterValue }: ProfileChange): string {
+  const formatValue = (value: ProfileChange['file']): string =>
     truncateText(String(value ?? 'absent'), MAX_VALUE_DISPLAY_LENGTH) || 'empty';
   return `${subject}: ${formatValue(fileValue)} in the file, ${formatValue(clusterValue)} in the cluster`;
 }

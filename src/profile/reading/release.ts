@@ -7,92 +7,108 @@ import { APIS } from '../../wire/generated/apis.ts';
 import { FEATURES } from '../../wire/generated/features.ts';
 import { OLDER_RELEASES } from '../../wire/generated/older/releases.ts';
 import { METADATA_VERSION } from '../../wire/special-values.ts';
-import { type Gaps, NOT_IMITATED } from './gaps.ts';
+import { type ProfileGaps, UNSUPPORTED_REASON } from './gaps.ts';
 
 /** What Blumfeld has when it imitates a release. */
-export interface Imitation {
+export interface ReleaseCapabilities {
   readonly name: string;
   readonly topicConfigs: ReadonlyMap<string, unknown>;
   readonly brokerConfigs: ReadonlyMap<string, unknown>;
   readonly features: ReadonlyMap<string, { readonly max: number }>;
 }
 
-type Advertised = ApiResponse<'apiVersions'>;
+type AdvertisedApiVersions = ApiResponse<'apiVersions'>;
 
 /** The oldest first. */
-const CANDIDATES = OLDER_RELEASES.filter(({ release }) => release !== '0.10.2').flatMap(({ release, zooKeeper, kraft }) => [
-  ...(zooKeeper === undefined ? [] : [{ name: release, rows: zooKeeper }]),
-  ...(kraft === undefined ? [] : [{ name: `${release}-kraft`, rows: kraft }]),
-]);
+const CANDIDATE_RELEASES = OLDER_RELEASES.filter(({ release }) => release !== '0.10.2').flatMap(
+  ({ release, zooKeeper, kraft }) => [
+    ...(zooKeeper === undefined ? [] : [{ name: release, rows: zooKeeper }]),
+    ...(kraft === undefined ? [] : [{ name: `${release}-kraft`, rows: kraft }]),
+  ],
+);
 
 /** Brokers advertise these APIs only with a plug-in for client metrics. */
-const OPTIONAL: readonly number[] = [APIS.getTelemetrySubscriptions.key, APIS.pushTelemetry.key];
-const MOST_NAMES = 5;
+const OPTIONAL_API_KEYS: readonly number[] = [APIS.getTelemetrySubscriptions.key, APIS.pushTelemetry.key];
+const MAX_LISTED_NAMES = 5;
 
-export async function readRelease(kafka: Kafka, imitationOf: (release: string) => Imitation, gaps: Gaps) {
-  const valid = (answer: Advertised): Advertised => {
-    throwOnErrorCode('the versions of APIs', 'cannot be read', answer.errorCode);
-    return answer;
+export async function readRelease(
+  kafka: Kafka,
+  getReleaseCapabilities: (release: string) => ReleaseCapabilities,
+  gaps: ProfileGaps,
+) {
+  const throwOnError = (response: AdvertisedApiVersions): AdvertisedApiVersions => {
+    throwOnErrorCode('the versions of APIs', 'cannot be read', response.errorCode);
+    return response;
   };
-  const { answers } = await requestFromEachBroker(await kafka.listBrokerIds(), (id) =>
-    kafka.sendToBroker(id, 'apiVersions', CLIENT_SOFTWARE).then(valid),
+  const { answers: responses } = await requestFromEachBroker(await kafka.listBrokerIds(), (id) =>
+    kafka.sendToBroker(id, 'apiVersions', CLIENT_SOFTWARE).then(throwOnError),
   );
-  if (answers.length === 0) answers.push(valid(await kafka.sendToAnyBroker('apiVersions', CLIENT_SOFTWARE)));
-  const all = answers.map((answer) => nearestTo(answer, imitationOf)).sort((a, b) => a.index - b.index);
-  const { release, doubt, answer } = all[0] as (typeof all)[number];
-  const names = [...new Set(all.map((one) => one.release.name))];
-  if (doubt !== undefined) gaps.set('release', doubt);
+  if (responses.length === 0) responses.push(throwOnError(await kafka.sendToAnyBroker('apiVersions', CLIENT_SOFTWARE)));
+  const matches = responses
+    .map((response) => findNearestRelease(response, getReleaseCapabilities))
+    .sort((a, b) => a.index - b.index);
+  const { release, doubt: uncertaintyReason, answer: response } = matches[0] as (typeof matches)[number];
+  const names = [...new Set(matches.map((candidate) => candidate.release.name))];
+  if (uncertaintyReason !== undefined) gaps.set('release', uncertaintyReason);
   if (names.length > 1)
     gaps.set(
       'brokers.release',
-      `the brokers run ${formatListWithConjunction(names, MOST_NAMES, ' and ')}; the profile has the oldest`,
+      `the brokers run ${formatListWithConjunction(names, MAX_LISTED_NAMES, ' and ')}; the profile has the oldest`,
     );
-  return { release, features: featuresOf(answer, release, gaps) };
+  return { release, features: extractFeatureLevels(response, release, gaps) };
 }
 
 /** Compares only the highest versions, because bug-fix releases have changed the lowest ones. */
-function nearestTo(answer: Advertised, imitationOf: (release: string) => Imitation) {
-  const theirs = new Map(answer.apiKeys.map(({ apiKey, maxVersion }) => [apiKey, maxVersion]));
-  const compared = CANDIDATES.map(({ name, rows }, index) => {
-    const ours = new Map(rows.map(([key, , maxVersion]) => [key, maxVersion]));
-    const keys = [...new Set([...ours.keys(), ...theirs.keys()])];
-    return { name, index, differing: keys.filter((key) => !OPTIONAL.includes(key) && ours.get(key) !== theirs.get(key)) };
+function findNearestRelease(response: AdvertisedApiVersions, getReleaseCapabilities: (release: string) => ReleaseCapabilities) {
+  const clusterMaxVersions = new Map(response.apiKeys.map(({ apiKey, maxVersion }) => [apiKey, maxVersion]));
+  const comparisons = CANDIDATE_RELEASES.map(({ name, rows: apiVersionRanges }, index) => {
+    const releaseMaxVersions = new Map(apiVersionRanges.map(([key, , maxVersion]) => [key, maxVersion]));
+    const keys = [...new Set([...releaseMaxVersions.keys(), ...clusterMaxVersions.keys()])];
+    return {
+      name,
+      index,
+      differing: keys.filter(
+        (key) => !OPTIONAL_API_KEYS.includes(key) && releaseMaxVersions.get(key) !== clusterMaxVersions.get(key),
+      ),
+    };
   });
-  const least = Math.min(...compared.map(({ differing }) => differing.length));
-  const nearest = compared
-    .filter(({ differing }) => differing.length === least)
-    .map((one) => ({ ...one, release: imitationOf(one.name) }));
-  const level = answer.supportedFeatures.find(({ name }) => name === METADATA_VERSION)?.maxVersion;
-  const withLevel = nearest.filter(({ release }) => release.features.get(METADATA_VERSION)?.max === level);
-  const best = withLevel.length > 0 ? withLevel : nearest;
-  const { index, release, differing } = best[0] as (typeof best)[number];
+  const minDifferenceCount = Math.min(...comparisons.map(({ differing: differingApiKeys }) => differingApiKeys.length));
+  const nearestCandidates = comparisons
+    .filter(({ differing: differingApiKeys }) => differingApiKeys.length === minDifferenceCount)
+    .map((candidate) => ({ ...candidate, release: getReleaseCapabilities(candidate.name) }));
+  const level = response.supportedFeatures.find(({ name }) => name === METADATA_VERSION)?.maxVersion;
+  const candidatesWithSameLevel = nearestCandidates.filter(
+    ({ release }) => release.features.get(METADATA_VERSION)?.max === level,
+  );
+  const bestCandidates = candidatesWithSameLevel.length > 0 ? candidatesWithSameLevel : nearestCandidates;
+  const { index, release, differing: differingApiKeys } = bestCandidates[0] as (typeof bestCandidates)[number];
   return {
     index,
     release,
-    answer,
-    doubt: doubtAbout(
-      best.map((one) => one.release.name),
-      differing,
+    answer: response,
+    doubt: explainUncertainty(
+      bestCandidates.map((candidate) => candidate.release.name),
+      differingApiKeys,
     ),
   };
 }
 
-function doubtAbout(releases: readonly string[], differing: readonly number[]): string | undefined {
-  const apis = differing.map((key) => Object.values(APIS).find((api) => api.key === key)?.name ?? `API ${key}`);
+function explainUncertainty(releases: readonly string[], differingApiKeys: readonly number[]): string | undefined {
+  const apis = differingApiKeys.map((key) => Object.values(APIS).find((api) => api.key === key)?.name ?? `API ${key}`);
   if (apis.length > 0)
-    return `no known release has the cluster's API versions; the nearest, ${releases[0]}, differs in ${formatTruncatedList(apis, MOST_NAMES)}`;
+    return `no known release has the cluster's API versions; the nearest, ${releases[0]}, differs in ${formatTruncatedList(apis, MAX_LISTED_NAMES)}`;
   return releases.length > 1
-    ? `${formatListWithConjunction(releases, MOST_NAMES, ' and ')} have the same API versions`
+    ? `${formatListWithConjunction(releases, MAX_LISTED_NAMES, ' and ')} have the same API versions`
     : undefined;
 }
 
 /** Only controllers notice this feature. */
-const OF_QUORUM = 'kraft.version';
+const KRAFT_VERSION_FEATURE = 'kraft.version';
 
-function featuresOf(
-  { finalizedFeatures, finalizedFeaturesEpoch }: Advertised,
-  release: Imitation,
-  gaps: Gaps,
+function extractFeatureLevels(
+  { finalizedFeatures, finalizedFeaturesEpoch }: AdvertisedApiVersions,
+  release: ReleaseCapabilities,
+  gaps: ProfileGaps,
 ): Map<string, number> {
   const features = new Map<string, number>();
   if (finalizedFeaturesEpoch < 0n || finalizedFeatures.length === 0) {
@@ -101,12 +117,12 @@ function featuresOf(
   }
   const levels = new Map(finalizedFeatures.map(({ name, maxVersionLevel }) => [name, maxVersionLevel]));
   for (const name of new Set([...release.features.keys(), ...levels.keys()])) {
-    if (name === OF_QUORUM) continue;
+    if (name === KRAFT_VERSION_FEATURE) continue;
     // Brokers leave out the features that are off.
     const level = levels.get(name) ?? 0;
-    const least = FEATURES.find((one) => one.name === name)?.min ?? Number.POSITIVE_INFINITY;
-    if (level >= least && level <= (release.features.get(name)?.max ?? -1)) features.set(name, level);
-    else gaps.set(`features.${name}`, NOT_IMITATED);
+    const minLevel = FEATURES.find((feature) => feature.name === name)?.min ?? Number.POSITIVE_INFINITY;
+    if (level >= minLevel && level <= (release.features.get(name)?.max ?? -1)) features.set(name, level);
+    else gaps.set(`features.${name}`, UNSUPPORTED_REASON);
   }
   return features;
 }

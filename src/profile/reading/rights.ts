@@ -2,55 +2,63 @@
 import { listAcls, type NamedAcl } from '../../admin/acls.ts';
 import { listQuotas } from '../../admin/quotas.ts';
 import type { Kafka } from '../../client/kafka.ts';
-import { ACL, QUOTA } from '../format.ts';
+import { ACL_SHAPE, QUOTA_SHAPE } from '../format.ts';
 import type { ProfileQuota } from '../profile.ts';
 import { AUTHORIZER_SETTINGS } from '../settings.ts';
 import { type BrokerConfigs, hasPlugIn } from './brokers.ts';
-import { accepted, type Gaps, NOT_IMITATED, reasonOf } from './gaps.ts';
+import { tryParseWithShape, type ProfileGaps, UNSUPPORTED_REASON, explainGapFromError } from './gaps.ts';
 
-const BY_IAM = "the login uses Amazon MSK's IAM, whose policies replace ACLs and cannot be read";
-const BY_PLUG_IN = "the authorizer is not Apache Kafka's, and may have rules other than ACLs";
+const IAM_GAP_REASON = "the login uses Amazon MSK's IAM, whose policies replace ACLs and cannot be read";
+const CUSTOM_AUTHORIZER_GAP_REASON = "the authorizer is not Apache Kafka's, and may have rules other than ACLs";
 
 export async function readAcls(
   kafka: Kafka,
   brokers: readonly BrokerConfigs[],
   isIam: boolean,
-  gaps: Gaps,
+  gaps: ProfileGaps,
 ): Promise<NamedAcl[] | undefined> {
-  const listed = isIam ? BY_IAM : await listAcls(kafka).catch((error: unknown) => reasonOf(error, 'DESCRIBE on the cluster'));
-  const isForeign = hasPlugIn(brokers, 'authorizer.class.name');
-  const found = isForeign && (listed ?? []).length === 0 ? BY_PLUG_IN : listed;
-  if (found === undefined) return undefined;
+  const describeResult = isIam
+    ? IAM_GAP_REASON
+    : await listAcls(kafka).catch((error: unknown) => explainGapFromError(error, 'DESCRIBE on the cluster'));
+  const hasCustomAuthorizer = hasPlugIn(brokers, 'authorizer.class.name');
+  const aclsOrGapReason =
+    hasCustomAuthorizer && (describeResult ?? []).length === 0 ? CUSTOM_AUTHORIZER_GAP_REASON : describeResult;
+  if (aclsOrGapReason === undefined) return undefined;
   gaps.set('topics', 'the cluster lists only those that the login may describe');
-  if (typeof found === 'string') {
-    gaps.set('acls', found);
+  if (typeof aclsOrGapReason === 'string') {
+    gaps.set('acls', aclsOrGapReason);
     return undefined;
   }
-  if (isForeign) gaps.set('authorizer', BY_PLUG_IN);
+  if (hasCustomAuthorizer) gaps.set('authorizer', CUSTOM_AUTHORIZER_GAP_REASON);
   else if (!brokers.some((configs) => configs.get('authorizer.class.name')))
     gaps.set('authorizer', "the cluster does not show whether it is Apache Kafka's");
   for (const { name } of AUTHORIZER_SETTINGS) {
     if (brokers.some((configs) => typeof configs.get(name) === 'string')) continue;
-    const why = brokers.some((configs) => configs.has(name))
+    const reason = brokers.some((configs) => configs.has(name))
       ? 'it is set, but the cluster hides the value;'
       : 'the cluster does not show it; if it is set,';
-    gaps.set(`settings.${name}`, `${why} write it into "settings"`);
+    gaps.set(`settings.${name}`, `${reason} write it into "settings"`);
   }
-  const acls = found.flatMap((acl) => accepted(ACL, acl) ?? []);
-  if (acls.length < found.length) gaps.set('acls.others', 'some ACLs have resources or operations that Blumfeld does not know');
+  const acls = aclsOrGapReason.flatMap((acl) => tryParseWithShape(ACL_SHAPE, acl) ?? []);
+  if (acls.length < aclsOrGapReason.length)
+    gaps.set('acls.others', 'some ACLs have resources or operations that Blumfeld does not know');
   return acls;
 }
 
-export async function readQuotas(kafka: Kafka, gaps: Gaps): Promise<ProfileQuota[]> {
-  const found = await listQuotas(kafka).catch((error: unknown) => reasonOf(error, 'DESCRIBE_CONFIGS on the cluster'));
-  if (typeof found === 'string') {
-    gaps.set('quotas', found);
+export async function readQuotas(kafka: Kafka, gaps: ProfileGaps): Promise<ProfileQuota[]> {
+  const quotasOrGapReason = await listQuotas(kafka).catch((error: unknown) =>
+    explainGapFromError(error, 'DESCRIBE_CONFIGS on the cluster'),
+  );
+  if (typeof quotasOrGapReason === 'string') {
+    gaps.set('quotas', quotasOrGapReason);
     return [];
   }
-  return found.flatMap(({ entity, values }) => {
-    const all = Object.entries(values);
-    const known = all.filter(([name, value]) => accepted(QUOTA, { ...entity, values: { [name]: value } }) !== undefined);
-    if (known.length < all.length) gaps.set('quotas.others', NOT_IMITATED);
-    return known.length === 0 ? [] : { ...entity, values: new Map(known) };
+  return quotasOrGapReason.flatMap(({ entity, values }) => {
+    const entries = Object.entries(values);
+    const supportedEntries = entries.filter(
+      ([name, value]) => tryParseWithShape(QUOTA_SHAPE, { ...entity, values: { [name]: value } }) !== undefined,
+    );
+    if (supportedEntries.length < entries.length) gaps.set('quotas.others', UNSUPPORTED_REASON);
+    return supportedEntries.length === 0 ? [] : { ...entity, values: new Map(supportedEntries) };
   });
 }

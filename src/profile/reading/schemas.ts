@@ -2,49 +2,49 @@
 import { RegistryRefusal } from '../../registry/client/registry-requests.ts';
 import type { SchemaRegistry } from '../../registry/client/schema-registry.ts';
 import { partsOf, relativeTo } from '../../registry/subject.ts';
-import { LEVEL, SUBJECT } from '../format.ts';
+import { COMPATIBILITY_LEVEL_SHAPE, SUBJECT_SHAPE } from '../format.ts';
 import type { ProfileSchemas, ProfileSubject } from '../profile.ts';
-import { accepted, type Gaps, NOT_IMITATED } from './gaps.ts';
+import { tryParseWithShape, type ProfileGaps, UNSUPPORTED_REASON } from './gaps.ts';
 
-const SUBJECTS_AT_ONCE = 8;
+const MAX_CONCURRENT_SUBJECTS = 8;
 const { signal } = new AbortController();
 
-const gapOf = (subject: string): string => `schemas.subjects.${subject}`;
+const toGapPath = (subject: string): string => `schemas.subjects.${subject}`;
 
 /** The topic of a subject such as `orders-value`. */
-export const topicOfSubject = (subject: string): string | undefined => /^(.+)-(?:key|value)$/.exec(partsOf(subject).name)?.[1];
+export const parseSubjectTopic = (subject: string): string | undefined => /^(.+)-(?:key|value)$/.exec(partsOf(subject).name)?.[1];
 
 /** Also reads the subjects to which the selected ones refer. Rejects if the registry cannot be reached. */
 export async function readSchemas(
   registry: SchemaRegistry,
   isSelected: (subject: string) => boolean,
-  gaps: Gaps,
+  gaps: ProfileGaps,
 ): Promise<ProfileSchemas | undefined> {
-  const all = await registry.subjects(false, signal).catch(asGap('schemas', gaps));
-  if (all === undefined) return undefined;
-  const waiting = all.map(({ subject }) => subject).filter(isSelected);
-  const seen = new Set(waiting);
+  const allSubjects = await registry.subjects(false, signal).catch(createGapRecorder('schemas', gaps));
+  if (allSubjects === undefined) return undefined;
+  const pendingSubjects = allSubjects.map(({ subject }) => subject).filter(isSelected);
+  const seenSubjects = new Set(pendingSubjects);
   const subjects = new Map<string, ProfileSubject>();
-  const add = async (name: string): Promise<void> => {
-    const subject = await readSubject(registry, name, gaps).catch(asGap(gapOf(name), gaps));
+  const loadSubject = async (name: string): Promise<void> => {
+    const subject = await readSubject(registry, name, gaps).catch(createGapRecorder(toGapPath(name), gaps));
     if (subject === undefined) return;
     subjects.set(name, subject);
-    for (const { subject: other } of referencesOf(name, subject)) {
-      if (!seen.has(other)) waiting.push(other);
-      seen.add(other);
+    for (const { subject: referencedSubject } of listReferences(name, subject)) {
+      if (!seenSubjects.has(referencedSubject)) pendingSubjects.push(referencedSubject);
+      seenSubjects.add(referencedSubject);
     }
   };
-  while (waiting.length > 0) await Promise.all(waiting.splice(-SUBJECTS_AT_ONCE).map(add));
+  while (pendingSubjects.length > 0) await Promise.all(pendingSubjects.splice(-MAX_CONCURRENT_SUBJECTS).map(loadSubject));
   removeUnresolved(subjects, gaps);
-  return { compatibility: await readLevel(registry, undefined, gaps), subjects };
+  return { compatibility: await readCompatibilityLevel(registry, undefined, gaps), subjects };
 }
 
-const asGap =
-  (what: string, gaps: Gaps) =>
+const createGapRecorder =
+  (gapPath: string, gaps: ProfileGaps) =>
   (error: unknown): undefined => {
     if (!(error instanceof RegistryRefusal) || error.kind === 'unavailable') throw error;
     gaps.set(
-      what,
+      gapPath,
       error.kind === 'missing'
         ? 'the schema registry answers with status 404'
         : 'the schema registry refuses the request or the login; its URL takes a user and a password',
@@ -52,47 +52,51 @@ const asGap =
     return undefined;
   };
 
-async function readLevel(registry: SchemaRegistry, subject: string | undefined, gaps: Gaps) {
-  const what = `${subject === undefined ? 'schemas' : gapOf(subject)}.compatibility`;
-  const found = await registry.level(subject, signal).catch(asGap(what, gaps));
+async function readCompatibilityLevel(registry: SchemaRegistry, subject: string | undefined, gaps: ProfileGaps) {
+  const gapPath = `${subject === undefined ? 'schemas' : toGapPath(subject)}.compatibility`;
+  const compatibility = await registry.level(subject, signal).catch(createGapRecorder(gapPath, gaps));
   // A subject in a context may inherit the level of this context, which a profile does not have.
-  if (found === undefined || (found.isDefault && subject !== undefined && partsOf(subject).name === subject)) return undefined;
-  const level = accepted(LEVEL, found.level);
-  if (level === undefined) gaps.set(what, 'the schema registry shows no level that Blumfeld knows');
+  if (compatibility === undefined || (compatibility.isDefault && subject !== undefined && partsOf(subject).name === subject))
+    return undefined;
+  const level = tryParseWithShape(COMPATIBILITY_LEVEL_SHAPE, compatibility.level);
+  if (level === undefined) gaps.set(gapPath, 'the schema registry shows no level that Blumfeld knows');
   return level;
 }
 
-async function readSubject(registry: SchemaRegistry, subject: string, gaps: Gaps): Promise<ProfileSubject | undefined> {
+async function readSubject(registry: SchemaRegistry, subject: string, gaps: ProfileGaps): Promise<ProfileSubject | undefined> {
   const versions = [];
   for (const { version, isDeleted } of await registry.versions(subject, signal)) {
     if (isDeleted) continue;
     const { id, schemaType, schema, references } = await registry.version(subject, version, signal);
     versions.push({ version, id, schemaType, schema, references });
   }
-  const latest = versions.at(-1);
-  const content = latest && (await registry.content({ subject, version: latest.version }, signal));
+  const latestVersion = versions.at(-1);
+  const content = latestVersion && (await registry.content({ subject, version: latestVersion.version }, signal));
   if (content?.metadata || content?.ruleSet)
-    gaps.set(`${gapOf(subject)}.rules`, 'a profile leaves out metadata and rules, which may contain secrets');
-  const found = accepted(SUBJECT, { compatibility: await readLevel(registry, subject, gaps), versions });
-  if (found === undefined) gaps.set(gapOf(subject), NOT_IMITATED);
-  return found;
+    gaps.set(`${toGapPath(subject)}.rules`, 'a profile leaves out metadata and rules, which may contain secrets');
+  const profileSubject = tryParseWithShape(SUBJECT_SHAPE, {
+    compatibility: await readCompatibilityLevel(registry, subject, gaps),
+    versions,
+  });
+  if (profileSubject === undefined) gaps.set(toGapPath(subject), UNSUPPORTED_REASON);
+  return profileSubject;
 }
 
-const referencesOf = (name: string, { versions }: ProfileSubject) =>
+const listReferences = (name: string, { versions }: ProfileSubject) =>
   versions.flatMap(({ references }) =>
     references.map(({ subject, version }) => ({ subject: relativeTo(name, subject), version })),
   );
 
 /** A registry refuses a schema without its references. */
-function removeUnresolved(subjects: Map<string, ProfileSubject>, gaps: Gaps): void {
-  const before = subjects.size;
-  for (const [name, one] of subjects) {
-    const isResolved = referencesOf(name, one).every(({ subject, version }) =>
-      subjects.get(subject)?.versions.some((other) => version < 0 || other.version === version),
+function removeUnresolved(subjects: Map<string, ProfileSubject>, gaps: ProfileGaps): void {
+  const initialCount = subjects.size;
+  for (const [name, profileSubject] of subjects) {
+    const isResolved = listReferences(name, profileSubject).every(({ subject, version }) =>
+      subjects.get(subject)?.versions.some((candidate) => version < 0 || candidate.version === version),
     );
     if (isResolved) continue;
     subjects.delete(name);
-    gaps.set(gapOf(name), 'a schema to which it refers could not be read');
+    gaps.set(toGapPath(name), 'a schema to which it refers could not be read');
   }
-  if (subjects.size < before) removeUnresolved(subjects, gaps);
+  if (subjects.size < initialCount) removeUnresolved(subjects, gaps);
 }
