@@ -1,7 +1,7 @@
 /** Reads the topics that real producers have filled, and checks the formats that are proposed for them. */
 import { Broker } from '../../src/broker/broker.ts';
-import { formatText } from '../../src/registry/records/plain/data-format.ts';
-import { proposedFormat } from '../../src/registry/records/plain/proposal.ts';
+import { stringifyDataFormat } from '../../src/registry/records/plain/data-format.ts';
+import { guessDataFormat } from '../../src/registry/records/plain/proposal.ts';
 import { Checks } from '../checks.ts';
 import { bytesIn, commandLines, judgeLines } from './programs.ts';
 
@@ -39,8 +39,8 @@ async function foundIn(topic: string, key: string, value: string): Promise<reado
   const lines = await commandLines(servers, ['consume', topic, '--json', '--raw']);
   const proposals = (['key', 'value'] as const).map((part) => {
     const samples = lines.map((line) => bytesIn(line, part));
-    const format = proposedFormat(samples, part);
-    return format === undefined ? 'none' : formatText(format);
+    const format = guessDataFormat(samples, part);
+    return format === undefined ? 'none' : stringifyDataFormat(format);
   });
   return [first, proposals.join(' ')];
 }

@@ -126,7 +126,7 @@ async function resolveStartOffset({ log }: ReadablePartition, from: number | Dat
 
 async function decodeMessages(messages: readonly Message[], topic: string, source: InspectionSource): Promise<void> {
   const records = messages.map(({ keyBytes: key, valueBytes: value, headerBytes: headers }) => ({ key, value, headers }));
-  for (const [index, decodedRecord] of (await (await getRecordDecoder(source)).decoded(records, topic)).entries())
+  for (const [index, decodedRecord] of (await (await getRecordDecoder(source)).decodeRecords(records, topic)).entries())
     if (decodedRecord !== undefined) Object.assign(messages[index] ?? {}, { decoded: decodedRecord });
 }
 

@@ -10,7 +10,7 @@ import type { Explanation } from '../inspect/explain/cause.ts';
 import type { Question } from '../inspect/explain/question.ts';
 import { explainWithKafka } from '../inspect/explain/with-kafka.ts';
 import { Registry } from '../registry/registry.ts';
-import { formerRecords, missingOf } from '../registry/schemas/former-ids.ts';
+import { buildPreResetRecords, filterMissingRecords } from '../registry/schemas/former-ids.ts';
 import { SCHEMAS_TOPIC } from '../wire/topic-name.ts';
 import { type AdminResourceSnapshot, snapshotAdminResources, restoreAdminResources } from './administered.ts';
 import { clearExternalKafka } from './clearing.ts';
@@ -187,7 +187,7 @@ export class OtherKafka {
     const { kafka } = this;
     const createRegistry = () => new Registry({ kafka, formats: [], topic: SCHEMAS_TOPIC });
     // Serializers cache the ids of schemas.
-    const previousSchemaRecords = formerRecords(await createRegistry().current());
+    const previousSchemaRecords = buildPreResetRecords(await createRegistry().readState());
     await restoreAdminResources(state.administered, kafka);
     const interruptedClients = await wipeCluster(state.topics, kafka);
     this.#lastResetAtMs = kafka.clock.now();
@@ -203,8 +203,8 @@ export class OtherKafka {
     await this.waitForPropagation();
     await writeSeedData(state, kafka);
     const registry = createRegistry();
-    for (const record of missingOf(await registry.current(), previousSchemaRecords))
-      await registry.change(() => ({ records: [record], answer: undefined }));
+    for (const record of filterMissingRecords(await registry.readState(), previousSchemaRecords))
+      await registry.applyChange(() => ({ records: [record], result: undefined }));
   }
 
   /** Runs the changes one after another. */

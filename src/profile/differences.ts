@@ -200,6 +200,6 @@ function normalizeSchemaContent({ schemaType, schema, references }: ProfileVersi
   const text =
     tryParseJsonObjectOrArray(schema) === undefined
       ? schema.replaceAll(/\s+/g, ' ').trim()
-      : printJson(parseJson(schema), { sorted: true });
+      : printJson(parseJson(schema), { sortsKeys: true });
   return [schemaType, text, ...references.map(formatInlineJson)].join(' ');
 }

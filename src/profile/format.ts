@@ -3,7 +3,7 @@ import { ACL_NAMES, type NamedAcl } from '../admin/acls.ts';
 import { getOrAdd } from '../basics/map-entries.ts';
 import { BROKER_CONFIGS_BY_NAME } from '../config/sources.ts';
 import { toConfigDisplayValue } from '../config/value.ts';
-import { LEVELS, type Reference } from '../registry/entities.ts';
+import { COMPATIBILITY_LEVELS, type SchemaReference } from '../registry/entities.ts';
 import { isObject, JsonNumber, printJson } from '../registry/formats/json-text.ts';
 import { CLUSTER_RESOURCE_NAME, WILDCARD } from '../wire/acl.ts';
 import { type ConfigFact, IP_QUOTA_CONFIGS, USER_QUOTA_CONFIGS } from '../wire/generated/configs.ts';
@@ -164,7 +164,7 @@ const QUOTAS_SHAPE = withConversion(createListShape(QUOTA_SHAPE), (quotas, path)
   return quotas;
 });
 
-const REFERENCE_SHAPE = createObjectShape<Reference>({
+const REFERENCE_SHAPE = createObjectShape<SchemaReference>({
   name: withDescription('The name by which the schema refers to the other one.', STRING_SHAPE),
   subject: withDescription('The subject of the other schema.', NAME_SHAPE),
   version: withDescription(
@@ -203,7 +203,7 @@ const SCHEMA_VERSIONS_SHAPE = withConversion(
   },
 );
 
-export const COMPATIBILITY_LEVEL_SHAPE = createEnumShape(LEVELS);
+export const COMPATIBILITY_LEVEL_SHAPE = createEnumShape(COMPATIBILITY_LEVELS);
 
 export const SUBJECT_SHAPE = createObjectShape<ProfileSubject>({
   compatibility: toOptionalShape("The subject's own compatibility level.", COMPATIBILITY_LEVEL_SHAPE),

@@ -12,7 +12,7 @@ import { type JsonPath, WrongValue } from './shape.ts';
 export const MAX_PROFILE_MIB = 64;
 export const MAX_PROFILE_BYTES = MAX_PROFILE_MIB * 1024 * 1024;
 
-const JSON_SYNTAX_OPTIONS = { comments: true, trailingCommas: true };
+const JSON_SYNTAX_OPTIONS = { allowsComments: true, allowsTrailingCommas: true };
 const MAX_MESSAGE_PART_LENGTH = 600;
 
 export interface ProfileFile {

@@ -4,7 +4,7 @@ import type { QuotaEntity } from '../admin/quotas.ts';
 import { groupBy } from '../basics/grouped-by.ts';
 import { formatTruncatedList } from '../basics/shortened.ts';
 import type { NewSchema } from '../registry/client/schema-registry.ts';
-import type { Level } from '../registry/entities.ts';
+import type { CompatibilityLevel } from '../registry/entities.ts';
 
 export interface Profile {
   /** As `--like` takes it. */
@@ -38,12 +38,12 @@ export interface ProfileQuota extends QuotaEntity {
 }
 
 export interface ProfileSchemas {
-  readonly compatibility?: Level | undefined;
+  readonly compatibility?: CompatibilityLevel | undefined;
   readonly subjects: ReadonlyMap<string, ProfileSubject>;
 }
 
 export interface ProfileSubject {
-  readonly compatibility?: Level | undefined;
+  readonly compatibility?: CompatibilityLevel | undefined;
   /** In ascending order. */
   readonly versions: readonly ProfileVersion[];
 }

@@ -2,90 +2,93 @@
  * Metadata and rule sets of data contracts. The registry stores and returns them, and clients execute the rules. Texts are sorted
  * where the order has no meaning, so that equal contracts have the same GUID.
  */
-import type { Config, Content, Metadata, Rule, RuleSet } from './entities.ts';
-import { invalidRuleSet } from './errors.ts';
-import { booleanOf, defined, integerOf, isObject, type Json, listOf, textOf } from './json.ts';
+import type { RegistryConfig, SchemaContent, SchemaMetadata, Rule, RuleSet } from './entities.ts';
+import { invalidRuleSetError } from './errors.ts';
+import { asBoolean, omitUndefined, asInteger, isObject, type JsonRecord, asArray, asString } from './json.ts';
 
-const VERSION = 'confluent:version';
+const VERSION_PROPERTY = 'confluent:version';
 const MAX_NAME_LENGTH = 256;
 const MIGRATION_MODES = ['UPGRADE', 'DOWNGRADE', 'UPDOWN'];
 const DATA_MODES = ['WRITE', 'READ', 'WRITEREAD'];
 
-const sortedTexts = (value: unknown): readonly string[] | undefined => {
-  const texts = [...new Set(listOf(value).map(String))].sort();
+const toSortedStrings = (value: unknown): readonly string[] | undefined => {
+  const texts = [...new Set(asArray(value).map(String))].sort();
   return texts.length === 0 ? undefined : texts;
 };
 
-function sortedEntries<T>(value: unknown, read: (one: unknown) => T | undefined): Readonly<Record<string, T>> | undefined {
+function toSortedRecord<T>(
+  value: unknown,
+  parseValue: (rawValue: unknown) => T | undefined,
+): Readonly<Record<string, T>> | undefined {
   if (!isObject(value)) return undefined;
-  const entries = Object.entries(value).flatMap(([name, one]) => {
-    const known = read(one);
-    return known === undefined ? [] : [[name, known] as const];
+  const entries = Object.entries(value).flatMap(([name, rawValue]) => {
+    const parsedValue = parseValue(rawValue);
+    return parsedValue === undefined ? [] : [[name, parsedValue] as const];
   });
   return entries.length === 0 ? undefined : Object.fromEntries(entries.sort(([a], [b]) => (a < b ? -1 : 1)));
 }
 
-const plain = (value: unknown): string | undefined => (value === null || isObject(value) ? undefined : String(value));
+const toScalarString = (value: unknown): string | undefined => (value === null || isObject(value) ? undefined : String(value));
 
-export function metadataOf(value: unknown): Metadata | undefined {
+export function parseMetadata(value: unknown): SchemaMetadata | undefined {
   if (!isObject(value)) return undefined;
-  return defined({
-    tags: sortedEntries(value['tags'], sortedTexts),
-    properties: sortedEntries(value['properties'], plain),
-    sensitive: sortedTexts(value['sensitive']),
+  return omitUndefined({
+    tags: toSortedRecord(value['tags'], toSortedStrings),
+    properties: toSortedRecord(value['properties'], toScalarString),
+    sensitive: toSortedStrings(value['sensitive']),
   });
 }
 
-function ruleOf(value: unknown): Rule {
-  const rule: Json = isObject(value) ? value : {};
-  const text = (name: string): string | undefined => textOf(rule[name]) || undefined;
-  return defined({
-    name: text('name') ?? '',
-    doc: text('doc'),
-    kind: text('kind')?.toUpperCase() ?? 'TRANSFORM',
-    mode: text('mode')?.toUpperCase() ?? 'WRITEREAD',
-    type: text('type'),
-    tags: sortedTexts(rule['tags']),
-    params: sortedEntries(rule['params'], plain),
-    expr: text('expr'),
-    onSuccess: text('onSuccess'),
-    onFailure: text('onFailure'),
-    disabled: booleanOf(rule['disabled']) === true,
+function parseRule(value: unknown): Rule {
+  const rule: JsonRecord = isObject(value) ? value : {};
+  const readString = (name: string): string | undefined => asString(rule[name]) || undefined;
+  return omitUndefined({
+    name: readString('name') ?? '',
+    doc: readString('doc'),
+    kind: readString('kind')?.toUpperCase() ?? 'TRANSFORM',
+    mode: readString('mode')?.toUpperCase() ?? 'WRITEREAD',
+    type: readString('type'),
+    tags: toSortedStrings(rule['tags']),
+    params: toSortedRecord(rule['params'], toScalarString),
+    expr: readString('expr'),
+    onSuccess: readString('onSuccess'),
+    onFailure: readString('onFailure'),
+    disabled: asBoolean(rule['disabled']) === true,
   });
 }
 
-export function ruleSetOf(value: unknown): RuleSet | undefined {
+export function parseRuleSet(value: unknown): RuleSet | undefined {
   if (!isObject(value)) return undefined;
-  const rules = (name: string): readonly Rule[] | undefined => {
-    const all = listOf(value[name]).map(ruleOf);
-    return all.length === 0 ? undefined : all;
+  const readRules = (name: string): readonly Rule[] | undefined => {
+    const rules = asArray(value[name]).map(parseRule);
+    return rules.length === 0 ? undefined : rules;
   };
-  return defined({
-    migrationRules: rules('migrationRules'),
-    domainRules: rules('domainRules'),
-    encodingRules: rules('encodingRules'),
-    enableAt: textOf(value['enableAt']),
+  return omitUndefined({
+    migrationRules: readRules('migrationRules'),
+    domainRules: readRules('domainRules'),
+    encodingRules: readRules('encodingRules'),
+    enableAt: asString(value['enableAt']),
   });
 }
 
 /** Throws a RegistryError if a client could not execute the rules. */
-export function checkedRuleSet(rules: RuleSet | undefined): RuleSet | undefined {
+export function validateRuleSet(ruleSet: RuleSet | undefined): RuleSet | undefined {
   const names = new Set<string>();
-  const check = (all: readonly Rule[] = [], modes: readonly string[], where: string): void => {
-    for (const rule of all) {
-      const wrong = names.has(rule.name) ? `Found rule with duplicate name '${rule.name}'` : faultOf(rule);
-      if (wrong !== undefined) throw invalidRuleSet(wrong);
-      if (!modes.includes(rule.mode)) throw invalidRuleSet(`${where} rules can only be ${modes.join(', ')}`);
+  const validateRules = (rules: readonly Rule[] = [], modes: readonly string[], category: string): void => {
+    for (const rule of rules) {
+      const problem = names.has(rule.name) ? `Found rule with duplicate name '${rule.name}'` : findRuleProblem(rule);
+      if (problem !== undefined) throw invalidRuleSetError(problem);
+      if (!modes.includes(rule.mode)) throw invalidRuleSetError(`${category} rules can only be ${modes.join(', ')}`);
       names.add(rule.name);
     }
   };
-  check(rules?.migrationRules, MIGRATION_MODES, 'Migration');
-  check(rules?.domainRules, DATA_MODES, 'Domain');
-  check(rules?.encodingRules, DATA_MODES, 'Encoding');
-  return rules;
+  validateRules(ruleSet?.migrationRules, MIGRATION_MODES, 'Migration');
+  validateRules(ruleSet?.domainRules, DATA_MODES, 'Domain');
+  validateRules(ruleSet?.encodingRules, DATA_MODES, 'Encoding');
+  return ruleSet;
 }
 
-function faultOf({ name, type, mode, onSuccess = '', onFailure = '' }: Rule): string | undefined {
+function findRuleProblem({ name, type, mode, onSuccess = '', onFailure = '' }: Rule): string | undefined {
   if (name === '') return 'Missing rule name';
   if (name.length > MAX_NAME_LENGTH) return 'Rule name too long';
   if (!/^[\p{L}_]/u.test(name)) return `Illegal initial character in rule name: ${name}`;
@@ -96,49 +99,55 @@ function faultOf({ name, type, mode, onSuccess = '', onFailure = '' }: Rule): st
   return undefined;
 }
 
-function mergedMetadata(older: Metadata | undefined, newer: Metadata | undefined): Metadata | undefined {
-  if (older === undefined || newer === undefined) return newer ?? older;
-  return metadataOf({
-    tags: { ...older.tags, ...newer.tags },
-    properties: { ...older.properties, ...newer.properties },
-    sensitive: [...(older.sensitive ?? []), ...(newer.sensitive ?? [])],
+function mergeMetadata(base: SchemaMetadata | undefined, overrides: SchemaMetadata | undefined): SchemaMetadata | undefined {
+  if (base === undefined || overrides === undefined) return overrides ?? base;
+  return parseMetadata({
+    tags: { ...base.tags, ...overrides.tags },
+    properties: { ...base.properties, ...overrides.properties },
+    sensitive: [...(base.sensitive ?? []), ...(overrides.sensitive ?? [])],
   });
 }
 
-function mergedRuleSets(older: RuleSet | undefined, newer: RuleSet | undefined): RuleSet | undefined {
-  if (older === undefined || newer === undefined) return newer ?? older;
-  const merge = (before: readonly Rule[] = [], after: readonly Rule[] = []): readonly Rule[] | undefined => {
-    const names = new Set(after.map(({ name }) => name));
-    const all = [...before.filter(({ name }) => !names.has(name)), ...after];
-    return all.length === 0 ? undefined : all;
+function mergeRuleSets(base: RuleSet | undefined, overrides: RuleSet | undefined): RuleSet | undefined {
+  if (base === undefined || overrides === undefined) return overrides ?? base;
+  const mergeRules = (baseRules: readonly Rule[] = [], overridingRules: readonly Rule[] = []): readonly Rule[] | undefined => {
+    const names = new Set(overridingRules.map(({ name }) => name));
+    const rules = [...baseRules.filter(({ name }) => !names.has(name)), ...overridingRules];
+    return rules.length === 0 ? undefined : rules;
   };
-  return defined({
-    migrationRules: merge(older.migrationRules, newer.migrationRules),
-    domainRules: merge(older.domainRules, newer.domainRules),
-    encodingRules: merge(older.encodingRules, newer.encodingRules),
-    enableAt: newer.enableAt ?? older.enableAt,
+  return omitUndefined({
+    migrationRules: mergeRules(base.migrationRules, overrides.migrationRules),
+    domainRules: mergeRules(base.domainRules, overrides.domainRules),
+    encodingRules: mergeRules(base.encodingRules, overrides.encodingRules),
+    enableAt: overrides.enableAt ?? base.enableAt,
   });
 }
 
-type Contract = Pick<Content, 'metadata' | 'ruleSet'>;
+type Contract = Pick<SchemaContent, 'metadata' | 'ruleSet'>;
 
 /**
  * Completes the contract of a schema: the configured defaults, then its own values or else those of the previous version, then
  * the configured overrides.
  */
-export function completedContract(own: Contract, previous: Contract | undefined, config: Config): Contract {
+export function completeContract(contract: Contract, previousContract: Contract | undefined, config: RegistryConfig): Contract {
   return {
-    metadata: mergedMetadata(mergedMetadata(config.defaultMetadata, own.metadata ?? previous?.metadata), config.overrideMetadata),
-    ruleSet: mergedRuleSets(mergedRuleSets(config.defaultRuleSet, own.ruleSet ?? previous?.ruleSet), config.overrideRuleSet),
+    metadata: mergeMetadata(
+      mergeMetadata(config.defaultMetadata, contract.metadata ?? previousContract?.metadata),
+      config.overrideMetadata,
+    ),
+    ruleSet: mergeRuleSets(
+      mergeRuleSets(config.defaultRuleSet, contract.ruleSet ?? previousContract?.ruleSet),
+      config.overrideRuleSet,
+    ),
   };
 }
 
 /** The version number that clients may store in the metadata. */
-export const confluentVersionOf = (metadata: Metadata | undefined): number | undefined =>
-  integerOf(metadata?.properties?.[VERSION]);
+export const getConfluentVersion = (metadata: SchemaMetadata | undefined): number | undefined =>
+  asInteger(metadata?.properties?.[VERSION_PROPERTY]);
 
-export function withConfluentVersion(metadata: Metadata | undefined, version: number | undefined): Metadata {
-  const { [VERSION]: _version, ...properties } = metadata?.properties ?? {};
-  const all = version === undefined ? properties : { ...properties, [VERSION]: String(version) };
-  return metadataOf({ ...metadata, properties: all }) ?? {};
+export function withConfluentVersion(metadata: SchemaMetadata | undefined, version: number | undefined): SchemaMetadata {
+  const { [VERSION_PROPERTY]: _version, ...properties } = metadata?.properties ?? {};
+  const updatedProperties = version === undefined ? properties : { ...properties, [VERSION_PROPERTY]: String(version) };
+  return parseMetadata({ ...metadata, properties: updatedProperties }) ?? {};
 }

@@ -4,13 +4,13 @@ import type { SchemaType } from './formats/format.ts';
 /** The largest number of schemas that a schema may refer to, directly or indirectly. */
 export const MAX_REFERENCES = 500;
 
-export interface Reference {
+export interface SchemaReference {
   readonly name: string;
   readonly subject: string;
   readonly version: number;
 }
 
-export interface Metadata {
+export interface SchemaMetadata {
   readonly tags?: Readonly<Record<string, readonly string[]>>;
   readonly properties?: Readonly<Record<string, string>>;
   readonly sensitive?: readonly string[];
@@ -38,16 +38,16 @@ export interface RuleSet {
 }
 
 /** The parts that identify a schema. Within a context, equal content has the same id. */
-export interface Content {
+export interface SchemaContent {
   readonly schemaType: SchemaType;
-  readonly references: readonly Reference[];
-  readonly metadata?: Metadata | undefined;
+  readonly references: readonly SchemaReference[];
+  readonly metadata?: SchemaMetadata | undefined;
   readonly ruleSet?: RuleSet | undefined;
   readonly schema: string;
 }
 
 /** A schema as one version of a subject. */
-export interface SchemaVersion extends Content {
+export interface SchemaVersion extends SchemaContent {
   readonly subject: string;
   readonly version: number;
   readonly id: number;
@@ -56,7 +56,7 @@ export interface SchemaVersion extends Content {
   readonly isDeleted: boolean;
 }
 
-export const LEVELS = [
+export const COMPATIBILITY_LEVELS = [
   'NONE',
   'BACKWARD',
   'BACKWARD_TRANSITIVE',
@@ -65,25 +65,25 @@ export const LEVELS = [
   'FULL',
   'FULL_TRANSITIVE',
 ] as const;
-export type Level = (typeof LEVELS)[number];
+export type CompatibilityLevel = (typeof COMPATIBILITY_LEVELS)[number];
 
-export const POLICIES = ['STRICT', 'LENIENT', 'LOGICAL'] as const;
+export const COMPATIBILITY_POLICIES = ['STRICT', 'LENIENT', 'LOGICAL'] as const;
 
-export const MODES = ['READWRITE', 'READONLY', 'READONLY_OVERRIDE', 'IMPORT', 'FORWARD'] as const;
-export type Mode = (typeof MODES)[number];
+export const REGISTRY_MODES = ['READWRITE', 'READONLY', 'READONLY_OVERRIDE', 'IMPORT', 'FORWARD'] as const;
+export type RegistryMode = (typeof REGISTRY_MODES)[number];
 
-export interface Config {
+export interface RegistryConfig {
   readonly alias?: string;
   readonly aliasForDeks?: string;
   readonly normalize?: boolean;
   readonly validateFields?: boolean;
   readonly validateNewSchemas?: boolean;
   readonly validateRules?: boolean;
-  readonly compatibilityLevel?: Level;
-  readonly compatibilityPolicy?: (typeof POLICIES)[number];
+  readonly compatibilityLevel?: CompatibilityLevel;
+  readonly compatibilityPolicy?: (typeof COMPATIBILITY_POLICIES)[number];
   readonly compatibilityGroup?: string;
-  readonly defaultMetadata?: Metadata;
-  readonly overrideMetadata?: Metadata;
+  readonly defaultMetadata?: SchemaMetadata;
+  readonly overrideMetadata?: SchemaMetadata;
   readonly defaultRuleSet?: RuleSet;
   readonly overrideRuleSet?: RuleSet;
 }

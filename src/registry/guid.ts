@@ -1,23 +1,23 @@
 /** The GUID of a schema: an MD5 hash of its content, written as a UUID. Equal content has the same GUID in every registry. */
 import { createHash, type Hash } from 'node:crypto';
-import type { Content, Metadata, Rule, RuleSet } from './entities.ts';
+import type { SchemaContent, SchemaMetadata, Rule, RuleSet } from './entities.ts';
 
 /** Separates a missing part from an empty one. */
-const PRESENT = Buffer.of(1);
+const PRESENCE_MARKER = Buffer.of(1);
 
-export function hashOf({ schema, references, metadata, ruleSet }: Omit<Content, 'schemaType'>): Buffer {
+export function hashSchemaContent({ schema, references, metadata, ruleSet }: Omit<SchemaContent, 'schemaType'>): Buffer {
   const hash = createHash('md5').update(schema);
   for (const { name, subject, version } of references) {
     const bytes = Buffer.alloc(4);
     bytes.writeInt32BE(version);
     hash.update(name).update(subject).update(bytes);
   }
-  if (metadata !== undefined) addMetadata(hash.update(PRESENT), metadata);
-  if (ruleSet !== undefined) addRules(hash.update(PRESENT), ruleSet);
+  if (metadata !== undefined) addMetadata(hash.update(PRESENCE_MARKER), metadata);
+  if (ruleSet !== undefined) addRules(hash.update(PRESENCE_MARKER), ruleSet);
   return hash.digest();
 }
 
-function addMetadata(hash: Hash, { tags = {}, properties = {}, sensitive = [] }: Metadata): void {
+function addMetadata(hash: Hash, { tags = {}, properties = {}, sensitive = [] }: SchemaMetadata): void {
   for (const [name, values] of Object.entries(tags)) hash.update(name + values.join(''));
   for (const [name, value] of Object.entries(properties)) hash.update(name + value);
   hash.update(sensitive.join(''));
@@ -32,10 +32,10 @@ function addRule(hash: Hash, rule: Rule): void {
   const { name, doc = '', kind, mode, type = '', tags = [], params = {}, expr = '', onSuccess = '', onFailure = '' } = rule;
   hash.update(name + doc + kind + mode + type + tags.join(''));
   hash.update(Object.entries(params).flat().join('') + expr + onSuccess + onFailure);
-  if (rule.disabled) hash.update(PRESENT);
+  if (rule.disabled) hash.update(PRESENCE_MARKER);
 }
 
-export function guidOf(hash: Buffer): string {
+export function formatGuid(hash: Buffer): string {
   const text = hash.toString('hex');
   return [text.slice(0, 8), text.slice(8, 12), text.slice(12, 16), text.slice(16, 20), text.slice(20)].join('-');
 }

@@ -1,26 +1,27 @@
 /** Reads values of parsed JSON. Clients send null for a missing value, and unknown fields. */
 
-export type Json = Readonly<Record<string, unknown>>;
+export type JsonRecord = Readonly<Record<string, unknown>>;
 
-export const isObject = (value: unknown): value is Json => typeof value === 'object' && value !== null && !Array.isArray(value);
+export const isObject = (value: unknown): value is JsonRecord =>
+  typeof value === 'object' && value !== null && !Array.isArray(value);
 
-export const textOf = (value: unknown): string | undefined => (typeof value === 'string' ? value : undefined);
+export const asString = (value: unknown): string | undefined => (typeof value === 'string' ? value : undefined);
 
 /** Accepts the number as text too, as Confluent's registry does. */
-export function integerOf(value: unknown): number | undefined {
+export function asInteger(value: unknown): number | undefined {
   const number = typeof value === 'string' && /^\s*[-+]?\d+\s*$/.test(value) ? Number(value) : value;
   return Number.isInteger(number) ? (number as number) : undefined;
 }
 
-export function booleanOf(value: unknown): boolean | undefined {
+export function asBoolean(value: unknown): boolean | undefined {
   const text = String(value).toLowerCase();
   return text === 'true' ? true : text === 'false' ? false : undefined;
 }
 
-export const listOf = (value: unknown): readonly unknown[] => (Array.isArray(value) ? (value as unknown[]) : []);
+export const asArray = (value: unknown): readonly unknown[] => (Array.isArray(value) ? (value as unknown[]) : []);
 
 /** Returns the object without undefined values. */
-export function defined<T extends object>(object: T): { [K in keyof T]: Exclude<T[K], undefined> } {
+export function omitUndefined<T extends object>(object: T): { [K in keyof T]: Exclude<T[K], undefined> } {
   return Object.fromEntries(Object.entries(object).filter(([, value]) => value !== undefined)) as {
     [K in keyof T]: Exclude<T[K], undefined>;
   };

@@ -1,11 +1,11 @@
 /** Assembles the registry when its server receives the first request. */
 import { SCHEMAS_TOPIC } from '../wire/topic-name.ts';
 import type { HttpHandler } from '../world/http.ts';
-import { FORMATS } from './formats/formats.ts';
+import { SCHEMA_FORMATS } from './formats/formats.ts';
 import { Registry, type RegistryOptions } from './registry.ts';
-import { registryHttp, type RegistryHttpOptions } from './registry-http.ts';
+import { createRegistryHandler, type RegistryHttpOptions } from './registry-http.ts';
 
-interface Options extends Omit<RegistryOptions, 'formats' | 'topic'>, Omit<RegistryHttpOptions, 'registry'> {
+interface OpenRegistryOptions extends Omit<RegistryOptions, 'formats' | 'topic'>, Omit<RegistryHttpOptions, 'registry'> {
   readonly topic?: string | undefined;
 }
 
@@ -13,19 +13,19 @@ export interface OpenRegistry {
   /** Handles the requests of clients. */
   readonly handle: HttpHandler;
   /** Handles requests from this process, which has all permissions. */
-  readonly handleOwn: HttpHandler;
+  readonly handleInternal: HttpHandler;
   /** Whether a registry of another vendor writes to the topic. */
-  isOfOther(): Promise<boolean>;
+  hasForeignWriter(): Promise<boolean>;
   /** Ends the thread for large schemas. */
   close(): void;
 }
 
-export function openRegistry({ access, log, topic = SCHEMAS_TOPIC, ...options }: Options): OpenRegistry {
-  const registry = new Registry({ ...options, topic, formats: FORMATS });
+export function openRegistry({ access, log, topic = SCHEMAS_TOPIC, ...options }: OpenRegistryOptions): OpenRegistry {
+  const registry = new Registry({ ...options, topic, formats: SCHEMA_FORMATS });
   return {
-    handle: registryHttp({ registry, access, log }),
-    handleOwn: registryHttp({ registry, log }),
-    isOfOther: () => registry.isOfOther(),
+    handle: createRegistryHandler({ registry, access, log }),
+    handleInternal: createRegistryHandler({ registry, log }),
+    hasForeignWriter: () => registry.hasForeignWriter(),
     close: () => registry.close(),
   };
 }

@@ -8,26 +8,26 @@ import type { RouteMatch } from '../basics/router.ts';
 import type { HttpAnswer, HttpHandler, HttpRequest } from '../world/http.ts';
 import { errorCodeOf, Refusal } from '../wire/refusal.ts';
 import { ErrorCode } from '../wire/generated/errors.ts';
-import { RegistryError, storeFailed, tooLarge } from './errors.ts';
-import { isObject, type Json } from './json.ts';
+import { RegistryError, storeFailedError, schemaTooLargeError } from './errors.ts';
+import { isObject, type JsonRecord } from './json.ts';
 import type { Registry } from './registry.ts';
-import { forbidden, isPermitted, mayRead, type Permits } from './permissions.ts';
-import { BareText, Query, type Route } from './routes/route.ts';
-import { partsOf, routeFor } from './routes/table.ts';
+import { forbiddenError, isPermitted, canReadSubject, type PermissionCheck } from './permissions.ts';
+import { BareText, QueryParameters, type RegistryRoute } from './routes/route.ts';
+import { splitPath, findRegistryRoute } from './routes/table.ts';
 import { RegistryState } from './state/registry-state.ts';
-import { contextNamed, normalizedSubject, prefixOf, relativeTo } from './subject.ts';
+import { parseContextName, normalizeSubject, toContextPrefix, resolveRelativeSubject } from './subject.ts';
 
-export interface Access {
+export interface RegistryAuthenticator {
   /** Returns the permissions of the client that sent the request. Throws a RegistryError if the client is not authenticated. */
-  clientOf(request: HttpRequest): Promise<Permits>;
+  authenticate(request: HttpRequest): Promise<PermissionCheck>;
 }
 
 export interface RegistryHttpOptions {
   readonly registry: Registry;
   /** Undefined: all clients may do everything. */
-  readonly access?: Access | undefined;
+  readonly access?: RegistryAuthenticator | undefined;
   /** Logs internal errors. */
-  readonly log: (sentence: string, facts: { readonly error: unknown }) => void;
+  readonly log: (message: string, fields: { readonly error: unknown }) => void;
 }
 
 /** Larger than the largest schema, because JSON escapes the quotation marks in a schema. */
@@ -38,102 +38,106 @@ const MEDIA_TYPES = [
   'application/vnd.schemaregistry+json',
   'application/json',
 ] as const;
-const TOO_LARGE: readonly number[] = [ErrorCode.MESSAGE_TOO_LARGE, ErrorCode.RECORD_LIST_TOO_LARGE];
+const TOO_LARGE_ERROR_CODES: readonly number[] = [ErrorCode.MESSAGE_TOO_LARGE, ErrorCode.RECORD_LIST_TOO_LARGE];
 
-const EMPTY = new RegistryState();
-const EVERYTHING: Permits = () => true;
+const EMPTY_STATE = new RegistryState();
+const ALLOW_ALL: PermissionCheck = () => true;
 
-export function registryHttp(options: RegistryHttpOptions): HttpHandler {
+export function createRegistryHandler(options: RegistryHttpOptions): HttpHandler {
   return async (request) => {
-    const type = mediaTypeFor(request.headers['accept']);
+    const mediaType = negotiateMediaType(request.headers['accept']);
     try {
-      const { status, value } = await answerTo(request, options);
+      const { status, value } = await handleRequest(request, options);
       if (value === undefined) return { status, headers: {}, body: '' };
-      return respond(status, type, value instanceof BareText ? value.text : JSON.stringify(value));
+      return buildResponse(status, mediaType, value instanceof BareText ? value.text : JSON.stringify(value));
     } catch (error) {
-      const { status, code, message } = errorOf(error, options);
-      const asks = status === 401 ? { 'www-authenticate': 'Basic realm="schema-registry"' } : {};
-      return respond(status, type, JSON.stringify({ error_code: code, message }), asks);
+      const { status, code, message } = toRegistryError(error, options);
+      const challengeHeaders = status === 401 ? { 'www-authenticate': 'Basic realm="schema-registry"' } : {};
+      return buildResponse(status, mediaType, JSON.stringify({ error_code: code, message }), challengeHeaders);
     }
   };
 }
 
-const respond = (status: number, type: string, body: string, headers: HttpAnswer['headers'] = {}): HttpAnswer => ({
+const buildResponse = (status: number, mediaType: string, body: string, headers: HttpAnswer['headers'] = {}): HttpAnswer => ({
   status,
-  headers: { ...headers, 'content-type': type },
+  headers: { ...headers, 'content-type': mediaType },
   body,
 });
 
 /** Returns the first of the registry's media types that the client accepts, or else the default type. */
-function mediaTypeFor(accept = ''): string {
+function negotiateMediaType(accept = ''): string {
   if (accept === '' || accept === MEDIA_TYPES[0]) return MEDIA_TYPES[0];
-  const accepted = accept.split(',').map((one) => {
-    const [type = '', ...parameters] = one.split(';').map((part) => part.trim().toLowerCase());
+  const acceptedTypes = accept.split(',').map((entry) => {
+    const [type = '', ...parameters] = entry.split(';').map((part) => part.trim().toLowerCase());
     const weight = parameters.find((parameter) => parameter.startsWith('q='))?.slice(2);
     return { type, weight: Number(weight ?? 1) };
   });
-  for (const { type } of accepted.toSorted((a, b) => b.weight - a.weight)) {
-    const known = MEDIA_TYPES.find((one) => one === type);
-    if (known !== undefined || type.endsWith('/*')) return known ?? MEDIA_TYPES[0];
+  for (const { type } of acceptedTypes.toSorted((a, b) => b.weight - a.weight)) {
+    const supportedType = MEDIA_TYPES.find((candidate) => candidate === type);
+    if (supportedType !== undefined || type.endsWith('/*')) return supportedType ?? MEDIA_TYPES[0];
   }
   return MEDIA_TYPES[0];
 }
 
-function errorOf(error: unknown, { log }: RegistryHttpOptions): RegistryError {
+function toRegistryError(error: unknown, { log }: RegistryHttpOptions): RegistryError {
   if (error instanceof RegistryError) return error;
-  if (TOO_LARGE.includes(errorCodeOf(error))) return tooLarge('Register operation failed because schema is too large');
-  if (error instanceof Refusal) return storeFailed(`Error in the backend Kafka store: ${error.message}`);
+  if (TOO_LARGE_ERROR_CODES.includes(errorCodeOf(error)))
+    return schemaTooLargeError('Register operation failed because schema is too large');
+  if (error instanceof Refusal) return storeFailedError(`Error in the backend Kafka store: ${error.message}`);
   log('a request to the schema registry failed', { error });
   return new RegistryError(500, 'Internal Server Error');
 }
 
-async function answerTo(request: HttpRequest, { registry, access }: RegistryHttpOptions) {
+async function handleRequest(request: HttpRequest, { registry, access }: RegistryHttpOptions) {
   const { target } = request;
-  const end = target.includes('?') ? target.indexOf('?') : target.length;
-  const [path, values] = [target.slice(0, end), new URLSearchParams(target.slice(end))];
-  const { route, parameters } = routeIn(request.method, partsOf(path), values);
+  const pathEnd = target.includes('?') ? target.indexOf('?') : target.length;
+  const [path, searchParams] = [target.slice(0, pathEnd), new URLSearchParams(target.slice(pathEnd))];
+  const { route, parameters } = findRouteWithContext(request.method, splitPath(path), searchParams);
   // Any web page can send simple POST requests to this machine.
   if (route.method !== 'GET' && request.headers['sec-fetch-site'] === 'cross-site')
     throw new RegistryError(403, 'A web page of another site sent this request');
-  const permits = (await access?.clientOf(request)) ?? EVERYTHING;
-  const body = request.method === 'POST' || request.method === 'PUT' ? await bodyOf(request) : {};
-  const isAboutState = route.path !== '/' && route.path !== '/schemas/types';
-  const state = isAboutState ? await registry.current() : EMPTY;
-  const subject = subjectOf(state, route.path, parameters['subject']);
-  if (route.needs !== undefined && !isPermitted(state, permits, subject, route.needs)) throw forbidden(subject);
-  const isReadable = (one: string): boolean => mayRead(state, permits, one);
-  const query = new Query(values);
-  const value = await route.answer({ registry, state, subject, parameters, query, body, mayRead: isReadable });
+  const hasPermission = (await access?.authenticate(request)) ?? ALLOW_ALL;
+  const body = request.method === 'POST' || request.method === 'PUT' ? await readJsonBody(request) : {};
+  const needsState = route.path !== '/' && route.path !== '/schemas/types';
+  const state = needsState ? await registry.readState() : EMPTY_STATE;
+  const subject = resolveSubject(state, route.path, parameters['subject']);
+  if (route.requiredPermission !== undefined && !isPermitted(state, hasPermission, subject, route.requiredPermission))
+    throw forbiddenError(subject);
+  const isReadable = (candidateSubject: string): boolean => canReadSubject(state, hasPermission, candidateSubject);
+  const query = new QueryParameters(searchParams);
+  const value = await route.handle({ registry, state, subject, parameters, query, body, canRead: isReadable });
   return { status: route.status ?? 200, value };
 }
 
 /** A path may begin with a context, which then applies to the subject in the path and to the subjects in the query. */
-function routeIn(method: string, parts: readonly string[], query: URLSearchParams): RouteMatch<Route> {
-  const [first, named, ...rest] = parts;
-  if (first !== 'contexts' || named === undefined || rest.length === 0) return routeFor(method, parts);
-  const context = contextNamed(named);
-  if (context === undefined) throw new RegistryError(400, `Context name '${named}' cannot contain a colon`);
-  const prefix = prefixOf(context);
-  const within = (subject: string): string => (/^:[.*]/.test(subject) ? subject : prefix + subject);
-  const isList = rest.length === 1 && (rest[0] === 'subjects' || rest[0] === 'schemas');
-  if (isList) query.set('subjectPrefix', within(query.get('subjectPrefix') ?? ''));
-  if (rest[0] === 'schemas' && rest[1] === 'ids') query.set('subject', within(query.get('subject') ?? ''));
-  const isSetting = rest.length === 1 && (rest[0] === 'config' || rest[0] === 'mode');
-  const { route, parameters } = routeFor(method, isSetting ? [...rest, prefix] : rest);
+function findRouteWithContext(method: string, segments: readonly string[], query: URLSearchParams): RouteMatch<RegistryRoute> {
+  const [firstSegment, contextName, ...otherSegments] = segments;
+  if (firstSegment !== 'contexts' || contextName === undefined || otherSegments.length === 0)
+    return findRegistryRoute(method, segments);
+  const context = parseContextName(contextName);
+  if (context === undefined) throw new RegistryError(400, `Context name '${contextName}' cannot contain a colon`);
+  const prefix = toContextPrefix(context);
+  const qualifySubject = (subject: string): string => (/^:[.*]/.test(subject) ? subject : prefix + subject);
+  const isList = otherSegments.length === 1 && (otherSegments[0] === 'subjects' || otherSegments[0] === 'schemas');
+  if (isList) query.set('subjectPrefix', qualifySubject(query.get('subjectPrefix') ?? ''));
+  if (otherSegments[0] === 'schemas' && otherSegments[1] === 'ids')
+    query.set('subject', qualifySubject(query.get('subject') ?? ''));
+  const isSetting = otherSegments.length === 1 && (otherSegments[0] === 'config' || otherSegments[0] === 'mode');
+  const { route, parameters } = findRegistryRoute(method, isSetting ? [...otherSegments, prefix] : otherSegments);
   const { subject } = parameters;
-  return { route, parameters: subject === undefined ? parameters : { ...parameters, subject: within(subject) } };
+  return { route, parameters: subject === undefined ? parameters : { ...parameters, subject: qualifySubject(subject) } };
 }
 
 /** Replaces an alias by its subject, except in requests for settings. */
-function subjectOf(state: RegistryState, path: string, given = ''): string {
-  const subject = normalizedSubject(given);
-  const alias = path.includes('/subjects/{subject}') ? state.config(subject || undefined)?.alias : undefined;
-  return alias ? relativeTo(subject, alias) : subject;
+function resolveSubject(state: RegistryState, path: string, rawSubject = ''): string {
+  const subject = normalizeSubject(rawSubject);
+  const alias = path.includes('/subjects/{subject}') ? state.getConfig(subject || undefined)?.alias : undefined;
+  return alias ? resolveRelativeSubject(subject, alias) : subject;
 }
 
-async function bodyOf(request: HttpRequest): Promise<Json> {
+async function readJsonBody(request: HttpRequest): Promise<JsonRecord> {
   const bytes = await request.body(MAX_BODY_BYTES);
-  if (bytes === undefined) throw tooLarge(`The request is larger than ${MAX_BODY_BYTES} bytes`);
+  if (bytes === undefined) throw schemaTooLargeError(`The request is larger than ${MAX_BODY_BYTES} bytes`);
   const body = bytes.length === 0 ? {} : tryParseJson(decodeTextFile(bytes));
   if (!isObject(body)) throw new RegistryError(400, 'The body is not a JSON object');
   return body;

@@ -7,11 +7,17 @@
  */
 import type { Kafka } from '../client/kafka.ts';
 import type { Threads } from '../world/threads.ts';
-import type { Level } from './entities.ts';
+import type { CompatibilityLevel } from './entities.ts';
 import type { SchemaFormat } from './formats/format.ts';
-import type { Different } from './schemas/matching.ts';
-import { Parser } from './schemas/parsing.ts';
-import { type Decision, register, type Registered, registeredAlready, type Registration } from './schemas/registration.ts';
+import type { MismatchCache } from './schemas/matching.ts';
+import { SchemaParser } from './schemas/parsing.ts';
+import {
+  type RegistryChange,
+  planRegistration,
+  type RegisteredVersion,
+  findExistingRegistration,
+  type Registration,
+} from './schemas/registration.ts';
 import { RegistryState } from './state/registry-state.ts';
 import { SchemasTopic, type SchemasTopicOptions } from './topic/schemas-topic.ts';
 
@@ -19,27 +25,27 @@ export interface RegistryOptions {
   readonly kafka: Kafka;
   readonly formats: readonly SchemaFormat[];
   readonly topic: string;
-  readonly end?: SchemasTopicOptions['end'];
-  readonly isGuest?: SchemasTopicOptions['isGuest'];
+  readonly getTopicEnd?: SchemasTopicOptions['getTopicEnd'];
+  readonly yieldsToForeignWriter?: SchemasTopicOptions['yieldsToForeignWriter'];
   /** Process large schemas. Without threads, the event loop processes them. */
   readonly threads?: Threads | undefined;
   /** The compatibility level of subjects without a config. The default is BACKWARD. */
-  readonly defaultLevel?: Level | undefined;
+  readonly defaultLevel?: CompatibilityLevel | undefined;
 }
 
 export class Registry {
-  readonly parser: Parser;
+  readonly parser: SchemaParser;
   readonly kafka: Kafka;
   readonly #topic: SchemasTopic;
   #state: RegistryState;
   #lastChange: Promise<unknown> = Promise.resolve();
 
-  constructor({ kafka, formats, topic, end, isGuest, threads, defaultLevel }: RegistryOptions) {
+  constructor({ kafka, formats, topic, getTopicEnd, yieldsToForeignWriter, threads, defaultLevel }: RegistryOptions) {
     this.#state = new RegistryState(defaultLevel);
     this.kafka = kafka;
-    this.parser = new Parser({ formats, clock: kafka.clock, threads });
+    this.parser = new SchemaParser({ formats, clock: kafka.clock, threads });
     this.#topic = new SchemasTopic(
-      { kafka, name: topic, end, isGuest },
+      { kafka, name: topic, getTopicEnd, yieldsToForeignWriter },
       {
         apply: (record) => this.#state.apply(record),
         restart: () => void (this.#state = new RegistryState(defaultLevel)),
@@ -48,13 +54,13 @@ export class Registry {
   }
 
   /** Whether a registry of another vendor writes to the topic. */
-  async isOfOther(): Promise<boolean> {
+  async hasForeignWriter(): Promise<boolean> {
     await this.#topic.catchUp();
-    return this.#topic.isOfOther;
+    return this.#topic.hasForeignWriter;
   }
 
   /** Returns the state after all records that the topic contains at the time of the call. */
-  async current(): Promise<RegistryState> {
+  async readState(): Promise<RegistryState> {
     await this.#topic.catchUp();
     return this.#state;
   }
@@ -63,29 +69,29 @@ export class Registry {
    * Writes the records that `decide` returns, and resolves with its answer once they are applied. If another registry has changed
    * the topic in the meantime, `decide` is called again.
    */
-  change<T>(decide: (state: RegistryState) => Decision<T> | Promise<Decision<T>>): Promise<T> {
-    return this.#alone(async () => {
+  applyChange<T>(decide: (state: RegistryState) => RegistryChange<T> | Promise<RegistryChange<T>>): Promise<T> {
+    return this.#runExclusively(async () => {
       for (let attempt = 1; ; attempt++) {
         await this.#topic.open();
-        const { records, answer } = await decide(this.#state);
-        if (records.length === 0 || (await this.#topic.write(records))) return answer;
-        await this.#topic.giveWay(attempt);
+        const { records, result } = await decide(this.#state);
+        if (records.length === 0 || (await this.#topic.write(records))) return result;
+        await this.#topic.backOff(attempt);
       }
     });
   }
 
-  /** Runs `act` after all earlier changes. */
-  #alone<T>(act: () => Promise<T>): Promise<T> {
-    const result = this.#lastChange.then(act);
+  /** Runs `action` after all earlier changes. */
+  #runExclusively<T>(action: () => Promise<T>): Promise<T> {
+    const result = this.#lastChange.then(action);
     this.#lastChange = result.catch(() => undefined);
     return result;
   }
 
-  async register(wanted: Registration): Promise<Registered> {
-    const different: Different = new Map();
-    const known = await registeredAlready(await this.current(), wanted, this.parser, different);
-    if (known !== undefined) return known;
-    return this.change((state) => register(state, wanted, this.parser, different));
+  async register(registration: Registration): Promise<RegisteredVersion> {
+    const mismatchCache: MismatchCache = new Map();
+    const existingVersion = await findExistingRegistration(await this.readState(), registration, this.parser, mismatchCache);
+    if (existingVersion !== undefined) return existingVersion;
+    return this.applyChange((state) => planRegistration(state, registration, this.parser, mismatchCache));
   }
 
   close(): void {

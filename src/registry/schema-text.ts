@@ -3,18 +3,18 @@ import type { SchemaType } from './formats/format.ts';
 import { isArray, isObject, type Json, parseJson, printJson, printString } from './formats/json-text.ts';
 
 /** Objects and arrays that fit into this length are on one line, such as most fields. */
-const LINE_LENGTH = 100;
+const MAX_LINE_LENGTH = 100;
 const INDENT = '  ';
 
 /**
- * The registry returns Avro and JSON schemas without line breaks. Protobuf schemas already have them. `other` is a schema to
+ * The registry returns Avro and JSON schemas without line breaks. Protobuf schemas already have them. `comparedSchema` is a schema to
  * compare with: members get the same order, because some registries sort them.
  */
-export function readable(schemaType: SchemaType, schema: string, other?: string): string {
+export function prettyPrintSchema(schemaType: SchemaType, schema: string, comparedSchema?: string): string {
   if (schemaType === 'PROTOBUF') return schema.trimEnd();
   try {
-    const [json, like] = [schema, other ?? 'null'].map((text) => parseJson(text, { comments: true }));
-    return laidOut(orderedLike(json ?? null, like), '', 0);
+    const [json, template] = [schema, comparedSchema ?? 'null'].map((text) => parseJson(text, { allowsComments: true }));
+    return layOutJson(reorderToMatch(json ?? null, template), '', 0);
   } catch {
     // Other registries may accept more.
     return schema;
@@ -22,76 +22,82 @@ export function readable(schemaType: SchemaType, schema: string, other?: string)
 }
 
 /** Items with a name, such as fields, correspond to those with the same name. */
-function orderedLike(json: Json, like: Json | undefined): Json {
-  if (isArray(json) && isArray(like)) {
+function reorderToMatch(json: Json, template: Json | undefined): Json {
+  if (isArray(json) && isArray(template)) {
     const nameOf = (item: Json): Json | undefined => (isObject(item) ? item.get('name') : undefined);
-    const named = new Map(like.map((item) => [nameOf(item), item]));
-    return json.map((item, index) => orderedLike(item, nameOf(item) === undefined ? like[index] : named.get(nameOf(item))));
+    const templateItemsByName = new Map(template.map((item) => [nameOf(item), item]));
+    return json.map((item, index) =>
+      reorderToMatch(item, nameOf(item) === undefined ? template[index] : templateItemsByName.get(nameOf(item))),
+    );
   }
-  if (!isObject(json) || !isObject(like)) return json;
-  const names = new Set([...[...like.keys()].filter((name) => json.has(name)), ...json.keys()]);
-  return new Map([...names].map((name) => [name, orderedLike(json.get(name) ?? null, like.get(name))]));
+  if (!isObject(json) || !isObject(template)) return json;
+  const names = new Set([...[...template.keys()].filter((name) => json.has(name)), ...json.keys()]);
+  return new Map([...names].map((name) => [name, reorderToMatch(json.get(name) ?? null, template.get(name))]));
 }
 
-/** `taken`: the number of characters before the value on its line. */
-function laidOut(json: Json, indent: string, taken: number): string {
-  const [entries, left, right] = isObject(json)
+/** `usedColumns`: the number of characters before the value on its line. */
+function layOutJson(json: Json, indent: string, usedColumns: number): string {
+  const [entries, openBracket, closeBracket] = isObject(json)
     ? [[...json].map(([name, value]) => [`${printString(name)}: `, value] as const), '{', '}']
     : isArray(json)
       ? [json.map((value) => ['', value] as const), '[', ']']
       : [[], '', ''];
   if (entries.length === 0) return printJson(json);
-  const inner = indent + INDENT;
-  const parts = entries.map(([name, value]) => name + laidOut(value, inner, inner.length + name.length));
-  const space = left === '{' ? ' ' : '';
+  const innerIndent = indent + INDENT;
+  const parts = entries.map(([name, value]) => name + layOutJson(value, innerIndent, innerIndent.length + name.length));
+  const space = openBracket === '{' ? ' ' : '';
   // Otherwise, a new field of a small record would change the line of all its fields.
-  const isList = left === '[' && entries.some(([, value]) => isObject(value));
-  const line = `${left}${space}${parts.join(', ')}${space}${right}`;
-  if (!isList && taken + line.length <= LINE_LENGTH && !line.includes('\n')) return line;
-  return `${left}\n${parts.map((part) => inner + part).join(',\n')}\n${indent}${right}`;
+  const isList = openBracket === '[' && entries.some(([, value]) => isObject(value));
+  const line = `${openBracket}${space}${parts.join(', ')}${space}${closeBracket}`;
+  if (!isList && usedColumns + line.length <= MAX_LINE_LENGTH && !line.includes('\n')) return line;
+  return `${openBracket}\n${parts.map((part) => innerIndent + part).join(',\n')}\n${indent}${closeBracket}`;
 }
 
-export interface Line {
+export interface DiffLine {
   readonly text: string;
   readonly change?: 'added' | 'removed';
 }
 
 /** Above this product of their numbers of lines, two texts are not compared further, because it would take seconds. */
-const MOST_PAIRS = 16_000_000;
+const MAX_LINE_PAIRS = 16_000_000;
 
 /** Returns the lines of both texts in order. The comma after the last field of a record is no difference. */
-export function comparedLines(before: string, after: string): readonly Line[] {
-  const [old, now] = [before.split('\n'), after.split('\n')];
-  const [oldKeys, nowKeys] = [old.map(withoutComma), now.map(withoutComma)];
-  const isSame = (i: number, j: number): boolean => oldKeys[i] === nowKeys[j];
+export function diffLines(oldText: string, newText: string): readonly DiffLine[] {
+  const [oldLines, newLines] = [oldText.split('\n'), newText.split('\n')];
+  const [oldKeys, newKeys] = [oldLines.map(withoutComma), newLines.map(withoutComma)];
+  const isSameLine = (oldIndex: number, newIndex: number): boolean => oldKeys[oldIndex] === newKeys[newIndex];
   let start = 0;
-  while (start < Math.min(old.length, now.length) && isSame(start, start)) start++;
-  let [oldEnd, nowEnd] = [old.length, now.length];
-  while (oldEnd > start && nowEnd > start && isSame(oldEnd - 1, nowEnd - 1)) [oldEnd, nowEnd] = [oldEnd - 1, nowEnd - 1];
+  while (start < Math.min(oldLines.length, newLines.length) && isSameLine(start, start)) start++;
+  let [oldEnd, newEnd] = [oldLines.length, newLines.length];
+  while (oldEnd > start && newEnd > start && isSameLine(oldEnd - 1, newEnd - 1)) [oldEnd, newEnd] = [oldEnd - 1, newEnd - 1];
 
   // The length of the longest common sequence of lines after each pair of lines.
-  const [rows, columns] = [oldEnd - start + 1, nowEnd - start + 1];
-  const isLong = rows * columns > MOST_PAIRS;
-  const common = new Uint32Array(isLong ? 0 : rows * columns);
-  const commonAfter = (i: number, j: number): number => common[(i - start) * columns + j - start] ?? 0;
-  if (!isLong)
+  const [rows, columns] = [oldEnd - start + 1, newEnd - start + 1];
+  const isTooLarge = rows * columns > MAX_LINE_PAIRS;
+  const commonLengths = new Uint32Array(isTooLarge ? 0 : rows * columns);
+  const getCommonLength = (oldIndex: number, newIndex: number): number =>
+    commonLengths[(oldIndex - start) * columns + newIndex - start] ?? 0;
+  if (!isTooLarge)
     for (let i = oldEnd - 1; i >= start; i--)
-      for (let j = nowEnd - 1; j >= start; j--)
-        common[(i - start) * columns + j - start] = isSame(i, j)
-          ? commonAfter(i + 1, j + 1) + 1
-          : Math.max(commonAfter(i + 1, j), commonAfter(i, j + 1));
+      for (let j = newEnd - 1; j >= start; j--)
+        commonLengths[(i - start) * columns + j - start] = isSameLine(i, j)
+          ? getCommonLength(i + 1, j + 1) + 1
+          : Math.max(getCommonLength(i + 1, j), getCommonLength(i, j + 1));
 
-  const lines: Line[] = now.slice(0, start).map((text) => ({ text }));
-  let [i, j] = [start, start];
-  while (i < oldEnd || j < nowEnd) {
-    if (i < oldEnd && j < nowEnd && isSame(i, j)) {
-      lines.push({ text: now[j] ?? '' });
-      [i, j] = [i + 1, j + 1];
-    } else if (i < oldEnd && (j === nowEnd || commonAfter(i + 1, j) >= commonAfter(i, j + 1)))
-      lines.push({ text: old[i++] ?? '', change: 'removed' });
-    else lines.push({ text: now[j++] ?? '', change: 'added' });
+  const lines: DiffLine[] = newLines.slice(0, start).map((text) => ({ text }));
+  let [oldIndex, newIndex] = [start, start];
+  while (oldIndex < oldEnd || newIndex < newEnd) {
+    if (oldIndex < oldEnd && newIndex < newEnd && isSameLine(oldIndex, newIndex)) {
+      lines.push({ text: newLines[newIndex] ?? '' });
+      [oldIndex, newIndex] = [oldIndex + 1, newIndex + 1];
+    } else if (
+      oldIndex < oldEnd &&
+      (newIndex === newEnd || getCommonLength(oldIndex + 1, newIndex) >= getCommonLength(oldIndex, newIndex + 1))
+    )
+      lines.push({ text: oldLines[oldIndex++] ?? '', change: 'removed' });
+    else lines.push({ text: newLines[newIndex++] ?? '', change: 'added' });
   }
-  return [...lines, ...now.slice(nowEnd).map((text) => ({ text }))];
+  return [...lines, ...newLines.slice(newEnd).map((text) => ({ text }))];
 }
 
 const withoutComma = (line: string): string => line.replace(/,$/, '');

@@ -8,15 +8,15 @@ export const DEFAULT_CONTEXT = '.';
 const GLOBAL_CONTEXT = '.__GLOBAL';
 export const GLOBAL_PREFIX = `:${GLOBAL_CONTEXT}:`;
 /** A prefix that matches subjects of all contexts. */
-export const EVERY_CONTEXT = ':*:';
+export const ALL_CONTEXTS_PREFIX = ':*:';
 
-interface Subject {
+interface QualifiedSubject {
   /** The name of the context, which starts with a dot. */
   readonly context: string;
   readonly name: string;
 }
 
-export function partsOf(subject: string): Subject {
+export function parseSubject(subject: string): QualifiedSubject {
   if (!subject.startsWith(':.')) return { context: DEFAULT_CONTEXT, name: subject };
   const end = subject.indexOf(':', 1);
   if (end < 0) return { context: subject.slice(1), name: '' };
@@ -24,50 +24,51 @@ export function partsOf(subject: string): Subject {
 }
 
 /** Returns `:.context:`, or an empty string for the default context. */
-export const prefixOf = (context: string): string => (context === DEFAULT_CONTEXT ? '' : `:${context}:`);
+export const toContextPrefix = (context: string): string => (context === DEFAULT_CONTEXT ? '' : `:${context}:`);
 
-export const subjectIn = ({ context, name }: Subject): string => prefixOf(context) + name;
+export const formatSubject = ({ context, name }: QualifiedSubject): string => toContextPrefix(context) + name;
 
 /** Removes an explicit default context, and adds the final colon to a context without one. */
-export const normalizedSubject = (subject: string): string => (subject.startsWith(':') ? subjectIn(partsOf(subject)) : subject);
+export const normalizeSubject = (subject: string): string =>
+  subject.startsWith(':') ? formatSubject(parseSubject(subject)) : subject;
 
-export const contextOf = (subject: string): string => partsOf(subject).context;
+export const getSubjectContext = (subject: string): string => parseSubject(subject).context;
 
 /** References and aliases without a context refer to the context of the subject that contains them. */
-export function relativeTo(parent: string, subject: string): string {
-  const parts = partsOf(subject);
-  return subjectIn(parts.context === DEFAULT_CONTEXT ? { ...parts, context: contextOf(parent) } : parts);
+export function resolveRelativeSubject(parent: string, subject: string): string {
+  const parts = parseSubject(subject);
+  return formatSubject(parts.context === DEFAULT_CONTEXT ? { ...parts, context: getSubjectContext(parent) } : parts);
 }
 
 /** Whether the name identifies a whole context. */
-export const isContext = (subject: string): boolean => partsOf(subject).name === '';
+export const isContext = (subject: string): boolean => parseSubject(subject).name === '';
 
 /** Whether a subject is the given one, or belongs to the given context. */
-export function isWithin(scope: string, subject: string): boolean {
+export function isSubjectInScope(scope: string, subject: string): boolean {
   if (scope === subject) return true;
-  const { context, name } = partsOf(scope);
-  return name === '' && (context === GLOBAL_CONTEXT || context === contextOf(subject));
+  const { context, name } = parseSubject(scope);
+  return name === '' && (context === GLOBAL_CONTEXT || context === getSubjectContext(subject));
 }
 
-export function isValidSubject(subject: string, isOfSetting = false): boolean {
-  const { context, name } = partsOf(subject);
+export function isValidSubject(subject: string, isSettingScope = false): boolean {
+  const { context, name } = parseSubject(subject);
   if (/\p{Cc}/u.test(subject) || name === '__GLOBAL' || name === '__EMPTY') return false;
-  return isOfSetting || (name !== '' && context !== GLOBAL_CONTEXT);
+  return isSettingScope || (name !== '' && context !== GLOBAL_CONTEXT);
 }
 
 /** Returns `.context` for any spelling of a context: `context`, `.context` or `:.context:`. Undefined if it contains a colon. */
-export function contextNamed(text: string): string | undefined {
-  const plain = text.replace(/^:/, '').replace(/:$/, '');
-  if (plain.includes(':')) return undefined;
-  return plain.startsWith('.') ? plain : `.${plain}`;
+export function parseContextName(text: string): string | undefined {
+  const bareName = text.replace(/^:/, '').replace(/:$/, '');
+  if (bareName.includes(':')) return undefined;
+  return bareName.startsWith('.') ? bareName : `.${bareName}`;
 }
 
-const OF_ID = /^__id-(\d+)$/;
+const ID_SUBJECT_PATTERN = /^__id-(\d+)$/;
 
 /** The subject by which former schemas refer to an id. It has one version, and is in no list. */
-export const subjectOfId = (context: string, id: number): string => subjectIn({ context, name: `__id-${id}` });
+export const toIdSubject = (context: string, id: number): string => formatSubject({ context, name: `__id-${id}` });
 
-export function idInSubject(subject: string): number | undefined {
-  const [, digits] = OF_ID.exec(partsOf(subject).name) ?? [];
+export function parseIdSubject(subject: string): number | undefined {
+  const [, digits] = ID_SUBJECT_PATTERN.exec(parseSubject(subject).name) ?? [];
   return digits === undefined ? undefined : Number(digits);
 }

@@ -137,10 +137,10 @@ describe('the schema registry of a secured broker', () => {
         return address;
       },
     } as unknown as HttpRequest;
-    const asked = access?.clientOf(request);
+    const asked = access?.authenticate(request);
     address = '';
     expect((await asked)?.('near', 'register')).to.equal(false);
-    const refusal = await access?.clientOf(request).catch((error: unknown) => (error as Error).message);
+    const refusal = await access?.authenticate(request).catch((error: unknown) => (error as Error).message);
     expect(refusal).to.equal('Unauthorized');
   });
 });

@@ -6,7 +6,7 @@ import { ValueMasker } from '../../src/cli/copy/masks.ts';
 import { RecordCopier } from '../../src/cli/copy/records.ts';
 import { MaskReport } from '../../src/cli/copy/report.ts';
 import type { WholeSchema } from '../../src/registry/records/codec.ts';
-import { codecOf } from '../../src/registry/records/codecs.ts';
+import { loadSchemaCodec } from '../../src/registry/records/codecs.ts';
 import { SEED } from '../support/property.ts';
 
 interface Given {
@@ -17,7 +17,7 @@ interface Given {
 }
 
 async function copyOf({ value, key = 'k', header = 'h', schema }: Given, flag: 'mask' | 'mask-all-except', ...names: string[]) {
-  const codec = schema && (await codecOf(schema));
+  const codec = schema && (await loadSchemaCodec(schema));
   const json = JSON.stringify(value);
   const bytes = codec === undefined ? Buffer.from(json) : Buffer.concat([Buffer.of(0, 0, 0, 0, 1), codec.encode(json)]);
   const fields = names.map((name) => parseMaskedField(flag, name));

@@ -202,11 +202,11 @@ describe('blumfeld profile', function () {
 
   it('names a refused subject, and those that refer to it', async () => {
     const refusing = (await broker.ownRegistry()) as SchemaRegistry;
-    const versions = refusing.versions.bind(refusing);
-    refusing.versions = (name) =>
+    const versions = refusing.listVersions.bind(refusing);
+    refusing.listVersions = (name) =>
       name === 'prices-value' ? Promise.reject(new RegistryRefusal('conflict', 'no')) : versions(name, signal);
     const { schemas, unknown } = await fetchProfileWithNewClient(admin.config, { ...ALL, registry: refusing });
-    refusing.versions = versions;
+    refusing.listVersions = versions;
     expect(schemas?.subjects).to.have.keys('salaries-value');
     expect(unknown).to.include.keys('schemas.subjects.prices-value', 'schemas.subjects.orders-value');
   });
@@ -255,7 +255,7 @@ describe('blumfeld profile', function () {
       logLevel: 'error',
     });
     others.push(kept);
-    expect(await (await kept.ownRegistry())?.version('orders-value', 'latest', signal)).to.include({ id: 7, version: 2 });
+    expect(await (await kept.ownRegistry())?.getVersion('orders-value', 'latest', signal)).to.include({ id: 7, version: 2 });
   });
 
   it('wrote a file in release 1.1.0 from which a broker gets the same topics, ACLs, quotas and settings', async () => {
@@ -273,7 +273,7 @@ describe('blumfeld profile', function () {
     for (const name of ['release', 'features', 'topics', 'acls', 'quotas'])
       expect(found[name], name).to.deep.equal(released[name]);
     expect(found['settings']).to.include(released['settings']);
-    expect(await (await kept.ownRegistry())?.version('orders-value', 'latest', signal)).to.include({ id: 7, version: 2 });
+    expect(await (await kept.ownRegistry())?.getVersion('orders-value', 'latest', signal)).to.include({ id: 7, version: 2 });
   });
 
   it('prints the JSON Schema of the package without logging in', async () => {

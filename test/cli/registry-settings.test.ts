@@ -86,7 +86,7 @@ describe('the settings of a schema registry', () => {
     );
     const statusOf = async (user?: string): Promise<number> => {
       const headers = user === undefined ? {} : { authorization: `Basic ${Buffer.from(user).toString('base64')}` };
-      const refused = await login?.clientOf({ headers } as HttpRequest).then(
+      const refused = await login?.authenticate({ headers } as HttpRequest).then(
         () => undefined,
         (error: unknown) => error as RegistryError,
       );

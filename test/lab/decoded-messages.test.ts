@@ -2,7 +2,7 @@
 import { expect } from 'chai';
 import { Broker } from '../../src/broker/broker.ts';
 import type { WholeSchema } from '../../src/registry/records/codec.ts';
-import { codecOf } from '../../src/registry/records/codecs.ts';
+import { loadSchemaCodec } from '../../src/registry/records/codecs.ts';
 import { buildBatch } from '../../src/wire/record-batch-builder.ts';
 import { controlOf } from '../support/control.ts';
 import { handlersOf } from '../support/handlers.ts';
@@ -35,7 +35,7 @@ describe('messages with a schema', () => {
   const encoded = async (id: number, schema: WholeSchema, value: string): Promise<Buffer> => {
     const prefix = Buffer.alloc(5);
     prefix.writeInt32BE(id, 1);
-    return Buffer.concat([prefix, (await codecOf(schema)).encode(value)]);
+    return Buffer.concat([prefix, (await loadSchemaCodec(schema)).encode(value)]);
   };
   const produce = async (...records: readonly (readonly [key: Buffer | null, value: Buffer])[]): Promise<void> => {
     const drafts = records.map(([key, value]) => ({ key, value, timestamp: Date.now() }));

@@ -1,8 +1,8 @@
 /** Large schemas are processed in a worker thread, so that other clients of the broker notice nothing. */
 import { expect } from 'chai';
 import { Broker } from '../../src/broker/broker.ts';
-import { FORMATS } from '../../src/registry/formats/formats.ts';
-import { Parser } from '../../src/registry/schemas/parsing.ts';
+import { SCHEMA_FORMATS } from '../../src/registry/formats/formats.ts';
+import { SchemaParser } from '../../src/registry/schemas/parsing.ts';
 import type { SchemaOutcome, SchemaSource, SchemaWork } from '../../src/registry/schemas/schema-work.ts';
 import { SCHEMA_WORK, serveSchemaWork } from '../../src/registry/schemas/thread.ts';
 import { inlineThreads } from '../../src/world/inline-threads.ts';
@@ -78,16 +78,16 @@ describe('large schemas', () => {
       return { type: 'JSON', text, referenced: new Map(), options: {}, length: text.length, key: text };
     };
     const threads = new GatedThreads();
-    const here = new Parser({ formats: FORMATS, clock: new VirtualClock() });
-    const parser = new Parser({ formats: FORMATS, clock: new VirtualClock(), threads });
+    const here = new SchemaParser({ formats: SCHEMA_FORMATS, clock: new VirtualClock() });
+    const parser = new SchemaParser({ formats: SCHEMA_FORMATS, clock: new VirtualClock(), threads });
     const as = { reader: 'new', writer: 'old', policy: 'STRICT' } as const;
     const posted = [];
     for (const branches of [3, 60]) {
       const reader = recursive(branches, 'maxItems');
       const writer = recursive(branches, 'minItems');
-      const expected = await here.incompatibilities(reader, writer, as);
+      const expected = await here.findIncompatibilities(reader, writer, as);
       expect(expected).to.not.deep.equal([]);
-      expect(await parser.incompatibilities(reader, writer, as)).to.deep.equal(expected);
+      expect(await parser.findIncompatibilities(reader, writer, as)).to.deep.equal(expected);
       posted.push(threads.posted);
     }
     parser.close();

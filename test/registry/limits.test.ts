@@ -80,7 +80,7 @@ describe('the limits of the schema registry', () => {
         isKilled ? new Promise<never>(() => undefined) : kafka.sendToController(name, request)) as typeof kafka.sendToController,
     };
     const own = new Registry({ kafka: answers, formats: [], topic: 'other-schemas' });
-    const change = () => own.change(() => ({ records: [{ key: '{}', value: null }], answer: 'written' }));
+    const change = () => own.applyChange(() => ({ records: [{ key: '{}', value: null }], result: 'written' }));
     const first = change().catch((error: Error) => error.message);
     expect(await first).to.equal('the broker does not respond');
     isKilled = false;

@@ -1,6 +1,6 @@
 /** Schemas that refer to others, while these are deleted, replaced or missing. */
 import { expect } from 'chai';
-import { protobuf } from '../../src/registry/formats/protobuf/protobuf.ts';
+import { protobufFormat } from '../../src/registry/formats/protobuf/protobuf.ts';
 import { registryOver, type SmallRegistry, smallRegistry } from '../support/small-registry.ts';
 
 describe('references between schemas', () => {
@@ -29,7 +29,7 @@ describe('references between schemas', () => {
   });
 
   it('may be missing in imported schemas, which stay usable after a restart', async () => {
-    const start = () => registryOver(registry.broker.registryHost, [protobuf]).ask;
+    const start = () => registryOver(registry.broker.registryHost, [protobufFormat]).ask;
     const schemaOf = (fields: string) => ({
       schemaType: 'PROTOBUF',
       schema: `syntax = "proto3"; message Order { shop.Money total = 1; ${fields} }`,

@@ -51,12 +51,12 @@ function replayed(records: readonly StoredRecord[]): RegistryState {
 
 const contentOf = (state: RegistryState): unknown => ({
   versions: state
-    .subjects()
+    .listSubjects()
     .toSorted()
     .flatMap((name) =>
-      state.versions(name).map(({ version, id, schema, isDeleted }) => ({ name, version, id, schema, isDeleted })),
+      state.getVersions(name).map(({ version, id, schema, isDeleted }) => ({ name, version, id, schema, isDeleted })),
     ),
-  highest: ['.', '.other'].map((context) => state.ids(context).highest),
+  highest: ['.', '.other'].map((context) => state.getIds(context).highestId),
 });
 
 describe('a restarted schema registry', () => {
@@ -83,12 +83,12 @@ describe('a restarted schema registry', () => {
         const { ask, registry } = registryOver(small.broker.registryHost);
         const { status, body: answer } = await ask(request, body);
         expect(status, JSON.stringify(answer)).to.be.below(500);
-        const state = await registry.current();
+        const state = await registry.readState();
         const records = await recordsOf();
         expect(contentOf(replayed(records))).to.deep.equal(contentOf(state));
         expect(contentOf(replayed(compacted(records)))).to.deep.equal(contentOf(state));
-        for (const name of state.subjects())
-          for (const { id, schema } of state.versions(name)) {
+        for (const name of state.listSubjects())
+          for (const { id, schema } of state.getVersions(name)) {
             const place = `${name.startsWith(':') ? 'other' : ''} ${id}`;
             expect(schemas.get(place) ?? schema, `the schema with id ${id}`).to.equal(schema);
             schemas.set(place, schema);
@@ -104,9 +104,9 @@ describe('a restarted schema registry', () => {
     const interruptions = [() => broker.reset(), () => produce('_schemas', record, createInProcessClient(broker.registryHost))];
     for (const interrupt of interruptions) {
       let attempts = 0;
-      const attempt = await registry.change(async () => {
+      const attempt = await registry.applyChange(async () => {
         if (++attempts === 1) await interrupt();
-        return { records: [{ key: '{}', value: null }], answer: attempts };
+        return { records: [{ key: '{}', value: null }], result: attempts };
       });
       expect(attempt).to.equal(2);
     }

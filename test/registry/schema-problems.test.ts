@@ -1,5 +1,5 @@
 import { expect } from 'chai';
-import { problemsIn } from '../../src/registry/schema-problems.ts';
+import { parseSchemaProblems } from '../../src/registry/schema-problems.ts';
 
 const SCHEMA = `{ "type": "record", "name": "Order", "fields": [
   { "name": "id", "type": "long" },
@@ -8,12 +8,12 @@ const SCHEMA = `{ "type": "record", "name": "Order", "fields": [
 
 describe('the problems of a schema', () => {
   const placeIn = (message: string, schema = SCHEMA): string | undefined => {
-    const [range] = problemsIn([message], schema).problems.map((problem) => problem.range);
+    const [range] = parseSchemaProblems([message], schema).problems.map((problem) => problem.range);
     return range === undefined ? undefined : schema.slice(...range);
   };
 
   it('name the version, and have the description and place of each difference', () => {
-    const { version, problems } = problemsIn(
+    const { version, problems } = parseSchemaProblems(
       [
         "{errorType:'READER_FIELD_MISSING_DEFAULT_VALUE', description:'The field 'total' at path '/fields/1' in the new schema has no default value and is missing in the old schema', additionalInfo:'total'}",
         '{oldSchemaVersion: 3}',
@@ -40,7 +40,7 @@ describe('the problems of a schema', () => {
   });
 
   it('have no place if the registry names none', () => {
-    expect(problemsIn(['Incompatible because of different schema type'], SCHEMA).problems).to.deep.equal([
+    expect(parseSchemaProblems(['Incompatible because of different schema type'], SCHEMA).problems).to.deep.equal([
       { text: 'Incompatible because of different schema type' },
     ]);
   });

@@ -1,6 +1,6 @@
 /** Contexts, configs, modes, aliases and data contracts. */
 import { expect } from 'chai';
-import { configInScope } from '../../src/registry/schemas/settings.ts';
+import { getEffectiveConfig } from '../../src/registry/schemas/settings.ts';
 import { RegistryState } from '../../src/registry/state/registry-state.ts';
 import { type SmallRegistry, smallRegistry } from '../support/small-registry.ts';
 
@@ -126,8 +126,8 @@ describe('the settings of the schema registry', () => {
 
   it('start with the default level of the registry', () => {
     const state = new RegistryState('FULL');
-    expect(configInScope(state, 'a')).to.deep.equal({ compatibilityLevel: 'FULL' });
+    expect(getEffectiveConfig(state, 'a')).to.deep.equal({ compatibilityLevel: 'FULL' });
     state.apply({ key: '{"keytype":"CONFIG","subject":"a","magic":0}', value: '{"normalize":true}', timestamp: 0 });
-    expect(configInScope(state, 'a')).to.deep.equal({ compatibilityLevel: 'FULL', normalize: true });
+    expect(getEffectiveConfig(state, 'a')).to.deep.equal({ compatibilityLevel: 'FULL', normalize: true });
   });
 });

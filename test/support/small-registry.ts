@@ -5,7 +5,7 @@ import { getLeaderTopicEnd } from '../../src/broker/registry/topic-end.ts';
 import type { RegistryHost } from '../../src/broker/registry/registry-access.ts';
 import { InvalidSchema, type ParsedSchema, type SchemaFormat, type SchemaType } from '../../src/registry/formats/format.ts';
 import { Registry } from '../../src/registry/registry.ts';
-import { registryHttp } from '../../src/registry/registry-http.ts';
+import { createRegistryHandler } from '../../src/registry/registry-http.ts';
 import type { HttpHandler } from '../../src/world/http.ts';
 
 /**
@@ -24,12 +24,13 @@ const fieldsFormat = (type: SchemaType): SchemaFormat => {
       const canonical = fields.join(' ');
       return {
         text: canonical,
-        normalized: () => fields.toSorted().join(' '),
-        identity: () => fields.map((field) => (field.startsWith('@') ? (referenced.get(field.slice(1)) ?? '') : field)).join(' '),
-        formatted: (format) => (format === 'upper' ? canonical.toUpperCase() : undefined),
+        toNormalizedText: () => fields.toSorted().join(' '),
+        toIdentityKey: () =>
+          fields.map((field) => (field.startsWith('@') ? (referenced.get(field.slice(1)) ?? '') : field)).join(' '),
+        toFormat: (format) => (format === 'upper' ? canonical.toUpperCase() : undefined),
       };
     },
-    incompatibilities(reader, writer, { reader: one, writer: other }) {
+    findIncompatibilities(reader, writer, { reader: one, writer: other }) {
       const written = fieldsOf(writer.text).map((field) => field.replace('?', ''));
       return fieldsOf(reader.text)
         .filter((field) => !field.endsWith('?') && !written.includes(field))
@@ -83,11 +84,11 @@ export async function smallRegistry(options: Parameters<typeof Broker.start>[0] 
 /** A registry of its own, as after a restart. */
 export function registryOver(running: RegistryHost, formats = FORMATS): Pick<SmallRegistry, 'registry' | 'ask'> {
   const end = (topic: string) => getLeaderTopicEnd(running.services.partitions.find(topic, 0));
-  const registry = new Registry({ kafka: createInProcessClient(running), formats, topic: '_schemas', end });
+  const registry = new Registry({ kafka: createInProcessClient(running), formats, topic: '_schemas', getTopicEnd: end });
   const log = (sentence: string, { error }: { readonly error: unknown }): never => {
     throw new Error(sentence, { cause: error });
   };
-  return { registry, ask: askerOf(registryHttp({ registry, log })) };
+  return { registry, ask: askerOf(createRegistryHandler({ registry, log })) };
 }
 
 function askerOf(handler: HttpHandler): SmallRegistry['ask'] {

@@ -2,7 +2,7 @@
 import { readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { type Json, type JsonObject, isObject, parseJson, printJson } from '../../../src/registry/formats/json-text.ts';
-import { jsonCodec } from '../../../src/registry/records/json-schema.ts';
+import { createJsonSchemaCodec } from '../../../src/registry/records/json-schema.ts';
 
 const DRAFTS = {
   draft4: 'http://json-schema.org/draft-04/schema#',
@@ -29,7 +29,9 @@ const remotes = filesIn(join(suite, 'remotes')).map((name) => ({
 /** Returns the error, or undefined if the record is accepted. */
 function problemOf(schema: string, record: string): string | undefined {
   try {
-    jsonCodec({ schemaType: 'JSON', schema, references: schema.includes('localhost:1234') ? remotes : [] }).encode(record);
+    createJsonSchemaCodec({ schemaType: 'JSON', schema, references: schema.includes('localhost:1234') ? remotes : [] }).encode(
+      record,
+    );
     return undefined;
   } catch (error) {
     return String(error);

@@ -1,8 +1,8 @@
 /** Compares the conversion of records with the records that Apache Avro for Java and Python's protobuf print. See `suites`. */
 import { execFileSync } from 'node:child_process';
-import { isLikeText } from '../../../src/registry/records/avro-reader.ts';
+import { looksLikeText } from '../../../src/registry/records/avro-reader.ts';
 import { isArray, isObject, type Json, JsonNumber, parseJson } from '../../../src/registry/formats/json-text.ts';
-import { codecOf } from '../../../src/registry/records/codecs.ts';
+import { loadSchemaCodec } from '../../../src/registry/records/codecs.ts';
 import { SEED } from '../../../test/support/property.ts';
 
 interface Printed {
@@ -30,7 +30,7 @@ function isSame(ours: Json | undefined, theirs: Json, known: { decimals: number 
   if (isObject(ours) && isObject(theirs))
     return ours.size === theirs.size && [...theirs].every(([name, value]) => isSame(ours.get(name), value, known));
   if (!(ours instanceof JsonNumber)) return ours === theirs;
-  if (typeof theirs === 'string') return isLikeText(theirs) && ++known.decimals > 0;
+  if (typeof theirs === 'string') return looksLikeText(theirs) && ++known.decimals > 0;
   if (!(theirs instanceof JsonNumber)) return false;
   if (ours.isInteger && theirs.isInteger) return ours.text === theirs.text;
   // Libraries choose different digits for the same float. The comparison of the bytes covers doubles.
@@ -46,7 +46,7 @@ for (const [schemaType, command, options] of PEERS) {
     const { schema, hex, json, written } = JSON.parse(line) as Printed;
     const known = { decimals: 0 };
     try {
-      const codec = await codecOf({ schemaType, schema, references: [] });
+      const codec = await loadSchemaCodec({ schemaType, schema, references: [] });
       const ours = codec.decode(Buffer.from(hex, 'hex'));
       if (!isSame(parseJson(ours), parseJson(json), known)) throw new Error(`the JSON is ${ours}`);
       for (const text of known.decimals > 0 ? [ours, written] : [ours, written, json]) {

@@ -7,15 +7,15 @@ import { createInProcessClient, type LocalBroker } from '../../lab/own-broker.ts
 import { splitIntoSchemaBatches } from '../../lab/snapshots/former-schemas.ts';
 import type { ProfileSchemas, ProfileVersion } from '../../profile/profile.ts';
 import type { ProfileFile } from '../../profile/profile-file.ts';
-import { type Content, MAX_REFERENCES, type SchemaVersion } from '../../registry/entities.ts';
-import { FORMATS } from '../../registry/formats/formats.ts';
-import { guidOf, hashOf } from '../../registry/guid.ts';
+import { type SchemaContent, MAX_REFERENCES, type SchemaVersion } from '../../registry/entities.ts';
+import { SCHEMA_FORMATS } from '../../registry/formats/formats.ts';
+import { formatGuid, hashSchemaContent } from '../../registry/guid.ts';
 import { Registry } from '../../registry/registry.ts';
-import { isInvalidSchema, Parser } from '../../registry/schemas/parsing.ts';
-import { contextRecords, recordOf } from '../../registry/schemas/registration.ts';
+import { isInvalidSchema, SchemaParser } from '../../registry/schemas/parsing.ts';
+import { buildContextRecords, buildSchemaRecord } from '../../registry/schemas/registration.ts';
 import { changeConfig } from '../../registry/schemas/setting-changes.ts';
 import { RegistryState } from '../../registry/state/registry-state.ts';
-import { contextOf, relativeTo } from '../../registry/subject.ts';
+import { getSubjectContext, resolveRelativeSubject } from '../../registry/subject.ts';
 import type { NewRecord } from '../../registry/topic/schemas-topic.ts';
 import { SCHEMAS_TOPIC } from '../../wire/topic-name.ts';
 import { NodeClock } from '../../world/node-clock.ts';
@@ -32,7 +32,7 @@ export interface SchemaImport {
 /** Rejects with SettingsError. */
 export async function prepareSchemaImport(schemas: ProfileSchemas, { createErrorAtPath }: ProfileFile): Promise<SchemaImport> {
   const state = new RegistryState();
-  const parser = new Parser({ formats: FORMATS, clock: new NodeClock() });
+  const parser = new SchemaParser({ formats: SCHEMA_FORMATS, clock: new NodeClock() });
   const warnings: string[] = [];
   const versions: SchemaVersion[] = [];
   const subjectVersions = [...schemas.subjects].flatMap(([subject, profileSubject]) =>
@@ -42,18 +42,18 @@ export async function prepareSchemaImport(schemas: ProfileSchemas, { createError
   const versionsOf = (subject: string): readonly ProfileVersion[] => schemas.subjects.get(subject)?.versions ?? [];
   const addVersion = async (subject: string, profileVersion: ProfileVersion, depth: number): Promise<void> => {
     const { version, id: explicitId, ...rawContent } = profileVersion;
-    if (state.version(subject, version) !== undefined) return;
+    if (state.getVersion(subject, version) !== undefined) return;
     const createError = (reason: string) =>
       createErrorAtPath(['schemas', 'subjects', subject, 'versions', versionsOf(subject).indexOf(profileVersion)], reason);
     if (depth > MAX_REFERENCES) throw createError('the references of this schema form a cycle; remove one');
     for (const reference of profileVersion.references) {
-      const referencedSubject = relativeTo(subject, reference.subject);
+      const referencedSubject = resolveRelativeSubject(subject, reference.subject);
       const target = versionsOf(referencedSubject).findLast(
         (candidate) => candidate !== profileVersion && [-1, candidate.version].includes(reference.version),
       );
       if (target !== undefined) await addVersion(referencedSubject, target, depth + 1);
     }
-    let content: Content = rawContent;
+    let content: SchemaContent = rawContent;
     try {
       const parsedSchema = await parser.parse(state, subject, rawContent, { isRegistered: true });
       content = { ...parsedSchema.content, schema: parsedSchema.text };
@@ -61,12 +61,12 @@ export async function prepareSchemaImport(schemas: ProfileSchemas, { createError
       if (explicitId === undefined || !isInvalidSchema(error)) throw createError(getErrorMessage(error));
       warnings.push(`version ${version} of ${subject} is stored, but cannot be compared with others: ${getErrorMessage(error)}`);
     }
-    const ids = state.ids(contextOf(subject));
-    const id = explicitId ?? ids.withGuid(guidOf(hashOf(content))) ?? ++highestId;
-    state.apply({ ...recordOf({ subject, version, id, ...content, isDeleted: false }), timestamp: 0 });
-    const storedVersion = state.version(subject, version);
+    const ids = state.getIds(getSubjectContext(subject));
+    const id = explicitId ?? ids.findIdByGuid(formatGuid(hashSchemaContent(content))) ?? ++highestId;
+    state.apply({ ...buildSchemaRecord({ subject, version, id, ...content, isDeleted: false }), timestamp: 0 });
+    const storedVersion = state.getVersion(subject, version);
     if (storedVersion === undefined)
-      throw createError(`another schema of ${ids.first(id)?.subject} has the id ${id}; change one of the ids`);
+      throw createError(`another schema of ${ids.getFirstVersion(id)?.subject} has the id ${id}; change one of the ids`);
     versions.push(storedVersion);
   };
   for (const { subject, one: profileVersion } of subjectVersions) await addVersion(subject, profileVersion, 0);
@@ -81,23 +81,24 @@ async function writeMissingSchemas(
   const { clock } = broker.services;
   const kafka = { ...createInProcessClient(broker), clock: clock instanceof VirtualClock ? withRealTime(clock) : clock };
   const registry = new Registry({ kafka, formats: [], topic: SCHEMAS_TOPIC });
-  const state = await registry.current();
+  const state = await registry.readState();
   const missingRecords: NewRecord[] = [];
   const differences: string[] = [];
   for (const expectedVersion of versions) {
     const { subject, version, id, guid } = expectedVersion;
-    const existingVersion = state.version(subject, version);
-    const versionWithSameId = existingVersion ?? state.ids(contextOf(subject)).first(id);
+    const existingVersion = state.getVersion(subject, version);
+    const versionWithSameId = existingVersion ?? state.getIds(getSubjectContext(subject)).getFirstVersion(id);
     if (existingVersion?.isDeleted === true) differences.push(`version ${version} of ${subject} is deleted`);
     else if (existingVersion !== undefined && (existingVersion.guid !== guid || existingVersion.id !== id))
       differences.push(`version ${version} of ${subject} has another schema or id`);
     else if (versionWithSameId !== undefined && versionWithSameId.guid !== guid)
       differences.push(`version ${version} of ${subject} is missing, because ${versionWithSameId.subject} has its id ${id}`);
-    else if (existingVersion === undefined) missingRecords.push(...contextRecords(state, subject), recordOf(expectedVersion));
+    else if (existingVersion === undefined)
+      missingRecords.push(...buildContextRecords(state, subject), buildSchemaRecord(expectedVersion));
   }
   const emptyState = new RegistryState();
   for (const [subject, { compatibility }] of [[undefined, schemas] as const, ...schemas.subjects]) {
-    const config = state.config(subject);
+    const config = state.getConfig(subject);
     if (compatibility === undefined || config?.compatibilityLevel === compatibility) continue;
     if (config === undefined) missingRecords.push(...changeConfig(emptyState, subject, { compatibility }).records);
     else
@@ -105,6 +106,7 @@ async function writeMissingSchemas(
         `${subject ?? 'the registry'} has the compatibility level ${config.compatibilityLevel ?? 'of all subjects'}, not ${compatibility}`,
       );
   }
-  for (const records of splitIntoSchemaBatches(missingRecords)) await registry.change(() => ({ records, answer: undefined }));
+  for (const records of splitIntoSchemaBatches(missingRecords))
+    await registry.applyChange(() => ({ records, result: undefined }));
   return differences;
 }

@@ -91,7 +91,7 @@ export async function openFixture(
     ));
   const registryClient = new SchemaRegistry(
     'http://localhost',
-    createInProcessHttpCaller(async (request) => (await loadRegistry()).handleOwn(request)),
+    createInProcessHttpCaller(async (request) => (await loadRegistry()).handleInternal(request)),
   );
   try {
     const topics = options.topics.map(({ replicationFactor, mayHaveFewerReplicas, ...topic }) => ({

@@ -74,7 +74,7 @@ export async function openEmbeddedRegistry(
       ]);
       return new SchemaRegistryClass(
         url,
-        createInProcessHttpCaller(async (request) => (await load()).handleOwn(request)),
+        createInProcessHttpCaller(async (request) => (await load()).handleInternal(request)),
       );
     };
     const registerSchemas = async (): Promise<void> => {
@@ -119,7 +119,7 @@ async function loadRegistry(
     },
     access: createRegistryAccess(listener, getHost, token),
     threads,
-    end: (topic) => getLeaderTopicEnd(getHost().services.partitions.find(topic, 0)),
+    getTopicEnd: (topic) => getLeaderTopicEnd(getHost().services.partitions.find(topic, 0)),
     log: (message, fields) => log.error(message, fields),
   });
 }

@@ -5,8 +5,8 @@
 import type { Authorizer } from '../../api/authorizer.ts';
 import { getOrAdd } from '../../basics/map-entries.ts';
 import { isSameSecret } from '../../basics/same-secret.ts';
-import { clientRefused, type Permission } from '../../registry/permissions.ts';
-import type { Access } from '../../registry/registry-http.ts';
+import { unauthorizedError, type Permission } from '../../registry/permissions.ts';
+import type { RegistryAuthenticator } from '../../registry/registry-http.ts';
 import { AclOperation, CLUSTER_RESOURCE_NAME, ResourceType } from '../../wire/acl.ts';
 import { ANONYMOUS_PRINCIPAL } from '../../wire/principal.ts';
 import type { Principal, Requester } from '../../wire/requester.ts';
@@ -32,7 +32,7 @@ export function createRegistryAccess(
   { name: listenerName, securityProtocol }: Listener,
   getHost: () => RegistryHost,
   token?: string,
-): Access | undefined {
+): RegistryAuthenticator | undefined {
   if (!usesSasl(securityProtocol) && getHost().services.authorizer === undefined) return undefined;
   const loginByHost = new WeakMap<RegistryHost, PasswordLogin>();
   const authenticateRequest = async (request: HttpRequest): Promise<Principal> => {
@@ -41,17 +41,17 @@ export function createRegistryAccess(
     if (sasl === undefined) return tls?.principalOf(request.tlsPeer?.()) ?? ANONYMOUS_PRINCIPAL;
     const login = getOrAdd(loginByHost, broker, () => new PasswordLogin(sasl, broker.services));
     const principal = await login.authenticate(request.headers['authorization'] ?? '');
-    if (principal === undefined) throw clientRefused();
+    if (principal === undefined) throw unauthorizedError();
     return principal;
   };
   const adminAuthorizationHeader = token && `Basic ${Buffer.from(`${token}:`).toString('base64')}`;
   return {
-    async clientOf(request) {
+    async authenticate(request) {
       if (adminAuthorizationHeader && isSameSecret(request.headers['authorization'] ?? '', adminAuthorizationHeader))
         return () => true;
       // Once a client has disconnected, its address is unknown, and an ACL that denies this address would not apply.
       const { remoteHost = '' } = request;
-      if (remoteHost === '') throw clientRefused();
+      if (remoteHost === '') throw unauthorizedError();
       const requester = { principal: await authenticateRequest(request), host: remoteHost, listenerName, securityProtocol };
       const { authorizer } = getHost().services;
       return (topic, permission) => authorizer === undefined || isAllowed(authorizer, requester, topic, permission);

@@ -5,7 +5,7 @@
  */
 import type { LocalBroker } from '../../lab/own-broker.ts';
 import type { SchemaValidation } from '../../api/context.ts';
-import type { CheckedTopic, RegistrySchemas } from '../../registry/records/registry-schemas.ts';
+import type { TopicValidationConfig, RegistrySchemas } from '../../registry/records/registry-schemas.ts';
 import { ConfigResourceType } from '../../wire/config-resource.ts';
 import type { RecordCheck } from '../../wire/record-cursor.ts';
 import { getErrorMessage } from '../../basics/thrown.ts';
@@ -16,7 +16,7 @@ const DEFAULT_STRATEGY = 'TopicNameStrategy';
 /** Sets `services.schemas.validation` while there are such topics, so that other brokers do not check anything. */
 export function watchSchemaValidationConfigs(broker: LocalBroker): void {
   const { controller, image, schemas } = broker.services;
-  const topics = new Map<string, CheckedTopic>();
+  const topics = new Map<string, TopicValidationConfig>();
   const validation = new LazySchemaValidation(broker, topics);
   const configure = (name: string): void => {
     const configs = image.configsOf(ConfigResourceType.TOPIC, name);
@@ -39,25 +39,25 @@ export function watchSchemaValidationConfigs(broker: LocalBroker): void {
 
 class LazySchemaValidation implements SchemaValidation {
   readonly #broker: LocalBroker;
-  readonly #topics: ReadonlyMap<string, CheckedTopic>;
+  readonly #topics: ReadonlyMap<string, TopicValidationConfig>;
   #schemasPromise: Promise<RegistrySchemas> | undefined;
   #schemas: RegistrySchemas | undefined;
 
-  constructor(broker: LocalBroker, topics: ReadonlyMap<string, CheckedTopic>) {
+  constructor(broker: LocalBroker, topics: ReadonlyMap<string, TopicValidationConfig>) {
     this.#broker = broker;
     this.#topics = topics;
   }
 
   getRecordCheck(topic: string): RecordCheck | undefined {
     const validatedTopic = this.#topics.get(topic);
-    return validatedTopic && this.#schemas?.check(validatedTopic);
+    return validatedTopic && this.#schemas?.getRecordCheck(validatedTopic);
   }
 
   readSchemas(topics: readonly string[]): Promise<string | undefined> | undefined {
     if (this.#schemas?.isCurrent === true || !topics.some((topic) => this.#topics.has(topic))) return undefined;
     this.#schemasPromise ??= this.#open();
     return this.#schemasPromise
-      .then((schemas) => schemas.read())
+      .then((schemas) => schemas.catchUp())
       .then(
         () => undefined,
         (error: unknown) => `The schemas cannot be read: ${getErrorMessage(error)}`,

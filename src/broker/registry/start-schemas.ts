@@ -1,9 +1,9 @@
 /** Schemas from files, which are registered when a broker starts, and after each reset. */
 import type { NewSchema, SchemaRegistry } from '../../registry/client/schema-registry.ts';
-import type { Reference } from '../../registry/entities.ts';
-import { undefinedNames } from '../../registry/formats/avro/parse.ts';
+import type { SchemaReference } from '../../registry/entities.ts';
+import { findUndefinedNames } from '../../registry/formats/avro/parse.ts';
 import type { SchemaType } from '../../registry/formats/format.ts';
-import { schemaTypeOf } from '../../registry/schema-files.ts';
+import { schemaTypeFromPath } from '../../registry/schema-files.ts';
 import { decodeTextFileStrictly } from '../../basics/file-text.ts';
 import { SettingsError } from '../../config/settings-error.ts';
 import { getErrorMessage } from '../../basics/thrown.ts';
@@ -23,7 +23,7 @@ export function createSchemaRegistrar(
 ): SchemaRegistrar {
   const schemas = new Map(
     Object.entries(pathBySubject).map(([subject, file]): [string, FileSchema] => {
-      const schemaType = schemaTypeOf(file);
+      const schemaType = schemaTypeFromPath(file);
       const throwSchemaFileError = (reason: string): never => {
         throw new SettingsError(`The file ${file} (schema of ${subject}) ${reason}`);
       };
@@ -40,8 +40,8 @@ export function createSchemaRegistrar(
 
 /** A schema that uses the name of another subject in the list gets a reference to it. */
 async function registerAll(schemas: ReadonlyMap<string, FileSchema>, registry: SchemaRegistry): Promise<void> {
-  const referenceBySubject = new Map<string, Reference>();
-  const register = async (subject: string, referrerChain: readonly string[]): Promise<Reference> => {
+  const referenceBySubject = new Map<string, SchemaReference>();
+  const register = async (subject: string, referrerChain: readonly string[]): Promise<SchemaReference> => {
     const existingReference = referenceBySubject.get(subject);
     if (existingReference !== undefined) return existingReference;
     const { file, schemaType, schema } = schemas.get(subject) as FileSchema;
@@ -52,7 +52,7 @@ async function registerAll(schemas: ReadonlyMap<string, FileSchema>, registry: S
       return throwSchemaFileError(
         `it refers to itself through ${referrerChain.slice(referrerChain.indexOf(subject) + 1).join(' and ')}`,
       );
-    const references: Reference[] = [];
+    const references: SchemaReference[] = [];
     for (const otherSubject of schemas.keys())
       if (otherSubject !== subject && refersTo(otherSubject, schemaType, schema))
         references.push(await register(otherSubject, [...referrerChain, subject]));
@@ -74,5 +74,5 @@ function refersTo(name: string, schemaType: SchemaType, schema: string): boolean
   if (schemaType === 'PROTOBUF') return findMatches(/\bimport\s+(?:public\s+)?["']([^"']+)/g).includes(name);
   if (schemaType === 'JSON') return findMatches(/"\$ref"\s*:\s*"([^"#]+)/g).includes(name);
   // Within its namespace, a type needs only its short name.
-  return undefinedNames(schema).some((text) => text === name || text === name.slice(name.lastIndexOf('.') + 1));
+  return findUndefinedNames(schema).some((text) => text === name || text === name.slice(name.lastIndexOf('.') + 1));
 }

@@ -3,7 +3,13 @@ import { dirname, join, resolve } from 'node:path';
 import { formatCountWithNoun, pluralize } from '../../basics/plural.ts';
 import { getErrorMessage } from '../../basics/thrown.ts';
 import type { RecordCodec, WholeSchema } from '../../registry/records/codec.ts';
-import { type DataFormat, formatText, jsonOfText, parseFormat, textOfJson } from '../../registry/records/plain/data-format.ts';
+import {
+  type DataFormat,
+  stringifyDataFormat,
+  displayTextToJson,
+  parseDataFormat,
+  jsonToDisplayText,
+} from '../../registry/records/plain/data-format.ts';
 import type { RecordPart } from '../../registry/records/schema-id.ts';
 import { NodeFiles } from '../../world/node-files.ts';
 import { valueFlag } from '../flags.ts';
@@ -16,7 +22,7 @@ import { formatPartitionName } from '../../wire/topic-name.ts';
 
 function parseFormatFlag(text: string, flag: string): DataFormat {
   try {
-    return parseFormat(text);
+    return parseDataFormat(text);
   } catch (error) {
     throw new Error(`${flag}: ${getErrorMessage(error)}`, { cause: error });
   }
@@ -49,15 +55,15 @@ export async function loadFormats({ key, value }: ByRecordPart<DataFormat>): Pro
 }
 
 async function loadFormat(part: RecordPart, format: DataFormat): Promise<LoadedFormat> {
-  const { codecOfFormat } = await import('../../registry/records/plain/codecs.ts');
-  const flag = `--${part}-format ${formatText(format)}`;
+  const { loadFormatCodec } = await import('../../registry/records/plain/codecs.ts');
+  const flag = `--${part}-format ${stringifyDataFormat(format)}`;
   const { file, name } = format;
   try {
-    if (file === undefined) return { format, flag, codec: await codecOfFormat(format) };
+    if (file === undefined) return { format, flag, codec: await loadFormatCodec(format) };
     const schema = await readInputText(file);
     const references = name === 'protobuf' ? await loadProtoImports(file, schema) : [];
     const formatWithSchema = { ...format, schema, references };
-    return { format: formatWithSchema, flag, codec: await codecOfFormat(formatWithSchema) };
+    return { format: formatWithSchema, flag, codec: await loadFormatCodec(formatWithSchema) };
   } catch (error) {
     throw new Failure(`${flag}: ${getErrorMessage(error)}`, EXIT_CODE.misused);
   }
@@ -65,17 +71,17 @@ async function loadFormat(part: RecordPart, format: DataFormat): Promise<LoadedF
 
 /** Imports are relative to a root, which is the file's folder, a folder above it, or the current one. */
 async function loadProtoImports(file: string, schema: string): Promise<WholeSchema['references']> {
-  const { outlineOfProto } = await import('../../registry/records/plain/codecs.ts');
+  const { loadProtoOutline } = await import('../../registry/records/plain/codecs.ts');
   const roots = [...listAncestorDirectories(resolve(file)), '.'];
   const files = new NodeFiles();
   const references: WholeSchema['references'][number][] = [];
-  const importNames = new Set((await outlineOfProto(schema)).imports);
+  const importNames = new Set((await loadProtoOutline(schema)).imports);
   for (const name of importNames) {
     const path = roots.map((root) => join(root, name)).find((candidatePath) => files.stat(candidatePath) !== undefined);
     if (path === undefined) continue;
     const text = await readInputText(path);
     references.unshift({ name, schema: text });
-    const { imports } = await outlineOfProto(text).catch((error: unknown) => {
+    const { imports } = await loadProtoOutline(text).catch((error: unknown) => {
       throw new Error(`${name}: ${getErrorMessage(error)}`, { cause: error });
     });
     for (const importName of imports) importNames.add(importName);
@@ -104,7 +110,7 @@ export function createFormatEncoder({ format, codec, flag }: LoadedFormat): Reco
     );
   return {
     encodeJson,
-    encodeText: (text) => encodeJson(jsonOfText(format, text)),
+    encodeText: (text) => encodeJson(displayTextToJson(format, text)),
     validateBytes: (bytes) =>
       void withFormatError(
         () => codec.decode(bytes),
@@ -150,8 +156,8 @@ export class FormatDecoder {
       return {
         ...topicRecord,
         decoded: { ...topicRecord.decoded, [part]: json },
-        formats: { ...topicRecord.formats, [part]: formatText(format) },
-        displayText: { ...topicRecord.displayText, [part]: textOfJson(format, json) },
+        formats: { ...topicRecord.formats, [part]: stringifyDataFormat(format) },
+        displayText: { ...topicRecord.displayText, [part]: jsonToDisplayText(format, json) },
       };
     } catch (error) {
       const reason = getErrorMessage(error);
@@ -159,7 +165,7 @@ export class FormatDecoder {
         warn(
           `The record at offset ${topicRecord.record.offset} of ${formatPartitionName(topicRecord.topic, topicRecord.partition)} does not fit ${flag}: ${reason}`,
         );
-      const placeholder = `<not ${formatText(format)}: ${bytes.toString('hex')}>`;
+      const placeholder = `<not ${stringifyDataFormat(format)}: ${bytes.toString('hex')}>`;
       return {
         ...topicRecord,
         errors: { ...topicRecord.errors, [part]: reason },

@@ -1,5 +1,5 @@
 /** Reads the lines of `produce --json`, and warns once of each way in which the records differ from what the lines say. */
-import { schemaIn } from '../../registry/records/schema-id.ts';
+import { findRecordSchemaId } from '../../registry/records/schema-id.ts';
 import { RECORD_PARTS } from './data-formats.ts';
 import { warn } from './output.ts';
 import { type KeyValueEncoders, type JsonRecord, createLineWarningReporter, parseJsonRecord } from './record-json.ts';
@@ -51,7 +51,7 @@ export class JsonInput {
         const lacksDecodedValue = prefersDecoded && part === 'value' && part in record.expectedJsonByPart;
         if (expectedJson === undefined && !lacksDecodedValue) continue;
         const headers = record.headers.map(([key, value]) => ({ key: key.toString(), value }));
-        const schemaReference = schemaIn({ ...record, headers }, part);
+        const schemaReference = findRecordSchemaId({ ...record, headers }, part);
         if (schemaReference === undefined) continue;
         const reason = lacksDecodedValue
           ? 'because the line has no "decoded"'

@@ -6,7 +6,7 @@ import type { SchemaRegistry } from '../../registry/client/schema-registry.ts';
 import { RegistryRefusal, RejectedLogin } from '../../registry/client/registry-requests.ts';
 import { InvalidSchema } from '../../registry/formats/format.ts';
 import type { RecordCodec, WholeSchema } from '../../registry/records/codec.ts';
-import { type RecordPart, schemaIn, type SchemaOfBytes } from '../../registry/records/schema-id.ts';
+import { type RecordPart, findRecordSchemaId, type SchemaIdAndData } from '../../registry/records/schema-id.ts';
 import { ErrorCode } from '../../wire/generated/errors.ts';
 import { getErrorMessage } from '../../basics/thrown.ts';
 import { formatPartitionName, SCHEMAS_TOPIC } from '../../wire/topic-name.ts';
@@ -73,8 +73,8 @@ export class RecordSchemas {
 
   /** Decodes only these parts of the record. */
   async decode(topicRecord: TopicRecord, parts: readonly RecordPart[]): Promise<TopicRecord> {
-    const keySchemaReference = parts.includes('key') ? schemaIn(topicRecord.record, 'key') : undefined;
-    const valueSchemaReference = parts.includes('value') ? schemaIn(topicRecord.record, 'value') : undefined;
+    const keySchemaReference = parts.includes('key') ? findRecordSchemaId(topicRecord.record, 'key') : undefined;
+    const valueSchemaReference = parts.includes('value') ? findRecordSchemaId(topicRecord.record, 'value') : undefined;
     if (keySchemaReference === undefined && valueSchemaReference === undefined) return topicRecord;
     return {
       ...topicRecord,
@@ -99,8 +99,8 @@ export class RecordSchemas {
     const { signal } = new AbortController();
     const registeredSchema = await ignoreNotFound(async () => {
       if (registry === undefined) return undefined;
-      if (/^\d+$/.test(schema)) return registry.schema(Number(schema), signal, subject);
-      return registry.schema((await registry.version(schema, 'latest', signal)).id, signal, schema);
+      if (/^\d+$/.test(schema)) return registry.getSchemaById(Number(schema), signal, subject);
+      return registry.getSchemaById((await registry.getVersion(schema, 'latest', signal)).id, signal, schema);
     });
     if (registeredSchema === undefined) return undefined;
     const codec = await loadSchemaCodec(registeredSchema);
@@ -122,7 +122,11 @@ export class RecordSchemas {
   }
 
   /** Says why readers in this cluster would not get the `expectedJson` JSON from the data. Returns undefined if they get it. */
-  async explainDecodeMismatch({ id, data }: SchemaOfBytes, subject: string, expectedJson: unknown): Promise<string | undefined> {
+  async explainDecodeMismatch(
+    { id, data }: SchemaIdAndData,
+    subject: string,
+    expectedJson: unknown,
+  ): Promise<string | undefined> {
     try {
       const resolvedSchema = await this.findSchema(id, subject);
       if (resolvedSchema !== undefined)
@@ -141,7 +145,11 @@ export class RecordSchemas {
     return this.#explicitRegistry !== undefined || mayHaveSubjects(this.#client, topic);
   }
 
-  async #decodePart(part: RecordPart, schema: SchemaOfBytes | undefined, topicRecord: TopicRecord): Promise<string | undefined> {
+  async #decodePart(
+    part: RecordPart,
+    schema: SchemaIdAndData | undefined,
+    topicRecord: TopicRecord,
+  ): Promise<string | undefined> {
     if (schema === undefined) return undefined;
     const warnOnce = (warningKey: number | string, problem: string): undefined => {
       if (this.#reportedSchemaIds.has(warningKey)) return undefined;
@@ -188,7 +196,7 @@ export class RecordSchemas {
     const registry = await this.getRegistry();
     const { signal } = new AbortController();
     const schema = await ignoreNotFound(async () =>
-      typeof id === 'number' ? registry?.schema(id, signal, subject) : registry?.schemaWithGuid(id, signal),
+      typeof id === 'number' ? registry?.getSchemaById(id, signal, subject) : registry?.getSchemaByGuid(id, signal),
     );
     return schema && { schema, codec: await loadSchemaCodec(schema) };
   }
@@ -209,7 +217,7 @@ export class RecordSchemas {
     try {
       const registry = await this.#findClusterRegistry(this.#client);
       // Reads the topic, so that its errors appear here.
-      await registry?.level(undefined, new AbortController().signal);
+      await registry?.getLevel(undefined, new AbortController().signal);
       return registry;
     } catch (error) {
       this.unknownSchemaReason = `the schemas of the cluster cannot be read (${getErrorMessage(error)})`;
@@ -222,6 +230,6 @@ export class RecordSchemas {
 
 /** Most commands read and write no records with schemas, and start faster without this code. */
 async function loadSchemaCodec(schema: WholeSchema): Promise<RecordCodec> {
-  const { codecOf } = await import('../../registry/records/codecs.ts');
-  return codecOf(schema);
+  const { loadSchemaCodec } = await import('../../registry/records/codecs.ts');
+  return loadSchemaCodec(schema);
 }

@@ -102,8 +102,12 @@ async function openEmbeddedRegistry(client: KafkaClient) {
   const { openRegistry } = await import('../../registry/open-registry.ts');
   const log = (message: string, { error }: { readonly error: unknown }): void =>
     void process.stderr.write(`blumfeld: ${escapeMultilineText(`${message}: ${getErrorMessage(error)}`)}\n`);
-  const { handleOwn, isOfOther: isWrittenByOtherVendor } = openRegistry({ kafka: client, isGuest: true, log });
-  const httpCall = createInProcessHttpCaller(handleOwn);
+  const { handleInternal, hasForeignWriter: isWrittenByOtherVendor } = openRegistry({
+    kafka: client,
+    yieldsToForeignWriter: true,
+    log,
+  });
+  const httpCall = createInProcessHttpCaller(handleInternal);
   return { registry: new SchemaRegistry(formatKafkaUrl(client), httpCall), call: httpCall, isOfOther: isWrittenByOtherVendor };
 }
 

@@ -1,9 +1,9 @@
 /** Reads a new schema from a file, with the flags `--type` and `--reference`. */
 import { decodeTextFileStrictly } from '../../basics/file-text.ts';
 import type { NewSchema } from '../../registry/client/schema-registry.ts';
-import type { Reference } from '../../registry/entities.ts';
+import type { SchemaReference } from '../../registry/entities.ts';
 import type { SchemaType } from '../../registry/formats/format.ts';
-import { schemaTypeOf } from '../../registry/schema-files.ts';
+import { schemaTypeFromPath } from '../../registry/schema-files.ts';
 import { getErrorMessage } from '../../basics/thrown.ts';
 import { NodeFiles } from '../../world/node-files.ts';
 import { repeatableFlag, valueFlag, type FlagValues } from '../flags.ts';
@@ -26,7 +26,7 @@ export async function readSchemaFile(
   { registry, signal }: RegistrySession,
 ): Promise<NewSchema> {
   const requestedType = values.type?.toUpperCase();
-  const schemaType = requestedType ?? schemaTypeOf(file) ?? (file === '-' ? 'AVRO' : undefined);
+  const schemaType = requestedType ?? schemaTypeFromPath(file) ?? (file === '-' ? 'AVRO' : undefined);
   if (schemaType === undefined || !['AVRO', 'PROTOBUF', 'JSON'].includes(schemaType))
     throw new Failure(
       requestedType === undefined
@@ -35,11 +35,11 @@ export async function readSchemaFile(
       EXIT_CODE.misused,
     );
   const references = await Promise.all(
-    values.reference.map(async (text): Promise<Reference> => {
+    values.reference.map(async (text): Promise<SchemaReference> => {
       const [, name, subject, version] = /^([^=]+)=(.+?)(?::(\d+))?$/.exec(text) ?? [];
       if (name === undefined || subject === undefined)
         throw new Failure(`--reference ${text} is not valid; write NAME=SUBJECT or NAME=SUBJECT:VERSION`, EXIT_CODE.misused);
-      const fetchLatestVersion = async (): Promise<number> => (await registry.version(subject, 'latest', signal)).version;
+      const fetchLatestVersion = async (): Promise<number> => (await registry.getVersion(subject, 'latest', signal)).version;
       return { name, subject, version: version === undefined ? await fetchLatestVersion() : Number(version) };
     }),
   );

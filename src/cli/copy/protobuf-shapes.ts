@@ -1,9 +1,9 @@
 /** The shapes of Protobuf messages in Protobuf's JSON format. */
 import { DESCRIPTOR_FILES } from '../../registry/formats/protobuf/descriptor-files.ts';
-import { type Field, mapTypes, optionText } from '../../registry/formats/protobuf/file.ts';
-import { KNOWN_FILES } from '../../registry/formats/protobuf/known-files.ts';
-import { parseFile } from '../../registry/formats/protobuf/parser.ts';
-import { Scope } from '../../registry/formats/protobuf/scope.ts';
+import { type ProtoField, parseMapType, findOptionText } from '../../registry/formats/protobuf/file.ts';
+import { WELL_KNOWN_FILES } from '../../registry/formats/protobuf/known-files.ts';
+import { parseProtoFile } from '../../registry/formats/protobuf/parser.ts';
+import { TypeScope } from '../../registry/formats/protobuf/scope.ts';
 import type { WholeSchema } from '../../registry/records/codec.ts';
 import { ANY_SHAPE, type ValueShape } from './fields.ts';
 
@@ -33,11 +33,11 @@ const SPECIAL_SHAPE_BY_TYPE = new Map<string, ValueShape>([
 
 export function createProtobufShapeResolver({ schema, references }: WholeSchema): (message: string) => ValueShape {
   const protoSources = [
-    ...Object.values({ ...DESCRIPTOR_FILES, ...KNOWN_FILES }),
+    ...Object.values({ ...DESCRIPTOR_FILES, ...WELL_KNOWN_FILES }),
     ...references.map((reference) => reference.schema),
     schema,
   ];
-  const types = new Scope(protoSources.map((text) => parseFile(text)));
+  const types = new TypeScope(protoSources.map((text) => parseProtoFile(text)));
 
   const anyMessageShape: ValueShape = {
     describeMember(name, object) {
@@ -51,7 +51,7 @@ export function createProtobufShapeResolver({ schema, references }: WholeSchema)
   };
 
   function resolveTypeShape(name: string, scopeName: string): ValueShape {
-    const type = types.type(name, scopeName);
+    const type = types.resolveType(name, scopeName);
     const specialShape = SPECIAL_SHAPE_BY_TYPE.get(type?.name ?? name);
     if (type === undefined || specialShape !== undefined) return specialShape ?? ANY_SHAPE;
     if (type.name === 'google.protobuf.Any') return anyMessageShape;
@@ -69,8 +69,8 @@ export function createProtobufShapeResolver({ schema, references }: WholeSchema)
     };
   }
 
-  function resolveFieldShape({ type, label }: Field, scopeName: string): ValueShape {
-    const map = mapTypes(type);
+  function resolveFieldShape({ type, label }: ProtoField, scopeName: string): ValueShape {
+    const map = parseMapType(type);
     const shape = resolveTypeShape(map?.value ?? type, scopeName);
     if (map !== undefined) return { describeMember: () => [map.key === 'bool' ? 'field' : 'key', shape] };
     return label === 'repeated' ? { getItemShape: () => shape } : shape;
@@ -79,8 +79,8 @@ export function createProtobufShapeResolver({ schema, references }: WholeSchema)
   return (message) => resolveTypeShape(message, '');
 }
 
-const matchesJsonName = ({ name, options }: Field, member: string): boolean =>
+const matchesJsonName = ({ name, options }: ProtoField, member: string): boolean =>
   member === name ||
   member ===
-    (optionText(options, 'json_name') ??
+    (findOptionText(options, 'json_name') ??
       name.replaceAll(/_+(.?)/g, (_match, nextCharacter: string) => nextCharacter.toUpperCase()));

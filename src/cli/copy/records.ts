@@ -1,5 +1,5 @@
 /** Converts records of the source to records for the target: masks fields, and replaces the ids of schemas. */
-import { type RecordPart, schemaHeaderName, schemaIn, type SchemaOfBytes } from '../../registry/records/schema-id.ts';
+import { type RecordPart, schemaHeaderName, findRecordSchemaId, type SchemaIdAndData } from '../../registry/records/schema-id.ts';
 import { getErrorMessage } from '../../basics/thrown.ts';
 import type { KafkaRecord } from '../../wire/record.ts';
 import type { ByRecordPart, LoadedFormat } from '../client/data-formats.ts';
@@ -60,7 +60,7 @@ export class RecordCopier {
     if (bytes === null) return null;
     const format = formats?.[part];
     if (format !== undefined) return fields.length > 0 ? maskWithFormat(format, part, bytes, masker) : bytes;
-    const schemaReference = schemaIn(record, part);
+    const schemaReference = findRecordSchemaId(record, part);
     if (schemaReference === undefined) return masker.maskSchemalessPart(part, bytes);
     const resolvedSchema = await schemas.findSchema(schemaReference.id, `${topic}-${part}`);
     if (resolvedSchema === undefined)
@@ -93,11 +93,11 @@ export class RecordCopier {
   async #maskWithSchema(
     part: RecordPart,
     json: string,
-    { id, data }: SchemaOfBytes,
+    { id, data }: SchemaIdAndData,
     { schema, codec }: ResolvedSchema,
     masker: RecordMasker,
   ): Promise<Uint8Array> {
-    const message = codec.messages?.nameIn(data);
+    const message = codec.messages?.readName(data);
     const maskedJson = masker.maskJsonPart(part, json, await getSchemaShape(schema, message));
     if (!masker.hasMasksForPart(part)) return data;
     try {
@@ -127,7 +127,7 @@ function maskWithFormat({ codec, flag, shape }: MaskableFormat, part: RecordPart
 export function replaceSchemaIdAndData(
   record: Pick<KafkaRecord, RecordPart | 'headers'>,
   part: RecordPart,
-  schemaReference: SchemaOfBytes,
+  schemaReference: SchemaIdAndData,
   id: number | string | undefined,
   data: Uint8Array,
 ): { readonly header: Buffer; readonly bytes: Buffer } {

@@ -1,6 +1,6 @@
 /** Registers the schemas of copied records in the registry of the target. */
 import type { SchemaRegistry, SubjectVersion } from '../../registry/client/schema-registry.ts';
-import { partsOf, relativeTo } from '../../registry/subject.ts';
+import { parseSubject, resolveRelativeSubject } from '../../registry/subject.ts';
 import { ignoreNotFound } from '../client/registry.ts';
 
 interface RegisteredVersion {
@@ -54,23 +54,24 @@ export class SchemaCopier implements TargetSchemas {
     for (const [versionKey, version] of this.#softDeletedVersions)
       if (!this.#retainedVersionKeys.has(versionKey)) await this.#targetRegistry.delete(version, false, signal);
     for (const subject of this.#createdSubjects)
-      await this.#targetRegistry.setLevel(subject, (await this.#sourceRegistry.level(subject, signal)).level, signal);
+      await this.#targetRegistry.setLevel(subject, (await this.#sourceRegistry.getLevel(subject, signal)).level, signal);
   }
 
   async #copy(id: number | string, preferredSubject: string): Promise<number | string | undefined> {
     const fetchSubjectVersions = () =>
       typeof id === 'number'
-        ? this.#sourceRegistry.versionsOfRecord(id, preferredSubject, signal)
-        : this.#sourceRegistry.versionsWithGuid(id, signal);
+        ? this.#sourceRegistry.listVersionsOfRecord(id, preferredSubject, signal)
+        : this.#sourceRegistry.listVersionsByGuid(id, signal);
     const subjectVersions = (await ignoreNotFound(fetchSubjectVersions)) ?? [];
-    const chosenVersion = subjectVersions.find(({ subject }) => partsOf(subject).name === preferredSubject) ?? subjectVersions[0];
+    const chosenVersion =
+      subjectVersions.find(({ subject }) => parseSubject(subject).name === preferredSubject) ?? subjectVersions[0];
     if (chosenVersion === undefined) return undefined;
     const latestVersion = (await this.#getLiveVersions(chosenVersion.subject)).at(-1);
     if (latestVersion !== undefined) await this.#ensureRegistered(chosenVersion.subject, latestVersion);
     const copy = await this.#ensureRegistered(chosenVersion.subject, chosenVersion.version);
     return typeof id === 'number'
       ? copy.id
-      : this.#targetRegistry.guidOf({ subject: chosenVersion.subject, version: copy.version }, signal);
+      : this.#targetRegistry.getGuid({ subject: chosenVersion.subject, version: copy.version }, signal);
   }
 
   #ensureRegistered(subject: string, version: number): Promise<RegisteredVersion> {
@@ -84,10 +85,10 @@ export class SchemaCopier implements TargetSchemas {
   async #register(subject: string, version: number): Promise<RegisteredVersion> {
     const previousVersion = (await this.#getLiveVersions(subject)).findLast((candidate) => candidate < version);
     if (previousVersion !== undefined) await this.#ensureRegistered(subject, previousVersion);
-    const content = await this.#sourceRegistry.content({ subject, version }, signal);
+    const content = await this.#sourceRegistry.getContent({ subject, version }, signal);
     const references = [];
     for (const reference of content.references) {
-      const referencedSubject = relativeTo(subject, reference.subject);
+      const referencedSubject = resolveRelativeSubject(subject, reference.subject);
       const referencedCopy = await this.#ensureRegistered(referencedSubject, reference.version);
       this.#retainedVersionKeys.add(toVersionKey(referencedSubject, referencedCopy.version));
       references.push({ ...reference, version: referencedCopy.version });
@@ -107,8 +108,8 @@ export class SchemaCopier implements TargetSchemas {
 
   /** The level of a new subject is NONE at first, because its versions may have been registered at different levels. */
   async #prepareSubject(subject: string): Promise<readonly number[]> {
-    const versions = await this.#sourceRegistry.versions(subject, signal);
-    const targetVersions = await ignoreNotFound(() => this.#targetRegistry.versions(subject, signal));
+    const versions = await this.#sourceRegistry.listVersions(subject, signal);
+    const targetVersions = await ignoreNotFound(() => this.#targetRegistry.listVersions(subject, signal));
     for (const { version } of targetVersions ?? []) this.#retainedVersionKeys.add(toVersionKey(subject, version));
     if (targetVersions === undefined) {
       await this.#targetRegistry.setLevel(subject, 'NONE', signal);

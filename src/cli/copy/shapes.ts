@@ -1,5 +1,5 @@
 /** What a schema says about a value that is masked: which names in it are data, and which masks its type allows. */
-import { type AvroType, branchKey } from '../../registry/formats/avro/types.ts';
+import { type AvroType, toBranchKey } from '../../registry/formats/avro/types.ts';
 import {
   isArray,
   isObject,
@@ -53,9 +53,9 @@ export async function getFormatShape(format: DataFormat): Promise<ValueShape> {
   if (name === 'msgpack') return MSGPACK_SHAPE;
   if (schema === undefined) return name === 'float' || name === 'double' ? FLOAT_SHAPE : ANY_SHAPE;
   if (name === 'avro') return getSchemaShape({ schemaType: 'AVRO', schema, references });
-  const { outlineOfProto } = await import('../../registry/records/plain/codecs.ts');
+  const { loadProtoOutline } = await import('../../registry/records/plain/codecs.ts');
   // The name may lack the package. Nested messages with the same name have longer ones.
-  const names = (await outlineOfProto(schema)).messages.filter(
+  const names = (await loadProtoOutline(schema)).messages.filter(
     (messageName) => message === '' || `.${messageName}`.endsWith(`.${message}`),
   );
   return getSchemaShape({ schemaType: 'PROTOBUF', schema, references }, names.toSorted((a, b) => a.length - b.length)[0]);
@@ -71,15 +71,17 @@ async function createShapeResolver(schemaWithReferences: WholeSchema): Promise<(
     const shape = buildJsonSchemaShape([{ json: root, root }], documents);
     return () => shape;
   }
-  const { parseSchema } = await import('../../registry/formats/avro/parse.ts');
-  const shape = buildAvroShape(parseSchema(schema, references, false).type);
+  const { parseAvroSchema } = await import('../../registry/formats/avro/parse.ts');
+  const shape = buildAvroShape(parseAvroSchema(schema, references, false).type);
   return () => shape;
 }
 
 function buildAvroShape(type: AvroType | undefined): ValueShape {
   switch (type?.kind) {
     case 'union':
-      return { describeMember: (name) => ['branch', buildAvroShape(type.branches.find((branch) => branchKey(branch) === name))] };
+      return {
+        describeMember: (name) => ['branch', buildAvroShape(type.branches.find((branch) => toBranchKey(branch) === name))],
+      };
     case 'record':
       return { describeMember: (name) => ['field', buildAvroShape(type.fields.find((field) => field.name === name)?.type)] };
     case 'map':

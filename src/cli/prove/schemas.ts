@@ -6,8 +6,8 @@ import type { InputRecord, InputSchemas } from '../../prove/setup.ts';
 import type { SchemaRegistry, SubjectVersion } from '../../registry/client/schema-registry.ts';
 import { type Json, parseJson, printJson } from '../../registry/formats/json-text.ts';
 import type { RecordCodec } from '../../registry/records/codec.ts';
-import { codecOf } from '../../registry/records/codecs.ts';
-import { type RecordPart, schemaHeaderName, schemaIn, type SchemaOfBytes } from '../../registry/records/schema-id.ts';
+import { loadSchemaCodec } from '../../registry/records/codecs.ts';
+import { type RecordPart, schemaHeaderName, findRecordSchemaId, type SchemaIdAndData } from '../../registry/records/schema-id.ts';
 import { RECORD_PARTS } from '../client/data-formats.ts';
 import { ignoreNotFound } from '../client/registry.ts';
 import { tryDecode, replaceSchemaIdAndData } from '../copy/records.ts';
@@ -139,7 +139,7 @@ export class SchemaMapping implements InputSchemas {
   }
 
   async #findMapping(
-    schemaReference: SchemaOfBytes,
+    schemaReference: SchemaIdAndData,
     subject: string,
     { json, isJsonOnly }: { readonly json: string | undefined; readonly isJsonOnly: boolean },
     target: TargetRegistry,
@@ -148,10 +148,10 @@ export class SchemaMapping implements InputSchemas {
     const copiedId = isJsonOnly ? undefined : await schemaCopier?.resolveTargetId(schemaReference.id, subject);
     if (copiedId !== undefined) return { id: copiedId, data: schemaReference.data };
     const resolveId = async (version: SchemaVersion) =>
-      typeof schemaReference.id === 'number' ? version.id : registry.guidOf(version, signal);
+      typeof schemaReference.id === 'number' ? version.id : registry.getGuid(version, signal);
     const subjectVersions = await getCachedVersions(target, subject);
     // Subjects may be named after their records. Only the JSON shows whether a schema of such a subject fits.
-    const subjects = subjectVersions.length > 0 || json === undefined ? [] : await registry.subjects(false, signal);
+    const subjects = subjectVersions.length > 0 || json === undefined ? [] : await registry.listSubjects(false, signal);
     const otherSubjectVersions = await Promise.all(subjects.map((subjectInfo) => getCachedVersions(target, subjectInfo.subject)));
     const matchingVersions = [...subjectVersions, ...otherSubjectVersions.flat()].filter((version) => {
       const decodedJson = isJsonOnly ? undefined : tryDecode(version, schemaReference.data);
@@ -172,8 +172,8 @@ export class SchemaMapping implements InputSchemas {
   }
 }
 
-const findInputSchemaReference = (record: InputRecord, part: RecordPart): SchemaOfBytes | undefined =>
-  record.plainParts?.includes(part) ? undefined : schemaIn({ ...record, headers: record.headers ?? [] }, part);
+const findInputSchemaReference = (record: InputRecord, part: RecordPart): SchemaIdAndData | undefined =>
+  record.plainParts?.includes(part) ? undefined : findRecordSchemaId({ ...record, headers: record.headers ?? [] }, part);
 
 /** The line has JSON in place of the bytes, such as `"value":{"order":1}`. */
 function isWrittenAsJson(record: InputRecord, part: RecordPart): boolean {
@@ -185,11 +185,11 @@ const getCachedVersions = ({ registry, versionsBySubject }: TargetRegistry, subj
   getOrAdd(versionsBySubject, subject, () => fetchVersions(registry, subject));
 
 async function fetchVersions(registry: SchemaRegistry, subject: string): Promise<readonly SchemaVersion[]> {
-  const versionInfos = (await ignoreNotFound(() => registry.versions(subject, signal))) ?? [];
+  const versionInfos = (await ignoreNotFound(() => registry.listVersions(subject, signal))) ?? [];
   return Promise.all(
     versionInfos.toReversed().map(async ({ version }) => {
-      const { id } = await registry.version(subject, version, signal);
-      return { subject, version, id, codec: await codecOf(await registry.schema(id, signal, subject)) };
+      const { id } = await registry.getVersion(subject, version, signal);
+      return { subject, version, id, codec: await loadSchemaCodec(await registry.getSchemaById(id, signal, subject)) };
     }),
   );
 }

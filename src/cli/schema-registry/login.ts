@@ -5,8 +5,8 @@
 import { createHash, timingSafeEqual } from 'node:crypto';
 import { decodeTextFile } from '../../basics/file-text.ts';
 import { SettingsError } from '../../config/settings-error.ts';
-import { clientRefused } from '../../registry/permissions.ts';
-import type { Access } from '../../registry/registry-http.ts';
+import { unauthorizedError } from '../../registry/permissions.ts';
+import type { RegistryAuthenticator } from '../../registry/registry-http.ts';
 import { jaasSectionsOf } from '../../security/jaas.ts';
 import { getErrorMessage } from '../../basics/thrown.ts';
 import type { Files } from '../../world/files.ts';
@@ -24,7 +24,7 @@ interface User {
 }
 
 /** Returns undefined if clients do not have to log in. Throws SettingsError. */
-export function createBasicAuthAccess(settings: RegistrySettings, files: Files): Access | undefined {
+export function createBasicAuthAccess(settings: RegistrySettings, files: Files): RegistryAuthenticator | undefined {
   const method = settings.get('authentication.method')?.toUpperCase() ?? 'NONE';
   if (method === 'NONE') return undefined;
   if (method !== 'BASIC') throw new SettingsError(`SCHEMA_REGISTRY_AUTHENTICATION_METHOD ${method} is not supported; use BASIC`);
@@ -32,14 +32,14 @@ export function createBasicAuthAccess(settings: RegistrySettings, files: Files):
   const users = loadUsers(settings, files);
   const isAllowed = (user: User): boolean => roles.some((role) => role === '*' || role === '**' || user.roles.includes(role));
   return {
-    clientOf: ({ headers }) => {
+    authenticate: ({ headers }) => {
       const encodedCredentials = /^Basic\s+(\S+)$/i.exec(headers['authorization'] ?? '')?.[1] ?? '';
       const [, name = '', password = ''] = /^([^:]*):([\s\S]*)$/.exec(Buffer.from(encodedCredentials, 'base64').toString()) ?? [];
       const user = users.get(name);
       const isPasswordCorrect = matchesPassword(password, user?.password ?? '');
       return user !== undefined && isPasswordCorrect && isAllowed(user)
         ? Promise.resolve(() => true)
-        : Promise.reject(clientRefused());
+        : Promise.reject(unauthorizedError());
     },
   };
 }

@@ -1,7 +1,7 @@
 /** Settings of `blumfeld schema-registry`, with the names of Confluent's registry and of its image `cp-schema-registry`. */
 import type { Environment } from '../../basics/environment.ts';
 import { createListenerConfigReader } from '../../config/listener-configs.ts';
-import { type Level, LEVELS } from '../../registry/entities.ts';
+import { type CompatibilityLevel, COMPATIBILITY_LEVELS } from '../../registry/entities.ts';
 import type { TlsServerTerms } from '../../world/network.ts';
 import type { Files } from '../../world/files.ts';
 import { DEFAULT_REGISTRY_PORT } from '../start/control-options.ts';
@@ -69,13 +69,13 @@ export function parseRegistryListener(settings: RegistrySettings): RegistryListe
 }
 
 /** The compatibility level of subjects without a config. */
-export function parseCompatibilityLevel(settings: RegistrySettings): Level | undefined {
+export function parseCompatibilityLevel(settings: RegistrySettings): CompatibilityLevel | undefined {
   const name = COMPATIBILITY_SETTING_NAMES.find((candidate) => settings.has(candidate));
   if (name === undefined) return undefined;
   const levelText = settings.get(name);
-  const level = LEVELS.find((candidate) => candidate === levelText?.toUpperCase());
+  const level = COMPATIBILITY_LEVELS.find((candidate) => candidate === levelText?.toUpperCase());
   if (level === undefined)
-    throw new Error(`${toVariableName(name)} ${levelText} is not valid; use ${LEVELS.join(', ').toLowerCase()}`);
+    throw new Error(`${toVariableName(name)} ${levelText} is not valid; use ${COMPATIBILITY_LEVELS.join(', ').toLowerCase()}`);
   return level;
 }
 

@@ -1,6 +1,6 @@
 /** `blumfeld schema diff`: compares versions of a subject, or a version and a file. */
 import type { NewSchema } from '../../registry/client/schema-registry.ts';
-import { comparedLines, type Line, readable } from '../../registry/schema-text.ts';
+import { diffLines, type DiffLine, prettyPrintSchema } from '../../registry/schema-text.ts';
 import { Failure } from '../client/failure.ts';
 import type { RegistrySession } from '../client/registry.ts';
 import { type SchemaFileFlagValues, readSchemaFile } from '../client/schema-file.ts';
@@ -22,14 +22,17 @@ export async function printSchemaDiff(
   const { registry, signal, output, isJson } = session;
   const loadSide = async (text: string): Promise<DiffSide> => {
     if (!/^(?:\d+|latest)$/.test(text)) return { name: text, schema: await readSchemaFile(text, values, session) };
-    const schema = await registry.version(subject, text === 'latest' ? text : Number(text), signal);
+    const schema = await registry.getVersion(subject, text === 'latest' ? text : Number(text), signal);
     return { name: `version ${schema.version}`, schema };
   };
   const [oldSide, newSide] = await Promise.all((await resolveDiffSides(session, subject, versionsOrFiles)).map(loadSide));
   if (oldSide === undefined || newSide === undefined)
     throw new Failure(`${subject} has only one version; name a file to compare it with`);
   const { schemaType, schema } = newSide.schema;
-  const lines = comparedLines(readable(oldSide.schema.schemaType, oldSide.schema.schema, schema), readable(schemaType, schema));
+  const lines = diffLines(
+    prettyPrintSchema(oldSide.schema.schemaType, oldSide.schema.schema, schema),
+    prettyPrintSchema(schemaType, schema),
+  );
   const changes = lines.filter(({ change }) => change !== undefined);
   if (isJson) await output.writeJson({ subject, from: oldSide.name, to: newSide.name, changes });
   else if (changes.length === 0) await output.writeLine(`${oldSide.name} and ${newSide.name} of ${subject} have no differences`);
@@ -45,13 +48,13 @@ async function resolveDiffSides(
   // A file is newer than all versions.
   if (versionsOrFiles.length === 1)
     return /^\d+$/.test(versionsOrFiles[0] ?? '') ? [...versionsOrFiles, 'latest'] : ['latest', ...versionsOrFiles];
-  const versions = (await registry.versions(subject, signal)).filter(({ isDeleted }) => !isDeleted);
+  const versions = (await registry.listVersions(subject, signal)).filter(({ isDeleted }) => !isDeleted);
   return versions.slice(-2).map(({ version }) => String(version));
 }
 
 const MARKER_BY_CHANGE = { added: '+', removed: '-' };
 
-function formatDiffWithContext(lines: readonly Line[]): string {
+function formatDiffWithContext(lines: readonly DiffLine[]): string {
   const changedIndexes = lines.flatMap(({ change }, index) => (change === undefined ? [] : [index]));
   const visibleIndexes = new Set(
     changedIndexes.flatMap((index) =>

@@ -1,8 +1,8 @@
 /** `blumfeld schema`: shows, checks and changes the schemas of any registry. */
 import { RegistryRefusal } from '../../registry/client/registry-requests.ts';
 import type { NewSchema, RegisteredSchema } from '../../registry/client/schema-registry.ts';
-import { problemsIn } from '../../registry/schema-problems.ts';
-import { readable } from '../../registry/schema-text.ts';
+import { parseSchemaProblems } from '../../registry/schema-problems.ts';
+import { prettyPrintSchema } from '../../registry/schema-text.ts';
 import { defineClientCommand } from '../client/command.ts';
 import { EXIT_CODE, Failure } from '../client/failure.ts';
 import {
@@ -69,9 +69,9 @@ export const SCHEMA_COMMAND = defineClientCommand({
 async function listSubjects(session: RegistrySession, [subject]: readonly string[], values: SchemaFlagValues): Promise<void> {
   const { registry, signal, output, isJson } = session;
   if (subject !== undefined) return listVersions(session, subject, values.deleted);
-  const subjects = await registry.subjects(values.deleted, signal);
+  const subjects = await registry.listSubjects(values.deleted, signal);
   const rows = await mapInBatches(subjects, async ({ subject: name, isDeleted }) => {
-    const latestSchema = isDeleted ? undefined : await registry.version(name, 'latest', signal);
+    const latestSchema = isDeleted ? undefined : await registry.getVersion(name, 'latest', signal);
     return {
       subject: name,
       version: latestSchema?.version ?? null,
@@ -92,9 +92,9 @@ async function listVersions(
   subject: string,
   includesDeleted: boolean,
 ): Promise<void> {
-  const versions = (await registry.versions(subject, signal)).filter(({ isDeleted }) => includesDeleted || !isDeleted);
+  const versions = (await registry.listVersions(subject, signal)).filter(({ isDeleted }) => includesDeleted || !isDeleted);
   const rows = await mapInBatches(versions, async ({ version, isDeleted }) => ({
-    ...toSchemaRow(await registry.version(subject, version, signal)),
+    ...toSchemaRow(await registry.getVersion(subject, version, signal)),
     isDeleted,
   }));
   if (isJson) for (const { schema: _, ...row } of rows) await output.writeJson(row);
@@ -130,11 +130,11 @@ async function showSchema(
 ): Promise<void> {
   const isId = /^\d+$/.test(subject) && version === undefined;
   const schema = isId
-    ? await registry.schema(Number(subject), signal)
-    : await registry.version(subject, parseVersion(version), signal);
-  if (!isJson) await output.write(`${readable(schema.schemaType, schema.schema)}\n`);
+    ? await registry.getSchemaById(Number(subject), signal)
+    : await registry.getVersion(subject, parseVersion(version), signal);
+  if (!isJson) await output.write(`${prettyPrintSchema(schema.schemaType, schema.schema)}\n`);
   else if ('subject' in schema) await output.writeJson(toSchemaRow(schema));
-  else await output.writeJson({ ...schema, usedBy: await registry.versionsWithId(schema.id, signal) });
+  else await output.writeJson({ ...schema, usedBy: await registry.listVersionsById(schema.id, signal) });
 }
 
 function parseVersion(text = 'latest'): number | 'latest' {
@@ -168,7 +168,7 @@ async function checkSchema(
 ): Promise<void> {
   const { registry, signal, output, isJson } = session;
   const level = await requireCompatible(session, subject, file, await readSchemaFile(file, values, session));
-  const exists = (await ignoreNotFound(() => registry.versions(subject, signal))) !== undefined;
+  const exists = (await ignoreNotFound(() => registry.listVersions(subject, signal))) !== undefined;
   if (isJson) await output.writeJson({ subject, isCompatible: true, level, version: null, problems: [] });
   else if (exists) await output.writeLine(`${file} is compatible with ${subject} (${level})`);
   else await output.writeLine(`There is no subject ${subject} yet, so ${file} is compatible`);
@@ -183,11 +183,11 @@ async function requireCompatible(
 ): Promise<string | null> {
   const { registry, signal, output, isJson } = session;
   const [messages, { level }] = await Promise.all([
-    registry.incompatibilities(subject, schema, signal),
-    registry.level(subject, signal),
+    registry.findIncompatibilities(subject, schema, signal),
+    registry.getLevel(subject, signal),
   ]);
   if (messages.length === 0) return level;
-  const { version, problems } = problemsIn(messages, schema.schema);
+  const { version, problems } = parseSchemaProblems(messages, schema.schema);
   const texts = problems.map(({ text }) => text);
   const details = { version: version === undefined ? null : Number(version), problems: texts };
   if (isJson) await output.writeJson({ subject, isCompatible: false, level, ...details });
@@ -204,7 +204,7 @@ async function deleteSchema(
   const isPermanent = values.permanent;
   const requestedVersion = text === undefined ? undefined : parseVersion(text);
   const version =
-    requestedVersion === 'latest' ? (await registry.version(subject, requestedVersion, signal)).version : requestedVersion;
+    requestedVersion === 'latest' ? (await registry.getVersion(subject, requestedVersion, signal)).version : requestedVersion;
   await registry.delete({ subject, version }, isPermanent, signal);
   const deletedLabel = version === undefined ? `subject ${subject}` : `version ${version} of ${subject}`;
   if (isJson) await output.writeJson({ subject, version: version ?? null, deleted: true, permanent: isPermanent });

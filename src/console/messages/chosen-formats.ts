@@ -5,7 +5,7 @@
 import { signal } from '@preact/signals';
 import { useLayoutEffect, useMemo } from 'preact/hooks';
 import { getErrorMessage } from '../../basics/thrown.ts';
-import { type DataFormat, formatText, parseFormat } from '../../registry/records/plain/data-format.ts';
+import { type DataFormat, stringifyDataFormat, parseDataFormat } from '../../registry/records/plain/data-format.ts';
 import type { RecordPart } from '../../registry/records/schema-id.ts';
 import { updateQueryParams, currentLocation } from '../here.ts';
 import { basePath } from '../served-as.ts';
@@ -32,7 +32,7 @@ export function useChosenFormat(topic: string, part: RecordPart): ChosenFormat {
   const formatFromUrl = currentLocation.value.query[parameter];
   const formatFromStorage = useMemo(() => {
     const format = loadStoredFormats(topic).get(part);
-    return format?.wrappers === undefined ? undefined : formatText(format);
+    return format?.wrappers === undefined ? undefined : stringifyDataFormat(format);
   }, [topic, selectionVersion.value]);
   const text = formatFromUrl ?? formatFromStorage;
   useLayoutEffect(() => {
@@ -44,7 +44,7 @@ export function useChosenFormat(topic: string, part: RecordPart): ChosenFormat {
 function resolveChosenFormat(topic: string, text: string | undefined): ChosenFormat {
   if (text === undefined) return {};
   try {
-    const format = parseFormat(text);
+    const format = parseDataFormat(text);
     if (format.file === undefined) return { format };
     const { schema, references } = loadStoredFormats(topic).get(format.file) ?? {};
     return schema === undefined ? { formatMissingSchema: format } : { format: { ...format, schema, references } };
@@ -66,5 +66,5 @@ export function chooseFormat(topic: string, part: RecordPart, format: DataFormat
       throw new Error(`This browser has no room for ${format.file}. Clear the data of this site`, { cause: error });
   }
   selectionVersion.value++;
-  updateQueryParams({ [`${part}Format`]: format && formatText(format) });
+  updateQueryParams({ [`${part}Format`]: format && stringifyDataFormat(format) });
 }

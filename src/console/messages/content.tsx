@@ -1,8 +1,8 @@
 /** Shows a key, value or header as a tree, as text or in hex. */
 import type { JSX } from 'preact';
 import { useMemo, useRef, useState } from 'preact/hooks';
-import { formatText } from '../../registry/records/plain/data-format.ts';
-import { isTimeHeader, numberInHeader } from '../../registry/records/plain/known-headers.ts';
+import { stringifyDataFormat } from '../../registry/records/plain/data-format.ts';
+import { isTimeHeader, decodeNumericHeader } from '../../registry/records/plain/known-headers.ts';
 import { buildPageUrl } from '../address.ts';
 import { formatBytes as size, formatDateTime, getTimeZone } from '../formatting.ts';
 import { CopyButton } from '../parts/copy.tsx';
@@ -39,7 +39,7 @@ export function RecordContent({ title, encoded, header, fileName, fieldSelection
   const { base64, schemaHeader, format } = encoded;
   const content = useMemo(() => detectFormat(base64, schemaHeader), [base64, schemaHeader]);
   const { bytes, schema } = content;
-  const numericHeaderText = header === undefined ? undefined : numberInHeader(header, bytes);
+  const numericHeaderText = header === undefined ? undefined : decodeNumericHeader(header, bytes);
   const decoded = useDecodedContent(numericHeaderText === undefined ? encoded : { base64: null }, content);
   const readableText = numericHeaderText ?? decoded.text ?? (content.text || undefined);
   const isTree = useMemo(() => readableText !== undefined && isJson(readableText), [readableText]);
@@ -63,7 +63,7 @@ export function RecordContent({ title, encoded, header, fileName, fieldSelection
         </h3>
         {isEmpty ? <span class="dim">{content.format}</span> : <span class="dim">{size(bytes.length)}</span>}
         {hasSchema && <SchemaTag id={schema?.id} />}
-        {format !== undefined && decoded.json !== undefined && <bdi class="dim">{sanitizeLine(formatText(format))}</bdi>}
+        {format !== undefined && decoded.json !== undefined && <bdi class="dim">{sanitizeLine(stringifyDataFormat(format))}</bdi>}
         {!isEmpty && (
           <>
             <span class="room" />
@@ -92,7 +92,9 @@ export function RecordContent({ title, encoded, header, fileName, fieldSelection
       </header>
       {decoded.problem !== undefined && (hasSchema || format !== undefined) && (
         <p class="dim">
-          {sanitizeText(format === undefined ? decoded.problem : `Does not fit ${formatText(format)}: ${decoded.problem}`)}
+          {sanitizeText(
+            format === undefined ? decoded.problem : `Does not fit ${stringifyDataFormat(format)}: ${decoded.problem}`,
+          )}
         </p>
       )}
       {!isEmpty && view === 'tree' && (

@@ -1,6 +1,6 @@
 /** Identifies the original record of a dead letter from its headers, and restores this record. */
 import { base64ToBytes } from '../../basics/browser-base64.ts';
-import { numberInHeader } from '../../registry/records/plain/known-headers.ts';
+import { decodeNumericHeader } from '../../registry/records/plain/known-headers.ts';
 import type { Message } from './message.ts';
 
 export interface DeadLetterOrigin {
@@ -59,7 +59,7 @@ export function findDeadLetterOrigin({ headers }: Pick<Message, 'headers'>): Dea
 export function decodeHeaderValue({ key, value }: Message['headers'][number]): string | null {
   if (value === null) return null;
   const bytes = base64ToBytes(value);
-  return numberInHeader(key, bytes) ?? UTF8_DECODER.decode(bytes);
+  return decodeNumericHeader(key, bytes) ?? UTF8_DECODER.decode(bytes);
 }
 
 /** The headers without those that describe the failure. */

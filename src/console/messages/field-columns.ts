@@ -7,7 +7,7 @@ import {
   MultiValue,
 } from '../../inspect/filter/field-paths.ts';
 import { extractFieldPaths } from '../../inspect/filter/message-filter.ts';
-import type { JsonNames } from '../../registry/records/codec.ts';
+import type { JsonNamePairs } from '../../registry/records/codec.ts';
 import type { RecordPart } from '../../registry/records/schema-id.ts';
 import { parseExactJson, stringifyExactJson } from '../parts/exact-json.ts';
 
@@ -70,7 +70,7 @@ export const findHeaderByPath = <Header extends { readonly key: string }>(
 ): Header | undefined => headers.findLast(({ key }) => key === names[0]);
 
 /** Undefined if the text is not JSON, or lacks the field. Texts have no quotation marks. An item without the field has a dash. */
-export function formatFieldValue(json: string, path: FieldPath, jsonNames?: JsonNames): string | undefined {
+export function formatFieldValue(json: string, path: FieldPath, jsonNames?: JsonNamePairs): string | undefined {
   try {
     const fieldValue = resolveFieldPath({ [path.root]: parseExactJson(json), jsonNames: { [path.root]: jsonNames } }, path);
     const values = fieldValue instanceof MultiValue ? fieldValue.values : [fieldValue];

@@ -2,7 +2,7 @@
 import { signal } from '@preact/signals';
 import type { JSX } from 'preact';
 import { useEffect, useState } from 'preact/hooks';
-import { type DataFormat, formatText, parseFormat } from '../../registry/records/plain/data-format.ts';
+import { type DataFormat, stringifyDataFormat, parseDataFormat } from '../../registry/records/plain/data-format.ts';
 import type { RecordPart } from '../../registry/records/schema-id.ts';
 import { Select } from '../parts/fields.tsx';
 import { createLazyComponent } from '../parts/on-demand.tsx';
@@ -31,14 +31,14 @@ interface FormatProps {
 }
 
 export function FormatChoice({ topic, part, chosenFormat: { format, formatMissingSchema } }: FormatProps): JSX.Element {
-  const currentFormatText = format === undefined ? '' : formatText(format);
+  const currentFormatText = format === undefined ? '' : stringifyDataFormat(format);
   const formatTexts = new Set(['', ...Object.keys(FORMAT_TITLES), ...COMMON_WRAPPED_FORMATS[part], currentFormatText]);
   const isOpen = partBeingEdited.value === part;
   const close = (): void => void (partBeingEdited.value = undefined);
   useEffect(() => close, []);
   const handleChange = (text: string): void => {
     if (text === OTHER_FORMAT_OPTION) partBeingEdited.value = part;
-    else if (text !== currentFormatText) chooseFormat(topic, part, text === '' ? undefined : parseFormat(text));
+    else if (text !== currentFormatText) chooseFormat(topic, part, text === '' ? undefined : parseDataFormat(text));
   };
   return (
     <>
@@ -47,7 +47,7 @@ export function FormatChoice({ topic, part, chosenFormat: { format, formatMissin
         value={isOpen ? OTHER_FORMAT_OPTION : currentFormatText}
         options={[
           ...[...formatTexts].map(
-            (text) => [text, `${LABELS[part]}: ${text ? buildFormatTitle(parseFormat(text)) : 'automatic'}`] as const,
+            (text) => [text, `${LABELS[part]}: ${text ? buildFormatTitle(parseDataFormat(text)) : 'automatic'}`] as const,
           ),
           [OTHER_FORMAT_OPTION, '.proto, .avsc or other …'],
         ]}

@@ -1,8 +1,8 @@
 /** The names of formats in menus and sentences. */
-import type { DataFormat, PLAIN_NAMES, WrapperName } from '../../registry/records/plain/data-format.ts';
+import type { DataFormat, SCHEMALESS_FORMAT_NAMES, WrapperName } from '../../registry/records/plain/data-format.ts';
 import { sanitizeLine } from '../plain.ts';
 
-export const FORMAT_TITLES: Readonly<Record<(typeof PLAIN_NAMES)[number], string>> = {
+export const FORMAT_TITLES: Readonly<Record<(typeof SCHEMALESS_FORMAT_NAMES)[number], string>> = {
   text: 'text',
   json: 'JSON',
   long: 'Long',

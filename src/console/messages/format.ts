@@ -1,7 +1,7 @@
 /** Detects the format of bytes from their content: JSON, text, data with a schema, or other binary data. */
 import { base64ToBytes } from '../../basics/browser-base64.ts';
 import { tryParseJsonObjectOrArray } from '../../basics/json.ts';
-import { schemaInHeader, schemaOf, type SchemaOfBytes as Found } from '../../registry/records/schema-id.ts';
+import { parseSchemaIdHeader, parseSchemaIdPrefix, type SchemaIdAndData as Found } from '../../registry/records/schema-id.ts';
 
 export type Format = 'null' | 'empty' | 'json' | 'text' | 'schema' | 'binary';
 
@@ -25,7 +25,7 @@ export function detectFormat(base64: string | null | undefined, schemaHeader?: s
   if (base64 === null || base64 === undefined) return { format: 'null', text: '', bytes: EMPTY_BYTES };
   const bytes = base64ToBytes(base64);
   if (bytes.length === 0) return { format: 'empty', text: '', bytes };
-  const schema = schemaHeader ? schemaInHeader(base64ToBytes(schemaHeader), bytes) : schemaOf(bytes);
+  const schema = schemaHeader ? parseSchemaIdHeader(base64ToBytes(schemaHeader), bytes) : parseSchemaIdPrefix(bytes);
   if (schema !== undefined)
     return {
       format: typeof schema.id === 'number' && schema.id >= MIN_IMPLAUSIBLE_SCHEMA_ID ? 'binary' : 'schema',

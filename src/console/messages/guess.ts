@@ -1,6 +1,6 @@
 /** Guesses the formats of binary keys and values from the newest records of a topic. */
 import type { DataFormat } from '../../registry/records/plain/data-format.ts';
-import { proposedFormat } from '../../registry/records/plain/proposal.ts';
+import { guessDataFormat } from '../../registry/records/plain/proposal.ts';
 import type { RecordPart } from '../../registry/records/schema-id.ts';
 import { ControlError } from '../control-client.ts';
 import { decodeContent } from '../schemas/decoded.ts';
@@ -46,7 +46,7 @@ async function guessPartFormat(samples: readonly EncodedContent[], part: RecordP
   const registrationFlags = await Promise.all(binaryContents.map((content) => mayBeRegistered(content, samples[0]?.subject)));
   if (registrationFlags.every(Boolean)) return undefined;
   const bytes = contents.map((content) => content.bytes);
-  const format = registrationFlags.includes(true) ? undefined : proposedFormat(bytes, part);
+  const format = registrationFlags.includes(true) ? undefined : guessDataFormat(bytes, part);
   if (format === undefined) return {};
   const decodedSamples = await Promise.all(
     samples.filter(({ base64 }) => base64).map((sample) => decodeContent({ ...sample, format })),

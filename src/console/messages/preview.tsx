@@ -3,7 +3,7 @@ import type { JSX } from 'preact';
 import { useMemo } from 'preact/hooks';
 import type { FieldPath } from '../../inspect/filter/field-paths.ts';
 import { isText } from '../../registry/records/plain/data-format.ts';
-import { numberInHeader } from '../../registry/records/plain/known-headers.ts';
+import { decodeNumericHeader } from '../../registry/records/plain/known-headers.ts';
 import { formatBytes as size } from '../formatting.ts';
 import { sanitizeLine } from '../plain.ts';
 import { useDecodedContent } from '../schemas/decoded.ts';
@@ -64,7 +64,7 @@ export function FieldPreview({
 
 export function HeaderPreview({ header: { key, value } }: { readonly header: Message['headers'][number] }): JSX.Element {
   const content = useMemo(() => detectFormat(value), [value]);
-  const numericHeaderText = numberInHeader(key, content.bytes);
+  const numericHeaderText = decodeNumericHeader(key, content.bytes);
   const { text = numericHeaderText } = useDecodedContent({ base64: numericHeaderText === undefined ? value : null }, content);
   return text === undefined ? <DetectedPreview content={content} /> : <Text text={text} />;
 }

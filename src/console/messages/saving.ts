@@ -1,10 +1,10 @@
 /** Saves the messages of a search as a table, or as the JSON lines that `blumfeld consume --json` prints. */
 import { base64ToBytes } from '../../basics/browser-base64.ts';
 import { tryParseJson } from '../../basics/json.ts';
-import type { JsonNames } from '../../registry/records/codec.ts';
-import { formatText } from '../../registry/records/plain/data-format.ts';
-import { numberInHeader } from '../../registry/records/plain/known-headers.ts';
-import { utf8Of } from '../../registry/records/utf8.ts';
+import type { JsonNamePairs } from '../../registry/records/codec.ts';
+import { stringifyDataFormat } from '../../registry/records/plain/data-format.ts';
+import { decodeNumericHeader } from '../../registry/records/plain/known-headers.ts';
+import { tryDecodeUtf8 } from '../../registry/records/utf8.ts';
 import { decodeContent } from '../schemas/decoded.ts';
 import { downloadFile } from './download.ts';
 import { type FieldColumn, formatFieldValue, findHeaderByPath } from './field-columns.ts';
@@ -75,7 +75,7 @@ async function formatCsvRow(message: Message, topic: TopicWithFormats & Columns)
   const decodedHeaders = await Promise.all(
     headers.map(async ({ key, value }) => ({
       key,
-      text: numberInHeader(key, base64ToBytes(value ?? '')) ?? (await decodePart({ base64: value }, true)).text(),
+      text: decodeNumericHeader(key, base64ToBytes(value ?? '')) ?? (await decodePart({ base64: value }, true)).text(),
     })),
   );
   const cells = [
@@ -102,7 +102,7 @@ async function formatJsonLine(message: Message, topicWithFormats: TopicWithForma
   // With its format's name, `prove` does not take the beginning of a Long for the id of a schema.
   const formats = RECORD_PARTS.flatMap((part, index) => {
     const format = topicWithFormats.formats?.[part];
-    return format === undefined || decodedParts[index]?.json === undefined ? [] : [[part, formatText(format)] as const];
+    return format === undefined || decodedParts[index]?.json === undefined ? [] : [[part, stringifyDataFormat(format)] as const];
   });
   const errors = RECORD_PARTS.flatMap((part, index) => {
     const problem = decodedParts[index]?.problem;
@@ -131,11 +131,11 @@ async function formatJsonLine(message: Message, topicWithFormats: TopicWithForma
 }
 
 const toJsonBytes = (base64: string | null): string | null | { readonly base64: string } =>
-  base64 === null ? null : (utf8Of(base64ToBytes(base64)) ?? { base64 });
+  base64 === null ? null : (tryDecodeUtf8(base64ToBytes(base64)) ?? { base64 });
 
 interface DecodedPart {
   readonly json: string | undefined;
-  readonly jsonNames: JsonNames | undefined;
+  readonly jsonNames: JsonNamePairs | undefined;
   readonly problem: string | undefined;
   readonly isUndecoded: boolean;
   text(): string;

@@ -1,5 +1,5 @@
 /** Compares messages with the filters where the broker cannot: keys and values with a schema, or in a chosen format. */
-import { jsonOfText, textOfJson } from '../../registry/records/plain/data-format.ts';
+import { displayTextToJson, jsonToDisplayText } from '../../registry/records/plain/data-format.ts';
 import type { MissingFieldTracker, MissingField } from '../../inspect/filter/field-paths.ts';
 import {
   createMissingFieldTracker,
@@ -100,7 +100,9 @@ async function createExactKeyMatcher({ exactKey, formats }: Search): Promise<(me
   if (format === undefined) return ({ key }) => key === exactKey;
   const acceptedKeys = new Set([exactKey]);
   try {
-    acceptedKeys.add(textOfJson(format, (await decode(format, await encode(format, jsonOfText(format, exactKey)), true)).json));
+    acceptedKeys.add(
+      jsonToDisplayText(format, (await decode(format, await encode(format, displayTextToJson(format, exactKey)), true)).json),
+    );
   } catch {
     // No key of this format has another spelling of this text.
   }

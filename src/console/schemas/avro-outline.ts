@@ -1,15 +1,15 @@
 /** Finds out what an `.avsc` file defines, and what it needs from other files. */
-import { undefinedNames } from '../../registry/formats/avro/parse.ts';
+import { findUndefinedNames } from '../../registry/formats/avro/parse.ts';
 import { isObject, parseJson } from '../../registry/formats/json-text.ts';
 
 /** `messages` are the full names of the types at the top level. `imports` are names as the schema writes them. */
 export function parseAvroOutline(schema: string): { messages: readonly string[]; imports: readonly string[] } {
-  const types = [parseJson(schema, { comments: true })].flat().filter(isObject);
+  const types = [parseJson(schema, { allowsComments: true })].flat().filter(isObject);
   const messages = types.flatMap((type) => {
     const name = type.get('name');
     const namespace = type.get('namespace');
     if (typeof name !== 'string') return [];
     return typeof namespace === 'string' && !name.includes('.') ? `${namespace}.${name}` : name;
   });
-  return { messages, imports: undefinedNames(schema) };
+  return { messages, imports: findUndefinedNames(schema) };
 }

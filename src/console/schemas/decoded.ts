@@ -1,8 +1,8 @@
 /** Decodes data by its chosen format or its schema id, or returns the reason why the data cannot be decoded. */
 import { useEffect, useState } from 'preact/hooks';
 import { getErrorMessage } from '../../basics/thrown.ts';
-import type { JsonNames } from '../../registry/records/codec.ts';
-import { textOfJson } from '../../registry/records/plain/data-format.ts';
+import type { JsonNamePairs } from '../../registry/records/codec.ts';
+import { jsonToDisplayText } from '../../registry/records/plain/data-format.ts';
 import { detectFormat, type DetectedContent } from '../messages/format.ts';
 import type { EncodedContent } from '../messages/message.ts';
 import { decode, getCodecId } from './decoding.ts';
@@ -13,7 +13,7 @@ export interface DecodedContent {
   readonly json?: string;
   /** What people read and search for: the JSON, but a single text without quotation marks. */
   readonly text?: string;
-  readonly jsonNames?: JsonNames | undefined;
+  readonly jsonNames?: JsonNamePairs | undefined;
   readonly problem?: string;
 }
 
@@ -61,7 +61,7 @@ export async function decodeContent(encoded: EncodedContent, options: DecodingOp
       // The beginning of a Protobuf message may look like a whole one.
       if (wholeSize !== undefined) return EMPTY_CONTENT;
       const decoded = await decode(format, content.bytes, isReadable);
-      return { ...decoded, text: textOfJson(format, decoded.json) };
+      return { ...decoded, text: jsonToDisplayText(format, decoded.json) };
     }
     if (content.schema === undefined) return EMPTY_CONTENT;
     const { id, data } = content.schema;

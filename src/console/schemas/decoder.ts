@@ -5,9 +5,9 @@
  */
 import { getOrAdd } from '../../basics/map-entries.ts';
 import { getErrorMessage } from '../../basics/thrown.ts';
-import type { DecodeOptions, JsonNames, RecordCodec, WholeSchema } from '../../registry/records/codec.ts';
-import { codecOf } from '../../registry/records/codecs.ts';
-import { codecOfFormat, outlineOfProto } from '../../registry/records/plain/codecs.ts';
+import type { DecodeOptions, JsonNamePairs, RecordCodec, WholeSchema } from '../../registry/records/codec.ts';
+import { loadSchemaCodec } from '../../registry/records/codecs.ts';
+import { loadFormatCodec, loadProtoOutline } from '../../registry/records/plain/codecs.ts';
 import type { DataFormat } from '../../registry/records/plain/data-format.ts';
 
 /** A schema of the registry, or a format that the user has chosen. */
@@ -34,10 +34,10 @@ export type DecoderTask = DecoderRequest & { readonly id: number };
 
 export interface DecodedRecord {
   readonly json: string;
-  readonly jsonNames: JsonNames | undefined;
+  readonly jsonNames: JsonNamePairs | undefined;
 }
 
-export type SchemaOutline = Awaited<ReturnType<typeof outlineOfProto>>;
+export type SchemaOutline = Awaited<ReturnType<typeof loadProtoOutline>>;
 
 export interface RecordDraft {
   readonly json: string;
@@ -57,7 +57,7 @@ export interface DecoderResult {
 const REPORT_INTERVAL_MS = 50;
 
 const codecs = new Map<number, Promise<RecordCodec>>();
-const jsonNamesByCodec = new Map<RecordCodec, JsonNames | undefined>();
+const jsonNamesByCodec = new Map<RecordCodec, JsonNamePairs | undefined>();
 
 addEventListener('message', ({ data }: MessageEvent<readonly DecoderTask[]>) => {
   void processTasks(data);
@@ -80,11 +80,13 @@ async function runTask(task: DecoderTask): Promise<DecoderResult> {
   const { id } = task;
   try {
     if ('outline' in task) {
-      const parseOutline = task.isAvro ? (await import('./avro-outline.ts')).parseAvroOutline : outlineOfProto;
+      const parseOutline = task.isAvro ? (await import('./avro-outline.ts')).parseAvroOutline : loadProtoOutline;
       return { id, content: await parseOutline(task.outline) };
     }
     const { codecId, encoding, work: operation } = task;
-    const codecPromise = getOrAdd(codecs, codecId, () => ('wrappers' in encoding ? codecOfFormat(encoding) : codecOf(encoding)));
+    const codecPromise = getOrAdd(codecs, codecId, () =>
+      'wrappers' in encoding ? loadFormatCodec(encoding) : loadSchemaCodec(encoding),
+    );
     return { id, content: runOperation(operation, await codecPromise) };
   } catch (error) {
     return { id, problem: getErrorMessage(error) };
@@ -99,8 +101,8 @@ function runOperation(operation: CodecOperation, codec: RecordCodec): NonNullabl
     };
   if ('encode' in operation) return codec.encode(operation.encode, operation.message);
   const { draft, message } = operation;
-  const { names = [], nameIn: readMessageName } = codec.messages ?? {};
-  if (draft === undefined) return { json: codec.example(message), messages: names, message: message ?? names[0] };
+  const { names = [], readName: readMessageName } = codec.messages ?? {};
+  if (draft === undefined) return { json: codec.buildExample(message), messages: names, message: message ?? names[0] };
   const name = readMessageName?.(draft);
   return { json: decodeForEditing(draft, codec, name), messages: names, message: name };
 }

@@ -4,8 +4,8 @@ import { useEffect, useRef, useState } from 'preact/hooks';
 import { bytesToBase64 } from '../../basics/browser-base64.ts';
 import { getErrorMessage } from '../../basics/thrown.ts';
 import type { SubjectDescription, VersionDescription } from '../../control/operations/schemas.ts';
-import { type DataFormat, jsonOfText, textOfJson } from '../../registry/records/plain/data-format.ts';
-import { readable } from '../../registry/schema-text.ts';
+import { type DataFormat, displayTextToJson, jsonToDisplayText } from '../../registry/records/plain/data-format.ts';
+import { prettyPrintSchema } from '../../registry/schema-text.ts';
 import { requestApi, encodeApiPath } from '../control-client.ts';
 import { detectFormat, isJson } from '../messages/format.ts';
 import { LongTextField, Select } from '../parts/fields.tsx';
@@ -47,7 +47,7 @@ export function RecordEditor({ label, rows, source, base64, onChange, onNull, ch
     latestText.current = inputText;
     onChange(undefined);
     const isLatest = (): boolean => latestText.current === inputText;
-    encode(encoding, format === undefined ? inputText : jsonOfText(format, inputText), message).then(
+    encode(encoding, format === undefined ? inputText : displayTextToJson(format, inputText), message).then(
       (data) => {
         if (!isLatest()) return;
         setProblem(undefined);
@@ -132,9 +132,9 @@ async function resolveEncoding(
 
 /** The formats text and JSON write the spaces that the field contains, so they get no new ones. */
 function toEditableText(json: string, format: DataFormat | undefined): string {
-  if (format === undefined) return readable('JSON', json);
+  if (format === undefined) return prettyPrintSchema('JSON', json);
   const shouldPrettyPrint = isJson(json) && format.name !== 'json';
-  return shouldPrettyPrint ? readable('JSON', json) : textOfJson(format, json);
+  return shouldPrettyPrint ? prettyPrintSchema('JSON', json) : jsonToDisplayText(format, json);
 }
 
 async function fetchLatestSchemaId(subject: string): Promise<number> {

@@ -1,7 +1,7 @@
 /** Lists the schemas to which a version refers, and those that refer to it. */
 import type { JSX } from 'preact';
 import type { VersionDescription } from '../../control/operations/schemas.ts';
-import { relativeTo } from '../../registry/subject.ts';
+import { resolveRelativeSubject } from '../../registry/subject.ts';
 import { buildPageUrl } from '../address.ts';
 import { type Column, Grid } from '../parts/grid.tsx';
 import { EmptyState } from '../parts/states.tsx';
@@ -17,7 +17,7 @@ interface Reference {
 export function References({ version }: { readonly version: VersionDescription }): JSX.Element {
   const { subject, references, referencedBy } = version;
   const rows: readonly Reference[] = [
-    ...references.map((reference) => ({ ...reference, subject: relativeTo(subject, reference.subject) })),
+    ...references.map((reference) => ({ ...reference, subject: resolveRelativeSubject(subject, reference.subject) })),
     ...referencedBy,
   ];
   return (

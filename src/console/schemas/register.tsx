@@ -3,7 +3,7 @@ import type { JSX } from 'preact';
 import { useEffect, useMemo, useRef, useState } from 'preact/hooks';
 import type { VersionDescription } from '../../control/operations/schemas.ts';
 import type { SchemaType } from '../../registry/formats/format.ts';
-import { readable } from '../../registry/schema-text.ts';
+import { prettyPrintSchema } from '../../registry/schema-text.ts';
 import { buildPageUrl } from '../address.ts';
 import { requestApi, encodeApiPath } from '../control-client.ts';
 import { navigate } from '../here.ts';
@@ -11,7 +11,7 @@ import { ChangeForm, notify } from '../parts/change.tsx';
 import { Dialog } from '../parts/dialog.tsx';
 import { Field, SelectField, TextField } from '../parts/fields.tsx';
 import { sanitizeLine, sanitizeText } from '../plain.ts';
-import { problemsIn } from '../../registry/schema-problems.ts';
+import { parseSchemaProblems } from '../../registry/schema-problems.ts';
 import { SCHEMA_TYPE_LABELS } from './types.ts';
 
 interface RegisterSchemaDialogProps {
@@ -33,7 +33,7 @@ export function RegisterSchemaDialog({ baseVersion, onClose, onRegistered }: Reg
   const [subject, setSubject] = useState(baseVersion?.subject ?? '');
   const [schemaType, setType] = useState<SchemaType>(baseVersion?.schemaType ?? 'AVRO');
   const [schema, setSchema] = useState(() =>
-    baseVersion === undefined ? '' : readable(baseVersion.schemaType, baseVersion.schema),
+    baseVersion === undefined ? '' : prettyPrintSchema(baseVersion.schemaType, baseVersion.schema),
   );
   const [references, setReferences] = useState<readonly Reference[]>(
     () => baseVersion?.references.map((reference) => ({ ...reference, version: String(reference.version) })) ?? [],
@@ -179,7 +179,7 @@ function Verdict({ check, schema, onSelect }: VerdictProps): JSX.Element {
         Valid and compatible
       </p>
     );
-  const { version, problems } = problemsIn(check.messages, schema);
+  const { version, problems } = parseSchemaProblems(check.messages, schema);
   return (
     <div class="error" role="status">
       {version === undefined ? 'The registry refuses this schema' : `Incompatible with version ${version}`}

@@ -2,7 +2,7 @@
 import type { JSX } from 'preact';
 import { useMemo, useState } from 'preact/hooks';
 import type { SubjectDescription, VersionDescription } from '../../control/operations/schemas.ts';
-import { comparedLines, type Line, readable } from '../../registry/schema-text.ts';
+import { diffLines, type DiffLine, prettyPrintSchema } from '../../registry/schema-text.ts';
 import { encodeApiPath } from '../control-client.ts';
 import { formatCountWithNoun } from '../formatting.ts';
 import { updateQueryParams, currentLocation } from '../here.ts';
@@ -24,7 +24,7 @@ export function SchemaView({ subject, displayedVersion }: SchemaViewProps): JSX.
     baseVersionParam === '' ? undefined : encodeApiPath`subjects/${subject.subject}/versions/${baseVersionParam}`,
     60_000,
   );
-  const text = useMemo(() => readable(displayedVersion.schemaType, displayedVersion.schema), [displayedVersion.schema]);
+  const text = useMemo(() => prettyPrintSchema(displayedVersion.schemaType, displayedVersion.schema), [displayedVersion.schema]);
   const versions = subject.versions.toReversed();
   const formatVersionLabel = ({ version, isDeleted }: SubjectDescription['versions'][number]): string =>
     `${version}${version === versions[0]?.version ? ' (latest)' : ''}${isDeleted ? ' (deleted)' : ''}`;
@@ -66,7 +66,7 @@ export function SchemaView({ subject, displayedVersion }: SchemaViewProps): JSX.
       ) : (
         baseVersion !== undefined && (
           <SchemaDiff
-            oldText={readable(baseVersion.schemaType, baseVersion.schema)}
+            oldText={prettyPrintSchema(baseVersion.schemaType, baseVersion.schema)}
             newText={text}
             schemaType={displayedVersion.schemaType}
           />
@@ -99,7 +99,7 @@ function HighlightedSchema({ text, schemaType }: { readonly text: string; readon
 const CONTEXT_LINES = 3;
 
 interface DiffSection {
-  readonly lines: readonly Line[];
+  readonly lines: readonly DiffLine[];
   readonly isFolded: boolean;
 }
 
@@ -110,7 +110,7 @@ interface SchemaDiffProps {
 }
 
 function SchemaDiff({ oldText, newText, schemaType }: SchemaDiffProps): JSX.Element {
-  const lines = useMemo(() => comparedLines(oldText, newText), [oldText, newText]);
+  const lines = useMemo(() => diffLines(oldText, newText), [oldText, newText]);
   const sections = useMemo(() => splitIntoSections(lines), [lines]);
   const [addedCount, removedCount] = (['added', 'removed'] as const).map(
     (kind) => lines.filter(({ change }) => change === kind).length,
@@ -161,8 +161,8 @@ function DiffSectionLines({
 }
 
 /** Folds unchanged lines, except for some lines around each change. */
-function splitIntoSections(lines: readonly Line[]): readonly DiffSection[] {
-  const sections: { readonly lines: Line[]; readonly isFolded: boolean }[] = [];
+function splitIntoSections(lines: readonly DiffLine[]): readonly DiffSection[] {
+  const sections: { readonly lines: DiffLine[]; readonly isFolded: boolean }[] = [];
   let lastChangeIndex = Number.NEGATIVE_INFINITY;
   const nextChangeIndexes: number[] = [];
   for (let index = lines.length - 1, nextChangeIndex = Number.POSITIVE_INFINITY; index >= 0; index--) {

@@ -321,7 +321,7 @@ async function decodeIfRequested(
   source: InspectionSource,
 ): Promise<readonly (DecodedRecord | undefined)[]> {
   return shouldDecode === true
-    ? (await getRecordDecoder(source)).decoded(
+    ? (await getRecordDecoder(source)).decodeRecords(
         records.map(({ record }) => record),
         topic,
       )

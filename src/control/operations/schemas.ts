@@ -1,6 +1,6 @@
 /** Shows and changes the subjects of the configured schema registry, and gets the schemas of records. */
 import { type Static, Type } from 'typebox';
-import { LEVELS } from '../../registry/entities.ts';
+import { COMPATIBILITY_LEVELS } from '../../registry/entities.ts';
 import { defineRegistryOperation } from '../operation.ts';
 
 const Id = Type.Integer({ minimum: 1, maximum: 2 ** 31 - 1 });
@@ -32,7 +32,7 @@ const NewSchema = Type.Object({
   references: Type.Optional(References),
 });
 
-const CompatibilityLevel = Type.Enum([...LEVELS]);
+const CompatibilityLevel = Type.Enum([...COMPATIBILITY_LEVELS]);
 
 export type SubjectList = Static<typeof SubjectList>;
 const SubjectList = Type.Object({
@@ -88,7 +88,7 @@ export const SCHEMA_OPERATIONS = [
     },
     example: { parameters: { id: 1 } },
     responseSchema: Schema,
-    run: (registry, { parameters, signal }) => registry.schema(parameters.id, signal, parameters.subject),
+    run: (registry, { parameters, signal }) => registry.getSchemaById(parameters.id, signal, parameters.subject),
   }),
   defineRegistryOperation({
     method: 'GET',
@@ -98,7 +98,7 @@ export const SCHEMA_OPERATIONS = [
     parameters: { id: Id },
     example: { parameters: { id: 1 } },
     responseSchema: Type.Object({ versions: Type.Array(SubjectVersion) }),
-    run: async (registry, { parameters, signal }) => ({ versions: await registry.versionsWithId(parameters.id, signal) }),
+    run: async (registry, { parameters, signal }) => ({ versions: await registry.listVersionsById(parameters.id, signal) }),
   }),
   defineRegistryOperation({
     method: 'GET',
@@ -109,7 +109,7 @@ export const SCHEMA_OPERATIONS = [
     parameters: { guid: Type.String({ pattern: '^[0-9a-fA-F-]{36}$' }) },
     example: { parameters: { guid: 'b040db4b-fdae-23ea-4a07-95f3973b98c8' } },
     responseSchema: SchemaContent,
-    run: (registry, { parameters, signal }) => registry.schemaWithGuid(parameters.guid, signal),
+    run: (registry, { parameters, signal }) => registry.getSchemaByGuid(parameters.guid, signal),
   }),
   defineRegistryOperation({
     method: 'GET',
@@ -123,8 +123,8 @@ export const SCHEMA_OPERATIONS = [
     responseWithoutRegistry: { registry: null, level: null, subjects: [] },
     run: async (registry, { parameters: { deleted: includesDeleted = false }, signal }) => {
       const [subjects, { level }] = await Promise.all([
-        registry.subjects(includesDeleted, signal),
-        registry.level(undefined, signal),
+        registry.listSubjects(includesDeleted, signal),
+        registry.getLevel(undefined, signal),
       ]);
       return { registry: registry.address, level, subjects };
     },
@@ -139,10 +139,10 @@ export const SCHEMA_OPERATIONS = [
     responseSchema: SubjectDescription,
     run: async (registry, { parameters: { subject }, signal }) => {
       const [versions, { level, isDefault }] = await Promise.all([
-        registry.versions(subject, signal),
-        registry.level(subject, signal),
+        registry.listVersions(subject, signal),
+        registry.getLevel(subject, signal),
       ]);
-      const { schemaType } = await registry.version(subject, versions.at(-1)?.version ?? 'latest', signal);
+      const { schemaType } = await registry.getVersion(subject, versions.at(-1)?.version ?? 'latest', signal);
       return { subject, schemaType, versions, level, isDefaultLevel: isDefault };
     },
   }),
@@ -156,8 +156,8 @@ export const SCHEMA_OPERATIONS = [
     responseSchema: VersionDescription,
     run: async (registry, { parameters: { subject, version }, signal }) => {
       const [registeredSchema, referencedBy] = await Promise.all([
-        registry.version(subject, version, signal),
-        registry.referrers({ subject, version }, signal),
+        registry.getVersion(subject, version, signal),
+        registry.listReferrers({ subject, version }, signal),
       ]);
       return { ...registeredSchema, referencedBy };
     },
@@ -180,7 +180,7 @@ export const SCHEMA_OPERATIONS = [
       }),
     }),
     run: async (registry, { parameters, body, signal }) => {
-      const messages = await registry.incompatibilities(parameters.subject, withSchemaDefaults(body), signal);
+      const messages = await registry.findIncompatibilities(parameters.subject, withSchemaDefaults(body), signal);
       return { isCompatible: messages.length === 0, messages };
     },
   }),

@@ -6,7 +6,7 @@ import { isUtf8 } from 'node:buffer';
 import { tryParseJsonObjectOrArray } from '../../basics/json.ts';
 import { formatShellCommand } from '../../basics/shell-command.ts';
 import { toPartitionKey, type TopicPartition } from '../../client/partition-offsets.ts';
-import { schemaIn } from '../../registry/records/schema-id.ts';
+import { findRecordSchemaId } from '../../registry/records/schema-id.ts';
 import { CODEC_NAMES, GZIP } from '../../wire/compression/codec.ts';
 import type { RecordEntry } from '../messages/records.ts';
 import type { Cause } from './cause.ts';
@@ -30,7 +30,7 @@ function describeValueFormat({ record }: RecordEntry): string {
   const isText = isUtf8(value) && !value.some((byte) => byte < '\t'.charCodeAt(0));
   if (isText) return tryParseJsonObjectOrArray(value.toString()) === undefined ? 'text, but not JSON' : 'JSON';
   if (BINARY_NUMBER_SIZES.includes(value.length)) return `binary with ${value.length} bytes`;
-  return schemaIn(record, 'value') === undefined ? 'binary' : 'binary with the id of a schema';
+  return findRecordSchemaId(record, 'value') === undefined ? 'binary' : 'binary with the id of a schema';
 }
 
 export function guessPoisonRecord(recordWindow: RecordWindow): readonly Cause[] {

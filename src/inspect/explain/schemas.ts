@@ -3,7 +3,7 @@ import { formatCountWithNoun } from '../../basics/plural.ts';
 import type { Kafka } from '../../client/kafka.ts';
 import { fetchTopics } from '../../client/metadata.ts';
 import { toPartitionKey } from '../../client/partition-offsets.ts';
-import { type RecordPart, schemaIn } from '../../registry/records/schema-id.ts';
+import { type RecordPart, findRecordSchemaId } from '../../registry/records/schema-id.ts';
 import type { KafkaRecord } from '../../wire/record.ts';
 import { SCHEMAS_TOPIC } from '../../wire/topic-name.ts';
 import type { Cause } from './cause.ts';
@@ -15,12 +15,12 @@ export async function explainUndecodableRecords(
   kafka: Kafka,
 ): Promise<readonly Cause[]> {
   const windowsWithSchemas = recordWindows.filter(({ found }) =>
-    found.some(({ record }) => schemaIn(record, 'key') ?? schemaIn(record, 'value')),
+    found.some(({ record }) => findRecordSchemaId(record, 'key') ?? findRecordSchemaId(record, 'value')),
   );
   if (windowsWithSchemas.length === 0 || !(await fetchTopics(kafka)).some(({ name }) => name === SCHEMAS_TOPIC)) return [];
   const { RegistrySchemas } = await import('../../registry/records/registry-schemas.ts');
   const schemas = new RegistrySchemas(kafka);
-  await schemas.read();
+  await schemas.catchUp();
   for (const recordWindow of windowsWithSchemas) {
     const records = recordWindow.found.map(({ record }) => record);
     for (const part of ['value', 'key'] as const) {
@@ -64,7 +64,7 @@ function findUndecodableRecord(
   const candidates = records
     .filter((record) => record[part] !== null)
     .map((record) => {
-      const id = schemaIn(record, part)?.id;
+      const id = findRecordSchemaId(record, part)?.id;
       const isKnown = id !== undefined && isRegistered(id);
       return { offset: record.offset, id, isKnown, mayBeNumber: part === 'key' || record[part]?.length === LONG_BYTES };
     });

@@ -1,11 +1,11 @@
 /** Reads the fields of messages by their paths, such as `value.items.sku`, and finds the paths that no message has. */
 import { findClosestName } from '../../basics/nearest-name.ts';
-import type { JsonNames } from '../../registry/records/codec.ts';
+import type { JsonNamePairs } from '../../registry/records/codec.ts';
 
 export const FIELD_ROOTS = ['key', 'value', 'headers', 'partition', 'offset', 'timestamp'] as const;
 
 /** With these names, `value.order_id` finds the member `orderId` of a Protobuf message. */
-export type JsonNamesByRecordPart = { readonly [Part in 'key' | 'value']?: JsonNames | undefined };
+export type JsonNamesByRecordPart = { readonly [Part in 'key' | 'value']?: JsonNamePairs | undefined };
 
 export type MessageFields = { readonly [Root in (typeof FIELD_ROOTS)[number]]?: unknown } & {
   readonly jsonNames?: JsonNamesByRecordPart | undefined;
@@ -58,7 +58,7 @@ export function flattenArrays(values: readonly unknown[]): readonly unknown[] {
 }
 
 /** Only own properties, so that `value.constructor` is a field like any other. */
-function getOwnMember(value: unknown, name: string, jsonNames: JsonNames = []): unknown {
+function getOwnMember(value: unknown, name: string, jsonNames: JsonNamePairs = []): unknown {
   if (value === null || value === undefined) return undefined;
   const parent = Object(value) as Readonly<Record<string, unknown>>;
   if (Object.hasOwn(parent, name)) return parent[name];

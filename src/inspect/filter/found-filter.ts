@@ -1,7 +1,7 @@
 /** Applies filters to records that the broker has read, as far as it can decode them. */
 import { measureContentBytes } from '../messages/answer-memory.ts';
 import type { RecordEntry } from '../messages/records.ts';
-import { numberInHeader } from '../../registry/records/plain/known-headers.ts';
+import { decodeNumericHeader } from '../../registry/records/plain/known-headers.ts';
 import { toRedactedJson } from '../shown.ts';
 import { type DecodedRecord, decodeRecord } from '../../wire/decoded-record.ts';
 import type { KafkaRecord, RecordHeader } from '../../wire/record.ts';
@@ -182,7 +182,7 @@ class DecodedText implements FilterableMessage {
   get headers(): FilterableMessage['headers'] {
     return this.#entry.record.headers.map(({ key, value }: RecordHeader) => ({
       key,
-      value: value && (numberInHeader(key, value) ?? value.toString()),
+      value: value && (decodeNumericHeader(key, value) ?? value.toString()),
     }));
   }
 

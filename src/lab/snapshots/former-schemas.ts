@@ -1,6 +1,6 @@
 /** Keeps the ids of schemas valid after a reset or a restore, because serializers cache them and do not register again. */
 import { Registry } from '../../registry/registry.ts';
-import { formerRecords, missingOf } from '../../registry/schemas/former-ids.ts';
+import { buildPreResetRecords, filterMissingRecords } from '../../registry/schemas/former-ids.ts';
 import { createSchemasTopic, type NewRecord } from '../../registry/topic/schemas-topic.ts';
 import { SCHEMAS_TOPIC } from '../../wire/topic-name.ts';
 import { createInProcessClient, type LocalBroker } from '../own-broker.ts';
@@ -15,7 +15,7 @@ const createRegistry = (broker: LocalBroker): Registry =>
 
 /** Only the leader of the topic can do this, because the other brokers hold its requests. */
 export async function captureSchemaRecords(broker: LocalBroker): Promise<readonly NewRecord[]> {
-  return formerRecords(await createRegistry(broker).current());
+  return buildPreResetRecords(await createRegistry(broker).readState());
 }
 
 /** The leader of the topic writes the records, after it has called `writeInitialSchemas`. */
@@ -36,8 +36,8 @@ export async function restoreSchemaRecords(
   if (getLeaderId() !== services.nodeId) return;
   await writeInitialSchemas();
   const registry = createRegistry(broker);
-  for (const records of splitIntoSchemaBatches(missingOf(await registry.current(), capturedRecords)))
-    await registry.change(() => ({ records, answer: undefined }));
+  for (const records of splitIntoSchemaBatches(filterMissingRecords(await registry.readState(), capturedRecords)))
+    await registry.applyChange(() => ({ records, result: undefined }));
 }
 
 export const splitIntoSchemaBatches = (records: readonly NewRecord[]) =>

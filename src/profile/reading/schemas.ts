@@ -1,7 +1,7 @@
 /** Reads the subjects of a schema registry, with their ids and compatibility levels. Sends only GET requests. */
 import { RegistryRefusal } from '../../registry/client/registry-requests.ts';
 import type { SchemaRegistry } from '../../registry/client/schema-registry.ts';
-import { partsOf, relativeTo } from '../../registry/subject.ts';
+import { parseSubject, resolveRelativeSubject } from '../../registry/subject.ts';
 import { COMPATIBILITY_LEVEL_SHAPE, SUBJECT_SHAPE } from '../format.ts';
 import type { ProfileSchemas, ProfileSubject } from '../profile.ts';
 import { tryParseWithShape, type ProfileGaps, UNSUPPORTED_REASON } from './gaps.ts';
@@ -12,7 +12,8 @@ const { signal } = new AbortController();
 const toGapPath = (subject: string): string => `schemas.subjects.${subject}`;
 
 /** The topic of a subject such as `orders-value`. */
-export const parseSubjectTopic = (subject: string): string | undefined => /^(.+)-(?:key|value)$/.exec(partsOf(subject).name)?.[1];
+export const parseSubjectTopic = (subject: string): string | undefined =>
+  /^(.+)-(?:key|value)$/.exec(parseSubject(subject).name)?.[1];
 
 /** Also reads the subjects to which the selected ones refer. Rejects if the registry cannot be reached. */
 export async function readSchemas(
@@ -20,7 +21,7 @@ export async function readSchemas(
   isSelected: (subject: string) => boolean,
   gaps: ProfileGaps,
 ): Promise<ProfileSchemas | undefined> {
-  const allSubjects = await registry.subjects(false, signal).catch(createGapRecorder('schemas', gaps));
+  const allSubjects = await registry.listSubjects(false, signal).catch(createGapRecorder('schemas', gaps));
   if (allSubjects === undefined) return undefined;
   const pendingSubjects = allSubjects.map(({ subject }) => subject).filter(isSelected);
   const seenSubjects = new Set(pendingSubjects);
@@ -54,9 +55,9 @@ const createGapRecorder =
 
 async function readCompatibilityLevel(registry: SchemaRegistry, subject: string | undefined, gaps: ProfileGaps) {
   const gapPath = `${subject === undefined ? 'schemas' : toGapPath(subject)}.compatibility`;
-  const compatibility = await registry.level(subject, signal).catch(createGapRecorder(gapPath, gaps));
+  const compatibility = await registry.getLevel(subject, signal).catch(createGapRecorder(gapPath, gaps));
   // A subject in a context may inherit the level of this context, which a profile does not have.
-  if (compatibility === undefined || (compatibility.isDefault && subject !== undefined && partsOf(subject).name === subject))
+  if (compatibility === undefined || (compatibility.isDefault && subject !== undefined && parseSubject(subject).name === subject))
     return undefined;
   const level = tryParseWithShape(COMPATIBILITY_LEVEL_SHAPE, compatibility.level);
   if (level === undefined) gaps.set(gapPath, 'the schema registry shows no level that Blumfeld knows');
@@ -65,13 +66,13 @@ async function readCompatibilityLevel(registry: SchemaRegistry, subject: string 
 
 async function readSubject(registry: SchemaRegistry, subject: string, gaps: ProfileGaps): Promise<ProfileSubject | undefined> {
   const versions = [];
-  for (const { version, isDeleted } of await registry.versions(subject, signal)) {
+  for (const { version, isDeleted } of await registry.listVersions(subject, signal)) {
     if (isDeleted) continue;
-    const { id, schemaType, schema, references } = await registry.version(subject, version, signal);
+    const { id, schemaType, schema, references } = await registry.getVersion(subject, version, signal);
     versions.push({ version, id, schemaType, schema, references });
   }
   const latestVersion = versions.at(-1);
-  const content = latestVersion && (await registry.content({ subject, version: latestVersion.version }, signal));
+  const content = latestVersion && (await registry.getContent({ subject, version: latestVersion.version }, signal));
   if (content?.metadata || content?.ruleSet)
     gaps.set(`${toGapPath(subject)}.rules`, 'a profile leaves out metadata and rules, which may contain secrets');
   const profileSubject = tryParseWithShape(SUBJECT_SHAPE, {
@@ -84,7 +85,7 @@ async function readSubject(registry: SchemaRegistry, subject: string, gaps: Prof
 
 const listReferences = (name: string, { versions }: ProfileSubject) =>
   versions.flatMap(({ references }) =>
-    references.map(({ subject, version }) => ({ subject: relativeTo(name, subject), version })),
+    references.map(({ subject, version }) => ({ subject: resolveRelativeSubject(name, subject), version })),
   );
 
 /** A registry refuses a schema without its references. */

@@ -13,7 +13,7 @@ export class RegistryRefusal extends Refusal {}
 /** It concerns all schemas, unlike a refusal of one subject. */
 export class RejectedLogin extends RegistryRefusal {}
 
-export interface RequestOptions {
+export interface RegistryRequestOptions {
   /** For each attempt. */
   readonly timeoutMs?: number;
   /** For the pauses between attempts. A registry in this process needs none, and gets each request once. */
@@ -24,105 +24,109 @@ export interface RegistryRequest {
   readonly method?: 'GET' | 'POST' | 'PUT' | 'DELETE';
   readonly path: string;
   /** The thing that does not exist if the registry responds with 404. */
-  readonly what: string;
+  readonly resourceLabel: string;
   readonly body?: unknown;
   readonly signal: AbortSignal;
 }
 
-interface Answer {
+interface RawResponse {
   readonly status: number;
   readonly text: string;
 }
 
 /** JSON escapes the quotation marks of a schema, whose text may have 1 MiB. */
-const MOST_LENGTH = 3 * 1024 * 1024;
+const MAX_RESPONSE_LENGTH = 3 * 1024 * 1024;
 
 const TIMEOUT_MS = 5000;
 
 /** The statuses, the retries and the first pause are the defaults of Confluent's Java client. */
-const RETRIABLE = new Set([408, 429, 500, 502, 503, 504]);
-const MOST_RETRIES = 3;
-const FIRST_PAUSE_MS = 1000;
+const RETRIABLE_STATUSES = new Set([408, 429, 500, 502, 503, 504]);
+const MAX_RETRIES = 3;
+const INITIAL_BACKOFF_MS = 1000;
 
-export class RegistryRequests {
+export class RegistryHttpClient {
   /** The URL without user and password. */
   readonly address: string;
   readonly #headers: Readonly<Record<string, string>>;
-  readonly #call: HttpCaller;
+  readonly #callHttp: HttpCaller;
   readonly #timeoutMs: number;
-  readonly #retries: RequestOptions['retries'];
+  readonly #retries: RegistryRequestOptions['retries'];
 
-  constructor(url: string, call: HttpCaller, { timeoutMs = TIMEOUT_MS, retries }: RequestOptions) {
+  constructor(url: string, callHttp: HttpCaller, { timeoutMs = TIMEOUT_MS, retries }: RegistryRequestOptions) {
     const { protocol, host, pathname, username, password } = new URL(url);
-    const user = `${decodeURIComponent(username)}:${decodeURIComponent(password)}`;
+    const credentials = `${decodeURIComponent(username)}:${decodeURIComponent(password)}`;
     this.address = `${protocol}//${host}${pathname.replace(/\/+$/, '')}`;
     this.#headers = {
       accept: 'application/vnd.schemaregistry.v1+json, application/json',
-      ...(username === '' ? {} : { authorization: `Basic ${Buffer.from(user).toString('base64')}` }),
+      ...(username === '' ? {} : { authorization: `Basic ${Buffer.from(credentials).toString('base64')}` }),
     };
-    this.#call = call;
+    this.#callHttp = callHttp;
     this.#timeoutMs = timeoutMs;
     this.#retries = retries;
   }
 
-  async ask<T>(request: RegistryRequest): Promise<T> {
-    const { status, text } = await this.#lastAnswer(request);
-    if (status >= 200 && status < 300) return parsed<T>(text) ?? this.refuse('something other than JSON');
-    const { message } = parsed<{ readonly message?: string }>(text) ?? {};
-    if (status === 404) throw new RegistryRefusal('missing', `the schema registry at ${this.address} has no ${request.what}`);
+  async request<T>(request: RegistryRequest): Promise<T> {
+    const { status, text } = await this.#sendWithRetries(request);
+    if (status >= 200 && status < 300) return parseBody<T>(text) ?? this.throwUnexpectedResponse('something other than JSON');
+    const { message } = parseBody<{ readonly message?: string }>(text) ?? {};
+    if (status === 404)
+      throw new RegistryRefusal('missing', `the schema registry at ${this.address} has no ${request.resourceLabel}`);
     if (status === 401 || (status === 403 && message === undefined))
       throw new RejectedLogin(
         'conflict',
         `the schema registry at ${this.address} rejected the user or password; write them into its address, as in http://USER:PASSWORD@localhost:8081`,
       );
-    if (RETRIABLE.has(status)) {
-      const why = `status ${status}${message === undefined ? '' : ` (${message})`}`;
-      throw new RegistryRefusal('unavailable', `the schema registry at ${this.address} responded with ${why}; try again later`);
+    if (RETRIABLE_STATUSES.has(status)) {
+      const reason = `status ${status}${message === undefined ? '' : ` (${message})`}`;
+      throw new RegistryRefusal(
+        'unavailable',
+        `the schema registry at ${this.address} responded with ${reason}; try again later`,
+      );
     }
     if (status >= 400 && status < 500 && message !== undefined)
       throw new RegistryRefusal(
         status === 409 || status === 403 ? 'conflict' : 'invalid',
         `the schema registry refuses this: ${message}`,
       );
-    return this.refuse(`status ${status}${message === undefined ? '' : ` (${message})`}`);
+    return this.throwUnexpectedResponse(`status ${status}${message === undefined ? '' : ` (${message})`}`);
   }
 
   /** Returns undefined if the registry responds with 404. */
-  async find<T>(request: RegistryRequest): Promise<T | undefined> {
+  async requestOptional<T>(request: RegistryRequest): Promise<T | undefined> {
     try {
-      return await this.ask<T>(request);
+      return await this.request<T>(request);
     } catch (error) {
       if (error instanceof RegistryRefusal && error.kind === 'missing') return undefined;
       throw error;
     }
   }
 
-  refuse(answer: string): never {
+  throwUnexpectedResponse(description: string): never {
     throw new RegistryRefusal(
       'unavailable',
-      `the schema registry at ${this.address} responded with ${answer}; check its address`,
+      `the schema registry at ${this.address} responded with ${description}; check its address`,
     );
   }
 
-  async #lastAnswer(request: RegistryRequest): Promise<Answer> {
-    if (this.#retries === undefined) return this.#answer(request);
+  async #sendWithRetries(request: RegistryRequest): Promise<RawResponse> {
+    if (this.#retries === undefined) return this.#sendWithTimeout(request);
     const { clock, random } = this.#retries;
-    for (let retry = 0; retry < MOST_RETRIES; retry++) {
-      const answer = await this.#answer(request).catch(requireLostConnection);
-      if (answer !== undefined && !RETRIABLE.has(answer.status)) return answer;
+    for (let retry = 0; retry < MAX_RETRIES; retry++) {
+      const response = await this.#sendWithTimeout(request).catch(ignoreLostConnection);
+      if (response !== undefined && !RETRIABLE_STATUSES.has(response.status)) return response;
       // A random pause keeps clients from returning at the same time.
-      await sleep(clock, 1 + random.below(computeBackoffMs(FIRST_PAUSE_MS, retry)));
+      await sleep(clock, 1 + random.below(computeBackoffMs(INITIAL_BACKOFF_MS, retry)));
     }
-    return this.#answer(request);
+    return this.#sendWithTimeout(request);
   }
 
-  async #answer(request: RegistryRequest): Promise<Answer> {
+  async #sendWithTimeout(request: RegistryRequest): Promise<RawResponse> {
     // Keeps a reference to the timeout, because Node.js garbage-collects a timeout that only `AbortSignal.any` refers to.
-    const late = AbortSignal.timeout(this.#timeoutMs);
+    const timeoutSignal = AbortSignal.timeout(this.#timeoutMs);
     try {
-      return await this.#send({ ...request, signal: AbortSignal.any([request.signal, late]) });
+      return await this.#send({ ...request, signal: AbortSignal.any([request.signal, timeoutSignal]) });
     } catch (error) {
-      if (!late.aborted) throw this.#failureOf(error);
+      if (!timeoutSignal.aborted) throw this.#toRegistryError(error);
       throw new RegistryRefusal(
         'unavailable',
         `the schema registry at ${this.address} did not respond within ${this.#timeoutMs} ms; try again`,
@@ -130,17 +134,17 @@ export class RegistryRequests {
     }
   }
 
-  async #send({ method = 'GET', path, body, signal }: RegistryRequest): Promise<Answer> {
-    const sent = body === undefined ? undefined : JSON.stringify(body);
-    const type = sent === undefined ? {} : { 'content-type': 'application/vnd.schemaregistry.v1+json' };
-    const headers = { ...this.#headers, ...type };
-    const answer = await this.#call({ method, url: `${this.address}${path}`, headers, body: sent, signal });
+  async #send({ method = 'GET', path, body, signal }: RegistryRequest): Promise<RawResponse> {
+    const bodyText = body === undefined ? undefined : JSON.stringify(body);
+    const contentTypeHeader = bodyText === undefined ? {} : { 'content-type': 'application/vnd.schemaregistry.v1+json' };
+    const headers = { ...this.#headers, ...contentTypeHeader };
+    const response = await this.#callHttp({ method, url: `${this.address}${path}`, headers, body: bodyText, signal });
     let text = '';
-    for await (const piece of answer.body) if ((text += piece).length > MOST_LENGTH) break;
-    return { status: answer.status, text };
+    for await (const chunk of response.body) if ((text += chunk).length > MAX_RESPONSE_LENGTH) break;
+    return { status: response.status, text };
   }
 
-  #failureOf(error: unknown): RegistryRefusal {
+  #toRegistryError(error: unknown): RegistryRefusal {
     if (error instanceof Refusal) return new RegistryRefusal(error.kind, error.message);
     const { code = '' } = error as { readonly code?: string };
     if (code === 'ECONNRESET' || code === 'EPIPE')
@@ -158,9 +162,9 @@ export class RegistryRequests {
 class LostConnection extends RegistryRefusal {}
 
 /** An address at which nothing listens is probably wrong, so that error is reported at once. */
-function requireLostConnection(error: unknown): undefined {
+function ignoreLostConnection(error: unknown): undefined {
   if (error instanceof LostConnection) return undefined;
   throw error;
 }
 
-const parsed = <T>(text: string): T | undefined => (tryParseJson(text) as T | null) ?? undefined;
+const parseBody = <T>(text: string): T | undefined => (tryParseJson(text) as T | null) ?? undefined;

@@ -3,19 +3,19 @@
  * only ids and subjects, never the address, and the client does not follow redirects. So the broker cannot be used to send
  * requests to other servers.
  */
-import { type Content, type Level, MAX_REFERENCES, type Reference } from '../entities.ts';
+import { type SchemaContent, type CompatibilityLevel, MAX_REFERENCES, type SchemaReference } from '../entities.ts';
 import type { WholeSchema } from '../records/codec.ts';
-import { relativeTo } from '../subject.ts';
+import { resolveRelativeSubject } from '../subject.ts';
 import type { HttpCaller } from '../../world/http.ts';
-import { RegistryRefusal, RegistryRequests, type RequestOptions } from './registry-requests.ts';
+import { RegistryRefusal, RegistryHttpClient, type RegistryRequestOptions } from './registry-requests.ts';
 
-export interface Schema extends WholeSchema {
+export interface SchemaWithId extends WholeSchema {
   readonly id: number;
 }
 
 /** A schema as clients register it: it contains the names of the schemas to which it refers, not their texts. */
 export interface NewSchema extends Pick<WholeSchema, 'schemaType' | 'schema'> {
-  readonly references: readonly Reference[];
+  readonly references: readonly SchemaReference[];
 }
 
 export interface SubjectVersion {
@@ -38,9 +38,9 @@ export interface RegisteredSchema extends NewSchema, SubjectVersion {
 }
 
 /** What a registry needs to contain the same schema as another one. */
-export type WholeContent = NewSchema & Pick<Content, 'metadata' | 'ruleSet'>;
+export type SchemaWithContract = NewSchema & Pick<SchemaContent, 'metadata' | 'ruleSet'>;
 
-interface Answered extends Partial<WholeContent>, SubjectVersion {
+interface SchemaResponse extends Partial<SchemaWithContract>, SubjectVersion {
   readonly schema: string;
   readonly id: number;
   /** Older registries have no GUIDs. */
@@ -48,132 +48,138 @@ interface Answered extends Partial<WholeContent>, SubjectVersion {
   readonly ts?: number;
 }
 
-interface Checked {
+interface CompatibilityResponse {
   readonly is_compatible: boolean;
   readonly messages?: readonly string[];
 }
 
 interface SubjectLevel {
   /** Null if the registry does not return a level. */
-  readonly level: Level | null;
+  readonly level: CompatibilityLevel | null;
   /** Whether the subject has no level of its own. */
   readonly isDefault: boolean;
 }
 
 /** Number of requests that are sent to the registry at the same time. */
-const AT_ONCE = 8;
+const MAX_CONCURRENT_REQUESTS = 8;
 
 export class SchemaRegistry {
-  readonly #requests: RegistryRequests;
+  readonly #http: RegistryHttpClient;
 
-  constructor(url: string, call: HttpCaller, options: RequestOptions = {}) {
-    this.#requests = new RegistryRequests(url, call, options);
+  constructor(url: string, callHttp: HttpCaller, options: RegistryRequestOptions = {}) {
+    this.#http = new RegistryHttpClient(url, callHttp, options);
   }
 
   /** The URL without user and password. */
   get address(): string {
-    return this.#requests.address;
+    return this.#http.address;
   }
 
   /** Ids are unique within a context only. With `subject`, the registry looks in the context that has this subject. */
-  async schema(id: number, signal: AbortSignal, subject?: string): Promise<Schema> {
+  async getSchemaById(id: number, signal: AbortSignal, subject?: string): Promise<SchemaWithId> {
     const query = subject === undefined ? '' : `?subject=${encodeURIComponent(subject)}`;
-    return { id, ...(await this.#content(`ids/${id}${query}`, `schema ${id}`, signal)) };
+    return { id, ...(await this.#fetchWithReferences(`ids/${id}${query}`, `schema ${id}`, signal)) };
   }
 
   /** Some clients identify schemas by GUIDs, which are the same in all registries. */
-  schemaWithGuid(guid: string, signal: AbortSignal): Promise<WholeSchema> {
-    return this.#content(`guids/${encodeURIComponent(guid)}`, `schema ${guid}`, signal);
+  getSchemaByGuid(guid: string, signal: AbortSignal): Promise<WholeSchema> {
+    return this.#fetchWithReferences(`guids/${encodeURIComponent(guid)}`, `schema ${guid}`, signal);
   }
 
   /** All versions with this schema. `subject` selects its context, because ids are unique within a context only. */
-  versionsWithId(id: number, signal: AbortSignal, subject = ''): Promise<readonly SubjectVersion[]> {
+  listVersionsById(id: number, signal: AbortSignal, subject = ''): Promise<readonly SubjectVersion[]> {
     const context = /^:\.[^:]*:/.exec(subject)?.[0];
     const query = context === undefined ? '' : `?subject=${encodeURIComponent(context)}`;
-    return this.#requests.ask({ path: `/schemas/ids/${id}/versions${query}`, what: `schema ${id}`, signal });
+    return this.#http.request({ path: `/schemas/ids/${id}/versions${query}`, resourceLabel: `schema ${id}`, signal });
   }
 
   /** All versions with the schema of a record, also deleted ones. `subject` is the one that serializers derive from its topic. */
-  versionsOfRecord(id: number, subject: string, signal: AbortSignal): Promise<readonly SubjectVersion[]> {
+  listVersionsOfRecord(id: number, subject: string, signal: AbortSignal): Promise<readonly SubjectVersion[]> {
     const path = `/schemas/ids/${id}/versions?subject=${encodeURIComponent(subject)}&deleted=true`;
-    return this.#requests.ask({ path, what: `schema ${id}`, signal });
+    return this.#http.request({ path, resourceLabel: `schema ${id}`, signal });
   }
 
   /** All versions with this schema, in all contexts, also deleted ones. */
-  async versionsWithGuid(guid: string, signal: AbortSignal): Promise<readonly SubjectVersion[]> {
-    const request = { path: `/schemas/guids/${encodeURIComponent(guid)}/ids`, what: `schema ${guid}`, signal };
-    const ids = await this.#requests.ask<readonly { readonly context: string; readonly id: number }[]>(request);
-    return (await Promise.all(ids.map(({ context, id }) => this.versionsOfRecord(id, `:${context}:`, signal)))).flat();
+  async listVersionsByGuid(guid: string, signal: AbortSignal): Promise<readonly SubjectVersion[]> {
+    const request = { path: `/schemas/guids/${encodeURIComponent(guid)}/ids`, resourceLabel: `schema ${guid}`, signal };
+    const ids = await this.#http.request<readonly { readonly context: string; readonly id: number }[]>(request);
+    return (await Promise.all(ids.map(({ context, id }) => this.listVersionsOfRecord(id, `:${context}:`, signal)))).flat();
   }
 
-  /** With `isDeletedToo`, also returns subjects that are deleted, but not permanently. */
-  async subjects(isDeletedToo: boolean, signal: AbortSignal): Promise<readonly Subject[]> {
-    const request = { what: 'subjects', signal };
-    const [live, all] = await Promise.all([
-      this.#requests.ask<readonly string[]>({ ...request, path: '/subjects' }),
-      isDeletedToo ? this.#requests.ask<readonly string[]>({ ...request, path: '/subjects?deleted=true' }) : undefined,
+  /** With `includesDeleted`, also returns subjects that are deleted, but not permanently. */
+  async listSubjects(includesDeleted: boolean, signal: AbortSignal): Promise<readonly Subject[]> {
+    const request = { resourceLabel: 'subjects', signal };
+    const [liveSubjects, allSubjects] = await Promise.all([
+      this.#http.request<readonly string[]>({ ...request, path: '/subjects' }),
+      includesDeleted ? this.#http.request<readonly string[]>({ ...request, path: '/subjects?deleted=true' }) : undefined,
     ]);
-    const names = new Set(live);
-    return (all ?? live).toSorted().map((subject) => ({ subject, isDeleted: !names.has(subject) }));
+    const liveNames = new Set(liveSubjects);
+    return (allSubjects ?? liveSubjects).toSorted().map((subject) => ({ subject, isDeleted: !liveNames.has(subject) }));
   }
 
   /** In ascending order, with those that are deleted, but not permanently. */
-  async versions(subject: string, signal: AbortSignal): Promise<readonly Version[]> {
-    const request = { what: subjectName(subject), signal };
-    const path = `${pathOf(subject)}/versions`;
-    const [live = [], all] = await Promise.all([
-      this.#requests.find<readonly number[]>({ ...request, path }),
-      this.#requests.ask<readonly number[]>({ ...request, path: `${path}?deleted=true` }),
+  async listVersions(subject: string, signal: AbortSignal): Promise<readonly Version[]> {
+    const request = { resourceLabel: describeSubject(subject), signal };
+    const path = `${buildSubjectPath(subject)}/versions`;
+    const [liveVersions = [], allVersions] = await Promise.all([
+      this.#http.requestOptional<readonly number[]>({ ...request, path }),
+      this.#http.request<readonly number[]>({ ...request, path: `${path}?deleted=true` }),
     ]);
-    return all.map((version) => ({ version, isDeleted: !live.includes(version) }));
+    return allVersions.map((version) => ({ version, isDeleted: !liveVersions.includes(version) }));
   }
 
   /** Also returns deleted versions. */
-  async version(subject: string, version: number | 'latest', signal: AbortSignal): Promise<RegisteredSchema> {
-    const found = await this.#version(subject, version, signal);
-    const { schema, schemaType = 'AVRO', references = [], id, ts } = found;
-    return { subject, version: found.version, id, schemaType, schema, references, registeredMs: ts };
+  async getVersion(subject: string, version: number | 'latest', signal: AbortSignal): Promise<RegisteredSchema> {
+    const response = await this.#fetchVersion(subject, version, signal);
+    const { schema, schemaType = 'AVRO', references = [], id, ts: timestampMs } = response;
+    return { subject, version: response.version, id, schemaType, schema, references, registeredMs: timestampMs };
   }
 
-  async content({ subject, version }: SubjectVersion, signal: AbortSignal): Promise<WholeContent> {
-    const found = await this.#version(subject, version, signal);
-    const { schema, schemaType = 'AVRO', references = [], metadata, ruleSet } = found;
+  async getContent({ subject, version }: SubjectVersion, signal: AbortSignal): Promise<SchemaWithContract> {
+    const response = await this.#fetchVersion(subject, version, signal);
+    const { schema, schemaType = 'AVRO', references = [], metadata, ruleSet } = response;
     return { schemaType, schema, references, metadata, ruleSet };
   }
 
   /** Returns undefined if the registry has no GUIDs. */
-  async guidOf({ subject, version }: SubjectVersion, signal: AbortSignal): Promise<string | undefined> {
-    return (await this.#version(subject, version, signal)).guid;
+  async getGuid({ subject, version }: SubjectVersion, signal: AbortSignal): Promise<string | undefined> {
+    return (await this.#fetchVersion(subject, version, signal)).guid;
   }
 
   /** The versions that refer to this version. */
-  async referrers({ subject, version }: SubjectVersion, signal: AbortSignal): Promise<readonly SubjectVersion[]> {
-    const path = `${pathOf(subject)}/versions/${version}/referencedby`;
-    const ids = [...(await this.#requests.ask<readonly number[]>({ path, what: versionName(subject, version), signal }))];
-    const found: SubjectVersion[] = [];
+  async listReferrers({ subject, version }: SubjectVersion, signal: AbortSignal): Promise<readonly SubjectVersion[]> {
+    const path = `${buildSubjectPath(subject)}/versions/${version}/referencedby`;
+    const ids = [
+      ...(await this.#http.request<readonly number[]>({ path, resourceLabel: describeVersion(subject, version), signal })),
+    ];
+    const referrers: SubjectVersion[] = [];
     while (ids.length > 0) {
-      const some = await Promise.all(ids.splice(0, AT_ONCE).map((id) => this.versionsWithId(id, signal, subject)));
-      found.push(...some.flat());
+      const versionLists = await Promise.all(
+        ids.splice(0, MAX_CONCURRENT_REQUESTS).map((id) => this.listVersionsById(id, signal, subject)),
+      );
+      referrers.push(...versionLists.flat());
     }
-    return found;
+    return referrers;
   }
 
   /** Without a subject, returns the default level. */
-  async level(subject: string | undefined, signal: AbortSignal): Promise<SubjectLevel> {
-    const at = async (path: string): Promise<Level | undefined> =>
-      (await this.#requests.find<{ compatibilityLevel?: Level }>({ path, what: 'level', signal }))?.compatibilityLevel;
-    const own = subject === undefined ? undefined : await at(pathOf(subject, 'config'));
-    if (own !== undefined) return { level: own, isDefault: false };
-    const inherited = subject === undefined ? undefined : await at(`${pathOf(subject, 'config')}?defaultToGlobal=true`);
-    return { level: inherited ?? (await at('/config')) ?? null, isDefault: true };
+  async getLevel(subject: string | undefined, signal: AbortSignal): Promise<SubjectLevel> {
+    const fetchLevel = async (path: string): Promise<CompatibilityLevel | undefined> =>
+      (await this.#http.requestOptional<{ compatibilityLevel?: CompatibilityLevel }>({ path, resourceLabel: 'level', signal }))
+        ?.compatibilityLevel;
+    const subjectLevel = subject === undefined ? undefined : await fetchLevel(buildSubjectPath(subject, 'config'));
+    if (subjectLevel !== undefined) return { level: subjectLevel, isDefault: false };
+    const inheritedLevel =
+      subject === undefined ? undefined : await fetchLevel(`${buildSubjectPath(subject, 'config')}?defaultToGlobal=true`);
+    return { level: inheritedLevel ?? (await fetchLevel('/config')) ?? null, isDefault: true };
   }
 
   /** Without a subject, sets the default level. Without a level, the default level applies to the subject again. */
-  async setLevel(subject: string | undefined, level: Level | null, signal: AbortSignal): Promise<void> {
-    await this.#requests.ask({
+  async setLevel(subject: string | undefined, level: CompatibilityLevel | null, signal: AbortSignal): Promise<void> {
+    await this.#http.request({
       ...(level === null ? { method: 'DELETE' } : { method: 'PUT', body: { compatibility: level } }),
-      path: subject === undefined ? '/config' : pathOf(subject, 'config'),
-      what: `compatibility level for ${subject ?? 'all subjects'}`,
+      path: subject === undefined ? '/config' : buildSubjectPath(subject, 'config'),
+      resourceLabel: `compatibility level for ${subject ?? 'all subjects'}`,
       signal,
     });
   }
@@ -182,45 +188,53 @@ export class SchemaRegistry {
    * Compares a schema with the versions that the subject's compatibility level selects. Returns the registry's reasons why they
    * are incompatible.
    */
-  async incompatibilities(subject: string, schema: NewSchema, signal: AbortSignal): Promise<readonly string[]> {
-    const check = (versions: string): Promise<Checked | undefined> =>
-      this.#requests.find({
+  async findIncompatibilities(subject: string, schema: NewSchema, signal: AbortSignal): Promise<readonly string[]> {
+    const checkCompatibility = (versionsPath: string): Promise<CompatibilityResponse | undefined> =>
+      this.#http.requestOptional({
         method: 'POST',
-        path: `/compatibility${pathOf(subject)}/${versions}?verbose=true`,
-        what: subjectName(subject),
-        body: bodyOf(schema),
+        path: `/compatibility${buildSubjectPath(subject)}/${versionsPath}?verbose=true`,
+        resourceLabel: describeSubject(subject),
+        body: toRequestBody(schema),
         signal,
       });
     // Some registries can only compare with a single version. A new subject has none.
-    const answer = (await check('versions')) ?? (await check('versions/latest')) ?? { is_compatible: true };
-    if (answer.is_compatible) return [];
-    return answer.messages?.length ? answer.messages : ['The schema is incompatible with an earlier version'];
+    const response = (await checkCompatibility('versions')) ??
+      (await checkCompatibility('versions/latest')) ?? { is_compatible: true };
+    if (response.is_compatible) return [];
+    return response.messages?.length ? response.messages : ['The schema is incompatible with an earlier version'];
   }
 
-  async register(subject: string, schema: WholeContent, signal: AbortSignal): Promise<{ id: number; version: number }> {
-    const request = { method: 'POST', what: subjectName(subject), body: bodyOf(schema), signal } as const;
-    const answer = await this.#requests.ask<Partial<Answered>>({ ...request, path: `${pathOf(subject)}/versions` });
+  async register(subject: string, schema: SchemaWithContract, signal: AbortSignal): Promise<{ id: number; version: number }> {
+    const request = { method: 'POST', resourceLabel: describeSubject(subject), body: toRequestBody(schema), signal } as const;
+    const response = await this.#http.request<Partial<SchemaResponse>>({
+      ...request,
+      path: `${buildSubjectPath(subject)}/versions`,
+    });
     // Older registries return only the id.
     const { id, version } =
-      answer.version === undefined ? await this.#requests.ask<Answered>({ ...request, path: pathOf(subject) }) : answer;
+      response.version === undefined
+        ? await this.#http.request<SchemaResponse>({ ...request, path: buildSubjectPath(subject) })
+        : response;
     return { id: Number(id), version: Number(version) };
   }
 
   /** Registers a schema of another registry. That one may not have checked it: Debezium writes names with hyphens. */
-  async registerCopy(subject: string, schema: WholeContent, signal: AbortSignal): Promise<{ id: number; version: number }> {
+  async registerCopy(subject: string, schema: SchemaWithContract, signal: AbortSignal): Promise<{ id: number; version: number }> {
     try {
       return await this.register(subject, schema, signal);
     } catch (error) {
       if (!(error instanceof RegistryRefusal) || error.kind !== 'invalid') throw error;
     }
-    const config = { path: pathOf(subject, 'config'), what: `config of ${subject}`, signal };
-    const before = await this.#requests.find<{ readonly validateNewSchemas?: boolean }>(config);
-    await this.#requests.ask({ ...config, method: 'PUT', body: { validateNewSchemas: false } });
+    const configRequest = { path: buildSubjectPath(subject, 'config'), resourceLabel: `config of ${subject}`, signal };
+    const previousConfig = await this.#http.requestOptional<{ readonly validateNewSchemas?: boolean }>(configRequest);
+    await this.#http.request({ ...configRequest, method: 'PUT', body: { validateNewSchemas: false } });
     try {
       return await this.register(subject, schema, signal);
     } finally {
-      const body = { validateNewSchemas: before?.validateNewSchemas ?? null };
-      await this.#requests.ask(before === undefined ? { ...config, method: 'DELETE' } : { ...config, method: 'PUT', body });
+      const body = { validateNewSchemas: previousConfig?.validateNewSchemas ?? null };
+      await this.#http.request(
+        previousConfig === undefined ? { ...configRequest, method: 'DELETE' } : { ...configRequest, method: 'PUT', body },
+      );
     }
   }
 
@@ -230,60 +244,70 @@ export class SchemaRegistry {
     isPermanent: boolean,
     signal: AbortSignal,
   ): Promise<void> {
-    const [path, what] =
+    const [path, resourceLabel] =
       version === undefined
-        ? [pathOf(subject), subjectName(subject)]
-        : [`${pathOf(subject)}/versions/${version}`, versionName(subject, version)];
-    const request = { method: 'DELETE', what, signal } as const;
-    if (!isPermanent) return void (await this.#requests.ask({ ...request, path }));
+        ? [buildSubjectPath(subject), describeSubject(subject)]
+        : [`${buildSubjectPath(subject)}/versions/${version}`, describeVersion(subject, version)];
+    const request = { method: 'DELETE', resourceLabel, signal } as const;
+    if (!isPermanent) return void (await this.#http.request({ ...request, path }));
     // Registries delete permanently only what is deleted already.
-    await this.#requests.find({ ...request, path });
-    await this.#requests.ask({ ...request, path: `${path}?permanent=true` });
+    await this.#http.requestOptional({ ...request, path });
+    await this.#http.request({ ...request, path: `${path}?permanent=true` });
   }
 
-  async #content(path: string, what: string, signal: AbortSignal): Promise<WholeSchema> {
-    const answer: Partial<Answered> & Pick<Answered, 'schema'> = await this.#schema(`/schemas/${path}`, what, signal);
-    const { schema, schemaType = 'AVRO', references = [] } = answer;
-    const found = new Map<string, string>();
-    const seen = new Set<string>();
-    const add = async (parent: string, { name, subject: given, version }: Reference): Promise<void> => {
-      const subject = relativeTo(parent, given);
-      if (seen.has(name)) return;
-      if (seen.add(name).size > MAX_REFERENCES)
-        throw new RegistryRefusal('conflict', `${what} has more than ${MAX_REFERENCES} references, which is too many to show`);
-      const one = await this.version(subject, version, signal);
-      for (const inner of one.references) await add(subject, inner);
-      found.set(name, one.schema);
+  async #fetchWithReferences(path: string, resourceLabel: string, signal: AbortSignal): Promise<WholeSchema> {
+    const response: Partial<SchemaResponse> & Pick<SchemaResponse, 'schema'> = await this.#fetchSchema(
+      `/schemas/${path}`,
+      resourceLabel,
+      signal,
+    );
+    const { schema, schemaType = 'AVRO', references = [] } = response;
+    const textByName = new Map<string, string>();
+    const seenNames = new Set<string>();
+    const addReference = async (
+      parentSubject: string,
+      { name, subject: referencedSubject, version }: SchemaReference,
+    ): Promise<void> => {
+      const subject = resolveRelativeSubject(parentSubject, referencedSubject);
+      if (seenNames.has(name)) return;
+      if (seenNames.add(name).size > MAX_REFERENCES)
+        throw new RegistryRefusal(
+          'conflict',
+          `${resourceLabel} has more than ${MAX_REFERENCES} references, which is too many to show`,
+        );
+      const referencedSchema = await this.getVersion(subject, version, signal);
+      for (const nestedReference of referencedSchema.references) await addReference(subject, nestedReference);
+      textByName.set(name, referencedSchema.schema);
     };
-    for (const reference of references) await add(answer.subject ?? '', reference);
-    return { schemaType, schema, references: [...found].map(([name, text]) => ({ name, schema: text })) };
+    for (const reference of references) await addReference(response.subject ?? '', reference);
+    return { schemaType, schema, references: [...textByName].map(([name, text]) => ({ name, schema: text })) };
   }
 
-  #version(subject: string, version: number | 'latest', signal: AbortSignal): Promise<Answered> {
-    const path = `${pathOf(subject)}/versions/${version}${version === 'latest' ? '' : '?deleted=true'}`;
-    return this.#schema(path, versionName(subject, version), signal);
+  #fetchVersion(subject: string, version: number | 'latest', signal: AbortSignal): Promise<SchemaResponse> {
+    const path = `${buildSubjectPath(subject)}/versions/${version}${version === 'latest' ? '' : '?deleted=true'}`;
+    return this.#fetchSchema(path, describeVersion(subject, version), signal);
   }
 
-  async #schema(path: string, what: string, signal: AbortSignal): Promise<Answered> {
-    const answer = await this.#requests.ask<Partial<Answered>>({ path, what, signal });
-    if (typeof answer.schema !== 'string') return this.#requests.refuse('something other than a schema');
-    return answer as Answered;
+  async #fetchSchema(path: string, resourceLabel: string, signal: AbortSignal): Promise<SchemaResponse> {
+    const response = await this.#http.request<Partial<SchemaResponse>>({ path, resourceLabel, signal });
+    if (typeof response.schema !== 'string') return this.#http.throwUnexpectedResponse('something other than a schema');
+    return response as SchemaResponse;
   }
 }
 
-const subjectName = (subject: string): string => `subject ${subject}`;
-const versionName = (subject: string, version: number | 'latest'): string =>
-  version === 'latest' ? subjectName(subject) : `version ${version} of ${subject}`;
+const describeSubject = (subject: string): string => `subject ${subject}`;
+const describeVersion = (subject: string, version: number | 'latest'): string =>
+  version === 'latest' ? describeSubject(subject) : `version ${version} of ${subject}`;
 
 /** Clients resolve `.` and `..` in URLs, even if they are encoded, so a request would reach another path. */
-function pathOf(subject: string, root = 'subjects'): string {
+function buildSubjectPath(subject: string, root = 'subjects'): string {
   if (/^\.{0,2}$/.test(subject))
     throw new RegistryRefusal('invalid', `a URL cannot contain the subject "${subject}"; choose another name`);
   return `/${root}/${encodeURIComponent(subject)}`;
 }
 
 /** Leaves out what old registries do not know. */
-const bodyOf = ({ schemaType, schema, references, metadata, ruleSet }: WholeContent): object => ({
+const toRequestBody = ({ schemaType, schema, references, metadata, ruleSet }: SchemaWithContract): object => ({
   ...(schemaType === 'AVRO' ? {} : { schemaType }),
   ...(references.length === 0 ? {} : { references }),
   // JSON leaves out undefined fields.

@@ -3,21 +3,21 @@
 export type SchemaType = 'AVRO' | 'JSON' | 'PROTOBUF';
 
 /** The canonical texts of all referenced schemas by reference name. A schema comes after the schemas that it refers to. */
-export type Referenced = ReadonlyMap<string, string>;
+export type ReferencedSchemas = ReadonlyMap<string, string>;
 
 export interface ParsedSchema {
   /** The canonical text. The registry stores and returns it. */
   readonly text: string;
   /** The canonical text with `normalize=true`. */
-  normalized(): string;
+  toNormalizedText(): string;
   /** Two schemas with the same value are the same schema. In contrast to `text`, it includes referenced schemas. */
-  identity(): string;
+  toIdentityKey(): string;
   /** The text for the query parameter `format`, or undefined if the format does not know this value. */
-  formatted(format: string): string | undefined;
+  toFormat(format: string): string | undefined;
 }
 
 /** How messages name the two schemas: the registry compares in both directions. */
-export interface ComparedAs {
+export interface ComparisonOptions {
   readonly reader: 'new' | 'old';
   readonly writer: 'new' | 'old';
   readonly policy: 'STRICT' | 'LENIENT';
@@ -33,12 +33,17 @@ export interface ParseOptions {
 export interface SchemaFormat {
   readonly type: SchemaType;
   /** Throws an `InvalidSchema` with a message for the user. */
-  parse(text: string, referenced: Referenced, options?: ParseOptions): ParsedSchema;
+  parse(text: string, referencedSchemas: ReferencedSchemas, options?: ParseOptions): ParsedSchema;
   /**
    * The reasons why a reader with one schema cannot read data written with the other, as Confluent's registry words them. With
-   * `isBrief`, throws `LongComparison` after a few milliseconds of work.
+   * `hasWorkLimit`, throws `LongComparison` after a few milliseconds of work.
    */
-  incompatibilities(reader: ParsedSchema, writer: ParsedSchema, as: ComparedAs, isBrief?: boolean): readonly string[];
+  findIncompatibilities(
+    reader: ParsedSchema,
+    writer: ParsedSchema,
+    options: ComparisonOptions,
+    hasWorkLimit?: boolean,
+  ): readonly string[];
 }
 
 export class InvalidSchema extends Error {}

@@ -1,7 +1,7 @@
 /** The schema formats that the registry supports, in the order in which it lists them. */
-import { avro } from './avro/avro.ts';
+import { avroFormat } from './avro/avro.ts';
 import type { SchemaFormat } from './format.ts';
-import { jsonSchema } from './json/json-schema.ts';
-import { protobuf } from './protobuf/protobuf.ts';
+import { jsonSchemaFormat } from './json/json-schema.ts';
+import { protobufFormat } from './protobuf/protobuf.ts';
 
-export const FORMATS: readonly SchemaFormat[] = [jsonSchema, protobuf, avro];
+export const SCHEMA_FORMATS: readonly SchemaFormat[] = [jsonSchemaFormat, protobufFormat, avroFormat];

@@ -27,107 +27,107 @@ export const isArray = (json: Json | undefined): json is readonly Json[] => Arra
 export const MAX_DEPTH = 1000;
 const MAX_DIGITS = 1000;
 
-interface Syntax {
+interface JsonParseOptions {
   /** Comments as in JavaScript, which Avro allows. */
-  readonly comments?: boolean;
-  readonly trailingCommas?: boolean;
+  readonly allowsComments?: boolean;
+  readonly allowsTrailingCommas?: boolean;
   /** Called with the path of each member and item, and with its position in the text. */
   readonly onMember?: (path: readonly (string | number)[], position: number) => void;
   /** Called with the path of a member that its object has already. Otherwise, the last value counts. */
   readonly onDuplicate?: (path: readonly (string | number)[]) => void;
 }
 
-export function parseJson(text: string, syntax: Syntax = {}): Json {
-  const scanner = new Scanner(text, syntax);
-  const value = scanner.value(0);
-  scanner.end();
+export function parseJson(text: string, options: JsonParseOptions = {}): Json {
+  const scanner = new Scanner(text, options);
+  const value = scanner.readValue(0);
+  scanner.expectEnd();
   return value;
 }
 
-const NUMBER = /-?(?:0|[1-9]\d*)(?:\.\d+)?(?:[eE][+-]?\d+)?/y;
-const WORD = /[\p{L}\p{N}_$]+/uy;
-const SPACE = /[ \t\r\n]*/y;
-const SPACE_AND_COMMENTS = /(?:[ \t\r\n]+|\/\/[^\r\n]*|\/\*[^]*?\*\/)*/y;
+const NUMBER_PATTERN = /-?(?:0|[1-9]\d*)(?:\.\d+)?(?:[eE][+-]?\d+)?/y;
+const WORD_PATTERN = /[\p{L}\p{N}_$]+/uy;
+const WHITESPACE_PATTERN = /[ \t\r\n]*/y;
+const WHITESPACE_AND_COMMENTS_PATTERN = /(?:[ \t\r\n]+|\/\/[^\r\n]*|\/\*[^]*?\*\/)*/y;
 
 class Scanner {
   readonly #text: string;
-  readonly #space: RegExp;
-  readonly #onDuplicate: Syntax['onDuplicate'];
-  readonly #onMember: Syntax['onMember'];
-  readonly #trailingCommas: boolean;
+  readonly #whitespacePattern: RegExp;
+  readonly #onDuplicate: JsonParseOptions['onDuplicate'];
+  readonly #onMember: JsonParseOptions['onMember'];
+  readonly #allowsTrailingCommas: boolean;
   /** The name or index at each depth. */
   readonly #path: (string | number)[] = [];
   #position = 0;
 
-  constructor(text: string, { comments = false, trailingCommas = false, onDuplicate, onMember }: Syntax) {
-    this.#trailingCommas = trailingCommas;
+  constructor(text: string, { allowsComments = false, allowsTrailingCommas = false, onDuplicate, onMember }: JsonParseOptions) {
+    this.#allowsTrailingCommas = allowsTrailingCommas;
     this.#onMember = onMember;
     this.#onDuplicate = onDuplicate;
     this.#text = text;
-    this.#space = comments ? SPACE_AND_COMMENTS : SPACE;
+    this.#whitespacePattern = allowsComments ? WHITESPACE_AND_COMMENTS_PATTERN : WHITESPACE_PATTERN;
   }
 
-  value(depth: number): Json {
-    const first = this.#next();
-    if (first === '{' || first === '[') {
+  readValue(depth: number): Json {
+    const firstCharacter = this.#peek();
+    if (firstCharacter === '{' || firstCharacter === '[') {
       if (depth === MAX_DEPTH) {
         throw new InvalidSchema(`Document nesting depth (${MAX_DEPTH + 1}) exceeds the maximum allowed (${MAX_DEPTH})`);
       }
       this.#position++;
-      return first === '{' ? this.#object(depth) : this.#array(depth);
+      return firstCharacter === '{' ? this.#readObject(depth) : this.#readArray(depth);
     }
-    if (first === '"') return this.#string();
-    const number = this.#match(NUMBER);
+    if (firstCharacter === '"') return this.#readString();
+    const number = this.#match(NUMBER_PATTERN);
     if (number !== undefined) {
       if (number.length <= MAX_DIGITS) return new JsonNumber(number);
       throw new InvalidSchema(`Number value length (${number.length}) exceeds the maximum allowed (${MAX_DIGITS})`);
     }
-    const word = this.#match(WORD);
+    const word = this.#match(WORD_PATTERN);
     if (word === 'null') return null;
     if (word === 'true' || word === 'false') return word === 'true';
-    if (word === undefined) throw this.#unexpected('a valid value');
+    if (word === undefined) throw this.#createUnexpectedError('a valid value');
     this.#position -= word.length;
-    throw this.#invalid(
+    throw this.#createSyntaxError(
       `Unrecognized token '${word.slice(0, 256)}': was expecting (JSON String, Number, Array, Object or token 'null', 'true' or 'false')`,
     );
   }
 
-  end(): void {
-    if (this.#next() !== undefined) throw this.#unexpected('the end of the text');
+  expectEnd(): void {
+    if (this.#peek() !== undefined) throw this.#createUnexpectedError('the end of the text');
   }
 
-  #object(depth: number): JsonObject {
+  #readObject(depth: number): JsonObject {
     const members = new Map<string, Json>();
-    if (this.#skip('}')) return members;
+    if (this.#tryConsume('}')) return members;
     for (;;) {
-      if (this.#next() !== '"') throw this.#unexpected('double-quote to start field name');
+      if (this.#peek() !== '"') throw this.#createUnexpectedError('double-quote to start field name');
       const position = this.#position;
-      const name = this.#string();
-      if (!this.#skip(':')) throw this.#unexpected('a colon to separate field name and value');
+      const name = this.#readString();
+      if (!this.#tryConsume(':')) throw this.#createUnexpectedError('a colon to separate field name and value');
       this.#path[depth] = name;
       this.#onMember?.(this.#path.slice(0, depth + 1), position);
       if (members.has(name)) this.#onDuplicate?.(this.#path.slice(0, depth + 1));
-      members.set(name, this.value(depth + 1));
-      if (this.#skip('}')) return members;
-      if (!this.#skip(',')) throw this.#unexpected('comma to separate Object entries');
-      if (this.#trailingCommas && this.#skip('}')) return members;
+      members.set(name, this.readValue(depth + 1));
+      if (this.#tryConsume('}')) return members;
+      if (!this.#tryConsume(',')) throw this.#createUnexpectedError('comma to separate Object entries');
+      if (this.#allowsTrailingCommas && this.#tryConsume('}')) return members;
     }
   }
 
-  #array(depth: number): readonly Json[] {
+  #readArray(depth: number): readonly Json[] {
     const items: Json[] = [];
-    if (this.#skip(']')) return items;
+    if (this.#tryConsume(']')) return items;
     for (;;) {
       this.#path[depth] = items.length;
-      if (this.#onMember && this.#next()) this.#onMember(this.#path.slice(0, depth + 1), this.#position);
-      items.push(this.value(depth + 1));
-      if (this.#skip(']')) return items;
-      if (!this.#skip(',')) throw this.#unexpected('comma to separate Array entries');
-      if (this.#trailingCommas && this.#skip(']')) return items;
+      if (this.#onMember && this.#peek()) this.#onMember(this.#path.slice(0, depth + 1), this.#position);
+      items.push(this.readValue(depth + 1));
+      if (this.#tryConsume(']')) return items;
+      if (!this.#tryConsume(',')) throw this.#createUnexpectedError('comma to separate Array entries');
+      if (this.#allowsTrailingCommas && this.#tryConsume(']')) return items;
     }
   }
 
-  #string(): string {
+  #readString(): string {
     let end = this.#position + 1;
     while (end < this.#text.length && this.#text[end] !== '"') end += this.#text[end] === '\\' ? 2 : 1;
     try {
@@ -135,36 +135,38 @@ class Scanner {
       this.#position = end + 1;
       return string;
     } catch {
-      throw this.#invalid('Invalid string: it has no closing quote, an unknown escape sequence or a control character');
+      throw this.#createSyntaxError('Invalid string: it has no closing quote, an unknown escape sequence or a control character');
     }
   }
 
-  #skip(character: string): boolean {
-    if (this.#next() !== character) return false;
+  #tryConsume(character: string): boolean {
+    if (this.#peek() !== character) return false;
     this.#position++;
     return true;
   }
 
   /** The next character after whitespace. */
-  #next(): string | undefined {
-    this.#match(this.#space);
+  #peek(): string | undefined {
+    this.#match(this.#whitespacePattern);
     return this.#text[this.#position];
   }
 
   #match(pattern: RegExp): string | undefined {
     pattern.lastIndex = this.#position;
-    const found = pattern.exec(this.#text)?.[0];
-    if (found !== undefined) this.#position += found.length;
-    return found;
+    const matchedText = pattern.exec(this.#text)?.[0];
+    if (matchedText !== undefined) this.#position += matchedText.length;
+    return matchedText;
   }
 
-  #unexpected(expected: string): InvalidSchema {
+  #createUnexpectedError(expected: string): InvalidSchema {
     const character = this.#text[this.#position];
-    if (character === undefined) return this.#invalid(`Unexpected end-of-input: was expecting ${expected}`);
-    return this.#invalid(`Unexpected character ('${character}' (code ${character.charCodeAt(0)})): was expecting ${expected}`);
+    if (character === undefined) return this.#createSyntaxError(`Unexpected end-of-input: was expecting ${expected}`);
+    return this.#createSyntaxError(
+      `Unexpected character ('${character}' (code ${character.charCodeAt(0)})): was expecting ${expected}`,
+    );
   }
 
-  #invalid(problem: string): InvalidSchema {
+  #createSyntaxError(problem: string): InvalidSchema {
     const lines = this.#text.slice(0, this.#position).split('\n');
     return new InvalidSchema(`${problem} at line: ${lines.length}, column: ${(lines.at(-1) ?? '').length + 1}`);
   }
@@ -174,31 +176,31 @@ class Scanner {
  * A string, or an integer with at least 16 digits. For strings with millions of characters, a simpler pattern needs too much
  * stack.
  */
-const STRING_OR_LONG = /"[^"\\]*(?:\\.[^"\\]*)*"|(?<![\d.eE+-])-?\d{16,}(?![\d.eE])/g;
+const STRING_OR_LONG_PATTERN = /"[^"\\]*(?:\\.[^"\\]*)*"|(?<![\d.eE+-])-?\d{16,}(?![\d.eE])/g;
 
 /** Replaces the integers in JSON that may exceed the precision of JavaScript's numbers. */
 export const replaceLongIntegers = (json: string, replace: (digits: string) => string): string =>
-  json.replaceAll(STRING_OR_LONG, (text) => (text.startsWith('"') ? text : replace(text)));
+  json.replaceAll(STRING_OR_LONG_PATTERN, (text) => (text.startsWith('"') ? text : replace(text)));
 
-interface Printing {
+interface JsonPrintOptions {
   /** Prints a number. The default is the text that was read. */
-  readonly number?: (number: JsonNumber) => string;
+  readonly printNumber?: (number: JsonNumber) => string;
   /** Sorts the members of all objects by name. */
-  readonly sorted?: boolean;
+  readonly sortsKeys?: boolean;
 }
 
-export function printJson(json: Json, printing: Printing = {}): string {
+export function printJson(json: Json, options: JsonPrintOptions = {}): string {
   if (json === null || typeof json === 'boolean') return String(json);
   if (typeof json === 'string') return printString(json);
-  if (json instanceof JsonNumber) return printing.number?.(json) ?? json.text;
-  if (isArray(json)) return `[${json.map((item) => printJson(item, printing)).join(',')}]`;
-  const members = printing.sorted ? [...json].sort(([a], [b]) => (a < b ? -1 : 1)) : [...json];
-  return `{${members.map(([name, value]) => `${printString(name)}:${printJson(value, printing)}`).join(',')}}`;
+  if (json instanceof JsonNumber) return options.printNumber?.(json) ?? json.text;
+  if (isArray(json)) return `[${json.map((item) => printJson(item, options)).join(',')}]`;
+  const members = options.sortsKeys ? [...json].sort(([a], [b]) => (a < b ? -1 : 1)) : [...json];
+  return `{${members.map(([name, value]) => `${printString(name)}:${printJson(value, options)}`).join(',')}}`;
 }
 
 /** As Jackson prints it: with uppercase digits in `\u001F`. */
 export function printString(text: string): string {
-  const printed = JSON.stringify(text);
-  if (!printed.includes('\\u00')) return printed;
-  return printed.replace(/\\(?:u00..|.)/g, (escape) => (escape[1] === 'u' ? `\\u${escape.slice(2).toUpperCase()}` : escape));
+  const literal = JSON.stringify(text);
+  if (!literal.includes('\\u00')) return literal;
+  return literal.replace(/\\(?:u00..|.)/g, (escape) => (escape[1] === 'u' ? `\\u${escape.slice(2).toUpperCase()}` : escape));
 }

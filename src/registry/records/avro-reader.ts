@@ -1,170 +1,171 @@
 /** Reads Avro's binary encoding, and writes its JSON encoding. */
 import { getErrorMessage } from '../../basics/thrown.ts';
-import { type AvroType, branchKey, type FixedType, type PrimitiveType, type UnionType } from '../formats/avro/types.ts';
+import { type AvroType, toBranchKey, type FixedType, type PrimitiveType, type UnionType } from '../formats/avro/types.ts';
 import { type Json, JsonNumber, type JsonObject } from '../formats/json-text.ts';
-import { timeText } from './avro-times.ts';
-import { pathOf, wrongAt } from './mismatch.ts';
-import { doubleText, floatText } from './numbers.ts';
-import { exactText, printableOf } from './utf8.ts';
+import { formatLogicalTime } from './avro-times.ts';
+import { formatPath, createPathError } from './mismatch.ts';
+import { formatDouble, formatFloat } from './numbers.ts';
+import { decodeUtf8Strictly, tryDecodePrintable } from './utf8.ts';
 
 /** Items such as null take no bytes, so that a few bytes could describe an endless array. */
-const MOST_EMPTY_ITEMS = 10_000;
+const MAX_EMPTY_ITEMS = 10_000;
 /** Decimals with more digits are treated as bytes. */
-const MOST_DIGITS = 1000;
+const MAX_DECIMAL_DIGITS = 1000;
 
 export class AvroReader {
   readonly #bytes: Uint8Array;
   readonly #view: DataView;
-  readonly #isReadable: boolean;
+  readonly #isHumanReadable: boolean;
   /** The place of the value that is being read. */
   readonly #path: (string | number)[] = [];
   #position = 0;
-  #emptyItems = 0;
+  #emptyItemCount = 0;
 
-  constructor(bytes: Uint8Array, isReadable: boolean) {
+  constructor(bytes: Uint8Array, isHumanReadable: boolean) {
     this.#bytes = bytes;
     this.#view = new DataView(bytes.buffer, bytes.byteOffset, bytes.length);
-    this.#isReadable = isReadable;
+    this.#isHumanReadable = isHumanReadable;
   }
 
   /** Its errors name the field. */
-  whole(type: AvroType): string {
+  readRoot(type: AvroType): string {
     try {
-      return this.#value(type);
+      return this.#readValue(type);
     } catch (error) {
-      throw wrongAt(pathOf(this.#path), getErrorMessage(error));
+      throw createPathError(formatPath(this.#path), getErrorMessage(error));
     }
   }
 
-  #member(name: string | number, type: AvroType): string {
+  #readMember(name: string | number, type: AvroType): string {
     this.#path.push(name);
-    const text = this.#value(type);
+    const text = this.#readValue(type);
     this.#path.pop();
     return typeof name === 'number' ? text : `${JSON.stringify(name)}:${text}`;
   }
 
-  #text(): string {
-    return exactText(this.#next(this.#size()));
+  #readString(): string {
+    return decodeUtf8Strictly(this.#readBytes(this.#readSize()));
   }
 
-  #value(type: AvroType): string {
+  #readValue(type: AvroType): string {
     switch (type.kind) {
       case 'null':
         return 'null';
       case 'boolean': {
-        const byte = this.#byte();
+        const byte = this.#readByte();
         if (byte > 1) throw new Error('the data contains a boolean that is neither 0 nor 1');
         return String(byte === 1);
       }
       case 'int':
       case 'long': {
-        const value = this.#integer();
+        const value = this.#readVarint();
         if (type.kind === 'int' && value !== (Number(value) | 0))
           throw new Error('the data contains an int of more than 32 bits');
-        const text = this.#isReadable ? timeText(BigInt(value), logicalTypeOf(type.props)) : undefined;
+        const text = this.#isHumanReadable ? formatLogicalTime(BigInt(value), getLogicalType(type.props)) : undefined;
         return text === undefined ? String(value) : JSON.stringify(text);
       }
       case 'float':
-        return floatText(this.#view.getFloat32(this.#skip(4), true));
+        return formatFloat(this.#view.getFloat32(this.#skip(4), true));
       case 'double':
-        return doubleText(this.#view.getFloat64(this.#skip(8), true));
+        return formatDouble(this.#view.getFloat64(this.#skip(8), true));
       case 'string':
-        return JSON.stringify(this.#text());
+        return JSON.stringify(this.#readString());
       case 'bytes':
-        return this.bytes(type, this.#size());
+        return this.readBytesValue(type, this.#readSize());
       case 'fixed':
-        return this.bytes(type, type.size);
+        return this.readBytesValue(type, type.size);
       case 'enum': {
-        const symbol = type.symbols[this.#size()];
-        if (symbol === undefined) throw new Error(`the data contains an unknown symbol of ${branchKey(type)}`);
+        const symbol = type.symbols[this.#readSize()];
+        if (symbol === undefined) throw new Error(`the data contains an unknown symbol of ${toBranchKey(type)}`);
         return JSON.stringify(symbol);
       }
       case 'array':
-        return `[${this.#items((index) => this.#member(index, type.items)).join(',')}]`;
+        return `[${this.#readBlocks((index) => this.#readMember(index, type.items)).join(',')}]`;
       case 'map':
-        return `{${this.#items(() => this.#member(this.#text(), type.values)).join(',')}}`;
+        return `{${this.#readBlocks(() => this.#readMember(this.#readString(), type.values)).join(',')}}`;
       case 'record':
-        return `{${type.fields.map((field) => this.#member(field.name, field.type)).join(',')}}`;
+        return `{${type.fields.map((field) => this.#readMember(field.name, field.type)).join(',')}}`;
       case 'union':
-        return this.#union(type);
+        return this.#readUnion(type);
     }
   }
 
-  bytes({ props }: PrimitiveType | FixedType, length: number): string {
-    const bytes = this.#next(length);
-    const isDecimal = logicalTypeOf(props) === 'decimal';
-    if (this.#isReadable) return JSON.stringify(isDecimal ? decimalText(bytes, scaleOf(props)) : readableText(bytes));
-    const text = latin1(bytes);
+  readBytesValue({ props }: PrimitiveType | FixedType, length: number): string {
+    const bytes = this.#readBytes(length);
+    const isDecimal = getLogicalType(props) === 'decimal';
+    if (this.#isHumanReadable)
+      return JSON.stringify(isDecimal ? formatDecimal(bytes, scaleOf(props)) : formatReadableBytes(bytes));
+    const text = decodeLatin1(bytes);
     // The writer refuses such bytes, or takes them for the number that they look like.
-    return isDecimal && isLikeText(text) ? decimalText(bytes, scaleOf(props)) : JSON.stringify(text);
+    return isDecimal && looksLikeText(text) ? formatDecimal(bytes, scaleOf(props)) : JSON.stringify(text);
   }
 
-  end(): void {
-    const rest = this.#bytes.length - this.#position;
-    if (rest > 0) throw new Error(`the data is ${rest} bytes longer than the schema describes`);
+  expectEnd(): void {
+    const remainingBytes = this.#bytes.length - this.#position;
+    if (remainingBytes > 0) throw new Error(`the data is ${remainingBytes} bytes longer than the schema describes`);
   }
 
-  #union({ branches }: UnionType): string {
-    const branch = branches[this.#size()];
+  #readUnion({ branches }: UnionType): string {
+    const branch = branches[this.#readSize()];
     if (branch === undefined) throw new Error('the data contains an unknown type of a union');
-    const text = this.#value(branch);
-    return this.#isReadable || branch.kind === 'null' ? text : `{${JSON.stringify(branchKey(branch))}:${text}}`;
+    const text = this.#readValue(branch);
+    return this.#isHumanReadable || branch.kind === 'null' ? text : `{${JSON.stringify(toBranchKey(branch))}:${text}}`;
   }
 
   /** Arrays and maps consist of blocks. A negative count is followed by the size of the block. */
-  #items(read: (index: number) => string): string[] {
+  #readBlocks(readItem: (index: number) => string): string[] {
     const items: string[] = [];
-    for (let count = Number(this.#integer()); count !== 0; count = Number(this.#integer())) {
-      if (count < 0) this.#integer();
-      for (let left = Math.abs(count); left > 0; left--) {
-        const before = this.#position;
-        items.push(read(items.length));
-        if (this.#position === before && ++this.#emptyItems > MOST_EMPTY_ITEMS)
-          throw new Error(`the data contains more than ${MOST_EMPTY_ITEMS} empty items`);
+    for (let count = Number(this.#readVarint()); count !== 0; count = Number(this.#readVarint())) {
+      if (count < 0) this.#readVarint();
+      for (let remainingItems = Math.abs(count); remainingItems > 0; remainingItems--) {
+        const startPosition = this.#position;
+        items.push(readItem(items.length));
+        if (this.#position === startPosition && ++this.#emptyItemCount > MAX_EMPTY_ITEMS)
+          throw new Error(`the data contains more than ${MAX_EMPTY_ITEMS} empty items`);
       }
     }
     return items;
   }
 
   /** A number of bytes, or an index. */
-  #size(): number {
-    const size = Number(this.#integer());
+  #readSize(): number {
+    const size = Number(this.#readVarint());
     if (size < 0) throw new Error('the data contains a negative length');
     return size;
   }
 
   /** A zigzag varint. A bigint only if it is large, because numbers are faster. */
-  #integer(): number | bigint {
+  #readVarint(): number | bigint {
     let value = 0;
     for (let factor = 1; factor < 2 ** 49; factor *= 128) {
-      const byte = this.#byte();
+      const byte = this.#readByte();
       value += (byte & 0x7f) * factor;
       if (byte < 0x80) return value % 2 === 0 ? value / 2 : -(value + 1) / 2;
     }
-    let large = BigInt(value);
+    let bigValue = BigInt(value);
     for (let shift = 49n; shift < 70n; shift += 7n) {
-      const byte = this.#byte();
-      large |= BigInt(byte & 0x7f) << shift;
-      if (byte < 0x80 && large >> 64n === 0n) return BigInt.asIntN(64, (large >> 1n) ^ -(large & 1n));
+      const byte = this.#readByte();
+      bigValue |= BigInt(byte & 0x7f) << shift;
+      if (byte < 0x80 && bigValue >> 64n === 0n) return BigInt.asIntN(64, (bigValue >> 1n) ^ -(bigValue & 1n));
     }
     throw new Error('the data contains an integer of more than 64 bits');
   }
 
-  #byte(): number {
+  #readByte(): number {
     return this.#bytes[this.#skip(1)] as number;
   }
 
-  #next(length: number): Uint8Array {
-    const from = this.#skip(length);
-    return this.#bytes.subarray(from, from + length);
+  #readBytes(length: number): Uint8Array {
+    const startPosition = this.#skip(length);
+    return this.#bytes.subarray(startPosition, startPosition + length);
   }
 
   /** Returns the position before the skipped bytes. */
   #skip(length: number): number {
-    const from = this.#position;
-    if (from + length > this.#bytes.length) throw new Error('the data is truncated, or has another schema');
+    const startPosition = this.#position;
+    if (startPosition + length > this.#bytes.length) throw new Error('the data is truncated, or has another schema');
     this.#position += length;
-    return from;
+    return startPosition;
   }
 }
 
@@ -172,37 +173,37 @@ export class AvroReader {
  * Whether people could have written this for a decimal, such as `1,50`, `£5` or `n/a`. In Avro's JSON, it would be the bytes of
  * quite another number.
  */
-export const isLikeText = (text: string): boolean =>
+export const looksLikeText = (text: string): boolean =>
   /^[\t\n\r -~]*$/.test(text) || (/^[\t\n\r -~\xa0-\xff]*$/.test(text) && /[\d¼½¾]|[a-z]{2}/i.test(text));
 
 /** Like Avro, ignores decimals with an invalid precision or scale. */
-export const logicalTypeOf = (props: JsonObject): string => {
+export const getLogicalType = (props: JsonObject): string => {
   const name = props.get('logicalType');
   if (typeof name !== 'string') return '';
   const [precision, scale] = [precisionOf(props), scaleOf(props)];
-  const isValid = precision > 0 && precision <= MOST_DIGITS && scale >= 0 && scale <= precision;
+  const isValid = precision > 0 && precision <= MAX_DECIMAL_DIGITS && scale >= 0 && scale <= precision;
   return name === 'decimal' && !isValid ? '' : name;
 };
 
-export const precisionOf = (props: JsonObject): number => integerOf(props.get('precision'));
-export const scaleOf = (props: JsonObject): number => integerOf(props.get('scale') ?? new JsonNumber('0'));
+export const precisionOf = (props: JsonObject): number => toInteger(props.get('precision'));
+export const scaleOf = (props: JsonObject): number => toInteger(props.get('scale') ?? new JsonNumber('0'));
 
-const integerOf = (json: Json | undefined): number => (json instanceof JsonNumber && json.isInteger ? Number(json.text) : -1);
+const toInteger = (json: Json | undefined): number => (json instanceof JsonNumber && json.isInteger ? Number(json.text) : -1);
 
-function latin1(bytes: Uint8Array): string {
+function decodeLatin1(bytes: Uint8Array): string {
   let text = '';
   for (const byte of bytes) text += String.fromCharCode(byte);
   return text;
 }
 
-function decimalText(bytes: Uint8Array, scale: number): string {
-  const value = BigInt.asIntN(bytes.length * 8, BigInt(`0x0${hexOf(bytes).join('')}`));
+function formatDecimal(bytes: Uint8Array, scale: number): string {
+  const value = BigInt.asIntN(bytes.length * 8, BigInt(`0x0${toHexPairs(bytes).join('')}`));
   const digits = String(value < 0n ? -value : value).padStart(scale + 1, '0');
-  const point = digits.length - scale;
-  return `${value < 0n ? '-' : ''}${digits.slice(0, point)}${scale === 0 ? '' : `.${digits.slice(point)}`}`;
+  const pointIndex = digits.length - scale;
+  return `${value < 0n ? '-' : ''}${digits.slice(0, pointIndex)}${scale === 0 ? '' : `.${digits.slice(pointIndex)}`}`;
 }
 
 /** Text as text, and other bytes in hex. */
-const readableText = (bytes: Uint8Array): string => printableOf(bytes) ?? hexOf(bytes).join(' ');
+const formatReadableBytes = (bytes: Uint8Array): string => tryDecodePrintable(bytes) ?? toHexPairs(bytes).join(' ');
 
-const hexOf = (bytes: Uint8Array): string[] => Array.from(bytes, (byte) => byte.toString(16).padStart(2, '0'));
+const toHexPairs = (bytes: Uint8Array): string[] => Array.from(bytes, (byte) => byte.toString(16).padStart(2, '0'));

@@ -1,30 +1,30 @@
 /** Converts records with an Avro schema. */
-import { parseSchema } from '../formats/avro/parse.ts';
+import { parseAvroSchema } from '../formats/avro/parse.ts';
 import { printJson } from '../formats/json-text.ts';
-import { avroExample } from './avro-example.ts';
+import { buildAvroExample } from './avro-example.ts';
 import { AvroReader } from './avro-reader.ts';
 import { AvroWriter } from './avro-writer.ts';
 import type { RecordCodec, WholeSchema } from './codec.ts';
-import { parseRecord } from './mismatch.ts';
+import { parseRecordJson } from './mismatch.ts';
 
-/** `isOfRegistry`: whether the serializer of a schema registry writes the data, and not Avro's own library. */
-export function avroCodec({ schema, references }: WholeSchema, isOfRegistry = true): RecordCodec {
-  const { type } = parseSchema(schema, new Map(references.map((one) => [one.name, one.schema])), false);
-  // With the schema `bytes`, these serializers write the bytes without a length.
-  const isPlain = isOfRegistry && type.kind === 'bytes';
+/** `usesRegistrySerializer`: whether the serializer of a schema registry writes the data, and not Avro's own library. */
+export function createAvroCodec({ schema, references }: WholeSchema, usesRegistrySerializer = true): RecordCodec {
+  const { type } = parseAvroSchema(schema, new Map(references.map((reference) => [reference.name, reference.schema])), false);
+  // With the schema `readBytesValue`, these serializers write the bytes without a length.
+  const isRawBytes = usesRegistrySerializer && type.kind === 'bytes';
   return {
     decode(data, { isReadable = false } = {}) {
       const reader = new AvroReader(data, isReadable);
-      const text = isPlain ? reader.bytes(type, data.length) : reader.whole(type);
-      reader.end();
+      const text = isRawBytes ? reader.readBytesValue(type, data.length) : reader.readRoot(type);
+      reader.expectEnd();
       return text;
     },
     encode(json) {
       const writer = new AvroWriter();
-      if (isPlain) writer.plainBytes(type, parseRecord(json), '');
-      else writer.value(type, parseRecord(json), '');
-      return writer.written();
+      if (isRawBytes) writer.writeRawBytes(type, parseRecordJson(json), '');
+      else writer.writeValue(type, parseRecordJson(json), '');
+      return writer.toBytes();
     },
-    example: () => printJson(avroExample(type)),
+    buildExample: () => printJson(buildAvroExample(type)),
   };
 }

@@ -21,10 +21,10 @@ export interface DecodeOptions {
 }
 
 /** Pairs of a field's name in a Protobuf schema and its name in JSON, where the two differ. */
-export type JsonNames = readonly (readonly [string, string])[];
+export type JsonNamePairs = readonly (readonly [string, string])[];
 
 /** An example leaves out parts after this number of fields, because types that contain each other could have millions. */
-export const MOST_EXAMPLE_FIELDS = 1000;
+export const MAX_EXAMPLE_FIELDS = 1000;
 
 /** With a schema of a registry, the data begins after the schema's id, and for Protobuf with the message indexes. */
 export interface RecordCodec {
@@ -36,13 +36,13 @@ export interface RecordCodec {
    */
   encode(json: string, message?: string): Uint8Array<ArrayBuffer>;
   /** JSON with a value for each field, which people replace by their own. `encode` accepts most examples. */
-  example(message?: string): string;
+  buildExample(message?: string): string;
   /** Only Protobuf's fields have two names. */
-  jsonNames?(): JsonNames;
+  jsonNames?(): JsonNamePairs;
   /** Only Protobuf schemas have several types of messages. */
   readonly messages?: {
     /** The full names in the order of the schema. */
     readonly names: readonly string[];
-    nameIn(data: Uint8Array): string;
+    readName(data: Uint8Array): string;
   };
 }

@@ -2,13 +2,13 @@
 import type { RecordCodec, WholeSchema } from './codec.ts';
 
 /** Loads only the code for this format. */
-export async function codecOf(schema: WholeSchema): Promise<RecordCodec> {
+export async function loadSchemaCodec(schema: WholeSchema): Promise<RecordCodec> {
   switch (schema.schemaType) {
     case 'AVRO':
-      return (await import('./avro.ts')).avroCodec(schema);
+      return (await import('./avro.ts')).createAvroCodec(schema);
     case 'PROTOBUF':
-      return (await import('./protobuf.ts')).protobufCodec(schema);
+      return (await import('./protobuf.ts')).createProtobufCodec(schema);
     case 'JSON':
-      return (await import('./json-schema.ts')).jsonCodec(schema);
+      return (await import('./json-schema.ts')).createJsonSchemaCodec(schema);
   }
 }

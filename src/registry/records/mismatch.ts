@@ -3,47 +3,48 @@ import { findClosestName } from '../../basics/nearest-name.ts';
 import { formatListWithConjunction, truncateText } from '../../basics/shortened.ts';
 import { isArray, isObject, type Json, parseJson, printJson } from '../formats/json-text.ts';
 
-const MOST_SHOWN = 40;
+const MAX_DISPLAYED_LENGTH = 40;
 
 /** `path`: such as `lines[2].total`, or empty for the whole value. */
-export const wrongAt = (path: string, problem: string): Error => new Error(path === '' ? problem : `${path}: ${problem}`);
+export const createPathError = (path: string, problem: string): Error => new Error(path === '' ? problem : `${path}: ${problem}`);
 
-export const mismatch = (path: string, expected: string, found: Json): Error =>
-  wrongAt(path, `expected ${expected}, not ${shown(found)}`);
+export const createMismatchError = (path: string, expected: string, actualValue: Json): Error =>
+  createPathError(path, `expected ${expected}, not ${describeValue(actualValue)}`);
 
-export const memberPath = (path: string, name: string): string => (path === '' ? name : `${path}.${name}`);
+export const joinMemberPath = (path: string, name: string): string => (path === '' ? name : `${path}.${name}`);
 
-export const pathOf = (parts: readonly (string | number)[]): string =>
-  parts.reduce<string>((path, part) => (typeof part === 'number' ? `${path}[${part}]` : memberPath(path, part)), '');
+export const formatPath = (parts: readonly (string | number)[]): string =>
+  parts.reduce<string>((path, part) => (typeof part === 'number' ? `${path}[${part}]` : joinMemberPath(path, part)), '');
 
 /** Refuses a member that occurs twice, because one of its values would be lost. */
-export const parseRecord = (text: string): Json =>
+export const parseRecordJson = (text: string): Json =>
   parseJson(text, {
     onDuplicate(path) {
-      throw wrongAt(pathOf(path), 'occurs twice');
+      throw createPathError(formatPath(path), 'occurs twice');
     },
   });
 
 /** UTF-8 cannot contain half of a surrogate pair. */
-export function textOf(json: Json, path: string): string {
-  if (typeof json !== 'string') throw mismatch(path, 'text', json);
-  if (/\p{Surrogate}/u.test(json)) throw mismatch(path, 'text without half of a surrogate pair', json);
+export function requireString(json: Json, path: string): string {
+  if (typeof json !== 'string') throw createMismatchError(path, 'text', json);
+  if (/\p{Surrogate}/u.test(json)) throw createMismatchError(path, 'text without half of a surrogate pair', json);
   return json;
 }
 
 /** `type` has the members `names`, but not `name`. */
-export function unknownMember(path: string, name: string, type: string, names: readonly string[]): Error {
-  const nearest = findClosestName(name, names);
-  const hint = nearest === undefined ? `expected ${anyOf(names)}` : `did you mean ${nearest}?`;
-  return wrongAt(memberPath(path, name), `${type} has no such field; ${hint}`);
+export function createUnknownFieldError(path: string, name: string, type: string, names: readonly string[]): Error {
+  const suggestion = findClosestName(name, names);
+  const hint = suggestion === undefined ? `expected ${formatAlternatives(names)}` : `did you mean ${suggestion}?`;
+  return createPathError(joinMemberPath(path, name), `${type} has no such field; ${hint}`);
 }
 
-const MOST_NAMED = 12;
+const MAX_LISTED_NAMES = 12;
 
-export const anyOf = (names: readonly string[]): string => formatListWithConjunction(names, MOST_NAMED, ' or ');
+export const formatAlternatives = (names: readonly string[]): string =>
+  formatListWithConjunction(names, MAX_LISTED_NAMES, ' or ');
 
-function shown(json: Json): string {
+function describeValue(json: Json): string {
   if (isArray(json)) return 'an array';
   if (isObject(json)) return 'an object';
-  return truncateText(printJson(json), MOST_SHOWN);
+  return truncateText(printJson(json), MAX_DISPLAYED_LENGTH);
 }

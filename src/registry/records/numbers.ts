@@ -3,36 +3,37 @@ import { compareNumbers } from '../formats/json/decimal.ts';
 import { JsonNumber } from '../formats/json-text.ts';
 
 /** JSON has no such numbers, so they are strings. */
-export const NOT_NUMBERS: readonly unknown[] = ['NaN', 'Infinity', '-Infinity'];
+export const NON_FINITE_NAMES: readonly unknown[] = ['NaN', 'Infinity', '-Infinity'];
 
 /** Large numbers have an exponent, unlike integers. */
-export function doubleText(value: number): string {
+export function formatDouble(value: number): string {
   if (!Number.isFinite(value)) return `"${value}"`;
   if (Math.abs(value) > Number.MAX_SAFE_INTEGER) return value.toExponential();
   return Object.is(value, -0) ? '-0.0' : String(value);
 }
 
 /** The shortest number that is the same float, whether a parser rounds it to a double first or not. */
-export function floatText(value: number): string {
+export function formatFloat(value: number): string {
   for (let digits = 1; digits <= 9 && Number.isFinite(value) && value !== 0; digits++) {
-    const short = value.toPrecision(digits);
-    if (Math.fround(Number(short)) === value && nearestFloat(new JsonNumber(short)) === value) return doubleText(Number(short));
+    const roundedText = value.toPrecision(digits);
+    if (Math.fround(Number(roundedText)) === value && roundToFloat(new JsonNumber(roundedText)) === value)
+      return formatDouble(Number(roundedText));
   }
-  return doubleText(value);
+  return formatDouble(value);
 }
 
 /** Rounds once, as Java does. The nearest double can be halfway between two floats although the number is not. */
-export function nearestFloat(number: JsonNumber): number {
+export function roundToFloat(number: JsonNumber): number {
   const double = Number(number.text);
   const float = Math.fround(double);
-  const other = 2 * double - float;
-  if (float === double || !Number.isFinite(other) || Math.fround(other) !== other) return float;
-  const side = compareNumbers(number, allDigits(double));
-  return side === Math.sign(other - float) ? other : float;
+  const neighborFloat = 2 * double - float;
+  if (float === double || !Number.isFinite(neighborFloat) || Math.fround(neighborFloat) !== neighborFloat) return float;
+  const comparison = compareNumbers(number, toExactDecimal(double));
+  return comparison === Math.sign(neighborFloat - float) ? neighborFloat : float;
 }
 
 /** Whether a double keeps all digits of the number. Programs read 0.1 as 0.1 again, although no double is a tenth. */
-export function isDouble(number: JsonNumber): boolean {
+export function fitsInDouble(number: JsonNumber): boolean {
   const value = Number(number.text);
   if (!Number.isFinite(value)) return false;
   if (number.isInteger) return BigInt(value) === BigInt(number.text);
@@ -40,4 +41,4 @@ export function isDouble(number: JsonNumber): boolean {
 }
 
 /** Floats, and the numbers halfway between them, are multiples of 2^-150. */
-const allDigits = (value: number): JsonNumber => new JsonNumber(`${BigInt(value * 2 ** 150) * 5n ** 150n}e-150`);
+const toExactDecimal = (value: number): JsonNumber => new JsonNumber(`${BigInt(value * 2 ** 150) * 5n ** 150n}e-150`);

@@ -6,9 +6,9 @@ import { getErrorMessage } from '../../basics/thrown.ts';
 import type { SchemaVersion } from '../entities.ts';
 import { replaceLongIntegers } from '../formats/json-text.ts';
 import type { RecordCodec } from './codec.ts';
-import { codecOf } from './codecs.ts';
+import { loadSchemaCodec } from './codecs.ts';
 import { RegistrySchemas } from './registry-schemas.ts';
-import { schemaIn } from './schema-id.ts';
+import { findRecordSchemaId } from './schema-id.ts';
 
 /** Keys and values as JSON in its readable form, if they have a schema. Integers beyond 2^53 are strings with all digits. */
 export interface DecodedRecord {
@@ -18,44 +18,46 @@ export interface DecodedRecord {
   readonly error?: string;
 }
 
-type Decodable = Pick<KafkaRecord, 'key' | 'value' | 'headers'>;
+type DecodableRecord = Pick<KafkaRecord, 'key' | 'value' | 'headers'>;
 
 export class RecordDecoder {
   readonly #schemas: RegistrySchemas;
-  readonly #codecs = new WeakMap<SchemaVersion, Promise<RecordCodec>>();
+  readonly #codecByVersion = new WeakMap<SchemaVersion, Promise<RecordCodec>>();
 
   constructor(kafka: Kafka) {
     this.#schemas = new RegistrySchemas(kafka);
   }
 
   /** Returns undefined for records without a schema. The subjects of `topic` select the context of ids. */
-  async decoded(records: readonly Decodable[], topic: string): Promise<readonly (DecodedRecord | undefined)[]> {
-    let isRead = false;
-    const found: (DecodedRecord | undefined)[] = [];
+  async decodeRecords(records: readonly DecodableRecord[], topic: string): Promise<readonly (DecodedRecord | undefined)[]> {
+    let hasReadSchemas = false;
+    const decodedRecords: (DecodedRecord | undefined)[] = [];
     for (const record of records) {
-      const decoded: Record<string, unknown> = {};
+      const decodedParts: Record<string, unknown> = {};
       for (const part of ['key', 'value'] as const) {
-        const schema = schemaIn(record, part);
+        const schema = findRecordSchemaId(record, part);
         if (schema === undefined) continue;
-        if (!isRead) await this.#schemas.read();
-        isRead = true;
+        if (!hasReadSchemas) await this.#schemas.catchUp();
+        hasReadSchemas = true;
         try {
-          decoded[part] = valueOf((await this.#codecOf(schema.id, `${topic}-${part}`)).decode(schema.data, { isReadable: true }));
+          decodedParts[part] = parseLosslessJson(
+            (await this.#getCodec(schema.id, `${topic}-${part}`)).decode(schema.data, { isReadable: true }),
+          );
         } catch (error) {
-          decoded['error'] ??= `The ${part} cannot be decoded by schema ${schema.id}: ${getErrorMessage(error)}`;
+          decodedParts['error'] ??= `The ${part} cannot be decoded by schema ${schema.id}: ${getErrorMessage(error)}`;
         }
       }
-      found.push(Object.keys(decoded).length === 0 ? undefined : decoded);
+      decodedRecords.push(Object.keys(decodedParts).length === 0 ? undefined : decodedParts);
     }
-    return found;
+    return decodedRecords;
   }
 
-  #codecOf(id: number | string, subject: string): Promise<RecordCodec> {
+  #getCodec(id: number | string, subject: string): Promise<RecordCodec> {
     const version = this.#schemas.find(id, subject);
     if (version === undefined) throw new Error('it is not registered');
-    return getOrAdd(this.#codecs, version, () => codecOf(this.#schemas.withReferences(version)));
+    return getOrAdd(this.#codecByVersion, version, () => loadSchemaCodec(this.#schemas.withReferences(version)));
   }
 }
 
-const valueOf = (json: string): unknown =>
+const parseLosslessJson = (json: string): unknown =>
   JSON.parse(replaceLongIntegers(json, (digits) => (Number.isSafeInteger(Number(digits)) ? digits : `"${digits}"`)));

@@ -3,67 +3,71 @@ import type { Kafka } from '../../client/kafka.ts';
 import type { RecordCheck } from '../../wire/record-cursor.ts';
 import { SCHEMAS_TOPIC } from '../../wire/topic-name.ts';
 import type { SchemaVersion } from '../entities.ts';
-import { findWithId, idsWithGuid } from '../schemas/look-ups.ts';
-import { closureOf } from '../schemas/parsing.ts';
+import { findSchemaById, findIdsByGuid } from '../schemas/look-ups.ts';
+import { collectTransitiveReferences } from '../schemas/parsing.ts';
 import { RegistryState } from '../state/registry-state.ts';
 import { SchemasTopic, type SchemasTopicOptions } from '../topic/schemas-topic.ts';
 import type { WholeSchema } from './codec.ts';
-import { type CheckedPart, schemaCheck } from './schema-check.ts';
+import { type PartValidationConfig, createSchemaCheck } from './schema-check.ts';
 
-export interface CheckedTopic {
+export interface TopicValidationConfig {
   readonly name: string;
-  readonly parts: readonly CheckedPart[];
+  readonly parts: readonly PartValidationConfig[];
 }
 
 export class RegistrySchemas {
   readonly #topic: SchemasTopic;
   #state = new RegistryState();
   /** Checks know which ids they have accepted, so they are kept until a schema changes. */
-  #checks = new WeakMap<CheckedTopic, RecordCheck>();
+  #checkByTopic = new WeakMap<TopicValidationConfig, RecordCheck>();
 
-  /** Without `end`, each `read` sends a request. */
-  constructor(kafka: Kafka, end?: SchemasTopicOptions['end']) {
+  /** Without `getTopicEnd`, each `catchUp` sends a request. */
+  constructor(kafka: Kafka, getTopicEnd?: SchemasTopicOptions['getTopicEnd']) {
     this.#topic = new SchemasTopic(
-      { kafka, name: SCHEMAS_TOPIC, end },
+      { kafka, name: SCHEMAS_TOPIC, getTopicEnd },
       {
         apply: (record) => {
           this.#state.apply(record);
-          this.#checks = new WeakMap();
+          this.#checkByTopic = new WeakMap();
         },
         restart: () => {
           this.#state = new RegistryState();
-          this.#checks = new WeakMap();
+          this.#checkByTopic = new WeakMap();
         },
       },
     );
   }
 
-  /** Whether no schema has changed since the last `read`. */
+  /** Whether no schema has changed since the last `catchUp`. */
   get isCurrent(): boolean {
     return this.#topic.isCurrent;
   }
 
-  read(): Promise<void> {
+  catchUp(): Promise<void> {
     return this.#topic.catchUp();
   }
 
   /** Finds a schema by its GUID, or by its id in the context that has `subject`, else in the default context. */
   find(id: number | string, subject: string): SchemaVersion | undefined {
-    if (typeof id === 'number') return findWithId(this.#state, id, subject);
-    const [known] = idsWithGuid(this.#state, id);
-    return known && this.#state.ids(known.context).resolve(known.id);
+    if (typeof id === 'number') return findSchemaById(this.#state, id, subject);
+    const [contextAndId] = findIdsByGuid(this.#state, id);
+    return contextAndId && this.#state.getIds(contextAndId.context).resolve(contextAndId.id);
   }
 
   withReferences({ subject, schemaType, schema, references }: SchemaVersion): WholeSchema {
-    const all = closureOf(this.#state, subject, references);
-    return { schemaType, schema, references: Array.from(all, ([name, one]) => ({ name, schema: one.schema })) };
+    const versionsByName = collectTransitiveReferences(this.#state, subject, references);
+    return {
+      schemaType,
+      schema,
+      references: Array.from(versionsByName, ([name, version]) => ({ name, schema: version.schema })),
+    };
   }
 
-  check(topic: CheckedTopic): RecordCheck {
-    const known = this.#checks.get(topic);
-    if (known !== undefined) return known;
-    const check = schemaCheck(this.#state, topic.name, topic.parts);
-    this.#checks.set(topic, check);
+  getRecordCheck(topic: TopicValidationConfig): RecordCheck {
+    const cachedCheck = this.#checkByTopic.get(topic);
+    if (cachedCheck !== undefined) return cachedCheck;
+    const check = createSchemaCheck(this.#state, topic.name, topic.parts);
+    this.#checkByTopic.set(topic, check);
     return check;
   }
 }

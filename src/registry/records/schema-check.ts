@@ -5,111 +5,112 @@
 import { formatListWithConjunction } from '../../basics/shortened.ts';
 import type { RecordCheck, RecordCursor } from '../../wire/record-cursor.ts';
 import type { SchemaVersion } from '../entities.ts';
-import { idsWithGuid } from '../schemas/look-ups.ts';
+import { findIdsByGuid } from '../schemas/look-ups.ts';
 import type { RegistryState } from '../state/registry-state.ts';
-import { contextOf, relativeTo } from '../subject.ts';
-import { recordNamesOf } from './record-names.ts';
-import { type RecordPart, schemaHeaderName, schemaInHeader, schemaOf } from './schema-id.ts';
+import { getSubjectContext, resolveRelativeSubject } from '../subject.ts';
+import { getRecordNames } from './record-names.ts';
+import { type RecordPart, schemaHeaderName, parseSchemaIdHeader, parseSchemaIdPrefix } from './schema-id.ts';
 
 /** The class whose errors clients of Confluent Server see. */
-const INTERCEPTOR = 'io.confluent.kafka.schemaregistry.validator.RecordSchemaValidator';
+const INTERCEPTOR_CLASS_NAME = 'io.confluent.kafka.schemaregistry.validator.RecordSchemaValidator';
 
-type SubjectsOf = (topic: string, part: RecordPart, names: readonly string[]) => readonly string[];
+type SubjectNameStrategy = (topic: string, part: RecordPart, names: readonly string[]) => readonly string[];
 
 /** The subjects under which a schema may be registered, by the name of the strategy's class. */
-const STRATEGIES: Readonly<Record<string, SubjectsOf>> = {
+const STRATEGIES: Readonly<Record<string, SubjectNameStrategy>> = {
   TopicNameStrategy: (topic, part) => [`${topic}-${part}`],
   RecordNameStrategy: (_topic, _part, names) => names,
   TopicRecordNameStrategy: (topic, _part, names) => names.map((name) => `${topic}-${name}`),
 };
 
-const MOST_SHOWN = 3;
+const MAX_LISTED_SUBJECTS = 3;
 const ID_BYTES = 5;
 
-export interface CheckedPart {
+export interface PartValidationConfig {
   readonly part: RecordPart;
   /** A class of Confluent's serializers, such as `io.confluent.kafka.serializers.subject.TopicNameStrategy`. */
   readonly strategy: string;
 }
 
 /** The check is valid as long as the state does not change. */
-export function schemaCheck(state: RegistryState, topic: string, parts: readonly CheckedPart[]): RecordCheck {
-  const [key, value] = (['key', 'value'] as const).map((part) => {
-    const checked = parts.find((one) => one.part === part);
-    return checked && new PartCheck(state, topic, checked);
+export function createSchemaCheck(state: RegistryState, topic: string, parts: readonly PartValidationConfig[]): RecordCheck {
+  const [keyCheck, valueCheck] = (['key', 'value'] as const).map((part) => {
+    const config = parts.find((candidate) => candidate.part === part);
+    return config && new RecordPartCheck(state, topic, config);
   });
   return {
-    allowedKeySchemaIds: key?.accepted,
-    allowedValueSchemaIds: value?.accepted,
+    allowedKeySchemaIds: keyCheck?.acceptedIds,
+    allowedValueSchemaIds: valueCheck?.acceptedIds,
     findRejectionReason(record, bytes) {
-      const refusal =
-        key?.refusal(bytes, record.keyPosition, record.keyLength, record) ??
-        value?.refusal(bytes, record.valuePosition, record.valueLength, record);
-      return refusal && `${INTERCEPTOR}: ${refusal}`;
+      const problem =
+        keyCheck?.findProblem(bytes, record.keyPosition, record.keyLength, record) ??
+        valueCheck?.findProblem(bytes, record.valuePosition, record.valueLength, record);
+      return problem && `${INTERCEPTOR_CLASS_NAME}: ${problem}`;
     },
   };
 }
 
-class PartCheck {
+class RecordPartCheck {
   /** The ids in the records that were accepted. */
-  readonly accepted = new Set<number>();
+  readonly acceptedIds = new Set<number>();
   readonly #state: RegistryState;
   readonly #topic: string;
   readonly #part: RecordPart;
-  readonly #header: Buffer;
-  readonly #subjectsOf: SubjectsOf;
+  readonly #headerName: Buffer;
+  readonly #deriveSubjects: SubjectNameStrategy;
 
-  constructor(state: RegistryState, topic: string, { part, strategy }: CheckedPart) {
+  constructor(state: RegistryState, topic: string, { part, strategy }: PartValidationConfig) {
     this.#state = state;
     this.#topic = topic;
     this.#part = part;
-    this.#header = Buffer.from(schemaHeaderName(part));
-    this.#subjectsOf = STRATEGIES[strategy.slice(strategy.lastIndexOf('.') + 1)] as SubjectsOf;
+    this.#headerName = Buffer.from(schemaHeaderName(part));
+    this.#deriveSubjects = STRATEGIES[strategy.slice(strategy.lastIndexOf('.') + 1)] as SubjectNameStrategy;
   }
 
-  refusal(bytes: Buffer, position: number, length: number, record: RecordCursor): string | undefined {
+  findProblem(bytes: Buffer, position: number, length: number, record: RecordCursor): string | undefined {
     if (length < 0) return undefined;
-    const header = record.headerCount === 0 ? undefined : record.findHeaderValue(this.#header);
-    if (!header && length >= ID_BYTES && bytes[position] === 0 && this.accepted.has(bytes.readInt32BE(position + 1))) {
+    const header = record.headerCount === 0 ? undefined : record.findHeaderValue(this.#headerName);
+    if (!header && length >= ID_BYTES && bytes[position] === 0 && this.acceptedIds.has(bytes.readInt32BE(position + 1))) {
       return undefined;
     }
     const data = bytes.subarray(position, position + length);
-    const schema = header ? schemaInHeader(header, data) : schemaOf(data);
+    const schema = header ? parseSchemaIdHeader(header, data) : parseSchemaIdPrefix(data);
     if (schema === undefined) return `the ${this.#part} does not begin with the id of a schema`;
-    const refusal = this.#refusalOf(schema.id);
-    if (refusal === undefined && typeof schema.id === 'number') this.accepted.add(schema.id);
-    return refusal;
+    const problem = this.#findIdProblem(schema.id);
+    if (problem === undefined && typeof schema.id === 'number') this.acceptedIds.add(schema.id);
+    return problem;
   }
 
-  #refusalOf(id: number | string): string | undefined {
-    const all = this.#versions(id, '');
-    const names = [...new Set(all.flatMap(recordNamesOf))];
-    const subjects = this.#subjectsOf(this.#topic, this.#part, names);
-    let deleted: SchemaVersion | undefined;
+  #findIdProblem(id: number | string): string | undefined {
+    const allVersions = this.#findVersions(id, '');
+    const names = [...new Set(allVersions.flatMap(getRecordNames))];
+    const subjects = this.#deriveSubjects(this.#topic, this.#part, names);
+    let deletedVersion: SchemaVersion | undefined;
     for (const subject of subjects) {
-      const alias = this.#state.config(subject)?.alias;
-      for (const target of alias ? [subject, relativeTo(subject, alias)] : [subject]) {
-        const found = this.#versions(id, target).filter((one) => one.subject === target);
-        if (found.some(({ isDeleted }) => !isDeleted)) return undefined;
-        deleted ??= found[0];
+      const alias = this.#state.getConfig(subject)?.alias;
+      for (const target of alias ? [subject, resolveRelativeSubject(subject, alias)] : [subject]) {
+        const subjectVersions = this.#findVersions(id, target).filter((candidate) => candidate.subject === target);
+        if (subjectVersions.some(({ isDeleted }) => !isDeleted)) return undefined;
+        deletedVersion ??= subjectVersions[0];
       }
     }
-    const schema = `the schema ${id} of the ${this.#part}`;
-    if (deleted !== undefined) return `${schema} was deleted from subject ${deleted.subject}`;
-    if (all.length === 0) return `${schema} is not registered`;
-    const others = listed([...new Set(all.map(({ subject }) => subject))], ' and ');
-    if (subjects.length === 0) return `${schema} has no name, which the subject name strategy of the topic needs`;
-    return `${schema} belongs to subject ${others}, not to ${listed(subjects, ' or ')}`;
+    const schemaLabel = `the schema ${id} of the ${this.#part}`;
+    if (deletedVersion !== undefined) return `${schemaLabel} was deleted from subject ${deletedVersion.subject}`;
+    if (allVersions.length === 0) return `${schemaLabel} is not registered`;
+    const actualSubjects = formatSubjects([...new Set(allVersions.map(({ subject }) => subject))], ' and ');
+    if (subjects.length === 0) return `${schemaLabel} has no name, which the subject name strategy of the topic needs`;
+    return `${schemaLabel} belongs to subject ${actualSubjects}, not to ${formatSubjects(subjects, ' or ')}`;
   }
 
   /** All versions with this id in the context of the subject, also those before a reset: serializers do not register again. */
-  #versions(id: number | string, subject: string): readonly SchemaVersion[] {
-    const context = contextOf(subject);
-    const number = typeof id === 'number' ? id : idsWithGuid(this.#state, id).find((one) => one.context === context)?.id;
-    const ids = this.#state.ids(context);
-    return number === undefined ? [] : [...ids.versions(number), ...ids.former(number)];
+  #findVersions(id: number | string, subject: string): readonly SchemaVersion[] {
+    const context = getSubjectContext(subject);
+    const numericId =
+      typeof id === 'number' ? id : findIdsByGuid(this.#state, id).find((candidate) => candidate.context === context)?.id;
+    const ids = this.#state.getIds(context);
+    return numericId === undefined ? [] : [...ids.getVersions(numericId), ...ids.getPreResetVersions(numericId)];
   }
 }
 
-const listed = (names: readonly string[], conjunction: string): string =>
-  formatListWithConjunction(names, MOST_SHOWN, conjunction);
+const formatSubjects = (names: readonly string[], conjunction: string): string =>
+  formatListWithConjunction(names, MAX_LISTED_SUBJECTS, conjunction);

@@ -1,7 +1,7 @@
 /** Finds the schema that a serializer has named in a record, before the data or in a header. */
 import type { KafkaRecord } from '../../wire/record.ts';
 
-export interface SchemaOfBytes<T extends Uint8Array = Uint8Array> {
+export interface SchemaIdAndData<T extends Uint8Array = Uint8Array> {
   /** The schema's id, or its GUID. */
   readonly id: number | string;
   /** The data after the id. For Protobuf, it begins with the message indexes. */
@@ -17,7 +17,7 @@ const ID_BYTES = 5;
 const GUID_BYTES = 17;
 
 /** Serializers with a schema registry write a zero byte and the schema's id before the data. */
-export function schemaOf<B extends ArrayBufferLike>(bytes: Uint8Array<B>): SchemaOfBytes<Uint8Array<B>> | undefined {
+export function parseSchemaIdPrefix<B extends ArrayBufferLike>(bytes: Uint8Array<B>): SchemaIdAndData<Uint8Array<B>> | undefined {
   if (bytes.length < ID_BYTES || bytes[0] !== 0) return undefined;
   const id = new DataView(bytes.buffer, bytes.byteOffset).getInt32(1);
   return id > 0 ? { id, data: bytes.subarray(ID_BYTES) } : undefined;
@@ -27,20 +27,23 @@ export function schemaOf<B extends ArrayBufferLike>(bytes: Uint8Array<B>): Schem
  * Some serializers write a zero byte and the schema's id, or the byte 1 and its GUID, into a header. For Protobuf, the header
  * also contains the message indexes.
  */
-export function schemaInHeader(header: Uint8Array, bytes: Uint8Array): SchemaOfBytes<Uint8Array<ArrayBuffer>> | undefined {
-  const whole = new Uint8Array(header.length + bytes.length);
-  whole.set(header);
-  whole.set(bytes, header.length);
-  if (header[0] !== 1 || header.length < GUID_BYTES) return schemaOf(whole);
+export function parseSchemaIdHeader(header: Uint8Array, bytes: Uint8Array): SchemaIdAndData<Uint8Array<ArrayBuffer>> | undefined {
+  const headerAndData = new Uint8Array(header.length + bytes.length);
+  headerAndData.set(header);
+  headerAndData.set(bytes, header.length);
+  if (header[0] !== 1 || header.length < GUID_BYTES) return parseSchemaIdPrefix(headerAndData);
   const digits = [...header.subarray(1, GUID_BYTES)].map((byte) => byte.toString(16).padStart(2, '0')).join('');
-  return { id: digits.replace(/^(.{8})(.{4})(.{4})(.{4})/, '$1-$2-$3-$4-'), data: whole.subarray(GUID_BYTES) };
+  return { id: digits.replace(/^(.{8})(.{4})(.{4})(.{4})/, '$1-$2-$3-$4-'), data: headerAndData.subarray(GUID_BYTES) };
 }
 
 /** Returns undefined if the key or value has no schema. */
-export function schemaIn(record: Pick<KafkaRecord, RecordPart | 'headers'>, part: RecordPart): SchemaOfBytes | undefined {
+export function findRecordSchemaId(
+  record: Pick<KafkaRecord, RecordPart | 'headers'>,
+  part: RecordPart,
+): SchemaIdAndData | undefined {
   const bytes = record[part];
   if (bytes === null) return undefined;
   const name = schemaHeaderName(part);
   const header = record.headers.findLast(({ key }) => key === name)?.value;
-  return header ? schemaInHeader(header, bytes) : schemaOf(bytes);
+  return header ? parseSchemaIdHeader(header, bytes) : parseSchemaIdPrefix(bytes);
 }

@@ -4,7 +4,7 @@
 const DECODER = new TextDecoder('utf-8', { ignoreBOM: true, fatal: true });
 
 /** Returns undefined for bytes that are not UTF-8. */
-export function utf8Of(bytes: Uint8Array): string | undefined {
+export function tryDecodeUtf8(bytes: Uint8Array): string | undefined {
   try {
     return DECODER.decode(bytes);
   } catch {
@@ -12,14 +12,14 @@ export function utf8Of(bytes: Uint8Array): string | undefined {
   }
 }
 
-export function exactText(bytes: Uint8Array): string {
-  const text = utf8Of(bytes);
+export function decodeUtf8Strictly(bytes: Uint8Array): string {
+  const text = tryDecodeUtf8(bytes);
   if (text === undefined) throw new Error('the data contains text that is not UTF-8');
   return text;
 }
 
 /** Returns undefined for binary data. Text has no control characters except tabs and line breaks. */
-export function printableOf(bytes: Uint8Array): string | undefined {
-  const text = utf8Of(bytes);
+export function tryDecodePrintable(bytes: Uint8Array): string | undefined {
+  const text = tryDecodeUtf8(bytes);
   return text === undefined || /(?![\t\n\r])\p{Cc}/u.test(text) ? undefined : text;
 }

@@ -1,53 +1,57 @@
 /** Routes that check a schema without registering it. */
 import type { SchemaVersion } from '../entities.ts';
-import { invalidSchema, versionNotFound } from '../errors.ts';
-import { incompatibilitiesOf } from '../schemas/compatibility.ts';
-import { LATEST } from '../schemas/look-ups.ts';
-import { candidateOf } from '../schemas/matching.ts';
+import { invalidSchemaError, versionNotFoundError } from '../errors.ts';
+import { findSubjectIncompatibilities } from '../schemas/compatibility.ts';
+import { LATEST_VERSION } from '../schemas/look-ups.ts';
+import { buildCandidate } from '../schemas/matching.ts';
 import { isInvalidSchema } from '../schemas/parsing.ts';
-import { configInScope, validatesNew } from '../schemas/settings.ts';
-import { type Call, type Route, versionIn } from './route.ts';
-import { contentOf, isNormalized } from './subjects.ts';
+import { getEffectiveConfig, shouldValidateNewSchemas } from '../schemas/settings.ts';
+import { type RouteRequest, type RegistryRoute, parseVersionParameter } from './route.ts';
+import { parseSchemaRequest, shouldNormalize } from './subjects.ts';
 
-async function check(call: Call, versions: readonly SchemaVersion[]) {
-  const isVerbose = call.query.is('verbose');
-  const messages = await messagesFor(call, versions).catch((error: unknown) => {
+async function checkCompatibility(request: RouteRequest, versions: readonly SchemaVersion[]) {
+  const isVerbose = request.query.getBoolean('verbose');
+  const messages = await collectIncompatibilityMessages(request, versions).catch((error: unknown) => {
     if (isVerbose && isInvalidSchema(error)) return [error.message];
     throw error as Error;
   });
   return { is_compatible: messages.length === 0, ...(isVerbose ? { messages } : {}) };
 }
 
-async function messagesFor(call: Call, versions: readonly SchemaVersion[]): Promise<readonly string[]> {
-  const { registry, state, subject } = call;
+async function collectIncompatibilityMessages(
+  request: RouteRequest,
+  versions: readonly SchemaVersion[],
+): Promise<readonly string[]> {
+  const { registry, state, subject } = request;
   const { parser } = registry;
-  const [content, config] = [contentOf(call), configInScope(state, subject)];
-  if (content.schema.trim() === '') throw invalidSchema('Empty schema');
-  const parsed = await parser.parse(state, subject, content, { isNew: validatesNew(config) });
-  const candidate = await candidateOf(parser, state, subject, parsed, isNormalized(call));
-  return incompatibilitiesOf({ candidate, config, versions, parser, state });
+  const [content, config] = [parseSchemaRequest(request), getEffectiveConfig(state, subject)];
+  if (content.schema.trim() === '') throw invalidSchemaError('Empty schema');
+  const parsedSchema = await parser.parse(state, subject, content, { isNew: shouldValidateNewSchemas(config) });
+  const candidate = await buildCandidate(parser, state, subject, parsedSchema, shouldNormalize(request));
+  return findSubjectIncompatibilities({ candidate, config, versions, parser, state });
 }
 
-const liveIn = ({ state, subject }: Call): readonly SchemaVersion[] =>
-  state.versions(subject).filter(({ isDeleted }) => !isDeleted);
+const listLiveVersions = ({ state, subject }: RouteRequest): readonly SchemaVersion[] =>
+  state.getVersions(subject).filter(({ isDeleted }) => !isDeleted);
 
-export const COMPATIBILITY_ROUTES: readonly Route[] = [
+export const COMPATIBILITY_ROUTES: readonly RegistryRoute[] = [
   {
     method: 'POST',
     path: '/compatibility/subjects/{subject}/versions',
-    needs: 'read',
-    answer: (call) => check(call, liveIn(call)),
+    requiredPermission: 'read',
+    handle: (request) => checkCompatibility(request, listLiveVersions(request)),
   },
   {
     method: 'POST',
     path: '/compatibility/subjects/{subject}/versions/{version}',
-    needs: 'read',
-    answer(call) {
-      const version = versionIn(call);
-      const live = liveIn(call);
-      const wanted = version === LATEST ? live.slice(-1) : live.filter((one) => one.version === version);
-      if (wanted.length === 0 && version !== LATEST) throw versionNotFound(version);
-      return check(call, wanted);
+    requiredPermission: 'read',
+    handle(request) {
+      const version = parseVersionParameter(request);
+      const liveVersions = listLiveVersions(request);
+      const selectedVersions =
+        version === LATEST_VERSION ? liveVersions.slice(-1) : liveVersions.filter((candidate) => candidate.version === version);
+      if (selectedVersions.length === 0 && version !== LATEST_VERSION) throw versionNotFoundError(version);
+      return checkCompatibility(request, selectedVersions);
     },
   },
 ];

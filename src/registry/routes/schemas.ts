@@ -1,118 +1,146 @@
 /** Routes that find schemas by id or GUID, or list them. */
 import { appendToMultiMap } from '../../basics/map-entries.ts';
-import { schemaNotFound } from '../errors.ts';
-import { integerOf } from '../json.ts';
-import { forbidden } from '../permissions.ts';
-import { hasPrefix, idsWithGuid, sharing, subjectsWithPrefix, withId } from '../schemas/look-ups.ts';
+import { schemaNotFoundError } from '../errors.ts';
+import { asInteger } from '../json.ts';
+import { forbiddenError } from '../permissions.ts';
+import {
+  hasPrefix,
+  findIdsByGuid,
+  listVersionsSharingId,
+  listSubjectsWithPrefix,
+  requireSchemaById,
+} from '../schemas/look-ups.ts';
 import type { SchemaVersion } from '../entities.ts';
-import { contextOf, prefixOf, relativeTo } from '../subject.ts';
-import { BareText, type Call, contentIn, entryOf, formattedText, type Route, withReferenceFormat } from './route.ts';
+import { getSubjectContext, toContextPrefix, resolveRelativeSubject } from '../subject.ts';
+import {
+  BareText,
+  type RouteRequest,
+  toSchemaResponse,
+  toVersionResponse,
+  formatSchemaText,
+  type RegistryRoute,
+  withReferenceFormat,
+} from './route.ts';
 
 /** The most schemas in one response, as in Confluent's registry. */
-const MOST_SCHEMAS = 1000;
+const MAX_SCHEMAS = 1000;
 
-function wantedIn(call: Call): SchemaVersion {
-  const { state, parameters, query } = call;
-  const id = integerOf(parameters['id']);
-  if (id === undefined) throw schemaNotFound(parameters['id']);
-  return readable(call, withId(state, id, query.text('subject')));
+function findRequestedSchema(request: RouteRequest): SchemaVersion {
+  const { state, parameters, query } = request;
+  const id = asInteger(parameters['id']);
+  if (id === undefined) throw schemaNotFoundError(parameters['id']);
+  return requireReadable(request, requireSchemaById(state, id, query.getString('subject')));
 }
 
 /** A client may read a schema if it may read one of the subjects that contain it. */
-function readable({ state, mayRead }: Call, found: SchemaVersion): SchemaVersion {
-  if (mayRead(found.subject) || sharing(state, found, true).some(({ subject }) => mayRead(subject))) return found;
-  throw forbidden(found.subject);
+function requireReadable({ state, canRead }: RouteRequest, schemaVersion: SchemaVersion): SchemaVersion {
+  if (canRead(schemaVersion.subject) || listVersionsSharingId(state, schemaVersion, true).some(({ subject }) => canRead(subject)))
+    return schemaVersion;
+  throw forbiddenError(schemaVersion.subject);
 }
 
-export const SCHEMA_ROUTES: readonly Route[] = [
+export const SCHEMA_ROUTES: readonly RegistryRoute[] = [
   {
     method: 'GET',
     path: '/schemas',
-    answer({ state, query, mayRead }) {
-      const ruleType = query.text('ruleType');
-      const isWanted = ({ isDeleted, ruleSet }: SchemaVersion): boolean => {
-        const rules = [ruleSet?.migrationRules, ruleSet?.domainRules, ruleSet?.encodingRules].flatMap((one) => one ?? []);
-        return (query.is('deleted') || !isDeleted) && (!ruleType || rules.some(({ type }) => type === ruleType));
+    handle({ state, query, canRead }) {
+      const ruleType = query.getString('ruleType');
+      const matchesFilters = ({ isDeleted, ruleSet }: SchemaVersion): boolean => {
+        const rules = [ruleSet?.migrationRules, ruleSet?.domainRules, ruleSet?.encodingRules].flatMap(
+          (ruleList) => ruleList ?? [],
+        );
+        return (query.getBoolean('deleted') || !isDeleted) && (!ruleType || rules.some(({ type }) => type === ruleType));
       };
       // Unlike /subjects, this route lists only the default context unless the prefix names others.
-      const prefix = query.text('subjectPrefix') ?? '';
-      const named = subjectsWithPrefix(state, prefix);
-      const aliases = query.is('aliases') ? aliasesOf(state, prefix) : new Map<string, string[]>();
-      const found = [...new Set([...named, ...aliases.keys()])].filter(mayRead).flatMap((subject) => {
-        const versions = state.versions(subject).filter(isWanted);
-        return query.is('latestOnly') ? versions.slice(-1) : versions;
-      });
-      return query.page(found, MOST_SCHEMAS).map((one) => {
-        const others = aliases.get(one.subject);
-        return others === undefined ? entryOf(one) : { ...entryOf(one), aliases: others };
+      const prefix = query.getString('subjectPrefix') ?? '';
+      const prefixedSubjects = listSubjectsWithPrefix(state, prefix);
+      const aliasesBySubject = query.getBoolean('aliases') ? collectAliases(state, prefix) : new Map<string, string[]>();
+      const matchingVersions = [...new Set([...prefixedSubjects, ...aliasesBySubject.keys()])]
+        .filter(canRead)
+        .flatMap((subject) => {
+          const versions = state.getVersions(subject).filter(matchesFilters);
+          return query.getBoolean('latestOnly') ? versions.slice(-1) : versions;
+        });
+      return query.paginate(matchingVersions, MAX_SCHEMAS).map((schemaVersion) => {
+        const subjectAliases = aliasesBySubject.get(schemaVersion.subject);
+        return subjectAliases === undefined
+          ? toVersionResponse(schemaVersion)
+          : { ...toVersionResponse(schemaVersion), aliases: subjectAliases };
       });
     },
   },
-  { method: 'GET', path: '/schemas/types', answer: ({ registry }) => registry.parser.types },
+  { method: 'GET', path: '/schemas/types', handle: ({ registry }) => registry.parser.types },
   {
     method: 'GET',
     path: '/schemas/ids/{id}',
-    async answer(call) {
-      const { query, state } = call;
-      const found = wantedIn(call);
-      const { subject, version } = found;
-      const isNamed = query.text('subject') !== undefined;
+    async handle(request) {
+      const { query, state } = request;
+      const schemaVersion = findRequestedSchema(request);
+      const { subject, version } = schemaVersion;
+      const hasSubjectParameter = query.getString('subject') !== undefined;
       return {
-        subject: isNamed ? subject : undefined,
-        version: isNamed ? version : undefined,
-        ...contentIn(withReferenceFormat(call, found), await formattedText(call, found)),
-        maxId: query.is('fetchMaxId') ? state.ids(contextOf(subject)).highest : undefined,
+        subject: hasSubjectParameter ? subject : undefined,
+        version: hasSubjectParameter ? version : undefined,
+        ...toSchemaResponse(withReferenceFormat(request, schemaVersion), await formatSchemaText(request, schemaVersion)),
+        maxId: query.getBoolean('fetchMaxId') ? state.getIds(getSubjectContext(subject)).highestId : undefined,
       };
     },
   },
   {
     method: 'GET',
     path: '/schemas/ids/{id}/schema',
-    answer: async (call) => new BareText(await formattedText(call, wantedIn(call))),
+    handle: async (request) => new BareText(await formatSchemaText(request, findRequestedSchema(request))),
   },
   {
     method: 'GET',
     path: '/schemas/ids/{id}/subjects',
-    answer(call) {
-      const { state, query, mayRead } = call;
-      const found = sharing(state, wantedIn(call), query.is('deleted')).map(({ subject }) => subject);
-      return query.page(found.filter(mayRead).toSorted());
+    handle(request) {
+      const { state, query, canRead } = request;
+      const subjects = listVersionsSharingId(state, findRequestedSchema(request), query.getBoolean('deleted')).map(
+        ({ subject }) => subject,
+      );
+      return query.paginate(subjects.filter(canRead).toSorted());
     },
   },
   {
     method: 'GET',
     path: '/schemas/ids/{id}/versions',
-    answer(call) {
-      const { state, query, mayRead } = call;
-      const found = sharing(state, wantedIn(call), query.is('deleted')).filter(({ subject }) => mayRead(subject));
-      return query.page(found.map(({ subject, version }) => ({ subject, version })));
+    handle(request) {
+      const { state, query, canRead } = request;
+      const matchingVersions = listVersionsSharingId(state, findRequestedSchema(request), query.getBoolean('deleted')).filter(
+        ({ subject }) => canRead(subject),
+      );
+      return query.paginate(matchingVersions.map(({ subject, version }) => ({ subject, version })));
     },
   },
   {
     method: 'GET',
     path: '/schemas/guids/{guid}',
-    async answer(call) {
-      const { state, parameters } = call;
-      const [first] = idsWithGuid(state, parameters['guid'] ?? '');
-      if (first === undefined) throw schemaNotFound(parameters['guid']);
-      const found = readable(call, withId(state, first.id, prefixOf(first.context)));
-      return contentIn(found, await formattedText(call, found));
+    async handle(request) {
+      const { state, parameters } = request;
+      const [firstMatch] = findIdsByGuid(state, parameters['guid'] ?? '');
+      if (firstMatch === undefined) throw schemaNotFoundError(parameters['guid']);
+      const schemaVersion = requireReadable(
+        request,
+        requireSchemaById(state, firstMatch.id, toContextPrefix(firstMatch.context)),
+      );
+      return toSchemaResponse(schemaVersion, await formatSchemaText(request, schemaVersion));
     },
   },
   {
     method: 'GET',
     path: '/schemas/guids/{guid}/ids',
-    answer: ({ state, parameters }) => idsWithGuid(state, parameters['guid'] ?? ''),
+    handle: ({ state, parameters }) => findIdsByGuid(state, parameters['guid'] ?? ''),
   },
 ];
 
 /** The names under which clients also find subjects, by subject. */
-function aliasesOf(state: Call['state'], prefix: string): Map<string, string[]> {
-  const aliases = new Map<string, string[]>();
-  for (const [subject, { alias }] of state.subjectsWithConfig()) {
+function collectAliases(state: RouteRequest['state'], prefix: string): Map<string, string[]> {
+  const aliasesBySubject = new Map<string, string[]>();
+  for (const [subject, { alias }] of state.listSubjectConfigs()) {
     if (!alias || !hasPrefix(subject, prefix)) continue;
-    const target = relativeTo(subject, alias);
-    appendToMultiMap(aliases, target, subject);
+    const target = resolveRelativeSubject(subject, alias);
+    appendToMultiMap(aliasesBySubject, target, subject);
   }
-  return aliases;
+  return aliasesBySubject;
 }

@@ -1,86 +1,89 @@
 /** Routes of configs and modes. Without a subject, they apply to the default context. */
-import { invalidSubject, noOwnLevel, noOwnMode } from '../errors.ts';
-import { defined, type Json } from '../json.ts';
-import { forbidden } from '../permissions.ts';
+import { invalidSubjectError, subjectLevelNotConfiguredError, subjectModeNotConfiguredError } from '../errors.ts';
+import { omitUndefined, type JsonRecord } from '../json.ts';
+import { forbiddenError } from '../permissions.ts';
 import { changeConfig, changeMode, deleteConfig, deleteMode } from '../schemas/setting-changes.ts';
-import { configInScope, DEFAULT_MODE, modeInScope, ownConfig } from '../schemas/settings.ts';
-import { configOf } from '../state/record-value.ts';
+import { getEffectiveConfig, DEFAULT_MODE, getEffectiveMode, getExplicitConfig } from '../schemas/settings.ts';
+import { parseConfig } from '../state/record-value.ts';
 import { GLOBAL_PREFIX, isContext, isValidSubject } from '../subject.ts';
-import type { Call, Route } from './route.ts';
+import type { RouteRequest, RegistryRoute } from './route.ts';
 
 /** Undefined for the default context. */
-function scopeOf({ subject }: Call): string | undefined {
-  if (!isValidSubject(subject, true)) throw invalidSubject(subject);
+function parseScope({ subject }: RouteRequest): string | undefined {
+  if (!isValidSubject(subject, true)) throw invalidSubjectError(subject);
   return subject === '' ? undefined : subject;
 }
 
 /** The settings of a subject require the permission to read its schemas. All clients may read those of a context. */
-function readableScopeOf(call: Call): string | undefined {
-  const scope = scopeOf(call);
-  if (scope !== undefined && !isContext(scope) && !call.mayRead(scope)) throw forbidden(scope);
+function requireReadableScope(request: RouteRequest): string | undefined {
+  const scope = parseScope(request);
+  if (scope !== undefined && !isContext(scope) && !request.canRead(scope)) throw forbiddenError(scope);
   return scope;
 }
 
-const CONFIG: readonly Omit<Route, 'path'>[] = [
+const CONFIG_ROUTES: readonly Omit<RegistryRoute, 'path'>[] = [
   {
     method: 'GET',
-    answer(call) {
-      const [{ state, query }, scope] = [call, readableScopeOf(call)];
+    handle(request) {
+      const [{ state, query }, scope] = [request, requireReadableScope(request)];
       const isGlobal = scope === GLOBAL_PREFIX;
-      const config = query.is('defaultToGlobal') || isGlobal ? configInScope(state, scope) : ownConfig(state, scope);
-      if (config === undefined) throw noOwnLevel(call.subject);
-      return configOf(config as Json);
+      const config =
+        query.getBoolean('defaultToGlobal') || isGlobal ? getEffectiveConfig(state, scope) : getExplicitConfig(state, scope);
+      if (config === undefined) throw subjectLevelNotConfiguredError(request.subject);
+      return parseConfig(config as JsonRecord);
     },
   },
   {
     method: 'PUT',
-    needs: 'configure',
-    async answer(call) {
-      const [{ registry, body }, scope] = [call, scopeOf(call)];
-      const { compatibilityLevel, ...others } = await registry.change((state) => changeConfig(state, scope, body));
-      return defined({ ...others, compatibility: compatibilityLevel });
+    requiredPermission: 'configure',
+    async handle(request) {
+      const [{ registry, body }, scope] = [request, parseScope(request)];
+      const { compatibilityLevel, ...otherSettings } = await registry.applyChange((state) => changeConfig(state, scope, body));
+      return omitUndefined({ ...otherSettings, compatibility: compatibilityLevel });
     },
   },
   {
     method: 'DELETE',
-    needs: 'configure',
-    async answer(call) {
-      const scope = scopeOf(call);
-      return configOf((await call.registry.change((state) => deleteConfig(state, scope))) as Json);
+    requiredPermission: 'configure',
+    async handle(request) {
+      const scope = parseScope(request);
+      return parseConfig((await request.registry.applyChange((state) => deleteConfig(state, scope))) as JsonRecord);
     },
   },
 ];
 
-const MODE: readonly Omit<Route, 'path'>[] = [
+const MODE_ROUTES: readonly Omit<RegistryRoute, 'path'>[] = [
   {
     method: 'GET',
-    answer(call) {
-      const [{ state, query }, scope] = [call, readableScopeOf(call)];
-      const own = state.mode(scope) ?? (scope === undefined || scope === GLOBAL_PREFIX ? DEFAULT_MODE : undefined);
-      const mode = query.is('defaultToGlobal') ? modeInScope(state, scope) : own;
-      if (mode === undefined) throw noOwnMode(call.subject);
+    handle(request) {
+      const [{ state, query }, scope] = [request, requireReadableScope(request)];
+      const scopeMode = state.getMode(scope) ?? (scope === undefined || scope === GLOBAL_PREFIX ? DEFAULT_MODE : undefined);
+      const mode = query.getBoolean('defaultToGlobal') ? getEffectiveMode(state, scope) : scopeMode;
+      if (mode === undefined) throw subjectModeNotConfiguredError(request.subject);
       return { mode };
     },
   },
   {
     method: 'PUT',
-    needs: 'configure',
-    async answer(call) {
-      const [{ registry, query, body }, scope] = [call, scopeOf(call)];
-      return { mode: await registry.change((state) => changeMode(state, scope, body['mode'], query.is('force'))) };
+    requiredPermission: 'configure',
+    async handle(request) {
+      const [{ registry, query, body }, scope] = [request, parseScope(request)];
+      return { mode: await registry.applyChange((state) => changeMode(state, scope, body['mode'], query.getBoolean('force'))) };
     },
   },
   {
     method: 'DELETE',
-    needs: 'configure',
-    async answer(call) {
-      const [{ registry, query }, scope] = [call, scopeOf(call)];
-      return defined({ mode: await registry.change((state) => deleteMode(state, scope, query.is('recursive'))) });
+    requiredPermission: 'configure',
+    async handle(request) {
+      const [{ registry, query }, scope] = [request, parseScope(request)];
+      return omitUndefined({
+        mode: await registry.applyChange((state) => deleteMode(state, scope, query.getBoolean('recursive'))),
+      });
     },
   },
 ];
 
-export const SETTING_ROUTES: readonly Route[] = [
-  ...CONFIG.flatMap((route) => ['/config', '/config/{subject}'].map((path) => ({ ...route, path }))),
-  ...MODE.flatMap((route) => ['/mode', '/mode/{subject}'].map((path) => ({ ...route, path }))),
+export const SETTING_ROUTES: readonly RegistryRoute[] = [
+  ...CONFIG_ROUTES.flatMap((route) => ['/config', '/config/{subject}'].map((path) => ({ ...route, path }))),
+  ...MODE_ROUTES.flatMap((route) => ['/mode', '/mode/{subject}'].map((path) => ({ ...route, path }))),
 ];

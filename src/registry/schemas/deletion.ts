@@ -3,81 +3,92 @@
  */
 import type { SchemaVersion } from '../entities.ts';
 import {
-  isReferenced,
-  subjectDeleted,
-  subjectNotDeleted,
-  subjectNotFound,
-  versionDeleted,
-  versionNotDeleted,
-  versionNotFound,
+  referenceExistsError,
+  subjectSoftDeletedError,
+  subjectNotSoftDeletedError,
+  subjectNotFoundError,
+  versionSoftDeletedError,
+  versionNotSoftDeletedError,
+  versionNotFoundError,
 } from '../errors.ts';
-import { HIGHEST_IDS_KEY, type RecordKey, textOfKey } from '../state/record-key.ts';
+import { HIGHEST_IDS_KEY, type RecordKey, serializeRecordKey } from '../state/record-key.ts';
 import type { RegistryState } from '../state/registry-state.ts';
 import type { NewRecord } from '../topic/schemas-topic.ts';
-import { LATEST } from './look-ups.ts';
-import { type Decision, recordOf, tombstones } from './registration.ts';
+import { LATEST_VERSION } from './look-ups.ts';
+import { type RegistryChange, buildSchemaRecord, buildVersionTombstones } from './registration.ts';
 import { requireWritable } from './settings.ts';
 
-/** `version` may be `LATEST`. */
-export function deleteVersion(state: RegistryState, subject: string, version: number, isPermanent: boolean): Decision<number> {
-  const versions = state.versions(subject);
-  const live = versions.filter(({ isDeleted }) => !isDeleted);
-  const found = version === LATEST ? live.at(-1) : versions.find((one) => one.version === version);
-  if (versions.length === 0) throw subjectNotFound(subject);
-  if (found === undefined) throw versionNotFound(version);
-  if (!isPermanent && found.isDeleted) throw versionDeleted(subject, found.version);
+/** `version` may be `LATEST_VERSION`. */
+export function deleteVersion(
+  state: RegistryState,
+  subject: string,
+  version: number,
+  isPermanent: boolean,
+): RegistryChange<number> {
+  const versions = state.getVersions(subject);
+  const liveVersions = versions.filter(({ isDeleted }) => !isDeleted);
+  const targetVersion =
+    version === LATEST_VERSION ? liveVersions.at(-1) : versions.find((schemaVersion) => schemaVersion.version === version);
+  if (versions.length === 0) throw subjectNotFoundError(subject);
+  if (targetVersion === undefined) throw versionNotFoundError(version);
+  if (!isPermanent && targetVersion.isDeleted) throw versionSoftDeletedError(subject, targetVersion.version);
   requireWritable(state, subject);
-  requireUnreferenced(state, found, isPermanent);
-  if (!isPermanent) return { records: [recordOf({ ...found, isDeleted: true })], answer: found.version };
-  if (!found.isDeleted) throw versionNotDeleted(subject, found.version);
+  requireUnreferenced(state, targetVersion, isPermanent);
+  if (!isPermanent) return { records: [buildSchemaRecord({ ...targetVersion, isDeleted: true })], result: targetVersion.version };
+  if (!targetVersion.isDeleted) throw versionNotSoftDeletedError(subject, targetVersion.version);
   const isLast = versions.length === 1;
-  return { records: removalOf(state, subject, [found], isLast), answer: found.version };
+  return { records: buildRemovalRecords(state, subject, [targetVersion], isLast), result: targetVersion.version };
 }
 
-export function deleteSubject(state: RegistryState, subject: string, isPermanent: boolean): Decision<readonly number[]> {
-  const versions = state.versions(subject);
-  const live = versions.filter(({ isDeleted }) => !isDeleted);
-  if (versions.length === 0) throw subjectNotFound(subject);
-  if (!isPermanent && live.length === 0) throw subjectDeleted(subject);
+export function deleteSubject(state: RegistryState, subject: string, isPermanent: boolean): RegistryChange<readonly number[]> {
+  const versions = state.getVersions(subject);
+  const liveVersions = versions.filter(({ isDeleted }) => !isDeleted);
+  if (versions.length === 0) throw subjectNotFoundError(subject);
+  if (!isPermanent && liveVersions.length === 0) throw subjectSoftDeletedError(subject);
   requireWritable(state, subject);
-  const deleted = isPermanent ? versions : live;
-  for (const one of deleted) {
-    requireUnreferenced(state, one, isPermanent, subject);
-    if (isPermanent && !one.isDeleted) throw subjectNotDeleted(subject);
+  const versionsToDelete = isPermanent ? versions : liveVersions;
+  for (const schemaVersion of versionsToDelete) {
+    requireUnreferenced(state, schemaVersion, isPermanent, subject);
+    if (isPermanent && !schemaVersion.isDeleted) throw subjectNotSoftDeletedError(subject);
   }
-  const numbers = deleted.map(({ version }) => version);
-  if (isPermanent) return { records: removalOf(state, subject, versions.toReversed(), true), answer: numbers };
-  const value = JSON.stringify({ subject, version: numbers.at(-1) });
-  return { records: [{ key: textOfKey({ keytype: 'DELETE_SUBJECT', subject }), value }], answer: numbers };
+  const versionNumbers = versionsToDelete.map(({ version }) => version);
+  if (isPermanent) return { records: buildRemovalRecords(state, subject, versions.toReversed(), true), result: versionNumbers };
+  const value = JSON.stringify({ subject, version: versionNumbers.at(-1) });
+  return { records: [{ key: serializeRecordKey({ keytype: 'DELETE_SUBJECT', subject }), value }], result: versionNumbers };
 }
 
 /** `deleted`: a subject that is deleted as a whole. Its versions may refer to each other. */
-function requireUnreferenced(state: RegistryState, one: SchemaVersion, isPermanent: boolean, deleted?: string): void {
-  const { subject, version } = one;
-  const others = state.referrers(subject, version).filter(({ isDeleted }) => isPermanent || !isDeleted);
-  if (others.some((other) => other.subject !== deleted)) throw isReferenced(subject, version);
+function requireUnreferenced(
+  state: RegistryState,
+  schemaVersion: SchemaVersion,
+  isPermanent: boolean,
+  deletedSubject?: string,
+): void {
+  const { subject, version } = schemaVersion;
+  const referrers = state.listReferrers(subject, version).filter(({ isDeleted }) => isPermanent || !isDeleted);
+  if (referrers.some((referrer) => referrer.subject !== deletedSubject)) throw referenceExistsError(subject, version);
 }
 
 /**
  * Removes versions, and the settings of a subject without versions. One batch contains all these records, so that a crash cannot
  * separate them. The ids stay reserved.
  */
-export function removalOf(
+export function buildRemovalRecords(
   state: RegistryState,
   subject: string,
   versions: readonly SchemaVersion[],
-  isWhole: boolean,
+  removesSubject: boolean,
 ): readonly NewRecord[] {
-  const settings: readonly RecordKey[] = [
-    ...(state.mode(subject) === undefined ? [] : [{ keytype: 'MODE', subject } as const]),
-    ...(state.config(subject) === undefined ? [] : [{ keytype: 'CONFIG', subject } as const]),
+  const settingKeys: readonly RecordKey[] = [
+    ...(state.getMode(subject) === undefined ? [] : [{ keytype: 'MODE', subject } as const]),
+    ...(state.getConfig(subject) === undefined ? [] : [{ keytype: 'CONFIG', subject } as const]),
   ];
   return [
-    { key: HIGHEST_IDS_KEY, value: state.highestIds() },
-    ...versions.flatMap((version) => tombstones(state, version)),
-    ...(isWhole ? settings : []).flatMap((key) => deletionOf(state, key)),
+    { key: HIGHEST_IDS_KEY, value: state.serializeHighestIds() },
+    ...versions.flatMap((version) => buildVersionTombstones(state, version)),
+    ...(removesSubject ? settingKeys : []).flatMap((key) => buildKeyTombstones(state, key)),
   ];
 }
 
-export const deletionOf = (state: RegistryState, key: RecordKey): readonly NewRecord[] =>
-  state.spellings(key).map((spelling) => ({ key: spelling, value: null }));
+export const buildKeyTombstones = (state: RegistryState, key: RecordKey): readonly NewRecord[] =>
+  state.listKeySpellings(key).map((spelling) => ({ key: spelling, value: null }));

@@ -3,43 +3,57 @@
  * subject. Its references name ids, because their subjects are gone, or contain other schemas by now.
  */
 import { tryParseJson } from '../../basics/json.ts';
-import type { Reference, SchemaVersion } from '../entities.ts';
-import { formerKey, HIGHEST_IDS_KEY } from '../state/record-key.ts';
-import { formerIn, formerValue } from '../state/record-value.ts';
+import type { SchemaReference, SchemaVersion } from '../entities.ts';
+import { serializePreResetKey, HIGHEST_IDS_KEY } from '../state/record-key.ts';
+import { parsePreResetValue, serializePreResetValue } from '../state/record-value.ts';
 import type { RegistryState } from '../state/registry-state.ts';
-import { contextOf, relativeTo, subjectOfId } from '../subject.ts';
+import { getSubjectContext, resolveRelativeSubject, toIdSubject } from '../subject.ts';
 import type { NewRecord } from '../topic/schemas-topic.ts';
 
-export function referencesById(state: RegistryState, subject: string, references: readonly Reference[]): readonly Reference[] {
+export function toIdReferences(
+  state: RegistryState,
+  subject: string,
+  references: readonly SchemaReference[],
+): readonly SchemaReference[] {
   return references.map((reference) => {
-    const target = state.version(relativeTo(subject, reference.subject), reference.version);
+    const target = state.getVersion(resolveRelativeSubject(subject, reference.subject), reference.version);
     if (target === undefined) return reference;
-    return { name: reference.name, subject: subjectOfId(contextOf(target.subject), target.id), version: 1 };
+    return { name: reference.name, subject: toIdSubject(getSubjectContext(target.subject), target.id), version: 1 };
   });
 }
 
 /** Records for all ids that this state has assigned. */
-export function formerRecords(state: RegistryState): readonly NewRecord[] {
+export function buildPreResetRecords(state: RegistryState): readonly NewRecord[] {
   if (!state.hasAssignedIds) return [];
-  const current = state
-    .subjects()
-    .flatMap((subject) => state.versions(subject))
-    .map((one): SchemaVersion => ({ ...one, references: referencesById(state, one.subject, one.references) }));
-  const values = new Map([...state.formerVersions(), ...current].map((one) => [formerKey(one), formerValue(one)]));
-  return [{ key: HIGHEST_IDS_KEY, value: state.highestIds() }, ...Array.from(values, ([key, value]) => ({ key, value }))];
+  const currentVersions = state
+    .listSubjects()
+    .flatMap((subject) => state.getVersions(subject))
+    .map((version): SchemaVersion => ({ ...version, references: toIdReferences(state, version.subject, version.references) }));
+  const valueByKey = new Map(
+    [...state.listPreResetVersions(), ...currentVersions].map((version) => [
+      serializePreResetKey(version),
+      serializePreResetValue(version),
+    ]),
+  );
+  return [
+    { key: HIGHEST_IDS_KEY, value: state.serializeHighestIds() },
+    ...Array.from(valueByKey, ([key, value]) => ({ key, value })),
+  ];
 }
 
 /** The records that tell this state something new. If it has another schema with an id, that schema keeps the id. */
-export function missingOf(state: RegistryState, records: readonly NewRecord[]): readonly NewRecord[] {
+export function filterMissingRecords(state: RegistryState, records: readonly NewRecord[]): readonly NewRecord[] {
   return records.flatMap((record) => {
     const value = tryParseJson(record.value ?? '');
-    const former = formerIn(value, 0);
-    if (former === undefined) {
-      const highest = state.highestIds(value);
-      return highest === state.highestIds() ? [] : [{ ...record, value: highest }];
+    const preResetVersion = parsePreResetValue(value, 0);
+    if (preResetVersion === undefined) {
+      const highestIdsJson = state.serializeHighestIds(value);
+      return highestIdsJson === state.serializeHighestIds() ? [] : [{ ...record, value: highestIdsJson }];
     }
-    const ids = state.ids(contextOf(former.subject));
-    const known = [...ids.versions(former.id), ...ids.former(former.id)];
-    return known.some(({ subject, guid }) => subject === former.subject || guid !== former.guid) ? [] : [record];
+    const ids = state.getIds(getSubjectContext(preResetVersion.subject));
+    const knownVersions = [...ids.getVersions(preResetVersion.id), ...ids.getPreResetVersions(preResetVersion.id)];
+    return knownVersions.some(({ subject, guid }) => subject === preResetVersion.subject || guid !== preResetVersion.guid)
+      ? []
+      : [record];
   });
 }

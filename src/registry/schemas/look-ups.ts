@@ -1,83 +1,98 @@
 /** Finds schemas by id, GUID, subject and version. An id or a plain subject may belong to any context. */
 import type { SchemaVersion } from '../entities.ts';
-import { schemaNotFound, subjectNotFound, versionNotFound } from '../errors.ts';
+import { schemaNotFoundError, subjectNotFoundError, versionNotFoundError } from '../errors.ts';
 import type { RegistryState } from '../state/registry-state.ts';
-import { contextOf, DEFAULT_CONTEXT, EVERY_CONTEXT, partsOf, subjectIn } from '../subject.ts';
+import { getSubjectContext, DEFAULT_CONTEXT, ALL_CONTEXTS_PREFIX, parseSubject, formatSubject } from '../subject.ts';
 
-export const LATEST = -1;
+export const LATEST_VERSION = -1;
 
 /** The subject itself, and if it names no context, the subjects of this name in all other contexts. */
-export function candidatesFor(state: RegistryState, subject: string): readonly string[] {
-  const { context, name } = partsOf(subject);
+export function listCandidateSubjects(state: RegistryState, subject: string): readonly string[] {
+  const { context, name } = parseSubject(subject);
   if (context !== DEFAULT_CONTEXT) return [subject];
-  return [subject, ...state.contexts().map((other) => subjectIn({ context: other, name }))];
+  return [subject, ...state.listContexts().map((otherContext) => formatSubject({ context: otherContext, name }))];
 }
 
-export const hasVersions = (state: RegistryState, subject: string, isDeletedToo: boolean): boolean =>
-  state.subjectsWithin(subject).some((one) => state.versions(one).some(({ isDeleted }) => isDeletedToo || !isDeleted));
+export const hasVersions = (state: RegistryState, subject: string, includesDeleted: boolean): boolean =>
+  state
+    .listSubjectsInScope(subject)
+    .some((scopedSubject) => state.getVersions(scopedSubject).some(({ isDeleted }) => includesDeleted || !isDeleted));
 
-export function versionOf(state: RegistryState, subject: string, version: number, isDeletedToo: boolean): SchemaVersion {
-  for (const candidate of candidatesFor(state, subject)) {
-    const found =
-      version === LATEST ? state.versions(candidate).findLast(({ isDeleted }) => !isDeleted) : state.version(candidate, version);
-    if (found !== undefined && (isDeletedToo || !found.isDeleted)) return found;
+export function requireVersion(state: RegistryState, subject: string, version: number, includesDeleted: boolean): SchemaVersion {
+  for (const candidate of listCandidateSubjects(state, subject)) {
+    const match =
+      version === LATEST_VERSION
+        ? state.getVersions(candidate).findLast(({ isDeleted }) => !isDeleted)
+        : state.getVersion(candidate, version);
+    if (match !== undefined && (includesDeleted || !match.isDeleted)) return match;
   }
-  throw hasVersions(state, subject, isDeletedToo) ? versionNotFound(version) : subjectNotFound(subject);
+  throw hasVersions(state, subject, includesDeleted) ? versionNotFoundError(version) : subjectNotFoundError(subject);
 }
 
 /** Without a subject, the id belongs to the default context. */
-export function withId(state: RegistryState, id: number, subject = ''): SchemaVersion {
-  const found = findWithId(state, id, subject);
-  if (found === undefined) throw schemaNotFound(id);
-  return found;
+export function requireSchemaById(state: RegistryState, id: number, subject = ''): SchemaVersion {
+  const match = findSchemaById(state, id, subject);
+  if (match === undefined) throw schemaNotFoundError(id);
+  return match;
 }
 
-export function findWithId(state: RegistryState, id: number, subject: string): SchemaVersion | undefined {
-  const { context, name } = partsOf(subject);
+export function findSchemaById(state: RegistryState, id: number, subject: string): SchemaVersion | undefined {
+  const { context, name } = parseSubject(subject);
   if (name !== '') {
-    for (const candidate of candidatesFor(state, subject)) {
-      const found = state
-        .ids(contextOf(candidate))
-        .versions(id)
-        .findLast((one) => one.subject === candidate);
-      if (found !== undefined) return found;
+    for (const candidate of listCandidateSubjects(state, subject)) {
+      const match = state
+        .getIds(getSubjectContext(candidate))
+        .getVersions(id)
+        .findLast((schemaVersion) => schemaVersion.subject === candidate);
+      if (match !== undefined) return match;
     }
-    const former = state.formerVersions().filter((one) => one.id === id && partsOf(one.subject).name === name);
-    const found = former.find((one) => one.subject === subject) ?? (context === DEFAULT_CONTEXT ? former[0] : undefined);
-    if (found !== undefined || context !== DEFAULT_CONTEXT) return found;
+    const preResetVersions = state
+      .listPreResetVersions()
+      .filter((schemaVersion) => schemaVersion.id === id && parseSubject(schemaVersion.subject).name === name);
+    const match =
+      preResetVersions.find((schemaVersion) => schemaVersion.subject === subject) ??
+      (context === DEFAULT_CONTEXT ? preResetVersions[0] : undefined);
+    if (match !== undefined || context !== DEFAULT_CONTEXT) return match;
   }
-  return state.ids(context).resolve(id);
+  return state.getIds(context).resolve(id);
 }
 
 /** The newest version of each subject that has the same id as the given one. */
-export function sharing(state: RegistryState, { id, subject }: SchemaVersion, isDeletedToo: boolean): readonly SchemaVersion[] {
-  const all = state.ids(contextOf(subject)).versions(id);
-  const newest = new Map(all.toSorted((a, b) => a.version - b.version).map((one) => [one.subject, one]));
-  return [...newest.values()].filter(({ isDeleted }) => isDeletedToo || !isDeleted);
+export function listVersionsSharingId(
+  state: RegistryState,
+  { id, subject }: SchemaVersion,
+  includesDeleted: boolean,
+): readonly SchemaVersion[] {
+  const versions = state.getIds(getSubjectContext(subject)).getVersions(id);
+  const newestBySubject = new Map(
+    versions.toSorted((a, b) => a.version - b.version).map((schemaVersion) => [schemaVersion.subject, schemaVersion]),
+  );
+  return [...newestBySubject.values()].filter(({ isDeleted }) => includesDeleted || !isDeleted);
 }
 
 /** The ids of a GUID in all contexts. */
-export function idsWithGuid(state: RegistryState, guid: string): readonly { readonly context: string; readonly id: number }[] {
-  const plain = guid.toLowerCase();
-  const current = [DEFAULT_CONTEXT, ...state.contexts()].flatMap((context) => {
-    const id = state.ids(context).withGuid(plain);
+export function findIdsByGuid(state: RegistryState, guid: string): readonly { readonly context: string; readonly id: number }[] {
+  const normalizedGuid = guid.toLowerCase();
+  const currentIds = [DEFAULT_CONTEXT, ...state.listContexts()].flatMap((context) => {
+    const id = state.getIds(context).findIdByGuid(normalizedGuid);
     return id === undefined ? [] : [{ context, id }];
   });
-  const former = state.formerVersions().filter((one) => one.guid === plain);
-  const ids = new Map(former.map(({ subject, id }) => [contextOf(subject), id]));
-  for (const { context } of current) ids.delete(context);
-  return [...current, ...Array.from(ids, ([context, id]) => ({ context, id }))];
+  const preResetVersions = state.listPreResetVersions().filter((schemaVersion) => schemaVersion.guid === normalizedGuid);
+  const preResetIdByContext = new Map(preResetVersions.map(({ subject, id }) => [getSubjectContext(subject), id]));
+  for (const { context } of currentIds) preResetIdByContext.delete(context);
+  return [...currentIds, ...Array.from(preResetIdByContext, ([context, id]) => ({ context, id }))];
 }
 
 /** The prefix `:*:` selects all contexts; a prefix without a context selects the default one. */
 export function hasPrefix(subject: string, prefix: string): boolean {
-  if (prefix.startsWith(EVERY_CONTEXT)) return partsOf(subject).name.startsWith(prefix.slice(EVERY_CONTEXT.length));
-  if (contextOf(prefix) !== DEFAULT_CONTEXT) return subject.startsWith(prefix);
-  return contextOf(subject) === DEFAULT_CONTEXT && subject.startsWith(partsOf(prefix).name);
+  if (prefix.startsWith(ALL_CONTEXTS_PREFIX))
+    return parseSubject(subject).name.startsWith(prefix.slice(ALL_CONTEXTS_PREFIX.length));
+  if (getSubjectContext(prefix) !== DEFAULT_CONTEXT) return subject.startsWith(prefix);
+  return getSubjectContext(subject) === DEFAULT_CONTEXT && subject.startsWith(parseSubject(prefix).name);
 }
 
-export const subjectsWithPrefix = (state: RegistryState, prefix: string): readonly string[] =>
+export const listSubjectsWithPrefix = (state: RegistryState, prefix: string): readonly string[] =>
   state
-    .subjects()
+    .listSubjects()
     .filter((subject) => hasPrefix(subject, prefix))
     .toSorted();

@@ -1,21 +1,21 @@
 /** Decides which records register a schema. */
-import { completedContract, confluentVersionOf, withConfluentVersion } from '../contracts.ts';
-import type { Config, Content, SchemaVersion } from '../entities.ts';
-import { incompatible, invalidSchema, notPermitted } from '../errors.ts';
+import { completeContract, getConfluentVersion, withConfluentVersion } from '../contracts.ts';
+import type { RegistryConfig, SchemaContent, SchemaVersion } from '../entities.ts';
+import { incompatibleSchemaError, invalidSchemaError, operationNotPermittedError } from '../errors.ts';
 import type { NewRecord } from '../topic/schemas-topic.ts';
 import type { RegistryState } from '../state/registry-state.ts';
-import { schemaValue } from '../state/record-value.ts';
-import { textOfKey } from '../state/record-key.ts';
-import { contextOf, DEFAULT_CONTEXT, prefixOf } from '../subject.ts';
-import { incompatibilitiesOf } from './compatibility.ts';
-import { type Candidate, candidateOf, type Different, idOf, matching } from './matching.ts';
-import type { Parser } from './parsing.ts';
-import { configInScope, isImporting, requireRegistrable, validatesNew } from './settings.ts';
+import { serializeSchemaValue } from '../state/record-value.ts';
+import { serializeRecordKey } from '../state/record-key.ts';
+import { getSubjectContext, DEFAULT_CONTEXT, toContextPrefix } from '../subject.ts';
+import { findSubjectIncompatibilities } from './compatibility.ts';
+import { type CandidateSchema, buildCandidate, type MismatchCache, findExistingId, findMatchingVersion } from './matching.ts';
+import type { SchemaParser } from './parsing.ts';
+import { getEffectiveConfig, isImporting, requireRegistrable, shouldValidateNewSchemas } from './settings.ts';
 
 export interface Registration {
   readonly subject: string;
   /** An empty text means the schema of the previous version. */
-  readonly content: Content;
+  readonly content: SchemaContent;
   /** Defined only if the schema comes from another registry. */
   readonly id: number | undefined;
   /** 0: the next version, unless the schema is already registered. -1: the next version. */
@@ -25,112 +25,134 @@ export interface Registration {
   readonly force: boolean;
 }
 
-export type Registered = Omit<SchemaVersion, 'timestamp'>;
+export type RegisteredVersion = Omit<SchemaVersion, 'timestamp'>;
 
-export interface Decision<T> {
+export interface RegistryChange<T> {
   readonly records: readonly NewRecord[];
-  readonly answer: T;
+  readonly result: T;
 }
 
-const hasDefaults = ({ defaultMetadata, overrideMetadata, defaultRuleSet, overrideRuleSet }: Config): boolean =>
+const hasDefaults = ({ defaultMetadata, overrideMetadata, defaultRuleSet, overrideRuleSet }: RegistryConfig): boolean =>
   (defaultMetadata ?? overrideMetadata ?? defaultRuleSet ?? overrideRuleSet) !== undefined;
 
 /** Returns the version that already contains the schema, so that the registration changes nothing. */
-export async function registeredAlready(
+export async function findExistingRegistration(
   state: RegistryState,
-  wanted: Registration,
-  parser: Parser,
-  different: Different,
+  registration: Registration,
+  parser: SchemaParser,
+  mismatchCache: MismatchCache,
 ): Promise<SchemaVersion | undefined> {
-  const { subject, content, id, version, normalize } = wanted;
-  if (content.schema.trim() === '' || hasDefaults(configInScope(state, subject))) return undefined;
-  const live = state.versions(subject).filter(({ isDeleted }) => !isDeleted);
-  const searched = version === -1 ? live.slice(-1) : live.toReversed();
-  if (searched.length === 0) return undefined;
-  const candidate = await candidateOf(parser, state, subject, await parser.parse(state, subject, content), normalize);
-  const found = await matching(candidate, searched, parser, state, different);
-  if (found === undefined || (id !== undefined && id !== found.id)) return undefined;
-  if (version <= 0 || version === found.version) return found;
-  return live.find((one) => one.version === version && one.id === found.id && one.guid === found.guid);
+  const { subject, content, id, version, normalize } = registration;
+  if (content.schema.trim() === '' || hasDefaults(getEffectiveConfig(state, subject))) return undefined;
+  const liveVersions = state.getVersions(subject).filter(({ isDeleted }) => !isDeleted);
+  const versionsToSearch = version === -1 ? liveVersions.slice(-1) : liveVersions.toReversed();
+  if (versionsToSearch.length === 0) return undefined;
+  const candidate = await buildCandidate(parser, state, subject, await parser.parse(state, subject, content), normalize);
+  const match = await findMatchingVersion(candidate, versionsToSearch, parser, state, mismatchCache);
+  if (match === undefined || (id !== undefined && id !== match.id)) return undefined;
+  if (version <= 0 || version === match.version) return match;
+  return liveVersions.find(
+    (existingVersion) =>
+      existingVersion.version === version && existingVersion.id === match.id && existingVersion.guid === match.guid,
+  );
 }
 
-export async function register(
+export async function planRegistration(
   state: RegistryState,
-  wanted: Registration,
-  parser: Parser,
-  different: Different,
-): Promise<Decision<Registered>> {
-  const { subject, normalize } = wanted;
-  const mode = requireRegistrable(state, subject, wanted.id !== undefined);
-  const config = configInScope(state, subject);
-  const all = state.versions(subject);
-  const live = all.filter(({ isDeleted }) => !isDeleted);
-  const next = (all.at(-1)?.version ?? 0) + 1;
-  const content = isImporting(mode) ? wanted.content : completed(wanted, live.at(-1), config, next);
-  if (content.schema.trim() === '') throw invalidSchema('Empty schema');
-  const isNew = wanted.id === undefined && validatesNew(config);
-  const parsed = await parser.parse(state, subject, content, { isNew, isRegistered: isImporting(mode) });
-  const candidate = await candidateOf(parser, state, subject, parsed, normalize && !isImporting(mode));
-  const known = idOf(state, subject, candidate);
-  if (wanted.version === 0) {
-    const found = await matching(candidate, live.toReversed(), parser, state, different);
-    if (found !== undefined && (wanted.id === undefined || wanted.id === found.id)) return { records: [], answer: found };
+  registration: Registration,
+  parser: SchemaParser,
+  mismatchCache: MismatchCache,
+): Promise<RegistryChange<RegisteredVersion>> {
+  const { subject, normalize } = registration;
+  const mode = requireRegistrable(state, subject, registration.id !== undefined);
+  const config = getEffectiveConfig(state, subject);
+  const allVersions = state.getVersions(subject);
+  const liveVersions = allVersions.filter(({ isDeleted }) => !isDeleted);
+  const nextVersion = (allVersions.at(-1)?.version ?? 0) + 1;
+  const content = isImporting(mode)
+    ? registration.content
+    : completeContent(registration, liveVersions.at(-1), config, nextVersion);
+  if (content.schema.trim() === '') throw invalidSchemaError('Empty schema');
+  const isNew = registration.id === undefined && shouldValidateNewSchemas(config);
+  const parsedSchema = await parser.parse(state, subject, content, { isNew, isRegistered: isImporting(mode) });
+  const candidate = await buildCandidate(parser, state, subject, parsedSchema, normalize && !isImporting(mode));
+  const existingId = findExistingId(state, subject, candidate);
+  if (registration.version === 0) {
+    const match = await findMatchingVersion(candidate, liveVersions.toReversed(), parser, state, mismatchCache);
+    if (match !== undefined && (registration.id === undefined || registration.id === match.id))
+      return { records: [], result: match };
   }
-  if (!isImporting(mode) && !wanted.force) {
-    const messages = await incompatibilitiesOf({ candidate, config, versions: live, parser, state });
-    if (messages.length > 0) throw incompatible(subject, messages);
+  if (!isImporting(mode) && !registration.force) {
+    const messages = await findSubjectIncompatibilities({ candidate, config, versions: liveVersions, parser, state });
+    if (messages.length > 0) throw incompatibleSchemaError(subject, messages);
   }
-  const version = wanted.version <= 0 ? next : wanted.version;
-  if (version !== next && !isImporting(mode)) throw invalidSchema('Version is not one more than previous version');
-  const id = wanted.id ?? known ?? state.ids(contextOf(subject)).highest + 1;
+  const version = registration.version <= 0 ? nextVersion : registration.version;
+  if (version !== nextVersion && !isImporting(mode)) throw invalidSchemaError('Version is not one more than previous version');
+  const id = registration.id ?? existingId ?? state.getIds(getSubjectContext(subject)).highestId + 1;
   requireSameContent(state, subject, id, candidate);
-  const answer = { subject, version, id, guid: candidate.guid, ...candidate.content, isDeleted: false };
-  const replaced = all.filter(
-    (one) => one.isDeleted && one.id === id && one.version < version && state.referrers(subject, one.version).length === 0,
+  const newVersion = { subject, version, id, guid: candidate.guid, ...candidate.content, isDeleted: false };
+  const replacedVersions = allVersions.filter(
+    (existingVersion) =>
+      existingVersion.isDeleted &&
+      existingVersion.id === id &&
+      existingVersion.version < version &&
+      state.listReferrers(subject, existingVersion.version).length === 0,
   );
   return {
-    records: [...contextRecords(state, subject), ...replaced.flatMap((one) => tombstones(state, one)), recordOf(answer)],
-    answer,
+    records: [
+      ...buildContextRecords(state, subject),
+      ...replacedVersions.flatMap((existingVersion) => buildVersionTombstones(state, existingVersion)),
+      buildSchemaRecord(newVersion),
+    ],
+    result: newVersion,
   };
 }
 
-function completed(wanted: Registration, previous: SchemaVersion | undefined, config: Config, next: number): Content {
-  const { content, version } = wanted;
-  const { schema, schemaType, references } = content.schema.trim() === '' && previous !== undefined ? previous : content;
-  const { metadata, ruleSet } = completedContract(content, previous, config);
-  const isNumbered = version !== 0 || confluentVersionOf(metadata) !== undefined;
+function completeContent(
+  registration: Registration,
+  previousVersion: SchemaVersion | undefined,
+  config: RegistryConfig,
+  nextVersion: number,
+): SchemaContent {
+  const { content, version } = registration;
+  const { schema, schemaType, references } =
+    content.schema.trim() === '' && previousVersion !== undefined ? previousVersion : content;
+  const { metadata, ruleSet } = completeContract(content, previousVersion, config);
+  const isNumbered = version !== 0 || getConfluentVersion(metadata) !== undefined;
   return {
     schema,
     schemaType,
     references,
     ruleSet,
-    metadata: isNumbered ? withConfluentVersion(metadata, next) : metadata,
+    metadata: isNumbered ? withConfluentVersion(metadata, nextVersion) : metadata,
   };
 }
 
 /** An id identifies only one schema. */
-function requireSameContent(state: RegistryState, subject: string, id: number, { guid }: Candidate): void {
-  const context = contextOf(subject);
-  const other = state.ids(context).first(id);
-  if (other !== undefined && other.guid !== guid)
-    throw notPermitted(`Overwrite new schema with id ${id} in context ${prefixOf(context)} is not permitted.`);
+function requireSameContent(state: RegistryState, subject: string, id: number, { guid }: CandidateSchema): void {
+  const context = getSubjectContext(subject);
+  const existingSchema = state.getIds(context).getFirstVersion(id);
+  if (existingSchema !== undefined && existingSchema.guid !== guid)
+    throw operationNotPermittedError(
+      `Overwrite new schema with id ${id} in context ${toContextPrefix(context)} is not permitted.`,
+    );
 }
 
 /** The first subject of a context adds the context to the list of contexts. */
-export function contextRecords(state: RegistryState, subject: string): readonly NewRecord[] {
-  const context = contextOf(subject);
+export function buildContextRecords(state: RegistryState, subject: string): readonly NewRecord[] {
+  const context = getSubjectContext(subject);
   if (state.hasContext(context)) return [];
   const value = JSON.stringify({ tenant: 'default', context });
-  return context === DEFAULT_CONTEXT ? [] : [{ key: textOfKey({ keytype: 'CONTEXT', context }), value }];
+  return context === DEFAULT_CONTEXT ? [] : [{ key: serializeRecordKey({ keytype: 'CONTEXT', context }), value }];
 }
 
-export const recordOf = (version: Omit<SchemaVersion, 'guid' | 'timestamp'>): NewRecord => ({
-  key: textOfKey({ keytype: 'SCHEMA', subject: version.subject, version: version.version }),
-  value: schemaValue(version),
+export const buildSchemaRecord = (version: Omit<SchemaVersion, 'guid' | 'timestamp'>): NewRecord => ({
+  key: serializeRecordKey({ keytype: 'SCHEMA', subject: version.subject, version: version.version }),
+  value: serializeSchemaValue(version),
 });
 
 /** A tombstone for each spelling of the key, so that the schema does not return after compaction. */
-export const tombstones = (
+export const buildVersionTombstones = (
   state: RegistryState,
   { subject, version }: Pick<SchemaVersion, 'subject' | 'version'>,
-): readonly NewRecord[] => state.spellings({ keytype: 'SCHEMA', subject, version }).map((key) => ({ key, value: null }));
+): readonly NewRecord[] => state.listKeySpellings({ keytype: 'SCHEMA', subject, version }).map((key) => ({ key, value: null }));

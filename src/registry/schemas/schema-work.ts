@@ -4,12 +4,12 @@
  */
 import { getErrorMessage } from '../../basics/thrown.ts';
 import {
-  type ComparedAs,
+  type ComparisonOptions,
   InvalidSchema,
   LongComparison,
   type ParsedSchema,
   type ParseOptions,
-  type Referenced,
+  type ReferencedSchemas,
 } from '../formats/format.ts';
 import type { SchemaFormat } from '../formats/format.ts';
 
@@ -17,7 +17,7 @@ import type { SchemaFormat } from '../formats/format.ts';
 export interface SchemaSource {
   readonly type: string;
   readonly text: string;
-  readonly referenced: Referenced;
+  readonly referenced: ReferencedSchemas;
   readonly options: ParseOptions;
   /** The length of all texts. */
   readonly length: number;
@@ -28,8 +28,13 @@ export interface SchemaSource {
 export type SchemaWork =
   | { readonly kind: 'text' | 'normalized'; readonly schema: SchemaSource }
   | { readonly kind: 'formatted'; readonly schema: SchemaSource; readonly format: string }
-  | { readonly kind: 'areSame'; readonly schema: SchemaSource; readonly other: SchemaSource }
-  | { readonly kind: 'compare'; readonly reader: SchemaSource; readonly writer: SchemaSource; readonly as: ComparedAs };
+  | { readonly kind: 'areSame'; readonly schema: SchemaSource; readonly otherSchema: SchemaSource }
+  | {
+      readonly kind: 'compare';
+      readonly reader: SchemaSource;
+      readonly writer: SchemaSource;
+      readonly options: ComparisonOptions;
+    };
 
 export interface SchemaWorkResults {
   readonly text: string;
@@ -46,9 +51,9 @@ export type SchemaOutcome =
   | { readonly failure: unknown };
 
 /** The maximum total length of the cached schemas, including the schemas to which they refer. */
-const MAX_KEPT_LENGTH = 16 * 1024 * 1024;
+const MAX_CACHED_LENGTH = 16 * 1024 * 1024;
 
-interface Kept {
+interface CacheEntry {
   readonly schema: ParsedSchema;
   readonly length: number;
   /** Whether the stricter checks for unregistered schemas were skipped. */
@@ -58,8 +63,8 @@ interface Kept {
 export class SchemaWorker {
   readonly #formats: ReadonlyMap<string, SchemaFormat>;
   /** The most recently used schema is the last. */
-  readonly #kept = new Map<string, Kept>();
-  #keptLength = 0;
+  readonly #cache = new Map<string, CacheEntry>();
+  #cachedLength = 0;
 
   constructor(formats: readonly SchemaFormat[]) {
     this.#formats = new Map(formats.map((format) => [format.type, format]));
@@ -70,82 +75,87 @@ export class SchemaWorker {
   }
 
   /** Undefined if the work is a comparison that takes more than a few milliseconds. */
-  doIfBrief(work: SchemaWork): SchemaOutcome | undefined {
+  runWithWorkLimit(work: SchemaWork): SchemaOutcome | undefined {
     try {
-      return this.do(work, true);
+      return this.run(work, true);
     } catch (error) {
       if (error instanceof LongComparison) return undefined;
       throw error;
     }
   }
 
-  do(work: SchemaWork, isBrief = false): SchemaOutcome {
+  run(work: SchemaWork, hasWorkLimit = false): SchemaOutcome {
     try {
-      return { result: this.#resultOf(work, isBrief) };
+      return { result: this.#computeResult(work, hasWorkLimit) };
     } catch (error) {
       if (error instanceof InvalidSchema) return { invalid: error.message };
       throw error;
     }
   }
 
-  #resultOf(work: SchemaWork, isBrief: boolean): SchemaWorkResults[SchemaWork['kind']] {
+  #computeResult(work: SchemaWork, hasWorkLimit: boolean): SchemaWorkResults[SchemaWork['kind']] {
     switch (work.kind) {
       case 'text':
-        return this.#parsed(work.schema).text;
+        return this.#parseCached(work.schema).text;
       case 'normalized':
-        return this.#parsed(work.schema).normalized();
+        return this.#parseCached(work.schema).toNormalizedText();
       case 'formatted':
-        return this.#parsed(work.schema).formatted(work.format);
+        return this.#parseCached(work.schema).toFormat(work.format);
       case 'areSame':
-        return this.#parsed(work.schema).identity() === this.#parsed(work.other).identity();
+        return this.#parseCached(work.schema).toIdentityKey() === this.#parseCached(work.otherSchema).toIdentityKey();
       case 'compare': {
-        const { reader, writer, as } = work;
-        return this.#format(reader.type).incompatibilities(this.#parsed(reader), this.#parsed(writer), as, isBrief);
+        const { reader, writer, options } = work;
+        return this.#requireFormat(reader.type).findIncompatibilities(
+          this.#parseCached(reader),
+          this.#parseCached(writer),
+          options,
+          hasWorkLimit,
+        );
       }
     }
   }
 
-  #parsed(source: SchemaSource): ParsedSchema {
+  #parseCached(source: SchemaSource): ParsedSchema {
     const { key, length, options } = source;
     const { isRegistered = false } = options;
-    const known = this.#kept.get(key);
-    if (known !== undefined) this.#forget(key, known);
-    const isKnown = known !== undefined && (isRegistered || !known.isRegistered);
-    const kept = isKnown ? known : { schema: this.#parse(source), length, isRegistered };
-    this.#keep(key, kept);
-    return kept.schema;
+    const cachedEntry = this.#cache.get(key);
+    if (cachedEntry !== undefined) this.#evict(key, cachedEntry);
+    const canReuse = cachedEntry !== undefined && (isRegistered || !cachedEntry.isRegistered);
+    const entry = canReuse ? cachedEntry : { schema: this.#parse(source), length, isRegistered };
+    this.#addToCache(key, entry);
+    return entry.schema;
   }
 
-  #format(type: string): SchemaFormat {
+  #requireFormat(type: string): SchemaFormat {
     const format = this.#formats.get(type);
     if (format === undefined) throw new InvalidSchema(`Invalid schema type ${type}`);
     return format;
   }
 
   #parse({ type, text, referenced, options }: SchemaSource): ParsedSchema {
-    const format = this.#format(type);
+    const format = this.#requireFormat(type);
     try {
       return format.parse(text, referenced, options);
     } catch (error) {
       // Node.js throws a RangeError if the stack is exhausted.
       const isTooDeep = (error as Error).name === 'RangeError';
       if (!(error instanceof InvalidSchema) && !isTooDeep) throw error;
-      const why = isTooDeep ? 'it is nested too deeply' : getErrorMessage(error);
-      throw new InvalidSchema(`Invalid schema of type ${type}, details: ${why}`);
+      const reason = isTooDeep ? 'it is nested too deeply' : getErrorMessage(error);
+      throw new InvalidSchema(`Invalid schema of type ${type}, details: ${reason}`);
     }
   }
 
-  #keep(key: string, one: Kept): void {
-    this.#kept.set(key, one);
-    this.#keptLength += one.length;
-    for (const [oldest, kept] of this.#kept) {
-      if (this.#keptLength <= MAX_KEPT_LENGTH) return;
-      this.#forget(oldest, kept);
+  #addToCache(key: string, entry: CacheEntry): void {
+    this.#cache.set(key, entry);
+    this.#cachedLength += entry.length;
+    for (const [oldestKey, oldestEntry] of this.#cache) {
+      if (this.#cachedLength <= MAX_CACHED_LENGTH) return;
+      this.#evict(oldestKey, oldestEntry);
     }
   }
 
-  #forget(key: string, { length }: Kept): void {
-    this.#kept.delete(key);
-    this.#keptLength -= length;
+  #evict(key: string, { length }: CacheEntry): void {
+    this.#cache.delete(key);
+    this.#cachedLength -= length;
   }
 }

@@ -1,76 +1,96 @@
 /** Decides which records change configs and modes. */
-import { checkedRuleSet } from '../contracts.ts';
-import type { Config, Mode } from '../entities.ts';
-import { invalidLevel, invalidMode, isReferenced, notPermitted, subjectNotFound } from '../errors.ts';
-import { defined, type Json } from '../json.ts';
-import { textOfKey } from '../state/record-key.ts';
-import { CONFIG_FIELDS, configOf, levelOf, modeOf } from '../state/record-value.ts';
+import { validateRuleSet } from '../contracts.ts';
+import type { RegistryConfig, RegistryMode } from '../entities.ts';
+import {
+  invalidCompatibilityLevelError,
+  invalidModeError,
+  referenceExistsError,
+  operationNotPermittedError,
+  subjectNotFoundError,
+} from '../errors.ts';
+import { omitUndefined, type JsonRecord } from '../json.ts';
+import { serializeRecordKey } from '../state/record-key.ts';
+import { CONFIG_FIELD_PARSERS, parseConfig, parseCompatibilityLevel, parseMode } from '../state/record-value.ts';
 import type { RegistryState } from '../state/registry-state.ts';
-import { GLOBAL_PREFIX, isContext, isWithin } from '../subject.ts';
+import { GLOBAL_PREFIX, isContext, isSubjectInScope } from '../subject.ts';
 import type { NewRecord } from '../topic/schemas-topic.ts';
-import { deletionOf, removalOf } from './deletion.ts';
-import type { Decision } from './registration.ts';
-import { DEFAULT_MODE, modeInScope, ownConfig, requireWritable } from './settings.ts';
+import { buildKeyTombstones, buildRemovalRecords } from './deletion.ts';
+import type { RegistryChange } from './registration.ts';
+import { DEFAULT_MODE, getEffectiveMode, getExplicitConfig, requireWritable } from './settings.ts';
 
 /** The name of a level in requests to change it. All other messages call it `compatibilityLevel`. */
-const LEVEL = 'compatibility';
+const LEVEL_FIELD = 'compatibility';
 
 /** Without a subject, the settings of the default context change. Fields that the request leaves out stay unchanged. */
-export function changeConfig(state: RegistryState, subject: string | undefined, request: Json): Decision<Config> {
-  const level = request[LEVEL];
-  if (level !== undefined && level !== null && levelOf(level) === undefined) throw invalidLevel();
+export function changeConfig(
+  state: RegistryState,
+  subject: string | undefined,
+  request: JsonRecord,
+): RegistryChange<RegistryConfig> {
+  const level = request[LEVEL_FIELD];
+  if (level !== undefined && level !== null && parseCompatibilityLevel(level) === undefined)
+    throw invalidCompatibilityLevelError();
   requireWritable(state, subject ?? '');
-  const given: Json = { ...request, compatibilityLevel: level };
-  const changes = Object.keys(CONFIG_FIELDS).filter((name) => given[name] !== undefined);
-  const read = configOf(given);
-  checkedRuleSet(read.defaultRuleSet);
-  checkedRuleSet(read.overrideRuleSet);
-  const kept = Object.entries(state.config(subject) ?? {}).filter(([name]) => !changes.includes(name));
-  const config = configOf({ ...Object.fromEntries(kept), ...read });
-  const value = JSON.stringify(defined({ subject, ...config }));
-  return { records: [{ key: textOfKey({ keytype: 'CONFIG', subject }), value }], answer: config };
+  const requestedFields: JsonRecord = { ...request, compatibilityLevel: level };
+  const changedNames = Object.keys(CONFIG_FIELD_PARSERS).filter((name) => requestedFields[name] !== undefined);
+  const requestedConfig = parseConfig(requestedFields);
+  validateRuleSet(requestedConfig.defaultRuleSet);
+  validateRuleSet(requestedConfig.overrideRuleSet);
+  const unchangedEntries = Object.entries(state.getConfig(subject) ?? {}).filter(([name]) => !changedNames.includes(name));
+  const config = parseConfig({ ...Object.fromEntries(unchangedEntries), ...requestedConfig });
+  const value = JSON.stringify(omitUndefined({ subject, ...config }));
+  return { records: [{ key: serializeRecordKey({ keytype: 'CONFIG', subject }), value }], result: config };
 }
 
-export function deleteConfig(state: RegistryState, subject: string | undefined): Decision<Config> {
-  const config = ownConfig(state, subject);
-  if (config === undefined) throw subjectNotFound(subject ?? '');
+export function deleteConfig(state: RegistryState, subject: string | undefined): RegistryChange<RegistryConfig> {
+  const config = getExplicitConfig(state, subject);
+  if (config === undefined) throw subjectNotFoundError(subject ?? '');
   requireWritable(state, subject ?? '');
-  return { records: deletionOf(state, { keytype: 'CONFIG', subject }), answer: config };
+  return { records: buildKeyTombstones(state, { keytype: 'CONFIG', subject }), result: config };
 }
 
 export function changeMode(
   state: RegistryState,
   subject: string | undefined,
-  wanted: unknown,
+  requestedMode: unknown,
   isForced: boolean,
-): Decision<Mode | null> {
-  const mode = wanted === null ? null : modeOf(wanted);
-  if (mode === undefined) throw invalidMode();
-  if (mode === 'FORWARD' && subject !== GLOBAL_PREFIX) throw invalidMode('Forward mode only supported on global level');
-  const isEmptied = mode === 'IMPORT' && modeInScope(state, subject) !== 'IMPORT' && !isForced;
-  const value = mode === null ? null : JSON.stringify(defined({ subject, mode }));
-  const change = { key: textOfKey({ keytype: 'MODE', subject }), value };
-  return { records: [...(isEmptied ? clearanceOf(state, subject ?? '') : []), change], answer: mode };
+): RegistryChange<RegistryMode | null> {
+  const mode = requestedMode === null ? null : parseMode(requestedMode);
+  if (mode === undefined) throw invalidModeError();
+  if (mode === 'FORWARD' && subject !== GLOBAL_PREFIX) throw invalidModeError('Forward mode only supported on global level');
+  const mustClearScope = mode === 'IMPORT' && getEffectiveMode(state, subject) !== 'IMPORT' && !isForced;
+  const value = mode === null ? null : JSON.stringify(omitUndefined({ subject, mode }));
+  const change = { key: serializeRecordKey({ keytype: 'MODE', subject }), value };
+  return { records: [...(mustClearScope ? buildClearRecords(state, subject ?? '') : []), change], result: mode };
 }
 
 /** Imported schemas keep their ids, so the scope must contain no other schemas. Permanently deletes its soft-deleted versions. */
-function clearanceOf(state: RegistryState, scope: string): readonly NewRecord[] {
-  const subjects = state.subjectsWithin(scope);
-  const versions = subjects.flatMap((subject) => state.versions(subject));
-  if (versions.some(({ isDeleted }) => !isDeleted)) throw notPermitted('Cannot import since found existing subjects');
+function buildClearRecords(state: RegistryState, scope: string): readonly NewRecord[] {
+  const subjects = state.listSubjectsInScope(scope);
+  const versions = subjects.flatMap((subject) => state.getVersions(subject));
+  if (versions.some(({ isDeleted }) => !isDeleted))
+    throw operationNotPermittedError('Cannot import since found existing subjects');
   for (const { subject, version } of versions)
-    if (state.referrers(subject, version).some((other) => !subjects.includes(other.subject)))
-      throw isReferenced(subject, version);
-  return versions.length === 0 ? [] : removalOf(state, scope, versions, false);
+    if (state.listReferrers(subject, version).some((referrer) => !subjects.includes(referrer.subject)))
+      throw referenceExistsError(subject, version);
+  return versions.length === 0 ? [] : buildRemovalRecords(state, scope, versions, false);
 }
 
 /** `isRecursive`: also deletes the modes of all subjects in the context. */
-export function deleteMode(state: RegistryState, subject: string | undefined, isRecursive: boolean): Decision<Mode | undefined> {
-  const mode = state.mode(subject) ?? (subject === undefined ? DEFAULT_MODE : undefined);
-  if (mode === undefined && !isRecursive) throw subjectNotFound(subject ?? '');
+export function deleteMode(
+  state: RegistryState,
+  subject: string | undefined,
+  isRecursive: boolean,
+): RegistryChange<RegistryMode | undefined> {
+  const mode = state.getMode(subject) ?? (subject === undefined ? DEFAULT_MODE : undefined);
+  if (mode === undefined && !isRecursive) throw subjectNotFoundError(subject ?? '');
   const scope = subject ?? '';
-  const others =
-    isRecursive && isContext(scope) ? state.subjectsWithMode().filter((one) => one !== scope && isWithin(scope, one)) : [];
-  const records = [subject, ...others].flatMap((one) => deletionOf(state, { keytype: 'MODE', subject: one }));
-  return { records, answer: mode };
+  const nestedSubjects =
+    isRecursive && isContext(scope)
+      ? state.listSubjectsWithMode().filter((targetSubject) => targetSubject !== scope && isSubjectInScope(scope, targetSubject))
+      : [];
+  const records = [subject, ...nestedSubjects].flatMap((targetSubject) =>
+    buildKeyTombstones(state, { keytype: 'MODE', subject: targetSubject }),
+  );
+  return { records, result: mode };
 }

@@ -10,16 +10,16 @@ export const SCHEMA_WORK = 'schemaWork';
 export function serveSchemaWork(port: Port): void {
   let worker: Promise<SchemaWorker> | undefined;
   serveWork(port, SCHEMA_WORK, async (work: SchemaWork): Promise<SchemaOutcome> => {
-    const loaded = await (worker ??= load());
+    const loadedWorker = await (worker ??= loadWorker());
     try {
-      return loaded.do(work);
+      return loadedWorker.run(work);
     } catch (failure) {
       return { failure };
     }
   });
 }
 
-async function load(): Promise<SchemaWorker> {
-  const [{ FORMATS }, work] = await Promise.all([import('../formats/formats.ts'), import('./schema-work.ts')]);
-  return new work.SchemaWorker(FORMATS);
+async function loadWorker(): Promise<SchemaWorker> {
+  const [{ SCHEMA_FORMATS }, workModule] = await Promise.all([import('../formats/formats.ts'), import('./schema-work.ts')]);
+  return new workModule.SchemaWorker(SCHEMA_FORMATS);
 }

@@ -2,70 +2,72 @@
 import { getOrAdd } from '../../basics/map-entries.ts';
 import type { SchemaVersion } from '../entities.ts';
 
-export class Ids {
+export class SchemaIdIndex {
   /** Never decreases, so that no id is assigned twice. */
-  highest = 0;
-  readonly #versions = new Map<number, Set<SchemaVersion>>();
+  highestId = 0;
+  readonly #versionsById = new Map<number, Set<SchemaVersion>>();
   /** Different ids can have the same content if they come from another registry. */
-  readonly #byGuid = new Map<string, Set<number>>();
+  readonly #idsByGuid = new Map<string, Set<number>>();
   /** The versions that had an id before a reset or a restore, one for each subject. */
-  readonly #former = new Map<number, readonly SchemaVersion[]>();
+  readonly #preResetVersionsById = new Map<number, readonly SchemaVersion[]>();
 
   add(version: SchemaVersion): void {
     const { id, guid } = version;
-    this.#dropFormer(version);
-    getOrAdd(this.#versions, id, () => new Set()).add(version);
-    getOrAdd(this.#byGuid, guid, () => new Set()).add(id);
-    this.highest = Math.max(this.highest, id);
+    this.#dropPreResetVersions(version);
+    getOrAdd(this.#versionsById, id, () => new Set()).add(version);
+    getOrAdd(this.#idsByGuid, guid, () => new Set()).add(id);
+    this.highestId = Math.max(this.highestId, id);
   }
 
-  addFormer(version: SchemaVersion): void {
-    this.#dropFormer(version);
-    this.#former.set(version.id, [...this.former(version.id), version]);
-    this.highest = Math.max(this.highest, version.id);
+  addPreResetVersion(version: SchemaVersion): void {
+    this.#dropPreResetVersions(version);
+    this.#preResetVersionsById.set(version.id, [...this.getPreResetVersions(version.id), version]);
+    this.highestId = Math.max(this.highestId, version.id);
   }
 
   /** An import may give the id to another schema. */
-  #dropFormer({ id, subject, guid }: SchemaVersion): void {
-    const rest = this.former(id).filter((one) => one.subject !== subject && one.guid === guid);
-    if (rest.length > 0) this.#former.set(id, rest);
-    else this.#former.delete(id);
+  #dropPreResetVersions({ id, subject, guid }: SchemaVersion): void {
+    const remainingVersions = this.getPreResetVersions(id).filter(
+      (version) => version.subject !== subject && version.guid === guid,
+    );
+    if (remainingVersions.length > 0) this.#preResetVersionsById.set(id, remainingVersions);
+    else this.#preResetVersionsById.delete(id);
   }
 
-  former(id: number): readonly SchemaVersion[] {
-    return this.#former.get(id) ?? [];
+  getPreResetVersions(id: number): readonly SchemaVersion[] {
+    return this.#preResetVersionsById.get(id) ?? [];
   }
 
-  allFormer(): readonly SchemaVersion[] {
-    return [...this.#former.values()].flat();
+  listPreResetVersions(): readonly SchemaVersion[] {
+    return [...this.#preResetVersionsById.values()].flat();
   }
 
   /** The schema that the id means, even if it is in no subject since a reset or a restore. */
   resolve(id: number): SchemaVersion | undefined {
-    return this.first(id) ?? this.former(id)[0];
+    return this.getFirstVersion(id) ?? this.getPreResetVersions(id)[0];
   }
 
   remove(version: SchemaVersion): void {
-    const others = this.#versions.get(version.id);
-    if (others === undefined) return;
-    others.delete(version);
-    if (others.size > 0) return;
-    this.#versions.delete(version.id);
-    const equal = this.#byGuid.get(version.guid);
-    equal?.delete(version.id);
-    if (equal?.size === 0) this.#byGuid.delete(version.guid);
+    const versions = this.#versionsById.get(version.id);
+    if (versions === undefined) return;
+    versions.delete(version);
+    if (versions.size > 0) return;
+    this.#versionsById.delete(version.id);
+    const idsWithSameGuid = this.#idsByGuid.get(version.guid);
+    idsWithSameGuid?.delete(version.id);
+    if (idsWithSameGuid?.size === 0) this.#idsByGuid.delete(version.guid);
   }
 
   /** All versions with this id, including soft-deleted ones. */
-  versions(id: number): readonly SchemaVersion[] {
-    return [...(this.#versions.get(id) ?? [])];
+  getVersions(id: number): readonly SchemaVersion[] {
+    return [...(this.#versionsById.get(id) ?? [])];
   }
 
-  first(id: number): SchemaVersion | undefined {
-    return this.#versions.get(id)?.values().next().value;
+  getFirstVersion(id: number): SchemaVersion | undefined {
+    return this.#versionsById.get(id)?.values().next().value;
   }
 
-  withGuid(guid: string): number | undefined {
-    return this.#byGuid.get(guid)?.values().next().value;
+  findIdByGuid(guid: string): number | undefined {
+    return this.#idsByGuid.get(guid)?.values().next().value;
   }
 }

@@ -2,7 +2,7 @@
  * The keys of records in the topic `_schemas`. Compaction compares keys byte for byte, so all registries have to write the same
  * text. Other registries and older releases have written the fields in another order, or with spaces.
  */
-import { defined, integerOf, isObject, textOf } from '../json.ts';
+import { omitUndefined, asInteger, isObject, asString } from '../json.ts';
 
 export type RecordKey =
   | { readonly keytype: 'SCHEMA'; readonly subject: string; readonly version: number }
@@ -22,10 +22,10 @@ const TENANT = 'default';
 export const HIGHEST_IDS_KEY = '{"keytype":"NOOP", "magic":0}';
 
 /** The key of a schema from before a reset or a restore. It is a NOOP, so other registries ignore the record. */
-export const formerKey = ({ subject, id }: { readonly subject: string; readonly id: number }): string =>
+export const serializePreResetKey = ({ subject, id }: { readonly subject: string; readonly id: number }): string =>
   JSON.stringify({ keytype: 'NOOP', subject, magic: 0, formerId: id });
 
-export function textOfKey(key: RecordKey): string {
+export function serializeRecordKey(key: RecordKey): string {
   switch (key.keytype) {
     case 'SCHEMA':
       return JSON.stringify({ keytype: key.keytype, subject: key.subject, version: key.version, magic: 1 });
@@ -34,18 +34,18 @@ export function textOfKey(key: RecordKey): string {
     case 'NOOP':
       return JSON.stringify({ keytype: key.keytype, magic: 0 });
     default:
-      return JSON.stringify(defined({ keytype: key.keytype, subject: key.subject, magic: 0 }));
+      return JSON.stringify(omitUndefined({ keytype: key.keytype, subject: key.subject, magic: 0 }));
   }
 }
 
 /** Returns undefined for records of other features, and for text that is no key. */
-export function keyOf(value: unknown): RecordKey | undefined {
+export function parseRecordKey(value: unknown): RecordKey | undefined {
   if (!isObject(value)) return undefined;
   const { keytype } = value;
-  const subject = textOf(value['subject']);
+  const subject = asString(value['subject']);
   switch (keytype) {
     case 'SCHEMA': {
-      const version = integerOf(value['version']);
+      const version = asInteger(value['version']);
       return subject === undefined || version === undefined ? undefined : { keytype, subject, version };
     }
     case 'CONFIG':
@@ -55,7 +55,7 @@ export function keyOf(value: unknown): RecordKey | undefined {
     case 'CLEAR_SUBJECT':
       return subject === undefined ? undefined : { keytype, subject };
     case 'CONTEXT': {
-      const context = textOf(value['context']);
+      const context = asString(value['context']);
       return context === undefined ? undefined : { keytype, context };
     }
     case 'NOOP':

@@ -1,19 +1,27 @@
 /** The values of records in the topic `_schemas`, with their fields in the order of Confluent's registry. */
-import { metadataOf, ruleSetOf } from '../contracts.ts';
-import { type Config, LEVELS, type Mode, MODES, POLICIES, type Reference, type SchemaVersion } from '../entities.ts';
+import { parseMetadata, parseRuleSet } from '../contracts.ts';
+import {
+  type RegistryConfig,
+  COMPATIBILITY_LEVELS,
+  type RegistryMode,
+  REGISTRY_MODES,
+  COMPATIBILITY_POLICIES,
+  type SchemaReference,
+  type SchemaVersion,
+} from '../entities.ts';
 import type { SchemaType } from '../formats/format.ts';
-import { guidOf, hashOf } from '../guid.ts';
-import { booleanOf, defined, integerOf, isObject, type Json, listOf, textOf } from '../json.ts';
+import { formatGuid, hashSchemaContent } from '../guid.ts';
+import { asBoolean, omitUndefined, asInteger, isObject, type JsonRecord, asArray, asString } from '../json.ts';
 
 const HASH_BYTES = 16;
 
-export function schemaValue(one: Omit<SchemaVersion, 'guid' | 'timestamp'>): string {
-  const { subject, version, id, schemaType, references, metadata, ruleSet, schema, isDeleted } = one;
+export function serializeSchemaValue(schemaVersion: Omit<SchemaVersion, 'guid' | 'timestamp'>): string {
+  const { subject, version, id, schemaType, references, metadata, ruleSet, schema, isDeleted } = schemaVersion;
   return JSON.stringify({
     subject,
     version,
     id,
-    md5: hashOf(one).toString('base64'),
+    md5: hashSchemaContent(schemaVersion).toString('base64'),
     schemaType,
     references: references.length === 0 ? undefined : references,
     metadata,
@@ -23,73 +31,77 @@ export function schemaValue(one: Omit<SchemaVersion, 'guid' | 'timestamp'>): str
   });
 }
 
-export function referencesOf(value: unknown): readonly Reference[] {
-  return listOf(value).map((one) => {
-    const { name, subject, version }: Json = isObject(one) ? one : {};
-    return { name: textOf(name) ?? '', subject: textOf(subject) ?? '', version: integerOf(version) ?? 0 };
+export function parseReferences(value: unknown): readonly SchemaReference[] {
+  return asArray(value).map((rawReference) => {
+    const { name, subject, version }: JsonRecord = isObject(rawReference) ? rawReference : {};
+    return { name: asString(name) ?? '', subject: asString(subject) ?? '', version: asInteger(version) ?? 0 };
   });
 }
 
 /** Returns undefined if the value is not a schema. */
-export function schemaIn(key: { readonly subject: string; readonly version: number }, value: unknown, timestamp: number) {
+export function parseSchemaValue(key: { readonly subject: string; readonly version: number }, value: unknown, timestamp: number) {
   if (!isObject(value)) return undefined;
-  const [id, schema] = [integerOf(value['id']), textOf(value['schema'])];
+  const [id, schema] = [asInteger(value['id']), asString(value['schema'])];
   if (id === undefined || schema === undefined) return undefined;
   const content = {
-    schemaType: (textOf(value['schemaType']) ?? 'AVRO') as SchemaType,
-    references: referencesOf(value['references']),
-    metadata: metadataOf(value['metadata']),
-    ruleSet: ruleSetOf(value['ruleSet']),
+    schemaType: (asString(value['schemaType']) ?? 'AVRO') as SchemaType,
+    references: parseReferences(value['references']),
+    metadata: parseMetadata(value['metadata']),
+    ruleSet: parseRuleSet(value['ruleSet']),
     schema,
   };
-  const stored = Buffer.from(textOf(value['md5']) ?? '', 'base64');
-  const guid = guidOf(stored.length === HASH_BYTES ? stored : hashOf(content));
+  const storedHash = Buffer.from(asString(value['md5']) ?? '', 'base64');
+  const guid = formatGuid(storedHash.length === HASH_BYTES ? storedHash : hashSchemaContent(content));
   const { subject, version } = key;
   return { subject, version, id, guid, ...content, timestamp, isDeleted: value['deleted'] === true } satisfies SchemaVersion;
 }
 
 /** The GUID is stored, because the references are no longer those from which it was computed. */
-export function formerValue({ timestamp: _written, isDeleted, ...one }: SchemaVersion): string {
-  return JSON.stringify({ former: { ...one, deleted: isDeleted } });
+export function serializePreResetValue({ timestamp: _timestamp, isDeleted, ...schemaVersion }: SchemaVersion): string {
+  return JSON.stringify({ former: { ...schemaVersion, deleted: isDeleted } });
 }
 
 /** Returns undefined if the value is not a schema from before a reset or a restore. */
-export function formerIn(value: unknown, timestamp: number): SchemaVersion | undefined {
-  const former = isObject(value) ? value['former'] : undefined;
-  if (!isObject(former)) return undefined;
-  const found = schemaIn(
-    { subject: textOf(former['subject']) ?? '', version: integerOf(former['version']) ?? 1 },
-    former,
+export function parsePreResetValue(value: unknown, timestamp: number): SchemaVersion | undefined {
+  const rawVersion = isObject(value) ? value['former'] : undefined;
+  if (!isObject(rawVersion)) return undefined;
+  const schemaVersion = parseSchemaValue(
+    { subject: asString(rawVersion['subject']) ?? '', version: asInteger(rawVersion['version']) ?? 1 },
+    rawVersion,
     timestamp,
   );
-  return found && { ...found, guid: textOf(former['guid']) ?? found.guid };
+  return schemaVersion && { ...schemaVersion, guid: asString(rawVersion['guid']) ?? schemaVersion.guid };
 }
 
-const oneOf = <T extends string>(values: readonly T[], value: unknown): T | undefined => {
-  const text = textOf(value)?.toUpperCase();
-  return values.find((one) => one === text);
+const parseEnum = <T extends string>(values: readonly T[], value: unknown): T | undefined => {
+  const text = asString(value)?.toUpperCase();
+  return values.find((candidate) => candidate === text);
 };
 
-export const levelOf = (value: unknown): Config['compatibilityLevel'] => oneOf(LEVELS, value);
-export const modeOf = (value: unknown): Mode | undefined => oneOf(MODES, value);
+export const parseCompatibilityLevel = (value: unknown): RegistryConfig['compatibilityLevel'] =>
+  parseEnum(COMPATIBILITY_LEVELS, value);
+export const parseMode = (value: unknown): RegistryMode | undefined => parseEnum(REGISTRY_MODES, value);
 
 /** How each field of a config is read. The order is the one in records and responses. */
-export const CONFIG_FIELDS: { readonly [K in keyof Config]-?: (value: unknown) => Config[K] | undefined } = {
-  alias: textOf,
-  aliasForDeks: textOf,
-  normalize: booleanOf,
-  validateFields: booleanOf,
-  validateNewSchemas: booleanOf,
-  validateRules: booleanOf,
-  compatibilityLevel: levelOf,
-  compatibilityPolicy: (value) => oneOf(POLICIES, value),
-  compatibilityGroup: textOf,
-  defaultMetadata: metadataOf,
-  overrideMetadata: metadataOf,
-  defaultRuleSet: ruleSetOf,
-  overrideRuleSet: ruleSetOf,
-};
+export const CONFIG_FIELD_PARSERS: { readonly [K in keyof RegistryConfig]-?: (value: unknown) => RegistryConfig[K] | undefined } =
+  {
+    alias: asString,
+    aliasForDeks: asString,
+    normalize: asBoolean,
+    validateFields: asBoolean,
+    validateNewSchemas: asBoolean,
+    validateRules: asBoolean,
+    compatibilityLevel: parseCompatibilityLevel,
+    compatibilityPolicy: (value) => parseEnum(COMPATIBILITY_POLICIES, value),
+    compatibilityGroup: asString,
+    defaultMetadata: parseMetadata,
+    overrideMetadata: parseMetadata,
+    defaultRuleSet: parseRuleSet,
+    overrideRuleSet: parseRuleSet,
+  };
 
-export function configOf(value: Json): Config {
-  return defined(Object.fromEntries(Object.entries(CONFIG_FIELDS).map(([name, read]) => [name, read(value[name])]))) as Config;
+export function parseConfig(value: JsonRecord): RegistryConfig {
+  return omitUndefined(
+    Object.fromEntries(Object.entries(CONFIG_FIELD_PARSERS).map(([name, parseField]) => [name, parseField(value[name])])),
+  ) as RegistryConfig;
 }

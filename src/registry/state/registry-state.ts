@@ -6,12 +6,21 @@
  */
 import { tryParseJson } from '../../basics/json.ts';
 import { getOrAdd } from '../../basics/map-entries.ts';
-import type { Config, Level, Mode, Reference, SchemaVersion } from '../entities.ts';
-import { integerOf, isObject, textOf } from '../json.ts';
-import { contextOf, DEFAULT_CONTEXT, GLOBAL_PREFIX, idInSubject, isWithin, partsOf, prefixOf, relativeTo } from '../subject.ts';
-import { Ids } from './ids.ts';
-import { keyOf, type RecordKey, textOfKey } from './record-key.ts';
-import { configOf, formerIn, modeOf, schemaIn } from './record-value.ts';
+import type { RegistryConfig, CompatibilityLevel, RegistryMode, SchemaReference, SchemaVersion } from '../entities.ts';
+import { asInteger, isObject, asString } from '../json.ts';
+import {
+  getSubjectContext,
+  DEFAULT_CONTEXT,
+  GLOBAL_PREFIX,
+  parseIdSubject,
+  isSubjectInScope,
+  parseSubject,
+  toContextPrefix,
+  resolveRelativeSubject,
+} from '../subject.ts';
+import { SchemaIdIndex } from './ids.ts';
+import { parseRecordKey, type RecordKey, serializeRecordKey } from './record-key.ts';
+import { parseConfig, parsePreResetValue, parseMode, parseSchemaValue } from './record-value.ts';
 
 export interface StoredRecord {
   readonly key: string;
@@ -21,193 +30,197 @@ export interface StoredRecord {
 }
 
 /** The key of the settings of the default context. */
-const TOP = '';
+const DEFAULT_CONTEXT_KEY = '';
 
 /** The versions of a subject by number, in ascending order. */
-class Versions extends Map<number, SchemaVersion> {
-  last: number;
+class SubjectVersions extends Map<number, SchemaVersion> {
+  highestVersion: number;
 
-  constructor(entries: Iterable<readonly [number, SchemaVersion]> = [], last = 0) {
+  constructor(entries: Iterable<readonly [number, SchemaVersion]> = [], highestVersion = 0) {
     super(entries);
-    this.last = last;
+    this.highestVersion = highestVersion;
   }
 }
 
 export class RegistryState {
   /** The config of subjects and contexts that have none. */
-  readonly defaults: Config;
-  readonly #subjects = new Map<string, Versions>();
-  readonly #ids = new Map<string, Ids>();
-  readonly #configs = new Map<string, Config>();
-  readonly #modes = new Map<string, Mode>();
+  readonly defaults: RegistryConfig;
+  readonly #versionsBySubject = new Map<string, SubjectVersions>();
+  readonly #idsByContext = new Map<string, SchemaIdIndex>();
+  readonly #configByScope = new Map<string, RegistryConfig>();
+  readonly #modeByScope = new Map<string, RegistryMode>();
   readonly #contexts = new Set<string>();
   /** The versions that refer to a version, by subject and number. */
-  readonly #referrers = new Map<string, Set<SchemaVersion>>();
+  readonly #referrersByVersionKey = new Map<string, Set<SchemaVersion>>();
   /** Keys that other registries have spelled differently, by the usual spelling. */
-  readonly #spellings = new Map<string, Set<string>>();
+  readonly #spellingsByCanonicalKey = new Map<string, Set<string>>();
 
-  constructor(defaultLevel: Level = 'BACKWARD') {
+  constructor(defaultLevel: CompatibilityLevel = 'BACKWARD') {
     this.defaults = { compatibilityLevel: defaultLevel };
   }
 
-  apply({ key: text, value: content, timestamp }: StoredRecord): void {
-    const key = keyOf(tryParseJson(text));
+  apply({ key: keyText, value: valueText, timestamp }: StoredRecord): void {
+    const key = parseRecordKey(tryParseJson(keyText));
     if (key === undefined) return;
-    this.#remember(key, text);
-    const value = content === null ? undefined : tryParseJson(content);
-    if (content !== null && value === undefined) return;
+    this.#recordKeySpelling(key, keyText);
+    const value = valueText === null ? undefined : tryParseJson(valueText);
+    if (valueText !== null && value === undefined) return;
     switch (key.keytype) {
       case 'SCHEMA':
         return this.#applySchema(key, value, timestamp);
       case 'CONFIG':
-        if (isObject(value)) this.#configs.set(key.subject ?? TOP, configOf(value));
-        else this.#configs.delete(key.subject ?? TOP);
+        if (isObject(value)) this.#configByScope.set(key.subject ?? DEFAULT_CONTEXT_KEY, parseConfig(value));
+        else this.#configByScope.delete(key.subject ?? DEFAULT_CONTEXT_KEY);
         return;
       case 'MODE': {
-        const mode = isObject(value) ? modeOf(value['mode']) : undefined;
-        if (mode === undefined) this.#modes.delete(key.subject ?? TOP);
-        else this.#modes.set(key.subject ?? TOP, mode);
+        const mode = isObject(value) ? parseMode(value['mode']) : undefined;
+        if (mode === undefined) this.#modeByScope.delete(key.subject ?? DEFAULT_CONTEXT_KEY);
+        else this.#modeByScope.set(key.subject ?? DEFAULT_CONTEXT_KEY, mode);
         return;
       }
       case 'DELETE_SUBJECT':
-        if (isObject(value)) this.#hide(textOf(value['subject']) ?? key.subject, integerOf(value['version']) ?? 0);
+        if (isObject(value))
+          this.#softDeleteVersions(asString(value['subject']) ?? key.subject, asInteger(value['version']) ?? 0);
         return;
       case 'CLEAR_SUBJECT':
-        if (isObject(value)) this.#clear(textOf(value['subject']) ?? key.subject);
+        if (isObject(value)) this.#purgeSoftDeleted(asString(value['subject']) ?? key.subject);
         return;
       case 'CONTEXT':
         if (isObject(value)) this.#contexts.add(key.context);
         else this.#contexts.delete(key.context);
         return;
       case 'NOOP': {
-        const former = formerIn(value, timestamp);
-        if (former !== undefined) this.#idsIn(contextOf(former.subject)).addFormer(former);
-        for (const [context, id] of highestIn(value)) this.#idsIn(context).highest = Math.max(this.#idsIn(context).highest, id);
+        const preResetVersion = parsePreResetValue(value, timestamp);
+        if (preResetVersion !== undefined)
+          this.#getOrCreateIds(getSubjectContext(preResetVersion.subject)).addPreResetVersion(preResetVersion);
+        for (const [context, id] of parseHighestIds(value))
+          this.#getOrCreateIds(context).highestId = Math.max(this.#getOrCreateIds(context).highestId, id);
       }
     }
   }
 
-  #remember(key: RecordKey, text: string): void {
-    const usual = textOfKey(key);
-    if (text === usual || key.keytype === 'NOOP') return;
-    getOrAdd(this.#spellings, usual, () => new Set()).add(text);
+  #recordKeySpelling(key: RecordKey, keyText: string): void {
+    const canonicalKey = serializeRecordKey(key);
+    if (keyText === canonicalKey || key.keytype === 'NOOP') return;
+    getOrAdd(this.#spellingsByCanonicalKey, canonicalKey, () => new Set()).add(keyText);
   }
 
   #applySchema(key: { readonly subject: string; readonly version: number }, value: unknown, timestamp: number): void {
-    const ids = this.#idsIn(contextOf(key.subject));
-    const version = schemaIn(key, value, timestamp);
+    const ids = this.#getOrCreateIds(getSubjectContext(key.subject));
+    const version = parseSchemaValue(key, value, timestamp);
     if (version === undefined && value !== undefined) return;
     if (version !== undefined) {
-      const first = ids.first(version.id);
-      ids.highest = Math.max(ids.highest, version.id);
-      if (first !== undefined && first.schema !== version.schema) return;
+      const firstWithId = ids.getFirstVersion(version.id);
+      ids.highestId = Math.max(ids.highestId, version.id);
+      if (firstWithId !== undefined && firstWithId.schema !== version.schema) return;
     }
-    const previous = this.#subjects.get(key.subject)?.get(key.version);
+    const previousVersion = this.#versionsBySubject.get(key.subject)?.get(key.version);
     if (version !== undefined) this.#put(version);
-    if (previous !== undefined) this.#remove(previous, version === undefined);
+    if (previousVersion !== undefined) this.#remove(previousVersion, version === undefined);
   }
 
   #put(version: SchemaVersion): void {
     const { subject, version: number } = version;
-    const versions = this.#subjects.get(subject) ?? new Versions();
-    const isInOrder = versions.has(number) || number > versions.last;
+    const versions = this.#versionsBySubject.get(subject) ?? new SubjectVersions();
+    const isInOrder = versions.has(number) || number > versions.highestVersion;
     versions.set(number, version);
-    versions.last = Math.max(versions.last, number);
-    this.#subjects.set(
+    versions.highestVersion = Math.max(versions.highestVersion, number);
+    this.#versionsBySubject.set(
       subject,
       isInOrder
         ? versions
-        : new Versions(
+        : new SubjectVersions(
             [...versions].sort(([a], [b]) => a - b),
-            versions.last,
+            versions.highestVersion,
           ),
     );
-    this.#idsIn(contextOf(subject)).add(version);
+    this.#getOrCreateIds(getSubjectContext(subject)).add(version);
     for (const reference of version.references) {
-      const place = placeOf(subject, reference);
-      getOrAdd(this.#referrers, place, () => new Set()).add(version);
+      const versionKey = toVersionKey(subject, reference);
+      getOrAdd(this.#referrersByVersionKey, versionKey, () => new Set()).add(version);
     }
   }
 
-  /** Removes a version from all indexes. `isGone`: false if another value replaces it. */
-  #remove(version: SchemaVersion, isGone: boolean): void {
+  /** Removes a version from all indexes. `isRemovedForGood`: false if another value replaces it. */
+  #remove(version: SchemaVersion, isRemovedForGood: boolean): void {
     const { subject, version: number } = version;
-    this.#idsIn(contextOf(subject)).remove(version);
+    this.#getOrCreateIds(getSubjectContext(subject)).remove(version);
     for (const reference of version.references) {
-      const place = placeOf(subject, reference);
-      const referrers = this.#referrers.get(place);
+      const versionKey = toVersionKey(subject, reference);
+      const referrers = this.#referrersByVersionKey.get(versionKey);
       referrers?.delete(version);
-      if (referrers?.size === 0) this.#referrers.delete(place);
+      if (referrers?.size === 0) this.#referrersByVersionKey.delete(versionKey);
     }
-    if (!isGone) return;
-    const versions = this.#subjects.get(subject);
+    if (!isRemovedForGood) return;
+    const versions = this.#versionsBySubject.get(subject);
     versions?.delete(number);
-    if (versions?.size === 0) this.#subjects.delete(subject);
+    if (versions?.size === 0) this.#versionsBySubject.delete(subject);
   }
 
-  #hide(subject: string, until: number): void {
-    for (const version of this.versions(subject)) {
-      if (version.version > until || version.isDeleted) continue;
+  #softDeleteVersions(subject: string, maxVersion: number): void {
+    for (const version of this.getVersions(subject)) {
+      if (version.version > maxVersion || version.isDeleted) continue;
       this.#put({ ...version, isDeleted: true });
       this.#remove(version, false);
     }
   }
 
-  #clear(scope: string): void {
-    for (const subject of this.subjectsWithin(scope))
-      for (const version of this.versions(subject)) if (version.isDeleted) this.#remove(version, true);
+  #purgeSoftDeleted(scope: string): void {
+    for (const subject of this.listSubjectsInScope(scope))
+      for (const version of this.getVersions(subject)) if (version.isDeleted) this.#remove(version, true);
   }
 
-  #idsIn(context: string): Ids {
-    return getOrAdd(this.#ids, context, () => new Ids());
+  #getOrCreateIds(context: string): SchemaIdIndex {
+    return getOrAdd(this.#idsByContext, context, () => new SchemaIdIndex());
   }
 
   /** All versions of a subject in ascending order, including soft-deleted ones. */
-  versions(subject: string): readonly SchemaVersion[] {
-    return [...(this.#subjects.get(subject)?.values() ?? [])];
+  getVersions(subject: string): readonly SchemaVersion[] {
+    return [...(this.#versionsBySubject.get(subject)?.values() ?? [])];
   }
 
-  version(subject: string, version: number): SchemaVersion | undefined {
-    const versions = this.#subjects.get(subject);
+  getVersion(subject: string, version: number): SchemaVersion | undefined {
+    const versions = this.#versionsBySubject.get(subject);
     if (versions !== undefined) return versions.get(version);
-    const id = idInSubject(subject);
-    const found = id === undefined || version !== 1 ? undefined : this.ids(contextOf(subject)).resolve(id);
-    return found && { ...found, subject, version, isDeleted: false };
+    const id = parseIdSubject(subject);
+    const schemaVersion = id === undefined || version !== 1 ? undefined : this.getIds(getSubjectContext(subject)).resolve(id);
+    return schemaVersion && { ...schemaVersion, subject, version, isDeleted: false };
   }
 
   /** All subjects, including those whose versions are all soft-deleted. */
-  subjects(): readonly string[] {
-    return [...this.#subjects.keys()];
+  listSubjects(): readonly string[] {
+    return [...this.#versionsBySubject.keys()];
   }
 
   /** The subject itself, or all subjects of a context. */
-  subjectsWithin(scope: string): readonly string[] {
-    if (partsOf(scope).name !== '') return this.#subjects.has(scope) ? [scope] : [];
-    return this.subjects().filter((subject) => isWithin(scope, subject));
+  listSubjectsInScope(scope: string): readonly string[] {
+    if (parseSubject(scope).name !== '') return this.#versionsBySubject.has(scope) ? [scope] : [];
+    return this.listSubjects().filter((subject) => isSubjectInScope(scope, subject));
   }
 
-  ids(context: string): Omit<Ids, 'add' | 'addFormer' | 'remove'> {
-    return this.#ids.get(context) ?? new Ids();
+  getIds(context: string): Omit<SchemaIdIndex, 'add' | 'addPreResetVersion' | 'remove'> {
+    return this.#idsByContext.get(context) ?? new SchemaIdIndex();
   }
 
   get hasAssignedIds(): boolean {
-    return [...this.#ids.values()].some(({ highest }) => highest > 0);
+    return [...this.#idsByContext.values()].some(({ highestId }) => highestId > 0);
   }
 
   /** The schemas from before a reset or a restore, in all contexts. */
-  formerVersions(): readonly SchemaVersion[] {
-    return [...this.#ids.values()].flatMap((ids) => ids.allFormer());
+  listPreResetVersions(): readonly SchemaVersion[] {
+    return [...this.#idsByContext.values()].flatMap((ids) => ids.listPreResetVersions());
   }
 
-  /** The value of the record that reserves all ids, also those of deleted schemas, and those that the value `other` reserves. */
-  highestIds(other?: unknown): string {
-    const all = new Map([...this.#ids].map(([context, { highest }]) => [context, highest]));
-    for (const [context, id] of highestIn(other)) all.set(context, Math.max(all.get(context) ?? 0, id));
-    return JSON.stringify({ highestIds: Object.fromEntries(all) });
+  /** The value of the record that reserves all ids, also those of deleted schemas, and those that the value `otherValue` reserves. */
+  serializeHighestIds(otherValue?: unknown): string {
+    const highestIdByContext = new Map([...this.#idsByContext].map(([context, { highestId }]) => [context, highestId]));
+    for (const [context, id] of parseHighestIds(otherValue))
+      highestIdByContext.set(context, Math.max(highestIdByContext.get(context) ?? 0, id));
+    return JSON.stringify({ highestIds: Object.fromEntries(highestIdByContext) });
   }
 
   /** All contexts except the default one. */
-  contexts(): readonly string[] {
+  listContexts(): readonly string[] {
     return [...this.#contexts].sort();
   }
 
@@ -216,45 +229,45 @@ export class RegistryState {
   }
 
   /** The versions that refer to the given version, including soft-deleted ones. */
-  referrers(subject: string, version: number): readonly SchemaVersion[] {
-    return [...(this.#referrers.get(`${subject}\n${version}`) ?? [])];
+  listReferrers(subject: string, version: number): readonly SchemaVersion[] {
+    return [...(this.#referrersByVersionKey.get(`${subject}\n${version}`) ?? [])];
   }
 
   /** The configuration of exactly this subject or context. Undefined: the default context. */
-  config(subject: string | undefined): Config | undefined {
-    return this.#configs.get(subject ?? TOP);
+  getConfig(subject: string | undefined): RegistryConfig | undefined {
+    return this.#configByScope.get(subject ?? DEFAULT_CONTEXT_KEY);
   }
 
-  mode(subject: string | undefined): Mode | undefined {
-    return this.#modes.get(subject ?? TOP);
+  getMode(subject: string | undefined): RegistryMode | undefined {
+    return this.#modeByScope.get(subject ?? DEFAULT_CONTEXT_KEY);
   }
 
-  subjectsWithMode(): readonly string[] {
-    return [...this.#modes.keys()].filter((subject) => subject !== TOP);
+  listSubjectsWithMode(): readonly string[] {
+    return [...this.#modeByScope.keys()].filter((subject) => subject !== DEFAULT_CONTEXT_KEY);
   }
 
-  subjectsWithConfig(): readonly (readonly [subject: string, config: Config])[] {
-    return [...this.#configs].filter(([subject]) => subject !== TOP);
+  listSubjectConfigs(): readonly (readonly [subject: string, config: RegistryConfig])[] {
+    return [...this.#configByScope].filter(([subject]) => subject !== DEFAULT_CONTEXT_KEY);
   }
 
   /** All spellings of a key in the topic. A deletion needs a tombstone for each of them. */
-  spellings(key: RecordKey): readonly string[] {
-    const usual = textOfKey(key);
-    return [usual, ...(this.#spellings.get(usual) ?? [])];
+  listKeySpellings(key: RecordKey): readonly string[] {
+    const canonicalKey = serializeRecordKey(key);
+    return [canonicalKey, ...(this.#spellingsByCanonicalKey.get(canonicalKey) ?? [])];
   }
 }
 
-function highestIn(value: unknown): readonly (readonly [context: string, id: number])[] {
+function parseHighestIds(value: unknown): readonly (readonly [context: string, id: number])[] {
   const ids = isObject(value) ? value['highestIds'] : undefined;
-  return isObject(ids) ? Object.entries(ids).map(([context, id]) => [context, integerOf(id) ?? 0]) : [];
+  return isObject(ids) ? Object.entries(ids).map(([context, id]) => [context, asInteger(id) ?? 0]) : [];
 }
 
-const placeOf = (subject: string, reference: Reference): string =>
-  `${relativeTo(subject, reference.subject)}\n${reference.version}`;
+const toVersionKey = (subject: string, reference: SchemaReference): string =>
+  `${resolveRelativeSubject(subject, reference.subject)}\n${reference.version}`;
 
 /** The scopes whose settings can apply to a subject, from narrow to wide: the subject, its context, all contexts. */
-export function scopesOf(subject: string | undefined): readonly (string | undefined)[] {
+export function listSettingScopes(subject: string | undefined): readonly (string | undefined)[] {
   if (subject === undefined) return [undefined, GLOBAL_PREFIX];
-  const context = prefixOf(contextOf(subject));
+  const context = toContextPrefix(getSubjectContext(subject));
   return [...new Set([subject, context === '' ? undefined : context, GLOBAL_PREFIX])];
 }

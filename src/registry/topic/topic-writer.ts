@@ -7,11 +7,11 @@
  */
 import { tryParseJson } from '../../basics/json.ts';
 import type { ProducerState } from '../../client/writer/produce-request.ts';
-import { integerOf, isObject, textOf } from '../json.ts';
+import { asInteger, isObject, asString } from '../json.ts';
 import { MAX_PRODUCER_EPOCH } from '../../wire/special-values.ts';
 
 /** Registries ignore the value of a NOOP. The space makes this key differ from those of other NOOPs for compaction. */
-const KEY = '{"keytype":"NOOP","magic": 0}';
+const WRITER_RECORD_KEY = '{"keytype":"NOOP","magic": 0}';
 
 /** Brokers assign producer ids from 0 upwards, and never reach this one. */
 const FIRST_PRODUCER_ID = 2 ** 52;
@@ -23,37 +23,37 @@ interface Writer {
 }
 
 export class TopicWriter {
-  readonly #newName: () => string;
+  readonly #generateName: () => string;
   /** The name under which this registry has taken over. A restored topic may contain its earlier names. */
   #name: string | undefined;
   /** The last registry that has taken over, according to the topic. */
-  #current: Writer | undefined;
+  #currentWriter: Writer | undefined;
   #nextSequence = 0;
   /** The last attempt to take over, and the writer at that time. */
-  #attempt: { readonly epoch: number; readonly against: Writer | undefined } | undefined;
+  #lastAttempt: { readonly epoch: number; readonly previousWriter: Writer | undefined } | undefined;
 
-  /** `newName` returns a random text. */
-  constructor(newName: () => string) {
-    this.#newName = newName;
+  /** `generateName` returns a random text. */
+  constructor(generateName: () => string) {
+    this.#generateName = generateName;
   }
 
   /** Receives all records of the topic. */
   observe(key: string, value: string | null): void {
-    const writer = key === KEY && value !== null ? tryParseJson(value) : undefined;
+    const writer = key === WRITER_RECORD_KEY && value !== null ? tryParseJson(value) : undefined;
     if (!isObject(writer)) return;
     const [name, producerId, producerEpoch] = [
-      textOf(writer['writer']),
-      integerOf(writer['producerId']),
-      integerOf(writer['producerEpoch']),
+      asString(writer['writer']),
+      asInteger(writer['producerId']),
+      asInteger(writer['producerEpoch']),
     ];
     if (name === undefined || producerId === undefined || producerEpoch === undefined) return;
-    this.#current = { name, producerId, producerEpoch };
+    this.#currentWriter = { name, producerId, producerEpoch };
   }
 
   /** The topic was replaced or truncated: discards the state from its records. */
   restart(): void {
-    this.#current = undefined;
-    this.#attempt = undefined;
+    this.#currentWriter = undefined;
+    this.#lastAttempt = undefined;
     this.resign();
   }
 
@@ -63,35 +63,35 @@ export class TopicWriter {
   }
 
   /** Whether a registry that follows this protocol has written to the topic. */
-  get isKnown(): boolean {
-    return this.#current !== undefined;
+  get hasKnownWriter(): boolean {
+    return this.#currentWriter !== undefined;
   }
 
   get isCurrent(): boolean {
-    return this.#name !== undefined && this.#current?.name === this.#name;
+    return this.#name !== undefined && this.#currentWriter?.name === this.#name;
   }
 
   /** Returns the record that makes this registry the writer. It is the writer if it then observes this record as the last one. */
   takeOver(): { readonly record: { readonly key: string; readonly value: string }; readonly state: ProducerState } {
-    const { producerId = FIRST_PRODUCER_ID, producerEpoch = -1 } = this.#current ?? {};
+    const { producerId = FIRST_PRODUCER_ID, producerEpoch = -1 } = this.#currentWriter ?? {};
     // If no other registry has taken over, the epoch was too low: the topic may have lost a record with a higher epoch.
-    const isTooLow = this.#attempt !== undefined && this.#attempt.against === this.#current;
-    const epoch = isTooLow ? 2 * (this.#attempt?.epoch ?? 0) + 1 : producerEpoch + 1;
-    const next =
+    const wasEpochTooLow = this.#lastAttempt !== undefined && this.#lastAttempt.previousWriter === this.#currentWriter;
+    const epoch = wasEpochTooLow ? 2 * (this.#lastAttempt?.epoch ?? 0) + 1 : producerEpoch + 1;
+    const nextProducer =
       epoch > MAX_PRODUCER_EPOCH ? { producerId: producerId + 1, producerEpoch: 0 } : { producerId, producerEpoch: epoch };
-    this.#attempt = { epoch: next.producerEpoch, against: this.#current };
+    this.#lastAttempt = { epoch: nextProducer.producerEpoch, previousWriter: this.#currentWriter };
     this.#nextSequence = 1;
-    this.#name = this.#newName();
-    const value = JSON.stringify({ writer: this.#name, ...next });
-    return { record: { key: KEY, value }, state: { ...next, baseSequence: 0 } };
+    this.#name = this.#generateName();
+    const value = JSON.stringify({ writer: this.#name, ...nextProducer });
+    return { record: { key: WRITER_RECORD_KEY, value }, state: { ...nextProducer, baseSequence: 0 } };
   }
 
   /** Returns the producer state for the next batch; undefined if another registry has taken over. */
-  next(records: number): ProducerState | undefined {
-    if (!this.isCurrent || this.#current === undefined) return undefined;
-    const { producerId, producerEpoch } = this.#current;
+  reserveSequences(recordCount: number): ProducerState | undefined {
+    if (!this.isCurrent || this.#currentWriter === undefined) return undefined;
+    const { producerId, producerEpoch } = this.#currentWriter;
     const baseSequence = this.#nextSequence;
-    this.#nextSequence += records;
+    this.#nextSequence += recordCount;
     return { producerId, producerEpoch, baseSequence };
   }
 }

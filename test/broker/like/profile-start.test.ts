@@ -135,7 +135,7 @@ describe('a start with a profile', () => {
     const topics = { old: { configs: { 'message.format.version': '0.10.2' } } };
     await using broker = await start({ ...PRODUCTION, release: 'kafka:2.8', topics, settings: { 'message.max.bytes': 200 } });
     await broker.reset();
-    expect(await (await broker.ownRegistry())?.version('order', 4, new AbortController().signal)).to.include({ id: 70 });
+    expect(await (await broker.ownRegistry())?.getVersion('order', 4, new AbortController().signal)).to.include({ id: 70 });
     expect(said('topics.old.configs.message.format.version: it has no effect')).to.have.length(1);
   });
 

@@ -26,7 +26,7 @@ describe('the client for a schema registry', () => {
   after(() => server.stop());
 
   const schemaFrom = (id: number, user: string, port = server.port) =>
-    new SchemaRegistry(`http://${user}127.0.0.1:${port}/`, httpCaller()).schema(id, new AbortController().signal);
+    new SchemaRegistry(`http://${user}127.0.0.1:${port}/`, httpCaller()).getSchemaById(id, new AbortController().signal);
   const refusal = async (answer: Promise<unknown>): Promise<string> =>
     answer.then(
       () => 'nothing was refused',
@@ -86,7 +86,7 @@ describe('the client for a schema registry', () => {
     const before = server.asked.length;
     const registry = new SchemaRegistry(`http://127.0.0.1:${server.port}`, httpCaller());
     for (const subject of ['', '.', '..'])
-      expect(await refusal(registry.versions(subject, new AbortController().signal))).to.include('choose another name');
+      expect(await refusal(registry.listVersions(subject, new AbortController().signal))).to.include('choose another name');
     expect(server.asked.length).to.equal(before);
   });
 
@@ -114,7 +114,7 @@ describe('the client for a schema registry', () => {
     const registry = new SchemaRegistry('http://localhost', call, {
       retries: { clock, random: { below: (bound) => bound - 1 } },
     });
-    return { pausesMs, schema: registry.schema(1, new AbortController().signal) };
+    return { pausesMs, schema: registry.getSchemaById(1, new AbortController().signal) };
   }
 
   it('repeats a request three times, with growing pauses, if the registry is busy', async () => {
@@ -138,7 +138,7 @@ describe('the client for a schema registry', () => {
       new Promise((_resolve, reject) => signal.addEventListener('abort', () => reject(signal.reason as Error)));
     const registry = new SchemaRegistry('http://localhost', silent, { timeoutMs: 200 });
     try {
-      expect(await refusal(registry.schema(1, new AbortController().signal))).to.include('did not respond within 200 ms');
+      expect(await refusal(registry.getSchemaById(1, new AbortController().signal))).to.include('did not respond within 200 ms');
     } finally {
       clearInterval(forgetting);
     }

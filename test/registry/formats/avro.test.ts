@@ -1,12 +1,12 @@
 /** Avro schemas: their canonical text, errors and compatibility, as Avro for Java and Confluent's registry define them. */
 import { expect } from 'chai';
-import { avro } from '../../../src/registry/formats/avro/avro.ts';
+import { avroFormat } from '../../../src/registry/formats/avro/avro.ts';
 import { InvalidSchema } from '../../../src/registry/formats/format.ts';
 import { differencesOf, parsed } from './compared.ts';
 
 const record = (fields: unknown, more: object = {}): object => ({ type: 'record', name: 'Order', fields, ...more });
 const field = (name: string, type: unknown, more: object = {}): object => ({ name, type, ...more });
-const textOf = (schema: unknown): string => parsed(avro, schema).text;
+const textOf = (schema: unknown): string => parsed(avroFormat, schema).text;
 
 describe('Avro schemas', () => {
   describe('have a canonical text', () => {
@@ -45,9 +45,9 @@ describe('Avro schemas', () => {
   it('ignores the notation of attributes and default values when normalized', () => {
     const one = record([field('a', 'double', { default: 1, y: 1, x: { d: 1, c: 2 } })], { doc: '', aliases: ['C', 'B'] });
     const other = record([field('a', 'double', { x: { c: 2, d: 1 }, y: 1, default: 1.5 })], { aliases: ['B', 'C'] });
-    const normalized = parsed(avro, one).normalized();
-    expect(normalized).to.equal(parsed(avro, other).normalized().replace('1.5', '1.0'));
-    expect(parsed(avro, one).text).not.to.equal(normalized);
+    const normalized = parsed(avroFormat, one).toNormalizedText();
+    expect(normalized).to.equal(parsed(avroFormat, other).toNormalizedText().replace('1.5', '1.0'));
+    expect(parsed(avroFormat, one).text).not.to.equal(normalized);
   });
 
   describe('refer to other schemas', () => {
@@ -56,15 +56,15 @@ describe('Avro schemas', () => {
     const inlined = order.replace('"Address"', address.replace('shop.Address', 'Address'));
 
     it('by name, and are the same as schemas that contain the others', () => {
-      const schema = avro.parse(order, new Map([['shop.Address', address]]));
+      const schema = avroFormat.parse(order, new Map([['shop.Address', address]]));
       expect(schema.text).to.equal(order);
-      expect(schema.formatted('resolved')).to.equal(inlined);
-      expect(schema.identity()).to.equal(parsed(avro, inlined).identity());
-      expect(schema.formatted('unknown')).to.equal(undefined);
+      expect(schema.toFormat('resolved')).to.equal(inlined);
+      expect(schema.toIdentityKey()).to.equal(parsed(avroFormat, inlined).toIdentityKey());
+      expect(schema.toFormat('unknown')).to.equal(undefined);
     });
 
     it('of which none may be missing', () => {
-      expect(() => parsed(avro, order)).to.throw(InvalidSchema, 'Undefined schema: shop.Address');
+      expect(() => parsed(avroFormat, order)).to.throw(InvalidSchema, 'Undefined schema: shop.Address');
     });
   });
 
@@ -83,7 +83,7 @@ describe('Avro schemas', () => {
     ];
     for (const [schema, message] of refused) {
       it(`with the message: ${message}`, () => {
-        expect(() => parsed(avro, schema)).to.throw(InvalidSchema, message);
+        expect(() => parsed(avroFormat, schema)).to.throw(InvalidSchema, message);
       });
     }
 
@@ -91,8 +91,8 @@ describe('Avro schemas', () => {
       const defaults = JSON.stringify(record([field('a', 'int', { default: 'one' })]));
       const names = JSON.stringify(record([], { namespace: 'dbserver-1.inventory' }));
       for (const old of [defaults, names])
-        expect(avro.parse(old, new Map()).text).to.equal(old.replace(/("fields":\[\]),("namespace":[^}]*)/, '$2,$1'));
-      const parseNew = (text: string) => () => avro.parse(text, new Map(), { isNew: true });
+        expect(avroFormat.parse(old, new Map()).text).to.equal(old.replace(/("fields":\[\]),("namespace":[^}]*)/, '$2,$1'));
+      const parseNew = (text: string) => () => avroFormat.parse(text, new Map(), { isNew: true });
       expect(parseNew(defaults)).to.throw(InvalidSchema, 'Invalid default for field a: "one" not a "int"');
       expect(parseNew(names)).to.throw(InvalidSchema, 'Namespace part "dbserver-1" is invalid');
     });
@@ -106,8 +106,8 @@ describe('Avro schemas', () => {
         [{ type: 'fixed', name: 'a-b', size: 1 }, 'Illegal character in: a-b'],
       ] as const) {
         const text = JSON.stringify(schema);
-        expect(avro.parse(text, new Map()).text).to.equal(text);
-        expect(() => avro.parse(text, new Map(), { isNew: true })).to.throw(InvalidSchema, message);
+        expect(avroFormat.parse(text, new Map()).text).to.equal(text);
+        expect(() => avroFormat.parse(text, new Map(), { isNew: true })).to.throw(InvalidSchema, message);
       }
     });
   });
@@ -145,13 +145,13 @@ describe('Avro schemas', () => {
     ];
     for (const [rule, older, newer, ...differences] of rules) {
       it(rule, () => {
-        expect(differencesOf(avro, older, newer)).to.deep.equal(differences);
+        expect(differencesOf(avroFormat, older, newer)).to.deep.equal(differences);
       });
     }
 
     it('and messages name both schemas', () => {
-      const [older, newer] = [parsed(avro, record([])), parsed(avro, record([a]))];
-      expect(avro.incompatibilities(newer, older, { reader: 'old', writer: 'new', policy: 'STRICT' })).to.deep.equal([
+      const [older, newer] = [parsed(avroFormat, record([])), parsed(avroFormat, record([a]))];
+      expect(avroFormat.findIncompatibilities(newer, older, { reader: 'old', writer: 'new', policy: 'STRICT' })).to.deep.equal([
         "{errorType:'READER_FIELD_MISSING_DEFAULT_VALUE', description:'The field 'a' at path '/fields/0' in the old schema has no default value and is missing in the new schema', additionalInfo:'a'}",
       ]);
     });

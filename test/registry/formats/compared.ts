@@ -12,7 +12,7 @@ export function differencesOf(
   policy: 'STRICT' | 'LENIENT' = 'STRICT',
 ): string[] {
   const as = { reader: 'new', writer: 'old', policy } as const;
-  const messages = format.incompatibilities(parsed(format, newer), parsed(format, older), as);
+  const messages = format.findIncompatibilities(parsed(format, newer), parsed(format, older), as);
   return messages.map((message) => {
     const [, type = message] = /errorType:.(\w+)/.exec(message) ?? [];
     const [, path = ''] = /path '([^']*)'/.exec(message) ?? [];

@@ -3,9 +3,9 @@ import { Ajv } from 'ajv';
 import avsc, { type Schema } from 'avsc';
 import { expect } from 'chai';
 import * as fc from 'fast-check';
-import { avro } from '../../../src/registry/formats/avro/avro.ts';
+import { avroFormat } from '../../../src/registry/formats/avro/avro.ts';
 import type { SchemaFormat } from '../../../src/registry/formats/format.ts';
-import { jsonSchema } from '../../../src/registry/formats/json/json-schema.ts';
+import { jsonSchemaFormat } from '../../../src/registry/formats/json/json-schema.ts';
 import { checked } from '../../support/property.ts';
 import { differencesOf, parsed } from './compared.ts';
 
@@ -13,8 +13,8 @@ import { differencesOf, parsed } from './compared.ts';
 function checkText(format: SchemaFormat, schema: unknown): void {
   const { text } = parsed(format, schema);
   expect(parsed(format, text).text).to.equal(text);
-  const normalized = parsed(format, schema).normalized();
-  expect(parsed(format, normalized).normalized()).to.equal(normalized);
+  const normalized = parsed(format, schema).toNormalizedText();
+  expect(parsed(format, normalized).toNormalizedText()).to.equal(normalized);
   expect(differencesOf(format, schema, text)).to.deep.equal([]);
 }
 
@@ -106,8 +106,8 @@ describe('Compatible schemas', () => {
     let read = 0;
     const property = fc.property(avroSchemas.record, avroSchemas.record, fc.boolean(), (one, other, isChanged) => {
       const [older, newer] = [named(one), named(isChanged ? other : one)];
-      checkText(avro, older);
-      if (differencesOf(avro, older, newer).length > 0) return;
+      checkText(avroFormat, older);
+      if (differencesOf(avroFormat, older, newer).length > 0) return;
       const [writer, reader] = [avsc.Type.forSchema(older), avsc.Type.forSchema(newer)];
       reader.fromBuffer(writer.toBuffer(writer.random()), reader.createResolver(writer));
       read++;
@@ -126,8 +126,8 @@ describe('Compatible schemas', () => {
       fc.array(jsonValues, { minLength: 10 }),
       (older, other, isChanged, values) => {
         const newer = isChanged ? other : older;
-        checkText(jsonSchema, older);
-        if (differencesOf(jsonSchema, older, newer).length > 0) return;
+        checkText(jsonSchemaFormat, older);
+        if (differencesOf(jsonSchemaFormat, older, newer).length > 0) return;
         const isOlder = ajv.compile(older);
         for (const value of values.filter((one) => isOlder(one))) {
           expect(ajv.validate(newer, value), JSON.stringify({ older, newer, value })).to.equal(true);

@@ -1,9 +1,9 @@
 /** Schemas that would take long, or would need much memory, get a quick answer. */
 import { expect } from 'chai';
-import { avro } from '../../../src/registry/formats/avro/avro.ts';
+import { avroFormat } from '../../../src/registry/formats/avro/avro.ts';
 import { InvalidSchema, type SchemaFormat } from '../../../src/registry/formats/format.ts';
-import { jsonSchema } from '../../../src/registry/formats/json/json-schema.ts';
-import { protobuf } from '../../../src/registry/formats/protobuf/protobuf.ts';
+import { jsonSchemaFormat } from '../../../src/registry/formats/json/json-schema.ts';
+import { protobufFormat } from '../../../src/registry/formats/protobuf/protobuf.ts';
 import { withinCpuTime } from '../../support/cpu-time.ts';
 import { differencesOf, parsed } from './compared.ts';
 
@@ -25,10 +25,16 @@ describe('The registry quickly compares', () => {
     newer: unknown,
     difference: string | undefined,
   ])[] = [
-    ['Avro unions of 3,000 records', avro, list(3000, (i) => record(`r${i}`)), list(3001, (i) => record(`r${i}`)), undefined],
+    [
+      'Avro unions of 3,000 records',
+      avroFormat,
+      list(3000, (i) => record(`r${i}`)),
+      list(3001, (i) => record(`r${i}`)),
+      undefined,
+    ],
     [
       'Avro types with exponentially many paths to a difference',
-      avro,
+      avroFormat,
       list(60, (i) =>
         record(
           `r${i}`,
@@ -55,21 +61,21 @@ describe('The registry quickly compares', () => {
     ],
     [
       '3,000 alternatives of JSON schemas',
-      jsonSchema,
+      jsonSchemaFormat,
       { oneOf: list(3000, (i) => ({ const: i + 1 })) },
       { oneOf: list(3001, (i) => ({ const: i })) },
       undefined,
     ],
     [
       '3,000 other alternatives',
-      jsonSchema,
+      jsonSchemaFormat,
       { oneOf: list(3000, (i) => ({ const: i })) },
       { oneOf: list(3000, (i) => ({ const: -i - 1 })) },
       TOO_COMPLEX,
     ],
     [
       'recursive alternatives',
-      jsonSchema,
+      jsonSchemaFormat,
       ...(['string', 'string'].map((type) => ({
         $ref: '#/definitions/d0',
         definitions: members(30, (i) => [
@@ -81,7 +87,7 @@ describe('The registry quickly compares', () => {
     ],
     [
       'a chain of 3,000 references',
-      jsonSchema,
+      jsonSchemaFormat,
       ...(list(2, () => ({
         $ref: '#/definitions/d0',
         definitions: members(3000, (i) => [`d${i}`, { not: { $ref: `#/definitions/d${(i + 1) % 3000}` } }]),
@@ -90,7 +96,7 @@ describe('The registry quickly compares', () => {
     ],
     [
       'a pattern that takes exponential time elsewhere',
-      jsonSchema,
+      jsonSchemaFormat,
       { properties: { [`${'a'.repeat(60)}!`]: {} }, additionalProperties: false },
       { patternProperties: { '^(a+)+$': {} }, additionalProperties: false },
       `PROPERTY_REMOVED_FROM_CLOSED_CONTENT_MODEL #/properties/${'a'.repeat(60)}!`,
@@ -104,8 +110,8 @@ describe('The registry quickly compares', () => {
 
   quickly('and refuses deep schemas', () => {
     const chain = list(5000, (i) => record(`r${i}`, [{ name: 'a', type: `r${(i + 1) % 5000}` }]));
-    expect(() => parsed(avro, chain)).to.throw(InvalidSchema, 'more than 1000 levels deep');
-    expect(() => parsed(jsonSchema, `${'{"not":'.repeat(100_000)}{}`)).to.throw(InvalidSchema, 'nesting depth (1001)');
+    expect(() => parsed(avroFormat, chain)).to.throw(InvalidSchema, 'more than 1000 levels deep');
+    expect(() => parsed(jsonSchemaFormat, `${'{"not":'.repeat(100_000)}{}`)).to.throw(InvalidSchema, 'nesting depth (1001)');
   });
 
   quickly('and refuses long names of Protobuf types', () => {
@@ -114,11 +120,11 @@ describe('The registry quickly compares', () => {
     const schema = (name: string, message = 'M'): string =>
       `syntax = "proto3"; package ${name}; import "google/type/date.proto"; message ${message} { ${fields} }`;
     const refusal = 'at most 100 parts and 1000 characters are allowed';
-    expect(() => parsed(protobuf, schema(dotted(5000)))).to.throw(InvalidSchema, refusal);
-    expect(() => parsed(protobuf, schema('a', dotted(5000)))).to.throw(InvalidSchema, refusal);
-    expect(() => parsed(protobuf, schema(dotted(2, 'a'.repeat(5000))))).to.throw(InvalidSchema, refusal);
+    expect(() => parsed(protobufFormat, schema(dotted(5000)))).to.throw(InvalidSchema, refusal);
+    expect(() => parsed(protobufFormat, schema('a', dotted(5000)))).to.throw(InvalidSchema, refusal);
+    expect(() => parsed(protobufFormat, schema(dotted(2, 'a'.repeat(5000))))).to.throw(InvalidSchema, refusal);
     const group = `message M { optional group ${dotted(5000, 'A')} = 1 { optional google.type.Date d = 1; } }`;
-    expect(() => parsed(protobuf, group)).to.throw(InvalidSchema, refusal);
+    expect(() => parsed(protobufFormat, group)).to.throw(InvalidSchema, refusal);
     const encoded = (number: number, ...parts: (string | Buffer)[]): Buffer => {
       const bytes = Buffer.concat(parts.map((part) => Buffer.from(part as string)));
       return Buffer.concat([Buffer.of(number * 8 + 2, 128 + (bytes.length % 128), bytes.length >> 7), bytes]);
@@ -127,8 +133,8 @@ describe('The registry quickly compares', () => {
     const numbers = Buffer.of(0x18, 1, 0x20, 2, 0x28, 11);
     const field = encoded(2, encoded(1, 'd'), numbers, encoded(6, 'google.type.Date'));
     const descriptor = Buffer.concat([encoded(2, dotted(5000)), encoded(4, encoded(1, 'M'), field)]);
-    expect(() => parsed(protobuf, descriptor.toString('base64'))).to.throw(InvalidSchema, refusal);
-    expect(parsed(protobuf, schema(dotted(99))).text).to.include(dotted(99));
+    expect(() => parsed(protobufFormat, descriptor.toString('base64'))).to.throw(InvalidSchema, refusal);
+    expect(parsed(protobufFormat, schema(dotted(99))).text).to.include(dotted(99));
   });
 
   quickly('and refuses long base URIs of JSON schemas', () => {
@@ -136,18 +142,18 @@ describe('The registry quickly compares', () => {
       $id: `http://example.com/${'a'.repeat(length)}/`,
       definitions: members(20_000, (i) => [`d${i}`, { $id: `d${i}` }]),
     });
-    expect(() => parsed(jsonSchema, schema(500_000))).to.throw(InvalidSchema, 'at most 2000 are allowed');
+    expect(() => parsed(jsonSchemaFormat, schema(500_000))).to.throw(InvalidSchema, 'at most 2000 are allowed');
     const name = `${'a'.repeat(500_000)}/b`;
     const anchors = JSON.stringify({ definitions: members(20_000, (i) => [`d${i}`, { $anchor: `d${i}` }]) });
-    expect(() => jsonSchema.parse(JSON.stringify({ $ref: name }), new Map([[name, anchors]]))).to.throw(
+    expect(() => jsonSchemaFormat.parse(JSON.stringify({ $ref: name }), new Map([[name, anchors]]))).to.throw(
       InvalidSchema,
       'at most 2000 are allowed',
     );
-    expect(parsed(jsonSchema, schema(1900)).text).to.include('d19999');
+    expect(parsed(jsonSchemaFormat, schema(1900)).text).to.include('d19999');
   });
 
   quickly('and refuses default values that contain themselves', () => {
     const schema = JSON.stringify(record('A', [{ name: 'a', type: 'A', default: {} }]));
-    expect(() => avro.parse(schema, new Map(), { isNew: true })).to.throw(InvalidSchema, 'Invalid default for field a');
+    expect(() => avroFormat.parse(schema, new Map(), { isNew: true })).to.throw(InvalidSchema, 'Invalid default for field a');
   });
 });

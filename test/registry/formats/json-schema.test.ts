@@ -1,7 +1,7 @@
 /** JSON schemas: their canonical text, references, errors and compatibility, as Confluent's registry defines them. */
 import { expect } from 'chai';
 import { InvalidSchema, type ParsedSchema } from '../../../src/registry/formats/format.ts';
-import { jsonSchema } from '../../../src/registry/formats/json/json-schema.ts';
+import { jsonSchemaFormat } from '../../../src/registry/formats/json/json-schema.ts';
 import { differencesOf, parsed } from './compared.ts';
 
 const object = (properties: object, more: object = {}): object => ({ type: 'object', properties, ...more });
@@ -11,9 +11,12 @@ const DRAFT_2020 = 'https://json-schema.org/draft/2020-12/schema';
 
 describe('JSON schemas', () => {
   it('lose only whitespace, and are sorted when normalized', () => {
-    const schema = parsed(jsonSchema, '{ "type": "number",\n "minimum": 1.50, "multipleOf": 1e-9, "2": "é\\u001f", "1": true }');
+    const schema = parsed(
+      jsonSchemaFormat,
+      '{ "type": "number",\n "minimum": 1.50, "multipleOf": 1e-9, "2": "é\\u001f", "1": true }',
+    );
     expect(schema.text).to.equal('{"type":"number","minimum":1.50,"multipleOf":1E-9,"2":"é\\u001F","1":true}');
-    expect(schema.normalized()).to.equal('{"1":true,"2":"é\\u001F","minimum":1.50,"multipleOf":1E-9,"type":"number"}');
+    expect(schema.toNormalizedText()).to.equal('{"1":true,"2":"é\\u001F","minimum":1.50,"multipleOf":1E-9,"type":"number"}');
   });
 
   describe('refer to other schemas', () => {
@@ -34,12 +37,12 @@ describe('JSON schemas', () => {
     ];
     for (const [what, schema, name] of found) {
       it(what, () => {
-        const withAddress = (text: string): ParsedSchema => jsonSchema.parse(schema, new Map([[name, text]]));
+        const withAddress = (text: string): ParsedSchema => jsonSchemaFormat.parse(schema, new Map([[name, text]]));
         const older = withAddress(address);
         const newer = withAddress(address.replace('"string"', '"null"').replace('"integer"', '"null"'));
         const as = { reader: 'new', writer: 'old', policy: 'STRICT' } as const;
-        expect(jsonSchema.incompatibilities(older, older, as)).to.deep.equal([]);
-        expect(jsonSchema.incompatibilities(newer, older, as)).to.have.length(1);
+        expect(jsonSchemaFormat.findIncompatibilities(older, older, as)).to.deep.equal([]);
+        expect(jsonSchemaFormat.findIncompatibilities(newer, older, as)).to.have.length(1);
       });
     }
   });
@@ -60,7 +63,7 @@ describe('JSON schemas', () => {
     ];
     for (const [schema, message] of refused) {
       it(`with the message: ${message}`, () => {
-        expect(() => parsed(jsonSchema, schema)).to.throw(InvalidSchema, message);
+        expect(() => parsed(jsonSchemaFormat, schema)).to.throw(InvalidSchema, message);
       });
     }
   });
@@ -150,13 +153,13 @@ describe('JSON schemas', () => {
     ];
     for (const [rule, older, newer, ...differences] of rules) {
       it(rule, () => {
-        expect(differencesOf(jsonSchema, older, newer)).to.deep.equal(differences);
+        expect(differencesOf(jsonSchemaFormat, older, newer)).to.deep.equal(differences);
       });
     }
 
     it('with new properties of open objects under the policy LENIENT', () => {
-      expect(differencesOf(jsonSchema, object({}), object({ a: string }), 'LENIENT')).to.deep.equal([]);
-      expect(differencesOf(jsonSchema, object({ a: string }), object({ a: number }), 'LENIENT')).to.have.length(1);
+      expect(differencesOf(jsonSchemaFormat, object({}), object({ a: string }), 'LENIENT')).to.deep.equal([]);
+      expect(differencesOf(jsonSchemaFormat, object({ a: string }), object({ a: number }), 'LENIENT')).to.have.length(1);
     });
 
     it('only if recursive parts are', () => {
@@ -164,13 +167,15 @@ describe('JSON schemas', () => {
         $ref: '#/definitions/node',
         definitions: { node: object({ value, next: { oneOf: [{ type: 'null' }, { $ref: '#/definitions/node' }] } }) },
       });
-      expect(differencesOf(jsonSchema, tree(string), tree(string))).to.deep.equal([]);
-      expect(differencesOf(jsonSchema, tree(string), tree(number))).to.include('TYPE_CHANGED #/properties/value');
+      expect(differencesOf(jsonSchemaFormat, tree(string), tree(string))).to.deep.equal([]);
+      expect(differencesOf(jsonSchemaFormat, tree(string), tree(number))).to.include('TYPE_CHANGED #/properties/value');
     });
 
     it('and messages name both schemas', () => {
-      const [older, newer] = [parsed(jsonSchema, string), parsed(jsonSchema, { ...string, minLength: 1 })];
-      expect(jsonSchema.incompatibilities(newer, older, { reader: 'new', writer: 'old', policy: 'STRICT' })).to.deep.equal([
+      const [older, newer] = [parsed(jsonSchemaFormat, string), parsed(jsonSchemaFormat, { ...string, minLength: 1 })];
+      expect(
+        jsonSchemaFormat.findIncompatibilities(newer, older, { reader: 'new', writer: 'old', policy: 'STRICT' }),
+      ).to.deep.equal([
         `{errorType:"MIN_LENGTH_ADDED", description:"The keyword at path '#/minLength' in the new schema is not present in the old schema'}`,
       ]);
     });

@@ -1,6 +1,6 @@
 /** Each rule with a schema that keeps it and one that breaks it. Confluent's registry 8.5 gives the same messages. */
 import { expect } from 'chai';
-import { protobuf } from '../../../src/registry/formats/protobuf/protobuf.ts';
+import { protobufFormat } from '../../../src/registry/formats/protobuf/protobuf.ts';
 
 const NEW_READS_OLD = { reader: 'new', writer: 'old', policy: 'STRICT' } as const;
 
@@ -10,12 +10,12 @@ function differences(
   references: readonly [older: string, newer: string] = ['', ''],
 ): readonly string[] {
   const [writer, reader] = [older, newer].map((text, index) =>
-    protobuf.parse(
+    protobufFormat.parse(
       /^(?:syntax|package)/.test(text) ? text : `syntax = "proto3"; ${text}`,
       new Map([['other.proto', references[index] ?? '']]),
     ),
   );
-  return writer === undefined || reader === undefined ? [] : protobuf.incompatibilities(reader, writer, NEW_READS_OLD);
+  return writer === undefined || reader === undefined ? [] : protobufFormat.findIncompatibilities(reader, writer, NEW_READS_OLD);
 }
 
 const COMPATIBLE: readonly [what: string, older: string, newer: string][] = [

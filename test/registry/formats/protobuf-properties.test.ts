@@ -2,7 +2,7 @@
 import { expect } from 'chai';
 import * as fc from 'fast-check';
 import protobufjs from 'protobufjs';
-import { protobuf } from '../../../src/registry/formats/protobuf/protobuf.ts';
+import { protobufFormat } from '../../../src/registry/formats/protobuf/protobuf.ts';
 import { checked } from '../../support/property.ts';
 
 const NUMBERS = [1, 2, 3, 4, 5, 6] as const;
@@ -42,9 +42,9 @@ function schemaOf(all: readonly RandomField[]): string {
       .join(' ')} ${members.length === 0 ? '' : `oneof choice { ${members.join(' ')} }`} }`;
 }
 
-const parse = (text: string) => protobuf.parse(text, new Map());
+const parse = (text: string) => protobufFormat.parse(text, new Map());
 const differences = (newer: string, older: string): readonly string[] =>
-  protobuf.incompatibilities(parse(newer), parse(older), { reader: 'new', writer: 'old', policy: 'STRICT' });
+  protobufFormat.findIncompatibilities(parse(newer), parse(older), { reader: 'new', writer: 'old', policy: 'STRICT' });
 
 /** All types can represent 1. */
 function valueOf(type: string): unknown {
@@ -63,8 +63,8 @@ describe('random Protobuf schemas', () => {
       fc.property(fields, (all) => {
         const schema = parse(schemaOf(all));
         expect(parse(schema.text).text).to.equal(schema.text);
-        expect(parse(schema.normalized()).normalized()).to.equal(schema.normalized());
-        expect(differences(schema.normalized(), schema.text)).to.deep.equal([]);
+        expect(parse(schema.toNormalizedText()).toNormalizedText()).to.equal(schema.toNormalizedText());
+        expect(differences(schema.toNormalizedText(), schema.text)).to.deep.equal([]);
       }),
       50,
     );
@@ -74,8 +74,8 @@ describe('random Protobuf schemas', () => {
     checked(
       fc.property(fields, (all) => {
         const schema = parse(schemaOf(all));
-        const decoded = parse(schema.formatted('serialized') ?? '');
-        expect(decoded.normalized()).to.equal(schema.normalized());
+        const decoded = parse(schema.toFormat('serialized') ?? '');
+        expect(decoded.toNormalizedText()).to.equal(schema.toNormalizedText());
         expect(differences(decoded.text, schema.text)).to.deep.equal([]);
       }),
       50,

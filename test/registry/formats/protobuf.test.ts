@@ -1,11 +1,11 @@
 /** The canonical texts and the messages are those of Confluent's registry 8.5 for the same schemas. */
 import { expect } from 'chai';
 import { InvalidSchema, type ParsedSchema } from '../../../src/registry/formats/format.ts';
-import { protobuf } from '../../../src/registry/formats/protobuf/protobuf.ts';
+import { protobufFormat } from '../../../src/registry/formats/protobuf/protobuf.ts';
 import { withinCpuTime } from '../../support/cpu-time.ts';
 
 const parse = (text: string, referenced: Readonly<Record<string, string>> = {}): ParsedSchema =>
-  protobuf.parse(text, new Map(Object.entries(referenced)));
+  protobufFormat.parse(text, new Map(Object.entries(referenced)));
 
 const proto3 = (content: string): string => `syntax = "proto3"; ${content}`;
 
@@ -108,39 +108,39 @@ extend google.protobuf.FieldOptions {
     const second = proto3(`package shop; import "google/protobuf/empty.proto"; import "google/protobuf/any.proto";
       option go_package = "b"; option java_package = "a"; message A { int32 a = 1; .shop.A.B b = 2; reserved 7 to 8; reserved 9; message B {} }`);
     expect(parse(first).text).to.not.equal(parse(second).text);
-    expect(parse(first).normalized()).to.equal(parse(second).normalized());
-    expect(parse(first).normalized()).to.contain('  int32 a = 1;\n  .shop.A.B b = 2;\n');
+    expect(parse(first).toNormalizedText()).to.equal(parse(second).toNormalizedText());
+    expect(parse(first).toNormalizedText()).to.contain('  int32 a = 1;\n  .shop.A.B b = 2;\n');
   });
 
   it('can come as a descriptor, as the clients for Python send it', () => {
     const text =
       proto3(`package shop; import "google/protobuf/timestamp.proto"; message Order { repeated int32 ids = 1; optional bool paid = 2;
       google.protobuf.Timestamp at = 3; oneof x { string a = 4; State state = 5; } reserved 6 to 8; } enum State { OPEN = 0; }`);
-    const descriptor = parse(text).formatted('serialized') ?? '';
+    const descriptor = parse(text).toFormat('serialized') ?? '';
     const again = parse(descriptor);
     expect(again.text).to.contain('  repeated int32 ids = 1;\n  optional bool paid = 2;\n  .google.protobuf.Timestamp at = 3;\n');
-    expect(again.normalized()).to.equal(parse(text).normalized());
-    expect(again.formatted('serialized')).to.equal(descriptor);
+    expect(again.toNormalizedText()).to.equal(parse(text).toNormalizedText());
+    expect(again.toFormat('serialized')).to.equal(descriptor);
   });
 
   it('can refer to other schemas, and to the files that every registry knows', () => {
     const referenced = { 'money.proto': proto3('package shop; message Money { int64 cents = 1; }') };
     const text = proto3(`import "money.proto"; import "google/type/date.proto"; import "confluent/type/decimal.proto";
       message Order { shop.Money total = 1; google.type.Date day = 2; confluent.type.Decimal rate = 3; }`);
-    expect(parse(text, referenced).normalized()).to.contain('.shop.Money total = 1;\n  .google.type.Date day = 2;');
+    expect(parse(text, referenced).toNormalizedText()).to.contain('.shop.Money total = 1;\n  .google.type.Date day = 2;');
     expect(() => parse(text)).to.throw(InvalidSchema, 'Could not resolve type: shop.Money');
-    expect(protobuf.parse(text, new Map(), { isRegistered: true }).text).to.contain('shop.Money total');
+    expect(protobufFormat.parse(text, new Map(), { isRegistered: true }).text).to.contain('shop.Money total');
     const changed = { 'money.proto': proto3('package shop; message Money { int64 euros = 1; }') };
-    expect(parse(text, referenced).identity()).to.not.equal(parse(text, changed).identity());
+    expect(parse(text, referenced).toIdentityKey()).to.not.equal(parse(text, changed).toIdentityKey());
   });
 
   it('lose custom options and extensions with the format ignore_extensions', () => {
     const text = `import "google/protobuf/descriptor.proto"; extend google.protobuf.FieldOptions { optional bool secret = 50000; }
       message A { optional int32 a = 1 [(secret) = true, deprecated = true]; }`;
-    expect(parse(text).formatted('ignore_extensions')).to.equal(
+    expect(parse(text).toFormat('ignore_extensions')).to.equal(
       '\nimport "google/protobuf/descriptor.proto";\n\nmessage A {\n  optional int32 a = 1 [deprecated = true];\n}\n',
     );
-    expect(parse(text).formatted('unknown')).to.equal(undefined);
+    expect(parse(text).toFormat('unknown')).to.equal(undefined);
   });
 
   it('can use editions', () => {
@@ -203,7 +203,9 @@ local message A {
       const large = proto3(Array.from({ length: 2150 }, (_, index) => `message Message${index} { ${fields} }`).join('\n'));
       expect(large.length).to.be.greaterThan(900_000);
       const schema = parse(large);
-      expect(protobuf.incompatibilities(schema, schema, { reader: 'new', writer: 'old', policy: 'STRICT' })).to.deep.equal([]);
+      expect(
+        protobufFormat.findIncompatibilities(schema, schema, { reader: 'new', writer: 'old', policy: 'STRICT' }),
+      ).to.deep.equal([]);
     }),
   );
 });

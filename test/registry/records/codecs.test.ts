@@ -2,9 +2,9 @@
 import avro from 'avsc';
 import { expect } from 'chai';
 import protobuf from 'protobufjs';
-import { avroCodec } from '../../../src/registry/records/avro.ts';
-import { jsonCodec } from '../../../src/registry/records/json-schema.ts';
-import { protobufCodec } from '../../../src/registry/records/protobuf.ts';
+import { createAvroCodec } from '../../../src/registry/records/avro.ts';
+import { createJsonSchemaCodec } from '../../../src/registry/records/json-schema.ts';
+import { createProtobufCodec } from '../../../src/registry/records/protobuf.ts';
 import { withinCpuTime } from '../../support/cpu-time.ts';
 
 const avroSchema = (schema: unknown, ...references: readonly object[]) =>
@@ -19,7 +19,7 @@ const protobufSchema = (schema: string, references: { name: string; schema: stri
 
 describe('records with an Avro schema', () => {
   const read = (schema: ReturnType<typeof avroSchema>, bytes: Uint8Array): string =>
-    avroCodec(schema).decode(bytes, { isReadable: true });
+    createAvroCodec(schema).decode(bytes, { isReadable: true });
 
   it('keep all digits of integers, and show a union as its value', () => {
     const fields = [
@@ -101,7 +101,7 @@ describe('records with an Avro schema', () => {
       { name: 'paidBy', type: ['null', 'Line', { type: 'map', values: 'double' }], default: null },
     ],
   };
-  const orders = avroCodec(avroSchema(ORDER));
+  const orders = createAvroCodec(avroSchema(ORDER));
 
   it("have the form of Confluent's console tools, with all digits", () => {
     const json =
@@ -145,7 +145,7 @@ describe('records with an Avro schema', () => {
   });
 
   const copied = (type: unknown, json: string, isReadable = false): string => {
-    const codec = avroCodec(avroSchema(type));
+    const codec = createAvroCodec(avroSchema(type));
     return codec.decode(codec.encode(json), { isReadable });
   };
   const AMOUNT = { type: 'bytes', logicalType: 'decimal', precision: 7, scale: 2 };
@@ -158,7 +158,7 @@ describe('records with an Avro schema', () => {
   it('take decimals as text with a decimal point, and still return the same bytes', () => {
     expect(copied(AMOUNT, '"12.34"', true)).to.equal('"12.34"');
     expect(() => copied(AMOUNT, '"12"')).to.throw('"12" can be a number or bytes; write the number without quotes');
-    const codec = avroCodec(avroSchema(AMOUNT));
+    const codec = createAvroCodec(avroSchema(AMOUNT));
     for (const text of ['5', '1.3', '-1'])
       expect(codec.encode(codec.decode(Buffer.from(text)))).to.deep.equal(Uint8Array.from(Buffer.from(text)));
   });
@@ -211,7 +211,7 @@ message Order {
   repeated Line lines = 5;
 }`;
   const MONEY = { name: 'money.proto', schema: 'syntax = "proto3"; package shop; message Money { int32 cents = 1; }' };
-  const orders = protobufCodec(protobufSchema(ORDER, [MONEY]));
+  const orders = createProtobufCodec(protobufSchema(ORDER, [MONEY]));
   const read = (bytes: Uint8Array): unknown => JSON.parse(orders.decode(bytes));
 
   it('are decoded as the message type that their indexes identify', () => {
@@ -236,7 +236,7 @@ message Order {
       message Payment { google.type.Money total = 1 [(note) = "a", (rules.field).required = true]; optional int32 tip = 2; }`;
     const rules = `syntax = "proto2"; package rules; import "google/protobuf/descriptor.proto"; message Rules { optional bool required = 1; }
       extend google.protobuf.FieldOptions { optional Rules field = 1159; }`;
-    const payment = protobufCodec(protobufSchema(schema, [{ name: 'rules.proto', schema: rules }]));
+    const payment = createProtobufCodec(protobufSchema(schema, [{ name: 'rules.proto', schema: rules }]));
     expect(payment.decode(Uint8Array.of(0, 10, 5, 10, 3, 0x45, 0x55, 0x52, 16, 0))).to.equal(
       '{"total":{"currencyCode":"EUR","units":"0","nanos":0},"tip":0}',
     );
@@ -247,9 +247,9 @@ message Order {
     const descriptor = `message A { repeated .A.CountsEntry counts = 1; repeated group Line = 2 { optional int32 cents = 3; }
       message CountsEntry { option map_entry = true; optional string key = 1; optional int32 value = 2; } }`;
     for (const text of [schema, descriptor])
-      expect(protobufCodec(protobufSchema(text)).decode(Uint8Array.of(0, 10, 5, 10, 1, 0x61, 16, 7, 19, 24, 5, 20))).to.equal(
-        '{"counts":{"a":7},"line":[{"cents":5}]}',
-      );
+      expect(
+        createProtobufCodec(protobufSchema(text)).decode(Uint8Array.of(0, 10, 5, 10, 1, 0x61, 16, 7, 19, 24, 5, 20)),
+      ).to.equal('{"counts":{"a":7},"line":[{"cents":5}]}');
   });
 
   it('are written as each message type, and refused with the path of the wrong field', () => {
@@ -271,7 +271,7 @@ message Order {
   });
 
   it('are rejected with an error that names the missing import', () => {
-    expect(() => protobufCodec(protobufSchema(ORDER))).to.throw('Money');
+    expect(() => createProtobufCodec(protobufSchema(ORDER))).to.throw('Money');
   });
 });
 
@@ -294,7 +294,7 @@ describe('records with a JSON schema', () => {
     },
   };
   const codecWith = (more: object) =>
-    jsonCodec({
+    createJsonSchemaCodec({
       schemaType: 'JSON',
       schema: JSON.stringify({ ...more, ...schema }),
       references: [{ name: 'money.json', schema: JSON.stringify(money) }],
@@ -326,8 +326,8 @@ describe('examples of records', () => {
     const message = (name: string): string =>
       `message ${name} { ${names.map((each, at) => `${each} f${at} = ${at + 1};`).join(' ')} }`;
     const codecs = [
-      protobufCodec(protobufSchema(`syntax = "proto3"; ${names.map(message).join(' ')}`)),
-      avroCodec(
+      createProtobufCodec(protobufSchema(`syntax = "proto3"; ${names.map(message).join(' ')}`)),
+      createAvroCodec(
         avroSchema(
           names.reduceRight<unknown>(
             (inner, name) => ({
@@ -346,7 +346,7 @@ describe('examples of records', () => {
         ),
       ),
     ];
-    for (const codec of codecs) expect(codec.example().length).to.be.lessThan(50_000);
+    for (const codec of codecs) expect(codec.buildExample().length).to.be.lessThan(50_000);
   });
 
   it('have a value for each field of an Avro schema, and can be written', () => {
@@ -361,13 +361,13 @@ describe('examples of records', () => {
         { name: 'lines', type: { type: 'array', items: 'Order' } },
       ],
     });
-    const codec = avroCodec(schema);
-    expect(codec.example()).to.equal('{"id":0,"at":"1970-01-01T00:00:00.000Z","state":"PAID","note":null,"lines":[]}');
-    expect(codec.decode(codec.encode(codec.example()), { isReadable: true })).to.equal(codec.example());
+    const codec = createAvroCodec(schema);
+    expect(codec.buildExample()).to.equal('{"id":0,"at":"1970-01-01T00:00:00.000Z","state":"PAID","note":null,"lines":[]}');
+    expect(codec.decode(codec.encode(codec.buildExample()), { isReadable: true })).to.equal(codec.buildExample());
   });
 
   it('have a value for each field of a Protobuf message, which the data names', () => {
-    const codec = protobufCodec(
+    const codec = createProtobufCodec(
       protobufSchema(`syntax = "proto3"; package shop; import "google/protobuf/timestamp.proto";
         message Order { int64 id = 1; google.protobuf.Timestamp paid_at = 2; repeated Line lines = 3; Order parent = 4;
           oneof target { string street = 5; int32 locker = 6; } map<string, int32> counts = 7; }
@@ -380,10 +380,10 @@ describe('examples of records', () => {
       street: '',
       counts: {},
     };
-    expect(JSON.parse(codec.example())).to.deep.equal(example);
+    expect(JSON.parse(codec.buildExample())).to.deep.equal(example);
     expect(codec.messages?.names).to.deep.equal(['shop.Order', 'shop.Line']);
-    expect(codec.messages?.nameIn(codec.encode(codec.example('shop.Line'), 'shop.Line'))).to.equal('shop.Line');
-    codec.encode(codec.example());
+    expect(codec.messages?.readName(codec.encode(codec.buildExample('shop.Line'), 'shop.Line'))).to.equal('shop.Line');
+    codec.encode(codec.buildExample());
   });
 
   it('have a value for each property of a JSON schema, also of those it refers to', () => {
@@ -398,9 +398,9 @@ describe('examples of records', () => {
       definitions: { line: { properties: { article: { type: 'string' } } } },
     };
     const references = [{ name: 'customer.json', schema: '{"properties":{"email":{"examples":["a@b.example"]}}}' }];
-    const codec = jsonCodec({ schemaType: 'JSON', schema: JSON.stringify(schema), references });
+    const codec = createJsonSchemaCodec({ schemaType: 'JSON', schema: JSON.stringify(schema), references });
     const example = { id: 3, state: 'new', lines: [{ article: '' }], customer: { email: 'a@b.example' } };
-    expect(JSON.parse(codec.example())).to.deep.equal(example);
-    codec.encode(codec.example());
+    expect(JSON.parse(codec.buildExample())).to.deep.equal(example);
+    codec.encode(codec.buildExample());
   });
 });

@@ -1,12 +1,12 @@
 /** A value is converted exactly, or refused with the name of its field. */
 import { expect } from 'chai';
-import { avro } from '../../../src/registry/formats/avro/avro.ts';
-import { undefinedNames } from '../../../src/registry/formats/avro/parse.ts';
-import { protobuf } from '../../../src/registry/formats/protobuf/protobuf.ts';
-import { avroCodec } from '../../../src/registry/records/avro.ts';
+import { avroFormat } from '../../../src/registry/formats/avro/avro.ts';
+import { findUndefinedNames } from '../../../src/registry/formats/avro/parse.ts';
+import { protobufFormat } from '../../../src/registry/formats/protobuf/protobuf.ts';
+import { createAvroCodec } from '../../../src/registry/records/avro.ts';
 import type { RecordCodec } from '../../../src/registry/records/codec.ts';
-import { jsonCodec } from '../../../src/registry/records/json-schema.ts';
-import { protobufCodec } from '../../../src/registry/records/protobuf.ts';
+import { createJsonSchemaCodec } from '../../../src/registry/records/json-schema.ts';
+import { createProtobufCodec } from '../../../src/registry/records/protobuf.ts';
 
 const hexOf = (codec: RecordCodec, json: string): string => Buffer.from(codec.encode(json)).toString('hex');
 const jsonOf = (codec: RecordCodec, hex: string): string => codec.decode(Buffer.from(hex, 'hex'));
@@ -19,7 +19,7 @@ describe('values with an Avro schema', () => {
     fields: [{ name: field, type, ...more }],
   });
   const codecOf = (type: unknown, more = {}): RecordCodec =>
-    avroCodec({ schemaType: 'AVRO', schema: JSON.stringify(record('R', 'v', type, more)), references: [] });
+    createAvroCodec({ schemaType: 'AVRO', schema: JSON.stringify(record('R', 'v', type, more)), references: [] });
   const DECIMAL = { type: 'bytes', logicalType: 'decimal', precision: 9, scale: 2 };
 
   it('are refused if text would become the bytes of a number', () => {
@@ -91,18 +91,24 @@ describe('values with an Avro schema', () => {
 
   it('can have names with hyphens in schemas that another registry has accepted', () => {
     const schema = JSON.stringify(record('my-server.order-lines', 'line-id', 'int'));
-    expect(avro.parse(schema, new Map(), { isNew: true, isRegistered: true }).text).to.include('order-lines');
-    expect(() => avro.parse(schema, new Map(), { isNew: true })).to.throw('Illegal character');
+    expect(avroFormat.parse(schema, new Map(), { isNew: true, isRegistered: true }).text).to.include('order-lines');
+    expect(() => avroFormat.parse(schema, new Map(), { isNew: true })).to.throw('Illegal character');
   });
 
   it('need a reference for a type with the name of its field', () => {
-    expect(undefinedNames(JSON.stringify(record('R', 'Address', ['R', 'Address'], { doc: 'Money' })))).to.deep.equal(['Address']);
+    expect(findUndefinedNames(JSON.stringify(record('R', 'Address', ['R', 'Address'], { doc: 'Money' })))).to.deep.equal([
+      'Address',
+    ]);
   });
 });
 
 describe('values with a Protobuf schema', () => {
   const codecOf = (fields: string, syntax = 'proto3', more = ''): RecordCodec =>
-    protobufCodec({ schemaType: 'PROTOBUF', schema: `syntax = "${syntax}"; message M { ${fields} } ${more}`, references: [] });
+    createProtobufCodec({
+      schemaType: 'PROTOBUF',
+      schema: `syntax = "${syntax}"; message M { ${fields} } ${more}`,
+      references: [],
+    });
 
   it('stay in a Struct', () => {
     const codec = codecOf('google.protobuf.Struct s = 1;');
@@ -153,14 +159,14 @@ describe('values with a Protobuf schema', () => {
     const schema = `syntax = "proto3"; import "buf/validate/validate.proto"; import "google/protobuf/descriptor.proto";
       message M { google.protobuf.FieldDescriptorProto f = 1 [(buf.validate.field).required = true]; }`;
     for (const references of [[{ name: 'buf/validate/validate.proto', schema: rules }], []])
-      expect(copied(protobufCodec({ schemaType: 'PROTOBUF', schema, references }), '{"f":{"type":"TYPE_BOOL"}}')).to.equal(
+      expect(copied(createProtobufCodec({ schemaType: 'PROTOBUF', schema, references }), '{"f":{"type":"TYPE_BOOL"}}')).to.equal(
         '{"f":{"type":"TYPE_BOOL"}}',
       );
   });
 
   it('can have types whose names are broken at their dots', () => {
     const textWith = (dot: string): string =>
-      protobuf.parse(
+      protobufFormat.parse(
         `syntax = "proto3"; package a${dot}b; message M { message N {} M${dot}N c = 1; repeated a${dot}b${dot}M d = 2;
           map<string, M${dot}N> e = 3; oneof f { M${dot}N g = 4; } repeated .a.b.M h = 5; }
           service S { rpc Get(M${dot}N) returns (stream M${dot}N); }`,
@@ -171,7 +177,7 @@ describe('values with a Protobuf schema', () => {
 });
 
 describe('values with a JSON schema', () => {
-  const codecOf = (schema: string): RecordCodec => jsonCodec({ schemaType: 'JSON', schema, references: [] });
+  const codecOf = (schema: string): RecordCodec => createJsonSchemaCodec({ schemaType: 'JSON', schema, references: [] });
   const expectSplit = (schema: string, valid: string, invalid: string): void => {
     expect(copied(codecOf(schema), valid)).to.equal(valid);
     expect(() => codecOf(schema).encode(invalid), schema).to.throw('must');

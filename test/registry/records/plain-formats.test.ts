@@ -4,13 +4,18 @@ import { expect } from 'chai';
 import * as fc from 'fast-check';
 import { createMessagePredicate } from '../../../src/inspect/filter/message-filter.ts';
 import type { RecordCodec } from '../../../src/registry/records/codec.ts';
-import { codecOf } from '../../../src/registry/records/codecs.ts';
-import { codecOfFormat } from '../../../src/registry/records/plain/codecs.ts';
-import { formatText, jsonOfText, parseFormat, textOfJson } from '../../../src/registry/records/plain/data-format.ts';
-import { proposedFormat } from '../../../src/registry/records/plain/proposal.ts';
+import { loadSchemaCodec } from '../../../src/registry/records/codecs.ts';
+import { loadFormatCodec } from '../../../src/registry/records/plain/codecs.ts';
+import {
+  stringifyDataFormat,
+  displayTextToJson,
+  parseDataFormat,
+  jsonToDisplayText,
+} from '../../../src/registry/records/plain/data-format.ts';
+import { guessDataFormat } from '../../../src/registry/records/plain/proposal.ts';
 import { checked } from '../../support/property.ts';
 
-const codec = (text: string, schema?: string): Promise<RecordCodec> => codecOfFormat({ ...parseFormat(text), schema });
+const codec = (text: string, schema?: string): Promise<RecordCodec> => loadFormatCodec({ ...parseDataFormat(text), schema });
 const bytes = (hex: string): Buffer => Buffer.from(hex.replaceAll(' ', ''), 'hex');
 const hexOf = (data: Uint8Array | string): string => Buffer.from(data).toString('hex');
 const failureOf = (loading: Promise<unknown>): Promise<string> => loading.then(() => 'no error', String);
@@ -25,15 +30,19 @@ const SCHEMAS: Readonly<Record<string, string>> = { 'a.proto#Order': PROTO, 'a.a
 describe('the text of a format', () => {
   it('is read and written', () => {
     for (const text of ['long', 'gzip:time-window:msgpack', 'gzip:C:\\a#b\\order.proto#shop.Order', 'order.avsc'])
-      expect(formatText(parseFormat(text))).to.equal(text);
-    expect(['Long', 'String', 'gzip'].map((text) => formatText(parseFormat(text)))).to.deep.equal(['long', 'text', 'gzip:text']);
+      expect(stringifyDataFormat(parseDataFormat(text))).to.equal(text);
+    expect(['Long', 'String', 'gzip'].map((text) => stringifyDataFormat(parseDataFormat(text)))).to.deep.equal([
+      'long',
+      'text',
+      'gzip:text',
+    ]);
   });
 
   it('is refused with advice', () => {
-    expect(() => parseFormat('time-windows:long')).to.throw('did you mean time-window?');
-    expect(() => parseFormat('avro')).to.throw('such as order.avsc');
-    expect(() => parseFormat('long:gzip')).to.throw('use text, json');
-    expect(() => parseFormat('gzip:gzip:gzip:gzip')).to.throw('at most 3');
+    expect(() => parseDataFormat('time-windows:long')).to.throw('did you mean time-window?');
+    expect(() => parseDataFormat('avro')).to.throw('such as order.avsc');
+    expect(() => parseDataFormat('long:gzip')).to.throw('use text, json');
+    expect(() => parseDataFormat('gzip:gzip:gzip:gzip')).to.throw('at most 3');
   });
 });
 
@@ -65,7 +74,7 @@ describe('a format without a registry', () => {
       expect(one.decode(bytes(`00${hex}`).subarray(1))).to.equal(json);
       expect(hexOf(one.encode(json))).to.equal(hexOf(bytes(hex)));
       expect(hexOf(one.encode(one.decode(bytes(hex), { isReadable: true })))).to.equal(hexOf(bytes(hex)));
-      expect(() => one.decode(one.encode(one.example()))).not.to.throw();
+      expect(() => one.decode(one.encode(one.buildExample()))).not.to.throw();
     });
 
   for (const [format, hex, why] of [
@@ -112,7 +121,7 @@ describe('a format without a registry', () => {
   ] as const)
     it(`refuses ${typed} for ${format}`, async () => {
       const one = await codec(format);
-      expect(() => one.encode(jsonOfText(parseFormat(format), typed))).to.throw(why);
+      expect(() => one.encode(displayTextToJson(parseDataFormat(format), typed))).to.throw(why);
     });
 
   it('takes and shows single texts and numbers without quotation marks', async () => {
@@ -124,9 +133,9 @@ describe('a format without a registry', () => {
       ['json', ' "a b" ', '"a b"'],
       ['uuid', '93B885AD-FE0D-3089-8DF6-34904FD59F71', '93b885ad-fe0d-3089-8df6-34904fd59f71'],
     ] as const) {
-      const format = parseFormat(text);
+      const format = parseDataFormat(text);
       const one = await codec(text);
-      expect(textOfJson(format, one.decode(one.encode(jsonOfText(format, typed))))).to.equal(shown);
+      expect(jsonToDisplayText(format, one.decode(one.encode(displayTextToJson(format, typed))))).to.equal(shown);
     }
   });
 
@@ -204,8 +213,8 @@ describe('the proposal of a format', () => {
     ['none', '0801'],
   ])
     it(`is ${expected} for ${samples.join(', ')}`, () => {
-      const format = proposedFormat(samples.map(bytes), 'key');
-      expect(format === undefined ? 'none' : formatText(format)).to.equal(expected);
+      const format = guessDataFormat(samples.map(bytes), 'key');
+      expect(format === undefined ? 'none' : stringifyDataFormat(format)).to.equal(expected);
     });
 });
 
@@ -213,7 +222,7 @@ describe('a filter on Protobuf', () => {
   it('accepts both names of a field, but only the written name in other JSON', async () => {
     const value = '{"orderId":"7","orderLines":[{"article":"ball"}]}';
     const message = { partition: 0, offset: 0, timestamp: 0, key: value, value, headers: [] };
-    const ofRegistry = await codecOf({ schemaType: 'PROTOBUF', schema: PROTO, references: [] });
+    const ofRegistry = await loadSchemaCodec({ schemaType: 'PROTOBUF', schema: PROTO, references: [] });
     for (const one of [ofRegistry, await codec('gzip:a.proto#Order', PROTO)]) {
       const where = (text: string): boolean =>
         createMessagePredicate({ where: text })({ ...message, jsonNames: { value: one.jsonNames?.() } });

@@ -3,9 +3,9 @@ import avro, { type Schema } from 'avsc';
 import { expect } from 'chai';
 import * as fc from 'fast-check';
 import protobuf from 'protobufjs';
-import { avroCodec } from '../../../src/registry/records/avro.ts';
-import { jsonCodec } from '../../../src/registry/records/json-schema.ts';
-import { protobufCodec } from '../../../src/registry/records/protobuf.ts';
+import { createAvroCodec } from '../../../src/registry/records/avro.ts';
+import { createJsonSchemaCodec } from '../../../src/registry/records/json-schema.ts';
+import { createProtobufCodec } from '../../../src/registry/records/protobuf.ts';
 import { checked } from '../../support/property.ts';
 
 const RUNS = 150;
@@ -114,7 +114,7 @@ describe('random records', () => {
       );
     checked(
       fc.property(records, ({ schema, isExtreme, text }) => {
-        const codec = avroCodec({ schemaType: 'AVRO', schema: JSON.stringify(schema), references: [] });
+        const codec = createAvroCodec({ schemaType: 'AVRO', schema: JSON.stringify(schema), references: [] });
         const data = codec.encode(text);
         expect(codec.encode(codec.decode(data))).to.deep.equal(data);
         codec.decode(data, { isReadable: true });
@@ -166,7 +166,7 @@ describe('random records', () => {
             }),
           );
         const bytes = type.encode(message(0)).finish();
-        const codec = protobufCodec({ schemaType: 'PROTOBUF', schema, references: [] });
+        const codec = createProtobufCodec({ schemaType: 'PROTOBUF', schema, references: [] });
         const again = codec.encode(codec.decode(Uint8Array.of(0, ...bytes)));
         expect(type.toObject(type.decode(again.subarray(1)), values)).to.deep.equal(type.toObject(type.decode(bytes), values));
       }),
@@ -175,7 +175,7 @@ describe('random records', () => {
   });
 
   it('with JSON schemas survive the conversion', () => {
-    const codec = jsonCodec({ schemaType: 'JSON', schema: '{}', references: [] });
+    const codec = createJsonSchemaCodec({ schemaType: 'JSON', schema: '{}', references: [] });
     checked(
       fc.property(fc.json(), (text) => {
         expect(JSON.parse(codec.decode(codec.encode(text)))).to.deep.equal(JSON.parse(text));

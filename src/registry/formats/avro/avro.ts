@@ -1,50 +1,56 @@
 /** Avro schemas as Confluent's registry stores and compares them. */
 import { getErrorMessage } from '../../../basics/thrown.ts';
-import { type ComparedAs, LongComparison, type ParsedSchema, type ParseOptions, type SchemaFormat } from '../format.ts';
-import { type Difference, differences } from './compatibility.ts';
-import { NORMALIZED } from './normalize.ts';
-import { type Parsed, parseSchema } from './parse.ts';
+import { type ComparisonOptions, LongComparison, type ParsedSchema, type ParseOptions, type SchemaFormat } from '../format.ts';
+import { type AvroDifference, findAvroDifferences } from './compatibility.ts';
+import { NORMALIZED_PRINT_STYLE } from './normalize.ts';
+import { type AvroParseResult, parseAvroSchema } from './parse.ts';
 import { printSchema } from './print.ts';
 import type { AvroType } from './types.ts';
 
-export const avro: SchemaFormat = {
+export const avroFormat: SchemaFormat = {
   type: 'AVRO',
-  parse: (text, referenced, options = {}) => new AvroSchema(parseSchema(text, referenced, isValidated(options))),
-  incompatibilities,
+  parse: (text, referencedSchemas, options = {}) =>
+    new AvroSchema(parseAvroSchema(text, referencedSchemas, shouldValidate(options))),
+  findIncompatibilities,
 };
 
-const isValidated = ({ isNew = false, isRegistered = false }: ParseOptions): boolean => isNew && !isRegistered;
+const shouldValidate = ({ isNew = false, isRegistered = false }: ParseOptions): boolean => isNew && !isRegistered;
 
 class AvroSchema implements ParsedSchema {
   readonly text: string;
   readonly type: AvroType;
   readonly #referencedNames: readonly string[];
 
-  constructor({ type, referencedNames }: Parsed) {
+  constructor({ type, referencedNames }: AvroParseResult) {
     this.type = type;
     this.#referencedNames = referencedNames;
     this.text = printSchema(type, referencedNames);
   }
 
-  normalized(): string {
-    return printSchema(this.type, this.#referencedNames, NORMALIZED);
+  toNormalizedText(): string {
+    return printSchema(this.type, this.#referencedNames, NORMALIZED_PRINT_STYLE);
   }
 
-  identity(): string {
-    return printSchema(this.type, [], { sorted: true });
+  toIdentityKey(): string {
+    return printSchema(this.type, [], { isSorted: true });
   }
 
-  formatted(format: string): string | undefined {
+  toFormat(format: string): string | undefined {
     const name = format.toLowerCase();
     if (name === 'resolved') return printSchema(this.type);
     return name === 'default' ? this.text : undefined;
   }
 }
 
-function incompatibilities(reader: ParsedSchema, writer: ParsedSchema, as: ComparedAs, isBrief = false): readonly string[] {
+function findIncompatibilities(
+  reader: ParsedSchema,
+  writer: ParsedSchema,
+  roleLabels: ComparisonOptions,
+  hasWorkLimit = false,
+): readonly string[] {
   try {
-    return differences((reader as AvroSchema).type, (writer as AvroSchema).type, isBrief).map((difference) =>
-      message(difference, as),
+    return findAvroDifferences((reader as AvroSchema).type, (writer as AvroSchema).type, hasWorkLimit).map((difference) =>
+      formatDifference(difference, roleLabels),
     );
   } catch (error) {
     if (error instanceof LongComparison) throw error;
@@ -52,8 +58,8 @@ function incompatibilities(reader: ParsedSchema, writer: ParsedSchema, as: Compa
   }
 }
 
-function message({ type, path, detail }: Difference, { reader, writer }: ComparedAs): string {
-  const descriptions: Readonly<Record<Difference['type'], string>> = {
+function formatDifference({ type, path, detail }: AvroDifference, { reader, writer }: ComparisonOptions): string {
+  const descriptions: Readonly<Record<AvroDifference['type'], string>> = {
     FIXED_SIZE_MISMATCH: `The size of FIXED type field at path '${path}' in the ${reader} schema does not match with the ${writer} schema`,
     MISSING_ENUM_SYMBOLS: `The ${reader} schema is missing enum symbols '${detail}' at path '${path}' in the ${writer} schema`,
     MISSING_UNION_BRANCH: `The ${reader} schema is missing a type inside a union field at path '${path}' in the ${writer} schema`,

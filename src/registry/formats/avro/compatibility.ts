@@ -5,9 +5,9 @@ import { printSchema } from './print.ts';
 import {
   type AvroType,
   type EnumType,
-  fullName,
+  toFullName,
   isNamed,
-  type Name,
+  type AvroName,
   type NamedType,
   type RecordType,
   type UnionType,
@@ -21,99 +21,110 @@ type DifferenceType =
   | 'READER_FIELD_MISSING_DEFAULT_VALUE'
   | 'TYPE_MISMATCH';
 
-export interface Difference {
+export interface AvroDifference {
   readonly type: DifferenceType;
   /** The place in the reader's schema, as a JSON pointer. */
   readonly path: string;
   readonly detail: string;
 }
 
-export function differences(reader: AvroType, writer: AvroType, isBrief = false): readonly Difference[] {
-  return new Comparison(isBrief).compare(reader, writer, undefined);
+export function findAvroDifferences(reader: AvroType, writer: AvroType, hasWorkLimit = false): readonly AvroDifference[] {
+  return new Comparison(hasWorkLimit).compare(reader, writer, undefined);
 }
 
 /** Where a type is in the schema. The root has no place. */
-interface Place {
-  readonly parent: Place | undefined;
+interface SchemaLocation {
+  readonly parent: SchemaLocation | undefined;
   readonly name: string;
 }
 
 /** Without this limit, comparing schemas with exponentially many combinations could take hours. */
 const MAX_PAIRS = 1_000_000;
-const BRIEF_PAIRS = 2000;
+const WORK_LIMIT_PAIRS = 2000;
 const MAX_NESTED_PAIRS = 500;
 
 /** The same difference may appear once for each path to it. Their number can grow exponentially. */
 const MAX_DIFFERENCES = 1000;
 
 /** Above this number of branches, records, enums and fixed types are compared only if their names match. */
-const MANY_BRANCHES = 100;
+const LARGE_UNION_THRESHOLD = 100;
 
 class Comparison {
-  readonly #compared = new Map<AvroType, Map<AvroType, readonly Difference[]>>();
-  readonly #branches = new Map<UnionType, ReadonlyMap<string, readonly AvroType[]>>();
-  #pairs = 0;
+  readonly #resultsByReader = new Map<AvroType, Map<AvroType, readonly AvroDifference[]>>();
+  readonly #branchIndexByUnion = new Map<UnionType, ReadonlyMap<string, readonly AvroType[]>>();
+  #pairCount = 0;
   #depth = 0;
-  readonly #isBrief: boolean;
+  readonly #hasWorkLimit: boolean;
 
-  constructor(isBrief: boolean) {
-    this.#isBrief = isBrief;
+  constructor(hasWorkLimit: boolean) {
+    this.#hasWorkLimit = hasWorkLimit;
   }
 
-  compare(reader: AvroType, writer: AvroType, place: Place | undefined): readonly Difference[] {
-    const results = this.#compared.get(reader) ?? new Map<AvroType, readonly Difference[]>();
-    const known = results.get(writer);
-    if (known !== undefined) return known;
-    if (this.#isBrief && this.#pairs > BRIEF_PAIRS) throw new LongComparison();
-    if (++this.#pairs > MAX_PAIRS || this.#depth > MAX_NESTED_PAIRS)
+  compare(reader: AvroType, writer: AvroType, location: SchemaLocation | undefined): readonly AvroDifference[] {
+    const resultsByWriter = this.#resultsByReader.get(reader) ?? new Map<AvroType, readonly AvroDifference[]>();
+    const cachedDifferences = resultsByWriter.get(writer);
+    if (cachedDifferences !== undefined) return cachedDifferences;
+    if (this.#hasWorkLimit && this.#pairCount > WORK_LIMIT_PAIRS) throw new LongComparison();
+    if (++this.#pairCount > MAX_PAIRS || this.#depth > MAX_NESTED_PAIRS)
       throw new Error('the schemas are too complex to be compared');
-    this.#compared.set(reader, results);
+    this.#resultsByReader.set(reader, resultsByWriter);
     // In a recursive schema, a pair is compatible unless a difference is found elsewhere.
-    results.set(writer, []);
+    resultsByWriter.set(writer, []);
     this.#depth++;
-    const found = this.#differences(reader, writer, place).slice(0, MAX_DIFFERENCES);
+    const differences = this.#findDifferences(reader, writer, location).slice(0, MAX_DIFFERENCES);
     this.#depth--;
-    results.set(writer, found);
-    return found;
+    resultsByWriter.set(writer, differences);
+    return differences;
   }
 
-  #differences(reader: AvroType, writer: AvroType, place: Place | undefined): readonly Difference[] {
+  #findDifferences(reader: AvroType, writer: AvroType, location: SchemaLocation | undefined): readonly AvroDifference[] {
     if (reader.kind === 'union' && writer.kind === 'union') {
       return writer.branches.flatMap((branch, index) =>
-        this.#canRead(reader, branch) ? [] : [missingBranch(branch, at(place, String(index)))],
+        this.#canRead(reader, branch) ? [] : [createMissingBranchDifference(branch, toChildLocation(location, String(index)))],
       );
     }
     if (writer.kind === 'union') {
-      return this.#collect(writer.branches, (branch, index) => this.compare(reader, branch, at(place, String(index))));
+      return this.#collectDifferences(writer.branches, (branch, index) =>
+        this.compare(reader, branch, toChildLocation(location, String(index))),
+      );
     }
     if (reader.kind === 'union') {
-      return this.#candidates(reader, writer).some((branch) => this.#canRead(branch, writer))
+      return this.#findCandidateBranches(reader, writer).some((branch) => this.#canRead(branch, writer))
         ? []
-        : [missingBranch(writer, place)];
+        : [createMissingBranchDifference(writer, location)];
     }
-    if (reader.kind === 'array' && writer.kind === 'array') return this.compare(reader.items, writer.items, at(place, 'items'));
-    if (reader.kind === 'map' && writer.kind === 'map') return this.compare(reader.values, writer.values, at(place, 'values'));
+    if (reader.kind === 'array' && writer.kind === 'array')
+      return this.compare(reader.items, writer.items, toChildLocation(location, 'items'));
+    if (reader.kind === 'map' && writer.kind === 'map')
+      return this.compare(reader.values, writer.values, toChildLocation(location, 'values'));
     if (reader.kind === 'record' && writer.kind === 'record') {
-      return [...nameMismatch(reader, writer, place), ...this.#fields(reader, writer, at(place, 'fields'))];
+      return [
+        ...findNameMismatch(reader, writer, location),
+        ...this.#compareFields(reader, writer, toChildLocation(location, 'fields')),
+      ];
     }
     if (reader.kind === 'enum' && writer.kind === 'enum') {
-      return [...nameMismatch(reader, writer, place), ...missingSymbols(reader, writer, at(place, 'symbols'))];
+      return [
+        ...findNameMismatch(reader, writer, location),
+        ...findMissingSymbols(reader, writer, toChildLocation(location, 'symbols')),
+      ];
     }
     if (reader.kind === 'fixed' && writer.kind === 'fixed') {
       const detail = `expected: ${writer.size}, found: ${reader.size}`;
-      const sizes = reader.size === writer.size ? [] : [difference('FIXED_SIZE_MISMATCH', at(place, 'size'), detail)];
-      return [...nameMismatch(reader, writer, place), ...sizes];
+      const sizeDifferences =
+        reader.size === writer.size ? [] : [createDifference('FIXED_SIZE_MISMATCH', toChildLocation(location, 'size'), detail)];
+      return [...findNameMismatch(reader, writer, location), ...sizeDifferences];
     }
     if (reader.kind === writer.kind || PROMOTIONS[reader.kind]?.includes(writer.kind)) return [];
-    const detail = `reader type: ${shown(reader)} not compatible with writer type: ${shown(writer)}`;
-    return [difference('TYPE_MISMATCH', place, detail)];
+    const detail = `reader type: ${formatKind(reader)} not compatible with writer type: ${formatKind(writer)}`;
+    return [createDifference('TYPE_MISMATCH', location, detail)];
   }
 
-  #candidates(reader: UnionType, writer: AvroType): readonly AvroType[] {
-    if (reader.branches.length <= MANY_BRANCHES) return reader.branches;
-    const byName = getOrAdd(this.#branches, reader, () => branchesByName(reader));
+  #findCandidateBranches(reader: UnionType, writer: AvroType): readonly AvroType[] {
+    if (reader.branches.length <= LARGE_UNION_THRESHOLD) return reader.branches;
+    const branchesByName = getOrAdd(this.#branchIndexByUnion, reader, () => indexBranchesByName(reader));
     if (!isNamed(writer)) return reader.branches.filter((branch) => !isNamed(branch));
-    return [...(byName.get(writer.name.simple) ?? []), ...(byName.get(aliasKey(writer.name)) ?? [])];
+    return [...(branchesByName.get(writer.name.simpleName) ?? []), ...(branchesByName.get(toAliasKey(writer.name)) ?? [])];
   }
 
   /** Differences within a branch have no place in the whole schema. */
@@ -121,32 +132,35 @@ class Comparison {
     return this.compare(reader, writer, undefined).length === 0;
   }
 
-  #fields(reader: RecordType, writer: RecordType, place: Place): readonly Difference[] {
-    const written = new Map(writer.fields.map((field) => [field.name, field]));
-    return this.#collect(reader.fields, (field, index) => {
-      const fieldPlace = at(place, String(index));
-      const sources = [field.name, ...field.aliases].flatMap((name) => written.get(name) ?? []);
-      if (sources.length > 1) {
-        const name = `${field.name} type:${shown(field.type)} pos:${index}`;
+  #compareFields(reader: RecordType, writer: RecordType, location: SchemaLocation): readonly AvroDifference[] {
+    const writerFieldsByName = new Map(writer.fields.map((field) => [field.name, field]));
+    return this.#collectDifferences(reader.fields, (field, index) => {
+      const fieldLocation = toChildLocation(location, String(index));
+      const writerFields = [field.name, ...field.aliases].flatMap((name) => writerFieldsByName.get(name) ?? []);
+      if (writerFields.length > 1) {
+        const name = `${field.name} type:${formatKind(field.type)} pos:${index}`;
         throw new Error(`Reader record field ${name} matches multiple fields in writer record schema ${printSchema(writer)}`);
       }
-      const [source] = sources;
-      if (source !== undefined) return this.compare(field.type, source.type, at(fieldPlace, 'type'));
+      const [writerField] = writerFields;
+      if (writerField !== undefined) return this.compare(field.type, writerField.type, toChildLocation(fieldLocation, 'type'));
       if (field.default !== undefined) return [];
       // Avro compares the enum with the whole record here, which never fits.
       if (field.type.kind === 'enum' && field.type.default !== undefined)
-        return this.compare(field.type, writer, at(fieldPlace, 'type'));
-      return [difference('READER_FIELD_MISSING_DEFAULT_VALUE', fieldPlace, field.name)];
+        return this.compare(field.type, writer, toChildLocation(fieldLocation, 'type'));
+      return [createDifference('READER_FIELD_MISSING_DEFAULT_VALUE', fieldLocation, field.name)];
     });
   }
 
-  #collect<T>(items: readonly T[], compare: (item: T, index: number) => readonly Difference[]): readonly Difference[] {
-    const found: Difference[] = [];
+  #collectDifferences<T>(
+    items: readonly T[],
+    compare: (item: T, index: number) => readonly AvroDifference[],
+  ): readonly AvroDifference[] {
+    const differences: AvroDifference[] = [];
     for (const [index, item] of items.entries()) {
-      found.push(...compare(item, index));
-      if (found.length >= MAX_DIFFERENCES) break;
+      differences.push(...compare(item, index));
+      if (differences.length >= MAX_DIFFERENCES) break;
     }
-    return found;
+    return differences;
   }
 }
 
@@ -160,39 +174,42 @@ const PROMOTIONS: Readonly<Partial<Record<AvroType['kind'], readonly AvroType['k
 
 /** Types may move to another namespace. */
 const namesMatch = (reader: NamedType, writer: NamedType): boolean =>
-  reader.name.simple === writer.name.simple || reader.aliases.some((alias) => fullName(alias) === fullName(writer.name));
+  reader.name.simpleName === writer.name.simpleName ||
+  reader.aliases.some((alias) => toFullName(alias) === toFullName(writer.name));
 
-const aliasKey = (alias: Name): string => `alias ${fullName(alias)}`;
+const toAliasKey = (alias: AvroName): string => `alias ${toFullName(alias)}`;
 
-function branchesByName(union: UnionType): ReadonlyMap<string, readonly AvroType[]> {
+function indexBranchesByName(union: UnionType): ReadonlyMap<string, readonly AvroType[]> {
   const branches = new Map<string, AvroType[]>();
   for (const branch of union.branches.filter(isNamed)) {
-    for (const key of [branch.name.simple, ...branch.aliases.map(aliasKey)]) appendToMultiMap(branches, key, branch);
+    for (const key of [branch.name.simpleName, ...branch.aliases.map(toAliasKey)]) appendToMultiMap(branches, key, branch);
   }
   return branches;
 }
 
-function nameMismatch(reader: NamedType, writer: NamedType, place: Place | undefined): readonly Difference[] {
+function findNameMismatch(reader: NamedType, writer: NamedType, location: SchemaLocation | undefined): readonly AvroDifference[] {
   if (namesMatch(reader, writer)) return [];
-  return [difference('NAME_MISMATCH', at(place, 'name'), `expected: ${fullName(writer.name)}`)];
+  return [createDifference('NAME_MISMATCH', toChildLocation(location, 'name'), `expected: ${toFullName(writer.name)}`)];
 }
 
-function missingSymbols(reader: EnumType, writer: EnumType, place: Place): readonly Difference[] {
+function findMissingSymbols(reader: EnumType, writer: EnumType, location: SchemaLocation): readonly AvroDifference[] {
   if (reader.default !== undefined) return [];
-  const known = new Set(reader.symbols);
-  const missing = writer.symbols.filter((symbol) => !known.has(symbol));
-  return missing.length === 0 ? [] : [difference('MISSING_ENUM_SYMBOLS', place, `[${missing.toSorted().join(', ')}]`)];
+  const readerSymbols = new Set(reader.symbols);
+  const missingSymbols = writer.symbols.filter((symbol) => !readerSymbols.has(symbol));
+  return missingSymbols.length === 0
+    ? []
+    : [createDifference('MISSING_ENUM_SYMBOLS', location, `[${missingSymbols.toSorted().join(', ')}]`)];
 }
 
-const missingBranch = (writer: AvroType, place: Place | undefined): Difference =>
-  difference('MISSING_UNION_BRANCH', place, `reader union lacking writer type: ${shown(writer)}`);
+const createMissingBranchDifference = (writer: AvroType, location: SchemaLocation | undefined): AvroDifference =>
+  createDifference('MISSING_UNION_BRANCH', location, `reader union lacking writer type: ${formatKind(writer)}`);
 
-const shown = ({ kind }: AvroType): string => kind.toUpperCase();
+const formatKind = ({ kind }: AvroType): string => kind.toUpperCase();
 
-const at = (parent: Place | undefined, name: string): Place => ({ parent, name });
+const toChildLocation = (parent: SchemaLocation | undefined, name: string): SchemaLocation => ({ parent, name });
 
-function difference(type: DifferenceType, place: Place | undefined, detail: string): Difference {
+function createDifference(type: DifferenceType, location: SchemaLocation | undefined, detail: string): AvroDifference {
   const names: string[] = [];
-  for (let current = place; current !== undefined; current = current.parent) names.unshift(current.name);
+  for (let current = location; current !== undefined; current = current.parent) names.unshift(current.name);
   return { type, path: `/${names.join('/')}`, detail };
 }

@@ -3,33 +3,33 @@ import { getOrAdd } from '../../../basics/map-entries.ts';
 import { InvalidSchema } from '../format.ts';
 import { isArray, isObject, type Json, JsonNumber, printJson } from '../json-text.ts';
 import { printSchema } from './print.ts';
-import type { AvroType, Field } from './types.ts';
+import type { AvroType, AvroField } from './types.ts';
 
-export function checkDefaults(fields: readonly Field[]): void {
-  const values = new Values();
+export function checkDefaults(fields: readonly AvroField[]): void {
+  const validator = new DefaultValueValidator();
   for (const { name, type, default: value } of fields) {
-    if (value === undefined || values.areValid(type, value)) continue;
+    if (value === undefined || validator.isValid(type, value)) continue;
     throw new InvalidSchema(`Invalid default for field ${name}: ${printJson(value)} not a ${printSchema(type)}`);
   }
 }
 
-class Values {
+class DefaultValueValidator {
   /** Unions in recursive types could require exponential time otherwise. */
-  readonly #checked = new Map<Json, Map<AvroType, boolean>>();
+  readonly #resultsByValue = new Map<Json, Map<AvroType, boolean>>();
   /** The fields whose defaults are being checked. */
-  readonly #outer = new Set<Field>();
+  readonly #fieldsInProgress = new Set<AvroField>();
 
-  areValid(type: AvroType, value: Json): boolean {
-    if (typeof value !== 'object' || value === null || value instanceof JsonNumber) return this.#isValid(type, value);
-    const results = getOrAdd(this.#checked, value, () => new Map());
-    const known = results.get(type);
-    if (known !== undefined) return known;
-    const result = this.#isValid(type, value);
-    results.set(type, result);
+  isValid(type: AvroType, value: Json): boolean {
+    if (typeof value !== 'object' || value === null || value instanceof JsonNumber) return this.#matchesType(type, value);
+    const resultByType = getOrAdd(this.#resultsByValue, value, () => new Map());
+    const cachedResult = resultByType.get(type);
+    if (cachedResult !== undefined) return cachedResult;
+    const result = this.#matchesType(type, value);
+    resultByType.set(type, result);
     return result;
   }
 
-  #isValid(type: AvroType, value: Json): boolean {
+  #matchesType(type: AvroType, value: Json): boolean {
     switch (type.kind) {
       case 'string':
       case 'bytes':
@@ -48,25 +48,25 @@ class Values {
       case 'null':
         return value === null;
       case 'array':
-        return isArray(value) && value.every((item) => this.areValid(type.items, item));
+        return isArray(value) && value.every((item) => this.isValid(type.items, item));
       case 'map':
-        return isObject(value) && [...value.values()].every((item) => this.areValid(type.values, item));
+        return isObject(value) && [...value.values()].every((item) => this.isValid(type.values, item));
       case 'union':
-        return type.branches.some((branch) => this.areValid(branch, value));
+        return type.branches.some((branch) => this.isValid(branch, value));
       case 'record':
-        return isObject(value) && type.fields.every((field) => this.#hasField(value, field));
+        return isObject(value) && type.fields.every((field) => this.#hasValidField(value, field));
     }
   }
 
-  #hasField(record: ReadonlyMap<string, Json>, field: Field): boolean {
+  #hasValidField(record: ReadonlyMap<string, Json>, field: AvroField): boolean {
     const value = record.get(field.name);
-    if (value !== undefined) return this.areValid(field.type, value);
+    if (value !== undefined) return this.isValid(field.type, value);
     if (field.default === undefined) return false;
-    if (this.#outer.has(field))
+    if (this.#fieldsInProgress.has(field))
       throw new InvalidSchema(`Invalid default for field ${field.name}: ${printJson(field.default)} contains itself`);
-    this.#outer.add(field);
-    const isValid = this.areValid(field.type, field.default);
-    this.#outer.delete(field);
+    this.#fieldsInProgress.add(field);
+    const isValid = this.isValid(field.type, field.default);
+    this.#fieldsInProgress.delete(field);
     return isValid;
   }
 }

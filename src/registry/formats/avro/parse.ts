@@ -1,115 +1,122 @@
 /** Parses Avro schemas with the rules and the error messages of Avro for Java, which Confluent's registry uses. */
 import { truncateText } from '../../../basics/shortened.ts';
-import { InvalidSchema, type Referenced } from '../format.ts';
+import { InvalidSchema, type ReferencedSchemas } from '../format.ts';
 import { isArray, isObject, type Json, JsonNumber, type JsonObject, parseJson, printJson } from '../json-text.ts';
 import { checkDefaults } from './defaults.ts';
-import { printDefinition, printedDouble, printSchema } from './print.ts';
+import { printDefinition, printDouble, printSchema } from './print.ts';
 import {
   type ArrayType,
   type AvroType,
-  branchKey,
-  type Field,
-  fullName,
+  toBranchKey,
+  type AvroField,
+  toFullName,
   isNamed,
   type MapType,
-  type Name,
+  type AvroName,
   type NamedType,
   PRIMITIVES,
   type UnionType,
 } from './types.ts';
 
-export interface Parsed {
+export interface AvroParseResult {
   readonly type: AvroType;
   /** The names of the types that references define. The canonical text does not repeat their definitions. */
   readonly referencedNames: readonly string[];
 }
 
-/** Without `validates`, a schema may have any defaults and names, such as the hyphens that Debezium writes in namespaces. */
-export function parseSchema(text: string, referenced: Referenced, validates: boolean): Parsed {
-  const parser = new Parser(validates);
-  const references = [...referenced.values()].map((reference) => parser.schema(reference));
-  return { type: parser.schema(text), referencedNames: references.filter(isNamed).map(({ name }) => fullName(name)) };
+/** Without `shouldValidate`, a schema may have any defaults and names, such as the hyphens that Debezium writes in namespaces. */
+export function parseAvroSchema(text: string, referencedSchemas: ReferencedSchemas, shouldValidate: boolean): AvroParseResult {
+  const parser = new Parser(shouldValidate);
+  const references = [...referencedSchemas.values()].map((reference) => parser.parse(reference));
+  return { type: parser.parse(text), referencedNames: references.filter(isNamed).map(({ name }) => toFullName(name)) };
 }
 
 /** The names of the types that a schema uses but does not define, as it writes them. An invalid schema has none. */
-export function undefinedNames(text: string): readonly string[] {
+export function findUndefinedNames(text: string): readonly string[] {
   try {
-    return new Parser(false).undefinedNames(text);
+    return new Parser(false).findUndefinedNames(text);
   } catch (error) {
     if (error instanceof InvalidSchema) return [];
     throw error;
   }
 }
 
-const RESERVED = ['doc', 'fields', 'items', 'name', 'namespace', 'size', 'symbols', 'values', 'type', 'aliases'];
-const RESERVED_IN_ENUMS = new Set([...RESERVED, 'default']);
-const RESERVED_IN_SCHEMAS = new Set(RESERVED);
+const RESERVED_ATTRIBUTES = ['doc', 'fields', 'items', 'name', 'namespace', 'size', 'symbols', 'values', 'type', 'aliases'];
+const RESERVED_IN_ENUMS = new Set([...RESERVED_ATTRIBUTES, 'default']);
+const RESERVED_IN_SCHEMAS = new Set(RESERVED_ATTRIBUTES);
 const RESERVED_IN_FIELDS = new Set(['default', 'doc', 'name', 'order', 'type', 'aliases']);
 const MAX_FIXED_SIZE = 2 ** 31 - 1;
 
 /** Replaces a type in one place: a field, a branch of a union, the items of an array or the values of a map. */
-type Replace = (type: AvroType) => void;
+type TypeReplacer = (type: AvroType) => void;
 type Writable<T> = { -readonly [K in keyof T]: T[K] };
 
-interface Unresolved {
+interface UnresolvedReference {
   readonly name: string;
-  readonly written: string;
-  readonly replace: Replace;
+  readonly nameAsWritten: string;
+  readonly replace: TypeReplacer;
   /** The error if the type is never defined. */
   readonly problem: string;
 }
 
 class Parser {
-  readonly #validates: boolean;
-  readonly #named = new Map<string, NamedType>();
+  readonly #shouldValidate: boolean;
+  readonly #typesByName = new Map<string, NamedType>();
   /** Names may be used before the type is defined, and by the type itself. */
-  readonly #unresolved: Unresolved[] = [];
+  readonly #unresolvedReferences: UnresolvedReference[] = [];
   readonly #unions: UnionType[] = [];
-  readonly #fields: Field[] = [];
+  readonly #fieldsWithDefaults: AvroField[] = [];
 
-  constructor(validates: boolean) {
-    this.#validates = validates;
+  constructor(shouldValidate: boolean) {
+    this.#shouldValidate = shouldValidate;
   }
 
-  schema(text: string): AvroType {
-    let main = this.#type(parseJson(text, { comments: true }), undefined, (type) => {
-      main = type;
+  parse(text: string): AvroType {
+    let rootType = this.#parseType(parseJson(text, { allowsComments: true }), undefined, (type) => {
+      rootType = type;
     });
-    for (const { name, replace, problem } of this.#unresolved.splice(0)) {
-      const type = this.#named.get(name);
+    for (const { name, replace, problem } of this.#unresolvedReferences.splice(0)) {
+      const type = this.#typesByName.get(name);
       if (type === undefined) throw new InvalidSchema(problem);
       replace(type);
     }
     for (const union of this.#unions.splice(0)) checkBranches(union);
-    if (this.#validates) checkDefaults(this.#fields.splice(0));
-    return main;
+    if (this.#shouldValidate) checkDefaults(this.#fieldsWithDefaults.splice(0));
+    return rootType;
   }
 
-  undefinedNames(text: string): readonly string[] {
-    this.#type(parseJson(text, { comments: true }), undefined, () => undefined);
-    return this.#unresolved.filter(({ name }) => !this.#named.has(name)).map(({ written }) => written);
+  findUndefinedNames(text: string): readonly string[] {
+    this.#parseType(parseJson(text, { allowsComments: true }), undefined, () => undefined);
+    return this.#unresolvedReferences
+      .filter(({ name }) => !this.#typesByName.has(name))
+      .map(({ nameAsWritten }) => nameAsWritten);
   }
 
-  #type(json: Json, namespace: string | undefined, replace: Replace): AvroType {
-    if (typeof json === 'string') return this.#reference(json, namespace, replace);
-    if (isArray(json)) return this.#union(json, namespace);
-    if (isObject(json)) return this.#complexType(json, namespace, replace);
-    throw new InvalidSchema(`Schema not yet supported: ${shown(json)}`);
+  #parseType(json: Json, namespace: string | undefined, replace: TypeReplacer): AvroType {
+    if (typeof json === 'string') return this.#resolveReference(json, namespace, replace);
+    if (isArray(json)) return this.#parseUnion(json, namespace);
+    if (isObject(json)) return this.#parseComplexType(json, namespace, replace);
+    throw new InvalidSchema(`Schema not yet supported: ${formatJsonExcerpt(json)}`);
   }
 
-  #reference(name: string, namespace: string | undefined, replace: Replace, problem?: string): AvroType {
-    const kind = primitive(name);
+  #resolveReference(name: string, namespace: string | undefined, replace: TypeReplacer, problem?: string): AvroType {
+    const kind = findPrimitiveKind(name);
     if (kind !== undefined) return { kind, props: NO_PROPS };
-    const full = namespace === undefined || name.includes('.') ? name : `${namespace}.${name}`;
-    const type = this.#named.get(full) ?? this.#named.get(name);
+    const qualifiedName = namespace === undefined || name.includes('.') ? name : `${namespace}.${name}`;
+    const type = this.#typesByName.get(qualifiedName) ?? this.#typesByName.get(name);
     if (type !== undefined) return type;
-    this.#unresolved.push({ name: full, written: name, replace, problem: problem ?? `Undefined schema: ${full}` });
-    return { kind: 'fixed', name: nameOf(full, undefined), doc: undefined, aliases: [], size: 0, props: NO_PROPS };
+    this.#unresolvedReferences.push({
+      name: qualifiedName,
+      nameAsWritten: name,
+      replace,
+      problem: problem ?? `Undefined schema: ${qualifiedName}`,
+    });
+    return { kind: 'fixed', name: parseName(qualifiedName, undefined), doc: undefined, aliases: [], size: 0, props: NO_PROPS };
   }
 
-  #union(json: readonly Json[], namespace: string | undefined): UnionType {
+  #parseUnion(json: readonly Json[], namespace: string | undefined): UnionType {
     const branches: AvroType[] = json.map((branch, index) =>
-      this.#type(branch, namespace, (type) => {
+      this.#parseType(branch, namespace, (type) => {
         branches[index] = type;
       }),
     );
@@ -118,213 +125,226 @@ class Parser {
     return union;
   }
 
-  #complexType(json: JsonObject, namespace: string | undefined, replaceWhole: Replace): AvroType {
-    const type = requiredText(json, 'type', 'No type');
-    const kind = primitive(type);
-    if (kind !== undefined) return { kind, props: props(json, RESERVED_IN_SCHEMAS) };
+  #parseComplexType(json: JsonObject, namespace: string | undefined, replaceSelf: TypeReplacer): AvroType {
+    const type = readRequiredString(json, 'type', 'No type');
+    const kind = findPrimitiveKind(type);
+    if (kind !== undefined) return { kind, props: extractProps(json, RESERVED_IN_SCHEMAS) };
     switch (type) {
       case 'record':
       case 'error':
-        return this.#record(json, namespace, type === 'error');
+        return this.#parseRecord(json, namespace, type === 'error');
       case 'enum':
-        return this.#enum(json, namespace);
+        return this.#parseEnum(json, namespace);
       case 'fixed':
-        return this.#fixed(json, namespace);
+        return this.#parseFixed(json, namespace);
       case 'array': {
         const items = json.get('items');
-        if (items === undefined) throw new InvalidSchema(`Array has no items type: ${shown(json)}`);
-        const replace: Replace = (resolved) => {
-          array.items = resolved;
+        if (items === undefined) throw new InvalidSchema(`Array has no items type: ${formatJsonExcerpt(json)}`);
+        const replace: TypeReplacer = (resolvedType) => {
+          array.items = resolvedType;
         };
         const array: Writable<ArrayType> = {
           kind: type,
-          items: this.#type(items, namespace, replace),
-          props: props(json, RESERVED_IN_SCHEMAS),
+          items: this.#parseType(items, namespace, replace),
+          props: extractProps(json, RESERVED_IN_SCHEMAS),
         };
         return array;
       }
       case 'map': {
         const values = json.get('values');
-        if (values === undefined) throw new InvalidSchema(`Map has no values type: ${shown(json)}`);
-        const replace: Replace = (resolved) => {
-          map.values = resolved;
+        if (values === undefined) throw new InvalidSchema(`Map has no values type: ${formatJsonExcerpt(json)}`);
+        const replace: TypeReplacer = (resolvedType) => {
+          map.values = resolvedType;
         };
         const map: Writable<MapType> = {
           kind: type,
-          values: this.#type(values, namespace, replace),
-          props: props(json, RESERVED_IN_SCHEMAS),
+          values: this.#parseType(values, namespace, replace),
+          props: extractProps(json, RESERVED_IN_SCHEMAS),
         };
         return map;
       }
       default:
-        return this.#reference(type, namespace, replaceWhole, `Type not supported: ${type}`);
+        return this.#resolveReference(type, namespace, replaceSelf, `Type not supported: ${type}`);
     }
   }
 
-  #record(json: JsonObject, namespace: string | undefined, isError: boolean): NamedType {
-    const named = this.#nameAndDoc(json, namespace);
-    const members = json.get('fields');
-    if (!isArray(members)) throw new InvalidSchema(`Record has no fields: ${shown(json)}`);
-    const fields = members.map((member) => this.#field(member, named.name.namespace));
-    const seen = new Set<string>();
+  #parseRecord(json: JsonObject, namespace: string | undefined, isError: boolean): NamedType {
+    const naming = this.#parseNameAndDoc(json, namespace);
+    const rawFields = json.get('fields');
+    if (!isArray(rawFields)) throw new InvalidSchema(`Record has no fields: ${formatJsonExcerpt(json)}`);
+    const fields = rawFields.map((rawField) => this.#parseField(rawField, naming.name.namespace));
+    const seenNames = new Set<string>();
     for (const { name } of fields) {
-      if (seen.has(name)) throw new InvalidSchema(`Duplicate field ${name} in record ${fullName(named.name)}`);
-      seen.add(name);
+      if (seenNames.has(name)) throw new InvalidSchema(`Duplicate field ${name} in record ${toFullName(naming.name)}`);
+      seenNames.add(name);
     }
-    return this.#define({ kind: 'record', ...named, isError, fields, props: props(json, RESERVED_IN_SCHEMAS) });
+    return this.#defineType({ kind: 'record', ...naming, isError, fields, props: extractProps(json, RESERVED_IN_SCHEMAS) });
   }
 
-  #field(json: Json, namespace: string | undefined): Field {
-    if (!isObject(json)) throw new InvalidSchema(`No field name: ${shown(json)}`);
-    const name = requiredText(json, 'name', 'No field name');
-    const written = json.get('type');
-    if (written === undefined) throw new InvalidSchema(`No field type: ${shown(json)}`);
-    const replace: Replace = (resolved) => {
-      field.type = resolved;
+  #parseField(json: Json, namespace: string | undefined): AvroField {
+    if (!isObject(json)) throw new InvalidSchema(`No field name: ${formatJsonExcerpt(json)}`);
+    const name = readRequiredString(json, 'name', 'No field name');
+    const rawType = json.get('type');
+    if (rawType === undefined) throw new InvalidSchema(`No field type: ${formatJsonExcerpt(json)}`);
+    const replace: TypeReplacer = (resolvedType) => {
+      field.type = resolvedType;
     };
-    const type = this.#type(written, namespace, replace);
+    const type = this.#parseType(rawType, namespace, replace);
     this.#checkName(name);
-    const value = json.get('default');
-    const isDecimal = type.kind === 'float' || type.kind === 'double';
-    const field: Writable<Field> = {
+    const defaultValue = json.get('default');
+    const isFloatingPoint = type.kind === 'float' || type.kind === 'double';
+    const field: Writable<AvroField> = {
       name,
       type,
-      doc: optionalText(json, 'doc'),
-      default: typeof value === 'string' && isDecimal ? decimal(value) : value,
-      order: order(json),
-      aliases: aliases(json),
-      props: props(json, RESERVED_IN_FIELDS),
+      doc: readOptionalString(json, 'doc'),
+      default: typeof defaultValue === 'string' && isFloatingPoint ? parseFloatDefault(defaultValue) : defaultValue,
+      order: parseOrder(json),
+      aliases: parseAliases(json),
+      props: extractProps(json, RESERVED_IN_FIELDS),
     };
-    if (value !== undefined) this.#fields.push(field);
+    if (defaultValue !== undefined) this.#fieldsWithDefaults.push(field);
     return field;
   }
 
-  #enum(json: JsonObject, namespace: string | undefined): NamedType {
-    const named = this.#nameAndDoc(json, namespace);
+  #parseEnum(json: JsonObject, namespace: string | undefined): NamedType {
+    const naming = this.#parseNameAndDoc(json, namespace);
     const symbols = json.get('symbols');
-    if (!isArray(symbols)) throw new InvalidSchema(`Enum has no symbols: ${shown(json)}`);
-    const seen = new Set<string>();
+    if (!isArray(symbols)) throw new InvalidSchema(`Enum has no symbols: ${formatJsonExcerpt(json)}`);
+    const seenNames = new Set<string>();
     for (const symbol of symbols) {
       if (typeof symbol !== 'string') throw new InvalidSchema('Null name');
       this.#checkName(symbol);
-      if (seen.has(symbol)) throw new InvalidSchema(`Duplicate enum symbol: ${symbol}`);
-      seen.add(symbol);
+      if (seenNames.has(symbol)) throw new InvalidSchema(`Duplicate enum symbol: ${symbol}`);
+      seenNames.add(symbol);
     }
-    const value = optionalText(json, 'default');
-    if (value !== undefined && !seen.has(value)) {
-      throw new InvalidSchema(`The Enum Default: ${value} is not in the enum symbol set: [${[...seen].join(', ')}]`);
+    const defaultValue = readOptionalString(json, 'default');
+    if (defaultValue !== undefined && !seenNames.has(defaultValue)) {
+      throw new InvalidSchema(`The Enum Default: ${defaultValue} is not in the enum symbol set: [${[...seenNames].join(', ')}]`);
     }
-    return this.#define({ kind: 'enum', ...named, symbols: [...seen], default: value, props: props(json, RESERVED_IN_ENUMS) });
+    return this.#defineType({
+      kind: 'enum',
+      ...naming,
+      symbols: [...seenNames],
+      default: defaultValue,
+      props: extractProps(json, RESERVED_IN_ENUMS),
+    });
   }
 
-  #fixed(json: JsonObject, namespace: string | undefined): NamedType {
-    const named = this.#nameAndDoc(json, namespace);
+  #parseFixed(json: JsonObject, namespace: string | undefined): NamedType {
+    const naming = this.#parseNameAndDoc(json, namespace);
     const size = json.get('size');
-    const bytes = size instanceof JsonNumber && size.isInteger ? Number(size.text) : -1;
-    if (bytes < 0 || bytes > MAX_FIXED_SIZE) throw new InvalidSchema(`Invalid or no size: ${shown(json)}`);
-    return this.#define({ kind: 'fixed', ...named, size: bytes, props: props(json, RESERVED_IN_SCHEMAS) });
+    const sizeBytes = size instanceof JsonNumber && size.isInteger ? Number(size.text) : -1;
+    if (sizeBytes < 0 || sizeBytes > MAX_FIXED_SIZE) throw new InvalidSchema(`Invalid or no size: ${formatJsonExcerpt(json)}`);
+    return this.#defineType({ kind: 'fixed', ...naming, size: sizeBytes, props: extractProps(json, RESERVED_IN_SCHEMAS) });
   }
 
-  #nameAndDoc(json: JsonObject, namespace: string | undefined): Pick<NamedType, 'name' | 'doc' | 'aliases'> {
-    const name = nameOf(requiredText(json, 'name', 'No name in schema'), optionalText(json, 'namespace') ?? namespace);
-    this.#checkName(name.simple);
-    const full = fullName(name);
-    if (primitive(full) !== undefined) {
-      throw new InvalidSchema(`Schemas may not be named after primitives: ${full}`);
+  #parseNameAndDoc(json: JsonObject, namespace: string | undefined): Pick<NamedType, 'name' | 'doc' | 'aliases'> {
+    const name = parseName(
+      readRequiredString(json, 'name', 'No name in schema'),
+      readOptionalString(json, 'namespace') ?? namespace,
+    );
+    this.#checkName(name.simpleName);
+    const qualifiedName = toFullName(name);
+    if (findPrimitiveKind(qualifiedName) !== undefined) {
+      throw new InvalidSchema(`Schemas may not be named after primitives: ${qualifiedName}`);
     }
-    if (this.#validates) {
+    if (this.#shouldValidate) {
       for (const part of name.namespace?.split('.') ?? []) {
-        const problem = nameProblem(part);
+        const problem = findNameProblem(part);
         if (problem !== undefined) throw new InvalidSchema(`Namespace part "${part}" is invalid: ${problem}`);
       }
     }
-    return { name, doc: optionalText(json, 'doc'), aliases: aliases(json).map((alias) => nameOf(alias, name.namespace)) };
+    return {
+      name,
+      doc: readOptionalString(json, 'doc'),
+      aliases: parseAliases(json).map((alias) => parseName(alias, name.namespace)),
+    };
   }
 
   #checkName(name: string): void {
-    const problem = this.#validates ? nameProblem(name) : undefined;
+    const problem = this.#shouldValidate ? findNameProblem(name) : undefined;
     if (problem !== undefined) throw new InvalidSchema(problem);
   }
 
   /** A type may be defined twice if both definitions are equal. */
-  #define(type: NamedType): NamedType {
-    const name = fullName(type.name);
-    const earlier = this.#named.get(name);
-    if (earlier === undefined) this.#named.set(name, type);
-    else if (printDefinition(earlier) !== printDefinition(type)) throw new InvalidSchema(`Can't redefine: ${name}`);
-    return earlier ?? type;
+  #defineType(type: NamedType): NamedType {
+    const name = toFullName(type.name);
+    const existingType = this.#typesByName.get(name);
+    if (existingType === undefined) this.#typesByName.set(name, type);
+    else if (printDefinition(existingType) !== printDefinition(type)) throw new InvalidSchema(`Can't redefine: ${name}`);
+    return existingType ?? type;
   }
 }
 
-const primitive = (name: string): (typeof PRIMITIVES)[number] | undefined => PRIMITIVES.find((kind) => kind === name);
+const findPrimitiveKind = (name: string): (typeof PRIMITIVES)[number] | undefined => PRIMITIVES.find((kind) => kind === name);
 
-function nameProblem(name: string): string | undefined {
+function findNameProblem(name: string): string | undefined {
   if (name === '') return 'Empty name';
   if (!/^[A-Za-z_]/.test(name)) return `Illegal initial character: ${name}`;
   return /^\w*$/.test(name) ? undefined : `Illegal character in: ${name}`;
 }
 
-function nameOf(name: string, namespace: string | undefined): Name {
-  const dot = name.lastIndexOf('.');
-  const space = dot < 0 ? namespace : name.slice(0, dot);
-  return { simple: name.slice(dot + 1), namespace: space === '' ? undefined : space };
+function parseName(name: string, namespace: string | undefined): AvroName {
+  const lastDotIndex = name.lastIndexOf('.');
+  const effectiveNamespace = lastDotIndex < 0 ? namespace : name.slice(0, lastDotIndex);
+  return { simpleName: name.slice(lastDotIndex + 1), namespace: effectiveNamespace === '' ? undefined : effectiveNamespace };
 }
 
 function checkBranches(union: UnionType): void {
-  const seen = new Set<string>();
+  const seenNames = new Set<string>();
   for (const branch of union.branches) {
-    if (branch.kind === 'union') throw new InvalidSchema(`Nested union: ${cut(printSchema(union))}`);
-    const key = branchKey(branch);
-    if (seen.has(key)) throw new InvalidSchema(`Duplicate in union:${key}`);
-    seen.add(key);
+    if (branch.kind === 'union') throw new InvalidSchema(`Nested union: ${toExcerpt(printSchema(union))}`);
+    const key = toBranchKey(branch);
+    if (seenNames.has(key)) throw new InvalidSchema(`Duplicate in union:${key}`);
+    seenNames.add(key);
   }
 }
 
 const NO_PROPS: JsonObject = new Map();
 
-function props(json: JsonObject, reserved: ReadonlySet<string>): JsonObject {
-  const others = [...json].filter(([name]) => !reserved.has(name));
-  return others.length === 0 ? NO_PROPS : new Map(others);
+function extractProps(json: JsonObject, reservedNames: ReadonlySet<string>): JsonObject {
+  const customEntries = [...json].filter(([name]) => !reservedNames.has(name));
+  return customEntries.length === 0 ? NO_PROPS : new Map(customEntries);
 }
 
-function order(json: JsonObject): Field['order'] {
-  const written = json.get('order');
-  if (written === undefined) return 'ascending';
-  const known = (['ascending', 'descending', 'ignore'] as const).find(
-    (name) => typeof written === 'string' && name === written.toLowerCase(),
+function parseOrder(json: JsonObject): AvroField['order'] {
+  const rawOrder = json.get('order');
+  if (rawOrder === undefined) return 'ascending';
+  const order = (['ascending', 'descending', 'ignore'] as const).find(
+    (name) => typeof rawOrder === 'string' && name === rawOrder.toLowerCase(),
   );
-  if (known === undefined) throw new InvalidSchema(`Invalid order of a field: ${shown(written)}`);
-  return known;
+  if (order === undefined) throw new InvalidSchema(`Invalid order of a field: ${formatJsonExcerpt(rawOrder)}`);
+  return order;
 }
 
-function aliases(json: JsonObject): readonly string[] {
+function parseAliases(json: JsonObject): readonly string[] {
   const names = json.get('aliases');
   if (names === undefined) return [];
-  if (!isArray(names)) throw new InvalidSchema(`aliases not an array: ${shown(json)}`);
-  const wrong = names.find((name) => typeof name !== 'string');
-  if (wrong !== undefined) throw new InvalidSchema(`alias not a string: ${shown(wrong)}`);
+  if (!isArray(names)) throw new InvalidSchema(`aliases not an array: ${formatJsonExcerpt(json)}`);
+  const invalidAlias = names.find((name) => typeof name !== 'string');
+  if (invalidAlias !== undefined) throw new InvalidSchema(`alias not a string: ${formatJsonExcerpt(invalidAlias)}`);
   return [...new Set(names as readonly string[])];
 }
 
 /** Avro accepts the default of a float as a string, too. */
-function decimal(text: string): JsonNumber {
+function parseFloatDefault(text: string): JsonNumber {
   const value = text.trim() === '' ? Number.NaN : Number(text);
-  if (Number.isNaN(value) && text !== 'NaN') throw new InvalidSchema(`For input string: ${shown(text)}`);
-  return new JsonNumber(printedDouble(value));
+  if (Number.isNaN(value) && text !== 'NaN') throw new InvalidSchema(`For input string: ${formatJsonExcerpt(text)}`);
+  return new JsonNumber(printDouble(value));
 }
 
-function requiredText(json: JsonObject, name: string, missing: string): string {
-  const text = optionalText(json, name);
-  if (text === undefined) throw new InvalidSchema(`${missing}: ${shown(json)}`);
+function readRequiredString(json: JsonObject, name: string, missingMessage: string): string {
+  const text = readOptionalString(json, name);
+  if (text === undefined) throw new InvalidSchema(`${missingMessage}: ${formatJsonExcerpt(json)}`);
   return text;
 }
 
-function optionalText(json: JsonObject, name: string): string | undefined {
+function readOptionalString(json: JsonObject, name: string): string | undefined {
   const value = json.get(name);
   return typeof value === 'string' ? value : undefined;
 }
 
-const MAX_SHOWN = 1000;
+const MAX_EXCERPT_LENGTH = 1000;
 
-const shown = (json: Json): string => cut(printJson(json));
-const cut = (text: string): string => truncateText(text, MAX_SHOWN, '...');
+const formatJsonExcerpt = (json: Json): string => toExcerpt(printJson(json));
+const toExcerpt = (text: string): string => truncateText(text, MAX_EXCERPT_LENGTH, '...');

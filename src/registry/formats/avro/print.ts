@@ -2,125 +2,131 @@
 import { formatJavaDouble } from '../../../basics/java-double.ts';
 import { InvalidSchema } from '../format.ts';
 import { type Json, type JsonNumber, type JsonObject, MAX_DEPTH, printJson, printString } from '../json-text.ts';
-import { type AvroType, type Field, fullName, type Name, type NamedType } from './types.ts';
+import { type AvroType, type AvroField, toFullName, type AvroName, type NamedType } from './types.ts';
 
 /** How to print the parts of a schema that can be written in several equivalent ways. */
-export interface Style {
-  readonly sorted: boolean;
-  readonly doc: (doc: string | undefined, of: NamedType) => string | undefined;
-  readonly props: (props: JsonObject, of: AvroType | Field) => JsonObject;
-  readonly defaultValue: (value: Json, type: AvroType) => Json | undefined;
-  readonly recordType: (isError: boolean) => string;
+export interface AvroPrintStyle {
+  readonly isSorted: boolean;
+  readonly mapDoc: (doc: string | undefined, owner: NamedType) => string | undefined;
+  readonly mapProps: (props: JsonObject, owner: AvroType | AvroField) => JsonObject;
+  readonly mapDefaultValue: (value: Json, type: AvroType) => Json | undefined;
+  readonly getRecordKeyword: (isError: boolean) => string;
 }
 
-const AS_WRITTEN: Style = {
-  sorted: false,
-  doc: (doc) => doc,
-  props: (props) => props,
-  defaultValue: (value) => value,
-  recordType: (isError) => (isError ? 'error' : 'record'),
+const AS_WRITTEN_STYLE: AvroPrintStyle = {
+  isSorted: false,
+  mapDoc: (doc) => doc,
+  mapProps: (props) => props,
+  mapDefaultValue: (value) => value,
+  getRecordKeyword: (isError) => (isError ? 'error' : 'record'),
 };
 
-/** Prints the definition of each type where it first appears, except for those in `known`. */
-export function printSchema(type: AvroType, known: Iterable<string> = [], style: Partial<Style> = {}): string {
-  return new Printer(new Set(known), { ...AS_WRITTEN, ...style }).type(type, undefined, 0);
+/** Prints the definition of each type where it first appears, except for those in `definedNames`. */
+export function printSchema(type: AvroType, definedNames: Iterable<string> = [], style: Partial<AvroPrintStyle> = {}): string {
+  return new Printer(new Set(definedNames), { ...AS_WRITTEN_STYLE, ...style }).printType(type, undefined, 0);
 }
 
 /** The definition of one type. It contains the names of other types, not their definitions. */
 export function printDefinition(type: NamedType): string {
-  const name = fullName(type.name);
-  const others: Known = { has: (other) => other !== name, add: () => undefined };
-  const undocumented = { ...type, aliases: [] };
-  return new Printer(others, { ...AS_WRITTEN, sorted: true, doc: () => undefined }).type(undocumented, undefined, 0);
+  const name = toFullName(type.name);
+  const allOtherNames: NameSet = { has: (otherName) => otherName !== name, add: () => undefined };
+  const typeWithoutAliases = { ...type, aliases: [] };
+  return new Printer(allOtherNames, { ...AS_WRITTEN_STYLE, isSorted: true, mapDoc: () => undefined }).printType(
+    typeWithoutAliases,
+    undefined,
+    0,
+  );
 }
 
-interface Known {
+interface NameSet {
   has(name: string): boolean;
   add(name: string): void;
 }
 
 class Printer {
-  readonly #known: Known;
-  readonly #style: Style;
+  readonly #definedNames: NameSet;
+  readonly #style: AvroPrintStyle;
 
-  constructor(known: Known, style: Style) {
-    this.#known = known;
+  constructor(definedNames: NameSet, style: AvroPrintStyle) {
+    this.#definedNames = definedNames;
     this.#style = style;
   }
 
-  type(type: AvroType, namespace: string | undefined, depth: number): string {
+  printType(type: AvroType, namespace: string | undefined, depth: number): string {
     if (depth >= MAX_DEPTH)
       throw new InvalidSchema(`The types of the schema contain each other more than ${MAX_DEPTH} levels deep`);
     switch (type.kind) {
       case 'record':
       case 'enum':
       case 'fixed':
-        return this.#named(type, namespace, depth);
+        return this.#printNamedType(type, namespace, depth);
       case 'union':
-        return `[${type.branches.map((branch) => this.type(branch, namespace, depth + 1)).join(',')}]`;
+        return `[${type.branches.map((branch) => this.printType(branch, namespace, depth + 1)).join(',')}]`;
       case 'array':
-        return `{"type":"array","items":${this.type(type.items, namespace, depth + 1)}${this.#props(type)}}`;
+        return `{"type":"array","items":${this.printType(type.items, namespace, depth + 1)}${this.#printProps(type)}}`;
       case 'map':
-        return `{"type":"map","values":${this.type(type.values, namespace, depth + 1)}${this.#props(type)}}`;
+        return `{"type":"map","values":${this.printType(type.values, namespace, depth + 1)}${this.#printProps(type)}}`;
       default:
-        return type.props.size === 0 ? `"${type.kind}"` : `{"type":"${type.kind}"${this.#props(type)}}`;
+        return type.props.size === 0 ? `"${type.kind}"` : `{"type":"${type.kind}"${this.#printProps(type)}}`;
     }
   }
 
-  #named(type: NamedType, namespace: string | undefined, depth: number): string {
-    const full = fullName(type.name);
-    if (this.#known.has(full)) return printString(relativeName(type.name, namespace));
-    this.#known.add(full);
-    const own = type.name.namespace;
-    const aliases = this.#style.sorted ? type.aliases.toSorted(byFullName) : type.aliases;
-    const kind = type.kind === 'record' ? this.#style.recordType(type.isError) : type.kind;
-    const space = own === namespace ? '' : `,"namespace":${printString(own ?? '')}`;
-    const doc = printText('doc', this.#style.doc(type.doc, type));
-    const definition = this.#definition(type, depth);
-    const rest = `${this.#props(type)}${printAliases(aliases.map((alias) => relativeName(alias, own)))}`;
-    return `{"type":"${kind}","name":${printString(type.name.simple)}${space}${doc}${definition}${rest}}`;
+  #printNamedType(type: NamedType, namespace: string | undefined, depth: number): string {
+    const qualifiedName = toFullName(type.name);
+    if (this.#definedNames.has(qualifiedName)) return printString(toRelativeName(type.name, namespace));
+    this.#definedNames.add(qualifiedName);
+    const typeNamespace = type.name.namespace;
+    const aliases = this.#style.isSorted ? type.aliases.toSorted(compareByFullName) : type.aliases;
+    const kind = type.kind === 'record' ? this.#style.getRecordKeyword(type.isError) : type.kind;
+    const namespaceMember = typeNamespace === namespace ? '' : `,"namespace":${printString(typeNamespace ?? '')}`;
+    const doc = printStringMember('doc', this.#style.mapDoc(type.doc, type));
+    const definition = this.#printTypeBody(type, depth);
+    const propsAndAliases = `${this.#printProps(type)}${printAliases(aliases.map((alias) => toRelativeName(alias, typeNamespace)))}`;
+    return `{"type":"${kind}","name":${printString(type.name.simpleName)}${namespaceMember}${doc}${definition}${propsAndAliases}}`;
   }
 
-  #definition(type: NamedType, depth: number): string {
+  #printTypeBody(type: NamedType, depth: number): string {
     switch (type.kind) {
       case 'record':
-        return `,"fields":[${type.fields.map((field) => this.#field(field, type.name.namespace, depth + 3)).join(',')}]`;
+        return `,"fields":[${type.fields.map((field) => this.#printField(field, type.name.namespace, depth + 3)).join(',')}]`;
       case 'enum':
-        return `,"symbols":[${type.symbols.map(printString).join(',')}]${printText('default', type.default)}`;
+        return `,"symbols":[${type.symbols.map(printString).join(',')}]${printStringMember('default', type.default)}`;
       case 'fixed':
         return `,"size":${type.size}`;
     }
   }
 
-  #field(field: Field, namespace: string | undefined, depth: number): string {
-    const value = field.default === undefined ? undefined : this.#style.defaultValue(field.default, field.type);
-    const definition = `"name":${printString(field.name)},"type":${this.type(field.type, namespace, depth)}`;
-    const initial = value === undefined ? '' : `,"default":${this.#json(value)}`;
+  #printField(field: AvroField, namespace: string | undefined, depth: number): string {
+    const value = field.default === undefined ? undefined : this.#style.mapDefaultValue(field.default, field.type);
+    const definition = `"name":${printString(field.name)},"type":${this.printType(field.type, namespace, depth)}`;
+    const defaultMember = value === undefined ? '' : `,"default":${this.#printJson(value)}`;
     const order = field.order === 'ascending' ? '' : `,"order":"${field.order}"`;
-    const aliases = printAliases(this.#style.sorted ? field.aliases.toSorted() : field.aliases);
-    return `{${definition}${printText('doc', field.doc)}${initial}${order}${aliases}${this.#props(field)}}`;
+    const aliases = printAliases(this.#style.isSorted ? field.aliases.toSorted() : field.aliases);
+    return `{${definition}${printStringMember('doc', field.doc)}${defaultMember}${order}${aliases}${this.#printProps(field)}}`;
   }
 
-  #props(of: Exclude<AvroType, { kind: 'union' }> | Field): string {
-    if (of.props.size === 0) return '';
-    return [...this.#style.props(of.props, of)].map(([name, value]) => `,${printString(name)}:${this.#json(value)}`).join('');
+  #printProps(owner: Exclude<AvroType, { kind: 'union' }> | AvroField): string {
+    if (owner.props.size === 0) return '';
+    return [...this.#style.mapProps(owner.props, owner)]
+      .map(([name, value]) => `,${printString(name)}:${this.#printJson(value)}`)
+      .join('');
   }
 
-  #json(json: Json): string {
-    return printJson(json, { sorted: this.#style.sorted, number: printNumber });
+  #printJson(json: Json): string {
+    return printJson(json, { sortsKeys: this.#style.isSorted, printNumber });
   }
 }
 
 /** The functions for optional members return an empty text if there is nothing to print. */
-const printText = (member: string, text: string | undefined): string =>
+const printStringMember = (member: string, text: string | undefined): string =>
   text === undefined ? '' : `,"${member}":${printString(text)}`;
 
 const printAliases = (aliases: readonly string[]): string =>
   aliases.length === 0 ? '' : `,"aliases":[${aliases.map(printString).join(',')}]`;
 
-const byFullName = (a: Name, b: Name): number => (fullName(a) < fullName(b) ? -1 : 1);
+const compareByFullName = (a: AvroName, b: AvroName): number => (toFullName(a) < toFullName(b) ? -1 : 1);
 
-const KINDS = new Set([
+const TYPE_KEYWORDS = new Set([
   'record',
   'enum',
   'array',
@@ -138,15 +144,15 @@ const KINDS = new Set([
 ]);
 
 /** The name as a schema in that namespace refers to it. */
-function relativeName(name: Name, namespace: string | undefined): string {
-  const isShort = name.namespace !== undefined && name.namespace === namespace && !KINDS.has(name.simple);
-  return isShort ? name.simple : fullName(name);
+function toRelativeName(name: AvroName, namespace: string | undefined): string {
+  const canOmitNamespace = name.namespace !== undefined && name.namespace === namespace && !TYPE_KEYWORDS.has(name.simpleName);
+  return canOmitNamespace ? name.simpleName : toFullName(name);
 }
 
-const printNumber = (number: JsonNumber): string => (number.isInteger ? number.text : printedDouble(Number(number.text)));
+const printNumber = (number: JsonNumber): string => (number.isInteger ? number.text : printDouble(Number(number.text)));
 
 /** As Java prints a double: `1.0`, `1.0E10`. JSON has no infinite numbers, so they become strings. */
-export function printedDouble(value: number): string {
+export function printDouble(value: number): string {
   if (!Number.isFinite(value)) return `"${value}"`;
   return Object.is(value, -0) ? '-0.0' : formatJavaDouble(value);
 }

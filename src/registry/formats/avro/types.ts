@@ -3,12 +3,13 @@ import type { Json, JsonObject } from '../json-text.ts';
 
 export const PRIMITIVES = ['null', 'boolean', 'int', 'long', 'float', 'double', 'bytes', 'string'] as const;
 
-export interface Name {
-  readonly simple: string;
+export interface AvroName {
+  readonly simpleName: string;
   readonly namespace: string | undefined;
 }
 
-export const fullName = ({ simple, namespace }: Name): string => (namespace === undefined ? simple : `${namespace}.${simple}`);
+export const toFullName = ({ simpleName, namespace }: AvroName): string =>
+  namespace === undefined ? simpleName : `${namespace}.${simpleName}`;
 
 /** `props` are the attributes that Avro does not define, such as `logicalType`. Avro keeps them. */
 interface WithProps {
@@ -34,31 +35,31 @@ export interface UnionType {
   readonly branches: readonly AvroType[];
 }
 
-interface Named extends WithProps {
-  readonly name: Name;
+interface NamedTypeBase extends WithProps {
+  readonly name: AvroName;
   readonly doc: string | undefined;
-  readonly aliases: readonly Name[];
+  readonly aliases: readonly AvroName[];
 }
 
-export interface FixedType extends Named {
+export interface FixedType extends NamedTypeBase {
   readonly kind: 'fixed';
   readonly size: number;
 }
 
-export interface EnumType extends Named {
+export interface EnumType extends NamedTypeBase {
   readonly kind: 'enum';
   readonly symbols: readonly string[];
   readonly default: string | undefined;
 }
 
-export interface RecordType extends Named {
+export interface RecordType extends NamedTypeBase {
   readonly kind: 'record';
   /** Whether the schema has the type `error`, which is a record for errors of RPC calls. */
   readonly isError: boolean;
-  readonly fields: readonly Field[];
+  readonly fields: readonly AvroField[];
 }
 
-export interface Field extends WithProps {
+export interface AvroField extends WithProps {
   readonly name: string;
   readonly type: AvroType;
   readonly doc: string | undefined;
@@ -73,4 +74,4 @@ export type AvroType = PrimitiveType | ArrayType | MapType | UnionType | NamedTy
 export const isNamed = (type: AvroType): type is NamedType => 'name' in type;
 
 /** A union cannot contain two types with the same key. */
-export const branchKey = (type: AvroType): string => (isNamed(type) ? fullName(type.name) : type.kind);
+export const toBranchKey = (type: AvroType): string => (isNamed(type) ? toFullName(type.name) : type.kind);

@@ -1,100 +1,100 @@
 /** The changes that make JSON schemas incompatible, and how Confluent's registry describes them. */
-import type { ComparedAs } from '../format.ts';
+import type { ComparisonOptions } from '../format.ts';
 
-type Describe = (path: string, reader: string, writer: string) => string;
+type DifferenceDescriber = (path: string, reader: string, writer: string) => string;
 
-const missingKeyword: Describe = (path, reader, writer) =>
+const describeMissingKeyword: DifferenceDescriber = (path, reader, writer) =>
   `The keyword at path '${path}' in the ${reader} schema is not present in the ${writer} schema`;
-const largerValue: Describe = (path, reader, writer) =>
+const describeLargerValue: DifferenceDescriber = (path, reader, writer) =>
   `The value at path '${path}' in the ${reader} schema is more than its value in the ${writer} schema`;
-const smallerValue: Describe = (path, reader, writer) =>
+const describeSmallerValue: DifferenceDescriber = (path, reader, writer) =>
   `The value at path '${path}' in the ${reader} schema is less than its value in the ${writer} schema`;
-const otherValue: Describe = (path, reader, writer) =>
+const describeChangedValue: DifferenceDescriber = (path, reader, writer) =>
   `The value at path '${path}' is different between the ${reader} and ${writer} schema`;
-const fewerElements: Describe = (path, reader, writer) =>
+const describeFewerElements: DifferenceDescriber = (path, reader, writer) =>
   `An array or combined type at path '${path}' has fewer elements in the ${reader} schema than the ${writer} schema`;
-const moreElements: Describe = (path, reader, writer) =>
+const describeMoreElements: DifferenceDescriber = (path, reader, writer) =>
   `An array or combined type at path '${path}' has more elements in the ${reader} schema than the ${writer} schema`;
-const otherType: Describe = (path, reader, writer) =>
+const describeChangedType: DifferenceDescriber = (path, reader, writer) =>
   `A type at path '${path}' is different between the ${reader} schema and the ${writer} schema`;
-const addedToOpen: Describe = (path, reader, writer) =>
+const describeAddedToOpenModel: DifferenceDescriber = (path, reader, writer) =>
   `The ${reader} schema has an open content model and has a property or item at path '${path}' which is missing in the ${writer} schema`;
-const addedToUnopen: Describe = (path, reader, writer) =>
+const describeAddedToUnopenModel: DifferenceDescriber = (path, reader, writer) =>
   `The ${reader} schema has an unopen content model and has a required property at path '${path}' which is missing in the ${writer} schema`;
-const removedFromClosed: Describe = (path, reader, writer) =>
+const describeRemovedFromClosedModel: DifferenceDescriber = (path, reader, writer) =>
   `The ${reader} has a closed content model and is missing a property or item present at path '${path}' in the ${writer} schema`;
-const removedNotCovered: Describe = (path, reader, writer) =>
+const describeUncoveredRemoval: DifferenceDescriber = (path, reader, writer) =>
   `A property or item is missing in the ${reader} schema but present at path '${path}' in the ${writer} schema and is not covered by its partially open content model`;
-const addedNotCovered: Describe = (path, reader, writer) =>
+const describeUncoveredAddition: DifferenceDescriber = (path, reader, writer) =>
   `The ${reader} schema has a property or item at path '${path}' which is missing in the ${writer} schema and is not covered by its partially open content model`;
-const nothing: Describe = () => '';
+const describeNothing: DifferenceDescriber = () => '';
 
 const DESCRIPTIONS = {
-  ADDITIONAL_ITEMS_NARROWED: fewerElements,
-  ADDITIONAL_ITEMS_REMOVED: missingKeyword,
-  ADDITIONAL_PROPERTIES_NARROWED: fewerElements,
-  ADDITIONAL_PROPERTIES_REMOVED: missingKeyword,
-  COMBINED_TYPE_CHANGED: otherType,
-  COMBINED_TYPE_SUBSCHEMAS_CHANGED: otherType,
-  DEPENDENCY_ARRAY_ADDED: missingKeyword,
-  DEPENDENCY_ARRAY_CHANGED: otherValue,
-  DEPENDENCY_ARRAY_EXTENDED: moreElements,
-  DEPENDENCY_SCHEMA_ADDED: missingKeyword,
-  ENUM_ARRAY_CHANGED: otherType,
-  ENUM_ARRAY_NARROWED: fewerElements,
-  EXCLUSIVE_MAXIMUM_ADDED: missingKeyword,
-  EXCLUSIVE_MAXIMUM_DECREASED: smallerValue,
-  EXCLUSIVE_MINIMUM_ADDED: missingKeyword,
-  EXCLUSIVE_MINIMUM_INCREASED: largerValue,
-  ITEM_ADDED_NOT_COVERED_BY_PARTIALLY_OPEN_CONTENT_MODEL: addedNotCovered,
-  ITEM_ADDED_TO_OPEN_CONTENT_MODEL: addedToOpen,
-  ITEM_REMOVED_FROM_CLOSED_CONTENT_MODEL: removedFromClosed,
-  ITEM_REMOVED_NOT_COVERED_BY_PARTIALLY_OPEN_CONTENT_MODEL: removedNotCovered,
-  MAXIMUM_ADDED: missingKeyword,
-  MAXIMUM_DECREASED: smallerValue,
-  MAX_CONTAINS_ADDED: missingKeyword,
-  MAX_CONTAINS_DECREASED: smallerValue,
-  MAX_ITEMS_ADDED: missingKeyword,
-  MAX_ITEMS_DECREASED: smallerValue,
-  MAX_LENGTH_ADDED: missingKeyword,
-  MAX_LENGTH_DECREASED: smallerValue,
-  MAX_PROPERTIES_ADDED: missingKeyword,
-  MAX_PROPERTIES_DECREASED: smallerValue,
-  MINIMUM_ADDED: missingKeyword,
-  MINIMUM_INCREASED: largerValue,
-  MIN_CONTAINS_ADDED: missingKeyword,
-  MIN_CONTAINS_INCREASED: largerValue,
-  MIN_ITEMS_ADDED: missingKeyword,
-  MIN_ITEMS_INCREASED: largerValue,
-  MIN_LENGTH_ADDED: missingKeyword,
-  MIN_LENGTH_INCREASED: largerValue,
-  MIN_PROPERTIES_ADDED: missingKeyword,
-  MIN_PROPERTIES_INCREASED: largerValue,
-  MULTIPLE_OF_ADDED: missingKeyword,
-  MULTIPLE_OF_CHANGED: otherValue,
-  MULTIPLE_OF_EXPANDED: largerValue,
-  NOT_TYPE_EXTENDED: moreElements,
-  OPTIONAL_PROPERTY_ADDED_TO_OPEN_CONTENT_MODEL: addedToOpen,
-  PATTERN_ADDED: missingKeyword,
-  PATTERN_CHANGED: otherValue,
-  PRODUCT_TYPE_EXTENDED: moreElements,
-  PROPERTY_ADDED_NOT_COVERED_BY_PARTIALLY_OPEN_CONTENT_MODEL: addedNotCovered,
-  PROPERTY_REMOVED_FROM_CLOSED_CONTENT_MODEL: removedFromClosed,
-  PROPERTY_REMOVED_NOT_COVERED_BY_PARTIALLY_OPEN_CONTENT_MODEL: removedNotCovered,
-  REQUIRED_ATTRIBUTE_ADDED: missingKeyword,
-  REQUIRED_PROPERTY_ADDED_TO_OPEN_CONTENT_MODEL: addedToOpen,
-  REQUIRED_PROPERTY_ADDED_TO_UNOPEN_CONTENT_MODEL: addedToUnopen,
-  REQUIRED_PROPERTY_WITH_DEFAULT_ADDED_TO_OPEN_CONTENT_MODEL: addedToOpen,
-  SCHEMA_ADDED: nothing,
-  SUM_TYPE_NARROWED: fewerElements,
-  TYPE_CHANGED: otherType,
-  TYPE_NARROWED: otherType,
-  UNEVALUATED_ITEMS_NARROWED: fewerElements,
-  UNEVALUATED_ITEMS_REMOVED: missingKeyword,
-  UNEVALUATED_PROPERTIES_NARROWED: fewerElements,
-  UNEVALUATED_PROPERTIES_REMOVED: missingKeyword,
-  UNIQUE_ITEMS_ADDED: missingKeyword,
-} satisfies Readonly<Record<string, Describe>>;
+  ADDITIONAL_ITEMS_NARROWED: describeFewerElements,
+  ADDITIONAL_ITEMS_REMOVED: describeMissingKeyword,
+  ADDITIONAL_PROPERTIES_NARROWED: describeFewerElements,
+  ADDITIONAL_PROPERTIES_REMOVED: describeMissingKeyword,
+  COMBINED_TYPE_CHANGED: describeChangedType,
+  COMBINED_TYPE_SUBSCHEMAS_CHANGED: describeChangedType,
+  DEPENDENCY_ARRAY_ADDED: describeMissingKeyword,
+  DEPENDENCY_ARRAY_CHANGED: describeChangedValue,
+  DEPENDENCY_ARRAY_EXTENDED: describeMoreElements,
+  DEPENDENCY_SCHEMA_ADDED: describeMissingKeyword,
+  ENUM_ARRAY_CHANGED: describeChangedType,
+  ENUM_ARRAY_NARROWED: describeFewerElements,
+  EXCLUSIVE_MAXIMUM_ADDED: describeMissingKeyword,
+  EXCLUSIVE_MAXIMUM_DECREASED: describeSmallerValue,
+  EXCLUSIVE_MINIMUM_ADDED: describeMissingKeyword,
+  EXCLUSIVE_MINIMUM_INCREASED: describeLargerValue,
+  ITEM_ADDED_NOT_COVERED_BY_PARTIALLY_OPEN_CONTENT_MODEL: describeUncoveredAddition,
+  ITEM_ADDED_TO_OPEN_CONTENT_MODEL: describeAddedToOpenModel,
+  ITEM_REMOVED_FROM_CLOSED_CONTENT_MODEL: describeRemovedFromClosedModel,
+  ITEM_REMOVED_NOT_COVERED_BY_PARTIALLY_OPEN_CONTENT_MODEL: describeUncoveredRemoval,
+  MAXIMUM_ADDED: describeMissingKeyword,
+  MAXIMUM_DECREASED: describeSmallerValue,
+  MAX_CONTAINS_ADDED: describeMissingKeyword,
+  MAX_CONTAINS_DECREASED: describeSmallerValue,
+  MAX_ITEMS_ADDED: describeMissingKeyword,
+  MAX_ITEMS_DECREASED: describeSmallerValue,
+  MAX_LENGTH_ADDED: describeMissingKeyword,
+  MAX_LENGTH_DECREASED: describeSmallerValue,
+  MAX_PROPERTIES_ADDED: describeMissingKeyword,
+  MAX_PROPERTIES_DECREASED: describeSmallerValue,
+  MINIMUM_ADDED: describeMissingKeyword,
+  MINIMUM_INCREASED: describeLargerValue,
+  MIN_CONTAINS_ADDED: describeMissingKeyword,
+  MIN_CONTAINS_INCREASED: describeLargerValue,
+  MIN_ITEMS_ADDED: describeMissingKeyword,
+  MIN_ITEMS_INCREASED: describeLargerValue,
+  MIN_LENGTH_ADDED: describeMissingKeyword,
+  MIN_LENGTH_INCREASED: describeLargerValue,
+  MIN_PROPERTIES_ADDED: describeMissingKeyword,
+  MIN_PROPERTIES_INCREASED: describeLargerValue,
+  MULTIPLE_OF_ADDED: describeMissingKeyword,
+  MULTIPLE_OF_CHANGED: describeChangedValue,
+  MULTIPLE_OF_EXPANDED: describeLargerValue,
+  NOT_TYPE_EXTENDED: describeMoreElements,
+  OPTIONAL_PROPERTY_ADDED_TO_OPEN_CONTENT_MODEL: describeAddedToOpenModel,
+  PATTERN_ADDED: describeMissingKeyword,
+  PATTERN_CHANGED: describeChangedValue,
+  PRODUCT_TYPE_EXTENDED: describeMoreElements,
+  PROPERTY_ADDED_NOT_COVERED_BY_PARTIALLY_OPEN_CONTENT_MODEL: describeUncoveredAddition,
+  PROPERTY_REMOVED_FROM_CLOSED_CONTENT_MODEL: describeRemovedFromClosedModel,
+  PROPERTY_REMOVED_NOT_COVERED_BY_PARTIALLY_OPEN_CONTENT_MODEL: describeUncoveredRemoval,
+  REQUIRED_ATTRIBUTE_ADDED: describeMissingKeyword,
+  REQUIRED_PROPERTY_ADDED_TO_OPEN_CONTENT_MODEL: describeAddedToOpenModel,
+  REQUIRED_PROPERTY_ADDED_TO_UNOPEN_CONTENT_MODEL: describeAddedToUnopenModel,
+  REQUIRED_PROPERTY_WITH_DEFAULT_ADDED_TO_OPEN_CONTENT_MODEL: describeAddedToOpenModel,
+  SCHEMA_ADDED: describeNothing,
+  SUM_TYPE_NARROWED: describeFewerElements,
+  TYPE_CHANGED: describeChangedType,
+  TYPE_NARROWED: describeChangedType,
+  UNEVALUATED_ITEMS_NARROWED: describeFewerElements,
+  UNEVALUATED_ITEMS_REMOVED: describeMissingKeyword,
+  UNEVALUATED_PROPERTIES_NARROWED: describeFewerElements,
+  UNEVALUATED_PROPERTIES_REMOVED: describeMissingKeyword,
+  UNIQUE_ITEMS_ADDED: describeMissingKeyword,
+} satisfies Readonly<Record<string, DifferenceDescriber>>;
 
 export type DifferenceType = keyof typeof DESCRIPTIONS;
 
@@ -117,8 +117,8 @@ export interface Difference {
   readonly path: string;
 }
 
-export const difference = (type: DifferenceType, path = ''): Difference => ({ type, path });
+export const createDifference = (type: DifferenceType, path = ''): Difference => ({ type, path });
 
 /** The quotation marks do not match in Confluent's registry either. */
-export const describeDifference = ({ type, path }: Difference, { reader, writer }: ComparedAs): string =>
+export const describeDifference = ({ type, path }: Difference, { reader, writer }: ComparisonOptions): string =>
   `{errorType:"${type}", description:"${DESCRIPTIONS[type](`#/${path}`, reader, writer)}'}`;

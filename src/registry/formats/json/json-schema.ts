@@ -1,17 +1,23 @@
 /** JSON schemas as Confluent's registry stores and compares them. */
 import { getErrorMessage } from '../../../basics/thrown.ts';
-import { type ComparedAs, LongComparison, type ParsedSchema, type Referenced, type SchemaFormat } from '../format.ts';
+import {
+  type ComparisonOptions,
+  LongComparison,
+  type ParsedSchema,
+  type ReferencedSchemas,
+  type SchemaFormat,
+} from '../format.ts';
 import { type Json, parseJson, printJson } from '../json-text.ts';
-import { differences } from './compatibility.ts';
+import { findJsonSchemaDifferences } from './compatibility.ts';
 import { printNumber } from './decimal.ts';
 import { describeDifference } from './differences.ts';
 import { loadSchema } from './load.ts';
 import type { JsonSchema } from './model.ts';
 
-export const jsonSchema: SchemaFormat = {
+export const jsonSchemaFormat: SchemaFormat = {
   type: 'JSON',
-  parse: (text, referenced) => new ParsedJsonSchema(parseJson(text), referenced),
-  incompatibilities,
+  parse: (text, referencedSchemas) => new ParsedJsonSchema(parseJson(text), referencedSchemas),
+  findIncompatibilities,
 };
 
 class ParsedJsonSchema implements ParsedSchema {
@@ -19,30 +25,40 @@ class ParsedJsonSchema implements ParsedSchema {
   readonly schema: JsonSchema;
   readonly #json: Json;
 
-  constructor(json: Json, referenced: Referenced) {
+  constructor(json: Json, referencedSchemas: ReferencedSchemas) {
     this.#json = json;
-    this.schema = loadSchema(json, referenced);
-    this.text = printJson(json, { number: printNumber });
+    this.schema = loadSchema(json, referencedSchemas);
+    this.text = printJson(json, { printNumber });
   }
 
-  normalized(): string {
-    return printJson(this.#json, { number: printNumber, sorted: true });
+  toNormalizedText(): string {
+    return printJson(this.#json, { printNumber, sortsKeys: true });
   }
 
-  identity(): string {
+  toIdentityKey(): string {
     return this.text;
   }
 
   /** JSON schemas have no other formats. */
-  formatted(): undefined {
+  toFormat(): undefined {
     return undefined;
   }
 }
 
-function incompatibilities(reader: ParsedSchema, writer: ParsedSchema, as: ComparedAs, isBrief = false): readonly string[] {
+function findIncompatibilities(
+  reader: ParsedSchema,
+  writer: ParsedSchema,
+  options: ComparisonOptions,
+  hasWorkLimit = false,
+): readonly string[] {
   try {
-    const found = differences((reader as ParsedJsonSchema).schema, (writer as ParsedJsonSchema).schema, as.policy, isBrief);
-    return found.map((difference) => describeDifference(difference, as));
+    const schemaDifferences = findJsonSchemaDifferences(
+      (reader as ParsedJsonSchema).schema,
+      (writer as ParsedJsonSchema).schema,
+      options.policy,
+      hasWorkLimit,
+    );
+    return schemaDifferences.map((difference) => describeDifference(difference, options));
   } catch (error) {
     if (error instanceof LongComparison) throw error;
     return [`Unexpected exception during compatibility check: ${getErrorMessage(error)}`];

@@ -1,38 +1,40 @@
 /** Compares the keywords that limit strings, numbers and sizes. */
 import { isMultiple } from './decimal.ts';
-import { type Difference, difference } from './differences.ts';
+import { type Difference, createDifference } from './differences.ts';
 import type { NumberSchema, StringSchema } from './model.ts';
 
-type Limit = 'CONTAINS' | 'ITEMS' | 'LENGTH' | 'PROPERTIES';
+type LimitKind = 'CONTAINS' | 'ITEMS' | 'LENGTH' | 'PROPERTIES';
 
 export function compareMaximum(
   reader: number | undefined,
   writer: number | undefined,
-  type: `MAX_${Limit}` | 'EXCLUSIVE_MAXIMUM' | 'MAXIMUM',
+  type: `MAX_${LimitKind}` | 'EXCLUSIVE_MAXIMUM' | 'MAXIMUM',
   path: string,
 ): readonly Difference[] {
   if (reader === undefined) return [];
-  if (writer === undefined) return [difference(`${type}_ADDED`, path)];
-  return reader < writer ? [difference(`${type}_DECREASED`, path)] : [];
+  if (writer === undefined) return [createDifference(`${type}_ADDED`, path)];
+  return reader < writer ? [createDifference(`${type}_DECREASED`, path)] : [];
 }
 
 export function compareMinimum(
   reader: number | undefined,
   writer: number | undefined,
-  type: `MIN_${Limit}` | 'EXCLUSIVE_MINIMUM' | 'MINIMUM',
+  type: `MIN_${LimitKind}` | 'EXCLUSIVE_MINIMUM' | 'MINIMUM',
   path: string,
 ): readonly Difference[] {
   if (reader === undefined) return [];
-  if (writer === undefined) return [difference(`${type}_ADDED`, path)];
-  return reader > writer ? [difference(`${type}_INCREASED`, path)] : [];
+  if (writer === undefined) return [createDifference(`${type}_ADDED`, path)];
+  return reader > writer ? [createDifference(`${type}_INCREASED`, path)] : [];
 }
 
 export function compareStrings(reader: StringSchema, writer: StringSchema): readonly Difference[] {
-  const isOther = reader.pattern !== undefined && reader.pattern !== writer.pattern;
+  const hasDifferentPattern = reader.pattern !== undefined && reader.pattern !== writer.pattern;
   return [
     ...compareMaximum(reader.maxLength, writer.maxLength, 'MAX_LENGTH', 'maxLength'),
     ...compareMinimum(reader.minLength, writer.minLength, 'MIN_LENGTH', 'minLength'),
-    ...(isOther ? [difference(writer.pattern === undefined ? 'PATTERN_ADDED' : 'PATTERN_CHANGED', 'pattern')] : []),
+    ...(hasDifferentPattern
+      ? [createDifference(writer.pattern === undefined ? 'PATTERN_ADDED' : 'PATTERN_CHANGED', 'pattern')]
+      : []),
   ];
 }
 
@@ -43,13 +45,18 @@ export function compareNumbers(reader: NumberSchema, writer: NumberSchema): read
     ...compareMaximum(reader.exclusiveMaximum, writer.exclusiveMaximum, 'EXCLUSIVE_MAXIMUM', 'exclusiveMaximum'),
     ...compareMinimum(reader.exclusiveMinimum, writer.exclusiveMinimum, 'EXCLUSIVE_MINIMUM', 'exclusiveMinimum'),
     ...compareMultiples(reader, writer),
-    ...(reader.isInteger && !writer.isInteger ? [difference('TYPE_NARROWED')] : []),
+    ...(reader.isInteger && !writer.isInteger ? [createDifference('TYPE_NARROWED')] : []),
   ];
 }
 
-function compareMultiples({ multipleOf: read }: NumberSchema, { multipleOf: written }: NumberSchema): readonly Difference[] {
-  if (read === undefined) return [];
-  if (written === undefined) return [difference('MULTIPLE_OF_ADDED', 'multipleOf')];
-  if (isMultiple(written, read)) return [];
-  return [difference(isMultiple(read, written) ? 'MULTIPLE_OF_EXPANDED' : 'MULTIPLE_OF_CHANGED', 'multipleOf')];
+function compareMultiples(
+  { multipleOf: readerMultiple }: NumberSchema,
+  { multipleOf: writerMultiple }: NumberSchema,
+): readonly Difference[] {
+  if (readerMultiple === undefined) return [];
+  if (writerMultiple === undefined) return [createDifference('MULTIPLE_OF_ADDED', 'multipleOf')];
+  if (isMultiple(writerMultiple, readerMultiple)) return [];
+  return [
+    createDifference(isMultiple(readerMultiple, writerMultiple) ? 'MULTIPLE_OF_EXPANDED' : 'MULTIPLE_OF_CHANGED', 'multipleOf'),
+  ];
 }

@@ -1,18 +1,29 @@
 /** Builds the model of a JSON schema from its text. */
-import { InvalidSchema, type Referenced } from '../format.ts';
+import { InvalidSchema, type ReferencedSchemas } from '../format.ts';
 import { isArray, isObject, type Json, printJson } from '../json-text.ts';
-import { Documents, type Draft, type Located, type Scope } from './documents.ts';
-import { Keys } from './keys.ts';
-import { boolean, checkPattern, integer, members, number, strings, text, typeOf, type Written, wrongType } from './keywords.ts';
+import { SchemaDocuments, type JsonSchemaDraft, type ScopedSchema, type DocumentScope } from './documents.ts';
+import { SchemaKeyCache } from './keys.ts';
+import {
+  readBooleanKeyword,
+  checkPattern,
+  readIntegerKeyword,
+  readObjectKeyword,
+  readNumberKeyword,
+  requireStringArray,
+  readStringKeyword,
+  getJsonTypeName,
+  type RawSchema,
+  createWrongTypeError,
+} from './keywords.ts';
 import type { ArraySchema, CombinedSchema, JsonSchema, NumberSchema, ObjectSchema, PlainSchema, StringSchema } from './model.ts';
 
-export function loadSchema(json: Json, referenced: Referenced): JsonSchema {
+export function loadSchema(json: Json, referencedSchemas: ReferencedSchemas): JsonSchema {
   if (!isObject(json) && typeof json !== 'boolean') {
-    throw new InvalidSchema(`Invalid JSON schema: expected an object or boolean at the root, found ${typeOf(json)}`);
+    throw new InvalidSchema(`Invalid JSON schema: expected an object or boolean at the root, found ${getJsonTypeName(json)}`);
   }
-  const documents = new Documents(json, referenced);
+  const documents = new SchemaDocuments(json, referencedSchemas);
   const loader = new Loader(documents);
-  const schema = loader.schema(json, documents.main.scope, '#');
+  const schema = loader.load(json, documents.mainDocument.scope, '#');
   loader.followReferences();
   return schema;
 }
@@ -22,288 +33,311 @@ const NUMBER_KEYWORDS = ['minimum', 'maximum', 'exclusiveMinimum', 'exclusiveMax
 const CONDITIONAL_KEYWORDS = ['if', 'then', 'else'];
 const COMBINING_KEYWORDS = ['allOf', 'anyOf', 'oneOf'] as const;
 
-function arrayKeywords(draft: Draft): readonly string[] {
+function listArrayKeywords(draft: JsonSchemaDraft): readonly string[] {
   const keywords = ['items', 'additionalItems', 'minItems', 'maxItems', 'uniqueItems'];
   if (draft === 4) return keywords;
   return draft < 2019 ? [...keywords, 'contains'] : [...keywords, 'contains', 'prefixItems', 'unevaluatedItems'];
 }
 
-function objectKeywords(draft: Draft): readonly string[] {
+function listObjectKeywords(draft: JsonSchemaDraft): readonly string[] {
   const keywords = ['properties', 'required', 'minProperties', 'maxProperties', 'patternProperties', 'additionalProperties'];
   if (draft < 2019) return [...keywords, 'dependencies', ...(draft === 4 ? [] : ['propertyNames'])];
   return [...keywords, 'propertyNames', 'dependentRequired', 'dependentSchemas', 'unevaluatedProperties'];
 }
 
 type TypeName = 'array' | 'boolean' | 'integer' | 'null' | 'number' | 'object' | 'string';
-type Common = Pick<JsonSchema, 'hasDefault' | 'connectType' | 'key'>;
+type CommonFields = Pick<JsonSchema, 'hasDefault' | 'connectType' | 'getKey'>;
 
 const WITHOUT_ANNOTATIONS = { hasDefault: false, connectType: undefined };
 
 /** One schema in its document. */
-interface Source extends Written {
-  readonly scope: Scope;
-  readonly common: Common;
+interface SchemaSource extends RawSchema {
+  readonly scope: DocumentScope;
+  readonly commonFields: CommonFields;
 }
 
 class Loader {
-  readonly #documents: Documents;
-  readonly #loaded = new Map<Json, JsonSchema>();
-  readonly #references: {
+  readonly #documents: SchemaDocuments;
+  readonly #schemaByJson = new Map<Json, JsonSchema>();
+  readonly #pendingReferences: {
     readonly value: string;
-    readonly scope: Scope;
-    readonly resolve: (to: Located | undefined) => void;
+    readonly scope: DocumentScope;
+    readonly resolve: (targetSchema: ScopedSchema | undefined) => void;
   }[] = [];
-  readonly #keys = new Keys();
+  readonly #keys = new SchemaKeyCache();
 
-  constructor(documents: Documents) {
+  constructor(documents: SchemaDocuments) {
     this.#documents = documents;
   }
 
   followReferences(): void {
-    for (let next = this.#references.pop(); next !== undefined; next = this.#references.pop()) {
-      next.resolve(this.#documents.find(next.value, next.scope));
+    for (let reference = this.#pendingReferences.pop(); reference !== undefined; reference = this.#pendingReferences.pop()) {
+      reference.resolve(this.#documents.resolveReference(reference.value, reference.scope));
     }
   }
 
-  schema(json: Json, outer: Scope, path: string): JsonSchema {
-    const known = this.#loaded.get(json);
-    if (known !== undefined && isObject(json)) return known;
-    if (typeof json === 'boolean') return plain(json ? 'any' : 'none', { ...WITHOUT_ANNOTATIONS, key: () => String(json) });
-    if (!isObject(json)) throw wrongType(path, 'a schema', json);
-    const key = (): string => this.#keys.of(json);
-    const source: Source = { json, scope: this.#documents.enter(json, outer), path, common: { ...WITHOUT_ANNOTATIONS, key } };
-    for (const name of ['title', 'description', '$id']) text(source, name);
-    if (source.scope.draft === 7) for (const name of ['readOnly', 'writeOnly']) boolean(source, name);
-    const parts = this.#parts(source);
-    const [first] = parts;
+  load(json: Json, outerScope: DocumentScope, path: string): JsonSchema {
+    const cachedSchema = this.#schemaByJson.get(json);
+    if (cachedSchema !== undefined && isObject(json)) return cachedSchema;
+    if (typeof json === 'boolean')
+      return createPlainSchema(json ? 'any' : 'none', { ...WITHOUT_ANNOTATIONS, getKey: () => String(json) });
+    if (!isObject(json)) throw createWrongTypeError(path, 'a schema', json);
+    const getKey = (): string => this.#keys.getKey(json);
+    const source: SchemaSource = {
+      json,
+      scope: this.#documents.enterScope(json, outerScope),
+      path,
+      commonFields: { ...WITHOUT_ANNOTATIONS, getKey },
+    };
+    for (const name of ['title', 'description', '$id']) readStringKeyword(source, name);
+    if (source.scope.draft === 7) for (const name of ['readOnly', 'writeOnly']) readBooleanKeyword(source, name);
+    const parts = this.#loadParts(source);
+    const [firstPart] = parts;
     const schema =
-      parts.length > 1 ? { ...combined('allOf', parts, source.common), isImplied: true } : (first ?? plain('any', source.common));
+      parts.length > 1
+        ? { ...createCombinedSchema('allOf', parts, source.commonFields), isImplied: true }
+        : (firstPart ?? createPlainSchema('any', source.commonFields));
     const connectType = json.get('connect.type');
-    const annotated = {
+    const annotatedSchema = {
       ...schema,
       hasDefault: json.has('default'),
       connectType: typeof connectType === 'string' ? connectType : undefined,
     };
-    this.#loaded.set(json, annotated);
-    return annotated;
+    this.#schemaByJson.set(json, annotatedSchema);
+    return annotatedSchema;
   }
 
-  #parts(source: Source): readonly JsonSchema[] {
-    const { json, scope, common } = source;
-    const reference = text(source, '$ref') ?? text(source, '$dynamicRef') ?? text(source, '$recursiveRef');
-    const isLatest = scope.draft >= 2019;
-    const references = reference === undefined ? [] : [this.#reference(reference, source)];
-    if (references.length > 0 && !isLatest) return references;
+  #loadParts(source: SchemaSource): readonly JsonSchema[] {
+    const { json, scope, commonFields } = source;
+    const reference =
+      readStringKeyword(source, '$ref') ?? readStringKeyword(source, '$dynamicRef') ?? readStringKeyword(source, '$recursiveRef');
+    const isModernDraft = scope.draft >= 2019;
+    const references = reference === undefined ? [] : [this.#loadReference(reference, source)];
+    if (references.length > 0 && !isModernDraft) return references;
     // Unused definitions are checked, too.
-    if (isLatest) this.#members(source, '$defs');
+    if (isModernDraft) this.#loadSchemaMap(source, '$defs');
     const combinations = COMBINING_KEYWORDS.filter((keyword) => json.has(keyword)).map((keyword) =>
-      combined(
+      createCombinedSchema(
         keyword,
-        isLatest ? this.#schemas(source, keyword).flatMap(withoutImplied) : this.#schemas(source, keyword),
-        common,
+        isModernDraft ? this.#loadSchemaList(source, keyword).flatMap(flattenImplied) : this.#loadSchemaList(source, keyword),
+        commonFields,
       ),
     );
     const negation: readonly JsonSchema[] = json.has('not')
-      ? [{ kind: 'not', schema: this.#child(source, 'not'), ...common }]
+      ? [{ kind: 'not', schema: this.#loadChild(source, 'not'), ...commonFields }]
       : [];
-    return [...references, ...values(source), ...combinations, ...negation, ...this.#typed(source)];
+    return [...references, ...loadEnumAndConst(source), ...combinations, ...negation, ...this.#loadTypedSchemas(source)];
   }
 
-  #reference(value: string, { scope, path, common }: Source): JsonSchema {
-    let target: JsonSchema = plain('any', common);
-    const resolve = (to: Located | undefined): void => {
-      if (to !== undefined) target = this.schema(to.json, to.scope, `${path}/$ref`);
+  #loadReference(value: string, { scope, path, commonFields }: SchemaSource): JsonSchema {
+    let target: JsonSchema = createPlainSchema('any', commonFields);
+    const resolve = (targetSchema: ScopedSchema | undefined): void => {
+      if (targetSchema !== undefined) target = this.load(targetSchema.json, targetSchema.scope, `${path}/$ref`);
     };
-    this.#references.push({ value, scope, resolve });
-    return { kind: 'reference', target: () => target, ...common };
+    this.#pendingReferences.push({ value, scope, resolve });
+    return { kind: 'reference', getTarget: () => target, ...commonFields };
   }
 
   /** The schemas for `type`, and one for each other type of value that has keywords. */
-  #typed(source: Source): readonly JsonSchema[] {
-    const { json, scope, common } = source;
-    const written = json.get('type');
-    const names = isArray(written) ? written : written === undefined ? [] : [written];
-    const types = names.map((name) => typeName(name, source));
-    const explicit = types.map((type) => this.#ofType(type, source));
-    const has = (keywords: readonly string[]): boolean => keywords.some((keyword) => json.has(keyword));
-    const implicit: JsonSchema[] = [];
-    if (!types.includes('array') && has(arrayKeywords(scope.draft))) implicit.push(this.#array(source));
-    if (!types.includes('object') && has(objectKeywords(scope.draft))) implicit.push(this.#object(source));
-    if (!types.includes('number') && !types.includes('integer') && has(NUMBER_KEYWORDS))
-      implicit.push(numberSchema(source, false));
-    if (!types.includes('string') && has(STRING_KEYWORDS)) implicit.push(stringSchema(source));
-    if (scope.draft >= 7 && has(CONDITIONAL_KEYWORDS)) {
-      for (const keyword of CONDITIONAL_KEYWORDS) if (json.has(keyword)) this.#child(source, keyword);
-      implicit.push(plain('conditional', common));
+  #loadTypedSchemas(source: SchemaSource): readonly JsonSchema[] {
+    const { json, scope, commonFields } = source;
+    const rawType = json.get('type');
+    const names = isArray(rawType) ? rawType : rawType === undefined ? [] : [rawType];
+    const types = names.map((name) => parseTypeName(name, source));
+    const explicitSchemas = types.map((type) => this.#loadType(type, source));
+    const hasAnyKeyword = (keywords: readonly string[]): boolean => keywords.some((keyword) => json.has(keyword));
+    const implicitSchemas: JsonSchema[] = [];
+    if (!types.includes('array') && hasAnyKeyword(listArrayKeywords(scope.draft))) implicitSchemas.push(this.#loadArray(source));
+    if (!types.includes('object') && hasAnyKeyword(listObjectKeywords(scope.draft)))
+      implicitSchemas.push(this.#loadObject(source));
+    if (!types.includes('number') && !types.includes('integer') && hasAnyKeyword(NUMBER_KEYWORDS))
+      implicitSchemas.push(loadNumberSchema(source, false));
+    if (!types.includes('string') && hasAnyKeyword(STRING_KEYWORDS)) implicitSchemas.push(loadStringSchema(source));
+    if (scope.draft >= 7 && hasAnyKeyword(CONDITIONAL_KEYWORDS)) {
+      for (const keyword of CONDITIONAL_KEYWORDS) if (json.has(keyword)) this.#loadChild(source, keyword);
+      implicitSchemas.push(createPlainSchema('conditional', commonFields));
     }
     return [
-      ...(isArray(written) ? [{ ...combined('anyOf', explicit, common), key: () => `type ${common.key()}` }] : explicit),
-      ...implicit,
+      ...(isArray(rawType)
+        ? [{ ...createCombinedSchema('anyOf', explicitSchemas, commonFields), getKey: () => `type ${commonFields.getKey()}` }]
+        : explicitSchemas),
+      ...implicitSchemas,
     ];
   }
 
-  #ofType(type: TypeName, source: Source): JsonSchema {
+  #loadType(type: TypeName, source: SchemaSource): JsonSchema {
     switch (type) {
       case 'array':
-        return this.#array(source);
+        return this.#loadArray(source);
       case 'object':
-        return this.#object(source);
+        return this.#loadObject(source);
       case 'string':
-        return stringSchema(source);
+        return loadStringSchema(source);
       case 'integer':
       case 'number':
-        return numberSchema(source, type === 'integer');
+        return loadNumberSchema(source, type === 'integer');
       case 'boolean':
       case 'null':
-        return plain(type, source.common);
+        return createPlainSchema(type, source.commonFields);
     }
   }
 
-  #array(source: Source): ArraySchema {
-    const { json, scope, common } = source;
-    const isLatest = scope.draft >= 2019;
-    const tuple = json.has('prefixItems') && isLatest ? 'prefixItems' : 'items';
-    const isTuple = isArray(json.get(tuple));
-    const rest = isTuple && tuple === 'items' ? 'additionalItems' : isLatest ? 'items' : 'additionalItems';
-    const all = !isTuple && json.has('items') ? this.#child(source, 'items') : undefined;
-    const isClosed = isLatest && all?.kind === 'none';
-    if (json.has('contains') && scope.draft !== 4) this.#child(source, 'contains');
+  #loadArray(source: SchemaSource): ArraySchema {
+    const { json, scope, commonFields } = source;
+    const isModernDraft = scope.draft >= 2019;
+    const tupleKeyword = json.has('prefixItems') && isModernDraft ? 'prefixItems' : 'items';
+    const isTuple = isArray(json.get(tupleKeyword));
+    const restKeyword = isTuple && tupleKeyword === 'items' ? 'additionalItems' : isModernDraft ? 'items' : 'additionalItems';
+    const allItemsSchema = !isTuple && json.has('items') ? this.#loadChild(source, 'items') : undefined;
+    const isClosed = isModernDraft && allItemsSchema?.kind === 'none';
+    if (json.has('contains') && scope.draft !== 4) this.#loadChild(source, 'contains');
     return {
       kind: 'array',
-      all: isLatest && (json.get('items') === true || isClosed) ? undefined : all,
-      items: isTuple ? this.#schemas(source, tuple) : [],
-      additional: isClosed ? false : isTuple || !isLatest ? this.#additional(source, rest) : true,
-      unevaluated: json.has('unevaluatedItems') && isLatest ? this.#child(source, 'unevaluatedItems') : undefined,
-      minItems: integer(source, 'minItems'),
-      maxItems: integer(source, 'maxItems'),
-      minContains: integer(source, 'minContains') ?? (isLatest && json.has('contains') ? 1 : undefined),
-      maxContains: integer(source, 'maxContains'),
-      isUnique: boolean(source, 'uniqueItems') ?? false,
-      ...common,
+      allItemsSchema: isModernDraft && (json.get('items') === true || isClosed) ? undefined : allItemsSchema,
+      items: isTuple ? this.#loadSchemaList(source, tupleKeyword) : [],
+      additional: isClosed ? false : isTuple || !isModernDraft ? this.#loadAdditional(source, restKeyword) : true,
+      unevaluated: json.has('unevaluatedItems') && isModernDraft ? this.#loadChild(source, 'unevaluatedItems') : undefined,
+      minItems: readIntegerKeyword(source, 'minItems'),
+      maxItems: readIntegerKeyword(source, 'maxItems'),
+      minContains: readIntegerKeyword(source, 'minContains') ?? (isModernDraft && json.has('contains') ? 1 : undefined),
+      maxContains: readIntegerKeyword(source, 'maxContains'),
+      hasUniqueItems: readBooleanKeyword(source, 'uniqueItems') ?? false,
+      ...commonFields,
     };
   }
 
-  #object(source: Source): ObjectSchema {
-    const { json, scope, common } = source;
-    const isLatest = scope.draft >= 2019;
-    const patternProperties = this.#members(source, 'patternProperties');
+  #loadObject(source: SchemaSource): ObjectSchema {
+    const { json, scope, commonFields } = source;
+    const isModernDraft = scope.draft >= 2019;
+    const patternProperties = this.#loadSchemaMap(source, 'patternProperties');
     for (const pattern of patternProperties.keys()) checkPattern(pattern, source);
-    if (json.has('propertyNames') && scope.draft !== 4) this.#child(source, 'propertyNames');
-    const dependencies = [...members(source, isLatest ? 'dependentRequired' : 'dependencies')];
-    const schemaWith = isLatest
-      ? this.#members(source, 'dependentSchemas')
+    if (json.has('propertyNames') && scope.draft !== 4) this.#loadChild(source, 'propertyNames');
+    const dependencies = [...readObjectKeyword(source, isModernDraft ? 'dependentRequired' : 'dependencies')];
+    const dependentSchemas = isModernDraft
+      ? this.#loadSchemaMap(source, 'dependentSchemas')
       : new Map(
           dependencies
             .filter(([, value]) => !isArray(value))
-            .map(([name, value]) => [name, this.#inner(source, value, `dependencies/${name}`)]),
+            .map(([name, value]) => [name, this.#loadNested(source, value, `dependencies/${name}`)]),
         );
-    const requiredWith = dependencies.filter(([, value]) => isArray(value) && value.length > 0);
+    const dependentRequired = dependencies.filter(([, value]) => isArray(value) && value.length > 0);
     return {
       kind: 'object',
-      properties: this.#members(source, 'properties'),
+      properties: this.#loadSchemaMap(source, 'properties'),
       patternProperties,
-      additional: this.#additional(source, 'additionalProperties'),
-      unevaluated: json.has('unevaluatedProperties') && isLatest ? this.#child(source, 'unevaluatedProperties') : undefined,
-      required: new Set(json.has('required') ? strings(json.get('required'), `${source.path}/required`) : []),
-      minProperties: integer(source, 'minProperties'),
-      maxProperties: integer(source, 'maxProperties'),
-      requiredWith: new Map(requiredWith.map(([name, value]) => [name, new Set(strings(value, `${source.path}/${name}`))])),
-      schemaWith,
-      ...common,
+      additional: this.#loadAdditional(source, 'additionalProperties'),
+      unevaluated:
+        json.has('unevaluatedProperties') && isModernDraft ? this.#loadChild(source, 'unevaluatedProperties') : undefined,
+      required: new Set(json.has('required') ? requireStringArray(json.get('required'), `${source.path}/required`) : []),
+      minProperties: readIntegerKeyword(source, 'minProperties'),
+      maxProperties: readIntegerKeyword(source, 'maxProperties'),
+      dependentRequired: new Map(
+        dependentRequired.map(([name, value]) => [name, new Set(requireStringArray(value, `${source.path}/${name}`))]),
+      ),
+      dependentSchemas,
+      ...commonFields,
     };
   }
 
-  #additional(source: Source, keyword: string): boolean | JsonSchema {
+  #loadAdditional(source: SchemaSource, keyword: string): boolean | JsonSchema {
     const value = source.json.has(keyword) ? source.json.get(keyword) : true;
-    return typeof value === 'boolean' ? value : this.#child(source, keyword);
+    return typeof value === 'boolean' ? value : this.#loadChild(source, keyword);
   }
 
-  #child(source: Source, keyword: string): JsonSchema {
-    return this.#inner(source, source.json.get(keyword) ?? null, keyword);
+  #loadChild(source: SchemaSource, keyword: string): JsonSchema {
+    return this.#loadNested(source, source.json.get(keyword) ?? null, keyword);
   }
 
-  #inner({ scope, path }: Source, json: Json, name: string): JsonSchema {
-    return this.schema(json, scope, `${path}/${name}`);
+  #loadNested({ scope, path }: SchemaSource, json: Json, name: string): JsonSchema {
+    return this.load(json, scope, `${path}/${name}`);
   }
 
-  #schemas(source: Source, keyword: string): readonly JsonSchema[] {
+  #loadSchemaList(source: SchemaSource, keyword: string): readonly JsonSchema[] {
     const items = source.json.get(keyword) ?? null;
-    if (!isArray(items)) throw wrongType(`${source.path}/${keyword}`, 'an array', items);
-    return items.map((item, index) => this.#inner(source, item, `${keyword}/${index}`));
+    if (!isArray(items)) throw createWrongTypeError(`${source.path}/${keyword}`, 'an array', items);
+    return items.map((item, index) => this.#loadNested(source, item, `${keyword}/${index}`));
   }
 
-  #members(source: Source, keyword: string): ReadonlyMap<string, JsonSchema> {
-    const found = [...members(source, keyword)];
-    return new Map(found.map(([name, value]) => [name, this.#inner(source, value, `${keyword}/${name}`)]));
+  #loadSchemaMap(source: SchemaSource, keyword: string): ReadonlyMap<string, JsonSchema> {
+    const entries = [...readObjectKeyword(source, keyword)];
+    return new Map(entries.map(([name, value]) => [name, this.#loadNested(source, value, `${keyword}/${name}`)]));
   }
 }
 
-const plain = (kind: PlainSchema['kind'], common: Common): JsonSchema => ({ kind, ...common });
+const createPlainSchema = (kind: PlainSchema['kind'], commonFields: CommonFields): JsonSchema => ({ kind, ...commonFields });
 
-const combined = (criterion: CombinedSchema['criterion'], schemas: readonly JsonSchema[], common: Common): CombinedSchema => ({
+const createCombinedSchema = (
+  criterion: CombinedSchema['criterion'],
+  schemas: readonly JsonSchema[],
+  commonFields: CommonFields,
+): CombinedSchema => ({
   kind: 'combined',
   isImplied: false,
   criterion,
   schemas,
-  ...common,
-  key: () => `${criterion} ${common.key()}`,
+  ...commonFields,
+  getKey: () => `${criterion} ${commonFields.getKey()}`,
 });
 
 /** For the latest drafts, Confluent's registry counts the parts of such a schema as separate schemas. */
-const withoutImplied = (schema: JsonSchema): readonly JsonSchema[] =>
+const flattenImplied = (schema: JsonSchema): readonly JsonSchema[] =>
   schema.kind === 'combined' && schema.isImplied ? schema.schemas : [schema];
 
-function values({ json, scope, path, common }: Source): readonly JsonSchema[] {
-  const found: JsonSchema[] = [];
-  const allowed = json.get('enum');
-  if (allowed !== undefined) {
-    if (!isArray(allowed)) throw wrongType(`${path}/enum`, 'an array', allowed);
-    found.push({ kind: 'enum', values: new Set(allowed.map((value) => printJson(value, { sorted: true }))), ...common });
+function loadEnumAndConst({ json, scope, path, commonFields }: SchemaSource): readonly JsonSchema[] {
+  const schemas: JsonSchema[] = [];
+  const enumValues = json.get('enum');
+  if (enumValues !== undefined) {
+    if (!isArray(enumValues)) throw createWrongTypeError(`${path}/enum`, 'an array', enumValues);
+    schemas.push({
+      kind: 'enum',
+      values: new Set(enumValues.map((value) => printJson(value, { sortsKeys: true }))),
+      ...commonFields,
+    });
   }
   const constant = json.get('const');
   if (constant !== undefined && scope.draft !== 4) {
-    found.push({ kind: 'const', values: new Set([printJson(constant, { sorted: true })]), ...common });
+    schemas.push({ kind: 'const', values: new Set([printJson(constant, { sortsKeys: true })]), ...commonFields });
   }
-  return found;
+  return schemas;
 }
 
-function stringSchema(source: Source): StringSchema {
-  const pattern = text(source, 'pattern');
+function loadStringSchema(source: SchemaSource): StringSchema {
+  const pattern = readStringKeyword(source, 'pattern');
   if (pattern !== undefined) checkPattern(pattern, source);
-  text(source, 'format');
+  readStringKeyword(source, 'format');
   return {
     kind: 'string',
-    minLength: integer(source, 'minLength'),
-    maxLength: integer(source, 'maxLength'),
+    minLength: readIntegerKeyword(source, 'minLength'),
+    maxLength: readIntegerKeyword(source, 'maxLength'),
     pattern,
-    ...source.common,
+    ...source.commonFields,
   };
 }
 
-function numberSchema(source: Source, isInteger: boolean): NumberSchema {
-  const { json, scope, path, common } = source;
-  const limit = (keyword: string): number | undefined => {
-    const value = number(source, keyword);
+function loadNumberSchema(source: SchemaSource, isInteger: boolean): NumberSchema {
+  const { json, scope, path, commonFields } = source;
+  const readLimit = (keyword: string): number | undefined => {
+    const value = readNumberKeyword(source, keyword);
     return value === undefined ? undefined : Number(value.text);
   };
   // In draft 4 these are booleans that refer to the other limits.
-  const exclusive = (keyword: string): number | undefined =>
-    scope.draft === 4 && boolean(source, keyword) !== undefined ? undefined : limit(keyword);
-  const multipleOf = number(source, 'multipleOf');
+  const readExclusiveLimit = (keyword: string): number | undefined =>
+    scope.draft === 4 && readBooleanKeyword(source, keyword) !== undefined ? undefined : readLimit(keyword);
+  const multipleOf = readNumberKeyword(source, 'multipleOf');
   if (multipleOf !== undefined && Number(multipleOf.text) === 0) throw new InvalidSchema(`${path}: multipleOf should not be 0`);
   return {
     kind: 'number',
     isInteger,
-    minimum: limit('minimum'),
-    maximum: limit('maximum'),
-    exclusiveMinimum: json.has('exclusiveMinimum') ? exclusive('exclusiveMinimum') : undefined,
-    exclusiveMaximum: json.has('exclusiveMaximum') ? exclusive('exclusiveMaximum') : undefined,
+    minimum: readLimit('minimum'),
+    maximum: readLimit('maximum'),
+    exclusiveMinimum: json.has('exclusiveMinimum') ? readExclusiveLimit('exclusiveMinimum') : undefined,
+    exclusiveMaximum: json.has('exclusiveMaximum') ? readExclusiveLimit('exclusiveMaximum') : undefined,
     multipleOf,
-    ...common,
+    ...commonFields,
   };
 }
 
-const TYPES: readonly string[] = [
+const TYPE_NAMES: readonly string[] = [
   'array',
   'boolean',
   'integer',
@@ -313,8 +347,8 @@ const TYPES: readonly string[] = [
   'string',
 ] satisfies readonly TypeName[];
 
-function typeName(name: Json, { path }: Source): TypeName {
-  if (typeof name !== 'string') throw wrongType(`${path}/type`, 'a string', name);
-  if (!TYPES.includes(name)) throw new InvalidSchema(`${path}: unknown type: [${name}]`);
+function parseTypeName(name: Json, { path }: SchemaSource): TypeName {
+  if (typeof name !== 'string') throw createWrongTypeError(`${path}/type`, 'a string', name);
+  if (!TYPE_NAMES.includes(name)) throw new InvalidSchema(`${path}: unknown type: [${name}]`);
   return name as TypeName;
 }

@@ -1,32 +1,32 @@
 /** A JSON schema as Confluent's registry compares it: keywords for one type of value form a schema of that type. */
 import type { JsonNumber } from '../json-text.ts';
 
-interface Common {
+interface SchemaBase {
   readonly hasDefault: boolean;
   /** Kafka Connect's type of the value. */
   readonly connectType: string | undefined;
   /** Schemas with the same key have the same text. */
-  readonly key: () => string;
+  readonly getKey: () => string;
 }
 
 /** `any` is `true` or `{}`, `none` is `false`. A conditional schema has `if`, `then` or `else`. */
-export interface PlainSchema extends Common {
+export interface PlainSchema extends SchemaBase {
   readonly kind: 'any' | 'none' | 'boolean' | 'null' | 'conditional';
 }
 
-export interface ReferenceSchema extends Common {
+export interface ReferenceSchema extends SchemaBase {
   readonly kind: 'reference';
-  readonly target: () => JsonSchema;
+  readonly getTarget: () => JsonSchema;
 }
 
-export interface StringSchema extends Common {
+export interface StringSchema extends SchemaBase {
   readonly kind: 'string';
   readonly minLength: number | undefined;
   readonly maxLength: number | undefined;
   readonly pattern: string | undefined;
 }
 
-export interface NumberSchema extends Common {
+export interface NumberSchema extends SchemaBase {
   readonly kind: 'number';
   readonly isInteger: boolean;
   readonly minimum: number | undefined;
@@ -42,40 +42,40 @@ export interface ContentModel {
   readonly unevaluated: JsonSchema | undefined;
 }
 
-export interface ArraySchema extends Common, ContentModel {
+export interface ArraySchema extends SchemaBase, ContentModel {
   readonly kind: 'array';
-  readonly all: JsonSchema | undefined;
+  readonly allItemsSchema: JsonSchema | undefined;
   readonly items: readonly JsonSchema[];
   readonly minItems: number | undefined;
   readonly maxItems: number | undefined;
   readonly minContains: number | undefined;
   readonly maxContains: number | undefined;
-  readonly isUnique: boolean;
+  readonly hasUniqueItems: boolean;
 }
 
-export interface ObjectSchema extends Common, ContentModel {
+export interface ObjectSchema extends SchemaBase, ContentModel {
   readonly kind: 'object';
   readonly properties: ReadonlyMap<string, JsonSchema>;
   readonly patternProperties: ReadonlyMap<string, JsonSchema>;
   readonly required: ReadonlySet<string>;
   readonly minProperties: number | undefined;
   readonly maxProperties: number | undefined;
-  readonly requiredWith: ReadonlyMap<string, ReadonlySet<string>>;
-  readonly schemaWith: ReadonlyMap<string, JsonSchema>;
+  readonly dependentRequired: ReadonlyMap<string, ReadonlySet<string>>;
+  readonly dependentSchemas: ReadonlyMap<string, JsonSchema>;
 }
 
 /** The texts of the allowed values. */
-export interface ValuesSchema extends Common {
+export interface ValuesSchema extends SchemaBase {
   readonly kind: 'const' | 'enum';
   readonly values: ReadonlySet<string>;
 }
 
-export interface NotSchema extends Common {
+export interface NotSchema extends SchemaBase {
   readonly kind: 'not';
   readonly schema: JsonSchema;
 }
 
-export interface CombinedSchema extends Common {
+export interface CombinedSchema extends SchemaBase {
   readonly kind: 'combined';
   readonly criterion: 'allOf' | 'anyOf' | 'oneOf';
   /** Whether the schema has no such keyword, but keywords for several types of values. */

@@ -1,14 +1,14 @@
 /** Compares schemas by the numbers of their fields. The rules, their order and the messages are those of Confluent's registry. */
-import type { ComparedAs } from '../format.ts';
-import { setOrder } from '../set-order.ts';
-import { DIFFERENCES, type DifferenceName } from './differences.ts';
-import { type Field, type Message, mapTypes, type ProtoFile } from './file.ts';
-import { isMapEntry, mapOf, SCALAR } from './normalized.ts';
-import { type DeclaredType, joined, type Scope } from './scope.ts';
+import type { ComparisonOptions } from '../format.ts';
+import { sortLikeJavaHashSet } from '../set-order.ts';
+import { DIFFERENCE_MESSAGES, type DifferenceName } from './differences.ts';
+import { type ProtoField, type ProtoMessage, parseMapType, type ProtoFile } from './file.ts';
+import { isMapEntry, getMapEntryTypes, SCALAR_TYPE_PATTERN } from './normalized.ts';
+import { type DeclaredType, qualifyName, type TypeScope } from './scope.ts';
 
-export interface Compared {
+export interface ComparedSchema {
   readonly file: ProtoFile;
-  readonly types: Scope;
+  readonly types: TypeScope;
 }
 
 interface Difference {
@@ -17,16 +17,16 @@ interface Difference {
 }
 
 /** Where the comparison is in both schemas. */
-interface Place {
+interface SchemaLocation {
   /** The package of each schema. */
-  readonly packages: Sides<string>;
+  readonly packages: ReaderAndWriter<string>;
   /** The enclosing messages, separated by dots. */
   readonly message: string;
   /** The enclosing messages, oneofs and fields. */
   readonly path: readonly string[];
 }
 
-interface Sides<T> {
+interface ReaderAndWriter<T> {
   readonly writer: T;
   readonly reader: T;
 }
@@ -34,169 +34,203 @@ interface Sides<T> {
 /** Each use of a changed type repeats its differences, so their number can grow exponentially. */
 const MAX_DIFFERENCES = 1000;
 
-export function incompatibilities(reader: Compared, writer: Compared, as: ComparedAs): string[] {
+export function findProtobufIncompatibilities(
+  reader: ComparedSchema,
+  writer: ComparedSchema,
+  roleLabels: ComparisonOptions,
+): string[] {
   const comparison = new Comparison({ reader, writer });
-  return comparison.differences().map(({ name, path }) => {
-    const description = DIFFERENCES[name].replaceAll(/PATH|FIRST|SECOND/g, (part) =>
-      part === 'PATH' ? path : part === 'FIRST' ? as.reader : as.writer,
+  return comparison.findDifferences().map(({ name, path }) => {
+    const description = DIFFERENCE_MESSAGES[name].replaceAll(/PATH|FIRST|SECOND/g, (placeholder) =>
+      placeholder === 'PATH' ? path : placeholder === 'FIRST' ? roleLabels.reader : roleLabels.writer,
     );
     return `{errorType:"${name}", description:"${description}"}`;
   });
 }
 
 class Comparison {
-  readonly #sides: Sides<Compared>;
-  #found: Difference[] = [];
+  readonly #schemas: ReaderAndWriter<ComparedSchema>;
+  #differences: Difference[] = [];
   /** Messages of the writer whose fields are being compared. They may contain themselves. */
-  readonly #open = new Set<Message>();
+  readonly #messagesInProgress = new Set<ProtoMessage>();
   /** The differences between messages of other files. */
-  readonly #known = new Map<Message, Map<Message, readonly Difference[]>>();
+  readonly #differencesByPair = new Map<ProtoMessage, Map<ProtoMessage, readonly Difference[]>>();
 
-  constructor(sides: Sides<Compared>) {
-    this.#sides = sides;
+  constructor(schemas: ReaderAndWriter<ComparedSchema>) {
+    this.#schemas = schemas;
   }
 
-  differences(): readonly Difference[] {
-    const { writer, reader } = this.#sides;
+  findDifferences(): readonly Difference[] {
+    const { writer, reader } = this.#schemas;
     const packages = { writer: writer.file.package ?? '', reader: reader.file.package ?? '' };
-    const place = { packages, message: '', path: [] };
-    if (packages.writer !== packages.reader) this.#add('PACKAGE_CHANGED', place);
-    this.#messages(writer.file.messages, reader.file.messages, place);
-    return this.#found;
+    const location = { packages, message: '', path: [] };
+    if (packages.writer !== packages.reader) this.#addDifference('PACKAGE_CHANGED', location);
+    this.#compareMessageLists(writer.file.messages, reader.file.messages, location);
+    return this.#differences;
   }
 
-  #add(name: DifferenceName, { path }: Place, ...inner: readonly string[]): void {
-    if (this.#found.length < MAX_DIFFERENCES) this.#found.push({ name, path: `#/${[...path, ...inner].join('/')}` });
+  #addDifference(name: DifferenceName, { path }: SchemaLocation, ...subpath: readonly string[]): void {
+    if (this.#differences.length < MAX_DIFFERENCES)
+      this.#differences.push({ name, path: `#/${[...path, ...subpath].join('/')}` });
   }
 
-  #messages(written: readonly Message[], read: readonly Message[], place: Place): void {
-    const [before, after] = [written, read].map((all) => new Map(all.map((one) => [one.name, one]))) as [
-      Map<string, Message>,
-      Map<string, Message>,
-    ];
-    for (const name of setOrder([...before.keys()], [...after.keys()])) {
-      const [old, current] = [before.get(name), after.get(name)];
-      const inner = { ...place, message: joined(place.message, name), path: [...place.path, name] };
-      if (old !== undefined && current !== undefined) this.#message(old, current, inner);
-      else if (old !== undefined && !isMapEntry(old)) this.#add('MESSAGE_REMOVED', inner);
+  #compareMessageLists(
+    writerMessages: readonly ProtoMessage[],
+    readerMessages: readonly ProtoMessage[],
+    location: SchemaLocation,
+  ): void {
+    const [writerByName, readerByName] = [writerMessages, readerMessages].map(
+      (messages) => new Map(messages.map((message) => [message.name, message])),
+    ) as [Map<string, ProtoMessage>, Map<string, ProtoMessage>];
+    for (const name of sortLikeJavaHashSet([...writerByName.keys()], [...readerByName.keys()])) {
+      const [writerMessage, readerMessage] = [writerByName.get(name), readerByName.get(name)];
+      const innerLocation = { ...location, message: qualifyName(location.message, name), path: [...location.path, name] };
+      if (writerMessage !== undefined && readerMessage !== undefined)
+        this.#compareMessages(writerMessage, readerMessage, innerLocation);
+      else if (writerMessage !== undefined && !isMapEntry(writerMessage)) this.#addDifference('MESSAGE_REMOVED', innerLocation);
     }
   }
 
-  #message(written: Message, read: Message, place: Place): void {
-    const isOpen = this.#open.has(written);
-    if (!isOpen) {
-      this.#open.add(written);
-      this.#fields(written, read, place);
+  #compareMessages(writerMessage: ProtoMessage, readerMessage: ProtoMessage, location: SchemaLocation): void {
+    const isInProgress = this.#messagesInProgress.has(writerMessage);
+    if (!isInProgress) {
+      this.#messagesInProgress.add(writerMessage);
+      this.#compareFields(writerMessage, readerMessage, location);
     }
-    this.#messages(written.messages, read.messages, place);
-    if (!isOpen) this.#open.delete(written);
+    this.#compareMessageLists(writerMessage.messages, readerMessage.messages, location);
+    if (!isInProgress) this.#messagesInProgress.delete(writerMessage);
   }
 
-  #fields(written: Message, read: Message, place: Place): void {
-    const [before, after] = [membersOf(written), membersOf(read)];
-    this.#oneofs(before, read, place);
-    const removed = removedOneofs(written, read, after);
-    const numbers = [...new Set([...before.keys(), ...after.keys()])].sort((a, b) => a - b);
+  #compareFields(writerMessage: ProtoMessage, readerMessage: ProtoMessage, location: SchemaLocation): void {
+    const [writerFields, readerFields] = [indexFieldsByNumber(writerMessage), indexFieldsByNumber(readerMessage)];
+    this.#compareOneofs(writerFields, readerMessage, location);
+    const removedOneofNames = findRemovedOneofs(writerMessage, readerMessage, readerFields);
+    const numbers = [...new Set([...writerFields.keys(), ...readerFields.keys()])].sort((a, b) => a - b);
     for (const number of numbers) {
-      const [old, current] = [before.get(number), after.get(number)];
-      if (old !== undefined && current !== undefined) {
-        const path = [...place.path, ...(current.oneof === undefined ? [] : [current.oneof]), String(number)];
-        this.#types(old.field, current.field, { ...place, path });
-      } else if (old?.oneof !== undefined) {
-        if (!removed.has(old.oneof)) this.#add('ONEOF_FIELD_REMOVED', place, old.oneof, String(number));
-      } else if (old?.field.label === 'required') this.#add('REQUIRED_FIELD_REMOVED', place, String(number));
-      else if (current?.oneof === undefined && current?.field.label === 'required')
-        this.#add('REQUIRED_FIELD_ADDED', place, String(number));
+      const [writerEntry, readerEntry] = [writerFields.get(number), readerFields.get(number)];
+      if (writerEntry !== undefined && readerEntry !== undefined) {
+        const path = [...location.path, ...(readerEntry.oneof === undefined ? [] : [readerEntry.oneof]), String(number)];
+        this.#compareTypes(writerEntry.field, readerEntry.field, { ...location, path });
+      } else if (writerEntry?.oneof !== undefined) {
+        if (!removedOneofNames.has(writerEntry.oneof))
+          this.#addDifference('ONEOF_FIELD_REMOVED', location, writerEntry.oneof, String(number));
+      } else if (writerEntry?.field.label === 'required') this.#addDifference('REQUIRED_FIELD_REMOVED', location, String(number));
+      else if (readerEntry?.oneof === undefined && readerEntry?.field.label === 'required')
+        this.#addDifference('REQUIRED_FIELD_ADDED', location, String(number));
     }
   }
 
   /** Fields that a writer could set at the same time must not become alternatives. */
-  #oneofs(before: Members, read: Message, place: Place): void {
-    for (const { name, fields } of read.oneofs) {
-      const members = fields.flatMap(({ number }) => before.get(number) ?? []);
-      const moved = members.filter(({ oneof }) => oneof === undefined).length;
-      const origins = new Set(members.flatMap(({ oneof }) => oneof ?? [])).size + moved;
-      if (origins > 1) this.#add(moved > 1 ? 'MULTIPLE_FIELDS_MOVED_TO_ONEOF' : 'FIELD_MOVED_TO_EXISTING_ONEOF', place, name);
+  #compareOneofs(writerFields: FieldsByNumber, readerMessage: ProtoMessage, location: SchemaLocation): void {
+    for (const { name, fields } of readerMessage.oneofs) {
+      const members = fields.flatMap(({ number }) => writerFields.get(number) ?? []);
+      const movedCount = members.filter(({ oneof }) => oneof === undefined).length;
+      const originCount = new Set(members.flatMap(({ oneof }) => oneof ?? [])).size + movedCount;
+      if (originCount > 1)
+        this.#addDifference(movedCount > 1 ? 'MULTIPLE_FIELDS_MOVED_TO_ONEOF' : 'FIELD_MOVED_TO_EXISTING_ONEOF', location, name);
     }
   }
 
-  #types(written: Typed, read: Typed, place: Place): void {
-    const [before, after] = [this.#typeOf(written.type, 'writer', place), this.#typeOf(read.type, 'reader', place)];
-    if (before.kind !== after.kind) this.#add('FIELD_KIND_CHANGED', place);
-    else if (before.kind === 'map' && after.kind === 'map') {
-      this.#types({ type: before.key }, { type: after.key }, place);
-      this.#types({ type: before.value }, { type: after.value }, place);
-    } else if (before.kind === 'scalar' && after.kind === 'scalar') {
-      if (before.encoding !== after.encoding) this.#add('FIELD_SCALAR_KIND_CHANGED', place);
+  #compareTypes(writerField: TypedField, readerField: TypedField, location: SchemaLocation): void {
+    const [writerType, readerType] = [
+      this.#resolveType(writerField.type, 'writer', location),
+      this.#resolveType(readerField.type, 'reader', location),
+    ];
+    if (writerType.kind !== readerType.kind) this.#addDifference('FIELD_KIND_CHANGED', location);
+    else if (writerType.kind === 'map' && readerType.kind === 'map') {
+      this.#compareTypes({ type: writerType.key }, { type: readerType.key }, location);
+      this.#compareTypes({ type: writerType.value }, { type: readerType.value }, location);
+    } else if (writerType.kind === 'scalar' && readerType.kind === 'scalar') {
+      if (writerType.encoding !== readerType.encoding) this.#addDifference('FIELD_SCALAR_KIND_CHANGED', location);
       else if (
-        written.label !== read.label &&
-        written.label !== undefined &&
-        read.label !== undefined &&
-        before.encoding !== 'text'
+        writerField.label !== readerField.label &&
+        writerField.label !== undefined &&
+        readerField.label !== undefined &&
+        writerType.encoding !== 'text'
       )
-        this.#add('FIELD_NUMERIC_LABEL_CHANGED', place);
-    } else if (before.kind === 'message' && after.kind === 'message') this.#messageTypes(before, after, place);
+        this.#addDifference('FIELD_NUMERIC_LABEL_CHANGED', location);
+    } else if (writerType.kind === 'message' && readerType.kind === 'message')
+      this.#compareMessageTypes(writerType, readerType, location);
   }
 
-  #typeOf(written: string, side: keyof Sides<unknown>, { packages, message }: Place): Type {
-    const scalar = SCALAR.test(written);
-    const declared = scalar ? undefined : this.#sides[side].types.type(written, joined(packages[side], message));
-    const map = mapTypes(written) ?? (declared === undefined ? undefined : mapOf(declared));
+  #resolveType(typeName: string, side: keyof ReaderAndWriter<unknown>, { packages, message }: SchemaLocation): ResolvedType {
+    const isScalar = SCALAR_TYPE_PATTERN.test(typeName);
+    const declaration = isScalar
+      ? undefined
+      : this.#schemas[side].types.resolveType(typeName, qualifyName(packages[side], message));
+    const map = parseMapType(typeName) ?? (declaration === undefined ? undefined : getMapEntryTypes(declaration));
     if (map !== undefined) return { kind: 'map', ...map };
-    if (scalar || declared?.enum !== undefined) return { kind: 'scalar', encoding: ENCODINGS[written] ?? 'varint' };
-    return { kind: 'message', written, declared };
+    if (isScalar || declaration?.enum !== undefined) return { kind: 'scalar', encoding: ENCODING_BY_TYPE[typeName] ?? 'varint' };
+    return { kind: 'message', typeName, declaration };
   }
 
-  #messageTypes(before: MessageType, after: MessageType, place: Place): void {
-    const [old, current] = [before.declared, after.declared];
-    if (old?.message === undefined || current?.message === undefined) {
-      if (before.written !== after.written) this.#add('FIELD_NAMED_TYPE_CHANGED', place);
+  #compareMessageTypes(writerType: MessageType, readerType: MessageType, location: SchemaLocation): void {
+    const [writerDeclaration, readerDeclaration] = [writerType.declaration, readerType.declaration];
+    if (writerDeclaration?.message === undefined || readerDeclaration?.message === undefined) {
+      if (writerType.typeName !== readerType.typeName) this.#addDifference('FIELD_NAMED_TYPE_CHANGED', location);
       return;
     }
-    const name = localName(old);
-    if (name !== localName(current)) this.#add('FIELD_NAMED_TYPE_CHANGED', place);
-    else if (!this.#areCompared(old, current)) {
-      const packages = { writer: old.file.package ?? '', reader: current.file.package ?? '' };
-      const differences = this.#between(old.message, current.message, { packages, message: name, path: name.split('.') });
-      this.#found.push(...differences.slice(0, MAX_DIFFERENCES - this.#found.length));
-      if (differences.length > 0) this.#add('FIELD_NAMED_TYPE_CHANGED', place);
+    const name = toLocalName(writerDeclaration);
+    if (name !== toLocalName(readerDeclaration)) this.#addDifference('FIELD_NAMED_TYPE_CHANGED', location);
+    else if (!this.#isAlreadyCompared(writerDeclaration, readerDeclaration)) {
+      const packages = { writer: writerDeclaration.file.package ?? '', reader: readerDeclaration.file.package ?? '' };
+      const differences = this.#compareImportedMessages(writerDeclaration.message, readerDeclaration.message, {
+        packages,
+        message: name,
+        path: name.split('.'),
+      });
+      this.#differences.push(...differences.slice(0, MAX_DIFFERENCES - this.#differences.length));
+      if (differences.length > 0) this.#addDifference('FIELD_NAMED_TYPE_CHANGED', location);
     }
   }
 
   /** The messages of the schemas themselves are compared anyway, and a file has no differences from itself. */
-  #areCompared(old: DeclaredType, current: DeclaredType): boolean {
-    const { writer, reader } = this.#sides;
-    return old.file === current.file || (old.file === writer.file && current.file === reader.file);
+  #isAlreadyCompared(writerDeclaration: DeclaredType, readerDeclaration: DeclaredType): boolean {
+    const { writer, reader } = this.#schemas;
+    return (
+      writerDeclaration.file === readerDeclaration.file ||
+      (writerDeclaration.file === writer.file && readerDeclaration.file === reader.file)
+    );
   }
 
-  #between(written: Message, read: Message, place: Place): readonly Difference[] {
-    const known = this.#known.get(written)?.get(read);
-    if (known !== undefined) return known;
-    const before = this.#found;
-    this.#found = [];
-    this.#message(written, read, place);
-    const differences = this.#found;
-    this.#found = before;
-    this.#known.set(written, (this.#known.get(written) ?? new Map<Message, readonly Difference[]>()).set(read, differences));
+  #compareImportedMessages(
+    writerMessage: ProtoMessage,
+    readerMessage: ProtoMessage,
+    location: SchemaLocation,
+  ): readonly Difference[] {
+    const cachedDifferences = this.#differencesByPair.get(writerMessage)?.get(readerMessage);
+    if (cachedDifferences !== undefined) return cachedDifferences;
+    const outerDifferences = this.#differences;
+    this.#differences = [];
+    this.#compareMessages(writerMessage, readerMessage, location);
+    const differences = this.#differences;
+    this.#differences = outerDifferences;
+    this.#differencesByPair.set(
+      writerMessage,
+      (this.#differencesByPair.get(writerMessage) ?? new Map<ProtoMessage, readonly Difference[]>()).set(
+        readerMessage,
+        differences,
+      ),
+    );
     return differences;
   }
 }
 
-type Typed = Pick<Field, 'label' | 'type'>;
+type TypedField = Pick<ProtoField, 'label' | 'type'>;
 
 interface MessageType {
   readonly kind: 'message';
-  readonly written: string;
-  readonly declared: DeclaredType | undefined;
+  readonly typeName: string;
+  readonly declaration: DeclaredType | undefined;
 }
 
-type Type =
+type ResolvedType =
   | MessageType
   | { readonly kind: 'map'; readonly key: string; readonly value: string }
   | { readonly kind: 'scalar'; readonly encoding: string };
 
 /** Types with the same encoding can read each other's data. Other types, such as enums, are varints. */
-const ENCODINGS: Readonly<Record<string, string>> = {
+const ENCODING_BY_TYPE: Readonly<Record<string, string>> = {
   sint32: 'zigzag',
   sint64: 'zigzag',
   string: 'text',
@@ -209,21 +243,27 @@ const ENCODINGS: Readonly<Record<string, string>> = {
   sfixed64: 'fixed64',
 };
 
-type Members = ReadonlyMap<number, { readonly field: Field; readonly oneof?: string }>;
+type FieldsByNumber = ReadonlyMap<number, { readonly field: ProtoField; readonly oneof?: string }>;
 
 /** The fields by number. Like Confluent's registry, leaves out groups. */
-function membersOf({ fields, oneofs }: Message): Members {
-  const inOneofs = oneofs.flatMap(({ name, fields }) => fields.map((field) => ({ field, oneof: name })));
-  const all = [...fields.map((field) => ({ field })), ...inOneofs].filter(({ field }) => field.group === undefined);
-  return new Map(all.map((one) => [one.field.number, one]));
+function indexFieldsByNumber({ fields, oneofs }: ProtoMessage): FieldsByNumber {
+  const oneofEntries = oneofs.flatMap(({ name, fields }) => fields.map((field) => ({ field, oneof: name })));
+  const entries = [...fields.map((field) => ({ field })), ...oneofEntries].filter(({ field }) => field.group === undefined);
+  return new Map(entries.map((entry) => [entry.field.number, entry]));
 }
 
 /** The oneofs that are removed with all of their fields, which is compatible. */
-function removedOneofs(written: Message, read: Message, after: Members): ReadonlySet<string> {
-  const kept = new Set(read.oneofs.map(({ name }) => name));
-  const removed = written.oneofs.filter(({ name, fields }) => !kept.has(name) && !fields.some(({ number }) => after.has(number)));
-  return new Set(removed.map(({ name }) => name));
+function findRemovedOneofs(
+  writerMessage: ProtoMessage,
+  readerMessage: ProtoMessage,
+  readerFields: FieldsByNumber,
+): ReadonlySet<string> {
+  const readerOneofNames = new Set(readerMessage.oneofs.map(({ name }) => name));
+  const droppedOneofs = writerMessage.oneofs.filter(
+    ({ name, fields }) => !readerOneofNames.has(name) && !fields.some(({ number }) => readerFields.has(number)),
+  );
+  return new Set(droppedOneofs.map(({ name }) => name));
 }
 
-const localName = ({ name, file }: DeclaredType): string =>
+const toLocalName = ({ name, file }: DeclaredType): string =>
   file.package !== undefined && name.startsWith(`${file.package}.`) ? name.slice(file.package.length + 1) : name;

@@ -2,7 +2,7 @@
  * What makes schemas incompatible, with the messages of Confluent's registry, which clients and their tests compare. FIRST and
  * SECOND stand for the schema that reads and the one that wrote the data.
  */
-export const DIFFERENCES = {
+export const DIFFERENCE_MESSAGES = {
   PACKAGE_CHANGED: "The package at 'PATH' in the FIRST schema does not match the package in the SECOND schema",
   MESSAGE_REMOVED: "The FIRST schema is missing a MESSAGE type at path 'PATH' in the SECOND schema",
   FIELD_KIND_CHANGED: "The type of a field at path 'PATH' in the FIRST schema does not match the SECOND schema",
@@ -21,4 +21,4 @@ export const DIFFERENCES = {
     "A field in the oneof at path 'PATH' in the FIRST schema is outside an existing oneof in the SECOND schema",
 } as const;
 
-export type DifferenceName = keyof typeof DIFFERENCES;
+export type DifferenceName = keyof typeof DIFFERENCE_MESSAGES;

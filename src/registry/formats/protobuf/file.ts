@@ -1,7 +1,7 @@
 /** The contents of a `.proto` file without its comments and layout. */
 
 /** `word`: a number, a constant of an enum, or true or false, as written. */
-export type Value = string | { readonly word: string } | readonly Value[] | ReadonlyMap<string, Value>;
+export type ProtoValue = string | { readonly word: string } | readonly ProtoValue[] | ReadonlyMap<string, ProtoValue>;
 
 export interface OptionName {
   readonly name: string;
@@ -10,86 +10,86 @@ export interface OptionName {
 }
 
 /** `option (a.b).c = 1` has the path `a.b`, `c`. */
-export interface Option {
+export interface ProtoOption {
   readonly path: readonly [OptionName, ...OptionName[]];
-  readonly value: Value;
+  readonly value: ProtoValue;
 }
 
 /** Both ends are included. */
-export interface Range {
+export interface NumberRange {
   readonly from: number;
   readonly to: number;
 }
 
-export type Label = 'optional' | 'required' | 'repeated';
+export type FieldLabel = 'optional' | 'required' | 'repeated';
 
-export interface Field {
-  readonly label?: Label;
+export interface ProtoField {
+  readonly label?: FieldLabel;
   /** As written. Maps are `map<string, int32>`. */
   readonly type: string;
   readonly name: string;
   readonly number: number;
-  /** As `orderedOptions` returns them. */
-  readonly options: readonly Option[];
+  /** As `orderFieldOptions` returns them. */
+  readonly options: readonly ProtoOption[];
   /** A group declares a message and a field at once. */
-  readonly group?: Message;
+  readonly group?: ProtoMessage;
 }
 
 export interface Oneof {
   readonly name: string;
-  readonly options: readonly Option[];
-  readonly fields: readonly Field[];
+  readonly options: readonly ProtoOption[];
+  readonly fields: readonly ProtoField[];
 }
 
-export interface Reserved {
-  readonly values: readonly (number | Range | string)[];
+export interface ReservedStatement {
+  readonly values: readonly (number | NumberRange | string)[];
   /** Editions write reserved names without quotes. */
   readonly areUnquoted?: boolean;
 }
 
 export interface ExtensionRanges {
-  readonly values: readonly (number | Range)[];
-  readonly options: readonly Option[];
+  readonly values: readonly (number | NumberRange)[];
+  readonly options: readonly ProtoOption[];
 }
 
-export interface Extend {
+export interface ExtendBlock {
   /** The message that the fields extend. */
   readonly name: string;
-  readonly fields: readonly Field[];
+  readonly fields: readonly ProtoField[];
 }
 
 /** What both a file and a message can contain. */
 export interface Declarations {
-  readonly messages: readonly Message[];
-  readonly enums: readonly Enum[];
-  readonly extends: readonly Extend[];
+  readonly messages: readonly ProtoMessage[];
+  readonly enums: readonly ProtoEnum[];
+  readonly extends: readonly ExtendBlock[];
 }
 
 /** Since edition 2024. */
 export type Visibility = 'export' | 'local';
 
-export interface Message extends Declarations {
+export interface ProtoMessage extends Declarations {
   readonly visibility?: Visibility;
   readonly name: string;
-  readonly options: readonly Option[];
-  readonly reserved: readonly Reserved[];
-  readonly fields: readonly Field[];
+  readonly options: readonly ProtoOption[];
+  readonly reserved: readonly ReservedStatement[];
+  readonly fields: readonly ProtoField[];
   readonly oneofs: readonly Oneof[];
   readonly extensions: readonly ExtensionRanges[];
 }
 
-export interface Constant {
+export interface EnumConstant {
   readonly name: string;
   readonly number: number;
-  readonly options: readonly Option[];
+  readonly options: readonly ProtoOption[];
 }
 
-export interface Enum {
+export interface ProtoEnum {
   readonly visibility?: Visibility;
   readonly name: string;
-  readonly options: readonly Option[];
-  readonly reserved: readonly Reserved[];
-  readonly constants: readonly Constant[];
+  readonly options: readonly ProtoOption[];
+  readonly reserved: readonly ReservedStatement[];
+  readonly constants: readonly EnumConstant[];
 }
 
 export interface Method {
@@ -98,12 +98,12 @@ export interface Method {
   readonly output: string;
   readonly isInputStreamed: boolean;
   readonly isOutputStreamed: boolean;
-  readonly options: readonly Option[];
+  readonly options: readonly ProtoOption[];
 }
 
 export interface Service {
   readonly name: string;
-  readonly options: readonly Option[];
+  readonly options: readonly ProtoOption[];
   readonly methods: readonly Method[];
 }
 
@@ -116,37 +116,37 @@ export interface ProtoFile extends Declarations {
   readonly publicImports: readonly string[];
   /** Since edition 2024: files that are only imported for their options. */
   readonly optionImports: readonly string[];
-  readonly options: readonly Option[];
+  readonly options: readonly ProtoOption[];
   readonly services: readonly Service[];
 }
 
 export const MAX_FIELD_NUMBER = 536_870_911;
 
-const MAP = /^map<([^,]+), (.+)>$/;
+const MAP_TYPE_PATTERN = /^map<([^,]+), (.+)>$/;
 
 /** The types of the keys and values, or undefined if `type` is not a map. */
-export function mapTypes(type: string): { readonly key: string; readonly value: string } | undefined {
-  const [, key, value] = MAP.exec(type) ?? [];
+export function parseMapType(type: string): { readonly key: string; readonly value: string } | undefined {
+  const [, key, value] = MAP_TYPE_PATTERN.exec(type) ?? [];
   return key === undefined || value === undefined ? undefined : { key, value };
 }
 
 /** The text of an option that is not an extension, or undefined if the option is absent. The last one counts. */
-export function optionText(options: readonly Option[], name: string): string | undefined {
+export function findOptionText(options: readonly ProtoOption[], name: string): string | undefined {
   const value = options.findLast(({ path }) => path.length === 1 && path[0].name === name && !path[0].isExtension)?.value;
   if (value === undefined || typeof value === 'string') return value;
   return 'word' in value ? value.word : undefined;
 }
 
-const SPECIAL: ReadonlySet<string> = new Set(['default', 'json_name']);
+const PSEUDO_OPTION_NAMES: ReadonlySet<string> = new Set(['default', 'json_name']);
 
 /** The options of a field: the default value and the JSON name follow all others. */
-export function orderedOptions(type: string, options: readonly Option[]): readonly Option[] {
-  if (!options.some(({ path }) => SPECIAL.has(path[0].name))) return options;
-  const special = [...SPECIAL].flatMap((name): Option[] => {
-    const text = optionText(options, name);
+export function orderFieldOptions(type: string, options: readonly ProtoOption[]): readonly ProtoOption[] {
+  if (!options.some(({ path }) => PSEUDO_OPTION_NAMES.has(path[0].name))) return options;
+  const pseudoOptions = [...PSEUDO_OPTION_NAMES].flatMap((name): ProtoOption[] => {
+    const text = findOptionText(options, name);
     if (text === undefined) return [];
-    const isWord = name === 'default' && type !== 'string' && /^[\w.+-]+$/.test(text);
-    return [{ path: [{ name, isExtension: false }], value: isWord ? { word: text } : text }];
+    const isUnquoted = name === 'default' && type !== 'string' && /^[\w.+-]+$/.test(text);
+    return [{ path: [{ name, isExtension: false }], value: isUnquoted ? { word: text } : text }];
   });
-  return [...options.filter(({ path }) => !SPECIAL.has(path[0].name)), ...special];
+  return [...options.filter(({ path }) => !PSEUDO_OPTION_NAMES.has(path[0].name)), ...pseudoOptions];
 }

@@ -3,25 +3,25 @@ import type { Buffer } from 'node:buffer';
 import { appendToMultiMap } from '../../../basics/map-entries.ts';
 import { InvalidSchema } from '../format.ts';
 import {
-  type Enum,
-  type Extend,
-  type Field,
-  type Label,
-  type Message,
-  type Option,
-  orderedOptions,
+  type ProtoEnum,
+  type ExtendBlock,
+  type ProtoField,
+  type FieldLabel,
+  type ProtoMessage,
+  type ProtoOption,
+  orderFieldOptions,
   type ProtoFile,
-  type Range,
-  type Reserved,
+  type NumberRange,
+  type ReservedStatement,
   type Service,
-  type Value,
+  type ProtoValue,
 } from './file.ts';
-import { decodeMessage, type Entries } from './message-codec.ts';
-import { Scanner } from './scanner.ts';
-import type { Scope } from './scope.ts';
+import { decodeMessage, type MessageFields } from './message-codec.ts';
+import { ProtoScanner } from './scanner.ts';
+import type { TypeScope } from './scope.ts';
 
 /** Options that Confluent's registry does not take from descriptors. */
-const FORGOTTEN: ReadonlySet<string> = new Set([
+const IGNORED_OPTIONS: ReadonlySet<string> = new Set([
   'lazy',
   'unverified_lazy',
   'weak',
@@ -31,83 +31,86 @@ const FORGOTTEN: ReadonlySet<string> = new Set([
 ]);
 
 /** Fields and methods without a value have their default, which is not in a descriptor. */
-class Decoded {
-  readonly #entries: Entries;
+class DecodedDescriptor {
+  readonly #entries: MessageFields;
 
-  constructor(entries: Value | undefined) {
-    this.#entries = entries instanceof Map ? (entries as Entries) : new Map();
+  constructor(entries: ProtoValue | undefined) {
+    this.#entries = entries instanceof Map ? (entries as MessageFields) : new Map();
   }
 
-  text(name: string): string {
+  getString(name: string): string {
     const value = this.#entries.get(name);
     if (value === undefined || typeof value === 'string') return value ?? '';
     return 'word' in value ? value.word : '';
   }
 
-  optional(name: string): string | undefined {
-    return this.#entries.has(name) ? this.text(name) : undefined;
+  getOptionalString(name: string): string | undefined {
+    return this.#entries.has(name) ? this.getString(name) : undefined;
   }
 
-  number(name: string): number {
-    return Number(this.text(name) || 0);
+  getNumber(name: string): number {
+    return Number(this.getString(name) || 0);
   }
 
-  is(name: string): boolean {
-    return this.text(name) === 'true';
+  getBoolean(name: string): boolean {
+    return this.getString(name) === 'true';
   }
 
-  values(name: string): readonly Value[] {
+  getValues(name: string): readonly ProtoValue[] {
     const value = this.#entries.get(name);
-    return Array.isArray(value) ? (value as readonly Value[]) : [];
+    return Array.isArray(value) ? (value as readonly ProtoValue[]) : [];
   }
 
-  texts(name: string): readonly string[] {
-    return this.values(name).filter((value) => typeof value === 'string');
+  getStrings(name: string): readonly string[] {
+    return this.getValues(name).filter((value) => typeof value === 'string');
   }
 
-  numbers(name: string): readonly number[] {
-    return this.values(name).flatMap((value) => (typeof value === 'object' && 'word' in value ? Number(value.word) : []));
+  getNumbers(name: string): readonly number[] {
+    return this.getValues(name).flatMap((value) => (typeof value === 'object' && 'word' in value ? Number(value.word) : []));
   }
 
-  all<T>(name: string, read: (one: Decoded) => T): T[] {
-    return this.values(name).map((value) => read(new Decoded(value)));
+  mapChildren<T>(name: string, read: (descriptor: DecodedDescriptor) => T): T[] {
+    return this.getValues(name).map((value) => read(new DecodedDescriptor(value)));
   }
 
   /** A repeated option becomes several options. */
-  get options(): Option[] {
+  get options(): ProtoOption[] {
     const options = this.#entries.get('options');
     if (!(options instanceof Map)) return [];
-    return [...(options as Entries)].flatMap(([name, value]) => {
-      if (FORGOTTEN.has(name)) return [];
+    return [...(options as MessageFields)].flatMap(([name, value]) => {
+      if (IGNORED_OPTIONS.has(name)) return [];
       const isExtension = name.startsWith('[');
       const path = [{ name: isExtension ? name.slice(1, -1) : name, isExtension }] as const;
-      const values = Array.isArray(value) ? (value as readonly Value[]) : [value];
-      return values.map((one) => ({ path, value: isExtension ? metadata(one) : one }));
+      const values = Array.isArray(value) ? (value as readonly ProtoValue[]) : [value];
+      return values.map((item) => ({ path, value: isExtension ? reorderMetadataParams(item) : item }));
     });
   }
 }
 
 /** `types`: those of the files that every schema can import. */
-export function decodeDescriptor(bytes: Buffer, types: Scope): ProtoFile {
-  const type = types.typeNamed('google.protobuf.FileDescriptorProto');
+export function decodeDescriptor(bytes: Buffer, types: TypeScope): ProtoFile {
+  const type = types.getTypeByName('google.protobuf.FileDescriptorProto');
   if (type === undefined) throw new InvalidSchema('The type of descriptors is missing');
-  const file = new Decoded(decodeMessage(bytes, type, types));
-  const syntax = file.text('syntax');
-  const name = file.text('package');
-  const [publicOnes, weakOnes] = [new Set(file.numbers('public_dependency')), new Set(file.numbers('weak_dependency'))];
-  const imports = file.texts('dependency');
+  const file = new DecodedDescriptor(decodeMessage(bytes, type, types));
+  const syntax = file.getString('syntax');
+  const name = file.getString('package');
+  const [publicIndexes, weakIndexes] = [
+    new Set(file.getNumbers('public_dependency')),
+    new Set(file.getNumbers('weak_dependency')),
+  ];
+  const imports = file.getStrings('dependency');
   const reader = new DescriptorReader(syntax === 'proto3');
   return {
     ...(syntax === 'proto2' || syntax === 'proto3' ? { syntax } : {}),
     ...(name === '' ? {} : { package: name }),
-    imports: imports.filter((_, index) => !publicOnes.has(index) && !weakOnes.has(index)),
-    publicImports: imports.filter((_, index) => publicOnes.has(index)),
+    imports: imports.filter((_, index) => !publicIndexes.has(index) && !weakIndexes.has(index)),
+    publicImports: imports.filter((_, index) => publicIndexes.has(index)),
     optionImports: [],
     options: file.options,
-    messages: file.all('message_type', (one) => reader.message(one)),
-    enums: file.all('enum_type', enumOf),
-    extends: reader.extensions(file),
-    services: file.all('service', serviceOf),
+    messages: file.mapChildren('message_type', (descriptor) => reader.readMessage(descriptor)),
+    enums: file.mapChildren('enum_type', readEnum),
+    extends: reader.readExtensions(file),
+    services: file.mapChildren('service', readService),
   };
 }
 
@@ -118,97 +121,108 @@ class DescriptorReader {
     this.#isProto3 = isProto3;
   }
 
-  message(one: Decoded): Message {
-    const fields = one.all('field', (field) => {
-      const index = field.is('proto3_optional') ? undefined : field.optional('oneof_index');
-      return { index, field: this.#field(field, index !== undefined) };
+  readMessage(descriptor: DecodedDescriptor): ProtoMessage {
+    const fields = descriptor.mapChildren('field', (field) => {
+      const index = field.getBoolean('proto3_optional') ? undefined : field.getOptionalString('oneof_index');
+      return { index, field: this.#readField(field, index !== undefined) };
     });
-    const oneofs = one.all('oneof_decl', (oneof) => oneof);
+    const oneofs = descriptor.mapChildren('oneof_decl', (oneof) => oneof);
     return {
-      name: one.text('name'),
-      options: one.options,
-      reserved: reservedOf(one, 1),
+      name: descriptor.getString('name'),
+      options: descriptor.options,
+      reserved: readReserved(descriptor, 1),
       fields: fields.filter(({ index }) => index === undefined).map(({ field }) => field),
       oneofs: oneofs
-        .map((oneof, at) => ({
-          name: oneof.text('name'),
+        .map((oneof, oneofIndex) => ({
+          name: oneof.getString('name'),
           options: oneof.options,
-          fields: fields.filter(({ index }) => index === String(at)).map(({ field }) => field),
+          fields: fields.filter(({ index }) => index === String(oneofIndex)).map(({ field }) => field),
         }))
         .filter((oneof) => oneof.fields.length > 0),
-      extensions: one.all('extension_range', (range) => ({ values: [rangeOf(range, 1)], options: range.options })),
-      extends: this.extensions(one),
-      messages: one.all('nested_type', (inner) => this.message(inner)),
-      enums: one.all('enum_type', enumOf),
+      extensions: descriptor.mapChildren('extension_range', (range) => ({
+        values: [readRange(range, 1)],
+        options: range.options,
+      })),
+      extends: this.readExtensions(descriptor),
+      messages: descriptor.mapChildren('nested_type', (nestedDescriptor) => this.readMessage(nestedDescriptor)),
+      enums: descriptor.mapChildren('enum_type', readEnum),
     };
   }
 
-  extensions(one: Decoded): Extend[] {
-    const byName = new Map<string, Field[]>();
-    for (const [name, field] of one.all('extension', (field) => [field.text('extendee'), this.#field(field, false)] as const)) {
-      appendToMultiMap(byName, name, field);
+  readExtensions(descriptor: DecodedDescriptor): ExtendBlock[] {
+    const fieldsByExtendee = new Map<string, ProtoField[]>();
+    for (const [name, field] of descriptor.mapChildren(
+      'extension',
+      (field) => [field.getString('extendee'), this.#readField(field, false)] as const,
+    )) {
+      appendToMultiMap(fieldsByExtendee, name, field);
     }
-    return [...byName].map(([name, fields]) => ({ name, fields }));
+    return [...fieldsByExtendee].map(([name, fields]) => ({ name, fields }));
   }
 
-  #field(one: Decoded, isInOneof: boolean): Field {
-    const type = one.optional('type_name') ?? one.text('type').replace('TYPE_', '').toLowerCase();
-    const label = this.#label(one);
-    const special = (name: string, value: string | undefined): Option[] =>
+  #readField(descriptor: DecodedDescriptor, isInOneof: boolean): ProtoField {
+    const type = descriptor.getOptionalString('type_name') ?? descriptor.getString('type').replace('TYPE_', '').toLowerCase();
+    const label = this.#readLabel(descriptor);
+    const toPseudoOption = (name: string, value: string | undefined): ProtoOption[] =>
       value === undefined ? [] : [{ path: [{ name, isExtension: false }], value }];
-    const given = this.#isProto3 ? undefined : one.optional('default_value');
-    const defaultValue = given !== undefined && type === 'bytes' ? new Scanner(`"${given}"`).string() : given;
-    const options = [...one.options, ...special('default', defaultValue), ...special('json_name', one.optional('json_name'))];
+    const rawDefault = this.#isProto3 ? undefined : descriptor.getOptionalString('default_value');
+    const defaultValue =
+      rawDefault !== undefined && type === 'bytes' ? new ProtoScanner(`"${rawDefault}"`).readString() : rawDefault;
+    const options = [
+      ...descriptor.options,
+      ...toPseudoOption('default', defaultValue),
+      ...toPseudoOption('json_name', descriptor.getOptionalString('json_name')),
+    ];
     return {
       ...(isInOneof || label === undefined ? {} : { label }),
       type,
-      name: one.text('name'),
-      number: one.number('number'),
-      options: orderedOptions(type, options),
+      name: descriptor.getString('name'),
+      number: descriptor.getNumber('number'),
+      options: orderFieldOptions(type, options),
     };
   }
 
-  /** In proto3, only optional fields that track their presence have the label `optional`. */
-  #label(one: Decoded): Label | undefined {
-    const label = (one.text('label').replace('LABEL_', '').toLowerCase() || 'optional') as Label;
-    return this.#isProto3 && label !== 'repeated' && !one.is('proto3_optional') ? undefined : label;
+  /** In proto3, only optional fields that track their presence have the label `getOptionalString`. */
+  #readLabel(descriptor: DecodedDescriptor): FieldLabel | undefined {
+    const label = (descriptor.getString('label').replace('LABEL_', '').toLowerCase() || 'optional') as FieldLabel;
+    return this.#isProto3 && label !== 'repeated' && !descriptor.getBoolean('proto3_optional') ? undefined : label;
   }
 }
 
-function enumOf(one: Decoded): Enum {
+function readEnum(descriptor: DecodedDescriptor): ProtoEnum {
   return {
-    name: one.text('name'),
-    options: one.options,
-    reserved: reservedOf(one, 0),
-    constants: one.all('value', (value) => ({
-      name: value.text('name'),
-      number: value.number('number'),
+    name: descriptor.getString('name'),
+    options: descriptor.options,
+    reserved: readReserved(descriptor, 0),
+    constants: descriptor.mapChildren('value', (value) => ({
+      name: value.getString('name'),
+      number: value.getNumber('number'),
       options: value.options,
     })),
   };
 }
 
-const serviceOf = (one: Decoded): Service => ({
-  name: one.text('name'),
-  options: one.options,
-  methods: one.all('method', (method) => ({
-    name: method.text('name'),
-    input: method.text('input_type'),
-    output: method.text('output_type'),
-    isInputStreamed: method.is('client_streaming'),
-    isOutputStreamed: method.is('server_streaming'),
+const readService = (descriptor: DecodedDescriptor): Service => ({
+  name: descriptor.getString('name'),
+  options: descriptor.options,
+  methods: descriptor.mapChildren('method', (method) => ({
+    name: method.getString('name'),
+    input: method.getString('input_type'),
+    output: method.getString('output_type'),
+    isInputStreamed: method.getBoolean('client_streaming'),
+    isOutputStreamed: method.getBoolean('server_streaming'),
     options: method.options,
   })),
 });
 
-const reservedOf = (one: Decoded, beyond: number): Reserved[] => [
-  ...one.all('reserved_range', (range) => ({ values: [rangeOf(range, beyond)] })),
-  ...one.texts('reserved_name').map((name) => ({ values: [name] })),
+const readReserved = (descriptor: DecodedDescriptor, endAdjustment: number): ReservedStatement[] => [
+  ...descriptor.mapChildren('reserved_range', (range) => ({ values: [readRange(range, endAdjustment)] })),
+  ...descriptor.getStrings('reserved_name').map((name) => ({ values: [name] })),
 ];
 
-/** `beyond`: 1 if the end of a range is exclusive, 0 if it is inclusive. */
-function rangeOf(range: Decoded, beyond: number): number | Range {
-  const [from, to] = [range.number('start'), range.number('end') - beyond];
+/** `endAdjustment`: 1 if the end of a range is exclusive, 0 if it is inclusive. */
+function readRange(range: DecodedDescriptor, endAdjustment: number): number | NumberRange {
+  const [from, to] = [range.getNumber('start'), range.getNumber('end') - endAdjustment];
   return from === to ? from : { from, to };
 }
 
@@ -216,12 +230,13 @@ function rangeOf(range: Decoded, beyond: number): number | Range {
  * The value of one of Confluent's own options. For decimals, Confluent's converters have always written the value of a parameter
  * before its key.
  */
-function metadata(value: Value): Value {
-  const params = value instanceof Map ? ((value as Entries).get('params') as readonly Entries[] | undefined) : undefined;
+function reorderMetadataParams(value: ProtoValue): ProtoValue {
+  const params =
+    value instanceof Map ? ((value as MessageFields).get('params') as readonly MessageFields[] | undefined) : undefined;
   if (params === undefined) return value;
-  const isReversed = (one: Entries): boolean => ['precision', 'scale'].includes(one.get('key') as string);
-  return new Map(value as Entries).set(
+  const isReversed = (parameter: MessageFields): boolean => ['precision', 'scale'].includes(parameter.get('key') as string);
+  return new Map(value as MessageFields).set(
     'params',
-    params.map((one) => (isReversed(one) ? new Map([...one].reverse()) : one)),
+    params.map((parameter) => (isReversed(parameter) ? new Map([...parameter].reverse()) : parameter)),
   );
 }

@@ -1,6 +1,6 @@
 /** Files that schemas can import without a reference, as in Confluent's registry. They contain no options for compilers. */
 
-export const KNOWN_FILES: Readonly<Record<string, string>> = {
+export const WELL_KNOWN_FILES: Readonly<Record<string, string>> = {
   'confluent/meta.proto': `
     syntax = "proto3"; package confluent; import "google/protobuf/descriptor.proto";
     message Meta { string doc = 1; map<string, string> params = 2; repeated string tags = 3; repeated Rule rules = 4; }

@@ -1,12 +1,12 @@
 /** The types that schemas can use without a reference. */
 import { DESCRIPTOR_FILES } from './descriptor-files.ts';
-import { KNOWN_FILES } from './known-files.ts';
-import { parseFile } from './parser.ts';
-import { Scope } from './scope.ts';
+import { WELL_KNOWN_FILES } from './known-files.ts';
+import { parseProtoFile } from './parser.ts';
+import { TypeScope } from './scope.ts';
 
-let known: Scope | undefined;
+let cachedScope: TypeScope | undefined;
 
-export function knownTypes(): Scope {
-  known ??= new Scope(Object.values({ ...DESCRIPTOR_FILES, ...KNOWN_FILES }).map(parseFile));
-  return known;
+export function getWellKnownTypes(): TypeScope {
+  cachedScope ??= new TypeScope(Object.values({ ...DESCRIPTOR_FILES, ...WELL_KNOWN_FILES }).map(parseProtoFile));
+  return cachedScope;
 }

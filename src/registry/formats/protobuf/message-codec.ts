@@ -12,44 +12,47 @@ import {
   GROUP_START,
   VARINT,
 } from '../../../wire/protobuf-fields.ts';
-import { type Field, type Message, mapTypes, type Value } from './file.ts';
+import { type ProtoField, type ProtoMessage, parseMapType, type ProtoValue } from './file.ts';
 import { MAX_DEPTH } from './options.ts';
-import type { NamedType, Scope } from './scope.ts';
+import type { NamedType, TypeScope } from './scope.ts';
 
-export type Entries = ReadonlyMap<string, Value>;
+export type MessageFields = ReadonlyMap<string, ProtoValue>;
 
 /** Fields that the type does not have are left out. */
-export function encodeMessage(message: Entries, type: NamedType, types: Scope): Buffer {
+export function encodeMessage(message: MessageFields, type: NamedType, types: TypeScope): Buffer {
   const parts: Buffer[] = [];
   for (const [name, value] of message) {
-    const member = memberNamed(name, type, types);
-    if (member === undefined) continue;
-    const values = Array.isArray(value) ? (value as readonly Value[]) : [value];
-    for (const one of values) parts.push(...encodeField(one, member, types));
+    const scopedField = findFieldByName(name, type, types);
+    if (scopedField === undefined) continue;
+    const values = Array.isArray(value) ? (value as readonly ProtoValue[]) : [value];
+    for (const item of values) parts.push(...encodeField(item, scopedField, types));
   }
   return Buffer.concat(parts);
 }
 
-interface Member {
-  readonly field: Field;
+interface ScopedField {
+  readonly field: ProtoField;
   /** The package or message that contains the field. */
   readonly scope: string;
 }
 
-const allFields = ({ fields, oneofs }: Message): readonly Field[] => [...fields, ...oneofs.flatMap((oneof) => oneof.fields)];
+const listAllFields = ({ fields, oneofs }: ProtoMessage): readonly ProtoField[] => [
+  ...fields,
+  ...oneofs.flatMap((oneof) => oneof.fields),
+];
 
 /** Extensions have names in brackets. */
-export function memberNamed(name: string, { name: scope, message }: NamedType, types: Scope): Member | undefined {
-  if (name.startsWith('[')) return types.extension(name.slice(1, -1), scope);
-  const field = message === undefined ? undefined : allFields(message).find((one) => one.name === name);
+export function findFieldByName(name: string, { name: scope, message }: NamedType, types: TypeScope): ScopedField | undefined {
+  if (name.startsWith('[')) return types.resolveExtension(name.slice(1, -1), scope);
+  const field = message === undefined ? undefined : listAllFields(message).find((candidate) => candidate.name === name);
   return field === undefined ? undefined : { field, scope };
 }
 
 /** The type of a field, if it is a message. The entries of a map are messages, too. */
-export function messageTypeOf({ field, scope }: Member, types: Scope): NamedType | undefined {
-  if (field.group !== undefined) return types.type(field.group.name, scope);
-  const map = mapTypes(field.type);
-  if (map === undefined) return types.type(field.type, scope);
+export function resolveMessageType({ field, scope }: ScopedField, types: TypeScope): NamedType | undefined {
+  if (field.group !== undefined) return types.resolveType(field.group.name, scope);
+  const map = parseMapType(field.type);
+  if (map === undefined) return types.resolveType(field.type, scope);
   const fields = [
     { name: 'key', type: map.key, number: 1, options: [] },
     { name: 'value', type: map.value, number: 2, options: [] },
@@ -68,90 +71,93 @@ export function messageTypeOf({ field, scope }: Member, types: Scope): NamedType
   return { name: scope, message };
 }
 
-function encodeField(value: Value, member: Member, types: Scope): Buffer[] {
-  const { field } = member;
-  const tag = (wireType: number): Buffer => varint(BigInt(field.number * 8 + wireType));
-  const delimited = (bytes: Buffer): Buffer[] => [tag(LENGTH_DELIMITED), varint(BigInt(bytes.length)), bytes];
-  if (typeof value === 'string') return delimited(Buffer.from(value, field.type === 'bytes' ? 'latin1' : 'utf8'));
-  const type = messageTypeOf(member, types);
+function encodeField(value: ProtoValue, scopedField: ScopedField, types: TypeScope): Buffer[] {
+  const { field } = scopedField;
+  const encodeTag = (wireType: number): Buffer => encodeVarint(BigInt(field.number * 8 + wireType));
+  const encodeDelimited = (bytes: Buffer): Buffer[] => [encodeTag(LENGTH_DELIMITED), encodeVarint(BigInt(bytes.length)), bytes];
+  if (typeof value === 'string') return encodeDelimited(Buffer.from(value, field.type === 'bytes' ? 'latin1' : 'utf8'));
+  const type = resolveMessageType(scopedField, types);
   if (!('word' in value)) {
     if (type?.message === undefined || Array.isArray(value)) return [];
-    const bytes = encodeMessage(value as Entries, type, types);
-    return field.group === undefined ? delimited(bytes) : [tag(GROUP_START), bytes, tag(GROUP_END)];
+    const bytes = encodeMessage(value as MessageFields, type, types);
+    return field.group === undefined ? encodeDelimited(bytes) : [encodeTag(GROUP_START), bytes, encodeTag(GROUP_END)];
   }
-  const { word } = value;
+  const { word: literal } = value;
   if (type?.enum !== undefined) {
-    const number = type.enum.constants.find(({ name }) => name === word)?.number ?? Number(word);
-    return Number.isInteger(number) ? [tag(VARINT), varint(BigInt(number))] : [];
+    const number = type.enum.constants.find(({ name }) => name === literal)?.number ?? Number(literal);
+    return Number.isInteger(number) ? [encodeTag(VARINT), encodeVarint(BigInt(number))] : [];
   }
-  const [wireType, bytes] = encodeNumber(word, field.type);
-  return [tag(wireType), bytes];
+  const [wireType, bytes] = encodeNumber(literal, field.type);
+  return [encodeTag(wireType), bytes];
 }
 
-function encodeNumber(word: string, type: string): readonly [wireType: number, bytes: Buffer] {
-  if (type === 'bool') return [VARINT, varint(word === 'true' || word === '1' ? 1n : 0n)];
+function encodeNumber(literal: string, type: string): readonly [wireType: number, bytes: Buffer] {
+  if (type === 'bool') return [VARINT, encodeVarint(literal === 'true' || literal === '1' ? 1n : 0n)];
   if (type === 'double' || type === 'float') {
-    const number = Number(word.replace(/inf(?:inity)?$/i, 'Infinity').replace(/f$/i, ''));
+    const number = Number(literal.replace(/inf(?:inity)?$/i, 'Infinity').replace(/f$/i, ''));
     const bytes = Buffer.alloc(type === 'double' ? 8 : 4);
     if (type === 'double') bytes.writeDoubleLE(number);
     else bytes.writeFloatLE(number);
     return [type === 'double' ? FIXED64 : FIXED32, bytes];
   }
-  const number = integerOf(word);
+  const number = parseIntegerLiteral(literal);
   if (type.endsWith('fixed32') || type.endsWith('fixed64')) {
     const bytes = Buffer.alloc(8);
     bytes.writeBigUInt64LE(BigInt.asUintN(64, number));
     return type.endsWith('32') ? [FIXED32, bytes.subarray(0, 4)] : [FIXED64, bytes];
   }
-  return [VARINT, varint(type.startsWith('sint') ? (number << 1n) ^ (number >> 63n) : number)];
+  return [VARINT, encodeVarint(type.startsWith('sint') ? (number << 1n) ^ (number >> 63n) : number)];
 }
 
 /** Integers can be decimal, hexadecimal or octal. */
-export function integerOf(word: string): bigint {
-  const digits = word.replace('-', '').replace(/^0(?=\d)/, '0o');
+export function parseIntegerLiteral(literal: string): bigint {
+  const digits = literal.replace('-', '').replace(/^0(?=\d)/, '0o');
   const number = /^(?:\d+|0o[0-7]+|0[xX][\da-fA-F]+)$/.test(digits) ? BigInt(digits) : 0n;
-  return word.startsWith('-') ? -number : number;
+  return literal.startsWith('-') ? -number : number;
 }
 
-function varint(value: bigint): Buffer {
+function encodeVarint(value: bigint): Buffer {
   const bytes: number[] = [];
-  let rest = BigInt.asUintN(64, value);
-  for (; rest > 0x7fn; rest >>= 7n) bytes.push(Number(rest & 0x7fn) | 0x80);
-  return Buffer.from([...bytes, Number(rest)]);
+  let remainingBits = BigInt.asUintN(64, value);
+  for (; remainingBits > 0x7fn; remainingBits >>= 7n) bytes.push(Number(remainingBits & 0x7fn) | 0x80);
+  return Buffer.from([...bytes, Number(remainingBits)]);
 }
 
 /** Returns the fields in the order of their declaration. Leaves out fields that the type does not have. */
-export function decodeMessage(bytes: Buffer, type: NamedType, types: Scope, depth = 0): Entries {
+export function decodeMessage(bytes: Buffer, type: NamedType, types: TypeScope, depth = 0): MessageFields {
   if (depth > MAX_DEPTH) throw new DecodeError(`messages are nested more than ${MAX_DEPTH} levels deep`, 0);
-  const encoded = new Map<number, EncodedField[]>();
-  for (const field of readProtobufFields(bytes)) appendToMultiMap(encoded, field.number, field);
-  const declared = type.message === undefined ? [] : allFields(type.message);
-  const members = [
-    ...declared.map((field): [string, Member] => [field.name, { field, scope: type.name }]),
-    ...types.extensionsOf(type.name).map((one): [string, Member] => [`[${one.name}]`, one]),
+  const encodedByNumber = new Map<number, EncodedField[]>();
+  for (const field of readProtobufFields(bytes)) appendToMultiMap(encodedByNumber, field.number, field);
+  const declaredFields = type.message === undefined ? [] : listAllFields(type.message);
+  const namedFields = [
+    ...declaredFields.map((field): [string, ScopedField] => [field.name, { field, scope: type.name }]),
+    ...types.listExtensions(type.name).map((extension): [string, ScopedField] => [`[${extension.name}]`, extension]),
   ];
-  const message = new Map<string, Value>();
-  for (const [name, member] of members) {
-    const values = encoded.get(member.field.number)?.flatMap((one) => decodeField(one, member, types, depth)) ?? [];
-    const last = values.at(-1);
-    const isList = member.field.label === 'repeated' || mapTypes(member.field.type) !== undefined;
-    if (last !== undefined) message.set(name, isList ? values : last);
+  const message = new Map<string, ProtoValue>();
+  for (const [name, scopedField] of namedFields) {
+    const values =
+      encodedByNumber
+        .get(scopedField.field.number)
+        ?.flatMap((encodedField) => decodeField(encodedField, scopedField, types, depth)) ?? [];
+    const lastValue = values.at(-1);
+    const isList = scopedField.field.label === 'repeated' || parseMapType(scopedField.field.type) !== undefined;
+    if (lastValue !== undefined) message.set(name, isList ? values : lastValue);
   }
   return message;
 }
 
 /** A field can contain several packed numbers. */
-function decodeField(encoded: EncodedField, member: Member, types: Scope, depth: number): Value[] {
-  const { type: name } = member.field;
-  if (name === 'string') return [encoded.text];
-  if (name === 'bytes') return [encoded.bytes.toString('latin1')];
-  const type = messageTypeOf(member, types);
-  if (type?.message !== undefined) return [decodeMessage(encoded.bytes, type, types, depth + 1)];
-  if (name === 'double') return [{ word: String(encoded.double) }];
-  return encoded.varints.map((value) => {
+function decodeField(encodedField: EncodedField, scopedField: ScopedField, types: TypeScope, depth: number): ProtoValue[] {
+  const { type: name } = scopedField.field;
+  if (name === 'string') return [encodedField.text];
+  if (name === 'bytes') return [encodedField.bytes.toString('latin1')];
+  const type = resolveMessageType(scopedField, types);
+  if (type?.message !== undefined) return [decodeMessage(encodedField.bytes, type, types, depth + 1)];
+  if (name === 'double') return [{ word: String(encodedField.double) }];
+  return encodedField.varints.map((value) => {
     if (name === 'bool') return { word: String(value !== 0n) };
     const number = name.startsWith('uint') ? value : BigInt.asIntN(64, value);
-    const constant = type?.enum?.constants.find((one) => BigInt(one.number) === number)?.name;
+    const constant = type?.enum?.constants.find((candidate) => BigInt(candidate.number) === number)?.name;
     return { word: constant ?? String(number) };
   });
 }

@@ -1,75 +1,85 @@
 /** Sorts options, merges the values of one extension, and writes names and numbers in one form. */
 import { getOrAdd } from '../../../basics/map-entries.ts';
-import type { Option, Value } from './file.ts';
-import { type Entries, messageTypeOf } from './message-codec.ts';
-import { merged } from './options-message.ts';
-import type { DeclaredExtension, Scope } from './scope.ts';
+import type { ProtoOption, ProtoValue } from './file.ts';
+import { type MessageFields, resolveMessageType } from './message-codec.ts';
+import { mergeMessages } from './options-message.ts';
+import type { DeclaredExtension, TypeScope } from './scope.ts';
 
-const isMap = (value: Value | undefined): value is Entries => value instanceof Map;
-const isList = (value: Value): value is readonly Value[] => Array.isArray(value);
+const isMap = (value: ProtoValue | undefined): value is MessageFields => value instanceof Map;
+const isList = (value: ProtoValue): value is readonly ProtoValue[] => Array.isArray(value);
 
-/** `areBytes`: the options are those of a field of bytes, whose default value is not a number, even if it looks like one. */
-export function normalizedOptions(options: readonly Option[], within: string, types: Scope, areBytes = false): Option[] {
-  const byName = new Map<string, { readonly extension: DeclaredExtension | undefined; readonly all: Option[] }>();
+/** `isBytesField`: the options are those of a field of bytes, whose default value is not a number, even if it looks like one. */
+export function normalizeOptions(
+  options: readonly ProtoOption[],
+  scopeName: string,
+  types: TypeScope,
+  isBytesField = false,
+): ProtoOption[] {
+  const groupsByName = new Map<
+    string,
+    { readonly extension: DeclaredExtension | undefined; readonly occurrences: ProtoOption[] }
+  >();
   for (const option of options) {
-    const [first, ...others] = option.path;
-    const extension = first.isExtension ? types.extension(first.name, within) : undefined;
-    const name = extension?.name ?? first.name;
-    const value = others.reduceRight<Value>(
-      (inner, part) => new Map([[part.isExtension ? `[${part.name}]` : part.name, inner]]),
+    const [firstPart, ...otherParts] = option.path;
+    const extension = firstPart.isExtension ? types.resolveExtension(firstPart.name, scopeName) : undefined;
+    const name = extension?.name ?? firstPart.name;
+    const value = otherParts.reduceRight<ProtoValue>(
+      (innerValue, part) => new Map([[part.isExtension ? `[${part.name}]` : part.name, innerValue]]),
       option.value,
     );
-    const known = getOrAdd(byName, name, () => ({ extension, all: [] }));
-    known.all.push(extension === undefined ? option : { path: [{ name, isExtension: true }], value });
+    const group = getOrAdd(groupsByName, name, () => ({ extension, occurrences: [] }));
+    group.occurrences.push(extension === undefined ? option : { path: [{ name, isExtension: true }], value });
   }
-  const sorted = [...byName].sort(([a], [b]) => (a < b ? -1 : 1));
-  return sorted.flatMap(([name, { extension, all }]) => {
-    const isMerged = extension !== undefined && extension.field.label !== 'repeated';
-    return (isMerged ? mergedOptions(all, extension, types) : all).map(({ path, value }) => ({
+  const sortedGroups = [...groupsByName].sort(([a], [b]) => (a < b ? -1 : 1));
+  return sortedGroups.flatMap(([name, { extension, occurrences }]) => {
+    const shouldMerge = extension !== undefined && extension.field.label !== 'repeated';
+    return (shouldMerge ? mergeExtensionOptions(occurrences, extension, types) : occurrences).map(({ path, value }) => ({
       path,
-      value: areBytes && name === 'default' ? value : normalizedValue(value, within, types),
+      value: isBytesField && name === 'default' ? value : normalizeValue(value, scopeName, types),
     }));
   });
 }
 
-function mergedOptions(options: readonly Option[], extension: DeclaredExtension, types: Scope): Option[] {
+function mergeExtensionOptions(options: readonly ProtoOption[], extension: DeclaredExtension, types: TypeScope): ProtoOption[] {
   const values = options.map(({ value }) => value);
-  const last = options.slice(-1);
-  if (!values.every(isMap)) return last;
-  return last.map((option) => ({ ...option, value: merged(values, messageTypeOf(extension, types), types) }));
+  const lastOptions = options.slice(-1);
+  if (!values.every(isMap)) return lastOptions;
+  return lastOptions.map((option) => ({ ...option, value: mergeMessages(values, resolveMessageType(extension, types), types) }));
 }
 
-function normalizedValue(value: Value, within: string, types: Scope): Value {
-  if (isList(value)) return value.map((one) => normalizedInner(one, within, types));
-  return normalizedInner(value, within, types);
+function normalizeValue(value: ProtoValue, scopeName: string, types: TypeScope): ProtoValue {
+  if (isList(value)) return value.map((item) => normalizeNestedValue(item, scopeName, types));
+  return normalizeNestedValue(value, scopeName, types);
 }
 
 /** Inside of a value, a list of one item is the item itself. */
-function normalizedInner(value: Value, within: string, types: Scope): Value {
+function normalizeNestedValue(value: ProtoValue, scopeName: string, types: TypeScope): ProtoValue {
   if (typeof value === 'string') return value;
   if (isList(value)) {
-    const [first, ...others] = value.map((one) => normalizedInner(one, within, types));
-    return first !== undefined && others.length === 0 ? first : [...(first === undefined ? [] : [first]), ...others];
+    const [firstItem, ...otherItems] = value.map((item) => normalizeNestedValue(item, scopeName, types));
+    return firstItem !== undefined && otherItems.length === 0
+      ? firstItem
+      : [...(firstItem === undefined ? [] : [firstItem]), ...otherItems];
   }
-  if (!isMap(value)) return { word: normalizedWord(value.word) };
+  if (!isMap(value)) return { word: normalizeLiteral(value.word) };
   const entries = [...value]
-    .filter(([, one]) => !isList(one) || one.length > 0)
-    .map(([name, one]): [string, Value] => {
-      const extension = name.startsWith('[') ? types.extension(name.slice(1, -1), within) : undefined;
-      return [extension === undefined ? name : `[${extension.name}]`, normalizedInner(one, within, types)];
+    .filter(([, item]) => !isList(item) || item.length > 0)
+    .map(([name, item]): [string, ProtoValue] => {
+      const extension = name.startsWith('[') ? types.resolveExtension(name.slice(1, -1), scopeName) : undefined;
+      return [extension === undefined ? name : `[${extension.name}]`, normalizeNestedValue(item, scopeName, types)];
     });
   return new Map(entries.sort(([a], [b]) => (a < b ? -1 : 1)));
 }
 
 /** Writes numbers in decimal. Unlike Confluent's registry, does not round them to three digits after the point. */
-function normalizedWord(word: string): string {
-  const [, sign, digits] = /^(-?)(0[0-7]+|0[xX][\da-fA-F]+|\d+)$/.exec(word) ?? [];
+function normalizeLiteral(literal: string): string {
+  const [, sign, digits] = /^(-?)(0[0-7]+|0[xX][\da-fA-F]+|\d+)$/.exec(literal) ?? [];
   if (digits !== undefined) return `${sign}${BigInt(/^0\d/.test(digits) ? `0o${digits.slice(1)}` : digits)}`;
-  return /^-?\d*\.?\d+(?:[eE][+-]?\d+)?$/.test(word) ? withoutExponent(String(Number(word))) : word;
+  return /^-?\d*\.?\d+(?:[eE][+-]?\d+)?$/.test(literal) ? expandExponent(String(Number(literal))) : literal;
 }
 
 /** JavaScript writes numbers from 10^21 on with an exponent. */
-function withoutExponent(number: string): string {
-  const [, first, others = '', exponent] = /^(-?\d)(?:\.(\d+))?e\+(\d+)$/.exec(number) ?? [];
-  return first === undefined ? number : `${first}${others.padEnd(Number(exponent), '0')}`;
+function expandExponent(number: string): string {
+  const [, leadingDigit, fractionDigits = '', exponent] = /^(-?\d)(?:\.(\d+))?e\+(\d+)$/.exec(number) ?? [];
+  return leadingDigit === undefined ? number : `${leadingDigit}${fractionDigits.padEnd(Number(exponent), '0')}`;
 }

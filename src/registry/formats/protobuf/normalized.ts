@@ -6,157 +6,173 @@ import { compareStrings } from '../../../basics/compare-texts.ts';
 import { getOrAdd } from '../../../basics/map-entries.ts';
 import { InvalidSchema } from '../format.ts';
 import {
-  type Constant,
+  type EnumConstant,
   type Declarations,
-  type Enum,
-  type Extend,
-  type Field,
-  type Message,
-  mapTypes,
+  type ProtoEnum,
+  type ExtendBlock,
+  type ProtoField,
+  type ProtoMessage,
+  parseMapType,
   type Oneof,
-  optionText,
+  findOptionText,
   type ProtoFile,
-  type Range,
+  type NumberRange,
   type Service,
 } from './file.ts';
-import { normalizedOptions } from './normalized-options.ts';
-import { type DeclaredType, joined, type Scope } from './scope.ts';
+import { normalizeOptions } from './normalized-options.ts';
+import { type DeclaredType, qualifyName, type TypeScope } from './scope.ts';
 
-export const SCALAR = /^(?:bool|bytes|double|float|string|s?fixed(?:32|64)|[su]?int(?:32|64))$/;
+export const SCALAR_TYPE_PATTERN = /^(?:bool|bytes|double|float|string|s?fixed(?:32|64)|[su]?int(?:32|64))$/;
 
 /** Throws if a type does not exist. */
-export function normalizedFile(file: ProtoFile, types: Scope): ProtoFile {
-  const { syntax, ...rest } = file;
-  const within = file.package ?? '';
+export function normalizeFile(file: ProtoFile, types: TypeScope): ProtoFile {
+  const { syntax, ...otherProperties } = file;
+  const scopeName = file.package ?? '';
   return {
-    ...rest,
+    ...otherProperties,
     ...(syntax === 'proto3' ? { syntax } : {}),
-    ...declarations(file, within, types),
-    imports: unique(file.imports),
-    publicImports: unique(file.publicImports),
-    optionImports: unique(file.optionImports),
-    options: normalizedOptions(file.options, within, types),
-    services: file.services.map((one) => service(one, within, types)),
+    ...normalizeDeclarations(file, scopeName, types),
+    imports: sortUnique(file.imports),
+    publicImports: sortUnique(file.publicImports),
+    optionImports: sortUnique(file.optionImports),
+    options: normalizeOptions(file.options, scopeName, types),
+    services: file.services.map((service) => normalizeService(service, scopeName, types)),
   };
 }
 
-const unique = (paths: readonly string[]): string[] => [...new Set(paths)].sort();
+const sortUnique = (paths: readonly string[]): string[] => [...new Set(paths)].sort();
 
-function declarations({ messages, enums, extends: extensions }: Declarations, within: string, types: Scope): Declarations {
+function normalizeDeclarations(
+  { messages, enums, extends: extensions }: Declarations,
+  scopeName: string,
+  types: TypeScope,
+): Declarations {
   return {
-    messages: messages.filter((one) => !isMapEntry(one)).map((one) => message(one, joined(within, one.name), types)),
-    enums: enums.map((one) => enumOf(one, joined(within, one.name), types)),
-    extends: extendsOf(extensions, within, types),
+    messages: messages
+      .filter((message) => !isMapEntry(message))
+      .map((message) => normalizeMessage(message, qualifyName(scopeName, message.name), types)),
+    enums: enums.map((enumType) => normalizeEnum(enumType, qualifyName(scopeName, enumType.name), types)),
+    extends: normalizeExtends(extensions, scopeName, types),
   };
 }
 
 /** Descriptors declare a message for the entries of each map. */
-export const isMapEntry = ({ options }: Message): boolean => optionText(options, 'map_entry') === 'true';
+export const isMapEntry = ({ options }: ProtoMessage): boolean => findOptionText(options, 'map_entry') === 'true';
 
-function message(one: Message, within: string, types: Scope): Message {
-  const extensions = one.extensions.flatMap(({ values, options }) =>
-    values.map((value) => ({ values: [shortest(value)], options: normalizedOptions(options, within, types) })),
+function normalizeMessage(message: ProtoMessage, scopeName: string, types: TypeScope): ProtoMessage {
+  const extensions = message.extensions.flatMap(({ values, options }) =>
+    values.map((value) => ({ values: [collapseRange(value)], options: normalizeOptions(options, scopeName, types) })),
   );
   return {
-    ...one,
-    ...declarations(one, within, types),
-    options: normalizedOptions(one.options, within, types),
-    reserved: reserved(one.reserved),
-    fields: fields(one.fields, within, types),
-    oneofs: one.oneofs
+    ...message,
+    ...normalizeDeclarations(message, scopeName, types),
+    options: normalizeOptions(message.options, scopeName, types),
+    reserved: normalizeReserved(message.reserved),
+    fields: normalizeFields(message.fields, scopeName, types),
+    oneofs: message.oneofs
       .filter((oneof) => oneof.fields.length > 0)
       .map(
         (oneof): Oneof => ({
           ...oneof,
-          options: normalizedOptions(oneof.options, within, types),
-          fields: fields(oneof.fields, within, types),
+          options: normalizeOptions(oneof.options, scopeName, types),
+          fields: normalizeFields(oneof.fields, scopeName, types),
         }),
       )
       .sort((a, b) => (a.fields[0]?.number ?? 0) - (b.fields[0]?.number ?? 0)),
-    extensions: extensions.sort((a, b) => startOf(a.values[0]) - startOf(b.values[0])),
+    extensions: extensions.sort((a, b) => getRangeStart(a.values[0]) - getRangeStart(b.values[0])),
   };
 }
 
-const fields = (all: readonly Field[], within: string, types: Scope): Field[] =>
-  all.map((one) => field(one, within, types)).sort((a, b) => a.number - b.number);
+const normalizeFields = (fields: readonly ProtoField[], scopeName: string, types: TypeScope): ProtoField[] =>
+  fields.map((field) => normalizeField(field, scopeName, types)).sort((a, b) => a.number - b.number);
 
-function field(one: Field, within: string, types: Scope): Field {
-  const { label, ...rest } = one;
-  const options = normalizedOptions(one.options, within, types, one.type === 'bytes');
-  if (one.group !== undefined) return { ...one, options, group: message(one.group, joined(within, one.group.name), types) };
-  const type = typeOf(one.type, within, types);
-  return type.startsWith('map<') || label === undefined ? { ...rest, type, options } : { ...rest, label, type, options };
+function normalizeField(field: ProtoField, scopeName: string, types: TypeScope): ProtoField {
+  const { label, ...otherProperties } = field;
+  const options = normalizeOptions(field.options, scopeName, types, field.type === 'bytes');
+  if (field.group !== undefined)
+    return { ...field, options, group: normalizeMessage(field.group, qualifyName(scopeName, field.group.name), types) };
+  const type = normalizeTypeName(field.type, scopeName, types);
+  return type.startsWith('map<') || label === undefined
+    ? { ...otherProperties, type, options }
+    : { ...otherProperties, label, type, options };
 }
 
-function typeOf(type: string, within: string, types: Scope): string {
-  if (SCALAR.test(type)) return type;
-  const map = mapTypes(type) ?? mapOf(resolved(type, within, types));
-  if (map === undefined) return `.${resolved(type, within, types).name}`;
-  const value = SCALAR.test(map.value) ? undefined : types.type(map.value, within);
+function normalizeTypeName(type: string, scopeName: string, types: TypeScope): string {
+  if (SCALAR_TYPE_PATTERN.test(type)) return type;
+  const map = parseMapType(type) ?? getMapEntryTypes(resolveType(type, scopeName, types));
+  if (map === undefined) return `.${resolveType(type, scopeName, types).name}`;
+  const value = SCALAR_TYPE_PATTERN.test(map.value) ? undefined : types.resolveType(map.value, scopeName);
   return `map<${map.key}, ${value === undefined ? map.value : `.${value.name}`}>`;
 }
 
 /** The types of the keys and values, if a type stands for the entries of a map. */
-export function mapOf({ message }: DeclaredType): { readonly key: string; readonly value: string } | undefined {
+export function getMapEntryTypes({ message }: DeclaredType): { readonly key: string; readonly value: string } | undefined {
   if (message === undefined || !isMapEntry(message)) return undefined;
-  const [key, value] = ['key', 'value'].map((name) => message.fields.find((one) => one.name === name)?.type);
+  const [key, value] = ['key', 'value'].map((name) => message.fields.find((field) => field.name === name)?.type);
   return key === undefined || value === undefined ? undefined : { key, value };
 }
 
-function resolved(type: string, within: string, types: Scope): DeclaredType {
-  const found = types.type(type, within);
-  if (found === undefined) throw new InvalidSchema(`Could not resolve type: ${type}`);
-  return found;
+function resolveType(type: string, scopeName: string, types: TypeScope): DeclaredType {
+  const declaredType = types.resolveType(type, scopeName);
+  if (declaredType === undefined) throw new InvalidSchema(`Could not resolve type: ${type}`);
+  return declaredType;
 }
 
 /** One declaration for each extended message. */
-function extendsOf(all: readonly Extend[], within: string, types: Scope): Extend[] {
-  const byName = new Map<string, Field[]>();
-  for (const { name, fields } of all) {
-    const full = `.${resolved(name, within, types).name}`;
-    getOrAdd(byName, full, () => []).push(...fields);
+function normalizeExtends(extendBlocks: readonly ExtendBlock[], scopeName: string, types: TypeScope): ExtendBlock[] {
+  const fieldsByExtendee = new Map<string, ProtoField[]>();
+  for (const { name, fields } of extendBlocks) {
+    const fullName = `.${resolveType(name, scopeName, types).name}`;
+    getOrAdd(fieldsByExtendee, fullName, () => []).push(...fields);
   }
-  return [...byName].map(([name, extended]) => ({ name, fields: fields(extended, within, types) }));
+  return [...fieldsByExtendee].map(([name, extensionFields]) => ({
+    name,
+    fields: normalizeFields(extensionFields, scopeName, types),
+  }));
 }
 
-function enumOf(one: Enum, within: string, types: Scope): Enum {
-  const constants = one.constants.map(
-    (constant): Constant => ({ ...constant, options: normalizedOptions(constant.options, within, types) }),
+function normalizeEnum(enumType: ProtoEnum, scopeName: string, types: TypeScope): ProtoEnum {
+  const constants = enumType.constants.map(
+    (constant): EnumConstant => ({ ...constant, options: normalizeOptions(constant.options, scopeName, types) }),
   );
   return {
-    ...one,
-    options: normalizedOptions(one.options, within, types),
-    reserved: reserved(one.reserved),
+    ...enumType,
+    options: normalizeOptions(enumType.options, scopeName, types),
+    reserved: normalizeReserved(enumType.reserved),
     constants: constants.sort((a, b) => a.number - b.number || compareStrings(a.name, b.name)),
   };
 }
 
 /** One statement for each number, range and name. */
-function reserved(all: Message['reserved']): Message['reserved'] {
-  const single = all.flatMap((one) =>
-    one.values.map((value) => ({ ...one, value: typeof value === 'string' ? value : shortest(value) })),
+function normalizeReserved(statements: ProtoMessage['reserved']): ProtoMessage['reserved'] {
+  const singleValueStatements = statements.flatMap((statement) =>
+    statement.values.map((value) => ({ ...statement, value: typeof value === 'string' ? value : collapseRange(value) })),
   );
-  const sorted = single.sort((a, b) => startOf(a.value) - startOf(b.value) || compareStrings(textOf(a.value), textOf(b.value)));
-  return sorted.map(({ value, ...one }) => ({ ...one, values: [value] }));
+  const sortedStatements = singleValueStatements.sort(
+    (a, b) =>
+      getRangeStart(a.value) - getRangeStart(b.value) ||
+      compareStrings(formatReservedValue(a.value), formatReservedValue(b.value)),
+  );
+  return sortedStatements.map(({ value, ...statement }) => ({ ...statement, values: [value] }));
 }
 
-const shortest = (value: number | Range): number | Range =>
+const collapseRange = (value: number | NumberRange): number | NumberRange =>
   typeof value === 'object' && value.from === value.to ? value.from : value;
 
-const textOf = (value: number | Range | string): string =>
+const formatReservedValue = (value: number | NumberRange | string): string =>
   typeof value === 'object' ? `${value.from}..${value.to}` : String(value);
 
-function startOf(value: number | Range | string | undefined): number {
+function getRangeStart(value: number | NumberRange | string | undefined): number {
   if (typeof value === 'object') return value.from;
   return typeof value === 'number' ? value : Number.MAX_SAFE_INTEGER;
 }
 
-function service(one: Service, within: string, types: Scope): Service {
-  const methods = one.methods.map((method) => ({
+function normalizeService(service: Service, scopeName: string, types: TypeScope): Service {
+  const methods = service.methods.map((method) => ({
     ...method,
-    input: `.${resolved(method.input, within, types).name}`,
-    output: `.${resolved(method.output, within, types).name}`,
-    options: normalizedOptions(method.options, within, types),
+    input: `.${resolveType(method.input, scopeName, types).name}`,
+    output: `.${resolveType(method.output, scopeName, types).name}`,
+    options: normalizeOptions(method.options, scopeName, types),
   }));
-  return { ...one, options: normalizedOptions(one.options, within, types), methods };
+  return { ...service, options: normalizeOptions(service.options, scopeName, types), methods };
 }

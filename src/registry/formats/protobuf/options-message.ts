@@ -1,45 +1,55 @@
 /** Turns options into the message that contains them in a descriptor. */
 import { appendToMultiMap } from '../../../basics/map-entries.ts';
-import type { Option, Value } from './file.ts';
-import { type Entries, memberNamed, messageTypeOf } from './message-codec.ts';
-import { valueLines } from './printer.ts';
-import type { NamedType, Scope } from './scope.ts';
+import type { ProtoOption, ProtoValue } from './file.ts';
+import { type MessageFields, findFieldByName, resolveMessageType } from './message-codec.ts';
+import { printValueLines } from './printer.ts';
+import type { NamedType, TypeScope } from './scope.ts';
 
-const isMap = (value: Value): value is Entries => value instanceof Map;
+const isMap = (value: ProtoValue): value is MessageFields => value instanceof Map;
 
 /** `type`: the message, such as google.protobuf.FieldOptions. Leaves out options that are not known. */
-export function optionsMessage(options: readonly Option[], type: string, within: string, types: Scope): Entries {
-  const declared = types.typeNamed(type);
-  if (declared === undefined || options.length === 0) return new Map();
-  const messages = options.map(({ path, value }): Value => {
+export function buildOptionsMessage(
+  options: readonly ProtoOption[],
+  type: string,
+  scopeName: string,
+  types: TypeScope,
+): MessageFields {
+  const optionsType = types.getTypeByName(type);
+  if (optionsType === undefined || options.length === 0) return new Map();
+  const messages = options.map(({ path, value }): ProtoValue => {
     const names = path.flatMap(({ name, isExtension }) =>
-      isExtension ? [`[${types.extension(name, within)?.name ?? name}]`] : name.split('.'),
+      isExtension ? [`[${types.resolveExtension(name, scopeName)?.name ?? name}]`] : name.split('.'),
     );
-    return names.reduceRight((inner, name) => new Map([[name, inner]]), value);
+    return names.reduceRight((innerValue, name) => new Map([[name, innerValue]]), value);
   });
-  const known = [...merged(messages.filter(isMap), declared, types)].filter(
-    ([name]) => memberNamed(name, declared, types) !== undefined,
+  const knownEntries = [...mergeMessages(messages.filter(isMap), optionsType, types)].filter(
+    ([name]) => findFieldByName(name, optionsType, types) !== undefined,
   );
-  return new Map(known);
+  return new Map(knownEntries);
 }
 
 /** Joins the values of repeated fields, and merges messages. Of other fields, the last value counts. */
-export function merged(messages: readonly Entries[], type: NamedType | undefined, types: Scope): Entries {
-  const given = new Map<string, Value[]>();
-  for (const message of messages) for (const [name, value] of message) appendToMultiMap(given, name, value);
-  return new Map([...given].map(([name, values]) => [name, single(name, values, type, types)]));
+export function mergeMessages(messages: readonly MessageFields[], type: NamedType | undefined, types: TypeScope): MessageFields {
+  const valuesByName = new Map<string, ProtoValue[]>();
+  for (const message of messages) for (const [name, value] of message) appendToMultiMap(valuesByName, name, value);
+  return new Map([...valuesByName].map(([name, values]) => [name, mergeFieldValues(name, values, type, types)]));
 }
 
-function single(name: string, values: readonly Value[], type: NamedType | undefined, types: Scope): Value {
-  const last = values.at(-1) ?? '';
-  if (values.length === 1) return last;
-  const member = type === undefined ? undefined : memberNamed(name, type, types);
-  if (member === undefined || member.field.label === 'repeated') return union(values);
-  return values.every(isMap) ? merged(values, messageTypeOf(member, types), types) : last;
+function mergeFieldValues(
+  name: string,
+  values: readonly ProtoValue[],
+  type: NamedType | undefined,
+  types: TypeScope,
+): ProtoValue {
+  const lastValue = values.at(-1) ?? '';
+  if (values.length === 1) return lastValue;
+  const scopedField = type === undefined ? undefined : findFieldByName(name, type, types);
+  if (scopedField === undefined || scopedField.field.label === 'repeated') return unionValues(values);
+  return values.every(isMap) ? mergeMessages(values, resolveMessageType(scopedField, types), types) : lastValue;
 }
 
 /** Like Confluent's registry, leaves out repeated values. */
-function union(values: readonly Value[]): Value {
-  const all = values.flatMap((one) => (Array.isArray(one) ? (one as readonly Value[]) : [one]));
-  return [...new Map(all.map((value) => [valueLines(value).join('\n'), value])).values()];
+function unionValues(values: readonly ProtoValue[]): ProtoValue {
+  const flatValues = values.flatMap((value) => (Array.isArray(value) ? (value as readonly ProtoValue[]) : [value]));
+  return [...new Map(flatValues.map((value) => [printValueLines(value).join('\n'), value])).values()];
 }

@@ -1,82 +1,84 @@
 /** Parses the options of a `.proto` file, and their values. */
-import type { Option, OptionName, Value } from './file.ts';
-import type { Scanner } from './scanner.ts';
+import type { ProtoOption, OptionName, ProtoValue } from './file.ts';
+import type { ProtoScanner } from './scanner.ts';
 
 /** A schema that nests messages or values deeper is refused. The Protobuf compiler allows 32 levels of messages. */
 export const MAX_DEPTH = 100;
 
 /** Parses `[deprecated = true, …]` if it follows. */
-export function bracketedOptions(scanner: Scanner): Option[] {
-  const options: Option[] = [];
-  if (!scanner.take('[')) return options;
-  do options.push(option(scanner));
-  while (scanner.take(','));
+export function parseBracketedOptions(scanner: ProtoScanner): ProtoOption[] {
+  const options: ProtoOption[] = [];
+  if (!scanner.tryConsume('[')) return options;
+  do options.push(parseOption(scanner));
+  while (scanner.tryConsume(','));
   scanner.expect(']');
   return options;
 }
 
-/** Parses the text after the keyword `option`. */
-export function optionStatement(scanner: Scanner): Option {
-  const parsed = option(scanner);
+/** Parses the text after the keyword `parseOption`. */
+export function parseOptionStatement(scanner: ProtoScanner): ProtoOption {
+  const option = parseOption(scanner);
   scanner.expect(';');
-  return parsed;
+  return option;
 }
 
-function option(scanner: Scanner): Option {
-  const path: [OptionName, ...OptionName[]] = [optionName(scanner)];
-  while (scanner.take('.')) {
-    const { name, isExtension } = optionName(scanner);
+function parseOption(scanner: ProtoScanner): ProtoOption {
+  const path: [OptionName, ...OptionName[]] = [parseOptionName(scanner)];
+  while (scanner.tryConsume('.')) {
+    const { name, isExtension } = parseOptionName(scanner);
     path.push(...(isExtension ? [name] : name.split('.')).map((part) => ({ name: part, isExtension })));
   }
   scanner.expect('=');
-  return { path, value: valueOf(scanner, 0) };
+  return { path, value: parseValue(scanner, 0) };
 }
 
-function optionName(scanner: Scanner): OptionName {
-  if (!scanner.take('(')) return { name: scanner.name('the name of an option'), isExtension: false };
-  const name = scanner.fullName('the name of an extension');
+function parseOptionName(scanner: ProtoScanner): OptionName {
+  if (!scanner.tryConsume('(')) return { name: scanner.readName('the name of an option'), isExtension: false };
+  const name = scanner.readFullName('the name of an extension');
   scanner.expect(')');
   return { name, isExtension: true };
 }
 
-function valueOf(scanner: Scanner, depth: number): Value {
+function parseValue(scanner: ProtoScanner, depth: number): ProtoValue {
   if (depth > MAX_DEPTH) scanner.fail(`the value is nested more than ${MAX_DEPTH} levels deep`);
-  if (scanner.isAtString()) return scanner.string();
-  if (scanner.take('{')) return mapUntil('}', scanner, depth);
-  if (scanner.take('<')) return mapUntil('>', scanner, depth);
-  return scanner.take('[') ? listOf(scanner, depth) : { word: scanner.word('a value') };
+  if (scanner.isAtString()) return scanner.readString();
+  if (scanner.tryConsume('{')) return parseMessageLiteral('}', scanner, depth);
+  if (scanner.tryConsume('<')) return parseMessageLiteral('>', scanner, depth);
+  return scanner.tryConsume('[') ? parseList(scanner, depth) : { word: scanner.readWord('a value') };
 }
 
-function listOf(scanner: Scanner, depth: number): Value {
-  const values: Value[] = [];
-  while (!scanner.take(']')) {
-    values.push(valueOf(scanner, depth + 1));
-    if (!scanner.take(',') && scanner.next() !== ']') scanner.expect(',');
+function parseList(scanner: ProtoScanner, depth: number): ProtoValue {
+  const values: ProtoValue[] = [];
+  while (!scanner.tryConsume(']')) {
+    values.push(parseValue(scanner, depth + 1));
+    if (!scanner.tryConsume(',') && scanner.peek() !== ']') scanner.expect(',');
   }
   return values;
 }
 
 /** A field that occurs several times has a list of values. */
-function mapUntil(end: string, scanner: Scanner, depth: number): Value {
-  const entries = new Map<string, Value>();
-  while (!scanner.take(end)) {
-    const name = fieldName(scanner);
-    if (!scanner.take(':') && !'{<'.includes(scanner.next() || ' ')) scanner.expect(':');
-    const value = valueOf(scanner, depth + 1);
-    const earlier = entries.get(name);
+function parseMessageLiteral(closingToken: string, scanner: ProtoScanner, depth: number): ProtoValue {
+  const entries = new Map<string, ProtoValue>();
+  while (!scanner.tryConsume(closingToken)) {
+    const name = parseFieldName(scanner);
+    if (!scanner.tryConsume(':') && !'{<'.includes(scanner.peek() || ' ')) scanner.expect(':');
+    const value = parseValue(scanner, depth + 1);
+    const previousValue = entries.get(name);
     entries.set(
       name,
-      earlier === undefined ? value : [earlier, value].flatMap((one) => (Array.isArray(one) ? (one as Value[]) : [one])),
+      previousValue === undefined
+        ? value
+        : [previousValue, value].flatMap((item) => (Array.isArray(item) ? (item as ProtoValue[]) : [item])),
     );
-    if (!scanner.take(',')) scanner.take(';');
+    if (!scanner.tryConsume(',')) scanner.tryConsume(';');
   }
   return entries;
 }
 
 /** The name of an extension, or the URL of a type, keeps its brackets. */
-function fieldName(scanner: Scanner): string {
-  if (!scanner.take('[')) return scanner.word('the name of a field');
-  const name = scanner.url('the name of an extension');
+function parseFieldName(scanner: ProtoScanner): string {
+  if (!scanner.tryConsume('[')) return scanner.readWord('the name of a field');
+  const name = scanner.readUrl('the name of an extension');
   scanner.expect(']');
   return `[${name}]`;
 }

@@ -1,47 +1,47 @@
 /** Parses `.proto` text. Accepts what Confluent's registry accepts, and editions. */
 import {
-  type Constant,
+  type EnumConstant,
   type Declarations,
-  type Enum,
-  type Extend,
+  type ProtoEnum,
+  type ExtendBlock,
   type ExtensionRanges,
-  type Field,
-  type Label,
+  type ProtoField,
+  type FieldLabel,
   MAX_FIELD_NUMBER,
-  type Message,
+  type ProtoMessage,
   type Method,
   type Oneof,
-  type Option,
-  orderedOptions,
+  type ProtoOption,
+  orderFieldOptions,
   type ProtoFile,
-  type Range,
-  type Reserved,
+  type NumberRange,
+  type ReservedStatement,
   type Service,
 } from './file.ts';
-import { bracketedOptions, MAX_DEPTH, optionStatement } from './options.ts';
-import { Scanner } from './scanner.ts';
+import { parseBracketedOptions, MAX_DEPTH, parseOptionStatement } from './options.ts';
+import { ProtoScanner } from './scanner.ts';
 
 type Mutable<T> = { -readonly [K in keyof T]: T[K] extends readonly (infer Item)[] ? Item[] : T[K] };
 
-const MAP_KEYS = /^(?:bool|string|s?fixed(?:32|64)|[su]?int(?:32|64))$/;
-const LABELS: ReadonlySet<string> = new Set<Label>(['optional', 'required', 'repeated']);
+const MAP_KEY_TYPE_PATTERN = /^(?:bool|string|s?fixed(?:32|64)|[su]?int(?:32|64))$/;
+const LABELS: ReadonlySet<string> = new Set<FieldLabel>(['optional', 'required', 'repeated']);
 
-export function parseFile(text: string): ProtoFile {
-  return new Parser(text).file();
+export function parseProtoFile(text: string): ProtoFile {
+  return new Parser(text).parseFile();
 }
 
 class Parser {
-  readonly #scanner: Scanner;
+  readonly #scanner: ProtoScanner;
   /** Only in proto2, each field has a label. */
   #isProto2 = true;
   #isProto3 = false;
   #hasEdition = false;
 
   constructor(text: string) {
-    this.#scanner = new Scanner(text);
+    this.#scanner = new ProtoScanner(text);
   }
 
-  file(): ProtoFile {
+  parseFile(): ProtoFile {
     const scanner = this.#scanner;
     const file: Mutable<ProtoFile> = {
       imports: [],
@@ -53,29 +53,29 @@ class Parser {
       extends: [],
       services: [],
     };
-    for (let isFirst = true; scanner.next() !== ''; isFirst = false) {
-      if (scanner.take(';')) continue;
-      const keyword = scanner.word('a declaration');
+    for (let isFirst = true; scanner.peek() !== ''; isFirst = false) {
+      if (scanner.tryConsume(';')) continue;
+      const keyword = scanner.readWord('a declaration');
       if (keyword === 'syntax' || keyword === 'edition') {
         if (!isFirst) scanner.fail(`'${keyword}' has to be the first declaration`);
-        this.#version(file, keyword);
+        this.#parseSyntaxOrEdition(file, keyword);
       } else if (keyword === 'package') {
-        file.package = scanner.fullName('the name of the package');
+        file.package = scanner.readFullName('the name of the package');
         scanner.expect(';');
-      } else if (keyword === 'import') this.#import(file);
-      else if (keyword === 'option') file.options.push(optionStatement(scanner));
-      else if (keyword === 'service') file.services.push(this.#service());
-      else if (!this.#declaration(keyword, file, 1)) scanner.fail(`unexpected '${keyword}'`);
+      } else if (keyword === 'import') this.#parseImport(file);
+      else if (keyword === 'option') file.options.push(parseOptionStatement(scanner));
+      else if (keyword === 'service') file.services.push(this.#parseService());
+      else if (!this.#tryParseDeclaration(keyword, file, 1)) scanner.fail(`unexpected '${keyword}'`);
     }
     requireUnique(scanner, [...file.messages, ...file.enums]);
     requireUnique(scanner, file.services);
     return file;
   }
 
-  #version(file: Mutable<ProtoFile>, keyword: string): void {
+  #parseSyntaxOrEdition(file: Mutable<ProtoFile>, keyword: string): void {
     const scanner = this.#scanner;
     scanner.expect('=');
-    const version = scanner.string();
+    const version = scanner.readString();
     scanner.expect(';');
     if (keyword === 'edition') file.edition = version;
     else if (version === 'proto2' || version === 'proto3') file.syntax = version;
@@ -86,41 +86,41 @@ class Parser {
   }
 
   /** Like Confluent's registry, ignores weak imports. */
-  #import(file: Mutable<ProtoFile>): void {
-    const kind = this.#scanner.isAtString() ? '' : this.#scanner.word('the name of a file');
-    const kinds = new Map([
+  #parseImport(file: Mutable<ProtoFile>): void {
+    const kind = this.#scanner.isAtString() ? '' : this.#scanner.readWord('the name of a file');
+    const importsByKind = new Map([
       ['', file.imports],
       ['public', file.publicImports],
       ['option', file.optionImports],
       ['weak', []],
     ]);
-    const imports = kinds.get(kind) ?? this.#scanner.fail(`expected the name of a file but found '${kind}'`);
-    imports.push(this.#scanner.string());
+    const imports = importsByKind.get(kind) ?? this.#scanner.fail(`expected the name of a file but found '${kind}'`);
+    imports.push(this.#scanner.readString());
     this.#scanner.expect(';');
   }
 
   /** Parses what both files and messages can declare. Returns false if `keyword` is none of these. */
-  #declaration(keyword: string, within: Mutable<Declarations>, depth: number): boolean {
+  #tryParseDeclaration(keyword: string, parent: Mutable<Declarations>, depth: number): boolean {
     const visibility = keyword === 'export' || keyword === 'local' ? keyword : undefined;
     if (visibility !== undefined && this.#hasEdition) {
-      const kind = this.#scanner.word("'message' or 'enum'");
+      const kind = this.#scanner.readWord("'message' or 'enum'");
       if (kind === 'message')
-        within.messages.push({ visibility, ...this.#message(this.#scanner.word('the name of a message'), depth) });
-      else if (kind === 'enum') within.enums.push({ visibility, ...this.#enum() });
+        parent.messages.push({ visibility, ...this.#parseMessage(this.#scanner.readWord('the name of a message'), depth) });
+      else if (kind === 'enum') parent.enums.push({ visibility, ...this.#parseEnum() });
       else return false;
       return true;
     }
-    if (keyword === 'message') within.messages.push(this.#message(this.#scanner.word('the name of a message'), depth));
-    else if (keyword === 'enum') within.enums.push(this.#enum());
-    else if (keyword === 'extend') within.extends.push(this.#extend(depth));
+    if (keyword === 'message') parent.messages.push(this.#parseMessage(this.#scanner.readWord('the name of a message'), depth));
+    else if (keyword === 'enum') parent.enums.push(this.#parseEnum());
+    else if (keyword === 'extend') parent.extends.push(this.#parseExtend(depth));
     else return false;
     return true;
   }
 
-  #message(name: string, depth: number): Message {
+  #parseMessage(name: string, depth: number): ProtoMessage {
     const scanner = this.#scanner;
     if (depth > MAX_DEPTH) scanner.fail(`messages are nested more than ${MAX_DEPTH} levels deep`);
-    const message: Mutable<Message> = {
+    const message: Mutable<ProtoMessage> = {
       name,
       options: [],
       reserved: [],
@@ -131,149 +131,156 @@ class Parser {
       enums: [],
       extends: [],
     };
-    this.#block(() => {
-      const keyword = scanner.word('a field');
-      if (keyword === 'option') message.options.push(optionStatement(scanner));
-      else if (keyword === 'reserved') message.reserved.push(this.#reserved());
-      else if (keyword === 'oneof') message.oneofs.push(this.#oneof(depth));
-      else if (keyword === 'extensions') message.extensions.push(this.#extensions());
-      else if (!this.#declaration(keyword, message, depth + 1)) message.fields.push(this.#field(keyword, depth));
+    this.#parseBlock(() => {
+      const keyword = scanner.readWord('a field');
+      if (keyword === 'option') message.options.push(parseOptionStatement(scanner));
+      else if (keyword === 'reserved') message.reserved.push(this.#parseReserved());
+      else if (keyword === 'oneof') message.oneofs.push(this.#parseOneof(depth));
+      else if (keyword === 'extensions') message.extensions.push(this.#parseExtensionRanges());
+      else if (!this.#tryParseDeclaration(keyword, message, depth + 1)) message.fields.push(this.#parseField(keyword, depth));
     });
     return message;
   }
 
-  /** Calls `parse` for each statement between braces. */
-  #block(parse: () => void): void {
+  /** Calls `parseStatement` for each statement between braces. */
+  #parseBlock(parseStatement: () => void): void {
     this.#scanner.expect('{');
-    while (!this.#scanner.take('}')) if (!this.#scanner.take(';')) parse();
+    while (!this.#scanner.tryConsume('}')) if (!this.#scanner.tryConsume(';')) parseStatement();
   }
 
-  /** `first`: the label, or the type if there is no label. */
-  #field(first: string, depth: number): Field {
+  /** `firstWord`: the label, or the type if there is no label. */
+  #parseField(firstWord: string, depth: number): ProtoField {
     const scanner = this.#scanner;
-    if (first === 'required' && this.#isProto3) scanner.fail("proto3 has no 'required' fields");
-    if (LABELS.has(first)) {
-      const type = this.#type(scanner.word('a type'));
+    if (firstWord === 'required' && this.#isProto3) scanner.fail("proto3 has no 'required' fields");
+    if (LABELS.has(firstWord)) {
+      const type = this.#parseType(scanner.readWord('a type'));
       if (type.startsWith('map<')) scanner.fail('a map field cannot have a label');
-      return { label: first as Label, ...this.#labelled(type, depth) };
+      return { label: firstWord as FieldLabel, ...this.#parseFieldAfterType(type, depth) };
     }
-    if (this.#isProto2 && first !== 'map')
-      scanner.fail(`expected 'optional', 'required' or 'repeated' but found '${first}'; only proto3 has fields without a label`);
-    return this.#labelled(this.#type(first), depth);
+    if (this.#isProto2 && firstWord !== 'map')
+      scanner.fail(
+        `expected 'optional', 'required' or 'repeated' but found '${firstWord}'; only proto3 has fields without a label`,
+      );
+    return this.#parseFieldAfterType(this.#parseType(firstWord), depth);
   }
 
-  #labelled(type: string, depth: number): Field {
+  #parseFieldAfterType(type: string, depth: number): ProtoField {
     const scanner = this.#scanner;
-    const name = scanner.word('the name of the field');
+    const name = scanner.readWord('the name of the field');
     if (/^\d/.test(name)) scanner.fail(`'${name}' is not a name, because it starts with a digit`);
     scanner.expect('=');
-    const number = scanner.integer();
-    const options = orderedOptions(type, bracketedOptions(scanner));
-    if (type === 'group') return { type, name, number, options, group: this.#message(name, depth + 1) };
+    const number = scanner.readInteger();
+    const options = orderFieldOptions(type, parseBracketedOptions(scanner));
+    if (type === 'group') return { type, name, number, options, group: this.#parseMessage(name, depth + 1) };
     scanner.expect(';');
     return { type, name, number, options };
   }
 
-  #type(first: string): string {
+  #parseType(firstWord: string): string {
     const scanner = this.#scanner;
-    if (first !== 'map' || !scanner.take('<')) return scanner.restOfName(first);
-    const key = scanner.word('the type of the keys');
-    if (!MAP_KEYS.test(key)) scanner.fail(`the keys of a map cannot have the type '${key}'`);
+    if (firstWord !== 'map' || !scanner.tryConsume('<')) return scanner.readRestOfName(firstWord);
+    const key = scanner.readWord('the type of the keys');
+    if (!MAP_KEY_TYPE_PATTERN.test(key)) scanner.fail(`the keys of a map cannot have the type '${key}'`);
     scanner.expect(',');
-    const value = scanner.fullName('the type of the values');
+    const value = scanner.readFullName('the type of the values');
     scanner.expect('>');
     return `map<${key}, ${value}>`;
   }
 
-  #oneof(depth: number): Oneof {
-    const oneof: Mutable<Oneof> = { name: this.#scanner.word('the name of the oneof'), options: [], fields: [] };
-    this.#block(() => {
-      const type = this.#scanner.word('a type');
-      if (type === 'option') oneof.options.push(optionStatement(this.#scanner));
-      else oneof.fields.push(this.#labelled(this.#scanner.restOfName(type), depth));
+  #parseOneof(depth: number): Oneof {
+    const oneof: Mutable<Oneof> = { name: this.#scanner.readWord('the name of the oneof'), options: [], fields: [] };
+    this.#parseBlock(() => {
+      const type = this.#scanner.readWord('a type');
+      if (type === 'option') oneof.options.push(parseOptionStatement(this.#scanner));
+      else oneof.fields.push(this.#parseFieldAfterType(this.#scanner.readRestOfName(type), depth));
     });
     return oneof;
   }
 
-  #extend(depth: number): Extend {
-    const extend: Mutable<Extend> = { name: this.#scanner.fullName('the name of a message'), fields: [] };
-    this.#block(() => extend.fields.push(this.#field(this.#scanner.word('a field'), depth)));
+  #parseExtend(depth: number): ExtendBlock {
+    const extend: Mutable<ExtendBlock> = { name: this.#scanner.readFullName('the name of a message'), fields: [] };
+    this.#parseBlock(() => extend.fields.push(this.#parseField(this.#scanner.readWord('a field'), depth)));
     return extend;
   }
 
-  #reserved(): Reserved {
-    const areUnquoted = /[a-zA-Z_]/.test(this.#scanner.next());
-    const values: (number | Range | string)[] = [];
+  #parseReserved(): ReservedStatement {
+    const areUnquoted = /[a-zA-Z_]/.test(this.#scanner.peek());
+    const values: (number | NumberRange | string)[] = [];
     do {
-      if (this.#scanner.isAtString()) values.push(this.#scanner.string());
-      else values.push(areUnquoted ? this.#scanner.word('a name') : this.#range());
-    } while (this.#scanner.take(','));
+      if (this.#scanner.isAtString()) values.push(this.#scanner.readString());
+      else values.push(areUnquoted ? this.#scanner.readWord('a name') : this.#parseRange());
+    } while (this.#scanner.tryConsume(','));
     this.#scanner.expect(';');
     return areUnquoted ? { values, areUnquoted } : { values };
   }
 
-  #extensions(): ExtensionRanges {
-    const values: (number | Range)[] = [];
-    do values.push(this.#range());
-    while (this.#scanner.take(','));
-    const options = bracketedOptions(this.#scanner);
+  #parseExtensionRanges(): ExtensionRanges {
+    const values: (number | NumberRange)[] = [];
+    do values.push(this.#parseRange());
+    while (this.#scanner.tryConsume(','));
+    const options = parseBracketedOptions(this.#scanner);
     this.#scanner.expect(';');
     return { values, options };
   }
 
-  #range(): number | Range {
-    const from = this.#scanner.integer();
-    if (!/[a-z]/.test(this.#scanner.next())) return from;
-    if (this.#scanner.word("'to'") !== 'to') this.#scanner.fail("expected 'to'");
-    if (this.#scanner.next() !== 'm') return { from, to: this.#scanner.integer() };
-    if (this.#scanner.word("'max'") !== 'max') this.#scanner.fail("expected a number or 'max'");
+  #parseRange(): number | NumberRange {
+    const from = this.#scanner.readInteger();
+    if (!/[a-z]/.test(this.#scanner.peek())) return from;
+    if (this.#scanner.readWord("'to'") !== 'to') this.#scanner.fail("expected 'to'");
+    if (this.#scanner.peek() !== 'm') return { from, to: this.#scanner.readInteger() };
+    if (this.#scanner.readWord("'max'") !== 'max') this.#scanner.fail("expected a number or 'max'");
     return { from, to: MAX_FIELD_NUMBER };
   }
 
-  #enum(): Enum {
+  #parseEnum(): ProtoEnum {
     const scanner = this.#scanner;
-    const found: Mutable<Enum> = { name: scanner.word('the name of an enum'), options: [], reserved: [], constants: [] };
-    this.#block(() => {
-      const word = scanner.word('the name of a constant');
-      if (word === 'option') found.options.push(optionStatement(scanner));
-      else if (word === 'reserved') found.reserved.push(this.#reserved());
-      else found.constants.push(this.#constant(word));
+    const enumType: Mutable<ProtoEnum> = {
+      name: scanner.readWord('the name of an enum'),
+      options: [],
+      reserved: [],
+      constants: [],
+    };
+    this.#parseBlock(() => {
+      const word = scanner.readWord('the name of a constant');
+      if (word === 'option') enumType.options.push(parseOptionStatement(scanner));
+      else if (word === 'reserved') enumType.reserved.push(this.#parseReserved());
+      else enumType.constants.push(this.#parseConstant(word));
     });
-    return found;
+    return enumType;
   }
 
-  #constant(name: string): Constant {
+  #parseConstant(name: string): EnumConstant {
     this.#scanner.expect('=');
-    const number = this.#scanner.integer();
-    const options = bracketedOptions(this.#scanner);
+    const number = this.#scanner.readInteger();
+    const options = parseBracketedOptions(this.#scanner);
     this.#scanner.expect(';');
     return { name, number, options };
   }
 
-  #service(): Service {
+  #parseService(): Service {
     const scanner = this.#scanner;
-    const service: Mutable<Service> = { name: scanner.word('the name of a service'), options: [], methods: [] };
-    this.#block(() => {
-      const keyword = scanner.word("'rpc' or 'option'");
-      if (keyword === 'option') service.options.push(optionStatement(scanner));
-      else if (keyword === 'rpc') service.methods.push(this.#method());
+    const service: Mutable<Service> = { name: scanner.readWord('the name of a service'), options: [], methods: [] };
+    this.#parseBlock(() => {
+      const keyword = scanner.readWord("'rpc' or 'option'");
+      if (keyword === 'option') service.options.push(parseOptionStatement(scanner));
+      else if (keyword === 'rpc') service.methods.push(this.#parseMethod());
       else scanner.fail(`expected 'rpc' or 'option' but found '${keyword}'`);
     });
     return service;
   }
 
-  #method(): Method {
+  #parseMethod(): Method {
     const scanner = this.#scanner;
-    const name = scanner.word('the name of a method');
-    const input = this.#messageType();
-    if (scanner.word("'returns'") !== 'returns') scanner.fail("expected 'returns'");
-    const output = this.#messageType();
-    const options: Option[] = [];
-    if (scanner.next() !== '{') scanner.expect(';');
+    const name = scanner.readWord('the name of a method');
+    const input = this.#parseRpcType();
+    if (scanner.readWord("'returns'") !== 'returns') scanner.fail("expected 'returns'");
+    const output = this.#parseRpcType();
+    const options: ProtoOption[] = [];
+    if (scanner.peek() !== '{') scanner.expect(';');
     else
-      this.#block(() => {
-        if (scanner.word("'option'") !== 'option') scanner.fail("expected 'option'");
-        options.push(optionStatement(scanner));
+      this.#parseBlock(() => {
+        if (scanner.readWord("'option'") !== 'option') scanner.fail("expected 'option'");
+        options.push(parseOptionStatement(scanner));
       });
     return {
       name,
@@ -285,19 +292,19 @@ class Parser {
     };
   }
 
-  #messageType(): { readonly type: string; readonly isStream: boolean } {
+  #parseRpcType(): { readonly type: string; readonly isStream: boolean } {
     this.#scanner.expect('(');
-    const first = this.#scanner.word('the type of a message');
-    const isStream = first === 'stream' && this.#scanner.next() !== ')';
-    const type = isStream ? this.#scanner.fullName('the type of a message') : this.#scanner.restOfName(first);
+    const firstWord = this.#scanner.readWord('the type of a message');
+    const isStream = firstWord === 'stream' && this.#scanner.peek() !== ')';
+    const type = isStream ? this.#scanner.readFullName('the type of a message') : this.#scanner.readRestOfName(firstWord);
     this.#scanner.expect(')');
     return { type, isStream };
   }
 }
 
-function requireUnique(scanner: Scanner, declared: readonly { readonly name: string }[]): void {
+function requireUnique(scanner: ProtoScanner, declarations: readonly { readonly name: string }[]): void {
   const names = new Set<string>();
-  for (const { name } of declared) {
+  for (const { name } of declarations) {
     if (names.has(name)) scanner.fail(`${name} is declared twice`);
     names.add(name);
   }

@@ -1,149 +1,158 @@
 /** Prints schemas in the canonical layout of Confluent's registry, which stores and compares them in this form. */
 import {
-  type Enum,
-  type Extend,
+  type ProtoEnum,
+  type ExtendBlock,
   type ExtensionRanges,
-  type Field,
+  type ProtoField,
   MAX_FIELD_NUMBER,
-  type Message,
+  type ProtoMessage,
   type Method,
   type Oneof,
-  type Option,
+  type ProtoOption,
   type ProtoFile,
-  type Range,
-  type Reserved,
+  type NumberRange,
+  type ReservedStatement,
   type Service,
-  type Value,
+  type ProtoValue,
   type Visibility,
 } from './file.ts';
 
 /** Lines without their indentation by the enclosing block. */
 type Lines = readonly string[];
 
-export function printFile(file: ProtoFile): string {
+export function printProtoFile(file: ProtoFile): string {
   const { syntax, edition, package: name } = file;
-  const head = [
+  const header = [
     ...(syntax === undefined ? [] : [`syntax = "${syntax}";`]),
     ...(edition === undefined ? [] : [`edition = "${edition}";`]),
     ...(name === undefined ? [] : [`package ${name};`]),
   ];
   const sections = [
     [
-      ...file.imports.map((path) => `import ${quoted(path)};`),
-      ...file.publicImports.map((path) => `import public ${quoted(path)};`),
-      ...file.optionImports.map((path) => `import option ${quoted(path)};`),
+      ...file.imports.map((path) => `import ${quote(path)};`),
+      ...file.publicImports.map((path) => `import public ${quote(path)};`),
+      ...file.optionImports.map((path) => `import option ${quote(path)};`),
     ],
-    file.options.flatMap(statement),
-    [...file.messages.flatMap(messageLines), ...file.enums.flatMap(enumLines)],
-    file.extends.flatMap(extendLines),
-    file.services.flatMap(serviceLines),
+    file.options.flatMap(printOptionStatement),
+    [...file.messages.flatMap(printMessage), ...file.enums.flatMap(printEnum)],
+    file.extends.flatMap(printExtend),
+    file.services.flatMap(printService),
   ];
-  return [...head, ...sections.flatMap((lines) => (lines.length === 0 ? [] : ['', ...lines])), ''].join('\n');
+  return [...header, ...sections.flatMap((lines) => (lines.length === 0 ? [] : ['', ...lines])), ''].join('\n');
 }
 
-const indented = (lines: Lines): string[] => lines.map((line) => `  ${line}`);
+const indent = (lines: Lines): string[] => lines.map((line) => `  ${line}`);
 
 /** An empty line separates the sections. The block around this one indents it, too. */
-function block(head: string, sections: readonly Lines[]): string[] {
-  const [first, ...others] = sections.filter((lines) => lines.length > 0);
-  if (first === undefined) return [`${head} {}`];
-  return [`${head} {`, ...indented(first), ...others.flatMap((lines) => ['', ...indented(lines)]), '}'];
+function printBlock(header: string, sections: readonly Lines[]): string[] {
+  const [firstSection, ...otherSections] = sections.filter((lines) => lines.length > 0);
+  if (firstSection === undefined) return [`${header} {}`];
+  return [`${header} {`, ...indent(firstSection), ...otherSections.flatMap((lines) => ['', ...indent(lines)]), '}'];
 }
 
 /** Puts text before the first line and after the last one. */
-function wrapped(before: string, lines: Lines, after: string): string[] {
-  const all = [...lines];
-  all[0] = `${before}${all[0] ?? ''}`;
-  all[all.length - 1] = `${all.at(-1) ?? ''}${after}`;
-  return all;
+function wrapLines(prefix: string, lines: Lines, suffix: string): string[] {
+  const wrappedLines = [...lines];
+  wrappedLines[0] = `${prefix}${wrappedLines[0] ?? ''}`;
+  wrappedLines[wrappedLines.length - 1] = `${wrappedLines.at(-1) ?? ''}${suffix}`;
+  return wrappedLines;
 }
 
-const visible = ({ visibility }: { readonly visibility?: Visibility | undefined }): string =>
+const printVisibility = ({ visibility }: { readonly visibility?: Visibility | undefined }): string =>
   visibility === undefined ? '' : `${visibility} `;
 
-const messageLines = (message: Message): string[] => bodyLines(`${visible(message)}message ${message.name}`, message);
+const printMessage = (message: ProtoMessage): string[] =>
+  printMessageBody(`${printVisibility(message)}message ${message.name}`, message);
 
-function bodyLines(head: string, message: Message): string[] {
-  return block(head, [
-    message.reserved.map(reservedLine),
-    message.options.flatMap(statement),
-    message.fields.filter(({ group }) => group === undefined).flatMap(fieldLines),
-    message.oneofs.flatMap(oneofLines),
-    message.fields.filter(({ group }) => group !== undefined).flatMap(fieldLines),
-    message.extensions.flatMap(extensionLines),
-    message.extends.flatMap(extendLines),
-    [...message.messages.flatMap(messageLines), ...message.enums.flatMap(enumLines)],
+function printMessageBody(header: string, message: ProtoMessage): string[] {
+  return printBlock(header, [
+    message.reserved.map(printReserved),
+    message.options.flatMap(printOptionStatement),
+    message.fields.filter(({ group }) => group === undefined).flatMap(printField),
+    message.oneofs.flatMap(printOneof),
+    message.fields.filter(({ group }) => group !== undefined).flatMap(printField),
+    message.extensions.flatMap(printExtensionRanges),
+    message.extends.flatMap(printExtend),
+    [...message.messages.flatMap(printMessage), ...message.enums.flatMap(printEnum)],
   ]);
 }
 
-const oneofLines = ({ name, options, fields }: Oneof): string[] =>
-  block(`oneof ${name}`, [
-    options.flatMap(statement),
-    fields.filter(({ group }) => group === undefined).flatMap(fieldLines),
-    fields.filter(({ group }) => group !== undefined).flatMap(fieldLines),
+const printOneof = ({ name, options, fields }: Oneof): string[] =>
+  printBlock(`oneof ${name}`, [
+    options.flatMap(printOptionStatement),
+    fields.filter(({ group }) => group === undefined).flatMap(printField),
+    fields.filter(({ group }) => group !== undefined).flatMap(printField),
   ]);
 
-const extendLines = ({ name, fields }: Extend): string[] => block(`extend ${name}`, [fields.flatMap(fieldLines)]);
+const printExtend = ({ name, fields }: ExtendBlock): string[] => printBlock(`extend ${name}`, [fields.flatMap(printField)]);
 
-function fieldLines({ label, type, name, number, options, group }: Field): string[] {
-  const head = `${label === undefined ? '' : `${label} `}${type} ${name} = ${number}`;
-  const lines = withOptions(head, options);
-  return group === undefined ? wrapped('', lines, ';') : [...lines.slice(0, -1), ...bodyLines(lines.at(-1) ?? '', group)];
+function printField({ label, type, name, number, options, group }: ProtoField): string[] {
+  const header = `${label === undefined ? '' : `${label} `}${type} ${name} = ${number}`;
+  const lines = withOptions(header, options);
+  return group === undefined
+    ? wrapLines('', lines, ';')
+    : [...lines.slice(0, -1), ...printMessageBody(lines.at(-1) ?? '', group)];
 }
 
-function reservedLine({ values, areUnquoted = false }: Reserved): string {
-  const texts = values.map((value) => (typeof value !== 'string' ? rangeText(value) : areUnquoted ? value : quoted(value)));
+function printReserved({ values, areUnquoted = false }: ReservedStatement): string {
+  const texts = values.map((value) => (typeof value !== 'string' ? printRange(value) : areUnquoted ? value : quote(value)));
   return `reserved ${texts.join(', ')};`;
 }
 
-const extensionLines = ({ values, options }: ExtensionRanges): string[] =>
-  wrapped('', withOptions(`extensions ${values.map(rangeText).join(', ')}`, options), ';');
+const printExtensionRanges = ({ values, options }: ExtensionRanges): string[] =>
+  wrapLines('', withOptions(`extensions ${values.map(printRange).join(', ')}`, options), ';');
 
-const rangeText = (value: number | Range): string =>
+const printRange = (value: number | NumberRange): string =>
   typeof value === 'number' ? String(value) : `${value.from} to ${value.to < MAX_FIELD_NUMBER ? value.to : 'max'}`;
 
-const enumLines = ({ visibility, name, reserved, options, constants }: Enum): string[] =>
-  block(`${visible({ visibility })}enum ${name}`, [
+const printEnum = ({ visibility, name, reserved, options, constants }: ProtoEnum): string[] =>
+  printBlock(`${printVisibility({ visibility })}enum ${name}`, [
     [
-      ...reserved.map(reservedLine),
-      ...options.flatMap(statement),
-      ...constants.flatMap((one) => wrapped('', withOptions(`${one.name} = ${one.number}`, one.options), ';')),
+      ...reserved.map(printReserved),
+      ...options.flatMap(printOptionStatement),
+      ...constants.flatMap((constant) =>
+        wrapLines('', withOptions(`${constant.name} = ${constant.number}`, constant.options), ';'),
+      ),
     ],
   ]);
 
-const serviceLines = ({ name, options, methods }: Service): string[] =>
-  block(`service ${name}`, [options.flatMap(statement), methods.flatMap(methodLines)]);
+const printService = ({ name, options, methods }: Service): string[] =>
+  printBlock(`service ${name}`, [options.flatMap(printOptionStatement), methods.flatMap(printMethod)]);
 
-function methodLines({ name, input, output, isInputStreamed, isOutputStreamed, options }: Method): string[] {
-  const type = (name: string, isStreamed: boolean): string => `(${isStreamed ? 'stream ' : ''}${name})`;
-  const head = `rpc ${name} ${type(input, isInputStreamed)} returns ${type(output, isOutputStreamed)}`;
-  return options.length === 0 ? [`${head};`] : wrapped('', block(head, [options.flatMap(statement)]), ';');
+function printMethod({ name, input, output, isInputStreamed, isOutputStreamed, options }: Method): string[] {
+  const printRpcType = (name: string, isStreamed: boolean): string => `(${isStreamed ? 'stream ' : ''}${name})`;
+  const header = `rpc ${name} ${printRpcType(input, isInputStreamed)} returns ${printRpcType(output, isOutputStreamed)}`;
+  return options.length === 0 ? [`${header};`] : wrapLines('', printBlock(header, [options.flatMap(printOptionStatement)]), ';');
 }
 
-const statement = (option: Option): string[] => wrapped('option ', optionLines(option), ';');
+const printOptionStatement = (option: ProtoOption): string[] => wrapLines('option ', printOption(option), ';');
 
-const withOptions = (head: string, options: readonly Option[]): string[] =>
-  options.length === 0 ? [head] : wrapped(`${head} `, listLines(options.map(optionLines)), '');
+const withOptions = (header: string, options: readonly ProtoOption[]): string[] =>
+  options.length === 0 ? [header] : wrapLines(`${header} `, printList(options.map(printOption)), '');
 
-function optionLines({ path, value }: Option): string[] {
+function printOption({ path, value }: ProtoOption): string[] {
   const name = path.map((part) => (part.isExtension ? `(${part.name})` : part.name)).join('.');
-  return wrapped(`${name} = `, Array.isArray(value) ? listLines(value.map(valueLines)) : valueLines(value), '');
+  return wrapLines(`${name} = `, Array.isArray(value) ? printList(value.map(printValueLines)) : printValueLines(value), '');
 }
 
 /** A single item stays on the line of its brackets. */
-function listLines(items: readonly Lines[]): string[] {
-  return items.length === 1 ? wrapped('[', items[0] ?? [], ']') : ['[', ...separated(items), ']'];
+function printList(items: readonly Lines[]): string[] {
+  return items.length === 1 ? wrapLines('[', items[0] ?? [], ']') : ['[', ...separateWithCommas(items), ']'];
 }
 
-const separated = (items: readonly Lines[]): string[] =>
-  indented(items.flatMap((lines, index) => (index < items.length - 1 ? wrapped('', lines, ',') : lines)));
+const separateWithCommas = (items: readonly Lines[]): string[] =>
+  indent(items.flatMap((lines, index) => (index < items.length - 1 ? wrapLines('', lines, ',') : lines)));
 
-export function valueLines(value: Value): string[] {
-  if (typeof value === 'string') return [quoted(value)];
+export function printValueLines(value: ProtoValue): string[] {
+  if (typeof value === 'string') return [quote(value)];
   if ('word' in value) return [value.word];
-  if (Array.isArray(value)) return ['[', ...separated((value as readonly Value[]).map(valueLines)), ']'];
-  const entries = [...(value as ReadonlyMap<string, Value>)];
-  return ['{', ...separated(entries.map(([name, one]) => wrapped(`${name}: `, valueLines(one), ''))), '}'];
+  if (Array.isArray(value)) return ['[', ...separateWithCommas((value as readonly ProtoValue[]).map(printValueLines)), ']'];
+  const entries = [...(value as ReadonlyMap<string, ProtoValue>)];
+  return [
+    '{',
+    ...separateWithCommas(entries.map(([name, fieldValue]) => wrapLines(`${name}: `, printValueLines(fieldValue), ''))),
+    '}',
+  ];
 }
 
 const ESCAPES: Readonly<Record<string, string>> = {
@@ -159,5 +168,4 @@ const ESCAPES: Readonly<Record<string, string>> = {
   '"': '\\"',
 };
 
-const quoted = (text: string): string =>
-  `"${text.replaceAll(/['"\\]|\p{Cc}/gu, (character) => ESCAPES[character] ?? character)}"`;
+const quote = (text: string): string => `"${text.replaceAll(/['"\\]|\p{Cc}/gu, (character) => ESCAPES[character] ?? character)}"`;

@@ -1,116 +1,122 @@
 /** Splits the text of a `.proto` file into words, strings and single characters. Skips whitespace and comments. */
 import { InvalidSchema } from '../format.ts';
 
-const WORD = /[\w.-]+(?:(?<=\d[eE])\+\d+)?/y;
-const URL = /[\w.-]+(?:\/[\w.-]+)*/y;
+const WORD_PATTERN = /[\w.-]+(?:(?<=\d[eE])\+\d+)?/y;
+const URL_PATTERN = /[\w.-]+(?:\/[\w.-]+)*/y;
 /** Everything up to the next quote or backslash. */
-const PLAIN = { '"': /[^"\\]*/y, "'": /[^'\\]*/y };
-const ESCAPE = /\\(?:[xX]([\da-fA-F]{1,2})|([0-7]{1,3})|u([\da-fA-F]{4})|U(00[01][\da-fA-F]{5})|([^xX]))/y;
-const CONTROL: Readonly<Record<string, string>> = { a: '\x07', b: '\b', f: '\f', n: '\n', r: '\r', t: '\t', v: '\v' };
-const INTEGER = /^-?(?:\d+|0[xX][\da-fA-F]+)$/;
+const UNESCAPED_PATTERN_BY_QUOTE = { '"': /[^"\\]*/y, "'": /[^'\\]*/y };
+const ESCAPE_PATTERN = /\\(?:[xX]([\da-fA-F]{1,2})|([0-7]{1,3})|u([\da-fA-F]{4})|U(00[01][\da-fA-F]{5})|([^xX]))/y;
+const CONTROL_CHARACTERS: Readonly<Record<string, string>> = { a: '\x07', b: '\b', f: '\f', n: '\n', r: '\r', t: '\t', v: '\v' };
+const INTEGER_PATTERN = /^-?(?:\d+|0[xX][\da-fA-F]+)$/;
 
-export class Scanner {
+export class ProtoScanner {
   readonly #text: string;
   #position = 0;
   /** The start of the last word or character that was looked at. Errors name its line. */
-  #start = 0;
+  #tokenStart = 0;
 
   constructor(text: string) {
     this.#text = text;
   }
 
   /** The next character, or an empty string at the end. Does not consume it. */
-  next(): string {
-    this.#skip();
-    this.#start = this.#position;
+  peek(): string {
+    this.#skipWhitespaceAndComments();
+    this.#tokenStart = this.#position;
     return this.#text.charAt(this.#position);
   }
 
-  take(character: string): boolean {
-    if (this.next() !== character) return false;
+  tryConsume(character: string): boolean {
+    if (this.peek() !== character) return false;
     this.#position++;
     return true;
   }
 
   expect(character: string): void {
-    if (!this.take(character)) this.fail(`expected '${character}' but found ${this.#found()}`);
+    if (!this.tryConsume(character)) this.fail(`expected '${character}' but found ${this.#describeNextToken()}`);
   }
 
   isAtString(): boolean {
-    const next = this.next();
-    return next === '"' || next === "'";
+    const nextCharacter = this.peek();
+    return nextCharacter === '"' || nextCharacter === "'";
   }
 
-  /** `what` describes the word in errors. */
-  word(what: string, pattern = WORD): string {
-    this.next();
-    return this.#match(pattern)?.[0] ?? this.fail(`expected ${what} but found ${this.#found()}`);
+  /** `description` describes the word in errors. */
+  readWord(description: string, pattern = WORD_PATTERN): string {
+    this.peek();
+    return this.#match(pattern)?.[0] ?? this.fail(`expected ${description} but found ${this.#describeNextToken()}`);
   }
 
   /** A name that may have whitespace and comments around its dots. */
-  fullName(what: string): string {
-    return this.restOfName(this.word(what));
+  readFullName(description: string): string {
+    return this.readRestOfName(this.readWord(description));
   }
 
-  /** `first`: the word with which the name begins. */
-  restOfName(first: string): string {
-    let name = first;
-    for (let last = first; last.endsWith('.') || this.next() === '.'; name += last) last = this.word('the rest of the name');
+  /** `firstWord`: the word with which the name begins. */
+  readRestOfName(firstWord: string): string {
+    let name = firstWord;
+    for (let lastWord = firstWord; lastWord.endsWith('.') || this.peek() === '.'; name += lastWord)
+      lastWord = this.readWord('the rest of the name');
     return name;
   }
 
-  url(what: string): string {
-    return this.word(what, URL);
+  readUrl(description: string): string {
+    return this.readWord(description, URL_PATTERN);
   }
 
   /** A word whose last character is not a dot: an extension in parentheses can follow it. */
-  name(what: string): string {
-    const word = this.word(what);
+  readName(description: string): string {
+    const word = this.readWord(description);
     const name = word.replace(/\.+$/, '');
     this.#position -= word.length - name.length;
     return name;
   }
 
-  integer(): number {
-    const word = this.word('a number');
-    const value = INTEGER.test(word) ? Number(word.replace('-', '')) * (word.startsWith('-') ? -1 : 1) : Number.NaN;
+  readInteger(): number {
+    const word = this.readWord('a number');
+    const value = INTEGER_PATTERN.test(word) ? Number(word.replace('-', '')) * (word.startsWith('-') ? -1 : 1) : Number.NaN;
     if (value >= -(2 ** 31) && value < 2 ** 31) return value;
     return this.fail(`expected a 32-bit integer but found '${word}'`);
   }
 
   /** Joins adjacent strings. */
-  string(): string {
-    if (!this.isAtString()) this.fail(`expected a string but found ${this.#found()}`);
+  readString(): string {
+    if (!this.isAtString()) this.fail(`expected a string but found ${this.#describeNextToken()}`);
     const parts: string[] = [];
-    while (this.isAtString()) this.#addString(parts);
+    while (this.isAtString()) this.#appendStringLiteral(parts);
     return parts.join('');
   }
 
-  #addString(parts: string[]): void {
+  #appendStringLiteral(parts: string[]): void {
     const quote = this.#text.charAt(this.#position++) as '"' | "'";
     for (;;) {
-      parts.push(this.#match(PLAIN[quote])?.[0] ?? '');
+      parts.push(this.#match(UNESCAPED_PATTERN_BY_QUOTE[quote])?.[0] ?? '');
       if (this.#position >= this.#text.length) this.fail('the string does not end');
       if (this.#text.charAt(this.#position) === quote) break;
-      const [whole, hex, octal, short, long, other = ''] = this.#match(ESCAPE) ?? [];
-      if (whole === undefined) this.fail('the string contains an invalid escape sequence');
-      const code = octal === undefined ? Number.parseInt(hex ?? short ?? long ?? '', 16) : Number.parseInt(octal, 8);
-      parts.push(Number.isNaN(code) ? (CONTROL[other] ?? other) : String.fromCodePoint(Math.min(code, 0x10_ffff)));
+      const [escapeSequence, hex, octal, shortUnicode, longUnicode, escapedCharacter = ''] = this.#match(ESCAPE_PATTERN) ?? [];
+      if (escapeSequence === undefined) this.fail('the string contains an invalid escape sequence');
+      const code =
+        octal === undefined ? Number.parseInt(hex ?? shortUnicode ?? longUnicode ?? '', 16) : Number.parseInt(octal, 8);
+      parts.push(
+        Number.isNaN(code)
+          ? (CONTROL_CHARACTERS[escapedCharacter] ?? escapedCharacter)
+          : String.fromCodePoint(Math.min(code, 0x10_ffff)),
+      );
     }
     this.#position++;
   }
 
   /** Throws an error at the word or character that was looked at last. */
   fail(problem: string): never {
-    const before = this.#text.slice(0, this.#start);
-    const line = before.split('\n').length;
-    const column = this.#start - before.lastIndexOf('\n');
+    const precedingText = this.#text.slice(0, this.#tokenStart);
+    const line = precedingText.split('\n').length;
+    const column = this.#tokenStart - precedingText.lastIndexOf('\n');
     throw new InvalidSchema(`Could not parse Protobuf - Syntax error in line ${line}, column ${column}: ${problem}`);
   }
 
-  #found(): string {
-    const next = this.next();
-    return next === '' ? 'the end of the schema' : `'${this.#match(WORD)?.[0] ?? next}'`;
+  #describeNextToken(): string {
+    const nextCharacter = this.peek();
+    return nextCharacter === '' ? 'the end of the schema' : `'${this.#match(WORD_PATTERN)?.[0] ?? nextCharacter}'`;
   }
 
   #match(pattern: RegExp): RegExpExecArray | null {
@@ -120,7 +126,7 @@ export class Scanner {
     return match;
   }
 
-  #skip(): void {
+  #skipWhitespaceAndComments(): void {
     for (;;) {
       const code = this.#text.charCodeAt(this.#position);
       if (code === 32 || (code >= 9 && code <= 13) || code === 0xfeff) this.#position++;
@@ -130,11 +136,11 @@ export class Scanner {
   }
 
   #skipComment(): void {
-    this.#start = this.#position;
-    const kind = this.#text.slice(this.#position, this.#position + 2);
-    if (kind !== '//' && kind !== '/*') this.fail("unexpected '/'");
-    const end = this.#text.indexOf(kind === '//' ? '\n' : '*/', this.#position + 2);
-    if (end === -1 && kind === '/*') this.fail('the comment does not end');
-    this.#position = end === -1 ? this.#text.length : end + (kind === '//' ? 1 : 2);
+    this.#tokenStart = this.#position;
+    const commentOpener = this.#text.slice(this.#position, this.#position + 2);
+    if (commentOpener !== '//' && commentOpener !== '/*') this.fail("unexpected '/'");
+    const end = this.#text.indexOf(commentOpener === '//' ? '\n' : '*/', this.#position + 2);
+    if (end === -1 && commentOpener === '/*') this.fail('the comment does not end');
+    this.#position = end === -1 ? this.#text.length : end + (commentOpener === '//' ? 1 : 2);
   }
 }

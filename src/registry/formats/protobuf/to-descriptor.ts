@@ -3,45 +3,56 @@
  * known.
  */
 import { Buffer } from 'node:buffer';
-import type { Enum, Extend, Field, Message, Oneof, Option, ProtoFile, Range, Service, Value } from './file.ts';
-import { mapTypes, optionText } from './file.ts';
-import { type Entries, encodeMessage, integerOf } from './message-codec.ts';
-import { SCALAR } from './normalized.ts';
-import { optionsMessage } from './options-message.ts';
-import { joined, type Scope } from './scope.ts';
+import type {
+  ProtoEnum,
+  ExtendBlock,
+  ProtoField,
+  ProtoMessage,
+  Oneof,
+  ProtoOption,
+  ProtoFile,
+  NumberRange,
+  Service,
+  ProtoValue,
+} from './file.ts';
+import { parseMapType, findOptionText } from './file.ts';
+import { type MessageFields, encodeMessage, parseIntegerLiteral } from './message-codec.ts';
+import { SCALAR_TYPE_PATTERN } from './normalized.ts';
+import { buildOptionsMessage } from './options-message.ts';
+import { qualifyName, type TypeScope } from './scope.ts';
 
-const DESCRIPTOR = 'google.protobuf.FileDescriptorProto';
+const FILE_DESCRIPTOR_TYPE = 'google.protobuf.FileDescriptorProto';
 /** Readers replace it by the name under which they know the file. */
 const FILE_NAME = 'default';
 
-export function encodeDescriptor(file: ProtoFile, types: Scope): Buffer {
-  const type = types.typeNamed(DESCRIPTOR);
-  return type === undefined ? Buffer.alloc(0) : encodeMessage(new Descriptor(file, types).file(), type, types);
+export function encodeDescriptor(file: ProtoFile, types: TypeScope): Buffer {
+  const type = types.getTypeByName(FILE_DESCRIPTOR_TYPE);
+  return type === undefined ? Buffer.alloc(0) : encodeMessage(new DescriptorBuilder(file, types).buildFile(), type, types);
 }
 
-type Content = Readonly<Record<string, Value | number | boolean | undefined>>;
+type DescriptorFields = Readonly<Record<string, ProtoValue | number | boolean | undefined>>;
 
 /** Leaves out what is undefined or empty. */
-function message(content: Content): Entries {
-  const entries = Object.entries(content).flatMap(([name, value]): [string, Value][] => {
+function toMessageFields(content: DescriptorFields): MessageFields {
+  const entries = Object.entries(content).flatMap(([name, value]): [string, ProtoValue][] => {
     if (value === undefined || value === false || (Array.isArray(value) && value.length === 0)) return [];
     return [[name, typeof value === 'number' || value === true ? { word: String(value) } : value]];
   });
   return new Map(entries);
 }
 
-const word = (text: string): Value => ({ word: text });
+const toLiteral = (text: string): ProtoValue => ({ word: text });
 
-class Descriptor {
+class DescriptorBuilder {
   readonly #file: ProtoFile;
-  readonly #types: Scope;
+  readonly #types: TypeScope;
 
-  constructor(file: ProtoFile, types: Scope) {
+  constructor(file: ProtoFile, types: TypeScope) {
     this.#file = file;
     this.#types = types;
   }
 
-  file(): Entries {
+  buildFile(): MessageFields {
     const {
       syntax,
       edition,
@@ -52,163 +63,181 @@ class Descriptor {
       enums,
       services,
       options,
-      package: within = '',
+      package: scopeName = '',
     } = this.#file;
-    return message({
+    return toMessageFields({
       name: FILE_NAME,
       package: this.#file.package,
       dependency: [...imports, ...publicImports],
-      public_dependency: publicImports.map((_, index) => word(String(imports.length + index))),
-      message_type: messages.map((one) => this.#message(one, within)),
-      enum_type: enums.map((one) => this.#enum(one, within)),
-      service: services.map((one) => this.#service(one, within)),
-      extension: this.#extensions(this.#file.extends, within),
-      options: this.#options('FileOptions', options, within),
+      public_dependency: publicImports.map((_, index) => toLiteral(String(imports.length + index))),
+      message_type: messages.map((message) => this.#buildMessage(message, scopeName)),
+      enum_type: enums.map((enumType) => this.#buildEnum(enumType, scopeName)),
+      service: services.map((service) => this.#buildService(service, scopeName)),
+      extension: this.#buildExtensions(this.#file.extends, scopeName),
+      options: this.#buildOptions('FileOptions', options, scopeName),
       syntax: edition === undefined ? syntax : 'editions',
-      edition: edition === undefined ? undefined : word(`EDITION_${edition}`),
+      edition: edition === undefined ? undefined : toLiteral(`EDITION_${edition}`),
       option_dependency: optionImports,
     });
   }
 
-  #options(kind: string, options: readonly Option[], within: string): Entries | undefined {
-    const content = optionsMessage(options, `google.protobuf.${kind}`, within, this.#types);
+  #buildOptions(kind: string, options: readonly ProtoOption[], scopeName: string): MessageFields | undefined {
+    const content = buildOptionsMessage(options, `google.protobuf.${kind}`, scopeName, this.#types);
     return content.size === 0 ? undefined : content;
   }
 
-  #message(one: Message, outer: string): Entries {
-    const within = joined(outer, one.name);
-    const optional = this.#file.syntax === 'proto3' ? one.fields.filter(({ label }) => label === 'optional') : [];
-    const oneofs = [...one.oneofs, ...optional.map((field): Oneof => ({ name: `_${field.name}`, options: [], fields: [field] }))];
-    const indexes = new Map(oneofs.flatMap(({ fields }, index) => fields.map((field) => [field, index])));
-    const isGroup = ({ group }: Field): boolean => group !== undefined;
-    const plain = one.fields.filter((field) => !isGroup(field));
-    const all = [...plain, ...one.oneofs.flatMap(({ fields }) => fields), ...one.fields.filter(isGroup)];
-    const groups = [...all, ...one.extends.flatMap(({ fields }) => fields)].flatMap(({ group }) => group ?? []);
-    return message({
-      name: one.name,
-      field: all.map((field) =>
-        this.#field(field, within, { oneof_index: indexes.get(field), proto3_optional: optional.includes(field) }),
+  #buildMessage(message: ProtoMessage, outerScopeName: string): MessageFields {
+    const scopeName = qualifyName(outerScopeName, message.name);
+    const optionalFields = this.#file.syntax === 'proto3' ? message.fields.filter(({ label }) => label === 'optional') : [];
+    const oneofs = [
+      ...message.oneofs,
+      ...optionalFields.map((field): Oneof => ({ name: `_${field.name}`, options: [], fields: [field] })),
+    ];
+    const oneofIndexByField = new Map(oneofs.flatMap(({ fields }, index) => fields.map((field) => [field, index])));
+    const isGroup = ({ group }: ProtoField): boolean => group !== undefined;
+    const nonGroupFields = message.fields.filter((field) => !isGroup(field));
+    const allFields = [...nonGroupFields, ...message.oneofs.flatMap(({ fields }) => fields), ...message.fields.filter(isGroup)];
+    const groups = [...allFields, ...message.extends.flatMap(({ fields }) => fields)].flatMap(({ group }) => group ?? []);
+    return toMessageFields({
+      name: message.name,
+      field: allFields.map((field) =>
+        this.#buildField(field, scopeName, {
+          oneof_index: oneofIndexByField.get(field),
+          proto3_optional: optionalFields.includes(field),
+        }),
       ),
       // The messages for map entries are last, because the message indexes in records do not count them.
       nested_type: [
-        ...[...one.messages, ...groups].map((inner) => this.#message(inner, within)),
-        ...all.flatMap((field) => this.#mapEntry(field, within)),
+        ...[...message.messages, ...groups].map((nestedType) => this.#buildMessage(nestedType, scopeName)),
+        ...allFields.flatMap((field) => this.#buildMapEntry(field, scopeName)),
       ],
-      enum_type: one.enums.map((inner) => this.#enum(inner, within)),
-      extension_range: one.extensions.flatMap(({ values, options }) =>
+      enum_type: message.enums.map((nestedType) => this.#buildEnum(nestedType, scopeName)),
+      extension_range: message.extensions.flatMap(({ values, options }) =>
         values.map((value) =>
-          message({ ...rangeOf(value, 1), options: this.#options('ExtensionRangeOptions', options, within) }),
+          toMessageFields({ ...buildRange(value, 1), options: this.#buildOptions('ExtensionRangeOptions', options, scopeName) }),
         ),
       ),
-      extension: this.#extensions(one.extends, within),
-      options: this.#options('MessageOptions', one.options, within),
-      oneof_decl: oneofs.map(({ name, options }) => message({ name, options: this.#options('OneofOptions', options, within) })),
-      ...reserved(one.reserved, 1),
-      visibility: one.visibility === undefined ? undefined : word(`VISIBILITY_${one.visibility.toUpperCase()}`),
+      extension: this.#buildExtensions(message.extends, scopeName),
+      options: this.#buildOptions('MessageOptions', message.options, scopeName),
+      oneof_decl: oneofs.map(({ name, options }) =>
+        toMessageFields({ name, options: this.#buildOptions('OneofOptions', options, scopeName) }),
+      ),
+      ...buildReserved(message.reserved, 1),
+      visibility: message.visibility === undefined ? undefined : toLiteral(`VISIBILITY_${message.visibility.toUpperCase()}`),
     });
   }
 
-  #field(field: Field, within: string, more: Content): Entries {
+  #buildField(field: ProtoField, scopeName: string, extraFields: DescriptorFields): MessageFields {
     const { label = 'optional', name, number, options, group } = field;
-    const map = mapTypes(field.type);
-    const defaultValue = optionText(options, 'default');
-    return message({
+    const map = parseMapType(field.type);
+    const defaultValue = findOptionText(options, 'default');
+    return toMessageFields({
       name: group === undefined ? name : name.toLowerCase(),
       number,
-      label: word(`LABEL_${(map === undefined ? label : 'repeated').toUpperCase()}`),
+      label: toLiteral(`LABEL_${(map === undefined ? label : 'repeated').toUpperCase()}`),
       ...(map === undefined
-        ? this.#type(field, within)
-        : { type: word('TYPE_MESSAGE'), type_name: `.${within}.${entryName(name)}` }),
-      default_value: defaultValue === undefined ? undefined : defaultText(defaultValue, field.type),
-      json_name: optionText(options, 'json_name'),
-      options: this.#options('FieldOptions', options, within),
-      ...more,
+        ? this.#buildTypeFields(field, scopeName)
+        : { type: toLiteral('TYPE_MESSAGE'), type_name: `.${scopeName}.${toMapEntryName(name)}` }),
+      default_value: defaultValue === undefined ? undefined : formatDefault(defaultValue, field.type),
+      json_name: findOptionText(options, 'json_name'),
+      options: this.#buildOptions('FieldOptions', options, scopeName),
+      ...extraFields,
     });
   }
 
-  #type({ type, group }: Pick<Field, 'type' | 'group'>, within: string): Content {
-    if (group !== undefined) return { type: word('TYPE_GROUP'), type_name: `.${joined(within, group.name)}` };
-    if (SCALAR.test(type)) return { type: word(`TYPE_${type.toUpperCase()}`) };
-    const declared = this.#types.type(type, within);
+  #buildTypeFields({ type, group }: Pick<ProtoField, 'type' | 'group'>, scopeName: string): DescriptorFields {
+    if (group !== undefined) return { type: toLiteral('TYPE_GROUP'), type_name: `.${qualifyName(scopeName, group.name)}` };
+    if (SCALAR_TYPE_PATTERN.test(type)) return { type: toLiteral(`TYPE_${type.toUpperCase()}`) };
+    const declaredType = this.#types.resolveType(type, scopeName);
     // Libraries determine whether an unknown type is a message or an enum.
-    if (declared === undefined) return { type_name: type };
-    return { type: word(declared.enum === undefined ? 'TYPE_MESSAGE' : 'TYPE_ENUM'), type_name: `.${declared.name}` };
+    if (declaredType === undefined) return { type_name: type };
+    return {
+      type: toLiteral(declaredType.enum === undefined ? 'TYPE_MESSAGE' : 'TYPE_ENUM'),
+      type_name: `.${declaredType.name}`,
+    };
   }
 
-  #mapEntry({ name, type }: Field, within: string): Entries[] {
-    const map = mapTypes(type);
+  #buildMapEntry({ name, type }: ProtoField, scopeName: string): MessageFields[] {
+    const map = parseMapType(type);
     if (map === undefined) return [];
-    const field = (name: string, type: string, number: number): Field => ({ name, type, number, options: [] });
+    const createField = (name: string, type: string, number: number): ProtoField => ({ name, type, number, options: [] });
     return [
-      message({
-        name: entryName(name),
-        field: [field('key', map.key, 1), field('value', map.value, 2)].map((one) => this.#field(one, within, {})),
-        options: message({ map_entry: true }),
+      toMessageFields({
+        name: toMapEntryName(name),
+        field: [createField('key', map.key, 1), createField('value', map.value, 2)].map((entryField) =>
+          this.#buildField(entryField, scopeName, {}),
+        ),
+        options: toMessageFields({ map_entry: true }),
       }),
     ];
   }
 
-  #extensions(all: readonly Extend[], within: string): Entries[] {
-    return all.flatMap(({ name, fields }) => {
-      const extendee = this.#types.type(name, within);
-      const full = extendee === undefined ? name : `.${extendee.name}`;
-      const isOptional = ({ label }: Field): boolean => this.#file.syntax === 'proto3' && label === 'optional';
-      return fields.map((field) => this.#field(field, within, { extendee: full, proto3_optional: isOptional(field) }));
+  #buildExtensions(extendBlocks: readonly ExtendBlock[], scopeName: string): MessageFields[] {
+    return extendBlocks.flatMap(({ name, fields }) => {
+      const extendee = this.#types.resolveType(name, scopeName);
+      const extendeeName = extendee === undefined ? name : `.${extendee.name}`;
+      const isOptional = ({ label }: ProtoField): boolean => this.#file.syntax === 'proto3' && label === 'optional';
+      return fields.map((field) =>
+        this.#buildField(field, scopeName, { extendee: extendeeName, proto3_optional: isOptional(field) }),
+      );
     });
   }
 
-  #enum(one: Enum, within: string): Entries {
-    return message({
-      name: one.name,
-      value: one.constants.map(({ name, number, options }) =>
-        message({ name, number, options: this.#options('EnumValueOptions', options, within) }),
+  #buildEnum(enumType: ProtoEnum, scopeName: string): MessageFields {
+    return toMessageFields({
+      name: enumType.name,
+      value: enumType.constants.map(({ name, number, options }) =>
+        toMessageFields({ name, number, options: this.#buildOptions('EnumValueOptions', options, scopeName) }),
       ),
-      options: this.#options('EnumOptions', one.options, within),
-      ...reserved(one.reserved, 0),
-      visibility: one.visibility === undefined ? undefined : word(`VISIBILITY_${one.visibility.toUpperCase()}`),
+      options: this.#buildOptions('EnumOptions', enumType.options, scopeName),
+      ...buildReserved(enumType.reserved, 0),
+      visibility: enumType.visibility === undefined ? undefined : toLiteral(`VISIBILITY_${enumType.visibility.toUpperCase()}`),
     });
   }
 
-  #service({ name, options, methods }: Service, within: string): Entries {
-    const typeName = (type: string): string => {
-      const declared = this.#types.type(type, within);
-      return declared === undefined ? type : `.${declared.name}`;
+  #buildService({ name, options, methods }: Service, scopeName: string): MessageFields {
+    const resolveTypeName = (type: string): string => {
+      const declaredType = this.#types.resolveType(type, scopeName);
+      return declaredType === undefined ? type : `.${declaredType.name}`;
     };
-    return message({
+    return toMessageFields({
       name,
       method: methods.map((method) =>
-        message({
+        toMessageFields({
           name: method.name,
-          input_type: typeName(method.input),
-          output_type: typeName(method.output),
-          options: this.#options('MethodOptions', method.options, within),
+          input_type: resolveTypeName(method.input),
+          output_type: resolveTypeName(method.output),
+          options: this.#buildOptions('MethodOptions', method.options, scopeName),
           client_streaming: method.isInputStreamed,
           server_streaming: method.isOutputStreamed,
         }),
       ),
-      options: this.#options('ServiceOptions', options, within),
+      options: this.#buildOptions('ServiceOptions', options, scopeName),
     });
   }
 }
 
-/** `beyond`: 1 if the end of a range is exclusive, 0 if it is inclusive. */
-const rangeOf = (value: number | Range, beyond: number): Content =>
-  typeof value === 'number' ? { start: value, end: value + beyond } : { start: value.from, end: value.to + beyond };
+/** `endAdjustment`: 1 if the end of a range is exclusive, 0 if it is inclusive. */
+const buildRange = (value: number | NumberRange, endAdjustment: number): DescriptorFields =>
+  typeof value === 'number' ? { start: value, end: value + endAdjustment } : { start: value.from, end: value.to + endAdjustment };
 
-function reserved(all: Message['reserved'], beyond: number): Content {
-  const values = all.flatMap(({ values }) => values);
+function buildReserved(statements: ProtoMessage['reserved'], endAdjustment: number): DescriptorFields {
+  const values = statements.flatMap(({ values }) => values);
   return {
-    reserved_range: values.flatMap((value) => (typeof value === 'string' ? [] : message(rangeOf(value, beyond)))),
+    reserved_range: values.flatMap((value) =>
+      typeof value === 'string' ? [] : toMessageFields(buildRange(value, endAdjustment)),
+    ),
     reserved_name: values.filter((value) => typeof value === 'string'),
   };
 }
 
 /** The name that the Protobuf compiler gives to the message for the entries of a map. */
-const entryName = (field: string): string =>
+const toMapEntryName = (field: string): string =>
   `${field.replaceAll(/(?:^|_)([a-z\d]?)/g, (_, letter: string) => letter.toUpperCase())}Entry`;
 
 /** Bytes are escaped as in C. Integers are decimal. */
-function defaultText(value: string, type: string): string {
-  if (type === 'bytes') return value.replaceAll(/[^ -~]|["'\\]/g, (one) => `\\${one.charCodeAt(0).toString(8).padStart(3, '0')}`);
-  return /int|fixed/.test(type) ? String(integerOf(value)) : value;
+function formatDefault(value: string, type: string): string {
+  if (type === 'bytes')
+    return value.replaceAll(/[^ -~]|["'\\]/g, (character) => `\\${character.charCodeAt(0).toString(8).padStart(3, '0')}`);
+  return /int|fixed/.test(type) ? String(parseIntegerLiteral(value)) : value;
 }

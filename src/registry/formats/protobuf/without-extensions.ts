@@ -1,28 +1,36 @@
 /** The schema for `format=ignore_extensions`: without extensions and custom options. Keeps Confluent's own extensions. */
-import type { Declarations, Enum, Field, Message, Option, ProtoFile } from './file.ts';
+import type { Declarations, ProtoEnum, ProtoField, ProtoMessage, ProtoOption, ProtoFile } from './file.ts';
 
 export function withoutExtensions(file: ProtoFile): ProtoFile {
-  const services = file.services.map((service) => ({ ...standard(service), methods: service.methods.map(standard) }));
-  return { ...standard(file), ...declarations(file), services };
+  const services = file.services.map((service) => ({
+    ...stripCustomOptions(service),
+    methods: service.methods.map(stripCustomOptions),
+  }));
+  return { ...stripCustomOptions(file), ...stripDeclarations(file), services };
 }
 
-const standard = <T extends { readonly options: readonly Option[] }>(declared: T): T => ({
-  ...declared,
-  options: declared.options.filter(({ path: [first] }) => !first.isExtension || first.name.startsWith('confluent.')),
+const stripCustomOptions = <T extends { readonly options: readonly ProtoOption[] }>(declaration: T): T => ({
+  ...declaration,
+  options: declaration.options.filter(
+    ({ path: [firstPart] }) => !firstPart.isExtension || firstPart.name.startsWith('confluent.'),
+  ),
 });
 
-const declarations = ({ messages, enums }: Declarations): Declarations => ({
-  messages: messages.map(message),
-  enums: enums.map((one): Enum => ({ ...standard(one), constants: one.constants.map(standard) })),
+const stripDeclarations = ({ messages, enums }: Declarations): Declarations => ({
+  messages: messages.map(stripMessage),
+  enums: enums.map(
+    (enumType): ProtoEnum => ({ ...stripCustomOptions(enumType), constants: enumType.constants.map(stripCustomOptions) }),
+  ),
   extends: [],
 });
 
-const message = (one: Message): Message => ({
-  ...standard(one),
-  ...declarations(one),
-  fields: one.fields.map(field),
-  oneofs: one.oneofs.map((oneof) => ({ ...standard(oneof), fields: oneof.fields.map(field) })),
+const stripMessage = (message: ProtoMessage): ProtoMessage => ({
+  ...stripCustomOptions(message),
+  ...stripDeclarations(message),
+  fields: message.fields.map(stripField),
+  oneofs: message.oneofs.map((oneof) => ({ ...stripCustomOptions(oneof), fields: oneof.fields.map(stripField) })),
   extensions: [],
 });
 
-const field = (one: Field): Field => (one.group === undefined ? standard(one) : { ...standard(one), group: message(one.group) });
+const stripField = (field: ProtoField): ProtoField =>
+  field.group === undefined ? stripCustomOptions(field) : { ...stripCustomOptions(field), group: stripMessage(field.group) };

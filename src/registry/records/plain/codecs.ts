@@ -3,18 +3,18 @@ import type { RecordCodec, WholeSchema } from '../codec.ts';
 import type { DataFormat, WrapperName } from './data-format.ts';
 
 /** Loads only the code for this format. Rejects if the format's schema cannot be used. */
-export async function codecOfFormat(format: DataFormat): Promise<RecordCodec> {
-  let codec = await innerCodec(format);
-  for (const wrapper of format.wrappers.toReversed()) codec = { ...codec, ...(await wrapped(wrapper, codec)) };
+export async function loadFormatCodec(format: DataFormat): Promise<RecordCodec> {
+  let codec = await loadInnerCodec(format);
+  for (const wrapper of format.wrappers.toReversed()) codec = { ...codec, ...(await wrapCodec(wrapper, codec)) };
   return codec;
 }
 
 /** What users choose from, and what they have to add, for the text of a `.proto` file. */
-export async function outlineOfProto(schema: string): Promise<{ messages: readonly string[]; imports: readonly string[] }> {
-  return (await import('../protobuf.ts')).outlineOf(schema);
+export async function loadProtoOutline(schema: string): Promise<{ messages: readonly string[]; imports: readonly string[] }> {
+  return (await import('../protobuf.ts')).parseProtoOutline(schema);
 }
 
-async function innerCodec(format: DataFormat): Promise<RecordCodec> {
+async function loadInnerCodec(format: DataFormat): Promise<RecordCodec> {
   switch (format.name) {
     case 'text':
     case 'json':
@@ -31,18 +31,18 @@ async function innerCodec(format: DataFormat): Promise<RecordCodec> {
     case 'raw-protobuf':
       return (await import('./raw-protobuf.ts')).RAW_PROTOBUF_CODEC;
     case 'protobuf':
-      return (await import('../protobuf.ts')).messageCodec(schemaOf(format, 'PROTOBUF'), format.message);
+      return (await import('../protobuf.ts')).createProtobufMessageCodec(toResolvedSchema(format, 'PROTOBUF'), format.message);
     case 'avro':
-      return (await import('../avro.ts')).avroCodec(schemaOf(format, 'AVRO'), false);
+      return (await import('../avro.ts')).createAvroCodec(toResolvedSchema(format, 'AVRO'), false);
   }
 }
 
-async function wrapped(wrapper: WrapperName, inner: RecordCodec): Promise<RecordCodec> {
-  if (wrapper === 'gzip') return (await import('./gzip.ts')).gzipCodec(inner);
-  return (await import('./windows.ts')).windowCodec(wrapper, inner);
+async function wrapCodec(wrapper: WrapperName, innerCodec: RecordCodec): Promise<RecordCodec> {
+  if (wrapper === 'gzip') return (await import('./gzip.ts')).createGzipCodec(innerCodec);
+  return (await import('./windows.ts')).createWindowCodec(wrapper, innerCodec);
 }
 
-function schemaOf({ file, schema, references = [] }: DataFormat, schemaType: WholeSchema['schemaType']): WholeSchema {
+function toResolvedSchema({ file, schema, references = [] }: DataFormat, schemaType: WholeSchema['schemaType']): WholeSchema {
   if (schema === undefined) throw new Error(`the content of ${file ?? 'the schema'} is missing`);
   return { schemaType, schema, references };
 }

@@ -2,20 +2,20 @@
 import { findClosestName } from '../../../basics/nearest-name.ts';
 import type { WholeSchema } from '../codec.ts';
 
-const NUMBER_NAMES = ['long', 'integer', 'short', 'double', 'float'] as const;
+const NUMBER_FORMAT_NAMES = ['long', 'integer', 'short', 'double', 'float'] as const;
 /** The formats that need no file. */
-export const PLAIN_NAMES = ['text', 'json', ...NUMBER_NAMES, 'uuid', 'msgpack', 'raw-protobuf'] as const;
+export const SCHEMALESS_FORMAT_NAMES = ['text', 'json', ...NUMBER_FORMAT_NAMES, 'uuid', 'msgpack', 'raw-protobuf'] as const;
 /** The formats that contain data of another format. */
 const WRAPPER_NAMES = ['time-window', 'session-window', 'window-store', 'gzip'] as const;
 
-export type NumberName = (typeof NUMBER_NAMES)[number];
+export type NumberFormatName = (typeof NUMBER_FORMAT_NAMES)[number];
 export type WrapperName = (typeof WRAPPER_NAMES)[number];
 
 export interface DataFormat {
   /** From the outside to the inside. */
   readonly wrappers: readonly WrapperName[];
   /** The format within all wrappers. */
-  readonly name: (typeof PLAIN_NAMES)[number] | 'protobuf' | 'avro';
+  readonly name: (typeof SCHEMALESS_FORMAT_NAMES)[number] | 'protobuf' | 'avro';
   /** For `protobuf` and `avro`: the name of the schema's file, which ends with `.proto` or `.avsc`. */
   readonly file?: string | undefined;
   /** The name of a Protobuf message. A file with a single message needs none. */
@@ -26,45 +26,45 @@ export interface DataFormat {
   readonly references?: WholeSchema['references'] | undefined;
 }
 
-const MOST_WRAPPERS = 3;
+const MAX_WRAPPERS = 3;
 /** Kafka's names for the same formats. */
-const OTHER_NAMES: ReadonlyMap<string, string> = new Map([
+const FORMAT_ALIASES: ReadonlyMap<string, string> = new Map([
   ['string', 'text'],
   ['int', 'integer'],
   ['messagepack', 'msgpack'],
 ]);
 
-/** The inverse of `formatText`. A wrapper without an inner format contains text. Throws an Error that lists the formats. */
-export function parseFormat(text: string): DataFormat {
+/** The inverse of `stringifyDataFormat`. A wrapper without an inner format contains text. Throws an Error that lists the formats. */
+export function parseDataFormat(text: string): DataFormat {
   const parts = text.split(':');
   const wrappers: WrapperName[] = [];
   for (const part of parts) {
-    const wrapper = WRAPPER_NAMES.find((one) => one === part.toLowerCase());
+    const wrapper = WRAPPER_NAMES.find((candidate) => candidate === part.toLowerCase());
     if (wrapper === undefined) break;
     wrappers.push(wrapper);
   }
-  if (wrappers.length > MOST_WRAPPERS) throw new Error(`at most ${MOST_WRAPPERS} formats can contain another one`);
+  if (wrappers.length > MAX_WRAPPERS) throw new Error(`at most ${MAX_WRAPPERS} formats can contain another one`);
   if (wrappers.length === parts.length) return { wrappers, name: 'text' };
-  const inner = parts.slice(wrappers.length).join(':');
-  if (/\.avsc$/i.test(inner)) return { wrappers, name: 'avro', file: inner };
-  const [, file, message] = /^(.*\.proto)(?:#(.+))?$/is.exec(inner) ?? [];
+  const innerFormat = parts.slice(wrappers.length).join(':');
+  if (/\.avsc$/i.test(innerFormat)) return { wrappers, name: 'avro', file: innerFormat };
+  const [, file, message] = /^(.*\.proto)(?:#(.+))?$/is.exec(innerFormat) ?? [];
   if (file !== undefined) return { wrappers, name: 'protobuf', file, ...(message === undefined ? {} : { message }) };
-  const wanted = OTHER_NAMES.get(inner.toLowerCase()) ?? inner.toLowerCase();
-  const name = PLAIN_NAMES.find((one) => one === wanted);
-  if (name === undefined) throw new Error(`"${inner}" is not a format; ${adviceFor(wanted)}`);
+  const requestedName = FORMAT_ALIASES.get(innerFormat.toLowerCase()) ?? innerFormat.toLowerCase();
+  const name = SCHEMALESS_FORMAT_NAMES.find((candidate) => candidate === requestedName);
+  if (name === undefined) throw new Error(`"${innerFormat}" is not a format; ${suggestFormat(requestedName)}`);
   return { wrappers, name };
 }
 
-function adviceFor(name: string): string {
+function suggestFormat(name: string): string {
   if (name === 'avro') return 'name the file of the schema, such as order.avsc';
   if (name === 'protobuf') return 'name the file of the schema, such as order.proto, or use raw-protobuf';
-  const names = [...PLAIN_NAMES, ...WRAPPER_NAMES];
-  const nearest = findClosestName(name.replace(/:.*/s, ''), names);
-  if (nearest !== undefined && !name.startsWith(`${nearest}:`)) return `did you mean ${nearest}?`;
-  return `use ${PLAIN_NAMES.join(', ')}, FILE.proto or FILE.avsc, alone or after ${WRAPPER_NAMES.join(':, ')}:`;
+  const names = [...SCHEMALESS_FORMAT_NAMES, ...WRAPPER_NAMES];
+  const suggestion = findClosestName(name.replace(/:.*/s, ''), names);
+  if (suggestion !== undefined && !name.startsWith(`${suggestion}:`)) return `did you mean ${suggestion}?`;
+  return `use ${SCHEMALESS_FORMAT_NAMES.join(', ')}, FILE.proto or FILE.avsc, alone or after ${WRAPPER_NAMES.join(':, ')}:`;
 }
 
-export function formatText({ wrappers, name, file, message }: DataFormat): string {
+export function stringifyDataFormat({ wrappers, name, file, message }: DataFormat): string {
   return [...wrappers, file ?? name].join(':') + (message === undefined ? '' : `#${message}`);
 }
 
@@ -73,13 +73,13 @@ export const canEncode = ({ name }: DataFormat): boolean => name !== 'raw-protob
 
 /** Whether the data is a single text or number, which people read and type without JSON's quotation marks. */
 const isScalar = ({ wrappers, name }: DataFormat): boolean =>
-  wrappers.every((one) => one === 'gzip') && ['text', 'uuid', ...NUMBER_NAMES].includes(name);
+  wrappers.every((wrapper) => wrapper === 'gzip') && ['text', 'uuid', ...NUMBER_FORMAT_NAMES].includes(name);
 
 export const isText = (format: DataFormat): boolean => format.name === 'text' && isScalar(format);
 
 /** What people read and search for, from the JSON that the format's codec has decoded. */
-export const textOfJson = (format: DataFormat, json: string): string =>
+export const jsonToDisplayText = (format: DataFormat, json: string): string =>
   isScalar(format) && json.startsWith('"') ? (JSON.parse(json) as string) : json;
 
 /** The JSON that the format's codec encodes, from what people have typed. */
-export const jsonOfText = (format: DataFormat, text: string): string => (isScalar(format) ? JSON.stringify(text) : text);
+export const displayTextToJson = (format: DataFormat, text: string): string => (isScalar(format) ? JSON.stringify(text) : text);

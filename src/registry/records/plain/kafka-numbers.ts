@@ -2,91 +2,93 @@
 import { formatCountWithNoun } from '../../../basics/plural.ts';
 import { type Json, JsonNumber } from '../../formats/json-text.ts';
 import type { RecordCodec } from '../codec.ts';
-import { mismatch, parseRecord } from '../mismatch.ts';
-import { doubleText, floatText, nearestFloat, NOT_NUMBERS } from '../numbers.ts';
-import type { NumberName } from './data-format.ts';
+import { createMismatchError, parseRecordJson } from '../mismatch.ts';
+import { formatDouble, formatFloat, roundToFloat, NON_FINITE_NAMES } from '../numbers.ts';
+import type { NumberFormatName } from './data-format.ts';
 
 interface NumberType {
   /** With its article. */
-  readonly title: string;
-  readonly size: number;
+  readonly displayName: string;
+  readonly sizeBytes: number;
   read(view: DataView): string;
   write(view: DataView, json: Json): void;
 }
 
-function numberCodec(type: NumberType): RecordCodec {
+function createNumberCodec(type: NumberType): RecordCodec {
   return {
     decode(data) {
-      if (data.length !== type.size)
-        throw new Error(`the data has ${formatCountWithNoun(data.length, 'byte')}, but ${type.title} has ${type.size}`);
+      if (data.length !== type.sizeBytes)
+        throw new Error(
+          `the data has ${formatCountWithNoun(data.length, 'byte')}, but ${type.displayName} has ${type.sizeBytes}`,
+        );
       return type.read(new DataView(data.buffer, data.byteOffset, data.length));
     },
     encode(json) {
-      const data = new Uint8Array(type.size);
-      type.write(new DataView(data.buffer), parseRecord(json));
+      const data = new Uint8Array(type.sizeBytes);
+      type.write(new DataView(data.buffer), parseRecordJson(json));
       return data;
     },
-    example: () => '0',
+    buildExample: () => '0',
   };
 }
 
-function digitsOf(json: Json): string {
+function toNumberText(json: Json): string {
   if (json instanceof JsonNumber) return json.text;
   return typeof json === 'string' ? json.trim() : '';
 }
 
-function integerOf(json: Json, bits: number): bigint {
-  const digits = digitsOf(json);
+function parseInteger(json: Json, bits: number): bigint {
+  const digits = toNumberText(json);
   const limit = 1n << BigInt(bits - 1);
   const value = /^[+-]?\d{1,100}$/.test(digits) ? BigInt(digits) : limit;
-  if (value < -limit || value >= limit) throw mismatch('', `an integer from ${-limit} to ${limit - 1n}`, json);
+  if (value < -limit || value >= limit) throw createMismatchError('', `an integer from ${-limit} to ${limit - 1n}`, json);
   return value;
 }
 
 /** `round` returns the nearest value of the type. */
-function fractionOf(json: Json, title: string, round: (number: JsonNumber) => number): number {
-  const digits = digitsOf(json);
-  if (NOT_NUMBERS.includes(digits)) return Number(digits);
-  const [, sign, whole, fraction, exponent = ''] = /^([+-]?)(?=\.?\d)(\d*)(?:\.(\d*))?(e[+-]?\d+)?$/i.exec(digits) ?? [];
-  if (whole === undefined) throw mismatch('', 'a number', json);
-  const value = round(new JsonNumber(`${sign === '-' ? sign : ''}${whole || 0}.${fraction || 0}${exponent}`));
-  if (!Number.isFinite(value)) throw mismatch('', `a number within the range of ${title}`, json);
+function parseFloatingPoint(json: Json, displayName: string, round: (number: JsonNumber) => number): number {
+  const digits = toNumberText(json);
+  if (NON_FINITE_NAMES.includes(digits)) return Number(digits);
+  const [, sign, integerPart, fraction, exponent = ''] = /^([+-]?)(?=\.?\d)(\d*)(?:\.(\d*))?(e[+-]?\d+)?$/i.exec(digits) ?? [];
+  if (integerPart === undefined) throw createMismatchError('', 'a number', json);
+  const value = round(new JsonNumber(`${sign === '-' ? sign : ''}${integerPart || 0}.${fraction || 0}${exponent}`));
+  if (!Number.isFinite(value)) throw createMismatchError('', `a number within the range of ${displayName}`, json);
   return value;
 }
 
-export const NUMBER_CODECS: Readonly<Record<NumberName, RecordCodec>> = {
-  long: numberCodec({
-    title: 'a Long',
-    size: 8,
+export const NUMBER_CODECS: Readonly<Record<NumberFormatName, RecordCodec>> = {
+  long: createNumberCodec({
+    displayName: 'a Long',
+    sizeBytes: 8,
     read: (view) => String(view.getBigInt64(0)),
-    write: (view, json) => view.setBigInt64(0, integerOf(json, 64)),
+    write: (view, json) => view.setBigInt64(0, parseInteger(json, 64)),
   }),
-  integer: numberCodec({
-    title: 'an Integer',
-    size: 4,
+  integer: createNumberCodec({
+    displayName: 'an Integer',
+    sizeBytes: 4,
     read: (view) => String(view.getInt32(0)),
-    write: (view, json) => view.setInt32(0, Number(integerOf(json, 32))),
+    write: (view, json) => view.setInt32(0, Number(parseInteger(json, 32))),
   }),
-  short: numberCodec({
-    title: 'a Short',
-    size: 2,
+  short: createNumberCodec({
+    displayName: 'a Short',
+    sizeBytes: 2,
     read: (view) => String(view.getInt16(0)),
-    write: (view, json) => view.setInt16(0, Number(integerOf(json, 16))),
+    write: (view, json) => view.setInt16(0, Number(parseInteger(json, 16))),
   }),
-  double: numberCodec({
-    title: 'a Double',
-    size: 8,
-    read: (view) => doubleText(view.getFloat64(0)),
+  double: createNumberCodec({
+    displayName: 'a Double',
+    sizeBytes: 8,
+    read: (view) => formatDouble(view.getFloat64(0)),
     write: (view, json) =>
       view.setFloat64(
         0,
-        fractionOf(json, 'a Double', ({ text }) => Number(text)),
+        parseFloatingPoint(json, 'a Double', ({ text }) => Number(text)),
       ),
   }),
-  float: numberCodec({
-    title: 'a Float',
-    size: 4,
-    read: (view) => floatText(view.getFloat32(0)),
-    write: (view, json) => view.setFloat32(0, fractionOf(json, 'a Float', nearestFloat)),
+  float: createNumberCodec({
+    displayName: 'a Float',
+    sizeBytes: 4,
+    read: (view) => formatFloat(view.getFloat32(0)),
+    write: (view, json) => view.setFloat32(0, parseFloatingPoint(json, 'a Float', roundToFloat)),
   }),
 };

@@ -2,52 +2,52 @@
 import { formatCountWithNoun } from '../../../basics/plural.ts';
 import { parseJson } from '../../formats/json-text.ts';
 import type { RecordCodec } from '../codec.ts';
-import { mismatch, parseRecord, textOf } from '../mismatch.ts';
-import { exactText } from '../utf8.ts';
+import { createMismatchError, parseRecordJson, requireString } from '../mismatch.ts';
+import { decodeUtf8Strictly } from '../utf8.ts';
 
-const UUID = /^[\da-f]{8}(?:-[\da-f]{4}){3}-[\da-f]{12}$/i;
+const UUID_PATTERN = /^[\da-f]{8}(?:-[\da-f]{4}){3}-[\da-f]{12}$/i;
 const UUID_BYTES = 36;
-const STRING_OR_SPACE = /("[^"\\]*(?:\\.[^"\\]*)*")|[ \t\r\n]+/g;
+const STRING_OR_SPACE_PATTERN = /("[^"\\]*(?:\\.[^"\\]*)*")|[ \t\r\n]+/g;
 
-const bytesOf = (text: string): Uint8Array<ArrayBuffer> => new TextEncoder().encode(text);
+const encodeUtf8 = (text: string): Uint8Array<ArrayBuffer> => new TextEncoder().encode(text);
 
-const TEXT: RecordCodec = {
-  decode: (data) => JSON.stringify(exactText(data)),
-  encode: (json) => bytesOf(textOf(parseRecord(json), '')),
-  example: () => '""',
+const TEXT_CODEC: RecordCodec = {
+  decode: (data) => JSON.stringify(decodeUtf8Strictly(data)),
+  encode: (json) => encodeUtf8(requireString(parseRecordJson(json), '')),
+  buildExample: () => '""',
 };
 
 /** Numbers, escapes and repeated members stay as they are. */
-const JSON_TEXT: RecordCodec = {
+const JSON_CODEC: RecordCodec = {
   decode(data) {
-    const text = exactText(data);
+    const text = decodeUtf8Strictly(data);
     parseJson(text);
-    return text.replaceAll(STRING_OR_SPACE, '$1');
+    return text.replaceAll(STRING_OR_SPACE_PATTERN, '$1');
   },
   encode(json) {
     parseJson(json);
-    return bytesOf(textOf(json, ''));
+    return encodeUtf8(requireString(json, ''));
   },
-  example: () => '{}',
+  buildExample: () => '{}',
 };
 
 /** Java writes lowercase digits, and a key with other digits would go to another partition. */
-const UUID_TEXT: RecordCodec = {
+const UUID_CODEC: RecordCodec = {
   decode(data) {
     if (data.length !== UUID_BYTES)
       throw new Error(
         `the data has ${formatCountWithNoun(data.length, 'byte')}, but Kafka writes a UUID as ${UUID_BYTES} characters`,
       );
-    const text = exactText(data);
-    if (!UUID.test(text)) throw mismatch('', 'a UUID', text);
+    const text = decodeUtf8Strictly(data);
+    if (!UUID_PATTERN.test(text)) throw createMismatchError('', 'a UUID', text);
     return `"${text.toLowerCase()}"`;
   },
   encode(json) {
-    const text = textOf(parseRecord(json), '').trim();
-    if (!UUID.test(text)) throw mismatch('', 'a UUID', text);
-    return bytesOf(text.toLowerCase());
+    const text = requireString(parseRecordJson(json), '').trim();
+    if (!UUID_PATTERN.test(text)) throw createMismatchError('', 'a UUID', text);
+    return encodeUtf8(text.toLowerCase());
   },
-  example: () => '"00000000-0000-0000-0000-000000000000"',
+  buildExample: () => '"00000000-0000-0000-0000-000000000000"',
 };
 
-export const TEXT_CODECS = { text: TEXT, json: JSON_TEXT, uuid: UUID_TEXT };
+export const TEXT_CODECS = { text: TEXT_CODEC, json: JSON_CODEC, uuid: UUID_CODEC };
