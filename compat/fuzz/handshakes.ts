@@ -8,7 +8,7 @@
 import { pbkdf2Sync } from 'node:crypto';
 import { mkdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { certify, type Identity } from '../../src/security/auto/certificates.ts';
+import { createCertificate, type CertificateWithKey } from '../../src/security/auto/certificates.ts';
 import { Victim } from '../../test/hostile/victim.ts';
 import { SeededRandom } from '../../test/sim/seeded-random.ts';
 import { requestFrame } from '../../test/support/requests.ts';
@@ -97,14 +97,14 @@ interface Started {
   readonly victim: Victim;
   readonly ports: ReadonlyMap<Protocol, number>;
   /** Client certificates. The broker trusts only some of them. */
-  readonly identities: readonly Identity[];
+  readonly identities: readonly CertificateWithKey[];
 }
 
 async function start(): Promise<Started> {
   const ports = new Map<Protocol, number>();
   for (const protocol of PROTOCOLS) ports.set(protocol, await freePort());
   const times = { notBeforeMs: Date.now() - DAY_MS, notAfterMs: Date.now() + VALID_MS };
-  const own = certify({ subject: [{ CN: 'broker' }], hosts: ['localhost'], ...times });
+  const own = createCertificate({ subject: [{ CN: 'broker' }], hosts: ['localhost'], ...times });
   const { certificate, key } = own;
   const jaas = (module: string, options = ''): string => `org.apache.kafka.common.security.${module} required${options};`;
   const mechanisms = PROTOCOLS.filter((protocol) => protocol !== 'SSL').flatMap((protocol): [string, string][] => {
@@ -129,7 +129,7 @@ async function start(): Promise<Started> {
     },
   });
   await storeCredentials(victim);
-  return { victim, ports, identities: [own, certify({ subject: [{ CN: 'nobody' }], ...times })] };
+  return { victim, ports, identities: [own, createCertificate({ subject: [{ CN: 'nobody' }], ...times })] };
 }
 
 /** Runs until the time is over or there is an error. After an error, saves the last messages in `folder`. */

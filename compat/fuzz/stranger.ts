@@ -5,7 +5,7 @@
 import { connect, type Socket } from 'node:net';
 import { Duplex } from 'node:stream';
 import { connect as connectSecured } from 'node:tls';
-import type { Identity } from '../../src/security/auto/certificates.ts';
+import type { CertificateWithKey } from '../../src/security/auto/certificates.ts';
 import type { SeededRandom } from '../../test/sim/seeded-random.ts';
 import { mutated } from './grammar.ts';
 
@@ -45,7 +45,7 @@ export class Stranger {
    * Opens a TLS connection. For every second client, one write during the handshake is damaged. With TLS 1.2, this can be the
    * message with the client certificate.
    */
-  static secured(port: number, random: SeededRandom, { certificate, key }: Identity): Stranger {
+  static secured(port: number, random: SeededRandom, { certificate, key }: CertificateWithKey): Stranger {
     let left = random.oneIn(2) ? random.below(FLIGHTS) : -1;
     const damage = (bytes: Buffer): Buffer => (left-- === 0 ? mutated(bytes, random) : bytes);
     const shown = random.oneIn(2) ? { cert: certificate, key } : {};

@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import { isDeepStrictEqual } from 'node:util';
 import * as fc from 'fast-check';
 import { Broker } from '../../src/broker/broker.ts';
-import { iamAnswers } from '../../src/security/msk-iam/answers.ts';
+import { createIamResponder } from '../../src/security/msk-iam/answers.ts';
 import { SEED } from '../../test/support/property.ts';
 import { Checks } from '../checks.ts';
 import { until } from '../until.ts';
@@ -42,7 +42,7 @@ async function firstDifference(ask: Ask, mechanism: string, timeFile: string): P
     const host = hostIn(one.region);
     setTime(timeFile, one.nowMs);
     const theirs = contentOf(await ask({ ...one, action: 'sign', mechanism, host }));
-    const ours = contentOf(String(iamAnswers(mechanism, one, host, one.region, one.nowMs)(Buffer.alloc(0))));
+    const ours = contentOf(String(createIamResponder(mechanism, one, host, one.region, one.nowMs)(Buffer.alloc(0))));
     if (!isDeepStrictEqual(ours, theirs)) return `ours:   ${JSON.stringify(ours)}\ntheirs: ${JSON.stringify(theirs)}`;
   }
   return undefined;

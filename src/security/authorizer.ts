@@ -22,13 +22,22 @@ import {
   WILDCARD,
 } from '../wire/acl.ts';
 import type { Requester } from '../wire/requester.ts';
-import { AclIndex, type AclsOfPattern, ANY_PRINCIPAL, indexed, type IndexedAcl, keyOf, MAX_KNOWN, RANGE } from './acl-index.ts';
+import {
+  AclIndex,
+  type AclsOfPattern,
+  ANY_PRINCIPAL,
+  toIndexedAcl,
+  type IndexedAcl,
+  toAclKey,
+  MAX_CACHE_ENTRIES,
+  ADDRESS_RANGE_KEY,
+} from './acl-index.ts';
 
 /** Denied operations are logged at INFO, allowed ones at DEBUG, and checks that only filter results at TRACE. */
 export interface AuditLog {
   isAt(level: 'INFO' | 'DEBUG' | 'TRACE'): boolean;
-  info(sentence: string): void;
-  debug(sentence: string): void;
+  info(message: string): void;
+  debug(message: string): void;
 }
 
 export interface AuthorizerOptions extends AuthorizerSettings {
@@ -41,8 +50,8 @@ const isAllowed = (rule: Rule): boolean => (typeof rule === 'string' ? rule !== 
 
 const aclOf = (rule: Rule): Acl | undefined => (typeof rule === 'string' ? undefined : rule);
 
-const isRefusal = (occasion: AuthorizationLogContext | undefined): boolean =>
-  occasion?.kind === undefined || occasion.kind === 'unlogged';
+const shouldReportDenial = (auditContext: AuthorizationLogContext | undefined): boolean =>
+  auditContext?.kind === undefined || auditContext.kind === 'unlogged';
 
 const { READ, WRITE, DELETE, ALTER, DESCRIBE, DESCRIBE_CONFIGS, ALTER_CONFIGS } = AclOperation;
 
@@ -63,17 +72,17 @@ interface AclIdentity {
 /** Implements the interface `Authorizer` of `src/api`. */
 export class StandardAuthorizer {
   readonly allowsAll = false;
-  readonly #o: AuthorizerOptions;
-  readonly #acls = new Map<string, IndexedAcl>();
-  readonly #byType = new Map<number, AclIndex>();
+  readonly #options: AuthorizerOptions;
+  readonly #aclsById = new Map<string, IndexedAcl>();
+  readonly #indexByResourceType = new Map<number, AclIndex>();
   /** Cached decisions for resource names that match many patterns. Cleared when an ACL changes. */
-  readonly #known = new Map<string, Rule>();
+  readonly #decisionCache = new Map<string, Rule>();
   /** Cached for each requester. A requester object lives as long as its connection. */
   readonly #identities = new WeakMap<Requester, AclIdentity>();
   #onDenial: ((denial: AuthorizationDenial) => void) | undefined;
 
   constructor(options: AuthorizerOptions) {
-    this.#o = options;
+    this.#options = options;
   }
 
   onDenial(listener: (denial: AuthorizationDenial) => void): void {
@@ -82,17 +91,17 @@ export class StandardAuthorizer {
 
   /** Adds or replaces an ACL from the metadata. If `acl` is undefined, removes it. */
   put(id: string, acl: Acl | undefined): void {
-    this.#known.clear();
-    const old = this.#acls.get(id);
-    if (old !== undefined) {
-      this.#acls.delete(id);
-      this.#byType.get(old.resourceType)?.remove(old);
+    this.#decisionCache.clear();
+    const previousAcl = this.#aclsById.get(id);
+    if (previousAcl !== undefined) {
+      this.#aclsById.delete(id);
+      this.#indexByResourceType.get(previousAcl.resourceType)?.remove(previousAcl);
     }
     if (acl === undefined) return;
-    const added = indexed(acl);
-    this.#acls.set(id, added);
-    const index = getOrAdd(this.#byType, acl.resourceType, () => new AclIndex());
-    index.add(added);
+    const indexedAcl = toIndexedAcl(acl);
+    this.#aclsById.set(id, indexedAcl);
+    const index = getOrAdd(this.#indexByResourceType, acl.resourceType, () => new AclIndex());
+    index.add(indexedAcl);
   }
 
   filterAllowed(
@@ -100,41 +109,55 @@ export class StandardAuthorizer {
     operation: AclOperation,
     resourceType: ResourceType,
     names: readonly string[],
-    occasion?: AuthorizationLogContext,
+    auditContext?: AuthorizationLogContext,
   ): ReadonlySet<string> {
-    const identity = this.#identityOf(requester);
-    const found = new Set<string>();
-    const { log } = this.#o;
+    const identity = this.#getIdentity(requester);
+    const allowedNames = new Set<string>();
+    const { log } = this.#options;
     for (const name of new Set(names)) {
-      const rule = this.#ruleFor(identity, operation, resourceType, name);
-      const mayDo = isAllowed(rule);
-      if (mayDo) found.add(name);
-      else if (isRefusal(occasion))
-        this.#onDenial?.({ requester, operation, resourceType, name, apiName: occasion?.apiName, matchedDenyAcl: aclOf(rule) });
-      const level = levelOf(mayDo, occasion?.kind);
+      const rule = this.#findRule(identity, operation, resourceType, name);
+      const isGranted = isAllowed(rule);
+      if (isGranted) allowedNames.add(name);
+      else if (shouldReportDenial(auditContext))
+        this.#onDenial?.({
+          requester,
+          operation,
+          resourceType,
+          name,
+          apiName: auditContext?.apiName,
+          matchedDenyAcl: aclOf(rule),
+        });
+      const level = selectLogLevel(isGranted, auditContext?.kind);
       if (!log.isAt(level)) continue;
-      const count = names.reduce((sum, one) => (one === name ? sum + 1 : sum), 0);
-      const resource = `${pascalCase(findEnumName(ResourceType, resourceType))}:LITERAL:${name}`;
-      const sentence =
-        `Principal = ${identity.principal} is ${mayDo ? 'Allowed' : 'Denied'} operation = ${findEnumName(AclOperation, operation)} ` +
-        `from host = ${identity.host} on resource = ${resource} for request = ${occasion?.apiName ?? 'unknown'} ` +
-        `with resourceRefCount = ${count} based on rule ${shownRule(rule)}`;
-      if (level === 'INFO') log.info(sentence);
-      else log.debug(sentence);
+      const count = names.reduce((sum, otherName) => (otherName === name ? sum + 1 : sum), 0);
+      const resource = `${toPascalCase(findEnumName(ResourceType, resourceType))}:LITERAL:${name}`;
+      const message =
+        `Principal = ${identity.principal} is ${isGranted ? 'Allowed' : 'Denied'} operation = ${findEnumName(AclOperation, operation)} ` +
+        `from host = ${identity.host} on resource = ${resource} for request = ${auditContext?.apiName ?? 'unknown'} ` +
+        `with resourceRefCount = ${count} based on rule ${formatRule(rule)}`;
+      if (level === 'INFO') log.info(message);
+      else log.debug(message);
     }
-    return found;
+    return allowedNames;
   }
 
   allowsAny(
     requester: Requester,
     operation: AclOperation,
     resourceType: ResourceType,
-    occasion?: AuthorizationLogContext,
+    auditContext?: AuthorizationLogContext,
   ): boolean {
-    if (this.#allowsAny(requester, operation, resourceType, occasion)) return true;
-    const deny = aclOf(this.#ruleFor(this.#identityOf(requester), operation, resourceType, ANY_NAME));
-    if (isRefusal(occasion))
-      this.#onDenial?.({ requester, operation, resourceType, name: undefined, apiName: occasion?.apiName, matchedDenyAcl: deny });
+    if (this.#allowsAny(requester, operation, resourceType, auditContext)) return true;
+    const denyAcl = aclOf(this.#findRule(this.#getIdentity(requester), operation, resourceType, ANY_NAME));
+    if (shouldReportDenial(auditContext))
+      this.#onDenial?.({
+        requester,
+        operation,
+        resourceType,
+        name: undefined,
+        apiName: auditContext?.apiName,
+        matchedDenyAcl: denyAcl,
+      });
     return false;
   }
 
@@ -143,91 +166,103 @@ export class StandardAuthorizer {
     requester: Requester,
     operation: AclOperation,
     resourceType: ResourceType,
-    occasion?: AuthorizationLogContext,
+    auditContext?: AuthorizationLogContext,
   ): boolean {
-    const filtering = { apiName: occasion?.apiName ?? 'unknown', kind: 'filter' } as const;
-    if (this.filterAllowed(requester, operation, resourceType, [ANY_NAME], filtering).size > 0) return true;
-    const identity = this.#identityOf(requester);
-    const index = this.#byType.get(resourceType);
+    const filterContext = { apiName: auditContext?.apiName ?? 'unknown', kind: 'filter' } as const;
+    if (this.filterAllowed(requester, operation, resourceType, [ANY_NAME], filterContext).size > 0) return true;
+    const identity = this.#getIdentity(requester);
+    const index = this.#indexByResourceType.get(resourceType);
     if (index === undefined) return false;
-    const allows: IndexedAcl[] = [];
-    const denied = new Set<string>();
+    const allowAcls: IndexedAcl[] = [];
+    const deniedPatterns = new Set<string>();
     for (const key of identity.keys) {
-      for (const acl of index.of(key)) {
+      for (const acl of index.getAcls(key)) {
         if ((acl.operation !== operation && acl.operation !== ALL_OPERATIONS) || acl.range?.(identity.host) === false) continue;
-        if (!acl.isDeny) allows.push(acl);
+        if (!acl.isDeny) allowAcls.push(acl);
         else if (isWildcard(acl)) return false;
-        else denied.add(`${acl.patternType}${acl.resourceName}`);
+        else deniedPatterns.add(`${acl.patternType}${acl.resourceName}`);
       }
     }
-    return allows.some((acl) => isWildcard(acl) || !isOverridden(acl, denied));
+    return allowAcls.some((acl) => isWildcard(acl) || !isOverridden(acl, deniedPatterns));
   }
 
-  #identityOf(requester: Requester): AclIdentity {
-    const known = this.#identities.get(requester);
-    if (known !== undefined) return known;
+  #getIdentity(requester: Requester): AclIdentity {
+    const cachedIdentity = this.#identities.get(requester);
+    if (cachedIdentity !== undefined) return cachedIdentity;
     const { principal, host } = requester;
-    const own = `${principal.type}:${principal.name}`;
+    const principalName = `${principal.type}:${principal.name}`;
     const address = formatJavaAddress(host);
-    const keys = [own, ANY_PRINCIPAL].flatMap((name) => [WILDCARD, address, RANGE].map((from) => keyOf(name, from)));
-    const identity = { principal: own, host: address, keys };
+    const keys = [principalName, ANY_PRINCIPAL].flatMap((name) =>
+      [WILDCARD, address, ADDRESS_RANGE_KEY].map((aclHost) => toAclKey(name, aclHost)),
+    );
+    const identity = { principal: principalName, host: address, keys };
     this.#identities.set(requester, identity);
     return identity;
   }
 
-  #ruleFor(identity: AclIdentity, operation: AclOperation, resourceType: ResourceType, name: string): Rule {
-    const { superUsers, allowsWithoutAcl } = this.#o;
+  #findRule(identity: AclIdentity, operation: AclOperation, resourceType: ResourceType, name: string): Rule {
+    const { superUsers, allowsWithoutAcl } = this.#options;
     if (superUsers.has(identity.principal)) return 'SuperUser';
-    const index = this.#byType.get(resourceType);
-    const patterns = index?.patternsOf(name) ?? [];
+    const index = this.#indexByResourceType.get(resourceType);
+    const patterns = index?.findMatchingPatterns(name) ?? [];
     if (patterns.length === 0) return allowsWithoutAcl ? 'DefaultAllow' : 'DefaultDeny';
-    const keys = index?.inUse(identity.keys) ?? [];
+    const keys = index?.filterUsedKeys(identity.keys) ?? [];
     if (keys.length === 0) return 'DefaultDeny';
-    if (patterns.length <= FEW_PATTERNS) return ruleOf(patterns, keys, identity.host, operation);
+    if (patterns.length <= MAX_UNCACHED_PATTERNS) return evaluatePatterns(patterns, keys, identity.host, operation);
     // Names may contain any character. The length makes the key unambiguous.
     const key = `${operation},${resourceType},${identity.host},${name.length},${name}${identity.principal}`;
-    let rule = this.#known.get(key);
+    let rule = this.#decisionCache.get(key);
     if (rule === undefined) {
-      rule = ruleOf(patterns, keys, identity.host, operation);
-      if (this.#known.size >= MAX_KNOWN) this.#known.clear();
-      this.#known.set(key, rule);
+      rule = evaluatePatterns(patterns, keys, identity.host, operation);
+      if (this.#decisionCache.size >= MAX_CACHE_ENTRIES) this.#decisionCache.clear();
+      this.#decisionCache.set(key, rule);
     }
     return rule;
   }
 }
 
 /** With this many patterns or fewer, a search costs less than caching the decision. */
-const FEW_PATTERNS = 4;
+const MAX_UNCACHED_PATTERNS = 4;
 
-function ruleOf(patterns: readonly AclsOfPattern[], keys: readonly string[], host: string, operation: AclOperation): Rule {
-  let found: IndexedAcl | undefined;
+function evaluatePatterns(
+  patterns: readonly AclsOfPattern[],
+  keys: readonly string[],
+  host: string,
+  operation: AclOperation,
+): Rule {
+  let matchedAcl: IndexedAcl | undefined;
   for (const acls of patterns) {
-    found = matching(acls, keys, host, operation) ?? found;
-    if (found?.isDeny === true) return found;
+    matchedAcl = findMatchingAcl(acls, keys, host, operation) ?? matchedAcl;
+    if (matchedAcl?.isDeny === true) return matchedAcl;
   }
-  return found ?? 'DefaultDeny';
+  return matchedAcl ?? 'DefaultDeny';
 }
 
 /** Apache Kafka checks this name first, to find out whether the operation is allowed for every name. */
 const ANY_NAME = 'hardcode';
 
 /** Returns the first matching DENY; if there is none, the last matching ALLOW. Apache Kafka logs the same ACL. */
-function matching(acls: AclsOfPattern, keys: readonly string[], host: string, operation: AclOperation): IndexedAcl | undefined {
-  let deny: IndexedAcl | undefined;
-  let allow: IndexedAcl | undefined;
+function findMatchingAcl(
+  acls: AclsOfPattern,
+  keys: readonly string[],
+  host: string,
+  operation: AclOperation,
+): IndexedAcl | undefined {
+  let denyAcl: IndexedAcl | undefined;
+  let allowAcl: IndexedAcl | undefined;
   for (const key of keys) {
-    const some = acls.get(key);
-    if (some === undefined) continue;
-    for (const acl of some) {
-      if (!isFor(acl, operation) || acl.range?.(host) === false) continue;
-      if (!acl.isDeny) allow = allow === undefined || compareAcls(acl, allow) > 0 ? acl : allow;
-      else if (deny === undefined || compareAcls(acl, deny) < 0) deny = acl;
+    const aclsWithKey = acls.get(key);
+    if (aclsWithKey === undefined) continue;
+    for (const acl of aclsWithKey) {
+      if (!coversOperation(acl, operation) || acl.range?.(host) === false) continue;
+      if (!acl.isDeny) allowAcl = allowAcl === undefined || compareAcls(acl, allowAcl) > 0 ? acl : allowAcl;
+      else if (denyAcl === undefined || compareAcls(acl, denyAcl) < 0) denyAcl = acl;
     }
   }
-  return deny ?? allow;
+  return denyAcl ?? allowAcl;
 }
 
-function isFor(acl: IndexedAcl, operation: AclOperation): boolean {
+function coversOperation(acl: IndexedAcl, operation: AclOperation): boolean {
   if (acl.operation === operation || acl.operation === ALL_OPERATIONS) return true;
   return !acl.isDeny && IMPLIED_BY.get(operation)?.has(acl.operation) === true;
 }
@@ -235,23 +270,23 @@ function isFor(acl: IndexedAcl, operation: AclOperation): boolean {
 const isWildcard = ({ patternType, resourceName }: Acl): boolean =>
   patternType === PatternType.LITERAL && resourceName === WILDCARD;
 
-function isOverridden({ patternType, resourceName }: Acl, denied: ReadonlySet<string>): boolean {
-  if (patternType === PatternType.LITERAL && denied.has(`${PatternType.LITERAL}${resourceName}`)) return true;
+function isOverridden({ patternType, resourceName }: Acl, deniedPatterns: ReadonlySet<string>): boolean {
+  if (patternType === PatternType.LITERAL && deniedPatterns.has(`${PatternType.LITERAL}${resourceName}`)) return true;
   for (let length = 1; length <= resourceName.length; length++) {
-    if (denied.has(`${PatternType.PREFIXED}${resourceName.slice(0, length)}`)) return true;
+    if (deniedPatterns.has(`${PatternType.PREFIXED}${resourceName.slice(0, length)}`)) return true;
   }
   return false;
 }
 
-function levelOf(mayDo: boolean, kind: AuthorizationLogContext['kind']): 'INFO' | 'DEBUG' | 'TRACE' {
+function selectLogLevel(isGranted: boolean, kind: AuthorizationLogContext['kind']): 'INFO' | 'DEBUG' | 'TRACE' {
   if (kind === 'question') return 'TRACE';
-  if (mayDo) return 'DEBUG';
+  if (isGranted) return 'DEBUG';
   return kind === undefined ? 'INFO' : 'TRACE';
 }
 
-function shownRule(rule: Rule): string {
+function formatRule(rule: Rule): string {
   if (typeof rule === 'string') return rule;
-  const facts = {
+  const fields = {
     resourceType: findEnumName(ResourceType, rule.resourceType),
     resourceName: rule.resourceName,
     patternType: findEnumName(PatternType, rule.patternType),
@@ -260,20 +295,20 @@ function shownRule(rule: Rule): string {
     operation: rule.operation === ALL_OPERATIONS ? 'ALL' : findEnumName(AclOperation, rule.operation),
     permissionType: findEnumName(PermissionType, rule.permissionType),
   };
-  const shown = Object.entries(facts).map(([name, value]) => `${name}=${value}`);
-  return `MatchingAcl(acl=StandardAcl[${shown.join(', ')}])`;
+  const fieldTexts = Object.entries(fields).map(([name, value]) => `${name}=${value}`);
+  return `MatchingAcl(acl=StandardAcl[${fieldTexts.join(', ')}])`;
 }
 
-const pascalCase = (name: string): string =>
+const toPascalCase = (name: string): string =>
   name
     .split('_')
     .map((word) => word.charAt(0) + word.slice(1).toLowerCase())
     .join('');
 
-const STANDARD = 'org.apache.kafka.metadata.authorizer.StandardAuthorizer';
+const STANDARD_AUTHORIZER_CLASS = 'org.apache.kafka.metadata.authorizer.StandardAuthorizer';
 
 /** The authorizers of Apache Kafka 0.9 to 3.9, which stored ACLs in ZooKeeper. */
-const OLDER: ReadonlySet<string> = new Set([
+const ZOOKEEPER_AUTHORIZER_CLASSES: ReadonlySet<string> = new Set([
   'kafka.security.auth.SimpleAclAuthorizer',
   'kafka.security.authorizer.AclAuthorizer',
 ]);
@@ -286,27 +321,29 @@ export interface AuthorizerSettings {
 }
 
 /** `hasZooKeeper` is true if the broker imitates a release with ZooKeeper. Throws SettingsError. */
-export function authorizerSettings(settings: Pick<BrokerConfigs, 'explicit'>, hasZooKeeper: boolean): AuthorizerSettings {
-  const given = settings.explicit();
-  const name = given.get('authorizer.class.name')?.trim() ?? '';
-  if (name !== STANDARD && !(hasZooKeeper && OLDER.has(name))) {
-    const why = OLDER.has(name)
+export function readAuthorizerSettings(settings: Pick<BrokerConfigs, 'explicit'>, hasZooKeeper: boolean): AuthorizerSettings {
+  const explicitConfigs = settings.explicit();
+  const name = explicitConfigs.get('authorizer.class.name')?.trim() ?? '';
+  if (name !== STANDARD_AUTHORIZER_CLASS && !(hasZooKeeper && ZOOKEEPER_AUTHORIZER_CLASSES.has(name))) {
+    const reason = ZOOKEEPER_AUTHORIZER_CLASSES.has(name)
       ? 'kept its ACLs in ZooKeeper, which Apache Kafka 4 no longer has, and works only with a release such as --like kafka:2.8'
       : 'cannot be loaded, since Blumfeld runs no Java';
-    throw new SettingsError(`authorizer.class.name=${name} ${why}; set it to ${STANDARD}, or remove it to allow all requests`);
+    throw new SettingsError(
+      `authorizer.class.name=${name} ${reason}; set it to ${STANDARD_AUTHORIZER_CLASS}, or remove it to allow all requests`,
+    );
   }
-  const superUsers = (given.get('super.users') ?? '')
+  const superUsers = (explicitConfigs.get('super.users') ?? '')
     .split(';')
     .map((user) => user.trim())
     .filter((user) => user !== '');
-  const wrong = superUsers.find((user) => !user.includes(':'));
-  if (wrong !== undefined) {
+  const invalidUser = superUsers.find((user) => !user.includes(':'));
+  if (invalidUser !== undefined) {
     throw new SettingsError(
-      `super.users has ${wrong}, where a type and a name are expected; write User:${wrong}, and a semicolon between several`,
+      `super.users has ${invalidUser}, where a type and a name are expected; write User:${invalidUser}, and a semicolon between several`,
     );
   }
   return {
     superUsers: new Set(superUsers),
-    allowsWithoutAcl: given.get('allow.everyone.if.no.acl.found')?.trim().toLowerCase() === 'true',
+    allowsWithoutAcl: explicitConfigs.get('allow.everyone.if.no.acl.found')?.trim().toLowerCase() === 'true',
   };
 }

@@ -2,10 +2,10 @@
  * Formats the subject of a certificate as Java does (X500Principal.getName, RFC 2253), with the last part first. ACLs and
  * `super.users` contain this text, so every escape must be the same as in Java.
  */
-import { bytesOf, derOf, idOf, type Node, parsed, partsOf } from './asn1-nodes.ts';
+import { readNodeBytes, toDer, readOid, type Asn1Node, parseAsn1, getChildNodes } from './asn1-nodes.ts';
 
 /** Attributes that have a keyword. All others are written as an object identifier and a hexadecimal value. */
-const KEYWORDS: Readonly<Record<string, string>> = {
+const KEYWORD_BY_OID: Readonly<Record<string, string>> = {
   '2.5.4.3': 'CN',
   '2.5.4.6': 'C',
   '2.5.4.7': 'L',
@@ -18,47 +18,47 @@ const KEYWORDS: Readonly<Record<string, string>> = {
 };
 
 /** ASN.1 types that Java reads as text: UTF8, Printable, T61, IA5, General and BMP. */
-const TEXTS = new Set([12, 19, 20, 22, 27, 30]);
+const STRING_TYPES = new Set([12, 19, 20, 22, 27, 30]);
 
 /** The context tag of the version field. Version 1 certificates do not contain this field. */
-const VERSION_CLASS = 0x80;
+const VERSION_TAG_CLASS = 0x80;
 /** The number of fields before the subject: serial number, algorithm, issuer, validity. */
-const SUBJECT = 4;
+const SUBJECT_FIELD_INDEX = 4;
 
 /** Returns the subject of a certificate, which must be in DER. */
-export const distinguishedName = (certificate: Buffer): string => nameText(subjectOf(certificate));
+export const readDistinguishedName = (certificate: Buffer): string => formatName(readSubject(certificate));
 
-function subjectOf(certificate: Buffer): Node | undefined {
-  const fields = partsOf(partsOf(parsed(certificate))[0]);
-  const hasVersion = fields[0]?.tagClass === VERSION_CLASS;
-  return fields[SUBJECT + (hasVersion ? 1 : 0)];
+function readSubject(certificate: Buffer): Asn1Node | undefined {
+  const fields = getChildNodes(getChildNodes(parseAsn1(certificate))[0]);
+  const hasVersion = fields[0]?.tagClass === VERSION_TAG_CLASS;
+  return fields[SUBJECT_FIELD_INDEX + (hasVersion ? 1 : 0)];
 }
 
 /** Returns the text of an X.501 Name, which must be in DER. */
-export const nameOf = (der: Buffer): string => nameText(parsed(der));
+export const formatDerName = (der: Buffer): string => formatName(parseAsn1(der));
 
-const nameText = (name: Node | undefined): string =>
-  partsOf(name)
-    .map((together) => partsOf(together).map(attributeText).join('+'))
+const formatName = (name: Asn1Node | undefined): string =>
+  getChildNodes(name)
+    .map((relativeName) => getChildNodes(relativeName).map(formatAttribute).join('+'))
     .reverse()
     .join(',');
 
-function attributeText(attribute: Node): string {
-  const [type, value] = partsOf(attribute);
-  const id = idOf(type);
-  const keyword = KEYWORDS[id];
-  if (keyword === undefined || !TEXTS.has(value?.type ?? -1)) return `${keyword ?? id}=#${derOf(value).toString('hex')}`;
-  return `${keyword}=${escaped(bytesOf(value).toString())}`;
+function formatAttribute(attribute: Asn1Node): string {
+  const [type, value] = getChildNodes(attribute);
+  const oid = readOid(type);
+  const keyword = KEYWORD_BY_OID[oid];
+  if (keyword === undefined || !STRING_TYPES.has(value?.type ?? -1)) return `${keyword ?? oid}=#${toDer(value).toString('hex')}`;
+  return `${keyword}=${escapeValue(readNodeBytes(value).toString())}`;
 }
 
-function escaped(text: string): string {
-  const inside = text.replaceAll(/[,=+<>#;"\\]/g, '\\$&').replaceAll('\0', '\\00');
-  return inside.replaceAll(/^[ \r]+|[ \r]+$/g, (space) => space.replaceAll(/./gs, '\\$&'));
+function escapeValue(text: string): string {
+  const escapedText = text.replaceAll(/[,=+<>#;"\\]/g, '\\$&').replaceAll('\0', '\\00');
+  return escapedText.replaceAll(/^[ \r]+|[ \r]+$/g, (space) => space.replaceAll(/./gs, '\\$&'));
 }
 
 /** Additional keywords that Java uses in toString, but not in getName. */
-export const PRINTED_KEYWORDS: Readonly<Record<string, string>> = {
-  ...KEYWORDS,
+export const DISPLAY_KEYWORD_BY_OID: Readonly<Record<string, string>> = {
+  ...KEYWORD_BY_OID,
   '1.2.840.113549.1.9.1': 'EMAILADDRESS',
   '1.3.6.1.4.1.42.2.11.2.1': 'IP',
   '2.5.4.4': 'SURNAME',
@@ -71,18 +71,18 @@ export const PRINTED_KEYWORDS: Readonly<Record<string, string>> = {
 };
 
 /** Returns the subject as it appears in Java's messages (X500Principal.toString). */
-export const printedName = (certificate: Buffer): string =>
-  partsOf(subjectOf(certificate))
-    .map((together) => partsOf(together).map(printedAttribute).join(' + '))
+export const formatSubjectForDisplay = (certificate: Buffer): string =>
+  getChildNodes(readSubject(certificate))
+    .map((relativeName) => getChildNodes(relativeName).map(formatAttributeForDisplay).join(' + '))
     .reverse()
     .join(', ');
 
-function printedAttribute(attribute: Node): string {
-  const [type, value] = partsOf(attribute);
-  const id = idOf(type);
-  const keyword = PRINTED_KEYWORDS[id] ?? `OID.${id}`;
-  if (!TEXTS.has(value?.type ?? -1)) return `${keyword}=#${derOf(value).toString('hex')}`;
-  const text = bytesOf(value).toString();
+function formatAttributeForDisplay(attribute: Asn1Node): string {
+  const [type, value] = getChildNodes(attribute);
+  const oid = readOid(type);
+  const keyword = DISPLAY_KEYWORD_BY_OID[oid] ?? `OID.${oid}`;
+  if (!STRING_TYPES.has(value?.type ?? -1)) return `${keyword}=#${toDer(value).toString('hex')}`;
+  const text = readNodeBytes(value).toString();
   const needsQuotes = /[,+=\n<>#;\\"]|^ | $| {2}/.test(text);
   return `${keyword}=${needsQuotes ? `"${text.replaceAll(/["\\]/g, '\\$&')}"` : text}`;
 }

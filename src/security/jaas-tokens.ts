@@ -8,46 +8,54 @@ export interface JaasToken {
   readonly text: string;
   readonly line: number;
   /** True if a quoted string has no closing quote on its line. */
-  readonly isOpen?: boolean;
+  readonly isUnterminated?: boolean;
 }
 
-const SPACE = /[\0- ]+/y;
-const COMMENT = /\/\*[\s\S]*?(?:\*\/|$)|\/[\s\S]?[^\r\n]*/y;
-const NUMBER = /-?(?=[\d.])\d*\.?\d*/y;
-const WORD = /(?!-)[\w$\-.\u00a0-\uffff]+/y;
-const QUOTED = /(["'])((?:\\[\s\S]|(?!\1)[^\\\r\n])*)(\1?)/y;
+const SPACE_PATTERN = /[\0- ]+/y;
+const COMMENT_PATTERN = /\/\*[\s\S]*?(?:\*\/|$)|\/[\s\S]?[^\r\n]*/y;
+const NUMBER_PATTERN = /-?(?=[\d.])\d*\.?\d*/y;
+const WORD_PATTERN = /(?!-)[\w$\-.\u00a0-\uffff]+/y;
+const QUOTED_PATTERN = /(["'])((?:\\[\s\S]|(?!\1)[^\\\r\n])*)(\1?)/y;
 
 const ESCAPES: Readonly<Record<string, string>> = { a: '\u0007', b: '\b', f: '\f', n: '\n', r: '\r', t: '\t', v: '\v' };
 
-export function jaasTokens(text: string): readonly JaasToken[] {
+export function tokenizeJaas(text: string): readonly JaasToken[] {
   const tokens: JaasToken[] = [];
   let position = 0;
   let line = 1;
-  const take = (pattern: RegExp): RegExpExecArray | null => {
+  const consume = (pattern: RegExp): RegExpExecArray | null => {
     pattern.lastIndex = position;
-    const found = pattern.exec(text);
-    if (found === null) return null;
+    const match = pattern.exec(text);
+    if (match === null) return null;
     position = pattern.lastIndex;
-    line += found[0].split('\n').length - 1;
-    return found;
+    line += match[0].split('\n').length - 1;
+    return match;
   };
   while (position < text.length) {
-    if (take(SPACE) !== null || take(COMMENT) !== null) continue;
-    const at = line;
-    const number = take(NUMBER);
-    const word = number ?? take(WORD);
-    const quoted = word ?? take(QUOTED);
-    if (number !== null) tokens.push({ kind: 'number', text: number[0], line: at });
-    else if (word !== null) tokens.push({ kind: 'text', text: word[0], line: at });
-    else if (quoted !== null) tokens.push({ kind: 'text', text: unescaped(quoted[2] ?? ''), line: at, isOpen: quoted[3] === '' });
-    else tokens.push({ kind: 'sign', text: text.charAt(position++), line: at });
+    if (consume(SPACE_PATTERN) !== null || consume(COMMENT_PATTERN) !== null) continue;
+    const tokenLine = line;
+    const numberMatch = consume(NUMBER_PATTERN);
+    const wordMatch = numberMatch ?? consume(WORD_PATTERN);
+    const quotedMatch = wordMatch ?? consume(QUOTED_PATTERN);
+    if (numberMatch !== null) tokens.push({ kind: 'number', text: numberMatch[0], line: tokenLine });
+    else if (wordMatch !== null) tokens.push({ kind: 'text', text: wordMatch[0], line: tokenLine });
+    else if (quotedMatch !== null)
+      tokens.push({
+        kind: 'text',
+        text: resolveEscapes(quotedMatch[2] ?? ''),
+        line: tokenLine,
+        isUnterminated: quotedMatch[3] === '',
+      });
+    else tokens.push({ kind: 'sign', text: text.charAt(position++), line: tokenLine });
   }
   return tokens;
 }
 
 /** Resolves octal escapes and the letter escapes of C. Any other escaped character stands for itself. */
-function unescaped(quoted: string): string {
-  return quoted.replaceAll(/\\(?:([0-3][0-7]{0,2}|[4-7][0-7]?)|([\s\S]))/g, (_all, octal?: string, one: string = '') =>
-    octal === undefined ? (ESCAPES[one] ?? one) : String.fromCharCode(Number.parseInt(octal, 8)),
+function resolveEscapes(quotedText: string): string {
+  return quotedText.replaceAll(
+    /\\(?:([0-3][0-7]{0,2}|[4-7][0-7]?)|([\s\S]))/g,
+    (_match, octal?: string, character: string = '') =>
+      octal === undefined ? (ESCAPES[character] ?? character) : String.fromCharCode(Number.parseInt(octal, 8)),
   );
 }

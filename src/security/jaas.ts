@@ -6,7 +6,7 @@
  * may be a secret.
  */
 import { SettingsError } from '../config/settings-error.ts';
-import { type JaasToken, jaasTokens } from './jaas-tokens.ts';
+import { type JaasToken, tokenizeJaas } from './jaas-tokens.ts';
 
 export interface JaasModule {
   /** The Java class, such as org.apache.kafka.common.security.plain.PlainLoginModule. */
@@ -18,26 +18,26 @@ export interface JaasModule {
 /** Login modules by section name, such as KafkaServer or sasl_ssl.KafkaServer. */
 export type JaasSections = ReadonlyMap<string, readonly JaasModule[]>;
 
-const FLAGS: ReadonlySet<string> = new Set(['REQUIRED', 'REQUISITE', 'SUFFICIENT', 'OPTIONAL']);
+const CONTROL_FLAGS: ReadonlySet<string> = new Set(['REQUIRED', 'REQUISITE', 'SUFFICIENT', 'OPTIONAL']);
 
 /** Parses the value of `sasl.jaas.config`. Error messages start with `origin`. Throws SettingsError. */
-export function jaasModuleOf(text: string, origin: string): JaasModule {
+export function parseJaasModule(text: string, origin: string): JaasModule {
   const parser = new Parser(text, origin);
-  const module = parser.module();
+  const module = parser.parseModule();
   if (!parser.isAtEnd) parser.fail('there is more than one login module, or a ; in a value without quotes');
   return module;
 }
 
 /** Parses a JAAS file (`java.security.auth.login.config`). Throws SettingsError. */
-export function jaasSectionsOf(text: string, origin: string): JaasSections {
+export function parseJaasSections(text: string, origin: string): JaasSections {
   const sections = new Map<string, readonly JaasModule[]>();
   const parser = new Parser(text, origin);
   while (!parser.isAtEnd) {
-    const name = parser.text('the name of a section, such as KafkaServer');
-    parser.sign('{', `after ${name}`);
+    const name = parser.readText('the name of a section, such as KafkaServer');
+    parser.expectSymbol('{', `after ${name}`);
     const modules: JaasModule[] = [];
-    while (!parser.takes('}')) modules.push(parser.module());
-    parser.sign(';', `after the } of ${name}`);
+    while (!parser.tryConsume('}')) modules.push(parser.parseModule());
+    parser.expectSymbol(';', `after the } of ${name}`);
     if (sections.has(name)) parser.fail(`there are two sections ${name}`);
     sections.set(name, modules);
   }
@@ -48,13 +48,13 @@ class Parser {
   readonly #tokens: readonly JaasToken[];
   readonly #origin: string;
   /** Whether the text contains a no-break space, which Java treats as a letter. */
-  readonly #hasHardSpace: boolean;
+  readonly #hasNoBreakSpace: boolean;
   #index = 0;
 
   constructor(text: string, origin: string) {
-    this.#tokens = jaasTokens(text);
+    this.#tokens = tokenizeJaas(text);
     this.#origin = origin;
-    this.#hasHardSpace = text.includes('\u00a0');
+    this.#hasNoBreakSpace = text.includes('\u00a0');
   }
 
   get isAtEnd(): boolean {
@@ -63,55 +63,55 @@ class Parser {
 
   fail(problem: string): never {
     const token = this.#tokens[Math.min(this.#index, this.#tokens.length - 1)];
-    const isLong = (this.#tokens.at(-1)?.line ?? 1) > 1;
-    const hint = this.#hasHardSpace ? '; there is a no-break space, as web pages have them: type a plain one' : '';
-    throw new SettingsError(`${this.#origin}${isLong ? `, line ${token?.line}` : ''}: ${problem}${hint}`);
+    const isMultiline = (this.#tokens.at(-1)?.line ?? 1) > 1;
+    const hint = this.#hasNoBreakSpace ? '; there is a no-break space, as web pages have them: type a plain one' : '';
+    throw new SettingsError(`${this.#origin}${isMultiline ? `, line ${token?.line}` : ''}: ${problem}${hint}`);
   }
 
-  takes(sign: string): boolean {
+  tryConsume(symbol: string): boolean {
     const token = this.#tokens[this.#index];
-    if (token?.kind !== 'sign' || token.text !== sign) return false;
+    if (token?.kind !== 'sign' || token.text !== symbol) return false;
     this.#index++;
     return true;
   }
 
-  sign(sign: string, where: string): void {
-    if (!this.takes(sign)) this.fail(`${sign} is missing ${where}`);
+  expectSymbol(symbol: string, location: string): void {
+    if (!this.tryConsume(symbol)) this.fail(`${symbol} is missing ${location}`);
   }
 
-  text(what: string): string {
+  readText(description: string): string {
     const token = this.#tokens[this.#index];
-    if (token?.kind !== 'text') this.fail(`${what} is missing`);
-    if (token.isOpen === true) this.fail('a quote has no end on its line');
+    if (token?.kind !== 'text') this.fail(`${description} is missing`);
+    if (token.isUnterminated === true) this.fail('a quote has no end on its line');
     this.#index++;
     return token.text;
   }
 
-  module(): JaasModule {
-    const className = this.text('the class of a login module');
+  parseModule(): JaasModule {
+    const className = this.readText('the class of a login module');
     const flag = this.#tokens[this.#index]?.text.toUpperCase() ?? '';
-    if (!FLAGS.has(flag)) this.fail('"required" is missing after the class of a login module');
+    if (!CONTROL_FLAGS.has(flag)) this.fail('"required" is missing after the class of a login module');
     this.#index++;
     const options = new Map<string, string>();
-    let last = 'required';
-    while (!this.takes(';')) {
-      if (this.isAtEnd) this.fail(`; is missing after the last option, ${last}`);
-      last = this.#option(options, last);
+    let lastOptionName = 'required';
+    while (!this.tryConsume(';')) {
+      if (this.isAtEnd) this.fail(`; is missing after the last option, ${lastOptionName}`);
+      lastOptionName = this.#parseOption(options, lastOptionName);
     }
     return { className, options };
   }
 
   /** An error message does not show the text after an unquoted value, because it may be the rest of that value. */
-  #option(options: Map<string, string>, last: string): string {
+  #parseOption(options: Map<string, string>, lastOptionName: string): string {
     const [key, equals, value] = this.#tokens.slice(this.#index, this.#index + 3);
     if (key?.kind !== 'text' || equals?.kind !== 'sign' || equals.text !== '=') {
       this.fail(
-        `what follows ${last} is not an option (name="value"); put the value of ${last} into quotes, and a ; after the last option`,
+        `what follows ${lastOptionName} is not an option (name="value"); put the value of ${lastOptionName} into quotes, and a ; after the last option`,
       );
     }
     if (value?.kind !== 'text') this.fail(`the value of ${key.text} is missing, or needs quotes`);
     this.#index += 2;
-    options.set(key.text, this.text(`the value of ${key.text}`));
+    options.set(key.text, this.readText(`the value of ${key.text}`));
     return key.text;
   }
 }

@@ -3,7 +3,7 @@ import { SettingsError } from '../config/settings-error.ts';
 import type { JaasModule } from './jaas.ts';
 
 /** The mechanism of Amazon MSK's IAM login. */
-export const IAM = 'AWS_MSK_IAM';
+export const IAM_MECHANISM = 'AWS_MSK_IAM';
 
 export const LOGIN_MODULES = {
   PLAIN: 'org.apache.kafka.common.security.plain.PlainLoginModule',
@@ -15,41 +15,49 @@ export const LOGIN_MODULES = {
 type Mechanism = keyof typeof LOGIN_MODULES;
 
 /** A section may also list Java's own modules, such as the module for Kerberos. */
-const OF_JAVA = 'com.sun.security.auth.module.';
-const KNOWN: ReadonlySet<string> = new Set(Object.values(LOGIN_MODULES));
+const JDK_MODULE_PREFIX = 'com.sun.security.auth.module.';
+const KNOWN_MODULE_CLASSES: ReadonlySet<string> = new Set(Object.values(LOGIN_MODULES));
 
 export const isMechanism = (name: string): name is Mechanism => Object.hasOwn(LOGIN_MODULES, name);
 
 /** Throws SettingsError, as Java does, for a module of an unknown class, with which no client could authenticate. */
-export function loginModuleFor(mechanism: string, modules: readonly JaasModule[], origin: string): JaasModule | undefined {
+export function selectLoginModule(mechanism: string, modules: readonly JaasModule[], origin: string): JaasModule | undefined {
   if (!isMechanism(mechanism)) return undefined;
-  const wanted = LOGIN_MODULES[mechanism];
-  const found = modules.find(({ className }) => className === wanted);
-  if (found !== undefined) return found;
-  const unknown = modules.find(({ className }) => !KNOWN.has(className) && !className.startsWith(OF_JAVA));
-  if (unknown === undefined) return undefined;
-  throw new SettingsError(`${origin}: the login module ${unknown.className} does not exist here; ${mechanism} needs ${wanted}`);
+  const expectedClass = LOGIN_MODULES[mechanism];
+  const matchingModule = modules.find(({ className }) => className === expectedClass);
+  if (matchingModule !== undefined) return matchingModule;
+  const unknownModule = modules.find(
+    ({ className }) => !KNOWN_MODULE_CLASSES.has(className) && !className.startsWith(JDK_MODULE_PREFIX),
+  );
+  if (unknownModule === undefined) return undefined;
+  throw new SettingsError(
+    `${origin}: the login module ${unknownModule.className} does not exist here; ${mechanism} needs ${expectedClass}`,
+  );
 }
 
-const USER = 'user_';
+const USER_OPTION_PREFIX = 'user_';
 
 /** Converts users and their passwords to options of a login module. */
-export const userOptions = (users: Iterable<readonly [string, string]>): [string, string][] =>
-  [...users].map(([user, password]) => [USER + user, password]);
+export const toUserOptions = (users: Iterable<readonly [string, string]>): [string, string][] =>
+  [...users].map(([user, password]) => [USER_OPTION_PREFIX + user, password]);
 
 /** Returns the passwords by user name. A module of another mechanism has no users. */
-export function usersIn(module: JaasModule | undefined, mechanism: Mechanism): ReadonlyMap<string, string> {
+export function readModuleUsers(module: JaasModule | undefined, mechanism: Mechanism): ReadonlyMap<string, string> {
   const options = module?.className === LOGIN_MODULES[mechanism] ? [...module.options] : [];
-  return new Map(options.flatMap(([name, value]) => (name.startsWith(USER) ? [[name.slice(USER.length), value]] : [])));
+  return new Map(
+    options.flatMap(([name, value]) =>
+      name.startsWith(USER_OPTION_PREFIX) ? [[name.slice(USER_OPTION_PREFIX.length), value]] : [],
+    ),
+  );
 }
 
 /** For a mechanism that has no other source of users. Throws SettingsError if the module is missing. */
-export function requiredUsers(
+export function requireModuleUsers(
   module: JaasModule | undefined,
   mechanism: Mechanism,
   listenerName: string,
 ): ReadonlyMap<string, string> {
-  if (module !== undefined) return usersIn(module, mechanism);
+  if (module !== undefined) return readModuleUsers(module, mechanism);
   const name = `listener.name.${listenerName.toLowerCase()}.${mechanism.toLowerCase()}.sasl.jaas.config`;
   throw new SettingsError(
     `Listener ${listenerName} offers ${mechanism}, but no users; set ${name}=${LOGIN_MODULES[mechanism]} required user_<name>="<password>";`,
@@ -57,10 +65,11 @@ export function requiredUsers(
 }
 
 /** Formats a login module as the value of `sasl.jaas.config`. The names and values of options may contain any characters. */
-export function jaasConfigOf(className: string, options: Iterable<readonly [string, string]>): string {
-  return `${[`${className} required`, ...[...options].map(([name, value]) => `${quoted(name)}=${quoted(value)}`)].join(' ')};`;
+export function formatJaasConfig(className: string, options: Iterable<readonly [string, string]>): string {
+  return `${[`${className} required`, ...[...options].map(([name, value]) => `${quote(name)}=${quote(value)}`)].join(' ')};`;
 }
 
 const ESCAPES: Readonly<Record<string, string>> = { '\n': '\\n', '\r': '\\r' };
 
-const quoted = (text: string): string => `"${text.replaceAll(/["\\\n\r]/g, (one) => ESCAPES[one] ?? `\\${one}`)}"`;
+const quote = (text: string): string =>
+  `"${text.replaceAll(/["\\\n\r]/g, (character) => ESCAPES[character] ?? `\\${character}`)}"`;

@@ -2,27 +2,32 @@
 import type { BrokerConfigs } from '../config/reader.ts';
 import { SettingsError } from '../config/settings-error.ts';
 import type { Random } from '../world/random.ts';
-import { loginModule } from './sasl/settings.ts';
-import { type Answers, plainAnswers, scramAnswers } from './sasl-client.ts';
+import { readLoginModule } from './sasl/settings.ts';
+import { type SaslResponder, createPlainResponder, createScramResponder } from './sasl-client.ts';
 
 export interface NodeLogin {
   readonly mechanism: string;
   /** Called for each connection. */
-  begin(): Answers;
+  createResponder(): SaslResponder;
 }
 
-const SCRAM = /^SCRAM-SHA-(256|512)$/;
+const SCRAM_MECHANISM_PATTERN = /^SCRAM-SHA-(256|512)$/;
 const NONCE_BYTES = 24;
 
-export type NodeMechanism = 'sasl.mechanism.inter.broker.protocol' | 'sasl.mechanism.controller.protocol';
+export type NodeMechanismSetting = 'sasl.mechanism.inter.broker.protocol' | 'sasl.mechanism.controller.protocol';
 
 /** Throws SettingsError. */
-export function nodeLogin(listenerName: string, setting: NodeMechanism, settings: BrokerConfigs, random: Random): NodeLogin {
+export function createNodeLogin(
+  listenerName: string,
+  setting: NodeMechanismSetting,
+  settings: BrokerConfigs,
+  random: Random,
+): NodeLogin {
   const mechanism = settings.string(setting).toUpperCase();
-  const isScram = SCRAM.test(mechanism);
+  const isScram = SCRAM_MECHANISM_PATTERN.test(mechanism);
   if (!isScram && mechanism !== 'PLAIN')
     throw new SettingsError(`${setting}=${mechanism} is not supported; set it to PLAIN, SCRAM-SHA-256 or SCRAM-SHA-512`);
-  const options = loginModule(settings, listenerName, mechanism)?.options;
+  const options = readLoginModule(settings, listenerName, mechanism)?.options;
   const [username, password] = [options?.get('username'), options?.get('password')];
   if (username === undefined || password === undefined) {
     throw new SettingsError(
@@ -30,9 +35,10 @@ export function nodeLogin(listenerName: string, setting: NodeMechanism, settings
     );
   }
   const login = { username, password };
-  const hash = `sha${SCRAM.exec(mechanism)?.[1] ?? ''}`;
+  const hash = `sha${SCRAM_MECHANISM_PATTERN.exec(mechanism)?.[1] ?? ''}`;
   return {
     mechanism,
-    begin: () => (isScram ? scramAnswers(hash, login, random.bytes(NONCE_BYTES).toString('base64url')) : plainAnswers(login)),
+    createResponder: () =>
+      isScram ? createScramResponder(hash, login, random.bytes(NONCE_BYTES).toString('base64url')) : createPlainResponder(login),
   };
 }

@@ -1,16 +1,16 @@
 /** `ssl.principal.mapping.rules` (KIP-371): maps the subject of a certificate to a user name. The first matching rule applies. */
 import { SettingsError } from '../config/settings-error.ts';
 
-const RULE = String.raw`(DEFAULT)|RULE:((?:\\.|[^\\/])*)/((?:\\.|[^\\/])*)/([LU]?).*?|(.*?)`;
-const SPLITTER = new RegExp(String.raw`\s*(${RULE})\s*(?:,\s*|$)`, 'g');
-const PARSER = new RegExp(`^(?:${RULE})`);
+const RULE_PATTERN = String.raw`(DEFAULT)|RULE:((?:\\.|[^\\/])*)/((?:\\.|[^\\/])*)/([LU]?).*?|(.*?)`;
+const RULE_LIST_PATTERN = new RegExp(String.raw`\s*(${RULE_PATTERN})\s*(?:,\s*|$)`, 'g');
+const SINGLE_RULE_PATTERN = new RegExp(`^(?:${RULE_PATTERN})`);
 
 /** Returns undefined if the rule does not match. */
 type Rule = (name: string) => string | undefined;
 
 /** Throws SettingsError. The returned function throws if no rule matches: the client is then rejected, as in Kafka. */
-export function principalMapping(text: string): (distinguishedName: string) => string {
-  const rules = [...text.trim().matchAll(SPLITTER)].flatMap(([, rule = '']) => ruleOf(rule) ?? []);
+export function createPrincipalMapper(text: string): (distinguishedName: string) => string {
+  const rules = [...text.trim().matchAll(RULE_LIST_PATTERN)].flatMap(([, rule = '']) => parseRule(rule) ?? []);
   return (distinguishedName) => {
     for (const rule of rules) {
       const name = rule(distinguishedName);
@@ -21,32 +21,34 @@ export function principalMapping(text: string): (distinguishedName: string) => s
 }
 
 /** Returns undefined if the rule is empty. */
-function ruleOf(text: string): Rule | undefined {
-  const [whole = '', isDefault, pattern, replacement = '', letters] = PARSER.exec(text) ?? [];
-  if (whole.length < text.length) {
+function parseRule(text: string): Rule | undefined {
+  const [matchedText = '', defaultKeyword, pattern, replacement = '', caseFlag] = SINGLE_RULE_PATTERN.exec(text) ?? [];
+  if (matchedText.length < text.length) {
     throw new SettingsError(
-      `ssl.principal.mapping.rules: Invalid rule: \`${text}\`, unmatched substring: \`${text.slice(whole.length)}\``,
+      `ssl.principal.mapping.rules: Invalid rule: \`${text}\`, unmatched substring: \`${text.slice(matchedText.length)}\``,
     );
   }
-  if (isDefault !== undefined) return (name) => name;
+  if (defaultKeyword !== undefined) return (name) => name;
   if (pattern === undefined) return undefined;
-  const expression = expressionOf(pattern);
-  requireReferences(replacement, expression, text);
-  const isWhole = new RegExp(`^(?:${expression.source})$`, expression.flags.replace('g', ''));
+  const expression = compileJavaPattern(pattern);
+  validateGroupReferences(replacement, expression, text);
+  const fullMatchPattern = new RegExp(`^(?:${expression.source})$`, expression.flags.replace('g', ''));
   return (name) => {
-    if (!isWhole.test(name)) return undefined;
-    const result = name.replaceAll(expression, (...found: unknown[]) => filled(replacement, matchOf(found)));
-    return letters === 'L' ? result.toLowerCase() : letters === 'U' ? result.toUpperCase() : result;
+    if (!fullMatchPattern.test(name)) return undefined;
+    const result = name.replaceAll(expression, (...replacerArgs: unknown[]) =>
+      expandReplacement(replacement, toMatch(replacerArgs)),
+    );
+    return caseFlag === 'L' ? result.toLowerCase() : caseFlag === 'U' ? result.toUpperCase() : result;
   };
 }
 
 /** Compiles a Java pattern, which may start with flags such as `(?i)`. */
-function expressionOf(pattern: string): RegExp {
-  const [flagged = '', flags = ''] = /^\(\?([ims]+)\)/.exec(pattern) ?? [];
-  const rest = pattern.slice(flagged.length);
+function compileJavaPattern(pattern: string): RegExp {
+  const [flagPrefix = '', flags = ''] = /^\(\?([ims]+)\)/.exec(pattern) ?? [];
+  const body = pattern.slice(flagPrefix.length);
   for (const mode of ['u', '']) {
     try {
-      return new RegExp(rest, `g${mode}${flags}`);
+      return new RegExp(body, `g${mode}${flags}`);
     } catch {
       // The next attempt is without the `u` flag, which does not allow unnecessary escapes.
     }
@@ -57,26 +59,26 @@ function expressionOf(pattern: string): RegExp {
 interface Match {
   /** The whole match, followed by its groups. */
   readonly groups: readonly (string | undefined)[];
-  readonly named: Readonly<Record<string, string | undefined>>;
+  readonly namedGroups: Readonly<Record<string, string | undefined>>;
 }
 
 /** The arguments of a String.replaceAll callback: the groups, a position, the whole text, and named groups if any. */
-function matchOf(found: readonly unknown[]): Match {
-  const end = found.findIndex((one) => typeof one === 'number');
+function toMatch(replacerArgs: readonly unknown[]): Match {
+  const end = replacerArgs.findIndex((argument) => typeof argument === 'number');
   return {
-    groups: found.slice(0, end) as (string | undefined)[],
-    named: (found[end + 2] ?? {}) as Record<string, string | undefined>,
+    groups: replacerArgs.slice(0, end) as (string | undefined)[],
+    namedGroups: (replacerArgs[end + 2] ?? {}) as Record<string, string | undefined>,
   };
 }
 
-const REFERENCES = /\\(.)|\$(\d+)|\$\{(\w+)\}|\$/gs;
+const GROUP_REFERENCE_PATTERN = /\\(.)|\$(\d+)|\$\{(\w+)\}|\$/gs;
 
 /** Rejects references to missing groups on startup. Java reports them only when the first client connects. */
-function requireReferences(replacement: string, { source, flags }: RegExp, rule: string): void {
+function validateGroupReferences(replacement: string, { source, flags }: RegExp, rule: string): void {
   const { length = 1, groups = {} } = new RegExp(`${source}|`, flags.replace('g', '')).exec('') ?? {};
-  for (const [reference, plain, digits, name] of replacement.matchAll(REFERENCES)) {
+  for (const [reference, escapedCharacter, digits, name] of replacement.matchAll(GROUP_REFERENCE_PATTERN)) {
     const isKnown = digits === undefined ? name !== undefined && name in groups : length > 1 || digits.startsWith('0');
-    if (plain === undefined && !isKnown)
+    if (escapedCharacter === undefined && !isKnown)
       throw new SettingsError(`ssl.principal.mapping.rules: ${rule} refers to ${reference}, but has no such group`);
   }
 }
@@ -85,13 +87,13 @@ function requireReferences(replacement: string, { source, flags }: RegExp, rule:
  * Replaces group references as Java's Matcher does: a reference includes as many digits as there are groups for, and a backslash
  * escapes the next character. If there is no group for a number, the reference stays unchanged.
  */
-function filled(replacement: string, { groups, named }: Match): string {
-  return replacement.replaceAll(REFERENCES, (text, plain?: string, digits?: string, name?: string) => {
-    if (plain !== undefined) return plain;
-    if (digits === undefined) return named[name ?? ''] ?? '';
-    let known = digits;
-    while (known.length > 1 && Number(known) >= groups.length) known = known.slice(0, -1);
-    if (Number(known) >= groups.length) return text;
-    return (groups[Number(known)] ?? '') + digits.slice(known.length);
+function expandReplacement(replacement: string, { groups, namedGroups }: Match): string {
+  return replacement.replaceAll(GROUP_REFERENCE_PATTERN, (text, escapedCharacter?: string, digits?: string, name?: string) => {
+    if (escapedCharacter !== undefined) return escapedCharacter;
+    if (digits === undefined) return namedGroups[name ?? ''] ?? '';
+    let groupDigits = digits;
+    while (groupDigits.length > 1 && Number(groupDigits) >= groups.length) groupDigits = groupDigits.slice(0, -1);
+    if (Number(groupDigits) >= groups.length) return text;
+    return (groups[Number(groupDigits)] ?? '') + digits.slice(groupDigits.length);
   });
 }

@@ -9,9 +9,9 @@ interface Login {
 }
 
 /** Receives each challenge and returns the response, or undefined after the last challenge. The first challenge is empty. */
-export type Answers = (challenge: Buffer) => Buffer | undefined;
+export type SaslResponder = (challenge: Buffer) => Buffer | undefined;
 
-export function plainAnswers({ username, password }: Login): Answers {
+export function createPlainResponder({ username, password }: Login): SaslResponder {
   const tokens = [Buffer.from(`\0${username}\0${password}`)];
   return () => tokens.shift();
 }
@@ -19,7 +19,7 @@ export function plainAnswers({ username, password }: Login): Answers {
 const GS2_HEADER = 'n,,';
 
 /** If a broker rejects the token, its response has no error code but contains the reason. */
-export function bearerAnswers(token: string, extensions: readonly (readonly [string, string])[]): Answers {
+export function createBearerResponder(token: string, extensions: readonly (readonly [string, string])[]): SaslResponder {
   const pairs = [['auth', `Bearer ${token}`], ...extensions].map(([name, value]) => `${name}=${value}\u0001`);
   const tokens = [Buffer.from(`${GS2_HEADER}\u0001${pairs.join('')}\u0001`)];
   return (challenge) => {
@@ -29,25 +29,29 @@ export function bearerAnswers(token: string, extensions: readonly (readonly [str
 }
 
 /** Escapes the separators of SCRAM messages. */
-const saslName = (text: string): string => text.replaceAll('=', '=3D').replaceAll(',', '=2C');
+const escapeSaslName = (text: string): string => text.replaceAll('=', '=3D').replaceAll(',', '=2C');
 
-const attributesOf = (message: string): ReadonlyMap<string, string> =>
+const parseAttributes = (message: string): ReadonlyMap<string, string> =>
   new Map(message.split(',').map((part) => [part.slice(0, 1), part.slice(2)]));
 
-/** `hash`: OpenSSL's name. `ownNonce`: printable, without commas. Throws if the server does not know the password. */
-export function scramAnswers(hash: string, login: Login, ownNonce: string): Answers {
-  const first = `n=${saslName(login.username)},r=${ownNonce}${login.isToken === true ? ',tokenauth=true' : ''}`;
-  let expected: Buffer | undefined;
+/** `hash`: OpenSSL's name. `clientNonce`: printable, without commas. Throws if the server does not know the password. */
+export function createScramResponder(hash: string, login: Login, clientNonce: string): SaslResponder {
+  const clientFirstBare = `n=${escapeSaslName(login.username)},r=${clientNonce}${login.isToken === true ? ',tokenauth=true' : ''}`;
+  let expectedSignature: Buffer | undefined;
   const steps = [
-    () => Buffer.from(GS2_HEADER + first),
+    () => Buffer.from(GS2_HEADER + clientFirstBare),
     (message: string) => {
-      const { proof, serverSignature } = proofOf(hash, login.password, first, message, ownNonce);
-      expected = serverSignature;
+      const { proof, serverSignature } = computeProof(hash, login.password, clientFirstBare, message, clientNonce);
+      expectedSignature = serverSignature;
       return Buffer.from(proof);
     },
     (message: string) => {
-      const signature = Buffer.from(attributesOf(message).get('v') ?? '', 'base64');
-      if (expected === undefined || signature.length !== expected.length || !timingSafeEqual(signature, expected))
+      const signature = Buffer.from(parseAttributes(message).get('v') ?? '', 'base64');
+      if (
+        expectedSignature === undefined ||
+        signature.length !== expectedSignature.length ||
+        !timingSafeEqual(signature, expectedSignature)
+      )
         throw new Error('it does not prove that it knows the password');
       return undefined;
     },
@@ -55,18 +59,21 @@ export function scramAnswers(hash: string, login: Login, ownNonce: string): Answ
   return (challenge) => steps.shift()?.(challenge.toString());
 }
 
-function proofOf(hash: string, password: string, clientFirst: string, serverFirst: string, ownNonce: string) {
-  const attributes = attributesOf(serverFirst);
+function computeProof(hash: string, password: string, clientFirst: string, serverFirst: string, clientNonce: string) {
+  const attributes = parseAttributes(serverFirst);
   const [nonce = '', salt = '', iterations = ''] = ['r', 's', 'i'].map((name) => attributes.get(name));
-  if (!nonce.startsWith(ownNonce) || !(Number(iterations) > 0)) throw new Error('its response is not valid SCRAM');
+  if (!nonce.startsWith(clientNonce) || !(Number(iterations) > 0)) throw new Error('its response is not valid SCRAM');
   const digest = (bytes: Buffer): Buffer => createHash(hash).update(bytes).digest();
-  const keyed = (key: Buffer, text: string): Buffer => createHmac(hash, key).update(text).digest();
+  const hmac = (key: Buffer, text: string): Buffer => createHmac(hash, key).update(text).digest();
   const { length } = digest(Buffer.alloc(0));
-  const salted = pbkdf2Sync(password, Buffer.from(salt, 'base64'), Number(iterations), length, hash);
-  const clientKey = keyed(salted, 'Client Key');
-  const last = `c=${Buffer.from(GS2_HEADER).toString('base64')},r=${nonce}`;
-  const whole = `${clientFirst},${serverFirst},${last}`;
-  const signature = keyed(digest(clientKey), whole);
+  const saltedPassword = pbkdf2Sync(password, Buffer.from(salt, 'base64'), Number(iterations), length, hash);
+  const clientKey = hmac(saltedPassword, 'Client Key');
+  const clientFinalWithoutProof = `c=${Buffer.from(GS2_HEADER).toString('base64')},r=${nonce}`;
+  const authMessage = `${clientFirst},${serverFirst},${clientFinalWithoutProof}`;
+  const signature = hmac(digest(clientKey), authMessage);
   const proof = Buffer.from(clientKey.map((byte, index) => byte ^ (signature[index] ?? 0))).toString('base64');
-  return { proof: `${last},p=${proof}`, serverSignature: keyed(keyed(salted, 'Server Key'), whole) };
+  return {
+    proof: `${clientFinalWithoutProof},p=${proof}`,
+    serverSignature: hmac(hmac(saltedPassword, 'Server Key'), authMessage),
+  };
 }

@@ -3,63 +3,76 @@ import type { BrokerConfigs } from '../config/reader.ts';
 import { splitCommaList } from '../config/list.ts';
 import { SettingsError } from '../config/settings-error.ts';
 import { sortLikeJavaHashMap } from '../wire/java-hash.ts';
-import { IAM } from './login-modules.ts';
-import { Authentication, type Identity, type OfferedMechanism } from './sasl/authentication.ts';
-import type { MechanismSetup, Sources } from './sasl/mechanism.ts';
-import { MECHANISMS } from './sasl/mechanisms.ts';
-import { iam, iamAsBearer } from './sasl/msk-iam.ts';
-import { listenerConfig, loginModule, mechanismSettings } from './sasl/settings.ts';
+import { IAM_MECHANISM } from './login-modules.ts';
+import { Authentication, type SaslIdentity, type OfferedMechanism } from './sasl/authentication.ts';
+import type { MechanismSetup, SaslResources } from './sasl/mechanism.ts';
+import { SETUP_BY_MECHANISM } from './sasl/mechanisms.ts';
+import { setUpIam, setUpIamBearer } from './sasl/msk-iam.ts';
+import { getListenerConfig, readLoginModule, readMechanismSettings } from './sasl/settings.ts';
 
 export interface ListenerSasl {
   /** The largest size of a SASL token, in bytes. */
   readonly maxReceiveBytes: number;
   /** How long the response to a failed authentication is delayed. */
   readonly failureDelayMs: number;
-  /** Called for each connection, and again for each re-authentication, with the previous identity as `before`. */
-  authenticate(before?: Identity): Authentication;
+  /** Called for each connection, and again for each re-authentication, with the previous identity as `previousIdentity`. */
+  authenticate(previousIdentity?: SaslIdentity): Authentication;
 }
 
-const ENABLED = 'sasl.enabled.mechanisms';
-const BEARER = 'OAUTHBEARER';
-const MAX_REAUTH = 'connections.max.reauth.ms';
+const ENABLED_MECHANISMS_CONFIG = 'sasl.enabled.mechanisms';
+const BEARER_MECHANISM = 'OAUTHBEARER';
+const MAX_REAUTH_CONFIG = 'connections.max.reauth.ms';
 
 /** Throws SettingsError. */
-export function saslOf(listenerName: string, settings: BrokerConfigs, sources: Sources): ListenerSasl {
-  const names = splitCommaList(listenerConfig(settings, listenerName, ENABLED) ?? '');
+export function createListenerSasl(listenerName: string, settings: BrokerConfigs, resources: SaslResources): ListenerSasl {
+  const names = splitCommaList(getListenerConfig(settings, listenerName, ENABLED_MECHANISMS_CONFIG) ?? '');
   // IAM has a second form, unless the listener uses OAUTHBEARER for tokens of its own.
   const hasIamTokens =
-    names.includes(IAM) && !(names.includes(BEARER) && loginModule(settings, listenerName, BEARER) !== undefined);
-  const offer = (name: string): OfferedMechanism => {
-    if (name === BEARER && hasIamTokens) return offeredBy(IAM, iamAsBearer, listenerName, settings, sources);
-    return offeredBy(name, name === IAM ? iam : MECHANISMS.get(name), listenerName, settings, sources);
+    names.includes(IAM_MECHANISM) &&
+    !(names.includes(BEARER_MECHANISM) && readLoginModule(settings, listenerName, BEARER_MECHANISM) !== undefined);
+  const setUpByName = (name: string): OfferedMechanism => {
+    if (name === BEARER_MECHANISM && hasIamTokens)
+      return setUpMechanism(IAM_MECHANISM, setUpIamBearer, listenerName, settings, resources);
+    return setUpMechanism(
+      name,
+      name === IAM_MECHANISM ? setUpIam : SETUP_BY_MECHANISM.get(name),
+      listenerName,
+      settings,
+      resources,
+    );
   };
-  const ordered = sortLikeJavaHashMap([...new Set(hasIamTokens ? [...names, BEARER] : names)], (name) => name);
-  if (ordered.length === 0) throw new SettingsError(`Listener ${listenerName} requires SASL, but ${ENABLED} is empty; ${OFFER}`);
-  const offered = new Map(ordered.map((name) => [name, offer(name)]));
+  const orderedNames = sortLikeJavaHashMap([...new Set(hasIamTokens ? [...names, BEARER_MECHANISM] : names)], (name) => name);
+  if (orderedNames.length === 0)
+    throw new SettingsError(
+      `Listener ${listenerName} requires SASL, but ${ENABLED_MECHANISMS_CONFIG} is empty; ${MECHANISMS_HINT}`,
+    );
+  const mechanismsByName = new Map(orderedNames.map((name) => [name, setUpByName(name)]));
   return {
     maxReceiveBytes: settings.int('sasl.server.max.receive.size'),
     failureDelayMs: settings.int('connection.failed.authentication.delay.ms'),
-    authenticate: (before) => new Authentication(offered, before),
+    authenticate: (previousIdentity) => new Authentication(mechanismsByName, previousIdentity),
   };
 }
 
-const OFFER = `set ${ENABLED} to some of ${[...MECHANISMS.keys()].join(', ')}`;
+const MECHANISMS_HINT = `set ${ENABLED_MECHANISMS_CONFIG} to some of ${[...SETUP_BY_MECHANISM.keys()].join(', ')}`;
 
-function offeredBy(
+function setUpMechanism(
   mechanism: string,
   setup: MechanismSetup | undefined,
   listenerName: string,
   settings: BrokerConfigs,
-  sources: Sources,
+  resources: SaslResources,
 ): OfferedMechanism {
   if (setup === undefined) {
-    const isSet = [...settings.explicit().keys()].some((name) => name.endsWith(ENABLED));
-    const why = isSet ? ENABLED : `the default of ${ENABLED}`;
-    throw new SettingsError(`Listener ${listenerName} offers ${mechanism} (${why}), which is not supported; ${OFFER}`);
+    const isSet = [...settings.explicit().keys()].some((name) => name.endsWith(ENABLED_MECHANISMS_CONFIG));
+    const origin = isSet ? ENABLED_MECHANISMS_CONFIG : `the default of ${ENABLED_MECHANISMS_CONFIG}`;
+    throw new SettingsError(
+      `Listener ${listenerName} offers ${mechanism} (${origin}), which is not supported; ${MECHANISMS_HINT}`,
+    );
   }
-  const found = mechanismSettings(settings, listenerName, mechanism, sources);
-  const maxReauth = found.config(MAX_REAUTH) ?? '0';
+  const resolvedSettings = readMechanismSettings(settings, listenerName, mechanism, resources);
+  const maxReauth = resolvedSettings.getConfig(MAX_REAUTH_CONFIG) ?? '0';
   if (!/^[+-]?\d+$/.test(maxReauth.trim()))
-    throw new SettingsError(`Invalid value ${maxReauth} for configuration ${MAX_REAUTH}: Not a number of type LONG`);
-  return { begin: setup(found), maxReauthMs: Number(maxReauth) };
+    throw new SettingsError(`Invalid value ${maxReauth} for configuration ${MAX_REAUTH_CONFIG}: Not a number of type LONG`);
+  return { beginExchange: setup(resolvedSettings), maxReauthMs: Number(maxReauth) };
 }

@@ -4,32 +4,33 @@ import type { BrokerConfigs } from '../config/reader.ts';
 import { SettingsError } from '../config/settings-error.ts';
 import type { Files } from '../world/files.ts';
 import type { TlsCaller } from '../world/network.ts';
-import { fingerprintOf, termsOf } from './tls-configs.ts';
+import { computeTlsFingerprint, loadTlsOptions } from './tls-configs.ts';
 
 /** Throws SettingsError. If the files of the stores have changed, the next connection reads them again. */
-export function tlsToNodes(
+export function createInterNodeTls(
   listenerName: string,
   settings: BrokerConfigs,
   files: Files,
-  tell: (sentence: string) => void,
+  reportProblem: (message: string) => void,
 ): TlsCaller {
   const configs = createListenerConfigReader(settings, listenerName);
-  let fingerprint = fingerprintOf(configs, files);
-  let terms = termsOf(configs, files);
+  let fingerprint = computeTlsFingerprint(configs, files);
+  let tlsOptions = loadTlsOptions(configs, files);
   return {
     get terms() {
-      const latest = fingerprintOf(configs, files);
-      if (latest === fingerprint) return terms;
-      fingerprint = latest;
+      const latestFingerprint = computeTlsFingerprint(configs, files);
+      if (latestFingerprint === fingerprint) return tlsOptions;
+      fingerprint = latestFingerprint;
       try {
-        terms = termsOf(configs, files);
+        tlsOptions = loadTlsOptions(configs, files);
       } catch (error) {
         // The listener that uses the same stores reports the error.
         if (!(error instanceof SettingsError)) throw error;
       }
-      return terms;
+      return tlsOptions;
     },
     checksHost: (configs.optional('ssl.endpoint.identification.algorithm') ?? '').trim() !== '',
-    failed: ({ remoteHost, remotePort }, reason) => tell(`${remoteHost}:${remotePort} cannot be used over TLS: ${reason}`),
+    failed: ({ remoteHost, remotePort }, reason) =>
+      reportProblem(`${remoteHost}:${remotePort} cannot be used over TLS: ${reason}`),
   };
 }

@@ -5,11 +5,11 @@ import { SettingsError } from '../config/settings-error.ts';
 import { sortLikeJavaHashMap } from '../wire/java-hash.ts';
 import { type Files, StorageFailure } from '../world/files.ts';
 import type { TlsServerTerms, TlsTerms } from '../world/network.ts';
-import { pemOf } from './stores/key-entries.ts';
-import { type KeyEntry, type Store, type StoreEntry, StoreProblem } from './stores/entries.ts';
+import { toPem } from './stores/key-entries.ts';
+import { type KeyEntry, type KeyStoreContents, type StoreEntry, StoreProblem } from './stores/entries.ts';
 import { readStore } from './stores/store.ts';
 
-const ALL = [
+const TLS_CONFIG_NAMES = [
   'ssl.keystore.location',
   'ssl.keystore.password',
   'ssl.keystore.certificate.chain',
@@ -24,15 +24,15 @@ const ALL = [
 ] as const satisfies readonly BrokerConfigName[];
 
 /** Text that changes whenever a config or the modification time of a store changes. */
-export function fingerprintOf(configs: ListenerConfigReader, files: Files): string {
-  const values = ALL.map((name) => {
+export function computeTlsFingerprint(configs: ListenerConfigReader, files: Files): string {
+  const values = TLS_CONFIG_NAMES.map((name) => {
     const value = configs.optional(name) ?? '';
-    return name.endsWith('.location') && value !== '' ? [value, modifiedMsOf(value, files)] : value;
+    return name.endsWith('.location') && value !== '' ? [value, readModifiedMs(value, files)] : value;
   });
   return JSON.stringify(values);
 }
 
-function modifiedMsOf(path: string, files: Files): number | undefined {
+function readModifiedMs(path: string, files: Files): number | undefined {
   try {
     return files.stat(path)?.modifiedMs;
   } catch {
@@ -52,30 +52,31 @@ export class TlsConfigError extends SettingsError {
   }
 }
 
-interface WithEntries {
+interface WithStoreEntries {
   /** The certificates in the key store, by alias. */
   readonly entries: readonly StoreEntry[];
 }
 
-export type ListenerTerms = TlsServerTerms & WithEntries;
+export type ListenerTlsOptions = TlsServerTerms & WithStoreEntries;
 
 /** Throws SettingsError. */
-export function serverTermsOf(configs: ListenerConfigReader, files: Files, listenerName: string): ListenerTerms {
-  const terms = termsOf(configs, files);
-  if (terms.identities.length === 0) {
-    const store = sourceOf('keystore', configs);
-    if (store !== undefined) throw new TlsConfigError(...store, 'has no private key; a listener needs one with its certificate');
+export function loadServerTlsOptions(configs: ListenerConfigReader, files: Files, listenerName: string): ListenerTlsOptions {
+  const tlsOptions = loadTlsOptions(configs, files);
+  if (tlsOptions.identities.length === 0) {
+    const storeSource = findStoreSource('keystore', configs);
+    if (storeSource !== undefined)
+      throw new TlsConfigError(...storeSource, 'has no private key; a listener needs one with its certificate');
     throw new SettingsError(
       `Listener ${listenerName} needs a certificate for TLS; set ssl.keystore.location, or ssl.keystore.certificate.chain and ssl.keystore.key`,
     );
   }
-  return { ...terms, clientAuth: configs.string('ssl.client.auth') as TlsServerTerms['clientAuth'] };
+  return { ...tlsOptions, clientAuth: configs.string('ssl.client.auth') as TlsServerTerms['clientAuth'] };
 }
 
 /** Reads the configs that clients and servers have in common. Throws TlsConfigError. */
-export function termsOf(configs: ListenerConfigReader, files: Files): TlsTerms & WithEntries {
+export function loadTlsOptions(configs: ListenerConfigReader, files: Files): TlsTerms & WithStoreEntries {
   const suites = configs.list('ssl.cipher.suites');
-  const ciphers = opensslCiphers(suites);
+  const ciphers = toOpensslCiphers(suites);
   if (ciphers === '') {
     throw new TlsConfigError(
       configs.resolveName('ssl.cipher.suites'),
@@ -83,87 +84,97 @@ export function termsOf(configs: ListenerConfigReader, files: Files): TlsTerms &
       'has no supported cipher suite; use the names of Java, such as TLS_AES_256_GCM_SHA384',
     );
   }
-  const { keys, entries } = storeOf('keystore', configs, files) ?? { keys: [], entries: [] };
-  const identities = preferredKeys(keys).map(({ key, chain }) => ({
-    certificates: chain.map(pemOf).join(''),
+  const { keys, entries } = loadStore('keystore', configs, files) ?? { keys: [], entries: [] };
+  const identities = selectPreferredKeys(keys).map(({ key, chain }) => ({
+    certificates: chain.map(toPem).join(''),
     key: key.export({ type: 'pkcs8', format: 'pem' }) as string,
   }));
-  const trusted = storeOf('truststore', configs, files)?.trusted.map(pemOf);
-  return { identities, entries, trusted, protocols: configs.list('ssl.enabled.protocols'), ciphers };
+  const trustedCertificates = loadStore('truststore', configs, files)?.trustedCertificates.map(toPem);
+  return { identities, entries, trusted: trustedCertificates, protocols: configs.list('ssl.enabled.protocols'), ciphers };
 }
 
 /** Selects one key of each type. If there are several, selects the same one as Java: the first in its hash table of aliases. */
-function preferredKeys(keys: readonly KeyEntry[]): readonly KeyEntry[] {
-  const ofType = new Map<string | undefined, KeyEntry>();
+function selectPreferredKeys(keys: readonly KeyEntry[]): readonly KeyEntry[] {
+  const entryByKeyType = new Map<string | undefined, KeyEntry>();
   for (const entry of sortLikeJavaHashMap(keys, ({ alias }) => alias)) {
     const type = entry.key.asymmetricKeyType;
-    if (!ofType.has(type)) ofType.set(type, entry);
+    if (!entryByKeyType.has(type)) entryByKeyType.set(type, entry);
   }
-  return [...ofType.values()];
+  return [...entryByKeyType.values()];
 }
 
-type Kind = 'keystore' | 'truststore';
+type StoreKind = 'keystore' | 'truststore';
 
 /** The configs that contain the store itself, in PEM. */
-const INLINE = { keystore: 'ssl.keystore.key', truststore: 'ssl.truststore.certificates' } as const;
-const CHAIN = 'ssl.keystore.certificate.chain';
+const INLINE_CONFIG_BY_KIND = { keystore: 'ssl.keystore.key', truststore: 'ssl.truststore.certificates' } as const;
+const CHAIN_CONFIG = 'ssl.keystore.certificate.chain';
 
 /** The store as error messages name it; undefined if none is configured. */
-function sourceOf(kind: Kind, configs: ListenerConfigReader): readonly [setting: string, path: string | null] | undefined {
-  const location = `ssl.${kind}.location` as const;
-  const path = configs.optional(location);
-  if (path !== null) return [configs.resolveName(location), path];
-  return configs.optional(INLINE[kind]) === null ? undefined : [configs.resolveName(INLINE[kind]), null];
+function findStoreSource(
+  kind: StoreKind,
+  configs: ListenerConfigReader,
+): readonly [setting: string, path: string | null] | undefined {
+  const locationConfig = `ssl.${kind}.location` as const;
+  const path = configs.optional(locationConfig);
+  if (path !== null) return [configs.resolveName(locationConfig), path];
+  return configs.optional(INLINE_CONFIG_BY_KIND[kind]) === null
+    ? undefined
+    : [configs.resolveName(INLINE_CONFIG_BY_KIND[kind]), null];
 }
 
-function storeOf(kind: Kind, configs: ListenerConfigReader, files: Files): Store | undefined {
-  const [inline, location] = [INLINE[kind], `ssl.${kind}.location`] as const;
-  const [text, path] = [configs.optional(inline), configs.optional(location)];
+function loadStore(kind: StoreKind, configs: ListenerConfigReader, files: Files): KeyStoreContents | undefined {
+  const [inlineConfig, locationConfig] = [INLINE_CONFIG_BY_KIND[kind], `ssl.${kind}.location`] as const;
+  const [text, path] = [configs.optional(inlineConfig), configs.optional(locationConfig)];
   if (text !== null && path !== null)
     throw new TlsConfigError(
-      configs.resolveName(inline),
+      configs.resolveName(inlineConfig),
       null,
-      `and ${configs.resolveName(location)} are both set; remove one of them`,
+      `and ${configs.resolveName(locationConfig)} are both set; remove one of them`,
     );
   const isKeyStore = kind === 'keystore';
-  const chain = isKeyStore ? configs.optional(CHAIN) : null;
+  const chain = isKeyStore ? configs.optional(CHAIN_CONFIG) : null;
   if (isKeyStore && (chain === null) !== (text === null)) {
-    const [given, missing] = chain === null ? [inline, CHAIN] : [CHAIN, inline];
-    throw new TlsConfigError(configs.resolveName(given), null, `is set, but ${missing} is not; they belong together`);
+    const [presentConfig, missingConfig] = chain === null ? [inlineConfig, CHAIN_CONFIG] : [CHAIN_CONFIG, inlineConfig];
+    throw new TlsConfigError(
+      configs.resolveName(presentConfig),
+      null,
+      `is set, but ${missingConfig} is not; they belong together`,
+    );
   }
-  const source = sourceOf(kind, configs);
+  const source = findStoreSource(kind, configs);
   if (source === undefined) return undefined;
-  const store = configs.optional(`ssl.${kind}.password`) ?? undefined;
-  const key = isKeyStore ? (configs.optional('ssl.key.password') ?? undefined) : undefined;
+  const storePassword = configs.optional(`ssl.${kind}.password`) ?? undefined;
+  const keyPassword = isKeyStore ? (configs.optional('ssl.key.password') ?? undefined) : undefined;
   try {
     const bytes = text === null ? files.readFile(path ?? '') : Buffer.from(`${chain ?? ''}\n${text}`);
-    const found = readStore(bytes, { store, key }, isKeyStore);
-    if (!isKeyStore && found.trusted.length === 0) throw new StoreProblem('has no certificate to trust');
-    return found;
+    const contents = readStore(bytes, { storePassword, keyPassword }, isKeyStore);
+    if (!isKeyStore && contents.trustedCertificates.length === 0) throw new StoreProblem('has no certificate to trust');
+    return contents;
   } catch (error) {
     if (error instanceof StorageFailure)
       throw new TlsConfigError(...source, error.code === 'ENOENT' ? 'does not exist' : `cannot be read: ${error.code}`);
     if (!(error instanceof StoreProblem)) throw error;
-    const { message, secret } = error;
-    const isOfStore = secret === 'store' || (key === undefined && store !== undefined);
-    const setting = isOfStore ? (`ssl.${kind}.password` as const) : 'ssl.key.password';
-    const remedy = secret === undefined ? '' : `; ${configs.isSet(setting) ? 'see' : 'set'} ${configs.resolveName(setting)}`;
+    const { message, secret: passwordKind } = error;
+    const concernsStorePassword = passwordKind === 'store' || (keyPassword === undefined && storePassword !== undefined);
+    const setting = concernsStorePassword ? (`ssl.${kind}.password` as const) : 'ssl.key.password';
+    const remedy =
+      passwordKind === undefined ? '' : `; ${configs.isSet(setting) ? 'see' : 'set'} ${configs.resolveName(setting)}`;
     throw new TlsConfigError(...source, `${message}${remedy}`);
   }
 }
 
 /** The standard names of cipher suites, which Java uses. */
-const NAME = /^(?:TLS|SSL)_([A-Z_]+)_WITH_([A-Z0-9_]+)$/;
+const CIPHER_SUITE_PATTERN = /^(?:TLS|SSL)_([A-Z_]+)_WITH_([A-Z0-9_]+)$/;
 
 /** Returns undefined to select the default suites. Returns an empty string if OpenSSL supports none of the given suites. */
-function opensslCiphers(suites: readonly string[]): string | undefined {
+function toOpensslCiphers(suites: readonly string[]): string | undefined {
   if (suites.length === 0) return undefined;
-  return suites.flatMap((suite) => opensslName(suite) ?? []).join(':');
+  return suites.flatMap((suite) => toOpensslName(suite) ?? []).join(':');
 }
 
 /** Undefined for pseudo-suites such as TLS_EMPTY_RENEGOTIATION_INFO_SCSV. TLS 1.3 suites have the same name. */
-function opensslName(suite: string): string | undefined {
-  const [, exchange = '', cipher = ''] = NAME.exec(suite) ?? [];
+function toOpensslName(suite: string): string | undefined {
+  const [, keyExchange = '', cipher = ''] = CIPHER_SUITE_PATTERN.exec(suite) ?? [];
   if (cipher === '') return /^TLS_(?:AES|CHACHA20)_/.test(suite) ? suite : undefined;
   const name = cipher
     .replace(/^CHACHA20_POLY1305_SHA256$/, 'CHACHA20-POLY1305')
@@ -171,5 +182,5 @@ function opensslName(suite: string): string | undefined {
     .replace(/^(AES|CAMELLIA|ARIA)_(\d+)_/, '$1$2_')
     .replace(/_CBC_/, '_')
     .replaceAll('_', '-');
-  return exchange === 'RSA' ? name : `${exchange.replaceAll('_', '-')}-${name}`;
+  return keyExchange === 'RSA' ? name : `${keyExchange.replaceAll('_', '-')}-${name}`;
 }

@@ -7,67 +7,73 @@ import type { Principal } from '../wire/requester.ts';
 import { getErrorMessage } from '../basics/thrown.ts';
 import type { Files } from '../world/files.ts';
 import type { TlsPeer, TlsServerTerms, TlsTerms } from '../world/network.ts';
-import { distinguishedName } from './distinguished-name.ts';
-import { type AllowedChanges, namesProblem } from './key-store-names.ts';
-import { principalMapping } from './principal-mapping.ts';
-import { fingerprintOf, type ListenerTerms, serverTermsOf } from './tls-configs.ts';
+import { readDistinguishedName } from './distinguished-name.ts';
+import { type AllowedKeyStoreChanges, findKeyStoreChangeProblem } from './key-store-names.ts';
+import { createPrincipalMapper } from './principal-mapping.ts';
+import { computeTlsFingerprint, type ListenerTlsOptions, loadServerTlsOptions } from './tls-configs.ts';
 
-const REMEDY = 'restart the broker to apply it, or allow such changes with ssl.allow.dn.changes and ssl.allow.san.changes';
+const RESTART_HINT = 'restart the broker to apply it, or allow such changes with ssl.allow.dn.changes and ssl.allow.san.changes';
 
 export class ListenerTls {
   /** Called with an error message if changed configs cannot be applied. */
-  onProblem: (sentence: string) => void = () => undefined;
+  onProblem: (message: string) => void = () => undefined;
   readonly #listenerName: string;
   readonly #files: Files;
-  readonly #userOf: (distinguishedName: string) => string;
-  readonly #allowed: AllowedChanges;
-  #terms: ListenerTerms;
+  readonly #mapPrincipal: (distinguishedName: string) => string;
+  readonly #allowedChanges: AllowedKeyStoreChanges;
+  #tlsOptions: ListenerTlsOptions;
   #fingerprint: string;
   /** The certificates and the time of the last expiry check. */
-  #expiryCheck: { readonly at: TlsServerTerms | undefined; readonly ms: number } = { at: undefined, ms: 0 };
+  #lastExpiryCheck: { readonly tlsOptions: TlsServerTerms | undefined; readonly checkedAtMs: number } = {
+    tlsOptions: undefined,
+    checkedAtMs: 0,
+  };
 
   /** Throws SettingsError. */
   constructor(listenerName: string, settings: BrokerConfigs, files: Files) {
     this.#listenerName = listenerName;
     this.#files = files;
     const configs = createListenerConfigReader(settings, listenerName);
-    this.#userOf = principalMapping(configs.string('ssl.principal.mapping.rules'));
-    this.#allowed = { subjects: configs.boolean('ssl.allow.dn.changes'), hosts: configs.boolean('ssl.allow.san.changes') };
-    this.#fingerprint = fingerprintOf(configs, files);
-    this.#terms = serverTermsOf(configs, files, listenerName);
+    this.#mapPrincipal = createPrincipalMapper(configs.string('ssl.principal.mapping.rules'));
+    this.#allowedChanges = {
+      allowsSubjects: configs.boolean('ssl.allow.dn.changes'),
+      allowsHosts: configs.boolean('ssl.allow.san.changes'),
+    };
+    this.#fingerprint = computeTlsFingerprint(configs, files);
+    this.#tlsOptions = loadServerTlsOptions(configs, files, listenerName);
   }
 
   get terms(): TlsServerTerms {
-    return this.#terms;
+    return this.#tlsOptions;
   }
 
   /** Applies the current configs. Must be called after each config change. Reads stores again if their files have changed. */
-  configure(all: Pick<BrokerConfigs, 'explicit'>): void {
-    const configs = createListenerConfigReader(all, this.#listenerName);
-    const fingerprint = fingerprintOf(configs, this.#files);
+  configure(brokerConfigs: Pick<BrokerConfigs, 'explicit'>): void {
+    const configs = createListenerConfigReader(brokerConfigs, this.#listenerName);
+    const fingerprint = computeTlsFingerprint(configs, this.#files);
     if (fingerprint === this.#fingerprint) return;
     this.#fingerprint = fingerprint;
     try {
-      const terms = serverTermsOf(configs, this.#files, this.#listenerName);
-      const problem = this.#refusalOf(terms);
-      if (problem === undefined) this.#terms = terms;
-      else this.#reportUnchanged(`${problem}; ${REMEDY}`);
+      const tlsOptions = loadServerTlsOptions(configs, this.#files, this.#listenerName);
+      const problem = this.#findChangeProblem(tlsOptions);
+      if (problem === undefined) this.#tlsOptions = tlsOptions;
+      else this.#reportUnchanged(`${problem}; ${RESTART_HINT}`);
     } catch (error) {
       this.#reportUnchanged(getErrorMessage(error));
     }
   }
 
   /** Returns Kafka's error message if these configs cannot replace the current ones. Throws SettingsError. */
-  problemOf(all: Pick<BrokerConfigs, 'explicit'>): string | undefined {
-    const configs = createListenerConfigReader(all, this.#listenerName);
+  findConfigProblem(brokerConfigs: Pick<BrokerConfigs, 'explicit'>): string | undefined {
+    const configs = createListenerConfigReader(brokerConfigs, this.#listenerName);
     const hasKeys = configs.optional('ssl.keystore.location') !== null || configs.optional('ssl.keystore.key') !== null;
     if (!hasKeys) return 'Cannot remove the SSL keystore from an existing listener for which a keystore was configured.';
-    return this.#refusalOf(serverTermsOf(configs, this.#files, this.#listenerName));
+    return this.#findChangeProblem(loadServerTlsOptions(configs, this.#files, this.#listenerName));
   }
 
-  #refusalOf({ entries, trusted }: ListenerTerms): string | undefined {
-    const problem = namesProblem(this.#terms.entries, entries, this.#allowed);
-    if (problem !== undefined || trusted === undefined || this.#terms.trusted !== undefined) return problem;
+  #findChangeProblem({ entries, trusted: trustedCertificates }: ListenerTlsOptions): string | undefined {
+    const problem = findKeyStoreChangeProblem(this.#tlsOptions.entries, entries, this.#allowedChanges);
+    if (problem !== undefined || trustedCertificates === undefined || this.#tlsOptions.trusted !== undefined) return problem;
     return 'Cannot add SSL truststore to an existing listener for which no truststore was configured.';
   }
 
@@ -76,28 +82,30 @@ export class ListenerTls {
   }
 
   /** Returns a warning if certificates have expired or will expire soon, at most once a day. */
-  expiry(nowMs: number): string | undefined {
-    const terms = this.#terms;
-    if (terms === this.#expiryCheck.at && nowMs - this.#expiryCheck.ms < DAY_MS) return undefined;
-    this.#expiryCheck = { at: terms, ms: nowMs };
-    return expiryOf(terms, this.#listenerName, nowMs);
+  checkExpiry(nowMs: number): string | undefined {
+    const tlsOptions = this.#tlsOptions;
+    if (tlsOptions === this.#lastExpiryCheck.tlsOptions && nowMs - this.#lastExpiryCheck.checkedAtMs < DAY_MS) return undefined;
+    this.#lastExpiryCheck = { tlsOptions, checkedAtMs: nowMs };
+    return buildExpiryWarning(tlsOptions, this.#listenerName, nowMs);
   }
 
   /** Returns the principal of a client that does not use SASL. Throws if the client may not connect. */
-  principalOf(peer: TlsPeer | undefined): Principal {
+  resolvePrincipal(peer: TlsPeer | undefined): Principal {
     const [certificate] = peer?.certificates ?? [];
-    return certificate === undefined ? ANONYMOUS_PRINCIPAL : { type: 'User', name: this.#userOf(distinguishedName(certificate)) };
+    return certificate === undefined
+      ? ANONYMOUS_PRINCIPAL
+      : { type: 'User', name: this.#mapPrincipal(readDistinguishedName(certificate)) };
   }
 }
 
 export const DAY_MS = 24 * 60 * 60 * 1000;
-const SOON_DAYS = 30;
+const EXPIRY_WARNING_DAYS = 30;
 
 /** Clients reject expired certificates, and without this warning only they would report it. */
-export function expiryOf({ identities }: TlsTerms, listenerName: string, nowMs: number): string | undefined {
-  const ends = identities.map(({ certificates }) => Date.parse(new X509Certificate(certificates).validTo));
-  const endMs = Math.min(...ends);
-  if (!((endMs - nowMs) / DAY_MS < SOON_DAYS)) return undefined;
-  const state = `${endMs <= nowMs ? 'expired' : 'expires'} on ${new Date(endMs).toISOString().slice(0, 10)}`;
+export function buildExpiryWarning({ identities }: TlsTerms, listenerName: string, nowMs: number): string | undefined {
+  const expiryTimesMs = identities.map(({ certificates }) => Date.parse(new X509Certificate(certificates).validTo));
+  const earliestExpiryMs = Math.min(...expiryTimesMs);
+  if (!((earliestExpiryMs - nowMs) / DAY_MS < EXPIRY_WARNING_DAYS)) return undefined;
+  const state = `${earliestExpiryMs <= nowMs ? 'expired' : 'expires'} on ${new Date(earliestExpiryMs).toISOString().slice(0, 10)}`;
   return `The certificate of listener ${listenerName} ${state}: renew it in its key store, which is read again when it changes`;
 }

@@ -7,7 +7,7 @@
  */
 import { buildErrorResponse } from '../api/refusals/table.ts';
 import type { ListenerSasl } from '../security/sasl.ts';
-import type { Authentication, Identity } from '../security/sasl/authentication.ts';
+import type { Authentication, SaslIdentity } from '../security/sasl/authentication.ts';
 import { ErrorCode } from '../wire/generated/errors.ts';
 import {
   type ParsedRequestHeader,
@@ -26,7 +26,7 @@ export interface AuthenticatorOptions {
   readonly dispatch: Dispatch;
   readonly apis: ServedApis | undefined;
   /** The previous identity if the client reauthenticates. */
-  readonly previousIdentity?: Identity | undefined;
+  readonly previousIdentity?: SaslIdentity | undefined;
 }
 
 /** The response, and what happens after it. A `failure` closes the connection, immediately or after the delay for failures. */
@@ -52,8 +52,8 @@ export class Authenticator {
 
   /** Processes one frame. Throws DecodeError or ProtocolViolation if the connection has to close immediately. */
   handleFrame(frame: Buffer): AuthenticationStepResult | Promise<AuthenticationStepResult> {
-    if (!this.authentication.isAgreed) return this.#handleHandshakeRequest(frame);
-    return this.authentication.hasHeaders ? this.#handleTokenRequest(frame) : this.#handleRawToken(frame);
+    if (!this.authentication.hasMechanism) return this.#handleHandshakeRequest(frame);
+    return this.authentication.usesSaslAuthenticate ? this.#handleTokenRequest(frame) : this.#handleRawToken(frame);
   }
 
   #handleHandshakeRequest(frame: Buffer): AuthenticationStepResult | Promise<AuthenticationStepResult> {

@@ -390,7 +390,7 @@ export class ClientConnection implements SessionClient {
   #identifyTlsClient(tls: ListenerTls): boolean {
     if (this.#hasReceivedFrame || this.closed) return true;
     try {
-      this.requester = { ...this.requester, principal: tls.principalOf(this.#options.connection.tlsPeer) };
+      this.requester = { ...this.requester, principal: tls.resolvePrincipal(this.#options.connection.tlsPeer) };
       return true;
     } catch (error) {
       this.refuse(getErrorMessage(error));

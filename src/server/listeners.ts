@@ -180,7 +180,7 @@ export class Listeners {
     const { log, clock } = this.#options;
     tls.onProblem = (message) => log.error(message);
     const warnIfExpiring = (): void => {
-      const message = tls.expiry(clock.now());
+      const message = tls.checkExpiry(clock.now());
       if (message !== undefined) log.warn(message);
     };
     warnIfExpiring();

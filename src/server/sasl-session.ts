@@ -1,7 +1,7 @@
 /** Authenticates a connection through SASL, delays failures, and ends sessions that are not renewed in time (KIP-368). */
 import type { Authentication as SaslAuthentication } from '../api/context.ts';
 import type { ListenerSasl } from '../security/sasl.ts';
-import type { Identity } from '../security/sasl/authentication.ts';
+import type { SaslIdentity } from '../security/sasl/authentication.ts';
 import { FrameReader } from '../wire/frame.ts';
 import type { ServedApis } from '../wire/header.ts';
 import type { Principal } from '../wire/requester.ts';
@@ -43,7 +43,7 @@ const MIN_REAUTH_INTERVAL_MS = 1000;
 export class SaslSession {
   readonly #options: SessionOptions;
   #authenticator: Authenticator | undefined;
-  #identity: Identity | undefined;
+  #identity: SaslIdentity | undefined;
   /** True while a frame is being processed, or when the connection is about to close. */
   #isBusy = false;
   #renewedAtMs = Number.NEGATIVE_INFINITY;
@@ -84,7 +84,7 @@ export class SaslSession {
     else close();
   }
 
-  #beginAuthentication(previousIdentity: Identity | undefined): Authenticator {
+  #beginAuthentication(previousIdentity: SaslIdentity | undefined): Authenticator {
     const { sasl, client: connection, dispatch, apis } = this.#options;
     const authenticator = new Authenticator({ sasl, connection, dispatch, apis, previousIdentity });
     this.#authenticator = authenticator;

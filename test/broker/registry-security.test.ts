@@ -7,7 +7,7 @@ import { Broker } from '../../src/broker/broker.ts';
 import { type Listener, parseListenerConfigs } from '../../src/server/listener-config.ts';
 import { createLogger } from '../../src/server/logger.ts';
 import { createRegistryAccess } from '../../src/broker/registry/registry-access.ts';
-import { certify, type Identity } from '../../src/security/auto/certificates.ts';
+import { createCertificate, type CertificateWithKey } from '../../src/security/auto/certificates.ts';
 import type { HttpRequest } from '../../src/world/http.ts';
 import { NodeClock } from '../../src/world/node-clock.ts';
 
@@ -148,15 +148,16 @@ describe('the schema registry of a secured broker', () => {
 describe('the schema registry of a broker whose clients have certificates', () => {
   const DAY_MS = 24 * 60 * 60 * 1000;
   const times = { notBeforeMs: Date.now() - DAY_MS, notAfterMs: Date.now() + DAY_MS };
-  const authorityOf = (name: string): Identity => certify({ subject: [{ CN: name }], isAuthority: true, ...times });
+  const authorityOf = (name: string): CertificateWithKey =>
+    createCertificate({ subject: [{ CN: name }], isAuthority: true, ...times });
   const [authority, stranger] = [authorityOf('CA'), authorityOf('Other CA')];
   const certificateOf = (name: string, issuer = authority): RequestOptions => {
-    const { certificate, key } = certify({ subject: [{ CN: name }], issuer, ...times });
+    const { certificate, key } = createCertificate({ subject: [{ CN: name }], issuer, ...times });
     return { cert: certificate, key, ca: authority.certificate };
   };
 
   it('identifies them by their certificates, and refuses all others', async () => {
-    const server = certify({ subject: [{ CN: 'broker' }], hosts: ['localhost'], issuer: authority, ...times });
+    const server = createCertificate({ subject: [{ CN: 'broker' }], hosts: ['localhost'], issuer: authority, ...times });
     const lines: string[] = [];
     await using broker = await Broker.start({
       schemaRegistry: true,

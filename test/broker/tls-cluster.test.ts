@@ -1,18 +1,18 @@
 /** Clusters whose nodes connect to each other over TLS, with certificates that the tests create. */
 import { expect } from 'chai';
-import { certify, type Identity } from '../../src/security/auto/certificates.ts';
+import { createCertificate, type CertificateWithKey } from '../../src/security/auto/certificates.ts';
 import { buildBatch } from '../../src/wire/record-batch-builder.ts';
 import { ErrorCode } from '../../src/wire/generated/errors.ts';
 import { SmallCluster } from '../support/small-cluster.ts';
 
 const DAY_MS = 24 * 60 * 60 * 1000;
 const times = { notBeforeMs: Date.now() - DAY_MS, notAfterMs: Date.now() + 100 * DAY_MS };
-const authority = certify({ subject: [{ CN: 'CA' }], isAuthority: true, ...times });
-const stranger = certify({ subject: [{ CN: 'another CA' }], isAuthority: true, ...times });
-const issue = (host: string, issuer = authority): Identity =>
-  certify({ subject: [{ CN: 'node' }], hosts: [host], issuer, ...times });
+const authority = createCertificate({ subject: [{ CN: 'CA' }], isAuthority: true, ...times });
+const stranger = createCertificate({ subject: [{ CN: 'another CA' }], isAuthority: true, ...times });
+const issue = (host: string, issuer = authority): CertificateWithKey =>
+  createCertificate({ subject: [{ CN: 'node' }], hosts: [host], issuer, ...times });
 
-const storesOf = ({ certificate, key }: Identity, trusted = authority): Record<string, string> => ({
+const storesOf = ({ certificate, key }: CertificateWithKey, trusted = authority): Record<string, string> => ({
   'ssl.keystore.type': 'PEM',
   'ssl.keystore.certificate.chain': certificate,
   'ssl.keystore.key': key,

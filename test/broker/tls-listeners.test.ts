@@ -6,17 +6,17 @@ import { type ConnectionOptions, createSecureContext } from 'node:tls';
 import { expect } from 'chai';
 import kafkajs from 'kafkajs';
 import { Broker } from '../../src/broker/broker.ts';
-import { certify, type Identity } from '../../src/security/auto/certificates.ts';
+import { createCertificate, type CertificateWithKey } from '../../src/security/auto/certificates.ts';
 
 const DAY_MS = 24 * 60 * 60 * 1000;
 const times = { notBeforeMs: Date.now() - DAY_MS, notAfterMs: Date.now() + DAY_MS };
-const authority = certify({ subject: [{ CN: 'CA' }], isAuthority: true, ...times });
-const issue = (name: string, ...hosts: string[]): Identity =>
-  certify({ subject: [{ O: 'Example' }, { CN: name }], hosts, issuer: authority, ...times });
+const authority = createCertificate({ subject: [{ CN: 'CA' }], isAuthority: true, ...times });
+const issue = (name: string, ...hosts: string[]): CertificateWithKey =>
+  createCertificate({ subject: [{ O: 'Example' }, { CN: name }], hosts, issuer: authority, ...times });
 const [server, other] = [issue('broker', 'localhost'), issue('other', 'localhost')];
 const [alice, bob] = [issue('Alice'), issue('Bob')];
 
-const shown = ({ certificate, key }: Identity): ConnectionOptions => ({ cert: certificate, key });
+const shown = ({ certificate, key }: CertificateWithKey): ConnectionOptions => ({ cert: certificate, key });
 
 async function withAdmin<T>(address: string, ssl: ConnectionOptions, use: (admin: kafkajs.Admin) => Promise<T>): Promise<T> {
   const admin = new kafkajs.Kafka({
@@ -105,7 +105,7 @@ describe('TLS listeners', () => {
     const directory = mkdtempSync(join(tmpdir(), 'blumfeld-tls-'));
     try {
       const path = join(directory, 'server.pem');
-      const store = ({ certificate, key }: Identity): void => writeFileSync(path, `${certificate}${key}`);
+      const store = ({ certificate, key }: CertificateWithKey): void => writeFileSync(path, `${certificate}${key}`);
       store(server);
       await using broker = await Broker.start({
         settings: {

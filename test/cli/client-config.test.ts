@@ -12,7 +12,7 @@ import { plainLoginOf } from '../support/logins.ts';
 
 /** The token and the extensions that a client would send with OAUTHBEARER. */
 async function bearerOf({ login }: ClientConfig): Promise<string[]> {
-  const message = String((await login?.begin('localhost'))?.(Buffer.alloc(0)));
+  const message = String((await login?.createResponder('localhost'))?.(Buffer.alloc(0)));
   return message.replace('n,,\u0001auth=Bearer ', '').split('\u0001').slice(0, -2);
 }
 

@@ -1,7 +1,7 @@
 import { readFileSync } from 'node:fs';
 import { expect } from 'chai';
 import * as fc from 'fast-check';
-import { nameOf } from '../../src/security/distinguished-name.ts';
+import { formatDerName } from '../../src/security/distinguished-name.ts';
 import { checked } from '../support/property.ts';
 
 /** Names in DER, each with its text in Java 17 (X500Principal.getName). */
@@ -19,14 +19,14 @@ const commonName = (text: string): Buffer =>
 describe('The subject of a certificate', () => {
   it('is formatted as in Java', () => {
     expect(ofJava).to.have.length.above(50);
-    expect(ofJava.map(([name]) => nameOf(Buffer.from(name, 'hex')))).to.deep.equal(ofJava.map(([, text]) => text));
+    expect(ofJava.map(([name]) => formatDerName(Buffer.from(name, 'hex')))).to.deep.equal(ofJava.map(([, text]) => text));
   });
 
   it('can be parsed again, whatever characters it contains', () => {
     const texts = fc.string({ unit: fc.constantFrom(...Array.from(' ,=+<>#;"\\\r\nabé/0')), maxLength: 20 });
     checked(
       fc.property(texts, (text) => {
-        const name = nameOf(commonName(text));
+        const name = formatDerName(commonName(text));
         expect(name.slice(0, 3)).to.equal('CN=');
         expect(name.slice(3).replaceAll(/\\(.)/gs, '$1')).to.equal(text);
         expect(name.replaceAll(/\\./gs, 'x')).not.to.match(/[,+<>#;"]|^CN= | $/);

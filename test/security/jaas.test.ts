@@ -1,17 +1,17 @@
 /** JAAS text in the different forms in which users write it. */
 import { expect } from 'chai';
-import { type JaasModule, jaasModuleOf, jaasSectionsOf } from '../../src/security/jaas.ts';
+import { type JaasModule, parseJaasModule, parseJaasSections } from '../../src/security/jaas.ts';
 
 const PLAIN = 'org.apache.kafka.common.security.plain.PlainLoginModule';
 const SCRAM = 'org.apache.kafka.common.security.scram.ScramLoginModule';
 
 const optionsOf = ({ options }: JaasModule): Record<string, string> => Object.fromEntries(options);
 
-const optionsIn = (options: string): Record<string, string> => optionsOf(jaasModuleOf(`${PLAIN} required ${options}`, 'it'));
+const optionsIn = (options: string): Record<string, string> => optionsOf(parseJaasModule(`${PLAIN} required ${options}`, 'it'));
 
 const problemOf = (text: string): string => {
   try {
-    jaasModuleOf(text, 'sasl.jaas.config');
+    parseJaasModule(text, 'sasl.jaas.config');
   } catch (error) {
     return (error as Error).message;
   }
@@ -21,7 +21,7 @@ const problemOf = (text: string): string => {
 describe('The text of a login module', () => {
   it('may contain options with and without quotes, several lines, and comments', () => {
     const text = `${PLAIN} required\n  username="alice" // who\n  password='won"der' /* a\n secret */ user_bob=b-u_i$l.der\n;`;
-    const module = jaasModuleOf(text, 'it');
+    const module = parseJaasModule(text, 'it');
     expect(module.className).to.equal(PLAIN);
     expect(optionsOf(module)).to.deep.equal({ username: 'alice', password: 'won"der', user_bob: 'b-u_i$l.der' });
   });
@@ -59,7 +59,7 @@ describe('The text of a login module', () => {
 describe('A JAAS file', () => {
   it('may contain several login modules in a section', () => {
     const text = `KafkaServer {\n  ${PLAIN} required user_a="b";\n  ${SCRAM} required;\n};\nsasl_ssl.KafkaServer { ${SCRAM} required; };`;
-    const sections = jaasSectionsOf(text, 'jaas.conf');
+    const sections = parseJaasSections(text, 'jaas.conf');
     expect([...sections].map(([name, modules]) => [name, modules.map(({ className }) => className)])).to.deep.equal([
       ['KafkaServer', [PLAIN, SCRAM]],
       ['sasl_ssl.KafkaServer', [SCRAM]],
@@ -68,7 +68,9 @@ describe('A JAAS file', () => {
 
   it('causes an error that names the line of the missing part', () => {
     const withoutEnd = `KafkaServer {\n  ${PLAIN} required\n    password="tiger"\n};`;
-    expect(() => jaasSectionsOf(withoutEnd, 'jaas.conf')).to.throw('jaas.conf, line 4: what follows password is not an option');
-    expect(() => jaasSectionsOf(`KafkaServer {\n ${PLAIN} required;\n}`, 'jaas.conf')).to.throw('; is missing after the } of');
+    expect(() => parseJaasSections(withoutEnd, 'jaas.conf')).to.throw(
+      'jaas.conf, line 4: what follows password is not an option',
+    );
+    expect(() => parseJaasSections(`KafkaServer {\n ${PLAIN} required;\n}`, 'jaas.conf')).to.throw('; is missing after the } of');
   });
 });

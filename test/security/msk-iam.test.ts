@@ -7,10 +7,10 @@ import { Cluster } from '../../src/broker/cluster.ts';
 import { loadClientConfig, createKafkaClient } from '../../src/cli/client/client-config.ts';
 import type { ClientConfig } from '../../src/client/kafka-client.ts';
 import { LOGIN_MODULES } from '../../src/security/login-modules.ts';
-import { iamAnswers } from '../../src/security/msk-iam/answers.ts';
+import { createIamResponder } from '../../src/security/msk-iam/answers.ts';
 import { checkBearer, checkJson } from '../../src/security/msk-iam/check.ts';
-import { jsonOf, tokenOf } from '../../src/security/msk-iam/messages.ts';
-import { type AwsKeys, signatureOf, type SignedRequest, signedRequest } from '../../src/security/msk-iam/signature.ts';
+import { encodeIamJson, encodeIamToken } from '../../src/security/msk-iam/messages.ts';
+import { type AwsKeys, computeSignature, type SignedRequest, signRequest } from '../../src/security/msk-iam/signature.ts';
 import { ErrorCode } from '../../src/wire/generated/errors.ts';
 import { NodeRandom } from '../../src/world/node-random.ts';
 import { NOW_MS, saying, unsecuredToken } from '../support/bearer-client.ts';
@@ -28,9 +28,9 @@ const users = Object.fromEntries([KEYS, OTHER].map((keys) => [keys.accessKeyId, 
 const WITH_IAM = { 'sasl.enabled.mechanisms': 'AWS_MSK_IAM' };
 const SECRET = /MADEUP|[\da-f]{64}|aHR0c/;
 
-const signed = (keys: AwsKeys = KEYS, nowMs = NOW_MS): SignedRequest => signedRequest(keys, HOST, REGION, nowMs);
+const signed = (keys: AwsKeys = KEYS, nowMs = NOW_MS): SignedRequest => signRequest(keys, HOST, REGION, nowMs);
 const messageOf = (form: Form, request: SignedRequest): Buffer =>
-  form === 'AWS_MSK_IAM' ? jsonOf(request) : saying(tokenOf(request));
+  form === 'AWS_MSK_IAM' ? encodeIamJson(request) : saying(encodeIamToken(request));
 
 const VARIABLES = {
   AWS_ACCESS_KEY_ID: KEYS.accessKeyId,
@@ -74,7 +74,7 @@ for (const form of FORMS)
     });
     const signedWith = (name: string, value: string): SignedRequest => ({
       ...changed(name, value),
-      signature: signatureOf(changed(name, value), REGION, KEYS.secretAccessKey),
+      signature: computeSignature(changed(name, value), REGION, KEYS.secretAccessKey),
     });
 
     it('takes the access key id as the name of the user', () => {
@@ -228,7 +228,7 @@ describe('a broker with the IAM login', () => {
   it('refuses a token for another host', async () => {
     const client = connect();
     await client.call('saslHandshake', { mechanism: 'OAUTHBEARER' }, 1, 'test');
-    const authBytes = messageOf('OAUTHBEARER', signedRequest(KEYS, 'localhost', REGION, Date.now()));
+    const authBytes = messageOf('OAUTHBEARER', signRequest(KEYS, 'localhost', REGION, Date.now()));
     expect((await client.call('saslAuthenticate', { authBytes }, 2, 'test')).errorMessage).to.contain('the host of the token');
   });
 
@@ -273,7 +273,7 @@ describe('a broker with the IAM login', () => {
 
 describe("a client with MSK's file", () => {
   async function firstMessage(config: ClientConfig, host = 'localhost'): Promise<string> {
-    return String((await config.login?.begin(host))?.(Buffer.alloc(0)));
+    return String((await config.login?.createResponder(host))?.(Buffer.alloc(0)));
   }
 
   it("takes the region from the broker's name, the bootstrap servers, or a variable", async () => {
@@ -286,7 +286,7 @@ describe("a client with MSK's file", () => {
   });
 
   it('refuses a response of another version', () => {
-    const answerTo = iamAnswers('AWS_MSK_IAM', KEYS, HOST, REGION, NOW_MS);
+    const answerTo = createIamResponder('AWS_MSK_IAM', KEYS, HOST, REGION, NOW_MS);
     answerTo(Buffer.alloc(0));
     for (const text of ['', '{"version":"1"}']) expect(() => answerTo(Buffer.from(text))).to.throw('not JSON of version');
   });
@@ -306,7 +306,7 @@ describe("a client with MSK's file", () => {
       const config = configOf(form, 'localhost', { AWS_ACCESS_KEY_ID: 'MADEUP' });
       for (const quoted of [
         await firstMessage(config),
-        Buffer.from(tokenOf(signed()), 'base64url').toString(),
+        Buffer.from(encodeIamToken(signed()), 'base64url').toString(),
         KEYS.sessionToken,
       ])
         expect(config.login?.redactSecrets?.(`Access denied: ${quoted}`))

@@ -1,7 +1,7 @@
 import { readFileSync } from 'node:fs';
 import { expect } from 'chai';
 import { SettingsError } from '../../src/config/settings-error.ts';
-import { principalMapping } from '../../src/security/principal-mapping.ts';
+import { createPrincipalMapper } from '../../src/security/principal-mapping.ts';
 
 /** Rules, a name, and the result of Apache Kafka 4.4's SslPrincipalMapper, which is null if it throws. */
 const ofKafka = JSON.parse(readFileSync('test/fixtures/mapped-principals.json', 'utf8')) as [string, string, string | null][];
@@ -10,7 +10,7 @@ describe('ssl.principal.mapping.rules', () => {
   it('maps names as Apache Kafka does', () => {
     const mapped = ofKafka.map(([rules, name]) => {
       try {
-        return principalMapping(rules)(name);
+        return createPrincipalMapper(rules)(name);
       } catch {
         return null;
       }
@@ -20,6 +20,6 @@ describe('ssl.principal.mapping.rules', () => {
 
   it('is rejected on startup if a rule is invalid', () => {
     for (const rules of ['garbage', 'RULE:a/b', 'RULE:(a/b/', 'RULE:a/$1/', 'RULE:(a)/$/'])
-      expect(() => principalMapping(rules), rules).to.throw(SettingsError, /ssl\.principal\.mapping\.rules/);
+      expect(() => createPrincipalMapper(rules), rules).to.throw(SettingsError, /ssl\.principal\.mapping\.rules/);
   });
 });

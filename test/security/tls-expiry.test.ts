@@ -1,16 +1,16 @@
 import { expect } from 'chai';
-import { certify } from '../../src/security/auto/certificates.ts';
-import { DAY_MS, expiryOf } from '../../src/security/tls.ts';
+import { createCertificate } from '../../src/security/auto/certificates.ts';
+import { DAY_MS, buildExpiryWarning } from '../../src/security/tls.ts';
 
 describe('The certificate of a listener', () => {
   const nowMs = Date.UTC(2030, 4, 10);
   const warningOf = (...endsInDays: number[]): string | undefined => {
     const identities = endsInDays.map((days) => {
       const times = { notBeforeMs: nowMs - 90 * DAY_MS, notAfterMs: nowMs + days * DAY_MS };
-      const { certificate, key } = certify({ subject: [{ CN: 'broker' }], ...times });
+      const { certificate, key } = createCertificate({ subject: [{ CN: 'broker' }], ...times });
       return { certificates: certificate, key };
     });
-    return expiryOf({ identities, trusted: undefined, protocols: [], ciphers: undefined }, 'CLIENTS', nowMs);
+    return buildExpiryWarning({ identities, trusted: undefined, protocols: [], ciphers: undefined }, 'CLIENTS', nowMs);
   };
 
   it('causes a warning from 30 days before it expires', () => {

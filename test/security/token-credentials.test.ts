@@ -1,7 +1,7 @@
 /** SCRAM credentials of delegation tokens. The password is the token's HMAC, and the principal is the token's owner. */
 import { expect } from 'chai';
 import { pbkdf2Sync } from 'node:crypto';
-import { scramCredentials } from '../../src/security/sasl/scram-credentials.ts';
+import { createScramCredentialLookup } from '../../src/security/sasl/scram-credentials.ts';
 import { deriveScramKeys } from '../../src/wire/scram-keys.ts';
 import { NodeRandom } from '../../src/world/node-random.ts';
 import { TokenBroker, userAt } from '../support/token-broker.ts';
@@ -15,7 +15,7 @@ describe('SCRAM credentials of delegation tokens', () => {
   ] as const) {
     it(`accept the token's HMAC as the password with ${hash}`, async () => {
       const { image, ...broker } = await withToken();
-      const of = scramCredentials({ id, name: hash, sizeInBytes: bytes }, new Map(), 'sesame');
+      const of = createScramCredentialLookup({ id, name: hash, sizeInBytes: bytes }, new Map(), 'sesame');
       const credential = await of({ user: broker.tokenId, isToken: true }, { image, random });
       expect(credential).to.include({ owner: 'alice', expiresAtMs: 86_400_000, iterations: 4096 });
       const { salt = Buffer.alloc(0), storedKey } = credential ?? {};
@@ -29,7 +29,7 @@ describe('SCRAM credentials of delegation tokens', () => {
     const { image, tokenId, hmac, broker } = await withToken();
     const sha256 = { id: 1, name: 'sha256', sizeInBytes: 32 };
     const of = (user: string, key?: string) =>
-      scramCredentials(sha256, new Map(), key)({ user, isToken: true }, { image, random });
+      createScramCredentialLookup(sha256, new Map(), key)({ user, isToken: true }, { image, random });
     expect([of('nothing', 'sesame'), of(tokenId), of(tokenId, '')]).to.deep.equal([undefined, undefined, undefined]);
     await broker.ask(userAt('alice'), 'expireDelegationToken', 2, { hmac, expiryTimePeriodMs: -1 });
     expect(of(tokenId, 'sesame')).to.equal(undefined);

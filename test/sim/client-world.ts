@@ -2,7 +2,7 @@
 import { KafkaClient } from '../../src/client/kafka-client.ts';
 import { NO_ACTIVE_CONTROLLER_MESSAGE } from '../../src/wire/controller-outage.ts';
 import type { Partition } from '../../src/partition/partition.ts';
-import { plainAnswers } from '../../src/security/sasl-client.ts';
+import { createPlainResponder } from '../../src/security/sasl-client.ts';
 import { Reader } from '../../src/wire/reader.ts';
 import { decodeBatchRecords } from '../../src/wire/record.ts';
 import { OFFSETS_TOPIC } from '../../src/wire/topic-name.ts';
@@ -144,7 +144,7 @@ export class ClientProcess implements ClientEndpoint {
     const portsAbove = world.usesSasl ? SASL_PORTS : 0;
     this.network = new ProcessNetwork(world, this.id, this.clock, portsAbove);
     const brokers = world.brokers.map(({ id, port }) => ({ host: hostOf(id), port: port + portsAbove }));
-    const login = world.usesSasl ? { mechanism: 'PLAIN', begin: () => plainAnswers(USER) } : undefined;
+    const login = world.usesSasl ? { mechanism: 'PLAIN', createResponder: () => createPlainResponder(USER) } : undefined;
     const config = { ...TIMEOUTS, clientId: CLIENT_ID, brokers, properties: new Map(), login };
     const warn = (sentence: string): void => this.note(`warns: ${sentence}`);
     this.kafka = new KafkaClient(config, { network: this.network, clock: this.clock, random: this.random.fork(), warn });

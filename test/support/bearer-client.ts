@@ -1,6 +1,6 @@
 /** The client's side of OAUTHBEARER authentication, with tokens for tests. */
-import { MECHANISMS } from '../../src/security/sasl/mechanisms.ts';
-import type { Exchange, Mechanism, MechanismSettings, Step } from '../../src/security/sasl/mechanism.ts';
+import { SETUP_BY_MECHANISM } from '../../src/security/sasl/mechanisms.ts';
+import type { SaslExchange, SaslExchangeFactory, MechanismSettings, SaslStep } from '../../src/security/sasl/mechanism.ts';
 import { BROKER_CONFIGS_BY_NAME } from '../../src/config/sources.ts';
 import { MetadataImage } from '../../src/machine/metadata/image.ts';
 import type { Documents } from '../../src/world/http.ts';
@@ -29,31 +29,35 @@ export interface BearerSettings {
 const NO_DOCUMENTS: Documents = { read: (url) => Promise.reject(new Error(`not found: ${url}`)) };
 
 /** Creates the server side of the mechanism. Throws SettingsError if the settings are invalid. */
-export function bearerMechanism({ options = {}, configs = {}, documents = NO_DOCUMENTS }: BearerSettings = {}): Mechanism {
+export function bearerMechanism({
+  options = {},
+  configs = {},
+  documents = NO_DOCUMENTS,
+}: BearerSettings = {}): SaslExchangeFactory {
   const className = 'org.apache.kafka.common.security.oauthbearer.OAuthBearerLoginModule';
   const settings: MechanismSettings = {
     listenerName: 'CLIENT',
     mechanism: 'OAUTHBEARER',
     module: { className, options: new Map(Object.entries(options)) },
-    config: (name) => configs[name] ?? BROKER_CONFIGS_BY_NAME.get(name)?.default ?? undefined,
-    systemProperty: (name) => configs[name],
+    getConfig: (name) => configs[name] ?? BROKER_CONFIGS_BY_NAME.get(name)?.default ?? undefined,
+    getSystemProperty: (name) => configs[name],
     documents,
     files: new NodeFiles(),
     machineClock: new VirtualClock(NOW_MS),
   };
-  const setup = MECHANISMS.get('OAUTHBEARER');
+  const setup = SETUP_BY_MECHANISM.get('OAUTHBEARER');
   if (setup === undefined) throw new Error('OAUTHBEARER is not enabled');
   return setup(settings);
 }
 
-export const begin = (mechanism: Mechanism, clock = new VirtualClock(NOW_MS)): Exchange =>
+export const begin = (mechanism: SaslExchangeFactory, clock = new VirtualClock(NOW_MS)): SaslExchange =>
   mechanism({ clock, random: new NodeRandom(), image: new MetadataImage() });
 
 /** Returns the first message that a client sends. */
 export const saying = (token: string, authorizationId = '', extensions = ''): Buffer =>
   Buffer.from(`n,${authorizationId && `a=${authorizationId}`},\x01auth=Bearer ${token}\x01${extensions}\x01`);
 
-export const showing = (step: Step): string => {
+export const showing = (step: SaslStep): string => {
   if (step.kind === 'done') return `done ${step.principal.name} ${step.expiresAtMs}`;
   return step.kind === 'challenge' ? step.token.toString() : `refused ${step.message}`;
 };

@@ -2,7 +2,7 @@
 import { createServer, type RequestListener } from 'node:http';
 import { createServer as createSecureServer } from 'node:https';
 import type { AddressInfo } from 'node:net';
-import type { Identity } from '../../src/security/auto/certificates.ts';
+import type { CertificateWithKey } from '../../src/security/auto/certificates.ts';
 
 export interface Registered {
   readonly schema: string;
@@ -24,7 +24,7 @@ export interface TestRegistry {
 export async function startRegistry(
   answers: Readonly<Record<string, Registered>>,
   user?: string,
-  identity?: Identity,
+  identity?: CertificateWithKey,
 ): Promise<TestRegistry> {
   const asked: string[] = [];
   const answer: RequestListener = (request, response) => {

@@ -4,7 +4,7 @@ import { createServer, type RequestListener, type Server } from 'node:http';
 import { createServer as createSecureServer } from 'node:https';
 import type { AddressInfo } from 'node:net';
 import { exportJWK, generateKeyPair, type JWK, SignJWT } from 'jose';
-import type { Identity } from '../../src/security/auto/certificates.ts';
+import type { CertificateWithKey } from '../../src/security/auto/certificates.ts';
 import { inSeconds } from './bearer-client.ts';
 
 interface Key {
@@ -21,7 +21,7 @@ export class TokenServer {
   asked = 0;
   status = 200;
 
-  private constructor(identity: Identity | undefined) {
+  private constructor(identity: CertificateWithKey | undefined) {
     const answer: RequestListener = (_request, response) => {
       this.asked++;
       response.writeHead(this.status, { 'content-type': 'application/json' });
@@ -35,7 +35,7 @@ export class TokenServer {
   }
 
   /** Starts the server. `identity` enables TLS. */
-  static async start(alg = 'RS256', identity?: Identity): Promise<TokenServer> {
+  static async start(alg = 'RS256', identity?: CertificateWithKey): Promise<TokenServer> {
     const server = new TokenServer(identity);
     await server.addKey('first', alg);
     server.#server.listen(0, '127.0.0.1');

@@ -3,14 +3,14 @@ import { connect as connectPlain } from 'node:net';
 import { mock } from 'node:test';
 import { connect, type TLSSocket } from 'node:tls';
 import { expect } from 'chai';
-import { certify } from '../../src/security/auto/certificates.ts';
+import { createCertificate } from '../../src/security/auto/certificates.ts';
 import type { FileRange, OpenFile } from '../../src/world/files.ts';
 import type { Connection, ListeningSocket, TlsListener } from '../../src/world/network.ts';
 import { NodeNetwork } from '../../src/world/node-network.ts';
 
 const DAY_MS = 24 * 60 * 60 * 1000;
 const MIB = 1024 * 1024;
-const { certificate, key } = certify({
+const { certificate, key } = createCertificate({
   subject: [{ CN: 'broker' }],
   hosts: ['localhost'],
   notBeforeMs: Date.now() - DAY_MS,

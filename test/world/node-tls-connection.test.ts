@@ -2,13 +2,13 @@ import { once } from 'node:events';
 import { createConnection, type Socket } from 'node:net';
 import { connect, type TLSSocket } from 'node:tls';
 import { expect } from 'chai';
-import { certify } from '../../src/security/auto/certificates.ts';
+import { createCertificate } from '../../src/security/auto/certificates.ts';
 import type { Connection, ConnectionEvents, ListeningSocket } from '../../src/world/network.ts';
 import { NodeNetwork } from '../../src/world/node-network.ts';
 
 const HOST = '127.0.0.1';
 const DAY_MS = 24 * 60 * 60 * 1000;
-const { certificate, key } = certify({
+const { certificate, key } = createCertificate({
   subject: [{ CN: 'broker' }],
   hosts: ['localhost'],
   notBeforeMs: Date.now() - DAY_MS,

@@ -2,16 +2,16 @@ import { once } from 'node:events';
 import { connect as connectPlain, type Socket } from 'node:net';
 import { connect, type ConnectionOptions, type TLSSocket } from 'node:tls';
 import { expect } from 'chai';
-import { certify, type Identity } from '../../src/security/auto/certificates.ts';
+import { createCertificate, type CertificateWithKey } from '../../src/security/auto/certificates.ts';
 import type { FileRange, OpenFile } from '../../src/world/files.ts';
 import type { Connection, ListeningSocket, TlsServerTerms } from '../../src/world/network.ts';
 import { NodeNetwork } from '../../src/world/node-network.ts';
 
 const DAY_MS = 24 * 60 * 60 * 1000;
 const times = { notBeforeMs: Date.now() - DAY_MS, notAfterMs: Date.now() + DAY_MS };
-const authority = certify({ subject: [{ CN: 'CA' }], isAuthority: true, ...times });
-const server = certify({ subject: [{ CN: 'broker' }], hosts: ['localhost', '127.0.0.1'], issuer: authority, ...times });
-const client = certify({ subject: [{ CN: 'alice' }], issuer: authority, ...times });
+const authority = createCertificate({ subject: [{ CN: 'CA' }], isAuthority: true, ...times });
+const server = createCertificate({ subject: [{ CN: 'broker' }], hosts: ['localhost', '127.0.0.1'], issuer: authority, ...times });
+const client = createCertificate({ subject: [{ CN: 'alice' }], issuer: authority, ...times });
 
 const termsWith = (more: Partial<TlsServerTerms> = {}): TlsServerTerms => ({
   identities: [{ certificates: server.certificate, key: server.key }],
@@ -22,7 +22,7 @@ const termsWith = (more: Partial<TlsServerTerms> = {}): TlsServerTerms => ({
   ...more,
 });
 
-const shown = ({ certificate, key }: Identity): ConnectionOptions => ({ cert: certificate, key });
+const shown = ({ certificate, key }: CertificateWithKey): ConnectionOptions => ({ cert: certificate, key });
 
 describe('NodeNetwork with TLS', () => {
   let listening: ListeningSocket;
@@ -147,8 +147,12 @@ describe('NodeNetwork with TLS', () => {
     const cases: [ConnectionOptions, RegExp, RegExp][] = [
       [{}, /no certificate/, /alert bad certificate/],
       [{ maxVersion: 'TLSv1.2' }, /no certificate/, /alert handshake failure/],
-      [shown(certify({ subject: [{ CN: 'alice' }], ...times })), /self-signed/, /alert certificate unknown/],
-      [shown(certify({ subject: [{ CN: 'alice' }], issuer: authority, ...expired })), /expired/, /alert certificate unknown/],
+      [shown(createCertificate({ subject: [{ CN: 'alice' }], ...times })), /self-signed/, /alert certificate unknown/],
+      [
+        shown(createCertificate({ subject: [{ CN: 'alice' }], issuer: authority, ...expired })),
+        /expired/,
+        /alert certificate unknown/,
+      ],
     ];
     for (const [options, reason, told] of cases) {
       const failing = failure();
@@ -168,7 +172,7 @@ describe('NodeNetwork with TLS', () => {
     const current = { terms: termsWith() };
     await listen(current);
     const before = await call();
-    const renewed = certify({ subject: [{ CN: 'renewed' }], hosts: ['localhost'], issuer: authority, ...times });
+    const renewed = createCertificate({ subject: [{ CN: 'renewed' }], hosts: ['localhost'], issuer: authority, ...times });
     current.terms = termsWith({ identities: [{ certificates: renewed.certificate, key: renewed.key }] });
     expect((await call()).getPeerCertificate().subject.CN).to.equal('renewed');
     expect(before.getPeerCertificate().subject.CN).to.equal('broker');

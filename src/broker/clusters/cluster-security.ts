@@ -4,9 +4,9 @@
  * secured clusters.
  */
 import { SettingsError } from '../../config/settings-error.ts';
-import { jaasConfigOf, LOGIN_MODULES, userOptions } from '../../security/login-modules.ts';
-import { securedSettings } from '../../security/auto/secured-settings.ts';
-import { type StoredCertificates, storedCertificates } from '../../security/auto/stored-certificates.ts';
+import { formatJaasConfig, LOGIN_MODULES, toUserOptions } from '../../security/login-modules.ts';
+import { buildSecurityOverrides } from '../../security/auto/secured-settings.ts';
+import { type StoredCertificates, loadOrCreateCertificates } from '../../security/auto/stored-certificates.ts';
 import type { Files } from '../../world/files.ts';
 import { NodeClock } from '../../world/node-clock.ts';
 import { ownHosts } from '../../world/node-addresses.ts';
@@ -45,13 +45,13 @@ export async function createClusterSecurity(
   const hosts = new Set([...ownHosts(isWildcard(host)), ...(isWildcard(host) ? [] : [host])]);
   // Clients check certificates by the machine's clock, even if the cluster has a virtual one.
   const now = new NodeClock().now();
-  const certificates = tls === undefined ? undefined : await storedCertificates(files, folder, [...hosts], now);
+  const certificates = tls === undefined ? undefined : await loadOrCreateCertificates(files, folder, [...hosts], now);
   const autoSecurity = { certificates, users: new Map(Object.entries(users)) };
   const password = random.bytes(PASSWORD_BYTES).toString('base64url');
   return {
     certificates,
     buildSettings: (nodeSettings) => {
-      const clientSecuritySettings = securedSettings(nodeSettings, autoSecurity);
+      const clientSecuritySettings = buildSecurityOverrides(nodeSettings, autoSecurity);
       return new Map([
         ...clientSecuritySettings,
         ...generateInterNodeSettings(new Map([...nodeSettings, ...clientSecuritySettings]), password),
@@ -86,7 +86,7 @@ function* generateInterNodeSettings(
 
 function* generateLoginSettings(listener: string, password: string): Iterable<readonly [string, string]> {
   const prefix = `listener.name.${listener.toLowerCase()}`;
-  const options = [['username', NODE_USER] as const, ['password', password] as const, ...userOptions([[NODE_USER, password]])];
+  const options = [['username', NODE_USER] as const, ['password', password] as const, ...toUserOptions([[NODE_USER, password]])];
   yield [`${prefix}.sasl.enabled.mechanisms`, 'PLAIN'];
-  yield [`${prefix}.plain.sasl.jaas.config`, jaasConfigOf(LOGIN_MODULES.PLAIN, options)];
+  yield [`${prefix}.plain.sasl.jaas.config`, formatJaasConfig(LOGIN_MODULES.PLAIN, options)];
 }

@@ -11,7 +11,7 @@ import type { MetadataImage } from '../../machine/metadata/image.ts';
 import { getRecordVersions } from '../../machine/metadata/record-versions.ts';
 import { ReplicationThrottle } from '../../machine/quota/replication-throttle.ts';
 import { Replication, type ReplicationOptions } from '../../partition/replication.ts';
-import type { NodeMechanism } from '../../security/node-login.ts';
+import type { NodeMechanismSetting } from '../../security/node-login.ts';
 import { ConnectionFailure } from '../../client/connections/connection-failure.ts';
 import { ConfigResourceType } from '../../wire/config-resource.ts';
 import { SecurityProtocol } from '../../wire/security-protocol.ts';
@@ -163,7 +163,11 @@ const buildConnectionOptions = ({ settings, world: { network, clock } }: Storage
 });
 
 /** Security of connections to other nodes, which configure the listener `listenerName` like this one. */
-async function loadPeerSecurity(listenerName: string, mechanism: NodeMechanism, options: StorageOptions): Promise<PeerSecurity> {
+async function loadPeerSecurity(
+  listenerName: string,
+  mechanism: NodeMechanismSetting,
+  options: StorageOptions,
+): Promise<PeerSecurity> {
   const protocol = resolveSecurityProtocol(listenerName, options.settings);
   if (protocol === SecurityProtocol.PLAINTEXT) return {};
   return (await import('../security/peer-security.ts')).createPeerSecurity(listenerName, protocol, mechanism, options);

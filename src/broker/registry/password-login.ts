@@ -1,9 +1,9 @@
 /** Checks users and passwords, or bearer tokens, of HTTP clients with the SASL mechanisms of a Kafka listener. */
 import { sleep } from '../../basics/sleep.ts';
 import type { ListenerSasl } from '../../security/sasl.ts';
-import type { Identity } from '../../security/sasl/authentication.ts';
+import type { SaslIdentity } from '../../security/sasl/authentication.ts';
 import type { AuthenticationServices } from '../../security/sasl/mechanism.ts';
-import { type Answers, plainAnswers, scramAnswers } from '../../security/sasl-client.ts';
+import { type SaslResponder, createPlainResponder, createScramResponder } from '../../security/sasl-client.ts';
 import { ErrorCode } from '../../wire/generated/errors.ts';
 import type { Principal } from '../../wire/requester.ts';
 
@@ -42,7 +42,7 @@ export class PasswordLogin {
     return principal;
   }
 
-  async #login(header: string): Promise<Identity | undefined> {
+  async #login(header: string): Promise<SaslIdentity | undefined> {
     const [, scheme = '', value = ''] = /^(\w+)\s+(\S+)$/.exec(header) ?? [];
     if (scheme.toLowerCase() === 'bearer') {
       const tokens = [Buffer.from(`n,,\u0001auth=Bearer ${value}\u0001\u0001`)];
@@ -53,14 +53,14 @@ export class PasswordLogin {
     const nonce = this.#services.random.bytes(18).toString('base64url');
     const credentials = { username, password };
     return (
-      (await this.#tryMechanism('PLAIN', plainAnswers(credentials))) ??
-      (await this.#tryMechanism('SCRAM-SHA-512', scramAnswers('sha512', credentials, nonce))) ??
-      (await this.#tryMechanism('SCRAM-SHA-256', scramAnswers('sha256', credentials, nonce)))
+      (await this.#tryMechanism('PLAIN', createPlainResponder(credentials))) ??
+      (await this.#tryMechanism('SCRAM-SHA-512', createScramResponder('sha512', credentials, nonce))) ??
+      (await this.#tryMechanism('SCRAM-SHA-256', createScramResponder('sha256', credentials, nonce)))
     );
   }
 
   /** Runs the exchange of a mechanism. Returns undefined if the listener does not offer it, or refuses the client. */
-  async #tryMechanism(mechanism: string, respondToChallenge: Answers): Promise<Identity | undefined> {
+  async #tryMechanism(mechanism: string, respondToChallenge: SaslResponder): Promise<SaslIdentity | undefined> {
     const authentication = this.#sasl.authenticate();
     const context = { ...this.#services, apiVersion: 1 };
     if (authentication.handshake({ mechanism }, context).errorCode !== ErrorCode.NONE) return undefined;

@@ -38,7 +38,7 @@ export function createRegistryAccess(
   const authenticateRequest = async (request: HttpRequest): Promise<Principal> => {
     const broker = getHost();
     const { tls, sasl } = broker.securities.get(listenerName) ?? {};
-    if (sasl === undefined) return tls?.principalOf(request.tlsPeer?.()) ?? ANONYMOUS_PRINCIPAL;
+    if (sasl === undefined) return tls?.resolvePrincipal(request.tlsPeer?.()) ?? ANONYMOUS_PRINCIPAL;
     const login = getOrAdd(loginByHost, broker, () => new PasswordLogin(sasl, broker.services));
     const principal = await login.authenticate(request.headers['authorization'] ?? '');
     if (principal === undefined) throw unauthorizedError();

@@ -4,7 +4,7 @@ import type { Authorizer } from '../../api/authorizer.ts';
 import type { BrokerConfigs } from '../../config/reader.ts';
 import type { Metadata } from '../../host/metadata/controller.ts';
 import type { MetadataImage } from '../../machine/metadata/image.ts';
-import { type AuthorizerSettings, authorizerSettings, StandardAuthorizer } from '../../security/authorizer.ts';
+import { type AuthorizerSettings, readAuthorizerSettings, StandardAuthorizer } from '../../security/authorizer.ts';
 import type { Files } from '../../world/files.ts';
 import type { Logger } from '../../server/logger.ts';
 import type { Loggers } from '../loggers.ts';
@@ -26,7 +26,7 @@ export function createAuthorizerFactory(
   files: Files,
   hasZooKeeper: boolean,
 ): AuthorizerFactory {
-  const authorizerConfig = authorizerSettings(settings, hasZooKeeper);
+  const authorizerConfig = readAuthorizerSettings(settings, hasZooKeeper);
   const log = {
     ...loggers.getLogger(LOGGER_NAME),
     isAt: (level: 'INFO' | 'DEBUG' | 'TRACE') => loggers.isLevelEnabled(LOGGER_NAME, level),

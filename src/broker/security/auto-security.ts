@@ -1,7 +1,7 @@
 /** Turns the options `tls` and `users` (`--tls auto`, `--user`) into settings. Loaded only if one of them is set. */
 import { splitCommaList } from '../../config/list.ts';
-import { securedSettings } from '../../security/auto/secured-settings.ts';
-import { type StoredCertificates, storedCertificates } from '../../security/auto/stored-certificates.ts';
+import { buildSecurityOverrides } from '../../security/auto/secured-settings.ts';
+import { type StoredCertificates, loadOrCreateCertificates } from '../../security/auto/stored-certificates.ts';
 import type { Files } from '../../world/files.ts';
 import { NodeClock } from '../../world/node-clock.ts';
 import { ownHosts } from '../../world/node-addresses.ts';
@@ -35,8 +35,8 @@ export async function createAutoSecurity(
   // Clients check certificates by the machine's clock, even if the broker has a virtual one.
   const now = new NodeClock().now();
   const certificates =
-    tls === undefined ? undefined : await storedCertificates(files, getFirstDataDirectory(sources), [...hosts], now);
-  const values = securedSettings(explicitSettings, { certificates, users: new Map(Object.entries(users)) });
+    tls === undefined ? undefined : await loadOrCreateCertificates(files, getFirstDataDirectory(sources), [...hosts], now);
+  const values = buildSecurityOverrides(explicitSettings, { certificates, users: new Map(Object.entries(users)) });
   return { source: { origin: tls === undefined ? '--user' : '--tls auto', values }, certificates };
 }
 

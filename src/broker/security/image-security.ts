@@ -8,8 +8,8 @@ import { resolveListenerProtocols } from '../../config/listener-protocols.ts';
 import { decodeTextFile } from '../../basics/file-text.ts';
 import { splitShellWords } from '../../basics/shell-words.ts';
 import { SettingsError } from '../../config/settings-error.ts';
-import { jaasSectionsOf } from '../../security/jaas.ts';
-import { isMechanism, jaasConfigOf, LOGIN_MODULES, loginModuleFor, userOptions } from '../../security/login-modules.ts';
+import { parseJaasSections } from '../../security/jaas.ts';
+import { isMechanism, formatJaasConfig, LOGIN_MODULES, selectLoginModule, toUserOptions } from '../../security/login-modules.ts';
 import { type Files, StorageFailure } from '../../world/files.ts';
 import type { SettingsSource } from '../settings/settings.ts';
 
@@ -147,7 +147,7 @@ function addUsers(
     const login = variablePrefix === undefined ? [] : [['username', name] as const, ['password', password] as const];
     for (const mechanism of splitCommaList(enabledMechanisms ?? BITNAMI_MECHANISMS)) {
       if (!isMechanism(mechanism) || mechanism === 'OAUTHBEARER') continue;
-      const text = jaasConfigOf(LOGIN_MODULES[mechanism], [...login, ...userOptions(users)]);
+      const text = formatJaasConfig(LOGIN_MODULES[mechanism], [...login, ...toUserOptions(users)]);
       values.set(`listener.name.${listener}.${mechanism.toLowerCase()}.sasl.jaas.config`, text);
     }
   }
@@ -196,7 +196,7 @@ function addJaasFile(
   listeners: readonly string[],
   explicitSettings: ReadonlyMap<string, string>,
 ): void {
-  const sections = jaasSectionsOf(readTrimmedFile(files, file, `KAFKA_OPTS (${JAAS_FILE_PROPERTY})`), file);
+  const sections = parseJaasSections(readTrimmedFile(files, file, `KAFKA_OPTS (${JAAS_FILE_PROPERTY})`), file);
   for (const listener of listeners) {
     const modules = sections.get(`${listener}.KafkaServer`) ?? sections.get('KafkaServer');
     const enabledMechanisms =
@@ -211,8 +211,8 @@ function addJaasFile(
           `${file} (KAFKA_OPTS) has no section KafkaServer or ${listener}.KafkaServer, which ${mechanism} takes its users from; it has ${[...sections.keys()].join(', ') || 'none'}`,
         );
       }
-      const module = loginModuleFor(mechanism, modules, `${file}, section KafkaServer`);
-      if (module !== undefined) values.set(name, jaasConfigOf(module.className, module.options));
+      const module = selectLoginModule(mechanism, modules, `${file}, section KafkaServer`);
+      if (module !== undefined) values.set(name, formatJaasConfig(module.className, module.options));
     }
   }
 }

@@ -1,7 +1,7 @@
 /** Authentication and TLS for connections to other nodes. Loaded only if the listeners of these nodes do not use PLAINTEXT. */
 import type { PeerOptions } from '../../client/connections/peer.ts';
-import { type NodeMechanism, nodeLogin } from '../../security/node-login.ts';
-import { tlsToNodes } from '../../security/tls-caller.ts';
+import { type NodeMechanismSetting, createNodeLogin } from '../../security/node-login.ts';
+import { createInterNodeTls } from '../../security/tls-caller.ts';
 import { type SecurityProtocol, usesSasl, usesTls } from '../../wire/security-protocol.ts';
 import { NodeFiles } from '../../world/node-files.ts';
 import type { StorageOptions } from '../clusters/cluster-node.ts';
@@ -15,7 +15,7 @@ const LOG_REPEAT_INTERVAL_MS = 60_000;
 export function createPeerSecurity(
   listenerName: string,
   securityProtocol: SecurityProtocol,
-  mechanism: NodeMechanism,
+  mechanism: NodeMechanismSetting,
   { settings, world, loggers }: StorageOptions,
 ): PeerSecurity {
   const log = loggers.getLogger('kafka.server.BrokerServer');
@@ -28,8 +28,8 @@ export function createPeerSecurity(
   };
   return {
     login: usesSasl(securityProtocol)
-      ? { ...nodeLogin(listenerName, mechanism, settings, world.random), onRejected: logThrottled }
+      ? { ...createNodeLogin(listenerName, mechanism, settings, world.random), onRejected: logThrottled }
       : undefined,
-    tls: usesTls(securityProtocol) ? tlsToNodes(listenerName, settings, new NodeFiles(), logThrottled) : undefined,
+    tls: usesTls(securityProtocol) ? createInterNodeTls(listenerName, settings, new NodeFiles(), logThrottled) : undefined,
   };
 }

@@ -5,9 +5,9 @@ import { formatTruncatedList } from '../../basics/shortened.ts';
 import type { BrokerConfigs } from '../../config/reader.ts';
 import type { Profile } from '../../profile/profile.ts';
 import { getUncheckedAclWarnings } from '../../lab/report/unchecked-rights.ts';
-import { authorizerSettings } from '../../security/authorizer.ts';
-import { jaasModuleOf } from '../../security/jaas.ts';
-import { usersIn } from '../../security/login-modules.ts';
+import { readAuthorizerSettings } from '../../security/authorizer.ts';
+import { parseJaasModule } from '../../security/jaas.ts';
+import { readModuleUsers } from '../../security/login-modules.ts';
 import { parseListenerConfigs } from '../../server/listener-config.ts';
 import { WILDCARD } from '../../wire/acl.ts';
 import { ANONYMOUS_PRINCIPAL } from '../../wire/principal.ts';
@@ -20,7 +20,7 @@ export function* generateAclWarnings(profile: Profile, settings: BrokerConfigs):
   yield* getUncheckedAclWarnings(profile, hasAuthorizer);
   const { acls } = profile;
   if (acls === undefined || !hasAuthorizer) return;
-  const { superUsers } = authorizerSettings(settings, true);
+  const { superUsers } = readAuthorizerSettings(settings, true);
   const users = listClientUsers(settings).map((name) => `User:${name}`);
   const aclPrincipals = [...new Set(acls.map(({ principal }) => principal))];
   const principalsText =
@@ -58,5 +58,5 @@ function listClientUsers(settings: BrokerConfigs): readonly string[] {
     return usesTls(listener.securityProtocol) && clientAuth !== 'none' ? [] : [ANONYMOUS_PRINCIPAL.name];
   }
   const jaasConfig = getListenerSetting('plain.sasl.jaas.config');
-  return jaasConfig === undefined ? [] : [...usersIn(jaasModuleOf(jaasConfig, 'sasl.jaas.config'), 'PLAIN').keys()];
+  return jaasConfig === undefined ? [] : [...readModuleUsers(parseJaasModule(jaasConfig, 'sasl.jaas.config'), 'PLAIN').keys()];
 }

@@ -5,7 +5,7 @@
  * metadata, which is loaded later.
  */
 import type { BrokerConfigs } from '../../config/reader.ts';
-import { saslOf } from '../../security/sasl.ts';
+import { createListenerSasl } from '../../security/sasl.ts';
 import { ListenerTls } from '../../security/tls.ts';
 import { usesSasl, usesTls } from '../../wire/security-protocol.ts';
 import { NodeClock } from '../../world/node-clock.ts';
@@ -19,7 +19,7 @@ import { SaslSession } from '../../server/sasl-session.ts';
 export function createListenerSecurity({ name, securityProtocol }: Listener, settings: BrokerConfigs): ListenerSecurity {
   const files = new NodeFiles();
   const saslDependencies = { documents: new NodeDocuments(), files, machineClock: new NodeClock() };
-  const sasl = usesSasl(securityProtocol) ? saslOf(name, settings, saslDependencies) : undefined;
+  const sasl = usesSasl(securityProtocol) ? createListenerSasl(name, settings, saslDependencies) : undefined;
   return {
     tls: usesTls(securityProtocol) ? new ListenerTls(name, settings, files) : undefined,
     sasl,

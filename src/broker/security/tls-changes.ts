@@ -120,7 +120,7 @@ function findKeyStoreProblem(
     if (!changes.some(({ name }) => name.startsWith(prefix)) && ![...context.configs.explicit()].some(isChanged)) continue;
     const nextConfigs = { explicit: () => proposedConfigs };
     try {
-      const problem = tls.problemOf(nextConfigs);
+      const problem = tls.findConfigProblem(nextConfigs);
       if (problem !== undefined) return formatValidationError(`org.apache.kafka.common.config.ConfigException: ${problem}`);
     } catch (error) {
       if (!(error instanceof SettingsError)) throw error;

@@ -13,7 +13,7 @@ import { readSettingsFile } from '../../broker/settings/properties-file.ts';
 import type { SettingsSource } from '../../broker/settings/settings.ts';
 import { splitCommaList } from '../../config/list.ts';
 import { createListenerConfigReader } from '../../config/listener-configs.ts';
-import { termsOf as storedTermsOf, TlsConfigError } from '../../security/tls-configs.ts';
+import { loadTlsOptions as storedTermsOf, TlsConfigError } from '../../security/tls-configs.ts';
 import { getErrorMessage } from '../../basics/thrown.ts';
 import type { TlsCaller, TlsTerms } from '../../world/network.ts';
 import { NodeClock } from '../../world/node-clock.ts';

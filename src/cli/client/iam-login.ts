@@ -46,9 +46,9 @@ export function createIamLogin(mechanism: string, options: Properties, context: 
   return {
     mechanism,
     isIam: true,
-    begin: async (host) => {
-      const { iamAnswers } = await import('../../security/msk-iam/answers.ts');
-      return iamAnswers(mechanism, keys, host, findRegionInHost(host) ?? region, new NodeClock().now());
+    createResponder: async (host) => {
+      const { createIamResponder } = await import('../../security/msk-iam/answers.ts');
+      return createIamResponder(mechanism, keys, host, findRegionInHost(host) ?? region, new NodeClock().now());
     },
     redactSecrets: (message) => {
       const redactedMessage = message.replaceAll(SECRETS_PATTERN, '[hidden]');

@@ -2,7 +2,7 @@
  * Gets tokens for OAUTHBEARER from the same sources as Java clients: a token endpoint, a file, or the claims of an unsecured
  * token in the login module.
  */
-import { type Answers, bearerAnswers } from '../../security/sasl-client.ts';
+import { type SaslResponder, createBearerResponder } from '../../security/sasl-client.ts';
 import { getErrorMessage } from '../../basics/thrown.ts';
 import type { Clock } from '../../world/clock.ts';
 import type { TlsTerms } from '../../world/network.ts';
@@ -31,13 +31,13 @@ const DEFAULT_TOKEN_LIFETIME_SECONDS = 3600;
 const REFRESH_WINDOW_FACTOR = 0.8;
 
 /** Returns a function that begins an authentication with a valid token. */
-export function createBearerLogin(context: OAuthLoginContext): () => Promise<Answers> {
+export function createBearerLogin(context: OAuthLoginContext): () => Promise<SaslResponder> {
   const isSigned = context.properties.get(CALLBACK_HANDLER_CONFIG)?.endsWith('.OAuthBearerLoginCallbackHandler') === true;
   const getToken = isSigned ? createSignedTokenProvider(context) : createUnsecuredTokenProvider(context);
   const extensions = pickOptionsWithPrefix(isSigned ? 'extension_' : 'unsecuredLoginExtension_', context.options);
   return async () => {
     try {
-      return bearerAnswers(await getToken(), extensions);
+      return createBearerResponder(await getToken(), extensions);
     } catch (error) {
       throw new Error(`the client has no token from ${URL_CONFIG}: ${getErrorMessage(error)}`, { cause: error });
     }

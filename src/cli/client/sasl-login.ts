@@ -2,9 +2,9 @@
 import type { SaslLogin } from '../../client/connections/login.ts';
 import { decodeTextFile } from '../../basics/file-text.ts';
 import { SettingsError } from '../../config/settings-error.ts';
-import { type JaasModule, jaasModuleOf, jaasSectionsOf } from '../../security/jaas.ts';
-import { IAM } from '../../security/login-modules.ts';
-import { plainAnswers, scramAnswers } from '../../security/sasl-client.ts';
+import { type JaasModule, parseJaasModule, parseJaasSections } from '../../security/jaas.ts';
+import { IAM_MECHANISM } from '../../security/login-modules.ts';
+import { createPlainResponder, createScramResponder } from '../../security/sasl-client.ts';
 import { NodeRandom } from '../../world/node-random.ts';
 import { readConfiguredFile, type Properties, createConfigFailure, requireBuiltInClasses } from './client-file.ts';
 import { EXIT_CODE, Failure } from './failure.ts';
@@ -24,7 +24,7 @@ const JAAS_SECTION = 'KafkaClient';
 
 const HASH_BY_SCRAM_MECHANISM = { 'SCRAM-SHA-256': 'sha256', 'SCRAM-SHA-512': 'sha512' } as const;
 const OAUTHBEARER_MECHANISM = 'OAUTHBEARER';
-const MECHANISMS = ['PLAIN', 'SCRAM-SHA-256', 'SCRAM-SHA-512', OAUTHBEARER_MECHANISM, IAM] as const;
+const MECHANISMS = ['PLAIN', 'SCRAM-SHA-256', 'SCRAM-SHA-512', OAUTHBEARER_MECHANISM, IAM_MECHANISM] as const;
 type Mechanism = (typeof MECHANISMS)[number];
 
 const LOGIN_HANDLER_CONFIG = 'sasl.login.callback.handler.class';
@@ -37,7 +37,10 @@ export function createSaslLogin(context: SaslLoginContext): SaslLogin {
   if (!MECHANISMS.includes(mechanism))
     throw createConfigFailure('sasl.mechanism', sourceName, `${mechanism} is not supported; there are ${MECHANISMS.join(', ')}`);
   const nonIamClassConfigs = SASL_CLASS_CONFIGS.filter((name) => !IAM_HANDLER_CLASS_PATTERN.test(properties.get(name) ?? ''));
-  if (mechanism === IAM || (mechanism === OAUTHBEARER_MECHANISM && !nonIamClassConfigs.includes(LOGIN_HANDLER_CONFIG))) {
+  if (
+    mechanism === IAM_MECHANISM ||
+    (mechanism === OAUTHBEARER_MECHANISM && !nonIamClassConfigs.includes(LOGIN_HANDLER_CONFIG))
+  ) {
     requireBuiltInClasses(nonIamClassConfigs, properties, sourceName);
     const hasModule = properties.has('sasl.jaas.config') || context.jaasFile !== undefined;
     return createIamLogin(mechanism, hasModule ? readLoginModule(context).options : new Map(), context);
@@ -45,7 +48,10 @@ export function createSaslLogin(context: SaslLoginContext): SaslLogin {
   requireBuiltInClasses(SASL_CLASS_CONFIGS, properties, sourceName);
   const { options } = readLoginModule(context);
   if (mechanism === OAUTHBEARER_MECHANISM)
-    return { mechanism, begin: createBearerLogin({ properties, sourceName, options, loadTlsSettings: context.loadTlsSettings }) };
+    return {
+      mechanism,
+      createResponder: createBearerLogin({ properties, sourceName, options, loadTlsSettings: context.loadTlsSettings }),
+    };
   const requireOption = (name: string): string => {
     const value = options.get(name);
     if (value === undefined)
@@ -57,10 +63,13 @@ export function createSaslLogin(context: SaslLoginContext): SaslLogin {
     return value;
   };
   const user = { username: requireOption('username'), password: requireOption('password') };
-  if (mechanism === 'PLAIN') return { mechanism, begin: () => plainAnswers(user) };
+  if (mechanism === 'PLAIN') return { mechanism, createResponder: () => createPlainResponder(user) };
   const isToken = options.get('tokenauth')?.toLowerCase() === 'true';
   const generateNonce = (): string => new NodeRandom().bytes(NONCE_BYTES).toString('base64url');
-  return { mechanism, begin: () => scramAnswers(HASH_BY_SCRAM_MECHANISM[mechanism], { ...user, isToken }, generateNonce()) };
+  return {
+    mechanism,
+    createResponder: () => createScramResponder(HASH_BY_SCRAM_MECHANISM[mechanism], { ...user, isToken }, generateNonce()),
+  };
 }
 
 /** Reads the login module from `sasl.jaas.config`, or from the section KafkaClient of the JAAS file. */
@@ -70,7 +79,7 @@ function readLoginModule({ properties, sourceName, jaasFile, warn }: SaslLoginCo
   if (jaasFile === undefined)
     throw createConfigFailure('sasl.jaas.config', sourceName, 'is missing; write ... required username="..." password="...";');
   const content = decodeTextFile(readConfiguredFile(jaasFile, `KAFKA_OPTS (${JAAS_FILE_PROPERTY})`));
-  const [module] = jaasSectionsOf(content, jaasFile).get(JAAS_SECTION) ?? [];
+  const [module] = parseJaasSections(content, jaasFile).get(JAAS_SECTION) ?? [];
   if (module === undefined) throw new Failure(`${jaasFile} has no login module in a section ${JAAS_SECTION}`, EXIT_CODE.misused);
   return module;
 }
@@ -80,7 +89,7 @@ const JAAS_OPTION_PATTERN = /(?<![\w.])(\w+)\s*=\s*(?:"((?:[^"\\]|\\.)*)"|'((?:[
 /** Also accepts text that Java rejects, for example without the final `;`, as long as the text contains a user and a password. */
 function parseJaasModuleLeniently(text: string, origin: string, warn: SaslLoginContext['warn']): Pick<JaasModule, 'options'> {
   try {
-    return jaasModuleOf(text, origin);
+    return parseJaasModule(text, origin);
   } catch (error) {
     if (!(error instanceof SettingsError)) throw error;
     const optionEntries = [...text.matchAll(JAAS_OPTION_PATTERN)].map(

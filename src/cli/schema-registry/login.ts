@@ -7,7 +7,7 @@ import { decodeTextFile } from '../../basics/file-text.ts';
 import { SettingsError } from '../../config/settings-error.ts';
 import { unauthorizedError } from '../../registry/permissions.ts';
 import type { RegistryAuthenticator } from '../../registry/registry-http.ts';
-import { jaasSectionsOf } from '../../security/jaas.ts';
+import { parseJaasSections } from '../../security/jaas.ts';
 import { getErrorMessage } from '../../basics/thrown.ts';
 import type { Files } from '../../world/files.ts';
 import type { RegistrySettings } from './settings.ts';
@@ -49,7 +49,7 @@ function loadUsers(settings: RegistrySettings, files: Files): ReadonlyMap<string
   if (file === undefined)
     throw new SettingsError(`${JAVA_OPTS_VARIABLE} names no users; add -Djava.security.auth.login.config=FILE, a JAAS file`);
   const realm = settings.get('authentication.realm') ?? '';
-  const module = jaasSectionsOf(readTextFile(file, JAVA_OPTS_VARIABLE, files), file)
+  const module = parseJaasSections(readTextFile(file, JAVA_OPTS_VARIABLE, files), file)
     .get(realm)
     ?.find(({ className }) => LOGIN_MODULE_PATTERN.test(className));
   const usersFile = module?.options.get('file');

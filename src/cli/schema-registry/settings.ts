@@ -81,9 +81,9 @@ export function parseCompatibilityLevel(settings: RegistrySettings): Compatibili
 
 /** Reads the certificate of the registry. Throws SettingsError. */
 export async function loadRegistryTlsSettings(settings: RegistrySettings, files: Files): Promise<TlsServerTerms> {
-  const { serverTermsOf } = await import('../../security/tls-configs.ts');
+  const { loadServerTlsOptions } = await import('../../security/tls-configs.ts');
   const isRequired = settings.get('ssl.client.auth')?.toLowerCase() === 'true';
   const clientAuth = settings.get('ssl.client.authentication')?.toLowerCase() ?? (isRequired ? 'required' : 'none');
   const configs = new Map([...settings].filter(([name]) => name.startsWith('ssl.'))).set('ssl.client.auth', clientAuth);
-  return serverTermsOf(createListenerConfigReader({ explicit: () => configs }, 'https'), files, 'https');
+  return loadServerTlsOptions(createListenerConfigReader({ explicit: () => configs }, 'https'), files, 'https');
 }

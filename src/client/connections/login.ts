@@ -17,7 +17,7 @@ export interface SaslLogin {
   /** True for Amazon MSK's IAM login, with either mechanism. On MSK, Kafka's ACLs have no effect on such a user. */
   readonly isIam?: boolean;
   /** Called for each authentication, so that it can use a new token. `host`: the name of the other side. */
-  begin(host: string): SaslResponder | Promise<SaslResponder>;
+  createResponder(host: string): SaslResponder | Promise<SaslResponder>;
   /** Hides the secrets in an error message, since the other side may quote what it has received. */
   readonly redactSecrets?: (message: string) => string;
   /** Called with an error message if the other side rejects the authentication. */
@@ -57,7 +57,7 @@ async function authenticate(
   const { mechanism } = login;
   const api = apis.saslAuthenticate;
   const version = versions === undefined ? api.maxVersion : findCommonVersion(api, versions);
-  const respondToChallenge = await login.begin(host);
+  const respondToChallenge = await login.createResponder(host);
   const handshake = await connection.request(apis.saslHandshake, version === undefined ? 0 : 1, { mechanism }, timeoutMs);
   if (handshake.errorCode === ErrorCode.ILLEGAL_SASL_STATE)
     throw new Error('it does not use SASL at this port; check the port and the security protocol');

@@ -4,34 +4,34 @@ import { SettingsError } from '../../config/settings-error.ts';
 import { getErrorMessage } from '../../basics/thrown.ts';
 import type { Files } from '../../world/files.ts';
 import { DAY_MS } from '../tls.ts';
-import { certify, type Identity } from './certificates.ts';
+import { createCertificate, type CertificateWithKey } from './certificates.ts';
 
 const CA_FILE = 'tls-ca.pem';
 const CA_KEY_FILE = 'tls-ca.key';
 /** The server's key and certificate, in the format of Apache Kafka's PEM key stores. */
 const SERVER_FILE = 'tls-server.pem';
 
-const CERTIFICATES = /-----BEGIN CERTIFICATE-----[^-]+-----END CERTIFICATE-----\n?/g;
-const PRIVATE_KEY = /-----BEGIN [A-Z ]*PRIVATE KEY-----[^-]+-----END [A-Z ]*PRIVATE KEY-----\n?/;
-const ADDRESS = /^[\d.]+$|:/;
+const CERTIFICATE_PATTERN = /-----BEGIN CERTIFICATE-----[^-]+-----END CERTIFICATE-----\n?/g;
+const PRIVATE_KEY_PATTERN = /-----BEGIN [A-Z ]*PRIVATE KEY-----[^-]+-----END [A-Z ]*PRIVATE KEY-----\n?/;
+const IP_ADDRESS_PATTERN = /^[\d.]+$|:/;
 
 /** The clocks of containers and virtual machines may be slow. */
-const BEFORE_MS = DAY_MS;
-const CA_DAYS = 3650;
+const BACKDATE_MS = DAY_MS;
+const CA_VALIDITY_DAYS = 3650;
 /** Some systems reject server certificates that are valid for more than 825 days. */
-const SERVER_DAYS = 800;
+const SERVER_VALIDITY_DAYS = 800;
 /** On startup, a certificate that is valid for fewer days is replaced, because the process may run for a long time. */
-const LEFT_DAYS = 400;
+const MIN_REMAINING_DAYS = 400;
 
 export interface StoredCertificates {
   /** The certificate that clients must trust, as PEM text. */
   readonly ca: string;
   readonly caFile: string;
-  readonly server: Identity;
+  readonly server: CertificateWithKey;
 }
 
 /** `hosts`: the host names and addresses that clients use to connect to the broker. Throws SettingsError. */
-export async function storedCertificates(
+export async function loadOrCreateCertificates(
   files: Files,
   folder: string,
   hosts: readonly string[],
@@ -41,12 +41,12 @@ export async function storedCertificates(
   const caFile = `${folder}/${CA_FILE}`;
   const write = (name: string, text: string): Promise<void> => files.replaceFile(`${folder}/${name}`, text, 'owner');
   let ca = readIdentity(files, caFile, `${folder}/${CA_KEY_FILE}`);
-  if (ca === undefined || endOf(ca) < nowMs + DAY_MS) {
-    ca = certify({
+  if (ca === undefined || readExpiryMs(ca) < nowMs + DAY_MS) {
+    ca = createCertificate({
       subject: [{ CN: 'Blumfeld CA' }],
       isAuthority: true,
-      notBeforeMs: nowMs - BEFORE_MS,
-      notAfterMs: nowMs + CA_DAYS * DAY_MS,
+      notBeforeMs: nowMs - BACKDATE_MS,
+      notAfterMs: nowMs + CA_VALIDITY_DAYS * DAY_MS,
     });
     await write(CA_KEY_FILE, ca.key);
     await write(CA_FILE, ca.certificate);
@@ -54,40 +54,40 @@ export async function storedCertificates(
   const serverFile = `${folder}/${SERVER_FILE}`;
   let server = readIdentity(files, serverFile, serverFile);
   if (server === undefined || !isReusable(server, ca, hosts, nowMs)) {
-    server = certify({
+    server = createCertificate({
       subject: [{ CN: 'localhost' }],
       hosts,
       issuer: ca,
-      notBeforeMs: nowMs - BEFORE_MS,
-      notAfterMs: Math.min(nowMs + SERVER_DAYS * DAY_MS, endOf(ca)),
+      notBeforeMs: nowMs - BACKDATE_MS,
+      notAfterMs: Math.min(nowMs + SERVER_VALIDITY_DAYS * DAY_MS, readExpiryMs(ca)),
     });
     await write(SERVER_FILE, server.key + server.certificate);
   }
   return { ca: ca.certificate, caFile, server };
 }
 
-function isReusable(server: Identity, ca: Identity, hosts: readonly string[], nowMs: number): boolean {
+function isReusable(server: CertificateWithKey, ca: CertificateWithKey, hosts: readonly string[], nowMs: number): boolean {
   const certificate = new X509Certificate(server.certificate);
-  const enough = Math.min(nowMs + LEFT_DAYS * DAY_MS, endOf(ca));
+  const minExpiryMs = Math.min(nowMs + MIN_REMAINING_DAYS * DAY_MS, readExpiryMs(ca));
   return (
-    Date.parse(certificate.validTo) >= enough &&
+    Date.parse(certificate.validTo) >= minExpiryMs &&
     certificate.verify(new X509Certificate(ca.certificate).publicKey) &&
-    hosts.every((host) => (ADDRESS.test(host) ? certificate.checkIP(host) : certificate.checkHost(host)) !== undefined)
+    hosts.every((host) => (IP_ADDRESS_PATTERN.test(host) ? certificate.checkIP(host) : certificate.checkHost(host)) !== undefined)
   );
 }
 
-const endOf = ({ certificate }: Identity): number => Date.parse(new X509Certificate(certificate).validTo);
+const readExpiryMs = ({ certificate }: CertificateWithKey): number => Date.parse(new X509Certificate(certificate).validTo);
 
 /** Returns undefined if neither file exists. */
-function readIdentity(files: Files, certificateFile: string, keyFile: string): Identity | undefined {
-  const [missing, ...others] = [certificateFile, keyFile].filter((file) => files.stat(file) === undefined);
-  if (others.length > 0) return undefined;
-  if (missing !== undefined)
+function readIdentity(files: Files, certificateFile: string, keyFile: string): CertificateWithKey | undefined {
+  const [missingFile, ...otherMissingFiles] = [certificateFile, keyFile].filter((file) => files.stat(file) === undefined);
+  if (otherMissingFiles.length > 0) return undefined;
+  if (missingFile !== undefined)
     throw new SettingsError(
-      `${missing} is missing: put it back, or remove ${missing === keyFile ? certificateFile : keyFile} to get a new CA`,
+      `${missingFile} is missing: put it back, or remove ${missingFile === keyFile ? certificateFile : keyFile} to get a new CA`,
     );
-  const certificate = (files.readFile(certificateFile).toString().match(CERTIFICATES) ?? []).join('');
-  const [key = ''] = PRIVATE_KEY.exec(files.readFile(keyFile).toString()) ?? [];
+  const certificate = (files.readFile(certificateFile).toString().match(CERTIFICATE_PATTERN) ?? []).join('');
+  const [key = ''] = PRIVATE_KEY_PATTERN.exec(files.readFile(keyFile).toString()) ?? [];
   try {
     const isPair = new X509Certificate(certificate).checkPrivateKey(createPrivateKey(key));
     if (isPair) return { certificate, key };

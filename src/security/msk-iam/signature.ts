@@ -22,44 +22,49 @@ export const FIXED_PARAMETERS: ReadonlyMap<string, string> = new Map([
   ['X-Amz-Algorithm', ALGORITHM],
   ['X-Amz-SignedHeaders', 'host'],
 ]);
-export const CREDENTIAL = 'X-Amz-Credential';
-export const DATE = 'X-Amz-Date';
-export const EXPIRES = 'X-Amz-Expires';
-export const SESSION_TOKEN = 'X-Amz-Security-Token';
+export const CREDENTIAL_PARAMETER = 'X-Amz-Credential';
+export const DATE_PARAMETER = 'X-Amz-Date';
+export const EXPIRES_PARAMETER = 'X-Amz-Expires';
+export const SESSION_TOKEN_PARAMETER = 'X-Amz-Security-Token';
 
 /** Formats a time as in 20301231T235959Z. */
-export const dateText = (timeMs: number): string => new Date(timeMs).toISOString().replaceAll(/[-:]|\.\d+/g, '');
+export const formatAmzDate = (timeMs: number): string => new Date(timeMs).toISOString().replaceAll(/[-:]|\.\d+/g, '');
 
-export const scopeOf = (date: string, region: string): string => `${date.slice(0, 8)}/${region}/kafka-cluster/aws4_request`;
+export const buildCredentialScope = (date: string, region: string): string =>
+  `${date.slice(0, 8)}/${region}/kafka-cluster/aws4_request`;
 
-export function signedRequest(keys: AwsKeys, host: string, region: string, nowMs: number): SignedRequest {
-  const date = dateText(nowMs);
+export function signRequest(keys: AwsKeys, host: string, region: string, nowMs: number): SignedRequest {
+  const date = formatAmzDate(nowMs);
   const query = new Map(FIXED_PARAMETERS)
-    .set(CREDENTIAL, `${keys.accessKeyId}/${scopeOf(date, region)}`)
-    .set(DATE, date)
-    .set(EXPIRES, String(LIFETIME_SECONDS));
-  if (keys.sessionToken !== undefined) query.set(SESSION_TOKEN, keys.sessionToken);
-  return { host, query, signature: signatureOf({ host, query }, region, keys.secretAccessKey) };
+    .set(CREDENTIAL_PARAMETER, `${keys.accessKeyId}/${buildCredentialScope(date, region)}`)
+    .set(DATE_PARAMETER, date)
+    .set(EXPIRES_PARAMETER, String(LIFETIME_SECONDS));
+  if (keys.sessionToken !== undefined) query.set(SESSION_TOKEN_PARAMETER, keys.sessionToken);
+  return { host, query, signature: computeSignature({ host, query }, region, keys.secretAccessKey) };
 }
 
-export function signatureOf({ host, query }: Omit<SignedRequest, 'signature'>, region: string, secretAccessKey: string): string {
-  const date = query.get(DATE) ?? '';
-  const scope = scopeOf(date, region);
-  const request = ['GET', '/', queryText(query), `host:${host}`, '', 'host', sha256('')].join('\n');
+export function computeSignature(
+  { host, query }: Omit<SignedRequest, 'signature'>,
+  region: string,
+  secretAccessKey: string,
+): string {
+  const date = query.get(DATE_PARAMETER) ?? '';
+  const scope = buildCredentialScope(date, region);
+  const canonicalRequest = ['GET', '/', formatCanonicalQuery(query), `host:${host}`, '', 'host', sha256('')].join('\n');
   let key: Buffer = Buffer.from(`AWS4${secretAccessKey}`);
   for (const part of scope.split('/')) key = hmac(key, part);
-  return hmac(key, [ALGORITHM, date, scope, sha256(request)].join('\n')).toString('hex');
+  return hmac(key, [ALGORITHM, date, scope, sha256(canonicalRequest)].join('\n')).toString('hex');
 }
 
-export const queryText = (query: ReadonlyMap<string, string>): string =>
+export const formatCanonicalQuery = (query: ReadonlyMap<string, string>): string =>
   [...query.keys()]
     .sort()
-    .map((name) => `${escaped(name)}=${escaped(query.get(name) ?? '')}`)
+    .map((name) => `${percentEncode(name)}=${percentEncode(query.get(name) ?? '')}`)
     .join('&');
 
 /** `encodeURIComponent` escapes too few characters, and throws for half of a surrogate pair. */
-const escaped = (text: string): string =>
-  text.replaceAll(/[^\w.~-]+/g, (run) => Buffer.from(run).toString('hex').toUpperCase().replaceAll(/../g, '%$&'));
+const percentEncode = (text: string): string =>
+  text.replaceAll(/[^\w.~-]+/g, (characters) => Buffer.from(characters).toString('hex').toUpperCase().replaceAll(/../g, '%$&'));
 
 const sha256 = (text: string): string => createHash('sha256').update(text).digest('hex');
 const hmac = (key: Buffer, text: string): Buffer => createHmac('sha256', key).update(text).digest();

@@ -21,83 +21,84 @@ export interface KeySetOptions {
 /** Older keys may have been revoked long ago. They are used only if the token server is unavailable. */
 const MIN_STALE_MS = 60_000;
 /** Clients with invented key ids must not cause constant requests. */
-const MISSING_KEY_MS = 60_000;
+const MISSING_KEY_RETRY_MS = 60_000;
 const MAX_MISSING_KEYS = 16;
 const MAX_KEY_ID_LENGTH = 1000;
 
 export class KeySet {
-  readonly #o: KeySetOptions;
+  readonly #options: KeySetOptions;
   #keys: readonly JWK[] = [];
-  #triedAtMs = Number.NEGATIVE_INFINITY;
-  #readAtMs = Number.NEGATIVE_INFINITY;
-  #reading: Promise<void> | undefined;
+  #lastAttemptMs = Number.NEGATIVE_INFINITY;
+  #lastSuccessMs = Number.NEGATIVE_INFINITY;
+  #pendingRefresh: Promise<void> | undefined;
   /** Why the last request failed; undefined if it succeeded. */
   problem: string | undefined;
   /** For each unknown key id, the time from which it may cause a request again. */
-  readonly #missing = new Map<string, number>();
+  readonly #retryTimeByMissingKeyId = new Map<string, number>();
 
   constructor(options: KeySetOptions) {
-    this.#o = options;
+    this.#options = options;
   }
 
   /** Waits for new keys only if there are none, or if they are stale and the last request was over a minute ago. */
   async keys(): Promise<readonly JWK[]> {
-    const { clock, refreshMs } = this.#o;
+    const { clock, refreshMs } = this.#options;
     const nowMs = clock.monotonic();
-    const sinceTryMs = nowMs - this.#triedAtMs;
-    if (this.#keys.length > 0 && sinceTryMs <= refreshMs) return this.#keys;
-    const refreshed = this.refresh();
-    const areStale = nowMs - this.#readAtMs > Math.max(2 * refreshMs, MIN_STALE_MS);
-    if (this.#keys.length === 0 || (areStale && sinceTryMs > MIN_STALE_MS)) await refreshed;
+    const sinceLastAttemptMs = nowMs - this.#lastAttemptMs;
+    if (this.#keys.length > 0 && sinceLastAttemptMs <= refreshMs) return this.#keys;
+    const pendingRefresh = this.refresh();
+    const areStale = nowMs - this.#lastSuccessMs > Math.max(2 * refreshMs, MIN_STALE_MS);
+    if (this.#keys.length === 0 || (areStale && sinceLastAttemptMs > MIN_STALE_MS)) await pendingRefresh;
     return this.#keys;
   }
 
   /** Returns the keys. If a request is in progress, waits for it first. */
-  async newerKeys(): Promise<readonly JWK[]> {
-    await this.#reading;
+  async getKeysAfterRefresh(): Promise<readonly JWK[]> {
+    await this.#pendingRefresh;
     return this.#keys;
   }
 
   /** Requests the keys again in the background. The next token with this key id can then be checked. */
   reportMissing(keyId: string): void {
-    const nowMs = this.#o.clock.monotonic();
-    if (keyId.length > MAX_KEY_ID_LENGTH || (this.#missing.get(keyId) ?? 0) > nowMs) return;
-    this.#missing.delete(keyId);
-    this.#missing.set(keyId, nowMs + MISSING_KEY_MS);
-    const [oldest] = this.#missing.keys();
-    if (this.#missing.size > MAX_MISSING_KEYS && oldest !== undefined) this.#missing.delete(oldest);
+    const nowMs = this.#options.clock.monotonic();
+    if (keyId.length > MAX_KEY_ID_LENGTH || (this.#retryTimeByMissingKeyId.get(keyId) ?? 0) > nowMs) return;
+    this.#retryTimeByMissingKeyId.delete(keyId);
+    this.#retryTimeByMissingKeyId.set(keyId, nowMs + MISSING_KEY_RETRY_MS);
+    const [oldestKeyId] = this.#retryTimeByMissingKeyId.keys();
+    if (this.#retryTimeByMissingKeyId.size > MAX_MISSING_KEYS && oldestKeyId !== undefined)
+      this.#retryTimeByMissingKeyId.delete(oldestKeyId);
     void this.refresh();
   }
 
   /** Requests the keys. Never rejects: if the request fails, keeps the old keys. */
   refresh(): Promise<void> {
-    this.#reading ??= this.#read().finally(() => {
-      this.#triedAtMs = this.#o.clock.monotonic();
-      this.#reading = undefined;
+    this.#pendingRefresh ??= this.#read().finally(() => {
+      this.#lastAttemptMs = this.#options.clock.monotonic();
+      this.#pendingRefresh = undefined;
     });
-    return this.#reading;
+    return this.#pendingRefresh;
   }
 
   async #read(): Promise<void> {
-    const { url, documents, tls, clock, retryBackoffMs, retryBackoffMaxMs } = this.#o;
-    const endMs = clock.monotonic() + retryBackoffMaxMs;
+    const { url, documents, tls, clock, retryBackoffMs, retryBackoffMaxMs } = this.#options;
+    const deadlineMs = clock.monotonic() + retryBackoffMaxMs;
     for (let retry = 0; ; retry++) {
       try {
-        this.#keys = keysOf(await documents.read(url, tls));
-        this.#readAtMs = clock.monotonic();
+        this.#keys = parseKeys(await documents.read(url, tls));
+        this.#lastSuccessMs = clock.monotonic();
         this.problem = undefined;
         return;
       } catch (error) {
-        const leftMs = endMs - clock.monotonic();
+        const remainingMs = deadlineMs - clock.monotonic();
         this.problem = `the keys of the token server (sasl.oauthbearer.jwks.endpoint.url) cannot be read: ${getErrorMessage(error)}`;
-        if (leftMs <= 0) return;
-        await sleep(clock, Math.min(Math.max(computeBackoffMs(retryBackoffMs, retry), 1), leftMs));
+        if (remainingMs <= 0) return;
+        await sleep(clock, Math.min(Math.max(computeBackoffMs(retryBackoffMs, retry), 1), remainingMs));
       }
     }
   }
 }
 
-function keysOf(text: string): readonly JWK[] {
+function parseKeys(text: string): readonly JWK[] {
   const { keys } = JSON.parse(text) as { readonly keys?: unknown };
   if (!Array.isArray(keys)) throw new Error('the response has no list of keys');
   return keys as JWK[];

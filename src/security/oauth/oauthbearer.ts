@@ -6,18 +6,19 @@
  */
 import { SettingsError } from '../../config/settings-error.ts';
 import type { Clock } from '../../world/clock.ts';
-import type { Exchange, MechanismSettings, MechanismSetup, Step } from '../sasl/mechanism.ts';
+import type { SaslExchange, MechanismSettings, MechanismSetup, SaslStep } from '../sasl/mechanism.ts';
 import { type BearerToken, type TokenCheck, TokenRefused } from './bearer-token.ts';
 import { KeySet } from './key-set.ts';
-import { keySettings, signedTokenSettings } from './signed-token-settings.ts';
-import { unsecuredTokens } from './unsecured-tokens.ts';
+import { readKeySetSettings, readSignedTokenSettings } from './signed-token-settings.ts';
+import { createUnsecuredTokenCheck } from './unsecured-tokens.ts';
 
-const HANDLER = 'sasl.server.callback.handler.class';
-const SIGNED = /^org\.apache\.kafka\.common\.security\.oauthbearer\.(?:secured\.)?OAuthBearerValidatorCallbackHandler$/;
-const UNSECURED = /\.OAuthBearerUnsecuredValidatorCallbackHandler$/;
+const HANDLER_CLASS_CONFIG = 'sasl.server.callback.handler.class';
+const SIGNED_HANDLER_PATTERN =
+  /^org\.apache\.kafka\.common\.security\.oauthbearer\.(?:secured\.)?OAuthBearerValidatorCallbackHandler$/;
+const UNSECURED_HANDLER_PATTERN = /\.OAuthBearerUnsecuredValidatorCallbackHandler$/;
 
 /** The client's response to an error message about its token (RFC 7628). The authentication fails only after this response. */
-const UNDERSTOOD = '\x01';
+const ERROR_ACKNOWLEDGEMENT = '\x01';
 
 /** The first message of a client. KIP-342 adds extensions. */
 interface ClientMessage {
@@ -26,26 +27,26 @@ interface ClientMessage {
   readonly authorizationId: string;
 }
 
-const KEY = '[A-Za-z]+';
-const VALUE = '[\\x21-\\x7E \\t\\r\\n]+';
-const NAME = '(?:[\\x01-\\x2B\\x2D-\\x3C\\x3E-\\x7F]|=2C|=3D)+';
-const MESSAGE = new RegExp(`^n,(?:a=(${NAME}))?,\\x01((?:${KEY}=${VALUE}\\x01)*)\\x01$`);
-const BEARER = /^bearer +([-_~+/.a-zA-Z0-9]+=*)$/i;
+const KEY_PATTERN = '[A-Za-z]+';
+const VALUE_PATTERN = '[\\x21-\\x7E \\t\\r\\n]+';
+const NAME_PATTERN = '(?:[\\x01-\\x2B\\x2D-\\x3C\\x3E-\\x7F]|=2C|=3D)+';
+const MESSAGE_PATTERN = new RegExp(`^n,(?:a=(${NAME_PATTERN}))?,\\x01((?:${KEY_PATTERN}=${VALUE_PATTERN}\\x01)*)\\x01$`);
+const BEARER_PATTERN = /^bearer +([-_~+/.a-zA-Z0-9]+=*)$/i;
 
 /** Returns undefined if the message is invalid. */
 export function readClientMessage(bytes: Buffer): ClientMessage | undefined {
-  const [, authorizationId = '', pairs = ''] = MESSAGE.exec(bytes.toString('utf8')) ?? [];
+  const [, authorizationId = '', pairs = ''] = MESSAGE_PATTERN.exec(bytes.toString('utf8')) ?? [];
   const auth = pairs.split('\x01').findLast((pair) => pair.startsWith('auth='));
-  const token = BEARER.exec(auth?.slice('auth='.length) ?? '')?.[1];
+  const token = BEARER_PATTERN.exec(auth?.slice('auth='.length) ?? '')?.[1];
   return token === undefined ? undefined : { token, authorizationId };
 }
 
-export const oauthBearer: MechanismSetup = (settings) => {
-  const checkAt = checkOf(settings);
-  return ({ clock }) => exchange(checkAt(clock), () => clock.now());
+export const setUpOAuthBearer: MechanismSetup = (settings) => {
+  const createTokenCheck = selectTokenCheckFactory(settings);
+  return ({ clock }) => createExchange(createTokenCheck(clock), () => clock.now());
 };
 
-function checkOf(settings: MechanismSettings): (clock: Clock) => TokenCheck {
+function selectTokenCheckFactory(settings: MechanismSettings): (clock: Clock) => TokenCheck {
   const { listenerName, mechanism, module } = settings;
   const prefix = `listener.name.${listenerName.toLowerCase()}.${mechanism.toLowerCase()}.`;
   if (module === undefined) {
@@ -54,52 +55,52 @@ function checkOf(settings: MechanismSettings): (clock: Clock) => TokenCheck {
         `set ${prefix}sasl.jaas.config=org.apache.kafka.common.security.oauthbearer.OAuthBearerLoginModule required;`,
     );
   }
-  const handler = settings.config(HANDLER)?.trim() ?? '';
-  if (handler === '' || UNSECURED.test(handler)) {
-    const check = unsecuredTokens(module.options, `${prefix}sasl.jaas.config`);
-    return () => check;
+  const handler = settings.getConfig(HANDLER_CLASS_CONFIG)?.trim() ?? '';
+  if (handler === '' || UNSECURED_HANDLER_PATTERN.test(handler)) {
+    const checkToken = createUnsecuredTokenCheck(module.options, `${prefix}sasl.jaas.config`);
+    return () => checkToken;
   }
-  if (SIGNED.test(handler)) return signedTokens(settings);
-  throw new SettingsError(`${prefix}${HANDLER} is ${handler}, which is not supported; remove it`);
+  if (SIGNED_HANDLER_PATTERN.test(handler)) return createSignedTokenCheckFactory(settings);
+  throw new SettingsError(`${prefix}${HANDLER_CLASS_CONFIG} is ${handler}, which is not supported; remove it`);
 }
 
 /** All clients share one key set. The JWT library is loaded when the first client authenticates. */
-function signedTokens(settings: MechanismSettings): (clock: Clock) => TokenCheck {
-  const checks = signedTokenSettings(settings);
-  const options = { ...keySettings(settings), documents: settings.documents };
+function createSignedTokenCheckFactory(settings: MechanismSettings): (clock: Clock) => TokenCheck {
+  const tokenSettings = readSignedTokenSettings(settings);
+  const options = { ...readKeySetSettings(settings), documents: settings.documents };
   let keySet: KeySet | undefined;
   return (clock) => {
     keySet ??= new KeySet({ ...options, clock });
     const keys = keySet;
     return async (token, nowMs) => {
       const { checkSignedToken } = await import('./signed-tokens.ts');
-      return checkSignedToken(token, nowMs, keys, checks);
+      return checkSignedToken(token, nowMs, keys, tokenSettings);
     };
   };
 }
 
-function exchange(check: TokenCheck, now: () => number): Exchange {
+function createExchange(checkToken: TokenCheck, now: () => number): SaslExchange {
   /** The error message that the client has received; undefined if its token was not rejected. */
-  let refusal: string | undefined;
+  let sentError: string | undefined;
   let reason: string | undefined;
-  const refuse = (error: unknown): Step => {
+  const refuse = (error: unknown): SaslStep => {
     if (!(error instanceof TokenRefused)) throw error;
     const { missingScope } = error;
     reason = `its token is refused: ${error.message}`;
-    refusal =
+    sentError =
       missingScope === undefined ? '{"status":"invalid_token"}' : `{"status":"insufficient_scope", "scope":"${missingScope}"}`;
-    return { kind: 'challenge', token: Buffer.from(refusal) };
+    return { kind: 'challenge', token: Buffer.from(sentError) };
   };
   return {
     step: (bytes) => {
-      if (refusal !== undefined && bytes.toString('latin1') === UNDERSTOOD) {
-        return { kind: 'refused', message: refusal, reason };
+      if (sentError !== undefined && bytes.toString('latin1') === ERROR_ACKNOWLEDGEMENT) {
+        return { kind: 'refused', message: sentError, reason };
       }
       const message = readClientMessage(bytes);
       if (message === undefined) return { kind: 'refused' };
-      const accept = (token: BearerToken): Step => accepted(token, message.authorizationId);
+      const accept = (token: BearerToken): SaslStep => acceptBearerToken(token, message.authorizationId);
       try {
-        const token = check(message.token, now());
+        const token = checkToken(message.token, now());
         return token instanceof Promise ? token.then(accept).catch(refuse) : accept(token);
       } catch (error) {
         return refuse(error);
@@ -108,7 +109,7 @@ function exchange(check: TokenCheck, now: () => number): Exchange {
   };
 }
 
-export function accepted({ name, expiresAtMs }: BearerToken, authorizationId: string): Step {
+export function acceptBearerToken({ name, expiresAtMs }: BearerToken, authorizationId: string): SaslStep {
   if (authorizationId !== '' && authorizationId !== name) {
     const message =
       `Authentication failed: Client requested an authorization id (${authorizationId}) ` +

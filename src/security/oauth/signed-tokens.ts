@@ -25,15 +25,15 @@ export async function checkSignedToken(
 ): Promise<BearerToken> {
   const { issuer, audience, clockSkewSeconds } = settings;
   const keys = await keySet.keys();
-  const keyOf = async (header: JWTHeaderParameters): Promise<JWK> => {
-    const key = keyFor(header, keys) ?? keyFor(header, await keySet.newerKeys());
+  const resolveKey = async (header: JWTHeaderParameters): Promise<JWK> => {
+    const key = findKey(header, keys) ?? findKey(header, await keySet.getKeysAfterRefresh());
     if (key !== undefined) return key;
     keySet.reportMissing(header.kid ?? '');
     throw new TokenRefused(keySet.problem ?? `the token server has no key ${header.kid ?? 'for it'} (${header.alg})`);
   };
   let claims: JWTPayload;
   try {
-    const { payload } = await jwtVerify(token, keyOf, {
+    const { payload } = await jwtVerify(token, resolveKey, {
       ...(issuer === undefined ? {} : { issuer }),
       ...(audience.length === 0 ? {} : { audience: [...audience] }),
       clockTolerance: clockSkewSeconds,
@@ -53,12 +53,12 @@ export async function checkSignedToken(
 }
 
 /** Returns the key with the token's key id. If the token has no key id, returns the first key of the right type. */
-function keyFor({ kid, alg }: JWTHeaderParameters, keys: readonly JWK[]): JWK | undefined {
+function findKey({ kid, alg }: JWTHeaderParameters, keys: readonly JWK[]): JWK | undefined {
   const type = keyTypeOf(alg);
-  const fitting = keys.filter((key) => {
+  const matchingKeys = keys.filter((key) => {
     return key.kty === type && (kid === undefined || key.kid === kid) && (key.use === undefined || key.use === 'sig');
   });
-  return fitting.length > 1 ? fitting.find((key) => key.alg === undefined || key.alg === alg) : fitting[0];
+  return matchingKeys.length > 1 ? matchingKeys.find((key) => key.alg === undefined || key.alg === alg) : matchingKeys[0];
 }
 
 function keyTypeOf(alg: string): string {

@@ -3,15 +3,15 @@ import { ErrorCode } from '../../wire/generated/errors.ts';
 import type { SaslAuthenticateRequest, SaslAuthenticateResponseDraft } from '../../wire/generated/sasl-authenticate.ts';
 import type { SaslHandshakeRequest, SaslHandshakeResponseDraft } from '../../wire/generated/sasl-handshake.ts';
 import type { Principal } from '../../wire/requester.ts';
-import type { Exchange, Mechanism, Step, AuthenticationServices } from './mechanism.ts';
+import type { SaslExchange, SaslExchangeFactory, SaslStep, AuthenticationServices } from './mechanism.ts';
 
 export interface OfferedMechanism {
-  readonly begin: Mechanism;
+  readonly beginExchange: SaslExchangeFactory;
   /** The time after which clients must re-authenticate; 0 means never. */
   readonly maxReauthMs: number;
 }
 
-export interface Identity {
+export interface SaslIdentity {
   readonly mechanism: string;
   readonly principal: Principal;
   /** When the session expires, as a time of `clock.monotonic()`; undefined if it does not expire. */
@@ -22,73 +22,83 @@ export interface Identity {
 export type OfferedMechanisms = ReadonlyMap<string, OfferedMechanism>;
 
 export class Authentication {
-  readonly #offered: OfferedMechanisms;
-  readonly #before: Identity | undefined;
+  readonly #offeredMechanisms: OfferedMechanisms;
+  readonly #previousIdentity: SaslIdentity | undefined;
   #mechanism = '';
-  #exchange: Exchange | undefined;
-  identity: Identity | undefined;
+  #exchange: SaslExchange | undefined;
+  identity: SaslIdentity | undefined;
   /** Whether tokens are wrapped in SaslAuthenticate requests (KIP-152). */
-  hasHeaders = false;
+  usesSaslAuthenticate = false;
   /** `reported`: an error after a delay. `silent`: the connection closes after a delay. `abrupt`: it closes immediately. */
   failure: 'reported' | 'silent' | 'abrupt' | undefined;
   /** Why the authentication failed. Only logged. */
   reason = '';
 
   /** `before`: the previous identity of the client, if it re-authenticates. */
-  constructor(offered: OfferedMechanisms, before?: Identity) {
-    this.#offered = offered;
-    this.#before = before;
+  constructor(offeredMechanisms: OfferedMechanisms, previousIdentity?: SaslIdentity) {
+    this.#offeredMechanisms = offeredMechanisms;
+    this.#previousIdentity = previousIdentity;
   }
 
   /** True once the client and the broker have agreed on a mechanism. */
-  get isAgreed(): boolean {
+  get hasMechanism(): boolean {
     return this.#mechanism !== '';
   }
 
   handshake(
     { mechanism }: SaslHandshakeRequest,
-    around: AuthenticationServices & { readonly apiVersion: number },
+    context: AuthenticationServices & { readonly apiVersion: number },
   ): SaslHandshakeResponseDraft {
-    const mechanisms = [...this.#offered.keys()];
-    if (around.apiVersion >= 1) this.hasHeaders = true;
-    const offered = this.#offered.get(mechanism);
-    if (offered === undefined) {
-      this.failure = this.#before === undefined ? 'reported' : 'abrupt';
+    const mechanisms = [...this.#offeredMechanisms.keys()];
+    if (context.apiVersion >= 1) this.usesSaslAuthenticate = true;
+    const selectedMechanism = this.#offeredMechanisms.get(mechanism);
+    if (selectedMechanism === undefined) {
+      this.failure = this.#previousIdentity === undefined ? 'reported' : 'abrupt';
       this.reason = `the client's SASL mechanism is not one of ${mechanisms.join(', ')}`;
       return { errorCode: ErrorCode.UNSUPPORTED_SASL_MECHANISM, mechanisms };
     }
     this.#mechanism = mechanism;
-    if (this.#before === undefined || this.#before.mechanism === mechanism) this.#exchange = offered.begin(around);
+    if (this.#previousIdentity === undefined || this.#previousIdentity.mechanism === mechanism)
+      this.#exchange = selectedMechanism.beginExchange(context);
     return { errorCode: ErrorCode.NONE, mechanisms };
   }
 
   authenticate(
     { authBytes }: SaslAuthenticateRequest,
-    around: AuthenticationServices,
+    context: AuthenticationServices,
   ): SaslAuthenticateResponseDraft | Promise<SaslAuthenticateResponseDraft> {
     // There is no exchange if the client has not selected a mechanism, or has selected one that it must not use.
     if (this.#exchange === undefined) return this.#refuse('silent', undefined);
     const step = this.#exchange.step(authBytes);
-    return step instanceof Promise ? step.then((late) => this.#answer(late, around)) : this.#answer(step, around);
+    return step instanceof Promise
+      ? step.then((resolvedStep) => this.#buildResponse(resolvedStep, context))
+      : this.#buildResponse(step, context);
   }
 
-  #answer(step: Step, { clock }: AuthenticationServices): SaslAuthenticateResponseDraft {
+  #buildResponse(step: SaslStep, { clock }: AuthenticationServices): SaslAuthenticateResponseDraft {
     if (step.kind === 'refused') {
-      const isKept = step.message === undefined;
-      return this.#refuse(this.hasHeaders ? 'reported' : isKept ? 'abrupt' : 'silent', step.message, step.reason);
+      const isReasonHidden = step.message === undefined;
+      return this.#refuse(
+        this.usesSaslAuthenticate ? 'reported' : isReasonHidden ? 'abrupt' : 'silent',
+        step.message,
+        step.reason,
+      );
     }
     if (step.kind === 'challenge') return { errorCode: ErrorCode.NONE, errorMessage: '', authBytes: step.token };
     const { principal, token: authBytes } = step;
-    const before = this.#before?.principal;
-    if (before !== undefined && (before.name !== principal.name || before.type !== principal.type)) {
+    const previousPrincipal = this.#previousIdentity?.principal;
+    if (
+      previousPrincipal !== undefined &&
+      (previousPrincipal.name !== principal.name || previousPrincipal.type !== principal.type)
+    ) {
       return this.#refuse(
-        this.hasHeaders ? 'reported' : 'silent',
-        `Cannot change principals during re-authentication from ${before.type}.${before.name}: ${principal.type}.${principal.name}`,
+        this.usesSaslAuthenticate ? 'reported' : 'silent',
+        `Cannot change principals during re-authentication from ${previousPrincipal.type}.${previousPrincipal.name}: ${principal.type}.${principal.name}`,
       );
     }
-    const maxMs = this.#offered.get(this.#mechanism)?.maxReauthMs ?? 0;
-    const ofCredentialsMs = step.expiresAtMs === undefined ? Number.POSITIVE_INFINITY : step.expiresAtMs - clock.now();
-    const lifetimeMs = Math.max(0, Math.min(ofCredentialsMs, maxMs > 0 ? maxMs : Number.POSITIVE_INFINITY));
+    const maxReauthMs = this.#offeredMechanisms.get(this.#mechanism)?.maxReauthMs ?? 0;
+    const credentialLifetimeMs = step.expiresAtMs === undefined ? Number.POSITIVE_INFINITY : step.expiresAtMs - clock.now();
+    const lifetimeMs = Math.max(0, Math.min(credentialLifetimeMs, maxReauthMs > 0 ? maxReauthMs : Number.POSITIVE_INFINITY));
     const isLimited = lifetimeMs < Number.POSITIVE_INFINITY;
     this.identity = { mechanism: this.#mechanism, principal, endsAtMs: isLimited ? clock.monotonic() + lifetimeMs : undefined };
     return { errorCode: ErrorCode.NONE, errorMessage: '', authBytes, sessionLifetimeMs: isLimited ? lifetimeMs : 0 };
@@ -96,10 +106,10 @@ export class Authentication {
 
   #refuse(failure: Authentication['failure'], message: string | undefined, reason = message): SaslAuthenticateResponseDraft {
     this.failure = failure;
-    const during = this.#before === undefined ? 'authentication' : 're-authentication';
-    const invalid = `Authentication failed during ${during} due to invalid credentials with SASL mechanism ${this.#mechanism}`;
+    const phase = this.#previousIdentity === undefined ? 'authentication' : 're-authentication';
+    const defaultMessage = `Authentication failed during ${phase} due to invalid credentials with SASL mechanism ${this.#mechanism}`;
     const errorCode = ErrorCode.SASL_AUTHENTICATION_FAILED;
-    this.reason = reason ?? invalid;
-    return { errorCode, errorMessage: message ?? invalid, authBytes: Buffer.alloc(0) };
+    this.reason = reason ?? defaultMessage;
+    return { errorCode, errorMessage: message ?? defaultMessage, authBytes: Buffer.alloc(0) };
   }
 }

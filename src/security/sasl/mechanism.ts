@@ -8,7 +8,7 @@ import type { Random } from '../../world/random.ts';
 import type { JaasModule } from '../jaas.ts';
 
 /** Access to the files and URLs that settings may refer to, and to the machine's time. */
-export interface Sources {
+export interface SaslResources {
   readonly documents: Documents;
   readonly files: Files;
   /** Clients sign with this time, even if the broker has a virtual clock. */
@@ -16,7 +16,7 @@ export interface Sources {
 }
 
 /** The settings of a mechanism, which are read when the broker starts. */
-export interface MechanismSettings extends Sources {
+export interface MechanismSettings extends SaslResources {
   /** The name in upper case. */
   readonly listenerName: string;
   /** In Kafka's spelling, such as SCRAM-SHA-256. */
@@ -24,9 +24,9 @@ export interface MechanismSettings extends Sources {
   /** The login module for this listener and mechanism; undefined if `sasl.jaas.config` is not set. */
   readonly module: JaasModule | undefined;
   /** The value for this listener and mechanism, or else for this listener, or else the broker-wide value or default. */
-  config(name: string): string | undefined;
+  getConfig(name: string): string | undefined;
   /** Returns the value of a Java system property in KAFKA_OPTS, or else the value of the setting with the same name. */
-  systemProperty(name: string): string | undefined;
+  getSystemProperty(name: string): string | undefined;
 }
 
 /** The services that mechanisms use during an authentication. */
@@ -36,7 +36,7 @@ export interface AuthenticationServices {
   readonly image: MetadataImage;
 }
 
-export type Step =
+export type SaslStep =
   /** The client has to respond. */
   | { readonly kind: 'challenge'; readonly token: Buffer }
   | {
@@ -54,12 +54,12 @@ export type Step =
    */
   | { readonly kind: 'refused'; readonly message?: string | undefined; readonly reason?: string | undefined };
 
-export interface Exchange {
+export interface SaslExchange {
   /** Returns a promise only if the step has to wait. */
-  step(token: Buffer): Step | Promise<Step>;
+  step(token: Buffer): SaslStep | Promise<SaslStep>;
 }
 
-export type Mechanism = (around: AuthenticationServices) => Exchange;
+export type SaslExchangeFactory = (services: AuthenticationServices) => SaslExchange;
 
 /** Throws SettingsError. */
-export type MechanismSetup = (settings: MechanismSettings) => Mechanism;
+export type MechanismSetup = (settings: MechanismSettings) => SaslExchangeFactory;

@@ -1,12 +1,12 @@
 /** Apache Kafka's SASL mechanisms, by their names. */
-import { oauthBearer } from '../oauth/oauthbearer.ts';
+import { setUpOAuthBearer } from '../oauth/oauthbearer.ts';
 import type { MechanismSetup } from './mechanism.ts';
-import { plain } from './plain.ts';
-import { scram } from './scram.ts';
+import { setUpPlain } from './plain.ts';
+import { createScramSetup } from './scram.ts';
 
-export const MECHANISMS: ReadonlyMap<string, MechanismSetup> = new Map([
-  ['PLAIN', plain],
-  ['OAUTHBEARER', oauthBearer],
-  ['SCRAM-SHA-256', scram({ id: 1, name: 'sha256', sizeInBytes: 32 })],
-  ['SCRAM-SHA-512', scram({ id: 2, name: 'sha512', sizeInBytes: 64 })],
+export const SETUP_BY_MECHANISM: ReadonlyMap<string, MechanismSetup> = new Map([
+  ['PLAIN', setUpPlain],
+  ['OAUTHBEARER', setUpOAuthBearer],
+  ['SCRAM-SHA-256', createScramSetup({ id: 1, name: 'sha256', sizeInBytes: 32 })],
+  ['SCRAM-SHA-512', createScramSetup({ id: 2, name: 'sha512', sizeInBytes: 64 })],
 ]);

@@ -10,7 +10,7 @@ import { deriveScramKeys, type ScramKeys } from '../../wire/scram-keys.ts';
 import { computeTokenHmac } from '../../wire/token-hmac.ts';
 import type { Random } from '../../world/random.ts';
 import type { AuthenticationServices } from './mechanism.ts';
-import type { ClientFirst } from './scram-messages.ts';
+import type { ClientFirstMessage } from './scram-messages.ts';
 
 export interface ScramCredential extends ScramKeys {
   readonly salt: Buffer;
@@ -32,38 +32,40 @@ export interface ScramHash {
 const ITERATIONS = 4096;
 const SALT_BYTES = 26;
 
-const derive = promisify(pbkdf2);
+const pbkdf2Async = promisify(pbkdf2);
 
 /** Returns undefined if the user or token is unknown. */
-export type ScramCredentials = (
-  client: Pick<ClientFirst, 'user' | 'isToken'>,
-  around: Pick<AuthenticationServices, 'image' | 'random'>,
+export type ScramCredentialLookup = (
+  client: Pick<ClientFirstMessage, 'user' | 'isToken'>,
+  services: Pick<AuthenticationServices, 'image' | 'random'>,
 ) => ScramCredential | undefined | Promise<ScramCredential>;
 
 /** `passwords`: the passwords of the users in the login module. `tokenSecret`: the key that signs delegation tokens. */
-export function scramCredentials(
+export function createScramCredentialLookup(
   hash: ScramHash,
   passwords: ReadonlyMap<string, string>,
   tokenSecret: string | undefined,
-): ScramCredentials {
+): ScramCredentialLookup {
   // Derivation takes milliseconds, so it is done only when a user or token authenticates for the first time.
-  const ofUsers = new Map<string, Promise<ScramCredential>>();
-  const ofTokens = new WeakMap<object, Promise<ScramCredential>>();
-  const derived = async (password: string, random: Random): Promise<ScramCredential> => {
+  const credentialByUser = new Map<string, Promise<ScramCredential>>();
+  const credentialByToken = new WeakMap<object, Promise<ScramCredential>>();
+  const deriveCredential = async (password: string, random: Random): Promise<ScramCredential> => {
     const salt = random.bytes(SALT_BYTES);
-    const salted = await derive(password, salt, ITERATIONS, hash.sizeInBytes, hash.name);
-    return { salt, iterations: ITERATIONS, ...deriveScramKeys(hash.name, salted) };
+    const saltedPassword = await pbkdf2Async(password, salt, ITERATIONS, hash.sizeInBytes, hash.name);
+    return { salt, iterations: ITERATIONS, ...deriveScramKeys(hash.name, saltedPassword) };
   };
   return ({ user, isToken }, { image, random }) => {
     if (!isToken) {
       const password = passwords.get(user);
       if (password === undefined) return image.scramCredential(user, hash.id);
-      return getOrAdd(ofUsers, user, () => derived(password, random));
+      return getOrAdd(credentialByUser, user, () => deriveCredential(password, random));
     }
     const token = image.delegationTokens.get(user);
     if (token === undefined || !tokenSecret) return undefined;
-    const known = getOrAdd(ofTokens, token, () => derived(computeTokenHmac(token, tokenSecret).toString('base64'), random));
+    const tokenCredential = getOrAdd(credentialByToken, token, () =>
+      deriveCredential(computeTokenHmac(token, tokenSecret).toString('base64'), random),
+    );
     const owner = parsePrincipal(token.owner)?.name ?? token.owner;
-    return known.then((keys) => ({ ...keys, owner, expiresAtMs: Number(token.expirationTimestamp) }));
+    return tokenCredential.then((keys) => ({ ...keys, owner, expiresAtMs: Number(token.expirationTimestamp) }));
   };
 }

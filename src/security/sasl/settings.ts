@@ -4,44 +4,47 @@
  */
 import type { BrokerConfigs } from '../../config/reader.ts';
 import { BROKER_CONFIGS_BY_NAME } from '../../config/sources.ts';
-import { type JaasModule, jaasModuleOf } from '../jaas.ts';
-import { loginModuleFor } from '../login-modules.ts';
-import type { MechanismSettings, Sources } from './mechanism.ts';
+import { type JaasModule, parseJaasModule } from '../jaas.ts';
+import { selectLoginModule } from '../login-modules.ts';
+import type { MechanismSettings, SaslResources } from './mechanism.ts';
 
-const prefixOf = (listenerName: string): string => `listener.name.${listenerName.toLowerCase()}.`;
+const toListenerPrefix = (listenerName: string): string => `listener.name.${listenerName.toLowerCase()}.`;
 
 /** Returns the value of a config for a listener, or undefined if it has none. */
-export function listenerConfig(settings: BrokerConfigs, listenerName: string, name: string): string | undefined {
-  const explicit = settings.explicit();
+export function getListenerConfig(settings: BrokerConfigs, listenerName: string, name: string): string | undefined {
+  const explicitConfigs = settings.explicit();
   return (
-    explicit.get(prefixOf(listenerName) + name) ?? explicit.get(name) ?? BROKER_CONFIGS_BY_NAME.get(name)?.default ?? undefined
+    explicitConfigs.get(toListenerPrefix(listenerName) + name) ??
+    explicitConfigs.get(name) ??
+    BROKER_CONFIGS_BY_NAME.get(name)?.default ??
+    undefined
   );
 }
 
 /** Throws SettingsError if the JAAS text is invalid. */
-export function mechanismSettings(
+export function readMechanismSettings(
   settings: BrokerConfigs,
   listenerName: string,
   mechanism: string,
-  sources: Sources,
+  resources: SaslResources,
 ): MechanismSettings {
-  const ownPrefix = `${prefixOf(listenerName)}${mechanism.toLowerCase()}.`;
+  const mechanismPrefix = `${toListenerPrefix(listenerName)}${mechanism.toLowerCase()}.`;
   return {
     listenerName,
     mechanism,
-    module: loginModule(settings, listenerName, mechanism),
-    config: (name) => settings.explicit().get(ownPrefix + name) ?? listenerConfig(settings, listenerName, name),
-    systemProperty: (name) => settings.systemProperties?.get(name) ?? settings.explicit().get(name),
-    ...sources,
+    module: readLoginModule(settings, listenerName, mechanism),
+    getConfig: (name) => settings.explicit().get(mechanismPrefix + name) ?? getListenerConfig(settings, listenerName, name),
+    getSystemProperty: (name) => settings.systemProperties?.get(name) ?? settings.explicit().get(name),
+    ...resources,
   };
 }
 
 /** Throws SettingsError if the JAAS text is invalid or the login module is unknown. */
-export function loginModule(settings: BrokerConfigs, listenerName: string, mechanism: string): JaasModule | undefined {
-  const name = `${prefixOf(listenerName)}${mechanism.toLowerCase()}.sasl.jaas.config`;
+export function readLoginModule(settings: BrokerConfigs, listenerName: string, mechanism: string): JaasModule | undefined {
+  const name = `${toListenerPrefix(listenerName)}${mechanism.toLowerCase()}.sasl.jaas.config`;
   const text = settings.explicit().get(name);
   if (text === undefined) return undefined;
-  const module = jaasModuleOf(text, name);
-  loginModuleFor(mechanism, [module], name);
+  const module = parseJaasModule(text, name);
+  selectLoginModule(mechanism, [module], name);
   return module;
 }

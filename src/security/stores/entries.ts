@@ -18,18 +18,18 @@ export interface StoreEntry {
   readonly certificate: Buffer;
 }
 
-export interface Store {
+export interface KeyStoreContents {
   readonly keys: readonly KeyEntry[];
   /** Complete only if the store was read as a key store. */
   readonly entries: readonly StoreEntry[];
   /** The trusted certificates and the certificate of each private key, in DER. */
-  readonly trusted: readonly Buffer[];
+  readonly trustedCertificates: readonly Buffer[];
 }
 
-export interface StoreSecrets {
-  readonly store: string | undefined;
+export interface StorePasswords {
+  readonly storePassword: string | undefined;
   /** The password of the private keys. Default: the password of the store. */
-  readonly key: string | undefined;
+  readonly keyPassword: string | undefined;
 }
 
 /** The message ends a sentence that starts with the name of the store. It never contains a secret. */

@@ -3,7 +3,7 @@ import { createPrivateKey, type KeyObject, X509Certificate } from 'node:crypto';
 import { type KeyEntry, type StoreEntry, StoreProblem } from './entries.ts';
 
 /** Throws StoreProblem if the bytes are not a certificate. */
-export function certificateOf(der: Buffer): X509Certificate {
+export function parseCertificate(der: Buffer): X509Certificate {
   try {
     return new X509Certificate(der);
   } catch {
@@ -12,7 +12,7 @@ export function certificateOf(der: Buffer): X509Certificate {
 }
 
 /** Reads a key in PKCS#8 that has no password. */
-export function keyOf(pkcs8: Buffer): KeyObject {
+export function parsePrivateKey(pkcs8: Buffer): KeyObject {
   try {
     return createPrivateKey({ key: pkcs8, format: 'der', type: 'pkcs8' });
   } catch {
@@ -21,26 +21,28 @@ export function keyOf(pkcs8: Buffer): KeyObject {
 }
 
 /** Adds the certificates of the key and its issuers. Throws StoreProblem if the key has no certificate. */
-export function entryOf(alias: string, key: KeyObject, certificates: readonly Buffer[]): KeyEntry {
-  const known = certificates.map(certificateOf);
-  const own = known.find((one) => one.checkPrivateKey(key));
-  if (own === undefined)
+export function buildKeyEntry(alias: string, key: KeyObject, certificates: readonly Buffer[]): KeyEntry {
+  const parsedCertificates = certificates.map(parseCertificate);
+  const leafCertificate = parsedCertificates.find((certificate) => certificate.checkPrivateKey(key));
+  if (leafCertificate === undefined)
     throw new StoreProblem(
-      known.length === 0 ? 'has no certificate for its private key' : 'has a private key that matches none of its certificates',
+      parsedCertificates.length === 0
+        ? 'has no certificate for its private key'
+        : 'has a private key that matches none of its certificates',
     );
-  const chain = [own];
-  for (let last = own; ; ) {
-    const next = known.find((one) => !chain.includes(one) && last.checkIssued(one));
-    if (next === undefined) return { alias, key, chain: chain.map(({ raw }) => raw) };
-    chain.push(next);
-    last = next;
+  const chain = [leafCertificate];
+  for (let lastInChain = leafCertificate; ; ) {
+    const issuer = parsedCertificates.find((certificate) => !chain.includes(certificate) && lastInChain.checkIssued(certificate));
+    if (issuer === undefined) return { alias, key, chain: chain.map(({ raw }) => raw) };
+    chain.push(issuer);
+    lastInChain = issuer;
   }
 }
 
-export const ownCertificates = (keys: readonly KeyEntry[]): StoreEntry[] =>
+export const listLeafCertificates = (keys: readonly KeyEntry[]): StoreEntry[] =>
   keys.flatMap(({ alias, chain }) => chain.slice(0, 1).map((certificate) => ({ alias, certificate })));
 
-export function pemOf(der: Buffer): string {
+export function toPem(der: Buffer): string {
   const lines = der.toString('base64').match(/.{1,64}/g) ?? [];
   return `-----BEGIN CERTIFICATE-----\n${lines.join('\n')}\n-----END CERTIFICATE-----\n`;
 }

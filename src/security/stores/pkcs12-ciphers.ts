@@ -5,13 +5,13 @@
 import { createDecipheriv } from 'node:crypto';
 import { createRequire } from 'node:module';
 import type { rc2 as Rc2, util as Util } from 'node-forge';
-import { bytesOf, idOf, type Node, partsOf } from '../asn1-nodes.ts';
-import { derivedKey, IV, iterationsOf, KEY, keyFrom } from './pkcs12-keys.ts';
+import { readNodeBytes, readOid, type Asn1Node, getChildNodes } from '../asn1-nodes.ts';
+import { derivePbkdf2Key, PURPOSE_IV, readIterations, PURPOSE_KEY, derivePkcs12Key } from './pkcs12-keys.ts';
 
-const PBES2 = '1.2.840.113549.1.5.13';
+const PBES2_OID = '1.2.840.113549.1.5.13';
 
 /** The name in Node.js and the key size of each cipher, by object identifier. */
-const CIPHERS: Readonly<Record<string, readonly [name: string, keyBytes: number]>> = {
+const CIPHER_BY_OID: Readonly<Record<string, readonly [name: string, keyBytes: number]>> = {
   '2.16.840.1.101.3.4.1.2': ['aes-128-cbc', 16],
   '2.16.840.1.101.3.4.1.22': ['aes-192-cbc', 24],
   '2.16.840.1.101.3.4.1.42': ['aes-256-cbc', 32],
@@ -19,7 +19,7 @@ const CIPHERS: Readonly<Record<string, readonly [name: string, keyBytes: number]
 };
 
 /** Ciphers with the object identifier 1.2.840.113549.1.12.1.x, by its last part x. */
-const OLDER: Readonly<Record<string, readonly [cipher: 'des-ede3-cbc' | 'rc2', keyBytes: number]>> = {
+const LEGACY_CIPHERS: Readonly<Record<string, readonly [cipher: 'des-ede3-cbc' | 'rc2', keyBytes: number]>> = {
   3: ['des-ede3-cbc', 24],
   4: ['des-ede3-cbc', 16],
   5: ['rc2', 16],
@@ -28,22 +28,22 @@ const OLDER: Readonly<Record<string, readonly [cipher: 'des-ede3-cbc' | 'rc2', k
 const IV_BYTES = 8;
 
 /** Returns undefined if the password is wrong or the cipher is unknown. */
-export function decrypted([type, parameters]: readonly Node[], data: Buffer, password: string): Buffer | undefined {
+export function decryptPkcs12Data([type, parameters]: readonly Asn1Node[], data: Buffer, password: string): Buffer | undefined {
   try {
-    return idOf(type) === PBES2
-      ? withCurrentCipher(partsOf(parameters), data, password)
-      : withOlderCipher(idOf(type), partsOf(parameters), data, password);
+    return readOid(type) === PBES2_OID
+      ? decryptPbes2(getChildNodes(parameters), data, password)
+      : decryptLegacy(readOid(type), getChildNodes(parameters), data, password);
   } catch {
     // The padding is invalid, usually because the password is wrong.
     return undefined;
   }
 }
 
-function withCurrentCipher([derivation, scheme]: readonly Node[], data: Buffer, password: string): Buffer | undefined {
-  const [type, iv] = partsOf(scheme);
-  const cipher = CIPHERS[idOf(type)];
-  const key = cipher && derivedKey(derivation, password, cipher[1]);
-  return key && decipher(cipher[0], key, bytesOf(iv), data);
+function decryptPbes2([derivation, scheme]: readonly Asn1Node[], data: Buffer, password: string): Buffer | undefined {
+  const [type, iv] = getChildNodes(scheme);
+  const cipher = CIPHER_BY_OID[readOid(type)];
+  const key = cipher && derivePbkdf2Key(derivation, password, cipher[1]);
+  return key && decipher(cipher[0], key, readNodeBytes(iv), data);
 }
 
 function decipher(cipher: string, key: Buffer, iv: Buffer, data: Buffer): Buffer {
@@ -51,24 +51,25 @@ function decipher(cipher: string, key: Buffer, iv: Buffer, data: Buffer): Buffer
   return Buffer.concat([stream.update(data), stream.final()]);
 }
 
-function withOlderCipher(id: string, [salt, rounds]: readonly Node[], data: Buffer, password: string): Buffer | undefined {
-  const cipher = OLDER[/^1\.2\.840\.113549\.1\.12\.1\.(\d)$/.exec(id)?.[1] ?? ''];
+function decryptLegacy(oid: string, [salt, rounds]: readonly Asn1Node[], data: Buffer, password: string): Buffer | undefined {
+  const cipher = LEGACY_CIPHERS[/^1\.2\.840\.113549\.1\.12\.1\.(\d)$/.exec(oid)?.[1] ?? ''];
   if (cipher === undefined) return undefined;
   const [name, keyBytes] = cipher;
-  const part = (purpose: number, size: number): Buffer => keyFrom(password, bytesOf(salt), iterationsOf(rounds), purpose, size);
-  const [key, iv] = [part(KEY, keyBytes), part(IV, IV_BYTES)];
-  if (name === 'rc2') return withRc2(key, iv, data);
+  const deriveBytes = (purpose: number, size: number): Buffer =>
+    derivePkcs12Key(password, readNodeBytes(salt), readIterations(rounds), purpose, size);
+  const [key, iv] = [deriveBytes(PURPOSE_KEY, keyBytes), deriveBytes(PURPOSE_IV, IV_BYTES)];
+  if (name === 'rc2') return decryptRc2(key, iv, data);
   // Triple DES with two keys uses the first key again as the third.
   return decipher(name, Buffer.concat([key, key]).subarray(0, 24), iv, data);
 }
 
-function withRc2(key: Buffer, iv: Buffer, data: Buffer): Buffer | undefined {
-  const load = createRequire(import.meta.url);
-  const rc2 = load('node-forge/lib/rc2.js') as typeof Rc2;
-  const util = load('node-forge/lib/util.js') as typeof Util;
-  const bufferOf = (bytes: Buffer): Util.ByteStringBuffer => util.createBuffer(bytes.toString('latin1'));
-  const stream = rc2.createDecryptionCipher(bufferOf(key), key.length * 8);
+function decryptRc2(key: Buffer, iv: Buffer, data: Buffer): Buffer | undefined {
+  const loadModule = createRequire(import.meta.url);
+  const rc2 = loadModule('node-forge/lib/rc2.js') as typeof Rc2;
+  const util = loadModule('node-forge/lib/util.js') as typeof Util;
+  const toForgeBuffer = (bytes: Buffer): Util.ByteStringBuffer => util.createBuffer(bytes.toString('latin1'));
+  const stream = rc2.createDecryptionCipher(toForgeBuffer(key), key.length * 8);
   stream.start(iv.toString('latin1'));
-  stream.update(bufferOf(data));
+  stream.update(toForgeBuffer(data));
   return stream.finish() ? Buffer.from(stream.output.getBytes(), 'latin1') : undefined;
 }

@@ -1,115 +1,142 @@
 /** Reads PKCS#12. Node.js itself reads only the first key, and cannot read keys that older tools have encrypted. */
 import { createPrivateKey, type KeyObject } from 'node:crypto';
-import { bytesOf, derOf, idOf, type Node, parsed, partsOf } from '../asn1-nodes.ts';
-import { certificateOf, entryOf, keyOf, ownCertificates } from './key-entries.ts';
-import { decrypted } from './pkcs12-ciphers.ts';
-import { isMacOf } from './pkcs12-keys.ts';
-import { type KeyEntry, type Store, StoreProblem, type StoreSecrets } from './entries.ts';
+import { readNodeBytes, toDer, readOid, type Asn1Node, parseAsn1, getChildNodes } from '../asn1-nodes.ts';
+import { parseCertificate, buildKeyEntry, parsePrivateKey, listLeafCertificates } from './key-entries.ts';
+import { decryptPkcs12Data } from './pkcs12-ciphers.ts';
+import { isMacValid } from './pkcs12-keys.ts';
+import { type KeyEntry, type KeyStoreContents, StoreProblem, type StorePasswords } from './entries.ts';
 
-const DATA = '1.2.840.113549.1.7.1';
-const ENCRYPTED_DATA = '1.2.840.113549.1.7.6';
-const KEY_BAG = '1.2.840.113549.1.12.10.1.1';
-const ENCRYPTED_KEY_BAG = '1.2.840.113549.1.12.10.1.2';
-const CERTIFICATE_BAG = '1.2.840.113549.1.12.10.1.3';
-const FRIENDLY_NAME = '1.2.840.113549.1.9.20';
-const LOCAL_KEY_ID = '1.2.840.113549.1.9.21';
+const DATA_OID = '1.2.840.113549.1.7.1';
+const ENCRYPTED_DATA_OID = '1.2.840.113549.1.7.6';
+const KEY_BAG_OID = '1.2.840.113549.1.12.10.1.1';
+const ENCRYPTED_KEY_BAG_OID = '1.2.840.113549.1.12.10.1.2';
+const CERTIFICATE_BAG_OID = '1.2.840.113549.1.12.10.1.3';
+const FRIENDLY_NAME_OID = '1.2.840.113549.1.9.20';
+const LOCAL_KEY_ID_OID = '1.2.840.113549.1.9.21';
 /** The attribute with which Java marks trusted certificates. */
-const TRUSTED_KEY_USAGE = '2.16.840.1.113894.746875.1.1';
+const TRUSTED_KEY_USAGE_OID = '2.16.840.1.113894.746875.1.1';
 
-interface Bag {
+interface SafeBag {
   readonly type: string;
-  readonly value: Node | undefined;
+  readonly value: Asn1Node | undefined;
   readonly name: string | undefined;
   readonly keyId: string | undefined;
   readonly isTrusted: boolean;
 }
 
 /** Throws StoreProblem, or another error if the bytes are damaged. */
-export function readPkcs12(bytes: Buffer, { store, key = store }: StoreSecrets, wantsKeys: boolean): Store {
-  const [, content, mac] = partsOf(wholeOf(bytes));
-  const [type, wrapped] = partsOf(content);
-  if (idOf(type) !== DATA) throw new StoreProblem('is neither PEM nor PKCS#12 nor JKS');
-  const safes = bytesOf(partsOf(wrapped)[0]);
-  const parts = partsOf(parsed(safes));
+export function readPkcs12(
+  bytes: Buffer,
+  { storePassword, keyPassword = storePassword }: StorePasswords,
+  shouldReadKeys: boolean,
+): KeyStoreContents {
+  const [, content, mac] = getChildNodes(parseRoot(bytes));
+  const [type, wrapper] = getChildNodes(content);
+  if (readOid(type) !== DATA_OID) throw new StoreProblem('is neither PEM nor PKCS#12 nor JKS');
+  const authenticatedSafe = readNodeBytes(getChildNodes(wrapper)[0]);
+  const contentInfos = getChildNodes(parseAsn1(authenticatedSafe));
   // Encrypted parts already prove that the password is right. The MAC is checked only if there are none, because it is slow to
   // compute.
-  const isProven = parts.some(isEncrypted);
-  if (!isProven && mac !== undefined && store !== undefined && !isMacOf(safes, mac, store))
+  const hasEncryptedContent = contentInfos.some(isEncrypted);
+  if (
+    !hasEncryptedContent &&
+    mac !== undefined &&
+    storePassword !== undefined &&
+    !isMacValid(authenticatedSafe, mac, storePassword)
+  )
     throw new StoreProblem('is damaged, or its password is wrong', 'store');
-  const bags = parts.flatMap((safe) => bagsOf(safe, store));
-  const certificates = bags.filter((bag) => bag.type === CERTIFICATE_BAG);
-  const certificateIn = ({ value }: Bag): Buffer => certificateOf(bytesOf(partsOf(partsOf(value)[1])[0])).raw;
-  const keyBags = bags.filter((bag) => bag.type === ENCRYPTED_KEY_BAG || bag.type === KEY_BAG);
-  const all = certificates.map(certificateIn);
-  const keys: KeyEntry[] = !wantsKeys ? [] : keyBags.map((bag, index) => entryOf(aliasOf(bag, index), keyIn(bag, key), all));
-  const ownIds = new Set(keyBags.map(({ keyId }) => keyId));
+  const bags = contentInfos.flatMap((contentInfo) => readBags(contentInfo, storePassword));
+  const certificateBags = bags.filter((bag) => bag.type === CERTIFICATE_BAG_OID);
+  const readCertificate = ({ value }: SafeBag): Buffer =>
+    parseCertificate(readNodeBytes(getChildNodes(getChildNodes(value)[1])[0])).raw;
+  const keyBags = bags.filter((bag) => bag.type === ENCRYPTED_KEY_BAG_OID || bag.type === KEY_BAG_OID);
+  const allCertificates = certificateBags.map(readCertificate);
+  const keys: KeyEntry[] = !shouldReadKeys
+    ? []
+    : keyBags.map((bag, index) => buildKeyEntry(aliasOf(bag, index), readPrivateKey(bag, keyPassword), allCertificates));
+  const keyIds = new Set(keyBags.map(({ keyId }) => keyId));
   // As in Java, the issuers in a key's certificate chain are not trusted certificates.
-  const isTrusted = (bag: Bag): boolean =>
-    keyBags.length === 0 || bag.isTrusted || (bag.keyId !== undefined && ownIds.has(bag.keyId));
-  const marked = certificates.filter((bag) => bag.isTrusted);
-  const others = marked.map((bag) => ({ alias: aliasOf(bag, keyBags.length), certificate: certificateIn(bag) }));
-  return { keys, entries: [...ownCertificates(keys), ...others], trusted: certificates.filter(isTrusted).map(certificateIn) };
+  const isTrusted = (bag: SafeBag): boolean =>
+    keyBags.length === 0 || bag.isTrusted || (bag.keyId !== undefined && keyIds.has(bag.keyId));
+  const trustedBags = certificateBags.filter((bag) => bag.isTrusted);
+  const trustedEntries = trustedBags.map((bag) => ({ alias: aliasOf(bag, keyBags.length), certificate: readCertificate(bag) }));
+  return {
+    keys,
+    entries: [...listLeafCertificates(keys), ...trustedEntries],
+    trustedCertificates: certificateBags.filter(isTrusted).map(readCertificate),
+  };
 }
 
-const aliasOf = ({ name }: Bag, index: number): string => (name ?? String(index + 1)).toLowerCase();
+const aliasOf = ({ name }: SafeBag, index: number): string => (name ?? String(index + 1)).toLowerCase();
 
-function wholeOf(bytes: Buffer): Node {
+function parseRoot(bytes: Buffer): Asn1Node {
   try {
-    return parsed(bytes);
+    return parseAsn1(bytes);
   } catch {
     throw new StoreProblem('is neither PEM nor PKCS#12 nor JKS');
   }
 }
 
-const isEncrypted = (safe: Node): boolean => idOf(partsOf(safe)[0]) === ENCRYPTED_DATA;
+const isEncrypted = (contentInfo: Asn1Node): boolean => readOid(getChildNodes(contentInfo)[0]) === ENCRYPTED_DATA_OID;
 
-function bagsOf(safe: Node, password: string | undefined): Bag[] {
-  const [type, wrapped] = partsOf(safe);
-  const [content] = partsOf(wrapped);
-  if (idOf(type) === DATA) return partsOf(parsed(bytesOf(content))).map(bagOf);
-  if (!isEncrypted(safe)) return [];
+function readBags(contentInfo: Asn1Node, password: string | undefined): SafeBag[] {
+  const [type, wrapper] = getChildNodes(contentInfo);
+  const [content] = getChildNodes(wrapper);
+  if (readOid(type) === DATA_OID) return getChildNodes(parseAsn1(readNodeBytes(content))).map(parseBag);
+  if (!isEncrypted(contentInfo)) return [];
   if (password === undefined) throw new StoreProblem('is encrypted', 'store');
-  const [, encrypted] = partsOf(content);
-  const [, algorithm, data] = partsOf(encrypted);
-  return partsOf(opened(algorithm, data, password, 'store')).map(bagOf);
+  const [, encryptedContent] = getChildNodes(content);
+  const [, algorithm, data] = getChildNodes(encryptedContent);
+  return getChildNodes(decryptNode(algorithm, data, password, 'store')).map(parseBag);
 }
 
-function bagOf(node: Node): Bag {
-  const [type, wrapped, attributes] = partsOf(node);
-  const found = new Map(partsOf(attributes).map((one) => [idOf(partsOf(one)[0]), partsOf(partsOf(one)[1])[0]]));
-  const attribute = (wanted: string): Buffer | undefined => (found.has(wanted) ? bytesOf(found.get(wanted)) : undefined);
-  const name = attribute(FRIENDLY_NAME);
+function parseBag(node: Asn1Node): SafeBag {
+  const [type, wrapper, attributes] = getChildNodes(node);
+  const attributeByOid = new Map(
+    getChildNodes(attributes).map((attributeNode) => [
+      readOid(getChildNodes(attributeNode)[0]),
+      getChildNodes(getChildNodes(attributeNode)[1])[0],
+    ]),
+  );
+  const readAttribute = (oid: string): Buffer | undefined =>
+    attributeByOid.has(oid) ? readNodeBytes(attributeByOid.get(oid)) : undefined;
+  const name = readAttribute(FRIENDLY_NAME_OID);
   return {
-    type: idOf(type),
-    value: partsOf(wrapped)[0],
+    type: readOid(type),
+    value: getChildNodes(wrapper)[0],
     name: name === undefined ? undefined : Buffer.from(name).swap16().toString('utf16le'),
-    keyId: attribute(LOCAL_KEY_ID)?.toString('hex'),
-    isTrusted: found.has(TRUSTED_KEY_USAGE),
+    keyId: readAttribute(LOCAL_KEY_ID_OID)?.toString('hex'),
+    isTrusted: attributeByOid.has(TRUSTED_KEY_USAGE_OID),
   };
 }
 
-function keyIn({ type, value }: Bag, password: string | undefined): KeyObject {
-  if (type === KEY_BAG) return keyOf(derOf(value));
+function readPrivateKey({ type, value }: SafeBag, password: string | undefined): KeyObject {
+  if (type === KEY_BAG_OID) return parsePrivateKey(toDer(value));
   if (password === undefined) throw new StoreProblem('has an encrypted private key', 'key');
   try {
-    return createPrivateKey({ key: derOf(value), format: 'der', type: 'pkcs8', passphrase: password });
+    return createPrivateKey({ key: toDer(value), format: 'der', type: 'pkcs8', passphrase: password });
   } catch {
     // OpenSSL does not support all ciphers that PKCS#12 allows.
-    const [algorithm, data] = partsOf(value);
-    return keyOf(derOf(opened(algorithm, data, password, 'key')));
+    const [algorithm, data] = getChildNodes(value);
+    return parsePrivateKey(toDer(decryptNode(algorithm, data, password, 'key')));
   }
 }
 
 /** Decrypts the data and parses it. If the password is wrong, the result is usually not valid ASN.1. */
-function opened(algorithm: Node | undefined, data: Node | undefined, password: string, secret: 'store' | 'key'): Node {
-  const bytes = decrypted(partsOf(algorithm), bytesOf(data), password);
+function decryptNode(
+  algorithm: Asn1Node | undefined,
+  data: Asn1Node | undefined,
+  password: string,
+  passwordKind: 'store' | 'key',
+): Asn1Node {
+  const bytes = decryptPkcs12Data(getChildNodes(algorithm), readNodeBytes(data), password);
   try {
-    if (bytes !== undefined) return parsed(bytes);
+    if (bytes !== undefined) return parseAsn1(bytes);
   } catch {
     // The error is thrown below, as for invalid padding.
   }
   throw new StoreProblem(
-    secret === 'key' ? 'has a private key with another password' : 'is damaged, or its password is wrong',
-    secret,
+    passwordKind === 'key' ? 'has a private key with another password' : 'is damaged, or its password is wrong',
+    passwordKind,
   );
 }

@@ -2,14 +2,14 @@
 import { isJks, readJks } from './jks.ts';
 import { isPem, readPem } from './pem.ts';
 import { readPkcs12 } from './pkcs12.ts';
-import { type Store, StoreProblem, type StoreSecrets } from './entries.ts';
+import { type KeyStoreContents, StoreProblem, type StorePasswords } from './entries.ts';
 
-/** Throws StoreProblem. `wantsKeys`: false for a trust store, because its keys need not be decrypted. */
-export function readStore(bytes: Buffer, secrets: StoreSecrets, wantsKeys: boolean): Store {
+/** Throws StoreProblem. `shouldReadKeys`: false for a trust store, because its keys need not be decrypted. */
+export function readStore(bytes: Buffer, passwords: StorePasswords, shouldReadKeys: boolean): KeyStoreContents {
   try {
-    if (isJks(bytes)) return readJks(bytes, secrets, wantsKeys);
-    if (isPem(bytes)) return readPem(bytes.toString('latin1'), secrets.key ?? secrets.store, wantsKeys);
-    return readPkcs12(bytes, secrets, wantsKeys);
+    if (isJks(bytes)) return readJks(bytes, passwords, shouldReadKeys);
+    if (isPem(bytes)) return readPem(bytes.toString('latin1'), passwords.keyPassword ?? passwords.storePassword, shouldReadKeys);
+    return readPkcs12(bytes, passwords, shouldReadKeys);
   } catch (error) {
     if (error instanceof StoreProblem) throw error;
     throw new StoreProblem('is truncated or damaged');

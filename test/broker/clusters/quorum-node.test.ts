@@ -1,7 +1,7 @@
 /** Clusters with three voters, whose nodes are killed and stopped. */
 import { rmSync } from 'node:fs';
 import { expect } from 'chai';
-import { certify } from '../../../src/security/auto/certificates.ts';
+import { createCertificate } from '../../../src/security/auto/certificates.ts';
 import { ErrorCode } from '../../../src/wire/generated/errors.ts';
 import { COMBINED, found, type Layout, type Variables, VotingCluster } from '../../support/voting-cluster.ts';
 
@@ -158,8 +158,8 @@ describe('A quorum of three voters', () => {
 
   describe('with a secured controller listener', () => {
     const times = { notBeforeMs: Date.now() - 3_600_000, notAfterMs: Date.now() + 100 * 86_400_000 };
-    const authority = certify({ subject: [{ CN: 'CA' }], isAuthority: true, ...times });
-    const node = certify({ subject: [{ CN: 'node' }], hosts: ['127.0.0.1'], issuer: authority, ...times });
+    const authority = createCertificate({ subject: [{ CN: 'CA' }], isAuthority: true, ...times });
+    const node = createCertificate({ subject: [{ CN: 'node' }], hosts: ['127.0.0.1'], issuer: authority, ...times });
     const stores = {
       KAFKA_SSL_KEYSTORE_TYPE: 'PEM',
       KAFKA_SSL_KEYSTORE_CERTIFICATE_CHAIN: node.certificate,

@@ -6,7 +6,7 @@ import { expect } from 'chai';
 import { Broker } from '../../../src/broker/broker.ts';
 import { Cluster } from '../../../src/broker/cluster.ts';
 import { parseControlConfig } from '../../../src/cli/start/control-options.ts';
-import { certify } from '../../../src/security/auto/certificates.ts';
+import { createCertificate } from '../../../src/security/auto/certificates.ts';
 import { controlOf } from '../../support/control.ts';
 import { startRegistry, type TestRegistry } from '../../support/schema-registry.ts';
 
@@ -22,8 +22,8 @@ describe('A schema registry with TLS', () => {
   before(async () => {
     folder = mkdtempSync(join(tmpdir(), 'blumfeld-registry-'));
     schemaRegistryCa = join(folder, 'ca.pem');
-    const ca = certify({ ...validity, subject: [{ CN: 'Registry CA' }], isAuthority: true });
-    const identity = certify({ ...validity, subject: [{ CN: 'registry' }], hosts: ['localhost'], issuer: ca });
+    const ca = createCertificate({ ...validity, subject: [{ CN: 'Registry CA' }], isAuthority: true });
+    const identity = createCertificate({ ...validity, subject: [{ CN: 'registry' }], hosts: ['localhost'], issuer: ca });
     writeFileSync(schemaRegistryCa, ca.certificate);
     registry = await startRegistry({ '/schemas/ids/1': { schema: '"string"' } }, 'alice:se:cret', identity);
     schemaRegistry = `https://alice:se%3Acret@localhost:${registry.port}`;

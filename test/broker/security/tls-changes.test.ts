@@ -4,7 +4,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect } from 'chai';
 import { Broker } from '../../../src/broker/broker.ts';
-import { certify, type CertificateOptions } from '../../../src/security/auto/certificates.ts';
+import { createCertificate, type CertificateOptions } from '../../../src/security/auto/certificates.ts';
 import { ConfigOperation, ConfigResourceType } from '../../../src/wire/config-resource.ts';
 import { SmallCluster } from '../../support/small-cluster.ts';
 import { address, PlainClient } from '../../support/plain-client.ts';
@@ -59,7 +59,7 @@ describe("A change of a listener's key store or trust store", () => {
     const store = (name: string, options: Partial<CertificateOptions> = {}): string => {
       const path = join(folder, `${name}.pem`);
       const usual = { subject: [{ O: 'Example' }, { CN: 'one' }], hosts: ['one.example'], notBeforeMs, notAfterMs };
-      const { certificate, key } = certify({ ...usual, ...options });
+      const { certificate, key } = createCertificate({ ...usual, ...options });
       writeFileSync(path, certificate + key);
       return path;
     };

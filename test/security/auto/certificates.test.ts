@@ -3,17 +3,17 @@ import { connect, createServer, type TLSSocket } from 'node:tls';
 import type { AddressInfo } from 'node:net';
 import { once } from 'node:events';
 import { expect } from 'chai';
-import { certify } from '../../../src/security/auto/certificates.ts';
+import { createCertificate } from '../../../src/security/auto/certificates.ts';
 
 const notBeforeMs = Date.UTC(2026, 0, 1);
 const notAfterMs = Date.UTC(2060, 0, 1);
 const times = { notBeforeMs, notAfterMs };
 
 describe('Created certificates', () => {
-  const ca = certify({ subject: [{ O: 'Example' }, { CN: 'Test CA' }], isAuthority: true, ...times });
+  const ca = createCertificate({ subject: [{ O: 'Example' }, { CN: 'Test CA' }], isAuthority: true, ...times });
 
   it('have the requested names, validity and issuer', () => {
-    const { certificate } = certify({
+    const { certificate } = createCertificate({
       subject: [{ C: 'DE' }, { O: 'Müller, Söhne' }, { CN: 'alice', UID: 'a1' }],
       hosts: ['localhost', '127.0.0.1', '::1'],
       issuer: ca,
@@ -32,8 +32,8 @@ describe('Created certificates', () => {
 
   for (const keyType of ['ec', 'rsa'] as const) {
     it(`are accepted by a client that trusts the CA, with ${keyType} keys`, async () => {
-      const issuer = certify({ subject: [{ CN: 'CA' }], isAuthority: true, keyType, ...times });
-      const { certificate: cert, key } = certify({
+      const issuer = createCertificate({ subject: [{ CN: 'CA' }], isAuthority: true, keyType, ...times });
+      const { certificate: cert, key } = createCertificate({
         subject: [{ CN: 'server' }],
         hosts: ['127.0.0.1'],
         issuer,

@@ -1,12 +1,14 @@
 import { expect } from 'chai';
-import { securedSettings } from '../../../src/security/auto/secured-settings.ts';
+import { buildSecurityOverrides } from '../../../src/security/auto/secured-settings.ts';
 
 const certificates = { ca: 'CA', caFile: 'tls-ca.pem', server: { certificate: 'CERTIFICATE', key: 'KEY' } };
 const none = new Map<string, string>();
 const alice = new Map([['alice', 'secret']]);
 
 const secured = (given: Record<string, string>, tls = true, users: ReadonlyMap<string, string> = alice): Record<string, string> =>
-  Object.fromEntries(securedSettings(new Map(Object.entries(given)), { certificates: tls ? certificates : undefined, users }));
+  Object.fromEntries(
+    buildSecurityOverrides(new Map(Object.entries(given)), { certificates: tls ? certificates : undefined, users }),
+  );
 
 describe('The settings of --tls auto and --user', () => {
   it("are converted to Apache Kafka's own configs", () => {

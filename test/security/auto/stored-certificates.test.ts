@@ -3,7 +3,7 @@ import { mkdtempSync, readFileSync, rmSync, statSync, unlinkSync, writeFileSync 
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect } from 'chai';
-import { storedCertificates, type StoredCertificates } from '../../../src/security/auto/stored-certificates.ts';
+import { loadOrCreateCertificates, type StoredCertificates } from '../../../src/security/auto/stored-certificates.ts';
 import { NodeFiles } from '../../../src/world/node-files.ts';
 
 const DAY_MS = 86_400_000;
@@ -16,7 +16,7 @@ describe('The stored certificates of --tls auto', () => {
   afterEach(() => rmSync(folder, { recursive: true }));
 
   const startAt = (nowMs: number, hosts = HOSTS): Promise<StoredCertificates> =>
-    storedCertificates(new NodeFiles(), folder, hosts, nowMs);
+    loadOrCreateCertificates(new NodeFiles(), folder, hosts, nowMs);
   const refusal = (): Promise<string> =>
     startAt(NOW).then(
       () => 'started',

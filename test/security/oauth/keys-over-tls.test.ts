@@ -4,7 +4,7 @@ import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { SettingsError } from '../../../src/config/settings-error.ts';
-import { certify } from '../../../src/security/auto/certificates.ts';
+import { createCertificate } from '../../../src/security/auto/certificates.ts';
 import { begin, bearerMechanism, saying } from '../../support/bearer-client.ts';
 import { runCommand } from '../../support/child-broker.ts';
 import { PlainClient } from '../../support/plain-client.ts';
@@ -14,8 +14,8 @@ import { NodeDocuments } from '../../../src/world/node-documents.ts';
 const ALLOWED = 'org.apache.kafka.sasl.oauthbearer.allowed.urls';
 const MODULES = 'org.apache.kafka.common.security.oauthbearer';
 const times = { notBeforeMs: Date.now() - 60_000, notAfterMs: Date.now() + 3_600_000 };
-const authority = certify({ subject: [{ CN: 'CA of the token server' }], isAuthority: true, ...times });
-const identity = certify({ subject: [{ CN: 'tokens' }], hosts: ['127.0.0.1'], issuer: authority, ...times });
+const authority = createCertificate({ subject: [{ CN: 'CA of the token server' }], isAuthority: true, ...times });
+const identity = createCertificate({ subject: [{ CN: 'tokens' }], hosts: ['127.0.0.1'], issuer: authority, ...times });
 
 const settingsFor = (url: string): Readonly<Record<string, string>> => ({
   'sasl.server.callback.handler.class': `${MODULES}.OAuthBearerValidatorCallbackHandler`,

@@ -11,41 +11,45 @@ const reference = new X509Certificate(stored('openssl.pem')).raw.toString('base6
 
 describe('Key stores and trust stores', () => {
   const withKeys = {
-    'keytool.p12': { store: STORE, key: undefined },
-    'older-keytool.p12': { store: STORE, key: undefined },
-    'keytool.jks': { store: STORE, key: KEY },
-    'openssl.p12': { store: STORE, key: undefined },
-    'older-openssl.p12': { store: STORE, key: undefined },
-    'open.p12': { store: undefined, key: undefined },
-    'openssl.pem': { store: undefined, key: undefined },
-    'encrypted.pem': { store: undefined, key: KEY },
-    'older-openssl.pem': { store: undefined, key: KEY },
+    'keytool.p12': { storePassword: STORE, keyPassword: undefined },
+    'older-keytool.p12': { storePassword: STORE, keyPassword: undefined },
+    'keytool.jks': { storePassword: STORE, keyPassword: KEY },
+    'openssl.p12': { storePassword: STORE, keyPassword: undefined },
+    'older-openssl.p12': { storePassword: STORE, keyPassword: undefined },
+    'open.p12': { storePassword: undefined, keyPassword: undefined },
+    'openssl.pem': { storePassword: undefined, keyPassword: undefined },
+    'encrypted.pem': { storePassword: undefined, keyPassword: KEY },
+    'older-openssl.pem': { storePassword: undefined, keyPassword: KEY },
   };
   for (const [name, secrets] of Object.entries(withKeys)) {
     it(`are read with their keys: ${name}`, () => {
-      const { keys, trusted } = readStore(stored(name), secrets, true);
+      const { keys, trustedCertificates } = readStore(stored(name), secrets, true);
       const [entry] = keys;
       if (entry === undefined) throw new Error('no key');
       expect(keys).to.have.length(1);
       expect(entry.chain.map((one) => one.toString('base64'))).to.deep.equal([reference]);
-      expect(trusted.map((one) => one.toString('base64'))).to.deep.equal([reference]);
+      expect(trustedCertificates.map((one) => one.toString('base64'))).to.deep.equal([reference]);
       expect(new X509Certificate(stored('openssl.pem')).checkPrivateKey(entry.key)).to.equal(true);
     });
   }
 
   for (const name of ['trust.p12', 'trust.jks']) {
     it(`may contain only certificates: ${name}`, () => {
-      const { keys, trusted } = readStore(stored(name), { store: STORE, key: undefined }, false);
+      const { keys, trustedCertificates } = readStore(stored(name), { storePassword: STORE, keyPassword: undefined }, false);
       expect(keys).to.deep.equal([]);
-      expect(trusted.map((one) => one.toString('base64'))).to.deep.equal([reference]);
+      expect(trustedCertificates.map((one) => one.toString('base64'))).to.deep.equal([reference]);
     });
   }
 
   it('may contain a key and the CA of clients: key-and-trust.p12', () => {
-    const { keys, trusted, entries } = readStore(stored('key-and-trust.p12'), { store: STORE, key: undefined }, true);
+    const { keys, trustedCertificates, entries } = readStore(
+      stored('key-and-trust.p12'),
+      { storePassword: STORE, keyPassword: undefined },
+      true,
+    );
     expect(keys).to.have.length(1);
     expect(entries.map(({ alias }) => alias)).to.deep.equal([keys[0]?.alias, 'ca']);
-    expect(trusted.map((one) => new X509Certificate(one).subject)).to.deep.equal([
+    expect(trustedCertificates.map((one) => new X509Certificate(one).subject)).to.deep.equal([
       new X509Certificate(stored('openssl.pem')).subject,
       'CN=own',
     ]);
@@ -54,15 +58,15 @@ describe('Key stores and trust stores', () => {
   it('cause an error that says which password is wrong, but does not show it', () => {
     const wrong = 'wrong-password';
     const cases = [
-      ['keytool.p12', { store: wrong, key: undefined }, 'store'],
-      ['older-openssl.p12', { store: wrong, key: undefined }, 'store'],
-      ['openssl.p12', { store: STORE, key: wrong }, 'key'],
-      ['openssl.p12', { store: undefined, key: undefined }, 'store'],
-      ['keytool.jks', { store: wrong, key: KEY }, 'store'],
-      ['keytool.jks', { store: STORE, key: undefined }, 'key'],
-      ['encrypted.pem', { store: undefined, key: wrong }, 'key'],
-      ['encrypted.pem', { store: undefined, key: undefined }, 'key'],
-      ['older-openssl.pem', { store: undefined, key: wrong }, 'key'],
+      ['keytool.p12', { storePassword: wrong, keyPassword: undefined }, 'store'],
+      ['older-openssl.p12', { storePassword: wrong, keyPassword: undefined }, 'store'],
+      ['openssl.p12', { storePassword: STORE, keyPassword: wrong }, 'key'],
+      ['openssl.p12', { storePassword: undefined, keyPassword: undefined }, 'store'],
+      ['keytool.jks', { storePassword: wrong, keyPassword: KEY }, 'store'],
+      ['keytool.jks', { storePassword: STORE, keyPassword: undefined }, 'key'],
+      ['encrypted.pem', { storePassword: undefined, keyPassword: wrong }, 'key'],
+      ['encrypted.pem', { storePassword: undefined, keyPassword: undefined }, 'key'],
+      ['older-openssl.pem', { storePassword: undefined, keyPassword: wrong }, 'key'],
     ] as const;
     for (const [name, secrets, secret] of cases) {
       const problem = problemOf(() => readStore(stored(name), secrets, true));
