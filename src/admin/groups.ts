@@ -14,7 +14,7 @@ import {
 } from '../client/partition-offsets.ts';
 import { requestFromEachBroker, createNotFoundError, createProtocolRefusal, throwOnErrorCode } from '../client/refused.ts';
 import { GROUP_KEY_TYPE } from '../wire/special-values.ts';
-import { giveWay } from '../world/slices.ts';
+import { yieldFairly } from '../world/slices.ts';
 
 export interface ListedGroup {
   readonly groupId: string;
@@ -84,7 +84,7 @@ export async function listGroupSummaries(kafka: Kafka, topic?: string) {
           deniedGroupIds,
         )),
       );
-      await giveWay(kafka.clock);
+      await yieldFairly(kafka.clock);
     }
     return summaries;
   });

@@ -13,7 +13,7 @@ import { ConfigOperation, ConfigResourceType } from '../wire/config-resource.ts'
 import type { ApiName } from '../wire/generated/apis.ts';
 import { ErrorCode } from '../wire/generated/errors.ts';
 import { EARLIEST_TIMESTAMP } from '../wire/list-offsets-timestamp.ts';
-import { within } from '../world/pause.ts';
+import { withTimeoutFallback } from '../world/pause.ts';
 import { type AclFilter, listMatchingAcls } from './acls.ts';
 import { getDynamicConfigSource } from './configs.ts';
 import { QUOTA_MATCH_TYPE } from './quotas.ts';
@@ -67,7 +67,7 @@ export const waitForPropagation: ResponseHook = async (kafka, name, request, res
     (nodeIds) => requestFromEachBroker(nodeIds, waitForBroker),
     () => undefined,
   );
-  await within(kafka.clock, TIMEOUT_MS, propagation, undefined);
+  await withTimeoutFallback(kafka.clock, TIMEOUT_MS, propagation, undefined);
 };
 
 /** `getExpectedPartitionCount`: the least number of partitions, or 0 for a deleted topic. */

@@ -5,7 +5,7 @@ import { EARLIEST_TIMESTAMP, LATEST_TIMESTAMP } from '../wire/list-offsets-times
 import type { Kafka } from '../client/kafka.ts';
 import { type Topic, fetchTopic, fetchTopics } from '../client/metadata.ts';
 import { type EndOffsetKind, listOffsetsFromLeaders, toPartitionKey, type TopicPartition } from '../client/partition-offsets.ts';
-import { giveWay } from '../world/slices.ts';
+import { yieldFairly } from '../world/slices.ts';
 import { fetchReplicaSizes } from './replica-sizes.ts';
 
 /** Number of topics per turn of the event loop, so that requests of clients are processed in between. */
@@ -24,7 +24,7 @@ export async function listTopicSummaries(kafka: Kafka) {
     // A failure before the end of this loop would be an unhandled rejection, which ends the process.
     summaries.catch(() => undefined);
     pendingBatches.push(summaries);
-    await giveWay(kafka.clock);
+    await yieldFairly(kafka.clock);
   }
   return (await Promise.all(pendingBatches)).flat();
 }

@@ -20,7 +20,7 @@ import { ErrorCode } from '../wire/generated/errors.ts';
 import { writeFetchResponse } from '../wire/generated/fetch.ts';
 import { ZERO_UUID } from '../wire/uuid.ts';
 import { Writer } from '../wire/writer.ts';
-import { fillsSlice, giveWay } from '../world/slices.ts';
+import { fillsTimeSlice, yieldFairly } from '../world/slices.ts';
 import type {
   RequestContext,
   FetchContext,
@@ -155,7 +155,7 @@ function buildFetchResponse(
 
 /** Gives way after a pass over this many partitions, unless they are few. Any state may change meanwhile. */
 function yieldIfManyPartitions(count: number, { clock, partitions }: RequestContext): Promise<void> | undefined {
-  return fillsSlice(clock, count) ? partitions.track(giveWay(clock)) : undefined;
+  return fillsTimeSlice(clock, count) ? partitions.track(yieldFairly(clock)) : undefined;
 }
 
 function countPartitions(topics: Request<'fetch'>['topics']): number {

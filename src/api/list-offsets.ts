@@ -22,7 +22,7 @@ import {
   MAX_TIMESTAMP,
 } from '../wire/list-offsets-timestamp.ts';
 import { toWritableInt64 } from '../wire/int64.ts';
-import { inLanes } from '../world/slices.ts';
+import { forEachConcurrently } from '../world/slices.ts';
 import type { RequestContext, OffsetLookupResult, ReadBound, Request, Response } from './context.ts';
 import { findHostedPartitionOrError } from './shared/hosted-partition.ts';
 import { mergeDuplicateTopics } from './shared/merged-topics.ts';
@@ -65,7 +65,7 @@ export const listOffsets = createTimeSlicedHandler<'listOffsets'>(function* (req
   }
   const response = { topics };
   if (searches.length === 0) return response;
-  return inLanes(searches, context.clock, async ({ name, partitionRequest, partitionResponse }) =>
+  return forEachConcurrently(searches, context.clock, async ({ name, partitionRequest, partitionResponse }) =>
     Object.assign(partitionResponse, await listPartitionOffset(name, partitionRequest, request, context)),
   ).then(() => response);
 });

@@ -11,11 +11,11 @@ import type { MetadataRecordDraft } from '../wire/metadata-record.ts';
 import type { StoredCertificates } from '../security/auto/stored-certificates.ts';
 import { NodeClock } from '../world/node-clock.ts';
 import { StorageFailure } from '../world/files.ts';
-import { nodeTurnMeter } from '../world/node-turn-meter.ts';
-import { isTemporary, removeTemporary, temporaryPath } from '../world/node-temporary.ts';
-import { pause } from '../world/pause.ts';
+import { createNodeEventLoopMeter } from '../world/node-turn-meter.ts';
+import { isTemporaryPath, removeTemporaryDirectory, reserveTemporaryPath } from '../world/node-temporary.ts';
+import { startDelay } from '../world/pause.ts';
 import type { VirtualClock } from '../world/virtual-clock.ts';
-import type { Examiner } from '../world/vitals.ts';
+import type { ProcessMetricsCollector } from '../world/vitals.ts';
 import type { World } from '../world/world.ts';
 import { composeBroker, type RunningBroker } from './composition.ts';
 import { isVirtualClockOption } from './laboratory/clock-option.ts';
@@ -41,7 +41,8 @@ import { SettingsError } from '../config/settings-error.ts';
 import type { ReportOptions } from '../lab/report.ts';
 import { type InProcessTarget, type TestTarget, emitBlumfeldWarning } from './test-kafka.ts';
 
-const loadProcessExaminer = async (): Promise<Examiner> => new (await import('../world/node-vitals.ts')).NodeExaminer();
+const loadProcessExaminer = async (): Promise<ProcessMetricsCollector> =>
+  new (await import('../world/node-vitals.ts')).NodeProcessMetricsCollector();
 
 /** Suffix of the snapshot folder, which is next to the data directory. */
 const SNAPSHOTS_SUFFIX = '.snapshots';
@@ -143,7 +144,7 @@ export class BrokerNode implements BrokerTarget, InProcessTarget {
     const ephemeralDir = createEphemeralPath(options, world);
     const removeData = async (): Promise<void> => {
       if (ephemeralDir === undefined) return;
-      for (const path of [ephemeralDir, `${ephemeralDir}${SNAPSHOTS_SUFFIX}`]) await removeTemporary(world.files, path);
+      for (const path of [ephemeralDir, `${ephemeralDir}${SNAPSHOTS_SUFFIX}`]) await removeTemporaryDirectory(world.files, path);
     };
     const servers: { -readonly [K in keyof HttpServers]: HttpServers[K] } = {};
     let broker: BrokerNode | undefined;
@@ -209,7 +210,7 @@ export class BrokerNode implements BrokerTarget, InProcessTarget {
       const stopOnFatalError = (reason: Error): void => {
         if (!(reason instanceof StorageFailure)) broker?.stop().catch(() => undefined);
       };
-      const eventLoopMeter = options.ownsProcess === true ? nodeTurnMeter() : undefined;
+      const eventLoopMeter = options.ownsProcess === true ? createNodeEventLoopMeter() : undefined;
       const assembleBroker: AssembleBroker = (extraSources = []) =>
         composeBroker({
           world: { ...world, network: createNetwork(settings, options) },
@@ -338,14 +339,14 @@ export class BrokerNode implements BrokerTarget, InProcessTarget {
   async #openLaboratory(): Promise<Laboratory> {
     const { Laboratory: LaboratoryClass } = await import('../lab/laboratory.ts');
     // Snapshots are deleted with the data, even if the process exits without stopping the broker.
-    for (const path of this.dataDirs) if (isTemporary(path)) temporaryPath(`${basename(path)}${SNAPSHOTS_SUFFIX}`);
-    let examiner: Promise<Examiner> | undefined;
+    for (const path of this.dataDirs) if (isTemporaryPath(path)) reserveTemporaryPath(`${basename(path)}${SNAPSHOTS_SUFFIX}`);
+    let examiner: Promise<ProcessMetricsCollector> | undefined;
     const laboratory = new LaboratoryClass({
       getRunningBroker: () => this.runningBroker,
       ...this.#world,
       faults: this.faults,
       getVirtualClock: () => this.time,
-      readProcessStats: async () => (await (examiner ??= loadProcessExaminer())).vitals(),
+      readProcessStats: async () => (await (examiner ??= loadProcessExaminer())).collect(),
       bootstrapServers: this.addresses.bootstrapServers,
       version: async () => (await import('./version.ts')).readPackageVersion(),
       machineClock: new NodeClock(),
@@ -410,9 +411,9 @@ export class BrokerNode implements BrokerTarget, InProcessTarget {
     if (!this.#isDown) await this.#stopRunning();
     if (this.#stopPromise !== undefined) return;
     // A call of `stop` ends the pause.
-    const restartPause = pause(new NodeClock(), pauseMs);
+    const restartPause = startDelay(new NodeClock(), pauseMs);
     this.#endPause = restartPause.end;
-    await restartPause.over;
+    await restartPause.promise;
     if (this.#stopPromise !== undefined) return;
     this.runningBroker = await this.#assembleBroker([pinListenerPorts(this.settings, previousBroker.listeners)]);
     for (const [faults, detachFaults] of this.#detachByFaults) {

@@ -17,7 +17,7 @@ import type { RunningBroker as ObservedBroker } from '../lab/broker-access.ts';
 import { Interception } from '../lab/interception.ts';
 import { getOrAdd } from '../basics/map-entries.ts';
 import { getErrorMessage } from '../basics/thrown.ts';
-import type { TurnMeter } from '../world/turn-meter.ts';
+import type { EventLoopMeter } from '../world/turn-meter.ts';
 import { WorkThread } from '../world/work-thread.ts';
 import { SecurityProtocol } from '../wire/security-protocol.ts';
 import { ERROR_NAMES, ErrorCode } from '../wire/generated/errors.ts';
@@ -54,7 +54,7 @@ export interface CompositionOptions extends StorageOptions, Pick<ListenersOption
   readonly topics: readonly TopicToCreate[];
   readonly profile?: ApplyProfileOptions | undefined;
   /** If set, the broker warns of long turns of the event loop. */
-  readonly eventLoopMeter?: TurnMeter | undefined;
+  readonly eventLoopMeter?: EventLoopMeter | undefined;
   /** If true, a slow stop is a warning. Otherwise it has the level `info`, and stays out of the output of a program's tests. */
   readonly ownsProcess?: boolean | undefined;
   /** Lets tests stop a broker in the middle of a transaction. */

@@ -6,7 +6,7 @@
  */
 import type { Dispatch } from '../api/dispatching.ts';
 import type { ParsedRequestHeader } from '../wire/header.ts';
-import type { TurnMeter } from '../world/turn-meter.ts';
+import type { EventLoopMeter } from '../world/turn-meter.ts';
 import type { Facts, Logger } from '../server/logger.ts';
 
 const STALL_THRESHOLD_MS = 1000;
@@ -15,7 +15,7 @@ const MIN_WARNING_INTERVAL_MS = 60_000;
 const ADVICE = 'Send smaller requests, or report this as a bug';
 
 export interface EventLoopStallMonitorOptions {
-  readonly meter: TurnMeter;
+  readonly meter: EventLoopMeter;
   readonly log: Pick<Logger, 'warn'>;
   /** The APIs of the requests that wait for a response, or got one within this time. */
   listActiveApis(withinMs: number): Iterable<string>;
@@ -37,8 +37,8 @@ export class EventLoopStallMonitor {
     this.#options = options;
     this.#turnStartMs = options.meter.monotonic();
     this.#sampledAtMs = this.#turnStartMs;
-    this.#sampledCpuTimeMs = options.meter.computedMs();
-    this.stop = options.meter.eachTurn(() => this.#endTurn());
+    this.#sampledCpuTimeMs = options.meter.getCpuTimeMs();
+    this.stop = options.meter.onEachTurn(() => this.#endTurn());
   }
 
   /** Wraps `dispatch` to find the slowest request of each turn. */
@@ -60,7 +60,7 @@ export class EventLoopStallMonitor {
     const { meter } = this.#options;
     const nowMs = meter.monotonic();
     if (nowMs - this.#sampledAtMs >= SAMPLE_INTERVAL_MS) {
-      const cpuTimeMs = meter.computedMs();
+      const cpuTimeMs = meter.getCpuTimeMs();
       // Earlier turns may have computed for all the time between the sample and this turn.
       const turnCpuTimeMs = cpuTimeMs - this.#sampledCpuTimeMs - (this.#turnStartMs - this.#sampledAtMs);
       if (turnCpuTimeMs >= STALL_THRESHOLD_MS) this.#report(turnCpuTimeMs, nowMs);

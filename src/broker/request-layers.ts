@@ -7,7 +7,7 @@ import type { ListenerSecurity } from '../server/connection.ts';
 import { createDispatch, type ForwardToController } from '../server/dispatch.ts';
 import type { Interceptor } from '../server/interceptor.ts';
 import type { Listeners } from '../server/listeners.ts';
-import type { TurnMeter } from '../world/turn-meter.ts';
+import type { EventLoopMeter } from '../world/turn-meter.ts';
 import type { StorageOptions } from './clusters/cluster-node.ts';
 import { createForwarder } from './clusters/forwarding.ts';
 import { EventLoopStallMonitor } from './long-turns.ts';
@@ -33,7 +33,7 @@ interface RequestLayerDependencies {
   readonly listeners: Listeners;
   readonly securityByListener: ReadonlyMap<string, ListenerSecurity>;
   readonly interception: Interceptor;
-  readonly eventLoopMeter: TurnMeter | undefined;
+  readonly eventLoopMeter: EventLoopMeter | undefined;
   /** Whether the cluster has other nodes, or may get some. */
   readonly hasPeers: boolean;
   readonly cleanups: Cleanup[];
@@ -104,7 +104,7 @@ function createInnerDispatch(
 }
 
 function startStallMonitor(
-  meter: TurnMeter,
+  meter: EventLoopMeter,
   { loggers }: StorageOptions,
   { listeners, cleanups }: RequestLayerDependencies,
 ): EventLoopStallMonitor {

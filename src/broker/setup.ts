@@ -1,16 +1,16 @@
 /** Uses the options to create what a broker needs at startup: its `World`, its loggers, and additional settings. */
 import type { Clock } from '../world/clock.ts';
 import type { Files } from '../world/files.ts';
-import { givenFiles } from '../world/given-files.ts';
-import { givenClock, givenNetwork } from '../world/given-world.ts';
-import { inlineThreads } from '../world/inline-threads.ts';
+import { adaptCustomFiles } from '../world/given-files.ts';
+import { adaptCustomClock, adaptCustomNetwork } from '../world/given-world.ts';
+import { createInlineThreads } from '../world/inline-threads.ts';
 import type { Network } from '../world/network.ts';
 import { NodeClock } from '../world/node-clock.ts';
 import { onDescriptorShortage } from '../world/node-descriptors.ts';
 import { NodeFiles } from '../world/node-files.ts';
 import { NodeNetwork } from '../world/node-network.ts';
 import { NodeRandom } from '../world/node-random.ts';
-import { temporaryPath } from '../world/node-temporary.ts';
+import { reserveTemporaryPath } from '../world/node-temporary.ts';
 import { NodeUnsyncedFiles } from '../world/node-unsynced-files.ts';
 import type { World } from '../world/world.ts';
 import type { AutoSecurity } from './security/auto-security.ts';
@@ -46,22 +46,22 @@ export function createLoggers({ log, logLevel }: BrokerSources, clock: Clock): L
 
 /** Node.js has a longer default backlog than Kafka, which is kept because a single thread accepts all connections. */
 export function createNetwork(settings: Settings, { world, published: publishedAddress }: BrokerSources): Network {
-  if (world?.network) return givenNetwork(world.network);
+  if (world?.network) return adaptCustomNetwork(world.network);
   const backlogSetting = 'socket.listen.backlog.size';
   return new NodeNetwork({
-    published: publishedAddress,
+    publishedAddress,
     ...(settings.explicit().has(backlogSetting) ? { backlog: settings.int(backlogSetting) } : {}),
   });
 }
 
 export function createWorld(options: BrokerSources): Omit<World, 'network'> {
   const { clock: clockOption, world = {}, time } = options;
-  const clock = clockOption ? resolveClockOption(clockOption) : givenClock(world.clock ?? new NodeClock());
+  const clock = clockOption ? resolveClockOption(clockOption) : adaptCustomClock(world.clock ?? new NodeClock());
   const random = world.random ?? new NodeRandom();
   // Nodes of a cluster in this process use the machine's files directly.
-  const files = world.files && time === undefined ? givenFiles(world.files) : (world.files as World['files'] | undefined);
+  const files = world.files && time === undefined ? adaptCustomFiles(world.files) : (world.files as World['files'] | undefined);
   // Other threads cannot access files that exist only in this thread.
-  const threads = files === undefined ? workerThreads() : inlineThreads(clock, (parent) => serveThread(parent, files));
+  const threads = files === undefined ? workerThreads() : createInlineThreads(clock, (parent) => serveThread(parent, files));
   const disk = files ?? (isEphemeral(options) ? new NodeUnsyncedFiles() : new NodeFiles());
   return { clock, files: disk, random, threads: world.threads ?? threads };
 }
@@ -71,7 +71,7 @@ const isEphemeral = ({ dataDir, sources }: BrokerSources): boolean =>
   dataDir === undefined && !sources.some(({ values }) => values.has('log.dirs') || values.has('log.dir'));
 
 export const createEphemeralPath = (options: BrokerSources, { random }: Pick<World, 'random'>): string | undefined =>
-  isEphemeral(options) ? temporaryPath(`blumfeld-${random.bytes(8).toString('hex')}`) : undefined;
+  isEphemeral(options) ? reserveTemporaryPath(`blumfeld-${random.bytes(8).toString('hex')}`) : undefined;
 
 export function buildOptionOverrides(
   { port, dataDir, sources }: BrokerSources,

@@ -10,7 +10,7 @@ import { explainWithKafka, explainUnreachableBrokers } from '../inspect/explain/
 import { formatHostAndPort } from '../basics/host-and-port.ts';
 import { Refusal } from '../wire/refusal.ts';
 import { getErrorMessage } from '../basics/thrown.ts';
-import { NodeDocuments } from '../world/node-documents.ts';
+import { NodeDocumentFetcher } from '../world/node-documents.ts';
 import { defineCommand } from './command.ts';
 import { CONNECTION_FLAGS, loadClientConfig, createKafkaClient } from './client/client-config.ts';
 import { toCommandFailure } from './client/failure.ts';
@@ -128,7 +128,11 @@ async function callControlApi(controlUrl: string, path: string, parameters: Ques
   const token = new URL(controlUrl).searchParams.get('token') ?? process.env[TOKEN_VARIABLE];
   for (const [name, value] of Object.entries(parameters) as [string, string][]) url.searchParams.set(name, value);
   try {
-    return await new NodeDocuments().read(url.href, undefined, token === undefined ? {} : { authorization: `Bearer ${token}` });
+    return await new NodeDocumentFetcher().read(
+      url.href,
+      undefined,
+      token === undefined ? {} : { authorization: `Bearer ${token}` },
+    );
   } catch (error) {
     throw new Error(
       `${url.origin} gave no explanation: ${getErrorMessage(error)}. Is it the control interface in the ready line of the broker?`,

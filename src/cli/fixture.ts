@@ -6,7 +6,7 @@
 import { getErrorMessage } from '../basics/thrown.ts';
 import { openFixture } from '../broker/other-kafka/fixture.ts';
 import { NeedsBlumfeld, NeedsSettings } from '../other-kafka/needs-blumfeld.ts';
-import { nameOfProcess } from '../world/node-claimant.ts';
+import { formatProcessName } from '../world/node-claimant.ts';
 import { parseArguments } from './arguments.ts';
 import { onEndOfInput, onShutdownSignals } from './signals.ts';
 import { START_FLAGS, parseStartOptions } from './start/options.ts';
@@ -24,7 +24,12 @@ export async function runFixtureCommand([thread = '', command = '', ...args]: re
     const parsedArgs = parseArguments(command, { usage: '', description: '', flags: START_FLAGS }, args);
     const { clock: _clock, ...options } = parseStartOptions(parsedArgs, process.env);
     if (!parsedArgs.values.temporary) throw new NeedsBlumfeld('the option dataDir');
-    const waiter = { threadId: thread, label: nameOfProcess(process.ppid), log: (notice: string) => print({ notice }), signal };
+    const waiter = {
+      threadId: thread,
+      label: formatProcessName(process.ppid),
+      log: (notice: string) => print({ notice }),
+      signal,
+    };
     const kafkaFixture = await openFixture(process.env['BLUMFELD_KAFKA'] ?? '', options, waiter);
     const { bootstrapServers, control, schemaRegistryUrl, announcement } = kafkaFixture;
     print({ bootstrapServers, controlUrl: control?.url, controlToken: control?.token, schemaRegistryUrl, announcement });

@@ -5,7 +5,7 @@ import { formatHostAndPort } from '../basics/host-and-port.ts';
 import { Refusal } from '../wire/refusal.ts';
 import type { Clock } from '../world/clock.ts';
 import type { Random } from '../world/random.ts';
-import { pause } from '../world/pause.ts';
+import { startDelay } from '../world/pause.ts';
 import { withAbortSignal } from './connections/abortable.ts';
 import type { Address } from './connections/broker-connection.ts';
 import { Channel, type ChannelOptions } from './connections/channel.ts';
@@ -341,7 +341,7 @@ export class KafkaClient implements Kafka {
 
   /** Ends early when the client is closed. */
   async #pause(retries: RetryBackoff, signal?: AbortSignal): Promise<void> {
-    const { over: pauseEnded, end: endPause } = pause(this.clock, retries.nextPauseMs());
+    const { promise: pauseEnded, end: endPause } = startDelay(this.clock, retries.nextPauseMs());
     await withAbortSignal(withAbortSignal(pauseEnded, signal, endPause), this.#closeController.signal, endPause).catch(
       () => undefined,
     );

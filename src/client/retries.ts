@@ -2,7 +2,7 @@
 import { computeBackoffMs } from '../basics/backoff.ts';
 import { RETRIABLE_ERRORS } from '../wire/generated/retriable-errors.ts';
 import { Refusal } from '../wire/refusal.ts';
-import { pause } from '../world/pause.ts';
+import { startDelay } from '../world/pause.ts';
 import type { Kafka } from './kafka.ts';
 
 /** The defaults of `retry.backoff.ms` and `retry.backoff.max.ms`. */
@@ -53,7 +53,7 @@ export class RetryBackoff {
 
   /** Waits before the next attempt. The signal ends the pause early. */
   async pause(signal?: AbortSignal): Promise<void> {
-    if (!signal?.aborted) await pause(this.#timing.clock, this.nextPauseMs(), signal).over;
+    if (!signal?.aborted) await startDelay(this.#timing.clock, this.nextPauseMs(), signal).promise;
   }
 
   /** Repeats `attempt` while it throws a transient Refusal. Throws the last Refusal at the deadline, or after the signal. */

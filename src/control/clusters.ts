@@ -1,7 +1,7 @@
 /** Serves several Kafka clusters at one address: each has its pages and its API below `/clusters/NAME`. */
 import { safeDecodeUriComponent } from '../basics/url-decoded.ts';
 import type { Kafka } from '../client/kafka.ts';
-import type { HttpAnswer, HttpHandler, HttpRequest } from '../world/http.ts';
+import type { HttpResponse, HttpHandler, HttpRequest } from '../world/http.ts';
 import { FAILURES_BY_CODE } from './failure.ts';
 import { type SharedControlOptions, createControlHandler } from './control.ts';
 import { isPage, type ClusterLabel } from './pages.ts';
@@ -83,13 +83,13 @@ const withTarget = (request: HttpRequest, target: string): HttpRequest => ({
   body: (maxBytes) => request.body(maxBytes),
 });
 
-const toRedirect = ({ status, headers }: HttpAnswer, location: string): HttpAnswer => ({
+const toRedirect = ({ status, headers }: HttpResponse, location: string): HttpResponse => ({
   status,
   headers: { ...headers, location },
   body: '',
 });
 
-function buildMissingClusterResponse(): HttpAnswer {
+function buildMissingClusterResponse(): HttpResponse {
   const message = 'name the cluster, as in /clusters/production/api/topics; /api/clusters lists all names';
   return {
     status: FAILURES_BY_CODE.missing.status,

@@ -7,7 +7,7 @@ import type { Router } from '../basics/router.ts';
 import { isError } from '../basics/thrown.ts';
 import { formatPendingWorkWarning } from '../lab/settling.ts';
 import type { Restorable } from '../lab/snapshots/restorable.ts';
-import type { HttpAnswer, HttpHandler, HttpRequest } from '../world/http.ts';
+import type { HttpResponse, HttpHandler, HttpRequest } from '../world/http.ts';
 import { type ControlledBroker, selectBrokers, runOnAllBrokers, waitForMetadataCatchUp, settleBrokers } from './acting.ts';
 import { checkBody, parseParameters } from './checking.ts';
 import { buildOpenApiDocument } from './document.ts';
@@ -79,7 +79,7 @@ export function createControlHandler(options: ControlOptions): HttpHandler {
   };
 }
 
-async function handleRequest(request: HttpRequest, options: ControlOptions, routes: RouteTable): Promise<HttpAnswer> {
+async function handleRequest(request: HttpRequest, options: ControlOptions, routes: RouteTable): Promise<HttpResponse> {
   try {
     return await routeRequest(request, options, routes);
   } catch (error) {
@@ -127,7 +127,7 @@ function withErrorLogging(broker: ControlledBroker, options: SharedControlOption
   return { ...broker, runOperation };
 }
 
-async function routeRequest(request: HttpRequest, options: ControlOptions, routes: RouteTable): Promise<HttpAnswer> {
+async function routeRequest(request: HttpRequest, options: ControlOptions, routes: RouteTable): Promise<HttpResponse> {
   const { access, version, isCluster, externalKafka } = options;
   const { method, target } = request;
   rejectUnknownHost(request, access);
@@ -181,7 +181,7 @@ async function handleOperationRequest(
   operation: Operation,
   { request, parameters, query }: RoutedRequest,
   options: ControlOptions,
-): Promise<HttpAnswer> {
+): Promise<HttpResponse> {
   const requestedBrokerId = options.isCluster ? (query.get('broker') ?? undefined) : undefined;
   if (options.isCluster) query.delete('broker');
   const validatedParameters = parseParameters(operation.parameters ?? {}, { ...Object.fromEntries(query), ...parameters });
@@ -233,7 +233,7 @@ async function dispatchOperation(
   input: ValidatedInput,
   { request, requestedBrokerId }: { readonly request: HttpRequest; readonly requestedBrokerId: string | undefined },
   options: ControlOptions,
-): Promise<HttpAnswer> {
+): Promise<HttpResponse> {
   if (operation.runsOn === 'registry')
     return buildJsonResponse(
       200,
@@ -309,7 +309,7 @@ async function runOnCluster(
   return operation.runAcrossBrokers(brokerRunners, input, createSource);
 }
 
-function buildTextResponse({ contentType, pieces: chunks }: TextResponse): HttpAnswer {
+function buildTextResponse({ contentType, pieces: chunks }: TextResponse): HttpResponse {
   return { status: 200, headers: { 'content-type': contentType }, body: toAsyncChunks(chunks) };
 }
 
@@ -334,7 +334,7 @@ async function readJsonBody(operation: Operation, request: HttpRequest): Promise
   return { body, bodyWarning: 'The body is not UTF-8, so some characters were replaced; send it as UTF-8' };
 }
 
-const buildJsonResponse = (status: number, value: unknown, headers: HttpAnswer['headers'] = {}): HttpAnswer => ({
+const buildJsonResponse = (status: number, value: unknown, headers: HttpResponse['headers'] = {}): HttpResponse => ({
   status,
   headers: { ...headers, 'content-type': 'application/json' },
   body: hasLongStrings(value) ? toJsonChunks(value) : `${JSON.stringify(value)}\n`,

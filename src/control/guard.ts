@@ -4,7 +4,7 @@
  * need the token, in a header or a cookie.
  */
 import { isSameSecret } from '../basics/same-secret.ts';
-import type { HttpAnswer, HttpRequest } from '../world/http.ts';
+import type { HttpResponse, HttpRequest } from '../world/http.ts';
 import { Failure } from './failure.ts';
 
 export interface AccessPolicy {
@@ -63,7 +63,7 @@ export function handleTokenSignIn(
   path: string,
   query: URLSearchParams,
   { token }: AccessPolicy,
-): HttpAnswer {
+): HttpResponse {
   if (!isSameSecret(query.get('token') ?? '', token))
     throw new Failure(
       'unauthorized',

@@ -1,5 +1,5 @@
 /** Serves the console: one page for all its URLs, and the scripts and styles of that page. */
-import type { HttpAnswer } from '../world/http.ts';
+import type { HttpResponse } from '../world/http.ts';
 import { Failure } from './failure.ts';
 
 /** Returns a file of the console by its relative path, or undefined if the file does not exist. */
@@ -57,7 +57,7 @@ export const isPage = (path: string): boolean => !API_PATH_PATTERN.test(path);
 const ASSET_PATH_PATTERN = /^\/(assets\/[\w-]+(?:\.[\w-]+)*\.(css|js|svg))$/;
 
 /** `externalKafka`: hides what only Blumfeld knows and, unless changes are allowed, everything that changes something. */
-export function servePage(path: string, readFile: ConsoleFileReader, externalKafka?: ExternalKafkaConsoleOptions): HttpAnswer {
+export function servePage(path: string, readFile: ConsoleFileReader, externalKafka?: ExternalKafkaConsoleOptions): HttpResponse {
   const [, name, extension = ''] = ASSET_PATH_PATTERN.exec(path) ?? [];
   const body = readFile(name ?? 'index.html');
   if (body === undefined)

@@ -1,5 +1,5 @@
 /** A broker in another process: sends operations to its own control interface. */
-import type { HttpCaller } from '../world/http.ts';
+import type { HttpClient } from '../world/http.ts';
 import { type ControlledBroker, withSuspensionCheck } from './acting.ts';
 import { Failure, type FailureCode, FAILURES_BY_CODE } from './failure.ts';
 import type { ValidatedInput, Operation, TextResponse } from './operation.ts';
@@ -10,13 +10,13 @@ export interface ControlEndpoint {
   readonly token: string;
 }
 
-type RemoteResponse = Awaited<ReturnType<HttpCaller>>;
+type RemoteResponse = Awaited<ReturnType<HttpClient>>;
 
 /** `findEndpoint` returns undefined while the broker is not running. */
 export function createRemoteControlledBroker(
   id: number,
   findEndpoint: () => ControlEndpoint | undefined,
-  callHttp: HttpCaller,
+  callHttp: HttpClient,
 ): ControlledBroker {
   return withSuspensionCheck({
     id,
@@ -36,7 +36,7 @@ async function sendOperation(
   { url, token }: ControlEndpoint,
   operation: Operation,
   input: ValidatedInput,
-  callHttp: HttpCaller,
+  callHttp: HttpClient,
 ): Promise<RemoteResponse | undefined> {
   const { body, signal, accept, timeout } = input;
   const headers = {

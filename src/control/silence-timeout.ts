@@ -4,7 +4,7 @@
  */
 import { getOrAdd } from '../basics/map-entries.ts';
 import type { Clock } from '../world/clock.ts';
-import { within } from '../world/pause.ts';
+import { withTimeoutFallback } from '../world/pause.ts';
 
 /** Belongs to one request. */
 export interface SilenceTimeout {
@@ -40,7 +40,7 @@ export const withPartialTimeout = <T>(
   { waitMs }: SilenceTimeout,
   work: Promise<T>,
   fallback: T,
-): Promise<T> => within(REAL_CLOCK, TIMEOUT_FRACTIONS[phase] * waitMs, work, fallback);
+): Promise<T> => withTimeoutFallback(REAL_CLOCK, TIMEOUT_FRACTIONS[phase] * waitMs, work, fallback);
 
 /** The unanswered questions to nodes. Requests share them, so that only the first one waits for a silent node. */
 export class SharedProbes<T> {

@@ -20,7 +20,7 @@ import { type RecordBatch, RECORDS_POSITION } from '../wire/record-batch.ts';
 import { buildBatch } from '../wire/record-batch-builder.ts';
 import { type KafkaRecord, decodeBatchRecords } from '../wire/record.ts';
 import type { Clock, Timer } from '../world/clock.ts';
-import { Slices } from '../world/slices.ts';
+import { ClockTimeSlicer } from '../world/slices.ts';
 import { toCoordinatorError } from './coordinator-answer.ts';
 import { ACKS_ALL } from '../wire/special-values.ts';
 
@@ -172,13 +172,13 @@ export class Host<Input, Record, Reply, CommitAction, Effect = never> {
   /** Yields to other requests, even within a large batch. Returns false if the host was closed or loads again. */
   async #replay(incarnation: number): Promise<boolean> {
     const { clock, partition } = this.#options;
-    const slicer = new Slices(clock, { areItemsLarge: true });
+    const slicer = new ClockTimeSlicer(clock, { areItemsLarge: true });
     for await (const batch of partition.log.readBatches()) {
       const records = decodeBatchRecords(batch);
       for (let startIndex = 0; startIndex < records.length; startIndex += RECORDS_PER_CHUNK) {
         if (incarnation !== this.#incarnation) return false;
         this.#replayRecords(batch, records.slice(startIndex, startIndex + RECORDS_PER_CHUNK));
-        if (slicer.isDue()) await slicer.rest();
+        if (slicer.shouldYield()) await slicer.yieldToEventLoop();
       }
     }
     const preloadPromise = this.#options.beforeLoaded?.();

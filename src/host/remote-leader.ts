@@ -8,7 +8,7 @@ import { ErrorCode } from '../wire/generated/errors.ts';
 import type { FetchResponse } from '../wire/generated/fetch.ts';
 import { EARLIEST_LOCAL_TIMESTAMP, LATEST_TIMESTAMP } from '../wire/list-offsets-timestamp.ts';
 import type { Clock } from '../world/clock.ts';
-import { type Pause, pause } from '../world/pause.ts';
+import { type CancellableDelay, startDelay } from '../world/pause.ts';
 
 export interface RemoteLeaderOptions {
   readonly peer: Peer;
@@ -22,7 +22,7 @@ export interface RemoteLeaderOptions {
 export class RemoteLeader implements LeaderEndPoint {
   readonly #options: RemoteLeaderOptions;
   #isInterrupted = false;
-  #backoff: Pause | undefined;
+  #backoff: CancellableDelay | undefined;
 
   constructor(options: RemoteLeaderOptions) {
     this.#options = options;
@@ -65,8 +65,8 @@ export class RemoteLeader implements LeaderEndPoint {
     } catch (error) {
       if (!(error instanceof ConnectionFailure)) throw error;
       if (this.#isInterrupted) return undefined;
-      this.#backoff = pause(this.#options.clock, this.#options.backoffMs);
-      await this.#backoff.over;
+      this.#backoff = startDelay(this.#options.clock, this.#options.backoffMs);
+      await this.#backoff.promise;
       return undefined;
     }
   }

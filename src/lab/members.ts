@@ -5,7 +5,7 @@ import type { SendRequest } from '../client/kafka.ts';
 import { createInProcessClient } from './own-broker.ts';
 import { throwOnErrorCode } from '../client/refused.ts';
 import { Refusal } from '../wire/refusal.ts';
-import { endOfTurn } from '../world/slices.ts';
+import { waitForEndOfTurn } from '../world/slices.ts';
 import type { RunningBroker } from './broker-access.ts';
 import { LEAVE_GROUP_MEMBER_EPOCH } from '../wire/special-values.ts';
 
@@ -58,7 +58,7 @@ export async function removeAllGroupMembers(runningBroker: RunningBroker): Promi
 export async function waitForCoordinatorsToLoad({ services: { clock, groups, transactions } }: RunningBroker): Promise<void> {
   const isLoading = (): boolean =>
     [...groups.topic.hosts(), ...transactions.topic.hosts()].some(({ state }) => state === 'loading');
-  while (isLoading()) await endOfTurn(clock);
+  while (isLoading()) await waitForEndOfTurn(clock);
 }
 
 async function sendLeaveRequests(

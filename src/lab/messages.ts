@@ -10,7 +10,7 @@ import {
   readRecords,
 } from '../inspect/messages/records.ts';
 import { Refusal } from '../wire/refusal.ts';
-import { Slices } from '../world/slices.ts';
+import { ClockTimeSlicer } from '../world/slices.ts';
 import { tailRecords } from './messages/following.ts';
 import { getRecordDecoder, getReadableTopicOrThrow, toPartitionIndexList, type InspectionSource } from './sources/source.ts';
 
@@ -79,7 +79,7 @@ export async function readPartitionMessages(
     from,
     to: endOffset = Number.POSITIVE_INFINITY,
   } = options;
-  const timeSlicer = new Slices(source.clock, { areItemsLarge: true });
+  const timeSlicer = new ClockTimeSlicer(source.clock, { areItemsLarge: true });
   const memory = new MessageListMemoryTracker(topic);
   const toEntry = (locatedRecord: RecordEntry): MessageEntry => {
     const bytes = estimateMessageMemory(locatedRecord.record, options.decoded);

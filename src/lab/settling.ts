@@ -10,7 +10,7 @@
  *
  * `Broker`, `Cluster` and the control interface call this before they read state. New work of this kind needs a step here.
  */
-import { within } from '../world/pause.ts';
+import { withTimeoutFallback } from '../world/pause.ts';
 import type { BrokerServices } from '../api/context.ts';
 import { waitForMetadataCatchUp } from '../api/shared/caught-up.ts';
 import { formatCountWithNoun } from '../basics/plural.ts';
@@ -125,7 +125,9 @@ export class PendingWorkWaiter implements SettlingNode {
     for (;;) {
       const checkResult = check();
       const pendingWork =
-        checkResult instanceof Promise ? await within(this.#clock, getCheckTimeoutMs(), checkResult, timeoutResult) : checkResult;
+        checkResult instanceof Promise
+          ? await withTimeoutFallback(this.#clock, getCheckTimeoutMs(), checkResult, timeoutResult)
+          : checkResult;
       if (pendingWork.length === 0 || getRemainingMs(pendingWork) <= 0) return pendingWork;
       this.#getWorstCase()?.startAwaitedCountdowns();
       await sleep(this.#clock, POLL_INTERVAL_MS);

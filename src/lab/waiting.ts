@@ -21,7 +21,7 @@ import { createGroupWatcher } from './waiting/groups.ts';
 import { createMessagesWatcher } from './waiting/messages.ts';
 import { createRequestWatcher } from './waiting/requests.ts';
 import { INTERNAL_TOPICS } from '../wire/topic-name.ts';
-import { within } from '../world/pause.ts';
+import { withTimeoutFallback } from '../world/pause.ts';
 import { tryReadSource, type InspectionSource } from './sources/source.ts';
 
 /** Functions are polled, because no event reports when their result changes. */
@@ -68,7 +68,12 @@ export async function waitFor<C extends Condition>(
           sawNothing: result.sawNothing,
         });
       }
-      await within(source.clock, watcher.pollIntervalMs ?? source.pollIntervalMs, changeSignal.waitForChange(), undefined);
+      await withTimeoutFallback(
+        source.clock,
+        watcher.pollIntervalMs ?? source.pollIntervalMs,
+        changeSignal.waitForChange(),
+        undefined,
+      );
     }
   } finally {
     timer.cancel();

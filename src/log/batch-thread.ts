@@ -60,7 +60,7 @@ export class BatchThread {
   }
 
   async #runInThread<K extends BatchWork['kind']>(work: BatchWork & { readonly kind: K }, batch: Buffer) {
-    const reply = await this.#thread.doWithBytes(work, [batch]);
+    const reply = await this.#thread.runWithBuffers(work, [batch]);
     if (reply === undefined) return undefined;
     const { result: outcome, bytes } = reply;
     if ('damage' in outcome) throw new DecodeError(outcome.damage, outcome.position);

@@ -61,7 +61,7 @@ export function serveBatchWork(port: Port): void {
   serveWork(port, BATCH_WORK_MESSAGE_KIND, async (work: BatchWork, buffers): Promise<BatchWorkOutcome> => {
     try {
       if (work.kind === 'validate') await prepareToCompress(resolveTargetCodec(work.options.config, 0) as CompressionCodec);
-      return { result: runBatchWork(work, buffers.given[0] as Buffer, buffers.returned) };
+      return { result: runBatchWork(work, buffers.inputs[0] as Buffer, buffers.outputs) };
     } catch (error) {
       if (!(error instanceof DecodeError)) return { failure: error };
       return { damage: error.reason, position: error.position };

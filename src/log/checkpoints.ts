@@ -6,7 +6,7 @@
  * goes (`removeLogs`). Source: Apache Kafka's LogManager and ReplicaManager.checkpointHighWatermarks.
  */
 import type { Files } from '../world/files.ts';
-import { inSlices, type SliceClock, Slices } from '../world/slices.ts';
+import { runInSlices, type SliceClock, ClockTimeSlicer } from '../world/slices.ts';
 import { forEachStepwise } from '../basics/stepwise.ts';
 import { formatCheckpoint, formatOffsetLine, readOffsetCheckpoint } from './checkpoint-file.ts';
 import type { Log } from './log.ts';
@@ -179,7 +179,7 @@ export class Checkpoints {
           const offset = getOffset(log);
           if (offset !== undefined) lines.push(formatOffsetLine({ topic: log.topic, partition: log.partition, offset }));
         });
-        await inSlices(formatSteps, new Slices(this.options.clock));
+        await runInSlices(formatSteps, new ClockTimeSlicer(this.options.clock));
         const text = formatCheckpoint(lines);
         const path = `${this.options.path}/${fileName}`;
         // The `stat` detects a failed disk even if nothing else is written.

@@ -1,6 +1,6 @@
 /** Schedules background jobs. None starts after `stop` or while `isStopped` is true, and none overlaps with itself. */
 import type { Clock, Timer } from '../world/clock.ts';
-import { Slices } from '../world/slices.ts';
+import { ClockTimeSlicer } from '../world/slices.ts';
 
 export interface JobSchedulerOptions {
   readonly clock: Clock;
@@ -45,11 +45,11 @@ export class JobScheduler {
 
   /** Calls `run` for each element, in slices. After `stop`, the remaining elements are skipped. */
   async forEach<T>(items: Iterable<T>, run: (item: T) => void): Promise<void> {
-    const timeSlicer = new Slices(this.options.clock, { areItemsLarge: true });
+    const timeSlicer = new ClockTimeSlicer(this.options.clock, { areItemsLarge: true });
     for (const item of [...items]) {
       if (this.isStopped) return;
       run(item);
-      if (timeSlicer.isDue()) await timeSlicer.rest();
+      if (timeSlicer.shouldYield()) await timeSlicer.yieldToEventLoop();
     }
   }
 

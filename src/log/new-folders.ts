@@ -10,7 +10,7 @@
  * (Apache Kafka syncs the small files of each partition before it acknowledges the first write to it.)
  */
 import type { Files, FileStat, OpenFile, OpenMode } from '../world/files.ts';
-import { type Pace, type SliceClock, Slices } from '../world/slices.ts';
+import { type TimeSlicer, type SliceClock, ClockTimeSlicer } from '../world/slices.ts';
 import { LEADER_EPOCH_FILE } from './leader-epochs.ts';
 import { syncFile } from './opened-file.ts';
 import { PARTITION_METADATA_FILE, writePartitionMetadata } from './partition-metadata.ts';
@@ -68,20 +68,20 @@ export class LazyPartitionFolders implements Files {
   }
 
   async #createPendingInBackground(): Promise<void> {
-    const timeSlicer = new Slices(this.#clock);
+    const timeSlicer = new ClockTimeSlicer(this.#clock);
     await this.#yieldUntilRequestsStop(timeSlicer);
     for (const folder of this.#pendingFolders.keys()) {
       if (!this.#runUnlessClosed(() => this.#createIfPending(folder))) return;
-      if (timeSlicer.isDue()) await this.#yieldUntilRequestsStop(timeSlicer);
+      if (timeSlicer.shouldYield()) await this.#yieldUntilRequestsStop(timeSlicer);
     }
     this.#requestedFolderCount = 0;
   }
 
   /** A client waits for the work that requests directories, so that work goes first. */
-  async #yieldUntilRequestsStop(timeSlicer: Pace): Promise<void> {
+  async #yieldUntilRequestsStop(timeSlicer: TimeSlicer): Promise<void> {
     do {
       this.#hasNewRequest = false;
-      await timeSlicer.rest();
+      await timeSlicer.yieldToEventLoop();
     } while (this.#hasNewRequest);
   }
 

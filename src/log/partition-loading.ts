@@ -15,7 +15,7 @@ import { PARTITION_METADATA_FILE, readPartitionMetadata, ensureTopicId } from '.
 import { listFileNames } from './recovery.ts';
 import { LOG_SUFFIX, parseOffsetFromFileName } from './segment-names.ts';
 import type { Files } from '../world/files.ts';
-import { Slices } from '../world/slices.ts';
+import { ClockTimeSlicer } from '../world/slices.ts';
 
 const MAX_CONCURRENT_OPENS = 8;
 
@@ -47,7 +47,7 @@ export async function openPartitions(context: PartitionLoadContext): Promise<voi
   const { files, path, random } = context.options;
   const stateByObsoleteFolder = new Map<PartitionFolder, ObsoleteFolderState>();
   const pendingOpens: Promise<unknown>[] = [];
-  const timeSlicer = new Slices(context.options.clock);
+  const timeSlicer = new ClockTimeSlicer(context.options.clock);
   for (const folder of listPartitionFolders(files, path)) {
     if (folder.state === 'delete') context.scheduleRemoval(`${path}/${folder.name}`);
     if (folder.state === 'delete' || folder.state === 'stray') continue;
@@ -55,7 +55,7 @@ export async function openPartitions(context: PartitionLoadContext): Promise<voi
     if (typeof openResult === 'string') stateByObsoleteFolder.set(folder, openResult);
     else pendingOpens.push(openResult.pendingLog);
     if (pendingOpens.length >= MAX_CONCURRENT_OPENS) await Promise.all(pendingOpens.splice(0));
-    if (timeSlicer.isDue()) await timeSlicer.rest();
+    if (timeSlicer.shouldYield()) await timeSlicer.yieldToEventLoop();
   }
   await Promise.all(pendingOpens);
 
@@ -64,7 +64,7 @@ export async function openPartitions(context: PartitionLoadContext): Promise<voi
     const renamedPath = `${path}/${generateDeletedOrStrayName(topic, partition, state, random)}`;
     files.rename(`${path}/${name}`, renamedPath);
     if (state === 'delete') context.scheduleRemoval(renamedPath);
-    if (timeSlicer.isDue()) await timeSlicer.rest();
+    if (timeSlicer.shouldYield()) await timeSlicer.yieldToEventLoop();
   }
 
   // The epochs are saved only after all logs are open. Creating a file waits for running syncs, and there may be thousands of

@@ -8,8 +8,8 @@ import type { ConnectionInfo, BrokerServices } from '../api/context.ts';
 import type { DispatchMiddleware } from '../api/dispatching.ts';
 import { ErrorCode } from '../wire/generated/errors.ts';
 import type { Clock } from '../world/clock.ts';
-import type { Vitals } from '../world/vitals.ts';
-import { inSlices, Slices } from '../world/slices.ts';
+import type { ProcessMetrics } from '../world/vitals.ts';
+import { runInSlices, ClockTimeSlicer } from '../world/slices.ts';
 import { ClusterChangeCounters, writeClusterMetrics } from './cluster-figures.ts';
 import { CONTENT_TYPES, MetricsExposition, negotiateFormat, formatLabels, type ScrapeResult } from './exposition.ts';
 import { CONNECTION_METRICS, DIRECTORY_METRICS, GROUP_METRICS, EVENT_LOOP_METRICS, PROCESS_METRICS } from './names.ts';
@@ -24,7 +24,7 @@ export interface MetricsSource {
   getRunningBroker(): MonitoredBroker;
   readonly clock: Clock;
   /** Measurements of the process, which may contain more than this broker. */
-  readProcessStats(): Promise<Vitals>;
+  readProcessStats(): Promise<ProcessMetrics>;
 }
 
 export interface MonitoredBroker {
@@ -66,9 +66,9 @@ export class Metrics {
     const exposition = new MetricsExposition();
     this.#traffic.write(exposition);
     this.#requestTimes.write(exposition);
-    const timeSlicer = new Slices(clock);
-    await inSlices(writePartitionMetrics(services, exposition), timeSlicer);
-    await inSlices(writeClusterMetrics(services, exposition), timeSlicer);
+    const timeSlicer = new ClockTimeSlicer(clock);
+    await runInSlices(writePartitionMetrics(services, exposition), timeSlicer);
+    await runInSlices(writeClusterMetrics(services, exposition), timeSlicer);
     this.#changeCounters.write(services, exposition);
     writeDirectoryMetrics(services, exposition);
     await writeGroupMetrics(services, exposition);
@@ -131,7 +131,7 @@ function writeConnectionMetrics(runningBroker: MonitoredBroker, exposition: Metr
   for (const [labels, count] of countsBySoftwareLabels) exposition.add(CONNECTION_METRICS.software, count, labels);
 }
 
-function writeProcessMetrics(processStats: Vitals, exposition: MetricsExposition): void {
+function writeProcessMetrics(processStats: ProcessMetrics, exposition: MetricsExposition): void {
   exposition.add(EVENT_LOOP_METRICS.network, processStats.idleRatio);
   exposition.add(EVENT_LOOP_METRICS.requests, processStats.idleRatio);
   exposition.add(PROCESS_METRICS.diskRead, processStats.diskReadBytes);
@@ -144,7 +144,7 @@ function writeProcessMetrics(processStats: Vitals, exposition: MetricsExposition
   exposition.add(PROCESS_METRICS.maxFiles, processStats.maxFiles);
   exposition.add(PROCESS_METRICS.memory, processStats.heapBytes, formatLabels({ area: 'heap' }));
   exposition.add(PROCESS_METRICS.memory, processStats.outsideHeapBytes, formatLabels({ area: 'nonheap' }));
-  for (const { kind, count, seconds } of processStats.collections) {
+  for (const { kind, count, seconds } of processStats.garbageCollections) {
     exposition.add(PROCESS_METRICS.collections, count, formatLabels({ gc: kind }), '_count');
     exposition.add(PROCESS_METRICS.collections, seconds, formatLabels({ gc: kind }), '_sum');
   }

@@ -14,7 +14,7 @@ import { toMessage } from '../lab/messages/message.ts';
 import { errorCodeOf } from '../wire/refusal.ts';
 import { ErrorCode } from '../wire/generated/errors.ts';
 import { SCHEMAS_TOPIC } from '../wire/topic-name.ts';
-import { Slices } from '../world/slices.ts';
+import { ClockTimeSlicer } from '../world/slices.ts';
 import { fetchTopicConfigOverrides } from './contents.ts';
 import { listNonInternalTopics } from './emptying.ts';
 import { fetchReadablePartitions } from './source.ts';
@@ -36,7 +36,7 @@ export async function captureSeedData(kafka: Kafka): Promise<SeedData> {
   const topics: NewTopic[] = [];
   const batches: Batch[] = [];
   let unrestorableReason: string | undefined;
-  const timeSlicer = new Slices(kafka.clock, { areItemsLarge: true });
+  const timeSlicer = new ClockTimeSlicer(kafka.clock, { areItemsLarge: true });
   for (const { name, partitions } of await listNonInternalTopics(kafka)) {
     const replicationFactor = partitions[0]?.replicaNodes.length;
     topics.push({

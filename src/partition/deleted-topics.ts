@@ -10,10 +10,10 @@ import type { Log } from '../log/log.ts';
 import type { TopicDeletionCheck } from '../log/partition-loading.ts';
 import { readMetadataRecord } from '../wire/metadata-record.ts';
 import { iterateBatchRecords } from '../wire/record.ts';
-import type { Pace } from '../world/slices.ts';
+import type { TimeSlicer } from '../world/slices.ts';
 
 /** Reads the log at the first question. An ordinary startup asks none. */
-export function createDeletedTopicCheck(metadataLog: Log | undefined, timeSlicer: Pace): TopicDeletionCheck {
+export function createDeletedTopicCheck(metadataLog: Log | undefined, timeSlicer: TimeSlicer): TopicDeletionCheck {
   let removedTopicIds: Promise<ReadonlySet<string>> | undefined;
   return async (topicId) => {
     if (metadataLog === undefined) return false;
@@ -23,14 +23,14 @@ export function createDeletedTopicCheck(metadataLog: Log | undefined, timeSlicer
   };
 }
 
-async function readRemovedTopicIds(metadataLog: Log, timeSlicer: Pace): Promise<ReadonlySet<string>> {
+async function readRemovedTopicIds(metadataLog: Log, timeSlicer: TimeSlicer): Promise<ReadonlySet<string>> {
   const removedTopicIds = new Set<string>();
   for await (const batch of metadataLog.readBatches()) {
     if (batch.lastOffset >= metadataLog.highWatermark) break;
     for (const { value } of batch.isControl ? [] : iterateBatchRecords(batch)) {
       const record = value === null ? undefined : readMetadataRecord(value);
       if (record?.kind === 'RemoveTopicRecord') removedTopicIds.add(record.value.topicId);
-      if (timeSlicer.isDue()) await timeSlicer.rest();
+      if (timeSlicer.shouldYield()) await timeSlicer.yieldToEventLoop();
     }
   }
   return removedTopicIds;

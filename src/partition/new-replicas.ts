@@ -10,7 +10,7 @@ import type { PartitionImage, TopicImage } from '../machine/metadata/topic-image
 import { DIRECTORY_LOST, directoryOf } from '../wire/directory-id.ts';
 import { ErrorCode } from '../wire/generated/errors.ts';
 import { StorageFailure } from '../world/files.ts';
-import type { Pace } from '../world/slices.ts';
+import type { TimeSlicer } from '../world/slices.ts';
 import { Partition, type ReplicaControl } from './partition.ts';
 import type { WorstCaseDelays } from './late-steps.ts';
 import type { ReplicaDirectories } from './replica-homes.ts';
@@ -43,7 +43,7 @@ export class NewReplicas {
     topic: TopicImage,
     partitionImages: Iterable<PartitionImage>,
     config: LogConfig,
-    timeSlicer: Pace,
+    timeSlicer: TimeSlicer,
     restoredLogs?: ReceivedLogs,
   ): Promise<void> {
     for (const partitionImage of partitionImages) {
@@ -55,7 +55,7 @@ export class NewReplicas {
         topic.id,
         (this.#preparedByTopicId.get(topic.id) ?? new Map<number, Partition>()).set(partitionImage.index, partition),
       );
-      if (timeSlicer.isDue()) await timeSlicer.rest();
+      if (timeSlicer.shouldYield()) await timeSlicer.yieldToEventLoop();
     }
   }
 

@@ -6,7 +6,7 @@
  * connection. After that, no partition wakes it.
  */
 import { ErrorCode } from '../wire/generated/errors.ts';
-import { fillsSlice, Slices } from '../world/slices.ts';
+import { fillsTimeSlice, ClockTimeSlicer } from '../world/slices.ts';
 import type { Deadline, Deadlines } from './deadlines.ts';
 import type { FetchedData, FetchedPartition } from './fetch-sessions.ts';
 import { Partition } from './partition.ts';
@@ -101,10 +101,13 @@ class DelayedFetch {
   #tryComplete(): void {
     if (this.#hasEnded) return;
     const { minBytes, scheduler } = this.#options;
-    const timeSlicer = fillsSlice(scheduler.clock, this.#partitionsToCheck.size) ? new Slices(scheduler.clock) : undefined;
+    const timeSlicer = fillsTimeSlice(scheduler.clock, this.#partitionsToCheck.size)
+      ? new ClockTimeSlicer(scheduler.clock)
+      : undefined;
     for (const partition of this.#partitionsToCheck) {
       // The partition stays in `#partitionsToCheck` during the pause, so `wake` starts no second check.
-      if (timeSlicer?.isDue() === true) return void scheduler.track(timeSlicer.rest()).then(() => this.#tryComplete());
+      if (timeSlicer?.shouldYield() === true)
+        return void scheduler.track(timeSlicer.yieldToEventLoop()).then(() => this.#tryComplete());
       const state = this.#statesByPartition.get(partition);
       if (state !== undefined) {
         const bytes = this.#measureAvailableBytes(state.partitionRequest, partition);

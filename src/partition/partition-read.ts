@@ -18,7 +18,7 @@ import { ErrorCode } from '../wire/generated/errors.ts';
 import type { FetchResponsePartitionDataDraft } from '../wire/generated/fetch.ts';
 import { ZERO_UUID } from '../wire/uuid.ts';
 import { StorageFailure } from '../world/files.ts';
-import { fillsSlice, type SliceClock, Slices } from '../world/slices.ts';
+import { fillsTimeSlice, type SliceClock, ClockTimeSlicer } from '../world/slices.ts';
 import type { FetchedData, FetchedPartition } from './fetch-sessions.ts';
 import type { RackAwareClient } from './nearest-replica.ts';
 import type { Partition } from './partition.ts';
@@ -81,7 +81,7 @@ export class MultiPartitionRead {
   readonly #results: FetchedData[] = [];
   #remainingBytes: number;
   #minOneBatch = true;
-  #timeSlicer: Slices | undefined;
+  #timeSlicer: ClockTimeSlicer | undefined;
 
   constructor(request: MultiPartitionReadRequest, fetcher: FetcherInfo, scheduler: YieldScheduler) {
     this.#partitions = request.partitions;
@@ -119,9 +119,9 @@ export class MultiPartitionRead {
       if (result instanceof Promise) return result;
       this.#addResult(result);
       // A look at the clock would be a good part of a read that finds no records.
-      if (index === length - 1 || (result.sizeInBytes === 0 && !fillsSlice(clock, length))) continue;
-      this.#timeSlicer ??= new Slices(clock);
-      if (this.#timeSlicer.isDue()) return this.#scheduler.track(this.#timeSlicer.rest());
+      if (index === length - 1 || (result.sizeInBytes === 0 && !fillsTimeSlice(clock, length))) continue;
+      this.#timeSlicer ??= new ClockTimeSlicer(clock);
+      if (this.#timeSlicer.shouldYield()) return this.#scheduler.track(this.#timeSlicer.yieldToEventLoop());
     }
     return undefined;
   }

@@ -34,7 +34,7 @@ import type { Replication } from './replication.ts';
 import type { TrafficHooks } from './traffic.ts';
 import { ConfigResourceType } from '../wire/config-resource.ts';
 import { formatPartitionName } from '../wire/topic-name.ts';
-import { type Pace, Slices } from '../world/slices.ts';
+import { type TimeSlicer, ClockTimeSlicer } from '../world/slices.ts';
 
 /** Receives the leader changes of one topic. Coordinators use it for their internal topics. */
 export interface LeadershipListener {
@@ -163,7 +163,7 @@ export class Partitions {
 
   /** Call once, before `apply`. Disk failures take directories offline. Rejects if a partition has logs in two of them. */
   async start(image: MetadataImage, metadataLog?: Log): Promise<void> {
-    const timeSlicer = new Slices(this.clock);
+    const timeSlicer = new ClockTimeSlicer(this.clock);
     const { directories } = this.#replicaDirectories;
     const existingLogsOptions = {
       directories,
@@ -258,7 +258,7 @@ export class Partitions {
   prepare(changes: readonly MetadataChange[], pendingImage: MetadataImage): Promise<void> {
     const configOf = this.#logConfigs.createNewTopicLookup(pendingImage);
     return this.#enqueueChange(async () => {
-      const timeSlicer = new Slices(this.clock);
+      const timeSlicer = new ClockTimeSlicer(this.clock);
       for (const change of changes) {
         const { topic, partitions } = extractNewPartitions(change);
         if (topic === undefined || (change.kind === 'topicCreated' && this.#partitionsByTopicName.get(topic.name)?.some(Boolean)))
@@ -288,7 +288,7 @@ export class Partitions {
     const remainingChanges = changes.filter(
       (change) => change.kind !== 'topicDeleted' && !this.#publishPreparedPartitions(change),
     );
-    const timeSlicer = new Slices(this.clock);
+    const timeSlicer = new ClockTimeSlicer(this.clock);
     await this.#enqueueChange(
       () => this.#applyAll(deletedPartitions, remainingChanges, timeSlicer),
       (partitionsWithLogs) =>
@@ -300,11 +300,11 @@ export class Partitions {
   async #applyAll(
     deletedPartitions: readonly Partition[],
     remainingChanges: readonly MetadataChange[],
-    timeSlicer: Pace,
+    timeSlicer: TimeSlicer,
   ): Promise<readonly Partition[]> {
     for (const partition of deletedPartitions) {
       await this.#takeOffline(partition, ErrorCode.UNKNOWN_TOPIC_OR_PARTITION);
-      if (timeSlicer.isDue()) await timeSlicer.rest();
+      if (timeSlicer.shouldYield()) await timeSlicer.yieldToEventLoop();
     }
     if (remainingChanges.length === 0 && deletedPartitions.length > MAX_RENAMES_BEFORE_REPLY) return deletedPartitions;
     await this.#deleteLogs(deletedPartitions, timeSlicer);
@@ -322,7 +322,7 @@ export class Partitions {
     }
   }
 
-  async #applyChange(change: MetadataChange, timeSlicer: Pace): Promise<void> {
+  async #applyChange(change: MetadataChange, timeSlicer: TimeSlicer): Promise<void> {
     switch (change.kind) {
       case 'topicCreated':
       case 'partitionsAdded':
@@ -345,20 +345,20 @@ export class Partitions {
   async #applyNewPartitions(
     topic: TopicImage,
     images: readonly PartitionImage[],
-    timeSlicer: Pace,
+    timeSlicer: TimeSlicer,
     restoredLogs?: ReceivedLogs,
   ): Promise<void> {
     for (let startIndex = 0; startIndex < images.length; startIndex += NEW_PARTITIONS_PER_STEP) {
       const imageChunk = images.slice(startIndex, startIndex + NEW_PARTITIONS_PER_STEP);
       await this.#applyPartitions(topic, imageChunk, timeSlicer, restoredLogs);
-      if (timeSlicer.isDue(imageChunk.length)) await timeSlicer.rest();
+      if (timeSlicer.shouldYield(imageChunk.length)) await timeSlicer.yieldToEventLoop();
     }
   }
 
   async #applyPartitions(
     topic: TopicImage,
     images: Iterable<PartitionImage>,
-    timeSlicer: Pace,
+    timeSlicer: TimeSlicer,
     restoredLogs?: ReceivedLogs,
   ): Promise<void> {
     const localImages = this.#filterLocalReplicas(images);
@@ -452,17 +452,17 @@ export class Partitions {
     return partitions.filter((partition) => partition !== undefined);
   }
 
-  async #deleteLogs(partitions: readonly Partition[], timeSlicer: Pace): Promise<void> {
+  async #deleteLogs(partitions: readonly Partition[], timeSlicer: TimeSlicer): Promise<void> {
     if (partitions.length === 0) return;
     // The reply goes first.
-    if (partitions.length > MAX_RENAMES_BEFORE_REPLY) await timeSlicer.rest();
+    if (partitions.length > MAX_RENAMES_BEFORE_REPLY) await timeSlicer.yieldToEventLoop();
     for (const directory of this.#replicaDirectories.directories) {
       const partitionsInDirectory = partitions.filter((partition) => this.#replicaDirectories.get(partition) === directory);
       await runIgnoringDiskFailure(() => directory.prepareToDelete(partitionsInDirectory));
     }
     for (const partition of partitions) {
       await this.#deleteLog(partition);
-      if (timeSlicer.isDue()) await timeSlicer.rest();
+      if (timeSlicer.shouldYield()) await timeSlicer.yieldToEventLoop();
     }
   }
 

@@ -5,7 +5,7 @@
 import { decodeTextFile } from '../basics/file-text.ts';
 import { tryParseJson } from '../basics/json.ts';
 import type { RouteMatch } from '../basics/router.ts';
-import type { HttpAnswer, HttpHandler, HttpRequest } from '../world/http.ts';
+import type { HttpResponse, HttpHandler, HttpRequest } from '../world/http.ts';
 import { errorCodeOf, Refusal } from '../wire/refusal.ts';
 import { ErrorCode } from '../wire/generated/errors.ts';
 import { RegistryError, storeFailedError, schemaTooLargeError } from './errors.ts';
@@ -58,7 +58,7 @@ export function createRegistryHandler(options: RegistryHttpOptions): HttpHandler
   };
 }
 
-const buildResponse = (status: number, mediaType: string, body: string, headers: HttpAnswer['headers'] = {}): HttpAnswer => ({
+const buildResponse = (status: number, mediaType: string, body: string, headers: HttpResponse['headers'] = {}): HttpResponse => ({
   status,
   headers: { ...headers, 'content-type': mediaType },
   body,

@@ -4,39 +4,39 @@
  */
 
 /** After a read, the system reads ahead by itself. Even a busy disk has delivered those bytes after this time. */
-const ARRIVAL_MS = 2000;
+const OS_READ_AHEAD_GRACE_MS = 2000;
 
-export class Arrivals {
-  #reads = 0;
+export class DiskReadTracker {
+  #activeReadCount = 0;
   #lastReadMs = 0;
   /** The bytes in [from, to) have arrived, and no read of them has begun since. */
-  #from = 0;
-  #to = 0;
+  #loadedStart = 0;
+  #loadedEnd = 0;
 
-  readBegins(position: number): void {
-    this.#reads++;
-    if (position === this.#to) return;
-    this.#from = position;
-    this.#to = position;
+  onReadStarted(position: number): void {
+    this.#activeReadCount++;
+    if (position === this.#loadedEnd) return;
+    this.#loadedStart = position;
+    this.#loadedEnd = position;
   }
 
   /** `size` is the number of bytes that were read. */
-  readEnds(position: number, size: number, nowMs: number): void {
-    this.#reads--;
+  onReadFinished(position: number, size: number, nowMs: number): void {
+    this.#activeReadCount--;
     this.#lastReadMs = nowMs;
-    this.noteArrived(position, size);
+    this.markLoaded(position, size);
   }
 
-  noteArrived(position: number, size: number): void {
-    if (position <= this.#to) this.#to = Math.max(this.#to, position + size);
+  markLoaded(position: number, size: number): void {
+    if (position <= this.#loadedEnd) this.#loadedEnd = Math.max(this.#loadedEnd, position + size);
   }
 
   mayBePending(position: number, size: number): boolean {
-    return position < this.#from || position + size > this.#to;
+    return position < this.#loadedStart || position + size > this.#loadedEnd;
   }
 
   /** Whether the disk has ended all its work on the file. */
-  areOver(nowMs: number): boolean {
-    return this.#reads === 0 && nowMs > this.#lastReadMs + ARRIVAL_MS;
+  isIdle(nowMs: number): boolean {
+    return this.#activeReadCount === 0 && nowMs > this.#lastReadMs + OS_READ_AHEAD_GRACE_MS;
   }
 }

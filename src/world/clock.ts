@@ -13,7 +13,7 @@ export interface GivenClock {
   /** For timeouts between nodes: a clock that tests do not move. If absent, all nodes share this clock. */
   readonly steady?: GivenClock;
   /** @internal The most items in a slice of long work. Simulations set a small number, so that small work gives way, too. */
-  readonly sliceItems?: number | undefined;
+  readonly maxItemsPerSlice?: number | undefined;
 }
 
 export interface Clock extends GivenClock {

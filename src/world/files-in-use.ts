@@ -4,22 +4,22 @@
  */
 import { type Files, StorageFailure } from './files.ts';
 
-export const IN_USE: ReadonlySet<string> = new Set(['EPERM', 'EACCES', 'EBUSY', 'ENOTEMPTY']);
+export const FILE_IN_USE_ERROR_CODES: ReadonlySet<string> = new Set(['EPERM', 'EACCES', 'EBUSY', 'ENOTEMPTY']);
 
-function refusalOrThrow(error: unknown): StorageFailure {
-  if (error instanceof StorageFailure && IN_USE.has(error.code)) return error;
+function rethrowUnlessInUse(error: unknown): StorageFailure {
+  if (error instanceof StorageFailure && FILE_IN_USE_ERROR_CODES.has(error.code)) return error;
   throw error;
 }
 
 /** Removes a file or tree that does no harm if it stays. Resolves to the system's refusal if it is in use. */
 export const removeUnlessInUse = (files: Files, path: string): Promise<StorageFailure | undefined> =>
-  files.removeLater(path).then(() => undefined, refusalOrThrow);
+  files.removeLater(path).then(() => undefined, rethrowUnlessInUse);
 
 /** Works like `removeUnlessInUse`, but synchronously and for a single file. */
 export function removeFileUnlessInUse(files: Files, path: string): void {
   try {
     files.remove(path);
   } catch (error) {
-    refusalOrThrow(error);
+    rethrowUnlessInUse(error);
   }
 }

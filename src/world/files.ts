@@ -26,13 +26,13 @@ export interface GivenFiles {
    * time, all but one get false. Implementations for earlier releases return nothing.
    */
   makeDirectory(path: string): boolean | void;
-  rename(from: string, to: string): void;
+  rename(sourcePath: string, targetPath: string): void;
   /** Returns a promise if running reads or syncs prevent the renaming of this directory. Ask again when it has resolved. */
   busy?(directory: string): Promise<void> | undefined;
   /**
    * Creates a hard link. Returns false if the file system does not support the link. If this method is absent, files are copied.
    */
-  hardLink?(from: string, to: string): boolean;
+  hardLink?(sourcePath: string, targetPath: string): boolean;
   setModified(path: string, modifiedMs: number): void;
   /** Removes a single file. Does nothing if the file is missing. */
   remove(path: string): void;

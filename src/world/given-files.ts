@@ -8,61 +8,61 @@ import {
   type OpenMode,
   StorageFailure,
 } from './files.ts';
-import { failure } from './node-failures.ts';
+import { createStorageFailure } from './node-failures.ts';
 
-const asFailure = (operation: string, path: string, error: unknown): StorageFailure =>
-  error instanceof StorageFailure ? error : failure(operation, path, error);
+const toStorageFailure = (operation: string, path: string, error: unknown): StorageFailure =>
+  error instanceof StorageFailure ? error : createStorageFailure(operation, path, error);
 
-function now<T>(operation: string, path: string, run: () => T): T {
+function wrapErrors<T>(operation: string, path: string, run: () => T): T {
   try {
     return run();
   } catch (error) {
-    throw asFailure(operation, path, error);
+    throw toStorageFailure(operation, path, error);
   }
 }
 
-async function later<T>(operation: string, path: string, run: () => Promise<T>): Promise<T> {
+async function wrapErrorsAsync<T>(operation: string, path: string, run: () => Promise<T>): Promise<T> {
   try {
     return await run();
   } catch (error) {
-    throw asFailure(operation, path, error);
+    throw toStorageFailure(operation, path, error);
   }
 }
 
-export function givenFiles(files: GivenFiles): Files {
+export function adaptCustomFiles(files: GivenFiles): Files {
   return {
-    open: (path: string, mode: OpenMode): OpenFile => givenFile(now('open', path, () => files.open(path, mode))),
-    stat: (path: string): FileStat | undefined => now('stat', path, () => files.stat(path)),
-    realPath: (path) => now('resolve', path, () => files.realPath(path)),
-    list: (path) => now('list', path, () => files.list(path)),
-    readFile: (path) => now('read', path, () => files.readFile(path)),
-    writeFile: (path, content) => now('write', path, () => files.writeFile(path, content)),
-    replaceFile: (path, content, readers) => later('replace', path, () => files.replaceFile(path, content, readers)),
-    makeDirectory: (path) => now('make directory', path, () => files.makeDirectory(path)) !== false,
-    rename: (from, to) => now('rename', from, () => files.rename(from, to)),
+    open: (path: string, mode: OpenMode): OpenFile => adaptCustomFile(wrapErrors('open', path, () => files.open(path, mode))),
+    stat: (path: string): FileStat | undefined => wrapErrors('stat', path, () => files.stat(path)),
+    realPath: (path) => wrapErrors('resolve', path, () => files.realPath(path)),
+    list: (path) => wrapErrors('list', path, () => files.list(path)),
+    readFile: (path) => wrapErrors('read', path, () => files.readFile(path)),
+    writeFile: (path, content) => wrapErrors('write', path, () => files.writeFile(path, content)),
+    replaceFile: (path, content, readers) => wrapErrorsAsync('replace', path, () => files.replaceFile(path, content, readers)),
+    makeDirectory: (path) => wrapErrors('make directory', path, () => files.makeDirectory(path)) !== false,
+    rename: (sourcePath, targetPath) => wrapErrors('rename', sourcePath, () => files.rename(sourcePath, targetPath)),
     busy: (directory) => files.busy?.(directory),
-    hardLink: (from, to) => now('link', from, () => files.hardLink?.(from, to) ?? false),
-    setModified: (path, modifiedMs) => now('set the time', path, () => files.setModified(path, modifiedMs)),
-    remove: (path) => now('remove', path, () => files.remove(path)),
-    removeLater: (path) => later('remove', path, () => files.removeLater(path)),
-    syncDirectory: (path) => later('sync', path, () => files.syncDirectory(path)),
-    space: (path) => now('space', path, () => files.space(path)),
-    lock: (path) => later('lock', path, () => files.lock(path)),
+    hardLink: (sourcePath, targetPath) => wrapErrors('link', sourcePath, () => files.hardLink?.(sourcePath, targetPath) ?? false),
+    setModified: (path, modifiedMs) => wrapErrors('set the time', path, () => files.setModified(path, modifiedMs)),
+    remove: (path) => wrapErrors('remove', path, () => files.remove(path)),
+    removeLater: (path) => wrapErrorsAsync('remove', path, () => files.removeLater(path)),
+    syncDirectory: (path) => wrapErrorsAsync('sync', path, () => files.syncDirectory(path)),
+    space: (path) => wrapErrors('space', path, () => files.space(path)),
+    lock: (path) => wrapErrorsAsync('lock', path, () => files.lock(path)),
   };
 }
 
-function givenFile(file: GivenFile): OpenFile {
+function adaptCustomFile(file: GivenFile): OpenFile {
   const { path } = file;
   return {
     path,
-    size: () => now('size', path, () => file.size()),
-    read: (target, position) => now('read', path, () => file.read(target, position)),
-    readLater: (target, position) => later('read', path, () => file.readLater(target, position)),
-    isInMemory: (position, size) => now('read', path, () => file.isInMemory(position, size)),
-    cacheLater: (position, size) => later('read', path, async () => (await file.cacheLater?.(position, size)) ?? false),
-    write: (chunks, position) => now('write', path, () => file.write(chunks, position)),
-    truncate: (size) => now('truncate', path, () => file.truncate(size)),
-    sync: () => later('sync', path, () => file.sync()),
-    close: () => now('close', path, () => file.close()),
+    size: () => wrapErrors('size', path, () => file.size()),
+    read: (target, position) => wrapErrors('read', path, () => file.read(target, position)),
+    readLater: (target, position) => wrapErrorsAsync('read', path, () => file.readLater(target, position)),
+    isInMemory: (position, size) => wrapErrors('read', path, () => file.isInMemory(position, size)),
+    cacheLater: (position, size) => wrapErrorsAsync('read', path, async () => (await file.cacheLater?.(position, size)) ?? false),
+    write: (chunks, position) => wrapErrors('write', path, () => file.write(chunks, position)),
+    truncate: (size) => wrapErrors('truncate', path, () => file.truncate(size)),
+    sync: () => wrapErrorsAsync('sync', path, () => file.sync()),
+    close: () => wrapErrors('close', path, () => file.close()),
   };
 }

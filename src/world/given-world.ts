@@ -4,31 +4,33 @@ import type { GivenNetwork, Network } from './network.ts';
 import { NodeClock } from './node-clock.ts';
 import { VirtualClock } from './virtual-clock.ts';
 
-export function givenClock(given: GivenClock): Clock {
+export function adaptCustomClock(customClock: GivenClock): Clock {
   // `broker.time` recognizes the clocks that it can move by their class.
-  if (given instanceof NodeClock || given instanceof VirtualClock) return given;
-  let steady: Clock | undefined;
+  if (customClock instanceof NodeClock || customClock instanceof VirtualClock) return customClock;
+  let steadyClock: Clock | undefined;
   return {
-    now: () => given.now(),
-    monotonic: () => given.monotonic(),
-    after: (delayMs, run) => given.after(delayMs, run),
-    endOfTurn: (run) => given.endOfTurn(run),
+    now: () => customClock.now(),
+    monotonic: () => customClock.monotonic(),
+    after: (delayMs, run) => customClock.after(delayMs, run),
+    endOfTurn: (run) => customClock.endOfTurn(run),
     get steady() {
-      return (steady ??= given.steady ? givenClock(given.steady) : this);
+      return (steadyClock ??= customClock.steady ? adaptCustomClock(customClock.steady) : this);
     },
-    get sliceItems() {
-      return given.sliceItems;
+    get maxItemsPerSlice() {
+      return customClock.maxItemsPerSlice;
     },
   };
 }
 
-const NO_CONNECTIONS = 'this network cannot open connections: give world.network a method connectTo';
+const CONNECT_UNSUPPORTED_MESSAGE = 'this network cannot open connections: give world.network a method connectTo';
 
-export const givenNetwork = (given: GivenNetwork): Network => ({
-  listen: (...at) => given.listen(...at),
+export const adaptCustomNetwork = (customNetwork: GivenNetwork): Network => ({
+  listen: (...args) => customNetwork.listen(...args),
   // The nodes of a cluster in this process get their network in the same way as a program's broker.
-  notices: (given as Network).notices,
-  addressOf: (host) => given.addressOf(host),
-  lookUp: async (host) => given.lookUp?.(host) ?? [],
-  connectTo: (...to) => given.connectTo?.(...to) ?? Promise.reject(Object.assign(new Error(NO_CONNECTIONS), { code: 'ENOSYS' })),
+  notices: (customNetwork as Network).notices,
+  addressOf: (host) => customNetwork.addressOf(host),
+  lookUp: async (host) => customNetwork.lookUp?.(host) ?? [],
+  connectTo: (...args) =>
+    customNetwork.connectTo?.(...args) ??
+    Promise.reject(Object.assign(new Error(CONNECT_UNSUPPORTED_MESSAGE), { code: 'ENOSYS' })),
 });

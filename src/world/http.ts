@@ -19,7 +19,7 @@ export interface HttpRequest {
   body(maxBytes: number): Promise<Buffer | undefined>;
 }
 
-export interface HttpAnswer {
+export interface HttpResponse {
   readonly status: number;
   readonly headers: Readonly<Record<string, string>>;
   /** Pieces are sent as they are produced, but no faster than the client reads them. */
@@ -27,9 +27,9 @@ export interface HttpAnswer {
 }
 
 /** Handles a request. The promise never rejects. */
-export type HttpHandler = (request: HttpRequest) => Promise<HttpAnswer>;
+export type HttpHandler = (request: HttpRequest) => Promise<HttpResponse>;
 
-export interface HttpCall {
+export interface HttpClientRequest {
   readonly method: string;
   readonly url: string;
   readonly headers: Readonly<Record<string, string>>;
@@ -38,7 +38,7 @@ export interface HttpCall {
 }
 
 /** Sends a request. Rejects if the server does not respond, or if the signal is aborted. */
-export type HttpCaller = (call: HttpCall) => Promise<{
+export type HttpClient = (request: HttpClientRequest) => Promise<{
   readonly status: number;
   readonly contentType: string;
   /** The text, in pieces as they arrive. */
@@ -46,7 +46,7 @@ export type HttpCaller = (call: HttpCall) => Promise<{
 }>;
 
 /** Small documents at URLs from the settings, such as the keys of a token server. */
-export interface Documents {
+export interface DocumentFetcher {
   /** The text at an http, https or file URL. Rejects with an Error that names the reason. */
   read(url: string, tls?: TlsTerms): Promise<string>;
 }

@@ -5,22 +5,22 @@ import type { Port, Threads } from './threads.ts';
 type Listener = (message: unknown) => void;
 
 /** Each thread runs `run`. */
-export const inlineThreads = (clock: Clock, run: (parent: Port) => void): Threads => ({
+export const createInlineThreads = (clock: Clock, run: (parent: Port) => void): Threads => ({
   start: () => {
-    let ended = false;
-    const toChild: Listener[] = [];
-    const toParent: Listener[] = [];
+    let isEnded = false;
+    const childListeners: Listener[] = [];
+    const parentListeners: Listener[] = [];
     const deliver = (listeners: readonly Listener[], message: object): void =>
       clock.endOfTurn(() => {
-        if (!ended) for (const listener of listeners) listener(message);
+        if (!isEnded) for (const listener of listeners) listener(message);
       });
-    run({ post: (message) => deliver(toParent, message), onMessage: (listener) => void toChild.push(listener) });
+    run({ post: (message) => deliver(parentListeners, message), onMessage: (listener) => void childListeners.push(listener) });
     return {
-      post: (message) => deliver(toChild, message),
-      onMessage: (listener) => void toParent.push(listener),
+      post: (message) => deliver(childListeners, message),
+      onMessage: (listener) => void parentListeners.push(listener),
       onEnd: () => undefined,
       end: () => {
-        ended = true;
+        isEnded = true;
         return Promise.resolve();
       },
     };

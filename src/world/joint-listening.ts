@@ -2,58 +2,62 @@
 import type { ListeningSocket } from './network.ts';
 
 /** The number of attempts to find a port that is free on all addresses. */
-const ATTEMPTS = 20;
+const MAX_ATTEMPTS = 20;
 
 /** Errors for an address or an address family that the machine does not have. */
-const MISSING = new Set(['EADDRNOTAVAIL', 'EAFNOSUPPORT', 'EINVAL']);
+const ADDRESS_UNAVAILABLE_CODES = new Set(['EADDRNOTAVAIL', 'EAFNOSUPPORT', 'EINVAL']);
 
-export type Open = (address: string, port: number) => Promise<ListeningSocket>;
+export type OpenListeningSocket = (address: string, port: number) => Promise<ListeningSocket>;
 
 /**
  * Opens the same port on all addresses. Skips an address that the machine does not have, for instance because IPv6 is disabled,
  * unless it is the only address. Any other error, such as a port in use, fails the whole call: otherwise some clients would not
  * reach this process.
  */
-export async function listenTogether(addresses: readonly string[], port: number, open: Open): Promise<ListeningSocket> {
+export async function listenOnAllAddresses(
+  addresses: readonly string[],
+  port: number,
+  openSocket: OpenListeningSocket,
+): Promise<ListeningSocket> {
   for (let attempt = 1; ; attempt++) {
     try {
-      return await openAll(addresses, port, open);
+      return await openAll(addresses, port, openSocket);
     } catch (error) {
-      if (port !== 0 || attempt === ATTEMPTS || !isTaken(error)) throw error;
+      if (port !== 0 || attempt === MAX_ATTEMPTS || !isPortInUse(error)) throw error;
     }
   }
 }
 
-async function openAll(addresses: readonly string[], port: number, open: Open): Promise<ListeningSocket> {
-  const opened: ListeningSocket[] = [];
-  const close = async (): Promise<void> => void (await Promise.all(opened.map((socket) => socket.close())));
-  let missing: unknown;
+async function openAll(addresses: readonly string[], port: number, openSocket: OpenListeningSocket): Promise<ListeningSocket> {
+  const sockets: ListeningSocket[] = [];
+  const close = async (): Promise<void> => void (await Promise.all(sockets.map((socket) => socket.close())));
+  let unavailableError: unknown;
   for (const address of addresses) {
     try {
-      opened.push(await open(address, opened[0]?.port ?? port));
+      sockets.push(await openSocket(address, sockets[0]?.port ?? port));
     } catch (error) {
-      if (!MISSING.has(codeOf(error))) {
+      if (!ADDRESS_UNAVAILABLE_CODES.has(errorCodeOf(error))) {
         await close();
         throw error;
       }
-      missing ??= error;
+      unavailableError ??= error;
     }
   }
-  const [first] = opened;
-  if (first === undefined) throw missing;
-  return { host: first.host, port: first.port, close };
+  const [firstSocket] = sockets;
+  if (firstSocket === undefined) throw unavailableError;
+  return { host: firstSocket.host, port: firstSocket.port, close };
 }
 
-/** Throws the error of `open` if the port is in use on any of the addresses. */
-export async function requireFree(addresses: readonly string[], port: number, open: Open): Promise<void> {
+/** Throws the error of `openSocket` if the port is in use on any of the addresses. */
+export async function assertPortFree(addresses: readonly string[], port: number, openSocket: OpenListeningSocket): Promise<void> {
   for (const address of addresses) {
     try {
-      await (await open(address, port)).close();
+      await (await openSocket(address, port)).close();
     } catch (error) {
-      if (isTaken(error)) throw error;
+      if (isPortInUse(error)) throw error;
     }
   }
 }
 
-const codeOf = (error: unknown): string => (error as { readonly code?: string }).code ?? '';
-const isTaken = (error: unknown): boolean => codeOf(error) === 'EADDRINUSE';
+const errorCodeOf = (error: unknown): string => (error as { readonly code?: string }).code ?? '';
+const isPortInUse = (error: unknown): boolean => errorCodeOf(error) === 'EADDRINUSE';

@@ -10,7 +10,7 @@ import { type Files, type OpenFile, StorageFailure } from './files.ts';
 import type { Connection, ConnectionEvents, ListeningSocket, Network } from './network.ts';
 import type { Random } from './random.ts';
 import type { Thread, Threads } from './threads.ts';
-import type { Wires, WireEnd } from './wires.ts';
+import type { InterNodeTrafficTracker, TrafficCounter } from './wires.ts';
 import type { GivenWorld, World } from './world.ts';
 
 type Method = (...args: unknown[]) => unknown;
@@ -21,29 +21,29 @@ export class KillableWorld implements GivenWorld {
   readonly network: Network;
   readonly random: Random;
   readonly threads: Threads;
-  readonly #wires: Wires;
+  readonly #trafficTracker: InterNodeTrafficTracker;
   #isKilled = false;
   /** The number of file operations and connection attempts in progress. */
-  #underWay = 0;
-  #idle: (() => void)[] = [];
+  #pendingOperationCount = 0;
+  #idleCallbacks: (() => void)[] = [];
   readonly #timers = new Set<Timer>();
   readonly #threads = new Set<Thread>();
   readonly #sockets = new Set<{ close(): unknown }>();
   readonly #connections = new Set<Connection>();
   /** Functions that close files and release locks when the node is killed. */
-  readonly #held = new Set<() => void>();
-  #tell: () => void = () => undefined;
-  readonly killed = new Promise<void>((resolve) => {
-    this.#tell = resolve;
+  readonly #releaseCallbacks = new Set<() => void>();
+  #resolveKilled: () => void = () => undefined;
+  readonly whenKilled = new Promise<void>((resolve) => {
+    this.#resolveKilled = resolve;
   });
 
-  constructor({ clock, files, network, random, threads }: World, wires: Wires) {
-    this.#wires = wires;
+  constructor({ clock, files, network, random, threads }: World, trafficTracker: InterNodeTrafficTracker) {
+    this.#trafficTracker = trafficTracker;
     this.random = random;
-    this.clock = { ...this.#timersOf(clock), steady: this.#timersOf(clock.steady) };
-    this.files = this.#filesOver(files);
-    this.network = this.#networkOver(network);
-    this.threads = { start: () => this.#threadOver(threads.start()) };
+    this.clock = { ...this.#wrapClock(clock), steady: this.#wrapClock(clock.steady) };
+    this.files = this.#wrapFiles(files);
+    this.network = this.#wrapNetwork(network);
+    this.threads = { start: () => this.#wrapThread(threads.start()) };
   }
 
   get isKilled(): boolean {
@@ -51,7 +51,7 @@ export class KillableWorld implements GivenWorld {
   }
 
   get isBusy(): boolean {
-    return this.#underWay > 0;
+    return this.#pendingOperationCount > 0;
   }
 
   get isListening(): boolean {
@@ -67,29 +67,29 @@ export class KillableWorld implements GivenWorld {
     }
     await Promise.all([...this.#threads].map((thread) => thread.end()));
     // Wait for pending operations first: if a descriptor is closed too early, its number may be reused for another file.
-    while (this.#underWay > 0) await new Promise<void>((resolve) => void this.#idle.push(resolve));
-    for (const letGo of this.#held) letGo();
-    this.#held.clear();
-    this.#tell();
+    while (this.#pendingOperationCount > 0) await new Promise<void>((resolve) => void this.#idleCallbacks.push(resolve));
+    for (const release of this.#releaseCallbacks) release();
+    this.#releaseCallbacks.clear();
+    this.#resolveKilled();
   }
 
   /** Passes on the result of a promise. If the node is killed before the promise settles, the returned promise stays pending. */
-  #tracked<T>(result: Promise<T>): Promise<T> {
-    this.#underWay++;
+  #trackOperation<T>(result: Promise<T>): Promise<T> {
+    this.#pendingOperationCount++;
     return new Promise<T>((resolve, reject) => {
-      const ended = (): boolean => {
-        this.#underWay--;
-        if (this.#underWay === 0) for (const run of this.#idle.splice(0)) run();
+      const finishAndCheckAlive = (): boolean => {
+        this.#pendingOperationCount--;
+        if (this.#pendingOperationCount === 0) for (const run of this.#idleCallbacks.splice(0)) run();
         return !this.#isKilled;
       };
       result.then(
-        (value) => void (ended() && resolve(value)),
-        (error: unknown) => void (ended() && reject(error as Error)),
+        (value) => void (finishAndCheckAlive() && resolve(value)),
+        (error: unknown) => void (finishAndCheckAlive() && reject(error as Error)),
       );
     });
   }
 
-  #timersOf(clock: GivenClock): GivenClock {
+  #wrapClock(clock: GivenClock): GivenClock {
     return {
       now: () => clock.now(),
       monotonic: () => clock.monotonic(),
@@ -97,65 +97,65 @@ export class KillableWorld implements GivenWorld {
       after: (delayMs, run) => {
         if (this.#isKilled) return { cancel: () => undefined };
         const timer = clock.after(delayMs, () => {
-          this.#timers.delete(mine);
+          this.#timers.delete(trackedTimer);
           return run();
         });
-        const mine: Timer = {
+        const trackedTimer: Timer = {
           cancel: () => {
-            this.#timers.delete(mine);
+            this.#timers.delete(trackedTimer);
             timer.cancel();
           },
         };
-        this.#timers.add(mine);
-        return mine;
+        this.#timers.add(trackedTimer);
+        return trackedTimer;
       },
     };
   }
 
-  /** Makes all methods throw once the node is killed, even between two steps of a method. `also` gets their results. */
-  #refusing<T extends object>(
+  /** Makes all methods throw once the node is killed, even between two steps of a method. `mapResult` gets their results. */
+  #failAfterKill<T extends object>(
     target: T,
     path: string,
-    also: (name: string, result: unknown) => unknown = (_, result) => result,
+    mapResult: (name: string, result: unknown) => unknown = (_, result) => result,
   ): T {
-    const inner: T = wrapped(target, (name, method) => (...args) => {
+    const guardedTarget: T = wrapMethods(target, (name, method) => (...args) => {
       if (this.#isKilled) throw new StorageFailure(name, path, 'the node was killed');
-      return Reflect.apply(method, inner, args);
+      return Reflect.apply(method, guardedTarget, args);
     });
-    return wrapped(inner, (name, method) => (...args) => {
+    return wrapMethods(guardedTarget, (name, method) => (...args) => {
       const result = method(...args);
-      return also(name, result instanceof Promise ? this.#tracked(result) : result);
+      return mapResult(name, result instanceof Promise ? this.#trackOperation(result) : result);
     });
   }
 
-  #filesOver(files: Files): Files {
-    return this.#refusing(files, 'the disk', (name, result) => {
-      if (name === 'open') return this.#fileOver(result as OpenFile);
+  #wrapFiles(files: Files): Files {
+    return this.#failAfterKill(files, 'the disk', (name, result) => {
+      if (name === 'open') return this.#wrapFile(result as OpenFile);
       if (name !== 'lock') return result;
-      return (result as Promise<(() => void) | undefined>).then((unlock) => unlock && this.#hold(unlock));
+      return (result as Promise<(() => void) | undefined>).then((unlock) => unlock && this.#registerRelease(unlock));
     });
   }
 
-  #fileOver(file: OpenFile): OpenFile {
-    const close = this.#hold(() => file.close());
-    return this.#refusing(file, file.path, (name, result) => {
-      if (name === 'close') this.#held.delete(close);
+  #wrapFile(file: OpenFile): OpenFile {
+    const close = this.#registerRelease(() => file.close());
+    return this.#failAfterKill(file, file.path, (name, result) => {
+      if (name === 'close') this.#releaseCallbacks.delete(close);
       return result;
     });
   }
 
-  #hold(letGo: () => void): () => void {
-    const once = (): void => {
-      if (this.#held.delete(once)) letGo();
+  #registerRelease(release: () => void): () => void {
+    const releaseOnce = (): void => {
+      if (this.#releaseCallbacks.delete(releaseOnce)) release();
     };
-    this.#held.add(once);
-    return once;
+    this.#releaseCallbacks.add(releaseOnce);
+    return releaseOnce;
   }
 
-  #threadOver(thread: Thread): Thread {
+  #wrapThread(thread: Thread): Thread {
     this.#threads.add(thread);
     return {
-      post: (message, moved) => void (this.#isKilled || thread.post(message, moved)),
+      post: (message, transferList) => void (this.#isKilled || thread.post(message, transferList)),
       onMessage: (listener) => thread.onMessage((message) => void (this.#isKilled || listener(message))),
       onEnd: (listener) => thread.onEnd((reason) => void (this.#isKilled || listener(reason))),
       end: () => {
@@ -165,13 +165,13 @@ export class KillableWorld implements GivenWorld {
     };
   }
 
-  #networkOver(network: Network): Network {
-    const joined = (connection: Connection, isCaller: boolean): Connection => {
+  #wrapNetwork(network: Network): Network {
+    const trackConnection = (connection: Connection, isOutbound: boolean): Connection => {
       this.#connections.add(connection);
       if (this.#isKilled) connection.destroy();
-      return this.#connectionOver(connection, this.#wires.join(connection, isCaller));
+      return this.#wrapConnection(connection, this.#trafficTracker.trackConnection(connection, isOutbound));
     };
-    const keep = (socket: ListeningSocket): ListeningSocket => {
+    const trackSocket = (socket: ListeningSocket): ListeningSocket => {
       this.#sockets.add(socket);
       if (this.#isKilled) void socket.close();
       return socket;
@@ -179,22 +179,25 @@ export class KillableWorld implements GivenWorld {
     const { notices } = network;
     return {
       notices: notices && {
-        post: (...notice) => this.#tracked(notices.post(...notice).then(keep)),
-        read: (...address) => this.#tracked(notices.read(...address)),
+        post: (...notice) => this.#trackOperation(notices.post(...notice).then(trackSocket)),
+        read: (...address) => this.#trackOperation(notices.read(...address)),
       },
-      addressOf: (host) => this.#tracked(network.addressOf(host)),
-      lookUp: (host) => this.#tracked(network.lookUp(host)),
-      connectTo: (...to) => this.#tracked(network.connectTo(...to).then((connection) => joined(connection, true))),
+      addressOf: (host) => this.#trackOperation(network.addressOf(host)),
+      lookUp: (host) => this.#trackOperation(network.lookUp(host)),
+      connectTo: (...args) =>
+        this.#trackOperation(network.connectTo(...args).then((connection) => trackConnection(connection, true))),
       listen: (host, port, accept, tls) =>
-        this.#tracked(network.listen(host, port, (connection) => accept(joined(connection, false)), tls).then(keep)),
+        this.#trackOperation(
+          network.listen(host, port, (connection) => accept(trackConnection(connection, false)), tls).then(trackSocket),
+        ),
     };
   }
 
-  #connectionOver(connection: Connection, wire: WireEnd): Connection {
+  #wrapConnection(connection: Connection, trafficCounter: TrafficCounter): Connection {
     const isKilled = (): boolean => this.#isKilled;
-    const ended = (): void => {
+    const onClosed = (): void => {
       this.#connections.delete(connection);
-      wire.closed();
+      trafficCounter.onClosed();
     };
     const { localHost, localPort, remoteHost, remotePort, whenQuiet } = connection;
     return {
@@ -208,21 +211,21 @@ export class KillableWorld implements GivenWorld {
       start: (events: ConnectionEvents) =>
         connection.start({
           data: (chunk) => {
-            wire.arrived(chunk.length);
+            trafficCounter.onReceived(chunk.length);
             if (!isKilled()) events.data(chunk);
           },
           target: () => (isKilled() ? undefined : events.target?.()),
           drain: () => void (isKilled() || events.drain()),
           ...(events.ended === undefined ? {} : { ended: () => void (isKilled() || events.ended?.()) }),
           closed: () => {
-            ended();
+            onClosed();
             if (!isKilled()) events.closed();
           },
         }),
-      write: (chunks, written) => {
+      write: (chunks, onWritten) => {
         if (isKilled()) return true;
-        for (const { length } of chunks) wire.sent(length);
-        return connection.write(chunks, written);
+        for (const { length } of chunks) trafficCounter.onSent(length);
+        return connection.write(chunks, onWritten);
       },
       pause: () => connection.pause(),
       resume: () => connection.resume(),
@@ -234,7 +237,7 @@ export class KillableWorld implements GivenWorld {
 }
 
 /** Replaces each method of `target` by the result of `wrap`, which is called once for each method. */
-function wrapped<T extends object>(target: T, wrap: (name: string, method: Method) => Method): T {
+function wrapMethods<T extends object>(target: T, wrap: (name: string, method: Method) => Method): T {
   const methods = new Map<string | symbol, Method>();
   return new Proxy(target, {
     get: (_target, name) => {

@@ -8,7 +8,7 @@
 import { tryParseJsonObjectOrArray } from '../basics/json.ts';
 
 /** A process that holds the lock file or tries to acquire it. */
-export interface Claimant {
+export interface LockClaimant {
   readonly pid: number;
   /** In system ticks, since process ids are reused. This and the next fields are null if unknown. */
   readonly startedAt: string | null;
@@ -22,37 +22,43 @@ export interface Claimant {
   readonly hasOwnDisk: boolean;
 }
 
-export interface Claim extends Claimant {
+export interface LockClaim extends LockClaimant {
   readonly id: string;
   /** Changes each time the owner responds. Its length stays the same. */
   readonly answer: string;
 }
 
 /** `free`: the owner is dead. `taken`: the owner is alive. `doubtful`: only a response from the owner can tell. */
-export type Verdict = 'free' | 'taken' | 'doubtful';
+export type LockStatus = 'free' | 'taken' | 'doubtful';
 
-export const formatClaim = (claim: Claim): string => `${JSON.stringify(claim)}\n`;
+export const formatClaim = (claim: LockClaim): string => `${JSON.stringify(claim)}\n`;
 
 /** Parses the claim in the first line; undefined if there is none. Other releases may have written fewer fields. */
-export function parseClaim(text: string): Partial<Claim> | undefined {
+export function parseClaim(text: string): Partial<LockClaim> | undefined {
   const [line = ''] = text.split('\n');
   return tryParseJsonObjectOrArray(line);
 }
 
 /** Decides whether the owner of a claim is alive. `isRunning` is called only for process ids in the same namespace. */
-export function judge(
-  claim: Partial<Claim> | undefined,
-  me: Claimant,
+export function determineLockStatus(
+  claim: Partial<LockClaim> | undefined,
+  currentProcess: LockClaimant,
   isRunning: (pid: number, startedAt: string | null) => boolean,
-): Verdict {
+): LockStatus {
   if (claim === undefined) return 'free';
-  const isSameSystem = me.boot !== null && claim.boot === me.boot;
+  const isSameSystem = currentProcess.boot !== null && claim.boot === currentProcess.boot;
   // The system grants the file lock to only one process, so the owner no longer holds it.
-  if (isSameSystem && claim.hasSystemLock === true && me.hasSystemLock) return 'free';
-  if (isSameSystem && claim.pidNamespace === me.pidNamespace && claim.pid !== undefined)
+  if (isSameSystem && claim.hasSystemLock === true && currentProcess.hasSystemLock) return 'free';
+  if (isSameSystem && claim.pidNamespace === currentProcess.pidNamespace && claim.pid !== undefined)
     return isRunning(claim.pid, claim.startedAt ?? null) ? 'taken' : 'free';
   // The system has been restarted since the claim was written, and no other machine uses its disk.
-  if (!isSameSystem && typeof claim.boot === 'string' && me.boot !== null && claim.hasOwnDisk === true && me.hasOwnDisk)
+  if (
+    !isSameSystem &&
+    typeof claim.boot === 'string' &&
+    currentProcess.boot !== null &&
+    claim.hasOwnDisk === true &&
+    currentProcess.hasOwnDisk
+  )
     return 'free';
   return 'doubtful';
 }

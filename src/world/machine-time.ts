@@ -1,15 +1,15 @@
 /** Lets a test move the clock of a broker that uses the machine's time. Time passes as usual, and `advance` skips ahead. */
 import type { Timer } from './clock.ts';
-import type { MoveOptions } from './moved-clock.ts';
+import type { ClockMoveOptions } from './moved-clock.ts';
 import type { NodeClock } from './node-clock.ts';
 import { VirtualClock } from './virtual-clock.ts';
 
 export class MachineTime extends VirtualClock {
   readonly #clock: NodeClock;
-  readonly #options: MoveOptions;
-  #moving: Promise<void> = Promise.resolve();
+  readonly #options: ClockMoveOptions;
+  #moveQueue: Promise<void> = Promise.resolve();
 
-  constructor(clock: NodeClock, options: MoveOptions) {
+  constructor(clock: NodeClock, options: ClockMoveOptions) {
     super();
     this.#clock = clock;
     this.#options = options;
@@ -32,7 +32,7 @@ export class MachineTime extends VirtualClock {
   }
 
   override nextAt(): number | undefined {
-    return this.#clock.nextAt();
+    return this.#clock.getNextDeadlineMs();
   }
 
   override advanceNow(): void {
@@ -40,20 +40,20 @@ export class MachineTime extends VirtualClock {
   }
 
   override reset(): void {
-    this.#clock.setBack();
+    this.#clock.resetWallClockOffset();
   }
 
   protected override get aheadMs(): number {
-    return this.#clock.leadMs;
+    return this.#clock.wallClockOffsetMs;
   }
 
   /** Moves the clock. Concurrent calls run one after the other. */
   protected override move(ms: number, onRealTime: (ms: number) => void): Promise<void> {
-    const moved = this.#moving.then(async () => {
+    const movePromise = this.#moveQueue.then(async () => {
       const { moveClock } = await import('./moved-clock.ts');
       await moveClock(this.#clock, ms, this.#options, onRealTime);
     });
-    this.#moving = moved.catch(() => undefined);
-    return moved;
+    this.#moveQueue = movePromise.catch(() => undefined);
+    return movePromise;
   }
 }

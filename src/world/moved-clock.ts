@@ -7,75 +7,75 @@
  */
 import type { NodeClock } from './node-clock.ts';
 
-export interface MoveOptions {
+export interface ClockMoveOptions {
   /** While true, the clock waits for the disk. */
   isBusy(): boolean;
   /** Holds client requests back until the returned function is called. */
-  hold(): () => void;
+  pauseRequests(): () => void;
 }
 
-const STEP = 1 / 200;
+const STEP_FRACTION = 1 / 200;
 /** The longest total time to wait for the disk, which may hang. */
-const TIMEOUT_MS = 30_000;
+const DISK_WAIT_TIMEOUT_MS = 30_000;
 /** All work is considered done after this many idle turns of the event loop. */
-const QUIET_TURNS = 3;
+const REQUIRED_IDLE_TURNS = 3;
 /** Real time is reported in pieces of at least this length, since each report visits all members of groups. */
-const REPORTED_MS = 100;
+const MIN_REPORT_INTERVAL_MS = 100;
 
 /** These functions are saved when the module loads, since test runners may replace timers by fake ones. */
 const { setImmediate, setTimeout } = globalThis;
 
-const turn = (): Promise<void> => new Promise((resolve) => void setImmediate(resolve));
+const yieldToEventLoop = (): Promise<void> => new Promise((resolve) => void setImmediate(resolve));
 
 export async function moveClock(
   clock: NodeClock,
   ms: number,
-  { isBusy, hold }: MoveOptions,
+  { isBusy, pauseRequests }: ClockMoveOptions,
   onRealTime: (ms: number) => void,
 ): Promise<void> {
-  const untilMs = Date.now() + TIMEOUT_MS;
-  const isWorking = (): boolean => isBusy() && Date.now() < untilMs;
-  const release = hold();
+  const deadlineMs = Date.now() + DISK_WAIT_TIMEOUT_MS;
+  const isWorking = (): boolean => isBusy() && Date.now() < deadlineMs;
+  const resumeRequests = pauseRequests();
   let reportedUntilMs = clock.monotonic();
   try {
     for (let skippedMs = 0; skippedMs < ms; ) {
       const realMs = Math.floor(clock.monotonic() - skippedMs - reportedUntilMs);
-      if (realMs >= REPORTED_MS) {
+      if (realMs >= MIN_REPORT_INTERVAL_MS) {
         onRealTime(realMs);
         reportedUntilMs += realMs;
       }
-      const toNextMs = (clock.nextAt() ?? Number.POSITIVE_INFINITY) - clock.monotonic();
-      const stepMs = Math.ceil(Math.min(ms - skippedMs, Math.max(0, toNextMs, skippedMs * STEP)));
+      const untilNextTimerMs = (clock.getNextDeadlineMs() ?? Number.POSITIVE_INFINITY) - clock.monotonic();
+      const stepMs = Math.ceil(Math.min(ms - skippedMs, Math.max(0, untilNextTimerMs, skippedMs * STEP_FRACTION)));
       clock.skip(stepMs);
       skippedMs += stepMs;
-      await fireDue(clock);
-      await rest(isWorking, 1);
+      await fireDueTimers(clock);
+      await waitUntilIdle(isWorking, 1);
     }
-    await rest(isWorking, QUIET_TURNS);
+    await waitUntilIdle(isWorking, REQUIRED_IDLE_TURNS);
   } finally {
     for (const timer of clock.timers) timer.rearm();
-    release();
+    resumeRequests();
   }
 }
 
 /** Fires the timers that are due now. Timers that are created meanwhile fire in the next step. */
-async function fireDue(clock: NodeClock): Promise<void> {
+async function fireDueTimers(clock: NodeClock): Promise<void> {
   const nowMs = clock.monotonic();
-  const due = [...clock.timers].filter(({ atMs }) => atMs <= nowMs).sort((a, b) => a.atMs - b.atMs);
-  for (const timer of due) {
+  const dueTimers = [...clock.timers].filter(({ deadlineMs }) => deadlineMs <= nowMs).sort((a, b) => a.deadlineMs - b.deadlineMs);
+  for (const timer of dueTimers) {
     // An earlier timer may have cancelled this timer, or this timer has already fired by itself.
     if (!clock.timers.has(timer)) continue;
     timer.fire();
-    await turn();
+    await yieldToEventLoop();
   }
 }
 
-/** Waits until there has been no work for `turns` consecutive turns. */
-async function rest(isWorking: () => boolean, turns: number): Promise<void> {
-  for (let quiet = 0; quiet < turns; quiet++) {
-    await turn();
+/** Waits until there has been no work for `requiredIdleTurns` consecutive turns. */
+async function waitUntilIdle(isWorking: () => boolean, requiredIdleTurns: number): Promise<void> {
+  for (let idleTurns = 0; idleTurns < requiredIdleTurns; idleTurns++) {
+    await yieldToEventLoop();
     if (!isWorking()) continue;
-    quiet = -1;
+    idleTurns = -1;
     await new Promise<void>((resolve) => void setTimeout(resolve, 1));
   }
 }

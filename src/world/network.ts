@@ -31,8 +31,8 @@ export type Network = Required<GivenNetwork> & { readonly notices?: PortNotices 
 
 /** Short texts that say why a port refuses connections. Kafka's clients do not see them. */
 export interface PortNotices {
-  /** Shows the current `text` to readers until the socket is closed. Rejects like `listen`. */
-  post(host: string, port: number, text: () => string): Promise<ListeningSocket>;
+  /** Shows the current `getText` to readers until the socket is closed. Rejects like `listen`. */
+  post(host: string, port: number, getText: () => string): Promise<ListeningSocket>;
   /** Resolves to undefined if the port has no notice, or if it cannot be read. */
   read(host: string, port: number): Promise<string | undefined>;
 }
@@ -72,7 +72,7 @@ export interface TlsCaller {
    * Called when the handshake fails. `reason` continues a sentence that begins with the address. `isRejection` is true if one
    * side rejects the other, and false if the connection is only lost.
    */
-  failed(to: Pick<Connection, 'remoteHost' | 'remotePort'>, reason: string, isRejection: boolean): void;
+  failed(remoteAddress: Pick<Connection, 'remoteHost' | 'remotePort'>, reason: string, isRejection: boolean): void;
 }
 
 export interface TlsListener {
@@ -131,11 +131,11 @@ export interface Connection {
   /** Starts to pass events. Must be called once. */
   start(events: ConnectionEvents): void;
   /**
-   * Writes all chunks. Returns false if the peer is slow; the caller then waits for `drain`. `written` runs once the memory of
+   * Writes all chunks. Returns false if the peer is slow; the caller then waits for `drain`. `onWritten` runs once the memory of
    * the chunks is free, but never if the connection closes first. If a file range cannot be read, the connection closes, because
    * the peer expects the full length of the range.
    */
-  write(chunks: readonly Chunk[], written?: () => void): boolean;
+  write(chunks: readonly Chunk[], onWritten?: () => void): boolean;
   /** The number of written bytes that the operating system has accepted. It grows while the peer reads; undefined if unknown. */
   readonly takenBytes?: number;
   /** Stops `data` events until `resume` is called. */

@@ -3,15 +3,15 @@
  */
 import * as fs from 'node:fs';
 import { hostname } from 'node:os';
-import { codeOf } from './node-failures.ts';
-import type { Claimant } from './lock-claim.ts';
+import { getSystemErrorCode } from './node-failures.ts';
+import type { LockClaimant } from './lock-claim.ts';
 
 /** The statfs types of Linux's local file systems: ext4, XFS, Btrfs, tmpfs, overlay, ZFS, F2FS, bcachefs. */
-const OWN_DISKS: ReadonlySet<number> = new Set([
+const LOCAL_FILE_SYSTEM_TYPES: ReadonlySet<number> = new Set([
   0xef53, 0x58465342, 0x9123683e, 0x01021994, 0x794c7630, 0x2fc12fc1, 0xf2f52010, 0xca451a4e,
 ]);
 
-function textOf(read: () => string): string | null {
+function tryReadText(read: () => string): string | null {
   try {
     return read().trim();
   } catch {
@@ -23,37 +23,37 @@ function textOf(read: () => string): string | null {
  * Returns the start time from field 22 of /proc/PID/stat, in ticks since boot. The process name in an earlier field may contain
  * any character. The states `Z` and `X` mean that the process is dead.
  */
-function startOf(pid: number | 'self'): string | null {
-  const fields = textOf(() => fs.readFileSync(`/proc/${pid}/stat`, 'latin1'));
-  const [state, ...rest] = fields?.slice(fields.lastIndexOf(')') + 2).split(' ') ?? [];
-  return state === undefined || state === 'Z' || state === 'X' ? null : (rest[18] ?? null);
+function readProcessStartTime(pid: number | 'self'): string | null {
+  const statLine = tryReadText(() => fs.readFileSync(`/proc/${pid}/stat`, 'latin1'));
+  const [state, ...remainingFields] = statLine?.slice(statLine.lastIndexOf(')') + 2).split(' ') ?? [];
+  return state === undefined || state === 'Z' || state === 'X' ? null : (remainingFields[18] ?? null);
 }
 
-export function thisProcess(): Pick<Claimant, 'pid' | 'startedAt' | 'boot' | 'pidNamespace'> {
+export function describeCurrentProcess(): Pick<LockClaimant, 'pid' | 'startedAt' | 'boot' | 'pidNamespace'> {
   const isLinux = process.platform === 'linux';
   return {
     pid: process.pid,
-    startedAt: isLinux ? startOf('self') : null,
+    startedAt: isLinux ? readProcessStartTime('self') : null,
     boot: isLinux
-      ? textOf(() => fs.readFileSync('/proc/sys/kernel/random/boot_id', 'latin1'))
+      ? tryReadText(() => fs.readFileSync('/proc/sys/kernel/random/boot_id', 'latin1'))
       : `${process.platform} ${hostname()}`,
-    pidNamespace: isLinux ? textOf(() => fs.readlinkSync('/proc/self/ns/pid')) : null,
+    pidNamespace: isLinux ? tryReadText(() => fs.readlinkSync('/proc/self/ns/pid')) : null,
   };
 }
 
 /** For people who have to find the process. */
-export const nameOfProcess = (pid: number): string => `process ${pid} on ${hostname()}`;
+export const formatProcessName = (pid: number): string => `process ${pid} on ${hostname()}`;
 
-export function isRunning(pid: number, startedAt: string | null): boolean {
+export function isProcessRunning(pid: number, startedAt: string | null): boolean {
   try {
     process.kill(pid, 0);
   } catch (error) {
-    if (codeOf(error) === 'ESRCH') return false;
+    if (getSystemErrorCode(error) === 'ESRCH') return false;
   }
   if (startedAt === null || !fs.existsSync(`/proc/${pid}/stat`)) return true;
-  return startOf(pid) === startedAt;
+  return readProcessStartTime(pid) === startedAt;
 }
 
-export function isOwnDisk(path: string): boolean {
-  return process.platform === 'linux' && OWN_DISKS.has(fs.statfsSync(path).type);
+export function isLocalDisk(path: string): boolean {
+  return process.platform === 'linux' && LOCAL_FILE_SYSTEM_TYPES.has(fs.statfsSync(path).type);
 }

@@ -12,26 +12,26 @@ const MAX_TIMEOUT_MS = 0x7fff_ffff;
 
 class NodeTimer implements Timer {
   /** The deadline in the time of `monotonic`. */
-  readonly atMs: number;
+  readonly deadlineMs: number;
   readonly #clock: NodeClock;
-  readonly #run: () => void;
+  readonly #callback: () => void;
   #handle: NodeJS.Timeout | undefined;
 
   constructor(clock: NodeClock, delayMs: number, run: () => void) {
     this.#clock = clock;
-    this.#run = run;
-    this.atMs = clock.monotonic() + delayMs;
+    this.#callback = run;
+    this.deadlineMs = clock.monotonic() + delayMs;
     this.#arm(delayMs);
   }
 
   #arm(delayMs: number): void {
-    const piece = Math.min(delayMs, MAX_TIMEOUT_MS);
-    this.#handle = setTimeout(() => (delayMs > piece ? this.#arm(delayMs - piece) : this.fire()), piece);
+    const cappedDelayMs = Math.min(delayMs, MAX_TIMEOUT_MS);
+    this.#handle = setTimeout(() => (delayMs > cappedDelayMs ? this.#arm(delayMs - cappedDelayMs) : this.fire()), cappedDelayMs);
   }
 
   fire(): void {
     this.cancel();
-    this.#run();
+    this.#callback();
   }
 
   cancel(): void {
@@ -42,27 +42,27 @@ class NodeTimer implements Timer {
   /** Restarts the timer with the remaining delay, after the clock was moved. */
   rearm(): void {
     clearTimeout(this.#handle);
-    this.#arm(Math.max(0, Math.ceil(this.atMs - this.#clock.monotonic())));
+    this.#arm(Math.max(0, Math.ceil(this.deadlineMs - this.#clock.monotonic())));
   }
 }
 
 export class NodeClock implements Clock {
   /** All pending timers, which the code that moves the clock needs. */
   readonly timers = new Set<NodeTimer>();
-  private ending: (() => void)[] = [];
+  private endOfTurnCallbacks: (() => void)[] = [];
   /** How far `now` is ahead of the machine's time, in whole milliseconds. */
-  leadMs = 0;
+  wallClockOffsetMs = 0;
   /** How far `monotonic` is ahead of the machine's time because of skipped time. */
   private skippedMs = 0;
-  #steady: Clock | undefined;
+  #steadyClock: Clock | undefined;
 
   get steady(): Clock {
-    this.#steady ??= new NodeClock();
-    return this.#steady;
+    this.#steadyClock ??= new NodeClock();
+    return this.#steadyClock;
   }
 
   now(): number {
-    return Date.now() + this.leadMs;
+    return Date.now() + this.wallClockOffsetMs;
   }
 
   monotonic(): number {
@@ -73,22 +73,23 @@ export class NodeClock implements Clock {
 
   /** Moves the clock forward. The caller has to fire the timers that become due, and to rearm all other timers. */
   skip(ms: number): void {
-    this.leadMs += ms;
+    this.wallClockOffsetMs += ms;
     this.skippedMs += ms;
   }
 
-  setBack(): void {
-    this.leadMs = 0;
+  resetWallClockOffset(): void {
+    this.wallClockOffsetMs = 0;
   }
 
   /** The deadline of the next timer; undefined if there is none. */
-  nextAt(): number | undefined {
-    let next: number | undefined;
-    for (const { atMs } of this.timers) if (next === undefined || atMs < next) next = atMs;
-    return next;
+  getNextDeadlineMs(): number | undefined {
+    let earliestDeadlineMs: number | undefined;
+    for (const { deadlineMs } of this.timers)
+      if (earliestDeadlineMs === undefined || deadlineMs < earliestDeadlineMs) earliestDeadlineMs = deadlineMs;
+    return earliestDeadlineMs;
   }
 
-  processMs(): number {
+  getProcessUptimeMs(): number {
     return process.uptime() * MS_PER_SECOND;
   }
 
@@ -99,18 +100,18 @@ export class NodeClock implements Clock {
   }
 
   endOfTurn(run: () => void): void {
-    if (this.ending.push(run) === 1) setImmediate(() => this.endTurn());
+    if (this.endOfTurnCallbacks.push(run) === 1) setImmediate(() => this.runEndOfTurnCallbacks());
   }
 
   /** Callbacks that are added meanwhile run at the end of the next turn. If a callback throws, the others still run. */
-  private endTurn(): void {
-    const runs = this.ending;
-    this.ending = [];
-    for (let i = 0; i < runs.length; i++) {
+  private runEndOfTurnCallbacks(): void {
+    const callbacks = this.endOfTurnCallbacks;
+    this.endOfTurnCallbacks = [];
+    for (let i = 0; i < callbacks.length; i++) {
       try {
-        (runs[i] as () => void)();
+        (callbacks[i] as () => void)();
       } catch (error) {
-        for (const rest of runs.slice(i + 1)) this.endOfTurn(rest);
+        for (const remainingCallback of callbacks.slice(i + 1)) this.endOfTurn(remainingCallback);
         throw error;
       }
     }

@@ -2,7 +2,7 @@
 import { readFile } from 'node:fs/promises';
 import type { IncomingMessage } from 'node:http';
 import { fileURLToPath } from 'node:url';
-import type { Documents } from './http.ts';
+import type { DocumentFetcher } from './http.ts';
 import type { TlsTerms } from './network.ts';
 
 const TIMEOUT_MS = 20_000;
@@ -11,60 +11,72 @@ const MAX_REDIRECTS = 5;
 
 type Headers = Readonly<Record<string, string>>;
 
-export class NodeDocuments implements Documents {
+export class NodeDocumentFetcher implements DocumentFetcher {
   /** Reads the document at `url`. `headers` are sent only to the server in the URL, not after a redirect. */
   async read(url: string, tls?: TlsTerms, headers: Headers = {}): Promise<string> {
-    const parsed = new URL(url);
-    return parsed.protocol === 'file:' ? readFile(fileURLToPath(parsed), 'utf8') : fetched(parsed, MAX_REDIRECTS, tls, headers);
+    const parsedUrl = new URL(url);
+    return parsedUrl.protocol === 'file:'
+      ? readFile(fileURLToPath(parsedUrl), 'utf8')
+      : fetchText(parsedUrl, MAX_REDIRECTS, tls, headers);
   }
 
   post(url: string, form: URLSearchParams, tls?: TlsTerms, headers: Headers = {}): Promise<string> {
-    const type = { 'content-type': 'application/x-www-form-urlencoded' };
-    return fetched(new URL(url), 0, tls, { ...headers, ...type }, form.toString());
+    const contentTypeHeader = { 'content-type': 'application/x-www-form-urlencoded' };
+    return fetchText(new URL(url), 0, tls, { ...headers, ...contentTypeHeader }, form.toString());
   }
 }
 
 /** Returns the URL for messages, without the parts that may contain a password or a token. */
-const shown = ({ origin, pathname }: URL): string => origin + pathname;
+const redactUrl = ({ origin, pathname }: URL): string => origin + pathname;
 
-async function fetched(
+async function fetchText(
   url: URL,
-  redirects: number,
+  remainingRedirects: number,
   tls: TlsTerms | undefined,
-  given: Headers = {},
+  requestHeaders: Headers = {},
   body?: string,
 ): Promise<string> {
-  const answer = await responseOf(url, tls, given, body);
-  const { statusCode = 0, headers } = answer;
+  const response = await sendRequest(url, tls, requestHeaders, body);
+  const { statusCode = 0, headers } = response;
   if (statusCode >= 300 && statusCode < 400 && headers.location !== undefined) {
-    answer.destroy();
-    const next = new URL(headers.location, url);
+    response.destroy();
+    const redirectUrl = new URL(headers.location, url);
     // As in Java, redirects from https to http are refused.
-    if (next.protocol !== url.protocol || redirects === 0) throw new Error(`${shown(url)} leads to ${shown(next)}`);
-    return fetched(next, redirects - 1, tls);
+    if (redirectUrl.protocol !== url.protocol || remainingRedirects === 0)
+      throw new Error(`${redactUrl(url)} leads to ${redactUrl(redirectUrl)}`);
+    return fetchText(redirectUrl, remainingRedirects - 1, tls);
   }
   if (statusCode !== 200) {
-    answer.destroy();
-    throw new Error(`${shown(url)} answers with status ${statusCode}`);
+    response.destroy();
+    throw new Error(`${redactUrl(url)} answers with status ${statusCode}`);
   }
   const chunks: Buffer[] = [];
   let size = 0;
-  for await (const chunk of answer as AsyncIterable<Buffer>) {
+  for await (const chunk of response as AsyncIterable<Buffer>) {
     size += chunk.length;
-    if (size > MAX_BYTES) throw new Error(`${shown(url)} sends more than ${MAX_BYTES} bytes`);
+    if (size > MAX_BYTES) throw new Error(`${redactUrl(url)} sends more than ${MAX_BYTES} bytes`);
     chunks.push(chunk);
   }
   return Buffer.concat(chunks).toString('utf8');
 }
 
-async function responseOf(url: URL, tls: TlsTerms | undefined, given: Headers, body?: string): Promise<IncomingMessage> {
+async function sendRequest(
+  url: URL,
+  tls: TlsTerms | undefined,
+  requestHeaders: Headers,
+  body?: string,
+): Promise<IncomingMessage> {
   const { request } = await (url.protocol === 'https:' ? import('node:https') : import('node:http'));
-  const secured = tls === undefined ? {} : { secureContext: (await import('./node-tls.ts')).contextOf(tls) };
+  const tlsOptions = tls === undefined ? {} : { secureContext: (await import('./node-tls.ts')).getSecureContext(tls) };
   return new Promise((resolve, reject) => {
     const signal = AbortSignal.timeout(TIMEOUT_MS);
     // Do not use pooled connections, which would outlive the broker.
     const method = body === undefined ? 'GET' : 'POST';
-    request(url, { method, ...secured, agent: false, signal, headers: { accept: 'application/json', ...given } }, resolve)
+    request(
+      url,
+      { method, ...tlsOptions, agent: false, signal, headers: { accept: 'application/json', ...requestHeaders } },
+      resolve,
+    )
       .on('error', reject)
       .end(body);
   });

@@ -2,15 +2,15 @@
 import { once } from 'node:events';
 import { createServer, type IncomingMessage, type Server, type ServerResponse } from 'node:http';
 import type { Socket } from 'node:net';
-import type { HttpAnswer, HttpHandler, HttpRequest } from './http.ts';
+import type { HttpResponse, HttpHandler, HttpRequest } from './http.ts';
 import type { TlsPeer } from './network.ts';
-import { plainAddress } from './node-addresses.ts';
+import { unmapIpv4Address } from './node-addresses.ts';
 import type { HttpTls } from './node-http-tls.ts';
 
 /** Saved when the module loads, because test runners may replace timers by fake ones. */
 const { setImmediate } = globalThis;
 
-const LIMITS = {
+const SERVER_LIMITS = {
   maxHeaderSize: 16 * 1024,
   headersTimeout: 10_000,
   requestTimeout: 60_000,
@@ -19,24 +19,25 @@ const LIMITS = {
   connectionsCheckingInterval: 2000,
 };
 
-export class HttpServing {
+export class HttpConnectionServer {
   private readonly server: Server;
   private readonly tls: HttpTls | undefined;
 
-  constructor(handle: HttpHandler, tls?: HttpTls) {
+  constructor(handler: HttpHandler, tls?: HttpTls) {
     this.tls = tls;
-    const answer = (request: IncomingMessage, response: ServerResponse): void => void serve(handle, request, response, tls);
-    this.server = createServer(LIMITS, answer);
+    const onRequest = (request: IncomingMessage, response: ServerResponse): void =>
+      void serveRequest(handler, request, response, tls);
+    this.server = createServer(SERVER_LIMITS, onRequest);
     // For a large body, clients wait for "100 Continue", which is sent only if the handler reads the body.
-    this.server.on('checkContinue', answer);
+    this.server.on('checkContinue', onRequest);
     // This event starts the timeout checks. A server that has no listening socket of its own never emits the event itself.
     this.server.emit('listening');
   }
 
   accept(socket: Socket): void {
-    const accept = (secured: Socket): void => void this.server.emit('connection', secured);
+    const accept = (readySocket: Socket): void => void this.server.emit('connection', readySocket);
     if (this.tls === undefined) accept(socket);
-    else this.tls.secure(socket, accept);
+    else this.tls.startHandshake(socket, accept);
     socket.resume();
   }
 
@@ -48,7 +49,7 @@ export class HttpServing {
 }
 
 /** Computes only what the handler uses, since most requests are short. */
-class Received implements HttpRequest {
+class NodeHttpRequest implements HttpRequest {
   readonly #request: IncomingMessage;
   readonly #response: ServerResponse;
   readonly #tls: HttpTls | undefined;
@@ -74,11 +75,11 @@ class Received implements HttpRequest {
   }
 
   get localHost(): string {
-    return plainAddress(this.#request.socket.localAddress ?? '');
+    return unmapIpv4Address(this.#request.socket.localAddress ?? '');
   }
 
   get remoteHost(): string {
-    return plainAddress(this.#request.socket.remoteAddress ?? '');
+    return unmapIpv4Address(this.#request.socket.remoteAddress ?? '');
   }
 
   get signal(): AbortSignal {
@@ -91,24 +92,24 @@ class Received implements HttpRequest {
   }
 
   tlsPeer(): TlsPeer | undefined {
-    return this.#tls?.peerOf(this.#request.socket);
+    return this.#tls?.getPeer(this.#request.socket);
   }
 
   body(maxBytes: number): Promise<Buffer | undefined> {
-    return bodyOf(this.#request, this.#response, maxBytes);
+    return readBody(this.#request, this.#response, maxBytes);
   }
 }
 
-async function serve(
-  handle: HttpHandler,
+async function serveRequest(
+  handler: HttpHandler,
   request: IncomingMessage,
   response: ServerResponse,
   tls: HttpTls | undefined,
 ): Promise<void> {
-  const received = new Received(request, response, tls);
+  const httpRequest = new NodeHttpRequest(request, response, tls);
   response.on('error', () => undefined);
   try {
-    await send(response, await handle(received), received);
+    await sendResponse(response, await handler(httpRequest), httpRequest);
   } catch {
     // The client has disconnected, or the response failed midway. In the latter case, only a closed connection can tell the
     // client.
@@ -117,10 +118,10 @@ async function serve(
 }
 
 /** Reads even an oversized body to its end, since most clients read no response before they have sent all of it. */
-async function bodyOf(request: IncomingMessage, response: ServerResponse, maxBytes: number): Promise<Buffer | undefined> {
-  const isAnnounced = Number(request.headers['content-length'] ?? 0) > maxBytes;
+async function readBody(request: IncomingMessage, response: ServerResponse, maxBytes: number): Promise<Buffer | undefined> {
+  const isDeclaredTooLarge = Number(request.headers['content-length'] ?? 0) > maxBytes;
   if (request.headers.expect !== undefined) {
-    if (isAnnounced) return undefined;
+    if (isDeclaredTooLarge) return undefined;
     response.writeContinue();
   }
   let chunks: Buffer[] = [];
@@ -133,7 +134,11 @@ async function bodyOf(request: IncomingMessage, response: ServerResponse, maxByt
   return length <= maxBytes ? Buffer.concat(chunks) : undefined;
 }
 
-async function send(response: ServerResponse, { status, headers, body }: HttpAnswer, request: HttpRequest): Promise<void> {
+async function sendResponse(
+  response: ServerResponse,
+  { status, headers, body }: HttpResponse,
+  request: HttpRequest,
+): Promise<void> {
   const isHead = request.method === 'HEAD';
   if (typeof body === 'string') {
     response.writeHead(status, { ...headers, 'content-length': Buffer.byteLength(body) });
@@ -143,8 +148,8 @@ async function send(response: ServerResponse, { status, headers, body }: HttpAns
   response.writeHead(status, headers);
   if (!isHead) {
     response.flushHeaders();
-    for await (const piece of body) {
-      if (response.write(piece)) continue;
+    for await (const chunk of body) {
+      if (response.write(chunk)) continue;
       await once(response, 'drain', { signal: request.signal });
       // With a fast client, the socket drains within the same turn of the event loop.
       await new Promise((resolve) => setImmediate(resolve));

@@ -2,54 +2,54 @@
 import type { Socket } from 'node:net';
 import { TLSSocket } from 'node:tls';
 import type { TlsListener, TlsPeer } from './network.ts';
-import { plainAddress } from './node-addresses.ts';
-import { contextOf, HANDSHAKE_MS, UNFINISHED } from './node-tls.ts';
-import { peerOf, reasonOf, refusalOf } from './node-tls-peer.ts';
+import { unmapIpv4Address } from './node-addresses.ts';
+import { getSecureContext, HANDSHAKE_TIMEOUT_MS, HANDSHAKE_TIMEOUT_MESSAGE } from './node-tls.ts';
+import { readTlsPeer, explainHandshakeError, findClientCertificateProblem } from './node-tls-peer.ts';
 
 export class HttpTls {
   readonly #listener: TlsListener;
   /** Connections whose handshake has not finished. */
-  readonly #starting = new Set<Socket>();
+  readonly #handshakingSockets = new Set<Socket>();
 
   constructor(listener: TlsListener) {
     this.#listener = listener;
   }
 
   /** Calls `accept` after the handshake, unless the client's certificate is refused. */
-  secure(socket: Socket, accept: (secured: Socket) => void): void {
-    const { terms } = this.#listener;
-    const client = { remoteHost: plainAddress(socket.remoteAddress ?? ''), remotePort: socket.remotePort ?? 0 };
-    const secured = new TLSSocket(socket, {
+  startHandshake(socket: Socket, accept: (tlsSocket: Socket) => void): void {
+    const { terms: tlsSettings } = this.#listener;
+    const client = { remoteHost: unmapIpv4Address(socket.remoteAddress ?? ''), remotePort: socket.remotePort ?? 0 };
+    const tlsSocket = new TLSSocket(socket, {
       isServer: true,
-      secureContext: contextOf(terms, (reason) => this.#listener.weak?.(reason)),
-      requestCert: terms.clientAuth !== 'none',
-      rejectUnauthorized: terms.clientAuth === 'required',
+      secureContext: getSecureContext(tlsSettings, (reason) => this.#listener.weak?.(reason)),
+      requestCert: tlsSettings.clientAuth !== 'none',
+      rejectUnauthorized: tlsSettings.clientAuth === 'required',
     });
     const finish = (): boolean => {
       clearTimeout(timer);
-      return this.#starting.delete(socket);
+      return this.#handshakingSockets.delete(socket);
     };
     const fail = (reason: string | undefined): void => {
       if (finish()) this.#listener.failed(client, reason);
       socket.destroy();
     };
-    const timer = setTimeout(() => fail(UNFINISHED), HANDSHAKE_MS);
-    this.#starting.add(socket);
-    secured.once('secure', () => {
-      const refusal = refusalOf(secured, terms.clientAuth);
-      if (refusal !== undefined) return fail(refusal.reason);
+    const timer = setTimeout(() => fail(HANDSHAKE_TIMEOUT_MESSAGE), HANDSHAKE_TIMEOUT_MS);
+    this.#handshakingSockets.add(socket);
+    tlsSocket.once('secure', () => {
+      const rejection = findClientCertificateProblem(tlsSocket, tlsSettings.clientAuth);
+      if (rejection !== undefined) return fail(rejection.reason);
       finish();
-      accept(secured);
+      accept(tlsSocket);
     });
-    secured.once('close', () => fail(undefined));
-    secured.on('error', (error: Error) => fail(reasonOf(error)));
+    tlsSocket.once('close', () => fail(undefined));
+    tlsSocket.on('error', (error: Error) => fail(explainHandshakeError(error)));
   }
 
   close(): void {
-    for (const socket of this.#starting) socket.destroy();
+    for (const socket of this.#handshakingSockets) socket.destroy();
   }
 
-  peerOf(socket: Socket): TlsPeer | undefined {
-    return socket instanceof TLSSocket ? peerOf(socket) : undefined;
+  getPeer(socket: Socket): TlsPeer | undefined {
+    return socket instanceof TLSSocket ? readTlsPeer(socket) : undefined;
   }
 }

@@ -2,14 +2,14 @@
 import { createServer, type Socket } from 'node:net';
 import { getErrorMessage } from '../basics/thrown.ts';
 import type { HttpHandler } from './http.ts';
-import { listenTogether } from './joint-listening.ts';
+import { listenOnAllAddresses } from './joint-listening.ts';
 import type { ListeningSocket, TlsListener } from './network.ts';
-import { addressesOf, EVERY_ADDRESS, isEveryAddress } from './node-addresses.ts';
-import { admit } from './node-descriptors.ts';
-import type { HttpServing } from './node-http-serving.ts';
-import { listenOn } from './node-listening.ts';
+import { resolveBindAddresses, WILDCARD_ADDRESSES, isWildcardHost } from './node-addresses.ts';
+import { admitSocket } from './node-descriptors.ts';
+import type { HttpConnectionServer } from './node-http-serving.ts';
+import { listenOnAddress } from './node-listening.ts';
 
-export interface HttpOptions {
+export interface HttpListenOptions {
   /** If it is set, connections use TLS. Called with the first connection. */
   readonly tls?: (() => Promise<TlsListener>) | undefined;
 }
@@ -18,53 +18,53 @@ export interface HttpOptions {
 const MAX_CONNECTIONS = 4096;
 
 /**
- * Listens on `host` and `port`, which work as in `Network.listen`. `load` runs with the first connection, so an unused interface
+ * Listens on `host` and `port`, which work as in `Network.listen`. `loadHandler` runs with the first connection, so an unused interface
  * costs only a socket. Closing also closes connections.
  */
 export async function listenHttp(
   host: string,
   port: number,
-  load: () => Promise<HttpHandler>,
-  { tls }: HttpOptions = {},
+  loadHandler: () => Promise<HttpHandler>,
+  { tls }: HttpListenOptions = {},
 ): Promise<ListeningSocket> {
-  const serving = async (): Promise<HttpServing> => {
-    const { HttpServing: Serving } = await import('./node-http-serving.ts');
-    const secured = await tls?.();
-    const encrypted = secured && new (await import('./node-http-tls.ts')).HttpTls(secured);
-    return new Serving(await load(), encrypted);
+  const loadServer = async (): Promise<HttpConnectionServer> => {
+    const { HttpConnectionServer: ServerClass } = await import('./node-http-serving.ts');
+    const tlsListener = await tls?.();
+    const httpTls = tlsListener && new (await import('./node-http-tls.ts')).HttpTls(tlsListener);
+    return new ServerClass(await loadHandler(), httpTls);
   };
-  let loading: Promise<HttpServing> | undefined;
+  let serverPromise: Promise<HttpConnectionServer> | undefined;
   const accept = async (socket: Socket): Promise<void> => {
     socket.on('error', () => undefined);
-    if (!admit(socket)) return;
+    if (!admitSocket(socket)) return;
     // Only a failure to load is forgotten. A server that refuses one connection may have others, which `close` has to close.
-    loading ??= serving().catch((error: unknown) => {
-      loading = undefined;
+    serverPromise ??= loadServer().catch((error: unknown) => {
+      serverPromise = undefined;
       throw error as Error;
     });
     try {
-      (await loading).accept(socket);
+      (await serverPromise).accept(socket);
     } catch (error) {
-      socket.end(unloaded(error));
+      socket.end(formatLoadFailureResponse(error));
       socket.resume();
     }
   };
-  const open = (address: string, wanted: number): Promise<ListeningSocket> => {
+  const open = (address: string, requestedPort: number): Promise<ListeningSocket> => {
     const server = createServer({ pauseOnConnect: true, noDelay: true }, (socket) => void accept(socket));
     server.maxConnections = MAX_CONNECTIONS;
-    return listenOn(server, address, wanted);
+    return listenOnAddress(server, address, requestedPort);
   };
-  const addresses = isEveryAddress(host) ? EVERY_ADDRESS : await addressesOf(host);
-  const listening = await listenTogether(addresses, port, open);
+  const addresses = isWildcardHost(host) ? WILDCARD_ADDRESSES : await resolveBindAddresses(host);
+  const listeningSocket = await listenOnAllAddresses(addresses, port, open);
   const close = async (): Promise<void> => {
-    await listening.close();
-    (await loading?.catch(() => undefined))?.close();
+    await listeningSocket.close();
+    (await serverPromise?.catch(() => undefined))?.close();
   };
-  return { host: listening.host, port: listening.port, close };
+  return { host: listeningSocket.host, port: listeningSocket.port, close };
 }
 
 /** Returns a response for the case that the code fails to load. If the connection simply closed, clients would retry forever. */
-function unloaded(error: unknown): string {
+function formatLoadFailureResponse(error: unknown): string {
   const text = `This cannot be loaded: ${getErrorMessage(error)}\n`;
   const headers = ['HTTP/1.1 500 Internal Server Error', 'Content-Type: text/plain; charset=utf-8', 'Connection: close'];
   return `${headers.join('\r\n')}\r\n\r\n${text}`;

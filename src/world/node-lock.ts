@@ -13,55 +13,55 @@ import * as fs from 'node:fs';
 import { createServer } from 'node:net';
 import { dirname } from 'node:path';
 import { StorageFailure } from './files.ts';
-import { type Claim, type Claimant, formatClaim, judge, parseClaim } from './lock-claim.ts';
-import { isOwnDisk, isRunning, thisProcess } from './node-claimant.ts';
-import { attempt, codeOf } from './node-failures.ts';
-import { listenOnName } from './node-listening.ts';
-import { lockOpenFile, type SystemLock } from './node-system-calls.ts';
+import { type LockClaim, type LockClaimant, formatClaim, determineLockStatus, parseClaim } from './lock-claim.ts';
+import { isLocalDisk, isProcessRunning, describeCurrentProcess } from './node-claimant.ts';
+import { runFsOperation, getSystemErrorCode } from './node-failures.ts';
+import { listenOnNamedSocket } from './node-listening.ts';
+import { lockOpenFile, type SystemLockState } from './node-system-calls.ts';
 import { NodeRandom } from './node-random.ts';
-import { isTemporary } from './node-temporary.ts';
+import { isTemporaryPath } from './node-temporary.ts';
 
 /** These functions are saved when the module loads, since test runners may replace timers by fake ones. */
 const { clearInterval, setInterval, setTimeout } = globalThis;
 const { hrtime } = process;
 /** Works like performance.now(), which Node.js would have to load at the first call. */
-const steadyMs = (): number => hrtime()[0] * 1000;
+const getMonotonicMs = (): number => hrtime()[0] * 1000;
 
 /** The interval at which an owner checks whether another broker has added a question to the file. */
-const LOOKED_EVERY_MS = 1000;
+const CLAIM_CHECK_INTERVAL_MS = 1000;
 /**
  * How long an owner may write without reading its claim. This is less than the time for which other brokers wait for a response.
  */
-const CLAIM_LASTS_MS = 3000;
-const LOOK_AGAIN_MS = 100;
+const CLAIM_VALIDITY_MS = 3000;
+const OWNER_POLL_INTERVAL_MS = 100;
 /** If several brokers find the file free at the same moment, they all write their claims within this time. */
-const SETTLED_MS = 50;
+const CLAIM_RACE_WINDOW_MS = 50;
 
 /**
  * Flags with which Windows and macOS lock a file when it is opened. Node.js has no names for them: O_EXLOCK with O_NONBLOCK on
  * macOS, and a file without sharing on Windows.
  */
 const LOCKING_FLAGS: Readonly<Partial<Record<NodeJS.Platform, number>>> = { darwin: 0x20 | 0x4, win32: 0x1000_0000 };
-const NO_LOCKS = new Set(['ENOTSUP', 'EOPNOTSUPP', 'ENOLCK', 'EINVAL']);
+const LOCK_UNSUPPORTED_CODES = new Set(['ENOTSUP', 'EOPNOTSUPP', 'ENOLCK', 'EINVAL']);
 
 /** Functions that depend on the machine. Tests replace them to simulate several machines. */
-export const HERE = {
-  thisProcess,
-  isRunning,
-  isOwnDisk,
+export const DEFAULT_LOCK_FUNCTIONS = {
+  thisProcess: describeCurrentProcess,
+  isRunning: isProcessRunning,
+  isOwnDisk: isLocalDisk,
   open: openLocked,
-  claimName,
+  claimName: bindAbstractSocket,
   /** How often the owner is checked for a response. Counted, not timed, since both brokers may be paused together. */
   looksForAnswer: 60,
 };
 
-export type LockFunctions = typeof HERE;
+export type LockFunctions = typeof DEFAULT_LOCK_FUNCTIONS;
 
-const pause = (ms: number): Promise<void> => new Promise((resolve) => setTimeout(resolve, ms));
-const randomWord = (): string => new NodeRandom().bytes(8).toString('hex');
+const sleep = (ms: number): Promise<void> => new Promise((resolve) => setTimeout(resolve, ms));
+const generateRandomToken = (): string => new NodeRandom().bytes(8).toString('hex');
 
 /** For operations that only help other brokers. A failed disk also causes errors in this broker's own writes. */
-function unlessRefused<T>(run: () => T): T | undefined {
+function ignoreErrors<T>(run: () => T): T | undefined {
   try {
     return run();
   } catch {
@@ -69,87 +69,87 @@ function unlessRefused<T>(run: () => T): T | undefined {
   }
 }
 
-const readText = (path: string): string | undefined => unlessRefused(() => fs.readFileSync(path, 'latin1'));
+const readText = (path: string): string | undefined => ignoreErrors(() => fs.readFileSync(path, 'latin1'));
 
 class HeldLock {
   readonly path: string;
-  private readonly below: string;
-  private readonly file: number;
-  private claim: Claim;
-  private text = '';
+  private readonly directoryPrefix: string;
+  private readonly descriptor: number;
+  private claim: LockClaim;
+  private claimText = '';
   private isLost = false;
   /** If true, the file is removed when it is unlocked, since Windows does not remove locked files. */
-  isToBeRemoved = false;
-  private lookedAtMs = 0;
-  private lookedSteadilyAtMs = 0;
+  shouldRemoveOnUnlock = false;
+  private lastCheckWallMs = 0;
+  private lastCheckMonotonicMs = 0;
   private readonly timer: NodeJS.Timeout;
 
-  constructor(path: string, file: number, claimant: Claimant) {
+  constructor(path: string, descriptor: number, claimant: LockClaimant) {
     this.path = path;
-    this.below = `${dirname(path)}/`;
-    this.file = file;
-    this.claim = { id: randomWord(), ...claimant, answer: '' };
-    attempt('write', path, () => this.write());
-    this.timer = setInterval(() => this.look(), LOOKED_EVERY_MS);
+    this.directoryPrefix = `${dirname(path)}/`;
+    this.descriptor = descriptor;
+    this.claim = { id: generateRandomToken(), ...claimant, answer: '' };
+    runFsOperation('write', path, () => this.writeClaim());
+    this.timer = setInterval(() => this.checkClaim(), CLAIM_CHECK_INTERVAL_MS);
     this.timer.unref();
   }
 
-  private write(): void {
-    this.claim = { ...this.claim, answer: randomWord() };
-    this.text = formatClaim(this.claim);
-    fs.writeSync(this.file, this.text, 0, 'latin1');
-    fs.ftruncateSync(this.file, this.text.length);
-    this.noteLook();
+  private writeClaim(): void {
+    this.claim = { ...this.claim, answer: generateRandomToken() };
+    this.claimText = formatClaim(this.claim);
+    fs.writeSync(this.descriptor, this.claimText, 0, 'latin1');
+    fs.ftruncateSync(this.descriptor, this.claimText.length);
+    this.recordCheckTime();
   }
 
-  private noteLook(): void {
-    this.lookedAtMs = Date.now();
-    this.lookedSteadilyAtMs = steadyMs();
+  private recordCheckTime(): void {
+    this.lastCheckWallMs = Date.now();
+    this.lastCheckMonotonicMs = getMonotonicMs();
   }
 
   /** Responds to questions from other brokers. A missing or unreadable file is no sign of another broker. */
-  look(): void {
+  checkClaim(): void {
     const text = readText(this.path);
-    this.noteLook();
-    if (this.isLost || text === undefined || text === this.text) return;
-    const other = parseClaim(text);
-    if (other !== undefined && other.id !== this.claim.id) this.isLost = true;
-    else unlessRefused(() => this.write());
+    this.recordCheckTime();
+    if (this.isLost || text === undefined || text === this.claimText) return;
+    const storedClaim = parseClaim(text);
+    if (storedClaim !== undefined && storedClaim.id !== this.claim.id) this.isLost = true;
+    else ignoreErrors(() => this.writeClaim());
   }
 
-  get isMine(): boolean {
-    this.look();
+  get isStillOwned(): boolean {
+    this.checkClaim();
     return !this.isLost;
   }
 
   /** Uses both clocks, since the monotonic clock stops while the machine sleeps, and the wall clock can be changed. */
   private get mayBeLost(): boolean {
-    const sinceMs = Math.abs(Date.now() - this.lookedAtMs);
-    return this.isLost || Math.max(sinceMs, steadyMs() - this.lookedSteadilyAtMs) > CLAIM_LASTS_MS;
+    const elapsedMs = Math.abs(Date.now() - this.lastCheckWallMs);
+    return this.isLost || Math.max(elapsedMs, getMonotonicMs() - this.lastCheckMonotonicMs) > CLAIM_VALIDITY_MS;
   }
 
-  check(operation: string, path: string): void {
-    if (!path.startsWith(this.below) || !this.mayBeLost || this.isMine) return;
+  assertOwned(operation: string, path: string): void {
+    if (!path.startsWith(this.directoryPrefix) || !this.mayBeLost || this.isStillOwned) return;
     throw new StorageFailure(operation, path, 'another broker has taken the data directory over while this one was paused');
   }
 
-  end(): void {
+  release(): void {
     clearInterval(this.timer);
-    if (this.isMine) unlessRefused(() => fs.ftruncateSync(this.file, 0));
+    if (this.isStillOwned) ignoreErrors(() => fs.ftruncateSync(this.descriptor, 0));
   }
 }
 
-const held = new Set<HeldLock>();
+const heldLocks = new Set<HeldLock>();
 
 /** Called before each write to `path`. Throws StorageFailure if another broker has taken over the directory. */
-export function checkOwner(operation: string, path: string): void {
-  for (const lock of held) lock.check(operation, path);
+export function assertDirectoryOwned(operation: string, path: string): void {
+  for (const lock of heldLocks) lock.assertOwned(operation, path);
 }
 
 /** Whether `path` is a lock file in use. If so, the file is removed when it is unlocked. */
-export function isRemovedWhenUnlocked(path: string): boolean {
-  const lock = [...held].find((one) => one.path === path);
-  if (lock !== undefined) lock.isToBeRemoved = true;
+export function tryScheduleRemovalOnUnlock(path: string): boolean {
+  const lock = [...heldLocks].find((heldLock) => heldLock.path === path);
+  if (lock !== undefined) lock.shouldRemoveOnUnlock = true;
   return lock !== undefined;
 }
 
@@ -158,31 +158,38 @@ export function isRemovedWhenUnlocked(path: string): boolean {
  * to undefined if the file is already locked. This takes several seconds only if the file contains a claim whose owner may or may
  * not be alive.
  */
-export async function lockFile(path: string, smith: LockFunctions = HERE): Promise<(() => void) | undefined> {
+export async function lockFile(
+  path: string,
+  lockFunctions: LockFunctions = DEFAULT_LOCK_FUNCTIONS,
+): Promise<(() => void) | undefined> {
   // macOS has no names to claim, so only the file lock shows `verify` that a temporary directory is in use.
-  if (isTemporary(dirname(path)) && process.platform !== 'darwin') return lockByName(path);
-  const isNew = attempt('open', path, () => madeNow(path));
-  const opened = attempt('open', path, () => smith.open(path));
-  if (opened === undefined) return undefined;
-  const { file, systemLock } = opened;
-  const undo: (() => unknown)[] = [() => fs.closeSync(file)];
+  if (isTemporaryPath(dirname(path)) && process.platform !== 'darwin') return lockWithAbstractSocket(path);
+  const isNew = runFsOperation('open', path, () => createIfAbsent(path));
+  const openedFile = runFsOperation('open', path, () => lockFunctions.open(path));
+  if (openedFile === undefined) return undefined;
+  const { descriptor, systemLock } = openedFile;
+  const cleanupSteps: (() => unknown)[] = [() => fs.closeSync(descriptor)];
   const unlock = (): void => {
-    for (const step of undo.splice(0).reverse()) step();
+    for (const step of cleanupSteps.splice(0).reverse()) step();
   };
   try {
     // Other processes cannot have locked a new file. Reading the kernel's list of locks takes milliseconds.
-    const isTaken = systemLock === 'taken' || (systemLock === 'unknown' && !isNew && (await hasRecordLock(file)));
-    const release = isTaken ? undefined : await smith.claimName(file);
+    const isTaken = systemLock === 'taken' || (systemLock === 'unknown' && !isNew && (await hasRecordLock(descriptor)));
+    const release = isTaken ? undefined : await lockFunctions.claimName(descriptor);
     if (release !== undefined) {
-      undo.push(release);
-      const me = { ...smith.thisProcess(), hasSystemLock: systemLock === 'held', hasOwnDisk: smith.isOwnDisk(path) };
-      const lock = await claimed(path, file, me, isNew, smith);
+      cleanupSteps.push(release);
+      const claimant = {
+        ...lockFunctions.thisProcess(),
+        hasSystemLock: systemLock === 'held',
+        hasOwnDisk: lockFunctions.isOwnDisk(path),
+      };
+      const lock = await tryClaim(path, descriptor, claimant, isNew, lockFunctions);
       if (lock !== undefined) {
-        held.add(lock);
-        undo.unshift(() => lock.isToBeRemoved && unlessRefused(() => fs.unlinkSync(path)));
-        undo.push(
-          () => held.delete(lock),
-          () => lock.end(),
+        heldLocks.add(lock);
+        cleanupSteps.unshift(() => lock.shouldRemoveOnUnlock && ignoreErrors(() => fs.unlinkSync(path)));
+        cleanupSteps.push(
+          () => heldLocks.delete(lock),
+          () => lock.release(),
         );
         return unlock;
       }
@@ -196,55 +203,55 @@ export async function lockFile(path: string, smith: LockFunctions = HERE): Promi
 }
 
 /** No other broker is configured to use a temporary directory, so this lock needs no claim in the file. */
-async function lockByName(path: string): Promise<(() => void) | undefined> {
-  const file = attempt('open', path, () => fs.openSync(path, 'a+', 0o644));
-  const release = await claimName(file);
+async function lockWithAbstractSocket(path: string): Promise<(() => void) | undefined> {
+  const descriptor = runFsOperation('open', path, () => fs.openSync(path, 'a+', 0o644));
+  const release = await bindAbstractSocket(descriptor);
   const unlock = (): void => {
     release?.();
-    fs.closeSync(file);
+    fs.closeSync(descriptor);
   };
   if (release !== undefined) return unlock;
   unlock();
   return undefined;
 }
 
-async function claimed(
+async function tryClaim(
   path: string,
-  file: number,
-  me: Claimant,
+  descriptor: number,
+  claimant: LockClaimant,
   isNew: boolean,
-  smith: LockFunctions,
+  lockFunctions: LockFunctions,
 ): Promise<HeldLock | undefined> {
-  const verdict = isNew ? 'free' : judge(parseClaim(readText(path) ?? ''), me, smith.isRunning);
-  if (verdict === 'taken' || (verdict === 'doubtful' && (await answers(path, smith.looksForAnswer)))) return undefined;
-  const lock = new HeldLock(path, file, me);
-  if (isNew || (verdict === 'free' && me.hasSystemLock)) return lock;
-  await pause(SETTLED_MS);
-  if (lock.isMine) return lock;
-  lock.end();
+  const status = isNew ? 'free' : determineLockStatus(parseClaim(readText(path) ?? ''), claimant, lockFunctions.isRunning);
+  if (status === 'taken' || (status === 'doubtful' && (await probeOwner(path, lockFunctions.looksForAnswer)))) return undefined;
+  const lock = new HeldLock(path, descriptor, claimant);
+  if (isNew || (status === 'free' && claimant.hasSystemLock)) return lock;
+  await sleep(CLAIM_RACE_WINDOW_MS);
+  if (lock.isStillOwned) return lock;
+  lock.release();
   return undefined;
 }
 
 /** Whether the owner of the claim responds, which means that it is alive. */
-async function answers(path: string, looks: number): Promise<boolean> {
-  const claim = (): string | undefined => readText(path)?.split('\n')[0];
-  const before = claim();
-  attempt('write', path, () => fs.appendFileSync(path, '?\n'));
-  for (let look = 0; look < looks; look++) {
-    await pause(LOOK_AGAIN_MS);
-    if (claim() !== before) return true;
+async function probeOwner(path: string, maxPolls: number): Promise<boolean> {
+  const readClaimLine = (): string | undefined => readText(path)?.split('\n')[0];
+  const initialClaimLine = readClaimLine();
+  runFsOperation('write', path, () => fs.appendFileSync(path, '?\n'));
+  for (let pollCount = 0; pollCount < maxPolls; pollCount++) {
+    await sleep(OWNER_POLL_INTERVAL_MS);
+    if (readClaimLine() !== initialClaimLine) return true;
   }
   return false;
 }
 
 /** Creates an empty file. Returns false if the file exists. */
-function madeNow(path: string): boolean {
+function createIfAbsent(path: string): boolean {
   try {
     fs.closeSync(fs.openSync(path, 'wx', 0o644));
-    unlessRefused(() => shareWithGroup(path));
+    ignoreErrors(() => shareWithGroup(path));
     return true;
   } catch (error) {
-    if (['EEXIST', 'EBUSY'].includes(codeOf(error) ?? '')) return false;
+    if (['EEXIST', 'EBUSY'].includes(getSystemErrorCode(error) ?? '')) return false;
     throw error;
   }
 }
@@ -261,18 +268,18 @@ function shareWithGroup(path: string): void {
 }
 
 /** Opens and locks the file. Undefined if the system refuses to open the file because it is locked. */
-function openLocked(path: string): { readonly file: number; readonly systemLock: SystemLock } | undefined {
+function openLocked(path: string): { readonly descriptor: number; readonly systemLock: SystemLockState } | undefined {
   const flags = LOCKING_FLAGS[process.platform];
-  const open = (more: number): number => fs.openSync(path, fs.constants.O_RDWR | more);
+  const open = (extraFlags: number): number => fs.openSync(path, fs.constants.O_RDWR | extraFlags);
   if (flags === undefined) {
-    const file = open(0);
-    return { file, systemLock: lockOpenFile(file) };
+    const descriptor = open(0);
+    return { descriptor, systemLock: lockOpenFile(descriptor) };
   }
   try {
-    return { file: open(flags), systemLock: 'held' };
+    return { descriptor: open(flags), systemLock: 'held' };
   } catch (error) {
-    if (['EAGAIN', 'EBUSY'].includes(codeOf(error) ?? '')) return undefined;
-    if (NO_LOCKS.has(codeOf(error) ?? '')) return { file: open(0), systemLock: 'unknown' };
+    if (['EAGAIN', 'EBUSY'].includes(getSystemErrorCode(error) ?? '')) return undefined;
+    if (LOCK_UNSUPPORTED_CODES.has(getSystemErrorCode(error) ?? '')) return { descriptor: open(0), systemLock: 'unknown' };
     throw error;
   }
 }
@@ -282,17 +289,17 @@ function openLocked(path: string): { readonly file: number; readonly systemLock:
  * itself. Linux lists the locks of visible processes as `major:minor:inode`, in hexadecimal and decimal. The device number comes
  * from the mount table, and may differ from the result of `stat`.
  */
-async function hasRecordLock(file: number): Promise<boolean> {
+async function hasRecordLock(descriptor: number): Promise<boolean> {
   if (process.platform !== 'linux') return false;
   const read = (path: string): Promise<string> => fs.promises.readFile(path, 'latin1').catch(() => '');
-  const [about, mounts, locks] = await Promise.all(
-    [`/proc/self/fdinfo/${file}`, '/proc/self/mountinfo', '/proc/locks'].map(read),
+  const [fdInfo, mounts, locks] = await Promise.all(
+    [`/proc/self/fdinfo/${descriptor}`, '/proc/self/mountinfo', '/proc/locks'].map(read),
   );
-  const mount = /^mnt_id:\s*(\d+)$/m.exec(about ?? '')?.[1];
-  const [, major = '', minor = ''] = new RegExp(`^${mount} \\d+ (\\d+):(\\d+) `, 'm').exec(mounts ?? '') ?? [];
+  const mountId = /^mnt_id:\s*(\d+)$/m.exec(fdInfo ?? '')?.[1];
+  const [, major = '', minor = ''] = new RegExp(`^${mountId} \\d+ (\\d+):(\\d+) `, 'm').exec(mounts ?? '') ?? [];
   const device = [major, minor].map((number) => Number(number).toString(16).padStart(2, '0')).join(':');
-  const place = ` ${device}:${fs.fstatSync(file).ino} `;
-  return (locks ?? '').split('\n').some((line) => / (POSIX|OFDLCK) .* WRITE /.test(line) && line.includes(place));
+  const fileId = ` ${device}:${fs.fstatSync(descriptor).ino} `;
+  return (locks ?? '').split('\n').some((line) => / (POSIX|OFDLCK) .* WRITE /.test(line) && line.includes(fileId));
 }
 
 /**
@@ -300,9 +307,9 @@ async function hasRecordLock(file: number): Promise<boolean> {
  * process. This works only on Linux. It excludes brokers that have no file lock. The name contains the file's inode. It stays
  * unique while the file is open, since file systems do not reuse the inodes of open files.
  */
-function claimName(file: number): Promise<(() => void) | undefined> {
+function bindAbstractSocket(descriptor: number): Promise<(() => void) | undefined> {
   if (process.platform !== 'linux') return Promise.resolve(() => undefined);
-  const { dev, ino } = fs.fstatSync(file);
+  const { dev, ino } = fs.fstatSync(descriptor);
   return new Promise((resolve) => {
     const server = createServer((socket) => socket.destroy());
     server.once('error', () => resolve(undefined));
@@ -310,6 +317,6 @@ function claimName(file: number): Promise<(() => void) | undefined> {
       server.unref();
       resolve(() => server.close());
     });
-    listenOnName(server, `\0blumfeld-${dev}-${ino}`);
+    listenOnNamedSocket(server, `\0blumfeld-${dev}-${ino}`);
   });
 }

@@ -6,61 +6,63 @@
  */
 import { createSocket, type Socket } from 'node:dgram';
 import { once } from 'node:events';
-import { listenTogether } from './joint-listening.ts';
+import { listenOnAllAddresses } from './joint-listening.ts';
 import type { ListeningSocket } from './network.ts';
-import { addressesOf, EVERY_ADDRESS, isEveryAddress, LOOPBACK } from './node-addresses.ts';
+import { resolveBindAddresses, WILDCARD_ADDRESSES, isWildcardHost, LOOPBACK_ADDRESSES } from './node-addresses.ts';
 
-const MARK = 'blumfeld-notice-1\n';
+const MESSAGE_PREFIX = 'blumfeld-notice-1\n';
 /** Fits into one packet on every network that carries IPv6. */
-const QUESTION = Buffer.from(MARK.padEnd(1200));
+const QUERY_PACKET = Buffer.from(MESSAGE_PREFIX.padEnd(1200));
 /** Passes only if a firewall drops the question: a machine reports a closed port at once. */
-const ANSWER_TIMEOUT_MS = 1000;
+const RESPONSE_TIMEOUT_MS = 1000;
 
-const socketFor = (address: string): Socket =>
+const createUdpSocket = (address: string): Socket =>
   createSocket(address.includes(':') ? { type: 'udp6', ipv6Only: true } : { type: 'udp4' });
 
-export async function postNotice(host: string, port: number, text: () => string): Promise<ListeningSocket> {
-  const addresses = isEveryAddress(host) ? EVERY_ADDRESS : await addressesOf(host);
-  return listenTogether(addresses, port, (address) => answerOn(address, port, text));
+export async function servePortNotice(host: string, port: number, getText: () => string): Promise<ListeningSocket> {
+  const addresses = isWildcardHost(host) ? WILDCARD_ADDRESSES : await resolveBindAddresses(host);
+  return listenOnAllAddresses(addresses, port, (address) => serveOnAddress(address, port, getText));
 }
 
-async function answerOn(address: string, port: number, text: () => string): Promise<ListeningSocket> {
-  const socket = socketFor(address);
+async function serveOnAddress(address: string, port: number, getText: () => string): Promise<ListeningSocket> {
+  const socket = createUdpSocket(address);
   socket.on('error', () => undefined);
   socket.on('message', (message, sender) => {
-    if (!message.equals(QUESTION) || sender.port === 0) return;
-    socket.send(Buffer.from(MARK + text()).subarray(0, QUESTION.length - 1), sender.port, sender.address);
+    if (!message.equals(QUERY_PACKET) || sender.port === 0) return;
+    socket.send(Buffer.from(MESSAGE_PREFIX + getText()).subarray(0, QUERY_PACKET.length - 1), sender.port, sender.address);
   });
 
   try {
-    const listening = once(socket, 'listening');
+    const whenListening = once(socket, 'listening');
     socket.bind({ address, port, exclusive: true });
-    await listening;
+    await whenListening;
   } catch (error) {
     socket.close();
     throw error;
   }
 
-  let closed: Promise<void> | undefined;
-  return { host: address, port, close: () => (closed ??= new Promise((resolve) => socket.close(resolve))) };
+  let closePromise: Promise<void> | undefined;
+  return { host: address, port, close: () => (closePromise ??= new Promise((resolve) => socket.close(resolve))) };
 }
 
-export async function readNotice(host: string, port: number): Promise<string | undefined> {
-  const addresses = isEveryAddress(host) ? LOOPBACK : await addressesOf(host).catch(() => []);
-  const answers = await Promise.all(addresses.map((address) => ask(address, port).catch(() => undefined)));
-  return answers.find((answer) => answer !== undefined);
+export async function readPortNotice(host: string, port: number): Promise<string | undefined> {
+  const addresses = isWildcardHost(host) ? LOOPBACK_ADDRESSES : await resolveBindAddresses(host).catch(() => []);
+  const responses = await Promise.all(addresses.map((address) => queryNotice(address, port).catch(() => undefined)));
+  return responses.find((response) => response !== undefined);
 }
 
-async function ask(address: string, port: number): Promise<string | undefined> {
-  const socket = socketFor(address);
-  const signal = AbortSignal.timeout(ANSWER_TIMEOUT_MS);
+async function queryNotice(address: string, port: number): Promise<string | undefined> {
+  const socket = createUdpSocket(address);
+  const signal = AbortSignal.timeout(RESPONSE_TIMEOUT_MS);
   try {
-    socket.once('connect', () => socket.send(QUESTION));
+    socket.once('connect', () => socket.send(QUERY_PACKET));
     socket.connect(port, address);
     const [message] = (await once(socket, 'message', { signal })) as [Buffer];
 
-    const answer = message.toString();
-    return message.length < QUESTION.length && answer.startsWith(MARK) ? answer.slice(MARK.length) : undefined;
+    const response = message.toString();
+    return message.length < QUERY_PACKET.length && response.startsWith(MESSAGE_PREFIX)
+      ? response.slice(MESSAGE_PREFIX.length)
+      : undefined;
   } finally {
     socket.close();
   }

@@ -12,35 +12,35 @@
 import type { Socket } from 'node:net';
 import { type Chunk, type FileRange, type HeldFile, type GivenFile, StorageFailure } from './files.ts';
 import { NodeFile } from './node-files.ts';
-import { systemCalls } from './node-system-calls.ts';
+import { getSystemCalls } from './node-system-calls.ts';
 
 /** The number of bytes that are read from the page cache and written through a full socket. */
-const REMINDER_BYTES = 16 * 1024;
+const DRAIN_PROBE_BYTES = 16 * 1024;
 /** The largest piece that is checked for being in the page cache and then sent by a single call. */
-const WINDOW_BYTES = 1024 * 1024;
+const MAX_SENDFILE_BYTES = 1024 * 1024;
 /**
  * The size of all other reads. A slow reader costs the process no more memory than two pieces: one for the socket, and the next
  * one. Node.js passes ten buffers of 16 KiB at a time from TLS to the socket. A piece of this size fills them with ten records,
  * including the bytes that encryption adds to each record.
  */
-const PIECE_BYTES = 10 * (16 * 1024 - 32);
+const READ_CHUNK_BYTES = 10 * (16 * 1024 - 32);
 /** For pieces from the page cache. Encryption copies them immediately, so all connections share this memory. */
-let clear: Buffer | undefined;
+let sharedPlaintextBuffer: Buffer | undefined;
 /** The largest buffer that is copied to the front of a piece. */
-const HEAD_BYTES = 8 * 1024;
+const MAX_PREFIX_BYTES = 8 * 1024;
 /** The number of pieces that are kept for reuse. If each piece were allocated, the garbage collector would be busy. */
-const SPARE_PIECES = 64;
-const spare: Buffer[] = [];
+const MAX_SPARE_BUFFERS = 64;
+const spareBuffers: Buffer[] = [];
 
 /** The encoding that sockets use for buffers. It is not one of the string encodings. */
-const AS_BYTES: string = 'buffer';
+const BUFFER_ENCODING: string = 'buffer';
 
 /** The internal handle of a socket. It is undocumented. If it is missing, files are sent piece by piece. */
-interface OnHandle {
+interface SocketInternals {
   readonly _handle: { readonly fd?: number; readonly writeQueueSize?: number; readonly bytesWritten?: number } | null;
 }
 
-interface Part {
+interface FileTransfer {
   readonly range: FileRange;
   position: number;
   readonly end: number;
@@ -51,83 +51,85 @@ interface Part {
 }
 
 /** The next bytes of a part, at the start of `memory`. */
-interface Piece {
+interface FileChunk {
   readonly memory: Buffer;
   readonly size: number;
 }
 
 /** Saves the overhead of the stream, a tenth of the cost of a small response. The stream must buffer nothing. */
-export function writeAtOnce(socket: Socket, bytes: Buffer, taken: (error?: Error | null) => void): void {
-  socket._write(bytes, AS_BYTES as BufferEncoding, taken);
+export function writeBypassingStream(socket: Socket, bytes: Buffer, onWritten: (error?: Error | null) => void): void {
+  socket._write(bytes, BUFFER_ENCODING as BufferEncoding, onWritten);
 }
 
 /** The number of bytes of `socket` that the operating system has accepted, including bytes from files. */
-export function takenBytesOf(socket: Socket, outgoing: Outgoing | undefined): number {
-  const { _handle: handle } = socket as unknown as OnHandle;
-  return (handle?.bytesWritten ?? 0) - (handle?.writeQueueSize ?? 0) + (outgoing?.sentBytes ?? 0);
+export function countFlushedBytes(socket: Socket, sendQueue: SocketSendQueue | undefined): number {
+  const { _handle: handle } = socket as unknown as SocketInternals;
+  return (handle?.bytesWritten ?? 0) - (handle?.writeQueueSize ?? 0) + (sendQueue?.sentBytes ?? 0);
 }
 
-export class Outgoing {
+export class SocketSendQueue {
   /** The number of bytes that were sent without the socket's knowledge. */
   sentBytes = 0;
   /** The reason why the socket was closed, if a file could not be sent. */
   failure: StorageFailure | undefined;
   private readonly socket: Socket;
-  private readonly drained: () => void;
+  private readonly onDrain: () => void;
   /** True for TLS. The socket then has to process all bytes, and copies the bytes that it is given. */
   private readonly isEncrypted: boolean;
   /** Chunks that are still to be sent. A function in this list runs when its turn comes. */
-  private readonly waiting: (Buffer | Part | (() => void))[] = [];
-  private part: Part | undefined;
+  private readonly queuedItems: (Buffer | FileTransfer | (() => void))[] = [];
+  private currentTransfer: FileTransfer | undefined;
   /**
    * Bytes to encrypt together with the first bytes of the part. A separate write for them would cost as much as a whole piece.
    */
-  private head: Buffer | undefined;
+  private pendingPrefix: Buffer | undefined;
   /** The next piece of the current part, which has already been read. */
-  private ahead: Piece | undefined;
+  private prefetchedChunk: FileChunk | undefined;
   /** The file from which a piece is currently being read. */
-  private reading: HeldFile | undefined;
+  private fileBeingRead: HeldFile | undefined;
   /** The operating system has not yet taken all bytes of the socket. */
-  private socketIsBusy = false;
+  private isSocketBusy = false;
 
-  /** `drained` is called once the operating system has accepted all bytes, if `add` has returned false. */
-  constructor(socket: Socket, drained: () => void, isEncrypted = false) {
+  /** `onDrain` is called once the operating system has accepted all bytes, if `add` has returned false. */
+  constructor(socket: Socket, onDrain: () => void, isEncrypted = false) {
     this.socket = socket;
-    this.drained = drained;
+    this.onDrain = onDrain;
     this.isEncrypted = isEncrypted;
-    socket.once('close', () => this.drop());
+    socket.once('close', () => this.discardQueue());
   }
 
   get isEmpty(): boolean {
-    return !this.socketIsBusy && this.part === undefined && this.waiting.length === 0;
+    return !this.isSocketBusy && this.currentTransfer === undefined && this.queuedItems.length === 0;
   }
 
-  /** Returns whether the operating system has accepted all bytes. `taken` runs once it has accepted these chunks. */
-  add(chunks: readonly Chunk[], taken: () => void): boolean {
-    this.attempt(() => {
-      for (const chunk of chunks) this.waiting.push(Buffer.isBuffer(chunk) ? chunk : partOf(chunk));
-      this.waiting.push(taken);
-      this.work();
+  /** Returns whether the operating system has accepted all bytes. `onWritten` runs once it has accepted these chunks. */
+  add(chunks: readonly Chunk[], onWritten: () => void): boolean {
+    this.runOrDestroySocket(() => {
+      for (const chunk of chunks) this.queuedItems.push(Buffer.isBuffer(chunk) ? chunk : createFileTransfer(chunk));
+      this.queuedItems.push(onWritten);
+      this.processQueue();
     });
     return this.isEmpty;
   }
 
-  /** Sends the rest, then calls `taken`. Keeps all files open until then, because shutdown closes the logs. */
-  end(taken: () => void): void {
-    this.attempt(() => {
-      if (this.part !== undefined) this.part.kept ??= this.reading;
-      for (const part of this.parts()) part.kept ??= part.range.hold();
+  /** Sends the rest, then calls `onWritten`. Keeps all files open until then, because shutdown closes the logs. */
+  end(onWritten: () => void): void {
+    this.runOrDestroySocket(() => {
+      if (this.currentTransfer !== undefined) this.currentTransfer.kept ??= this.fileBeingRead;
+      for (const transfer of this.listTransfers()) transfer.kept ??= transfer.range.hold();
     });
-    if (!this.socket.destroyed) this.add([], taken);
+    if (!this.socket.destroyed) this.add([], onWritten);
   }
 
-  private parts(): Part[] {
-    const { part, waiting } = this;
-    const others = waiting.filter((one): one is Part => typeof one !== 'function' && !Buffer.isBuffer(one));
-    return part === undefined ? others : [part, ...others];
+  private listTransfers(): FileTransfer[] {
+    const { currentTransfer: transfer, queuedItems } = this;
+    const queuedTransfers = queuedItems.filter(
+      (item): item is FileTransfer => typeof item !== 'function' && !Buffer.isBuffer(item),
+    );
+    return transfer === undefined ? queuedTransfers : [transfer, ...queuedTransfers];
   }
 
-  private attempt(run: () => void): void {
+  private runOrDestroySocket(run: () => void): void {
     try {
       run();
     } catch (error) {
@@ -135,200 +137,210 @@ export class Outgoing {
       this.failure = error;
       // The peer expects the full length, so the connection has to be closed. The log detects a disk failure by itself.
       this.socket.destroy();
-      this.drop();
+      this.discardQueue();
     }
   }
 
-  private work(): void {
-    while (!this.socketIsBusy) {
-      if (this.part === undefined) {
-        if (!this.begin(this.waiting.shift())) return;
-      } else if (!this.sendOf(this.part)) return;
+  private processQueue(): void {
+    while (!this.isSocketBusy) {
+      if (this.currentTransfer === undefined) {
+        if (!this.startItem(this.queuedItems.shift())) return;
+      } else if (!this.continueTransfer(this.currentTransfer)) return;
     }
   }
 
   /** Continues when the socket or the disk is ready. */
-  private workOn(): void {
+  private resumeProcessing(): void {
     if (this.socket.destroyed) return;
-    this.attempt(() => this.work());
-    if (this.isEmpty) this.drained();
+    this.runOrDestroySocket(() => this.processQueue());
+    if (this.isEmpty) this.onDrain();
   }
 
-  private begin(next: Buffer | Part | (() => void) | undefined): boolean {
-    if (next === undefined) return false;
-    if (typeof next === 'function') next();
-    else if (Buffer.isBuffer(next)) this.put(this.isEncrypted ? this.firstPieceOf(next) : this.restAfterSending(next));
-    else this.part = next;
+  private startItem(nextItem: Buffer | FileTransfer | (() => void) | undefined): boolean {
+    if (nextItem === undefined) return false;
+    if (typeof nextItem === 'function') nextItem();
+    else if (Buffer.isBuffer(nextItem))
+      this.writeToSocket(this.isEncrypted ? this.takeFirstTlsChunk(nextItem) : this.sendPrefixAndGetRemainder(nextItem));
+    else this.currentTransfer = nextItem;
     return true;
   }
 
-  private firstPieceOf(bytes: Buffer): Buffer {
-    const [next] = this.waiting;
-    if (bytes.length <= HEAD_BYTES && next !== undefined && typeof next !== 'function' && !Buffer.isBuffer(next)) {
-      this.head = bytes;
+  private takeFirstTlsChunk(bytes: Buffer): Buffer {
+    const [nextItem] = this.queuedItems;
+    if (
+      bytes.length <= MAX_PREFIX_BYTES &&
+      nextItem !== undefined &&
+      typeof nextItem !== 'function' &&
+      !Buffer.isBuffer(nextItem)
+    ) {
+      this.pendingPrefix = bytes;
       return bytes.subarray(bytes.length);
     }
-    if (bytes.length <= PIECE_BYTES) return bytes;
-    this.waiting.unshift(bytes.subarray(PIECE_BYTES));
-    return bytes.subarray(0, PIECE_BYTES);
+    if (bytes.length <= READ_CHUNK_BYTES) return bytes;
+    this.queuedItems.unshift(bytes.subarray(READ_CHUNK_BYTES));
+    return bytes.subarray(0, READ_CHUNK_BYTES);
   }
 
   /** Sends the bytes before a file range with it, so that the peer wakes up once. Returns the rest. */
-  private restAfterSending(bytes: Buffer): Buffer {
-    const [next] = this.waiting;
-    const { _handle: handle } = this.socket as unknown as OnHandle;
-    if (next === undefined || typeof next === 'function' || Buffer.isBuffer(next)) return bytes;
+  private sendPrefixAndGetRemainder(bytes: Buffer): Buffer {
+    const [nextItem] = this.queuedItems;
+    const { _handle: handle } = this.socket as unknown as SocketInternals;
+    if (nextItem === undefined || typeof nextItem === 'function' || Buffer.isBuffer(nextItem)) return bytes;
     if (handle?.fd === undefined || handle.writeQueueSize !== 0 || this.socket.writableLength > 0) return bytes;
-    const sent = systemCalls()?.sendBefore(handle.fd, bytes) ?? 0;
-    this.sentBytes += sent;
-    return bytes.subarray(sent);
+    const sentBytes = getSystemCalls()?.sendWithMoreFlag(handle.fd, bytes) ?? 0;
+    this.sentBytes += sentBytes;
+    return bytes.subarray(sentBytes);
   }
 
   /** Sends the next bytes of the part. Returns false if it has to wait for the disk. */
-  private sendOf(part: Part): boolean {
-    if (this.ahead !== undefined) this.putPiece(part, this.ahead);
-    else if (this.reading !== undefined) return false;
-    else if (!this.sendFromMemory(part)) {
-      const { head } = this;
-      this.head = undefined;
-      if (head !== undefined) this.put(head);
-      else this.readAhead(part);
-      return head !== undefined;
+  private continueTransfer(transfer: FileTransfer): boolean {
+    if (this.prefetchedChunk !== undefined) this.writeFileChunk(transfer, this.prefetchedChunk);
+    else if (this.fileBeingRead !== undefined) return false;
+    else if (!this.sendFromPageCache(transfer)) {
+      const { pendingPrefix } = this;
+      this.pendingPrefix = undefined;
+      if (pendingPrefix !== undefined) this.writeToSocket(pendingPrefix);
+      else this.readAhead(transfer);
+      return pendingPrefix !== undefined;
     }
-    if (part.position < part.end) return true;
-    this.part = undefined;
-    part.kept?.giveBack();
+    if (transfer.position < transfer.end) return true;
+    this.currentTransfer = undefined;
+    transfer.kept?.giveBack();
     return true;
   }
 
   /**
    * Sends as many bytes as the socket accepts. Returns false if the bytes are not in the page cache or cannot be sent from there.
    */
-  private sendFromMemory(part: Part): boolean {
-    if (this.isEncrypted) return this.encryptFromMemory(part);
-    const calls = systemCalls();
-    if (calls === null) return false;
-    return withFile(part, (file) => {
-      const to = part.position < part.cachedTo ? part.cachedTo : part.end;
-      const size = Math.min(WINDOW_BYTES, to - part.position);
-      if (!(file instanceof NodeFile) || !file.isInMemory(part.position, size)) return false;
+  private sendFromPageCache(transfer: FileTransfer): boolean {
+    if (this.isEncrypted) return this.encryptFromPageCache(transfer);
+    const syscalls = getSystemCalls();
+    if (syscalls === null) return false;
+    return withFile(transfer, (file) => {
+      const endPosition = transfer.position < transfer.cachedTo ? transfer.cachedTo : transfer.end;
+      const size = Math.min(MAX_SENDFILE_BYTES, endPosition - transfer.position);
+      if (!(file instanceof NodeFile) || !file.isInMemory(transfer.position, size)) return false;
       // Looked up last: opening the file may have closed this connection, and the file may have its descriptor now.
-      const socket = (this.socket as unknown as OnHandle)._handle?.fd;
-      if (socket === undefined) return false;
-      const sent = calls.sendFile(socket, file.descriptor, part.position, size);
-      part.position += sent;
-      this.sentBytes += sent;
-      if (sent < size) this.putReminder(part, file, size - sent);
+      const socketDescriptor = (this.socket as unknown as SocketInternals)._handle?.fd;
+      if (socketDescriptor === undefined) return false;
+      const sentBytes = syscalls.sendFile(socketDescriptor, file.descriptor, transfer.position, size);
+      transfer.position += sentBytes;
+      this.sentBytes += sentBytes;
+      if (sentBytes < size) this.writeDrainProbe(transfer, file, size - sentBytes);
       return true;
     });
   }
 
   /** A synchronous read from the page cache costs less than a read in another thread. */
-  private encryptFromMemory(part: Part): boolean {
-    return withFile(part, (file) => {
-      const from = this.head?.length ?? 0;
-      const size = Math.min(PIECE_BYTES - from, part.end - part.position);
-      if (!file.isInMemory(part.position, size)) return false;
-      const memory = clear ?? Buffer.allocUnsafeSlow(PIECE_BYTES);
-      clear = undefined;
-      this.head?.copy(memory);
-      this.head = undefined;
-      requireWhole(file, file.read(memory.subarray(from, from + size), part.position), size);
-      part.position += size;
-      const filled = from + size + (part.position === part.end ? this.copyNext(memory, from + size) : 0);
-      this.put(memory.subarray(0, filled), () => (clear = memory));
+  private encryptFromPageCache(transfer: FileTransfer): boolean {
+    return withFile(transfer, (file) => {
+      const prefixBytes = this.pendingPrefix?.length ?? 0;
+      const size = Math.min(READ_CHUNK_BYTES - prefixBytes, transfer.end - transfer.position);
+      if (!file.isInMemory(transfer.position, size)) return false;
+      const memory = sharedPlaintextBuffer ?? Buffer.allocUnsafeSlow(READ_CHUNK_BYTES);
+      sharedPlaintextBuffer = undefined;
+      this.pendingPrefix?.copy(memory);
+      this.pendingPrefix = undefined;
+      assertFullRead(file, file.read(memory.subarray(prefixBytes, prefixBytes + size), transfer.position), size);
+      transfer.position += size;
+      const filledBytes =
+        prefixBytes + size + (transfer.position === transfer.end ? this.copyNextQueuedBuffer(memory, prefixBytes + size) : 0);
+      this.writeToSocket(memory.subarray(0, filledBytes), () => (sharedPlaintextBuffer = memory));
       return true;
     });
   }
 
   /** Copies the next buffer to `memory` if there is room for it. Returns the number of bytes copied. */
-  private copyNext(memory: Buffer, position: number): number {
-    const [next] = this.waiting;
-    if (!Buffer.isBuffer(next) || next.length > memory.length - position) return 0;
-    this.waiting.shift();
-    return next.copy(memory, position);
+  private copyNextQueuedBuffer(memory: Buffer, position: number): number {
+    const [nextItem] = this.queuedItems;
+    if (!Buffer.isBuffer(nextItem) || nextItem.length > memory.length - position) return 0;
+    this.queuedItems.shift();
+    return nextItem.copy(memory, position);
   }
 
   /** Writes a few bytes of the file through the full socket. When the socket has sent them, it has room for more. */
-  private putReminder(part: Part, file: GivenFile, cachedBytes: number): void {
-    const bytes = Buffer.allocUnsafeSlow(Math.min(REMINDER_BYTES, cachedBytes));
-    requireWhole(file, file.read(bytes, part.position), bytes.length);
-    part.position += bytes.length;
-    this.put(bytes);
+  private writeDrainProbe(transfer: FileTransfer, file: GivenFile, cachedBytes: number): void {
+    const bytes = Buffer.allocUnsafeSlow(Math.min(DRAIN_PROBE_BYTES, cachedBytes));
+    assertFullRead(file, file.read(bytes, transfer.position), bytes.length);
+    transfer.position += bytes.length;
+    this.writeToSocket(bytes);
   }
 
-  private putPiece(part: Part, { memory, size }: Piece): void {
-    this.ahead = undefined;
-    part.position += size;
-    this.put(memory.subarray(0, size), () => {
-      if (spare.length < SPARE_PIECES) spare.push(memory);
+  private writeFileChunk(transfer: FileTransfer, { memory, size }: FileChunk): void {
+    this.prefetchedChunk = undefined;
+    transfer.position += size;
+    this.writeToSocket(memory.subarray(0, size), () => {
+      if (spareBuffers.length < MAX_SPARE_BUFFERS) spareBuffers.push(memory);
     });
-    if (part.position < part.end) this.readAhead(part);
+    if (transfer.position < transfer.end) this.readAhead(transfer);
   }
 
   /**
    * Reads the next bytes in another thread. If the system can send files, they are only loaded into the page cache, which saves
    * copies and switches between threads. If they are not in the page cache when it is their turn, they are read as a piece.
    */
-  private readAhead(part: Part): void {
-    const { position, end } = part;
-    const reading = part.kept ?? part.range.hold();
-    const { file } = reading;
-    const onlyCaches = !this.isEncrypted && position >= part.cachedTo && file instanceof NodeFile && systemCalls() !== null;
-    const size = Math.min(onlyCaches ? WINDOW_BYTES : PIECE_BYTES, end - position);
-    const arriving = onlyCaches ? file.cacheLater(position, size).then(() => undefined) : readPiece(file, position, size);
-    this.reading = reading;
-    const ended = (run: () => void): void => {
-      this.reading = undefined;
-      const isDropped = this.part !== part;
-      if (isDropped || reading !== part.kept) reading.giveBack();
-      if (!isDropped) this.attempt(run);
+  private readAhead(transfer: FileTransfer): void {
+    const { position, end } = transfer;
+    const heldFile = transfer.kept ?? transfer.range.hold();
+    const { file } = heldFile;
+    const shouldOnlyCache =
+      !this.isEncrypted && position >= transfer.cachedTo && file instanceof NodeFile && getSystemCalls() !== null;
+    const size = Math.min(shouldOnlyCache ? MAX_SENDFILE_BYTES : READ_CHUNK_BYTES, end - position);
+    const pendingRead = shouldOnlyCache
+      ? file.cacheLater(position, size).then(() => undefined)
+      : readFileChunk(file, position, size);
+    this.fileBeingRead = heldFile;
+    const finishRead = (run: () => void): void => {
+      this.fileBeingRead = undefined;
+      const isDropped = this.currentTransfer !== transfer;
+      if (isDropped || heldFile !== transfer.kept) heldFile.giveBack();
+      if (!isDropped) this.runOrDestroySocket(run);
     };
-    arriving.then(
-      (piece) =>
-        ended(() => {
-          if (piece === undefined) part.cachedTo = position + size;
-          else this.ahead = piece;
-          if (!this.socketIsBusy) this.workOn();
+    pendingRead.then(
+      (fileChunk) =>
+        finishRead(() => {
+          if (fileChunk === undefined) transfer.cachedTo = position + size;
+          else this.prefetchedChunk = fileChunk;
+          if (!this.isSocketBusy) this.resumeProcessing();
         }),
       (error: unknown) =>
-        ended(() => {
+        finishRead(() => {
           throw error;
         }),
     );
   }
 
   /** Writes `bytes` to the socket. `done` runs once the memory of `bytes` is free. */
-  private put(bytes: Buffer, done?: () => void): void {
+  private writeToSocket(bytes: Buffer, done?: () => void): void {
     const { socket } = this;
     if (bytes.length === 0) return;
-    let isLater = false;
+    let isAsyncCompletion = false;
     const isCopied = this.isEncrypted && socket.writableLength === 0;
-    const taken = (error?: Error | null): void => {
-      this.socketIsBusy = false;
+    const onWritten = (error?: Error | null): void => {
+      this.isSocketBusy = false;
       if (error !== undefined && error !== null) socket.destroy();
       else if (!isCopied) done?.();
-      if (isLater) this.workOn();
+      if (isAsyncCompletion) this.resumeProcessing();
     };
-    this.socketIsBusy = true;
+    this.isSocketBusy = true;
     // Bytes that the stream buffers have to be sent first, and TLS accepts a single write at a time.
-    if (socket.writableLength > 0 || this.isEncrypted) socket.write(bytes, taken);
-    else writeAtOnce(socket, bytes, taken);
+    if (socket.writableLength > 0 || this.isEncrypted) socket.write(bytes, onWritten);
+    else writeBypassingStream(socket, bytes, onWritten);
     if (isCopied) done?.();
-    isLater = true;
+    isAsyncCompletion = true;
   }
 
-  private drop(): void {
+  private discardQueue(): void {
     // A file that is being read is released when the read has finished.
-    for (const { kept } of this.parts()) if (kept !== this.reading) kept?.giveBack();
-    this.part = undefined;
-    this.ahead = undefined;
-    this.head = undefined;
-    this.waiting.length = 0;
+    for (const { kept } of this.listTransfers()) if (kept !== this.fileBeingRead) kept?.giveBack();
+    this.currentTransfer = undefined;
+    this.prefetchedChunk = undefined;
+    this.pendingPrefix = undefined;
+    this.queuedItems.length = 0;
   }
 }
 
-const partOf = (range: FileRange): Part => ({
+const createFileTransfer = (range: FileRange): FileTransfer => ({
   range,
   position: range.position,
   end: range.position + range.length,
@@ -336,21 +348,21 @@ const partOf = (range: FileRange): Part => ({
   kept: undefined,
 });
 
-async function readPiece(file: GivenFile, position: number, size: number): Promise<Piece> {
-  const memory = spare.pop() ?? Buffer.allocUnsafeSlow(PIECE_BYTES);
-  requireWhole(file, await file.readLater(memory.subarray(0, size), position), size);
+async function readFileChunk(file: GivenFile, position: number, size: number): Promise<FileChunk> {
+  const memory = spareBuffers.pop() ?? Buffer.allocUnsafeSlow(READ_CHUNK_BYTES);
+  assertFullRead(file, await file.readLater(memory.subarray(0, size), position), size);
   return { memory, size };
 }
 
-function withFile<T>({ kept, range }: Part, use: (file: GivenFile) => T): T {
-  const { file, giveBack } = kept ?? range.hold();
+function withFile<T>({ kept, range }: FileTransfer, use: (file: GivenFile) => T): T {
+  const { file, giveBack: releaseFile } = kept ?? range.hold();
   try {
     return use(file);
   } finally {
-    if (kept === undefined) giveBack();
+    if (kept === undefined) releaseFile();
   }
 }
 
-function requireWhole({ path }: GivenFile, read: number, wanted: number): void {
-  if (read < wanted) throw new StorageFailure('read', path, 'cut off');
+function assertFullRead({ path }: GivenFile, bytesRead: number, expectedBytes: number): void {
+  if (bytesRead < expectedBytes) throw new StorageFailure('read', path, 'cut off');
 }

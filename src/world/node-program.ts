@@ -9,31 +9,35 @@ import { getErrorMessage } from '../basics/thrown.ts';
 /** A program with its arguments, or a line for the system's shell. */
 type Command = readonly string[] | string;
 
-export interface Program {
+export interface RunningProgram {
   /** The status that a shell would report: the exit code, or 128 plus the number of the signal that ended the program. */
   readonly status: Promise<number>;
   /** Does nothing once the program has ended. */
   signal(name: NodeJS.Signals): void;
 }
 
-export interface ProgramBeside extends Program {
+export interface BackgroundProgram extends RunningProgram {
   /** Returns the signal that the program has really got. Windows can only kill it. */
   signal(name: NodeJS.Signals): NodeJS.Signals | undefined;
 }
 
 /** The status that a shell reports for a program that does not exist, and for a program that cannot be executed. */
-const NOT_FOUND = 127;
-const NOT_RUNNABLE = 126;
-const NOT_STARTED: ProgramBeside = { status: Promise.resolve(NOT_RUNNABLE), signal: () => undefined };
+const EXIT_NOT_FOUND = 127;
+const EXIT_NOT_EXECUTABLE = 126;
+const UNSTARTED_PROGRAM: BackgroundProgram = { status: Promise.resolve(EXIT_NOT_EXECUTABLE), signal: () => undefined };
 
-/** `fail` gets the operating system's error code, or another reason, if the program cannot be started. */
-export function runProgram(command: readonly string[], environment: Environment, fail: (code: string) => void): Program {
-  const child = spawnCommand(command, { env: environment, stdio: 'inherit' }, fail);
-  if (child === undefined) return NOT_STARTED;
-  return { status: statusIn(child, fail), signal: (signal) => void child.kill(signal) };
+/** `onSpawnError` gets the operating system's error code, or another reason, if the program cannot be started. */
+export function runProgram(
+  command: readonly string[],
+  environment: Environment,
+  onSpawnError: (code: string) => void,
+): RunningProgram {
+  const child = spawnCommand(command, { env: environment, stdio: 'inherit' }, onSpawnError);
+  if (child === undefined) return UNSTARTED_PROGRAM;
+  return { status: waitForExitStatus(child, onSpawnError), signal: (signal) => void child.kill(signal) };
 }
 
-function spawnCommand(command: Command, options: SpawnOptions, fail: (code: string) => void): ChildProcess | undefined {
+function spawnCommand(command: Command, options: SpawnOptions, onSpawnError: (code: string) => void): ChildProcess | undefined {
   // This process has read the same NODE_OPTIONS, and holds the debugger's port that is meant for the command.
   if (options.env?.NODE_OPTIONS?.includes('--inspect') && process.features.inspector)
     process.getBuiltinModule('node:inspector').close();
@@ -42,18 +46,18 @@ function spawnCommand(command: Command, options: SpawnOptions, fail: (code: stri
     // On Windows, `npm` is a batch file, which only cmd.exe can run. Node.js does not quote arguments for it.
     return crossSpawn(command[0] ?? '', command.slice(1), options);
   } catch (error) {
-    fail((error as NodeJS.ErrnoException).code ?? getErrorMessage(error));
+    onSpawnError((error as NodeJS.ErrnoException).code ?? getErrorMessage(error));
     return undefined;
   }
 }
 
-function statusIn(child: ChildProcess, fail: (code: string) => void): Promise<number> {
+function waitForExitStatus(child: ChildProcess, onSpawnError: (code: string) => void): Promise<number> {
   return new Promise<number>((resolve) => {
     child.once('error', (error: NodeJS.ErrnoException) => {
-      fail(error.code ?? error.message);
-      resolve(error.code === 'ENOENT' ? NOT_FOUND : NOT_RUNNABLE);
+      onSpawnError(error.code ?? error.message);
+      resolve(error.code === 'ENOENT' ? EXIT_NOT_FOUND : EXIT_NOT_EXECUTABLE);
     });
-    child.once('exit', (code, signal) => resolve(signal === null ? (code ?? 1) : statusOf(signal)));
+    child.once('exit', (code, signal) => resolve(signal === null ? (code ?? 1) : signalToExitStatus(signal)));
   });
 }
 
@@ -61,23 +65,25 @@ function statusIn(child: ChildProcess, fail: (code: string) => void): Promise<nu
  * Runs a program without a terminal, and appends its output to files. Signals also reach the programs that it started, such as
  * the service behind `npm start`. When the program ends, they are killed.
  */
-export function runBeside(
+export function runInBackground(
   command: Command,
   environment: Environment,
   paths: string | { readonly output: string; readonly errors: string },
-  fail: (code: string) => void,
-): ProgramBeside {
+  onSpawnError: (code: string) => void,
+): BackgroundProgram {
   const isWindows = process.platform === 'win32';
-  const outputs = (typeof paths === 'string' ? [paths, paths] : [paths.output, paths.errors]).map((path) => openSync(path, 'a'));
+  const outputDescriptors = (typeof paths === 'string' ? [paths, paths] : [paths.output, paths.errors]).map((path) =>
+    openSync(path, 'a'),
+  );
   const child = spawnCommand(
     command,
-    { env: environment, stdio: ['ignore', ...outputs], detached: !isWindows, windowsHide: true },
-    fail,
+    { env: environment, stdio: ['ignore', ...outputDescriptors], detached: !isWindows, windowsHide: true },
+    onSpawnError,
   );
-  for (const output of outputs) closeSync(output);
-  if (child === undefined) return NOT_STARTED;
+  for (const output of outputDescriptors) closeSync(output);
+  if (child === undefined) return UNSTARTED_PROGRAM;
   let hasEnded = false;
-  const signalAll: ProgramBeside['signal'] = (signal) => {
+  const signalProcessTree: BackgroundProgram['signal'] = (signal) => {
     const { pid } = child;
     if (hasEnded || pid === undefined) return undefined;
     // macOS answers EPERM if all processes of the group have ended, but their parents have not waited for them yet.
@@ -95,19 +101,19 @@ export function runBeside(
     // The remaining processes may belong to another user.
     if (!isWindows && child.pid !== undefined) signalGroup(child.pid, 'SIGKILL', true);
   });
-  return { status: statusIn(child, fail), signal: signalAll };
+  return { status: waitForExitStatus(child, onSpawnError), signal: signalProcessTree };
 }
 
 /** Returns the signal if a process has got it. */
-function signalGroup(pid: number, signal: NodeJS.Signals, mayBeRefused: boolean): NodeJS.Signals | undefined {
+function signalGroup(pid: number, signal: NodeJS.Signals, shouldIgnorePermissionError: boolean): NodeJS.Signals | undefined {
   try {
     process.kill(-pid, signal);
     return signal;
   } catch (error) {
     const { code } = error as NodeJS.ErrnoException;
-    if (code === 'ESRCH' || (code === 'EPERM' && mayBeRefused)) return undefined;
+    if (code === 'ESRCH' || (code === 'EPERM' && shouldIgnorePermissionError)) return undefined;
     throw error;
   }
 }
 
-export const statusOf = (signal: NodeJS.Signals): number => 128 + constants.signals[signal];
+export const signalToExitStatus = (signal: NodeJS.Signals): number => 128 + constants.signals[signal];

@@ -2,22 +2,22 @@
 import * as fs from 'node:fs';
 import type { Random } from './random.ts';
 
-const KERNEL = '/dev/urandom';
+const RANDOM_DEVICE_PATH = '/dev/urandom';
 /** 48 bits make the modulo bias negligible. */
-const BYTES_BELOW = 6;
+const RANDOM_INTEGER_BYTES = 6;
 /** Reading takes three system calls, and each new or deleted partition needs a few bytes. */
 const READ_AHEAD_BYTES = 1024;
 
-function ofKernel(size: number): Buffer | undefined {
+function readKernelRandomBytes(size: number): Buffer | undefined {
   let descriptor: number;
   try {
-    descriptor = fs.openSync(KERNEL, 'r');
+    descriptor = fs.openSync(RANDOM_DEVICE_PATH, 'r');
   } catch {
     return undefined;
   }
   try {
     const bytes = Buffer.alloc(size);
-    for (let read = 0; read < size; ) read += fs.readSync(descriptor, bytes, read, size - read, null);
+    for (let bytesRead = 0; bytesRead < size; ) bytesRead += fs.readSync(descriptor, bytes, bytesRead, size - bytesRead, null);
     return bytes;
   } finally {
     fs.closeSync(descriptor);
@@ -25,20 +25,20 @@ function ofKernel(size: number): Buffer | undefined {
 }
 
 export class NodeRandom implements Random {
-  #unused: Buffer = Buffer.alloc(0);
+  #unusedBytes: Buffer = Buffer.alloc(0);
 
   bytes(size: number): Buffer {
-    if (size > this.#unused.length) {
-      const wanted = Math.max(size, READ_AHEAD_BYTES);
-      this.#unused = ofKernel(wanted) ?? process.getBuiltinModule('node:crypto').randomBytes(wanted);
+    if (size > this.#unusedBytes.length) {
+      const refillBytes = Math.max(size, READ_AHEAD_BYTES);
+      this.#unusedBytes = readKernelRandomBytes(refillBytes) ?? process.getBuiltinModule('node:crypto').randomBytes(refillBytes);
     }
     const bytes = Buffer.alloc(size);
-    this.#unused.copy(bytes, 0, 0, size);
-    this.#unused = this.#unused.fill(0, 0, size).subarray(size);
+    this.#unusedBytes.copy(bytes, 0, 0, size);
+    this.#unusedBytes = this.#unusedBytes.fill(0, 0, size).subarray(size);
     return bytes;
   }
 
   below(bound: number): number {
-    return this.bytes(BYTES_BELOW).readUIntBE(0, BYTES_BELOW) % bound;
+    return this.bytes(RANDOM_INTEGER_BYTES).readUIntBE(0, RANDOM_INTEGER_BYTES) % bound;
   }
 }

@@ -14,39 +14,44 @@ import { createRequire } from 'node:module';
 
 export interface SystemCalls {
   /** Whether all these bytes are in the page cache. Pages that the disk is still filling may count, too. */
-  isInMemory(file: number, position: number, size: number): boolean;
+  isInMemory(fileDescriptor: number, position: number, size: number): boolean;
   /** Like `isInMemory`, but slower, and pages that the disk is still filling never count. */
-  hasArrived(file: number, position: number, size: number): boolean;
+  isFullyLoaded(fileDescriptor: number, position: number, size: number): boolean;
   /**
    * Loads bytes of the file into the page cache in another thread. `done` gets the number of bytes that are there now, which is 0
    * at the end of the file and if the system cannot do this. It gets an error only if the disk fails.
    */
-  cache(file: number, position: number, size: number, done: (error: Error | null, size: number) => void): void;
+  loadIntoPageCache(
+    fileDescriptor: number,
+    position: number,
+    size: number,
+    done: (error: Error | null, size: number) => void,
+  ): void;
   /** Sends bytes of the file. Returns the number of bytes that the socket has accepted; 0 if the socket is full. */
-  sendFile(socket: number, file: number, position: number, size: number): number;
+  sendFile(socketDescriptor: number, fileDescriptor: number, position: number, size: number): number;
   /** Returns the number of bytes accepted. The system may delay them until the next bytes are sent. */
-  sendBefore(socket: number, bytes: Buffer): number;
+  sendWithMoreFlag(socketDescriptor: number, bytes: Buffer): number;
   /** Allocates disk space on ext4, without changing the size of the file. If that fails, the writes allocate the space. */
-  reserve(file: number, position: number, size: number): void;
+  reserve(fileDescriptor: number, position: number, size: number): void;
 }
 
 /** `unknown`: the system or the file system does not support locks. */
-export type SystemLock = 'held' | 'taken' | 'unknown';
+export type SystemLockState = 'held' | 'taken' | 'unknown';
 
-type Value = number | Buffer | null;
+type NativeArgument = number | Buffer | null;
 
-interface Call {
-  (...values: readonly Value[]): number;
+interface NativeFunction {
+  (...values: readonly NativeArgument[]): number;
   /** Makes the call in a disk thread of Node.js. */
-  async(...values: readonly [...Value[], (error: Error | null, result: number) => void]): void;
+  async(...values: readonly [...NativeArgument[], (error: Error | null, result: number) => void]): void;
 }
 
-interface Library {
-  func(declaration: string): Call;
+interface NativeLibrary {
+  func(declaration: string): NativeFunction;
 }
 
 interface Koffi {
-  load(path: null): Library;
+  load(path: null): NativeLibrary;
   /** The error code of the last call. */
   errno(): number;
 }
@@ -55,22 +60,22 @@ const MSG_DONTWAIT = 0x40;
 const MSG_NOSIGNAL = 0x4000;
 const MSG_MORE = 0x8000;
 
-let calls: SystemCalls | null | undefined;
+let cachedSystemCalls: SystemCalls | null | undefined;
 
 /** The calls are declared with sizes and positions of 64 bits. */
-const ARCHITECTURES = ['x64', 'arm64', 'ppc64', 'riscv64'];
+const SUPPORTED_ARCHITECTURES = ['x64', 'arm64', 'ppc64', 'riscv64'];
 
 /** Returns null on systems other than 64-bit Linux, and if the package is not installed. */
-export function systemCalls(): SystemCalls | null {
-  calls ??= loadSystemCalls({ isOld: false });
-  return calls;
+export function getSystemCalls(): SystemCalls | null {
+  cachedSystemCalls ??= loadSystemCalls({ emulatesOldKernel: false });
+  return cachedSystemCalls;
 }
 
-/** If `isOld` is true, the calls behave as on Linux before 6.5. */
-export function loadSystemCalls({ isOld }: { readonly isOld: boolean }): SystemCalls | null {
+/** If `emulatesOldKernel` is true, the calls behave as on Linux before 6.5. */
+export function loadSystemCalls({ emulatesOldKernel }: { readonly emulatesOldKernel: boolean }): SystemCalls | null {
   try {
-    const found = koffi();
-    return found === null ? null : callsOf(found, isOld);
+    const koffiModule = getKoffi();
+    return koffiModule === null ? null : createSystemCalls(koffiModule, emulatesOldKernel);
   } catch {
     return null;
   }
@@ -80,14 +85,14 @@ export function loadSystemCalls({ isOld }: { readonly isOld: boolean }): SystemC
  * Locks the open file description until it is closed. Until then, neither this process nor Java can lock the file again. An
  * ordinary process lock would be lost as soon as the process closes any descriptor of the file.
  */
-export function lockOpenFile(file: number): SystemLock {
-  const found = koffi();
-  if (found === null) return 'unknown';
-  const fcntl = found.load(null).func('int fcntl(int file, int command, void *lock)');
+export function lockOpenFile(fileDescriptor: number): SystemLockState {
+  const koffiModule = getKoffi();
+  if (koffiModule === null) return 'unknown';
+  const fcntl = koffiModule.load(null).func('int fcntl(int file, int command, void *lock)');
   // The lock type comes first. The remaining bytes are zero, which means the whole file, regardless of the layout of the struct.
   const request = Buffer.from(new Int16Array([F_WRLCK, ...new Array<number>(31).fill(0)]).buffer);
-  if (fcntl(file, F_OFD_SETLK, request) !== -1) return 'held';
-  return [EAGAIN, EACCES].includes(found.errno()) ? 'taken' : 'unknown';
+  if (fcntl(fileDescriptor, F_OFD_SETLK, request) !== -1) return 'held';
+  return [EAGAIN, EACCES].includes(koffiModule.errno()) ? 'taken' : 'unknown';
 }
 
 const F_OFD_SETLK = 37;
@@ -96,61 +101,64 @@ const EIO = 5;
 const EAGAIN = 11;
 const EACCES = 13;
 
-let loaded: Koffi | null | undefined;
+let cachedKoffi: Koffi | null | undefined;
 
 /** Returns null on systems other than Linux, and if the package is not installed. */
-function koffi(): Koffi | null {
-  if (loaded !== undefined) return loaded;
+function getKoffi(): Koffi | null {
+  if (cachedKoffi !== undefined) return cachedKoffi;
   try {
-    loaded =
-      process.platform === 'linux' && ARCHITECTURES.includes(process.arch) ? loadKoffi(createRequire(import.meta.url)) : null;
+    cachedKoffi =
+      process.platform === 'linux' && SUPPORTED_ARCHITECTURES.includes(process.arch)
+        ? loadKoffi(createRequire(import.meta.url))
+        : null;
   } catch {
-    loaded = null;
+    cachedKoffi = null;
   }
-  return loaded;
+  return cachedKoffi;
 }
 
 /** The names that musl uses for the architectures for which the package has binaries. */
 const MUSL_NAMES: Readonly<Record<string, string>> = { x64: 'x86_64', arm64: 'aarch64' };
 
 /** Every startup locks the data directory, and the package takes five times as long to find the binary as to load it. */
-function loadKoffi(load: NodeJS.Require): Koffi {
+function loadKoffi(requireModule: NodeJS.Require): Koffi {
   const { arch } = process;
   const muslName = MUSL_NAMES[arch];
   if (muslName !== undefined && !existsSync(`/lib/ld-musl-${muslName}.so.1`)) {
     try {
-      return load(`@koromix/koffi-linux-${arch}/linux_${arch}/koffi.node`) as Koffi;
+      return requireModule(`@koromix/koffi-linux-${arch}/linux_${arch}/koffi.node`) as Koffi;
     } catch {
       // This version of the package has another layout, so let the package find its binary itself.
     }
   }
-  return load(`@koromix/koffi-linux-${arch}`) as Koffi;
+  return requireModule(`@koromix/koffi-linux-${arch}`) as Koffi;
 }
 
-function callsOf(found: Koffi, isOld: boolean): SystemCalls {
-  const library = found.load(null);
+function createSystemCalls(koffiModule: Koffi, emulatesOldKernel: boolean): SystemCalls {
+  const library = koffiModule.load(null);
   const sendfile = library.func('int64 sendfile(int socket, int file, void *position, uint64 size)');
   const send = library.func('int64 send(int socket, void *bytes, uint64 size, int flags)');
   const pageBytes = library.func('int getpagesize()')();
-  const countInMemory = isOld ? (): number => -1 : counting(library);
-  const areMapped = mapping(library, pageBytes);
-  const from = Buffer.alloc(8);
-  const pagesOf = (position: number, size: number): number => Math.ceil(((position % pageBytes) + size) / pageBytes);
-  const hasArrived: SystemCalls['hasArrived'] = (file, position, size) =>
-    areMapped(file, position - (position % pageBytes), pagesOf(position, size));
+  const countCachedPages = emulatesOldKernel ? (): number => -1 : createCachedPageCounter(library);
+  const arePagesResident = createResidencyCheck(library, pageBytes);
+  const positionPointer = Buffer.alloc(8);
+  const countPages = (position: number, size: number): number => Math.ceil(((position % pageBytes) + size) / pageBytes);
+  const isFullyLoaded: SystemCalls['isFullyLoaded'] = (fileDescriptor, position, size) =>
+    arePagesResident(fileDescriptor, position - (position % pageBytes), countPages(position, size));
   return {
-    isInMemory: (file, position, size) => {
-      const count = countInMemory(file, position, size);
-      return count < 0 ? hasArrived(file, position, size) : count === pagesOf(position, size);
+    isInMemory: (fileDescriptor, position, size) => {
+      const count = countCachedPages(fileDescriptor, position, size);
+      return count < 0 ? isFullyLoaded(fileDescriptor, position, size) : count === countPages(position, size);
     },
-    hasArrived,
-    cache: caching(found, sendfile),
-    sendFile: (socket, file, position, size) => {
-      from.writeBigInt64LE(BigInt(position));
-      return Math.max(0, sendfile(socket, file, from, size));
+    isFullyLoaded,
+    loadIntoPageCache: createPageCacheLoader(koffiModule, sendfile),
+    sendFile: (socketDescriptor, fileDescriptor, position, size) => {
+      positionPointer.writeBigInt64LE(BigInt(position));
+      return Math.max(0, sendfile(socketDescriptor, fileDescriptor, positionPointer, size));
     },
-    sendBefore: (socket, bytes) => Math.max(0, send(socket, bytes, bytes.length, MSG_DONTWAIT | MSG_NOSIGNAL | MSG_MORE)),
-    reserve: reserving(library),
+    sendWithMoreFlag: (socketDescriptor, bytes) =>
+      Math.max(0, send(socketDescriptor, bytes, bytes.length, MSG_DONTWAIT | MSG_NOSIGNAL | MSG_MORE)),
+    reserve: createSpaceReserver(library),
   };
 }
 
@@ -161,14 +169,15 @@ const FALLOC_FL_KEEP_SIZE = 1;
  * ext4 accounts for each new block of a write separately, unless the block is allocated already. Other file systems are left
  * alone: XFS allocates ahead by itself, Btrfs would stop compressing the file, and tmpfs would use memory.
  */
-function reserving(library: Library): SystemCalls['reserve'] {
+function createSpaceReserver(library: NativeLibrary): SystemCalls['reserve'] {
   const fstatfs = library.func('int fstatfs(int file, void *facts)');
   const fallocate = library.func('int fallocate(int file, int mode, int64 position, int64 size)');
   // The type of the file system comes first.
-  const facts = new BigInt64Array(32);
-  const bytes = Buffer.from(facts.buffer);
-  return (file, position, size) => {
-    if (fstatfs(file, bytes) === 0 && facts[0] === EXT4_SUPER_MAGIC) fallocate(file, FALLOC_FL_KEEP_SIZE, position, size);
+  const statfsFields = new BigInt64Array(32);
+  const bytes = Buffer.from(statfsFields.buffer);
+  return (fileDescriptor, position, size) => {
+    if (fstatfs(fileDescriptor, bytes) === 0 && statfsFields[0] === EXT4_SUPER_MAGIC)
+      fallocate(fileDescriptor, FALLOC_FL_KEEP_SIZE, position, size);
   };
 }
 
@@ -176,38 +185,38 @@ function reserving(library: Library): SystemCalls['reserve'] {
  * Sends the bytes to /dev/null, which copies nothing. Unlike posix_fadvise(WILLNEED), this tells when the bytes have arrived and
  * whether the disk has failed. It also fills the page cache with large pages, which takes a sixth of the CPU time.
  */
-function caching(found: Koffi, sendfile: Call): SystemCalls['cache'] {
-  return (file, position, size, done) => {
-    let nowhere: number;
+function createPageCacheLoader(koffiModule: Koffi, sendfile: NativeFunction): SystemCalls['loadIntoPageCache'] {
+  return (fileDescriptor, position, size, done) => {
+    let devNullDescriptor: number;
     try {
-      nowhere = openSync('/dev/null', constants.O_WRONLY);
+      devNullDescriptor = openSync('/dev/null', constants.O_WRONLY);
     } catch {
       return done(null, 0);
     }
-    const from = Buffer.alloc(8);
-    from.writeBigInt64LE(BigInt(position));
-    sendfile.async(nowhere, file, from, size, (error, sent) => {
-      const hasFailed = error === null && sent < 0 && found.errno() === EIO;
-      closeSync(nowhere);
+    const positionPointer = Buffer.alloc(8);
+    positionPointer.writeBigInt64LE(BigInt(position));
+    sendfile.async(devNullDescriptor, fileDescriptor, positionPointer, size, (error, sentBytes) => {
+      const hasFailed = error === null && sentBytes < 0 && koffiModule.errno() === EIO;
+      closeSync(devNullDescriptor);
       if (hasFailed) return done(Object.assign(new Error('the disk has failed'), { code: 'EIO' }), 0);
       // The system has advanced `from`. Reading it here also keeps its memory until the call has ended.
-      done(null, Number(from.readBigInt64LE()) - position);
+      done(null, Number(positionPointer.readBigInt64LE()) - position);
     });
   };
 }
 
 /** The number of the system call `cachestat`, which is the same on all architectures. */
-const CACHESTAT = 451;
+const SYS_CACHESTAT = 451;
 
 /** Returns a function that counts the cached pages of a file range. The result is negative on Linux before 6.5. */
-function counting(library: Library): (file: number, position: number, size: number) => number {
-  const call = library.func('int64 syscall(int64 number, int64 file, void *part, void *counts, int64 flags)');
-  const part = Buffer.alloc(16);
-  const counts = Buffer.alloc(40);
-  return (file, position, size) => {
-    part.writeBigInt64LE(BigInt(position), 0);
-    part.writeBigInt64LE(BigInt(size), 8);
-    return call(CACHESTAT, file, part, counts, 0) < 0 ? -1 : Number(counts.readBigInt64LE(0));
+function createCachedPageCounter(library: NativeLibrary): (fileDescriptor: number, position: number, size: number) => number {
+  const syscall = library.func('int64 syscall(int64 number, int64 file, void *part, void *counts, int64 flags)');
+  const rangeStruct = Buffer.alloc(16);
+  const resultStruct = Buffer.alloc(40);
+  return (fileDescriptor, position, size) => {
+    rangeStruct.writeBigInt64LE(BigInt(position), 0);
+    rangeStruct.writeBigInt64LE(BigInt(size), 8);
+    return syscall(SYS_CACHESTAT, fileDescriptor, rangeStruct, resultStruct, 0) < 0 ? -1 : Number(resultStruct.readBigInt64LE(0));
   };
 }
 
@@ -215,17 +224,20 @@ const PROT_READ = 1;
 const MAP_SHARED = 1;
 
 /** Takes ten times as long as `cachestat`, because it maps the pages. */
-function mapping(library: Library, pageBytes: number): (file: number, position: number, pages: number) => boolean {
+function createResidencyCheck(
+  library: NativeLibrary,
+  pageBytes: number,
+): (fileDescriptor: number, position: number, pages: number) => boolean {
   const mmap = library.func('int64 mmap(int64 at, uint64 size, int protection, int flags, int file, int64 position)');
   const munmap = library.func('int munmap(int64 at, uint64 size)');
   const mincore = library.func('int mincore(int64 at, uint64 size, void *pages)');
-  return (file, position, count) => {
+  return (fileDescriptor, position, count) => {
     const size = count * pageBytes;
-    const at = mmap(0, size, PROT_READ, MAP_SHARED, file, position);
-    if (at < 0) return false;
-    const pages = Buffer.alloc(count);
-    const isTold = mincore(at, size, pages) === 0;
-    munmap(at, size);
-    return isTold && !pages.includes(0);
+    const address = mmap(0, size, PROT_READ, MAP_SHARED, fileDescriptor, position);
+    if (address < 0) return false;
+    const residencyFlags = Buffer.alloc(count);
+    const hasSucceeded = mincore(address, size, residencyFlags) === 0;
+    munmap(address, size);
+    return hasSucceeded && !residencyFlags.includes(0);
   };
 }

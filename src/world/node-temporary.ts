@@ -6,31 +6,31 @@ import { getErrorMessage } from '../basics/thrown.ts';
 import type { Files } from './files.ts';
 import { removeUnlessInUse } from './files-in-use.ts';
 
-const kept = new Set<string>();
+const temporaryPaths = new Set<string>();
 
 /** Returns a path for a new directory, but does not create the directory. */
-export function temporaryPath(name: string): string {
+export function reserveTemporaryPath(name: string): string {
   const path = join(tmpdir(), name);
-  if (kept.size === 0) process.once('exit', removeAll);
-  kept.add(path);
+  if (temporaryPaths.size === 0) process.once('exit', removeAll);
+  temporaryPaths.add(path);
   return path;
 }
 
-/** Whether `temporaryPath` returned this path. No other process uses such a path. */
-export const isTemporary = (path: string): boolean => kept.has(path);
+/** Whether `reserveTemporaryPath` returned this path. No other process uses such a path. */
+export const isTemporaryPath = (path: string): boolean => temporaryPaths.has(path);
 
-export function forgetTemporary(path: string): void {
-  kept.delete(path);
-  if (kept.size === 0) process.removeListener('exit', removeAll);
+export function untrackTemporaryPath(path: string): void {
+  temporaryPaths.delete(path);
+  if (temporaryPaths.size === 0) process.removeListener('exit', removeAll);
 }
 
 /** If the directory is in use, its removal is tried again when the process exits. */
-export async function removeTemporary(files: Files, path: string): Promise<void> {
-  if ((await removeUnlessInUse(files, path)) === undefined) forgetTemporary(path);
+export async function removeTemporaryDirectory(files: Files, path: string): Promise<void> {
+  if ((await removeUnlessInUse(files, path)) === undefined) untrackTemporaryPath(path);
 }
 
 function removeAll(): void {
-  for (const path of kept) {
+  for (const path of temporaryPaths) {
     try {
       rmSync(path, { recursive: true, force: true });
     } catch (error) {

@@ -2,22 +2,22 @@
 import type { Port, Threads } from './threads.ts';
 
 /** The module is loaded when the first thread starts, because loading it would delay the startup. */
-const workerThreads = () => process.getBuiltinModule('node:worker_threads');
+const loadWorkerThreads = () => process.getBuiltinModule('node:worker_threads');
 
-/** Each thread runs the file to which `urlOf` points. */
-export const nodeThreads = (urlOf: () => URL): Threads => ({
+/** Each thread runs the file to which `getWorkerUrl` points. */
+export const createNodeThreads = (getWorkerUrl: () => URL): Threads => ({
   start: () => {
-    const worker = new (workerThreads().Worker)(urlOf());
+    const worker = new (loadWorkerThreads().Worker)(getWorkerUrl());
     let isEnding = false;
     return {
-      post: (message, moved = []) => worker.postMessage(message, moved),
+      post: (message, transferList = []) => worker.postMessage(message, transferList),
       onMessage: (listener) => void worker.on('message', listener),
       onEnd: (listener) => {
-        const tell = (reason: Error): void => {
+        const reportFailure = (reason: Error): void => {
           if (!isEnding) listener(reason);
         };
-        worker.on('error', tell);
-        worker.on('exit', (code) => tell(new Error(`a thread ended with code ${code}`)));
+        worker.on('error', reportFailure);
+        worker.on('exit', (code) => reportFailure(new Error(`a thread ended with code ${code}`)));
       },
       end: async () => {
         isEnding = true;
@@ -28,12 +28,12 @@ export const nodeThreads = (urlOf: () => URL): Threads => ({
 });
 
 /** Called in a thread. Returns the port to the thread's parent. */
-export function parentOfThread(): Port {
-  const parent = workerThreads().parentPort;
+export function getParentPort(): Port {
+  const parent = loadWorkerThreads().parentPort;
   if (parent === null) throw new Error('this is not a worker thread');
   const rssAtStart = process.memoryUsage.rss();
   return {
-    post: (message, moved = []) => parent.postMessage(message, moved),
+    post: (message, transferList = []) => parent.postMessage(message, transferList),
     onMessage: (listener) => void parent.on('message', listener),
     heldBytes: () => {
       const heap = process.getBuiltinModule('node:v8').getHeapStatistics();

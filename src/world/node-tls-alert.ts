@@ -13,69 +13,71 @@ import type { TLSSocket } from 'node:tls';
  * The alert's sequence number has to equal the number of session tickets that OpenSSL has sent. A wrong number would reuse a
  * nonce. Other versions of OpenSSL may send more or fewer tickets, so no alert is sent with them.
  */
-const COUNTS_TICKETS = process.versions.openssl.startsWith('3.');
+const IS_TICKET_COUNT_KNOWN = process.versions.openssl.startsWith('3.');
 
 export const BAD_CERTIFICATE = 42;
 export const CERTIFICATE_UNKNOWN = 46;
 
-const SECRET = /^SERVER_TRAFFIC_SECRET_0 \S+ ([\da-f]+)/;
+const TRAFFIC_SECRET_PATTERN = /^SERVER_TRAFFIC_SECRET_0 \S+ ([\da-f]+)/;
 
 type Aead = 'aes-128-gcm' | 'aes-256-gcm' | 'chacha20-poly1305';
-const SUITES: Readonly<Record<string, readonly [cipher: Aead, digest: string, keyBytes: number]>> = {
+const CIPHER_SUITES: Readonly<Record<string, readonly [cipher: Aead, digest: string, keyBytes: number]>> = {
   TLS_AES_128_GCM_SHA256: ['aes-128-gcm', 'sha256', 16],
   TLS_AES_256_GCM_SHA384: ['aes-256-gcm', 'sha384', 32],
   TLS_CHACHA20_POLY1305_SHA256: ['chacha20-poly1305', 'sha256', 32],
 };
 const IV_BYTES = 12;
 const TAG_BYTES = 16;
-const FATAL = 2;
-const ALERT = 21;
-const APPLICATION_DATA = 23;
+const ALERT_LEVEL_FATAL = 2;
+const CONTENT_TYPE_ALERT = 21;
+const CONTENT_TYPE_APPLICATION_DATA = 23;
 
 /** The number of records that OpenSSL has already sent with these keys. These records contain the tickets for later sessions. */
-const ticketsOf = (socket: TLSSocket): number => (socket.isSessionReused() ? 1 : 2);
+const countSentTickets = (socket: TLSSocket): number => (socket.isSessionReused() ? 1 : 2);
 
 /** Call this before the handshake. The returned function creates the record with the alert; undefined if that is impossible. */
-export function alertsOf(socket: TLSSocket): (alert: number) => Buffer | undefined {
-  if (!COUNTS_TICKETS) return () => undefined;
+export function createAlertEncoder(socket: TLSSocket): (alert: number) => Buffer | undefined {
+  if (!IS_TICKET_COUNT_KNOWN) return () => undefined;
   let secret: Buffer | undefined;
-  const keep = (line: Buffer): void => {
-    const [, digits] = SECRET.exec(line.toString('latin1')) ?? [];
-    if (digits !== undefined) secret = Buffer.from(digits, 'hex');
+  const captureSecret = (line: Buffer): void => {
+    const [, secretHex] = TRAFFIC_SECRET_PATTERN.exec(line.toString('latin1')) ?? [];
+    if (secretHex !== undefined) secret = Buffer.from(secretHex, 'hex');
   };
-  socket.on('keylog', keep);
+  socket.on('keylog', captureSecret);
   // A client is refused immediately after this event. If it is accepted, the secret is no longer needed and is dropped here.
   socket.once('secure', () =>
     queueMicrotask(() => {
-      socket.removeListener('keylog', keep);
+      socket.removeListener('keylog', captureSecret);
       secret?.fill(0);
       secret = undefined;
     }),
   );
   return (alert) => {
-    const suite = SUITES[socket.getCipher().name];
-    return suite && secret && recordOf([FATAL, alert, ALERT], secret, suite, ticketsOf(socket));
+    const suite = CIPHER_SUITES[socket.getCipher().name];
+    return (
+      suite && secret && encryptRecord([ALERT_LEVEL_FATAL, alert, CONTENT_TYPE_ALERT], secret, suite, countSentTickets(socket))
+    );
   };
 }
 
-function recordOf(
+function encryptRecord(
   content: readonly number[],
   secret: Buffer,
-  [cipher, digest, keyBytes]: (typeof SUITES)[string] & {},
+  [cipher, digest, keyBytes]: (typeof CIPHER_SUITES)[string] & {},
   sequence: number,
 ): Buffer {
-  const iv = expanded(secret, digest, 'iv', IV_BYTES);
+  const iv = hkdfExpandLabel(secret, digest, 'iv', IV_BYTES);
   iv[IV_BYTES - 1] = (iv[IV_BYTES - 1] ?? 0) ^ sequence;
-  const head = Buffer.from([APPLICATION_DATA, 3, 3, 0, content.length + TAG_BYTES]);
+  const recordHeader = Buffer.from([CONTENT_TYPE_APPLICATION_DATA, 3, 3, 0, content.length + TAG_BYTES]);
   const options = { authTagLength: TAG_BYTES };
-  const stream = createCipheriv(cipher as 'aes-128-gcm', expanded(secret, digest, 'key', keyBytes), iv, options);
-  stream.setAAD(head);
+  const stream = createCipheriv(cipher as 'aes-128-gcm', hkdfExpandLabel(secret, digest, 'key', keyBytes), iv, options);
+  stream.setAAD(recordHeader);
   const encrypted = Buffer.concat([stream.update(Buffer.from(content)), stream.final()]);
-  return Buffer.concat([head, encrypted, stream.getAuthTag()]);
+  return Buffer.concat([recordHeader, encrypted, stream.getAuthTag()]);
 }
 
 /** HKDF-Expand-Label for results that fit into a single digest. */
-function expanded(secret: Buffer, digest: string, name: string, size: number): Buffer {
+function hkdfExpandLabel(secret: Buffer, digest: string, name: string, size: number): Buffer {
   const label = Buffer.from(`tls13 ${name}`);
   const info = Buffer.concat([Buffer.from([0, size, label.length]), label, Buffer.from([0, 1])]);
   return Buffer.from(createHmac(digest, secret).update(info).digest().subarray(0, size));

@@ -5,51 +5,59 @@
  */
 import type { TLSSocket } from 'node:tls';
 import type { ConnectionEvents } from './network.ts';
-import { type Encrypted, type Ends, NodeConnection } from './node-connection.ts';
+import { type EncryptedSocket, type ConnectionAddresses, NodeConnection } from './node-connection.ts';
 
 /** For a single record, if the receiver provides no memory. It is processed or copied before the next record. */
-const RECORD_BYTES = 16 * 1024;
-let arrivals: Buffer | undefined;
+const TLS_RECORD_BYTES = 16 * 1024;
+let sharedReadBuffer: Buffer | undefined;
 
 /** The internal properties that the `onread` option of `tls.connect` sets. Accepted sockets have no such option. */
-const OF_ONREAD = ['kBuffer', 'kBufferGen', 'kBufferCb'] as const;
+const ONREAD_SYMBOL_NAMES = ['kBuffer', 'kBufferGen', 'kBufferCb'] as const;
 
 /** If this release of Node.js does not support that, does nothing, and the socket emits `data` events. */
-function readInPlace(socket: TLSSocket, events: ConnectionEvents): void {
+function enableZeroCopyReads(socket: TLSSocket, events: ConnectionEvents): void {
   const { _handle: handle } = socket as unknown as { readonly _handle: { useUserBuffer?(memory: Buffer): void } | null };
   const symbols = Object.getOwnPropertySymbols(socket);
-  const [buffer, next, arrived] = OF_ONREAD.map((name) => symbols.find(({ description }) => description === name));
-  if (typeof handle?.useUserBuffer !== 'function' || buffer === undefined || next === undefined || arrived === undefined) return;
+  const [bufferSymbol, bufferGeneratorSymbol, callbackSymbol] = ONREAD_SYMBOL_NAMES.map((name) =>
+    symbols.find(({ description }) => description === name),
+  );
+  if (
+    typeof handle?.useUserBuffer !== 'function' ||
+    bufferSymbol === undefined ||
+    bufferGeneratorSymbol === undefined ||
+    callbackSymbol === undefined
+  )
+    return;
   /**
    * Whether records wait that arrived together with the record after which the receiver paused. They have to be delivered first.
    */
-  const areWaiting = (): boolean => socket.isPaused() || socket.readableLength > 0;
-  const target = (): Buffer =>
-    (areWaiting() ? undefined : events.target?.()) ?? (arrivals ??= Buffer.allocUnsafeSlow(RECORD_BYTES));
-  const first = target();
+  const hasBufferedRecords = (): boolean => socket.isPaused() || socket.readableLength > 0;
+  const getReadBuffer = (): Buffer =>
+    (hasBufferedRecords() ? undefined : events.target?.()) ?? (sharedReadBuffer ??= Buffer.allocUnsafeSlow(TLS_RECORD_BYTES));
+  const initialBuffer = getReadBuffer();
   Object.assign(socket, {
-    [buffer]: first,
-    [next]: target,
-    [arrived]: (size: number, memory: Buffer): boolean => {
+    [bufferSymbol]: initialBuffer,
+    [bufferGeneratorSymbol]: getReadBuffer,
+    [callbackSymbol]: (size: number, memory: Buffer): boolean => {
       const chunk = memory.subarray(0, size);
-      if (areWaiting()) socket.push(Buffer.from(chunk));
+      if (hasBufferedRecords()) socket.push(Buffer.from(chunk));
       else events.data(chunk);
       return true;
     },
   });
-  handle.useUserBuffer(first);
+  handle.useUserBuffer(initialBuffer);
 }
 
-export class SecuredConnection extends NodeConnection {
+export class EstablishedTlsConnection extends NodeConnection {
   readonly #socket: TLSSocket;
 
-  constructor(encrypted: Encrypted & { readonly socket: TLSSocket }, ends: Ends) {
-    super(encrypted, ends);
-    this.#socket = encrypted.socket;
+  constructor(encryptedSocket: EncryptedSocket & { readonly socket: TLSSocket }, addresses: ConnectionAddresses) {
+    super(encryptedSocket, addresses);
+    this.#socket = encryptedSocket.socket;
   }
 
   override start(events: ConnectionEvents): void {
-    if (!this.#socket.destroyed) readInPlace(this.#socket, events);
+    if (!this.#socket.destroyed) enableZeroCopyReads(this.#socket, events);
     super.start(events);
   }
 }

@@ -8,87 +8,87 @@ import type { Socket } from 'node:net';
 import { createSecureContext, DEFAULT_CIPHERS, type SecureContext, type SecureContextOptions, TLSSocket } from 'node:tls';
 import type { Chunk } from './files.ts';
 import type { Connection, ConnectionEvents, TlsListener, TlsPeer, TlsTerms } from './network.ts';
-import type { Ends } from './node-connection.ts';
-import { endGently, whenQuiet } from './node-ending.ts';
-import { alertsOf } from './node-tls-alert.ts';
-import { SecuredConnection } from './node-tls-connection.ts';
-import { peerOf, reasonOf, refusalOf } from './node-tls-peer.ts';
+import type { ConnectionAddresses } from './node-connection.ts';
+import { endGracefully, runWhenSocketIdle } from './node-ending.ts';
+import { createAlertEncoder } from './node-tls-alert.ts';
+import { EstablishedTlsConnection } from './node-tls-connection.ts';
+import { readTlsPeer, explainHandshakeError, findClientCertificateProblem } from './node-tls-peer.ts';
 
 /** The maximum time between accepting the connection and the end of the handshake. */
-export const HANDSHAKE_MS = 30_000;
-export const UNFINISHED = `the handshake did not finish within ${HANDSHAKE_MS / 1000} s`;
+export const HANDSHAKE_TIMEOUT_MS = 30_000;
+export const HANDSHAKE_TIMEOUT_MESSAGE = `the handshake did not finish within ${HANDSHAKE_TIMEOUT_MS / 1000} s`;
 
 /** The first byte of a TLS connection, which identifies a handshake record. */
-const HANDSHAKE = 0x16;
+const HANDSHAKE_RECORD_TYPE = 0x16;
 
 /** The alert internal_error, which Java sends to a client that does not use TLS. Some clients use it to report the cause. */
-const NO_TLS = Buffer.from([0x15, 3, 3, 0, 2, 2, 80]);
+const INTERNAL_ERROR_ALERT = Buffer.from([0x15, 3, 3, 0, 2, 2, 80]);
 
-const SUPPORTED_VERSIONS = Buffer.from([0, 43, 0]);
+const SUPPORTED_VERSIONS_EXTENSION = Buffer.from([0, 43, 0]);
 const TLS_13 = Buffer.from([3, 4]);
 
 /**
  * A shared session id context, so that a session from one address of a listener can be resumed on the listener's other addresses.
  */
-const SESSIONS = 'blumfeld';
+const SESSION_ID_CONTEXT = 'blumfeld';
 
-const VERSIONS = ['TLSv1', 'TLSv1.1', 'TLSv1.2', 'TLSv1.3'] as const;
+const TLS_VERSIONS = ['TLSv1', 'TLSv1.1', 'TLSv1.2', 'TLSv1.3'] as const;
 
-const contexts = new WeakMap<TlsTerms, SecureContext>();
+const contextBySettings = new WeakMap<TlsTerms, SecureContext>();
 
 /** OpenSSL's error codes for certificates below its security level, which are signed with SHA-1 or have a short key. */
-const TOO_WEAK = /_TOO_(?:WEAK|SMALL)$/;
+const WEAK_CERTIFICATE_PATTERN = /_TOO_(?:WEAK|SMALL)$/;
 
 /** Throws OpenSSL's error for invalid certificates or ciphers. As in Java, weak certificates are used; `weak` gets the reason. */
-export function contextOf(terms: TlsTerms, weak?: (reason: string) => void): SecureContext {
-  const known = contexts.get(terms);
-  if (known !== undefined) return known;
-  const { identities, trusted, protocols, ciphers } = terms;
-  const versions = VERSIONS.filter((version) => protocols.includes(version));
+export function getSecureContext(tlsSettings: TlsTerms, onWeakCertificate?: (reason: string) => void): SecureContext {
+  const cachedContext = contextBySettings.get(tlsSettings);
+  if (cachedContext !== undefined) return cachedContext;
+  const { identities, trusted: trustedCertificates, protocols, ciphers } = tlsSettings;
+  const versions = TLS_VERSIONS.filter((version) => protocols.includes(version));
   const options: SecureContextOptions = {
     cert: identities.map(({ certificates }) => certificates),
     key: identities.map(({ key }) => key),
-    ...(trusted === undefined ? {} : { ca: [...trusted], allowPartialTrustChain: true }),
+    ...(trustedCertificates === undefined ? {} : { ca: [...trustedCertificates], allowPartialTrustChain: true }),
     ...(ciphers === undefined ? {} : { ciphers, honorCipherOrder: true }),
     minVersion: versions[0] ?? 'TLSv1.2',
     maxVersion: versions.at(-1) ?? 'TLSv1.3',
-    sessionIdContext: SESSIONS,
+    sessionIdContext: SESSION_ID_CONTEXT,
   };
-  const context = createContext(options, weak);
-  contexts.set(terms, context);
+  const context = createContext(options, onWeakCertificate);
+  contextBySettings.set(tlsSettings, context);
   return context;
 }
 
-function createContext(options: SecureContextOptions, weak: ((reason: string) => void) | undefined): SecureContext {
+function createContext(options: SecureContextOptions, onWeakCertificate: ((reason: string) => void) | undefined): SecureContext {
   try {
     return createSecureContext(options);
   } catch (error) {
     const { code = '', reason = '' } = error as { readonly code?: string; readonly reason?: string };
-    if (!TOO_WEAK.test(code)) throw error;
+    if (!WEAK_CERTIFICATE_PATTERN.test(code)) throw error;
     const { ciphers = DEFAULT_CIPHERS } = options;
     // The security level can only be set together with a TLS 1.2 cipher suite.
-    const is13Only = ciphers.split(':').every((name) => name.startsWith('TLS_'));
+    const isTls13Only = ciphers.split(':').every((name) => name.startsWith('TLS_'));
     const context = createSecureContext({
       ...options,
-      ciphers: `${ciphers}${is13Only ? ':HIGH' : ''}:@SECLEVEL=0`,
-      ...(is13Only ? { minVersion: 'TLSv1.3' } : {}),
+      ciphers: `${ciphers}${isTls13Only ? ':HIGH' : ''}:@SECLEVEL=0`,
+      ...(isTls13Only ? { minVersion: 'TLSv1.3' } : {}),
     });
-    weak?.(reason);
+    onWeakCertificate?.(reason);
     return context;
   }
 }
 
 /** Returns a function that secures accepted sockets. Throws OpenSSL's error if OpenSSL does not accept the current terms. */
-export function securedBy(listener: TlsListener): (socket: Socket, ends: Ends) => Connection {
-  contextOf(listener.terms, (reason) => listener.weak?.(reason));
-  return (socket, ends) => new TlsConnection(socket, ends, listener);
+export function createTlsAcceptor(listener: TlsListener): (socket: Socket, addresses: ConnectionAddresses) => Connection {
+  getSecureContext(listener.terms, (reason) => listener.weak?.(reason));
+  return (socket, addresses) => new TlsConnection(socket, addresses, listener);
 }
 
 /** Whether a ClientHello contains version 1.3 in its extension supported_versions. */
-function speaksTls13(hello: Buffer): boolean {
-  const at = hello.indexOf(SUPPORTED_VERSIONS);
-  const versions = hello.subarray(at + 5, at + 5 + (hello[at + 4] ?? 0));
-  return at !== -1 && versions.includes(TLS_13);
+function supportsTls13(clientHello: Buffer): boolean {
+  const extensionPosition = clientHello.indexOf(SUPPORTED_VERSIONS_EXTENSION);
+  const versions = clientHello.subarray(extensionPosition + 5, extensionPosition + 5 + (clientHello[extensionPosition + 4] ?? 0));
+  return extensionPosition !== -1 && versions.includes(TLS_13);
 }
 
 class TlsConnection implements Connection {
@@ -98,20 +98,20 @@ class TlsConnection implements Connection {
   readonly remotePort: number;
   readonly #socket: Socket;
   readonly #listener: TlsListener;
-  #timer: NodeJS.Timeout | undefined;
+  #handshakeTimer: NodeJS.Timeout | undefined;
   /** Set when the handshake has finished. */
-  #secured: SecuredConnection | undefined;
+  #establishedConnection: EstablishedTlsConnection | undefined;
   #isPaused = false;
   /** True when the handshake has failed, or when this side has aborted it. */
-  #isOver = false;
+  #isAborted = false;
 
-  constructor(socket: Socket, ends: Ends, listener: TlsListener) {
+  constructor(socket: Socket, addresses: ConnectionAddresses, listener: TlsListener) {
     this.#socket = socket;
     this.#listener = listener;
-    this.localHost = ends.localHost;
-    this.localPort = ends.localPort;
-    this.remoteHost = ends.remoteHost;
-    this.remotePort = ends.remotePort;
+    this.localHost = addresses.localHost;
+    this.localPort = addresses.localPort;
+    this.remoteHost = addresses.remoteHost;
+    this.remotePort = addresses.remotePort;
     socket.setNoDelay(true);
     socket.setKeepAlive(true);
     // An `error` event is always followed by `close`. If there were no listener, the error would end the process.
@@ -119,7 +119,7 @@ class TlsConnection implements Connection {
   }
 
   get tlsPeer(): TlsPeer | undefined {
-    return this.#secured?.tlsPeer;
+    return this.#establishedConnection?.tlsPeer;
   }
 
   start(events: ConnectionEvents): void {
@@ -128,112 +128,112 @@ class TlsConnection implements Connection {
       queueMicrotask(() => events.closed());
       return;
     }
-    this.#timer = setTimeout(() => this.#fail(UNFINISHED), HANDSHAKE_MS);
-    const closed = (): void => {
-      clearTimeout(this.#timer);
+    this.#handshakeTimer = setTimeout(() => this.#fail(HANDSHAKE_TIMEOUT_MESSAGE), HANDSHAKE_TIMEOUT_MS);
+    const onClose = (): void => {
+      clearTimeout(this.#handshakeTimer);
       events.closed();
     };
-    socket.once('close', closed);
+    socket.once('close', onClose);
     socket.once('readable', () => {
-      const first = socket.read() as Buffer | null;
-      if (first === null) return;
-      if (first[0] !== HANDSHAKE) {
+      const firstChunk = socket.read() as Buffer | null;
+      if (firstChunk === null) return;
+      if (firstChunk[0] !== HANDSHAKE_RECORD_TYPE) {
         return this.#fail('the client does not speak TLS; set security.protocol=SSL in it', () => {
-          socket.write(NO_TLS);
-          endGently(socket, undefined);
+          socket.write(INTERNAL_ERROR_ALERT);
+          endGracefully(socket, undefined);
         });
       }
-      socket.unshift(first);
-      this.#handshake(first, (secured) => {
-        socket.removeListener('close', closed);
-        clearTimeout(this.#timer);
-        this.#secured = secured;
-        secured.start(events);
-        if (this.#isPaused) secured.pause();
+      socket.unshift(firstChunk);
+      this.#startHandshake(firstChunk, (establishedConnection) => {
+        socket.removeListener('close', onClose);
+        clearTimeout(this.#handshakeTimer);
+        this.#establishedConnection = establishedConnection;
+        establishedConnection.start(events);
+        if (this.#isPaused) establishedConnection.pause();
       });
     });
   }
 
-  #handshake(first: Buffer, done: (secured: SecuredConnection) => void): void {
-    const over = this.#socket;
-    const { terms } = this.#listener;
-    const { clientAuth } = terms;
-    const socket = new TLSSocket(over, {
+  #startHandshake(firstChunk: Buffer, done: (establishedConnection: EstablishedTlsConnection) => void): void {
+    const rawSocket = this.#socket;
+    const { terms: tlsSettings } = this.#listener;
+    const { clientAuth } = tlsSettings;
+    const socket = new TLSSocket(rawSocket, {
       isServer: true,
-      secureContext: contextOf(terms, (reason) => this.#listener.weak?.(reason)),
+      secureContext: getSecureContext(tlsSettings, (reason) => this.#listener.weak?.(reason)),
       requestCert: clientAuth !== 'none',
       // If OpenSSL does not reject the certificate, this side sends the client an alert itself.
-      rejectUnauthorized: clientAuth === 'required' && !(terms.protocols.includes('TLSv1.3') && speaksTls13(first)),
+      rejectUnauthorized: clientAuth === 'required' && !(tlsSettings.protocols.includes('TLSv1.3') && supportsTls13(firstChunk)),
     });
-    const alertOf = clientAuth === 'none' ? undefined : alertsOf(socket);
+    const encodeAlert = clientAuth === 'none' ? undefined : createAlertEncoder(socket);
     let isDone = false;
     socket.on('error', (error: Error) => {
-      if (!isDone) this.#fail(reasonOf(error));
+      if (!isDone) this.#fail(explainHandshakeError(error));
     });
     socket.once('close', () => {
       if (!isDone) this.#fail(undefined);
     });
     socket.once('secure', () => {
-      const refusal = refusalOf(socket, clientAuth);
-      if (refusal === undefined) {
+      const rejection = findClientCertificateProblem(socket, clientAuth);
+      if (rejection === undefined) {
         isDone = true;
-        done(new SecuredConnection({ socket, over, peer: peerOf(socket) }, this));
+        done(new EstablishedTlsConnection({ socket, rawSocket, peer: readTlsPeer(socket) }, this));
         return;
       }
-      const alert = alertOf?.(refusal.alert);
-      this.#fail(refusal.reason, () => {
+      const alert = encodeAlert?.(rejection.alert);
+      this.#fail(rejection.reason, () => {
         socket.resume();
         // Messages of the handshake that are still pending are sent first.
         setImmediate(() => {
-          if (alert !== undefined && over.writable) over.write(alert);
-          endGently(over, undefined);
+          if (alert !== undefined && rawSocket.writable) rawSocket.write(alert);
+          endGracefully(rawSocket, undefined);
         });
       });
     });
   }
 
   #fail(reason: string | undefined, close?: () => void): void {
-    if (this.#isOver) return;
-    this.#giveUp(close);
+    if (this.#isAborted) return;
+    this.#abortHandshake(close);
     this.#listener.failed(this, reason);
   }
 
-  #giveUp(close = (): void => void this.#socket.destroy()): void {
-    this.#isOver = true;
-    clearTimeout(this.#timer);
+  #abortHandshake(close = (): void => void this.#socket.destroy()): void {
+    this.#isAborted = true;
+    clearTimeout(this.#handshakeTimer);
     close();
   }
 
-  write(chunks: readonly Chunk[], written?: () => void): boolean {
-    return this.#secured?.write(chunks, written) ?? true;
+  write(chunks: readonly Chunk[], onWritten?: () => void): boolean {
+    return this.#establishedConnection?.write(chunks, onWritten) ?? true;
   }
 
   get takenBytes(): number {
-    return this.#secured?.takenBytes ?? 0;
+    return this.#establishedConnection?.takenBytes ?? 0;
   }
 
   pause(): void {
     this.#isPaused = true;
-    this.#secured?.pause();
+    this.#establishedConnection?.pause();
   }
 
   resume(): void {
     this.#isPaused = false;
-    this.#secured?.resume();
+    this.#establishedConnection?.resume();
   }
 
   whenQuiet(run: () => void): void {
-    if (this.#secured === undefined) whenQuiet(this.#socket, run);
-    else this.#secured.whenQuiet(run);
+    if (this.#establishedConnection === undefined) runWhenSocketIdle(this.#socket, run);
+    else this.#establishedConnection.whenQuiet(run);
   }
 
   end(): void {
-    if (this.#secured === undefined) this.#giveUp();
-    else this.#secured.end();
+    if (this.#establishedConnection === undefined) this.#abortHandshake();
+    else this.#establishedConnection.end();
   }
 
   destroy(): void {
-    if (this.#secured === undefined) this.#giveUp();
-    else this.#secured.destroy();
+    if (this.#establishedConnection === undefined) this.#abortHandshake();
+    else this.#establishedConnection.destroy();
   }
 }

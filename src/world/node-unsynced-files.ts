@@ -2,23 +2,23 @@
 import type { OpenFile, OpenMode } from './files.ts';
 import { NodeFiles } from './node-files.ts';
 
-const SYNCED = Promise.resolve();
+const RESOLVED_PROMISE = Promise.resolve();
 
 export class NodeUnsyncedFiles extends NodeFiles {
   override open(path: string, mode: OpenMode): OpenFile {
     const file = super.open(path, mode);
-    file.sync = () => SYNCED;
+    file.sync = () => RESOLVED_PROMISE;
     return file;
   }
 
   /** Readers still see the file change atomically. */
-  override async replaceFile(path: string, content: Buffer | string, readers?: 'owner'): Promise<void> {
-    const temporary = `${path}.tmp`;
-    this.writeFile(temporary, content, readers);
-    this.rename(temporary, path);
+  override async replaceFile(path: string, content: Buffer | string, readableBy?: 'owner'): Promise<void> {
+    const temporaryPath = `${path}.tmp`;
+    this.writeFile(temporaryPath, content, readableBy);
+    this.rename(temporaryPath, path);
   }
 
   override syncDirectory(): Promise<void> {
-    return SYNCED;
+    return RESOLVED_PROMISE;
   }
 }

@@ -1,30 +1,35 @@
 /** Waits that can end early. */
 import type { Clock } from './clock.ts';
 
-export interface Pause {
-  readonly over: Promise<void>;
+export interface CancellableDelay {
+  readonly promise: Promise<void>;
   /** Ends the pause, with its timer, which would keep the process running. */
   readonly end: () => void;
 }
 
 /** `ms` can be infinite. The signal ends the pause, too. */
-export function pause(clock: Pick<Clock, 'after'>, ms: number, signal?: AbortSignal): Pause {
-  let finish = (): void => undefined;
-  const over = new Promise<void>((resolve) => (finish = resolve));
+export function startDelay(clock: Pick<Clock, 'after'>, delayMs: number, signal?: AbortSignal): CancellableDelay {
+  let resolvePromise = (): void => undefined;
+  const promise = new Promise<void>((resolve) => (resolvePromise = resolve));
   const end = (): void => {
     timer?.cancel();
     signal?.removeEventListener('abort', end);
-    finish();
+    resolvePromise();
   };
-  const timer = ms === Number.POSITIVE_INFINITY ? undefined : clock.after(ms, end);
+  const timer = delayMs === Number.POSITIVE_INFINITY ? undefined : clock.after(delayMs, end);
   signal?.addEventListener('abort', end);
   if (signal?.aborted) end();
-  return { over, end };
+  return { promise, end };
 }
 
-/** Settles as `work` does, or resolves with `otherwise` after `ms`. Leaves no timer behind. */
-export const within = <T>(clock: Pick<Clock, 'after'>, ms: number, work: Promise<T>, otherwise: T): Promise<T> =>
+/** Settles as `work` does, or resolves with `fallbackValue` after `ms`. Leaves no timer behind. */
+export const withTimeoutFallback = <T>(
+  clock: Pick<Clock, 'after'>,
+  timeoutMs: number,
+  work: Promise<T>,
+  fallbackValue: T,
+): Promise<T> =>
   new Promise((resolve, reject) => {
-    const timer = clock.after(ms, () => resolve(otherwise));
+    const timer = clock.after(timeoutMs, () => resolve(fallbackValue));
     work.finally(() => timer.cancel()).then(resolve, reject);
   });

@@ -2,12 +2,12 @@
 import { VirtualClock } from './virtual-clock.ts';
 
 /** All work is considered done after this many idle turns of the event loop. */
-const QUIET_TURNS = 3;
+const REQUIRED_IDLE_TURNS = 3;
 
 /** These functions are saved when the module loads, since test runners may replace timers by fake ones. */
 const { setImmediate, setTimeout } = globalThis;
 
-export class SharedTime extends VirtualClock {
+export class SharedVirtualClock extends VirtualClock {
   readonly #isBusy: () => boolean;
 
   constructor(epochMs: number, isBusy: () => boolean) {
@@ -17,37 +17,37 @@ export class SharedTime extends VirtualClock {
 
   /** Advances the time from one timer to the next. Resolves when all nodes are idle. */
   protected override async move(ms: number): Promise<void> {
-    const target = this.monotonic() + ms;
+    const targetMs = this.monotonic() + ms;
     for (;;) {
-      await this.#rest();
-      const next = this.nextAt();
-      if (next === undefined || next > target) break;
-      this.advanceNow(next - this.monotonic());
+      await this.#waitUntilIdle();
+      const nextDeadlineMs = this.nextAt();
+      if (nextDeadlineMs === undefined || nextDeadlineMs > targetMs) break;
+      this.advanceNow(nextDeadlineMs - this.monotonic());
     }
-    this.advanceNow(target - this.monotonic());
-    await this.#rest();
+    this.advanceNow(targetMs - this.monotonic());
+    await this.#waitUntilIdle();
   }
 
   /** Advances the time until `work` is done. */
-  async during<T>(work: Promise<T>): Promise<T> {
-    let isOver = false;
-    const over = (): void => {
-      isOver = true;
+  async advanceUntilSettled<T>(work: Promise<T>): Promise<T> {
+    let isSettled = false;
+    const markSettled = (): void => {
+      isSettled = true;
     };
-    work.then(over, over);
+    work.then(markSettled, markSettled);
     for (;;) {
-      await this.#rest();
-      if (isOver) return work;
+      await this.#waitUntilIdle();
+      if (isSettled) return work;
       // Some work, such as loading code, is invisible here and takes real time. If there were no pause, nodes would run into
       // timeouts.
       await new Promise<void>((resolve) => void setTimeout(resolve, 1));
-      const next = this.nextAt();
-      if (next !== undefined) this.advanceNow(next - this.monotonic());
+      const nextDeadlineMs = this.nextAt();
+      if (nextDeadlineMs !== undefined) this.advanceNow(nextDeadlineMs - this.monotonic());
     }
   }
 
-  async #rest(): Promise<void> {
-    for (let quiet = 0; quiet < QUIET_TURNS; quiet = this.#isBusy() ? 0 : quiet + 1)
+  async #waitUntilIdle(): Promise<void> {
+    for (let idleTurns = 0; idleTurns < REQUIRED_IDLE_TURNS; idleTurns = this.#isBusy() ? 0 : idleTurns + 1)
       await new Promise<void>((resolve) => void setImmediate(resolve));
   }
 }

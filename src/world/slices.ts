@@ -13,14 +13,14 @@
 import type { StepwiseTask } from '../basics/stepwise.ts';
 import type { Clock } from './clock.ts';
 
-export type SliceClock = Pick<Clock, 'monotonic' | 'endOfTurn' | 'sliceItems'>;
+export type SliceClock = Pick<Clock, 'monotonic' | 'endOfTurn' | 'maxItemsPerSlice'>;
 
 /** Use it as `if (pace.isDue()) await pace.rest()`. Any state may have changed after the `await`. */
-export interface Pace {
+export interface TimeSlicer {
   /** Counts finished items, one by default. Returns true if the slice is over. */
-  isDue(items?: number): boolean;
+  shouldYield(itemCount?: number): boolean;
   /** Lets other work run, and begins the next slice. */
-  rest(): Promise<void>;
+  yieldToEventLoop(): Promise<void>;
 }
 
 export interface SliceOptions {
@@ -29,64 +29,65 @@ export interface SliceOptions {
   readonly areItemsLarge?: boolean;
 }
 
-const SLICE_MS = 3;
-const SLICE_ITEMS = 2000;
+const DEFAULT_SLICE_MS = 3;
+const MAX_ITEMS_PER_SLICE = 2000;
 /** The time of the first slice counts from this item. */
-const FEW_ITEMS = 16;
-const LANES = 8;
+const ITEMS_BEFORE_TIMING = 16;
+const MAX_CONCURRENCY = 8;
 
 /** Whether one pass over this many items is a whole slice, however cheap each item is. */
-export const fillsSlice = (clock: SliceClock, items: number): boolean => items >= (clock.sliceItems ?? SLICE_ITEMS);
+export const fillsTimeSlice = (clock: SliceClock, itemCount: number): boolean =>
+  itemCount >= (clock.maxItemsPerSlice ?? MAX_ITEMS_PER_SLICE);
 
 /** The pace of one piece of work. */
-export class Slices implements Pace {
+export class ClockTimeSlicer implements TimeSlicer {
   readonly #clock: SliceClock;
   readonly #sliceMs: number;
-  #items = 0;
+  #itemCount = 0;
   #endMs: number | undefined;
 
   constructor(clock: SliceClock, options?: SliceOptions) {
     this.#clock = clock;
-    this.#sliceMs = options?.sliceMs ?? SLICE_MS;
-    if (options?.areItemsLarge === true) this.#begin();
+    this.#sliceMs = options?.sliceMs ?? DEFAULT_SLICE_MS;
+    if (options?.areItemsLarge === true) this.#startSliceTimer();
   }
 
-  isDue(items = 1): boolean {
-    this.#items += items;
-    if (fillsSlice(this.#clock, this.#items)) return true;
+  shouldYield(itemCount = 1): boolean {
+    this.#itemCount += itemCount;
+    if (fillsTimeSlice(this.#clock, this.#itemCount)) return true;
     if (this.#endMs !== undefined) return this.#clock.monotonic() >= this.#endMs;
-    if (this.#items >= FEW_ITEMS) this.#begin();
+    if (this.#itemCount >= ITEMS_BEFORE_TIMING) this.#startSliceTimer();
     return false;
   }
 
-  async rest(): Promise<void> {
-    await giveWay(this.#clock);
-    this.#items = 0;
-    this.#begin();
+  async yieldToEventLoop(): Promise<void> {
+    await yieldFairly(this.#clock);
+    this.#itemCount = 0;
+    this.#startSliceTimer();
   }
 
-  #begin(): void {
+  #startSliceTimer(): void {
     this.#endMs = this.#clock.monotonic() + this.#sliceMs;
   }
 }
 
 /** Runs the first slice synchronously. Returns a promise only if the work needs more. Other work may run at each `yield`. */
-export function inSlices<T>(work: StepwiseTask<T>, pace: Pace): T | Promise<T> {
-  const step = runSlice(work, pace);
-  return step.done === true ? step.value : runRest(work, pace);
+export function runInSlices<T>(work: StepwiseTask<T>, timeSlicer: TimeSlicer): T | Promise<T> {
+  const step = runSlice(work, timeSlicer);
+  return step.done === true ? step.value : runRemainingSlices(work, timeSlicer);
 }
 
-function runSlice<T>(work: StepwiseTask<T>, pace: Pace): IteratorResult<undefined, T> {
+function runSlice<T>(work: StepwiseTask<T>, timeSlicer: TimeSlicer): IteratorResult<undefined, T> {
   for (;;) {
     const step = work.next();
-    if (step.done === true || pace.isDue()) return step;
+    if (step.done === true || timeSlicer.shouldYield()) return step;
   }
 }
 
-async function runRest<T>(work: StepwiseTask<T>, pace: Pace): Promise<T> {
+async function runRemainingSlices<T>(work: StepwiseTask<T>, timeSlicer: TimeSlicer): Promise<T> {
   for (;;) {
-    await pace.rest();
-    const step = runSlice(work, pace);
+    await timeSlicer.yieldToEventLoop();
+    const step = runSlice(work, timeSlicer);
     if (step.done === true) return step.value;
   }
 }
@@ -95,39 +96,43 @@ async function runRest<T>(work: StepwiseTask<T>, pace: Pace): Promise<T> {
  * Calls `run` for each item, for a few items at once, in slices. For work that may wait for the disk, but often does not. Rejects
  * only when all calls have ended.
  */
-export async function inLanes<T>(items: readonly T[], clock: SliceClock, run: (item: T) => Promise<unknown>): Promise<void> {
-  let next = 0;
-  const lane = async (): Promise<void> => {
-    const pace = new Slices(clock, { areItemsLarge: true });
-    while (next < items.length) {
-      await run(items[next++] as T);
-      if (next < items.length && pace.isDue()) await pace.rest();
+export async function forEachConcurrently<T>(
+  items: readonly T[],
+  clock: SliceClock,
+  run: (item: T) => Promise<unknown>,
+): Promise<void> {
+  let nextIndex = 0;
+  const runWorker = async (): Promise<void> => {
+    const timeSlicer = new ClockTimeSlicer(clock, { areItemsLarge: true });
+    while (nextIndex < items.length) {
+      await run(items[nextIndex++] as T);
+      if (nextIndex < items.length && timeSlicer.shouldYield()) await timeSlicer.yieldToEventLoop();
     }
   };
-  const lanes = Array.from({ length: Math.min(LANES, items.length) }, lane);
-  await Promise.allSettled(lanes);
-  await Promise.all(lanes);
+  const workers = Array.from({ length: Math.min(MAX_CONCURRENCY, items.length) }, runWorker);
+  await Promise.allSettled(workers);
+  await Promise.all(workers);
 }
 
-const resting = new WeakMap<object, (() => void)[]>();
+const resumeQueueByClock = new WeakMap<object, (() => void)[]>();
 
 /** Ends a slice unconditionally. Without the queue, fifty pieces of work would block the loop for fifty slices. */
-export function giveWay(clock: Pick<Clock, 'endOfTurn'>): Promise<void> {
+export function yieldFairly(clock: Pick<Clock, 'endOfTurn'>): Promise<void> {
   return new Promise((resolve) => {
-    const known = resting.get(clock);
-    if (known !== undefined) return void known.push(resolve);
+    const existingQueue = resumeQueueByClock.get(clock);
+    if (existingQueue !== undefined) return void existingQueue.push(resolve);
     const queue: (() => void)[] = [resolve];
-    resting.set(clock, queue);
-    const resumeOne = (): void => {
+    resumeQueueByClock.set(clock, queue);
+    const resumeNext = (): void => {
       queue.shift()?.();
-      if (queue.length > 0) clock.endOfTurn(resumeOne);
-      else resting.delete(clock);
+      if (queue.length > 0) clock.endOfTurn(resumeNext);
+      else resumeQueueByClock.delete(clock);
     };
-    clock.endOfTurn(resumeOne);
+    clock.endOfTurn(resumeNext);
   });
 }
 
-/** Waits for work that others have scheduled for the end of this turn. Long work uses `Slices` or `giveWay` instead. */
-export function endOfTurn(clock: Pick<Clock, 'endOfTurn'>): Promise<void> {
+/** Waits for work that others have scheduled for the end of this turn. Long work uses `ClockTimeSlicer` or `yieldFairly` instead. */
+export function waitForEndOfTurn(clock: Pick<Clock, 'endOfTurn'>): Promise<void> {
   return new Promise((resolve) => clock.endOfTurn(resolve));
 }

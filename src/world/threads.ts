@@ -1,8 +1,8 @@
 /** Threads for long computations. They share nothing with the event loop; messages are copied and arrive in order. */
 
 export interface Port {
-  /** The memory in `moved` is part of the message. It is not copied, and the sender must not use it again. */
-  post(message: object, moved?: readonly ArrayBuffer[]): void;
+  /** The memory in `transferList` is part of the message. It is not copied, and the sender must not use it again. */
+  post(message: object, transferList?: readonly ArrayBuffer[]): void;
   /** Sets the listener. It is called from the next turn of the event loop on. */
   onMessage(listener: (message: unknown) => void): void;
   /** The memory of the calling thread, including its garbage. Only a real thread knows it. */

@@ -22,16 +22,16 @@ export interface AdvanceOptions {
   readonly keepMembers?: boolean | undefined;
 }
 
-interface Waiting {
-  readonly at: number;
+interface PendingTimer {
+  readonly deadlineMs: number;
   readonly order: number;
   readonly run: () => void | Promise<void>;
 }
 
 /** If work uses neither the disk nor the network, it is done after this many microtasks. */
-const MICROTASKS = 40;
+const MAX_MICROTASK_WAITS = 40;
 
-const noteOn = (aheadMs: number): string =>
+const formatClockSkewNote = (aheadMs: number): string =>
   `Clients keep their own time: a record that a client stamps now is ${formatDuration(aheadMs)} old for the broker, ` +
   'and retention may delete it at once. With message.timestamp.type=LogAppendTime the broker stamps records.';
 
@@ -42,14 +42,14 @@ export class VirtualClock implements GivenClock {
   private elapsedMs = 0;
   private setBackMs = 0;
   private order = 0;
-  private readonly waiting = new Set<Waiting>();
+  private readonly waiting = new Set<PendingTimer>();
   private readonly keepers = new Set<(ms: number) => void>();
   private readonly atEndOfTurn: (run: () => void) => void;
 
   /** `atEndOfTurn` runs a function at the end of the current turn; a simulation passes its own implementation. */
-  constructor(epochMs = Date.now(), atEndOfTurn: (run: () => void) => void = (run) => void setImmediate(run)) {
+  constructor(epochMs = Date.now(), scheduleAtEndOfTurn: (run: () => void) => void = (run) => void setImmediate(run)) {
     this.epochMs = epochMs;
-    this.atEndOfTurn = atEndOfTurn;
+    this.atEndOfTurn = scheduleAtEndOfTurn;
   }
 
   now(): number {
@@ -61,7 +61,7 @@ export class VirtualClock implements GivenClock {
   }
 
   after(delayMs: number, run: () => void | Promise<void>): Timer {
-    const entry = { at: this.elapsedMs + Math.max(0, delayMs), order: this.order++, run };
+    const entry = { deadlineMs: this.elapsedMs + Math.max(0, delayMs), order: this.order++, run };
     this.waiting.add(entry);
     return { cancel: () => void this.waiting.delete(entry) };
   }
@@ -72,7 +72,7 @@ export class VirtualClock implements GivenClock {
 
   /** The deadline of the next timer, in the time of `monotonic`; undefined if there is no timer. */
   nextAt(): number | undefined {
-    return this.earliest()?.at;
+    return this.earliest()?.deadlineMs;
   }
 
   /**
@@ -81,21 +81,21 @@ export class VirtualClock implements GivenClock {
    */
   advance(ms: number, options?: AdvanceOptions): Promise<void>;
   advance(duration: string, options?: AdvanceOptions): Promise<Advanced>;
-  async advance(by: number | string, { keepMembers = false }: AdvanceOptions = {}): Promise<unknown> {
-    const advancedMs = parseDurationMs(by);
-    const keepFor = (ms: number): void => {
-      if (keepMembers) for (const keep of this.keepers) keep(ms);
+  async advance(duration: number | string, { keepMembers = false }: AdvanceOptions = {}): Promise<unknown> {
+    const advancedMs = parseDurationMs(duration);
+    const extendSessions = (ms: number): void => {
+      if (keepMembers) for (const keepAlive of this.keepers) keepAlive(ms);
     };
     // Connections that clients have closed by now are noticed first.
     if (keepMembers) for (let turns = 0; turns < 2; turns++) await this.turn();
-    keepFor(advancedMs);
-    await this.move(advancedMs, keepFor);
-    return { now: this.now(), advancedMs, note: noteOn(this.aheadMs) } satisfies Advanced;
+    extendSessions(advancedMs);
+    await this.move(advancedMs, extendSessions);
+    return { now: this.now(), advancedMs, note: formatClockSkewNote(this.aheadMs) } satisfies Advanced;
   }
 
-  /** Calls `keep` before each advance that keeps the members of groups. */
-  beforeKeeping(keep: (ms: number) => void): void {
-    this.keepers.add(keep);
+  /** Calls `keepAlive` before each advance that keeps the members of groups. */
+  beforeKeeping(keepAlive: (ms: number) => void): void {
+    this.keepers.add(keepAlive);
   }
 
   /** Returns what `now` will be after a duration such as '7d'. */
@@ -115,42 +115,51 @@ export class VirtualClock implements GivenClock {
 
   /** A clock that also follows the real time reports how much of it passes during the move. */
   protected async move(ms: number, _onRealTime: (ms: number) => void): Promise<void> {
-    const target = this.elapsedMs + ms;
-    let turn: Promise<void> | undefined;
+    const targetMs = this.elapsedMs + ms;
+    let pendingTurn: Promise<void> | undefined;
     for (;;) {
-      const next = this.earliest();
-      if (next === undefined || next.at > target) break;
-      const work = this.fire(next);
+      const nextTimer = this.earliest();
+      if (nextTimer === undefined || nextTimer.deadlineMs > targetMs) break;
+      const work = this.fire(nextTimer);
       // The turn is requested before the wait, so that unfinished work gets exactly one turn.
-      turn ??= this.turn();
-      if (await isDoneAtOnce(work)) continue;
-      await turn;
-      turn = undefined;
+      pendingTurn ??= this.turn();
+      if (await settlesWithinMicrotasks(work)) continue;
+      await pendingTurn;
+      pendingTurn = undefined;
     }
-    this.elapsedMs = target;
+    this.elapsedMs = targetMs;
     await this.turn();
   }
 
   /** Works like `advance`, but synchronously and without turns in between. It is for owners that run turns themselves. */
   advanceNow(ms: number): void {
-    const target = this.elapsedMs + ms;
-    for (let next = this.earliest(); next !== undefined && next.at <= target; next = this.earliest()) void this.fire(next);
-    this.elapsedMs = target;
+    const targetMs = this.elapsedMs + ms;
+    for (
+      let nextTimer = this.earliest();
+      nextTimer !== undefined && nextTimer.deadlineMs <= targetMs;
+      nextTimer = this.earliest()
+    )
+      void this.fire(nextTimer);
+    this.elapsedMs = targetMs;
   }
 
-  private fire(entry: Waiting): void | Promise<void> {
+  private fire(entry: PendingTimer): void | Promise<void> {
     this.waiting.delete(entry);
-    this.elapsedMs = Math.max(this.elapsedMs, entry.at);
+    this.elapsedMs = Math.max(this.elapsedMs, entry.deadlineMs);
     return entry.run();
   }
 
-  private earliest(): Waiting | undefined {
-    let earliest: Waiting | undefined;
+  private earliest(): PendingTimer | undefined {
+    let earliestTimer: PendingTimer | undefined;
     for (const entry of this.waiting) {
-      if (earliest === undefined || entry.at < earliest.at || (entry.at === earliest.at && entry.order < earliest.order))
-        earliest = entry;
+      if (
+        earliestTimer === undefined ||
+        entry.deadlineMs < earliestTimer.deadlineMs ||
+        (entry.deadlineMs === earliestTimer.deadlineMs && entry.order < earliestTimer.order)
+      )
+        earliestTimer = entry;
     }
-    return earliest;
+    return earliestTimer;
   }
 
   private turn(): Promise<void> {
@@ -162,13 +171,13 @@ export class VirtualClock implements GivenClock {
  * Whether the work is done after a few microtasks. Most periodic tasks find nothing to do. If each of them got a turn of the
  * event loop, these turns would dominate the cost of long moves.
  */
-async function isDoneAtOnce(work: void | Promise<void>): Promise<boolean> {
+async function settlesWithinMicrotasks(work: void | Promise<void>): Promise<boolean> {
   if (work === undefined) return false;
   let isDone = false;
-  const note = (): void => {
+  const markDone = (): void => {
     isDone = true;
   };
-  work.then(note, note);
-  for (let i = 0; i < MICROTASKS && !isDone; i++) await Promise.resolve();
+  work.then(markDone, markDone);
+  for (let i = 0; i < MAX_MICROTASK_WAITS && !isDone; i++) await Promise.resolve();
   return isDone;
 }

@@ -1,6 +1,6 @@
 /** Metrics of this process. Values are undefined if the operating system does not provide them. Most of them need Linux. */
 
-export interface Vitals {
+export interface ProcessMetrics {
   readonly cpuSeconds: number;
   readonly startTimeSeconds: number;
   readonly residentBytes: number;
@@ -15,11 +15,11 @@ export interface Vitals {
   readonly heapBytes: number;
   readonly outsideHeapBytes: number;
   /** Garbage collection pauses by kind, since the first call. */
-  readonly collections: readonly { readonly kind: string; readonly count: number; readonly seconds: number }[];
+  readonly garbageCollections: readonly { readonly kind: string; readonly count: number; readonly seconds: number }[];
   /** The fraction of time in which the event loop was idle, since the last call or since startup. */
   readonly idleRatio: number;
 }
 
-export interface Examiner {
-  vitals(): Promise<Vitals>;
+export interface ProcessMetricsCollector {
+  collect(): Promise<ProcessMetrics>;
 }

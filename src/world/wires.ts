@@ -4,44 +4,48 @@
  */
 import type { Connection } from './network.ts';
 
-export interface WireEnd {
-  sent(bytes: number): void;
-  arrived(bytes: number): void;
-  closed(): void;
+export interface TrafficCounter {
+  onSent(bytes: number): void;
+  onReceived(bytes: number): void;
+  onClosed(): void;
 }
 
-interface Wire {
-  hasCaller: boolean;
+interface InFlightBytes {
+  hasLocalInitiator: boolean;
   /** The number of bytes in transit, in each direction. */
-  toCaller: number;
-  fromCaller: number;
+  bytesToInitiator: number;
+  bytesFromInitiator: number;
 }
 
-export class Wires {
+export class InterNodeTrafficTracker {
   /** Connections by their two ports, since all nodes have the same address. */
-  readonly #wires = new Map<string, Wire>();
+  readonly #inFlightByPorts = new Map<string, InFlightBytes>();
 
-  join({ localPort, remotePort }: Connection, isCaller: boolean): WireEnd {
-    const key = isCaller ? `${localPort} ${remotePort}` : `${remotePort} ${localPort}`;
-    const wire = this.#wires.get(key) ?? { hasCaller: false, toCaller: 0, fromCaller: 0 };
-    this.#wires.set(key, wire);
-    wire.hasCaller ||= isCaller;
-    const count = (bytes: number, isFromCaller: boolean): void => {
-      if (isFromCaller) wire.fromCaller += bytes;
-      else wire.toCaller += bytes;
+  trackConnection({ localPort, remotePort }: Connection, isInitiator: boolean): TrafficCounter {
+    const key = isInitiator ? `${localPort} ${remotePort}` : `${remotePort} ${localPort}`;
+    const inFlightBytes = this.#inFlightByPorts.get(key) ?? {
+      hasLocalInitiator: false,
+      bytesToInitiator: 0,
+      bytesFromInitiator: 0,
+    };
+    this.#inFlightByPorts.set(key, inFlightBytes);
+    inFlightBytes.hasLocalInitiator ||= isInitiator;
+    const addBytes = (bytes: number, isFromInitiator: boolean): void => {
+      if (isFromInitiator) inFlightBytes.bytesFromInitiator += bytes;
+      else inFlightBytes.bytesToInitiator += bytes;
     };
     return {
-      sent: (bytes) => count(bytes, isCaller),
-      arrived: (bytes) => count(-bytes, !isCaller),
-      closed: () => {
-        if (this.#wires.get(key) === wire) this.#wires.delete(key);
+      onSent: (bytes) => addBytes(bytes, isInitiator),
+      onReceived: (bytes) => addBytes(-bytes, !isInitiator),
+      onClosed: () => {
+        if (this.#inFlightByPorts.get(key) === inFlightBytes) this.#inFlightByPorts.delete(key);
       },
     };
   }
 
-  get isQuiet(): boolean {
-    for (const { hasCaller, toCaller, fromCaller } of this.#wires.values())
-      if (hasCaller && (toCaller !== 0 || fromCaller !== 0)) return false;
+  get isIdle(): boolean {
+    for (const { hasLocalInitiator, bytesToInitiator, bytesFromInitiator } of this.#inFlightByPorts.values())
+      if (hasLocalInitiator && (bytesToInitiator !== 0 || bytesFromInitiator !== 0)) return false;
     return true;
   }
 }

@@ -2,14 +2,14 @@
 import type { Clock } from './clock.ts';
 import { NodeClock } from './node-clock.ts';
 
-/** A timer of the result fires when its time has passed on `virtual` or on the machine's clock. */
-export function withRealTime(virtual: Clock): Clock {
-  const machine = new NodeClock();
+/** A timer of the result fires when its time has passed on `virtualClock` or on the machine's clock. */
+export function withRealTime(virtualClock: Clock): Clock {
+  const systemClock = new NodeClock();
   return {
-    now: () => virtual.now(),
-    monotonic: () => virtual.monotonic() + machine.monotonic(),
-    endOfTurn: (run) => virtual.endOfTurn(run),
-    steady: machine,
+    now: () => virtualClock.now(),
+    monotonic: () => virtualClock.monotonic() + systemClock.monotonic(),
+    endOfTurn: (run) => virtualClock.endOfTurn(run),
+    steady: systemClock,
     after: (delayMs, run) => {
       const cancel = (): void => timers.splice(0).forEach((timer) => timer.cancel());
       const fire = (): void => {
@@ -18,7 +18,7 @@ export function withRealTime(virtual: Clock): Clock {
         void run();
       };
       // The clock of a killed node runs nothing.
-      const timers = [virtual.after(delayMs, fire), machine.after(delayMs, () => virtual.endOfTurn(fire))];
+      const timers = [virtualClock.after(delayMs, fire), systemClock.after(delayMs, () => virtualClock.endOfTurn(fire))];
       return { cancel };
     },
   };

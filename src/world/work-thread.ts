@@ -8,52 +8,55 @@
 import type { Clock, Timer } from './clock.ts';
 import type { Port, Thread, Threads } from './threads.ts';
 
-const IDLE_MS = 60_000;
+const IDLE_TIMEOUT_MS = 60_000;
 const LARGE_THREAD_BYTES = 64 * 1024 * 1024;
 /** Long enough that a steady flow of large work does not start a thread for each computation. */
 const LARGE_THREAD_IDLE_MS = 500;
 
 /** Bytes travel beside the work and its result. Within a message, a view would be copied twice, with all memory around it. */
-type Moved = readonly (ArrayBuffer | null)[];
+type TransferredBuffers = readonly (ArrayBuffer | null)[];
 
 interface WorkRequest {
   readonly kind: string;
   readonly number: number;
   readonly work: unknown;
-  readonly moved: Moved;
+  readonly moved: TransferredBuffers;
 }
 
 interface WorkReport {
   readonly number: number;
   readonly result: unknown;
-  readonly moved: Moved;
+  readonly moved: TransferredBuffers;
   readonly heldBytes: number;
 }
 
-export interface WorkDone<Result> {
+export interface WorkResult<Result> {
   readonly result: Result;
   readonly bytes: readonly (Buffer | null)[];
 }
 
-export interface WorkBytes {
-  readonly given: readonly (Buffer | null)[];
+export interface WorkBuffers {
+  readonly inputs: readonly (Buffer | null)[];
   /** The computation adds the bytes of its result. */
-  readonly returned: (Buffer | null)[];
+  readonly outputs: (Buffer | null)[];
 }
 
-const copiesOf = (bytes: readonly (Buffer | null)[]): Moved => bytes.map((one) => one && new Uint8Array(one).buffer);
-const buffersOf = (moved: Moved): (Buffer | null)[] => moved.map((one) => one && Buffer.from(one));
-const memoryIn = (moved: Moved): ArrayBuffer[] => moved.filter((one) => one !== null);
+const copyForTransfer = (bytes: readonly (Buffer | null)[]): TransferredBuffers =>
+  bytes.map((buffer) => buffer && new Uint8Array(buffer).buffer);
+const toBuffers = (transferredBuffers: TransferredBuffers): (Buffer | null)[] =>
+  transferredBuffers.map((buffer) => buffer && Buffer.from(buffer));
+const toTransferList = (transferredBuffers: TransferredBuffers): ArrayBuffer[] =>
+  transferredBuffers.filter((buffer) => buffer !== null);
 
 export class WorkThread<Work, Result> {
   readonly #kind: string;
   readonly #threads: Threads;
   readonly #clock: Clock;
-  readonly #pending = new Map<number, (done: WorkDone<Result> | undefined) => void>();
+  readonly #resolversByRequestId = new Map<number, (result: WorkResult<Result> | undefined) => void>();
   #thread: Thread | undefined;
-  #idle: Timer | undefined;
-  #next = 0;
-  #isOver = false;
+  #idleTimer: Timer | undefined;
+  #nextRequestId = 0;
+  #isEnded = false;
   #failure: Error | undefined;
   #onFailure: (reason: Error) => void = () => undefined;
 
@@ -71,66 +74,73 @@ export class WorkThread<Work, Result> {
 
   /** Why a computation has resolved with undefined, for an error message. */
   get endReason(): string {
-    return this.#isOver || this.#failure === undefined ? 'it was stopped' : this.#failure.message;
+    return this.#isEnded || this.#failure === undefined ? 'it was stopped' : this.#failure.message;
   }
 
   /** Resolves with undefined if the thread fails or is ended. */
-  async do(work: Work): Promise<Result | undefined> {
-    return (await this.doWithBytes(work, []))?.result;
+  async run(work: Work): Promise<Result | undefined> {
+    return (await this.runWithBuffers(work, []))?.result;
   }
 
-  /** As `do`. Copies the bytes before it returns, so the caller may reuse their memory. */
-  doWithBytes(work: Work, bytes: readonly (Buffer | null)[]): Promise<WorkDone<Result> | undefined> {
-    if (this.#isOver) return Promise.resolve(undefined);
-    this.#idle?.cancel();
+  /** As `run`. Copies the bytes before it returns, so the caller may reuse their memory. */
+  runWithBuffers(work: Work, bytes: readonly (Buffer | null)[]): Promise<WorkResult<Result> | undefined> {
+    if (this.#isEnded) return Promise.resolve(undefined);
+    this.#idleTimer?.cancel();
     const thread = (this.#thread ??= this.#start());
-    const number = this.#next++;
-    const done = new Promise<WorkDone<Result> | undefined>((resolve) => this.#pending.set(number, resolve));
-    const moved = copiesOf(bytes);
-    thread.post({ kind: this.#kind, number, work, moved } satisfies WorkRequest, memoryIn(moved));
-    return done;
+    const requestId = this.#nextRequestId++;
+    const resultPromise = new Promise<WorkResult<Result> | undefined>((resolve) =>
+      this.#resolversByRequestId.set(requestId, resolve),
+    );
+    const transferredBuffers = copyForTransfer(bytes);
+    thread.post(
+      { kind: this.#kind, number: requestId, work, moved: transferredBuffers } satisfies WorkRequest,
+      toTransferList(transferredBuffers),
+    );
+    return resultPromise;
   }
 
   #start(): Thread {
     const thread = this.#threads.start();
-    thread.onMessage((message) => this.#take(message as WorkReport));
+    thread.onMessage((message) => this.#handleReport(message as WorkReport));
     thread.onEnd((reason) => {
       if (thread !== this.#thread) return;
       this.#failure = reason;
-      this.#forget();
+      this.#dropThreadAndPendingWork();
       this.#onFailure(reason);
     });
     return thread;
   }
 
-  #take({ number, result, moved, heldBytes }: WorkReport): void {
-    const resolve = this.#pending.get(number);
+  #handleReport({ number: requestId, result, moved: transferredBuffers, heldBytes: memoryUsageBytes }: WorkReport): void {
+    const resolve = this.#resolversByRequestId.get(requestId);
     // The last message of a thread may arrive after its end.
     if (resolve === undefined) return;
-    this.#pending.delete(number);
-    resolve({ result: result as Result, bytes: buffersOf(moved) });
-    if (this.#pending.size > 0) return;
-    this.#idle = this.#clock.after(heldBytes > LARGE_THREAD_BYTES ? LARGE_THREAD_IDLE_MS : IDLE_MS, () => this.#rest());
+    this.#resolversByRequestId.delete(requestId);
+    resolve({ result: result as Result, bytes: toBuffers(transferredBuffers) });
+    if (this.#resolversByRequestId.size > 0) return;
+    this.#idleTimer = this.#clock.after(memoryUsageBytes > LARGE_THREAD_BYTES ? LARGE_THREAD_IDLE_MS : IDLE_TIMEOUT_MS, () =>
+      this.#stopThread(),
+    );
   }
 
-  #forget(): void {
+  #dropThreadAndPendingWork(): void {
     this.#thread = undefined;
-    const pending = [...this.#pending.values()];
-    this.#pending.clear();
-    for (const resolve of pending) resolve(undefined);
+    const resolvers = [...this.#resolversByRequestId.values()];
+    this.#resolversByRequestId.clear();
+    for (const resolve of resolvers) resolve(undefined);
   }
 
-  #rest(): void {
-    this.#idle?.cancel();
+  #stopThread(): void {
+    this.#idleTimer?.cancel();
     const thread = this.#thread;
-    this.#forget();
+    this.#dropThreadAndPendingWork();
     void thread?.end();
   }
 
   /** Ends the thread, even during a computation. Later computations start no other one, which would keep the process alive. */
   end(): void {
-    this.#isOver = true;
-    this.#rest();
+    this.#isEnded = true;
+    this.#stopThread();
   }
 }
 
@@ -138,14 +148,17 @@ export class WorkThread<Work, Result> {
 export function serveWork<Work, Result>(
   port: Port,
   kind: string,
-  act: (work: Work, bytes: WorkBytes) => Result | Promise<Result>,
+  compute: (work: Work, bytes: WorkBuffers) => Result | Promise<Result>,
 ): void {
-  const serve = async ({ number, work, moved: given }: WorkRequest): Promise<void> => {
-    const bytes: WorkBytes = { given: buffersOf(given), returned: [] };
-    const result = await act(work as Work, bytes);
-    const moved = copiesOf(bytes.returned);
-    const heldBytes = port.heldBytes?.() ?? 0;
-    port.post({ number, result, moved, heldBytes } satisfies WorkReport, memoryIn(moved));
+  const serve = async ({ number: requestId, work, moved: inputBuffers }: WorkRequest): Promise<void> => {
+    const bytes: WorkBuffers = { inputs: toBuffers(inputBuffers), outputs: [] };
+    const result = await compute(work as Work, bytes);
+    const transferredBuffers = copyForTransfer(bytes.outputs);
+    const memoryUsageBytes = port.heldBytes?.() ?? 0;
+    port.post(
+      { number: requestId, result, moved: transferredBuffers, heldBytes: memoryUsageBytes } satisfies WorkReport,
+      toTransferList(transferredBuffers),
+    );
   };
   port.onMessage((message) => {
     const request = message as WorkRequest;

@@ -11,7 +11,7 @@ const INDEXES = Array.from({ length: 24 }, (_unused, index) => index);
 const name = 'orders';
 
 class SlicingClock extends VirtualClock {
-  sliceItems = 2000;
+  maxItemsPerSlice = 2000;
 }
 
 describe('work on many partitions', () => {
@@ -25,7 +25,7 @@ describe('work on many partitions', () => {
     const partitionData = INDEXES.map((index) => ({ index, records: batchOf([`value ${index}`]) }));
     await ask('produce', 11, { acks: -1, timeoutMs: 1000, topicData: [{ name, partitionData }] });
   });
-  afterEach(() => void (clock.sliceItems = 2000));
+  afterEach(() => void (clock.maxItemsPerSlice = 2000));
   after(() => broker.stop());
 
   /** Calls `look` in each turn of the event loop until `work` is done. */
@@ -75,7 +75,7 @@ describe('work on many partitions', () => {
       let turns = 0;
       const expected = await watching(request(), () => turns++);
       expect(turns).to.equal(0);
-      clock.sliceItems = 1;
+      clock.maxItemsPerSlice = 1;
       expect(await watching(request(), () => turns++)).to.deep.equal(expected);
       expect(turns).to.be.at.least(INDEXES.length / 2);
     });
@@ -98,7 +98,7 @@ describe('work on many partitions', () => {
         offsets.push(...responses.flatMap((topic) => topic.partitionResponses.map(({ baseOffset }) => Number(baseOffset))));
       }
     };
-    clock.sliceItems = 1;
+    clock.maxItemsPerSlice = 1;
     const counts = new Set<number>();
     await watching(producing(), () => counts.add(written().length)).finally(() => client.close());
     expect(offsets).to.deep.equal([...INDEXES.map(() => 0), 1]);
@@ -107,7 +107,7 @@ describe('work on many partitions', () => {
 
   it('gives way in a snapshot, which restores all records', async () => {
     const before = await broker.messages(name);
-    clock.sliceItems = 1;
+    clock.maxItemsPerSlice = 1;
     const folder = `${broker.dataDirs[0]}.snapshots/sliced~new`;
     const counts = new Set<number>();
     await watching(broker.snapshot('sliced'), () => counts.add(existsSync(folder) ? readdirSync(folder).length : 0));

@@ -32,8 +32,8 @@ describe('the warning of a long turn', () => {
     turns = new EventLoopStallMonitor({
       meter: {
         monotonic: () => nowMs,
-        computedMs: () => (samples++, computedMs),
-        eachTurn: (run) => ((endTurn = run), () => undefined),
+        getCpuTimeMs: () => (samples++, computedMs),
+        onEachTurn: (run) => ((endTurn = run), () => undefined),
       },
       log: { warn: (sentence, facts) => void warnings.push({ ms: Number(/\d+/.exec(sentence)?.[0]), ...facts }) },
       listActiveApis: () => ['Fetch', 'CreateTopics', 'Fetch'],

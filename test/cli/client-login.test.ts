@@ -7,7 +7,7 @@ import type { KafkaClient } from '../../src/client/kafka-client.ts';
 import { Broker } from '../../src/broker/broker.ts';
 import { loadClientConfig, createKafkaClient } from '../../src/cli/client/client-config.ts';
 import { isTransient } from '../../src/client/retries.ts';
-import { pause } from '../../src/world/pause.ts';
+import { startDelay } from '../../src/world/pause.ts';
 
 const MODULES = 'org.apache.kafka.common.security';
 const PLAIN = `${MODULES}.plain.PlainLoginModule required`;
@@ -72,7 +72,7 @@ describe('a client with SASL', () => {
       // Fetch is never repeated, so a connection that the broker closes would fail the test.
       const fetch = () => client.sendToBroker(1, 'fetch', { replicaId: -1, maxWaitMs: 0, minBytes: 0, topics: [] });
       await fetch();
-      await pause(client.clock, 2100).over;
+      await startDelay(client.clock, 2100).promise;
       const answers = await Promise.all([fetch(), fetch()]);
       expect(answers.map(({ errorCode }) => errorCode)).to.deep.equal([0, 0]);
     });

@@ -147,7 +147,7 @@ describe('a restore', () => {
       { name: 'missing', partitions: missing },
       { name: 'orders', partitions },
     ];
-    Object.assign(broker.services.clock, { sliceItems: 1 });
+    Object.assign(broker.services.clock, { maxItemsPerSlice: 1 });
     let isAnswered = false;
     const answered = handlersOf(broker)('deleteRecords', 2, { topics, timeoutMs: 30_000 }).then(() => (isAnswered = true));
     afterStep('hold', async () => expect(isAnswered).to.equal(true));
@@ -284,7 +284,7 @@ describe('a snapshot', () => {
     broker = await Broker.start({ port: 0 });
     // The first snapshot loads the code.
     await broker.snapshot('empty');
-    Object.assign(broker.services.clock, { sliceItems: 3 });
+    Object.assign(broker.services.clock, { maxItemsPerSlice: 3 });
     await create(broker, 'many', MANY);
     await produce(broker, 'many', MANY - 1, 'last');
   });

@@ -5,7 +5,7 @@ import { EventLoopBudget } from '../../src/log/loop-work.ts';
 import { GZIP } from '../../src/wire/compression/codec.ts';
 import { RecordBatch } from '../../src/wire/record-batch.ts';
 import { decodeBatchRecords } from '../../src/wire/record.ts';
-import { inlineThreads } from '../../src/world/inline-threads.ts';
+import { createInlineThreads } from '../../src/world/inline-threads.ts';
 import { VirtualClock } from '../../src/world/virtual-clock.ts';
 import { legacyBatch } from '../support/legacy-batch.ts';
 import { NOW } from './compaction/compacted-log.ts';
@@ -16,7 +16,7 @@ const MIB = 1024 * 1024;
 
 function inlineThread(): BatchThread {
   const clock = new VirtualClock();
-  return new BatchThread(inlineThreads(clock, serveBatchWork), clock);
+  return new BatchThread(createInlineThreads(clock, serveBatchWork), clock);
 }
 
 describe('Work on a large batch', () => {

@@ -2,7 +2,7 @@
 import { Cluster, type ClusterBroker } from '../../src/broker/cluster.ts';
 import type { PartitionImage } from '../../src/machine/metadata/topic-image.ts';
 import type { ApiName, ApiTypes } from '../../src/wire/generated/apis.ts';
-import { SharedTime } from '../../src/world/shared-time.ts';
+import { SharedVirtualClock } from '../../src/world/shared-time.ts';
 import { address, PlainClient } from '../support/plain-client.ts';
 import { batchOf } from '../support/small-broker.ts';
 
@@ -89,8 +89,8 @@ export class Orders {
 
   during<T>(work: Promise<T>): Promise<T> {
     const { time } = this.cluster;
-    if (!(time instanceof SharedTime)) throw new Error('this cluster has no virtual clock');
-    return time.during(work);
+    if (!(time instanceof SharedVirtualClock)) throw new Error('this cluster has no virtual clock');
+    return time.advanceUntilSettled(work);
   }
 
   async produce(id: number, value: string, acks = -1): Promise<number | undefined> {

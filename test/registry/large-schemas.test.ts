@@ -5,7 +5,7 @@ import { SCHEMA_FORMATS } from '../../src/registry/formats/formats.ts';
 import { SchemaParser } from '../../src/registry/schemas/parsing.ts';
 import type { SchemaOutcome, SchemaSource, SchemaWork } from '../../src/registry/schemas/schema-work.ts';
 import { SCHEMA_WORK, serveSchemaWork } from '../../src/registry/schemas/thread.ts';
-import { inlineThreads } from '../../src/world/inline-threads.ts';
+import { createInlineThreads } from '../../src/world/inline-threads.ts';
 import { VirtualClock } from '../../src/world/virtual-clock.ts';
 import { WorkThread } from '../../src/world/work-thread.ts';
 import { GatedThreads } from '../support/gated-threads.ts';
@@ -96,8 +96,8 @@ describe('large schemas', () => {
 
   it('do not end the thread by an error, so that those of other clients are still processed', async () => {
     const clock = new VirtualClock();
-    const thread = new WorkThread<SchemaWork, SchemaOutcome>(SCHEMA_WORK, inlineThreads(clock, serveSchemaWork), clock);
-    const outcome = await thread.do({ kind: 'text' } as SchemaWork);
+    const thread = new WorkThread<SchemaWork, SchemaOutcome>(SCHEMA_WORK, createInlineThreads(clock, serveSchemaWork), clock);
+    const outcome = await thread.run({ kind: 'text' } as SchemaWork);
     expect(outcome).to.have.property('failure').that.is.an.instanceOf(TypeError);
     thread.end();
   });

@@ -4,7 +4,7 @@ import { decodeMetadataBatch } from '../../src/host/metadata/metadata-batch.ts';
 import type { MetadataLog } from '../../src/host/metadata/metadata-log.ts';
 import { listSnapshots } from '../../src/host/metadata/metadata-snapshot.ts';
 import { QuorumNetwork } from '../../src/host/quorum/quorum-network.ts';
-import { endOfTurn } from '../../src/world/slices.ts';
+import { waitForEndOfTurn } from '../../src/world/slices.ts';
 import { configOf, configRecord, metadataOf, QuorumWorld } from './quorum-simulation.ts';
 import type { SimulatedNode } from './simulated-node.ts';
 
@@ -80,7 +80,7 @@ describe('three simulated controllers', function () {
       for (let turns = 0; turns < 8; turns++) {
         const leader = logOf(await world.agree());
         const outcomes = Promise.all([world.increment(leader, many), world.increment(leader)]);
-        for (let turn = 0; turn < turns; turn++) await endOfTurn(leader.quorum.options.clock);
+        for (let turn = 0; turn < turns; turn++) await waitForEndOfTurn(leader.quorum.options.clock);
         QuorumNetwork.getOrCreate(leader.quorum).handleInput({ kind: 'resign', isStopping: false });
         expect(await outcomes).to.deep.equal([false, false]);
         expect(await world.increment(logOf(await world.agree()))).to.equal(true);

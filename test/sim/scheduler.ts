@@ -140,7 +140,7 @@ export class SimulatedClock implements Clock {
   isRunning = true;
   readonly steady: Clock = this;
   /** So small that ordinary requests give way, and other events and crashes happen in the middle of their work. */
-  readonly sliceItems = 3;
+  readonly maxItemsPerSlice = 3;
   /** Resolves when the process exits or dies. */
   readonly ended: Promise<void>;
   private end: () => void = () => undefined;

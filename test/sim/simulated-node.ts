@@ -6,7 +6,7 @@ import { serveThread } from '../../src/broker/storage/thread.ts';
 import { OtherHistory } from '../../src/host/quorum/history.ts';
 import { isDeletedFileName } from '../../src/log/segment-names.ts';
 import { StorageFailure } from '../../src/world/files.ts';
-import { inlineThreads } from '../../src/world/inline-threads.ts';
+import { createInlineThreads } from '../../src/world/inline-threads.ts';
 import './preloaded.ts';
 import { FakeFiles } from './fake-files.ts';
 import type { FakeSide } from './fake-network.ts';
@@ -161,7 +161,7 @@ export class SimulatedNode {
         files,
         network: this.process,
         random: random.fork(),
-        threads: inlineThreads(clock.ofThread(), (parent) => serveThread(parent, files)),
+        threads: createInlineThreads(clock.ofThread(), (parent) => serveThread(parent, files)),
       },
       log: { error: report, warn, info: say, debug: () => undefined },
       onFatal: exit,

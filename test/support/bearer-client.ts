@@ -3,7 +3,7 @@ import { SETUP_BY_MECHANISM } from '../../src/security/sasl/mechanisms.ts';
 import type { SaslExchange, SaslExchangeFactory, MechanismSettings, SaslStep } from '../../src/security/sasl/mechanism.ts';
 import { BROKER_CONFIGS_BY_NAME } from '../../src/config/sources.ts';
 import { MetadataImage } from '../../src/machine/metadata/image.ts';
-import type { Documents } from '../../src/world/http.ts';
+import type { DocumentFetcher } from '../../src/world/http.ts';
 import { NodeFiles } from '../../src/world/node-files.ts';
 import { NodeRandom } from '../../src/world/node-random.ts';
 import { VirtualClock } from '../../src/world/virtual-clock.ts';
@@ -23,10 +23,10 @@ export function unsecuredToken(claims: Readonly<Record<string, unknown>>, header
 export interface BearerSettings {
   readonly options?: Readonly<Record<string, string>>;
   readonly configs?: Readonly<Record<string, string>>;
-  readonly documents?: Documents;
+  readonly documents?: DocumentFetcher;
 }
 
-const NO_DOCUMENTS: Documents = { read: (url) => Promise.reject(new Error(`not found: ${url}`)) };
+const NO_DOCUMENTS: DocumentFetcher = { read: (url) => Promise.reject(new Error(`not found: ${url}`)) };
 
 /** Creates the server side of the mechanism. Throws SettingsError if the settings are invalid. */
 export function bearerMechanism({

@@ -15,13 +15,13 @@ import type { ApiName, ApiTypes } from '../../src/wire/generated/apis.ts';
 import { ErrorCode } from '../../src/wire/generated/errors.ts';
 import { buildBatch } from '../../src/wire/record-batch-builder.ts';
 import type { Files } from '../../src/world/files.ts';
-import { inlineThreads } from '../../src/world/inline-threads.ts';
+import { createInlineThreads } from '../../src/world/inline-threads.ts';
 import { KillableWorld } from '../../src/world/killable-world.ts';
 import { NodeClock } from '../../src/world/node-clock.ts';
 import { NodeNetwork } from '../../src/world/node-network.ts';
 import { NodeRandom } from '../../src/world/node-random.ts';
 import { NodeUnsyncedFiles } from '../../src/world/node-unsynced-files.ts';
-import { Wires } from '../../src/world/wires.ts';
+import { InterNodeTrafficTracker } from '../../src/world/wires.ts';
 import { serveThread } from '../../src/broker/storage/thread.ts';
 import { NoAnswer, PlainClient } from './plain-client.ts';
 
@@ -132,16 +132,19 @@ export class VotingCluster {
     });
     const clock = new NodeClock();
     const files = this.#layout.files?.(id) ?? new NodeUnsyncedFiles();
-    const threads = inlineThreads(clock, (parent) => serveThread(parent, files));
+    const threads = createInlineThreads(clock, (parent) => serveThread(parent, files));
     const world = new KillableWorld(
       { clock, files, threads, network: new LoopbackNetwork(), random: new NodeRandom() },
-      new Wires(),
+      new InterNodeTrafficTracker(),
     );
     this.#worlds.set(id, world);
     const keep = (line: string): void => void (world.isKilled || this.warnings.push(`${id}: ${line}`));
     const log = { error: keep, warn: keep, info: () => undefined, debug: () => undefined };
     const onFatal = ({ message }: Error): void => keep(`fatal: ${message}`);
-    const broker = await Promise.race([Broker.startFrom({ ...options, world, clock: world.clock, log, onFatal }), world.killed]);
+    const broker = await Promise.race([
+      Broker.startFrom({ ...options, world, clock: world.clock, log, onFatal }),
+      world.whenKilled,
+    ]);
     if (broker !== undefined) this.running.set(id, broker);
   }
 

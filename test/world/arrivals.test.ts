@@ -1,15 +1,15 @@
 import { expect } from 'chai';
-import { Arrivals } from '../../src/world/arrivals.ts';
+import { DiskReadTracker } from '../../src/world/arrivals.ts';
 
 describe('Bytes that the disk may still be delivering', () => {
   it('are all bytes except those that consecutive reads have returned', () => {
-    const arrivals = new Arrivals();
-    arrivals.readBegins(100);
+    const arrivals = new DiskReadTracker();
+    arrivals.onReadStarted(100);
     expect(arrivals.mayBePending(100, 1)).to.equal(true);
-    arrivals.readEnds(100, 100, 0);
-    arrivals.noteArrived(200, 100);
-    arrivals.noteArrived(350, 100);
-    arrivals.readBegins(300);
+    arrivals.onReadFinished(100, 100, 0);
+    arrivals.markLoaded(200, 100);
+    arrivals.markLoaded(350, 100);
+    arrivals.onReadStarted(300);
     const ranges = [
       [100, 200],
       [99, 2],
@@ -20,18 +20,18 @@ describe('Bytes that the disk may still be delivering', () => {
   });
 
   it('include bytes that are read again, since they may have left the page cache', () => {
-    const arrivals = new Arrivals();
-    arrivals.readBegins(0);
-    arrivals.readEnds(0, 1000, 0);
-    arrivals.readBegins(100);
+    const arrivals = new DiskReadTracker();
+    arrivals.onReadStarted(0);
+    arrivals.onReadFinished(0, 1000, 0);
+    arrivals.onReadStarted(100);
     expect(arrivals.mayBePending(500, 1)).to.equal(true);
   });
 
   it('have arrived some time after the last read has ended', () => {
-    const arrivals = new Arrivals();
-    arrivals.readBegins(0);
-    expect(arrivals.areOver(60_000)).to.equal(false);
-    arrivals.readEnds(0, 1000, 60_000);
-    expect([arrivals.areOver(60_100), arrivals.areOver(70_000)]).to.deep.equal([false, true]);
+    const arrivals = new DiskReadTracker();
+    arrivals.onReadStarted(0);
+    expect(arrivals.isIdle(60_000)).to.equal(false);
+    arrivals.onReadFinished(0, 1000, 60_000);
+    expect([arrivals.isIdle(60_100), arrivals.isIdle(70_000)]).to.deep.equal([false, true]);
   });
 });

@@ -1,5 +1,5 @@
 import { expect } from 'chai';
-import { listenTogether, type Open, requireFree } from '../../src/world/joint-listening.ts';
+import { listenOnAllAddresses, type OpenListeningSocket, assertPortFree } from '../../src/world/joint-listening.ts';
 
 /** A simulated machine with a few addresses, some of which have ports in use. */
 class Machine {
@@ -13,7 +13,7 @@ class Machine {
     this.taken = new Set(taken);
   }
 
-  readonly listen: Open = async (address, port) => {
+  readonly listen: OpenListeningSocket = async (address, port) => {
     const refuse = (code: string) => Object.assign(new Error(`listen ${code} ${address}:${port}`), { code, address, port });
     if (!this.addresses.includes(address)) throw refuse('EADDRNOTAVAIL');
     const chosen = port === 0 ? this.nextPort++ : port;
@@ -39,7 +39,7 @@ describe('Joint listening', () => {
   it('uses the same port on all addresses, and closes all sockets together', async () => {
     for (const port of [0, 9092]) {
       const machine = new Machine(LOCALHOST);
-      const socket = await listenTogether(LOCALHOST, port, machine.listen);
+      const socket = await listenOnAllAddresses(LOCALHOST, port, machine.listen);
       expect(socket.port).to.equal(port || 40_000);
       expect([...machine.open]).to.deep.equal([`127.0.0.1 ${socket.port}`, `::1 ${socket.port}`]);
       await socket.close();
@@ -50,17 +50,17 @@ describe('Joint listening', () => {
   it('skips addresses that the machine lacks, and reports the first error if it lacks all of them', async () => {
     for (const only of LOCALHOST) {
       const machine = new Machine([only]);
-      const { host, port } = await listenTogether(LOCALHOST, 0, machine.listen);
+      const { host, port } = await listenOnAllAddresses(LOCALHOST, 0, machine.listen);
       expect([host, port, machine.open.size]).to.deep.equal([only, 40_000, 1]);
     }
-    const error = await refusal(listenTogether(LOCALHOST, 9092, new Machine([]).listen));
+    const error = await refusal(listenOnAllAddresses(LOCALHOST, 9092, new Machine([]).listen));
     expect(error).to.include({ code: 'EADDRNOTAVAIL', address: '127.0.0.1' });
   });
 
   it('fails if the port is in use on either address, and leaves no socket open', async () => {
     for (const address of LOCALHOST) {
       const machine = new Machine(LOCALHOST, [`${address} 9092`]);
-      const error = await refusal(listenTogether(LOCALHOST, 9092, machine.listen));
+      const error = await refusal(listenOnAllAddresses(LOCALHOST, 9092, machine.listen));
       expect(error).to.include({ code: 'EADDRINUSE', address, port: 9092 });
       expect(machine.open.size).to.equal(0);
     }
@@ -68,31 +68,34 @@ describe('Joint listening', () => {
 
   it('fails if an address cannot be opened for any other reason', async () => {
     const machine = new Machine(LOCALHOST);
-    const exhausted: Open = (address, port) => {
+    const exhausted: OpenListeningSocket = (address, port) => {
       if (machine.open.size < 1) return machine.listen(address, port);
       return Promise.reject(Object.assign(new Error('too many open files'), { code: 'EMFILE' }));
     };
-    expect(await refusal(listenTogether(LOCALHOST, 0, exhausted))).to.include({ code: 'EMFILE' });
+    expect(await refusal(listenOnAllAddresses(LOCALHOST, 0, exhausted))).to.include({ code: 'EMFILE' });
     expect(machine.open.size).to.equal(0);
   });
 
   it('tries another free port if the first one is in use on the next address, but only a limited number of times', async () => {
     const machine = new Machine(LOCALHOST, ['::1 40000', '::1 40001']);
-    const { port } = await listenTogether(LOCALHOST, 0, machine.listen);
+    const { port } = await listenOnAllAddresses(LOCALHOST, 0, machine.listen);
     expect(port).to.equal(40_002);
     expect([...machine.open]).to.deep.equal(['127.0.0.1 40002', '::1 40002']);
     const full = new Machine(
       LOCALHOST,
       Array.from({ length: 1000 }, (_, i) => `::1 ${40_000 + i}`),
     );
-    expect(await refusal(listenTogether(LOCALHOST, 0, full.listen))).to.include({ code: 'EADDRINUSE' });
+    expect(await refusal(listenOnAllAddresses(LOCALHOST, 0, full.listen))).to.include({ code: 'EADDRINUSE' });
     expect(full.open.size).to.equal(0);
   });
 
   it('can check whether a port is free on all addresses', async () => {
     const machine = new Machine(['127.0.0.1'], ['127.0.0.1 9092']);
-    await requireFree(LOCALHOST, 9093, machine.listen);
-    expect(await refusal(requireFree(LOCALHOST, 9092, machine.listen))).to.include({ code: 'EADDRINUSE', address: '127.0.0.1' });
+    await assertPortFree(LOCALHOST, 9093, machine.listen);
+    expect(await refusal(assertPortFree(LOCALHOST, 9092, machine.listen))).to.include({
+      code: 'EADDRINUSE',
+      address: '127.0.0.1',
+    });
     expect(machine.open.size).to.equal(0);
   });
 });

@@ -1,8 +1,8 @@
 import { expect } from 'chai';
-import { type Claim, type Claimant, formatClaim, judge, parseClaim } from '../../src/world/lock-claim.ts';
+import { type LockClaim, type LockClaimant, formatClaim, determineLockStatus, parseClaim } from '../../src/world/lock-claim.ts';
 
-const me: Claimant = { pid: 7, startedAt: '70', boot: 'monday', pidNamespace: 'host', hasSystemLock: true, hasOwnDisk: true };
-const left: Claim = { ...me, pid: 5, startedAt: '50', id: 'a', answer: 'b' };
+const me: LockClaimant = { pid: 7, startedAt: '70', boot: 'monday', pidNamespace: 'host', hasSystemLock: true, hasOwnDisk: true };
+const left: LockClaim = { ...me, pid: 5, startedAt: '50', id: 'a', answer: 'b' };
 
 describe('The claim in a lock file', () => {
   it('can be read even if other brokers have appended lines', () => {
@@ -14,8 +14,11 @@ describe('The claim in a lock file', () => {
       expect(parseClaim(text), text).to.equal(undefined);
   });
 
-  const verdict = (claim: Partial<Claim> | undefined, who: Partial<Claimant> = {}, running: string | null = null): string =>
-    judge(claim, { ...me, ...who }, (pid, startedAt) => `${pid} ${startedAt}` === running);
+  const verdict = (
+    claim: Partial<LockClaim> | undefined,
+    who: Partial<LockClaimant> = {},
+    running: string | null = null,
+  ): string => determineLockStatus(claim, { ...me, ...who }, (pid, startedAt) => `${pid} ${startedAt}` === running);
 
   it('counts as free if the file contains no claim', () => {
     expect(verdict(undefined)).to.equal('free');

@@ -9,7 +9,7 @@ const DAY_MS = 86_400_000;
 describe('MachineTime', () => {
   const start = (isBusy = (): boolean => false) => {
     const clock = new NodeClock();
-    return { clock, time: new MachineTime(clock, { isBusy, hold: () => () => undefined }) };
+    return { clock, time: new MachineTime(clock, { isBusy, pauseRequests: () => () => undefined }) };
   };
 
   it('fires the timers that are due in the order of their deadlines, and keeps the others', async () => {
@@ -25,8 +25,8 @@ describe('MachineTime', () => {
     expect(fired).to.deep.equal(['a', 'b']);
     expect(advancedMs).to.equal(7 * DAY_MS);
     expect(now - 7 * DAY_MS).to.be.within(beforeMs, Date.now());
-    expect(later.atMs - clock.monotonic()).to.be.within(DAY_MS - 10_000, DAY_MS);
-    expect(time.nextAt()).to.equal(later.atMs);
+    expect(later.deadlineMs - clock.monotonic()).to.be.within(DAY_MS - 10_000, DAY_MS);
+    expect(time.nextAt()).to.equal(later.deadlineMs);
     await time.advance(DAY_MS);
     expect(fired).to.deep.equal(['a', 'b', 'late']);
   });
@@ -34,7 +34,7 @@ describe('MachineTime', () => {
   it('fires timers that other timers create, each late by at most half a percent of the skipped time', async () => {
     const { clock, time } = start();
     // Only skipped time counts here. Otherwise a pause of this process would make a timer late.
-    clock.monotonic = () => clock.leadMs;
+    clock.monotonic = () => clock.wallClockOffsetMs;
     const startMs = clock.monotonic();
     const lateBy: number[] = [];
     let next: Timer | undefined;

@@ -3,7 +3,7 @@ import { connect, createServer } from 'node:net';
 import { networkInterfaces } from 'node:os';
 import { expect } from 'chai';
 import type { Connection, ListeningSocket } from '../../src/world/network.ts';
-import { isContainerGateway, returnAddress, withZoneNumber } from '../../src/world/node-addresses.ts';
+import { isContainerGateway, chooseAdvertisedAddress, withZoneNumber } from '../../src/world/node-addresses.ts';
 import { NodeNetwork } from '../../src/world/node-network.ts';
 
 const interfaces = Object.values(networkInterfaces()).flatMap((addresses) => addresses ?? []);
@@ -106,13 +106,14 @@ describe('Link-local addresses', () => {
   const ipv4 = addresses?.find(({ family }) => family === 'IPv4')?.address ?? '';
 
   it('are replaced by another address of the same interface for clients on other machines', () => {
-    expect(returnAddress(`fe80::1%${name}`, 'fe80::abcd%eth7')).to.equal(ipv4);
+    expect(chooseAdvertisedAddress(`fe80::1%${name}`, 'fe80::abcd%eth7')).to.equal(ipv4);
   });
 
   it('are kept for clients on this machine, and if the interface has no other address', () => {
-    expect(returnAddress(`fe80::1%${name}`, ipv4)).to.equal(`fe80::1%${name}`);
-    expect(returnAddress('fe80::1%no-such-interface', 'fe80::2%eth7')).to.equal('fe80::1%no-such-interface');
-    for (const address of ['10.0.0.1', '::1', '2001:db8::1']) expect(returnAddress(address, 'fe80::2')).to.equal(address);
+    expect(chooseAdvertisedAddress(`fe80::1%${name}`, ipv4)).to.equal(`fe80::1%${name}`);
+    expect(chooseAdvertisedAddress('fe80::1%no-such-interface', 'fe80::2%eth7')).to.equal('fe80::1%no-such-interface');
+    for (const address of ['10.0.0.1', '::1', '2001:db8::1'])
+      expect(chooseAdvertisedAddress(address, 'fe80::2')).to.equal(address);
   });
 
   it('contain the interface number as their zone, as in Java', () => {

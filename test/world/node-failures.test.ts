@@ -3,7 +3,7 @@ import { chownSync, mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect } from 'chai';
-import { failure } from '../../src/world/node-failures.ts';
+import { createStorageFailure } from '../../src/world/node-failures.ts';
 import { needsLinux } from '../support/linux.ts';
 
 describe('The message of EACCES', () => {
@@ -11,7 +11,7 @@ describe('The message of EACCES', () => {
   beforeEach(() => void (folder = mkdtempSync(join(tmpdir(), 'blumfeld-owner-'))));
   afterEach(() => rmSync(folder, { recursive: true }));
 
-  const messageFor = (path: string): string => failure('open', path, { code: 'EACCES' }).message;
+  const messageFor = (path: string): string => createStorageFailure('open', path, { code: 'EACCES' }).message;
 
   it('names both users and the line for Compose, if the path or its nearest parent belongs to another user', function () {
     needsLinux(this, 'the test uses its user ids');

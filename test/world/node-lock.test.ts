@@ -7,8 +7,8 @@ import { expect } from 'chai';
 import { StorageFailure } from '../../src/world/files.ts';
 import { formatClaim, parseClaim } from '../../src/world/lock-claim.ts';
 import { NodeFiles } from '../../src/world/node-files.ts';
-import { HERE, lockFile, type LockFunctions } from '../../src/world/node-lock.ts';
-import { thisProcess } from '../../src/world/node-claimant.ts';
+import { DEFAULT_LOCK_FUNCTIONS, lockFile, type LockFunctions } from '../../src/world/node-lock.ts';
+import { describeCurrentProcess } from '../../src/world/node-claimant.ts';
 import { needsLinux } from '../support/linux.ts';
 
 /** Locks a file as Java does. The program prints `held` or `taken`, then waits for the end of its input. */
@@ -22,10 +22,10 @@ process.stdin.resume().on('end', () => process.exit());`;
 
 /** Simulates a machine that has no file locks and shares its disk. */
 const machine = (boot: string, more: Partial<LockFunctions> = {}): LockFunctions => ({
-  ...HERE,
-  thisProcess: () => ({ ...thisProcess(), boot }),
+  ...DEFAULT_LOCK_FUNCTIONS,
+  thisProcess: () => ({ ...describeCurrentProcess(), boot }),
   isOwnDisk: () => false,
-  open: (path) => ({ file: openSync(path, 'r+'), systemLock: 'unknown' }),
+  open: (path) => ({ descriptor: openSync(path, 'r+'), systemLock: 'unknown' }),
   claimName: () => Promise.resolve(() => undefined),
   ...more,
 });
@@ -69,7 +69,7 @@ describe('The lock of a data directory', () => {
     needsLinux(this, 'the test uses its file modes');
     for (const mode of [0o755, 0o775]) {
       chmodSync(directory, mode);
-      await lock(HERE, `${path}-${mode}`);
+      await lock(DEFAULT_LOCK_FUNCTIONS, `${path}-${mode}`);
       expect(statSync(`${path}-${mode}`).mode & 0o022).to.equal(mode & 0o022);
     }
   });
@@ -126,7 +126,7 @@ describe('The lock of a data directory', () => {
     const third = await inContainer();
     await third.kill();
     expect(third.answer).to.equal('held');
-    expect(await lock({ ...HERE, looksForAnswer: 1_000_000 })).not.to.equal(undefined);
+    expect(await lock({ ...DEFAULT_LOCK_FUNCTIONS, looksForAnswer: 1_000_000 })).not.to.equal(undefined);
   });
 
   it('is detected without system calls, even if the mount table and stat report different devices', async function () {
@@ -171,7 +171,8 @@ describe('The lock of a data directory', () => {
   it('is granted for a new file that reuses the inode of a removed, locked file', async () => {
     expect(await lock()).not.to.equal(undefined);
     rmSync(path);
-    for (let i = 0; i < 20; i++) expect(await lock(HERE, join(directory, `${i}.lock`)), `lock ${i}`).not.to.equal(undefined);
+    for (let i = 0; i < 20; i++)
+      expect(await lock(DEFAULT_LOCK_FUNCTIONS, join(directory, `${i}.lock`)), `lock ${i}`).not.to.equal(undefined);
   });
 
   describe('between machines', () => {
@@ -189,7 +190,7 @@ describe('The lock of a data directory', () => {
     });
 
     it('is granted to another machine if the owner is dead and does not respond', async () => {
-      const claim = { ...thisProcess(), boot: 'one', hasSystemLock: false, hasOwnDisk: false, id: 'a', answer: 'b' };
+      const claim = { ...describeCurrentProcess(), boot: 'one', hasSystemLock: false, hasOwnDisk: false, id: 'a', answer: 'b' };
       writeFileSync(path, formatClaim(claim));
       expect(await lock(machine('two', { looksForAnswer: 3 }))).not.to.equal(undefined);
       expect(parseClaim(readFileSync(path, 'utf8'))?.boot).to.equal('two');
@@ -199,7 +200,7 @@ describe('The lock of a data directory', () => {
       const files = new NodeFiles();
       const file = files.open(join(directory, 'file'), 'create');
       expect(await lock(machine('one'))).not.to.equal(undefined);
-      const claim = { ...thisProcess(), boot: 'two', hasSystemLock: false, hasOwnDisk: false, id: 'a', answer: 'b' };
+      const claim = { ...describeCurrentProcess(), boot: 'two', hasSystemLock: false, hasOwnDisk: false, id: 'a', answer: 'b' };
       writeFileSync(path, formatClaim(claim));
       const { now } = Date;
       Date.now = () => now() + 10_000;

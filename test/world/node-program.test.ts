@@ -1,13 +1,13 @@
 import { devNull } from 'node:os';
 import { expect } from 'chai';
-import { runBeside } from '../../src/world/node-program.ts';
+import { runInBackground } from '../../src/world/node-program.ts';
 
 describe('A program beside this process', () => {
   const real = Object.getOwnPropertyDescriptors(process);
   afterEach(() => void Object.defineProperties(process, { kill: real.kill, platform: real.platform }));
 
   function startUnreachable(platform: NodeJS.Platform) {
-    const program = runBeside(['sh', '-c', 'exit 3'], process.env, devNull, (code) => expect.fail(code));
+    const program = runInBackground(['sh', '-c', 'exit 3'], process.env, devNull, (code) => expect.fail(code));
     Object.defineProperty(process, 'platform', { value: platform });
     process.kill = () => {
       throw Object.assign(new Error('kill EPERM'), { code: 'EPERM' });
@@ -29,7 +29,7 @@ describe('A program beside this process', () => {
 
   it('reports a start that the system refuses at once', async () => {
     const codes: string[] = [];
-    const program = runBeside([`${process.execPath}/program`], process.env, devNull, (code) => void codes.push(code));
+    const program = runInBackground([`${process.execPath}/program`], process.env, devNull, (code) => void codes.push(code));
     expect([await program.status, codes]).to.deep.equal([126, ['ENOTDIR']]);
   });
 });

@@ -25,7 +25,7 @@ describe('Linux system calls', () => {
 
   for (const isOld of [false, true]) {
     it(`report which bytes of a file are in the page cache${isOld ? ', also before Linux 6.5' : ''}`, () => {
-      const calls = loadSystemCalls({ isOld });
+      const calls = loadSystemCalls({ emulatesOldKernel: isOld });
       const parts = [
         [0, MIB],
         [1, 1],
@@ -53,8 +53,8 @@ describe('Linux system calls', () => {
   });
 
   it('send nothing if the target is not a socket', () => {
-    const calls = loadSystemCalls({ isOld: false });
-    expect([calls?.sendFile(-1, file, 0, MIB), calls?.sendBefore(file, Buffer.alloc(10))]).to.deep.equal(
+    const calls = loadSystemCalls({ emulatesOldKernel: false });
+    expect([calls?.sendFile(-1, file, 0, MIB), calls?.sendWithMoreFlag(file, Buffer.alloc(10))]).to.deep.equal(
       process.platform === 'linux' ? [0, 0] : [undefined, undefined],
     );
   });

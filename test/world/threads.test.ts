@@ -1,6 +1,6 @@
 import { expect } from 'chai';
-import { inlineThreads } from '../../src/world/inline-threads.ts';
-import { nodeThreads, parentOfThread } from '../../src/world/node-threads.ts';
+import { createInlineThreads } from '../../src/world/inline-threads.ts';
+import { createNodeThreads, getParentPort } from '../../src/world/node-threads.ts';
 import type { Thread } from '../../src/world/threads.ts';
 import { VirtualClock } from '../../src/world/virtual-clock.ts';
 
@@ -11,7 +11,7 @@ describe('Threads', () => {
     const echo = `data:text/javascript,${encodeURIComponent(
       "import { parentPort } from 'node:worker_threads'; parentPort.on('message', (m) => { if (m.end) process.exit(3); parentPort.postMessage({ echo: m }); });",
     )}`;
-    const thread = nodeThreads(() => new URL(echo)).start();
+    const thread = createNodeThreads(() => new URL(echo)).start();
     const reason = new Promise<Error>((resolve) => thread.onEnd(resolve));
     const answer = messageFrom(thread);
     thread.post({ n: 1 });
@@ -21,7 +21,7 @@ describe('Threads', () => {
   });
 
   it('of nodeThreads can be ended at any time', async () => {
-    const busy = nodeThreads(() => new URL(`data:text/javascript,${encodeURIComponent('for (;;);')}`)).start();
+    const busy = createNodeThreads(() => new URL(`data:text/javascript,${encodeURIComponent('for (;;);')}`)).start();
     let ended = false;
     busy.onEnd(() => (ended = true));
     await busy.end();
@@ -29,14 +29,14 @@ describe('Threads', () => {
   });
 
   it('of nodeThreads have a parent only inside a thread', () => {
-    expect(() => parentOfThread()).to.throw('this is not a worker thread');
+    expect(() => getParentPort()).to.throw('this is not a worker thread');
   });
 
   it('of inlineThreads deliver messages in order at the end of a turn, and deliver none once they have ended', async () => {
     const turns: (() => void)[] = [];
     const clock = new VirtualClock(0, (run) => void turns.push(run));
     const heard: unknown[] = [];
-    const threads = inlineThreads(clock, (parent) => parent.onMessage((message) => parent.post({ echo: message })));
+    const threads = createInlineThreads(clock, (parent) => parent.onMessage((message) => parent.post({ echo: message })));
     const thread = threads.start();
     thread.onMessage((message) => void heard.push(message));
     thread.post({ n: 1 });

@@ -1,5 +1,5 @@
 import { expect } from 'chai';
-import { inlineThreads } from '../../src/world/inline-threads.ts';
+import { createInlineThreads } from '../../src/world/inline-threads.ts';
 import type { Thread } from '../../src/world/threads.ts';
 import { VirtualClock } from '../../src/world/virtual-clock.ts';
 import { serveWork, WorkThread } from '../../src/world/work-thread.ts';
@@ -16,12 +16,12 @@ describe('WorkThread', () => {
     };
     const clock = new VirtualClock();
     const worker = new WorkThread<string, string>('test', { start: () => (started++, thread) }, clock);
-    const unfinished = worker.do('first');
+    const unfinished = worker.run('first');
     worker.end();
     report({ number: 0, result: 'late' });
     expect(await unfinished).to.equal(undefined);
     expect(clock.nextAt()).to.equal(undefined);
-    const refused = worker.do('second');
+    const refused = worker.run('second');
     expect(started).to.equal(1);
     expect(await refused).to.equal(undefined);
   });
@@ -31,10 +31,10 @@ describe('WorkThread', () => {
     const ignore = () => undefined;
     const thread: Thread = { post: ignore, onMessage: ignore, onEnd: (listener) => void (fail = listener), end: async () => {} };
     const worker = new WorkThread<string, string>('test', { start: () => thread }, new VirtualClock());
-    const failing = worker.do('first');
+    const failing = worker.run('first');
     fail(new Error('out of memory'));
     expect([await failing, worker.endReason]).to.deep.equal([undefined, 'out of memory']);
-    const stopped = worker.do('second');
+    const stopped = worker.run('second');
     worker.end();
     expect([await stopped, worker.endReason]).to.deep.equal([undefined, 'it was stopped']);
   });
@@ -42,11 +42,13 @@ describe('WorkThread', () => {
   it('ends a thread that holds much memory after a short time without work', async () => {
     const clock = new VirtualClock();
     let heldBytes = 0;
-    const threads = inlineThreads(clock, (port) => serveWork({ ...port, heldBytes: () => heldBytes }, 'test', () => 'done'));
+    const threads = createInlineThreads(clock, (port) =>
+      serveWork({ ...port, heldBytes: () => heldBytes }, 'test', () => 'done'),
+    );
     const worker = new WorkThread<string, string>('test', threads, clock);
     const idleMsAfter = async (mebibytes: number): Promise<number> => {
       heldBytes = mebibytes * 1024 * 1024;
-      expect(await worker.do('work')).to.equal('done');
+      expect(await worker.run('work')).to.equal('done');
       return (clock.nextAt() ?? Number.NaN) - clock.monotonic();
     };
     expect([await idleMsAfter(20), await idleMsAfter(240), await idleMsAfter(20)]).to.deep.equal([60_000, 500, 60_000]);

@@ -2,7 +2,7 @@
  * Waits until a broker's copy of the metadata has all acknowledged changes. The control interface promises this. So do brokers
  * with ZooKeeper, which read and write configs, ACLs and quotas there.
  */
-import { within } from '../../world/pause.ts';
+import { withTimeoutFallback } from '../../world/pause.ts';
 import type { BrokerServices } from '../context.ts';
 
 /** Without a controller, the broker still responds, with the metadata that it has. */
@@ -14,5 +14,5 @@ export function waitForMetadataCatchUp({
   clock,
 }: Pick<BrokerServices, 'controller' | 'clock'>): Promise<boolean> | undefined {
   const catchUpPromise = controller.upToDate?.().then(() => true);
-  return catchUpPromise && within(clock.steady, CATCH_UP_TIMEOUT_MS, catchUpPromise, false).catch(() => false);
+  return catchUpPromise && withTimeoutFallback(clock.steady, CATCH_UP_TIMEOUT_MS, catchUpPromise, false).catch(() => false);
 }

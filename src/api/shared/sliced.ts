@@ -6,7 +6,7 @@
  */
 import type { StepwiseTask } from '../../basics/stepwise.ts';
 import type { ApiName } from '../../wire/generated/apis.ts';
-import { inSlices, Slices } from '../../world/slices.ts';
+import { runInSlices, ClockTimeSlicer } from '../../world/slices.ts';
 import type { RequestContext, Handler, Reply, Request } from '../context.ts';
 
 /** Any state may change at a `yield`, so `generateSteps` looks up each partition in the step that answers for it. */
@@ -15,7 +15,7 @@ export const createTimeSlicedHandler =
     generateSteps: (request: Request<N>, context: RequestContext) => StepwiseTask<Reply<N> | Promise<Reply<N>>>,
   ): Handler<N> =>
   (request, context) => {
-    const wrappedReply = inSlices(wrapResultInArray(generateSteps(request, context)), new Slices(context.clock));
+    const wrappedReply = runInSlices(wrapResultInArray(generateSteps(request, context)), new ClockTimeSlicer(context.clock));
     if (!(wrappedReply instanceof Promise)) return wrappedReply[0];
     // A controller listener has no partitions.
     const { partitions } = context as Partial<RequestContext>;

@@ -4,7 +4,7 @@
  * Most requests never wait, and get no promise.
  */
 import { ErrorCode } from '../../wire/generated/errors.ts';
-import { fillsSlice, giveWay, Slices } from '../../world/slices.ts';
+import { fillsTimeSlice, yieldFairly, ClockTimeSlicer } from '../../world/slices.ts';
 import type {
   AppendResult,
   RequestContext,
@@ -65,7 +65,7 @@ export function tryAppend(partition: Partition, records: Buffer, options: Partit
 
 /** The decoding of a request for thousands of partitions takes a slice by itself. */
 export function yieldIfManyBatches({ batches, context }: BatchQueue): Promise<void> | undefined {
-  return fillsSlice(context.clock, batches.length) ? context.partitions.track(giveWay(context.clock)) : undefined;
+  return fillsTimeSlice(context.clock, batches.length) ? context.partitions.track(yieldFairly(context.clock)) : undefined;
 }
 
 /** Gives each batch its answer. */
@@ -81,13 +81,14 @@ function appendFromIndex<Q extends BatchQueue>(
 ): Promise<void> | undefined {
   const { batches, context } = queue;
   const { eventLoopWork } = context.connection;
-  const sliceOptions = fillsSlice(context.clock, batches.length) ? MANY_PARTITIONS_TIME_SLICE : DEFAULT_TIME_SLICE;
-  let timeSlicer: Slices | undefined;
+  const sliceOptions = fillsTimeSlice(context.clock, batches.length) ? MANY_PARTITIONS_TIME_SLICE : DEFAULT_TIME_SLICE;
+  let timeSlicer: ClockTimeSlicer | undefined;
   for (let batchIndex = firstIndex; batchIndex < batches.length; batchIndex++) {
     const batch = batches[batchIndex] as QueuedBatch;
     const shouldYield =
       eventLoopWork?.isExhausted === true ||
-      (batchIndex > firstIndex && (timeSlicer ??= new Slices(context.clock, sliceOptions)).isDue(WORK_ITEMS_PER_BATCH));
+      (batchIndex > firstIndex &&
+        (timeSlicer ??= new ClockTimeSlicer(context.clock, sliceOptions)).shouldYield(WORK_ITEMS_PER_BATCH));
     const attempt = shouldYield ? WAIT_FOR_NEXT_TURN : append(batch, queue);
     eventLoopWork?.resetAfterTurn(context.clock);
     if (attempt.kind !== 'done') return appendAfterWait(attempt, batchIndex, queue, append);
@@ -106,7 +107,7 @@ async function appendAfterWait<Q extends BatchQueue>(
   const { clock, connection } = queue.context;
   const batch = queue.batches[batchIndex] as QueuedBatch;
   if (wait.kind === 'turn') {
-    await giveWay(clock);
+    await yieldFairly(clock);
   } else if (wait.kind === 'read') {
     await wait.pendingRead;
   } else {

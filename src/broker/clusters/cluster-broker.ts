@@ -9,7 +9,7 @@ import type { RequestFilter } from '../../lab/requests/request-recorder.ts';
 import { KillableWorld } from '../../world/killable-world.ts';
 import { NodeClock } from '../../world/node-clock.ts';
 import type { VirtualClock } from '../../world/virtual-clock.ts';
-import type { Wires } from '../../world/wires.ts';
+import type { InterNodeTrafficTracker } from '../../world/wires.ts';
 import type { World } from '../../world/world.ts';
 import { Broker } from '../broker.ts';
 import type { BrokerSources } from '../options.ts';
@@ -18,7 +18,7 @@ import type { RegistryHost } from '../registry/registry-access.ts';
 export interface ClusterBrokerOptions {
   readonly id: number;
   readonly world: World;
-  readonly connectionTracker: Wires;
+  readonly connectionTracker: InterNodeTrafficTracker;
   /** Where the node listens. With port 0, the first start picks a free port, and later starts keep that port. */
   readonly address: string;
   /** Set only for one of several controllers. */
@@ -124,7 +124,7 @@ export class ClusterBroker {
     if (incarnation?.broker === undefined) return this.#stopPromise;
     const { broker, world } = incarnation;
     incarnation.broker = undefined;
-    this.#stopPromise = this.#options.advanceClockDuring(Promise.race([broker.stop(), world.killed]));
+    this.#stopPromise = this.#options.advanceClockDuring(Promise.race([broker.stop(), world.whenKilled]));
     return this.#stopPromise;
   }
 
@@ -180,7 +180,7 @@ export class ClusterBroker {
 
   async #start(incarnation: NodeIncarnation): Promise<void> {
     try {
-      const broker = await Promise.race([this.#startBroker(incarnation.world), incarnation.world.killed]);
+      const broker = await Promise.race([this.#startBroker(incarnation.world), incarnation.world.whenKilled]);
       if (broker === undefined || incarnation.world.isKilled) throw new Error(`node ${this.id} was killed while it started`);
       this.#detachFaults();
       this.#detachFaults = broker.hold(this.#options.faults);

@@ -11,7 +11,7 @@ import type { ListedVoter } from '../../host/quorum/quorum-service.ts';
 import { getVoterResponseTimeoutMs } from '../../machine/quorum/empty-voter.ts';
 import { ERROR_NAMES, ErrorCode } from '../../wire/generated/errors.ts';
 import { randomUuid } from '../../wire/uuid.ts';
-import { within } from '../../world/pause.ts';
+import { withTimeoutFallback } from '../../world/pause.ts';
 import type { StorageOptions } from './cluster-node.ts';
 import { isMajority, type OtherVoter, warnWhileWaiting, formatVoters, withOtherVoters } from './other-voters.ts';
 import { ignoreConnectionFailure } from './peers.ts';
@@ -76,7 +76,7 @@ async function fetchClusterIdFromVoters(
 ): Promise<string | undefined> {
   const timeoutMs = getVoterResponseTimeoutMs({ electionTimeoutMs: settings.int('controller.quorum.election.timeout.ms') });
   const describeCluster = ({ peer }: OtherVoter) =>
-    within(
+    withTimeoutFallback(
       world.clock.steady,
       timeoutMs,
       ignoreConnectionFailure(peer.request('describeCluster', DESCRIBE_CONTROLLERS_REQUEST)),

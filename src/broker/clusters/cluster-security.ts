@@ -9,7 +9,7 @@ import { buildSecurityOverrides } from '../../security/auto/secured-settings.ts'
 import { type StoredCertificates, loadOrCreateCertificates } from '../../security/auto/stored-certificates.ts';
 import type { Files } from '../../world/files.ts';
 import { NodeClock } from '../../world/node-clock.ts';
-import { ownHosts } from '../../world/node-addresses.ts';
+import { listLocalHosts } from '../../world/node-addresses.ts';
 import type { Random } from '../../world/random.ts';
 import type { ClusterSecurityOptions } from './cluster-settings.ts';
 import { isWildcard } from '../../server/listener-config.ts';
@@ -42,7 +42,7 @@ export async function createClusterSecurity(
   const { files, random, folder, host } = location;
   if (Object.hasOwn(users, NODE_USER))
     throw new SettingsError(`${NODE_USER} is the super user that the nodes of a cluster log in as; choose another name`);
-  const hosts = new Set([...ownHosts(isWildcard(host)), ...(isWildcard(host) ? [] : [host])]);
+  const hosts = new Set([...listLocalHosts(isWildcard(host)), ...(isWildcard(host) ? [] : [host])]);
   // Clients check certificates by the machine's clock, even if the cluster has a virtual one.
   const now = new NodeClock().now();
   const certificates = tls === undefined ? undefined : await loadOrCreateCertificates(files, folder, [...hosts], now);

@@ -14,15 +14,15 @@ import type { Snapshots } from '../../lab/snapshots/snapshots.ts';
 import type { StoredCertificates } from '../../security/auto/stored-certificates.ts';
 import type { Clock } from '../../world/clock.ts';
 import { NodeClock } from '../../world/node-clock.ts';
-import { type Pause, pause } from '../../world/pause.ts';
+import { type CancellableDelay, startDelay } from '../../world/pause.ts';
 import { NodeFiles } from '../../world/node-files.ts';
 import { NodeNetwork } from '../../world/node-network.ts';
 import { NodeRandom } from '../../world/node-random.ts';
-import { forgetTemporary, removeTemporary, temporaryPath } from '../../world/node-temporary.ts';
+import { untrackTemporaryPath, removeTemporaryDirectory, reserveTemporaryPath } from '../../world/node-temporary.ts';
 import { NodeUnsyncedFiles } from '../../world/node-unsynced-files.ts';
-import { SharedTime } from '../../world/shared-time.ts';
+import { SharedVirtualClock } from '../../world/shared-time.ts';
 import type { VirtualClock } from '../../world/virtual-clock.ts';
-import { Wires } from '../../world/wires.ts';
+import { InterNodeTrafficTracker } from '../../world/wires.ts';
 import { ClusterBroker } from './cluster-broker.ts';
 import { inspectClusterDirectory } from './cluster-directory.ts';
 import { type ClusterOptions, type ClusterSources, parseClusterOptions } from './cluster-options.ts';
@@ -60,7 +60,7 @@ interface ClusterComponents {
   readonly controllers: readonly ClusterBroker[];
   readonly faults: Faults;
   /** The virtual clock of all nodes; undefined if the cluster uses the machine's clock. */
-  readonly virtualClock: SharedTime | undefined;
+  readonly virtualClock: SharedVirtualClock | undefined;
   readonly time: VirtualClock;
   readonly certificates: StoredCertificates | undefined;
   readonly sources: ClusterSources;
@@ -93,11 +93,11 @@ async function startClusterFromSources(sources: ClusterSources): Promise<Running
   } = sources;
   const { control, schemaRegistry: _registry, ...nodeSources } = sharedSources;
   const nodes: ClusterBroker[] = [];
-  const connectionTracker = new Wires();
+  const connectionTracker = new InterNodeTrafficTracker();
   const faults = new Faults();
-  const isBusy = (): boolean => !connectionTracker.isQuiet || nodes.some((node) => node.isBusy);
+  const isBusy = (): boolean => !connectionTracker.isIdle || nodes.some((node) => node.isBusy);
   const virtualClock =
-    sharedSources.clock === undefined ? undefined : new SharedTime(resolveClockOption(sharedSources.clock).now(), isBusy);
+    sharedSources.clock === undefined ? undefined : new SharedVirtualClock(resolveClockOption(sharedSources.clock).now(), isBusy);
   const clock = virtualClock ?? new NodeClock();
   const time = createClusterTestClock(clock, () => nodes.flatMap(({ timed: runningBroker }) => runningBroker ?? []));
   const random = new NodeRandom();
@@ -146,7 +146,7 @@ async function startClusterFromSources(sources: ClusterSources): Promise<Running
       brokersOfCluster: hasStarted ? 0 : brokerCount,
       sources: [...commonSources, buildNodeSource(address)],
     });
-    const advanceClockDuring = <T>(work: Promise<T>): Promise<T> => virtualClock?.during(work) ?? work;
+    const advanceClockDuring = <T>(work: Promise<T>): Promise<T> => virtualClock?.advanceUntilSettled(work) ?? work;
     const isVoter = hasVoters && isController(id);
     const newNode = new ClusterBroker({
       id,
@@ -201,18 +201,18 @@ function resolveClusterDirectory(dataDir: string | undefined, name: string, file
   if (dataDir !== undefined)
     return { path: dataDir, folder: (folder: string) => `${dataDir}/${folder}`, remove: () => Promise.resolve() };
   const root = `blumfeld-${name}`;
-  const paths = [temporaryPath(root), temporaryPath(`${root}${SNAPSHOTS_SUFFIX}`)];
+  const paths = [reserveTemporaryPath(root), reserveTemporaryPath(`${root}${SNAPSHOTS_SUFFIX}`)];
   const path = paths[0] as string;
   return {
     path,
     folder: (folder: string) => {
-      const fullPath = temporaryPath(`${root}/${folder}`);
+      const fullPath = reserveTemporaryPath(`${root}/${folder}`);
       paths.push(fullPath);
       return fullPath;
     },
     remove: async () => {
-      for (const temporaryDir of paths.slice(0, 2)) await removeTemporary(files, temporaryDir);
-      for (const temporaryDir of paths.slice(2)) forgetTemporary(temporaryDir);
+      for (const temporaryDir of paths.slice(0, 2)) await removeTemporaryDirectory(files, temporaryDir);
+      for (const temporaryDir of paths.slice(2)) untrackTemporaryPath(temporaryDir);
     },
   };
 }
@@ -236,7 +236,7 @@ export class RunningCluster implements Restorable {
   registry: EmbeddedRegistry | undefined;
   readonly #realClock: Clock = new NodeClock();
   /** Nodes that are restarted wait for these. */
-  readonly #pauses = new Set<Pause>();
+  readonly #pauses = new Set<CancellableDelay>();
   readonly #stopController = new AbortController();
   #source: InspectionSource | undefined;
   #snapshotStore: Promise<Snapshots> | undefined;
@@ -258,7 +258,7 @@ export class RunningCluster implements Restorable {
   }
 
   advanceClockDuring<T>(work: Promise<T>): Promise<T> {
-    return this.components.virtualClock?.during(work) ?? work;
+    return this.components.virtualClock?.advanceUntilSettled(work) ?? work;
   }
 
   async registerSchemas(): Promise<void> {
@@ -291,9 +291,9 @@ export class RunningCluster implements Restorable {
     const node = this.getNode(nodeId);
     if (node.isRunning) {
       await this.stopNode(nodeId, { kill });
-      const restartPause = pause(this.#realClock, this.#stopController.signal.aborted ? 0 : pauseMs);
+      const restartPause = startDelay(this.#realClock, this.#stopController.signal.aborted ? 0 : pauseMs);
       this.#pauses.add(restartPause);
-      await restartPause.over;
+      await restartPause.promise;
       this.#pauses.delete(restartPause);
     }
     if (this.#stopController.signal.aborted) throw new Refusal('unavailable', 'the cluster is stopping');

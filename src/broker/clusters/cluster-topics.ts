@@ -1,5 +1,5 @@
 /** Creates the topics that a broker of a cluster was started with. The topics may need more brokers than have joined yet. */
-import { within } from '../../world/pause.ts';
+import { withTimeoutFallback } from '../../world/pause.ts';
 import { sleep } from '../../basics/sleep.ts';
 import type { Controller, Metadata } from '../../host/metadata/controller.ts';
 import { ErrorCode } from '../../wire/generated/errors.ts';
@@ -27,7 +27,7 @@ export async function createClusterTopics(options: TopicCreationOptions, topics:
   if (topics.length === 0) return;
   const { clock, log } = options;
   const creationPromise = createWithEnoughBrokers(options, topics);
-  if ((await within<unknown>(clock, TIMEOUT_MS, creationPromise, 'late')) !== 'late') return;
+  if ((await withTimeoutFallback<unknown>(clock, TIMEOUT_MS, creationPromise, 'late')) !== 'late') return;
   const names = topics.map(({ name }) => name).join(', ');
   log.warn(`too few brokers have joined for the replicas of some of these topics, which will be created later: ${names}`);
   creationPromise.catch((error: unknown) => log.error(getErrorMessage(error)));

@@ -3,7 +3,7 @@ import { formatHostAndPort } from '../../basics/host-and-port.ts';
 import { Peer } from '../../client/connections/peer.ts';
 import type { MetadataLog } from '../../host/metadata/metadata-log.ts';
 import type { ListedVoter } from '../../host/quorum/quorum-service.ts';
-import { pause } from '../../world/pause.ts';
+import { startDelay } from '../../world/pause.ts';
 import { parseListenerConfigs } from '../../server/listener-config.ts';
 import { getControllerAddresses, parseQuorumVoters } from '../roles.ts';
 import type { StorageOptions } from './cluster-node.ts';
@@ -91,8 +91,8 @@ async function pollUntilSettled(
     () => (isSettled = true),
   );
   for (;;) {
-    const delay = pause(clock.steady, intervalMs);
-    await Promise.race([settledPromise, delay.over]);
+    const delay = startDelay(clock.steady, intervalMs);
+    await Promise.race([settledPromise, delay.promise]);
     delay.end();
     if (isSettled || (await Promise.race([settledPromise, check(() => isSettled)]))) return;
   }

@@ -1,6 +1,6 @@
 /** The `clock` option, in each of its forms. */
 import type { Clock, GivenClock } from '../../world/clock.ts';
-import { givenClock } from '../../world/given-world.ts';
+import { adaptCustomClock } from '../../world/given-world.ts';
 import { VirtualClock } from '../../world/virtual-clock.ts';
 
 /** `virtual`: time advances only by `broker.time.advance`. The clock starts at the current time, or at the given time. */
@@ -8,7 +8,7 @@ export type ClockOption = 'virtual' | { readonly virtual: Date | number } | Give
 
 export function resolveClockOption(option: ClockOption): Clock {
   if (option === 'virtual') return new VirtualClock();
-  return 'virtual' in option ? new VirtualClock(parseVirtualStartMs(option)) : givenClock(option);
+  return 'virtual' in option ? new VirtualClock(parseVirtualStartMs(option)) : adaptCustomClock(option);
 }
 
 export const isVirtualClockOption = (option: unknown): boolean =>

@@ -59,11 +59,11 @@ export async function createControlRequestHandler(
 
 /** `ca`: the certificate that the client trusts, as PEM text. */
 export async function createRegistryClient(url: string, ca: string | undefined): Promise<SchemaRegistry> {
-  const [{ SchemaRegistry: SchemaRegistryClass }, { httpCaller }, { NodeClock }, { NodeRandom }] = await Promise.all([
+  const [{ SchemaRegistry: SchemaRegistryClass }, { createHttpClient }, { NodeClock }, { NodeRandom }] = await Promise.all([
     import('../../registry/client/schema-registry.ts'),
     import('../../world/node-http-caller.ts'),
     import('../../world/node-clock.ts'),
     import('../../world/node-random.ts'),
   ]);
-  return new SchemaRegistryClass(url, httpCaller(ca), { retries: { clock: new NodeClock(), random: new NodeRandom() } });
+  return new SchemaRegistryClass(url, createHttpClient(ca), { retries: { clock: new NodeClock(), random: new NodeRandom() } });
 }

@@ -39,7 +39,7 @@ function toAdvanceableClock(
   if (!(clock instanceof NodeClock)) throw new Error('this broker was started with a custom clock; move that clock directly');
   return new MachineTime(clock, {
     isBusy: () => getBrokers().some(({ services }) => isDiskBusy(services.partitions)),
-    hold: () => {
+    pauseRequests: () => {
       const { layer, open } = createRequestGate(({ servedApi }) => exemptApis.has(servedApi.name));
       const removeCallbacks = getBrokers().map((broker) => broker.intercept(layer));
       return () => {

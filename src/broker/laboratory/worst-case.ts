@@ -2,7 +2,7 @@
 import type { OlderRelease } from '../../api/context.ts';
 import { WorstCase, buildWorstCaseSettings } from '../../lab/worst-case/worst-case.ts';
 import type { Clock } from '../../world/clock.ts';
-import { SharedTime } from '../../world/shared-time.ts';
+import { SharedVirtualClock } from '../../world/shared-time.ts';
 import { VirtualClock } from '../../world/virtual-clock.ts';
 import { withRealTime } from '../../world/with-real-time.ts';
 import type { BrokerSources } from '../options.ts';
@@ -23,7 +23,7 @@ export function createWorstCaseSetup(
   const scale = Number(options.worstCase);
   // A virtual clock stands still while clients work. So the delays take real time, and a new group does not wait.
   const hasVirtualClock =
-    isVirtualClockOption(options.clock) || options.clock instanceof VirtualClock || options.time instanceof SharedTime;
+    isVirtualClockOption(options.clock) || options.clock instanceof VirtualClock || options.time instanceof SharedVirtualClock;
   const hasZooKeeper = olderRelease?.hasZooKeeper === true;
   return {
     defaults: { origin: '--worst-case', values: hasVirtualClock ? new Map() : buildWorstCaseSettings(scale) },

@@ -4,7 +4,7 @@ import { Faults } from '../../lab/faults.ts';
 import { NeedsBlumfeld } from '../../other-kafka/needs-blumfeld.ts';
 import { createExternalKafkaSource } from '../../other-kafka/source.ts';
 import { Refusal } from '../../wire/refusal.ts';
-import { nameOfProcess } from '../../world/node-claimant.ts';
+import { formatProcessName } from '../../world/node-claimant.ts';
 import { NodeRandom } from '../../world/node-random.ts';
 import { VirtualClock } from '../../world/virtual-clock.ts';
 import type { BrokerSources } from '../options.ts';
@@ -37,7 +37,7 @@ class UnsupportedClock extends VirtualClock {
 export async function createExternalKafkaTarget(envValue: string, options: BrokerSources): Promise<BrokerTarget> {
   const fixture = await openFixture(envValue, options, {
     threadId: THREAD_ID,
-    label: nameOfProcess(process.pid),
+    label: formatProcessName(process.pid),
     log: printNotice,
   });
   if (Reflect.get(process.stderr, LAST_ANNOUNCEMENT_KEY) !== fixture.announcement) printNotice(fixture.announcement);

@@ -1,7 +1,7 @@
 /** Calls an HTTP handler in the same process, without a connection. */
-import type { HttpCaller, HttpHandler } from '../../world/http.ts';
+import type { HttpClient, HttpHandler } from '../../world/http.ts';
 
-export function createInProcessHttpCaller(handle: HttpHandler): HttpCaller {
+export function createInProcessHttpCaller(handle: HttpHandler): HttpClient {
   return async ({ method, url, headers, body, signal }) => {
     const { pathname, search } = new URL(url);
     const bytes = Buffer.from(body ?? '');

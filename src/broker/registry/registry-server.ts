@@ -3,8 +3,8 @@ import { SettingsError } from '../../config/settings-error.ts';
 import { bracketIpv6Host } from '../../basics/host-and-port.ts';
 import { getErrorMessage } from '../../basics/thrown.ts';
 import type { HttpHandler } from '../../world/http.ts';
-import { isEveryAddress } from '../../world/node-addresses.ts';
-import { type HttpOptions, listenHttp } from '../../world/node-http.ts';
+import { isWildcardHost } from '../../world/node-addresses.ts';
+import { type HttpListenOptions, listenHttp } from '../../world/node-http.ts';
 
 export interface RegistryServerConfig {
   /** 0 selects a free port. */
@@ -12,7 +12,7 @@ export interface RegistryServerConfig {
   /** Empty: all addresses. */
   readonly host: string;
   /** If it is set, connections use TLS. */
-  readonly tls?: HttpOptions['tls'];
+  readonly tls?: HttpListenOptions['tls'];
 }
 
 export interface RegistryServer {
@@ -28,7 +28,7 @@ export async function openRegistryServer(
 ): Promise<RegistryServer> {
   try {
     const socket = await listenHttp(host, port, loadHandler, { tls });
-    const urlHost = isEveryAddress(host) ? 'localhost' : bracketIpv6Host(host);
+    const urlHost = isWildcardHost(host) ? 'localhost' : bracketIpv6Host(host);
     return { url: `${tls === undefined ? 'http' : 'https'}://${urlHost}:${socket.port}`, close: () => socket.close() };
   } catch (error) {
     const isTaken = (error as { readonly code?: string }).code === 'EADDRINUSE';

@@ -4,7 +4,7 @@ import { buildSecurityOverrides } from '../../security/auto/secured-settings.ts'
 import { type StoredCertificates, loadOrCreateCertificates } from '../../security/auto/stored-certificates.ts';
 import type { Files } from '../../world/files.ts';
 import { NodeClock } from '../../world/node-clock.ts';
-import { ownHosts } from '../../world/node-addresses.ts';
+import { listLocalHosts } from '../../world/node-addresses.ts';
 import { isWildcard } from '../../server/listener-config.ts';
 import type { BrokerSources } from '../options.ts';
 import type { SettingsSource } from '../settings/settings.ts';
@@ -28,7 +28,7 @@ export async function createAutoSecurity(
   const addresses = ['listeners', 'advertised.listeners'].flatMap((name) => splitCommaList(explicitSettings.get(name) ?? ''));
   const listenerHosts = addresses.map((address) => LISTENER_HOST_PATTERN.exec(address)?.[1]?.replace(/^\[(.*)\]$/, '$1') ?? '');
   const hosts = new Set([
-    ...ownHosts(listenerHosts.some(isWildcard)),
+    ...listLocalHosts(listenerHosts.some(isWildcard)),
     ...listenerHosts.filter((host) => !isWildcard(host)),
     ...(publishedAddress === undefined ? [] : [publishedAddress.host]),
   ]);

@@ -9,7 +9,7 @@ import { createListenerSasl } from '../../security/sasl.ts';
 import { ListenerTls } from '../../security/tls.ts';
 import { usesSasl, usesTls } from '../../wire/security-protocol.ts';
 import { NodeClock } from '../../world/node-clock.ts';
-import { NodeDocuments } from '../../world/node-documents.ts';
+import { NodeDocumentFetcher } from '../../world/node-documents.ts';
 import { NodeFiles } from '../../world/node-files.ts';
 import type { Listener } from '../../server/listener-config.ts';
 import type { ListenerSecurity } from '../../server/connection.ts';
@@ -18,7 +18,7 @@ import { SaslSession } from '../../server/sasl-session.ts';
 /** Returns the security of a listener. Throws SettingsError. */
 export function createListenerSecurity({ name, securityProtocol }: Listener, settings: BrokerConfigs): ListenerSecurity {
   const files = new NodeFiles();
-  const saslDependencies = { documents: new NodeDocuments(), files, machineClock: new NodeClock() };
+  const saslDependencies = { documents: new NodeDocumentFetcher(), files, machineClock: new NodeClock() };
   const sasl = usesSasl(securityProtocol) ? createListenerSasl(name, settings, saslDependencies) : undefined;
   return {
     tls: usesTls(securityProtocol) ? new ListenerTls(name, settings, files) : undefined,

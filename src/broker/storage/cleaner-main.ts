@@ -1,6 +1,6 @@
 /** Entry point of worker threads with access to the disk. It loads only the code that these threads need. */
 import { NodeFiles } from '../../world/node-files.ts';
-import { parentOfThread } from '../../world/node-threads.ts';
+import { getParentPort } from '../../world/node-threads.ts';
 import { serveThread } from './thread.ts';
 
-serveThread(parentOfThread(), new NodeFiles());
+serveThread(getParentPort(), new NodeFiles());

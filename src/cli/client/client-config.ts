@@ -20,7 +20,7 @@ import { NodeClock } from '../../world/node-clock.ts';
 import { NodeFiles } from '../../world/node-files.ts';
 import { NodeNetwork } from '../../world/node-network.ts';
 import { NodeRandom } from '../../world/node-random.ts';
-import { contextOf } from '../../world/node-tls.ts';
+import { getSecureContext } from '../../world/node-tls.ts';
 import { type Properties, createConfigFailure, requireBuiltInClasses } from './client-file.ts';
 import { EXIT_CODE, Failure } from './failure.ts';
 import { IGNORED_CONNECTION_CONFIGS, warnAboutIgnoredConfigs } from './ignored-configs.ts';
@@ -209,7 +209,7 @@ function loadClientTlsSettings(properties: Properties, sourceName: string): TlsT
 
 function validateTlsSettings(tlsSettings: TlsTerms, sourceName: string): void {
   try {
-    contextOf(tlsSettings);
+    getSecureContext(tlsSettings);
   } catch (error) {
     throw createConfigFailure('ssl.keystore.location', sourceName, `cannot be used: ${getErrorMessage(error)}`);
   }

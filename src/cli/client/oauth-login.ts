@@ -7,7 +7,7 @@ import { getErrorMessage } from '../../basics/thrown.ts';
 import type { Clock } from '../../world/clock.ts';
 import type { TlsTerms } from '../../world/network.ts';
 import { NodeClock } from '../../world/node-clock.ts';
-import { NodeDocuments } from '../../world/node-documents.ts';
+import { NodeDocumentFetcher } from '../../world/node-documents.ts';
 import { type Properties, createConfigFailure } from './client-file.ts';
 
 /** Reads TLS settings from `ssl.*` configs. */
@@ -81,7 +81,7 @@ function createSignedTokenProvider(context: OAuthLoginContext): () => Promise<st
     );
   const urlText = properties.get(URL_CONFIG) ?? '';
   const url = URL.canParse(urlText) ? new URL(urlText) : undefined;
-  if (url?.protocol === 'file:') return async () => (await new NodeDocuments().read(urlText)).trim();
+  if (url?.protocol === 'file:') return async () => (await new NodeDocumentFetcher().read(urlText)).trim();
   if (url === undefined || !/^https?:$/.test(url.protocol))
     throw createConfigFailure(URL_CONFIG, sourceName, 'has to be an https, http or file URL');
   const readCredential = (part: 'id' | 'secret', option: string): string => {
@@ -99,7 +99,7 @@ function createSignedTokenProvider(context: OAuthLoginContext): () => Promise<st
   const tls = url.protocol === 'https:' ? context.loadTlsSettings(options, sourceName) : undefined;
   return withTokenCache(async () => {
     const token = parseAccessToken(
-      await new NodeDocuments().post(urlText, form, tls, { authorization: `Basic ${basicCredentials}` }),
+      await new NodeDocumentFetcher().post(urlText, form, tls, { authorization: `Basic ${basicCredentials}` }),
     );
     if (token === undefined) throw new Error(`the response of ${url.host} has no access_token`);
     return token;

@@ -15,9 +15,9 @@ import { formatHostAndPort } from '../../basics/host-and-port.ts';
 import { Refusal } from '../../wire/refusal.ts';
 import { getErrorMessage } from '../../basics/thrown.ts';
 import { SCHEMAS_TOPIC } from '../../wire/topic-name.ts';
-import type { HttpCaller } from '../../world/http.ts';
+import type { HttpClient } from '../../world/http.ts';
 import { NodeClock } from '../../world/node-clock.ts';
-import { httpCaller } from '../../world/node-http-caller.ts';
+import { createHttpClient } from '../../world/node-http-caller.ts';
 import { NodeRandom } from '../../world/node-random.ts';
 import { valueFlag, type FlagValues } from '../flags.ts';
 import { REGISTRY_CA_FLAG, parseRegistryConfig } from '../start/control-options.ts';
@@ -68,7 +68,7 @@ export function createSourceRegistry(values: {
 function createRegistryFromConfig(config: RegistryConfig): SchemaRegistry | undefined {
   if (config.schemaRegistry === undefined) return undefined;
   const retries = { clock: new NodeClock(), random: new NodeRandom() };
-  return new SchemaRegistry(config.schemaRegistry, httpCaller(readRegistryCa(config)), { retries });
+  return new SchemaRegistry(config.schemaRegistry, createHttpClient(readRegistryCa(config)), { retries });
 }
 
 /** Reads and writes the cluster's topic of schemas. */
@@ -77,7 +77,7 @@ export const openClusterRegistry = async (client: KafkaClient): Promise<SchemaRe
 
 /** The same, but connects only with the first request, so that the cluster may start later. */
 export function createLazyClusterRegistry(client: KafkaClient): SchemaRegistry {
-  let callerPromise: Promise<HttpCaller> | undefined;
+  let callerPromise: Promise<HttpClient> | undefined;
   return new SchemaRegistry(formatKafkaUrl(client), async (request) => {
     callerPromise ??= openEmbeddedRegistry(client).then((embeddedRegistry) => embeddedRegistry.call);
     callerPromise.catch(() => {

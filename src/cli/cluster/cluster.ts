@@ -49,7 +49,7 @@ function formatReadyMessage(
   const controllers = nodes.filter(({ id }) => isController(id));
   const hasMultipleControllers = controllers.length > 1;
   const brokerPidsText = formatNodePids(nodes.filter(({ id }) => !isController(id)));
-  const startupMs = Math.round(new NodeClock().processMs());
+  const startupMs = Math.round(new NodeClock().getProcessUptimeMs());
   const addresses = controllers.map(({ address }) => address).join();
   const readyText = `blumfeld is ready on ${bootstrapServers}, ${hasMultipleControllers ? 'controllers' : 'controller'} on ${addresses}`;
   const worstCaseText = formatWorstCaseNotice(nodeOptions.worstCase, isTerminal);

@@ -132,7 +132,7 @@ export class ClusterControl implements Restorable {
   }
 
   async #createNodeActors(ids: readonly number[]): Promise<readonly ControlledBroker[]> {
-    const [{ createRemoteControlledBroker }, { httpCaller }] = await Promise.all([
+    const [{ createRemoteControlledBroker }, { createHttpClient }] = await Promise.all([
       import('../../control/remote.ts'),
       import('../../world/node-http-caller.ts'),
     ]);
@@ -141,7 +141,7 @@ export class ClusterControl implements Restorable {
       const url = this.#controlUrlByNodeId.get(id) ?? readNodeControl(files, getPropertiesPath(this.#command, id))?.url;
       return url === undefined ? undefined : { url, token: this.#token };
     };
-    return ids.map((id) => createRemoteControlledBroker(id, () => findControlEndpoint(id), httpCaller()));
+    return ids.map((id) => createRemoteControlledBroker(id, () => findControlEndpoint(id), createHttpClient()));
   }
 
   /** Resets the cluster, takes snapshots of it and restores them. */

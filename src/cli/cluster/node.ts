@@ -1,11 +1,11 @@
 /** A node of `blumfeld cluster`: runs `blumfeld start`, and stops when the parent process ends. */
-import { leaveParent, onParentGone } from '../../world/node-children.ts';
+import { disconnectFromParent, onParentDisconnect } from '../../world/node-children.ts';
 import { START_COMMAND } from '../start/start.ts';
 
 /** Returns the exit code. */
 export async function runClusterNode(args: readonly string[]): Promise<number> {
-  onParentGone(() => void process.emit('SIGTERM'));
+  onParentDisconnect(() => void process.emit('SIGTERM'));
   const exitCode = await START_COMMAND.main('start', args);
-  leaveParent();
+  disconnectFromParent();
   return exitCode;
 }

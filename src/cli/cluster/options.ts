@@ -17,7 +17,7 @@ import { createDataDirSource } from '../../broker/storage/data-dir-option.ts';
 import { SettingsError } from '../../config/settings-error.ts';
 import { NodeFiles } from '../../world/node-files.ts';
 import { NodeRandom } from '../../world/node-random.ts';
-import { temporaryPath } from '../../world/node-temporary.ts';
+import { reserveTemporaryPath } from '../../world/node-temporary.ts';
 import type { ParsedArguments } from '../arguments.ts';
 import { parseHost, parsePort, valueFlag, createIntegerParser } from '../flags.ts';
 import { parseControlConfig, parseBuiltInRegistryConfig, DEFAULT_REGISTRY_PORT } from '../start/control-options.ts';
@@ -128,6 +128,6 @@ function resolveSingleDirectory(text: string): string {
 /** The exit of this process removes the directory, and the folders of its snapshots and forks. */
 function reserveTemporaryDirectory(): string {
   const name = `blumfeld-${new NodeRandom().bytes(8).toString('hex')}`;
-  for (const suffix of ['.snapshots', '.forks']) temporaryPath(`${name}${suffix}`);
-  return temporaryPath(name);
+  for (const suffix of ['.snapshots', '.forks']) reserveTemporaryPath(`${name}${suffix}`);
+  return reserveTemporaryPath(name);
 }

@@ -22,11 +22,11 @@ import type { NodeRestartOptions } from '../../lab/snapshots/restorable.ts';
 import type { Snapshots } from '../../lab/snapshots/snapshots.ts';
 import { Refusal } from '../../wire/refusal.ts';
 import { randomUuid } from '../../wire/uuid.ts';
-import { type Child, startChild } from '../../world/node-children.ts';
+import { type ChildHandle, startChild } from '../../world/node-children.ts';
 import { NodeClock } from '../../world/node-clock.ts';
 import { NodeFiles } from '../../world/node-files.ts';
 import { NodeRandom } from '../../world/node-random.ts';
-import { pause } from '../../world/pause.ts';
+import { startDelay } from '../../world/pause.ts';
 import { removeUnlessInUse } from '../../world/files-in-use.ts';
 import { findFreeAddresses, type NodeAddress } from './addresses.ts';
 import { ClusterControl, getForksDirectory } from './control.ts';
@@ -54,8 +54,8 @@ export interface NodeProcess {
   readonly file: string;
   /** The flags that `blumfeld start` needs in addition to the file. */
   readonly flags: readonly string[];
-  start(): Child;
-  child: Child;
+  start(): ChildHandle;
+  child: ChildHandle;
   /** Whether `child` has not ended yet. */
   isAlive: boolean;
   /** Resolves when the next process has started; undefined unless the node is restarting. */
@@ -97,14 +97,14 @@ export class ClusterProcesses {
 
   async #watchNodeExit(node: NodeProcess): Promise<void> {
     const { child } = node;
-    void child.ready.then((line) => this.control.setReadyLine(node.id, line));
-    const exitStatus = await child.ended;
+    void child.readyLine.then((line) => this.control.setReadyLine(node.id, line));
+    const exitStatus = await child.exitStatus;
     if (node.child === child) node.isAlive = false;
     this.control.setReadyLine(node.id, undefined);
     await node.pendingRestart;
     if (node.child !== child) return this.#watchNodeExit(node);
     node.hasExitedUnexpectedly = true;
-    if (!this.#isStopping && (await child.ready) !== undefined)
+    if (!this.#isStopping && (await child.readyLine) !== undefined)
       process.stderr.write(formatNodeExitMessage(node, exitStatus, this.#command));
   }
 
@@ -138,9 +138,9 @@ export class ClusterProcesses {
 
   async stopNode(nodeId: number, { kill }: Pick<NodeRestartOptions, 'kill'>): Promise<void> {
     const node = this.#getNode(nodeId);
-    const { ended } = node.child;
+    const { exitStatus } = node.child;
     void this.#replaceProcess(node, { kill, pauseMs: Number.POSITIVE_INFINITY });
-    await ended;
+    await exitStatus;
   }
 
   #getNode(nodeId: number): NodeProcess {
@@ -153,10 +153,10 @@ export class ClusterProcesses {
     const stopAndRespawn = async (): Promise<void> => {
       if (kill) node.child.kill();
       else node.child.stop();
-      await node.child.ended;
-      const restartPause = pause(new NodeClock(), this.#isStopping ? 0 : pauseMs);
+      await node.child.exitStatus;
+      const restartPause = startDelay(new NodeClock(), this.#isStopping ? 0 : pauseMs);
       node.endPause = restartPause.end;
-      await restartPause.over;
+      await restartPause.promise;
       delete node.endPause;
       if (this.#isStopping) return;
       node.child = node.start();
@@ -221,7 +221,7 @@ export class ClusterProcesses {
         // This command reports the settings and the progress of a start itself, but only the node sees the data.
         const shouldForwardLine = (line: string): boolean =>
           line.includes(`${dataDir}/${getNodeFolderName(id)}`) || line.includes(` profile ${imitatedSystem}: `);
-        const start = (brokers = 0): Child =>
+        const start = (brokers = 0): ChildHandle =>
           startChild(args, { ...environment, [BROKER_COUNT_ENV_VARIABLE]: String(brokers) }, printNodeLine, shouldForwardLine);
         nodes.push({ id, address, file, flags, start, child: start(command.brokers), isAlive: true });
       }
@@ -296,17 +296,17 @@ async function forkCluster(command: ClusterCommandOptions, store: Snapshots, tok
 async function stopAll(nodes: readonly NodeProcess[]): Promise<void> {
   const stopNodes = async (nodesToStop: readonly NodeProcess[]): Promise<void> => {
     for (const { child } of nodesToStop) child.stop();
-    await Promise.all(nodesToStop.map(({ child }) => child.ended));
+    await Promise.all(nodesToStop.map(({ child }) => child.exitStatus));
   };
   await stopNodes(nodes.filter(({ id }) => !isController(id)));
   await stopNodes(nodes.filter(({ id }) => isController(id)));
 }
 
 async function waitUntilReady({ id, child }: NodeProcess): Promise<void> {
-  if ((await child.ready) !== undefined) return;
-  const lastErrorLine = child.complaint.trimEnd().split('\n').at(-1) ?? '';
+  if ((await child.readyLine) !== undefined) return;
+  const lastErrorLine = child.startupStderr.trimEnd().split('\n').at(-1) ?? '';
   throw new Error(
-    `${getNodeFolderName(id)} did not start: ${lastErrorLine.replace(/^blumfeld: /, '') || `it ended with ${await child.ended}`}`,
+    `${getNodeFolderName(id)} did not start: ${lastErrorLine.replace(/^blumfeld: /, '') || `it ended with ${await child.exitStatus}`}`,
   );
 }
 

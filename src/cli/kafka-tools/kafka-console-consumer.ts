@@ -11,8 +11,8 @@ import { getErrorMessage } from '../../basics/thrown.ts';
 import type { Timer } from '../../world/clock.ts';
 import { NodeClock } from '../../world/node-clock.ts';
 import { readPropertiesFile } from '../client/client-config.ts';
-import { statusOf } from '../../world/node-program.ts';
-import { pause } from '../../world/pause.ts';
+import { signalToExitStatus } from '../../world/node-program.ts';
+import { startDelay } from '../../world/pause.ts';
 import { failureFromErrorCode } from '../client/failure.ts';
 import { warnAboutIgnoredConfigs } from '../client/ignored-configs.ts';
 import { type ConsumerConfigs, parseConsumerConfigs, IGNORED_CONSUMER_CONFIGS } from '../client/java-configs.ts';
@@ -111,7 +111,7 @@ class Printer {
     this.timeoutMs = timeout < 0 ? Infinity : timeout;
     for (const signal of STOP_SIGNALS)
       process.once(signal, () => {
-        this.exitCode = statusOf(signal);
+        this.exitCode = signalToExitStatus(signal);
         this.#requestStop();
       });
     call.output.onWriteFailure(() => this.#requestStop());
@@ -205,7 +205,7 @@ async function awaitTopic(
       throw failureFromErrorCode(`Topic ${name}`, error);
     if (isFirstAttempt) printToStderr(`Topic ${name} does not exist yet\n`);
     if (printer.shouldStop) return undefined;
-    await pause(client.clock, TOPIC_POLL_INTERVAL_MS).over;
+    await startDelay(client.clock, TOPIC_POLL_INTERVAL_MS).promise;
   }
 }
 

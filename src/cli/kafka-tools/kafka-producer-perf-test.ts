@@ -1,11 +1,11 @@
 /** `kafka-producer-perf-test`: Apache Kafka's ProducerPerformance. */
 import { resolve } from 'node:path';
 import { NodeFiles } from '../../world/node-files.ts';
-import { pause } from '../../world/pause.ts';
+import { startDelay } from '../../world/pause.ts';
 import { type ProducerConfigs, parseProducerConfigs } from '../client/producer-configs.ts';
 import type { InputRecord } from '../client/record-json.ts';
 import { RecordSender } from '../client/record-sender.ts';
-import { endOfTurn } from '../../world/slices.ts';
+import { waitForEndOfTurn } from '../../world/slices.ts';
 import { withEncodingWarning } from './java-text.ts';
 import { type LatencyStats, createLatencyStats } from './latencies.ts';
 import type { KafkaTool, ToolInvocation } from './tool.ts';
@@ -133,7 +133,7 @@ async function runPerfTest({ client, options, output }: ToolInvocation, sender: 
       bytes += value.length;
     }
     if (records.length === 0) {
-      await pause(client.clock, Math.max(1, Math.min(1000 / throughput, 100))).over;
+      await startDelay(client.clock, Math.max(1, Math.min(1000 / throughput, 100))).promise;
       continue;
     }
     const sentMs = now();
@@ -143,7 +143,7 @@ async function runPerfTest({ client, options, output }: ToolInvocation, sender: 
       windowStats.recordLatency(now() - sentMs, value?.length ?? 0);
     });
     // The writer sends, and receives its answers, only between turns.
-    await endOfTurn(client.clock);
+    await waitForEndOfTurn(client.clock);
     await reportWindowIfDue();
   }
   await sender.flush();

@@ -6,8 +6,8 @@ import { BROKER_SETTINGS, type InstanceNumber, INSTANCE_NUMBERS, type ProofSetup
 import type { Clock } from '../../world/clock.ts';
 import type { Files } from '../../world/files.ts';
 import { NodeNetwork } from '../../world/node-network.ts';
-import { runBeside } from '../../world/node-program.ts';
-import { removeTemporary, temporaryPath } from '../../world/node-temporary.ts';
+import { runInBackground } from '../../world/node-program.ts';
+import { removeTemporaryDirectory, reserveTemporaryPath } from '../../world/node-temporary.ts';
 import { readLastLines, runCheckCommand, runBetweenCommand } from './user-commands.ts';
 import type { ProveOptions } from './options.ts';
 import { buildCommandEnvironment } from '../run/environment.ts';
@@ -89,7 +89,8 @@ export function createProofSetup(
       return broker;
     },
     async prepare(runName) {
-      const folder = keepDir === undefined ? temporaryPath(`blumfeld-prove-${process.pid}-${runName}`) : join(keepDir, runName);
+      const folder =
+        keepDir === undefined ? reserveTemporaryPath(`blumfeld-prove-${process.pid}-${runName}`) : join(keepDir, runName);
       await files.removeLater(folder);
       for (const instance of INSTANCE_NUMBERS) files.makeDirectory(getInstanceDirectory(folder, instance));
       portsByFolder.set(folder, await findFreePorts(new NodeNetwork(), '127.0.0.1', INSTANCE_NUMBERS.length));
@@ -97,7 +98,7 @@ export function createProofSetup(
       return folder;
     },
     launch: (broker, folder, instance = 1) =>
-      runBeside(
+      runInBackground(
         command,
         buildCommandEnvironment(broker, options, buildRunEnvironment(folder, instance)),
         join(folder, OUTPUT_FILE_BY_INSTANCE[instance]),
@@ -113,7 +114,7 @@ export function createProofSetup(
     readOutputTail: (folder, instance = 1) => readLastLines(files, join(folder, OUTPUT_FILE_BY_INSTANCE[instance])),
     getOutputSizeBytes: (folder) => files.stat(join(folder, OUTPUT_FILE_BY_INSTANCE[1]))?.size ?? 0,
     async removeRunFolder(folder) {
-      if (keepDir === undefined) await removeTemporary(files, folder);
+      if (keepDir === undefined) await removeTemporaryDirectory(files, folder);
     },
   };
 }

@@ -6,7 +6,7 @@ import { decodeTextFile } from '../../basics/file-text.ts';
 import { sleep } from '../../basics/sleep.ts';
 import type { Clock } from '../../world/clock.ts';
 import type { Files } from '../../world/files.ts';
-import { type Program, runBeside } from '../../world/node-program.ts';
+import { type RunningProgram, runInBackground } from '../../world/node-program.ts';
 
 /** Enough for the summary of a test runner. */
 const DEFAULT_TAIL_LINES = 300;
@@ -31,7 +31,7 @@ export async function runBetweenCommand(
   machine: MachineContext,
 ): Promise<void> {
   const path = join(folder, 'between.log');
-  const program = runBeside(command, environment, path, () => undefined);
+  const program = runInBackground(command, environment, path, () => undefined);
   const status = await waitForExitCode(program, machine);
   if (status !== 0)
     throw new Error(`--between ${command} ended with exit code ${status}\n${readLastLines(machine.files, path)}`.trimEnd());
@@ -48,7 +48,7 @@ export async function runCheckCommand(
   const paths = { output: join(folder, 'check.txt'), errors: join(folder, 'check.log') };
   for (const path of Object.values(paths)) files.writeFile(path, '');
   const deadlineMs = clock.monotonic() + CHECK_TIMEOUT_SECONDS * MS_PER_SECOND;
-  const program = runBeside(command, environment, paths, () => undefined);
+  const program = runInBackground(command, environment, paths, () => undefined);
   const status = await waitForExitCode(program, machine, () => {
     if (Object.values(paths).some((path) => (files.stat(path)?.size ?? 0) > MAX_OUTPUT_BYTES))
       throw new Error(`--check ${command} prints more than ${MAX_OUTPUT_MEBIBYTES} MiB; select only the rows of this run`);
@@ -65,7 +65,11 @@ export async function runCheckCommand(
 }
 
 /** Waits until the program has ended. Kills it if the proof is interrupted, or if `checkLimits` throws. */
-async function waitForExitCode(program: Program, { clock, signal }: MachineContext, checkLimits?: () => void): Promise<number> {
+async function waitForExitCode(
+  program: RunningProgram,
+  { clock, signal }: MachineContext,
+  checkLimits?: () => void,
+): Promise<number> {
   try {
     for (;;) {
       const status = await Promise.race([program.status, sleep(clock, POLL_INTERVAL_MS)]);

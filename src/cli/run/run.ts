@@ -3,7 +3,7 @@
  * environment variables. `blumfeld run` exits with the exit status of the command.
  */
 import { Broker } from '../../broker/broker.ts';
-import { type Program, runProgram, statusOf } from '../../world/node-program.ts';
+import { type RunningProgram, runProgram, signalToExitStatus } from '../../world/node-program.ts';
 import { defineCommand } from '../command.ts';
 import { buildCommandEnvironment, type RunningKafka } from './environment.ts';
 import { parseRunOptions, RUN_FLAGS, type RunOptions, splitAtCommand } from './options.ts';
@@ -38,7 +38,7 @@ const startBroker = ({ broker }: RunOptions): Promise<RunningKafka> =>
 /** Returns the exit code of the command. */
 async function runWithBroker(options: RunOptions, start: () => Promise<RunningKafka>): Promise<number> {
   let broker: RunningKafka | undefined;
-  let program: Program | undefined;
+  let program: RunningProgram | undefined;
   let signalDuringStartup: NodeJS.Signals | undefined;
   const forwardSignal = (signal: NodeJS.Signals): void => {
     if (program === undefined) signalDuringStartup = signal;
@@ -53,7 +53,7 @@ async function runWithBroker(options: RunOptions, start: () => Promise<RunningKa
       process.stderr.write('blumfeld: run starts Blumfeld; BLUMFELD_KAFKA applies only to the libraries for tests\n');
     broker = await start();
     // If a signal arrives during startup, the command does not run.
-    if (signalDuringStartup !== undefined) return statusOf(signalDuringStartup);
+    if (signalDuringStartup !== undefined) return signalToExitStatus(signalDuringStartup);
     const [name] = options.command;
     program = runProgram(options.command, buildCommandEnvironment(broker, options, process.env), (code) => {
       process.stderr.write(`blumfeld: ${name} ${code === 'ENOENT' ? 'is not a command' : `cannot be run: ${code}`}\n`);

@@ -103,7 +103,7 @@ function collectReadyInfo(broker: Broker, options: StartOptions): ReadyMessageIn
   return {
     bootstrapServers: broker.bootstrapServers,
     dataDirs: broker.dataDirs,
-    startupMs: Math.round(options.clock.processMs()),
+    startupMs: Math.round(options.clock.getProcessUptimeMs()),
     isLikeProduction: options.likeProduction === true,
     isReplicated: broker.settings.int('offsets.topic.replication.factor') > 1,
     delaysInitialRebalance: broker.settings.int('group.initial.rebalance.delay.ms') > 0,

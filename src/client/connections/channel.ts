@@ -8,7 +8,7 @@ import { formatHostAndPort } from '../../basics/host-and-port.ts';
 import { getErrorMessage } from '../../basics/thrown.ts';
 import type { Clock } from '../../world/clock.ts';
 import type { Connection, Network, TlsCaller } from '../../world/network.ts';
-import { pause } from '../../world/pause.ts';
+import { startDelay } from '../../world/pause.ts';
 import type { ApiResponse, ApiRequest } from '../kafka.ts';
 import { withAbortSignal } from './abortable.ts';
 import { type Address, BrokerConnection } from './broker-connection.ts';
@@ -310,7 +310,7 @@ export class Channel<Names extends ApiName> {
   }
 
   async #pause(ms: number): Promise<void> {
-    const { over: pauseEnded, end: endPause } = pause(this.#options.clock, ms);
+    const { promise: pauseEnded, end: endPause } = startDelay(this.#options.clock, ms);
     this.#interrupt = endPause;
     await pauseEnded;
   }

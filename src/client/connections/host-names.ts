@@ -7,7 +7,7 @@
 import { getOrAdd } from '../../basics/map-entries.ts';
 import type { Clock } from '../../world/clock.ts';
 import type { Network } from '../../world/network.ts';
-import { pause } from '../../world/pause.ts';
+import { startDelay } from '../../world/pause.ts';
 
 type Resolver = Pick<Network, 'lookUp'>;
 type Addresses = readonly string[] | undefined;
@@ -49,7 +49,7 @@ class HostLookupCache {
     const { lastSettledLookup, hasFailedSlowly } = entry;
     entry.expiresAtMs = Infinity;
     const result = hasFailedSlowly ? this.#lastSlowLookup.then(() => this.#lookUp(host, entry)) : this.#lookUp(host, entry);
-    const { over: pauseEnded, end: endPause } = pause(
+    const { promise: pauseEnded, end: endPause } = startDelay(
       this.#clock,
       lastSettledLookup === undefined ? Infinity : STALE_FALLBACK_AFTER_MS,
     );

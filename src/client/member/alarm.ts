@@ -1,5 +1,5 @@
 /** Lets a loop sleep until its interval is over, or until it has new work. */
-import { pause } from '../../world/pause.ts';
+import { startDelay } from '../../world/pause.ts';
 import type { Kafka } from '../kafka.ts';
 
 export class WakeableSleeper {
@@ -20,7 +20,7 @@ export class WakeableSleeper {
   /** `ms` can be infinite. */
   async sleep(ms: number, signal?: AbortSignal): Promise<void> {
     if (!this.#isWakePending && !signal?.aborted) {
-      const { over: sleepEnded, end: endSleep } = pause(this.#clock, ms, signal);
+      const { promise: sleepEnded, end: endSleep } = startDelay(this.#clock, ms, signal);
       this.#endSleep = endSleep;
       await sleepEnded;
     }

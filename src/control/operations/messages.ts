@@ -15,7 +15,7 @@ import { type RecordFilterOptions, createRecordFilter, needsClientSideFiltering 
 import { filtersReadPart } from '../../inspect/filter/message-filter.ts';
 import { defineSourceOperation, defineSourceStreamOperation } from '../operation.ts';
 import { parseSilenceTimeout } from '../silence-timeout.ts';
-import { type Pace, Slices } from '../../world/slices.ts';
+import { type TimeSlicer, ClockTimeSlicer } from '../../world/slices.ts';
 
 const Count = Type.Integer({ minimum: 0 });
 const Bytes = Type.Union([Type.String(), Type.Null(), Type.Object({ base64: Type.String() })], {
@@ -202,7 +202,7 @@ export const MESSAGE_OPERATIONS = [
 const createFilterForSource = (source: InspectionSource, filterOptions: RecordFilterOptions) =>
   createRecordFilter(filterOptions, source.getBrokers()[0]?.services.getWorkerThread(FILTER_WORK_MESSAGE_KIND));
 
-async function listMessages(source: InspectionSource, parameters: PageParameters & MessageFormatOptions, pacer: Pace) {
+async function listMessages(source: InspectionSource, parameters: PageParameters & MessageFormatOptions, pacer: TimeSlicer) {
   const { from, fromTimeMs } = parameters;
   const isForward = fromTimeMs !== undefined || (from !== undefined && from !== 'newest');
   const {
@@ -215,7 +215,7 @@ async function listMessages(source: InspectionSource, parameters: PageParameters
   const decodedRecords = await decodeIfRequested(records, parameters, source);
   for (const [index, locatedRecord] of records.entries()) {
     messages.push(toMessageJson(locatedRecord, parameters, decodedRecords[index]));
-    if (pacer.isDue()) await pacer.rest();
+    if (pacer.shouldYield()) await pacer.yieldToEventLoop();
   }
   const isNewestLast = from === undefined && !isForward;
   return { messages: isNewestLast ? messages.toReversed() : messages, next: nextCursor, searched: searchedCount, missingFields };
@@ -237,10 +237,10 @@ async function* streamLiveMessages(
     // The thread of a filter ends with its broker, which the stream outlasts.
     const matches = createFilterForSource(source, parameters)?.matches;
     const matchingRecords: RecordEntry[] = [];
-    const pacer = new Slices(clock, { areItemsLarge: true });
+    const pacer = new ClockTimeSlicer(clock, { areItemsLarge: true });
     for (const locatedRecord of records) {
       if ((await matches?.(locatedRecord)) ?? true) matchingRecords.push(locatedRecord);
-      if (pacer.isDue()) await pacer.rest();
+      if (pacer.shouldYield()) await pacer.yieldToEventLoop();
     }
     const newestRecords = matchingRecords.slice(-MAX_MESSAGES_PER_LINE);
     const decodedRecords = await decodeIfRequested(newestRecords, parameters, source);
@@ -284,7 +284,7 @@ type PageParameters = RecordFilterOptions & {
   readonly isolation?: 'read_committed' | 'read_uncommitted' | undefined;
 };
 
-async function readRequestedPage(source: InspectionSource, parameters: PageParameters, isForward: boolean, pacer: Pace) {
+async function readRequestedPage(source: InspectionSource, parameters: PageParameters, isForward: boolean, pacer: TimeSlicer) {
   const {
     topic,
     partition,

@@ -3,7 +3,7 @@ import type { ResolvedRegex, ResolveRegexesEffect } from '../../machine/group/in
 import type { MetadataImage } from '../../machine/metadata/image.ts';
 import { isLargePattern, compileRe2Pattern } from '../../wire/re2-pattern.ts';
 import type { Clock } from '../../world/clock.ts';
-import { inSlices, Slices } from '../../world/slices.ts';
+import { runInSlices, ClockTimeSlicer } from '../../world/slices.ts';
 import type { GroupThread } from './group-thread.ts';
 
 export async function resolveRegexSubscriptions(
@@ -22,7 +22,7 @@ export async function resolveRegexSubscriptions(
       expression,
       await (isLarge
         ? matchInWorker(thread, expression, topicNames)
-        : inSlices(matchInline(expression, topicNames), new Slices(clock, { areItemsLarge: true }))),
+        : runInSlices(matchInline(expression, topicNames), new ClockTimeSlicer(clock, { areItemsLarge: true }))),
     );
   }
   const allMatchedTopics = [...new Set([...topicsByExpression.values()].flat())];

@@ -53,7 +53,7 @@ import type { Request, Response } from '../../wire/message-types.ts';
 import { isLargePattern } from '../../wire/re2-pattern.ts';
 import { randomUuid, randomCanonicalUuid } from '../../wire/uuid.ts';
 import type { Behaviour } from '../../wire/generated/older/behaviour.ts';
-import { giveWay, inSlices, Slices } from '../../world/slices.ts';
+import { yieldFairly, runInSlices, ClockTimeSlicer } from '../../world/slices.ts';
 
 export interface GroupCoordinatorOptions {
   readonly clock: Clock;
@@ -179,9 +179,9 @@ export class GroupCoordinator {
   }
 
   async #assign(host: GroupHost, { groupId, group }: ComputeAssignmentEffect): Promise<void> {
-    const job = await inSlices(
+    const job = await runInSlices(
       encodeAssignmentJob(group, this.#topics),
-      new Slices(this.#options.clock, { areItemsLarge: true }),
+      new ClockTimeSlicer(this.#options.clock, { areItemsLarge: true }),
     );
     const changes = await this.#thread.run({ kind: 'assign', job });
     await host.submit({ kind: 'assigned', groupId, group, outcome: changes && { job, changes } });
@@ -338,20 +338,20 @@ export class GroupCoordinator {
   /** Does most of the work for many topics in advance, in small parts, and yields to other requests between them. */
   async #prepareTopicNames(names: readonly string[], index: number): Promise<string[]> {
     const { clock } = this.#options;
-    await giveWay(clock);
+    await yieldFairly(clock);
     const sortedNames = names.toSorted();
-    await giveWay(clock);
+    await yieldFairly(clock);
     const topicNameSet = toTopicNameSet(sortedNames);
     for (let startIndex = 0; startIndex < sortedNames.length; startIndex += TOPIC_CHUNK_SIZE) {
-      await giveWay(clock);
+      await yieldFairly(clock);
       await this.#submit('lookAhead', index, {
         kind: 'lookAhead',
         topicNames: sortedNames.slice(startIndex, startIndex + TOPIC_CHUNK_SIZE),
       });
     }
-    await giveWay(clock);
+    await yieldFairly(clock);
     await this.#submit('lookAhead', index, { kind: 'lookAhead', topicNames: [], allTopicNames: topicNameSet });
-    await giveWay(clock);
+    await yieldFairly(clock);
     return sortedNames;
   }
 

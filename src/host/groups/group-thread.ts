@@ -13,7 +13,7 @@ export class GroupThread {
 
   /** Resolves with undefined if the thread fails or is ended. */
   async run<K extends GroupWork['kind']>(work: Extract<GroupWork, { kind: K }>): Promise<GroupWorkResults[K] | undefined> {
-    const result = this.#thread === undefined ? doGroupWork(work) : await this.#thread.do(work);
+    const result = this.#thread === undefined ? doGroupWork(work) : await this.#thread.run(work);
     return result as GroupWorkResults[K] | undefined;
   }
 

@@ -1,6 +1,6 @@
 /** Runs the operations of a controller one after the other, in slices. If none is running, a small one runs synchronously. */
 import type { StepwiseTask } from '../../basics/stepwise.ts';
-import { inSlices, type SliceClock, Slices } from '../../world/slices.ts';
+import { runInSlices, type SliceClock, ClockTimeSlicer } from '../../world/slices.ts';
 
 interface QueuedOperation {
   readonly work: StepwiseTask;
@@ -17,7 +17,7 @@ export class DecisionQueue {
   }
 
   add(work: StepwiseTask, onFailure: (error: unknown) => void): void {
-    if (this.#operations.push({ work, onFailure }) === 1) void inSlices(this.#runAll(), new Slices(this.#clock));
+    if (this.#operations.push({ work, onFailure }) === 1) void runInSlices(this.#runAll(), new ClockTimeSlicer(this.#clock));
   }
 
   *#runAll(): StepwiseTask {

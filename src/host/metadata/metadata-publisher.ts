@@ -13,7 +13,7 @@ import { type MetadataChange, MetadataChanges } from '../../machine/metadata/met
 import type { StepDelay, WorstCaseDelays } from '../../partition/late-steps.ts';
 import { parseBatches, type RecordBatch } from '../../wire/record-batch.ts';
 import type { Clock } from '../../world/clock.ts';
-import { inSlices, Slices } from '../../world/slices.ts';
+import { runInSlices, ClockTimeSlicer } from '../../world/slices.ts';
 import type { QuorumDriver } from '../quorum/quorum-driver.ts';
 import type { MetadataListener, BeforeChangeHook } from './controller.ts';
 import { readSnapshot } from './metadata-snapshot.ts';
@@ -183,12 +183,12 @@ export class MetadataPublisher {
   async #runReadLoop(): Promise<void> {
     const { quorum, clock, onCommittedRecordsRead } = this.#options;
     while (await this.#waitUntil(() => this.#nextOffset < quorum.state.highWatermark)) {
-      const slicer = new Slices(clock);
-      for (const chunk of await inSlices(mergeElectionChunks(await this.#read()), slicer)) {
+      const slicer = new ClockTimeSlicer(clock);
+      for (const chunk of await runInSlices(mergeElectionChunks(await this.#read()), slicer)) {
         // A new leader needs `latestImage` at once. Otherwise the preparations get an image without later changes.
         if (!(await this.#waitUntil(() => this.#isIdle || quorum.isLeader))) return;
-        await inSlices(this.add(chunk), slicer);
-        if (slicer.isDue()) await slicer.rest();
+        await runInSlices(this.add(chunk), slicer);
+        if (slicer.shouldYield()) await slicer.yieldToEventLoop();
       }
       onCommittedRecordsRead();
     }
@@ -286,7 +286,7 @@ export class MetadataPublisher {
     let preview = { changes: upcomingChanges, image: state.latestImage };
     // New logs must not get the partitions or configs of later records, which another leader may replace.
     if (quorum.isLeader && !quorum.isOnlyVoter && upcomingChanges.some(addsPartitions))
-      preview = await inSlices(state.preview(group.flatMap(({ chunk }) => chunk ?? [])), new Slices(clock));
+      preview = await runInSlices(state.preview(group.flatMap(({ chunk }) => chunk ?? [])), new ClockTimeSlicer(clock));
     for (const prepare of this.beforeChangeHooks) await prepare(preview.changes, preview.image);
   }
 

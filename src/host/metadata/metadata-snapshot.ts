@@ -12,7 +12,7 @@ import type { VotersRecordVoter } from '../../wire/generated/records/voters-reco
 import type { MetadataRecordDraft } from '../../wire/metadata-record.ts';
 import { RecordBatch } from '../../wire/record-batch.ts';
 import type { Files } from '../../world/files.ts';
-import type { Pace } from '../../world/slices.ts';
+import type { TimeSlicer } from '../../world/slices.ts';
 import { removeFileUnlessInUse } from '../../world/files-in-use.ts';
 import { encodeControlBatch, decodeControlBatch, encodeMetadataBatch } from './metadata-batch.ts';
 
@@ -106,7 +106,7 @@ export async function writeSnapshot(
   directory: string,
   contents: SnapshotContents,
   nowMs: number,
-  slicer?: Pace,
+  slicer?: TimeSlicer,
   onWritten?: () => void,
 ): Promise<void> {
   const path = `${directory}/${formatSnapshotName(contents.id)}`;
@@ -117,7 +117,7 @@ export async function writeSnapshot(
     for (const batch of generateSnapshotBatches(contents, nowMs)) {
       file.write([batch], position);
       position += batch.length;
-      if (slicer?.isDue() === true) await slicer.rest();
+      if (slicer?.shouldYield() === true) await slicer.yieldToEventLoop();
     }
     onWritten?.();
     await file.sync();

@@ -13,7 +13,7 @@ import type { Log } from '../../log/log.ts';
 import { generateImageRecords } from '../../machine/metadata/image-records.ts';
 import type { Clock } from '../../world/clock.ts';
 import type { Files } from '../../world/files.ts';
-import { Slices } from '../../world/slices.ts';
+import { ClockTimeSlicer } from '../../world/slices.ts';
 import {
   DELETED_SUFFIX,
   type SnapshotId,
@@ -116,7 +116,14 @@ export class MetadataSnapshots {
       records: generateImageRecords(committedImage),
     };
     this.#isWritingSnapshot = true;
-    await writeSnapshot(files, log.directory, contents, clock.now(), new Slices(clock, { areItemsLarge: true }), onWritten);
+    await writeSnapshot(
+      files,
+      log.directory,
+      contents,
+      clock.now(),
+      new ClockTimeSlicer(clock, { areItemsLarge: true }),
+      onWritten,
+    );
     this.#isWritingSnapshot = false;
     return id;
   }

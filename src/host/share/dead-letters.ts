@@ -23,7 +23,7 @@ import { getErrorMessage } from '../../basics/thrown.ts';
 import { Writer } from '../../wire/writer.ts';
 import type { Clock } from '../../world/clock.ts';
 import type { Controller, Metadata } from '../metadata/controller.ts';
-import { pause } from '../../world/pause.ts';
+import { startDelay } from '../../world/pause.ts';
 
 export interface DeadLetterWriterOptions {
   readonly clock: Clock;
@@ -155,7 +155,7 @@ export class DeadLetterWriter {
       if (error === ErrorCode.NONE) return;
       if (!RETRIABLE_ERRORS.has(error) || attempt === MAX_ATTEMPTS || stopSignal?.aborted === true)
         throw new Error(`${topic} returns ${ERROR_NAMES.get(error) ?? error}`);
-      await pause(clock, computeBackoffMs(INITIAL_BACKOFF_MS, attempt - 1, MAX_BACKOFF_MS), stopSignal).over;
+      await startDelay(clock, computeBackoffMs(INITIAL_BACKOFF_MS, attempt - 1, MAX_BACKOFF_MS), stopSignal).promise;
     }
   }
 

@@ -7,7 +7,7 @@ import { formatShareCoordinatorKey } from '../../wire/java-hash.ts';
 import { ErrorCode } from '../../wire/generated/errors.ts';
 import { groupBy } from '../../basics/grouped-by.ts';
 import type { Clock } from '../../world/clock.ts';
-import { pause } from '../../world/pause.ts';
+import { startDelay } from '../../world/pause.ts';
 import type { ShareCoordinator } from './share-coordinator.ts';
 import {
   type ShareStateResponse,
@@ -86,7 +86,7 @@ export class ShareStateClient extends BaseSharePersister {
       await this.#sendOnce(operation, pendingItems, responseByItem);
       pendingItems = pendingItems.filter((item) => this.#isRetriable(item.key, responseByItem.get(item)?.errorCode));
       if (pendingItems.length === 0 || localCoordinator.topic.isStopped || clock.monotonic() > deadlineMs) break;
-      await pause(clock, computeBackoffMs(INITIAL_BACKOFF_MS, retry, MAX_BACKOFF_MS)).over;
+      await startDelay(clock, computeBackoffMs(INITIAL_BACKOFF_MS, retry, MAX_BACKOFF_MS)).promise;
     }
     const exhaustedItems = new Set(pendingItems);
     return items.flatMap((item) => {

@@ -4,7 +4,7 @@ import type { TopicPartition } from '../../client/partition-offsets.ts';
 import { measureContentBytes } from '../messages/answer-memory.ts';
 import { type RecordEntry, type ReadablePartition, readRecords } from '../messages/records.ts';
 import { openRemotePartitions } from '../messages/remote-partitions.ts';
-import { Slices } from '../../world/slices.ts';
+import { ClockTimeSlicer } from '../../world/slices.ts';
 
 /** Records are read in this number of partitions at most. */
 export const MAX_SAMPLED_PARTITIONS = 10;
@@ -25,7 +25,12 @@ export const readRecordRange = (
   toOffset: number,
   { clock }: Kafka,
 ): AsyncGenerator<RecordEntry> =>
-  readRecords(partition, { from: fromOffset, to: toOffset }, 'read_uncommitted', new Slices(clock, { areItemsLarge: true }));
+  readRecords(
+    partition,
+    { from: fromOffset, to: toOffset },
+    'read_uncommitted',
+    new ClockTimeSlicer(clock, { areItemsLarge: true }),
+  );
 
 async function readSample(
   partition: ReadablePartition,

@@ -8,7 +8,7 @@ import type { FilterOutcome, FilterWork } from './found-filter.ts';
 export const FILTER_WORK_MESSAGE_KIND = 'filterWork';
 
 export function serveFilterWork(port: Port): void {
-  serveWork(port, FILTER_WORK_MESSAGE_KIND, async (work: FilterWork, { given: inputBuffers }): Promise<FilterOutcome> => {
+  serveWork(port, FILTER_WORK_MESSAGE_KIND, async (work: FilterWork, { inputs: inputBuffers }): Promise<FilterOutcome> => {
     try {
       return (await import('./found-filter.ts')).doFilterWork(work, inputBuffers);
     } catch (failure) {

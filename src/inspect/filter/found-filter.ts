@@ -77,7 +77,7 @@ async function runFilterInWorker(
 ): Promise<FilterMatchResult> {
   const { offset, timestamp, key, value, headers } = record;
   const work = { filterOptions, partition, offset, timestamp, headerKeys: headers.map((header) => header.key) };
-  const workerResponse = await thread.doWithBytes(work, [key, value, ...headers.map((header) => header.value)]);
+  const workerResponse = await thread.runWithBuffers(work, [key, value, ...headers.map((header) => header.value)]);
   if (workerResponse === undefined)
     throw new Refusal('unavailable', `the thread that filters large records has ended: ${thread.endReason}; try again`);
   if ('refusal' in workerResponse.result) throw new Refusal('invalid', workerResponse.result.refusal);

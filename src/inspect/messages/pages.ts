@@ -4,7 +4,7 @@
  * producers may write faster than pages are read.
  */
 import { Refusal } from '../../wire/refusal.ts';
-import type { Pace } from '../../world/slices.ts';
+import type { TimeSlicer } from '../../world/slices.ts';
 import { measureContentBytes, MAX_PAGE_BYTES } from './answer-memory.ts';
 import {
   getReadableEndOffset,
@@ -31,7 +31,7 @@ export interface PageOptions {
   readonly isolation: Isolation;
   /** Undefined: all messages match. */
   readonly matches?: ((entry: RecordEntry) => boolean | Promise<boolean>) | undefined;
-  readonly pacer: Pace;
+  readonly pacer: TimeSlicer;
 }
 
 export interface RecordPage {

@@ -1,7 +1,7 @@
 /** Reads the records that consumers can read in a partition: decompressed, and without control records. */
 import type { RecordBatch } from '../../wire/record-batch.ts';
 import { iterateBatchRecords, type KafkaRecord } from '../../wire/record.ts';
-import type { Pace } from '../../world/slices.ts';
+import type { TimeSlicer } from '../../world/slices.ts';
 import { measureContentBytes } from './answer-memory.ts';
 
 export type Isolation = 'read_committed' | 'read_uncommitted';
@@ -48,7 +48,7 @@ export async function* readRecords(
   partition: ReadablePartition,
   range: { readonly from: number; readonly to: number },
   isolation: Isolation,
-  pacer: Pace,
+  pacer: TimeSlicer,
 ): AsyncGenerator<RecordEntry> {
   const { log, index } = partition;
   const fromOffset = Math.max(range.from, log.logStartOffset);
@@ -62,7 +62,7 @@ export async function* readRecords(
     const records = log.decodeRecords?.(batch) ?? iterateBatchRecords(batch);
     for (const record of records instanceof Promise ? await records : records) {
       if (record.offset >= fromOffset && record.offset < toOffset) yield { partition: index, record, batch, transaction };
-      if (pacer.isDue()) await pacer.rest();
+      if (pacer.shouldYield()) await pacer.yieldToEventLoop();
     }
   }
 }
@@ -79,7 +79,7 @@ export async function readNewestRecords<T>(
   partition: ReadablePartition,
   { to: toOffset, limit, maxBytes = Number.POSITIVE_INFINITY }: NewestRecordsOptions,
   isolation: Isolation,
-  pacer: Pace,
+  pacer: TimeSlicer,
   mapRecord: (entry: RecordEntry) => T | Promise<T>,
 ): Promise<readonly T[]> {
   const logStartOffset = partition.log.logStartOffset;

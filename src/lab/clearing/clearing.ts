@@ -1,5 +1,5 @@
 /** The steps of one broker when its cluster is cleared: records are deleted up to the end, and groups move there. */
-import { within } from '../../world/pause.ts';
+import { withTimeoutFallback } from '../../world/pause.ts';
 import { describeGroups, type GroupDescription } from '../../admin/group-kinds.ts';
 import { listGroups, fetchGroupProgress } from '../../admin/groups.ts';
 import { toPartitionKey, type TopicPartition } from '../../client/partition-offsets.ts';
@@ -11,7 +11,7 @@ import { OFFSETS_TOPIC, formatPartitionName, SCHEMAS_TOPIC } from '../../wire/to
 import type { BrokerAccess, RunningBroker } from '../broker-access.ts';
 import { waitForCoordinatorsToLoad } from '../members.ts';
 import { createInProcessClient } from '../own-broker.ts';
-import { endOfTurn } from '../../world/slices.ts';
+import { waitForEndOfTurn } from '../../world/slices.ts';
 import { redirectLaggingConsumers } from './lagging-consumers.ts';
 
 export interface PartitionEnd extends TopicPartition {
@@ -36,7 +36,7 @@ export async function collectEndOffsets(broker: BrokerAccess, brokerIds: readonl
           `${formatPartitionName(name, index)} has no running leader, and cannot be cleared; restart its broker first`,
         );
   // Requests that a fault has held append their records in this turn.
-  await endOfTurn(clock);
+  await waitForEndOfTurn(clock);
   const leaderPartitions = Array.from(partitions.listAll()).filter((partition) => partition.isLeader);
   for (const { name, failure } of leaderPartitions) throwOnErrorCode(`partition ${name}`, 'cannot be cleared', failure);
   const endOffsetPromises = leaderPartitions.map(async (partition) => {
@@ -81,7 +81,7 @@ async function waitForReplication(
   { name }: Partition,
   registerCallback: (done: (error: ErrorCode) => void) => void,
 ): Promise<boolean> {
-  const error = await within(
+  const error = await withTimeoutFallback(
     machineClock,
     REPLICATION_TIMEOUT_MS,
     new Promise<ErrorCode>(registerCallback),

@@ -1,7 +1,7 @@
 /** Slows a long read while the broker serves clients. */
 import { sleep } from '../../basics/sleep.ts';
 import type { InspectionSource } from '../sources/source.ts';
-import { type Pace, Slices } from '../../world/slices.ts';
+import { type TimeSlicer, ClockTimeSlicer } from '../../world/slices.ts';
 
 /**
  * While clients are busy, a search gets this share of the event loop. Its whole cost is higher, because it also reads files and
@@ -16,7 +16,7 @@ const BUSY_REQUEST_THRESHOLD = 3;
  * Runs `work` at full speed while clients send hardly any requests. Otherwise, pauses after each slice, so that clients keep
  * almost their whole rate.
  */
-export async function runAtLowPriority<T>(source: InspectionSource, work: (pacer: Pace) => Promise<T>): Promise<T> {
+export async function runAtLowPriority<T>(source: InspectionSource, work: (pacer: TimeSlicer) => Promise<T>): Promise<T> {
   let requestCount = 0;
   let lastSeenRequestCount = 0;
   let isBusy = false;
@@ -26,18 +26,18 @@ export async function runAtLowPriority<T>(source: InspectionSource, work: (pacer
       return next(head, connection, isLate);
     }),
   );
-  const timeSlicer = new Slices(source.clock, { sliceMs: BUSY_SLICE_MS, areItemsLarge: true });
+  const timeSlicer = new ClockTimeSlicer(source.clock, { sliceMs: BUSY_SLICE_MS, areItemsLarge: true });
   const yieldToClients = async (): Promise<void> => {
-    await timeSlicer.rest();
+    await timeSlicer.yieldToEventLoop();
     if (requestCount === lastSeenRequestCount && !isBusy) return;
     const requestCountBeforePause = requestCount;
     await sleep(source.clock, PAUSE_MS);
     isBusy = requestCount - requestCountBeforePause >= BUSY_REQUEST_THRESHOLD;
     lastSeenRequestCount = requestCount;
-    await timeSlicer.rest();
+    await timeSlicer.yieldToEventLoop();
   };
   try {
-    return await work({ isDue: (itemCount) => timeSlicer.isDue(itemCount), rest: yieldToClients });
+    return await work({ shouldYield: (itemCount) => timeSlicer.shouldYield(itemCount), yieldToEventLoop: yieldToClients });
   } finally {
     for (const remove of interceptorRemovers) remove();
   }

@@ -10,8 +10,8 @@ import {
   readRecords,
 } from '../../inspect/messages/records.ts';
 import { Refusal } from '../../wire/refusal.ts';
-import { within } from '../../world/pause.ts';
-import { Slices } from '../../world/slices.ts';
+import { withTimeoutFallback } from '../../world/pause.ts';
+import { ClockTimeSlicer } from '../../world/slices.ts';
 import {
   tryReadSource,
   getReadableTopicOrThrow,
@@ -111,7 +111,8 @@ export async function* tailRecords(
         return { cursor: updatedCursor, batch: await readNextBatch(updatedCursor, source, options) };
       });
       if (!(readResult instanceof Refusal)) ({ cursor, batch } = readResult);
-      if (batch === EMPTY_BATCH) await within(source.clock, source.pollIntervalMs, changes.waitForChange(), undefined);
+      if (batch === EMPTY_BATCH)
+        await withTimeoutFallback(source.clock, source.pollIntervalMs, changes.waitForChange(), undefined);
     } catch (error) {
       if (options.signal?.aborted !== true) throw error;
     } finally {
@@ -211,7 +212,7 @@ function findUnreadRanges({ topic, positionsByPartition }: Cursor, isolation: Is
 
 async function readNextBatch(cursor: Cursor, { clock }: InspectionSource, options: TailRecordsOptions): Promise<TailBatch> {
   const { isolation = 'read_committed', maxRecordsPerPart = Number.POSITIVE_INFINITY, shouldGroupByLeader = false } = options;
-  const timeSlicer = new Slices(clock, { areItemsLarge: true });
+  const timeSlicer = new ClockTimeSlicer(clock, { areItemsLarge: true });
   const startedMs = clock.monotonic();
   let bytes = 0;
   const readRange = async (

@@ -6,7 +6,7 @@ import { fetchTopics } from '../../client/metadata.ts';
 import type { Cause, Explanation } from '../../inspect/explain/cause.ts';
 import type { Question } from '../../inspect/explain/question.ts';
 import type { Clock } from '../../world/clock.ts';
-import { within } from '../../world/pause.ts';
+import { withTimeoutFallback } from '../../world/pause.ts';
 import { CAUSE_RANKS, type ReportParts } from './text.ts';
 
 export interface Explainer {
@@ -29,7 +29,7 @@ const MAX_TOPICS = 20;
 export function findLikelyCause(explainer: Explainer, explainMs = DEFAULT_EXPLAIN_MS): Promise<Partial<ReportParts>> {
   if (explainMs <= 0) return Promise.resolve({});
   const search = searchBestCause(explainer, explainMs).then((causes) => ({ causes }), toReportGap);
-  return within(explainer.clock, explainMs + GRACE_MS, search, toReportGap('the explanation takes too long'));
+  return withTimeoutFallback(explainer.clock, explainMs + GRACE_MS, search, toReportGap('the explanation takes too long'));
 }
 
 export const toReportGap = (error: unknown): Partial<ReportParts> => ({ gaps: [getErrorMessage(error)] });

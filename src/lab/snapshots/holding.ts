@@ -10,7 +10,7 @@ import type { Partition } from '../../partition/partition.ts';
 import { ErrorCode } from '../../wire/generated/errors.ts';
 import type { ParsedRequestHeader } from '../../wire/header.ts';
 import { Refusal } from '../../wire/refusal.ts';
-import { giveWay } from '../../world/slices.ts';
+import { yieldFairly } from '../../world/slices.ts';
 import type { RunningBroker } from '../broker-access.ts';
 import { decodeRequestBody } from '../decoding.ts';
 import { isInterBrokerRequest, isOtherBroker } from '../faults/fetches.ts';
@@ -58,7 +58,7 @@ async function waitForPendingWrites({ services: { partitions, clock, controller 
   while (partitions.pendingWork.size > 0) {
     await Promise.allSettled(partitions.pendingWork);
     // The work may have started further work.
-    await giveWay(clock);
+    await yieldFairly(clock);
   }
   // The reply to a decision waits for all earlier ones.
   if (controller instanceof MetadataLog) await controller.decide(() => ({ records: [], reply: null }));

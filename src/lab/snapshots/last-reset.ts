@@ -1,7 +1,7 @@
 /** Remembers the clients that were connected during the latest reset or restore, and the topics that they lost. */
 import type { GroupDescription } from '../../admin/group-kinds.ts';
 import type { MemberEvictedEffect } from '../../machine/group/input.ts';
-import { giveWay } from '../../world/slices.ts';
+import { yieldFairly } from '../../world/slices.ts';
 import type { ClientConnection, RunningBroker } from '../broker-access.ts';
 import { getConnectionActivity } from '../client-notes.ts';
 
@@ -50,7 +50,7 @@ export const formatClientSoftware = ({ clientSoftwareName: name, clientSoftwareV
 
 /** A reset can end within one turn of the event loop, before the broker has noticed that a client has just closed. */
 export async function waitForSocketCloseEvents(runningBroker: RunningBroker): Promise<void> {
-  for (let turn = 0; turn < SOCKET_CLOSE_EVENT_LOOP_TURNS; turn++) await giveWay(runningBroker.services.clock);
+  for (let turn = 0; turn < SOCKET_CLOSE_EVENT_LOOP_TURNS; turn++) await yieldFairly(runningBroker.services.clock);
 }
 
 /** Call this function before the topics are replaced, and the returned function afterwards. */

@@ -16,7 +16,7 @@ import { ErrorCode } from '../../wire/generated/errors.ts';
 import { readMetadataRecord, writeMetadataRecord } from '../../wire/metadata-record.ts';
 import { Refusal } from '../../wire/refusal.ts';
 import { formatPartitionName, SCHEMAS_TOPIC } from '../../wire/topic-name.ts';
-import { inLanes, inSlices, Slices } from '../../world/slices.ts';
+import { forEachConcurrently, runInSlices, ClockTimeSlicer } from '../../world/slices.ts';
 import { removeFileUnlessInUse, removeUnlessInUse } from '../../world/files-in-use.ts';
 import type { BrokerAccess } from '../broker-access.ts';
 import type { PartitionEnd } from '../clearing/clearing.ts';
@@ -189,7 +189,8 @@ export class NodeSnapshots implements SnapshotNode {
     this.#releaseHold();
     this.#willReplaceTopics = willReplaceTopics;
     // Most records are then on disk before clients have to wait.
-    if (!willReplaceTopics) await inLanes([...this.#services.partitions.listAll()], this.#services.clock, flushPartition);
+    if (!willReplaceTopics)
+      await forEachConcurrently([...this.#services.partitions.listAll()], this.#services.clock, flushPartition);
     const recover = willReplaceTopics ? prepareRecovery(this.#broker.getRunningBroker(), this.#broker.machineClock) : undefined;
     const { ready, release } = holdRequests(this.#broker.getRunningBroker(), willReplaceTopics);
     const endReplacing = willReplaceTopics ? beginTopicReplacement(this.#broker.getRunningBroker()) : undefined;
@@ -312,7 +313,7 @@ export class NodeSnapshots implements SnapshotNode {
       );
     const snapshotImage = await this.#runTimeSliced(buildSnapshotImage(contents));
     const directoryIds: DirectoryIdsByReplica = {};
-    await inLanes(contents.partitions, this.#services.clock, async (copiedPartition) => {
+    await forEachConcurrently(contents.partitions, this.#services.clock, async (copiedPartition) => {
       const topic = snapshotImage.topicsByName.get(copiedPartition.topic);
       const partition = topic?.partitions.get(copiedPartition.index);
       if (topic === undefined || partition === undefined || !this.#selectReplicas(partition).includes(this.id)) return;
@@ -471,7 +472,7 @@ export class NodeSnapshots implements SnapshotNode {
   }
 
   #runTimeSliced<T>(work: StepwiseTask<T>): T | Promise<T> {
-    return inSlices(work, new Slices(this.#services.clock));
+    return runInSlices(work, new ClockTimeSlicer(this.#services.clock));
   }
 
   *#readContentsOrThrow(folders: readonly string[]): StepwiseTask<SnapshotContents> {

@@ -7,7 +7,7 @@ import { formatDirectoryName } from '../../log/partition-directory-name.ts';
 import { ErrorCode } from '../../wire/generated/errors.ts';
 import type { MetadataRecordDraft } from '../../wire/metadata-record.ts';
 import type { Files } from '../../world/files.ts';
-import { inLanes, type SliceClock } from '../../world/slices.ts';
+import { forEachConcurrently, type SliceClock } from '../../world/slices.ts';
 import { Refusal } from '../../wire/refusal.ts';
 import type { CopiedPartition } from './snapshot-folder.ts';
 import { formatPartitionName } from '../../wire/topic-name.ts';
@@ -83,7 +83,7 @@ export async function copyLogs(context: LogCopyContext, earlyCopies: EarlyCopies
     unchangedLogs.add(logToCopy.log);
     outdatedFolders.delete(folder);
   }
-  await inLanes([...outdatedFolders], context.clock, (folder) => context.files.removeLater(folder));
+  await forEachConcurrently([...outdatedFolders], context.clock, (folder) => context.files.removeLater(folder));
   const listLogs = (): readonly LogToCopy[] => context.listLogs().filter(({ log }) => !unchangedLogs.has(log));
   await forEachFlushedLog({ ...context, listLogs }, async (logToCopy) => {
     copiedPartitions.push((await copyLog(logToCopy, getTargetFolder(logToCopy, context))).copiedPartition);
@@ -98,13 +98,13 @@ function forEachFlushedLog(
 ): Promise<void> {
   const logs = listLogs().map(({ log }) => log);
   return withCompactionPaused(logs, async () => {
-    await inLanes(logs, clock, async (log) => {
+    await forEachConcurrently(logs, clock, async (log) => {
       if (log.isClosed) return;
       if ((log.segmentList().at(-1)?.size ?? 0) > MAX_COPIED_SEGMENT_BYTES) log.roll();
       await log.flush();
     });
     for (const folder of folders) files.makeDirectory(folder);
-    await inLanes(listLogs(), clock, async (logToCopy) => {
+    await forEachConcurrently(listLogs(), clock, async (logToCopy) => {
       if (logToCopy.log.isClosed || logToCopy.log.logEndOffset > 0) await run(logToCopy);
     });
   });

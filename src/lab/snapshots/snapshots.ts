@@ -5,7 +5,7 @@
 import { runToCompletion, type StepwiseTask } from '../../basics/stepwise.ts';
 import { Refusal } from '../../wire/refusal.ts';
 import type { Files } from '../../world/files.ts';
-import { inSlices, type SliceClock, Slices } from '../../world/slices.ts';
+import { runInSlices, type SliceClock, ClockTimeSlicer } from '../../world/slices.ts';
 import { removeUnlessInUse } from '../../world/files-in-use.ts';
 import type { SnapshotPart, DirectoryIdsByReplica, SnapshotNode, StartState } from './node-snapshots.ts';
 import { markInterruptedTransactions } from './former-producers.ts';
@@ -158,7 +158,7 @@ export class Snapshots implements SnapshotStore {
   }
 
   async #runTimeSliced<T>(work: StepwiseTask<T>): Promise<T> {
-    return this.#clock === undefined ? runToCompletion(work) : inSlices(work, new Slices(this.#clock));
+    return this.#clock === undefined ? runToCompletion(work) : runInSlices(work, new ClockTimeSlicer(this.#clock));
   }
 
   /**

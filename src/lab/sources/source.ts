@@ -11,7 +11,7 @@ import type { RecordDecoder } from '../../registry/records/record-decoder.ts';
 import { ErrorCode } from '../../wire/generated/errors.ts';
 import { errorCodeOf, Refusal } from '../../wire/refusal.ts';
 import type { Clock } from '../../world/clock.ts';
-import { within } from '../../world/pause.ts';
+import { withTimeoutFallback } from '../../world/pause.ts';
 import { formatArgument } from '../arguments.ts';
 import type { RunningBroker } from '../broker-access.ts';
 import type { Faults } from '../faults.ts';
@@ -105,7 +105,8 @@ export async function tryReadSource<T extends object>(source: InspectionSource, 
     // The reads of a killed broker never end.
     for (const pendingRead = read(); ; ) {
       const result =
-        (await within<T | undefined>(source.clock, source.pollIntervalMs, pendingRead, undefined)) ?? findStoppedBrokerError();
+        (await withTimeoutFallback<T | undefined>(source.clock, source.pollIntervalMs, pendingRead, undefined)) ??
+        findStoppedBrokerError();
       if (result !== undefined) return result;
     }
   } catch (error) {

@@ -2,7 +2,7 @@
 import { formatCountWithNoun } from '../../basics/plural.ts';
 import { validateMessagesOptions, type Message, readPartitionMessages, type MessagesOptions } from '../messages.ts';
 import { getReadableEndOffset, readRecords } from '../../inspect/messages/records.ts';
-import { Slices } from '../../world/slices.ts';
+import { ClockTimeSlicer } from '../../world/slices.ts';
 import type { MessagesCondition, ConditionWatcher } from './condition.ts';
 import { findTopic, type InspectionSource } from '../sources/source.ts';
 
@@ -34,7 +34,7 @@ export function createMessagesWatcher(source: InspectionSource, condition: Messa
       }
       if (!isLastCheck) return { actualState: '' };
       let total = 0;
-      const timeSlicer = new Slices(source.clock, { areItemsLarge: true });
+      const timeSlicer = new ClockTimeSlicer(source.clock, { areItemsLarge: true });
       for (const readablePartition of partitions)
         for await (const _record of readRecords(
           readablePartition,

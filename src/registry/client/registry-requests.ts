@@ -4,7 +4,7 @@ import { tryParseJson } from '../../basics/json.ts';
 import { sleep } from '../../basics/sleep.ts';
 import { Refusal } from '../../wire/refusal.ts';
 import type { Clock } from '../../world/clock.ts';
-import type { HttpCaller } from '../../world/http.ts';
+import type { HttpClient } from '../../world/http.ts';
 import type { Random } from '../../world/random.ts';
 
 /** Tells a missing schema from a missing topic. */
@@ -48,11 +48,11 @@ export class RegistryHttpClient {
   /** The URL without user and password. */
   readonly address: string;
   readonly #headers: Readonly<Record<string, string>>;
-  readonly #callHttp: HttpCaller;
+  readonly #callHttp: HttpClient;
   readonly #timeoutMs: number;
   readonly #retries: RegistryRequestOptions['retries'];
 
-  constructor(url: string, callHttp: HttpCaller, { timeoutMs = TIMEOUT_MS, retries }: RegistryRequestOptions) {
+  constructor(url: string, callHttp: HttpClient, { timeoutMs = TIMEOUT_MS, retries }: RegistryRequestOptions) {
     const { protocol, host, pathname, username, password } = new URL(url);
     const credentials = `${decodeURIComponent(username)}:${decodeURIComponent(password)}`;
     this.address = `${protocol}//${host}${pathname.replace(/\/+$/, '')}`;

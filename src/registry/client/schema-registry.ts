@@ -6,7 +6,7 @@
 import { type SchemaContent, type CompatibilityLevel, MAX_REFERENCES, type SchemaReference } from '../entities.ts';
 import type { WholeSchema } from '../records/codec.ts';
 import { resolveRelativeSubject } from '../subject.ts';
-import type { HttpCaller } from '../../world/http.ts';
+import type { HttpClient } from '../../world/http.ts';
 import { RegistryRefusal, RegistryHttpClient, type RegistryRequestOptions } from './registry-requests.ts';
 
 export interface SchemaWithId extends WholeSchema {
@@ -66,7 +66,7 @@ const MAX_CONCURRENT_REQUESTS = 8;
 export class SchemaRegistry {
   readonly #http: RegistryHttpClient;
 
-  constructor(url: string, callHttp: HttpCaller, options: RegistryRequestOptions = {}) {
+  constructor(url: string, callHttp: HttpClient, options: RegistryRequestOptions = {}) {
     this.#http = new RegistryHttpClient(url, callHttp, options);
   }
 

@@ -8,7 +8,7 @@ import { invalidSchemaError, RegistryError, schemaTooLargeError } from '../error
 import type { ComparisonOptions, ParseOptions, SchemaFormat } from '../formats/format.ts';
 import type { RegistryState } from '../state/registry-state.ts';
 import { resolveRelativeSubject } from '../subject.ts';
-import { giveWay } from '../../world/slices.ts';
+import { yieldFairly } from '../../world/slices.ts';
 import { type SchemaOutcome, type SchemaSource, type SchemaWork, SchemaWorker, type SchemaWorkResults } from './schema-work.ts';
 import { SCHEMA_WORK } from './thread.ts';
 
@@ -94,7 +94,7 @@ export class SchemaParser {
   }
 
   async #run<K extends SchemaWork['kind']>(work: SchemaWork & { readonly kind: K }): Promise<SchemaWorkResults[K]> {
-    const outcome = this.#tryRunInline(work) ?? (await this.#thread?.do(work));
+    const outcome = this.#tryRunInline(work) ?? (await this.#thread?.run(work));
     if (outcome === undefined) throw new Error(`the thread that processes large schemas has ended: ${this.#thread?.endReason}`);
     if ('invalid' in outcome) throw invalidSchemaError(outcome.invalid);
     if ('failure' in outcome) throw outcome.failure as Error;
@@ -109,7 +109,7 @@ export class SchemaParser {
 
   /** Lets other work of the process run between two comparisons: a subject may have many versions. */
   #yieldToEventLoop(): Promise<void> {
-    return giveWay(this.#clock);
+    return yieldFairly(this.#clock);
   }
 
   close(): void {

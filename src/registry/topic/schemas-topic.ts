@@ -20,7 +20,7 @@ import { decodeBatchRecords } from '../../wire/record.ts';
 import { errorCodeOf, Refusal } from '../../wire/refusal.ts';
 import { RegistryError, storeFailedError } from '../errors.ts';
 import type { StoredRecord } from '../state/registry-state.ts';
-import { Slices } from '../../world/slices.ts';
+import { ClockTimeSlicer } from '../../world/slices.ts';
 import { TopicWriter } from './topic-writer.ts';
 import { READ_UNCOMMITTED } from '../../wire/special-values.ts';
 
@@ -259,7 +259,7 @@ export class SchemasTopic {
   /** Returns the number of batches. */
   async #apply({ batches }: FetchedPartition): Promise<number> {
     const { clock } = this.#options.kafka;
-    const pacer = new Slices(clock, { areItemsLarge: true });
+    const pacer = new ClockTimeSlicer(clock, { areItemsLarge: true });
     for (const batch of batches) {
       for (const { offset, key, value, timestamp } of batch.isControl ? [] : decodeBatchRecords(batch)) {
         if (key === null || offset < this.#nextOffset) continue;
@@ -269,7 +269,7 @@ export class SchemasTopic {
       }
       this.#nextOffset = Math.max(this.#nextOffset, batch.lastOffset + 1);
       this.#lastBatch = { baseOffset: batch.baseOffset, crc: batch.crc };
-      if (pacer.isDue()) await pacer.rest();
+      if (pacer.shouldYield()) await pacer.yieldToEventLoop();
     }
     return batches.length;
   }

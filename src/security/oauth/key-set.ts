@@ -4,12 +4,12 @@ import type { JWK } from 'jose';
 import { sleep } from '../../basics/sleep.ts';
 import { getErrorMessage } from '../../basics/thrown.ts';
 import type { Clock } from '../../world/clock.ts';
-import type { Documents } from '../../world/http.ts';
+import type { DocumentFetcher } from '../../world/http.ts';
 import type { TlsTerms } from '../../world/network.ts';
 
 export interface KeySetOptions {
   readonly url: string;
-  readonly documents: Documents;
+  readonly documents: DocumentFetcher;
   /** The trusted CAs for https. Default: the CAs that Node.js trusts. */
   readonly tls: TlsTerms | undefined;
   readonly clock: Clock;

@@ -2,14 +2,14 @@
 import type { MetadataImage } from '../../machine/metadata/image.ts';
 import type { Principal } from '../../wire/requester.ts';
 import type { Clock } from '../../world/clock.ts';
-import type { Documents } from '../../world/http.ts';
+import type { DocumentFetcher } from '../../world/http.ts';
 import type { Files } from '../../world/files.ts';
 import type { Random } from '../../world/random.ts';
 import type { JaasModule } from '../jaas.ts';
 
 /** Access to the files and URLs that settings may refer to, and to the machine's time. */
 export interface SaslResources {
-  readonly documents: Documents;
+  readonly documents: DocumentFetcher;
   readonly files: Files;
   /** Clients sign with this time, even if the broker has a virtual clock. */
   readonly machineClock: Pick<Clock, 'now'>;

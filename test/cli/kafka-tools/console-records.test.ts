@@ -15,7 +15,7 @@ import { TOOL_FLAGS } from '../../../src/cli/kafka-tools/tool-flags.ts';
 import { TOOLS } from '../../../src/cli/client.ts';
 import { CODEC_NAMES } from '../../../src/wire/compression/codec.ts';
 import { parseBatches } from '../../../src/wire/record-batch.ts';
-import { pause } from '../../../src/world/pause.ts';
+import { startDelay } from '../../../src/world/pause.ts';
 import { runClient, startClient } from '../../support/client-command.ts';
 
 describe('the console tools of Kafka', () => {
@@ -99,7 +99,7 @@ describe('the console tools of Kafka', () => {
     };
     const topic = `t${topics}`;
     const done = written({ 'linger.ms': '20' }, input());
-    while ((await batchesIn(topic)).length === 0) await pause(client.clock, 5).over;
+    while ((await batchesIn(topic)).length === 0) await startDelay(client.clock, 5).promise;
     arrived();
     expect(countsOf(await done)).to.deep.equal([2, 1]);
   });

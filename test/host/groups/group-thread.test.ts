@@ -1,14 +1,14 @@
 import { expect } from 'chai';
 import { GroupThread } from '../../../src/host/groups/group-thread.ts';
 import { serveGroupWork } from '../../../src/host/groups/group-work.ts';
-import { inlineThreads } from '../../../src/world/inline-threads.ts';
+import { createInlineThreads } from '../../../src/world/inline-threads.ts';
 import type { Thread } from '../../../src/world/threads.ts';
 import { VirtualClock } from '../../../src/world/virtual-clock.ts';
 
 describe('GroupThread', () => {
   it('starts a thread for the first computation, and ends the thread after an idle minute', async () => {
     const clock = new VirtualClock();
-    const threads = inlineThreads(clock, serveGroupWork);
+    const threads = createInlineThreads(clock, serveGroupWork);
     let [started, ended] = [0, 0];
     const counted = {
       start: (): Thread => {

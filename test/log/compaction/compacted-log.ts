@@ -15,7 +15,7 @@ import type { Log } from '../../../src/log/log.ts';
 import { Throttle } from '../../../src/log/compaction/throttle.ts';
 import { type BatchDraft, buildBatch } from '../../../src/wire/record-batch-builder.ts';
 import { decodeBatchRecords } from '../../../src/wire/record.ts';
-import { inlineThreads } from '../../../src/world/inline-threads.ts';
+import { createInlineThreads } from '../../../src/world/inline-threads.ts';
 import type { Threads } from '../../../src/world/threads.ts';
 import { VirtualClock } from '../../../src/world/virtual-clock.ts';
 import { FakeFiles } from '../../sim/fake-files.ts';
@@ -80,7 +80,7 @@ export async function openCompacted(
   const all = { ...COMPACTED, ...config };
   await directory.openLogs(() => all);
   const log = await directory.create('keyed', 0, TOPIC_ID, all);
-  const threads = inlineThreads(clock, (parent) => serveCompaction(parent, files));
+  const threads = createInlineThreads(clock, (parent) => serveCompaction(parent, files));
   return { files, clock, directory, log, threads };
 }
 

@@ -15,7 +15,7 @@ import type { Log } from '../../../src/log/log.ts';
 import { parseBatches } from '../../../src/wire/record-batch.ts';
 import { buildBatch } from '../../../src/wire/record-batch-builder.ts';
 import { decodeBatchRecords } from '../../../src/wire/record.ts';
-import { inlineThreads } from '../../../src/world/inline-threads.ts';
+import { createInlineThreads } from '../../../src/world/inline-threads.ts';
 import { VirtualClock } from '../../../src/world/virtual-clock.ts';
 import type { FakeFiles } from '../../sim/fake-files.ts';
 import { SeededRandom } from '../../sim/seeded-random.ts';
@@ -87,7 +87,7 @@ describe('The compaction of a directory from Apache Kafka', () => {
     const log = directory.get('keyed', 0);
     if (log === undefined) throw new Error('keyed-0 is missing');
     log.leaderEpochs.assign(LEADER_EPOCH, 60);
-    const threads = inlineThreads(clock, (parent) => serveCompaction(parent, files));
+    const threads = createInlineThreads(clock, (parent) => serveCompaction(parent, files));
     const settings = { ...SETTINGS, backoffMs: BACKOFF_MS };
     const cleaner = new LogCleaner({ clock, threads, directories: [directory], settings });
     cleaner.start();

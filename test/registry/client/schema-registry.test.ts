@@ -4,8 +4,8 @@ import { expect } from 'chai';
 import { createInProcessHttpCaller } from '../../../src/broker/registry/own-caller.ts';
 import { parseControlConfig } from '../../../src/cli/start/control-options.ts';
 import { SchemaRegistry } from '../../../src/registry/client/schema-registry.ts';
-import type { HttpCaller } from '../../../src/world/http.ts';
-import { httpCaller } from '../../../src/world/node-http-caller.ts';
+import type { HttpClient } from '../../../src/world/http.ts';
+import { createHttpClient } from '../../../src/world/node-http-caller.ts';
 import { startRegistry, type TestRegistry } from '../../support/schema-registry.ts';
 
 const money = { name: 'money.proto', subject: 'shop/money', version: 2 };
@@ -26,7 +26,7 @@ describe('the client for a schema registry', () => {
   after(() => server.stop());
 
   const schemaFrom = (id: number, user: string, port = server.port) =>
-    new SchemaRegistry(`http://${user}127.0.0.1:${port}/`, httpCaller()).getSchemaById(id, new AbortController().signal);
+    new SchemaRegistry(`http://${user}127.0.0.1:${port}/`, createHttpClient()).getSchemaById(id, new AbortController().signal);
   const refusal = async (answer: Promise<unknown>): Promise<string> =>
     answer.then(
       () => 'nothing was refused',
@@ -84,7 +84,7 @@ describe('the client for a schema registry', () => {
 
   it('refuses subjects that would change the path of its request', async () => {
     const before = server.asked.length;
-    const registry = new SchemaRegistry(`http://127.0.0.1:${server.port}`, httpCaller());
+    const registry = new SchemaRegistry(`http://127.0.0.1:${server.port}`, createHttpClient());
     for (const subject of ['', '.', '..'])
       expect(await refusal(registry.listVersions(subject, new AbortController().signal))).to.include('choose another name');
     expect(server.asked.length).to.equal(before);
@@ -134,7 +134,7 @@ describe('the client for a schema registry', () => {
     setFlagsFromString('--expose-gc');
     const forget = runInNewContext('gc') as () => void;
     const forgetting = setInterval(forget, 20).unref();
-    const silent: HttpCaller = ({ signal }) =>
+    const silent: HttpClient = ({ signal }) =>
       new Promise((_resolve, reject) => signal.addEventListener('abort', () => reject(signal.reason as Error)));
     const registry = new SchemaRegistry('http://localhost', silent, { timeoutMs: 200 });
     try {

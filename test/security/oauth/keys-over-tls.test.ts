@@ -9,7 +9,7 @@ import { begin, bearerMechanism, saying } from '../../support/bearer-client.ts';
 import { runCommand } from '../../support/child-broker.ts';
 import { PlainClient } from '../../support/plain-client.ts';
 import { TokenServer } from '../../support/token-server.ts';
-import { NodeDocuments } from '../../../src/world/node-documents.ts';
+import { NodeDocumentFetcher } from '../../../src/world/node-documents.ts';
 
 const ALLOWED = 'org.apache.kafka.sasl.oauthbearer.allowed.urls';
 const MODULES = 'org.apache.kafka.common.security.oauthbearer';
@@ -69,7 +69,7 @@ describe('The keys of a token server with TLS', () => {
       { 'ssl.truststore.location': ca, 'ssl.truststore.type': 'PEM' },
       { 'ssl.truststore.certificates': authority.certificate, 'ssl.truststore.type': 'PEM' },
     ]) {
-      const exchange = begin(bearerMechanism({ options, configs, documents: new NodeDocuments() }));
+      const exchange = begin(bearerMechanism({ options, configs, documents: new NodeDocumentFetcher() }));
       expect(await exchange.step(saying(await server.sign()))).to.deep.include({ kind: 'done' });
     }
   });
@@ -86,7 +86,7 @@ describe('The keys of a token server with TLS', () => {
       'sasl.oauthbearer.jwks.endpoint.retry.backoff.max.ms': '0',
       [ALLOWED]: server.url,
     };
-    const exchange = begin(bearerMechanism({ configs, documents: new NodeDocuments() }));
+    const exchange = begin(bearerMechanism({ configs, documents: new NodeDocumentFetcher() }));
     const asked = server.asked;
     await exchange.step(saying(await server.sign()));
     expect(await exchange.step(Buffer.from([1]))).to.deep.include({

@@ -5,7 +5,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { pathToFileURL } from 'node:url';
 import { SettingsError } from '../../../src/config/settings-error.ts';
-import { NodeDocuments } from '../../../src/world/node-documents.ts';
+import { NodeDocumentFetcher } from '../../../src/world/node-documents.ts';
 import { VirtualClock } from '../../../src/world/virtual-clock.ts';
 import { begin, bearerMechanism, inSeconds, NOW_MS, saying, showing, unsecuredToken } from '../../support/bearer-client.ts';
 import { TokenServer } from '../../support/token-server.ts';
@@ -24,7 +24,7 @@ function mechanismFor(url: string, configs: Readonly<Record<string, string>> = {
     'sasl.oauthbearer.jwks.endpoint.retry.backoff.max.ms': '0',
     [ALLOWED]: `https://example.com/keys, ${url}`,
   };
-  return bearerMechanism({ configs: { ...usual, ...configs }, documents: new NodeDocuments() });
+  return bearerMechanism({ configs: { ...usual, ...configs }, documents: new NodeDocumentFetcher() });
 }
 
 const answerTo = async (mechanism: ReturnType<typeof mechanismFor>, token: string, clock = new VirtualClock(NOW_MS)) =>
