@@ -284,10 +284,8 @@ function listConsumedPartitions(
         if (!offsetsByPartition.has(key))
           offsetsByPartition.set(key, { topic, partition, committedOffset: -1, metadata: '', lag: 0 });
       }
-  return [...offsetsByPartition.values()]
-    .sort(compareTopicPartitions)
-    .map((partitionOffset) => ({
-      ...partitionOffset,
-      memberId: memberIdByPartition.get(toPartitionKey(partitionOffset)) ?? null,
-    }));
+  return [...offsetsByPartition.values()].sort(compareTopicPartitions).map((partitionOffset) => ({
+    ...partitionOffset,
+    memberId: memberIdByPartition.get(toPartitionKey(partitionOffset)) ?? null,
+  }));
 }

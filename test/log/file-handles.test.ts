@@ -3,7 +3,7 @@ import { FileHandleCache } from '../../src/log/file-handles.ts';
 import { StorageFailure } from '../../src/world/files.ts';
 import { FakeFiles } from '../sim/fake-files.ts';
 
-describe('FileHandles', () => {
+describe('FileHandleCache', () => {
   function handlesOf(capacity: number): { files: FakeFiles; handles: FileHandleCache } {
     const files = new FakeFiles();
     files.makeDirectory('/d');

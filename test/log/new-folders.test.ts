@@ -201,7 +201,7 @@ describe('The directory of a new partition', () => {
   });
 });
 
-describe('NewFolders', () => {
+describe('LazyPartitionFolders', () => {
   function requested(count: number) {
     const disk = watchDisk();
     disk.files.makeDirectory(PATH);

@@ -125,8 +125,13 @@ export function Faults(): JSX.Element {
               required
             />
           )}
-          <SelectField label="When" value={timing} options={TIMING_LABELS} onChange={createFieldSetter('when')} />
-          <SelectField label="How often" value={repetition} options={REPETITION_LABELS} onChange={createFieldSetter('often')} />
+          <SelectField label="When" value={timing} options={TIMING_LABELS} onChange={createFieldSetter('timing')} />
+          <SelectField
+            label="How often"
+            value={repetition}
+            options={REPETITION_LABELS}
+            onChange={createFieldSetter('repetition')}
+          />
           <TextField label="Topic" value={topic} onChange={createFieldSetter('topic')} placeholder="any" />
         </div>
       </ChangeForm>
