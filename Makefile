@@ -29,7 +29,7 @@ kafkajs := e2e/consume e2e/produce e2e/stop e2e/transactions
 system_tests := $(filter-out $(kafkajs),$(filter $(costly),$(tests)))
 daily_tests := $(filter-out $(system_tests),$(tests))
 # Long files and files that wait in real time start first, so that short files keep all cores busy until the end.
-early := examples package surface broker/% client/% console/% control/% e2e/% hostile/% lab/% sim/% other-kafka/%
+early := examples package surface broker/% library/% client/% console/% control/% e2e/% hostile/% lab/% sim/% other-kafka/%
 files_of = $(patsubst %,build/test/%.test.js,$(filter $(early),$(1)) $(filter-out $(early),$(1)))
 
 # Two steps run at a time, because most steps of the build use one core, and the first tests mostly wait.

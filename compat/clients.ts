@@ -16,7 +16,7 @@ import { once } from 'node:events';
 import { existsSync, mkdirSync, readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { createInterface } from 'node:readline';
-import { resolveWorstCaseOption } from '../src/broker/laboratory/worst-case-option.ts';
+import { resolveWorstCaseOption } from '../src/library/laboratory/worst-case-option.ts';
 import { removeFolder, temporaryFolder } from './temporary-folder.ts';
 import { startBlumfeld } from './brokers.ts';
 import { endsWithThis } from '../test/support/own-children.ts';

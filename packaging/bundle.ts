@@ -7,7 +7,7 @@ import { chmodSync, renameSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { type BuildOptions, buildSync, type Plugin } from 'esbuild';
-import { readPackageVersion } from '../src/broker/version.ts';
+import { readPackageVersion } from '../src/library/version.ts';
 import { formatProfileJsonSchema } from '../src/profile/format.ts';
 import { compileParts } from './compiled.ts';
 import { bundleConsole } from './console.ts';

@@ -2,20 +2,20 @@
  * Everything that programs can import from the npm package. The build fails if these types refer to a type that is not listed
  * here. A member that only the broker's own code needs gets the tag `internal` instead, and is not published.
  */
-export { Broker, type RestartOptions } from '../src/broker/broker.ts';
-export { Cluster, type PartitionState } from '../src/broker/cluster.ts';
-export type { TestKafka } from '../src/broker/test-kafka.ts';
-export type { ClusterBroker } from '../src/broker/clusters/cluster-broker.ts';
+export { Broker, type RestartOptions } from '../src/library/broker.ts';
+export { Cluster, type PartitionState } from '../src/library/cluster.ts';
+export type { TestKafka } from '../src/library/test-kafka.ts';
+export type { ClusterBroker } from '../src/library/cluster/cluster-broker.ts';
 export type { Coordinated } from '../src/admin/cluster.ts';
 
 // Options and settings
-export type { BrokerOptions, BrokerSources, ControlOptions, TopicOptions } from '../src/broker/options.ts';
-export type { ClusterOptions } from '../src/broker/clusters/cluster-options.ts';
-export type { ClockOption } from '../src/broker/laboratory/clock-option.ts';
-export type { ControlConfig, RegistryConfig } from '../src/broker/laboratory/control-config.ts';
-export type { ClusterForkOptions, ForkOptions } from '../src/broker/laboratory/fork.ts';
+export type { BrokerOptions, BrokerSources, ControlOptions, TopicOptions } from '../src/library/options.ts';
+export type { ClusterOptions } from '../src/library/cluster/cluster-options.ts';
+export type { ClockOption } from '../src/library/laboratory/clock-option.ts';
+export type { ControlConfig, RegistryConfig } from '../src/library/laboratory/control-config.ts';
+export type { ClusterForkOptions, ForkOptions } from '../src/library/laboratory/fork.ts';
 export type { Facts, Logger, LogLevel } from '../src/server/logger.ts';
-export type { OwnRegistryConfig } from '../src/broker/registry/own-registry-config.ts';
+export type { OwnRegistryConfig } from '../src/library/registry/own-registry-config.ts';
 export type { TopicToCreate } from '../src/broker/settings/environment.ts';
 export type { Settings, SettingsSource } from '../src/broker/settings/settings.ts';
 export type { ConfigValues } from '../src/config/reader.ts';
@@ -24,7 +24,7 @@ export type { TransactionStepName } from '../src/host/transactions/transaction-s
 export type { PublishedAddress } from '../src/world/node-addresses.ts';
 
 // Fixtures for test runners
-export type { FixtureOptions, Fixtures } from '../src/broker/runners/suite-fixture.ts';
+export type { FixtureOptions, Fixtures } from '../src/library/runners/suite-fixture.ts';
 
 // Messages, requests and snapshots
 export type { Message, MessagesOptions, TailOptions } from '../src/lab/messages.ts';

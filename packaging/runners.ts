@@ -37,7 +37,7 @@ const LIBRARY: Plugin = {
 
 export async function bundleRunners(options: BuildOptions, bin: string): Promise<void> {
   const outdir = join(bin, 'runners');
-  const source = fileURLToPath(new URL('../src/broker/runners', import.meta.url));
+  const source = fileURLToPath(new URL('../src/library/runners', import.meta.url));
   const entryPoints = Object.keys(RUNNERS).map((name) => ({ in: join(source, `${name}.js`), out: `${name}-hooks` }));
   await build({ ...options, entryPoints, outdir, outExtension: { '.js': '.cjs' }, plugins: [LIBRARY] });
   for (const [runner, { hooks, imported, exports = {} }] of Object.entries(RUNNERS)) {

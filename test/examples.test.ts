@@ -11,7 +11,7 @@ import { rootCertificates } from 'node:tls';
 import { expect } from 'chai';
 import { transformSync } from 'esbuild';
 import { freePort } from '../compat/free-port.ts';
-import { Broker } from '../src/broker/broker.ts';
+import { Broker } from '../src/library/broker.ts';
 import { type Example, examplesIn } from './support/examples.ts';
 import { exampleWith, MISTAKES } from './support/mistakes.ts';
 import { endsWithThis } from './support/own-children.ts';

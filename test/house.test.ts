@@ -100,12 +100,12 @@ function exportsOf(path: string): Export[] {
 }
 
 /** The fixtures that the npm package exports. */
-const RUNNERS = ['node-test', 'vitest', 'jest', 'mocha'].map((name) => `src/broker/runners/${name}.ts`);
+const RUNNERS = ['node-test', 'vitest', 'jest', 'mocha'].map((name) => `src/library/runners/${name}.ts`);
 
 /** Files whose exports are used by other programs, by Mocha, or in code that is stored as text. */
 const USED_FROM_OUTSIDE = new Set([
-  'src/broker/broker.ts',
-  'src/broker/cluster.ts',
+  'src/library/broker.ts',
+  'src/library/cluster.ts',
   ...RUNNERS,
   'test/support/end-of-run.ts',
   'compat/package/main.ts',
@@ -182,8 +182,9 @@ const ROOMS: Record<string, { readonly values: readonly string[]; readonly types
   registry: { values: ['wire', 'config', 'client', 'admin'], types: ['world'] },
   console: { values: ['registry'], types: ['control', 'inspect'] },
   broker: { values: BELOW_BROKER, types: [] },
-  prove: { values: ['wire', 'client', 'admin'], types: ['world', 'lab', 'server', 'broker'] },
-  cli: { values: [...BELOW_BROKER, 'broker', 'prove'], types: [] },
+  library: { values: [...BELOW_BROKER, 'broker'], types: [] },
+  prove: { values: ['wire', 'client', 'admin'], types: ['world', 'lab', 'server', 'broker', 'library'] },
+  cli: { values: [...BELOW_BROKER, 'broker', 'library', 'prove'], types: [] },
 };
 
 /** Files that may import types from more rooms than their own room allows. */
@@ -215,7 +216,7 @@ function misdirected(one: Import): boolean {
   if (from === to || to === 'basics') return false;
   const rule = ROOMS[from];
   if (rule === undefined) return true;
-  if (one.to.startsWith('src/world/node-')) return from !== 'broker' && from !== 'cli';
+  if (one.to.startsWith('src/world/node-')) return !['broker', 'library', 'cli'].includes(from);
   if (rule.values.includes(to)) return false;
   if (from === 'console' && VALUES_FOR_CONSOLE.has(one.to)) return false;
   if (one.typeOnly && (rule.types.includes(to) || (FURTHER[one.from]?.types.includes(to) ?? false))) return false;
@@ -332,8 +333,8 @@ describe('the code', () => {
     it('make every file of src reachable from the command or library, and every support file from a test', () => {
       const alive = reachableFrom([
         'src/cli/main.ts',
-        'src/broker/broker.ts',
-        'src/broker/cluster.ts',
+        'src/library/broker.ts',
+        'src/library/cluster.ts',
         'src/console/main.tsx',
         ...RUNNERS,
       ]);
@@ -389,8 +390,10 @@ describe('the code', () => {
       ).to.deep.equal([]);
     });
 
-    it('does not use the `process` and `console` objects, except in broker and cli', () => {
-      expect(linesWith(outside('world', 'broker', 'cli'), /\bprocess\.\w+|\bconsole\.\w+/, withoutStrings)).to.deep.equal([]);
+    it('does not use the `process` and `console` objects, except in broker, library and cli', () => {
+      expect(
+        linesWith(outside('world', 'broker', 'library', 'cli'), /\bprocess\.\w+|\bconsole\.\w+/, withoutStrings),
+      ).to.deep.equal([]);
     });
   });
 

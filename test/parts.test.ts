@@ -6,7 +6,7 @@ import { join, resolve } from 'node:path';
 import { expect } from 'chai';
 import kafkajs from 'kafkajs';
 import { loadedPart } from '../packaging/loaded-part.ts';
-import { Broker as BrokerClass } from '../src/broker/broker.ts';
+import { Broker as BrokerClass } from '../src/library/broker.ts';
 import { runCommand } from './support/child-broker.ts';
 import { address, PlainClient } from './support/plain-client.ts';
 import { TokenServer } from './support/token-server.ts';

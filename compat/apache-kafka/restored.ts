@@ -3,7 +3,7 @@
  * both. Apache Kafka adds more data, and its dump tool reads every file.
  */
 import { join } from 'node:path';
-import { Broker } from '../../src/broker/broker.ts';
+import { Broker } from '../../src/library/broker.ts';
 import { parseArguments } from '../../src/cli/arguments.ts';
 import { parseStartOptions } from '../../src/cli/start/options.ts';
 import { START_COMMAND } from '../../src/cli/start/start.ts';

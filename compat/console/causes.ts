@@ -10,8 +10,8 @@
 import { once } from 'node:events';
 import { createServer } from 'node:net';
 import { join } from 'node:path';
-import { Broker } from '../../src/broker/broker.ts';
-import type { BrokerOptions } from '../../src/broker/options.ts';
+import { Broker } from '../../src/library/broker.ts';
+import type { BrokerOptions } from '../../src/library/options.ts';
 import { client } from '../../test/support/kafkajs.ts';
 import { Checks } from '../checks.ts';
 import { Member, type MemberSettings } from '../groups/member.ts';

@@ -9,7 +9,7 @@
  */
 import { spawn } from 'node:child_process';
 import { createInterface } from 'node:readline';
-import { Broker } from '../../src/broker/broker.ts';
+import { Broker } from '../../src/library/broker.ts';
 import { loadClientConfig, createKafkaClient } from '../../src/cli/client/client-config.ts';
 import type { Explanation } from '../../src/inspect/explain/cause.ts';
 import type { Question } from '../../src/inspect/explain/question.ts';

@@ -6,8 +6,8 @@
  */
 import { join as joined } from 'node:path';
 import type { Browser, BrowserContextOptions } from 'playwright-core';
-import { Broker } from '../../src/broker/broker.ts';
-import { Cluster } from '../../src/broker/cluster.ts';
+import { Broker } from '../../src/library/broker.ts';
+import { Cluster } from '../../src/library/cluster.ts';
 import { startBrowser, visit } from '../../test/support/browser.ts';
 import { controlOf } from '../../test/support/control.ts';
 import { client, join } from '../../test/support/kafkajs.ts';

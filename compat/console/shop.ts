@@ -1,6 +1,6 @@
 /** Starts a broker with the orders of a shop, for screenshots of the console. */
 import { logLevel, Kafka, Partitioners } from 'kafkajs';
-import { Broker } from '../../src/broker/broker.ts';
+import { Broker } from '../../src/library/broker.ts';
 import { type Control, controlOf } from '../../test/support/control.ts';
 
 const CUSTOMERS = ['ada', 'grace', 'linus', 'margaret', 'ken', 'barbara'];

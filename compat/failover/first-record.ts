@@ -9,7 +9,7 @@
  */
 import { type ChildProcess, spawn } from 'node:child_process';
 import { once } from 'node:events';
-import { Broker } from '../../src/broker/broker.ts';
+import { Broker } from '../../src/library/broker.ts';
 import { endsWithThis } from '../../test/support/own-children.ts';
 import { Checks } from '../checks.ts';
 import { freePort } from '../free-port.ts';

@@ -1,5 +1,5 @@
 /** Reads the topics that real producers have filled, and checks the formats that are proposed for them. */
-import { Broker } from '../../src/broker/broker.ts';
+import { Broker } from '../../src/library/broker.ts';
 import { stringifyDataFormat } from '../../src/registry/records/plain/data-format.ts';
 import { guessDataFormat } from '../../src/registry/records/plain/proposal.ts';
 import { Checks } from '../checks.ts';

@@ -3,7 +3,7 @@
  * `JUDGE write SEED COUNT` prints a line for each value: the format, the bytes in base64 and the JSON, separated by tabs. `JUDGE
  * check SEED COUNT` reads Blumfeld's JSON for those bytes and Blumfeld's bytes for that JSON, and prints `ok` or the difference.
  */
-import { Broker } from '../../src/broker/broker.ts';
+import { Broker } from '../../src/library/broker.ts';
 import { SEED } from '../../test/support/property.ts';
 import { Checks } from '../checks.ts';
 import { bytesIn, commandLines, judgeLines } from './programs.ts';

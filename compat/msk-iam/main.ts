@@ -3,7 +3,7 @@ import { renameSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { isDeepStrictEqual } from 'node:util';
 import * as fc from 'fast-check';
-import { Broker } from '../../src/broker/broker.ts';
+import { Broker } from '../../src/library/broker.ts';
 import { createIamResponder } from '../../src/security/msk-iam/answers.ts';
 import { SEED } from '../../test/support/property.ts';
 import { Checks } from '../checks.ts';

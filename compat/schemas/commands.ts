@@ -8,7 +8,7 @@
  */
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { Broker } from '../../src/broker/broker.ts';
+import { Broker } from '../../src/library/broker.ts';
 import { runClient } from '../../test/support/client-command.ts';
 import { Checks } from '../checks.ts';
 import { removeFolder, temporaryFolder } from '../temporary-folder.ts';

@@ -7,7 +7,7 @@
  * RUNS sets the number of histories. SEED replays a run, and PATH_OF a single history.
  */
 import * as fc from 'fast-check';
-import { Broker } from '../../src/broker/broker.ts';
+import { Broker } from '../../src/library/broker.ts';
 import { SEED } from '../../test/support/property.ts';
 import { Checks } from '../checks.ts';
 import { type Answer, Comparison, KNOWN } from './differences.ts';

@@ -8,7 +8,7 @@
 import { spawn } from 'node:child_process';
 import { createInterface } from 'node:readline';
 import { Kafka, logLevel } from 'kafkajs';
-import { Broker } from '../../src/broker/broker.ts';
+import { Broker } from '../../src/library/broker.ts';
 import { buildBatch } from '../../src/wire/record-batch-builder.ts';
 import { runCommand } from '../../test/support/child-broker.ts';
 import { endsWithThis } from '../../test/support/own-children.ts';

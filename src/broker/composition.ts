@@ -21,13 +21,13 @@ import type { EventLoopMeter } from '../world/turn-meter.ts';
 import { WorkThread } from '../world/work-thread.ts';
 import { SecurityProtocol } from '../wire/security-protocol.ts';
 import { ERROR_NAMES, ErrorCode } from '../wire/generated/errors.ts';
-import { ClientTelemetry } from './laboratory/client-telemetry.ts';
+import { ClientTelemetry } from './client-telemetry.ts';
 import { checkCompactionSettings, startCompaction } from './storage/compaction.ts';
 import { isConnectionLimitConfig } from '../server/connection-limits.ts';
 import { checkCordons } from './storage/cordons.ts';
 import { createEndpointLookup } from '../server/endpoints.ts';
 import type { TopicToCreate } from './settings/environment.ts';
-import type { ControllerListener } from './clusters/controller-listener.ts';
+import type { ControllerListener } from './cluster-node/controller-listener.ts';
 import { type Listener, type ListenerAddress, type ListenerConfigs, parseListenerConfigs } from '../server/listener-config.ts';
 import { Listeners, type ListenersOptions } from '../server/listeners.ts';
 import { createNodeServices } from './node-services.ts';
@@ -41,8 +41,8 @@ import { createLayeredDispatches } from './request-layers.ts';
 import { LazyShareServices } from './share-groups.ts';
 import { watchSchemaValidationConfigs } from './registry/schema-validation.ts';
 import type { Settings } from './settings/settings.ts';
-import type { StorageOptions } from './clusters/cluster-node.ts';
-import type { NodeListeners } from './clusters/listening.ts';
+import type { StorageOptions } from './cluster-node/cluster-node.ts';
+import type { NodeListeners } from './cluster-node/listening.ts';
 import { openStorage, type Storage } from './storage/storage.ts';
 import { createTopics, createInternalTopicCreator, adaptTopicsToSingleBroker } from './topics.ts';
 import { SlowStopReporter } from './slow-stop.ts';
@@ -88,7 +88,7 @@ export async function composeBroker(options: CompositionOptions): Promise<Runnin
       ? undefined
       : (await import('./security/authorization.ts')).createAuthorizerFactory(settings, loggers, world.files, hasZooKeeper);
   const hasPeers = isBrokerOnly(settings) || configuredListeners.controller.length > 0;
-  const olderClusterModule = olderRelease !== undefined && hasPeers ? await import('./clusters/older-cluster.ts') : undefined;
+  const olderClusterModule = olderRelease !== undefined && hasPeers ? await import('./cluster-node/older-cluster.ts') : undefined;
   const cleanups: Cleanup[] = [];
   try {
     const interception = new Interception(world.clock);
@@ -165,7 +165,7 @@ export async function composeBroker(options: CompositionOptions): Promise<Runnin
     if (!hasFollowers) serve();
     let isStopped = false;
     if ((!metadata.isOnlyVoter || !isBroker(settings)) && options.topics.length > 0) {
-      const { createClusterTopics } = await import('./clusters/cluster-topics.ts');
+      const { createClusterTopics } = await import('./cluster-node/cluster-topics.ts');
       const log = loggers.getLogger('kafka.server.BrokerServer');
       await createClusterTopics({ controller, clock: world.clock, log, isStopped: () => isStopped }, options.topics);
     }
@@ -232,7 +232,7 @@ async function openControllerListener(
 ): Promise<ControllerListener | undefined> {
   const { settings, loggers } = options;
   if (listener === undefined || isBrokerOnly(settings)) return undefined;
-  const { ControllerListener: ControllerListenerClass } = await import('./clusters/controller-listener.ts');
+  const { ControllerListener: ControllerListenerClass } = await import('./cluster-node/controller-listener.ts');
   try {
     return await ControllerListenerClass.open(options, listener, securityByListener.get(listener.name), cleanups);
   } catch (error) {

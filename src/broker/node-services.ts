@@ -3,7 +3,7 @@ import type { BrokerServices } from '../api/context.ts';
 import { EffectiveBrokerConfigs } from '../config/in-force.ts';
 import { buildConfigLayers } from '../config/sources.ts';
 import { listSupportedFinalizedFeatures, SUPPORTED_FEATURES } from '../machine/metadata/features.ts';
-import type { StorageOptions } from './clusters/cluster-node.ts';
+import type { StorageOptions } from './cluster-node/cluster-node.ts';
 import { createClientQuotas } from '../server/quotas.ts';
 
 export function createNodeServices(

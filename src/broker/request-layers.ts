@@ -8,8 +8,8 @@ import { createDispatch, type ForwardToController } from '../server/dispatch.ts'
 import type { Interceptor } from '../server/interceptor.ts';
 import type { Listeners } from '../server/listeners.ts';
 import type { EventLoopMeter } from '../world/turn-meter.ts';
-import type { StorageOptions } from './clusters/cluster-node.ts';
-import { createForwarder } from './clusters/forwarding.ts';
+import type { StorageOptions } from './cluster-node/cluster-node.ts';
+import { createForwarder } from './cluster-node/forwarding.ts';
 import { EventLoopStallMonitor } from './long-turns.ts';
 import type { KeyStoreValidator } from './security/tls-changes.ts';
 import type { Cleanup } from './undo.ts';
@@ -59,7 +59,7 @@ export async function createLayeredDispatches(
   const { settings, world, loggers, olderRelease, worstCase } = options;
   const { services, interception, eventLoopMeter, hasPeers } = dependencies;
   const aclModule = services.authorizer && (await import('../api/access/table.ts'));
-  const olderClusterModule = olderRelease !== undefined && hasPeers ? await import('./clusters/older-cluster.ts') : undefined;
+  const olderClusterModule = olderRelease !== undefined && hasPeers ? await import('./cluster-node/older-cluster.ts') : undefined;
   const keyStores = await createKeyStoreLayer(dependencies);
 
   // A request passes the layers from top to bottom, and its response from bottom to top.

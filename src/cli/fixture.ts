@@ -4,7 +4,7 @@
  * people, the addresses as soon as it is the turn of this fixture, or an `error` with its `code`, `requiredFeature` and `settings`.
  */
 import { getErrorMessage } from '../basics/thrown.ts';
-import { openFixture } from '../broker/other-kafka/fixture.ts';
+import { openFixture } from '../library/other-kafka/fixture.ts';
 import { NeedsBlumfeld, NeedsSettings } from '../other-kafka/needs-blumfeld.ts';
 import { formatProcessName } from '../world/node-claimant.ts';
 import { parseArguments } from './arguments.ts';

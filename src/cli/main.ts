@@ -28,7 +28,7 @@ async function main([command, ...args]: readonly string[]): Promise<number> {
       return (await import('./completion.ts')).printCompletionScript(args, await loadAllCommands());
     case '--version':
     case '-v': {
-      const { formatVersionLine } = await import('../broker/version.ts');
+      const { formatVersionLine } = await import('../library/version.ts');
       process.stdout.write(`${formatVersionLine()}\n`);
       return 0;
     }

@@ -2,7 +2,7 @@
 import { describeGroups } from '../admin/group-kinds.ts';
 import { listGroups } from '../admin/groups.ts';
 import { findBlockedPartitions } from '../admin/transactions.ts';
-import type { Broker } from '../broker/broker.ts';
+import type { Broker } from '../library/broker.ts';
 import type { Kafka } from '../client/kafka.ts';
 import { fetchTopics } from '../client/metadata.ts';
 import { toPartitionKey } from '../client/partition-offsets.ts';

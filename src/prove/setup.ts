@@ -1,6 +1,6 @@
 /** What a proof runs: the application, its input, and the access to this machine that only the command line has. */
 import type { NewRecord } from '../client/writer/produce-request.ts';
-import type { Broker } from '../broker/broker.ts';
+import type { Broker } from '../library/broker.ts';
 import type { Clock } from '../world/clock.ts';
 import type { FieldPathsByTopic } from './varying.ts';
 

@@ -9,7 +9,7 @@ import { produceBatch } from '../client/writer/produce-request.ts';
 import { fetchTopics } from '../client/metadata.ts';
 import { toPartitionKey } from '../client/partition-offsets.ts';
 import { Refusal } from '../wire/refusal.ts';
-import type { Broker } from '../broker/broker.ts';
+import type { Broker } from '../library/broker.ts';
 import type { Laboratory } from '../lab/laboratory.ts';
 import type { OutputRecord } from './comparison.ts';
 import { type Backlog, measureBacklog } from './backlog.ts';

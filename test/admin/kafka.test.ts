@@ -3,7 +3,7 @@ import { expect } from 'chai';
 import type { KafkaClient } from '../../src/client/kafka-client.ts';
 import type { Kafka } from '../../src/client/kafka.ts';
 import { produce } from '../../src/admin/producing.ts';
-import { Broker } from '../../src/broker/broker.ts';
+import { Broker } from '../../src/library/broker.ts';
 import { loadClientConfig, createKafkaClient } from '../../src/cli/client/client-config.ts';
 import { CONTROL_OPERATIONS } from '../../src/control/table.ts';
 import { createRemoteClusterSource } from '../../src/lab/sources/kafka-source.ts';

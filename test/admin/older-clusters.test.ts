@@ -4,7 +4,7 @@ import type { KafkaClient } from '../../src/client/kafka-client.ts';
 import { fetchTopic } from '../../src/client/metadata.ts';
 import { changeSettings, type SettingsKind, listSettings } from '../../src/admin/settings.ts';
 import { createTopic } from '../../src/admin/topic-changes.ts';
-import { Broker } from '../../src/broker/broker.ts';
+import { Broker } from '../../src/library/broker.ts';
 import { loadClientConfig, createKafkaClient } from '../../src/cli/client/client-config.ts';
 
 const clientTo = ({ bootstrapServers: servers }: Broker): KafkaClient =>

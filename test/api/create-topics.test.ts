@@ -1,6 +1,6 @@
 /** CreateTopics through its handler, on a whole broker. The controller's tests cover which topics are valid. */
 import { expect } from 'chai';
-import { Broker } from '../../src/broker/broker.ts';
+import { Broker } from '../../src/library/broker.ts';
 import { ErrorCode } from '../../src/wire/generated/errors.ts';
 import { ZERO_UUID } from '../../src/wire/uuid.ts';
 import { type Ask, handlersOf, versionsOf } from '../support/handlers.ts';

@@ -1,6 +1,6 @@
 /** DeleteTopics through its handler, on a whole broker. */
 import { expect } from 'chai';
-import { Broker } from '../../src/broker/broker.ts';
+import { Broker } from '../../src/library/broker.ts';
 import { ErrorCode } from '../../src/wire/generated/errors.ts';
 import { ZERO_UUID } from '../../src/wire/uuid.ts';
 import { type Ask, handlersOf, versionsOf } from '../support/handlers.ts';

@@ -1,7 +1,7 @@
 /** While a worker thread has a large batch, other clients are served, and the order of each connection and partition stays. */
 import { connect } from 'node:net';
 import { expect } from 'chai';
-import { Broker } from '../../src/broker/broker.ts';
+import { Broker } from '../../src/library/broker.ts';
 import { holdRequests } from '../../src/lab/snapshots/holding.ts';
 import { CODEC_NAMES, type CompressionCodec, GZIP, LZ4, prepareToCompress, ZSTD } from '../../src/wire/compression/codec.ts';
 import { ErrorCode } from '../../src/wire/generated/errors.ts';

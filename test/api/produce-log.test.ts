@@ -1,7 +1,7 @@
 /** The log lines of Produce. The response to a damaged batch has no message, so only the log can name the damage. */
 import { randomBytes } from 'node:crypto';
 import { expect } from 'chai';
-import { Broker } from '../../src/broker/broker.ts';
+import { Broker } from '../../src/library/broker.ts';
 import { ErrorCode } from '../../src/wire/generated/errors.ts';
 import { CRC_POSITION, RECORDS_POSITION, RecordBatch } from '../../src/wire/record-batch.ts';
 import { buildBatch } from '../../src/wire/record-batch-builder.ts';

@@ -3,7 +3,7 @@ import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect } from 'chai';
-import { Broker } from '../../src/broker/broker.ts';
+import { Broker } from '../../src/library/broker.ts';
 import type { Log } from '../../src/log/log.ts';
 import { ErrorCode } from '../../src/wire/generated/errors.ts';
 import { handlersOf } from '../support/handlers.ts';

@@ -1,7 +1,7 @@
 /** Requests and snapshots of many partitions give way to other clients, and their results stay the same. */
 import { existsSync, readdirSync } from 'node:fs';
 import { expect } from 'chai';
-import { Broker } from '../../src/broker/broker.ts';
+import { Broker } from '../../src/library/broker.ts';
 import { VirtualClock } from '../../src/world/virtual-clock.ts';
 import { type Ask, handlersOf } from '../support/handlers.ts';
 import { address, PlainClient } from '../support/plain-client.ts';

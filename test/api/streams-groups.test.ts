@@ -3,7 +3,7 @@ import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect } from 'chai';
-import { Broker } from '../../src/broker/broker.ts';
+import { Broker } from '../../src/library/broker.ts';
 import { ErrorCode } from '../../src/wire/generated/errors.ts';
 import type { StreamsGroupHeartbeatRequestDraft } from '../../src/wire/generated/streams-group-heartbeat.ts';
 import { subtopology } from '../machine/group/streams/applications.ts';

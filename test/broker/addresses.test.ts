@@ -1,7 +1,7 @@
 /** Whole brokers with clients that connect over IPv4 and IPv6. */
 import { networkInterfaces } from 'node:os';
 import { expect } from 'chai';
-import { Broker } from '../../src/broker/broker.ts';
+import { Broker } from '../../src/library/broker.ts';
 import { address, PlainClient } from '../support/plain-client.ts';
 
 const interfaces = Object.values(networkInterfaces()).flatMap((addresses) => addresses ?? []);

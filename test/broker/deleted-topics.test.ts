@@ -1,6 +1,6 @@
 /** What a broker releases after a topic is deleted. */
 import { expect } from 'chai';
-import { Broker } from '../../src/broker/broker.ts';
+import { Broker } from '../../src/library/broker.ts';
 import { ErrorCode } from '../../src/wire/generated/errors.ts';
 import { type Ask, handlersOf } from '../support/handlers.ts';
 import { batchOf } from '../support/small-broker.ts';

@@ -4,7 +4,7 @@ import { syncBuiltinESMExports } from 'node:module';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect } from 'chai';
-import { Broker, type BrokerOptions } from '../../src/broker/broker.ts';
+import { Broker, type BrokerOptions } from '../../src/library/broker.ts';
 
 const SYNCS = ['fsync', 'fdatasync'] as const;
 

@@ -3,7 +3,7 @@
  * program's process continues.
  */
 import { expect } from 'chai';
-import { Broker, type BrokerOptions } from '../../src/broker/broker.ts';
+import { Broker, type BrokerOptions } from '../../src/library/broker.ts';
 import { FakeFiles } from '../sim/fake-files.ts';
 import { client } from '../support/kafkajs.ts';
 

@@ -3,7 +3,7 @@ import { expect } from 'chai';
 import { existsSync, mkdtempSync, readdirSync, readFileSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { Broker } from '../../src/broker/broker.ts';
+import { Broker } from '../../src/library/broker.ts';
 import { buildBatch } from '../../src/wire/record-batch-builder.ts';
 import { ZERO_UUID } from '../../src/wire/uuid.ts';
 import { handlersOf } from '../support/handlers.ts';

@@ -1,6 +1,6 @@
 /** Dynamic log levels: the lines that are logged, and the levels that clients see. */
 import { expect } from 'chai';
-import { Broker } from '../../src/broker/broker.ts';
+import { Broker } from '../../src/library/broker.ts';
 import type { ResponseChunks, MutableConnection } from '../../src/server/dispatch.ts';
 import type { Logger } from '../../src/server/logger.ts';
 import { Loggers } from '../../src/broker/loggers.ts';

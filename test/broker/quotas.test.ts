@@ -6,7 +6,7 @@ import { expect } from 'chai';
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { Broker } from '../../src/broker/broker.ts';
+import { Broker } from '../../src/library/broker.ts';
 import { ErrorCode } from '../../src/wire/generated/errors.ts';
 import { type Address, address, PlainClient } from '../support/plain-client.ts';
 import { batchOf } from '../support/small-broker.ts';

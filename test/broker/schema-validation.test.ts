@@ -1,7 +1,7 @@
 /** Topics that validate schema ids: which records a running broker refuses, and why. */
 import { expect } from 'chai';
-import { Broker } from '../../src/broker/broker.ts';
-import { Cluster } from '../../src/broker/cluster.ts';
+import { Broker } from '../../src/library/broker.ts';
+import { Cluster } from '../../src/library/cluster.ts';
 import { ErrorCode } from '../../src/wire/generated/errors.ts';
 import { buildBatch, type RecordDraft } from '../../src/wire/record-batch-builder.ts';
 import { type Ask, handlersOf } from '../support/handlers.ts';

@@ -2,7 +2,7 @@
  * Share groups in a cluster. The records, the state of the group and the dead-letter queue have different leaders, which move.
  */
 import { expect } from 'chai';
-import { Cluster } from '../../src/broker/cluster.ts';
+import { Cluster } from '../../src/library/cluster.ts';
 import { ConfigResourceType } from '../../src/wire/config-resource.ts';
 import type { ApiName, ApiTypes } from '../../src/wire/generated/apis.ts';
 import { ErrorCode } from '../../src/wire/generated/errors.ts';

@@ -1,6 +1,6 @@
 import { expect } from 'chai';
-import { Broker } from '../../src/broker/broker.ts';
-import { parseBrokerOptions } from '../../src/broker/options.ts';
+import { Broker } from '../../src/library/broker.ts';
+import { parseBrokerOptions } from '../../src/library/options.ts';
 import { VirtualClock } from '../../src/world/virtual-clock.ts';
 import { FakeFiles } from '../sim/fake-files.ts';
 import { FakeNetwork } from '../sim/fake-network.ts';

@@ -5,7 +5,7 @@ import { join } from 'node:path';
 import { type ConnectionOptions, createSecureContext } from 'node:tls';
 import { expect } from 'chai';
 import kafkajs from 'kafkajs';
-import { Broker } from '../../src/broker/broker.ts';
+import { Broker } from '../../src/library/broker.ts';
 import { createCertificate, type CertificateWithKey } from '../../src/security/auto/certificates.ts';
 
 const DAY_MS = 24 * 60 * 60 * 1000;

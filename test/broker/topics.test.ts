@@ -1,6 +1,6 @@
 /** The topics that a broker creates for itself. */
 import { expect } from 'chai';
-import { Broker } from '../../src/broker/broker.ts';
+import { Broker } from '../../src/library/broker.ts';
 import { PlainClient } from '../support/plain-client.ts';
 
 describe('An internal topic that needs more brokers', () => {

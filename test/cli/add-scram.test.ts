@@ -4,7 +4,7 @@ import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { pbkdf2Sync } from 'node:crypto';
-import { Broker } from '../../src/broker/broker.ts';
+import { Broker } from '../../src/library/broker.ts';
 import { parseScramUserRecord } from '../../src/cli/kafka-storage/add-scram.ts';
 import { runKafkaStorage } from '../../src/cli/kafka-storage/kafka-storage.ts';
 import { deriveScramKeys } from '../../src/wire/scram-keys.ts';

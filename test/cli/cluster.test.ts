@@ -3,7 +3,7 @@ import { existsSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSy
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect } from 'chai';
-import { Cluster } from '../../src/broker/cluster.ts';
+import { Cluster } from '../../src/library/cluster.ts';
 import { runCommand } from '../support/child-broker.ts';
 import { NodeNetwork } from '../../src/world/node-network.ts';
 import { controlOf } from '../support/control.ts';

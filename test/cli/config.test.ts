@@ -1,6 +1,6 @@
 /** `blumfeld config` for topics, brokers and groups. */
 import { expect } from 'chai';
-import { Broker } from '../../src/broker/broker.ts';
+import { Broker } from '../../src/library/broker.ts';
 import { type Done, runClient } from '../support/client-command.ts';
 
 describe('blumfeld config', function () {

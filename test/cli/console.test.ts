@@ -4,7 +4,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect } from 'chai';
 import { freePort } from '../../compat/free-port.ts';
-import { Broker } from '../../src/broker/broker.ts';
+import { Broker } from '../../src/library/broker.ts';
 import type { GroupDescription } from '../../src/control/operations/groups.ts';
 import type { MessageList } from '../../src/control/operations/messages.ts';
 import type { Done } from '../support/client-command.ts';

@@ -1,6 +1,6 @@
 /** `blumfeld consume` and `copy` while brokers of a cluster stop. */
 import { expect } from 'chai';
-import { Broker } from '../../src/broker/broker.ts';
+import { Broker } from '../../src/library/broker.ts';
 import { buildBatch } from '../../src/wire/record-batch-builder.ts';
 import { runClient, startClient } from '../support/client-command.ts';
 import { SmallCluster } from '../support/small-cluster.ts';

@@ -2,7 +2,7 @@
 import { once } from 'node:events';
 import { expect } from 'chai';
 import kafkajs from 'kafkajs';
-import { Broker } from '../../src/broker/broker.ts';
+import { Broker } from '../../src/library/broker.ts';
 import { type ClientCommand, runClient, startClient } from '../support/client-command.ts';
 import { client } from '../support/kafkajs.ts';
 import { SmallCluster } from '../support/small-cluster.ts';

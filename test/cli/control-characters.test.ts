@@ -4,7 +4,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { PassThrough } from 'node:stream';
 import { expect } from 'chai';
-import { Broker } from '../../src/broker/broker.ts';
+import { Broker } from '../../src/library/broker.ts';
 import { CommandOutput } from '../../src/cli/client/output.ts';
 import { buildExplanation, formatExplanationParagraphs } from '../../src/inspect/explain/cause.ts';
 import { buildBatch } from '../../src/wire/record-batch-builder.ts';

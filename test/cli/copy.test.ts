@@ -2,7 +2,7 @@
 import { expect } from 'chai';
 import kafkajs from 'kafkajs';
 import { hashKeyToPartition } from '../../src/client/partitioner.ts';
-import { Broker } from '../../src/broker/broker.ts';
+import { Broker } from '../../src/library/broker.ts';
 import { type Done, runClient } from '../support/client-command.ts';
 import { client } from '../support/kafkajs.ts';
 import { KEEPS_OLD_RECORDS } from '../support/old-records.ts';

@@ -1,6 +1,6 @@
 /** `blumfeld produce` and `consume` with `--key-format` and `--value-format`. */
 import { expect } from 'chai';
-import { Broker } from '../../src/broker/broker.ts';
+import { Broker } from '../../src/library/broker.ts';
 import { type Done, runClient } from '../support/client-command.ts';
 
 const ORDER = 'compat/formats/order.proto';

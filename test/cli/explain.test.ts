@@ -1,6 +1,6 @@
 import { expect } from 'chai';
 import { freePort } from '../../compat/free-port.ts';
-import { Broker } from '../../src/broker/broker.ts';
+import { Broker } from '../../src/library/broker.ts';
 import { EXPLAIN_COMMAND } from '../../src/cli/explain.ts';
 import { controlOf } from '../support/control.ts';
 import { client, join } from '../support/kafkajs.ts';

@@ -3,7 +3,7 @@ import { expect } from 'chai';
 import { chmodSync, cpSync, existsSync, mkdtempSync, readdirSync, renameSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { Broker } from '../../src/broker/broker.ts';
+import { Broker } from '../../src/library/broker.ts';
 import { readMetadataCopy } from '../../src/host/metadata/quorum-export.ts';
 import { readMetaProperties } from '../../src/log/meta-properties.ts';
 import { METADATA_DIRECTORY } from '../../src/log/metadata-topic.ts';

@@ -1,6 +1,6 @@
 /** `blumfeld group` against groups of both protocols, with and without members. */
 import { expect } from 'chai';
-import { Broker } from '../../src/broker/broker.ts';
+import { Broker } from '../../src/library/broker.ts';
 import { subtopology } from '../machine/group/streams/applications.ts';
 import { handlersOf } from '../support/handlers.ts';
 import { type Done, runClient, startClient } from '../support/client-command.ts';

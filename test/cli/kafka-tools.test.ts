@@ -11,7 +11,7 @@ import { join, resolve } from 'node:path';
 import { promisify } from 'node:util';
 import { expect } from 'chai';
 import { freePort } from '../../compat/free-port.ts';
-import { Broker } from '../../src/broker/broker.ts';
+import { Broker } from '../../src/library/broker.ts';
 import { withToolName } from '../../src/cli/client-commands.ts';
 import { runCommand } from '../support/child-broker.ts';
 import { runClient } from '../support/client-command.ts';

@@ -1,6 +1,6 @@
 /** Retention deletes records by their timestamps, so the records of an old file can vanish soon after they were written. */
 import { expect } from 'chai';
-import { Broker } from '../../src/broker/broker.ts';
+import { Broker } from '../../src/library/broker.ts';
 import { runClient } from '../support/client-command.ts';
 
 const HOUR_MS = 3_600_000;

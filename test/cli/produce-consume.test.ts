@@ -3,7 +3,7 @@ import { execFile } from 'node:child_process';
 import { existsSync } from 'node:fs';
 import { promisify } from 'node:util';
 import { expect } from 'chai';
-import { Broker } from '../../src/broker/broker.ts';
+import { Broker } from '../../src/library/broker.ts';
 import { escapeBytesForTerminal } from '../../src/cli/client/output.ts';
 import { compileRecordFormat } from '../../src/cli/client/record-format.ts';
 import { type Done, runClient, startClient } from '../support/client-command.ts';

@@ -6,7 +6,7 @@ import { expect } from 'chai';
 import { createAcl } from '../../src/admin/acls.ts';
 import { changeQuota } from '../../src/admin/quotas.ts';
 import { parseOlderRelease } from '../../src/api/older/release.ts';
-import { Broker } from '../../src/broker/broker.ts';
+import { Broker } from '../../src/library/broker.ts';
 import { loadClientConfig, createKafkaClient } from '../../src/cli/client/client-config.ts';
 import { fetchProfileWithNewClient } from '../../src/cli/profile/actions.ts';
 import type { ApiResponse, SendRequest, Kafka } from '../../src/client/kafka.ts';

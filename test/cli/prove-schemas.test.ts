@@ -1,6 +1,6 @@
 /** Input with the schema ids of another registry, and results with schemas. */
 import { expect } from 'chai';
-import { Broker } from '../../src/broker/broker.ts';
+import { Broker } from '../../src/library/broker.ts';
 import {
   parseDecodedMember,
   findFormatDecodedParts,

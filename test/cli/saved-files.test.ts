@@ -1,7 +1,7 @@
 /** Each form in which people save a file gives the records of the clean file, or a message that names the cause. */
 import { Readable } from 'node:stream';
 import { expect } from 'chai';
-import { Broker } from '../../src/broker/broker.ts';
+import { Broker } from '../../src/library/broker.ts';
 import { parseJsonRecord } from '../../src/cli/client/record-json.ts';
 import { splitLinesLikeJava, decodeUtf8Line, requireTextLine, TextLineSplitter } from '../../src/cli/client/record-lines.ts';
 import { detectEncodingIssues } from '../../src/cli/client/saved-form.ts';

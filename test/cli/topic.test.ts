@@ -1,6 +1,6 @@
 /** `blumfeld topic`: its output for people and for programs, and its exit codes. */
 import { expect } from 'chai';
-import { Broker } from '../../src/broker/broker.ts';
+import { Broker } from '../../src/library/broker.ts';
 import { type Done, runClient } from '../support/client-command.ts';
 
 describe('blumfeld topic', () => {

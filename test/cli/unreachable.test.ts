@@ -1,7 +1,7 @@
 import { once } from 'node:events';
 import { expect } from 'chai';
 import { freePort } from '../../compat/free-port.ts';
-import { Broker } from '../../src/broker/broker.ts';
+import { Broker } from '../../src/library/broker.ts';
 import { runClient, startClient } from '../support/client-command.ts';
 
 describe('a command', function () {

@@ -4,7 +4,7 @@ import { execFileSync } from 'node:child_process';
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { Broker } from '../../src/broker/broker.ts';
+import { Broker } from '../../src/library/broker.ts';
 import type { Finding } from '../../src/cli/verify/findings.ts';
 import { verifyOfflineDirectory } from '../../src/cli/verify/verify.ts';
 import { TIME_ENTRY_SIZE } from '../../src/log/time-index.ts';

@@ -6,7 +6,7 @@ import { changeQuota, listQuotas } from '../../src/admin/quotas.ts';
 import { changeSettings, listSettings } from '../../src/admin/settings.ts';
 import { addPartitions, createTopic, deleteRecords, deleteTopic } from '../../src/admin/topic-changes.ts';
 import { deletePassword, setPassword, listScramUsers } from '../../src/admin/users.ts';
-import { Broker } from '../../src/broker/broker.ts';
+import { Broker } from '../../src/library/broker.ts';
 import type { KafkaClient } from '../../src/client/kafka-client.ts';
 import { listOffsetsAtTimestamp } from '../../src/client/partition-offsets.ts';
 import { LATEST_TIMESTAMP } from '../../src/wire/list-offsets-timestamp.ts';

@@ -2,7 +2,7 @@ import { expect } from 'chai';
 import type { SendRequest } from '../../src/client/kafka.ts';
 import { listOffsetsAtTimestamp } from '../../src/client/partition-offsets.ts';
 import { listTopicSummaries } from '../../src/admin/topics.ts';
-import { Broker } from '../../src/broker/broker.ts';
+import { Broker } from '../../src/library/broker.ts';
 import { loadClientConfig, createKafkaClient } from '../../src/cli/client/client-config.ts';
 import { Refusal } from '../../src/wire/refusal.ts';
 import { eventually } from '../support/kafkajs.ts';

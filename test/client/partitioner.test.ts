@@ -1,5 +1,5 @@
 import { expect } from 'chai';
-import { Broker } from '../../src/broker/broker.ts';
+import { Broker } from '../../src/library/broker.ts';
 import { hashKeyToPartition } from '../../src/client/partitioner.ts';
 
 describe('a record that is produced over HTTP', () => {

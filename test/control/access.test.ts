@@ -1,6 +1,6 @@
 import { expect } from 'chai';
 import kafkajs from 'kafkajs';
-import { Broker } from '../../src/broker/broker.ts';
+import { Broker } from '../../src/library/broker.ts';
 import type { AclList } from '../../src/control/operations/acls.ts';
 import type { BrokerList } from '../../src/control/operations/brokers.ts';
 import type { QuotaList } from '../../src/control/operations/quotas.ts';

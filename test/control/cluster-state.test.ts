@@ -1,6 +1,6 @@
 /** The state of a cluster with dead and suspended nodes, from its own control interface and from `blumfeld console`. */
 import { expect } from 'chai';
-import { Cluster } from '../../src/broker/cluster.ts';
+import { Cluster } from '../../src/library/cluster.ts';
 import type { ClusterState, TopicReplicas } from '../../src/control/operations/cluster.ts';
 import type { FaultList } from '../../src/control/operations/faults.ts';
 import { parseSilenceTimeout, SharedProbes, detectUnresponsiveNode } from '../../src/control/silence-timeout.ts';

@@ -1,6 +1,6 @@
 import { expect } from 'chai';
 import type { Kafka } from 'kafkajs';
-import { Cluster } from '../../src/broker/cluster.ts';
+import { Cluster } from '../../src/library/cluster.ts';
 import { createLocalControlledBroker, runOnAllBrokers } from '../../src/control/acting.ts';
 import type { BrokerList } from '../../src/control/operations/brokers.ts';
 import type { GroupDescription, GroupList } from '../../src/control/operations/groups.ts';

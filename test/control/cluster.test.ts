@@ -1,9 +1,9 @@
 /** The control interface for all brokers of a cluster. */
 import { expect } from 'chai';
 import type { BrokerServices } from '../../src/api/context.ts';
-import { readPackageVersion } from '../../src/broker/version.ts';
+import { readPackageVersion } from '../../src/library/version.ts';
 import type { RemoteController } from '../../src/host/metadata/remote-controller.ts';
-import { Cluster } from '../../src/broker/cluster.ts';
+import { Cluster } from '../../src/library/cluster.ts';
 import { streamFromAllBrokers } from '../../src/control/streaming.ts';
 import { defineStreamOperation } from '../../src/control/operation.ts';
 import { Type } from 'typebox';

@@ -1,7 +1,7 @@
 /** Compares each operation with the OpenAPI document. */
 import { expect } from 'chai';
 import { Errors } from 'typebox/value';
-import { Broker } from '../../src/broker/broker.ts';
+import { Broker } from '../../src/library/broker.ts';
 import { toStrictSchema } from '../../src/control/checking.ts';
 import { CONTROL_OPERATIONS } from '../../src/control/table.ts';
 import { setPassword } from '../../src/admin/users.ts';

@@ -1,5 +1,5 @@
 import { expect } from 'chai';
-import { Broker } from '../../src/broker/broker.ts';
+import { Broker } from '../../src/library/broker.ts';
 import type { FaultList } from '../../src/control/operations/faults.ts';
 import type { RequestDetails, RequestList, LiveRequestBatch } from '../../src/control/operations/requests.ts';
 import { controlOf } from '../support/control.ts';

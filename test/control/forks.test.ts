@@ -1,8 +1,8 @@
 /** Copies of a broker or cluster that are started over HTTP. */
 import { readFileSync } from 'node:fs';
 import { expect } from 'chai';
-import { Broker } from '../../src/broker/broker.ts';
-import { Cluster } from '../../src/broker/cluster.ts';
+import { Broker } from '../../src/library/broker.ts';
+import { Cluster } from '../../src/library/cluster.ts';
 import { byValue, client, readAll } from '../support/kafkajs.ts';
 
 describe('forks that are started over HTTP', function () {

@@ -1,6 +1,6 @@
 import { expect } from 'chai';
 import type { Kafka } from 'kafkajs';
-import { Broker } from '../../src/broker/broker.ts';
+import { Broker } from '../../src/library/broker.ts';
 import type { GroupDescription, GroupList, ResetOffsets } from '../../src/control/operations/groups.ts';
 import { controlOf } from '../support/control.ts';
 import { client, join, type Member } from '../support/kafkajs.ts';

@@ -1,7 +1,7 @@
 import { type IncomingMessage, request } from 'node:http';
 import { once } from 'node:events';
 import { expect } from 'chai';
-import { Broker } from '../../src/broker/broker.ts';
+import { Broker } from '../../src/library/broker.ts';
 
 interface Answer {
   readonly status: number;

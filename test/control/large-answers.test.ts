@@ -4,7 +4,7 @@ import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect } from 'chai';
-import { Broker } from '../../src/broker/broker.ts';
+import { Broker } from '../../src/library/broker.ts';
 import type { MessageList } from '../../src/control/operations/messages.ts';
 import { tailRecords } from '../../src/lab/messages/following.ts';
 import type { CompressionCodec } from '../../src/wire/compression/codec.ts';

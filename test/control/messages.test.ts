@@ -1,6 +1,6 @@
 /** Messages and time over HTTP. */
 import { expect } from 'chai';
-import { Broker } from '../../src/broker/broker.ts';
+import { Broker } from '../../src/library/broker.ts';
 import type { MessageList } from '../../src/control/operations/messages.ts';
 import { client } from '../support/kafkajs.ts';
 import { buildBatch } from '../../src/wire/record-batch-builder.ts';

@@ -1,5 +1,5 @@
 import { expect } from 'chai';
-import { Broker } from '../../src/broker/broker.ts';
+import { Broker } from '../../src/library/broker.ts';
 import { mergeScrapes } from '../../src/metrics/merging.ts';
 import { samplesOf, valueOf } from '../support/scraped.ts';
 

@@ -2,8 +2,8 @@ import { once } from 'node:events';
 import { rmSync, writeFileSync } from 'node:fs';
 import { connect } from 'node:net';
 import { expect } from 'chai';
-import { Broker } from '../../src/broker/broker.ts';
-import { readPackageVersion } from '../../src/broker/version.ts';
+import { Broker } from '../../src/library/broker.ts';
+import { readPackageVersion } from '../../src/library/version.ts';
 
 describe('operations of the control interface', () => {
   let broker: Broker;

@@ -1,6 +1,6 @@
 /** Changes and shows subjects through the control interface, with the broker's own schema registry. */
 import { expect } from 'chai';
-import { Broker } from '../../src/broker/broker.ts';
+import { Broker } from '../../src/library/broker.ts';
 import type { SubjectDescription, SubjectList, VersionDescription } from '../../src/control/operations/schemas.ts';
 import { controlOf } from '../support/control.ts';
 

@@ -1,6 +1,6 @@
 import { expect } from 'chai';
 import kafkajs from 'kafkajs';
-import { Broker } from '../../src/broker/broker.ts';
+import { Broker } from '../../src/library/broker.ts';
 import type { SettingsList } from '../../src/control/operations/settings.ts';
 import { controlOf } from '../support/control.ts';
 import { client } from '../support/kafkajs.ts';

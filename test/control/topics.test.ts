@@ -1,6 +1,6 @@
 import { expect } from 'chai';
 import type { Kafka } from 'kafkajs';
-import { Broker } from '../../src/broker/broker.ts';
+import { Broker } from '../../src/library/broker.ts';
 import type { TopicDescription, TopicList } from '../../src/control/operations/topics.ts';
 import { client } from '../support/kafkajs.ts';
 import { controlOf } from '../support/control.ts';

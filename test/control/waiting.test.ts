@@ -1,7 +1,7 @@
 /** Waiting over HTTP, for a broker and for a cluster. */
 import { expect } from 'chai';
-import { Broker } from '../../src/broker/broker.ts';
-import { Cluster } from '../../src/broker/cluster.ts';
+import { Broker } from '../../src/library/broker.ts';
+import { Cluster } from '../../src/library/cluster.ts';
 import { controlOf } from '../support/control.ts';
 import { client, join } from '../support/kafkajs.ts';
 import type { InspectionSource } from '../../src/lab/sources/source.ts';

@@ -6,7 +6,7 @@ import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect } from 'chai';
-import { Broker } from '../../src/broker/broker.ts';
+import { Broker } from '../../src/library/broker.ts';
 import { client, eventually, join as joinGroup, unique } from '../support/kafkajs.ts';
 import { address, PlainClient } from '../support/plain-client.ts';
 

@@ -3,7 +3,7 @@
  * disk, which makes a premature response more likely.
  */
 import { expect } from 'chai';
-import { Broker } from '../../src/broker/broker.ts';
+import { Broker } from '../../src/library/broker.ts';
 import type { ApiName, ApiTypes } from '../../src/wire/generated/apis.ts';
 import { ErrorCode } from '../../src/wire/generated/errors.ts';
 import { buildBatch } from '../../src/wire/record-batch-builder.ts';

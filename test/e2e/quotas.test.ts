@@ -1,7 +1,7 @@
 /** kafkajs with client quotas: all records arrive, at the rate that the quota allows. */
 import { expect } from 'chai';
 import type { Kafka } from 'kafkajs';
-import { Broker } from '../../src/broker/broker.ts';
+import { Broker } from '../../src/library/broker.ts';
 import { client, createTopic, readAll } from '../support/kafkajs.ts';
 import { address, PlainClient } from '../support/plain-client.ts';
 

@@ -2,7 +2,7 @@
 import { expect } from 'chai';
 import type { Kafka } from 'kafkajs';
 import { freePort } from '../../compat/free-port.ts';
-import { Broker } from '../../src/broker/broker.ts';
+import { Broker } from '../../src/library/broker.ts';
 import { client, eventually, join } from '../support/kafkajs.ts';
 
 const PARTITIONS = 2;

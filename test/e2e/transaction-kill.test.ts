@@ -9,7 +9,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { expect } from 'chai';
-import { Broker } from '../../src/broker/broker.ts';
+import { Broker } from '../../src/library/broker.ts';
 import type { TransactionStepName } from '../../src/host/transactions/transaction-steps.ts';
 import { FEW_PARTITIONS, OneTransaction } from '../support/one-transaction.ts';
 import { endsWithThis } from '../support/own-children.ts';

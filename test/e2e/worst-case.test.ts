@@ -1,7 +1,7 @@
 /** Blumfeld's own functions have no race with `worstCase`. The plain requests of these tests are never retried. */
 import { expect } from 'chai';
-import { Broker, type BrokerOptions } from '../../src/broker/broker.ts';
-import { Cluster } from '../../src/broker/cluster.ts';
+import { Broker, type BrokerOptions } from '../../src/library/broker.ts';
+import { Cluster } from '../../src/library/cluster.ts';
 import { ErrorCode } from '../../src/wire/generated/errors.ts';
 import { controlOf } from '../support/control.ts';
 import { FEW_PARTITIONS } from '../support/one-transaction.ts';

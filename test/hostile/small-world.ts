@@ -1,5 +1,5 @@
 /** Runs a broker in this process with a simulated disk, network and clock. Requests pass through its connections. */
-import { Broker, type BrokerOptions } from '../../src/broker/broker.ts';
+import { Broker, type BrokerOptions } from '../../src/library/broker.ts';
 import type { ApiName, ApiTypes } from '../../src/wire/generated/apis.ts';
 import { VirtualClock } from '../../src/world/virtual-clock.ts';
 import type { FakeFiles } from '../sim/fake-files.ts';

@@ -1,7 +1,7 @@
 /** A test function that lacks an argument names what it needs. */
 import { expect } from 'chai';
-import { Broker } from '../../src/broker/broker.ts';
-import { Cluster } from '../../src/broker/cluster.ts';
+import { Broker } from '../../src/library/broker.ts';
+import { Cluster } from '../../src/library/cluster.ts';
 import { address, PlainClient } from '../support/plain-client.ts';
 
 const OF_BOTH = ['messages', 'waitFor', 'snapshot', 'restore', 'explain', 'expel', 'rebalance', 'truncate'];

@@ -1,8 +1,8 @@
 /** `clear()` between tests, with clients that stay connected. */
 import { expect } from 'chai';
 import type { Kafka, Producer } from 'kafkajs';
-import { Broker } from '../../src/broker/broker.ts';
-import { Cluster } from '../../src/broker/cluster.ts';
+import { Broker } from '../../src/library/broker.ts';
+import { Cluster } from '../../src/library/cluster.ts';
 import type { Partition } from '../../src/partition/partition.ts';
 import { ErrorCode } from '../../src/wire/generated/errors.ts';
 import { controlOf } from '../support/control.ts';

@@ -1,8 +1,8 @@
 /** `explain` names the errors that the broker sent to the clients in question, and no others. */
 import { expect } from 'chai';
-import { Broker } from '../../src/broker/broker.ts';
-import { Cluster } from '../../src/broker/cluster.ts';
-import type { BrokerOptions } from '../../src/broker/options.ts';
+import { Broker } from '../../src/library/broker.ts';
+import { Cluster } from '../../src/library/cluster.ts';
+import type { BrokerOptions } from '../../src/library/options.ts';
 import { getErrorAdvice } from '../../src/inspect/explain/errors.ts';
 import type { Question } from '../../src/lab/explain.ts';
 import { findClientErrorCauses } from '../../src/lab/explain/clients.ts';

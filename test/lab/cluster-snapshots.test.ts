@@ -1,6 +1,6 @@
 /** Snapshots and forks of a cluster, tested with real clients. */
 import { expect } from 'chai';
-import { Cluster } from '../../src/broker/cluster.ts';
+import { Cluster } from '../../src/library/cluster.ts';
 import { byValue, client, join, readAll } from '../support/kafkajs.ts';
 
 describe('snapshots of a cluster', function () {

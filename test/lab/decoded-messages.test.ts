@@ -1,6 +1,6 @@
 /** Messages whose keys and values are decoded by their schemas. */
 import { expect } from 'chai';
-import { Broker } from '../../src/broker/broker.ts';
+import { Broker } from '../../src/library/broker.ts';
 import type { WholeSchema } from '../../src/registry/records/codec.ts';
 import { loadSchemaCodec } from '../../src/registry/records/codecs.ts';
 import { buildBatch } from '../../src/wire/record-batch-builder.ts';

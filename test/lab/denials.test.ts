@@ -1,7 +1,7 @@
 /** The report names the ACL behind each refusal, and the test functions need no ACL. */
 import { expect } from 'chai';
-import { Broker } from '../../src/broker/broker.ts';
-import { Cluster } from '../../src/broker/cluster.ts';
+import { Broker } from '../../src/library/broker.ts';
+import { Cluster } from '../../src/library/cluster.ts';
 import { ConfigResourceType } from '../../src/wire/config-resource.ts';
 import { ErrorCode } from '../../src/wire/generated/errors.ts';
 import { controlOf } from '../support/control.ts';

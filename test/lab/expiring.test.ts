@@ -1,6 +1,6 @@
 /** Counts the records that a change of the clock or of a config may delete. */
 import { expect } from 'chai';
-import { Broker } from '../../src/broker/broker.ts';
+import { Broker } from '../../src/library/broker.ts';
 import { type ConsoleCommand, startConsole } from '../support/console-command.ts';
 import { controlOf } from '../support/control.ts';
 

@@ -1,7 +1,7 @@
 /** `explain` tells a share group that its records are dropped at the delivery limit, although it has no lag. */
 import { expect } from 'chai';
 import { alterConfigs } from '../../src/admin/configs.ts';
-import { Broker } from '../../src/broker/broker.ts';
+import { Broker } from '../../src/library/broker.ts';
 import type { SendRequest } from '../../src/client/kafka.ts';
 import { ConfigResourceType } from '../../src/wire/config-resource.ts';
 import { Refusal } from '../../src/wire/refusal.ts';

@@ -1,6 +1,6 @@
 /** `explain` blames only what is linked to the question, and keeps the link to a member that has gone. */
 import { expect } from 'chai';
-import { Broker } from '../../src/broker/broker.ts';
+import { Broker } from '../../src/library/broker.ts';
 import { CLIENT_SOFTWARE } from '../../src/client/kafka-client.ts';
 import type { Explanation } from '../../src/inspect/explain/cause.ts';
 import { encodeSubscription } from '../../src/wire/consumer-protocol.ts';

@@ -1,6 +1,6 @@
 /** Explanations and timeouts name the clients that outlived a reset, and do not blame them for its effects. */
 import { expect } from 'chai';
-import { Broker } from '../../src/broker/broker.ts';
+import { Broker } from '../../src/library/broker.ts';
 import type { ResetExplanation } from '../../src/lab/explain/reset.ts';
 import { ErrorCode } from '../../src/wire/generated/errors.ts';
 import { controlOf } from '../support/control.ts';

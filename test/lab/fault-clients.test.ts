@@ -1,7 +1,7 @@
 /** Faults with real clients: idempotent producers store each record once if a response is lost. */
 import { Producer, ProduceAcks, stringSerializers } from '@platformatic/kafka';
 import { expect } from 'chai';
-import { Broker } from '../../src/broker/broker.ts';
+import { Broker } from '../../src/library/broker.ts';
 import { client, join } from '../support/kafkajs.ts';
 
 describe('real clients with injected faults', () => {

@@ -1,5 +1,5 @@
 import { expect } from 'chai';
-import { Broker } from '../../src/broker/broker.ts';
+import { Broker } from '../../src/library/broker.ts';
 import type { Fault, FaultScope } from '../../src/lab/faults.ts';
 import { Refusal } from '../../src/wire/refusal.ts';
 import type { ApiName, ApiTypes } from '../../src/wire/generated/apis.ts';

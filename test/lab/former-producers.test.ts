@@ -1,7 +1,7 @@
 /** Producers that were made once, through resets and restores. They recover from no error that a client could not retry. */
 import { expect } from 'chai';
-import { Broker } from '../../src/broker/broker.ts';
-import { Cluster } from '../../src/broker/cluster.ts';
+import { Broker } from '../../src/library/broker.ts';
+import { Cluster } from '../../src/library/cluster.ts';
 import type { ApiName, ApiTypes } from '../../src/wire/generated/apis.ts';
 import { ErrorCode } from '../../src/wire/generated/errors.ts';
 import { buildBatch } from '../../src/wire/record-batch-builder.ts';

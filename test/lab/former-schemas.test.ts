@@ -1,7 +1,7 @@
 /** Schema ids that serializers have cached, through resets and restores. */
 import { expect } from 'chai';
-import { Broker } from '../../src/broker/broker.ts';
-import { Cluster } from '../../src/broker/cluster.ts';
+import { Broker } from '../../src/library/broker.ts';
+import { Cluster } from '../../src/library/cluster.ts';
 import { client } from '../support/kafkajs.ts';
 
 interface Schema {

@@ -1,6 +1,6 @@
 /** Clients that know the topic ids from before a reset. */
 import { expect } from 'chai';
-import { Broker } from '../../src/broker/broker.ts';
+import { Broker } from '../../src/library/broker.ts';
 import { ErrorCode } from '../../src/wire/generated/errors.ts';
 import { buildBatch } from '../../src/wire/record-batch-builder.ts';
 import { controlOf } from '../support/control.ts';

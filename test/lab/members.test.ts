@@ -1,8 +1,8 @@
 /** Tests expel members, start rebalances, and advance the time while members stay, with real clients of each group protocol. */
 import { Consumer, stringDeserializers } from '@platformatic/kafka';
 import { expect } from 'chai';
-import { Broker } from '../../src/broker/broker.ts';
-import { Cluster } from '../../src/broker/cluster.ts';
+import { Broker } from '../../src/library/broker.ts';
+import { Cluster } from '../../src/library/cluster.ts';
 import { findGroup } from '../../src/admin/groups.ts';
 import { Refusal } from '../../src/wire/refusal.ts';
 import { ErrorCode } from '../../src/wire/generated/errors.ts';

@@ -1,7 +1,7 @@
 /** `broker.messages` and `broker.tail`. */
 import { expect } from 'chai';
 import type { CompressionTypes as Codec, Kafka } from 'kafkajs';
-import { Broker } from '../../src/broker/broker.ts';
+import { Broker } from '../../src/library/broker.ts';
 import { client, CompressionTypes, unique } from '../support/kafkajs.ts';
 import { KEEPS_OLD_RECORDS } from '../support/old-records.ts';
 

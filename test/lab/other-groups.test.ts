@@ -1,6 +1,6 @@
 /** Share groups and streams groups in the control interface. */
 import { expect } from 'chai';
-import { Broker } from '../../src/broker/broker.ts';
+import { Broker } from '../../src/library/broker.ts';
 import { resetOffsets } from '../../src/admin/group-changes.ts';
 import { findGroup, describeGroupWithOffsets, listGroupSummaries, fetchGroupOffsets } from '../../src/admin/groups.ts';
 import { ErrorCode } from '../../src/wire/generated/errors.ts';

@@ -1,7 +1,7 @@
 /** The report, `explain` and the recorded requests name the races of `--worst-case`. The test moves the clock of the delays. */
 import { readFileSync } from 'node:fs';
 import { expect } from 'chai';
-import { Broker } from '../../src/broker/broker.ts';
+import { Broker } from '../../src/library/broker.ts';
 import { buildBrokersReport } from '../../src/lab/report.ts';
 import { DELAYS } from '../../src/lab/worst-case/delays.ts';
 import { createAwaitingRetryOutcome } from '../../src/lab/worst-case/race-outcomes.ts';

@@ -1,7 +1,7 @@
 /** The report on a failed test, through the library and over HTTP. */
 import { expect } from 'chai';
-import { Broker } from '../../src/broker/broker.ts';
-import { Cluster } from '../../src/broker/cluster.ts';
+import { Broker } from '../../src/library/broker.ts';
+import { Cluster } from '../../src/library/cluster.ts';
 import { type TestFailureReport, mergeReportParts } from '../../src/lab/report/text.ts';
 import { ErrorCode } from '../../src/wire/generated/errors.ts';
 import { controlOf } from '../support/control.ts';

@@ -1,5 +1,5 @@
 import { expect } from 'chai';
-import { Broker } from '../../src/broker/broker.ts';
+import { Broker } from '../../src/library/broker.ts';
 import { RequestSampler } from '../../src/lab/requests/request-watch.ts';
 import { PlainClient } from '../support/plain-client.ts';
 

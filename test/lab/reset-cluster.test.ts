@@ -1,5 +1,5 @@
 import { expect } from 'chai';
-import { Cluster } from '../../src/broker/cluster.ts';
+import { Cluster } from '../../src/library/cluster.ts';
 import { byValue, client, join, readAll } from '../support/kafkajs.ts';
 
 describe('reset of a cluster', function () {

@@ -1,6 +1,6 @@
 /** Consumers that outlive a reset or a restore. The tests send the requests that real clients send. */
 import { expect } from 'chai';
-import { Broker } from '../../src/broker/broker.ts';
+import { Broker } from '../../src/library/broker.ts';
 import { encodeAssignment, encodeSubscription } from '../../src/wire/consumer-protocol.ts';
 import { ErrorCode } from '../../src/wire/generated/errors.ts';
 import { LATEST_TIMESTAMP } from '../../src/wire/list-offsets-timestamp.ts';

@@ -1,7 +1,7 @@
 /** `broker.reset()` between tests, with clients that stay connected. */
 import { expect } from 'chai';
 import kafkajs, { type Admin, type Kafka, type Producer, type Transaction } from 'kafkajs';
-import { Broker } from '../../src/broker/broker.ts';
+import { Broker } from '../../src/library/broker.ts';
 import { ErrorCode } from '../../src/wire/generated/errors.ts';
 import { buildBatch } from '../../src/wire/record-batch-builder.ts';
 import { byValue, client, join, readAll, unique } from '../support/kafkajs.ts';

@@ -1,8 +1,8 @@
 /** The functions that read state see all that clients have been told is done. */
 import { expect } from 'chai';
 import type { Kafka, Producer } from 'kafkajs';
-import { Broker } from '../../src/broker/broker.ts';
-import { Cluster } from '../../src/broker/cluster.ts';
+import { Broker } from '../../src/library/broker.ts';
+import { Cluster } from '../../src/library/cluster.ts';
 import { controlOf } from '../support/control.ts';
 import { client } from '../support/kafkajs.ts';
 

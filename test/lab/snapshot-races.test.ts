@@ -1,8 +1,8 @@
 /** Resets, snapshots and restores beside requests and deletions that are still in progress. */
 import { mock } from 'node:test';
 import { expect } from 'chai';
-import { Broker } from '../../src/broker/broker.ts';
-import { Cluster } from '../../src/broker/cluster.ts';
+import { Broker } from '../../src/library/broker.ts';
+import { Cluster } from '../../src/library/cluster.ts';
 import { MetadataLog } from '../../src/host/metadata/metadata-log.ts';
 import { RemoteController } from '../../src/host/metadata/remote-controller.ts';
 import { NodeSnapshots } from '../../src/lab/snapshots/node-snapshots.ts';

@@ -3,7 +3,7 @@ import { existsSync, readdirSync } from 'node:fs';
 import { mock } from 'node:test';
 import { expect } from 'chai';
 import type { Admin, Kafka, Producer } from 'kafkajs';
-import { Broker } from '../../src/broker/broker.ts';
+import { Broker } from '../../src/library/broker.ts';
 import { NodeSnapshots } from '../../src/lab/snapshots/node-snapshots.ts';
 import { ErrorCode } from '../../src/wire/generated/errors.ts';
 import { byValue, client, join, readAll, unique } from '../support/kafkajs.ts';

@@ -1,6 +1,6 @@
 /** `tail` and the live view continue with the records of the next test. */
 import { expect } from 'chai';
-import { Broker } from '../../src/broker/broker.ts';
+import { Broker } from '../../src/library/broker.ts';
 import { controlOf } from '../support/control.ts';
 
 describe('tail after a reset', function () {

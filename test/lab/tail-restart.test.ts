@@ -1,7 +1,7 @@
 /** `tail` and `waitFor` continue while brokers stop and leaders change. */
 import { expect } from 'chai';
-import { Broker } from '../../src/broker/broker.ts';
-import { Cluster } from '../../src/broker/cluster.ts';
+import { Broker } from '../../src/library/broker.ts';
+import { Cluster } from '../../src/library/cluster.ts';
 import { tailRecords } from '../../src/lab/messages/following.ts';
 import { controlOf } from '../support/control.ts';
 

@@ -1,7 +1,7 @@
 /** The tail of a log is lost, as after an unclean leader election. */
 import { expect } from 'chai';
-import { Broker } from '../../src/broker/broker.ts';
-import { Cluster } from '../../src/broker/cluster.ts';
+import { Broker } from '../../src/library/broker.ts';
+import { Cluster } from '../../src/library/cluster.ts';
 import { ErrorCode } from '../../src/wire/generated/errors.ts';
 import { controlOf } from '../support/control.ts';
 import { byValue, client, join, readAll } from '../support/kafkajs.ts';

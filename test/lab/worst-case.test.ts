@@ -1,7 +1,7 @@
 /** The answers of `--worst-case`. The test moves the clock that measures the delays. */
 import { expect } from 'chai';
-import { Broker } from '../../src/broker/broker.ts';
-import { Cluster } from '../../src/broker/cluster.ts';
+import { Broker } from '../../src/library/broker.ts';
+import { Cluster } from '../../src/library/cluster.ts';
 import { DelayedSteps } from '../../src/lab/worst-case/delayed-steps.ts';
 import { DELAYS } from '../../src/lab/worst-case/delays.ts';
 import { PendingSteps } from '../../src/lab/worst-case/pending-steps.ts';

@@ -1,5 +1,5 @@
 import { expect } from 'chai';
-import { Broker } from '../../src/broker/broker.ts';
+import { Broker } from '../../src/library/broker.ts';
 import { SERVER_APIS } from '../../src/wire/generated/server-apis.ts';
 import { client } from '../support/kafkajs.ts';
 import { address, PlainClient } from '../support/plain-client.ts';

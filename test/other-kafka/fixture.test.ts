@@ -9,7 +9,7 @@ import { findGroup, listGroups, fetchGroupOffsets } from '../../src/admin/groups
 import { produce } from '../../src/admin/producing.ts';
 import { changeQuota, listMatchingQuotas } from '../../src/admin/quotas.ts';
 import { createTopic } from '../../src/admin/topic-changes.ts';
-import type { Broker } from '../../src/broker/broker.ts';
+import type { Broker } from '../../src/library/broker.ts';
 import type { KafkaClient } from '../../src/client/kafka-client.ts';
 import { listNonInternalTopics } from '../../src/other-kafka/emptying.ts';
 import { ConfigResourceType } from '../../src/wire/config-resource.ts';

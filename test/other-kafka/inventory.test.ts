@@ -7,9 +7,9 @@ import { resetOffsets } from '../../src/admin/group-changes.ts';
 import { listGroups } from '../../src/admin/groups.ts';
 import { produce } from '../../src/admin/producing.ts';
 import { createTopic, deleteTopic, type NewTopic } from '../../src/admin/topic-changes.ts';
-import type { Broker } from '../../src/broker/broker.ts';
-import { openFixture } from '../../src/broker/other-kafka/fixture.ts';
-import { parseBrokerOptions } from '../../src/broker/options.ts';
+import type { Broker } from '../../src/library/broker.ts';
+import { openFixture } from '../../src/library/other-kafka/fixture.ts';
+import { parseBrokerOptions } from '../../src/library/options.ts';
 import type { KafkaClient } from '../../src/client/kafka-client.ts';
 import { wipeCluster, listNonInternalTopics } from '../../src/other-kafka/emptying.ts';
 import { fetchFixtureNotes, removeFixtureNote, writeFixtureNote } from '../../src/other-kafka/notes.ts';
@@ -20,7 +20,7 @@ import { endsWithThis } from '../support/own-children.ts';
 
 /** Starts a fixture, and calls one of its functions for each message. */
 const RUN = `
-const { Broker } = await import(${JSON.stringify(new URL('../../src/broker/broker.js', import.meta.url))});
+const { Broker } = await import(${JSON.stringify(new URL('../../src/library/broker.js', import.meta.url))});
 const broker = await Broker.start({ port: 0, topics: { orders: 1 }, settings: { 'log.retention.hours': 1 } });
 process.on('message', async () => process.send((await broker.messages('orders')).length));
 process.send('started');`;

@@ -1,6 +1,6 @@
 /** The clock of each fixture sends no heartbeats by itself, and ends each pause at once. */
 import { expect } from 'chai';
-import type { Broker } from '../../src/broker/broker.ts';
+import type { Broker } from '../../src/library/broker.ts';
 import type { KafkaClient } from '../../src/client/kafka-client.ts';
 import type { Kafka } from '../../src/client/kafka.ts';
 import { fetchFixtureNotes, writeFixtureNote } from '../../src/other-kafka/notes.ts';

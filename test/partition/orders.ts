@@ -1,5 +1,5 @@
 /** A whole cluster with a virtual clock, for tests of replication. */
-import { Cluster, type ClusterBroker } from '../../src/broker/cluster.ts';
+import { Cluster, type ClusterBroker } from '../../src/library/cluster.ts';
 import type { PartitionImage } from '../../src/machine/metadata/topic-image.ts';
 import type { ApiName, ApiTypes } from '../../src/wire/generated/apis.ts';
 import { SharedVirtualClock } from '../../src/world/shared-time.ts';

@@ -1,6 +1,6 @@
 /** Feeds a simulated sink whose client stores offsets when it hands over a batch, and commits them on a timer. */
 import { expect } from 'chai';
-import { Broker } from '../../src/broker/broker.ts';
+import { Broker } from '../../src/library/broker.ts';
 import { produceBatch } from '../../src/client/writer/produce-request.ts';
 import type { Fault } from '../../src/lab/faults.ts';
 import { CommitTimer } from '../../src/prove/commit-timer.ts';

@@ -4,7 +4,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect } from 'chai';
 import { freePort } from '../../compat/free-port.ts';
-import { Broker } from '../../src/broker/broker.ts';
+import { Broker } from '../../src/library/broker.ts';
 import { parseArguments } from '../../src/cli/arguments.ts';
 import { parseProveOptions } from '../../src/cli/prove/options.ts';
 import { PROVE_COMMAND } from '../../src/cli/prove/prove.ts';

@@ -2,7 +2,7 @@
 import { randomUUID } from 'node:crypto';
 import { expect } from 'chai';
 import { type Consumer, type EachMessagePayload, Kafka, logLevel, type Producer } from 'kafkajs';
-import { Broker } from '../../src/broker/broker.ts';
+import { Broker } from '../../src/library/broker.ts';
 import { PROOF_EVENTS, type ProofEvent, type StrikeContext } from '../../src/prove/events.ts';
 import { recordBaseline } from '../../src/prove/baseline.ts';
 import { type EventOutcome, proveEvent } from '../../src/prove/proof.ts';

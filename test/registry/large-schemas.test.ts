@@ -1,6 +1,6 @@
 /** Large schemas are processed in a worker thread, so that other clients of the broker notice nothing. */
 import { expect } from 'chai';
-import { Broker } from '../../src/broker/broker.ts';
+import { Broker } from '../../src/library/broker.ts';
 import { SCHEMA_FORMATS } from '../../src/registry/formats/formats.ts';
 import { SchemaParser } from '../../src/registry/schemas/parsing.ts';
 import type { SchemaOutcome, SchemaSource, SchemaWork } from '../../src/registry/schemas/schema-work.ts';

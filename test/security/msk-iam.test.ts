@@ -2,8 +2,8 @@
 import { expect } from 'chai';
 import * as fc from 'fast-check';
 import type { Environment } from '../../src/basics/environment.ts';
-import { Broker } from '../../src/broker/broker.ts';
-import { Cluster } from '../../src/broker/cluster.ts';
+import { Broker } from '../../src/library/broker.ts';
+import { Cluster } from '../../src/library/cluster.ts';
 import { loadClientConfig, createKafkaClient } from '../../src/cli/client/client-config.ts';
 import type { ClientConfig } from '../../src/client/kafka-client.ts';
 import { LOGIN_MODULES } from '../../src/security/login-modules.ts';

@@ -2,7 +2,7 @@
 import { pbkdf2Sync } from 'node:crypto';
 import { expect } from 'chai';
 import kafkajs, { type SASLOptions } from 'kafkajs';
-import { Broker } from '../../src/broker/broker.ts';
+import { Broker } from '../../src/library/broker.ts';
 import { ErrorCode } from '../../src/wire/generated/errors.ts';
 import { address, PlainClient } from '../support/plain-client.ts';
 import { plainToken, ScramClient } from '../support/sasl-tokens.ts';

@@ -3,7 +3,7 @@ import { once } from 'node:events';
 import { connect, type Socket } from 'node:net';
 import { connect as connectTls } from 'node:tls';
 import { expect } from 'chai';
-import { Broker } from '../../src/broker/broker.ts';
+import { Broker } from '../../src/library/broker.ts';
 import { handlersOf } from '../support/handlers.ts';
 import { address } from '../support/plain-client.ts';
 import { correlationIdsIn, requestFrame } from '../support/requests.ts';

@@ -1,5 +1,5 @@
 /** What all processes of a simulation share: the time, the network with its routes and names, and the record of events. */
-import type { BrokerSources } from '../../src/broker/options.ts';
+import type { BrokerSources } from '../../src/library/options.ts';
 import { FakeNetwork } from './fake-network.ts';
 import { type Layout, portOf, type Settings } from './layouts.ts';
 import { Scheduler, type SimulatedClock } from './scheduler.ts';

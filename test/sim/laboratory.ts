@@ -1,6 +1,6 @@
 /** A workload: the laboratory resets, clears, saves, restores and forks a broker or a cluster, while clients work. */
 import { asError } from '../../src/basics/thrown.ts';
-import { Broker } from '../../src/broker/broker.ts';
+import { Broker } from '../../src/library/broker.ts';
 import type { ProfileState } from '../../src/broker/like/profile-start.ts';
 import { createTopics } from '../../src/broker/topics.ts';
 import type { BrokerAccess, RunningBroker } from '../../src/lab/broker-access.ts';

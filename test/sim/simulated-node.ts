@@ -1,6 +1,6 @@
 /** A broker or a controller. It has its own disk, clock and network, and can die at any time. */
-import { Broker } from '../../src/broker/broker.ts';
-import { parseBrokerOptions } from '../../src/broker/options.ts';
+import { Broker } from '../../src/library/broker.ts';
+import { parseBrokerOptions } from '../../src/library/options.ts';
 import type { Facts } from '../../src/server/logger.ts';
 import { serveThread } from '../../src/broker/storage/thread.ts';
 import { OtherHistory } from '../../src/host/quorum/history.ts';

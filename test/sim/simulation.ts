@@ -1,5 +1,5 @@
 /** Turns a seed into a workload, a layout of nodes, settings, and the faults that may happen. */
-import { resolveWorstCaseOption } from '../../src/broker/laboratory/worst-case-option.ts';
+import { resolveWorstCaseOption } from '../../src/library/laboratory/worst-case-option.ts';
 import { setPoisonReleasedBuffers } from '../../src/wire/recycled-memory.ts';
 import { OWN_CLIENT } from './client-simulation.ts';
 import { CLUSTER_FAULTS, NODE_FAULTS } from './faults.ts';

@@ -21,7 +21,7 @@ export async function startBroker(): Promise<BrokerUnderTest> {
   const other = process.env['BOOTSTRAP'];
   if (other !== undefined)
     return { bootstrapServers: other, restart: () => Promise.resolve(false), stop: () => Promise.resolve() };
-  const { Broker } = await import('../../src/broker/broker.ts');
+  const { Broker } = await import('../../src/library/broker.ts');
   setPoisonReleasedBuffers(true);
   const dataDir = mkdtempSync(join(tmpdir(), 'blumfeld-e2e-'));
   // The system could give a port from `port: 0` to another test during a restart.

@@ -7,7 +7,7 @@ import { readdirSync } from 'node:fs';
 import { type IncomingMessage, request as httpRequest } from 'node:http';
 import { json, text as textOf } from 'node:stream/consumers';
 import { getHeapSnapshot } from 'node:v8';
-import { Broker } from '../../src/broker/broker.ts';
+import { Broker } from '../../src/library/broker.ts';
 import type { ApiName, ApiTypes } from '../../src/wire/generated/apis.ts';
 import { subtopology } from '../machine/group/streams/applications.ts';
 import { address, PlainClient } from './plain-client.ts';

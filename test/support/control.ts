@@ -1,5 +1,5 @@
 /** An HTTP client for the broker's control interface. It sends the broker's token. */
-import type { Broker } from '../../src/broker/broker.ts';
+import type { Broker } from '../../src/library/broker.ts';
 
 type Method = 'GET' | 'POST' | 'PUT' | 'DELETE';
 

@@ -2,7 +2,7 @@
  * Runs a broker that kills itself with SIGKILL at a given step of the transaction coordinator. It first prints its port.
  * `node dying-broker.js DIRECTORY STEP SETTINGS`, with the settings as JSON
  */
-import type { Broker } from '../../src/broker/broker.ts';
+import type { Broker } from '../../src/library/broker.ts';
 
 const [dataDir, deadly, settings] = process.argv.slice(2);
 if (dataDir === undefined || deadly === undefined || settings === undefined)

@@ -1,5 +1,5 @@
 /** Explains a problem only with Kafka's protocol, and without waiting. */
-import type { Broker } from '../../src/broker/broker.ts';
+import type { Broker } from '../../src/library/broker.ts';
 import type { Kafka } from '../../src/client/kafka.ts';
 import type { Explanation } from '../../src/inspect/explain/cause.ts';
 import type { Question } from '../../src/inspect/explain/question.ts';

@@ -7,7 +7,7 @@ import type { Authorizer } from '../../src/api/authorizer.ts';
 import type { RequestContext } from '../../src/api/context.ts';
 import { type Handler, NO_REPLY } from '../../src/api/context.ts';
 import { HANDLERS } from '../../src/api/table.ts';
-import type { Broker } from '../../src/broker/broker.ts';
+import type { Broker } from '../../src/library/broker.ts';
 import { APIS, type Api, type ApiName, type ApiTypes } from '../../src/wire/generated/apis.ts';
 import { Reader } from '../../src/wire/reader.ts';
 import { Writer } from '../../src/wire/writer.ts';

@@ -1,6 +1,6 @@
 /** Lets a broker of Blumfeld play the Kafka in BLUMFELD_KAFKA. */
-import { Broker, type BrokerOptions } from '../../src/broker/broker.ts';
-import { parseBrokerOptions } from '../../src/broker/options.ts';
+import { Broker, type BrokerOptions } from '../../src/library/broker.ts';
+import { parseBrokerOptions } from '../../src/library/options.ts';
 import { parseBootstrapServers, createKafkaClient } from '../../src/cli/client/client-config.ts';
 import type { KafkaClient } from '../../src/client/kafka-client.ts';
 

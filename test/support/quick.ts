@@ -7,7 +7,7 @@ import { dirname, join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 
 /** Modules that start brokers or processes, open sockets, or generate random input. */
-const SLOW_MODULE = /^(?:node:(?:child_process|net|tls|https?)|fast-check|build\/src\/broker\/(?:broker|cluster)\.js)$/;
+const SLOW_MODULE = /^(?:node:(?:child_process|net|tls|https?)|fast-check|build\/src\/library\/(?:broker|cluster)\.js)$/;
 /** A test that sets its own time limit or seed does a lot of work. */
 const SLOW_TEST = /\.timeout\(|withinCpuTime|SEED/;
 

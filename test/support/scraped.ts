@@ -1,5 +1,5 @@
 /** Parses metrics in Prometheus's text format, and is as strict as Prometheus. */
-import type { Broker } from '../../src/broker/broker.ts';
+import type { Broker } from '../../src/library/broker.ts';
 
 export interface Sample {
   readonly name: string;

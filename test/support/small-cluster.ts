@@ -3,8 +3,8 @@
  * directories.
  */
 import { freePort } from '../../compat/free-port.ts';
-import { Broker } from '../../src/broker/broker.ts';
-import type { BrokerOptions } from '../../src/broker/options.ts';
+import { Broker } from '../../src/library/broker.ts';
+import type { BrokerOptions } from '../../src/library/options.ts';
 import type { ApiName, ApiTypes } from '../../src/wire/generated/apis.ts';
 import { address, PlainClient } from './plain-client.ts';
 

@@ -1,8 +1,8 @@
 /** A schema registry over a broker in this process, with a simple schema format, for tests of everything but the formats. */
 import { createInProcessClient } from '../../src/lab/own-broker.ts';
-import { Broker } from '../../src/broker/broker.ts';
+import { Broker } from '../../src/library/broker.ts';
 import { getLeaderTopicEnd } from '../../src/broker/registry/topic-end.ts';
-import type { RegistryHost } from '../../src/broker/registry/registry-access.ts';
+import type { RegistryHost } from '../../src/library/registry/registry-access.ts';
 import { InvalidSchema, type ParsedSchema, type SchemaFormat, type SchemaType } from '../../src/registry/formats/format.ts';
 import { Registry } from '../../src/registry/registry.ts';
 import { createRegistryHandler } from '../../src/registry/registry-http.ts';

@@ -6,7 +6,7 @@ import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { freePort } from '../../compat/free-port.ts';
-import { Broker } from '../../src/broker/broker.ts';
+import { Broker } from '../../src/library/broker.ts';
 import { parseArguments } from '../../src/cli/arguments.ts';
 import { parseStartOptions } from '../../src/cli/start/options.ts';
 import { START_COMMAND } from '../../src/cli/start/start.ts';

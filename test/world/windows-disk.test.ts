@@ -2,7 +2,7 @@ import { existsSync, mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect } from 'chai';
-import { Broker } from '../../src/broker/broker.ts';
+import { Broker } from '../../src/library/broker.ts';
 import { NodeFiles } from '../../src/world/node-files.ts';
 import { client, readAll } from '../support/kafkajs.ts';
 import { batchOf } from '../hostile/victim.ts';

@@ -1,5 +1,5 @@
 /** One cell of the table: a program keeps its clients through many tests, and the broker is emptied before each test. */
-import { Broker } from '../../../src/broker/broker.ts';
+import { Broker } from '../../../src/library/broker.ts';
 import { buildBatch } from '../../../src/wire/record-batch-builder.ts';
 import { address, PlainClient } from '../../../test/support/plain-client.ts';
 import { numbersFrom, SEED } from '../../../test/support/property.ts';

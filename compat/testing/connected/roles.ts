@@ -1,6 +1,6 @@
 /** One test of each role: it writes records, and compares what arrives with what it expects. */
 import { isDeepStrictEqual } from 'node:util';
-import type { Broker } from '../../../src/broker/broker.ts';
+import type { Broker } from '../../../src/library/broker.ts';
 import { lastAnswer, pause, until } from '../../until.ts';
 import type { Role } from './client.ts';
 import type { Program } from './program.ts';

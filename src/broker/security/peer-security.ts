@@ -4,7 +4,7 @@ import { type NodeMechanismSetting, createNodeLogin } from '../../security/node-
 import { createInterNodeTls } from '../../security/tls-caller.ts';
 import { type SecurityProtocol, usesSasl, usesTls } from '../../wire/security-protocol.ts';
 import { NodeFiles } from '../../world/node-files.ts';
-import type { StorageOptions } from '../clusters/cluster-node.ts';
+import type { StorageOptions } from '../cluster-node/cluster-node.ts';
 
 export type PeerSecurity = Pick<PeerOptions, 'login' | 'tls'>;
 

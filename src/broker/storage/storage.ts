@@ -26,8 +26,8 @@ import { findMissingLogs, findRestoredLogs } from './missing-logs.ts';
 import { isWildcard } from '../../server/listener-config.ts';
 import type { Logger } from '../../server/logger.ts';
 import { isBroker, isBrokerOnly, parseQuorumVoters, hasMultipleControllers } from '../roles.ts';
-import type { ClusterNode, StorageOptions } from '../clusters/cluster-node.ts';
-import type { NodeListeners } from '../clusters/listening.ts';
+import type { ClusterNode, StorageOptions } from '../cluster-node/cluster-node.ts';
+import type { NodeListeners } from '../cluster-node/listening.ts';
 import type { Cleanup } from '../undo.ts';
 
 export interface Storage extends ClusterNode {
@@ -74,7 +74,7 @@ export async function openStorage(options: StorageOptions, nodeListeners: NodeLi
     shutdown.isOnlyBroker = isOnlyBroker();
   });
   if (!isBrokerOnly(settings) && parseQuorumVoters(settings).length > 1)
-    (await import('../clusters/quorum-node.ts')).checkListedVoters(options, node.metadata);
+    (await import('../cluster-node/quorum-node.ts')).checkListedVoters(options, node.metadata);
 
   const { image, nodeId } = controller;
   const configs = new EffectiveBrokerConfigs(() => buildConfigLayers(image, nodeId, settings));
@@ -122,8 +122,8 @@ function createNewDirectoryIdentity(options: StorageOptions, nodeListeners: Node
   const resolveClusterId = async (): Promise<string | undefined> => {
     if (options.clusterId !== undefined || (isVoter ? voters.length === 1 : !hasOtherNodes)) return options.clusterId;
     await nodeListeners.refuseClients();
-    if (!isVoter) return (await import('../clusters/member.ts')).fetchClusterId(options);
-    return (await import('../clusters/quorum-node.ts')).discoverClusterIdAsVoter(options, nodeListeners, voters);
+    if (!isVoter) return (await import('../cluster-node/member.ts')).fetchClusterId(options);
+    return (await import('../cluster-node/quorum-node.ts')).discoverClusterIdAsVoter(options, nodeListeners, voters);
   };
   return { resolveClusterId, metadataDirectoryId: localVoter?.directoryId };
 }
@@ -136,7 +136,7 @@ async function openNode(
 ): Promise<ClusterNode> {
   const controller = await openMetadata(options, nodeListeners, directories);
   if (!controller.isOnlyVoter)
-    return (await import('../clusters/quorum-node.ts')).openQuorumNode(options, nodeListeners, directories, controller);
+    return (await import('../cluster-node/quorum-node.ts')).openQuorumNode(options, nodeListeners, directories, controller);
   const hasBrokerRole = isBroker(options.settings);
   return {
     metadata: controller,
@@ -146,7 +146,7 @@ async function openNode(
       if (hasBrokerRole) await controller.submit('unfenceBroker', { brokerId: controller.nodeId });
     },
     ...(hasBrokerRole && nodeListeners.addresses.controller.length > 0
-      ? await (await import('../clusters/combined.ts')).createCombinedNodeServices(options, controller)
+      ? await (await import('../cluster-node/combined.ts')).createCombinedNodeServices(options, controller)
       : {}),
   };
 }

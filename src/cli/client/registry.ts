@@ -5,9 +5,9 @@
 import { escapeMultilineText } from '../../basics/control-characters.ts';
 import type { Environment } from '../../basics/environment.ts';
 import type { KafkaClient } from '../../client/kafka-client.ts';
-import type { RegistryConfig } from '../../broker/laboratory/control-config.ts';
-import { isRegistryAddress, REGISTRY_ADDRESS_DESCRIPTION, readRegistryCa } from '../../broker/laboratory/registry-config.ts';
-import { createInProcessHttpCaller } from '../../broker/registry/own-caller.ts';
+import type { RegistryConfig } from '../../library/laboratory/control-config.ts';
+import { isRegistryAddress, REGISTRY_ADDRESS_DESCRIPTION, readRegistryCa } from '../../library/laboratory/registry-config.ts';
+import { createInProcessHttpCaller } from '../../library/registry/own-caller.ts';
 import { RegistryRefusal } from '../../registry/client/registry-requests.ts';
 import { SchemaRegistry } from '../../registry/client/schema-registry.ts';
 import { ErrorCode } from '../../wire/generated/errors.ts';

@@ -1,5 +1,5 @@
 /** Finds free ports for the nodes of a cluster. */
-import { reserveFreePort } from '../../broker/clusters/cluster-ports.ts';
+import { reserveFreePort } from '../../library/cluster/cluster-ports.ts';
 import { isWildcard } from '../../server/listener-config.ts';
 import { SettingsError } from '../../config/settings-error.ts';
 import { formatHostAndPort } from '../../basics/host-and-port.ts';

@@ -1,5 +1,5 @@
 /** `blumfeld cluster`: starts controllers and brokers as processes, prints a ready line with their addresses, and stops them. */
-import { isController } from '../../broker/clusters/cluster-settings.ts';
+import { isController } from '../../library/cluster/cluster-settings.ts';
 import { SecurityProtocol } from '../../wire/security-protocol.ts';
 import { NodeClock } from '../../world/node-clock.ts';
 import type { ClusterControl } from './control.ts';

@@ -3,16 +3,16 @@
  * of each node.
  */
 import { createLogger } from '../../server/logger.ts';
-import { openControlServer } from '../../broker/laboratory/control.ts';
-import { createRegistryClient } from '../../broker/laboratory/control-handler.ts';
-import type { ControlServer } from '../../broker/laboratory/control-config.ts';
-import type { SchemaRegistrar } from '../../broker/registry/start-schemas.ts';
+import { openControlServer } from '../../library/laboratory/control.ts';
+import { createRegistryClient } from '../../library/laboratory/control-handler.ts';
+import type { ControlServer } from '../../library/laboratory/control-config.ts';
+import type { SchemaRegistrar } from '../../library/registry/start-schemas.ts';
 import {
   listBrokerIds,
   FIRST_CONTROLLER_ID,
   listControllerIds,
   getNodeFolderName,
-} from '../../broker/clusters/cluster-settings.ts';
+} from '../../library/cluster/cluster-settings.ts';
 import type { ControlledBroker } from '../../control/acting.ts';
 import type { SchemaRegistry } from '../../registry/client/schema-registry.ts';
 import { waitForActiveController, type ControllerState, toControllerStates } from '../../lab/controllers.ts';
@@ -200,7 +200,7 @@ export class ClusterControl implements Restorable {
     const { schemas } = this.#command.schemaRegistry ?? {};
     const registry = schemas && (await this.#createRegistryClient());
     if (schemas === undefined || registry === undefined) return;
-    this.#registerStartSchemas ??= (await import('../../broker/registry/start-schemas.ts')).createSchemaRegistrar(
+    this.#registerStartSchemas ??= (await import('../../library/registry/start-schemas.ts')).createSchemaRegistrar(
       schemas,
       new NodeFiles(),
     );

@@ -1,8 +1,8 @@
 /** Parses the options of `blumfeld cluster`, and validates them before any process starts. */
 import { resolve } from 'node:path';
 import { parseTopicSpec } from '../../broker/settings/environment.ts';
-import type { OwnRegistryConfig } from '../../broker/registry/own-registry-config.ts';
-import type { ControlConfig } from '../../broker/laboratory/control-config.ts';
+import type { OwnRegistryConfig } from '../../library/registry/own-registry-config.ts';
+import type { ControlConfig } from '../../library/laboratory/control-config.ts';
 import {
   rejectPerNodeSettings,
   type ClusterSecurityOptions,
@@ -10,7 +10,7 @@ import {
   MAX_CONTROLLERS,
   type NodeCounts,
   dropPerNodeSettings,
-} from '../../broker/clusters/cluster-settings.ts';
+} from '../../library/cluster/cluster-settings.ts';
 import { Settings } from '../../broker/settings/settings.ts';
 import { findIneffectiveSecuritySettings } from '../../broker/settings/settings-remarks.ts';
 import { createDataDirSource } from '../../broker/storage/data-dir-option.ts';
@@ -23,8 +23,8 @@ import { parseHost, parsePort, valueFlag, createIntegerParser } from '../flags.t
 import { parseControlConfig, parseBuiltInRegistryConfig, DEFAULT_REGISTRY_PORT } from '../start/control-options.ts';
 import { parseSecurityOptions } from '../start/security-options.ts';
 import { shouldUseTemporaryDir, NODE_FLAGS, parseNodeOptions, parseSettingFlags } from '../start/options.ts';
-import { withProfile } from '../../broker/like/like-option.ts';
-import type { BrokerSources } from '../../broker/options.ts';
+import { withProfile } from '../../library/like-option.ts';
+import type { BrokerSources } from '../../library/options.ts';
 
 const DEFAULT_DATA_DIR = './cluster';
 

@@ -1,6 +1,6 @@
 /** The processes of a cluster: controllers and brokers. Each runs `blumfeld start` with a properties file next to its data. */
-import { inspectClusterDirectory, lockClusterDirectory } from '../../broker/clusters/cluster-directory.ts';
-import type { ClusterSecurity } from '../../broker/clusters/cluster-security.ts';
+import { inspectClusterDirectory, lockClusterDirectory } from '../../library/cluster/cluster-directory.ts';
+import type { ClusterSecurity } from '../../library/cluster/cluster-security.ts';
 import {
   listBrokerIds,
   buildClusterDefaults,
@@ -10,7 +10,7 @@ import {
   isSecured,
   buildNodeSettings,
   describeNodeIds,
-} from '../../broker/clusters/cluster-settings.ts';
+} from '../../library/cluster/cluster-settings.ts';
 import { createLogger } from '../../server/logger.ts';
 import { formatProperties } from '../../broker/settings/properties.ts';
 import { formatShellCommand } from '../../basics/shell-command.ts';
@@ -32,7 +32,7 @@ import { findFreeAddresses, type NodeAddress } from './addresses.ts';
 import { ClusterControl, getForksDirectory } from './control.ts';
 import type { ClusterCommandOptions } from './options.ts';
 import { CLUSTER_NODE_COMMAND } from '../client-commands.ts';
-import { isProfilePath } from '../../broker/like/like-option.ts';
+import { isProfilePath } from '../../library/like-option.ts';
 import { BROKER_COUNT_ENV_VARIABLE } from './node-control.ts';
 
 /** This broker creates the topics before it is ready. The active controller creates them again after a reset. */
@@ -314,7 +314,7 @@ async function waitUntilReady({ id, child }: NodeProcess): Promise<void> {
 async function setUpSecurity(command: ClusterCommandOptions, files: NodeFiles): Promise<ClusterSecurity | undefined> {
   const { dataDir: folder, host, overrides } = command;
   if (!isSecured(command, overrides)) return undefined;
-  const { createClusterSecurity } = await import('../../broker/clusters/cluster-security.ts');
+  const { createClusterSecurity } = await import('../../library/cluster/cluster-security.ts');
   return createClusterSecurity(command, { files, random: new NodeRandom(), folder, host });
 }
 

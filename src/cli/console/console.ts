@@ -1,6 +1,6 @@
 /** `blumfeld console`: serves the console for any Kafka cluster. */
 import { setFlagsFromString } from 'node:v8';
-import type { ControlConfig } from '../../broker/laboratory/control-config.ts';
+import type { ControlConfig } from '../../library/laboratory/control-config.ts';
 import { createLogger } from '../../server/logger.ts';
 import { getErrorMessage } from '../../basics/thrown.ts';
 import { NodeClock } from '../../world/node-clock.ts';
@@ -75,7 +75,7 @@ export const CONSOLE_COMMAND = defineClientCommand({
       const clusters = namedClusters ?? [{ name: '', client, registry: registry ?? createLazyClusterRegistry(client) }];
       const stopRequested = new Promise<void>((resolve) => onShutdownSignals(resolve));
       // The other commands for any Kafka cluster are in the same program, and start faster without this code.
-      const { openControlServer } = await import('../../broker/laboratory/control.ts');
+      const { openControlServer } = await import('../../library/laboratory/control.ts');
       const log = createLogger(new NodeClock(), (line) => void process.stderr.write(line));
       const needsLogin = clusters.some(({ client: { config } }) => (config.login ?? config.tls) !== undefined);
       const controlServer = await openControlServer(listenConfig, {

@@ -1,6 +1,6 @@
 /** Adapts the topics of a profile to a proof. */
-import type { BrokerSources } from '../../broker/broker.ts';
-import { withProfile } from '../../broker/like/like-option.ts';
+import type { BrokerSources } from '../../library/broker.ts';
+import { withProfile } from '../../library/like-option.ts';
 import { parseTopicSpec } from '../../broker/settings/environment.ts';
 
 /** The input does not decide their number of partitions, but `topicFlagValues`, the values of `--topic`, do. */

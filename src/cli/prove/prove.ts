@@ -4,7 +4,7 @@
  */
 import { dirname } from 'node:path';
 import { escapeJsonControlCharacters, escapeMultilineText } from '../../basics/control-characters.ts';
-import { Broker } from '../../broker/broker.ts';
+import { Broker } from '../../library/broker.ts';
 import { isAcceptedFailure } from '../../prove/accepted.ts';
 import { formatJunitReport } from '../../prove/junit.ts';
 import { recordBaseline } from '../../prove/baseline.ts';

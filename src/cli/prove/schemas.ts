@@ -1,7 +1,7 @@
 /** Gives input records the ids that their schemas have in the registry of a run. A file has the ids of another registry. */
 import { getOrAdd } from '../../basics/map-entries.ts';
 import { getErrorMessage } from '../../basics/thrown.ts';
-import type { Broker } from '../../broker/broker.ts';
+import type { Broker } from '../../library/broker.ts';
 import type { InputRecord, InputSchemas } from '../../prove/setup.ts';
 import type { SchemaRegistry, SubjectVersion } from '../../registry/client/schema-registry.ts';
 import { type Json, parseJson, printJson } from '../../registry/formats/json-text.ts';

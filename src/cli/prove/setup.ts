@@ -1,7 +1,7 @@
 /** Gives a proof its access to this machine: folders, processes and brokers. */
 import { basename, join, resolve } from 'node:path';
-import type { Broker, BrokerSources } from '../../broker/broker.ts';
-import { findFreePorts } from '../../broker/clusters/cluster-ports.ts';
+import type { Broker, BrokerSources } from '../../library/broker.ts';
+import { findFreePorts } from '../../library/cluster/cluster-ports.ts';
 import { BROKER_SETTINGS, type InstanceNumber, INSTANCE_NUMBERS, type ProofSetup } from '../../prove/setup.ts';
 import type { Clock } from '../../world/clock.ts';
 import type { Files } from '../../world/files.ts';

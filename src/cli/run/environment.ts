@@ -1,6 +1,6 @@
 /** The environment variables with which `blumfeld run` and `blumfeld prove` tell a command how to reach its broker. */
 import type { Environment } from '../../basics/environment.ts';
-import type { Broker } from '../../broker/broker.ts';
+import type { Broker } from '../../library/broker.ts';
 import type { RunOptions } from './options.ts';
 
 /** A running broker or cluster. */

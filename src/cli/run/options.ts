@@ -1,7 +1,7 @@
 /** Parses arguments that end with a command, with or without `--` before it: those of `blumfeld run` and `blumfeld prove`. */
 import type { Environment } from '../../basics/environment.ts';
-import type { BrokerSources } from '../../broker/broker.ts';
-import { MAX_BROKERS, MAX_CONTROLLERS } from '../../broker/clusters/cluster-settings.ts';
+import type { BrokerSources } from '../../library/broker.ts';
+import { MAX_BROKERS, MAX_CONTROLLERS } from '../../library/cluster/cluster-settings.ts';
 import { parseTopicSpec } from '../../broker/settings/environment.ts';
 import { type Flags, parsePort, repeatableFlag, valueFlag, type FlagValues, createIntegerParser } from '../flags.ts';
 import { NodeFiles } from '../../world/node-files.ts';

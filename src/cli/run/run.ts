@@ -2,7 +2,7 @@
  * `blumfeld run`: runs a broker while another command runs. The command uses this terminal and gets the broker's address in
  * environment variables. `blumfeld run` exits with the exit status of the command.
  */
-import { Broker } from '../../broker/broker.ts';
+import { Broker } from '../../library/broker.ts';
 import { type RunningProgram, runProgram, signalToExitStatus } from '../../world/node-program.ts';
 import { defineCommand } from '../command.ts';
 import { buildCommandEnvironment, type RunningKafka } from './environment.ts';

@@ -3,7 +3,7 @@
  * image `cp-schema-registry`, so that a Compose file only has to name another image.
  */
 import { createHandshakeFailureLogger } from '../../server/failed-handshakes.ts';
-import { openRegistryServer } from '../../broker/registry/registry-server.ts';
+import { openRegistryServer } from '../../library/registry/registry-server.ts';
 import { createLogger } from '../../server/logger.ts';
 import { workerThreads } from '../../broker/storage/worker-threads.ts';
 import { getErrorMessage } from '../../basics/thrown.ts';

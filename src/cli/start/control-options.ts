@@ -1,8 +1,8 @@
 /** Parses the flags of the control interface, which several commands share. */
 import type { Environment } from '../../basics/environment.ts';
-import type { ControlConfig, RegistryConfig } from '../../broker/laboratory/control-config.ts';
-import { isRegistryAddress, REGISTRY_ADDRESS_DESCRIPTION } from '../../broker/laboratory/registry-config.ts';
-import type { OwnRegistryConfig } from '../../broker/registry/own-registry-config.ts';
+import type { ControlConfig, RegistryConfig } from '../../library/laboratory/control-config.ts';
+import { isRegistryAddress, REGISTRY_ADDRESS_DESCRIPTION } from '../../library/laboratory/registry-config.ts';
+import type { OwnRegistryConfig } from '../../library/registry/own-registry-config.ts';
 import { SettingsError } from '../../config/settings-error.ts';
 import type { PublishedAddress } from '../../world/node-addresses.ts';
 import { parsePort, repeatableFlag, valueFlag, booleanFlag, type FlagValues } from '../flags.ts';

@@ -1,7 +1,7 @@
 /** The variables with which the images of Apache Kafka and Bitnami pass options to `kafka-storage format`. */
 import type { Environment } from '../../basics/environment.ts';
 import { getErrorMessage } from '../../basics/thrown.ts';
-import type { BrokerSources } from '../../broker/options.ts';
+import type { BrokerSources } from '../../library/options.ts';
 import { splitShellWords } from '../../basics/shell-words.ts';
 import { SettingsError } from '../../config/settings-error.ts';
 

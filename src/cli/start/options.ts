@@ -4,8 +4,8 @@
  */
 import { resolve } from 'node:path';
 import type { Environment } from '../../basics/environment.ts';
-import type { BrokerSources } from '../../broker/broker.ts';
-import { MAX_WORST_CASE_SCALE, resolveWorstCaseOption, parseWorstCaseScale } from '../../broker/laboratory/worst-case-option.ts';
+import type { BrokerSources } from '../../library/broker.ts';
+import { MAX_WORST_CASE_SCALE, resolveWorstCaseOption, parseWorstCaseScale } from '../../library/laboratory/worst-case-option.ts';
 import { createDataDirSource } from '../../broker/storage/data-dir-option.ts';
 import { readEnvironmentSettings, parseTopicSpec, parseTopicsFromEnvironment } from '../../broker/settings/environment.ts';
 import { resolveConfigProviders } from '../../broker/settings/config-providers.ts';

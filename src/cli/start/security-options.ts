@@ -1,6 +1,6 @@
 /** Parses `--tls auto` and `--user` for the commands that start brokers. */
 import type { Environment } from '../../basics/environment.ts';
-import type { BrokerSources } from '../../broker/broker.ts';
+import type { BrokerSources } from '../../library/broker.ts';
 import { decodeTextFile } from '../../basics/file-text.ts';
 import { SettingsError } from '../../config/settings-error.ts';
 import { type Files, StorageFailure } from '../../world/files.ts';

@@ -2,7 +2,7 @@
  * `blumfeld start`: collects the settings, runs one broker, prints one line when it is ready, and stops cleanly on SIGTERM,
  * SIGINT and SIGHUP.
  */
-import { Broker } from '../../broker/broker.ts';
+import { Broker } from '../../library/broker.ts';
 import { isWildcard, parseListenerConfigs } from '../../server/listener-config.ts';
 import { replaceUnresolvableHosts } from '../../broker/settings/older-listeners.ts';
 import { formatProperties } from '../../broker/settings/properties.ts';
@@ -17,7 +17,7 @@ import { BROKER_COUNT_ENV_VARIABLE, writeNodeControl } from '../cluster/node-con
 import { type ReadyMessageInfo, formatReadyMessage } from './ready-message.ts';
 import { onEndOfInput, onShutdownSignals } from '../signals.ts';
 import { START_FLAGS, type StartOptions, parseStartOptions } from './options.ts';
-import { withProfile } from '../../broker/like/like-option.ts';
+import { withProfile } from '../../library/like-option.ts';
 
 /**
  * If a signal arrives or the disk fails during startup, the process waits this long for the startup to complete, and then exits.

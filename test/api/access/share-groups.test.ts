@@ -2,7 +2,7 @@ import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect } from 'chai';
-import { Broker } from '../../../src/broker/broker.ts';
+import { Broker } from '../../../src/library/broker.ts';
 import { ErrorCode } from '../../../src/wire/generated/errors.ts';
 import { type Ask, handlersOf } from '../../support/handlers.ts';
 import { allowingOnly } from '../../support/small-authorizer.ts';

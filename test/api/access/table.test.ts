@@ -3,7 +3,7 @@ import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { HANDLERS } from '../../../src/api/table.ts';
-import { Broker } from '../../../src/broker/broker.ts';
+import { Broker } from '../../../src/library/broker.ts';
 import { APIS, type Api, type ApiName } from '../../../src/wire/generated/apis.ts';
 import { ProtocolViolation } from '../../../src/wire/protocol-violation.ts';
 import { Reader } from '../../../src/wire/reader.ts';

@@ -2,8 +2,8 @@
 import { setTimeout as pause } from 'node:timers/promises';
 import { expect } from 'chai';
 import { APIS_WITH_ALL_VERSIONS } from '../../../src/api/older/codecs.ts';
-import { Broker } from '../../../src/broker/broker.ts';
-import { Cluster } from '../../../src/broker/cluster.ts';
+import { Broker } from '../../../src/library/broker.ts';
+import { Cluster } from '../../../src/library/cluster.ts';
 import type { RemoteController } from '../../../src/host/metadata/remote-controller.ts';
 import { ConfigResourceType } from '../../../src/wire/config-resource.ts';
 import { ErrorCode } from '../../../src/wire/generated/errors.ts';

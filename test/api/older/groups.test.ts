@@ -1,6 +1,6 @@
 /** Tests in which releases a group accepts an instance id that it does not know. */
 import { expect } from 'chai';
-import { Broker } from '../../../src/broker/broker.ts';
+import { Broker } from '../../../src/library/broker.ts';
 import { address, PlainClient } from '../../support/plain-client.ts';
 import { unknownInstanceErrors } from '../../support/unknown-instance.ts';
 

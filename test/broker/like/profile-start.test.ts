@@ -5,8 +5,8 @@ import { Kafka, logLevel } from 'kafkajs';
 import { createAcl, deleteMatchingAcls } from '../../../src/admin/acls.ts';
 import { changeQuota } from '../../../src/admin/quotas.ts';
 import { createTopic } from '../../../src/admin/topic-changes.ts';
-import { Broker, type BrokerOptions } from '../../../src/broker/broker.ts';
-import { Cluster } from '../../../src/broker/cluster.ts';
+import { Broker, type BrokerOptions } from '../../../src/library/broker.ts';
+import { Cluster } from '../../../src/library/cluster.ts';
 import { PRODUCTION, profileWriter, SHOWN, shownBy, withClient } from '../../support/profiles.ts';
 import { ConfigResourceType } from '../../../src/wire/config-resource.ts';
 

@@ -2,7 +2,7 @@
 import { expect } from 'chai';
 import type { Chunk } from '../../../src/world/files.ts';
 import type { MutableConnection } from '../../../src/server/dispatch.ts';
-import { createForwarder } from '../../../src/broker/clusters/forwarding.ts';
+import { createForwarder } from '../../../src/broker/cluster-node/forwarding.ts';
 import { APIS } from '../../../src/wire/generated/apis.ts';
 import type { CreateDelegationTokenResponse } from '../../../src/wire/generated/create-delegation-token.ts';
 import { ErrorCode } from '../../../src/wire/generated/errors.ts';

@@ -1,6 +1,6 @@
 /** Brokers on case-insensitive file systems. */
 import { expect } from 'chai';
-import { Broker } from '../../../src/broker/broker.ts';
+import { Broker } from '../../../src/library/broker.ts';
 import { isCaseInsensitive, removeTopicsWithoutDirectories } from '../../../src/broker/storage/case-insensitive-disks.ts';
 import { createLogger } from '../../../src/server/logger.ts';
 import { buildBatch } from '../../../src/wire/record-batch-builder.ts';

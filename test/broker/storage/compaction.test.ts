@@ -1,5 +1,5 @@
 import { expect } from 'chai';
-import { Broker } from '../../../src/broker/broker.ts';
+import { Broker } from '../../../src/library/broker.ts';
 import { SettingsError } from '../../../src/config/settings-error.ts';
 
 describe("A broker's log cleaner", () => {

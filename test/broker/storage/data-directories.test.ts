@@ -13,7 +13,7 @@ import {
 import { tmpdir } from 'node:os';
 import { join, relative } from 'node:path';
 import { expect } from 'chai';
-import { Broker } from '../../../src/broker/broker.ts';
+import { Broker } from '../../../src/library/broker.ts';
 import { createLogger } from '../../../src/server/logger.ts';
 import { ZERO_UUID } from '../../../src/wire/uuid.ts';
 import { NodeClock } from '../../../src/world/node-clock.ts';

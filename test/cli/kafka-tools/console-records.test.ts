@@ -4,7 +4,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect } from 'chai';
 import type { KafkaClient } from '../../../src/client/kafka-client.ts';
-import { Broker } from '../../../src/broker/broker.ts';
+import { Broker } from '../../../src/library/broker.ts';
 import { loadClientConfig, createKafkaClient } from '../../../src/cli/client/client-config.ts';
 import { GroupMember } from '../../../src/client/member/group-member.ts';
 import { parseConsumerConfigs } from '../../../src/cli/client/java-configs.ts';

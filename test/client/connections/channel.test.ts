@@ -1,7 +1,7 @@
 /** The connections of a client: order, lanes, timeouts, lost connections, and servers that are not brokers. */
 import { createServer, type AddressInfo } from 'node:net';
 import { expect } from 'chai';
-import { Broker } from '../../../src/broker/broker.ts';
+import { Broker } from '../../../src/library/broker.ts';
 import { loadClientConfig, createKafkaClient } from '../../../src/cli/client/client-config.ts';
 import { KafkaClient } from '../../../src/client/kafka-client.ts';
 import { isTransient } from '../../../src/client/retries.ts';

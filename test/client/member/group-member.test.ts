@@ -1,6 +1,6 @@
 /** Members of a group, in both protocols, with a broker in this process. */
 import { expect } from 'chai';
-import { Broker } from '../../../src/broker/broker.ts';
+import { Broker } from '../../../src/library/broker.ts';
 import { loadClientConfig, createKafkaClient } from '../../../src/cli/client/client-config.ts';
 import type { KafkaClient } from '../../../src/client/kafka-client.ts';
 import { GroupMember, type GroupMemberOptions } from '../../../src/client/member/group-member.ts';

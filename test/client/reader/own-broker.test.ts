@@ -1,7 +1,7 @@
 import { expect } from 'chai';
 import { createInProcessClient } from '../../../src/lab/own-broker.ts';
 import { produce } from '../../../src/admin/producing.ts';
-import { Broker } from '../../../src/broker/broker.ts';
+import { Broker } from '../../../src/library/broker.ts';
 import { PartitionReader } from '../../../src/client/reader/partition-reader.ts';
 
 describe('the reader of partitions inside a broker', () => {

@@ -1,7 +1,7 @@
 /** The writer against a broker that loses answers and returns errors. */
 import { expect } from 'chai';
 import { until } from '../../../compat/until.ts';
-import { Broker } from '../../../src/broker/broker.ts';
+import { Broker } from '../../../src/library/broker.ts';
 import { loadClientConfig, createKafkaClient } from '../../../src/cli/client/client-config.ts';
 import type { KafkaClient } from '../../../src/client/kafka-client.ts';
 import type { ApiResponse } from '../../../src/client/kafka.ts';

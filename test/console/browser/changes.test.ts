@@ -1,7 +1,7 @@
 /** Changes data in the console, in a real browser: each dialog says what will be lost, and copies keep their partition. */
 import { expect } from 'chai';
 import type { Browser, Locator } from 'playwright-core';
-import { Broker } from '../../../src/broker/broker.ts';
+import { Broker } from '../../../src/library/broker.ts';
 import type { GroupDescription } from '../../../src/control/operations/groups.ts';
 import type { SettingsList } from '../../../src/control/operations/settings.ts';
 import type { TopicList } from '../../../src/control/operations/topics.ts';

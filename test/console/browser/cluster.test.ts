@@ -1,7 +1,7 @@
 /** The state of a cluster in the header and on its page, in a real browser. */
 import { expect } from 'chai';
 import type { Browser, Locator, Page } from 'playwright-core';
-import { Cluster } from '../../../src/broker/cluster.ts';
+import { Cluster } from '../../../src/library/cluster.ts';
 import { startBrowser, visit } from '../../support/browser.ts';
 import { controlOf } from '../../support/control.ts';
 

@@ -2,7 +2,7 @@
 import { readFileSync } from 'node:fs';
 import { expect } from 'chai';
 import type { Browser, Page } from 'playwright-core';
-import { Broker } from '../../../src/broker/broker.ts';
+import { Broker } from '../../../src/library/broker.ts';
 import { chooseInMenu, startBrowser, visit } from '../../support/browser.ts';
 import { controlOf } from '../../support/control.ts';
 

@@ -4,7 +4,7 @@ import { gzipSync } from 'node:zlib';
 import avro from 'avsc';
 import { expect } from 'chai';
 import type { Browser, Page } from 'playwright-core';
-import { Broker } from '../../../src/broker/broker.ts';
+import { Broker } from '../../../src/library/broker.ts';
 import type { MessageList } from '../../../src/control/operations/messages.ts';
 import { buildBatch } from '../../../src/wire/record-batch-builder.ts';
 import { chooseInMenu, startBrowser, visit } from '../../support/browser.ts';

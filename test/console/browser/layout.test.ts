@@ -1,7 +1,7 @@
 /** Measures the pages of the console in a real browser, on a desktop and on a phone. */
 import { expect } from 'chai';
 import type { Browser, Locator, Page } from 'playwright-core';
-import { Broker } from '../../../src/broker/broker.ts';
+import { Broker } from '../../../src/library/broker.ts';
 import { startBrowser, visit } from '../../support/browser.ts';
 import { controlOf } from '../../support/control.ts';
 import { client, eventually } from '../../support/kafkajs.ts';

@@ -1,7 +1,7 @@
 /** Reads lists in the console of a real broker, in a real browser. */
 import { expect } from 'chai';
 import type { Browser, Locator } from 'playwright-core';
-import { Broker } from '../../../src/broker/broker.ts';
+import { Broker } from '../../../src/library/broker.ts';
 import { chooseInMenu, startBrowser, visit } from '../../support/browser.ts';
 import { controlOf } from '../../support/control.ts';
 import { handlersOf } from '../../support/handlers.ts';

@@ -1,7 +1,7 @@
 /** Opens the console of a real broker in a real browser. */
 import { expect } from 'chai';
 import type { Browser, Locator, Route } from 'playwright-core';
-import { Broker } from '../../../src/broker/broker.ts';
+import { Broker } from '../../../src/library/broker.ts';
 import type { GroupDescription } from '../../../src/control/operations/groups.ts';
 import { ErrorCode } from '../../../src/wire/generated/errors.ts';
 import { startBrowser, visit } from '../../support/browser.ts';

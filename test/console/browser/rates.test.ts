@@ -2,7 +2,7 @@
 import { PassThrough } from 'node:stream';
 import { expect } from 'chai';
 import type { Browser, Route } from 'playwright-core';
-import { Broker } from '../../../src/broker/broker.ts';
+import { Broker } from '../../../src/library/broker.ts';
 import { startBrowser, visit } from '../../support/browser.ts';
 import { controlOf } from '../../support/control.ts';
 

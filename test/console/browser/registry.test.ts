@@ -1,8 +1,8 @@
 /** Shows records with schemas in a real browser, with a mock schema registry. */
 import { expect } from 'chai';
 import type { Browser, Page } from 'playwright-core';
-import { Broker } from '../../../src/broker/broker.ts';
-import { parseBrokerOptions } from '../../../src/broker/options.ts';
+import { Broker } from '../../../src/library/broker.ts';
+import { parseBrokerOptions } from '../../../src/library/options.ts';
 import { startBrowser, visit } from '../../support/browser.ts';
 import { controlOf } from '../../support/control.ts';
 import { startRegistry, type TestRegistry } from '../../support/schema-registry.ts';

@@ -1,7 +1,7 @@
 /** Shows and changes schemas in a real browser, with the broker's own registry. */
 import { expect } from 'chai';
 import type { Browser } from 'playwright-core';
-import { Broker } from '../../../src/broker/broker.ts';
+import { Broker } from '../../../src/library/broker.ts';
 import type { SubjectDescription } from '../../../src/control/operations/schemas.ts';
 import { chooseInMenu, startBrowser, type Visit, visit } from '../../support/browser.ts';
 import { type Control, controlOf } from '../../support/control.ts';

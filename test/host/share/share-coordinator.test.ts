@@ -1,7 +1,7 @@
 /** The share coordinator of a running broker, with requests from other brokers and from the broker itself. */
 import { isDeepStrictEqual } from 'node:util';
 import { expect } from 'chai';
-import { Broker } from '../../../src/broker/broker.ts';
+import { Broker } from '../../../src/library/broker.ts';
 import { readRecord } from '../../../src/host/share/share-records.ts';
 import { ErrorCode } from '../../../src/wire/generated/errors.ts';
 import { decodeBatchRecords } from '../../../src/wire/record.ts';

@@ -2,7 +2,7 @@
  * The expected responses, including the subscription ids, are the responses of Apache Kafka 4.4 with a client telemetry receiver.
  */
 import { expect } from 'chai';
-import { Broker } from '../../../src/broker/broker.ts';
+import { Broker } from '../../../src/library/broker.ts';
 import { compress, GZIP, LZ4, prepareToCompress, SNAPPY, ZSTD } from '../../../src/wire/compression/codec.ts';
 import { ErrorCode } from '../../../src/wire/generated/errors.ts';
 import type { GetTelemetrySubscriptionsResponse } from '../../../src/wire/generated/get-telemetry-subscriptions.ts';

@@ -1,7 +1,7 @@
 /** Lists the defaults that the OpenAPI document, the tables of the reference and the published types state. */
 import { readdirSync, readFileSync } from 'node:fs';
-import { Broker } from '../../../src/broker/broker.ts';
-import { Cluster } from '../../../src/broker/cluster.ts';
+import { Broker } from '../../../src/library/broker.ts';
+import { Cluster } from '../../../src/library/cluster.ts';
 import { documentOf } from '../openapi.ts';
 
 const REFERENCE = 'docs/reference';

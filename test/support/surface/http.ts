@@ -1,6 +1,6 @@
 /** Lists the operations of the control interface with their parameters and fields, and the routes of the schema registry. */
-import { Broker } from '../../../src/broker/broker.ts';
-import { Cluster } from '../../../src/broker/cluster.ts';
+import { Broker } from '../../../src/library/broker.ts';
+import { Cluster } from '../../../src/library/cluster.ts';
 import { COMPATIBILITY_ROUTES } from '../../../src/registry/routes/compatibility.ts';
 import { SCHEMA_ROUTES } from '../../../src/registry/routes/schemas.ts';
 import { SERVER_ROUTES } from '../../../src/registry/routes/server.ts';

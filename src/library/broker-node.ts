@@ -1,0 +1,448 @@
+/** Starts, restarts, forks and stops one node in this process, with its HTTP servers. Programs get it as a `Broker`. */
+import { basename } from 'node:path';
+import type { BrokerServices } from '../api/context.ts';
+import { collectConfigAndAccessRecords } from '../machine/metadata/image-records.ts';
+import type { Explanation, Question } from '../lab/explain.ts';
+import { Faults } from '../lab/faults.ts';
+import type { Laboratory } from '../lab/laboratory.ts';
+import type { RecordedRequest } from '../lab/requests/recorded-request.ts';
+import type { RequestFilter } from '../lab/requests/request-recorder.ts';
+import type { MetadataRecordDraft } from '../wire/metadata-record.ts';
+import type { StoredCertificates } from '../security/auto/stored-certificates.ts';
+import { NodeClock } from '../world/node-clock.ts';
+import { StorageFailure } from '../world/files.ts';
+import { createNodeEventLoopMeter } from '../world/node-turn-meter.ts';
+import { isTemporaryPath, removeTemporaryDirectory, reserveTemporaryPath } from '../world/node-temporary.ts';
+import { startDelay } from '../world/pause.ts';
+import type { VirtualClock } from '../world/virtual-clock.ts';
+import type { ProcessMetricsCollector } from '../world/vitals.ts';
+import type { World } from '../world/world.ts';
+import { composeBroker, type RunningBroker } from '../broker/composition.ts';
+import { isVirtualClockOption } from './laboratory/clock-option.ts';
+import { createInProcessActors, readControlAccessSettings, openControlServer } from './laboratory/control.ts';
+import type { ControlConfig, ControlServer } from './laboratory/control-config.ts';
+import type { ForkOptions } from './laboratory/fork.ts';
+import type { BrokerSources } from './options.ts';
+import { createTopics, withOneReplica } from '../broker/topics.ts';
+import { createTestClock } from './laboratory/time.ts';
+import { Settings, type SettingsSource } from '../broker/settings/settings.ts';
+import {
+  createEphemeralPath,
+  createLoggers,
+  createNetwork,
+  buildOptionOverrides,
+  loadAutoSecurity,
+  formatConnectableHost,
+  createWorld,
+} from './setup.ts';
+import type { SchemaRegistry } from '../registry/client/schema-registry.ts';
+import { openEmbeddedRegistry, type EmbeddedRegistry } from './registry/own-registry.ts';
+import { SettingsError } from '../config/settings-error.ts';
+import type { ReportOptions } from '../lab/report.ts';
+import { type InProcessTarget, type TestTarget, emitBlumfeldWarning } from './test-kafka.ts';
+
+const loadProcessExaminer = async (): Promise<ProcessMetricsCollector> =>
+  new (await import('../world/node-vitals.ts')).NodeProcessMetricsCollector();
+
+/** Suffix of the snapshot folder, which is next to the data directory. */
+const SNAPSHOTS_SUFFIX = '.snapshots';
+
+export interface RestartOptions {
+  /** How long the broker stays stopped, in real time. Default: 0. */
+  readonly pauseMs?: number | undefined;
+}
+
+/** Starts the parts of the broker. `extraSources` overrides settings. */
+type AssembleBroker = (extraSources?: readonly SettingsSource[]) => Promise<RunningBroker>;
+
+/** The HTTP servers beside the broker's listeners. */
+interface HttpServers {
+  readonly control?: ControlServer | undefined;
+  readonly registry?: EmbeddedRegistry | undefined;
+}
+
+async function closeHttpServers({ control, registry }: HttpServers): Promise<void> {
+  await control?.close();
+  await registry?.close();
+}
+
+/** The topics that exist after a reset. */
+function listInitialTopics({ topics, topicsOfCluster = [], imitation }: BrokerSources): BrokerSources['topics'] {
+  const configuredTopics = [...withOneReplica(topics), ...topicsOfCluster];
+  return imitation?.mergeTopics(configuredTopics) ?? configuredTopics;
+}
+
+/** How clients reach a broker. `Broker` describes the members. */
+type BrokerAddresses = { readonly bootstrapServers: string } & {
+  readonly [Name in 'ca' | 'caFile' | 'controlUrl' | 'controlToken' | 'schemaRegistryUrl']: string | undefined;
+};
+
+/** A node, or the stand-in for another Kafka. */
+export interface BrokerTarget extends TestTarget, Pick<BrokerNode, 'addresses' | 'ids' | 'isRunning'> {
+  requireInProcess(feature: string, requiredCapability?: string): BrokerNode;
+}
+
+export class BrokerNode implements BrokerTarget, InProcessTarget {
+  readonly addresses: BrokerAddresses;
+  readonly dataDirs: readonly string[];
+  readonly settings: Settings;
+  /** Replaced by each restart. */
+  runningBroker: RunningBroker;
+  readonly #assembleBroker: AssembleBroker;
+  readonly #world: Pick<World, 'clock' | 'files'>;
+  readonly #options: BrokerSources;
+  /** The metadata when the broker became ready, to which `reset` returns. */
+  readonly #initialAdminRecords: readonly MetadataRecordDraft[];
+  readonly #initialMetadataOffset: number;
+  readonly #removeData: () => Promise<void>;
+  readonly #servers: HttpServers;
+  #stopPromise: Promise<void> | undefined;
+  #laboratory: Promise<Laboratory> | undefined;
+  #faults: Faults | undefined;
+  /** Removes the faults from the running broker. */
+  readonly #detachByFaults = new Map<Faults, () => void>();
+  #time: VirtualClock | undefined;
+  #isDown = false;
+  #restartPromise: Promise<void> | undefined;
+  #endPause: () => void = () => undefined;
+
+  private constructor(
+    runningBroker: RunningBroker,
+    assembleBroker: AssembleBroker,
+    settings: Settings,
+    world: Pick<World, 'clock' | 'files'>,
+    options: BrokerSources,
+    removeData: () => Promise<void>,
+    certificates: StoredCertificates | undefined,
+    servers: HttpServers,
+  ) {
+    this.#servers = servers;
+    this.runningBroker = runningBroker;
+    this.#assembleBroker = assembleBroker;
+    this.settings = settings;
+    this.#world = world;
+    this.#options = options;
+    this.#initialAdminRecords =
+      runningBroker.profileState?.initialAdminRecords ?? collectConfigAndAccessRecords(runningBroker.services.image);
+    this.#initialMetadataOffset = runningBroker.services.controller.appliedOffset;
+    this.#removeData = removeData;
+    this.dataDirs = runningBroker.services.logDirectories.map(({ path }) => path);
+    this.addresses = {
+      bootstrapServers: runningBroker.listeners.map(({ host, port }) => `${formatConnectableHost(host)}:${port}`).join(','),
+      ca: certificates?.ca,
+      caFile: certificates?.caFile,
+      controlUrl: servers.control?.url,
+      controlToken: servers.control?.token,
+      schemaRegistryUrl: servers.registry?.url,
+    };
+  }
+
+  static async start(options: BrokerSources): Promise<BrokerNode> {
+    const { imitation, brokersOfCluster } = options;
+    const world = createWorld(options);
+    const loggers = createLoggers(options, world.clock);
+    const ephemeralDir = createEphemeralPath(options, world);
+    const removeData = async (): Promise<void> => {
+      if (ephemeralDir === undefined) return;
+      for (const path of [ephemeralDir, `${ephemeralDir}${SNAPSHOTS_SUFFIX}`]) await removeTemporaryDirectory(world.files, path);
+    };
+    const servers: { -readonly [K in keyof HttpServers]: HttpServers[K] } = {};
+    let broker: BrokerNode | undefined;
+    let waitReason: string | undefined;
+    let onFailure: (error: unknown) => void = () => undefined;
+    try {
+      const olderRelease =
+        options.like === undefined
+          ? undefined
+          : (imitation?.release ?? (await import('../api/older/release.ts')).parseOlderRelease(options.like));
+      const defaults = olderRelease && { origin: olderRelease.name, values: olderRelease.defaults, isImplied: true };
+      const worstCase = options.worstCase
+        ? (await import('./laboratory/worst-case.ts')).createWorstCaseSetup(options, world.clock, olderRelease)
+        : undefined;
+      const impliedSources = [defaults, imitation?.getSettingsNotOverridden(options.sources), worstCase?.defaults].filter(
+        (source) => source !== undefined,
+      );
+      const sources = [...impliedSources, ...options.sources, buildOptionOverrides(options, ephemeralDir, world.files)];
+      const autoSecurity = await loadAutoSecurity(options, sources, world.files);
+      const buildSettings = (extraSources: readonly SettingsSource[]): Settings =>
+        Object.assign(
+          new Settings([...sources, ...(autoSecurity === undefined ? [] : [autoSecurity.source]), ...extraSources], {
+            likeProduction: options.likeProduction === true,
+            like: options.like,
+          }),
+          { imitatedBrokers: imitation?.brokers },
+        );
+      const settings = buildSettings([]);
+      const log = loggers.getLogger('kafka.server.BrokerServer');
+      for (const warning of settings.warnings) log.warn(warning);
+      if (settings.whyAlone !== undefined)
+        log.warn(
+          `${settings.whyAlone}. ${(await import('../broker/settings/joining-advice.ts')).formatClusterSetupAdvice(settings, sources)}`,
+        );
+      const formatOptions = await options.formatting?.(settings, (message) => log.warn(message), olderRelease?.initialFeatures);
+      let onRunning: (runningBroker: RunningBroker) => void = () => undefined;
+      const startPromise = new Promise<RunningBroker>((resolve, reject) => {
+        onRunning = resolve;
+        onFailure = reject;
+      });
+      startPromise.catch(() => undefined);
+      if (options.schemaRegistry !== undefined)
+        servers.registry = await openEmbeddedRegistry(options.schemaRegistry, {
+          settings,
+          hostReady: startPromise.then((runningBroker) => () => broker?.runningBroker ?? runningBroker),
+          threads: world.threads,
+          log,
+        });
+      if (options.control !== undefined)
+        servers.control = await openControlServer(options.control, {
+          log,
+          random: world.random,
+          isCluster: false,
+          getEmbeddedRegistryClient: async () => servers.registry?.createClient(),
+          getActors: () =>
+            createInProcessActors(
+              new Map([[settings.int('node.id'), () => (broker?.isRunning ? broker.laboratory : undefined)]]),
+              () => waitReason,
+            ),
+          getAccessSettings: () => readControlAccessSettings(settings),
+        });
+      // The log has the reason, and the program gets a failure of the shutdown from its own call of `stop`.
+      const stopOnFatalError = (reason: Error): void => {
+        if (!(reason instanceof StorageFailure)) broker?.stop().catch(() => undefined);
+      };
+      const eventLoopMeter = options.ownsProcess === true ? createNodeEventLoopMeter() : undefined;
+      const assembleBroker: AssembleBroker = (extraSources = []) =>
+        composeBroker({
+          world: { ...world, network: createNetwork(settings, options) },
+          settings: extraSources.length === 0 ? settings : buildSettings(extraSources),
+          loggers,
+          graceClock: isVirtualClockOption(options.clock) ? new NodeClock() : undefined,
+          topics: imitation === undefined ? options.topics : [],
+          profile: imitation && {
+            loadedProfile: imitation,
+            topics: listInitialTopics(options),
+            clusterBrokerCount: brokersOfCluster,
+            isRestart: extraSources.length > 0 || brokersOfCluster === 0,
+          },
+          olderRelease,
+          worstCase: worstCase?.create(),
+          clusterId: options.clusterId,
+          formatOptions,
+          onFatal: options.onFatal ?? stopOnFatalError,
+          onWaiting: (reason) => void (waitReason = reason),
+          onTransactionStep: options.onTransactionStep,
+          eventLoopMeter,
+          ownsProcess: options.ownsProcess,
+        });
+      const runningBroker = await assembleBroker();
+      onRunning(runningBroker);
+      broker = new BrokerNode(
+        runningBroker,
+        assembleBroker,
+        settings,
+        world,
+        options,
+        removeData,
+        autoSecurity?.certificates,
+        servers,
+      );
+      if (options.faults !== undefined) broker.attachFaults((broker.#faults = options.faults));
+      if (options.requests === true) await (await broker.laboratory).requests();
+      await servers.registry?.registerSchemas();
+      return broker;
+    } catch (error) {
+      // Clients of the registry may be waiting for the broker.
+      onFailure(error);
+      await broker?.stop();
+      await closeHttpServers(servers);
+      await removeData();
+      throw error;
+    }
+  }
+
+  get ids(): Pick<BrokerServices, 'nodeId' | 'clusterId'> {
+    return this.runningBroker.services;
+  }
+
+  /** The first call loads its code. */
+  get laboratory(): Promise<Laboratory> {
+    this.#laboratory ??= this.#openLaboratory();
+    return this.#laboratory;
+  }
+
+  /** The laboratory, once the broker shows all that its clients have been told is done. */
+  async settle(topic?: string): Promise<Laboratory> {
+    if (this.#stopPromise !== undefined) throw new Error('the broker has been stopped; start another one');
+    const laboratory = await this.laboratory;
+    emitBlumfeldWarning(await laboratory.settle(topic));
+    return laboratory;
+  }
+
+  requireInProcess(): this {
+    return this;
+  }
+
+  listRunningBrokers() {
+    return [this.runningBroker];
+  }
+
+  async getDataSource() {
+    return (await this.laboratory).inspectionSource;
+  }
+
+  findCoordinator(): Promise<Laboratory> {
+    return this.laboratory;
+  }
+
+  async getSnapshotStore() {
+    return (await this.laboratory).snapshotStore;
+  }
+
+  async requests(filter?: RequestFilter): Promise<readonly RecordedRequest[]> {
+    return (await (await this.laboratory).requests()).list(filter);
+  }
+
+  async *followRequests(filter?: RequestFilter): AsyncGenerator<RecordedRequest> {
+    const recorder = await (await this.laboratory).requests();
+    for await (const { requests } of recorder.follow(filter, (await this.laboratory).shutdownSignal)) yield* requests;
+  }
+
+  async reset(): Promise<void> {
+    await (await this.laboratory).reset();
+  }
+
+  async clear(): Promise<void> {
+    await (await this.settle()).clear();
+  }
+
+  async explain(question: Question): Promise<Explanation> {
+    return (await this.settle(question.topic)).explain(question);
+  }
+
+  async report(options?: ReportOptions) {
+    return (await import('../lab/report.ts')).buildBrokersReport(this.isRunning ? [this.laboratory] : [], options);
+  }
+
+  get faults(): Faults {
+    if (this.#faults === undefined) this.attachFaults((this.#faults = new Faults()));
+    return this.#faults;
+  }
+
+  attachFaults(faults: Faults): () => void {
+    this.#detachByFaults.set(faults, faults.holdIn(this.runningBroker));
+    return () => {
+      this.#detachByFaults.get(faults)?.();
+      this.#detachByFaults.delete(faults);
+    };
+  }
+
+  async #openLaboratory(): Promise<Laboratory> {
+    const { Laboratory: LaboratoryClass } = await import('../lab/laboratory.ts');
+    // Snapshots are deleted with the data, even if the process exits without stopping the broker.
+    for (const path of this.dataDirs) if (isTemporaryPath(path)) reserveTemporaryPath(`${basename(path)}${SNAPSHOTS_SUFFIX}`);
+    let examiner: Promise<ProcessMetricsCollector> | undefined;
+    const laboratory = new LaboratoryClass({
+      getRunningBroker: () => this.runningBroker,
+      ...this.#world,
+      faults: this.faults,
+      getVirtualClock: () => this.time,
+      readProcessStats: async () => (await (examiner ??= loadProcessExaminer())).collect(),
+      bootstrapServers: this.addresses.bootstrapServers,
+      version: async () => (await import('./version.ts')).readPackageVersion(),
+      machineClock: new NodeClock(),
+      startupAdminRecords: this.#initialAdminRecords,
+      startupMetadataOffset: this.#initialMetadataOffset,
+      fork: async () => {
+        const fork = await this.fork({}, { ...this.#options.control, port: 0, token: this.addresses.controlToken });
+        return { ...fork.addresses, stop: () => fork.stop() };
+      },
+      restart: (options) => this.restart(options),
+      listUnchangedTopics:
+        this.runningBroker.profileState && (() => this.runningBroker.profileState?.listUnchangedTopics() ?? []),
+      writeSchemas: this.#options.imitation?.schemas?.write,
+      createTopics: (extraTopics) =>
+        createTopics(this.runningBroker.services.controller, [...listInitialTopics(this.#options), ...extraTopics]),
+    });
+    laboratory.onReset(() => this.#time?.reset());
+    laboratory.onReset(() => this.#servers.registry?.registerSchemas());
+    // Released programs know `snapshotStore` by this name.
+    return Object.defineProperty(laboratory, 'copies', { get: () => laboratory.snapshotStore });
+  }
+
+  async fork(options: ForkOptions, control?: ControlConfig): Promise<BrokerNode> {
+    if (this.runningBroker.services.controller.forward !== undefined)
+      throw new SettingsError(
+        'a single broker of a cluster cannot be forked, since its fork would be the same node; fork the whole cluster',
+      );
+    const { buildForkSources } = await import('./laboratory/fork.ts');
+    const sources = buildForkSources(this.#options, this.#world.clock, options);
+    const forkedNode = await BrokerNode.start(control === undefined ? sources : { ...sources, control });
+    try {
+      await (await (await this.settle()).snapshotStore).fork(await (await forkedNode.laboratory).snapshotStore);
+      return forkedNode;
+    } catch (error) {
+      await forkedNode.stop();
+      throw error;
+    }
+  }
+
+  get time(): VirtualClock {
+    this.#time ??= this.#options.time ?? createTestClock(this.#world.clock, () => [this.runningBroker]);
+    return this.#time;
+  }
+
+  async getEmbeddedRegistryClient(): Promise<SchemaRegistry | undefined> {
+    return this.#servers.registry?.createClient();
+  }
+
+  get isRunning(): boolean {
+    return !this.#isDown && this.#restartPromise === undefined && this.#stopPromise === undefined;
+  }
+
+  restart(options: RestartOptions = {}): Promise<void> {
+    if (this.#stopPromise !== undefined) return Promise.reject(new Error('the broker has been stopped; start another one'));
+    this.#restartPromise ??= this.#stopAndStart(options).finally(() => (this.#restartPromise = undefined));
+    return this.#restartPromise;
+  }
+
+  async #stopAndStart({ pauseMs = 0 }: RestartOptions): Promise<void> {
+    const [laboratory, { pinListenerPorts }] = await Promise.all([this.laboratory, import('./laboratory/same-ports.ts')]);
+    const previousBroker = this.runningBroker;
+    if (!this.#isDown) await this.#stopRunning();
+    if (this.#stopPromise !== undefined) return;
+    // A call of `stop` ends the pause.
+    const restartPause = startDelay(new NodeClock(), pauseMs);
+    this.#endPause = restartPause.end;
+    await restartPause.promise;
+    if (this.#stopPromise !== undefined) return;
+    this.runningBroker = await this.#assembleBroker([pinListenerPorts(this.settings, previousBroker.listeners)]);
+    for (const [faults, detachFaults] of this.#detachByFaults) {
+      detachFaults();
+      this.#detachByFaults.set(faults, faults.holdIn(this.runningBroker));
+    }
+    await laboratory.restarted();
+    this.#isDown = false;
+  }
+
+  #stopRunning(): Promise<void> {
+    this.#isDown = true;
+    return this.runningBroker.stop();
+  }
+
+  stop(): Promise<void> {
+    this.#stopPromise ??= this.#shutDown();
+    return this.#stopPromise;
+  }
+
+  async #shutDown(): Promise<void> {
+    this.#endPause();
+    await this.#restartPromise?.catch(() => undefined);
+    try {
+      await closeHttpServers(this.#servers);
+      await (await this.#laboratory)?.close();
+      if (!this.#isDown) await this.#stopRunning();
+    } finally {
+      await this.#removeData();
+    }
+  }
+}

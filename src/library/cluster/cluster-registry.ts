@@ -1,0 +1,31 @@
+/** The schema registry of a cluster in this process. It works as long as one broker runs. */
+import { Refusal } from '../../wire/refusal.ts';
+import { NodeClock } from '../../world/node-clock.ts';
+import { createLogger } from '../../server/logger.ts';
+import type { BrokerSources } from '../options.ts';
+import { openEmbeddedRegistry, type EmbeddedRegistry } from '../registry/own-registry.ts';
+import type { RegistryHost } from '../registry/registry-access.ts';
+import { workerThreads } from '../../broker/storage/worker-threads.ts';
+import type { ClusterBroker } from './cluster-broker.ts';
+
+/** Returns undefined unless the options enable the registry. */
+export async function openClusterRegistry(
+  { schemaRegistry, log }: BrokerSources,
+  brokers: readonly ClusterBroker[],
+): Promise<EmbeddedRegistry | undefined> {
+  if (schemaRegistry === undefined) return undefined;
+  let hostBroker: ClusterBroker | undefined;
+  const getRegistryHost = (): RegistryHost => {
+    if (hostBroker?.registryHost === undefined) hostBroker = brokers.find(({ registryHost }) => registryHost !== undefined);
+    if (hostBroker?.registryHost === undefined) throw new Refusal('unavailable', 'no broker of the cluster runs');
+    return hostBroker.registryHost;
+  };
+  const clock = new NodeClock();
+  return openEmbeddedRegistry(schemaRegistry, {
+    clock,
+    settings: getRegistryHost().services.settings,
+    hostReady: Promise.resolve(getRegistryHost),
+    threads: workerThreads(),
+    log: log ?? createLogger(clock, (line) => void process.stderr.write(line)),
+  });
+}

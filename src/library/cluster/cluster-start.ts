@@ -1,0 +1,475 @@
+/** Starts the nodes of a cluster in this process: first the controllers, then all brokers. Then creates the topics. */
+import type * as clusterAdmin from '../../admin/cluster.ts';
+import { waitForMetadataCatchUp } from '../../api/shared/caught-up.ts';
+import type { Coordinated } from '../../admin/cluster.ts';
+import { sleep } from '../../basics/sleep.ts';
+import type { Kafka } from '../../client/kafka.ts';
+import { Refusal } from '../../wire/refusal.ts';
+import { randomUuid } from '../../wire/uuid.ts';
+import { waitForActiveController, type ControllerState, isMajorityRunning, toControllerStates } from '../../lab/controllers.ts';
+import { Faults } from '../../lab/faults.ts';
+import type { Forks } from '../../lab/snapshots/forks.ts';
+import type { NodeRestartOptions, Restorable, SnapshotStore } from '../../lab/snapshots/restorable.ts';
+import type { Snapshots } from '../../lab/snapshots/snapshots.ts';
+import type { StoredCertificates } from '../../security/auto/stored-certificates.ts';
+import type { Clock } from '../../world/clock.ts';
+import { NodeClock } from '../../world/node-clock.ts';
+import { type CancellableDelay, startDelay } from '../../world/pause.ts';
+import { NodeFiles } from '../../world/node-files.ts';
+import { NodeNetwork } from '../../world/node-network.ts';
+import { NodeRandom } from '../../world/node-random.ts';
+import { untrackTemporaryPath, removeTemporaryDirectory, reserveTemporaryPath } from '../../world/node-temporary.ts';
+import { NodeUnsyncedFiles } from '../../world/node-unsynced-files.ts';
+import { SharedVirtualClock } from '../../world/shared-time.ts';
+import type { VirtualClock } from '../../world/virtual-clock.ts';
+import { InterNodeTrafficTracker } from '../../world/wires.ts';
+import { ClusterBroker } from './cluster-broker.ts';
+import { inspectClusterDirectory } from './cluster-directory.ts';
+import { type ClusterOptions, type ClusterSources, parseClusterOptions } from './cluster-options.ts';
+import { findFreePorts } from './cluster-ports.ts';
+import {
+  listBrokerIds,
+  buildClusterDefaults,
+  FIRST_CONTROLLER_ID,
+  listControllerIds,
+  getNodeFolderName,
+  isController,
+  isSecured,
+  buildNodeSettings,
+  describeNodeIds,
+} from './cluster-settings.ts';
+import { openClusterRegistry } from './cluster-registry.ts';
+import type { EmbeddedRegistry } from '../registry/own-registry.ts';
+import { createInProcessActors, openControlServer } from '../laboratory/control.ts';
+import type { ControlConfig, ControlServer } from '../laboratory/control-config.ts';
+import type { ClusterForkOptions } from '../laboratory/fork.ts';
+import { resolveClockOption } from '../laboratory/clock-option.ts';
+import { createLogger } from '../../server/logger.ts';
+import type { BrokerSources } from '../options.ts';
+import { workerThreads } from '../../broker/storage/worker-threads.ts';
+import type { SettingsSource } from '../../broker/settings/settings.ts';
+import { createClusterTestClock } from '../laboratory/time.ts';
+import { createTopics } from '../../broker/topics.ts';
+import type { InspectionSource } from '../../lab/sources/source.ts';
+import type { TestTarget } from '../test-kafka.ts';
+import { createClusterTarget } from './cluster-target.ts';
+import { withProfile } from '../like-option.ts';
+
+interface ClusterComponents {
+  readonly brokers: readonly ClusterBroker[];
+  readonly controllers: readonly ClusterBroker[];
+  readonly faults: Faults;
+  /** The virtual clock of all nodes; undefined if the cluster uses the machine's clock. */
+  readonly virtualClock: SharedVirtualClock | undefined;
+  readonly time: VirtualClock;
+  readonly certificates: StoredCertificates | undefined;
+  readonly sources: ClusterSources;
+  readonly dataDir: string;
+  readonly files: NodeFiles;
+  readonly clock: Clock;
+  /** Removes temporary data. */
+  remove(): Promise<void>;
+}
+
+/** The session timeout is short because tests wait for it. A process that stalls for longer stalls all nodes alike. */
+const SESSION_TIMEOUT_MS = 1000;
+const HOST = '127.0.0.1';
+const POLL_INTERVAL_MS = 1;
+const REPLICATION_TIMEOUT_MS = 5000;
+const NOT_IN_SYNC_WARNING = `some replicas are not in sync after ${REPLICATION_TIMEOUT_MS} ms; until they are, reads may lack the newest records`;
+/** Suffix of the snapshot folder, which is next to the cluster's directory. */
+const SNAPSHOTS_SUFFIX = '.snapshots';
+
+export async function startCluster(options: ClusterOptions): Promise<RunningCluster> {
+  const sources = parseClusterOptions(options);
+  const registry = options.schemaRegistry === false ? undefined : { port: 0 };
+  return startClusterFromSources({ ...sources, sharedSources: await withProfile(sources.sharedSources, registry) });
+}
+
+async function startClusterFromSources(sources: ClusterSources): Promise<RunningCluster> {
+  const {
+    brokers: brokerCount,
+    sharedSources: { tls, users, ...sharedSources },
+  } = sources;
+  const { control, schemaRegistry: _registry, ...nodeSources } = sharedSources;
+  const nodes: ClusterBroker[] = [];
+  const connectionTracker = new InterNodeTrafficTracker();
+  const faults = new Faults();
+  const isBusy = (): boolean => !connectionTracker.isIdle || nodes.some((node) => node.isBusy);
+  const virtualClock =
+    sharedSources.clock === undefined ? undefined : new SharedVirtualClock(resolveClockOption(sharedSources.clock).now(), isBusy);
+  const clock = virtualClock ?? new NodeClock();
+  const time = createClusterTestClock(clock, () => nodes.flatMap(({ timed: runningBroker }) => runningBroker ?? []));
+  const random = new NodeRandom();
+  const files = sharedSources.dataDir === undefined ? new NodeUnsyncedFiles() : new NodeFiles();
+  const directory = resolveClusterDirectory(sharedSources.dataDir, random.bytes(8).toString('hex'), files);
+  const clusterId =
+    (await inspectClusterDirectory(files, directory.path, sources)) ?? sharedSources.clusterId ?? randomUuid(random);
+  const world = {
+    clock,
+    files,
+    network: new NodeNetwork(),
+    random,
+    threads: workerThreads(),
+  };
+  const sessionTimeoutMs = sharedSources.likeProduction === true ? undefined : SESSION_TIMEOUT_MS;
+  const defaults = { origin: 'default', values: buildClusterDefaults({ brokers: brokerCount, sessionTimeoutMs }) };
+  const commonSources = [
+    defaults,
+    sharedSources.imitation?.getSettingsNotOverridden(sharedSources.sources) ?? [],
+    sharedSources.sources,
+  ].flat();
+  const commonSettings = new Map(commonSources.flatMap(({ values }) => [...values]));
+  const security = isSecured({ tls, users }, commonSettings)
+    ? await (await import('./cluster-security.ts')).createClusterSecurity(
+        { tls, users },
+        { files, random, folder: directory.path, host: HOST },
+      )
+    : undefined;
+  const hasVoters = sources.controllers > 1;
+  const voterPorts = hasVoters ? await findFreePorts(world.network, HOST, sources.controllers) : [];
+  let hasStarted = false;
+  const createNode = (id: number): ClusterBroker => {
+    const dataDir = directory.folder(getNodeFolderName(id));
+    const buildNodeSource = (address: string): SettingsSource => {
+      const addresses = controllers.map(({ bootstrapServers }) => bootstrapServers);
+      const values = buildNodeSettings(id, address, addresses);
+      const securitySettings = security?.buildSettings(new Map([...commonSettings, ...values])) ?? [];
+      return { origin: 'cluster', values: new Map([...values, ...securitySettings]) };
+    };
+    const buildSources = (address: string): BrokerSources => ({
+      ...nodeSources,
+      clusterId,
+      dataDir,
+      topics: [],
+      topicsOfCluster: sharedSources.topics,
+      brokersOfCluster: hasStarted ? 0 : brokerCount,
+      sources: [...commonSources, buildNodeSource(address)],
+    });
+    const advanceClockDuring = <T>(work: Promise<T>): Promise<T> => virtualClock?.advanceUntilSettled(work) ?? work;
+    const isVoter = hasVoters && isController(id);
+    const newNode = new ClusterBroker({
+      id,
+      world,
+      connectionTracker,
+      address: `${HOST}:${isVoter ? voterPorts[id - FIRST_CONTROLLER_ID] : 0}`,
+      isMajorityRunning: isVoter ? () => isMajorityRunning(controllers) : undefined,
+      faults,
+      time,
+      buildSources,
+      advanceClockDuring,
+    });
+    nodes.push(newNode);
+    return newNode;
+  };
+  const controllers: readonly ClusterBroker[] = listControllerIds(sources).map(createNode);
+  const brokers = listBrokerIds(sources).map(createNode);
+  const { path: dataDir, remove } = directory;
+  const { certificates } = security ?? {};
+  const components = { controllers, brokers, faults, virtualClock, time, certificates, sources, dataDir, files, clock, remove };
+  const cluster = new RunningCluster(components);
+  try {
+    if (control !== undefined)
+      cluster.control = await openControlServer(control, {
+        log: sharedSources.log ?? createLogger(new NodeClock(), (line) => void process.stderr.write(line)),
+        random,
+        isCluster: true,
+        cluster,
+        getEmbeddedRegistryClient: async () => cluster.registry?.createClient(),
+        getActors: () => createInProcessActors(new Map(brokers.map((broker) => [broker.id, () => broker.laboratory]))),
+        getAccessSettings: () => ({ isSecured: security !== undefined, names: [] }),
+      });
+    for (const nodeGroup of [controllers, brokers]) await Promise.all(nodeGroup.map((node) => node.start()));
+    hasStarted = true;
+    const topics = sharedSources.imitation?.mergeTopics(sharedSources.topics) ?? sharedSources.topics;
+    const resumeCallbacks = brokers.map(({ timed: runningBroker }) => runningBroker?.worstCase?.suspend());
+    await cluster.advanceClockDuring(createTopics(cluster.services.controller, topics));
+    for (const { name } of topics) await cluster.waitForTopicLeaders(name);
+    await cluster.waitForReplication();
+    cluster.registry = await openClusterRegistry(sharedSources, brokers);
+    await cluster.registerSchemas();
+    for (const resume of resumeCallbacks) resume?.();
+    return cluster;
+  } catch (error) {
+    await cluster.stop().catch(() => undefined);
+    throw error;
+  }
+}
+
+/** If there is no `dataDir`, the data is temporary and is deleted when the cluster stops. */
+function resolveClusterDirectory(dataDir: string | undefined, name: string, files: NodeFiles) {
+  if (dataDir !== undefined)
+    return { path: dataDir, folder: (folder: string) => `${dataDir}/${folder}`, remove: () => Promise.resolve() };
+  const root = `blumfeld-${name}`;
+  const paths = [reserveTemporaryPath(root), reserveTemporaryPath(`${root}${SNAPSHOTS_SUFFIX}`)];
+  const path = paths[0] as string;
+  return {
+    path,
+    folder: (folder: string) => {
+      const fullPath = reserveTemporaryPath(`${root}/${folder}`);
+      paths.push(fullPath);
+      return fullPath;
+    },
+    remove: async () => {
+      for (const temporaryDir of paths.slice(0, 2)) await removeTemporaryDirectory(files, temporaryDir);
+      for (const temporaryDir of paths.slice(2)) untrackTemporaryPath(temporaryDir);
+    },
+  };
+}
+
+/** Whether the broker leads a partition that lacks a running follower in its ISR, or has uncommitted records. */
+function isReplicating({ services: { image, partitions } }: ClusterBroker, runningIds: readonly number[]): boolean {
+  return [...image.topicsByName.values()].some((topic) =>
+    [...topic.partitions.values()].some(({ index, replicas, isr }) => {
+      const partition = partitions.find(topic.name, index);
+      if (partition?.isLeader !== true) return false;
+      const lacksFollower = replicas.some((id) => runningIds.includes(id) && !isr.includes(id));
+      return lacksFollower || partition.highWatermark < partition.log.logEndOffset;
+    }),
+  );
+}
+
+export class RunningCluster implements Restorable {
+  readonly components: ClusterComponents;
+  readonly target: TestTarget;
+  control: ControlServer | undefined;
+  registry: EmbeddedRegistry | undefined;
+  readonly #realClock: Clock = new NodeClock();
+  /** Nodes that are restarted wait for these. */
+  readonly #pauses = new Set<CancellableDelay>();
+  readonly #stopController = new AbortController();
+  #source: InspectionSource | undefined;
+  #snapshotStore: Promise<Snapshots> | undefined;
+  #forks: Promise<Forks> | undefined;
+
+  constructor(components: ClusterComponents) {
+    this.components = components;
+    this.target = createClusterTarget(this);
+  }
+
+  async getDataSource(): Promise<InspectionSource> {
+    const { createLocalClusterSource } = await import('../../lab/sources/own-source.ts');
+    this.#source ??= createLocalClusterSource(
+      () => this.target.listRunningBrokers(),
+      { clock: this.components.clock, random: new NodeRandom() },
+      this.#realClock,
+    );
+    return { ...this.#source, shutdownSignal: this.#stopController.signal };
+  }
+
+  advanceClockDuring<T>(work: Promise<T>): Promise<T> {
+    return this.components.virtualClock?.advanceUntilSettled(work) ?? work;
+  }
+
+  async registerSchemas(): Promise<void> {
+    await this.advanceClockDuring(this.registry?.registerSchemas() ?? Promise.resolve());
+  }
+
+  async reset(): Promise<void> {
+    const snapshotStore = await this.#openSnapshotStore();
+    await this.advanceClockDuring(snapshotStore.reset());
+    await this.registerSchemas();
+    this.components.faults.clear();
+    this.components.time.reset();
+    await (await this.#forks)?.stopAll();
+  }
+
+  async clear(): Promise<void> {
+    // Faults could keep the followers from replicating the deletion.
+    this.components.faults.clear();
+    await this.advanceClockDuring((await this.#openSnapshotStore()).clear());
+    this.components.time.reset();
+    await (await this.#forks)?.stopAll();
+  }
+
+  async stopNode(nodeId: number, { kill = false }: Pick<NodeRestartOptions, 'kill'>): Promise<void> {
+    const node = this.getNode(nodeId);
+    await (kill ? node.kill() : node.stop());
+  }
+
+  async restart(nodeId: number, { pauseMs = 0, kill = false }: NodeRestartOptions): Promise<void> {
+    const node = this.getNode(nodeId);
+    if (node.isRunning) {
+      await this.stopNode(nodeId, { kill });
+      const restartPause = startDelay(this.#realClock, this.#stopController.signal.aborted ? 0 : pauseMs);
+      this.#pauses.add(restartPause);
+      await restartPause.promise;
+      this.#pauses.delete(restartPause);
+    }
+    if (this.#stopController.signal.aborted) throw new Refusal('unavailable', 'the cluster is stopping');
+    await node.restart();
+  }
+
+  getNode(nodeId: number): ClusterBroker {
+    const { brokers, controllers, sources } = this.components;
+    const node = [...brokers, ...controllers].find(({ id }) => id === nodeId);
+    if (node === undefined) throw new Refusal('missing', `there is no node ${nodeId}; ${describeNodeIds(sources)}`);
+    return node;
+  }
+
+  /** The services of the node with the most recent metadata. */
+  get services(): ClusterBroker['services'] {
+    const { brokers, controllers } = this.components;
+    const readyServices = [...controllers, ...brokers].flatMap((node) => (node.isReady ? [node.services] : []));
+    const [newestServices] = readyServices.sort((a, b) => b.controller.appliedOffset - a.controller.appliedOffset);
+    if (newestServices === undefined) throw new Error('no node of the cluster runs; call restart() of one');
+    return newestServices;
+  }
+
+  controllers(): Promise<readonly ControllerState[]> {
+    const reports = this.components.controllers.map((node) => {
+      const metadata = node.isReady ? node.services.controller : undefined;
+      const activeEpoch = metadata?.isActive === true ? metadata.leaderEpoch : -1;
+      return { nodeId: node.id, address: node.bootstrapServers, isRunning: node.isRunning, activeEpoch };
+    });
+    return Promise.resolve(toControllerStates(reports));
+  }
+
+  async activeController(): Promise<ControllerState> {
+    // A virtual clock advances only if there is an election to wait for.
+    const activeState = (await this.controllers()).find(({ isActive }) => isActive);
+    return activeState ?? this.advanceClockDuring(waitForActiveController(() => this.controllers(), this.#realClock));
+  }
+
+  get snapshotStore(): Promise<SnapshotStore> {
+    return this.#openSnapshotStore().then((snapshotStore) => ({
+      snapshot: (name) => this.advanceClockDuring(snapshotStore.snapshot(name)),
+      restore: (name) => this.advanceClockDuring(snapshotStore.restore(name)),
+      snapshots: () => snapshotStore.snapshots(),
+      truncate: (truncationPoint) => this.advanceClockDuring(snapshotStore.truncate(truncationPoint)),
+    }));
+  }
+
+  get forks(): Promise<Forks> {
+    this.#forks ??= import('../../lab/snapshots/forks.ts').then(({ Forks: ForksClass }) => {
+      const control = { ...this.components.sources.sharedSources.control, port: 0, token: this.control?.token };
+      return new ForksClass(async () => {
+        const fork = await this.fork({}, control);
+        const bootstrapServers = fork.components.brokers.map((broker) => broker.bootstrapServers).join(',');
+        const { control: controlServer, registry, components } = fork;
+        return {
+          bootstrapServers,
+          controlUrl: controlServer?.url,
+          schemaRegistryUrl: registry?.url,
+          caFile: components.certificates?.caFile,
+          stop: () => fork.stop(),
+        };
+      });
+    });
+    return this.#forks;
+  }
+
+  /** Starts another cluster with a copy of this cluster's data. */
+  async fork(options: ClusterForkOptions, control?: ControlConfig): Promise<RunningCluster> {
+    const { buildClusterForkSources } = await import('../laboratory/fork.ts');
+    const { sources, clock } = this.components;
+    const forkSources = buildClusterForkSources(sources, clock, options);
+    const forkedCluster = await startClusterFromSources(
+      control === undefined ? forkSources : { ...forkSources, sharedSources: { ...forkSources.sharedSources, control } },
+    );
+    try {
+      await this.advanceClockDuring(
+        forkedCluster.advanceClockDuring((await this.#openSnapshotStore()).fork(await forkedCluster.#openSnapshotStore())),
+      );
+      return forkedCluster;
+    } catch (error) {
+      await forkedCluster.stop();
+      throw error;
+    }
+  }
+
+  #openSnapshotStore(): Promise<Snapshots> {
+    this.#snapshotStore ??= import('../../lab/snapshots/snapshots.ts').then(({ Snapshots: SnapshotsClass }) => {
+      const { dataDir, files, controllers, brokers } = this.components;
+      const getNodeSnapshots = async (nodes: readonly ClusterBroker[]) =>
+        Promise.all(nodes.flatMap(({ laboratory }) => laboratory?.then(({ nodeSnapshots }) => nodeSnapshots) ?? []));
+      return new SnapshotsClass(files, [dataDir], async () => {
+        const { nodeId } = await this.activeController();
+        const runningControllers = await getNodeSnapshots(controllers);
+        const controller = runningControllers.find(({ id }) => id === nodeId);
+        if (controller === undefined) throw new Refusal('conflict', `controller ${nodeId} has just stopped; try again`);
+        return {
+          controller,
+          standbys: runningControllers.filter((node) => node !== controller),
+          brokers: await getNodeSnapshots(brokers),
+        };
+      });
+    });
+    return this.#snapshotStore;
+  }
+
+  async moveLeader(topic: string, partition: number, brokerId: number): Promise<void> {
+    await this.#moveAndWait(async ({ moveLeader }, kafka) => {
+      await moveLeader({ topic, partition }, brokerId, kafka);
+      return topic;
+    });
+  }
+
+  moveCoordinator(coordinatorKey: Coordinated, brokerId: number): Promise<void> {
+    return this.#moveAndWait(({ moveCoordinator }, kafka) => moveCoordinator(coordinatorKey, brokerId, kafka));
+  }
+
+  /** `move` returns the topic whose leaders it has changed. */
+  async #moveAndWait(move: (admin: typeof clusterAdmin, kafka: Kafka) => Promise<string>): Promise<void> {
+    const [admin, { getRunningLaboratories }] = await Promise.all([
+      import('../../admin/cluster.ts'),
+      import('./cluster-queries.ts'),
+    ]);
+    const [{ kafka, services }] = await getRunningLaboratories(this.components.brokers);
+    if (this.components.controllers.length > 1) await this.activeController();
+    // A client may have created the topic through another broker.
+    await this.advanceClockDuring(Promise.resolve(waitForMetadataCatchUp(services)));
+    await this.waitForTopicLeaders(await this.advanceClockDuring(move(admin, kafka)));
+  }
+
+  /** Resolves when all running brokers know the topic's leaders, and each leader has taken over its partitions. */
+  async waitForTopicLeaders(topic: string): Promise<void> {
+    while (!this.#areLeadersPropagated(topic)) await this.#sleepPollInterval();
+  }
+
+  /** After a restart, a leader shows its newest records and accepts new ones only when its followers are in sync again. */
+  async waitForReplication(): Promise<void> {
+    const { clock, brokers } = this.components;
+    const deadline = clock.monotonic() + REPLICATION_TIMEOUT_MS;
+    const ids = brokers.map(({ id }) => id);
+    while (brokers.some((broker) => isReplicating(broker, ids))) {
+      if (clock.monotonic() >= deadline)
+        return this.services.loggers.getLogger('kafka.server.BrokerServer').warn(NOT_IN_SYNC_WARNING);
+      await this.#sleepPollInterval();
+    }
+  }
+
+  #sleepPollInterval(): Promise<unknown> {
+    return this.components.virtualClock?.advance(POLL_INTERVAL_MS) ?? sleep(this.#realClock, POLL_INTERVAL_MS);
+  }
+
+  #areLeadersPropagated(name: string): boolean {
+    const { controllers, brokers } = this.components;
+    if (!isMajorityRunning(controllers)) return true;
+    const latestTopic = this.services.image.topicsByName.get(name);
+    if (latestTopic === undefined) return true;
+    return brokers.every((broker) => {
+      if (!broker.isRunning) return true;
+      const { image, partitions } = broker.services;
+      return [...latestTopic.partitions.values()].every(({ index, leader, replicas, partitionEpoch }) => {
+        const brokerPartition = image.topicsByName.get(name)?.partitions.get(index);
+        if (brokerPartition === undefined || brokerPartition.partitionEpoch < partitionEpoch) return false;
+        return !replicas.includes(broker.id) || partitions.find(name, index)?.leaderId === leader;
+      });
+    });
+  }
+
+  async stop(): Promise<void> {
+    this.#stopController.abort();
+    for (const { end } of this.#pauses) end();
+    try {
+      await this.control?.close();
+      await this.registry?.close();
+      await (await this.#forks)?.close();
+      for (const nodeGroup of [this.components.brokers, this.components.controllers])
+        await Promise.all(nodeGroup.map((node) => node.stop()));
+    } finally {
+      await this.components.remove();
+    }
+  }
+}

@@ -1,0 +1,78 @@
+/** Options of a forked broker or cluster, which starts with a copy of the original's data. */
+import { SettingsError } from '../../config/settings-error.ts';
+import type { Clock } from '../../world/clock.ts';
+import { VirtualClock } from '../../world/virtual-clock.ts';
+import type { ClusterSources } from '../cluster/cluster-options.ts';
+import { rejectPerNodeSettings } from '../cluster/cluster-settings.ts';
+import type { BrokerOptions, BrokerSources } from '../options.ts';
+import type { SettingsSource } from '../../broker/settings/settings.ts';
+
+/** These options work as in `Broker.start`. The fork inherits all other options. */
+export type ForkOptions = Pick<BrokerOptions, 'port' | 'dataDir' | 'settings' | 'log' | 'logLevel' | 'onFatal'>;
+/** These options work as in `Cluster.start`. */
+export type ClusterForkOptions = Pick<BrokerOptions, 'dataDir' | 'settings' | 'log' | 'logLevel'>;
+
+const CLUSTER_FORK_OPTIONS: readonly string[] = ['dataDir', 'settings', 'log', 'logLevel'] satisfies (keyof ClusterForkOptions)[];
+const BROKER_FORK_OPTIONS: readonly string[] = ['port', ...CLUSTER_FORK_OPTIONS, 'onFatal'];
+/** Settings that a fork does not inherit: directories and advertised addresses. */
+const UNINHERITED_SETTINGS = ['log.dirs', 'log.dir', 'metadata.log.dir', 'advertised.listeners'];
+
+export function buildForkSources(
+  parentSources: BrokerSources,
+  clock: Clock,
+  { port = 0, ...options }: ForkOptions,
+): BrokerSources {
+  rejectUnknownOptions({ port, ...options }, BROKER_FORK_OPTIONS);
+  return { ...inheritSources(parentSources, clock, options), port: Number(port) };
+}
+
+export function buildClusterForkSources(
+  parentSources: ClusterSources,
+  clock: Clock,
+  options: ClusterForkOptions,
+): ClusterSources {
+  rejectUnknownOptions(options, CLUSTER_FORK_OPTIONS);
+  rejectPerNodeSettings(Object.keys(options.settings ?? {}), 'settings');
+  return { ...parentSources, sharedSources: inheritSources(parentSources.sharedSources, clock, options) };
+}
+
+function rejectUnknownOptions(options: object, allowedNames: readonly string[]): void {
+  const unknownName = Object.keys(options).find((name) => !allowedNames.includes(name));
+  if (unknownName !== undefined)
+    throw new SettingsError(`fork has no option ${unknownName}; there are ${allowedNames.join(', ')}`);
+}
+
+function inheritSources(
+  parentSources: BrokerSources,
+  clock: Clock,
+  { settings = {}, ...overrides }: Omit<ForkOptions, 'port'>,
+): BrokerSources {
+  // Callbacks and the process belong to the original broker alone.
+  const { onFatal: _fatal, onTransactionStep: _step, ownsProcess: _ownsProcess, ...optionsWithoutCallbacks } = parentSources;
+  const {
+    port: _port,
+    dataDir: _dataDir,
+    published: _published,
+    control: _control,
+    faults: _faults,
+    ...sharedOptions
+  } = optionsWithoutCallbacks;
+  const { schemaRegistry, ...inheritedOptions } = sharedOptions;
+  const forkSettings = new Map<string, string>();
+  for (const [name, value] of Object.entries(settings)) if (value !== undefined) forkSettings.set(name, String(value));
+  return {
+    ...inheritedOptions,
+    ...overrides,
+    ...(schemaRegistry === undefined ? {} : { schemaRegistry: { schemas: schemaRegistry.schemas, port: 0 } }),
+    ...(clock instanceof VirtualClock ? { clock: new VirtualClock(clock.now()) } : {}),
+    sources: [...parentSources.sources.map(withFreePorts), { origin: 'settings', values: forkSettings }],
+  };
+}
+
+/** Returns the source with the same listeners on free ports. */
+function withFreePorts(source: SettingsSource): SettingsSource {
+  const values = new Map([...source.values].filter(([name]) => !UNINHERITED_SETTINGS.includes(name)));
+  const listeners = values.get('listeners');
+  if (listeners !== undefined) values.set('listeners', listeners.replaceAll(/:\d+(?=\s*(?:,|$))/g, ':0'));
+  return { ...source, values };
+}

@@ -1,0 +1,18 @@
+/** Lets a broker listen on the same ports after a restart, even if the system chose them. */
+import type { ListenerAddress } from '../../server/listener-config.ts';
+import type { Settings, SettingsSource } from '../../broker/settings/settings.ts';
+
+/** `boundListeners`: the listeners before the restart. */
+export function pinListenerPorts(settings: Settings, boundListeners: readonly ListenerAddress[]): SettingsSource {
+  const portByListener = new Map(boundListeners.map(({ name, port }) => [name, port]));
+  const listeners = settings
+    .string('listeners')
+    .split(',')
+    .map((listener) => {
+      const [, name = ''] = /^\s*([^:]+):/.exec(listener) ?? [];
+      return listener.replace(/:\d+\s*$/, (port) =>
+        portByListener.has(name.toUpperCase()) ? `:${portByListener.get(name.toUpperCase())}` : port,
+      );
+    });
+  return { origin: 'restart', values: new Map([['listeners', listeners.join(',')]]) };
+}

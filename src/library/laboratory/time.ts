@@ -1,0 +1,63 @@
+/** Moves the clock of brokers for tests. The clock waits for their disks, and client requests wait while it moves. */
+import { createRequestGate } from '../../lab/gate.ts';
+import type { Partitions } from '../../partition/partitions.ts';
+import { ErrorCode } from '../../wire/generated/errors.ts';
+import type { Clock } from '../../world/clock.ts';
+import { MachineTime } from '../../world/machine-time.ts';
+import { NodeClock } from '../../world/node-clock.ts';
+import { VirtualClock } from '../../world/virtual-clock.ts';
+import type { RunningBroker } from '../../broker/composition.ts';
+
+export type ClockControlledBroker = Pick<RunningBroker, 'services' | 'intercept' | 'extendClientTimeouts' | 'worstCase'>;
+
+/** APIs between brokers. If these requests waited too, replication would stop, and writes with acks=all would hang. */
+const INTER_BROKER_APIS: ReadonlySet<string> = new Set([
+  'fetch',
+  'listOffsets',
+  'offsetForLeaderEpoch',
+  'addPartitionsToTxn',
+  'writeTxnMarkers',
+]);
+
+/** `exemptApis`: APIs whose requests are handled even while the clock moves. */
+export function createTestClock(
+  clock: Clock,
+  getBrokers: () => readonly ClockControlledBroker[],
+  exemptApis: ReadonlySet<string> = new Set(),
+): VirtualClock {
+  const testClock = toAdvanceableClock(clock, getBrokers, exemptApis);
+  testClock.beforeKeeping((ms) => getBrokers().forEach((broker) => broker.extendClientTimeouts(ms)));
+  return testClock;
+}
+
+function toAdvanceableClock(
+  clock: Clock,
+  getBrokers: () => readonly ClockControlledBroker[],
+  exemptApis: ReadonlySet<string>,
+): VirtualClock {
+  if (clock instanceof VirtualClock) return clock;
+  if (!(clock instanceof NodeClock)) throw new Error('this broker was started with a custom clock; move that clock directly');
+  return new MachineTime(clock, {
+    isBusy: () => getBrokers().some(({ services }) => isDiskBusy(services.partitions)),
+    pauseRequests: () => {
+      const { layer, open } = createRequestGate(({ servedApi }) => exemptApis.has(servedApi.name));
+      const removeCallbacks = getBrokers().map((broker) => broker.intercept(layer));
+      return () => {
+        for (const remove of removeCallbacks) remove();
+        open();
+      };
+    },
+  });
+}
+
+export const createClusterTestClock = (clock: Clock, getBrokers: () => readonly ClockControlledBroker[]): VirtualClock =>
+  createTestClock(clock, getBrokers, INTER_BROKER_APIS);
+
+function isDiskBusy(partitions: Partitions): boolean {
+  for (const partition of partitions.listAll()) {
+    if (partition.failure !== ErrorCode.NONE) continue;
+    const { log } = partition;
+    if (log.writtenOffset < log.logEndOffset || log.compactionGate.isCompacting) return true;
+  }
+  return false;
+}

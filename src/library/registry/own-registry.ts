@@ -1,0 +1,125 @@
+/** The schema registry of a broker in this process, which stores its schemas in the broker's topic `_schemas`. */
+import type { BrokerConfigs } from '../../config/reader.ts';
+import type { SchemaRegistry } from '../../registry/client/schema-registry.ts';
+import type { OpenRegistry } from '../../registry/open-registry.ts';
+import { usesTls } from '../../wire/security-protocol.ts';
+import { getErrorMessage } from '../../basics/thrown.ts';
+import type { Clock } from '../../world/clock.ts';
+import type { TlsListener, TlsServerTerms } from '../../world/network.ts';
+import { NodeFiles } from '../../world/node-files.ts';
+import type { Threads } from '../../world/threads.ts';
+import { VirtualClock } from '../../world/virtual-clock.ts';
+import { createHandshakeFailureLogger } from '../../server/failed-handshakes.ts';
+import { isLoopback, type Listener, parseListenerConfigs } from '../../server/listener-config.ts';
+import type { Logger } from '../../server/logger.ts';
+import { isBroker } from '../../broker/roles.ts';
+import type { RegistryHost } from './registry-access.ts';
+import type { OwnRegistryConfig } from './own-registry-config.ts';
+import { openRegistryServer, type RegistryServer } from './registry-server.ts';
+import { getLeaderTopicEnd } from '../../broker/registry/topic-end.ts';
+
+export interface EmbeddedRegistry extends RegistryServer {
+  /** The client needs no password, since it calls the registry without a connection. */
+  createClient(): Promise<SchemaRegistry>;
+  /** Registers the schemas of the config, unless they exist. Rejects with SettingsError if one of them is refused. */
+  registerSchemas(): Promise<void>;
+}
+
+interface EmbeddedRegistryContext {
+  readonly settings: BrokerConfigs;
+  /** Resolves when the broker runs. In a cluster, the function returns another broker if the previous one has stopped. */
+  readonly hostReady: Promise<() => RegistryHost>;
+  readonly log: Logger;
+  readonly threads: Threads;
+  /** Default: the clock of the broker, which stops with it. */
+  readonly clock?: Clock;
+}
+
+/**
+ * Opens the registry with the address, the certificate and the users of the broker's first listener. Its requests wait until the
+ * broker runs. Resolves with undefined if the node is not a broker, or if the port is in use and the registry is optional.
+ */
+export async function openEmbeddedRegistry(
+  { port, host, schemas, isOptional = false, token }: OwnRegistryConfig,
+  context: EmbeddedRegistryContext,
+): Promise<EmbeddedRegistry | undefined> {
+  context.hostReady.catch(() => undefined);
+  const [listener] = parseListenerConfigs(context.settings).client;
+  if (!isBroker(context.settings) || listener === undefined) return undefined;
+  const address = host ?? (isLoopback(listener.host) ? 'localhost' : listener.host);
+  const createTlsListener = async (): Promise<TlsListener> => {
+    const getHost = await context.hostReady;
+    return {
+      get terms() {
+        return getHost().securities.get(listener.name)?.tls?.terms as TlsServerTerms;
+      },
+      failed: createHandshakeFailureLogger(context.log, 'schema-registry'),
+    };
+  };
+  const register = schemas && (await import('./start-schemas.ts')).createSchemaRegistrar(schemas, new NodeFiles());
+  let registryPromise: Promise<OpenRegistry> | undefined;
+  const load = (): Promise<OpenRegistry> => (registryPromise ??= loadRegistry(listener, context, token));
+  try {
+    const listenOptions = { port, host: address, tls: usesTls(listener.securityProtocol) ? createTlsListener : undefined };
+    const server = await openRegistryServer(listenOptions, async () => (await load()).handle);
+    const close = async (): Promise<void> => {
+      await server.close();
+      void registryPromise?.then((registry) => registry.close()).catch(() => undefined);
+    };
+    const { url } = server;
+    const createClient = async (): Promise<SchemaRegistry> => {
+      const [{ SchemaRegistry: SchemaRegistryClass }, { createInProcessHttpCaller }] = await Promise.all([
+        import('../../registry/client/schema-registry.ts'),
+        import('./own-caller.ts'),
+      ]);
+      return new SchemaRegistryClass(
+        url,
+        createInProcessHttpCaller(async (request) => (await load()).handleInternal(request)),
+      );
+    };
+    const registerSchemas = async (): Promise<void> => {
+      if (register === undefined) return;
+      // This is the last step of a reset, so the registry must not wait for its end.
+      (await import('../../lab/snapshots/replacing.ts')).endTopicReplacement((await context.hostReady)());
+      await register(await createClient());
+    };
+    return { url, close, createClient, registerSchemas };
+  } catch (error) {
+    if (!isOptional || register !== undefined) throw error;
+    context.log.warn(`there is no schema registry: ${getErrorMessage(error)}`);
+    return undefined;
+  }
+}
+
+async function loadRegistry(
+  listener: Listener,
+  { hostReady, log, clock, threads }: EmbeddedRegistryContext,
+  token: string | undefined,
+): Promise<OpenRegistry> {
+  const [
+    { openRegistry },
+    { createDelegatingClient },
+    { withRequestsHeldDuringReset },
+    { createRegistryAccess },
+    { withRealTime },
+    getHost,
+  ] = await Promise.all([
+    import('../../registry/open-registry.ts'),
+    import('../../lab/own-broker.ts'),
+    import('../../lab/snapshots/replacing.ts'),
+    import('./registry-access.ts'),
+    import('../../world/with-real-time.ts'),
+    hostReady,
+  ]);
+  const baseClock = clock ?? getHost().services.clock;
+  return openRegistry({
+    kafka: {
+      ...createDelegatingClient(getHost, withRequestsHeldDuringReset),
+      clock: baseClock instanceof VirtualClock ? withRealTime(baseClock) : baseClock,
+    },
+    access: createRegistryAccess(listener, getHost, token),
+    threads,
+    getTopicEnd: (topic) => getLeaderTopicEnd(getHost().services.partitions.find(topic, 0)),
+    log: (message, fields) => log.error(message, fields),
+  });
+}

@@ -1,0 +1,69 @@
+/**
+ * Authenticates clients of the schema registry, and checks their permissions. They authenticate like clients of the broker's
+ * first listener. The ACLs of a topic apply to its subjects.
+ */
+import type { Authorizer } from '../../api/authorizer.ts';
+import { getOrAdd } from '../../basics/map-entries.ts';
+import { isSameSecret } from '../../basics/same-secret.ts';
+import { unauthorizedError, type Permission } from '../../registry/permissions.ts';
+import type { RegistryAuthenticator } from '../../registry/registry-http.ts';
+import { AclOperation, CLUSTER_RESOURCE_NAME, ResourceType } from '../../wire/acl.ts';
+import { ANONYMOUS_PRINCIPAL } from '../../wire/principal.ts';
+import type { Principal, Requester } from '../../wire/requester.ts';
+import { usesSasl } from '../../wire/security-protocol.ts';
+import type { HttpRequest } from '../../world/http.ts';
+import type { RunningBroker } from '../../broker/composition.ts';
+import type { Listener } from '../../server/listener-config.ts';
+import { PasswordLogin } from './password-login.ts';
+
+/** The parts of a running broker that its registry uses. */
+export type RegistryHost = Pick<RunningBroker, 'services' | 'securities' | 'getInternalDispatch' | 'remoteBrokers'>;
+
+/** The operation that a client needs on the topic of a subject. */
+const ACL_OPERATION_BY_PERMISSION: Readonly<Record<Permission, AclOperation>> = {
+  read: AclOperation.DESCRIBE,
+  register: AclOperation.WRITE,
+  delete: AclOperation.DELETE,
+  configure: AclOperation.ALTER_CONFIGS,
+};
+
+/** Returns undefined if every client may do everything. A client with `token` as its user name always may. */
+export function createRegistryAccess(
+  { name: listenerName, securityProtocol }: Listener,
+  getHost: () => RegistryHost,
+  token?: string,
+): RegistryAuthenticator | undefined {
+  if (!usesSasl(securityProtocol) && getHost().services.authorizer === undefined) return undefined;
+  const loginByHost = new WeakMap<RegistryHost, PasswordLogin>();
+  const authenticateRequest = async (request: HttpRequest): Promise<Principal> => {
+    const broker = getHost();
+    const { tls, sasl } = broker.securities.get(listenerName) ?? {};
+    if (sasl === undefined) return tls?.resolvePrincipal(request.tlsPeer?.()) ?? ANONYMOUS_PRINCIPAL;
+    const login = getOrAdd(loginByHost, broker, () => new PasswordLogin(sasl, broker.services));
+    const principal = await login.authenticate(request.headers['authorization'] ?? '');
+    if (principal === undefined) throw unauthorizedError();
+    return principal;
+  };
+  const adminAuthorizationHeader = token && `Basic ${Buffer.from(`${token}:`).toString('base64')}`;
+  return {
+    async authenticate(request) {
+      if (adminAuthorizationHeader && isSameSecret(request.headers['authorization'] ?? '', adminAuthorizationHeader))
+        return () => true;
+      // Once a client has disconnected, its address is unknown, and an ACL that denies this address would not apply.
+      const { remoteHost = '' } = request;
+      if (remoteHost === '') throw unauthorizedError();
+      const requester = { principal: await authenticateRequest(request), host: remoteHost, listenerName, securityProtocol };
+      const { authorizer } = getHost().services;
+      return (topic, permission) => authorizer === undefined || isAllowed(authorizer, requester, topic, permission);
+    },
+  };
+}
+
+/** Without a topic, the permission concerns the whole registry. */
+function isAllowed(authorizer: Authorizer, requester: Requester, topic: string | undefined, permission: Permission): boolean {
+  if (authorizer.allowsAll) return true;
+  const [type, name] = topic === undefined ? [ResourceType.CLUSTER, CLUSTER_RESOURCE_NAME] : [ResourceType.TOPIC, topic];
+  return authorizer
+    .filterAllowed(requester, ACL_OPERATION_BY_PERMISSION[permission], type, [name], { apiName: 'SchemaRegistry' })
+    .has(name);
+}

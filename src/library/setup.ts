@@ -1,0 +1,97 @@
+/** Uses the options to create what a broker needs at startup: its `World`, its loggers, and additional settings. */
+import type { Clock } from '../world/clock.ts';
+import type { Files } from '../world/files.ts';
+import { adaptCustomFiles } from '../world/given-files.ts';
+import { adaptCustomClock, adaptCustomNetwork } from '../world/given-world.ts';
+import { createInlineThreads } from '../world/inline-threads.ts';
+import type { Network } from '../world/network.ts';
+import { NodeClock } from '../world/node-clock.ts';
+import { onDescriptorShortage } from '../world/node-descriptors.ts';
+import { NodeFiles } from '../world/node-files.ts';
+import { NodeNetwork } from '../world/node-network.ts';
+import { NodeRandom } from '../world/node-random.ts';
+import { reserveTemporaryPath } from '../world/node-temporary.ts';
+import { NodeUnsyncedFiles } from '../world/node-unsynced-files.ts';
+import type { World } from '../world/world.ts';
+import type { AutoSecurity } from './auto-security.ts';
+import { createDataDirSource } from '../broker/storage/data-dir-option.ts';
+import { resolveClockOption } from './laboratory/clock-option.ts';
+import { isWildcard } from '../server/listener-config.ts';
+import { createLogger } from '../server/logger.ts';
+import { Loggers } from '../broker/loggers.ts';
+import type { BrokerSources } from './options.ts';
+import type { Settings, SettingsSource } from '../broker/settings/settings.ts';
+import { workerThreads } from '../broker/storage/worker-threads.ts';
+import { serveThread } from '../broker/storage/thread.ts';
+import { SettingsError } from '../config/settings-error.ts';
+import { bracketIpv6Host } from '../basics/host-and-port.ts';
+
+/** Returns certificates and settings for the options `tls` and `users`; undefined if neither is set. */
+export async function loadAutoSecurity(
+  options: BrokerSources,
+  sources: readonly SettingsSource[],
+  files: Files,
+): Promise<AutoSecurity | undefined> {
+  if (options.tls === undefined && Object.keys(options.users ?? {}).length === 0) return undefined;
+  const { createAutoSecurity } = await import('./auto-security.ts');
+  return createAutoSecurity(options, sources, files);
+}
+
+export function createLoggers({ log, logLevel }: BrokerSources, clock: Clock): Loggers {
+  const sink = log ?? createLogger(clock, (line) => void process.stderr.write(line));
+  const loggers = new Loggers(sink, logLevel ?? (log === undefined ? 'warn' : 'debug'));
+  onDescriptorShortage((message) => loggers.getLogger('kafka.server.BrokerServer').warn(message));
+  return loggers;
+}
+
+/** Node.js has a longer default backlog than Kafka, which is kept because a single thread accepts all connections. */
+export function createNetwork(settings: Settings, { world, published: publishedAddress }: BrokerSources): Network {
+  if (world?.network) return adaptCustomNetwork(world.network);
+  const backlogSetting = 'socket.listen.backlog.size';
+  return new NodeNetwork({
+    publishedAddress,
+    ...(settings.explicit().has(backlogSetting) ? { backlog: settings.int(backlogSetting) } : {}),
+  });
+}
+
+export function createWorld(options: BrokerSources): Omit<World, 'network'> {
+  const { clock: clockOption, world = {}, time } = options;
+  const clock = clockOption ? resolveClockOption(clockOption) : adaptCustomClock(world.clock ?? new NodeClock());
+  const random = world.random ?? new NodeRandom();
+  // Nodes of a cluster in this process use the machine's files directly.
+  const files = world.files && time === undefined ? adaptCustomFiles(world.files) : (world.files as World['files'] | undefined);
+  // Other threads cannot access files that exist only in this thread.
+  const threads = files === undefined ? workerThreads() : createInlineThreads(clock, (parent) => serveThread(parent, files));
+  const disk = files ?? (isEphemeral(options) ? new NodeUnsyncedFiles() : new NodeFiles());
+  return { clock, files: disk, random, threads: world.threads ?? threads };
+}
+
+/** If no data directory is configured, the data is deleted when the broker stops. */
+const isEphemeral = ({ dataDir, sources }: BrokerSources): boolean =>
+  dataDir === undefined && !sources.some(({ values }) => values.has('log.dirs') || values.has('log.dir'));
+
+export const createEphemeralPath = (options: BrokerSources, { random }: Pick<World, 'random'>): string | undefined =>
+  isEphemeral(options) ? reserveTemporaryPath(`blumfeld-${random.bytes(8).toString('hex')}`) : undefined;
+
+export function buildOptionOverrides(
+  { port, dataDir, sources }: BrokerSources,
+  ephemeralDir: string | undefined,
+  files: Files,
+): SettingsSource {
+  const directory = dataDir ?? ephemeralDir;
+  const directorySource = directory === undefined ? undefined : createDataDirSource(directory, 'options', files);
+  const values = new Map(directorySource?.values);
+  if (port !== undefined) {
+    if (!Number.isInteger(port) || port < 0 || port > 65535) throw new SettingsError(`Port ${port} is not valid; use 0 to 65535`);
+    const listeners = sources.reduce(
+      (previousValue, source) => source.values.get('listeners') ?? previousValue,
+      'PLAINTEXT://:9092',
+    );
+    values.set('listeners', listeners.replace(/:-?\d+\s*(?=,|$)/, `:${port}`));
+  }
+  return { origin: 'options', values, isOnePath: directorySource?.isOnePath === true };
+}
+
+export function formatConnectableHost(host: string): string {
+  return isWildcard(host) ? 'localhost' : bracketIpv6Host(host);
+}
